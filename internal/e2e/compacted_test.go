@@ -194,7 +194,7 @@ func TestOutsideConnect(t *testing.T) {
 			lines++
 		}
 	}
-	arrived := func() {
+	awaitAllLines := func() {
 		t.Helper()
 		var want strings.Builder
 		for i := range lines {
@@ -215,9 +215,9 @@ func TestOutsideConnect(t *testing.T) {
 	w.configure("sink", map[string]string{"connector.class": "FileStreamSink", "tasks.max": "1", "file": to, "topics": "lines"})
 	w.awaitRunning("source")
 	w.awaitRunning("sink")
-	for range 8 { // each pass commits an offset
+	for range 8 { // each iteration commits an offset
 		write(10)
-		arrived()
+		awaitAllLines()
 	}
 	awaitCompacted(t, n, "connect-offset", 5)
 	w.stop()
@@ -227,7 +227,7 @@ func TestOutsideConnect(t *testing.T) {
 	w = startConnect(t, n)
 	w.awaitRunning("source")
 	w.awaitRunning("sink")
-	arrived()
+	awaitAllLines()
 }
 
 // TestOutsideMirror copies a topic and its group's offsets between two nodes with MirrorMaker 2. Its connectors run in
@@ -251,7 +251,7 @@ func TestOutsideMirror(t *testing.T) {
 	}
 	target := client(t, to, kgo.ConsumeTopics("west.lines"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(time.Second))
 	next := map[int32]int{0: 0, 1: 1}
-	arrived := func() {
+	awaitAllLines := func() {
 		t.Helper()
 		for next[0]+next[1] < 2*lines+1 {
 			fetches := target.PollFetches(ctx)
@@ -286,7 +286,7 @@ func TestOutsideMirror(t *testing.T) {
 	}
 	w := startConnect(t, to)
 	configure(w, "mirror", "MirrorSourceConnector")
-	arrived()
+	awaitAllLines()
 	configure(w, "places", "MirrorCheckpointConnector")
 	for {
 		offsets, err := kadm.NewClient(target).FetchOffsets(ctx, "readers")
@@ -308,5 +308,5 @@ func TestOutsideMirror(t *testing.T) {
 	write(100)
 	w = startConnect(t, to)
 	w.awaitRunning("mirror")
-	arrived()
+	awaitAllLines()
 }

@@ -60,14 +60,14 @@ func startConsoleProcess(t *testing.T, bootstrap string) string {
 	return at
 }
 
-// keyboard operates a browser page with key presses only.
-type keyboard struct {
+// keyboardBrowser operates a browser page with key presses only.
+type keyboardBrowser struct {
 	t   *testing.T
 	ctx context.Context
 	*browser.Page
 }
 
-func (h *keyboard) must(err error) {
+func (h *keyboardBrowser) must(err error) {
 	h.t.Helper()
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second) // the browser may have been killed
@@ -78,7 +78,7 @@ func (h *keyboard) must(err error) {
 }
 
 // tabTo presses Tab until the field or link with the given name has the focus.
-func (h *keyboard) tabTo(name string) {
+func (h *keyboardBrowser) tabTo(name string) {
 	h.t.Helper()
 	const focused = `(() => { const e = document.activeElement; return ((e.labels && e.labels[0] ? e.labels[0].innerText : "") + " " + e.innerText + " " + (e.ariaLabel || "")).trim(); })()`
 	for range 300 {
@@ -93,13 +93,13 @@ func (h *keyboard) tabTo(name string) {
 }
 
 // enter presses Enter, and waits for the next page to load and show want.
-func (h *keyboard) enter(want string) {
+func (h *keyboardBrowser) enter(want string) {
 	h.t.Helper()
 	h.must(h.Navigate(h.ctx, func() error { return h.Press(h.ctx, "Enter") }))
 	h.awaitText(want)
 }
 
-func (h *keyboard) awaitText(want string) {
+func (h *keyboardBrowser) awaitText(want string) {
 	h.t.Helper()
 	h.must(h.Until(h.ctx, "document.body.innerText.includes("+strconv.Quote(want)+")"))
 }
@@ -138,7 +138,7 @@ func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &keyboard{t, ctx, p}
+	h := &keyboardBrowser{t, ctx, p}
 	h.must(p.Visit(ctx, console))
 	h.awaitText("Brokers")
 	h.awaitText("Records in")
@@ -184,7 +184,7 @@ func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 	}
 	h.tabTo("Offset or time")
 	h.must(p.Type(ctx, "-32m"))
-	h.enter("Scanned 2 records") // the last of the first thirty, and the resent one
+	h.enter("Scanned 2 records") // the last of the 30 original records, and the resent record
 
 	h.must(p.Press(ctx, "/"))
 	h.must(p.Type(ctx, "billing"))
@@ -236,7 +236,7 @@ func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 }
 
 // checkTimeline checks that the timeline is a single tab stop, and that the arrow keys move along it.
-func (h *keyboard) checkTimeline(console string) {
+func (h *keyboardBrowser) checkTimeline(console string) {
 	h.t.Helper()
 	// The console omits the timeline if the brokers need more than 400 ms for it.
 	need.Eventually(h.t, "the page has a time line", func() bool {
@@ -257,7 +257,7 @@ func (h *keyboard) checkTimeline(console string) {
 }
 
 // checkNarrowScreen checks that no page overflows on a phone screen.
-func (h *keyboard) checkNarrowScreen(console string) {
+func (h *keyboardBrowser) checkNarrowScreen(console string) {
 	h.t.Helper()
 	h.must(h.Emulate(h.ctx, 390, 844, false))
 	for _, path := range []string{"/", "/topics", "/topic?name=payments", "/messages?topic=payments", "/record?topic=payments&partition=1&offset=7&filter=of", "/groups",
@@ -273,7 +273,7 @@ func (h *keyboard) checkNarrowScreen(console string) {
 }
 
 // checkOpenTransaction uses the console to find the transaction that blocks a read_committed consumer.
-func (h *keyboard) checkOpenTransaction(bootstrap, console string) {
+func (h *keyboardBrowser) checkOpenTransaction(bootstrap, console string) {
 	h.t.Helper()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	h.must(err)
@@ -311,7 +311,7 @@ func TestConsoleOfDeadNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &keyboard{t, ctx, p}
+	h := &keyboardBrowser{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+n.admin))
 	h.awaitText("The cluster is healthy")
 	n.kill()

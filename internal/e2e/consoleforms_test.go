@@ -11,7 +11,7 @@ const markup = `"'></textarea><img src=x onerror=alert(1)>`
 
 // submit fills in the form that has a button with the given text or label, and presses that button. fields holds
 // alternating names and values. For checkboxes, it selects the one with the given value.
-func (h *keyboard) submit(button string, fields ...string) {
+func (h *keyboardBrowser) submit(button string, fields ...string) {
 	h.t.Helper()
 	arguments, err := json.Marshal(append([]string{button}, fields...))
 	h.must(err)
@@ -34,7 +34,7 @@ func (h *keyboard) submit(button string, fields ...string) {
 
 // expectPageText checks that the page contains the texts, that no user input was interpreted as HTML, and that the page
 // fits the screen.
-func (h *keyboard) expectPageText(name string, texts ...string) {
+func (h *keyboardBrowser) expectPageText(name string, texts ...string) {
 	h.t.Helper()
 	for _, text := range texts {
 		quoted, err := json.Marshal(text)
@@ -46,7 +46,7 @@ func (h *keyboard) expectPageText(name string, texts ...string) {
 }
 
 // expectTrue fails the test unless a JavaScript expression is true on the current page. It does not wait.
-func (h *keyboard) expectTrue(expression string) {
+func (h *keyboardBrowser) expectTrue(expression string) {
 	h.t.Helper()
 	result, err := h.Eval(h.ctx, expression)
 	if h.must(err); result != "true" {

@@ -10,11 +10,11 @@ import (
 )
 
 // TestConsoleLogin checks that the console of a node with TLS, SASL and ACLs accepts the cluster's users, and shows
-// each only what they may see. The node collects consumer lag with its own identity.
+// each user only the topics that the ACLs allow. The node collects consumer lag with its own identity.
 func TestConsoleLogin(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t)
-	as := func(user, password, mechanism string) (page string) {
+	signInAs := func(user, password, mechanism string) (page string) {
 		jar, err := cookiejar.New(nil)
 		if err != nil {
 			t.Fatal(err)
@@ -32,13 +32,14 @@ func TestConsoleLogin(t *testing.T) {
 		return string(text)
 	}
 	const topic = `href="/topic?name=t"`
-	if page := as("alice", alicesPassword, "SCRAM-SHA-512"); !strings.Contains(page, topic) {
+	if page := signInAs("alice", alicesPassword, "SCRAM-SHA-512"); !strings.Contains(page, topic) {
 		t.Errorf("alice's topic is missing:\n%s", page)
 	}
-	if page := as("mallory", "m", "PLAIN"); strings.Contains(page, topic) || !strings.Contains(page, "No topics") {
+	if page := signInAs("mallory", "m", "PLAIN"); strings.Contains(page, topic) ||
+		!strings.Contains(page, "No topics") {
 		t.Errorf("mallory sees a topic without permission:\n%s", page)
 	}
-	if page := as("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "Incorrect user name or password") {
+	if page := signInAs("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "Incorrect user name or password") {
 		t.Errorf("a wrong password:\n%s", page)
 	}
 	s.odradek(t, "consume", "t", "--group", "g")

@@ -22,7 +22,7 @@ import (
 
 // consoleSession is a browser that is connected to the console of a secured node with backup and a schema registry.
 type consoleSession struct {
-	*keyboard
+	*keyboardBrowser
 	node   *node
 	store  string
 	count  int // the number of generated topics, and also of generated ACLs
@@ -43,7 +43,7 @@ func TestConsolePages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer page.Close()
-	c := startConsoleSession(&keyboard{t, ctx, page})
+	c := startConsoleSession(&keyboardBrowser{t, ctx, page})
 	c.signIn("admin", "admin", "PLAIN")
 	c.checkUserPages()
 	c.checkACLPages()
@@ -65,8 +65,8 @@ func TestConsolePages(t *testing.T) {
 	}
 }
 
-func startConsoleSession(h *keyboard) *consoleSession {
-	c := &consoleSession{keyboard: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
+func startConsoleSession(h *keyboardBrowser) *consoleSession {
+	c := &consoleSession{keyboardBrowser: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
 	c.node = start(h.t, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "cluster.name=shop-prod",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" `+
@@ -261,9 +261,9 @@ func (c *consoleSession) checkDeadLetterPages() {
 		clientlib.ConfigChange{Name: "share.auto.offset.reset", Value: "earliest"}))
 	queue, err := c.client.Share(clientlib.ShareConfig{ID: markup, Topics: []string{"orders"}})
 	c.must(err)
-	held, err := queue.Poll(c.ctx)
+	acquired, err := queue.Poll(c.ctx)
 	c.must(err)
-	queue.Reject(held[0])
+	queue.Reject(acquired[0])
 	c.must(queue.Close(c.ctx))
 	c.reloadUntil("In the topic 1", "/group", "id", markup)
 	c.expectPageText("share-group", "Share group "+markup, "Awaiting redrive 1")

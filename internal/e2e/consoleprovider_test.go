@@ -36,11 +36,11 @@ func fetchPage(t *testing.T, c *http.Client, address string, headers ...string) 
 	return resp.StatusCode, string(text)
 }
 
-// Users sign in to the console through the identity provider, see only what they may, and stay signed in while their
-// tokens are renewed.
+// Users sign in to the console through the identity provider, see only the topics that their ACLs allow, and stay
+// signed in while their tokens are renewed.
 func TestConsoleByProvider(t *testing.T) {
 	t.Parallel()
-	p := startProvider(t, tokenLife)
+	p := startProvider(t, tokenLifetime)
 	n := startOAuthNode(t, p, "1", "console.oidc.client.id="+idp.ConsoleID, "super.users=User:admin",
 		"console.oidc.scope=openid offline_access", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	admin, home := client(t, n, franzLogin(p, "admin")), "http://"+n.admin
@@ -83,7 +83,7 @@ func TestConsoleByProvider(t *testing.T) {
 		t.Errorf("status %d:\n%s", status, page)
 	}
 
-	expired := time.Now().Add(tokenLife + time.Second)
+	expired := time.Now().Add(tokenLifetime + time.Second)
 	until(t, "her first token has expired", func() bool { return time.Now().After(expired) })
 	if _, page := fetchPage(t, alice, home+"/topics"); !strings.Contains(page, topic) {
 		t.Errorf("after %d tokens:\n%s", p.Issued("alice"), page)

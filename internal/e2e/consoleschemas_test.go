@@ -26,7 +26,7 @@ func TestConsoleSchemas(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer page.Close()
-	h, console := &keyboard{t, ctx, page}, "http://"+n.admin
+	h, console := &keyboardBrowser{t, ctx, page}, "http://"+n.admin
 	registerOrders(h, n.address)
 
 	h.must(h.Visit(ctx, console+"/schemas"))
@@ -59,7 +59,7 @@ func TestConsoleSchemas(t *testing.T) {
 	h.checkLayout("messages")
 }
 
-func registerOrders(h *keyboard, bootstrap string) {
+func registerOrders(h *keyboardBrowser, bootstrap string) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	h.must(err)
 	defer client.Close()
@@ -79,7 +79,7 @@ func registerOrders(h *keyboard, bootstrap string) {
 }
 
 // checkLayout checks that the page fits a phone in dark mode and a desktop in light mode.
-func (h *keyboard) checkLayout(name string) {
+func (h *keyboardBrowser) checkLayout(name string) {
 	h.t.Helper()
 	for i, device := range []string{"phone", "desktop"} {
 		h.must(h.Emulate(h.ctx, []int{390, 1200}[i], 900, device == "phone"))

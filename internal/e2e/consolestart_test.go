@@ -44,7 +44,7 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &keyboard{t, ctx, p}
+	h := &keyboardBrowser{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+nodes[0].Admin))
 	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
 	h.awaitText("waiting for a majority of the controllers")

@@ -40,7 +40,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &keyboard{t, ctx, p}
+	h := &keyboardBrowser{t, ctx, p}
 	console := startConsoleProcess(t, c.Bootstrap()[0])
 	h.must(p.Visit(ctx, console))
 	h.awaitText("The cluster is healthy")
@@ -57,7 +57,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 	h.awaitText("2 of 3 online")
 	h.must(h.Until(ctx, `document.title.startsWith("(1)") && document.querySelectorAll(".troubles .soon, .troubles .now").length == 1`))
 
-	c.Nodes[1].End() // no quorum is left to fence it
+	c.Nodes[1].End() // no quorum is left, so this broker is never fenced
 	for _, path := range []string{"/groups", "/transactions"} {
 		h.must(p.Visit(ctx, console+path))
 		h.awaitText("Some brokers are not responding")
@@ -68,31 +68,31 @@ func TestConsoleReportsProblems(t *testing.T) {
 
 // stallRebalance leaves a group stuck in a rebalance. One member keeps its partitions and sends heartbeats, but never
 // polls again.
-func stallRebalance(ctx context.Context, t *testing.T, at string) {
+func stallRebalance(ctx context.Context, t *testing.T, address string) {
 	t.Helper()
 	join := func() *clientlib.Group {
-		g, err := newClientlibClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
+		g, err := newClientlibClient(t, address).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
 			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}, HeartbeatInterval: 100 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return g
 	}
-	polled := func(g *clientlib.Group, within time.Duration) {
+	pollFor := func(g *clientlib.Group, within time.Duration) {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
 		_, _ = g.Poll(ctx) // the topic is empty
 	}
 	first, second := join(), join()
-	admin := newClientlibClient(t, at).Admin()
+	admin := newClientlibClient(t, address).Admin()
 	state := func(want string) bool {
 		list, err := admin.DescribeGroups(ctx, "fraud")
 		return err == nil && list[0].State == want
 	}
 	for !state("Stable") && ctx.Err() == nil {
-		polled(first, 100*time.Millisecond)
+		pollFor(first, 100*time.Millisecond)
 	}
 	for !state("PreparingRebalance") && ctx.Err() == nil {
-		polled(second, 100*time.Millisecond)
+		pollFor(second, 100*time.Millisecond)
 	}
 }

@@ -35,7 +35,7 @@ func TestOutsideKafkaGroups(t *testing.T) {
 	address, kafka := kafkaForGroups(t)
 	runGroupTests(t, address)
 	t.Run("with Java", func(t *testing.T) { testMixedClientGroup(t, address, javaMember) })
-	t.Run("beside KIP-848", func(t *testing.T) { groupNextGen(t, address) })
+	t.Run("beside KIP-848", func(t *testing.T) { testClassicMemberInConsumerGroup(t, address) })
 	t.Run("restart", func(t *testing.T) {
 		if kafka == nil {
 			t.Skip("an external broker cannot be restarted")
@@ -63,7 +63,7 @@ func runGroupTests(t *testing.T, address string) {
 
 // kafkaForGroups returns the address of the Apache Kafka broker in $KAFKA. If that is unset, it starts one for the test
 // and also returns it.
-func kafkaForGroups(t *testing.T) (address string, own *brokers.Broker) {
+func kafkaForGroups(t *testing.T) (address string, started *brokers.Broker) {
 	t.Helper()
 	if address := os.Getenv("KAFKA"); address != "" {
 		return address, nil

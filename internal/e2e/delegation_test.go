@@ -26,8 +26,8 @@ import (
 
 const delegationKey = "a planted key of all nodes"
 
-// startDelegating starts three nodes that issue delegation tokens. Each user's password is its name.
-func startDelegating(t *testing.T) *brokers.Cluster {
+// startDelegationTokenCluster starts three nodes that issue delegation tokens. Each user's password is its name.
+func startDelegationTokenCluster(t *testing.T) *brokers.Cluster {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -51,7 +51,7 @@ func startDelegating(t *testing.T) *brokers.Cluster {
 
 func TestDelegationTokens(t *testing.T) {
 	t.Parallel()
-	cluster, ctx := startDelegating(t), deadline(t, 2*time.Minute)
+	cluster, ctx := startDelegationTokenCluster(t), deadline(t, 2*time.Minute)
 	at := &node{address: cluster.Nodes[0].Address}
 	user := func(name string) *kadm.Client {
 		return kadm.NewClient(client(t, at, kgo.SASL(plain.Auth{User: name, Pass: name}.AsMechanism())))
@@ -72,8 +72,8 @@ func TestDelegationTokens(t *testing.T) {
 	wants("an ACL", err, nil)
 	token, err := alice.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Renewers: []kadm.Principal{{Name: "bob"}}})
 	wants("her own token", err, nil)
-	keyed := hmac.New(sha512.New, []byte(delegationKey))
-	if keyed.Write([]byte(token.TokenID)); !hmac.Equal(token.HMAC, keyed.Sum(nil)) {
+	mac := hmac.New(sha512.New, []byte(delegationKey))
+	if mac.Write([]byte(token.TokenID)); !hmac.Equal(token.HMAC, mac.Sum(nil)) {
 		t.Fatal("the token's HMAC is not derived from delegation.token.secret.key")
 	}
 	_, err = eve.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Owner: &kadm.Principal{Name: "alice"}})
@@ -126,7 +126,7 @@ func TestDelegationTokens(t *testing.T) {
 func TestOutsideDelegationTool(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	tokens, address := javaTool(t, "DelegationTokenCommand"), startDelegating(t).Nodes[0].Address
+	tokens, address := javaTool(t, "DelegationTokenCommand"), startDelegationTokenCluster(t).Nodes[0].Address
 	file := func(mechanism, module, options string) string {
 		path := filepath.Join(t.TempDir(), "client.properties")
 		if err := os.WriteFile(path, fmt.Appendf(nil, "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=%s\n"+

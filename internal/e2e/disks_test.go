@@ -85,7 +85,7 @@ func TestMoveBetweenDirectories(t *testing.T) {
 			t.Fatal(resp, err)
 		}
 	}
-	allIn := func(dir string) {
+	awaitAllReplicasIn := func(dir string) {
 		until(t, "all replicas are in "+dir, func() bool {
 			current, future := describeReplicas(t, c, "t")
 			return len(current) == partitions && len(future) == 0 &&
@@ -104,11 +104,11 @@ func TestMoveBetweenDirectories(t *testing.T) {
 	n.run()
 	until(t, "the copies resume by themselves", copying)
 	unthrottle(t, c)
-	allIn(dirs[1])
+	awaitAllReplicasIn(dirs[1])
 	for _, dir := range dirs {
 		l.moves()
 		move(dir)
-		allIn(dir)
+		awaitAllReplicasIn(dir)
 	}
 	l.stop(true)
 	l.check(n, true)
@@ -180,7 +180,7 @@ func randomChunks(pieces int) func(func([]byte) bool) {
 }
 
 // TestScrubAndMend corrupts a closed segment on a follower, and then on the leader. The background scrubber must detect
-// and repair both, without any client read or restart.
+// and repair both segments, without any client read or restart.
 func TestScrubAndMend(t *testing.T) {
 	t.Parallel()
 	path, err := binary()
@@ -202,13 +202,13 @@ func TestScrubAndMend(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, leads := range []bool{false, true} {
+	for _, onLeader := range []bool{false, true} {
 		all, err := c.AwaitInSync(deadline(t, time.Minute), k, "t")
 		if err != nil {
 			t.Fatal(err)
 		}
 		victim := all["t"].Partitions[0].Leader
-		if !leads {
+		if !onLeader {
 			victim = victim%3 + 1
 		}
 		corruptAndAwaitRepair(t, c.Node(victim))
@@ -248,17 +248,17 @@ func corruptAndAwaitRepair(t *testing.T, m *brokers.Member) {
 		t.Fatalf("%v, %v; dump --verify of the corrupt segment printed: %s", err, released, output)
 	}
 	var now scraped
-	more := func(name string) float64 { return now[name] - before[name] }
+	increaseOf := func(name string) float64 { return now[name] - before[name] }
 	until(t, "the segment is repaired", func() bool {
 		now = n.scrape("/metrics")
-		return more("odradek_mended_segments_total") > 0 && now["odradek_damaged_replicas"] == 0
+		return increaseOf("odradek_mended_segments_total") > 0 && now["odradek_damaged_replicas"] == 0
 	})
 	repaired, _ := os.ReadFile(logs[1])
 	if ok, output := verifyDump(t, dir); !ok || !bytes.Equal(repaired, original) {
 		t.Errorf("the segment is restored: %t; dump --verify printed: %s", bytes.Equal(repaired, original), output)
 	}
-	if fetched := more("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(original))/8 ||
-		more("odradek_scrub_damaged_ranges_total") == 0 || now["odradek_damaged_replicas_copied_total"] > 0 {
+	if fetched := increaseOf("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(original))/8 ||
+		increaseOf("odradek_scrub_damaged_ranges_total") == 0 || now["odradek_damaged_replicas_copied_total"] > 0 {
 		t.Errorf("%v bytes were fetched for a segment of %d:\n%s", fetched, len(original), m.Tail())
 	}
 	for _, line := range []string{"damaged", "mended"} {

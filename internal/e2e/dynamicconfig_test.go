@@ -29,9 +29,9 @@ type steadyLoad struct {
 
 func (l *steadyLoad) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { l.disconnects.Add(1) }
 
-func startSteadyLoad(t *testing.T, address string, secured *tls.Config) *steadyLoad {
+func startSteadyLoad(t *testing.T, address string, tlsConfig *tls.Config) *steadyLoad {
 	l := new(steadyLoad)
-	c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTLSConfig(secured), kgo.WithHooks(l),
+	c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTLSConfig(tlsConfig), kgo.WithHooks(l),
 		kgo.DefaultProduceTopic("load"), kgo.ConsumeTopics("load"), kgo.RecordRetries(0), kgo.RequestRetries(0),
 		kgo.ConnIdleTimeout(15*time.Minute))
 	if err != nil {
@@ -69,8 +69,8 @@ func (l *steadyLoad) advance(t *testing.T) {
 }
 
 // presentsCertificate reports whether the server at an address presents the given certificate to a new connection.
-func presentsCertificate(address string, secured *tls.Config, certificate *x509.Certificate) bool {
-	conn, err := tls.Dial("tcp", address, secured)
+func presentsCertificate(address string, tlsConfig *tls.Config, certificate *x509.Certificate) bool {
+	conn, err := tls.Dial("tcp", address, tlsConfig)
 	if err != nil {
 		return false
 	}
@@ -96,25 +96,26 @@ func TestOutsideJavaDynamicListeners(t *testing.T) {
 		prefix := "listener.name." + listener + ".ssl.keystore."
 		return prefix + "location=" + ca.Write("renewed.p12", keystore) + "," + prefix + "password=" + password
 	}
-	secured := &tls.Config{RootCAs: x509.NewCertPool()}
-	secured.RootCAs.AddCert(ca.Leaf)
+	tlsConfig := &tls.Config{RootCAs: x509.NewCertPool()}
+	tlsConfig.RootCAs.AddCert(ca.Leaf)
 	cli := ownCommand(t, "ODRADEK_BOOTSTRAP="+n.address)
 	cli.expect(t, "topic create load", "", 0, "")
-	load := startSteadyLoad(t, external, secured)
+	load := startSteadyLoad(t, external, tlsConfig)
 	load.advance(t)
 
 	broker := "--bootstrap-server " + n.address + " --entity-type brokers --entity-name 1 "
 	configs.expect(t, broker+"--alter --add-config "+store("external", "wrong"), "", 1, "wrong password")
-	if presentsCertificate(external, secured, renewed) {
+	if presentsCertificate(external, tlsConfig, renewed) {
 		t.Fatal("a rejected keystore is in use")
 	}
 	configs.expect(t, broker+"--alter --add-config "+store("external", password), "", 0, "Completed updating")
-	until(t, "EXTERNAL has the new certificate", func() bool { return presentsCertificate(external, secured, renewed) })
+	until(t, "EXTERNAL has the new certificate",
+		func() bool { return presentsCertificate(external, tlsConfig, renewed) })
 	load.advance(t)
 	configs.expect(t, broker+"--alter --add-config listeners=["+listeners+",ADDED://"+added+"],"+
 		"listener.security.protocol.map=["+protocols+",ADDED:SSL],"+store("added", password),
 		"", 0, "Completed updating")
-	until(t, "ADDED has the new certificate", func() bool { return presentsCertificate(added, secured, renewed) })
+	until(t, "ADDED has the new certificate", func() bool { return presentsCertificate(added, tlsConfig, renewed) })
 	load.advance(t)
 	if dropped := load.disconnects.Load(); dropped > 0 {
 		t.Errorf("the client lost %d connections", dropped)
@@ -129,11 +130,11 @@ func TestOutsideJavaDynamicListeners(t *testing.T) {
 	log := n.Said()
 	n.run()
 	for _, address := range []string{external, added} {
-		if !presentsCertificate(address, secured, renewed) {
+		if !presentsCertificate(address, tlsConfig, renewed) {
 			t.Errorf("after the restart, %s does not have the new certificate", address)
 		}
 	}
-	load = startSteadyLoad(t, added, secured)
+	load = startSteadyLoad(t, added, tlsConfig)
 	load.advance(t)
 	load.stop()
 	configs.expect(t, broker+"--describe", "", 0, "listener.name.added.ssl.keystore.password=null sensitive=true")

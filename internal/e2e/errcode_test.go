@@ -17,7 +17,7 @@ func TestErrorCodesAreKafkas(t *testing.T) {
 		if strings.HasPrefix(name, "ERROR_") || code == 0 {
 			continue
 		}
-		// Franz-go uses its older name.
+		// franz-go uses an older name for NOT_LEADER_OR_FOLLOWER.
 		if named++; kerr.TypedErrorForCode(code).Message != name && code != int16(errcode.NotLeaderOrFollower) {
 			t.Errorf("code %d is %s in franz-go, but %s here", code, kerr.TypedErrorForCode(code).Message, name)
 		}

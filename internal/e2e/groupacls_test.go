@@ -19,15 +19,16 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// groupCases are the users of each test. ann and tim get their groups from their credentials, and sam's group is stored
-// in the cluster.
+// groupCases are the users of each test. The users ann and tim get their groups from their credentials, and the group
+// of sam is stored in the cluster.
 var groupCases = []struct {
 	user    string
 	groups  []string
 	allowed bool
 }{{"ann", []string{"eng"}, true}, {"tim", []string{"eng", "temps"}, false}, {"sam", nil, true}, {"zoe", nil, false}}
 
-// allowEngDenyTemps creates the topic t and its ACLs, with the flags of a super user.
+// allowEngDenyTemps creates the topic t, with ACLs that allow the group eng and deny the group temps. flags must
+// authenticate the odradek commands as a super user.
 func allowEngDenyTemps(t *testing.T, n *node, flags ...string) {
 	t.Helper()
 	path, err := binary()

@@ -15,13 +15,13 @@ import (
 
 // testGroupCommits checks synchronous and asynchronous manual commits, and that the next member resumes from them. It
 // also checks that errors describe what a call was waiting for.
-func testGroupCommits(t *testing.T, at string) {
+func testGroupCommits(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "commits", 1, 10)
+	topic := createFilledTopic(t, address, "commits", 1, 10)
 	tp := clientlib.TopicPartition{Topic: topic}
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
-	g, err := newClientlibClient(t, at).Group(cfg)
+	g, err := newClientlibClient(t, address).Group(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,10 +35,10 @@ func testGroupCommits(t *testing.T, at string) {
 	}
 	results := make(chan string, 3)
 	for i := range 3 {
-		at := clientlib.After(&records[i])
-		at.Metadata = fmt.Sprint("note ", i)
+		offset := clientlib.After(&records[i])
+		offset.Metadata = fmt.Sprint("note ", i)
 		g.CommitAsync(func(list []clientlib.CommitOffset, err error) { results <- fmt.Sprint(list[0].Metadata, err) },
-			at)
+			offset)
 	}
 	for i := range 3 {
 		if got := <-results; got != fmt.Sprint("note ", i, "<nil>") {
@@ -65,7 +65,7 @@ func testGroupCommits(t *testing.T, at string) {
 	if err := g.Commit(context.Background(), clientlib.After(&records[0])); !errors.Is(err, proto.ErrClosed) {
 		t.Errorf("a commit after Close: %v", err)
 	}
-	next, err := newClientlibClient(t, at).Group(cfg)
+	next, err := newClientlibClient(t, address).Group(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,22 +75,23 @@ func testGroupCommits(t *testing.T, at string) {
 	if err := errors.Join(next.Commit(ctx), next.Close(ctx)); err != nil {
 		t.Error(err)
 	}
-	if list, err := newClientlibClient(t, at).Admin().GroupOffsets(ctx, cfg.ID); err != nil || list[0].Offset != 10 {
+	if list, err := newClientlibClient(t, address).Admin().GroupOffsets(ctx, cfg.ID); err != nil ||
+		list[0].Offset != 10 {
 		t.Errorf("committed offsets: %v, %v", list, err)
 	}
 }
 
 // testStaticMembership checks that a static member that restarts within its session gets the same partitions without a
 // rebalance, and that a member whose instance ID is taken gets an error.
-func testStaticMembership(t *testing.T, at string) {
-	topic := createFilledTopic(t, at, "static", 2, 20)
+func testStaticMembership(t *testing.T, address string) {
+	topic := createFilledTopic(t, address, "static", 2, 20)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
 		Assignors: []proto.Assignor{proto.AssignRange}}
 	ids := []string{"one", "two"}
 	var members []*clientlibMember
 	for _, id := range ids {
 		cfg.InstanceID = id
-		members = append(members, joinGroup(t, at, cfg))
+		members = append(members, joinGroup(t, address, cfg))
 	}
 	until(t, "both have one", func() bool {
 		return len(members[0].g.Assignment()) == 1 &&
@@ -99,14 +100,14 @@ func testStaticMembership(t *testing.T, at string) {
 	before := len(members[0].eventsSoFar())
 	oldAssignment := members[1].g.Assignment()
 	members[1].leave()
-	restarted := joinGroup(t, at, cfg)
+	restarted := joinGroup(t, address, cfg)
 	until(t, "it is back", func() bool { return slices.Equal(restarted.g.Assignment(), oldAssignment) })
 	if seen := members[0].eventsSoFar(); len(seen) != before {
 		t.Errorf("the other member saw a rebalance: %v", seen)
 	}
 	restarted.cancel()
 	<-restarted.stopped
-	duplicate := joinGroup(t, at, cfg)
+	duplicate := joinGroup(t, address, cfg)
 	until(t, "its place is taken", func() bool { return slices.Equal(duplicate.g.Assignment(), oldAssignment) })
 	err, ctx := error(nil), deadline(t, time.Minute)
 	for err == nil { // prefetched records may still be returned
@@ -120,9 +121,9 @@ func testStaticMembership(t *testing.T, at string) {
 }
 
 // testPatternSubscription checks that a pattern subscription picks up a new matching topic.
-func testPatternSubscription(t *testing.T, at string) {
-	first := createFilledTopic(t, at, "pattern", 1, 3)
-	c, err := clientlib.New(clientlib.Config{Bootstrap: at,
+func testPatternSubscription(t *testing.T, address string) {
+	first := createFilledTopic(t, address, "pattern", 1, 3)
+	c, err := clientlib.New(clientlib.Config{Bootstrap: address,
 		Connection: clientlib.ConnectionConfig{MetadataMaxAge: 200 * time.Millisecond}})
 	if err != nil {
 		t.Fatal(err)
@@ -130,20 +131,20 @@ func testPatternSubscription(t *testing.T, at string) {
 	t.Cleanup(c.Close)
 	m := joinGroupWithClient(t, c, clientlib.GroupConfig{ID: "of-" + first, Pattern: first + ".*"})
 	until(t, "it has the first topic", func() bool { return len(m.values()) == 3 })
-	createFilledTopic(t, at, "x"+first, 1, 1) // does not match
-	createFilledTopic(t, at, first+"-more", 2, 4)
+	createFilledTopic(t, address, "x"+first, 1, 1) // does not match
+	createFilledTopic(t, address, first+"-more", 2, 4)
 	until(t, "it has the second topic", func() bool { return len(m.values()) == 7 && len(m.g.Assignment()) == 3 })
 	m.leave()
 }
 
 // testGroupAdmin lists, describes, resets and deletes groups, and checks that rejected requests return a hint.
-func testGroupAdmin(t *testing.T, at string) {
+func testGroupAdmin(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "admin", 2, 10)
+	topic := createFilledTopic(t, address, "admin", 2, 10)
 	id := "of-" + topic
-	m := joinGroup(t, at, clientlib.GroupConfig{ID: id, Topics: []string{topic}})
+	m := joinGroup(t, address, clientlib.GroupConfig{ID: id, Topics: []string{topic}})
 	until(t, "all is read", func() bool { return len(m.values()) == 10 })
-	a := newClientlibClient(t, at).Admin()
+	a := newClientlibClient(t, address).Admin()
 	if list, err := a.Groups(ctx); err != nil || !slices.ContainsFunc(list, func(g clientlib.ListedGroup) bool {
 		return g == clientlib.ListedGroup{ID: id, State: "Stable", Type: "classic", ProtocolType: "consumer",
 			Coordinator: 1}

@@ -15,19 +15,19 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// committer consumes in a group, commits after each poll, and records the time of its last successful commit.
-type committer struct {
+// committingMember consumes in a group, commits after each poll, and records the time of its last successful commit.
+type committingMember struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
-func (c *committer) committedAfter(after time.Time) (time.Duration, bool) {
+func (c *committingMember) committedAfter(after time.Time) (time.Duration, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last.Sub(after), c.last.After(after)
 }
 
-func (c *committer) run(t *testing.T, g *clientlib.Group) {
+func (c *committingMember) run(t *testing.T, g *clientlib.Group) {
 	ctx := t.Context()
 	for {
 		_, err := g.Poll(ctx)
@@ -50,7 +50,7 @@ func (c *committer) run(t *testing.T, g *clientlib.Group) {
 // TestCoordinatorKilled kills the coordinator of a group whose three members commit continuously. It logs how long it
 // takes until the group is served again, and until every member has committed again.
 func TestCoordinatorKilled(t *testing.T) {
-	const sessionTimeout = 1500 * time.Millisecond // broker.session.timeout.ms, which determines both times
+	const sessionTimeout = 1500 * time.Millisecond // broker.session.timeout.ms, which determines both measured times
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
@@ -68,26 +68,27 @@ func TestCoordinatorKilled(t *testing.T) {
 	t.Cleanup(observer.Close)
 	createWhole(t, c, observer, "t")
 	stopWriting := startWriting(t, c.Bootstrap(), "t", partitions)
-	var members []*committer
+	var members []*committingMember
 	for range 3 {
-		own, err := clientlib.New(clientlib.Config{Bootstrap: c.Bootstrap()[0] + "," + c.Bootstrap()[1] + "," + c.Bootstrap()[2]})
+		memberClient, err := clientlib.New(clientlib.Config{Bootstrap: c.Bootstrap()[0] + "," + c.Bootstrap()[1] + "," +
+			c.Bootstrap()[2]})
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(own.Close)
-		g, err := own.Group(clientlib.GroupConfig{ID: "g", Topics: []string{"t"}, AutoCommit: -1,
+		t.Cleanup(memberClient.Close)
+		g, err := memberClient.Group(clientlib.GroupConfig{ID: "g", Topics: []string{"t"}, AutoCommit: -1,
 			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := new(committer)
+		m := new(committingMember)
 		members = append(members, m)
 		go m.run(t, g)
 	}
-	all := func(after time.Time) (slowest time.Duration, ok bool) {
+	allCommittedAfter := func(after time.Time) (slowest time.Duration, ok bool) {
 		for _, m := range members {
-			took, on := m.committedAfter(after)
-			if slowest = max(slowest, took); !on {
+			took, committed := m.committedAfter(after)
+			if slowest = max(slowest, took); !committed {
 				return 0, false
 			}
 		}
@@ -97,15 +98,15 @@ func TestCoordinatorKilled(t *testing.T) {
 		if _, err := c.AwaitInSync(deadline(t, time.Minute), observer, "t", "__consumer_offsets"); err != nil {
 			t.Fatal(err)
 		}
-		quiet := time.Now()
-		until(t, "all members commit", func() bool { _, ok := all(quiet); return ok })
+		beforeKill := time.Now()
+		until(t, "all members commit", func() bool { _, ok := allCommittedAfter(beforeKill); return ok })
 		coordinator := c.Node(coordinatorOf(t, observer, "g"))
 		coordinator.End()
 		killed := time.Now()
 		served := make(chan string, 1)
 		go func() { served <- timeUntilServed(t.Context(), c, coordinator, killed) }()
 		took := time.Duration(0)
-		until(t, "all members commit again", func() (ok bool) { took, ok = all(killed); return ok })
+		until(t, "all members commit again", func() (ok bool) { took, ok = allCommittedAfter(killed); return ok })
 		t.Logf("%s, the coordinator, was killed: the group was served after %s", coordinator.Name, <-served)
 		wantWithin(t, "until all members had committed again", took, sessionTimeout+3*time.Second)
 		if err := coordinator.Again(); err != nil {

@@ -25,8 +25,9 @@ func testCloseDuringJoin(t *testing.T, address string) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(i)*500*time.Microsecond)
 		_, err = g.Poll(ctx)
 		cancel()
-		if closing := g.Close(deadline(t, time.Minute)); closing != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatal(err, closing)
+		if closeErr := g.Close(deadline(t, time.Minute)); closeErr != nil ||
+			err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err, closeErr)
 		}
 	}
 	m := joinGroup(t, address, cfg)
@@ -40,19 +41,19 @@ func testMemberCrash(t *testing.T, address string) {
 	topic := createFilledTopic(t, address, "crash", 4, 40)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 6 * time.Second,
 		AutoCommit: time.Hour}
-	crashes := newClientlibClient(t, address)
-	first := joinGroupWithClient(t, crashes, cfg)
+	crashingClient := newClientlibClient(t, address)
+	first := joinGroupWithClient(t, crashingClient, cfg)
 	until(t, "all is read", func() bool { return len(first.values()) == 40 })
 	second := joinGroup(t, address, cfg)
 	until(t, "both have half", func() bool { return len(first.g.Assignment()) == 2 && len(second.g.Assignment()) == 2 })
 	first.cancel()
 	<-first.stopped
-	crashes.Close()
-	filled := append(second.values(), first.values()...)
+	crashingClient.Close()
+	readBeforeCrash := append(second.values(), first.values()...)
 	until(t, "the other has all", func() bool { return len(second.g.Assignment()) == 4 })
 	second.leave()
-	if again := second.values(); len(filled) != 40 || len(again) != 0 {
-		t.Errorf("read %d of 40 records, and reread %v although all were committed", len(filled), again)
+	if again := second.values(); len(readBeforeCrash) != 40 || len(again) != 0 {
+		t.Errorf("read %d of 40 records, and reread %v although all were committed", len(readBeforeCrash), again)
 	}
 }
 

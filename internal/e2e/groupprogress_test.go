@@ -13,10 +13,10 @@ import (
 
 // startStuckGroup creates a group that waits for its first member to rejoin after a second member has joined. It
 // returns the first member's ID. It uses the request versions of Kafka 2.1, in which one JoinGroup is enough.
-func startStuckGroup(t *testing.T, at string) (first string) {
+func startStuckGroup(t *testing.T, address string) (first string) {
 	t.Helper()
-	joining := func(client string) *kgo.Client {
-		c, err := kgo.NewClient(kgo.SeedBrokers(at), kgo.ClientID(client), kgo.MaxVersions(kversion.V2_1_0()))
+	newClient := func(client string) *kgo.Client {
+		c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID(client), kgo.MaxVersions(kversion.V2_1_0()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,17 +27,17 @@ func startStuckGroup(t *testing.T, at string) (first string) {
 	q.Group, q.ProtocolType, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = "restless", "consumer", 60_000, 60_000
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"t"}}
 	q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
-	r, err := q.RequestWith(t.Context(), joining("slow"))
+	r, err := q.RequestWith(t.Context(), newClient("slow"))
 	if err != nil || r.ErrorCode != 0 {
 		t.Fatal(err, r)
 	}
-	second := joining("eager")
+	second := newClient("eager")
 	go func() { _, _ = q.RequestWith(t.Context(), second) }() // blocks while the group waits for the first member
 	return r.MemberID
 }
 
-// awaitJoining waits until the second member has started the rebalance.
-func awaitJoining(t *testing.T, c *kgo.Client) kadm.DescribedGroup {
+// awaitRebalance waits until the second member has started the rebalance.
+func awaitRebalance(t *testing.T, c *kgo.Client) kadm.DescribedGroup {
 	t.Helper()
 	var g kadm.DescribedGroup
 	until(t, "the group is in a rebalance", func() bool {
@@ -58,7 +58,8 @@ func TestGroupProgress(t *testing.T) {
 	n := start(t, "group.initial.rebalance.delay.ms=0")
 	c := client(t, n)
 	first := startStuckGroup(t, n.address)
-	if g := awaitJoining(t, c); g.Err != nil || len(g.Members) != 2 || g.Members[0].ClientID == g.Members[1].ClientID {
+	if g := awaitRebalance(t, c); g.Err != nil || len(g.Members) != 2 ||
+		g.Members[0].ClientID == g.Members[1].ClientID {
 		t.Errorf("franz-go got %+v", g)
 	}
 	path, err := binary()
@@ -84,7 +85,7 @@ func TestOutsideGroupProgress(t *testing.T) {
 	tool := javaTool(t, "consumer.group.ConsumerGroupCommand")
 	n := start(t, "group.initial.rebalance.delay.ms=0")
 	first := startStuckGroup(t, n.address)
-	awaitJoining(t, client(t, n))
+	awaitRebalance(t, client(t, n))
 	for flag, want := range map[string]string{"--state": "PreparingRebalance", "--members": first} { // any order
 		output, err := tool.command(t, "--bootstrap-server", n.address, "--describe", "--group", "restless",
 			flag).CombinedOutput()

@@ -15,15 +15,15 @@ import (
 // TestGroupsOutliveCoordinators kills a group's coordinator three times while members of several client libraries
 // consume. All must continue, and no acknowledged commit may be lost.
 func TestGroupsOutliveCoordinators(t *testing.T) {
-	outliveCoordinators(t, "franz-go", "sarama", "franz-go")
+	testCoordinatorFailovers(t, "franz-go", "sarama", "franz-go")
 }
 
 func TestOutsideGroupsOutliveCoordinators(t *testing.T) {
 	need.Long(t)
-	outliveCoordinators(t, "java", "kafka-python", "confluent-kafka-go")
+	testCoordinatorFailovers(t, "java", "kafka-python", "confluent-kafka-go")
 }
 
-func outliveCoordinators(t *testing.T, clients ...string) {
+func testCoordinatorFailovers(t *testing.T, clients ...string) {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -50,7 +50,7 @@ func outliveCoordinators(t *testing.T, clients ...string) {
 	const topic, group = "shared", "readers"
 	createWhole(t, c, observer, topic)
 	stopWriting := startWriting(t, c.Bootstrap(), topic, partitions)
-	g := newMembership(t, c.Bootstrap(), topic, group)
+	g := newGroupChecker(t, c.Bootstrap(), topic, group)
 	for _, client := range clients {
 		g.join(client)
 	}

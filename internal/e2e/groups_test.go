@@ -46,11 +46,11 @@ func startGroupKafka(t *testing.T, topic string) (address string, c *kgo.Client,
 func testMemberFailures(t *testing.T, first, second, third string, options ...string) {
 	t.Helper()
 	n, stopWriting := startGroupNode(t, "shared")
-	g := newMembership(t, []string{n.address}, "shared", "readers")
+	g := newGroupChecker(t, []string{n.address}, "shared", "readers")
 	a, b, c := g.join(first, options...), g.join(second, options...), g.join(third, options...)
 	g.awaitReads(a, b, c)
 	if slices.Contains(options, "protocol=consumer") {
-		g.checkNextGen(client(t, n))
+		g.checkConsumerProtocol(client(t, n))
 	}
 	a.kill()
 	g.suspend(b)
@@ -115,7 +115,7 @@ func checkCooperativeAt(
 	t *testing.T, address string, c *kgo.Client, stopWriting func(), library string, options ...string,
 ) {
 	t.Helper()
-	g := newMembership(t, []string{address}, "shared", "cooperative")
+	g := newGroupChecker(t, []string{address}, "shared", "cooperative")
 	a := g.join(library, options...)
 	g.awaitAllPartitions(groupPartitions, a)
 	g.resetMemberPauses(a)
@@ -126,7 +126,7 @@ func checkCooperativeAt(
 		t.Errorf("the first member's events are %v, the second's %v", a.events, b.events)
 	}
 	g.until("the second reads all that it was given", func() bool { return len(b.last) == groupPartitions/2 })
-	kept := g.keptBy(a, b)
+	kept := g.partitionsKeptBy(a, b)
 	b.kill()
 	g.awaitAllPartitions(groupPartitions, a)
 	g.mu.Lock()
@@ -151,7 +151,7 @@ func TestOutsideGroupsStatic(t *testing.T) {
 func checkStaticRejoin(t *testing.T, library string) {
 	t.Helper()
 	n, stopWriting := startGroupNode(t, "shared")
-	g := newMembership(t, []string{n.address}, "shared", "static")
+	g := newGroupChecker(t, []string{n.address}, "shared", "static")
 	a, b := g.join(library, "instance=a"), g.join(library, "instance=b")
 	g.awaitReads(a, b)
 	g.until("each has its half",

@@ -11,20 +11,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timed makes tests fail if they exceed their time limits. By default they only log the times, because the machine may
-// be busy.
-var timed = flag.Bool("timed", false, "fail tests that exceed their time limits; use only on an idle machine")
+// enforceTimeLimits makes tests fail if they exceed their time limits. By default they only log the times, because the
+// machine may be busy.
+var enforceTimeLimits = flag.Bool("timed", false,
+	"fail tests that exceed their time limits; use only on an idle machine")
 
 func wantWithin(t *testing.T, what string, took, limit time.Duration) {
 	t.Helper()
 	t.Logf("%s: %.1f ms, limit %v", what, float64(took.Microseconds())/1000, limit)
-	if *timed && took > limit {
+	if *enforceTimeLimits && took > limit {
 		t.Errorf("%s took %v, limit %v", what, took, limit)
 	}
 }
 
-// joinAlone joins a new group as its only member, and returns the time from the first JoinGroup to the assignment.
-func joinAlone(t *testing.T, c *kgo.Client, group string) time.Duration {
+// timeSingleMemberJoin joins a new group as its only member, and returns the time from the first JoinGroup to the
+// assignment.
+func timeSingleMemberJoin(t *testing.T, c *kgo.Client, group string) time.Duration {
 	t.Helper()
 	protocol, name := "consumer", "range"
 	q := kmsg.NewPtrJoinGroupRequest()
@@ -66,10 +68,11 @@ func TestLoneMember(t *testing.T) {
 			k := client(t, start(t, c.set...))
 			createTopic(t, k, "t", 1)
 			coordinatorOf(t, k, "first") // creates __consumer_offsets
-			t.Logf("the very first member, while __consumer_offsets is being created: %v", joinAlone(t, k, "first"))
+			t.Logf("the very first member, while __consumer_offsets is being created: %v",
+				timeSingleMemberJoin(t, k, "first"))
 			slowest := time.Duration(0)
 			for i := range 5 {
-				took := joinAlone(t, k, fmt.Sprint("group-", i))
+				took := timeSingleMemberJoin(t, k, fmt.Sprint("group-", i))
 				if slowest = max(slowest, took); took < c.least {
 					t.Errorf("a group formed after only %v", took)
 				}

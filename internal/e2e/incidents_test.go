@@ -32,7 +32,7 @@ import (
 // flight recordings (their logs of recent inputs). Set INCIDENTS=DIR to keep the recordings, the explanations and the
 // HTML pages.
 
-// incident is a cluster with flight recorders, and the clients for one test.
+// incident is the fixture of one test: a cluster whose nodes have flight recorders, and its clients.
 type incident struct {
 	*testing.T
 	*brokers.Cluster
@@ -212,7 +212,7 @@ func TestIncidentDiskFull(t *testing.T) {
 	in := startIncident(t, places,
 		map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
 	in.must(in.create("orders", []int32{1, 2, 3}))
-	in.must(in.create("carts", []int32{2})) // no other replica can take over
+	in.must(in.create("carts", []int32{2})) // this topic has no other replica that could become leader
 	_, err := in.AwaitInSync(in.ctx, clientOf(t, in.Bootstrap()), "orders", "carts")
 	in.must(err)
 	acked := in.startProducer(1000)
@@ -220,7 +220,7 @@ func TestIncidentDiskFull(t *testing.T) {
 	in.must(unix.Statfs(disk, &free))
 	in.must(os.WriteFile(filepath.Join(disk, "somebody's dump"), make([]byte, int64(free.Bavail)*free.Bsize-8<<20), 0o644))
 	in.awaitLog(2, "disk-full")
-	in.awaitAcks(acked) // without node 2
+	in.awaitAcks(acked) // writes continue without node 2
 	carts := clientOf(t, in.Bootstrap(), kgo.ClientID("carts"), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
 	if err := carts.ProduceSync(in.ctx, &kgo.Record{Topic: "carts", Value: make([]byte, 1000)}).FirstErr(); err == nil {
 		t.Fatal("a full disk accepted a write")
@@ -251,12 +251,12 @@ func TestIncidentSlowMember(t *testing.T) {
 		map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "0"})
 	in.createOrders(2, nil)
 	in.startProducer(100)
-	var parts [2]atomic.Int32
+	var partitionCounts [2]atomic.Int32
 	var frozen sync.RWMutex // simulates a long garbage collection pause
 	for i, name := range []string{"billing-1", "billing-2"} {
 		count := func(sign int32) func(context.Context, *kgo.Client, map[string][]int32) {
 			return func(_ context.Context, _ *kgo.Client, m map[string][]int32) {
-				parts[i].Add(sign * int32(len(m["orders"])))
+				partitionCounts[i].Add(sign * int32(len(m["orders"])))
 			}
 		}
 		cl := clientOf(t, in.Bootstrap(), kgo.ClientID(name), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
@@ -274,12 +274,12 @@ func TestIncidentSlowMember(t *testing.T) {
 			}
 		}()
 	}
-	shared := func() bool { return parts[0].Load() == 1 && parts[1].Load() == 1 }
-	until(t, "each has a partition", shared)
+	evenlyAssigned := func() bool { return partitionCounts[0].Load() == 1 && partitionCounts[1].Load() == 1 }
+	until(t, "each has a partition", evenlyAssigned)
 	frozen.Lock()
-	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
+	until(t, "the first has both", func() bool { return partitionCounts[0].Load() == 2 })
 	frozen.Unlock()
-	until(t, "the second is back", shared)
+	until(t, "the second is back", evenlyAssigned)
 	in.expectExplanation(in.saveRecordings(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`,
 		`removes member "billing-2"`,
 		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from member "billing-2"`,
@@ -373,11 +373,13 @@ func TestIncidentNetworkPartition(t *testing.T) {
 	network.isolatedNode.Store(0)
 	_, err = in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
-	files, cut := in.saveRecordings(), fmt.Sprint("node ", isolated)
-	in.expectExplanation(files, "orders-0 slow", "to acknowledge a batch", cut+" was in the ISR when the batch arrived",
+	files, isolatedName := in.saveRecordings(), fmt.Sprint("node ", isolated)
+	in.expectExplanation(files, "orders-0 slow", "to acknowledge a batch",
+		isolatedName+" was in the ISR when the batch arrived",
 		"no response from",
 		"the network between", "both nodes were running")
-	in.expectExplanation(files, "orders-0 isr", cut+" leaves the ISR", "fences "+cut, "no response from",
+	in.expectExplanation(files, "orders-0 isr", isolatedName+" leaves the ISR", "fences "+isolatedName,
+		"no response from",
 		"the network between")
 	in.checkGuarantees(files)
 }
@@ -393,8 +395,8 @@ func TestIncidentPowerLoss(t *testing.T) {
 	dir := mountInTempDir(t, "truncate -s 300m image; mkfs.ext4 -q image; mount -o loop image disk")
 	places, ring := brokers.Loopback(1, filepath.Join(dir, "disk")), t.TempDir()
 	in := startIncident(t, places, map[string]string{"recorder.path": ring})
-	never := "1000000000"
-	in.createOrders(1, map[string]*string{"flush.messages": &never})
+	neverFlush := "1000000000"
+	in.createOrders(1, map[string]*string{"flush.messages": &neverFlush})
 	shop := clientOf(t, in.Bootstrap(), kgo.ClientID("shop"))
 	for range 50 {
 		in.must(shop.ProduceSync(in.ctx, &kgo.Record{Topic: "orders", Value: []byte("a book")}).FirstErr())

@@ -24,9 +24,9 @@ type finding struct {
 	Found, Do string
 }
 
-// TestOutsideJoinKafka runs odradek doctor --join against Apache Kafka with Kafka's own configuration. A new cluster
-// must have no obstacles, and features that are only finalized must be reported. A partition count of
-// __consumer_offsets that differs from the configuration must be detected.
+// TestOutsideJoinKafka runs odradek doctor --join against Apache Kafka, with Kafka's own configuration file. For a new
+// cluster, the command must report no problems, and it must list the finalized feature versions. It must also detect
+// that the partition count of __consumer_offsets differs from the configured one.
 func TestOutsideJoinKafka(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -48,8 +48,8 @@ func TestOutsideJoinKafka(t *testing.T) {
 			args = append(args, "--set", s)
 		}
 		out, err := exec.CommandContext(deadline(t, time.Minute), odradek, args...).Output()
-		if ended := new(exec.ExitError); errors.As(err, &ended) {
-			code = ended.ExitCode()
+		if exitErr := new(exec.ExitError); errors.As(err, &exitErr) {
+			code = exitErr.ExitCode()
 		} else if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// ownCommand is the odradek binary.
+// ownCommand returns a program that runs the odradek binary with additional environment variables.
 func ownCommand(t *testing.T, env ...string) *program {
 	path, err := binary()
 	if err != nil {

@@ -14,7 +14,7 @@ func TestMemberBeginsBelowACommit(t *testing.T) {
 		begins    int64
 		wrong     int
 	}{{"kafka-go", 56, 0}, {"kafka-go", 55, 0}, {"kafka-go", 54, 1}, {"java", 56, 0}, {"java", 55, 1}} {
-		g := newMembership(t, nil, "shared", "readers")
+		g := newGroupChecker(t, nil, "shared", "readers")
 		next := &member{client: "kafka-go", last: map[int32]int64{}, lastAt: map[int32]time.Time{}}
 		g.handleLine(&member{client: c.committer}, "committed 0 56")
 		g.handleLine(next, fmt.Sprint("read 0 ", c.begins))

@@ -142,8 +142,8 @@ func consumeWithKafkaGo(r *kafka.Reader) error {
 	}
 }
 
-// ownMember is the member that uses clientlib.
-func ownMember(brokers []string, topic, group string, options []string) error {
+// runClientlibMember runs a group member that uses Odradek's own client library.
+func runClientlibMember(brokers []string, topic, group string, options []string) error {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: strings.Join(brokers, ",")})
 	if err != nil {
 		return err

@@ -34,7 +34,8 @@ import (
 const groupSession = 3 * time.Second
 
 // goMembers are the clients that are Go modules. The test binary runs itself as one of them.
-var goMembers = map[string]func(brokers []string, topic, group string, options []string) error{"franz-go": franzMember, "sarama": saramaMember, "kafka-go": kafkaGoMember, "ours": ownMember}
+var goMembers = map[string]func(brokers []string, topic, group string, options []string) error{"franz-go": franzMember,
+	"sarama": saramaMember, "kafka-go": kafkaGoMember, "ours": runClientlibMember}
 
 func TestMain(m *testing.M) {
 	if client := os.Getenv("INTEROP_MEMBER"); client != "" {
@@ -75,8 +76,8 @@ func memberProgram(t *testing.T, client string) *program {
 	return &program{args: []string{os.Args[0]}, env: []string{"INTEROP_MEMBER=" + client}}
 }
 
-// membership checks the output of all members of a group.
-type membership struct {
+// groupChecker runs the member processes of a consumer group, and checks their output.
+type groupChecker struct {
 	t       *testing.T
 	brokers []string
 	topic   string
@@ -119,13 +120,13 @@ type member struct {
 	lastAt    map[int32]time.Time     // when it was read
 	maxPause  map[int32]time.Duration // the longest gap between two records
 	count     int
-	suspended bool     // it may process prefetched records, whose commits are rejected
+	suspended bool     // the test has suspended it, so it may process prefetched records, whose commits are rejected
 	events    []string // assignment events
 	ended     chan struct{}
 }
 
-func newMembership(t *testing.T, brokers []string, topic, group string) *membership {
-	g := &membership{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{},
+func newGroupChecker(t *testing.T, brokers []string, topic, group string) *groupChecker {
+	g := &groupChecker{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{},
 		read: map[int32]map[int64]bool{}, newest: map[int32]timedOffset{}, committed: map[int32]int64{},
 		committedBy: map[int32]*member{}, attemptedCommits: map[int32]map[int64]bool{},
 		readsBelowCommit: map[readStart]string{}}
@@ -141,7 +142,7 @@ func newMembership(t *testing.T, brokers []string, topic, group string) *members
 }
 
 // join starts a member.
-func (g *membership) join(client string, options ...string) *member {
+func (g *groupChecker) join(client string, options ...string) *member {
 	g.t.Helper()
 	m := &member{client: client, name: fmt.Sprintf("%s %d", client, len(g.members)+1), last: map[int32]int64{},
 		lastAt: map[int32]time.Time{}, maxPause: map[int32]time.Duration{}, ended: make(chan struct{})}
@@ -175,41 +176,41 @@ func (g *membership) join(client string, options ...string) *member {
 
 // handleLine records one line of a member's output, and checks that the member does not start below an acknowledged
 // commit.
-func (g *membership) handleLine(m *member, line string) {
+func (g *groupChecker) handleLine(m *member, line string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var what string
 	var p int32
-	var at int64
-	if n, _ := fmt.Sscan(line, &what, &p, &at); n < 3 {
+	var offset int64
+	if n, _ := fmt.Sscan(line, &what, &p, &offset); n < 3 {
 		m.events = append(m.events, line)
 		return
 	}
 	switch what {
 	case "read":
-		if last, ok := m.last[p]; !ok || at != last+1 {
-			g.starts = append(g.starts, readStart{m.name, p, at})
-			if at < g.committed[p] && !g.committedLate(m, p, at) && !m.suspended {
-				g.readsBelowCommit[readStart{m.name, p, at}] = fmt.Sprintf(
+		if last, ok := m.last[p]; !ok || offset != last+1 {
+			g.starts = append(g.starts, readStart{m.name, p, offset})
+			if offset < g.committed[p] && !g.committedLate(m, p, offset) && !m.suspended {
+				g.readsBelowCommit[readStart{m.name, p, offset}] = fmt.Sprintf(
 					"%s reads partition %d from %d on, and %d was committed",
-					m.name, p, at, g.committed[p])
+					m.name, p, offset, g.committed[p])
 			}
 		}
 		now := time.Now()
-		if was, ok := m.lastAt[p]; ok {
-			m.maxPause[p] = max(m.maxPause[p], now.Sub(was))
+		if previous, ok := m.lastAt[p]; ok {
+			m.maxPause[p] = max(m.maxPause[p], now.Sub(previous))
 		}
-		m.last[p], m.lastAt[p] = at, now
-		if was, ok := g.newest[p]; !ok || at > was.offset {
+		m.last[p], m.lastAt[p] = offset, now
+		if previous, ok := g.newest[p]; !ok || offset > previous.offset {
 			if ok {
-				g.maxPause = max(g.maxPause, now.Sub(was.at))
+				g.maxPause = max(g.maxPause, now.Sub(previous.at))
 			}
-			g.newest[p] = timedOffset{at, now}
+			g.newest[p] = timedOffset{offset, now}
 		}
 		m.count++
-		addToSet(g.read, p, at)
+		addToSet(g.read, p, offset)
 	case "try":
-		addToSet(g.attemptedCommits, p, at)
+		addToSet(g.attemptedCommits, p, offset)
 	case "refused":
 		for b := range g.readsBelowCommit { // any order: independent
 			if b.member == m.name {
@@ -223,24 +224,24 @@ func (g *membership) handleLine(m *member, line string) {
 				delete(g.readsBelowCommit, b)
 			}
 		}
-		if at > g.committed[p] {
-			g.committed[p], g.committedBy[p] = at, m
+		if offset > g.committed[p] {
+			g.committed[p], g.committedBy[p] = offset, m
 		}
 	}
 }
 
 // committedLate reports whether the last commit may have arrived after m fetched its offset. kafka-go commits its
 // current record in the next generation, even if the partition has moved. Apache Kafka accepts that commit too.
-func (g *membership) committedLate(m *member, p int32, at int64) bool {
-	by := g.committedBy[p]
-	return by.client == "kafka-go" && (by == m || at == g.committed[p]-1)
+func (g *groupChecker) committedLate(m *member, p int32, offset int64) bool {
+	committer := g.committedBy[p]
+	return committer.client == "kafka-go" && (committer == m || offset == g.committed[p]-1)
 }
 
-func addToSet(m map[int32]map[int64]bool, p int32, at int64) {
+func addToSet(m map[int32]map[int64]bool, p int32, offset int64) {
 	if m[p] == nil {
 		m[p] = map[int64]bool{}
 	}
-	m[p][at] = true
+	m[p][offset] = true
 }
 
 func (m *member) kill() {
@@ -249,7 +250,7 @@ func (m *member) kill() {
 }
 
 // suspend stops a member until it receives SIGCONT.
-func (g *membership) suspend(m *member) {
+func (g *groupChecker) suspend(m *member) {
 	g.mu.Lock()
 	m.suspended = true
 	g.mu.Unlock()
@@ -259,23 +260,23 @@ func (g *membership) suspend(m *member) {
 func (m *member) signal(s syscall.Signal) { _ = m.cmd.Process.Signal(s) }
 
 // until waits until reached returns true. It holds the mutex during each call.
-func (g *membership) until(what string, reached func() bool) {
+func (g *groupChecker) until(what string, reached func() bool) {
 	g.t.Helper()
-	for late := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+	for giveUpAt := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
 		g.mu.Lock()
 		ok := reached()
 		g.mu.Unlock()
 		if ok {
 			return
 		}
-		if time.Now().After(late) {
+		if time.Now().After(giveUpAt) {
 			g.t.Fatalf("timed out after a minute waiting until %s", what)
 		}
 	}
 }
 
 // awaitReads waits until each of the members has read another record.
-func (g *membership) awaitReads(members ...*member) {
+func (g *groupChecker) awaitReads(members ...*member) {
 	g.t.Helper()
 	g.mu.Lock()
 	var before []int
@@ -289,27 +290,27 @@ func (g *membership) awaitReads(members ...*member) {
 }
 
 // resetPause restarts the measurement of the longest pause.
-func (g *membership) resetPause() {
+func (g *groupChecker) resetPause() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.maxPause = 0
 }
 
-func (g *membership) longestPause() time.Duration {
+func (g *groupChecker) longestPause() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.maxPause
 }
 
 // resetMemberPauses restarts the measurement of one member's pauses.
-func (g *membership) resetMemberPauses(m *member) {
+func (g *groupChecker) resetMemberPauses(m *member) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	clear(m.maxPause)
 }
 
-// keptBy returns the partitions that m has read and other has not.
-func (g *membership) keptBy(m, other *member) (kept []int32) {
+// partitionsKeptBy returns the partitions that m has read and other has not.
+func (g *groupChecker) partitionsKeptBy(m, other *member) (kept []int32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for p := range m.last { // any order: used only for logging
@@ -321,13 +322,13 @@ func (g *membership) keptBy(m, other *member) (kept []int32) {
 }
 
 // awaitAllPartitions waits until the given members have read new records in every partition.
-func (g *membership) awaitAllPartitions(partitions int32, members ...*member) {
+func (g *groupChecker) awaitAllPartitions(partitions int32, members ...*member) {
 	g.t.Helper()
 	g.mu.Lock()
 	before := map[int32]int64{}
 	for _, m := range g.members {
-		for p, at := range m.last {
-			before[p] = max(before[p], at)
+		for p, offset := range m.last {
+			before[p] = max(before[p], offset)
 		}
 	}
 	g.mu.Unlock()
@@ -339,11 +340,11 @@ func (g *membership) awaitAllPartitions(partitions int32, members ...*member) {
 }
 
 // awaitCommits waits until the group's committed offset has advanced in each partition.
-func (g *membership) awaitCommits(partitions int32) {
+func (g *groupChecker) awaitCommits(partitions int32) {
 	g.t.Helper()
 	ctx, before := deadline(g.t, time.Minute), map[int32]int64{}
 	for moved := 0; moved < int(partitions); time.Sleep(20 * time.Millisecond) {
-		// A new client, because an old one keeps trying the dead coordinator.
+		// Use a new client each time, because an existing one keeps trying the dead coordinator.
 		c, err := kgo.NewClient(kgo.SeedBrokers(g.brokers...))
 		if err != nil {
 			g.t.Fatal(err)
@@ -367,8 +368,9 @@ func (g *membership) awaitCommits(partitions int32) {
 	}
 }
 
-// finish waits until all written records are committed, and then checks the whole history.
-func (g *membership) finish(c *kgo.Client, exact bool) {
+// finish waits until the group has committed all written records, and then checks that no record was skipped. If exact
+// is set, it also checks that members started only at offsets that a member had tried to commit.
+func (g *groupChecker) finish(c *kgo.Client, exact bool) {
 	g.t.Helper()
 	ends := listEnds(g.t, c, g.topic)[g.topic]
 	adm, ctx := kadm.NewClient(c), deadline(g.t, time.Minute)
@@ -387,9 +389,9 @@ func (g *membership) finish(c *kgo.Client, exact bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for p, end := range ends { // any order: independent
-		for at := range end.Offset {
-			if !g.read[p][at] {
-				g.problems = append(g.problems, fmt.Sprintf("record %d of partition %d was skipped", at, p))
+		for offset := range end.Offset {
+			if !g.read[p][offset] {
+				g.problems = append(g.problems, fmt.Sprintf("record %d of partition %d was skipped", offset, p))
 				break
 			}
 		}

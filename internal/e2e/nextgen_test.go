@@ -62,8 +62,8 @@ func TestOutsideGroupsPattern(t *testing.T) {
 	testMemberFailures(t, "java", "confluent-kafka", "java", "protocol=consumer", "pattern=^sh.*d$")
 }
 
-// checkNextGen checks that all members use the consumer protocol.
-func (g *membership) checkNextGen(c *kgo.Client) {
+// checkConsumerProtocol checks that all members use the consumer protocol.
+func (g *groupChecker) checkConsumerProtocol(c *kgo.Client) {
 	g.t.Helper()
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = []string{g.group}
@@ -83,17 +83,17 @@ func TestOutsideProtocolChanges(t *testing.T) {
 	need.Long(t)
 	t.Run("odradek", func(t *testing.T) {
 		n, stopWriting := startGroupNode(t, "shared")
-		changesProtocols(t, n.address, client(t, n), stopWriting)
+		testRollingProtocolChange(t, n.address, client(t, n), stopWriting)
 	})
 	t.Run("Apache Kafka", func(t *testing.T) {
 		address, c, stopWriting := startGroupKafka(t, "shared")
-		changesProtocols(t, address, c, stopWriting)
+		testRollingProtocolChange(t, address, c, stopWriting)
 	})
 }
 
-func changesProtocols(t *testing.T, address string, c *kgo.Client, stopWriting func()) {
+func testRollingProtocolChange(t *testing.T, address string, c *kgo.Client, stopWriting func()) {
 	t.Helper()
-	g := newMembership(t, []string{address}, "shared", "rolling")
+	g := newGroupChecker(t, []string{address}, "shared", "rolling")
 	var all []*member
 	for range 5 {
 		all = append(all, g.join("java"))
@@ -101,7 +101,7 @@ func changesProtocols(t *testing.T, address string, c *kgo.Client, stopWriting f
 	g.awaitReads(all...)
 	g.awaitAllPartitions(groupPartitions, all...)
 	g.resetPause()
-	unowned := watchOwners(t, c, "shared", "rolling")
+	stopWatchingOwners := watchOwners(t, c, "shared", "rolling")
 	for _, options := range [][]string{{"protocol=consumer"}, nil} {
 		for i := range all {
 			all[i].kill()
@@ -114,13 +114,13 @@ func changesProtocols(t *testing.T, address string, c *kgo.Client, stopWriting f
 		}
 	}
 	t.Logf("a partition paused for at most %d ms, and had no owner for at most %d ms", g.longestPause().Milliseconds(),
-		unowned().Milliseconds())
+		stopWatchingOwners().Milliseconds())
 	stopWriting()
 	g.finish(c, true)
 }
 
 // protocol returns the group's type from ListGroups.
-func (g *membership) protocol(c *kgo.Client) string {
+func (g *groupChecker) protocol(c *kgo.Client) string {
 	g.t.Helper()
 	req := kmsg.NewPtrListGroupsRequest()
 	resp, err := req.RequestWith(g.t.Context(), c)

@@ -24,8 +24,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// tokenLife is short, so that a test sees several tokens expire.
-const tokenLife = 6 * time.Second
+// tokenLifetime is short, so that a test sees several tokens expire.
+const tokenLifetime = 6 * time.Second
 
 func startProvider(t *testing.T, life time.Duration) *idp.Provider {
 	t.Helper()
@@ -90,7 +90,7 @@ type writer struct {
 // checkTokenRenewal checks that a client keeps writing while its tokens expire and the provider rotates its key, and is
 // rejected once its account is closed.
 func checkTokenRenewal(t *testing.T, begin func(n *node, p *idp.Provider) writer) {
-	p := startProvider(t, tokenLife)
+	p := startProvider(t, tokenLifetime)
 	n := startOAuthNode(t, p, "1")
 	createTopic(t, client(t, n, franzLogin(p, "admin")), "t", 1)
 	w := begin(n, p)
@@ -98,7 +98,7 @@ func checkTokenRenewal(t *testing.T, begin func(n *node, p *idp.Provider) writer
 	if err := p.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	expired := time.Now().Add(tokenLife) // by then, all tokens signed with the first key have expired
+	expired := time.Now().Add(tokenLifetime) // by then, all tokens signed with the first key have expired
 	until(t, "its tokens have expired", func() bool { return time.Now().After(expired) })
 	before := w.written()
 	until(t, "it writes with a token of the next key", func() bool { return w.written() > before })
@@ -154,7 +154,8 @@ func TestOAuthFranz(t *testing.T) {
 	})
 }
 
-// stdinWriter runs a program that produces the lines of its standard input, and prints rejection when it is rejected.
+// stdinWriter runs a program that produces the lines of its standard input. The program counts as rejected once its
+// output contains the text rejection.
 func stdinWriter(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, rejection string) writer {
 	t.Helper()
 	run := &node{Node: new(testcluster.Node)}
@@ -221,7 +222,7 @@ func TestOAuthBetweenNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, dir := startProvider(t, tokenLife), t.TempDir()
+	p, dir := startProvider(t, tokenLifetime), t.TempDir()
 	set := oauthSettings(p)
 	maps.Copy(set, map[string]string{"inter.broker.listener.name": "PLAINTEXT",
 		"listener.security.protocol.map":       "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
@@ -240,7 +241,7 @@ func TestOAuthBetweenNodes(t *testing.T) {
 		_, err := kadm.NewClient(c).CreateTopic(t.Context(), 1, 3, map[string]*string{"min.insync.replicas": new("3")}, "t")
 		return err == nil
 	})
-	for expired := time.Now().Add(tokenLife + time.Second); time.Now().Before(expired); {
+	for expired := time.Now().Add(tokenLifetime + time.Second); time.Now().Before(expired); {
 		if err := c.ProduceSync(deadline(t, time.Minute), &kgo.Record{Topic: "t"}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}

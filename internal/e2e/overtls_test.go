@@ -56,7 +56,7 @@ func BenchmarkOverTLS(b *testing.B) {
 	pool.AddCert(a.Leaf)
 	client := &tls.Config{RootCAs: pool, ServerName: "localhost"}
 	small, large := tlsBatch(b, 16<<10), tlsBatch(b, 1<<20)
-	for name, exchange := range map[string]func(topic string, partition int32) (frame []byte, moved int){
+	for name, exchange := range map[string]func(topic string, partition int32) (frame []byte, recordBytes int){
 		"produce 16 KB": func(topic string, partition int32) ([]byte, int) {
 			return produceFrame(topic, partition, small), len(small)
 		},
@@ -120,29 +120,29 @@ func fetchFrame(topic string, partition int32) []byte {
 	return wire.AppendRequest(nil, 1, "over-tls", req)
 }
 
-// measureTLSThroughput runs one type of request against a broker, and returns the megabytes of records moved per CPU
-// second of the broker.
+// measureTLSThroughput sends one type of request to a broker repeatedly, and returns the megabytes of records that the
+// broker transfers per second of its CPU time.
 func measureTLSThroughput(
 	b *testing.B, broker *brokers.Broker, client *tls.Config, topic string, batch []byte,
 	exchange func(topic string, partition int32) ([]byte, int),
 ) float64 {
 	b.Helper()
-	setUp, err := tls.Dial("tcp", broker.Address, client)
+	adminConn, err := tls.Dial("tcp", broker.Address, client)
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer setUp.Close()
+	defer adminConn.Close()
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.SetVersion(4)
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = topic, tlsConnections, 1
 	create.Topics, create.TimeoutMillis = append(create.Topics, t), 30_000
-	if _, err := roundTrip(setUp, wire.AppendRequest(nil, 1, "over-tls", create)); err != nil {
+	if _, err := roundTrip(adminConn, wire.AppendRequest(nil, 1, "over-tls", create)); err != nil {
 		b.Fatal(err)
 	}
 	for p := range int32(tlsConnections) { // provides data to fetch, and waits for the partition's leader
 		for {
-			response, err := roundTrip(setUp, produceFrame(topic, p, batch))
+			response, err := roundTrip(adminConn, produceFrame(topic, p, batch))
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -154,19 +154,19 @@ func measureTLSThroughput(
 			time.Sleep(10 * time.Millisecond)
 		}
 	}
-	moved := make([]int, tlsConnections)
-	run := func(length time.Duration) {
-		clear(moved)
+	recordBytes := make([]int, tlsConnections)
+	run := func(duration time.Duration) {
+		clear(recordBytes)
 		var all sync.WaitGroup
-		for p := range moved {
+		for p := range recordBytes {
 			all.Go(func() {
-				frame, each := exchange(topic, int32(p))
-				n, bytes, err := pipeline(broker.Address, client, frame, length)
+				frame, bytesPerRequest := exchange(topic, int32(p))
+				n, bytes, err := pipeline(broker.Address, client, frame, duration)
 				if err != nil {
 					b.Error(err)
 				}
-				if moved[p] = n * each; each == 0 {
-					moved[p] = bytes
+				if recordBytes[p] = n * bytesPerRequest; bytesPerRequest == 0 {
+					recordBytes[p] = bytes
 				}
 			})
 		}
@@ -181,11 +181,11 @@ func measureTLSThroughput(
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.SetVersion(3)
 	remove.TopicNames, remove.TimeoutMillis = []string{topic}, 30_000
-	if _, err := roundTrip(setUp, wire.AppendRequest(nil, 1, "over-tls", remove)); err != nil {
+	if _, err := roundTrip(adminConn, wire.AppendRequest(nil, 1, "over-tls", remove)); err != nil {
 		b.Fatal(err)
 	}
 	sum := 0
-	for _, m := range moved {
+	for _, m := range recordBytes {
 		sum += m
 	}
 	return float64(sum) / 1e6 / spent.Seconds()
@@ -193,7 +193,7 @@ func measureTLSThroughput(
 
 // pipeline sends a request repeatedly, with several in flight.
 func pipeline(
-	address string, client *tls.Config, frame []byte, length time.Duration,
+	address string, client *tls.Config, frame []byte, duration time.Duration,
 ) (responses, bytes int, err error) {
 	conn, err := tls.Dial("tcp", address, client)
 	if err != nil {
@@ -203,7 +203,7 @@ func pipeline(
 	slots, sent := make(chan struct{}, tlsInFlight), make(chan error, 1)
 	go func() {
 		defer close(slots)
-		for end := time.Now().Add(length); time.Now().Before(end); {
+		for end := time.Now().Add(duration); time.Now().Before(end); {
 			slots <- struct{}{}
 			if _, err := conn.Write(frame); err != nil {
 				sent <- err

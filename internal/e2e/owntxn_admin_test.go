@@ -30,14 +30,15 @@ func TestOwnTransactionTools(t *testing.T) {
 }
 
 // txnTool runs odradek txn, and returns its stdout, stderr and exit code.
-func txnTool(t *testing.T, at string, args ...string) (out, stderr string, code int) {
+func txnTool(t *testing.T, address string, args ...string) (out, stderr string, code int) {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var failed strings.Builder
-	cmd := exec.CommandContext(deadline(t, time.Minute), path, append([]string{"txn"}, append(args, "--bootstrap", at)...)...)
+	cmd := exec.CommandContext(deadline(t, time.Minute), path,
+		append([]string{"txn"}, append(args, "--bootstrap", address)...)...)
 	cmd.Stderr = &failed
 	result, err := cmd.Output()
 	var exit *exec.ExitError
@@ -47,66 +48,67 @@ func txnTool(t *testing.T, at string, args ...string) (out, stderr string, code 
 	return strings.TrimRight(string(result), "\n"), failed.String(), cmd.ProcessState.ExitCode()
 }
 
-func openTxnTools(t *testing.T, at string) {
+func openTxnTools(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "open", 2, 0)
-	p := txnProducer(t, at, topic, time.Minute)
+	topic := createFilledTopic(t, address, "open", 2, 0)
+	p := txnProducer(t, address, topic, time.Minute)
 	txn := beginTxn(t, ctx, p)
-	sendIn(t, ctx, txn, topic, 1, "open")
+	produceInTxn(t, ctx, txn, topic, 1, "open")
 	if err := p.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if out, _, _ := txnTool(t, at, "list", "--state", "Ongoing"); !strings.HasPrefix(out, topic+"\tOngoing\t") || !strings.HasSuffix(out, "\t"+topic+"(1)\t1\t-") || strings.Contains(out, "\n") {
+	if out, _, _ := txnTool(t, address, "list", "--state", "Ongoing"); !strings.HasPrefix(out, topic+"\tOngoing\t") ||
+		!strings.HasSuffix(out, "\t"+topic+"(1)\t1\t-") || strings.Contains(out, "\n") {
 		t.Errorf("list: %q", out)
 	}
-	if out, _, _ := txnTool(t, at, "describe", topic); !strings.Contains(out, topic+"(1)\t"+at) {
+	if out, _, _ := txnTool(t, address, "describe", topic); !strings.Contains(out, topic+"(1)\t"+address) {
 		t.Errorf("describe: %q", out)
 	}
-	if out, stderr, code := txnTool(t, at, "abort", topic); code != 0 || out != topic {
+	if out, stderr, code := txnTool(t, address, "abort", topic); code != 0 || out != topic {
 		t.Errorf("abort: %q, %q, exit code %d", out, stderr, code)
 	}
 	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrFenced) {
 		t.Errorf("Commit of an aborted transaction: %v", err)
 	}
-	if _, stderr, code := txnTool(t, at, "abort", topic); code != 1 ||
+	if _, stderr, code := txnTool(t, address, "abort", topic); code != 1 ||
 		!strings.Contains(stderr, "no transaction that can be aborted") {
 		t.Errorf("abort without an open transaction: %q, exit code %d", stderr, code)
 	}
-	if _, stderr, code := txnTool(t, at, "describe", "nobody"); code != 5 ||
+	if _, stderr, code := txnTool(t, address, "describe", "nobody"); code != 5 ||
 		!strings.Contains(stderr, "odradek txn list") {
 		t.Errorf("describe of an unknown ID: %q, exit code %d", stderr, code)
 	}
 }
 
-func hangingTxnTools(t *testing.T, at string) {
+func hangingTxnTools(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "hanging", 1, 3)
-	createHangingTxn(t, ctx, at, topic)
-	if out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic); out != "" {
+	topic := createFilledTopic(t, address, "hanging", 1, 3)
+	createHangingTxn(t, ctx, address, topic)
+	if out, _, _ := txnTool(t, address, "find-hanging", "--topic", topic); out != "" {
 		t.Errorf("a new transaction is reported as hanging: %q", out)
 	}
-	out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic, "--older-than", "0s")
+	out, _, _ := txnTool(t, address, "find-hanging", "--topic", topic, "--older-than", "0s")
 	_, command, found := strings.Cut(out, "odradek txn ")
 	if !found {
 		t.Fatalf("find-hanging: %q", out)
 	}
-	if _, stderr, code := txnTool(t, at, "abort", "--topic", topic, "--partition", "0", "--start-offset",
+	if _, stderr, code := txnTool(t, address, "abort", "--topic", topic, "--partition", "0", "--start-offset",
 		"1"); code != 5 {
 		t.Errorf("abort at a wrong offset: %q, exit code %d", stderr, code)
 	}
-	if out, stderr, code := txnTool(t, at, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
+	if out, stderr, code := txnTool(t, address, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
 		t.Errorf("abort: %q, %q, exit code %d", out, stderr, code)
 	}
-	result, err := newClientlibClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
+	result, err := newClientlibClient(t, address).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
 	if err != nil || slices.ContainsFunc(result, func(p clientlib.ActiveProducer) bool { return p.TxnStart >= 0 }) {
 		t.Errorf("the transaction is still open: %+v, %v", result, err)
 	}
 }
 
 // createHangingTxn writes a record of a transaction that its coordinator does not know of, as a delayed request would.
-func createHangingTxn(t *testing.T, ctx context.Context, at, topic string) {
+func createHangingTxn(t *testing.T, ctx context.Context, address, topic string) {
 	t.Helper()
-	c := newClientlibClient(t, at)
+	c := newClientlibClient(t, address)
 	id := topic
 	init := kmsg.NewPtrInitProducerIDRequest()
 	init.TransactionalID, init.TransactionTimeoutMillis, init.ProducerID, init.ProducerEpoch = &id, 60_000, -1, -1

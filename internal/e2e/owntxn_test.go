@@ -37,24 +37,25 @@ func TestOwnTransactions(t *testing.T) {
 
 // TestOwnTransactionsHere runs the same tests against Odradek.
 func TestOwnTransactionsHere(t *testing.T) {
-	at := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0", "transaction.partition.verification.enable=false").address
-	runTxnTests(t, at)
-	t.Run("open", func(t *testing.T) { openTxnTools(t, at) })
+	address := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0",
+		"transaction.partition.verification.enable=false").address
+	runTxnTests(t, address)
+	t.Run("open", func(t *testing.T) { openTxnTools(t, address) })
 }
 
 // runTxnTests checks the guarantees of clientlib's transactions on any broker.
-func runTxnTests(t *testing.T, at string) {
-	t.Run("all or nothing", func(t *testing.T) { testTxnAtomicity(t, at) })
-	t.Run("fenced", func(t *testing.T) { testTxnFencing(t, at) })
-	t.Run("too late", func(t *testing.T) { testTxnTimeout(t, at) })
-	t.Run("offsets", func(t *testing.T) { testTxnOffsets(t, at) })
-	t.Run("process", func(t *testing.T) { testTxnProcess(t, at) })
+func runTxnTests(t *testing.T, address string) {
+	t.Run("all or nothing", func(t *testing.T) { testTxnAtomicity(t, address) })
+	t.Run("fenced", func(t *testing.T) { testTxnFencing(t, address) })
+	t.Run("too late", func(t *testing.T) { testTxnTimeout(t, address) })
+	t.Run("offsets", func(t *testing.T) { testTxnOffsets(t, address) })
+	t.Run("process", func(t *testing.T) { testTxnProcess(t, address) })
 }
 
-func txnProducer(t *testing.T, at, id string, timeout time.Duration) *clientlib.Producer {
+func txnProducer(t *testing.T, address, id string, timeout time.Duration) *clientlib.Producer {
 	t.Helper()
 	p, err := newClientlibClient(t,
-		at).NewProducer(clientlib.ProducerConfig{TransactionalID: id, TransactionTimeout: timeout})
+		address).NewProducer(clientlib.ProducerConfig{TransactionalID: id, TransactionTimeout: timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +71,7 @@ func beginTxn(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientl
 	return txn
 }
 
-func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string, partition int32, value string) {
+func produceInTxn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string, partition int32, value string) {
 	t.Helper()
 	if err := txn.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(partition), Value: []byte(value)},
 		nil); err != nil {
@@ -79,9 +80,9 @@ func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string,
 }
 
 // wantCommitted reads the committed records of a topic until each partition has exactly the wanted values, in order.
-func wantCommitted(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
+func wantCommitted(t *testing.T, ctx context.Context, address, topic string, want [][]string) {
 	t.Helper()
-	k, err := newClientlibClient(t, at).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
+	k, err := newClientlibClient(t, address).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,10 +106,10 @@ func wantCommitted(t *testing.T, ctx context.Context, at, topic string, want [][
 	}
 }
 
-func testTxnAtomicity(t *testing.T, at string) {
+func testTxnAtomicity(t *testing.T, address string) {
 	ctx := deadline(t, 2*time.Minute)
-	topic := createFilledTopic(t, at, "all", 3, 0)
-	p := txnProducer(t, at, topic, time.Minute)
+	topic := createFilledTopic(t, address, "all", 3, 0)
+	p := txnProducer(t, address, topic, time.Minute)
 	if err := p.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil ||
 		!strings.Contains(err.Error(), "only inside a transaction") {
 		t.Errorf("outside a transaction: %v", err)
@@ -122,7 +123,7 @@ func testTxnAtomicity(t *testing.T, at string) {
 		commit := round%3 != 1
 		for i := range int32(round % 7) {
 			value := fmt.Sprintf("%d-%d", round, i)
-			sendIn(t, ctx, txn, topic, i%3, value)
+			produceInTxn(t, ctx, txn, topic, i%3, value)
 			if commit {
 				want[i%3] = append(want[i%3], value)
 			}
@@ -146,32 +147,32 @@ func testTxnAtomicity(t *testing.T, at string) {
 			t.Error("a finished transaction accepted a record")
 		}
 	}
-	wantCommitted(t, ctx, at, topic, want)
+	wantCommitted(t, ctx, address, topic, want)
 	txn := beginTxn(t, ctx, p)
-	sendIn(t, ctx, txn, topic, 7, "to a partition that is not there")
+	produceInTxn(t, ctx, txn, topic, 7, "to a partition that is not there")
 	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrAborted) {
 		t.Errorf("Commit after a rejected record returned %v", err)
 	}
 	txn = beginTxn(t, ctx, p)
-	sendIn(t, ctx, txn, topic, 0, "last")
+	produceInTxn(t, ctx, txn, topic, 0, "last")
 	if err := txn.Commit(ctx); err != nil {
 		t.Error(err)
 	}
 	want[0] = append(want[0], "last")
-	wantCommitted(t, ctx, at, topic, want)
+	wantCommitted(t, ctx, address, topic, want)
 }
 
-func testTxnFencing(t *testing.T, at string) {
+func testTxnFencing(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "fenced", 1, 0)
-	old, next := txnProducer(t, at, topic, time.Minute), txnProducer(t, at, topic, time.Minute)
+	topic := createFilledTopic(t, address, "fenced", 1, 0)
+	old, next := txnProducer(t, address, topic, time.Minute), txnProducer(t, address, topic, time.Minute)
 	stale := beginTxn(t, ctx, old)
-	sendIn(t, ctx, stale, topic, 0, "of the old one")
+	produceInTxn(t, ctx, stale, topic, 0, "of the old one")
 	if err := old.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
 	txn := beginTxn(t, ctx, next)
-	sendIn(t, ctx, txn, topic, 0, "of the next one")
+	produceInTxn(t, ctx, txn, topic, 0, "of the next one")
 	if err := txn.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -181,15 +182,15 @@ func testTxnFencing(t *testing.T, at string) {
 	if _, err := old.Begin(ctx); !errors.Is(err, clientlib.ErrFenced) {
 		t.Errorf("Begin of the fenced producer: %v", err)
 	}
-	wantCommitted(t, ctx, at, topic, [][]string{{"of the next one"}})
+	wantCommitted(t, ctx, address, topic, [][]string{{"of the next one"}})
 }
 
-func testTxnTimeout(t *testing.T, at string) {
+func testTxnTimeout(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "late", 1, 0)
-	p := txnProducer(t, at, topic, 500*time.Millisecond)
+	topic := createFilledTopic(t, address, "late", 1, 0)
+	p := txnProducer(t, address, topic, 500*time.Millisecond)
 	txn := beginTxn(t, ctx, p)
-	sendIn(t, ctx, txn, topic, 0, "late")
+	produceInTxn(t, ctx, txn, topic, 0, "late")
 	if err := p.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -206,17 +207,18 @@ func testTxnTimeout(t *testing.T, at string) {
 		t.Error("the error does not wrap ErrAborted")
 	}
 	txn = beginTxn(t, ctx, p)
-	sendIn(t, ctx, txn, topic, 0, "in time")
+	produceInTxn(t, ctx, txn, topic, 0, "in time")
 	if err := txn.Commit(ctx); err != nil {
 		t.Error(err)
 	}
-	wantCommitted(t, ctx, at, topic, [][]string{{"in time"}})
+	wantCommitted(t, ctx, address, topic, [][]string{{"in time"}})
 }
 
-func testTxnOffsets(t *testing.T, at string) {
+func testTxnOffsets(t *testing.T, address string) {
 	ctx := deadline(t, time.Minute)
-	topic := createFilledTopic(t, at, "offsets", 1, 10)
-	g, err := newClientlibClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
+	topic := createFilledTopic(t, address, "offsets", 1, 10)
+	g, err := newClientlibClient(t,
+		address).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		t.Fatal(err)
@@ -225,7 +227,7 @@ func testTxnOffsets(t *testing.T, at string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := txnProducer(t, at, topic, time.Minute)
+	p := txnProducer(t, address, topic, time.Minute)
 	wantOffset := func(want int64) {
 		t.Helper()
 		if got, err := g.Committed(ctx); err != nil || len(got) != 1 || got[0].Offset != want {
@@ -261,12 +263,12 @@ func testTxnOffsets(t *testing.T, at string) {
 }
 
 // testTxnProcess copies a topic with two members. One of them fails repeatedly, leaves and rejoins.
-func testTxnProcess(t *testing.T, at string) {
+func testTxnProcess(t *testing.T, address string) {
 	ctx := deadline(t, 2*time.Minute)
 	const partitions, count = 3, 600
-	from, to := createFilledTopic(t, at, "from", partitions, 0), createFilledTopic(t, at, "to", partitions, 0)
+	from, to := createFilledTopic(t, address, "from", partitions, 0), createFilledTopic(t, address, "to", partitions, 0)
 	// Small batches cause many transactions.
-	p, err := newClientlibClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
+	p, err := newClientlibClient(t, address).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -284,7 +286,8 @@ func testTxnProcess(t *testing.T, at string) {
 	for member := range 2 {
 		members.Go(func() {
 			for incarnation := 0; copying.Err() == nil; incarnation++ {
-				if err := copyRecords(copying, at, from, to, member, incarnation); !errors.Is(err, errWork) &&
+				if err := copyRecords(copying, address, from, to, member, incarnation); !errors.Is(err,
+					errProcessingFailed) &&
 					!errors.Is(err, context.Canceled) {
 					t.Errorf("member %d: %v", member, err)
 					return
@@ -292,17 +295,18 @@ func testTxnProcess(t *testing.T, at string) {
 			}
 		})
 	}
-	wantCommitted(t, ctx, at, to, want)
+	wantCommitted(t, ctx, address, to, want)
 	stop()
 	members.Wait()
-	wantCommitted(t, ctx, at, to, want)
+	wantCommitted(t, ctx, address, to, want)
 }
 
-var errWork = errors.New("the work failed")
+var errProcessingFailed = errors.New("the work failed")
 
-// copyRecords runs one incarnation of a member that copies records. It returns the first error of its callback.
-func copyRecords(ctx context.Context, at, from, to string, member, incarnation int) error {
-	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
+// copyRecords runs a group member that copies records, until its callback fails. incarnation counts the member's
+// restarts. It returns the error that ended the member.
+func copyRecords(ctx context.Context, address, from, to string, member, incarnation int) error {
+	c, err := clientlib.New(clientlib.Config{Bootstrap: address})
 	if err != nil {
 		return err
 	}
@@ -325,7 +329,7 @@ func copyRecords(ctx context.Context, at, from, to string, member, incarnation i
 			}
 		}
 		if rounds++; rounds > 1+incarnation && member == 1 {
-			return errWork
+			return errProcessingFailed
 		}
 		return nil
 	})
@@ -335,10 +339,10 @@ func copyRecords(ctx context.Context, at, from, to string, member, incarnation i
 }
 
 // setTransactionVersion downgrades the transaction protocol of a Kafka broker.
-func setTransactionVersion(t *testing.T, at string, version int16) {
+func setTransactionVersion(t *testing.T, address string, version int16) {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
-	c := newClientlibClient(t, at)
+	c := newClientlibClient(t, address)
 	for {
 		f, err := c.Admin().Features(ctx)
 		if err != nil {

@@ -57,14 +57,14 @@ func TestThrottledReaders(t *testing.T) {
 		}
 	}
 	setQuota(t, c, "client-id", "consumer_byte_rate", 10_000)
-	reads := func(name string, read func(t *testing.T)) {
+	testReader := func(name string, read func(t *testing.T)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			read(t)
 			wantThrottled(t, n.admin, name, "fetch")
 		})
 	}
-	reads("kgo", func(t *testing.T) {
+	testReader("kgo", func(t *testing.T) {
 		c, ctx := client(t, n, kgo.ConsumeTopics("t")), deadline(t, time.Minute)
 		for got := 0; got < batches; got += c.PollFetches(ctx).NumRecords() {
 			if ctx.Err() != nil {
@@ -72,7 +72,7 @@ func TestThrottledReaders(t *testing.T) {
 			}
 		}
 	})
-	reads("sarama", func(t *testing.T) {
+	testReader("sarama", func(t *testing.T) {
 		consumer, err := sarama.NewConsumer([]string{n.address}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -85,7 +85,7 @@ func TestThrottledReaders(t *testing.T) {
 		defer p.Close()
 		until(t, "it has all", func() bool { return len(p.Messages()) == batches })
 	})
-	reads("rdkafka", func(t *testing.T) {
+	testReader("rdkafka", func(t *testing.T) {
 		need.Tool(t, "kcat")
 		new(securedNode).run(t, "", "012", &program{args: []string{"kcat"}}, "-b", n.address, "-C", "-t", "t", "-e",
 			"-q", "-f", "%o")

@@ -33,12 +33,13 @@ func TestOutsideJavaRack(t *testing.T) {
 		t.Fatal(err)
 	}
 	voters := regexp.MustCompile(`(?m)^controller\.quorum\.voters=(.*)$`).FindSubmatch(config)
-	near, err := brokers.StartKafka(classpath, second, map[string]string{"process.roles": "broker", "node.id": "2", "controller.quorum.voters": string(voters[1]), "broker.rack": "b",
+	sameRackBroker, err := brokers.StartKafka(classpath, second, map[string]string{"process.roles": "broker",
+		"node.id": "2", "controller.quorum.voters": string(voters[1]), "broker.rack": "b",
 		"replica.selector.class": selector})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer near.End()
+	defer sameRackBroker.End()
 
 	c, err := clientlib.New(clientlib.Config{Bootstrap: leader.Address, Timeout: time.Minute})
 	if err != nil {
@@ -76,7 +77,7 @@ func TestOutsideJavaRack(t *testing.T) {
 	for n := range 5 {
 		roundTripRecord(n)
 	}
-	near.End()
+	sameRackBroker.End()
 	for n := range 5 {
 		roundTripRecord(5 + n)
 	}

@@ -47,9 +47,9 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 		_, err := in.admin.CreateTopic(in.ctx, 3, 3, nil, "orders")
 		return err == nil
 	})
-	secrets := append(markAdministration(in, cl), []byte("MARKED"))
-	markGroups(in, cl)
-	markRecords(in, cl, clientOf(t, in.Bootstrap(), login, kgo.TransactionalID("till"),
+	secrets := append(sendMarkedAdminRequests(in, cl), []byte("MARKED"))
+	sendMarkedGroupRequests(in, cl)
+	produceMarkedRecords(in, cl, clientOf(t, in.Bootstrap(), login, kgo.TransactionalID("till"),
 		kgo.ProducerBatchCompression(kgo.NoCompression())))
 	// The restart loads metadata and groups, and a later chunk of the recording starts with a snapshot of that state.
 	for _, m := range in.Nodes {
@@ -78,7 +78,7 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 	}
 }
 
-func markAdministration(in *incident, cl *kgo.Client) (secrets [][]byte) {
+func sendMarkedAdminRequests(in *incident, cl *kgo.Client) (secrets [][]byte) {
 	salted := bytes.Repeat([]byte("MARKED.."), 4)
 	for _, user := range []string{"MARKEDalice", "MARKEDbob"} {
 		_, err := in.admin.AlterUserSCRAMs(in.ctx, nil, []kadm.UpsertSCRAM{{User: user, Mechanism: kadm.ScramSha256,
@@ -116,7 +116,7 @@ func markAdministration(in *incident, cl *kgo.Client) (secrets [][]byte) {
 	return secrets
 }
 
-func markGroups(in *incident, cl *kgo.Client) {
+func sendMarkedGroupRequests(in *incident, cl *kgo.Client) {
 	subscription := (&kmsg.ConsumerMemberMetadata{Topics: []string{"orders"}, UserData: []byte("MARKED data")}).AppendTo(nil)
 	assignment := (&kmsg.ConsumerMemberAssignment{UserData: []byte("MARKED data")}).AppendTo(nil)
 	opaque := []byte("\x00\x01\x00\x20\x00\x20MARKED of Connect")
@@ -145,7 +145,7 @@ func markGroups(in *incident, cl *kgo.Client) {
 	in.must(in.admin.CommitAllOffsets(in.ctx, "billing", offsets))
 }
 
-func markRecords(in *incident, plain, transactional *kgo.Client) {
+func produceMarkedRecords(in *incident, plain, transactional *kgo.Client) {
 	in.must(transactional.BeginTransaction())
 	for i := range 20 {
 		for _, cl := range []*kgo.Client{plain, transactional} {
@@ -203,8 +203,8 @@ func (in *incident) expectReplaySucceeds(m *brokers.Member) {
 func TestRecordingOutlivesKill(t *testing.T) {
 	t.Parallel()
 	in := startIncident(t, brokers.Loopback(1, t.TempDir()), nil)
-	never := "1000000000"
-	in.createOrders(1, map[string]*string{"flush.messages": &never})
+	neverFlush := "1000000000"
+	in.createOrders(1, map[string]*string{"flush.messages": &neverFlush})
 	cl := clientOf(t, in.Bootstrap(), kgo.ProducerLinger(0), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
 	acknowledged, killed := int64(0), make(chan time.Time, 1)
 	for cl.ProduceSync(in.ctx, &kgo.Record{Topic: "orders"}).FirstErr() == nil {

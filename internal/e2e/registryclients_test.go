@@ -47,7 +47,8 @@ func TestOutsideRegistryJavaScript(t *testing.T) {
 		n.address, url)
 }
 
-// franzCase has an order schema that references an item schema. franz-go has no codecs, so the payload is given.
+// franzCase has an order schema that references an item schema. franz-go has no serializers, so each case includes its
+// encoded payload.
 type franzCase struct {
 	kind                            sr.SchemaType
 	reference, item, order, payload string

@@ -30,30 +30,31 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// securedNode is a node with a SASL listener at the address login, and an mTLS listener at the address certified. Its
-// ACLs let only alice produce.
+// securedNode is a node with a SASL listener and a mutual TLS listener. Its ACLs allow only alice to produce.
 type securedNode struct {
 	*node
-	authority        *testcerts.Authority
-	login, certified string
-	certificate, key string // alice's, in separate files
-	pair             string // alice's certificate and key in one file
-	administrator    string // the path of a client.properties
+	ca                            *testcerts.Authority
+	saslAddress, mutualTLSAddress string
+	certificate, key              string // the paths of alice's certificate and key
+	pair                          string // the path of one file with both
+	adminProperties               string // the path of the administrator's client.properties
 }
 
 const alicesPassword = "in wonder, land="
 
 func startSecured(t *testing.T) *securedNode {
 	a := testcerts.New(t)
-	s := &securedNode{authority: a, login: freeAddress(t), certified: freeAddress(t)}
+	s := &securedNode{ca: a, saslAddress: freeAddress(t), mutualTLSAddress: freeAddress(t)}
 	trusted := a.Path("ca.pem")
-	s.node = start(t, "listeners=SASL_SSL://"+s.login+",SSL://"+s.certified, "ssl.keystore.location="+a.Identity("node"), "ssl.truststore.location="+trusted, "listener.name.ssl.ssl.client.auth=required",
+	s.node = start(t, "listeners=SASL_SSL://"+s.saslAddress+",SSL://"+s.mutualTLSAddress,
+		"ssl.keystore.location="+a.Identity("node"), "ssl.truststore.location="+trusted,
+		"listener.name.ssl.ssl.client.auth=required",
 		"ssl.principal.mapping.rules=RULE:^CN=(.*?),.*$/$1/,DEFAULT", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="admin's" user_admin="admin's" user_alice="`+alicesPassword+`" user_mallory="m";`,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin")
 	k, c := a.PEM(a.Issue(pkix.Name{CommonName: "alice", Organization: []string{"Acme"}}))
 	s.certificate, s.key, s.pair = a.Write("alice.crt", c), a.Write("alice.key", k), a.Write("alice.pem", append(k, c...))
-	s.administrator = s.properties("admin.properties", "PLAIN", "admin", "admin's")
+	s.adminProperties = s.properties("admin.properties", "PLAIN", "admin", "admin's")
 	password := a.Write("password", []byte(alicesPassword))
 	for _, args := range [][]string{{"user", "add", "alice", "--new-password-file", password}, {"topic", "create", "t", "-p", "1"},
 		{"acl", "add", "--allow", "alice", "--producer", "--consumer", "--topic", "t", "--group", "*"}} {
@@ -65,8 +66,10 @@ func startSecured(t *testing.T) *securedNode {
 // properties writes a client.properties for the Java client.
 func (s *securedNode) properties(name, mechanism, user, password string) string {
 	module := map[bool]string{true: "plain.Plain", false: "scram.Scram"}[mechanism == "PLAIN"]
-	return s.authority.Write(name, []byte(fmt.Sprintf("security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=%s\nsasl.mechanism=%s\n"+
-		"sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";\n", s.authority.Path("ca.pem"), mechanism, module, user, password)))
+	return s.ca.Write(name, []byte(fmt.Sprintf("security.protocol=SASL_SSL\nssl.truststore.type=PEM\n"+
+		"ssl.truststore.location=%s\nsasl.mechanism=%s\n"+
+		"sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";\n",
+		s.ca.Path("ca.pem"), mechanism, module, user, password)))
 }
 
 // odradek runs an odradek command as the administrator.
@@ -76,7 +79,8 @@ func (s *securedNode) odradek(t *testing.T, args ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(path, append(args, "--bootstrap", s.login, "--config", s.administrator)...).CombinedOutput()
+	out, err := exec.Command(path,
+		append(args, "--bootstrap", s.saslAddress, "--config", s.adminProperties)...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %v\n%s", args, err, out)
 	}
@@ -127,7 +131,7 @@ func awaitLine(t *testing.T, want string, p *program, args ...string) {
 func TestSecuredClients(t *testing.T) {
 	s := startSecured(t)
 	pool := x509.NewCertPool()
-	pool.AddCert(s.authority.Leaf)
+	pool.AddCert(s.ca.Leaf)
 	pair, err := tls.LoadX509KeyPair(s.certificate, s.key)
 	if err != nil {
 		t.Fatal(err)
@@ -142,24 +146,28 @@ func TestSecuredClients(t *testing.T) {
 	secure := kgo.DialTLSConfig(&tls.Config{RootCAs: pool})
 	for name, how := range map[string]sasl.Mechanism{"PLAIN": plain.Auth{User: "alice", Pass: alicesPassword}.AsMechanism(), "SCRAM-SHA-256": scram.Auth{User: "alice", Pass: alicesPassword}.AsSha256Mechanism(),
 		"SCRAM-SHA-512": scram.Auth{User: "alice", Pass: alicesPassword}.AsSha512Mechanism()} { // any order
-		if err := franz(s.login, secure, kgo.SASL(how)); err != nil {
+		if err := franz(s.saslAddress, secure, kgo.SASL(how)); err != nil {
 			t.Errorf("franz-go with %s: %v", name, err)
 		}
 	}
-	if err := franz(s.certified, kgo.DialTLSConfig(&tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}})); err != nil {
+	if err := franz(s.mutualTLSAddress,
+		kgo.DialTLSConfig(&tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}})); err != nil {
 		t.Errorf("franz-go with a certificate: %v", err)
 	}
-	if err := franz(s.login, secure, kgo.SASL(plain.Auth{User: "mallory", Pass: "m"}.AsMechanism())); err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
+	if err := franz(s.saslAddress, secure, kgo.SASL(plain.Auth{User: "mallory",
+		Pass: "m"}.AsMechanism())); err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
 		t.Errorf("a user without permission got %v", err)
 	}
 	kcat := need.Tool(t, "kcat")
-	ca := "ssl.ca.location=" + s.authority.Path("ca.pem")
+	ca := "ssl.ca.location=" + s.ca.Path("ca.pem")
 	for _, mechanism := range mechanisms {
-		p := &program{args: []string{kcat, "-b", s.login, "-X", "security.protocol=SASL_SSL", "-X", ca, "-X", "sasl.mechanisms=" + mechanism, "-X", "sasl.username=alice", "-X", "sasl.password=" + alicesPassword}}
+		p := &program{args: []string{kcat, "-b", s.saslAddress, "-X", "security.protocol=SASL_SSL", "-X", ca, "-X",
+			"sasl.mechanisms=" + mechanism, "-X", "sasl.username=alice", "-X", "sasl.password=" + alicesPassword}}
 		s.run(t, "kcat "+mechanism+"\n", "", p, "-P", "-t", "t")
 		s.run(t, "", "kcat "+mechanism, p, "-C", "-t", "t", "-o", "beginning", "-e", "-q")
 	}
-	p := &program{args: []string{kcat, "-b", s.certified, "-X", "security.protocol=SSL", "-X", ca, "-X", "ssl.certificate.location=" + s.certificate, "-X", "ssl.key.location=" + s.key}}
+	p := &program{args: []string{kcat, "-b", s.mutualTLSAddress, "-X", "security.protocol=SSL", "-X", ca, "-X",
+		"ssl.certificate.location=" + s.certificate, "-X", "ssl.key.location=" + s.key}}
 	s.run(t, "kcat certified\n", "", p, "-P", "-t", "t")
 	s.run(t, "", "kcat certified", p, "-C", "-t", "t", "-o", "beginning", "-e", "-q")
 }
@@ -167,13 +175,15 @@ func TestSecuredClients(t *testing.T) {
 // This is TestSecuredClients for Apache Kafka's clients and tools, kafka-python and kafkajs.
 func TestOutsideSecured(t *testing.T) {
 	s := startSecured(t)
-	ca := s.authority.Path("ca.pem")
-	certified := s.authority.Write("certified.properties", []byte(fmt.Sprintf("security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=%s\nssl.keystore.type=PEM\nssl.keystore.location=%s\n", ca, s.pair)))
+	ca := s.ca.Path("ca.pem")
+	certified := s.ca.Write("certified.properties", []byte(fmt.Sprintf("security.protocol=SSL\n"+
+		"ssl.truststore.type=PEM\nssl.truststore.location=%s\n"+
+		"ssl.keystore.type=PEM\nssl.keystore.location=%s\n", ca, s.pair)))
 	for _, mechanism := range append(mechanisms, "") {
 		t.Run("java "+mechanism, func(t *testing.T) {
-			address, file := s.certified, certified
+			address, file := s.mutualTLSAddress, certified
 			if mechanism != "" {
-				address, file = s.login, s.properties(mechanism+".properties", mechanism, "alice", alicesPassword)
+				address, file = s.saslAddress, s.properties(mechanism+".properties", mechanism, "alice", alicesPassword)
 			}
 			s.run(t, "java "+mechanism+"\n", "", javaTool(t, "ConsoleProducer"), "--bootstrap-server", address, "--topic", "t", "--command-config", file)
 			awaitLine(t, "java "+mechanism, javaTool(t, "consumer.ConsoleConsumer"), "--bootstrap-server", address,
@@ -189,9 +199,9 @@ func TestOutsideSecured(t *testing.T) {
 		} { // any order: independent
 			t.Run(name+" "+mechanism, func(t *testing.T) {
 				if mechanism == "" {
-					s.run(t, "", name, p(), s.certified, ca, s.certificate, s.key, "t")
+					s.run(t, "", name, p(), s.mutualTLSAddress, ca, s.certificate, s.key, "t")
 				} else {
-					s.run(t, "", name, p(), s.login, ca, mechanism, "alice", alicesPassword, "t")
+					s.run(t, "", name, p(), s.saslAddress, ca, mechanism, "alice", alicesPassword, "t")
 				}
 			})
 		}
@@ -212,7 +222,7 @@ func TestPlantedSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes, err := os.ReadFile(s.authority.Path("node.pem"))
+	nodes, err := os.ReadFile(s.ca.Path("node.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}

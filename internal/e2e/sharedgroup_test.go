@@ -21,13 +21,13 @@ import (
 
 // thirdPartyMember joins a group with a third-party client, and returns a function that leaves the group. The client ID
 // is z, because members are sorted by client ID.
-type thirdPartyMember func(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func())
+type thirdPartyMember func(t *testing.T, address, group string, topics []string, a proto.Assignor) (leave func())
 
-func javaMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+func javaMember(t *testing.T, address, group string, topics []string, a proto.Assignor) (leave func()) {
 	class := map[proto.Assignor]string{proto.AssignRange: "Range", proto.AssignRoundRobin: "RoundRobin",
 		proto.AssignSticky:            "Sticky",
 		proto.AssignCooperativeSticky: "CooperativeSticky"}[a]
-	cmd := brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+	cmd := brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", address,
 		"--group", group,
 		"--include", strings.Join(topics, "|"), "--command-property", "client.id=z", "--command-property",
 		"heartbeat.interval.ms=100",
@@ -36,17 +36,17 @@ func javaMember(t *testing.T, at, group string, topics []string, a proto.Assigno
 	return startProcess(t, cmd)
 }
 
-// groupNextGen joins clientlib's classic member to a KIP-848 group that Apache Kafka's consumer created. This lets a
-// group migrate between the protocols one member at a time.
-func groupNextGen(t *testing.T, at string) {
-	topic := createFilledTopic(t, at, "nextgen", 4, 40)
+// testClassicMemberInConsumerGroup joins clientlib's classic member to a KIP-848 group that Apache Kafka's consumer
+// created. This lets a group migrate between the protocols one member at a time.
+func testClassicMemberInConsumerGroup(t *testing.T, address string) {
+	topic := createFilledTopic(t, address, "nextgen", 4, 40)
 	group := "of-" + topic
 	leave := startProcess(t,
-		brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+		brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", address,
 			"--group", group, "--topic", topic, "--command-property", "group.protocol=consumer", "--command-property",
 			"client.id=z"))
-	admin := newClientlibClient(t, at).Admin()
-	shares := func() (members, partitions int) {
+	admin := newClientlibClient(t, address).Admin()
+	assignments := func() (members, partitions int) {
 		groups, err := admin.DescribeGroups(t.Context(), group)
 		if err != nil || groups[0].Type != "consumer" {
 			return 0, 0
@@ -56,8 +56,9 @@ func groupNextGen(t *testing.T, at string) {
 		}
 		return len(groups[0].Members), partitions
 	}
-	until(t, "theirs has all", func() bool { members, partitions := shares(); return members == 1 && partitions == 4 })
-	m := joinGroup(t, at, clientlib.GroupConfig{ID: group, Topics: []string{topic}})
+	until(t, "theirs has all",
+		func() bool { members, partitions := assignments(); return members == 1 && partitions == 4 })
+	m := joinGroup(t, address, clientlib.GroupConfig{ID: group, Topics: []string{topic}})
 	until(t, "ours has half", func() bool { return len(m.g.Assignment()) == 2 })
 	leave()
 	until(t, "ours has all", func() bool { return len(m.g.Assignment()) == 4 })
@@ -65,12 +66,13 @@ func groupNextGen(t *testing.T, at string) {
 }
 
 // kcatMember joins with librdkafka.
-func kcatMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+func kcatMember(t *testing.T, address, group string, topics []string, a proto.Assignor) (leave func()) {
 	need.Tool(t, "kcat")
 	if a == proto.AssignSticky {
 		t.Skip("librdkafka has no such assignor")
 	}
-	args := []string{"-b", at, "-X", "client.id=z", "-X", "heartbeat.interval.ms=100", "-X", "session.timeout.ms=6000",
+	args := []string{"-b", address, "-X", "client.id=z", "-X", "heartbeat.interval.ms=100", "-X",
+		"session.timeout.ms=6000",
 		"-X", "partition.assignment.strategy=" + a.String(), "-G", group}
 	return startProcess(t, exec.Command("kcat", append(args, topics...)...))
 }
@@ -97,13 +99,13 @@ func startProcess(t *testing.T, cmd *exec.Cmd) (end func()) {
 	}
 }
 
-func franzGroupMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
-	by := map[proto.Assignor]kgo.GroupBalancer{proto.AssignRange: kgo.RangeBalancer(),
+func franzGroupMember(t *testing.T, address, group string, topics []string, a proto.Assignor) (leave func()) {
+	balancer := map[proto.Assignor]kgo.GroupBalancer{proto.AssignRange: kgo.RangeBalancer(),
 		proto.AssignRoundRobin: kgo.RoundRobinBalancer(),
 		proto.AssignSticky:     kgo.StickyBalancer(), proto.AssignCooperativeSticky: kgo.CooperativeStickyBalancer()}[a]
-	c, err := kgo.NewClient(kgo.SeedBrokers(at), kgo.ClientID("z"), kgo.ConsumerGroup(group),
+	c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID("z"), kgo.ConsumerGroup(group),
 		kgo.ConsumeTopics(topics...),
-		kgo.Balancers(by), kgo.HeartbeatInterval(100*time.Millisecond))
+		kgo.Balancers(balancer), kgo.HeartbeatInterval(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,15 +128,16 @@ func franzGroupMember(t *testing.T, at, group string, topics []string, a proto.A
 
 // testMixedClientGroup checks that clientlib and a third-party client work in one group, whichever of them is the group
 // leader.
-func testMixedClientGroup(t *testing.T, at string, join thirdPartyMember) {
-	admin := newClientlibClient(t, at).Admin()
+func testMixedClientGroup(t *testing.T, address string, join thirdPartyMember) {
+	admin := newClientlibClient(t, address).Admin()
 	for a := proto.AssignRange; a <= proto.AssignCooperativeSticky; a++ {
 		t.Run(a.String(), func(t *testing.T) {
-			topics := []string{createFilledTopic(t, at, "shared-a", 5, 5), createFilledTopic(t, at, "shared-b", 3, 3)}
+			topics := []string{createFilledTopic(t, address, "shared-a", 5, 5),
+				createFilledTopic(t, address, "shared-b", 3, 3)}
 			group := "of-" + topics[0]
 			cfg := clientlib.GroupConfig{ID: group, Topics: topics, Assignors: []proto.Assignor{a}}
-			// shares waits until both members have their partitions, and returns the two assignments.
-			shares := func() (ours, theirs []clientlib.TopicPartition) {
+			// assignments waits until both members have their partitions, and returns the partitions of each.
+			assignments := func() (ours, theirs []clientlib.TopicPartition) {
 				until(t, "both have their share", func() bool {
 					ours, theirs = nil, nil
 					groups, err := admin.DescribeGroups(t.Context(), group)
@@ -152,30 +155,30 @@ func testMixedClientGroup(t *testing.T, at string, join thirdPartyMember) {
 				})
 				return ours, theirs
 			}
-			first := joinGroup(t, at, cfg)
+			first := joinGroup(t, address, cfg)
 			until(t, "ours has all", func() bool { return len(first.g.Assignment()) == 8 })
-			leave := join(t, at, group, topics, a)
+			leave := join(t, address, group, topics, a)
 			defer leave()
-			led, _ := shares()
+			asLeader, _ := assignments()
 			first.leave()
 			until(t, "theirs has all", func() bool {
 				groups, err := admin.DescribeGroups(t.Context(), group)
 				return err == nil && groups[0].State == "Stable" && len(groups[0].Members) == 1 &&
 					len(groups[0].Members[0].Assignment) == 8
 			})
-			second := joinGroup(t, at, cfg)
-			followed, _ := shares()
+			second := joinGroup(t, address, cfg)
+			asFollower, _ := assignments()
 			until(t, "clientlib has its assignment",
-				func() bool { return slices.Equal(second.g.Assignment(), followed) })
+				func() bool { return slices.Equal(second.g.Assignment(), asFollower) })
 			second.leave()
 			// These assignors depend only on the set of members.
 			if a == proto.AssignRange || a == proto.AssignRoundRobin {
-				if fmt.Sprint(led) != fmt.Sprint(followed) {
-					t.Errorf("clientlib got %v as the leader, but %v as a follower", led, followed)
+				if fmt.Sprint(asLeader) != fmt.Sprint(asFollower) {
+					t.Errorf("clientlib got %v as the leader, but %v as a follower", asLeader, asFollower)
 				}
-			} else if len(led) != 4 || len(followed) != 4 {
-				t.Errorf("clientlib got %d of 8 partitions as the leader, and %d as a follower", len(led),
-					len(followed))
+			} else if len(asLeader) != 4 || len(asFollower) != 4 {
+				t.Errorf("clientlib got %d of 8 partitions as the leader, and %d as a follower", len(asLeader),
+					len(asFollower))
 			}
 		})
 	}

@@ -19,10 +19,10 @@ import (
 // The test takes about a minute, and scripts/e2e streams-check runs it.
 func TestOutsideStreamsOnce(t *testing.T) {
 	need.Long(t)
-	withBothProtocols(t, countOnce)
+	withBothProtocols(t, testExactlyOnceCounts)
 }
 
-func countOnce(t *testing.T, properties string) {
+func testExactlyOnceCounts(t *testing.T, properties string) {
 	program := javaProgram(t, "JavaOnce")
 	n := start(t, append(fastStreamsGroupSettings(), "group.initial.rebalance.delay.ms=0",
 		"group.min.session.timeout.ms=1000")...)

@@ -17,16 +17,18 @@ import (
 	"odradek/internal/testcluster"
 )
 
-var streamsFor = flag.Duration("streams-for", time.Minute, "how long TestOutsideStreamsCluster kills processes")
+var streamsTestDuration = flag.Duration("streams-for", time.Minute,
+	"how long TestOutsideStreamsCluster kills processes")
 
 // TestOutsideStreamsCluster runs two Kafka Streams instances that count records on a three-node cluster. It alternately
 // kills an instance and a node, each as soon as counting has resumed. Every input record must be counted once.
 func TestOutsideStreamsCluster(t *testing.T) {
 	need.Long(t)
-	withBothProtocols(t, func(t *testing.T, properties string) { countInCluster(t, properties, *streamsFor) })
+	withBothProtocols(t,
+		func(t *testing.T, properties string) { testCountsWithFailures(t, properties, *streamsTestDuration) })
 }
 
-func countInCluster(t *testing.T, properties string, length time.Duration) {
+func testCountsWithFailures(t *testing.T, properties string, duration time.Duration) {
 	program := javaProgram(t, "JavaOnce")
 	path, err := binary()
 	if err != nil {
@@ -82,8 +84,7 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 		}
 	})
 
-	// The producer stays only slightly ahead of the counts. Otherwise the application would soon lag far behind the
-	// faults.
+	// The producer stays only slightly ahead of the counts. Otherwise the application would soon have a large backlog.
 	var counts atomic.Int64
 	stop, written := make(chan struct{}), make(chan int, 1)
 	go func() {
@@ -122,7 +123,7 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 	awaitProgress(deadline(t, 2*time.Minute))
 	longest := time.Duration(0)
 	kills := 0
-	for until := time.Now().Add(length); time.Now().Before(until); kills++ {
+	for until := time.Now().Add(duration); time.Now().Before(until); kills++ {
 		ctx, start := deadline(t, 2*time.Minute), time.Now()
 		if kills%2 == 0 {
 			i := kills / 2 % len(apps)

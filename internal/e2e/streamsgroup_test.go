@@ -101,7 +101,7 @@ func (r *switchableBroker) launch(properties ...string) (io.Writer, *bufio.Reade
 	cmd := r.app.command(r.T, r.node.Address, r.TempDir(),
 		propertiesFile(r.T, append(properties, "group.protocol=streams")...))
 	cmd.Stderr, cmd.Cancel = &r.logs, nil // the instance runs until the end of the test
-	in, _ := cmd.StdinPipe()              // both fail only after Start
+	in, _ := cmd.StdinPipe()              // StdinPipe and StdoutPipe fail only after Start
 	out, _ := cmd.StdoutPipe()
 	r.check(cmd.Start())
 	stop := time.AfterFunc(10*time.Minute, func() { _ = cmd.Process.Kill() })

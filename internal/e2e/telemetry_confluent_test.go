@@ -10,7 +10,7 @@ import (
 
 func TestTelemetryLibrdkafka(t *testing.T) {
 	t.Parallel()
-	n := startSubscribed(t)
+	n := startNodeWithSubscription(t)
 	producer, err := kafka.NewProducer(&kafka.ConfigMap{"bootstrap.servers": n.address, "client.id": "app"})
 	if err == nil {
 		defer producer.Close()

@@ -16,7 +16,7 @@ func awaitPage(t *testing.T, n *node, path, pattern string) {
 	})
 }
 
-func startSubscribed(t *testing.T) *node {
+func startNodeWithSubscription(t *testing.T) *node {
 	n := start(t)
 	cli := ownCommand(t, "ODRADEK_BOOTSTRAP="+n.address)
 	cli.expect(t, "topic create t", "", 0, "")
@@ -26,7 +26,7 @@ func startSubscribed(t *testing.T) *node {
 
 func TestOutsideTelemetry(t *testing.T) {
 	t.Parallel()
-	n := startSubscribed(t)
+	n := startNodeWithSubscription(t)
 	producer := javaTool(t, "ConsoleProducer").command(t, "--topic", "t", "--bootstrap-server", n.address,
 		"--command-property", "client.id=app")
 	input, err := producer.StdinPipe()

@@ -33,9 +33,10 @@ func TestTransactions(t *testing.T) {
 	copyExactlyOnce(t, []string{n.address}, 2, func(int) {})
 }
 
-// TestTransactionsOnThreeNodes does the same on three nodes, and kills the transaction coordinator.
+// TestTransactionsOnThreeNodes runs the checks of TestTransactions on three nodes, and kills the transaction
+// coordinator.
 func TestTransactionsOnThreeNodes(t *testing.T) {
-	c, observer := startThree(t)
+	c, observer := startThreeNodeCluster(t)
 	createWhole(t, c, observer, "in")
 	createWhole(t, c, observer, "out")
 	createWhole(t, c, observer, "numbers")
@@ -112,16 +113,16 @@ func TestTransactionsAcrossAnUpgrade(t *testing.T) {
 		}
 		newer := client(t, n, kgo.TransactionalID(fmt.Sprint("of level ", level)), kgo.ProducerLinger(0))
 		for round := range 4 {
-			for who, w := range []*kgo.Client{writer, newer} {
+			for clientIndex, w := range []*kgo.Client{writer, newer} {
 				if err := w.BeginTransaction(); err != nil {
 					t.Fatal(err)
 				}
-				value := fmt.Sprint(i, round, who)
+				value := fmt.Sprint(i, round, clientIndex)
 				if err := w.ProduceSync(ctx, &kgo.Record{Topic: "in", Value: []byte(value)}).FirstErr(); err != nil {
-					t.Fatalf("level %d, client %d: %v", level, who, err)
+					t.Fatalf("level %d, client %d: %v", level, clientIndex, err)
 				}
 				if err := w.EndTransaction(ctx, kgo.TransactionEndTry(round%2 == 0)); err != nil {
-					t.Fatalf("level %d, client %d, EndTransaction: %v", level, who, err)
+					t.Fatalf("level %d, client %d, EndTransaction: %v", level, clientIndex, err)
 				}
 				if round%2 == 0 {
 					want[value]++
@@ -146,7 +147,7 @@ func TestOutsideJavaTransactions(t *testing.T) {
 	}, n.address)
 }
 
-func startThree(t *testing.T) (*brokers.Cluster, *kgo.Client) {
+func startThreeNodeCluster(t *testing.T) (*brokers.Cluster, *kgo.Client) {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -190,26 +191,26 @@ func checkTransactions(t *testing.T, bootstrap []string) {
 	ctx := deadline(t, time.Minute)
 	want := map[string]int{}
 	var old *kgo.Client
-	for who := range 2 {
+	for clientIndex := range 2 {
 		c := clientOf(t, bootstrap, kgo.TransactionalID("transacts"), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
 		for i := range 9 {
 			if err := c.BeginTransaction(); err != nil {
 				t.Fatal(err)
 			}
 			for p := range int32(3) {
-				value := fmt.Sprint(who, i, p)
+				value := fmt.Sprint(clientIndex, i, p)
 				if err := c.ProduceSync(ctx, &kgo.Record{Topic: "in", Partition: p, Value: []byte(value)}).FirstErr(); err != nil {
-					t.Fatalf("client %d, transaction %d: %v", who, i, err)
+					t.Fatalf("client %d, transaction %d: %v", clientIndex, i, err)
 				}
 				if i%3 != 2 {
 					want[value]++
 				}
 			}
 			if err := c.EndTransaction(ctx, kgo.TransactionEndTry(i%3 != 2)); err != nil {
-				t.Fatalf("client %d, ending transaction %d: %v", who, i, err)
+				t.Fatalf("client %d, ending transaction %d: %v", clientIndex, i, err)
 			}
 		}
-		if who == 0 {
+		if clientIndex == 0 {
 			old = c
 		}
 	}
@@ -252,8 +253,8 @@ func wantCommittedValues(ctx context.Context, t *testing.T, bootstrap []string, 
 }
 
 // copyExactlyOnce runs group members that consume numbered records, produce each to another topic, and commit the
-// records and the offsets in one transaction. It calls during with the number of records copied so far.
-func copyExactlyOnce(t *testing.T, bootstrap []string, members int, during func(done int)) {
+// records and the offsets in one transaction. It calls onProgress with the number of records copied so far.
+func copyExactlyOnce(t *testing.T, bootstrap []string, members int, onProgress func(done int)) {
 	t.Helper()
 	const records = 600
 	ctx := deadline(t, time.Minute)
@@ -298,7 +299,7 @@ func copyExactlyOnce(t *testing.T, bootstrap []string, members int, during func(
 		select {
 		case n := <-copied:
 			done += n
-			during(done)
+			onProgress(done)
 		case <-ctx.Done():
 			t.Fatalf("%d of %d records were copied", done, records)
 		}

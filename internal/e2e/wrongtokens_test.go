@@ -24,10 +24,10 @@ import (
 
 // tokenCase is an OAuth token and the expected outcome of authenticating with it.
 type tokenCase struct {
-	name, token  string
-	as           string // the authorization ID
-	wantError    string // part of the expected error, or empty if the token is valid
-	kafkaAccepts string // why Odradek rejects the token although Apache Kafka accepts it
+	name, token     string
+	authorizationID string // the authorization ID
+	wantError       string // part of the expected error, or empty if the token is valid
+	kafkaAccepts    string // why Odradek rejects the token although Apache Kafka accepts it
 }
 
 // tokenCases returns valid tokens, and tokens that are each invalid in one way.
@@ -92,7 +92,7 @@ func tokenCases(t *testing.T, p *idp.Provider) []tokenCase {
 		{name: "no issuer", token: with(claims{"iss": nil}), wantError: "issuer does not match"},
 		{name: "no subject", token: with(claims{"sub": nil}), wantError: "no user name"},
 		{name: "a blank subject", token: with(claims{"sub": " "}), wantError: "no user name"},
-		{name: "acts as another", token: with(nil), as: "admin", wantError: "authorization ID differs"},
+		{name: "acts as another", token: with(nil), authorizationID: "admin", wantError: "authorization ID differs"},
 	}
 }
 
@@ -101,7 +101,8 @@ func authenticateAll(t *testing.T, address string, tokens []tokenCase) []error {
 	errs := make([]error, len(tokens))
 	var all sync.WaitGroup
 	for i, s := range tokens {
-		c := client(t, &node{address: address}, kgo.SASL(oauth.Auth{Zid: s.as, Token: s.token}.AsMechanism()))
+		c := client(t, &node{address: address},
+			kgo.SASL(oauth.Auth{Zid: s.authorizationID, Token: s.token}.AsMechanism()))
 		ctx := deadline(t, time.Minute)
 		all.Go(func() { errs[i] = c.Ping(ctx) })
 	}

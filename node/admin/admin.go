@@ -31,13 +31,13 @@ type Server struct {
 	checks   atomic.Pointer[func() []runtime.Check]
 	waits    atomic.Pointer[func() string] // for what, while the node starts; nil: nobody says
 	console  atomic.Pointer[http.Handler]
-	start    atomic.Pointer[start]    // nil: nobody has said what starts here
-	hosts    atomic.Pointer[[]string] // by which browsers may ask; nil: by any
+	start    atomic.Pointer[startupInfo] // nil: nobody has said what starts here
+	hosts    atomic.Pointer[[]string]    // by which browsers may ask; nil: by any
 
 	strangers atomic.Pointer[authenticator] // nil: everybody may ask for everything
 	visit     atomic.Pointer[func(user, password, host string) error]
 	places    connLimiter
-	ring      ring
+	ring      recordingSource
 
 	certificates  *secure.Certificates // nil: it speaks plain text
 	consoleLogins atomic.Bool          // people log in to the console itself
@@ -76,8 +76,8 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	mux.HandleFunc("/", s.serveConsole)
-	s.http.Handler = s.guarded(s.checkHost(mux))
-	s.http.ReadHeaderTimeout, s.http.IdleTimeout, s.http.ConnState = 10*time.Second, idleMax, s.places.changed
+	s.http.Handler = s.withAuthentication(s.checkHost(mux))
+	s.http.ReadHeaderTimeout, s.http.IdleTimeout, s.http.ConnState = 10*time.Second, idleMax, s.places.trackState
 	go func() {
 		if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			s.ready.Store(false)
@@ -88,7 +88,7 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 
 func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Has("verbose") {
-		s.verbose(w)
+		s.serveVerboseReadiness(w)
 		return
 	}
 	if !s.ready.Load() {

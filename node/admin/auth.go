@@ -18,8 +18,8 @@ import (
 // If the node authenticates its clients, unauthenticated remote clients of the admin listener get only liveness,
 // readiness, and metrics without names. Topics, groups and profiles require a local connection or authentication.
 
-// Guard configures how remote clients must authenticate. If neither Logins nor Token is set, they can read everything
-// except the reason why the node is not ready.
+// Guard configures how remote clients must authenticate. If neither Logins nor Token is set, remote clients can read
+// everything except the reason why the node is not ready.
 type Guard struct {
 	Log    *slog.Logger
 	Logins bool              // accept the credentials of cluster users, once SetAuthenticator has been called
@@ -37,8 +37,8 @@ func (s *Server) Protect(g Guard) {
 // if one is configured.
 func (s *Server) ConsoleHasLogins() { s.consoleLogins.Store(true) }
 
-// public reports whether unauthenticated clients get a response at a path.
-func public(path string) bool {
+// isPublicPath reports whether unauthenticated clients get a response at a path.
+func isPublicPath(path string) bool {
 	return path == "/livez" || path == "/healthz" || path == "/readyz" || path == "/metrics"
 }
 
@@ -51,9 +51,9 @@ func credentials(r *http.Request) (user, secret string, given bool) {
 }
 
 // SetAuthenticator sets the function that verifies a user's credentials.
-func (s *Server) SetAuthenticator(visit func(user, password, host string) error) {
+func (s *Server) SetAuthenticator(verifyCredentials func(user, password, host string) error) {
 	if s != nil {
-		s.visit.Store(&visit)
+		s.visit.Store(&verifyCredentials)
 	}
 }
 
@@ -68,8 +68,8 @@ func (s *authenticator) recordFailure(host, user string, reason error) {
 	s.Log.Warn("login refused at admin.listener", "user", user, "host", host, "reason", reason.Error())
 }
 
-// guarded authenticates remote clients if the listener is protected.
-func (s *Server) guarded(next http.Handler) http.Handler {
+// withAuthentication authenticates remote clients if the listener is protected.
+func (s *Server) withAuthentication(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		auth := s.strangers.Load()
 		path := r.URL.Path
@@ -79,11 +79,11 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		}
 		user, password, given := credentials(r)
 		private := strings.HasPrefix(path, "/metrics/") || strings.HasPrefix(path, "/debug/") ||
-			!public(path) && auth.Token != nil && !s.consoleLogins.Load()
+			!isPublicPath(path) && auth.Token != nil && !s.consoleLogins.Load()
 		switch {
 		case auth == nil:
 			serveReadinessOnly(w, r, next)
-		case !public(path) && !private: // The console authenticates its own users.
+		case !isPublicPath(path) && !private: // The console authenticates its own users.
 			next.ServeHTTP(w, r)
 		case given:
 			if status, reason := s.authenticate(auth, r, user, password); status != http.StatusOK {
@@ -108,20 +108,20 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 
 // authenticate returns http.StatusOK for valid credentials, and otherwise an error status and the reason.
 func (s *Server) authenticate(auth *authenticator, r *http.Request, user, password string) (status int, reason string) {
-	visit := s.visit.Load()
+	verifyCredentials := s.visit.Load()
 	host := access.Host(r.RemoteAddr)
 	switch {
 	case !auth.failures.Allows(host):
 		return http.StatusTooManyRequests, "too many failed authentication attempts; try again in a minute"
 	case auth.Token != nil && auth.Token(password):
 		return http.StatusOK, ""
-	case visit == nil:
+	case verifyCredentials == nil:
 		if auth.Token != nil { // An invalid token counts as a failure even while the node starts.
 			auth.recordFailure(host, user, errors.New("invalid token, or the node has not loaded its users yet"))
 		}
 		return http.StatusServiceUnavailable, "not ready"
 	}
-	if err := (*visit)(user, password, host); err != nil {
+	if err := (*verifyCredentials)(user, password, host); err != nil {
 		auth.recordFailure(host, user, err)
 		if errors.Is(err, runtime.ErrMayNot) {
 			return http.StatusForbidden, err.Error()
@@ -171,8 +171,8 @@ func capture(r *http.Request, next http.Handler) *bufferedResponse {
 // nodeLabels are the labels that describe only the node. A series with any other label, such as topic, is hidden from
 // unauthenticated clients.
 var (
-	label      = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
-	nodeLabels = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener",
+	labelPattern = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
+	nodeLabels   = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener",
 		"node", "protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result"}
 )
 
@@ -182,7 +182,7 @@ func serveAnonymousMetrics(w http.ResponseWriter, r *http.Request, next http.Han
 	w.Header().Set("Content-Type", p.header.Get("Content-Type"))
 	w.WriteHeader(p.status)
 	for line := range bytes.Lines(p.text.Bytes()) {
-		names := label.FindAllSubmatch(line, -1)
+		names := labelPattern.FindAllSubmatch(line, -1)
 		revealing := slices.ContainsFunc(names,
 			func(m [][]byte) bool { return !slices.Contains(nodeLabels, string(m[1])) })
 		if bytes.HasPrefix(line, []byte("#")) || !revealing {

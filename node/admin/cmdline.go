@@ -14,8 +14,8 @@ func cmdline(w http.ResponseWriter, _ *http.Request) {
 	_, _ = w.Write([]byte(strings.Join(withoutValues(os.Args), "\x00")))
 }
 
-// withoutValues redacts the values in a command line, which follow an equals sign or a flag. The key of a key=value
-// argument is kept.
+// withoutValues redacts the values in a command line. A value is the text after an equals sign, or the argument after a
+// flag. The key of a key=value argument is kept.
 func withoutValues(args []string) []string {
 	out := make([]string, 0, len(args))
 	flags := false

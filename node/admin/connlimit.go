@@ -21,7 +21,7 @@ type connLimiter struct {
 	open map[net.Conn]time.Time // when each connection became idle, or zero during a request
 }
 
-func (p *connLimiter) changed(c net.Conn, state http.ConnState) {
+func (p *connLimiter) trackState(c net.Conn, state http.ConnState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch state {

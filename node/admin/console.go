@@ -42,7 +42,7 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 func (s *Server) checkHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hosts := s.hosts.Load()
-		if hosts != nil && !public(r.URL.Path) && !weborigin.Named(r, *hosts) {
+		if hosts != nil && !isPublicPath(r.URL.Path) && !weborigin.Named(r, *hosts) {
 			http.Error(w, "this address accepts only local host names; use localhost or 127.0.0.1, or add the host "+
 				"name to console.hosts on the node", http.StatusMisdirectedRequest)
 			return

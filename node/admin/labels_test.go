@@ -15,7 +15,7 @@ func TestLabelsOfMetrics(t *testing.T) {
 	small, _ := metrics.Handlers(testcluster.InProcess(t, testcluster.Config{}).Node(1).Node)
 	w := httptest.NewRecorder()
 	small.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	found := label.FindAllStringSubmatch(w.Body.String(), -1)
+	found := labelPattern.FindAllStringSubmatch(w.Body.String(), -1)
 	if len(found) == 0 {
 		t.Fatal(w.Body)
 	}

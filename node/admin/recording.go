@@ -12,8 +12,8 @@ import (
 	"odradek/node/weborigin"
 )
 
-// ring gives downloads access to the flight recorder's ring of files.
-type ring struct {
+// recordingSource gives downloads access to the directory with the flight recorder's files.
+type recordingSource struct {
 	dir    atomic.Pointer[string] // nil if the recorder is disabled
 	saving sync.Mutex
 }

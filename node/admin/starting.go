@@ -14,8 +14,8 @@ import (
 	"odradek/node/weborigin"
 )
 
-// start describes a node that is not ready yet.
-type start struct {
+// startupInfo identifies a node that is not ready yet, and records when it started.
+type startupInfo struct {
 	id    record.NodeID
 	since time.Time
 }
@@ -23,12 +23,12 @@ type start struct {
 // Starting records which node is starting, so that the console's address can show what the node is waiting for.
 func (s *Server) Starting(id record.NodeID) {
 	if s != nil {
-		s.start.Store(&start{id: id, since: time.Now()})
+		s.start.Store(&startupInfo{id: id, since: time.Now()})
 	}
 }
 
-// waiting returns what the starting node is waiting for.
-func (s *Server) waiting() string {
+// startupStatus returns what the starting node is waiting for.
+func (s *Server) startupStatus() string {
 	if waitsFor := s.waits.Load(); waitsFor != nil {
 		return (*waitsFor)()
 	}
@@ -101,7 +101,7 @@ func (s *Server) serveStart(w http.ResponseWriter, r *http.Request) {
 	local := weborigin.Loopback(r.RemoteAddr)
 	if known := s.start.Load(); known != nil &&
 		(local && weborigin.Direct(r) && weborigin.Named(r, nil) || !local && s.strangers.Load() == nil) {
-		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, capitalize(s.waiting())
+		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, capitalize(s.startupStatus())
 	}
 	var out bytes.Buffer
 	if err := startTemplate.Execute(&out, page); err != nil {

@@ -22,16 +22,16 @@ func (s *Server) Waits(get func() string) {
 	}
 }
 
-// verbose serves /readyz?verbose with one line per check, in the format of Kubernetes' own servers. The status code is
-// the same as for /readyz, so a probe may use either. An under-replicated partition is listed, but is no reason to take
-// the node out of service.
-func (s *Server) verbose(w http.ResponseWriter) {
+// serveVerboseReadiness serves /readyz?verbose with one line per check, in the format of Kubernetes' own servers. The
+// status code is the same as for /readyz, so a probe may use either. An under-replicated partition is listed, but is no
+// reason to take the node out of service.
+func (s *Server) serveVerboseReadiness(w http.ResponseWriter) {
 	var text strings.Builder
 	status := http.StatusServiceUnavailable
 	check := s.checks.Load()
 	switch {
 	case check == nil:
-		text.WriteString("[-]recovery: " + s.waiting() + "\n")
+		text.WriteString("[-]recovery: " + s.startupStatus() + "\n")
 	case !s.ready.Load():
 		text.WriteString("[-]stopping\n")
 	default:

@@ -73,10 +73,10 @@ func listenAdmin(ctx context.Context, cfg *config.Node, a adminSetup, log *slog.
 
 // warnAdminExposed warns if other machines can reach the admin listener without authentication or TLS, and names the
 // setting that fixes it.
-func warnAdminExposed(log *slog.Logger, adm *admin.Server, guarded, encrypted bool) {
+func warnAdminExposed(log *slog.Logger, adm *admin.Server, authenticated, encrypted bool) {
 	switch {
 	case weborigin.Loopback(adm.Addr().String()):
-	case !guarded:
+	case !authenticated:
 		log.Warn("whoever reaches admin.listener reads all metrics and profiles; /readyz tells other machines yes or "+
 			"no alone", "hint",
 			"set admin.token.file=FILE to require a token; /readyz then gives details to clients that present it")
@@ -88,17 +88,17 @@ func warnAdminExposed(log *slog.Logger, adm *admin.Server, guarded, encrypted bo
 // adminCertificates reads the admin listener's own certificates, or else the node's. It returns nil if the listener
 // does not use TLS.
 func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
-	own := given.Process("admin.ssl.keystore.location")
+	adminKeystore := given.Process("admin.ssl.keystore.location")
 	if given.Process("admin.ssl") != "true" {
-		if own != "" {
+		if adminKeystore != "" {
 			return nil, errors.New("admin.ssl.keystore.location has no effect without admin.ssl=true; set " +
 				"admin.ssl=true or remove the key")
 		}
 		return nil, nil
 	}
 	t, err := security.ReadTLS(func(key string) (value string, ok bool) {
-		if own != "" && strings.HasPrefix(key, "ssl.key") {
-			return own, key == "ssl.keystore.location"
+		if adminKeystore != "" && strings.HasPrefix(key, "ssl.key") {
+			return adminKeystore, key == "ssl.keystore.location"
 		}
 		for _, e := range given.Entries() {
 			if e.Key == key {
@@ -143,12 +143,12 @@ func isToken(path, presented string) bool {
 }
 
 // codeFlow returns the OIDC authorization code flow for console users, or nil if it is not configured.
-func codeFlow(given *settings.Settings, door *runtime.LocalEndpoint) (*oauth.CodeFlow, error) {
+func codeFlow(given *settings.Settings, endpoint *runtime.LocalEndpoint) (*oauth.CodeFlow, error) {
 	id, secret := given.Process("console.oidc.client.id"), ""
 	if id == "" {
 		return nil, nil
 	}
-	if door.Issuer == nil {
+	if endpoint.Issuer == nil {
 		return nil, errors.New("console.oidc.client.id is set, but OAUTHBEARER is not enabled on the client " +
 			"listener; add it to sasl.enabled.mechanisms")
 	}
@@ -158,7 +158,7 @@ func codeFlow(given *settings.Settings, door *runtime.LocalEndpoint) (*oauth.Cod
 			return nil, fmt.Errorf("console.oidc.client.secret.file: %w", err)
 		}
 	}
-	flow, err := oauth.NewCodeFlow(door.Issuer, id, security.Secret(secret), given.Process("console.oidc.scope"))
+	flow, err := oauth.NewCodeFlow(endpoint.Issuer, id, security.Secret(secret), given.Process("console.oidc.scope"))
 	if err != nil {
 		return nil, err
 	}

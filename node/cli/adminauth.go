@@ -21,8 +21,8 @@ func requiresAuth(cfg *config.Node, entries []config.Entry) bool {
 	return cfg.Authorizer
 }
 
-// admit makes the node verify the credentials that its admin listener receives.
-func admit(adm *admin.Server, node *runtime.Node) {
+// setAdminAuthenticator makes the node verify the credentials that its admin listener receives.
+func setAdminAuthenticator(adm *admin.Server, node *runtime.Node) {
 	adm.SetAuthenticator(func(user, password, host string) error {
 		return node.Visit(user, security.Secret(password), host)
 	})

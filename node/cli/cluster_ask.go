@@ -70,7 +70,8 @@ func (c *clusterRun) listen(ctx context.Context) (stop func()) {
 	path, done, err := socketPath(c.data)
 	if err == nil {
 		defer done()
-		// A killed process may have left it. This process holds the lock.
+		// A killed process may have left the socket file behind. Removing it is safe, because this process holds the
+		// lock.
 		_ = os.Remove(filepath.Join(c.data, clusterSocket))
 		var l net.Listener
 		if l, err = net.Listen("unix", path); err == nil {
@@ -118,12 +119,12 @@ func (c *clusterRun) handleControl(req *controlRequest) controlResponse {
 			continue
 		}
 		node := c.nodes[n.ID]
-		runs := node != nil && !node.ended
-		if runs == (req.Do == "start") {
+		running := node != nil && !node.ended
+		if running == (req.Do == "start") {
 			out.Already = append(out.Already, n.ID)
 			continue
 		}
-		if !runs {
+		if !running {
 			if err := c.start(n); err != nil {
 				out.Error = err.Error()
 				return out

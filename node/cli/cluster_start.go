@@ -41,14 +41,14 @@ type clusterArgs struct {
 	cmd   *cobra.Command
 	data  string
 	plan  *plan
-	nodes []int // all nodes if none is named
+	nodes []int // the selected nodes; all nodes if the command line names none
 	named bool
 }
 
 func clusterStart() *cobra.Command {
 	var data string
 	var set []string
-	var within time.Duration
+	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use: "start [NODE...]", Short: "Restart stopped nodes of a local cluster",
 		Long: `Starts the named nodes of a local cluster, or all stopped nodes, with their existing data, IDs and
@@ -62,7 +62,7 @@ stops them when you press Ctrl-C.`,
 	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.Flags().StringArrayVar(&set, "set", nil,
 		"set a broker property on every node, as key=value (repeatable); applies only if the cluster is not running")
-	cmd.Flags().Var(quantity.DurationFlag(&within, time.Minute), "timeout",
+	cmd.Flags().Var(quantity.DurationFlag(&timeout, time.Minute), "timeout",
 		"time to wait for the nodes to become ready")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := parseClusterArgs(cmd, data, args)
@@ -83,7 +83,7 @@ stops them when you press Ctrl-C.`,
 			fmt.Fprintln(cmd.ErrOrStderr(),
 				"--set is ignored, because the cluster is already running with its own settings")
 		}
-		return c.awaitStarted(cmd.Context(), response, within)
+		return c.awaitStarted(cmd.Context(), response, timeout)
 	}
 	return cmd
 }
@@ -179,14 +179,14 @@ func (c *clusterArgs) voters() (n int) {
 }
 
 // awaitStarted waits until the started nodes are ready.
-func (c *clusterArgs) awaitStarted(ctx context.Context, response controlResponse, within time.Duration) error {
+func (c *clusterArgs) awaitStarted(ctx context.Context, response controlResponse, timeout time.Duration) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if len(response.Processes) == 0 && !c.named {
 		c.printf("all nodes are already running")
 	}
 	client := http.Client{Timeout: time.Second}
-	until := time.Now().Add(within)
+	until := time.Now().Add(timeout)
 	for _, n := range c.plan.Nodes {
 		process, started := response.Processes[n.ID]
 		if !started {
@@ -204,8 +204,9 @@ func (c *clusterArgs) awaitStarted(ctx context.Context, response controlResponse
 				return fmt.Errorf("node %d exited during startup; its log is %s, which ends with:\n%s", n.ID, log,
 					tail(log))
 			case time.Now().After(until):
-				return fmt.Errorf("node %d is running, but is not ready after %v: %s", n.ID, within, notReadyReason(ctx,
-					&client, n.Admin))
+				return fmt.Errorf("node %d is running, but is not ready after %v: %s", n.ID, timeout,
+					notReadyReason(ctx,
+						&client, n.Admin))
 			}
 			time.Sleep(readyEvery)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // runCommand runs a command for a local cluster and returns its output.
-func runCommand(t *testing.T, cmd *cobra.Command, args ...string) (said string, err error) {
+func runCommand(t *testing.T, cmd *cobra.Command, args ...string) (printed string, err error) {
 	t.Helper()
 	log := new(output)
 	cmd.SetArgs(args)

@@ -19,13 +19,13 @@ import (
 	"odradek/node/settings"
 )
 
-// findings is the error of odradek doctor when checks fail. Its value is their number.
-type findings int
+// failedChecksError is the error of odradek doctor when checks fail. Its value is their number.
+type failedChecksError int
 
-func (f findings) Error() string { return fmt.Sprintf("failed checks: %d", int(f)) }
+func (f failedChecksError) Error() string { return fmt.Sprintf("failed checks: %d", int(f)) }
 
 // ExitCode returns the code that odradek cluster health uses for an unhealthy cluster.
-func (f findings) ExitCode() int { return 10 }
+func (f failedChecksError) ExitCode() int { return 10 }
 
 // doctorFlags holds the flags of odradek doctor.
 type doctorFlags struct {
@@ -98,8 +98,8 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 // joinTimeout is short because the command is interactive. It is enough for a healthy broker.
 const joinTimeout = 5 * time.Second
 
-// files decides which file configures the node and which the client. With --join and an argument, --config is the
-// client's file, as in other commands that connect to a cluster.
+// files decides which file configures the node and which file configures the client. With --join and a file argument,
+// --config names the client's file, as in other commands that connect to a cluster.
 func (f *doctorFlags) files(cmd *cobra.Command, args []string) error {
 	if f.join == "" {
 		if cmd.Flags().Changed("join") {
@@ -152,7 +152,7 @@ func (f *doctorFlags) check(cmd *cobra.Command) ([]doctor.Finding, error) {
 	}
 	running, err := client.Look(cmd.Context(), f.join)
 	if err != nil {
-		return nil, unreachable{fmt.Errorf("--join %w", err)}
+		return nil, unreachableError{fmt.Errorf("--join %w", err)}
 	}
 	node, err := join.ReadNode(given, f.data, running)
 	if err != nil {
@@ -165,8 +165,8 @@ func (f *doctorFlags) check(cmd *cobra.Command) ([]doctor.Finding, error) {
 	return withRejections(list, f.dryRunJoin(node, running.ID)), nil
 }
 
-// dryRunJoin is dryRun for a node that joins the cluster with an ID. Without --cluster-id it assumes that ID, because
-// the directories finding tells you to pass it.
+// dryRunJoin is dryRun for a node that joins the cluster with the given cluster ID. If --cluster-id is not set, it
+// assumes that ID, because the "directories" finding already recommends that flag.
 func (f *doctorFlags) dryRunJoin(node *join.Node, id string) (errs []error) {
 	f.cluster = cmp.Or(f.cluster, node.Given.ClusterID, id)
 	formatted := slices.ContainsFunc(node.Dirs, func(d join.Dir) bool { return d.Cluster != "" })
@@ -177,13 +177,13 @@ func (f *doctorFlags) dryRunJoin(node *join.Node, id string) (errs []error) {
 	return append(errs, f.dryRun(node.Given, node.Config)...)
 }
 
-// unreachable is the error when the cluster cannot be queried.
-type unreachable struct{ error }
+// unreachableError is the error when the cluster cannot be queried.
+type unreachableError struct{ error }
 
-func (u unreachable) Unwrap() error { return u.error }
+func (u unreachableError) Unwrap() error { return u.error }
 
 // ExitCode returns the same codes as other commands that connect to a cluster.
-func (u unreachable) ExitCode() int {
+func (u unreachableError) ExitCode() int {
 	if errors.Is(u.error, join.ErrLogin) {
 		return 4
 	}
@@ -216,7 +216,7 @@ func report(out io.Writer, list []doctor.Finding, asJSON bool) error {
 		}
 	}
 	if failed > 0 {
-		return findings(failed)
+		return failedChecksError(failed)
 	}
 	return nil
 }

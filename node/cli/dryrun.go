@@ -27,7 +27,7 @@ func (f *serveFlags) dryRun(given *settings.Settings, cfg *config.Node) []error 
 	for i, dir := range dirs {
 		if err := probeDir(dir); err == nil {
 			s.options.FS, s.options.Paths = append(s.options.FS, osfs.New(dir)), append(s.options.Paths, dir)
-		} else if i == 0 { // serve continues without any of the others
+		} else if i == 0 { // serve tolerates the failure of any directory except the first
 			errs = append(errs, fmt.Errorf("log directory %s: %w", dir, err))
 			break
 		}
@@ -64,8 +64,9 @@ func probeDir(dir string) error {
 // firstUnprivilegedPort is the lowest port that any user can bind on most systems.
 const firstUnprivilegedPort = 1024
 
-// probeAddress binds an address and releases it. If the node or its Kafka predecessor may be running, a port that is in
-// use is expected, and the probe leaves it alone where it can.
+// probeAddress binds an address and releases it. If this node, or the Kafka broker that it replaces, may be running,
+// the port is expected to be in use. The probe then binds a free port on the same host instead, unless the configured
+// port is privileged.
 func probeAddress(a listenAddress, mayBeRunning bool) error {
 	if port, err := strconv.ParseUint(a.port, 10, 16); mayBeRunning && err == nil && port >= firstUnprivilegedPort {
 		a.port = "0"
@@ -82,7 +83,7 @@ func probeAddress(a listenAddress, mayBeRunning bool) error {
 	return runtime.ExplainBind(fmt.Errorf("%s: %w", a.name, err))
 }
 
-// withRejections appends a finding for each error that the list does not report yet.
+// withRejections appends a finding for each startup error that the list does not report yet.
 func withRejections(list []doctor.Finding, errs []error) []doctor.Finding {
 	for _, err := range errs {
 		_, cause, _ := strings.Cut(err.Error(), ": ") // other findings name the resource differently

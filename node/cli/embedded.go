@@ -32,11 +32,12 @@ type Services struct {
 	// Proxy starts the HTTP API for records. registry may be nil. If Proxy is nil, the node serves no such API.
 	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, metrics prometheus.Collector,
 		stop func())
-	// Mirrors starts the copiers and rounds of a broker with mirror.sources.dir. It may be nil.
+	// Mirrors starts cluster mirroring on a broker that has mirror.sources.dir. It may be nil.
 	Mirrors func(*runtime.Node, runtime.LocalEndpoint, *slog.Logger) (metrics prometheus.Collector, stop func())
 }
 
-// Pages holds the settings of the embedded console.
+// Pages holds the settings of the embedded web console. Door is the listener of this node through which the console
+// connects to the cluster.
 type Pages struct {
 	Door     runtime.LocalEndpoint
 	ReadOnly bool
@@ -47,8 +48,8 @@ type Pages struct {
 	Log      *slog.Logger               // for the audit events of the console
 }
 
-// attached holds the running embedded services of a node.
-type attached struct {
+// embeddedServices holds the running embedded services of a node.
+type embeddedServices struct {
 	console  string // the URL of the console, if any
 	registry string // the URL of the schema registry, if any
 	proxy    string // the URL of the HTTP API, if any
@@ -58,7 +59,7 @@ type attached struct {
 	guardedRegistry http.Handler // for the console
 }
 
-func (a *attached) stop() {
+func (a *embeddedServices) stop() {
 	for _, stop := range a.stops {
 		stop()
 	}
@@ -67,46 +68,47 @@ func (a *attached) stop() {
 
 // attach connects the admin listener to the node and starts the embedded services. If one fails, it logs the error and
 // the node runs without it.
-func (a *attached) attach(b *Services, node *runtime.Node, adm *admin.Server, given *settings.Settings,
+func (a *embeddedServices) attach(b *Services, node *runtime.Node, adm *admin.Server, given *settings.Settings,
 	cfg *config.Node, log *slog.Logger) {
 	if adm == nil {
 		return
 	}
 	adm.Troubles(node.Troubles)
 	adm.Checks(node.Checks)
-	admit(adm, node)
-	more := append([]prometheus.Collector{troubles{node.Assess}}, a.metrics...)
-	own, ok := node.BrokerEndpoint()
+	setAdminAuthenticator(adm, node)
+	collectors := append([]prometheus.Collector{healthCollector{node.Assess}}, a.metrics...)
+	brokerEndpoint, ok := node.BrokerEndpoint()
 	switch {
 	case b.Groups == nil:
 	case !ok:
 		logMissingLag(cfg, log)
-	case own.Login != nil && own.Login.Provider == nil && own.Login.Kerberos == nil &&
-		errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
+	case brokerEndpoint.Login != nil && brokerEndpoint.Login.Provider == nil && brokerEndpoint.Login.Kerberos == nil &&
+		errors.Is(node.Visit(brokerEndpoint.Login.User, brokerEndpoint.Login.Password, "127.0.0.1"),
 			runtime.ErrVisitor): // the client would retry forever
-		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user", own.Login.User,
+		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user",
+			brokerEndpoint.Login.User,
 			"listener", cfg.InterBroker,
 			"hint", "set the user's current password in sasl.jaas.config, then restart the node")
 	default:
-		groups, stop, err := b.Groups(own)
+		groups, stop, err := b.Groups(brokerEndpoint)
 		if err != nil {
 			log.Warn("the lag of groups is not among the metrics", "reason", err.Error())
 		} else {
-			more, a.stops = append(more, groups), append(a.stops, stop)
+			collectors, a.stops = append(collectors, groups), append(a.stops, stop)
 		}
 	}
 	adm.ClientMetrics(node.Telemetry().Handler())
-	adm.Metrics(metrics.Handlers(node, more...))
+	adm.Metrics(metrics.Handlers(node, collectors...))
 	host, _, _ := net.SplitHostPort(adm.Addr().String())
 	local := weborigin.Loopback(host)
 	if local {
-		adm.Hosts(hosts(given.Process("console.hosts")))
+		adm.Hosts(parseHosts(given.Process("console.hosts")))
 	}
 	if b.Console == nil {
 		return
 	}
-	door, ok := node.UserEndpoint()
-	mode, off := consoleMode(given.Process("console.mode"), local, &door)
+	endpoint, ok := node.UserEndpoint()
+	mode, off := consoleMode(given.Process("console.mode"), local, &endpoint)
 	if !ok {
 		off = "this node is only a controller; open the console on a broker"
 	}
@@ -114,19 +116,20 @@ func (a *attached) attach(b *Services, node *runtime.Node, adm *admin.Server, gi
 		adm.Console(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, off, http.StatusNotFound) }))
 		return
 	}
-	asked := given.Process("console.mode") != ""
+	modeIsSet := given.Process("console.mode") != ""
 	var pages http.Handler
 	var stop func()
-	provider, err := codeFlow(given, &door)
+	provider, err := codeFlow(given, &endpoint)
 	if err == nil {
-		pages, stop, err = b.Console(Pages{door, mode == "read", provider, given.Process("console.url"),
-			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }, a.guardedRegistry, log})
+		pages, stop, err = b.Console(Pages{endpoint, mode == "read", provider, given.Process("console.url"),
+			func(r *http.Request) string { return consoleRejectionReason(r, node, &endpoint, local, modeIsSet) },
+			a.guardedRegistry, log})
 	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())
 		return
 	}
-	if len(door.Mechanisms) > 0 {
+	if len(endpoint.Mechanisms) > 0 {
 		adm.ConsoleHasLogins()
 	}
 	adm.Console(pages)
@@ -134,12 +137,12 @@ func (a *attached) attach(b *Services, node *runtime.Node, adm *admin.Server, gi
 }
 
 // consoleMode returns the console's access mode, or the reason why it is disabled.
-func consoleMode(mode string, local bool, door *runtime.LocalEndpoint) (allowed, off string) {
+func consoleMode(mode string, local bool, endpoint *runtime.LocalEndpoint) (allowed, off string) {
 	const elsewhere = "; to run the console on your own machine, use odradek console --bootstrap HOST:PORT"
 	switch {
 	case mode == "off":
 		return "", "the console is disabled by console.mode=off" + elsewhere
-	case door.ByLeaf:
+	case endpoint.ByLeaf:
 		return "", "this cluster authenticates clients by TLS certificate, which the node's console does not support" +
 			elsewhere + " with --config client.properties"
 	case mode == "" && !local: // otherwise any metrics scraper could read all records
@@ -151,14 +154,16 @@ func consoleMode(mode string, local bool, door *runtime.LocalEndpoint) (allowed,
 	return mode, ""
 }
 
-// refusal returns the reason why the console rejects a request, or "".
-func refusal(r *http.Request, node *runtime.Node, door *runtime.LocalEndpoint, local, asked bool) string {
+// consoleRejectionReason returns the reason why the console rejects a request, or "".
+func consoleRejectionReason(
+	r *http.Request, node *runtime.Node, endpoint *runtime.LocalEndpoint, local, modeIsSet bool,
+) string {
 	const elsewhere = "use odradek console --bootstrap HOST:PORT --config client.properties on your own machine"
-	if local && !asked && !weborigin.Direct(r) {
+	if local && !modeIsSet && !weborigin.Direct(r) {
 		return "this request came through a proxy, but the console accepts only local requests by default; to allow " +
 			"it, set console.mode=read or console.mode=write on the node"
 	}
-	if len(door.Mechanisms) == 0 {
+	if len(endpoint.Mechanisms) == 0 {
 		return ""
 	}
 	if !local && r.TLS == nil {
@@ -173,8 +178,9 @@ func refusal(r *http.Request, node *runtime.Node, door *runtime.LocalEndpoint, l
 	return ""
 }
 
-// hosts parses a comma-separated list of host names. It strips any scheme, port and path, so that URLs can be pasted.
-func hosts(list string) (out []string) {
+// parseHosts parses a comma-separated list of host names. It strips any scheme, port and path, so that URLs can be
+// pasted.
+func parseHosts(list string) (out []string) {
 	for one := range strings.SplitSeq(list, ",") {
 		if _, address, ok := strings.Cut(one, "://"); ok {
 			one = address

@@ -16,25 +16,25 @@ const (
 	maxGCShare = 0.01
 )
 
-// cpuSpent is the CPU time in seconds since the process started.
-type cpuSpent struct{ collecting, all float64 }
+// cpuTimes is the CPU time in seconds since the process started.
+type cpuTimes struct{ gcSeconds, totalSeconds float64 }
 
 // tuneGC lowers or raises GOGC.
 func (t *tuner) tuneGC() {
-	if t.fixed {
+	if t.gcPercentFromEnv {
 		return
 	}
 	now := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/cpu/classes/gc/total:cpu-seconds"},
 		{Name: "/cpu/classes/total:cpu-seconds"}}
 	metrics.Read(now)
-	spent := cpuSpent{now[1].Value.Float64(), now[2].Value.Float64()}
+	spent := cpuTimes{now[1].Value.Float64(), now[2].Value.Float64()}
 	share := 0.0
-	if all := spent.all - t.spent.all; all > 0 {
-		share = (spent.collecting - t.spent.collecting) / all
+	if all := spent.totalSeconds - t.lastCPUTimes.totalSeconds; all > 0 {
+		share = (spent.gcSeconds - t.lastCPUTimes.gcSeconds) / all
 	}
-	t.spent = spent
-	if percent := gcPercent(now[0].Value.Uint64(), share, t.percent); percent != t.percent {
-		t.percent = percent
+	t.lastCPUTimes = spent
+	if percent := gcPercent(now[0].Value.Uint64(), share, t.gcPercent); percent != t.gcPercent {
+		t.gcPercent = percent
 		debug.SetGCPercent(percent)
 	}
 }

@@ -15,7 +15,7 @@ func readProxy(cfg *config.Node, given *settings.Settings, log *slog.Logger) (*h
 		return nil, nil
 	}
 	endpoint, err := httpapi.New(httpapi.Options{Name: "http.proxy", Address: cfg.HTTPProxy.Listener,
-		TLS: cfg.HTTPProxy.TLS, Hosts: hosts(given.Process("console.hosts")), Log: log}, cfg, given.Entries())
+		TLS: cfg.HTTPProxy.TLS, Hosts: parseHosts(given.Process("console.hosts")), Log: log}, cfg, given.Entries())
 	if err != nil {
 		return nil, UsageError{err}
 	}
@@ -36,7 +36,7 @@ func (s *startup) listenHTTP(b *Services, o *runtime.Options) error {
 }
 
 // serveHTTP starts the schema registry and the HTTP API of a running node.
-func (s *startup) serveHTTP(b *Services, a *attached, node *runtime.Node, log *slog.Logger) error {
+func (s *startup) serveHTTP(b *Services, a *embeddedServices, node *runtime.Node, log *slog.Logger) error {
 	registry, err := s.registry.launch(a, node, log)
 	if err != nil || s.proxy == nil {
 		return err

@@ -16,7 +16,7 @@ import (
 
 // reportReady reports the node's addresses, as a log line if the log format is JSON, and otherwise as a banner.
 func reportReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *runtime.Node, cfg *config.Node,
-	adm *admin.Server, services *attached) {
+	adm *admin.Server, services *embeddedServices) {
 	if given.Process("log.format") != "json" {
 		banner(out, node, cfg, adm, services)
 		return
@@ -36,8 +36,8 @@ func reportReady(out io.Writer, given *settings.Settings, log *slog.Logger, node
 	log.Info("Odradek is ready", attrs...)
 }
 
-// lostLines returns the JSON line that replaces n lines which were dropped because nothing read the log.
-func lostLines(n int) string {
+// droppedLinesMessage returns the JSON line that replaces n lines which were dropped because nothing read the log.
+func droppedLinesMessage(n int) string {
 	return jsonLine("lines of this log were left out: nobody read it", "lines", n)
 }
 

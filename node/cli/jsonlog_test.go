@@ -20,7 +20,7 @@ func TestEveryLineIsJSON(t *testing.T) {
 	if err := f.asLogged(errors.New(`a "reason"`)); !errors.As(err, &last) || err.Error() != `a "reason"` {
 		t.Fatalf("%v", err)
 	}
-	lines := append(strings.Split(strings.TrimSpace(out.String()), "\n"), last.Line, lostLines(3))
+	lines := append(strings.Split(strings.TrimSpace(out.String()), "\n"), last.Line, droppedLinesMessage(3))
 	for _, line := range lines {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not JSON: %s", line)

@@ -8,12 +8,12 @@ import (
 	"odradek/node/runtime"
 )
 
-// startMirrors starts the copiers of a broker that has mirror.sources.dir.
-func (a *attached) startMirrors(b *Services, node *runtime.Node, log *slog.Logger) {
+// startMirrors starts cluster mirroring on a broker that has mirror.sources.dir.
+func (a *embeddedServices) startMirrors(b *Services, node *runtime.Node, log *slog.Logger) {
 	if cfg := node.Config(); b.Mirrors == nil || !cfg.Broker || cfg.Mirror.Dir == "" {
 		return
 	}
-	door, ok := node.BrokerEndpoint()
+	endpoint, ok := node.BrokerEndpoint()
 	if !ok {
 		reason := runtime.ErrNoOwnCredentials.Error()
 		log.Warn("mirror-failing", "reason", reason)
@@ -25,6 +25,6 @@ func (a *attached) startMirrors(b *Services, node *runtime.Node, log *slog.Logge
 		})
 		return
 	}
-	metrics, stop := b.Mirrors(node, door, log)
+	metrics, stop := b.Mirrors(node, endpoint, log)
 	a.metrics, a.stops = append(a.metrics, metrics), append(a.stops, stop)
 }

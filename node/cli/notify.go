@@ -27,10 +27,10 @@ func notify(state string) {
 
 // notifyStart notifies systemd after a delay that the node is starting, and what it is waiting for. Call the returned
 // function when the node is ready.
-func notifyStart(delay time.Duration, waits func() string) (ready func()) {
-	late := time.AfterFunc(delay, func() { notify("READY=1\nSTATUS=" + waits()) })
+func notifyStart(delay time.Duration, status func() string) (ready func()) {
+	timer := time.AfterFunc(delay, func() { notify("READY=1\nSTATUS=" + status()) })
 	return func() {
-		late.Stop()
+		timer.Stop()
 		notify("READY=1\nSTATUS=serves")
 	}
 }

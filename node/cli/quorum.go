@@ -72,7 +72,8 @@ func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
 			return q, fmt.Errorf("invalid --first-voter %q; expected the node.id of a controller", f.first)
 		}
 		q.First = cfg.Controller && record.NodeID(id) == cfg.NodeID
-		// DNS may list only this node at the moment. It still must not start a quorum in place of the first voter.
+		// DNS may resolve the bootstrap servers only to this node at the moment. A node that is not the first voter
+		// must still not start a new quorum.
 		q.Joins = q.Joins || !q.First && len(cfg.Quorum.Bootstrap) > 0
 	}
 	return q, err

@@ -18,19 +18,20 @@ import (
 // StartRegistry starts the schema registry of a running broker.
 type StartRegistry func(*runtime.Node, *slog.Logger) (Registry, error)
 
-// Registry is a running schema registry. Without a listener, it only supports validation and has only Stop.
+// Registry is a running schema registry. On a node without a registry listener, it only supports broker-side schema
+// validation, and has no Handler and no Metrics.
 type Registry struct {
 	Handler http.Handler
 	Metrics prometheus.Collector
 	Stop    func()
 
-	Validation prometheus.Collector // also of a node without the listener
+	Validation prometheus.Collector // the metrics of schema validation, which work without the listener
 }
 
 // registryListener is the HTTP listener of the schema registry.
 type registryListener struct {
 	endpoint *httpapi.Endpoint // nil if the node does not serve the registry
-	optional bool              // the user did not ask for it, so a failure is only a warning
+	optional bool              // the listener is enabled only by default, so a failure is only a warning
 	starter  StartRegistry
 }
 
@@ -42,7 +43,7 @@ func readRegistry(cfg *config.Node, given *settings.Settings, log *slog.Logger) 
 	}
 	r.optional = given.Origin(config.RegistryListenerKey) == settings.Embedded
 	r.endpoint, err = httpapi.New(httpapi.Options{Name: "schema.registry", Address: cfg.Registry.Listener,
-		TLS: cfg.Registry.TLS, Hosts: hosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
+		TLS: cfg.Registry.TLS, Hosts: parseHosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
 		Log: log}, cfg, given.Entries())
 	if missing := runtime.CheckBrokerEndpoint(cfg, given.Entries()); err == nil && missing != nil {
 		err = fmt.Errorf("%s: %w", config.RegistryListenerKey, missing)
@@ -61,7 +62,8 @@ func (r *registryListener) addresses() []listenAddress {
 	return httpAddress(config.RegistryListenerKey, r.endpoint.Address())
 }
 
-// tolerate disables an optional registry after an error, and returns the error of a configured one.
+// tolerate handles a registry error. If the registry is enabled only by default, tolerate logs the error, disables the
+// registry and returns nil. If the user configured the registry, it returns the error.
 func (r *registryListener) tolerate(err error, log *slog.Logger) error {
 	if err == nil || !r.optional {
 		return err
@@ -72,7 +74,7 @@ func (r *registryListener) tolerate(err error, log *slog.Logger) error {
 	return nil
 }
 
-// listen binds the listener before the node starts, so that the node advertises only an address that it holds.
+// listen binds the listener before the node starts, so that the node advertises only an address that it has bound.
 func (r *registryListener) listen(b *Services, o *runtime.Options) error {
 	if b.Registry == nil {
 		r.endpoint = nil
@@ -94,7 +96,7 @@ func (r *registryListener) listen(b *Services, o *runtime.Options) error {
 }
 
 // launch starts schema validation on a running broker. It returns the registry's handler, if the node serves it.
-func (r *registryListener) launch(a *attached, node *runtime.Node, log *slog.Logger) (http.Handler, error) {
+func (r *registryListener) launch(a *embeddedServices, node *runtime.Node, log *slog.Logger) (http.Handler, error) {
 	if r.starter == nil || !node.Config().Broker {
 		return nil, nil
 	}

@@ -22,9 +22,9 @@ func catchSIGHUP() (hangup chan os.Signal, end func()) {
 	return hangup, func() { signal.Stop(hangup) }
 }
 
-// renewOnHangup reloads the certificates on each SIGHUP. It does not reload the configuration, and warns if that has
+// reloadOnSIGHUP reloads the certificates on each SIGHUP. It does not reload the configuration, and warns if that has
 // changed, because an old password would remain valid.
-func renewOnHangup(ctx context.Context, hangup <-chan os.Signal, node *runtime.Node, f *serveFlags,
+func reloadOnSIGHUP(ctx context.Context, hangup <-chan os.Signal, node *runtime.Node, f *serveFlags,
 	given *settings.Settings, log *slog.Logger) {
 	for {
 		select {

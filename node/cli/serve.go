@@ -195,7 +195,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	}
 	maintainReserves(node, &options)
 	adm.Stats(func() any { return stats(node, options.FS) })
-	beside := new(attached)
+	beside := new(embeddedServices)
 	defer beside.stop()
 	if err := checked.serveHTTP(&f.beside, beside, node, log); err != nil {
 		return errors.Join(err, shutDown(node, log))
@@ -206,12 +206,12 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	reportReady(out, given, log, node, cfg, adm, beside)
 	serves()
 	go releaseStartupMemory()
-	go renewOnHangup(ctx, hangup, node, f, given, log)
+	go reloadOnSIGHUP(ctx, hangup, node, f, given, log)
 	return awaitShutdown(ctx, stop, node, adm, beside, log)
 }
 
 // awaitShutdown returns after a signal has stopped the node, or after a fatal error.
-func awaitShutdown(ctx context.Context, stop func(), node *runtime.Node, adm *admin.Server, beside *attached,
+func awaitShutdown(ctx context.Context, stop func(), node *runtime.Node, adm *admin.Server, beside *embeddedServices,
 	log *slog.Logger) error {
 	select {
 	case <-ctx.Done():
@@ -243,7 +243,7 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) (*slog.Lo
 	if given.Process("log.format") == "json" {
 		log = slog.New(logevents.Describe(slog.NewJSONHandler(out, nil)))
 		if p, ok := out.(*logpipe.Pipe); ok {
-			p.TellLost(lostLines)
+			p.TellLost(droppedLinesMessage)
 		}
 	}
 	levels, _ := loglevel.Parse(given.Process("log.level")) // the settings are validated
@@ -304,7 +304,7 @@ func listening(node *runtime.Node, cfg *config.Node) (clients, controllers []str
 }
 
 // banner tells a person what runs where, and what an acknowledgement means here.
-func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Server, beside *attached) {
+func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Server, beside *embeddedServices) {
 	clients, controllers := listening(node, cfg)
 	durability := "durable: acks=1 and acks=all wait for fsync (flush.messages=1, group commit)"
 	if !cfg.Topic.Durable() {

@@ -7,18 +7,18 @@ import (
 	"odradek/node/runtime"
 )
 
-// starting tracks what a node that is not ready is waiting for.
-type starting struct{ waits atomic.Pointer[func() string] }
+// startupStatus reports what a starting node is waiting for.
+type startupStatus struct{ waits atomic.Pointer[func() string] }
 
 // watchStart subscribes to the node's startup status, and passes it to the admin listener.
-func watchStart(o *runtime.Options, adm *admin.Server) *starting {
-	s := new(starting)
+func watchStart(o *runtime.Options, adm *admin.Server) *startupStatus {
+	s := new(startupStatus)
 	adm.Waits(s.text)
 	o.Starting = func(waits func() string) { s.waits.Store(&waits) }
 	return s
 }
 
-func (s *starting) text() string {
+func (s *startupStatus) text() string {
 	if waits := s.waits.Load(); waits != nil {
 		return (*waits)()
 	}

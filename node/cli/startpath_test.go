@@ -88,8 +88,8 @@ func failures(f *ast.FuncDecl) (count int, calls []string) {
 	return count, calls
 }
 
-// TestServeRejectsOnlyThroughValidation follows the calls of serve. It fails if you add a way to fail that doctor does
-// not share.
+// TestServeRejectsOnlyThroughValidation follows the call graph of serve. It fails if you add an error path to serve
+// that odradek doctor does not check too.
 func TestServeRejectsOnlyThroughValidation(t *testing.T) {
 	found := map[string]int{}
 	for pkg, root := range map[string]string{"cli": "serve", "runtime": "Start"} {

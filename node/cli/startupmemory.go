@@ -6,8 +6,8 @@ import (
 	"odradek/node/system"
 )
 
-// releaseStartupMemory returns to the operating system the memory that only package initializers and recovery needed.
-// An idle node allocates so little that it would otherwise keep their garbage for minutes.
+// releaseStartupMemory returns memory to the operating system that was needed only by package initializers and by
+// recovery. An idle node allocates so little that the next garbage collection might otherwise not run for minutes.
 func releaseStartupMemory() {
 	debug.FreeOSMemory()
 	system.ReleaseStartupPages()

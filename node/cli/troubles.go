@@ -7,17 +7,17 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// troubles exports to Prometheus the number of health problems that a node detects in itself.
-type troubles struct{ check func() []trouble.Trouble }
+// healthCollector is a Prometheus collector for the number of health problems that a node detects in itself.
+type healthCollector struct{ check func() []trouble.Trouble }
 
 var troublesDesc = prometheus.NewDesc("odradek_troubles", "Number of health problems on this node, by urgency: now "+
 	"(critical), soon (warning) or watch (notice). /readyz?verbose describes each problem.", []string{"urgency"}, nil)
 
 // Describe implements prometheus.Collector.
-func (t troubles) Describe(out chan<- *prometheus.Desc) { out <- troublesDesc }
+func (t healthCollector) Describe(out chan<- *prometheus.Desc) { out <- troublesDesc }
 
 // Collect counts the current problems by urgency.
-func (t troubles) Collect(out chan<- prometheus.Metric) {
+func (t healthCollector) Collect(out chan<- prometheus.Metric) {
 	count := map[trouble.Urgency]int{trouble.Now: 0, trouble.Soon: 0, trouble.Watch: 0}
 	list := t.check()
 	for i := range list {

@@ -26,9 +26,9 @@ const memoryShare = 0.8
 // and collection is cheap. Until ctx is done, it follows the limits of the container. GOGC, GOMAXPROCS and GOMEMLIMIT
 // in the environment take precedence.
 func tuneProcess(ctx context.Context) {
-	t := tuner{group: cgroup{files: os.DirFS("/")}, percent: maxGCPercent, fixed: os.Getenv("GOGC") != ""}
-	if !t.fixed {
-		debug.SetGCPercent(t.percent)
+	t := tuner{group: cgroup{files: os.DirFS("/")}, gcPercent: maxGCPercent, gcPercentFromEnv: os.Getenv("GOGC") != ""}
+	if !t.gcPercentFromEnv {
+		debug.SetGCPercent(t.gcPercent)
 	}
 	t.tune()
 	go func() {
@@ -46,11 +46,11 @@ func tuneProcess(ctx context.Context) {
 
 // tuner keeps the Go runtime's limits in line with the process's limits.
 type tuner struct {
-	group    cgroup
-	procsSet bool // GOMAXPROCS has been set. Otherwise the runtime may lower it to 1 on its own.
-	percent  int  // GOGC
-	fixed    bool // GOGC is set in the environment.
-	spent    cpuSpent
+	group            cgroup
+	procsSet         bool // GOMAXPROCS has been set. Otherwise the runtime may lower it to 1 on its own.
+	gcPercent        int  // GOGC
+	gcPercentFromEnv bool // GOGC is set in the environment.
+	lastCPUTimes     cpuTimes
 }
 
 // tune applies only the settings that have changed, because each change stops the world briefly.

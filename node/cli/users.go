@@ -64,8 +64,8 @@ func initialUsers(given []string, cfg *config.Node, log *slog.Logger) (
 	return out, nil
 }
 
-// mistypedUsers rejects a variable that looks like a misspelling of usersFile. Ignoring it would create a cluster that
-// nobody can authenticate to.
+// mistypedUsers rejects a variable that looks like a misspelling of usersFile. Ignoring it would create a cluster to
+// which no client can authenticate.
 func mistypedUsers(environ []string) error {
 	for _, variable := range environ {
 		name, _, _ := strings.Cut(variable, "=")

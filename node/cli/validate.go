@@ -14,7 +14,7 @@ import (
 	"odradek/node/system"
 )
 
-// startup is what a node starts with, apart from its directories.
+// startup holds the validated settings with which a node starts, except for its log directories.
 type startup struct {
 	options  runtime.Options
 	admin    adminSetup

@@ -82,9 +82,10 @@ func Explain(key string) ([]Property, error) {
 		}
 	}
 	hasBroker := slices.ContainsFunc(found, func(p Property) bool { return p.Scope == Broker })
-	if k, acts := config.Known(key); k != nil && !hasBroker { // ignored, for tests, or for a single listener
+	// The key is ignored, exists only for tests, or applies to a single listener.
+	if k, hasEffect := config.Known(key); k != nil && !hasBroker {
 		p := describe(Broker, k)
-		if !acts {
+		if !hasEffect {
 			p.Status = Ignored
 		}
 		found = slices.Insert(found, 0, p)

@@ -97,7 +97,8 @@ func code(value string) string {
 	return "`" + strings.ReplaceAll(value, ",", "`, `") + "`"
 }
 
-// TestDescriptionsHaveUnits: a reader must not have to derive the unit from the name of the key.
+// TestDescriptionsHaveUnits checks that each description states its unit, so that a reader does not have to derive it
+// from the name of the key.
 func TestDescriptionsHaveUnits(t *testing.T) {
 	units := map[string]string{".ms": "milliseconds", ".seconds": "seconds", ".minutes": "minutes", ".hours": "hours",
 		".days": "days", ".bytes": "bytes"}

@@ -7,7 +7,7 @@ import (
 	"odradek/core/config"
 )
 
-// Finding is the result of one check.
+// Finding is the result of one check. Well is true if the check passed.
 type Finding struct {
 	Check string `json:"check"`
 	Well  bool   `json:"well"`
@@ -35,14 +35,14 @@ func passed(check, found string) Finding { return Finding{Check: check, Well: tr
 
 // Run runs all local checks.
 func Run(p *Target) []Finding {
-	out := []Finding{openFiles(), clock()}
+	out := []Finding{checkOpenFiles(), clock()}
 	for _, dir := range p.Config.Directories() {
-		out = append(out, directory(dir)...)
+		out = append(out, checkDirectory(dir)...)
 		out = append(out, legacyFormats(dir)...)
 	}
 	out = append(out, Layout(p.Config)...)
-	out = append(out, maps(p.Config.Directories()))
-	out = append(out, addresses(p.Config)...)
-	out = append(out, certificates(p)...)
-	return append(out, settings(p)...)
+	out = append(out, checkMemoryMappings(p.Config.Directories()))
+	out = append(out, checkAddresses(p.Config)...)
+	out = append(out, checkCertificates(p)...)
+	return append(out, checkSettings(p)...)
 }

@@ -77,7 +77,7 @@ func TestExpiringCertificate(t *testing.T) {
 	for days, well := range map[int]bool{20: false, 60: true} {
 		key, leaf := a.IssueLike(&x509.Certificate{Subject: pkix.Name{CommonName: "node"}, DNSNames: []string{"localhost"}, NotAfter: time.Now().Add(time.Duration(days) * 24 * time.Hour)})
 		k, c := a.PEM(key, leaf)
-		list := certificates(target(t, "listeners=SSL://127.0.0.1:1",
+		list := checkCertificates(target(t, "listeners=SSL://127.0.0.1:1",
 			"ssl.keystore.location="+a.Write("node.pem", append(k, c...))))
 		if len(list) != 1 || list[0].Well != well {
 			t.Errorf("%d days: %+v", days, list)
@@ -95,7 +95,7 @@ func TestSecurity(t *testing.T) {
 	open := target(t, "listeners=SSL://0.0.0.0:1", "ssl.keystore.location="+a.Write("node.pem",
 		append(append(k, c...), a.CA()...)), "super.users=User:a")
 	var output string
-	for _, f := range append(settings(open), certificates(open)...) {
+	for _, f := range append(checkSettings(open), checkCertificates(open)...) {
 		if !f.Well {
 			output += f.Found + "\n"
 		}
@@ -106,12 +106,12 @@ func TestSecurity(t *testing.T) {
 			t.Errorf("%q is missing from\n%s", want, output)
 		}
 	}
-	if list := certificates(open); !strings.Contains(list[0].Found, a.Leaf.NotAfter.Format(time.DateOnly)) {
+	if list := checkCertificates(open); !strings.Contains(list[0].Found, a.Leaf.NotAfter.Format(time.DateOnly)) {
 		t.Errorf("%+v", list[0])
 	}
 	guarded := target(t, "listeners=SSL://0.0.0.0:1", "ssl.keystore.location="+a.Path("node.pem"),
 		"ssl.truststore.location="+a.Path("ca.pem"), "ssl.client.auth=required")
-	if list := settings(guarded); !list[0].Well {
+	if list := checkSettings(guarded); !list[0].Well {
 		t.Errorf("%+v", list[0])
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// Layout reports directories that hold logs which metadata.log.dir puts elsewhere. serve does not
-// start with them.
+// Layout reports directories whose contents contradict metadata.log.dir, such as a metadata log in another directory.
+// odradek serve does not start with such a layout.
 func Layout(cfg *config.Node) (out []Finding) {
 	if cfg.MetadataLogDir == "" {
 		return nil

@@ -16,7 +16,7 @@ import (
 // it introduced format 2, unless an operator downgraded the topic.
 func legacyFormats(dir string) []Finding {
 	const named = 3
-	entries, _ := os.ReadDir(dir) // the check "directory" reports errors
+	entries, _ := os.ReadDir(dir) // checkDirectory reports errors
 	var found []string
 	for _, e := range entries {
 		if _, _, ok := formats.ParseFolder(e.Name()); ok && startsWithLegacy(filepath.Join(dir, e.Name())) {
@@ -34,7 +34,7 @@ func legacyFormats(dir string) []Finding {
 		"broker serves them unchanged, and Odradek releases up to cc21c4b2 cannot read them", dir, names))}
 }
 
-// startsWithLegacy looks at the first segment of a partition that is not empty.
+// startsWithLegacy reports whether the first non-empty segment of a partition starts with a message of format 0 or 1.
 func startsWithLegacy(partition string) bool {
 	entries, _ := os.ReadDir(partition)
 	for _, e := range entries {

@@ -19,10 +19,10 @@ const (
 	minMapCount    = 262144
 	minFreePercent = 10 // percent of the disk
 	maxSyncTime    = 20 * time.Millisecond
-	syncs          = 7
+	fsyncSamples   = 7
 )
 
-func openFiles() Finding {
+func checkOpenFiles() Finding {
 	limit := system.OpenFiles()
 	if limit == 0 {
 		return passed("open files", "cannot be checked on this platform")
@@ -35,7 +35,7 @@ func openFiles() Finding {
 		"ulimit -n 1048576    # in a systemd unit: LimitNOFILE=1048576"}
 }
 
-func directory(dir string) (out []Finding) {
+func checkDirectory(dir string) (out []Finding) {
 	found := dir
 	for { // A directory that does not exist yet will be on its parent's file system.
 		if _, err := os.Stat(found); err == nil || found == filepath.Dir(found) {
@@ -63,12 +63,12 @@ func directory(dir string) (out []Finding) {
 		freeSpace.Well, freeSpace.Do = false,
 			"du -sh "+dir+"/* | sort -h | tail    # then: odradek config alter --topic TOPIC retention.ms=…"
 	}
-	return append(out, freeSpace, fsync(found, dir))
+	return append(out, freeSpace, checkFsync(found, dir))
 }
 
-// fsync measures how long the disk takes to make a page durable. It uses an unnamed file, so that nothing is left
+// checkFsync measures how long the disk takes to make a page durable. It uses an unnamed file, so that nothing is left
 // behind.
-func fsync(at, dir string) Finding {
+func checkFsync(at, dir string) Finding {
 	file, err := createUnnamed(at)
 	if err != nil {
 		if os.IsPermission(err) {
@@ -79,7 +79,7 @@ func fsync(at, dir string) Finding {
 	}
 	defer file.Close()
 	var took []time.Duration
-	for range syncs {
+	for range fsyncSamples {
 		start := time.Now()
 		if _, err := file.Write(make([]byte, 4096)); err != nil {
 			return Finding{"fsync", false, dir + ": " + err.Error(), "df -h " + dir}
@@ -90,7 +90,7 @@ func fsync(at, dir string) Finding {
 		took = append(took, time.Since(start))
 	}
 	slices.Sort(took)
-	median := took[syncs/2].Round(10 * time.Microsecond)
+	median := took[fsyncSamples/2].Round(10 * time.Microsecond)
 	if median <= maxSyncTime {
 		return passed("fsync", fmt.Sprintf("one fsync in %s takes %s", dir, median))
 	}
@@ -98,8 +98,9 @@ func fsync(at, dir string) Finding {
 		median), "iostat -x 1 5    # check for other load on the disk, or move log.dirs to a faster disk"}
 }
 
-// maps compares the number of segments with the kernel's limit on memory mappings. Each segment needs two.
-func maps(dirs []string) Finding {
+// checkMemoryMappings compares the number of segments with the kernel's limit on memory mappings. Each segment needs
+// two.
+func checkMemoryMappings(dirs []string) Finding {
 	text, err := os.ReadFile("/proc/sys/vm/max_map_count")
 	limit, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil || limit == 0 {

@@ -21,8 +21,8 @@ const (
 	expiryWarning = 30 * 24 * time.Hour
 )
 
-// addresses connects to the advertised addresses as a client would.
-func addresses(cfg *config.Node) (out []Finding) {
+// checkAddresses connects to the advertised addresses as a client would.
+func checkAddresses(cfg *config.Node) (out []Finding) {
 	advertised := cfg.Advertised
 	if len(advertised) == 0 {
 		advertised = cfg.Listeners
@@ -54,8 +54,8 @@ func addresses(cfg *config.Node) (out []Finding) {
 	return out
 }
 
-// certificates checks the certificate files of each TLS listener.
-func certificates(p *Target) (out []Finding) {
+// checkCertificates checks the certificate files of each TLS listener.
+func checkCertificates(p *Target) (out []Finding) {
 	listeners, err := security.Read(p.Config, p.Entries)
 	if err != nil {
 		return []Finding{{"certificate", false, err.Error(), "odradek config show --origin"}}
@@ -73,12 +73,12 @@ func certificates(p *Target) (out []Finding) {
 		if leaf == nil {
 			continue
 		}
-		end, whose := read.Ends()
+		end, subject := read.Ends()
 		f := passed("certificate", l.Name+": valid until "+end.Format(time.DateOnly))
 		if left := time.Until(end); left < expiryWarning {
 			f.Well, f.Found, f.Do = false, fmt.Sprintf("%s: the certificate of %s expires on %s; connections will "+
 				"fail after that", l.Name,
-				whose, end.Format(time.DateOnly)),
+				subject, end.Format(time.DateOnly)),
 				"systemctl reload odradek    # after you have replaced the certificate files"
 		} else if problem := secure.Problem(leaf); problem != nil {
 			f.Well, f.Found, f.Do = false, l.Name+": "+problem.Error(), "openssl x509 -noout -ext subjectAltName -in FILE"
@@ -92,8 +92,8 @@ func certificates(p *Target) (out []Finding) {
 	return out
 }
 
-// settings reports risky settings that the operator may not have intended.
-func settings(p *Target) (out []Finding) {
+// checkSettings reports risky settings that the operator may not have intended.
+func checkSettings(p *Target) (out []Finding) {
 	cfg := p.Config
 	listeners, err := security.Read(cfg, p.Entries)
 	authenticates := func(name string) bool {

@@ -13,7 +13,7 @@ import (
 	"odradek/disk/object/connect"
 )
 
-// objectStoreTimeout is shorter than the broker's default, because a person waits.
+// objectStoreTimeout is shorter than the broker's default timeout, because the command is interactive.
 const objectStoreTimeout = 10 * time.Second
 
 // ObjectStore writes, reads, lists and deletes a test object at tier.url. It reports nothing for a URL that the

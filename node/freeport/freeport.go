@@ -18,35 +18,35 @@ const (
 	last  = 32_767
 )
 
-// tries bounds the attempts per port, so that the search ends if the range is full.
-const tries = 1000
+// maxAttempts bounds the attempts per port, so that the search ends if the range is full.
+const maxAttempts = 1000
 
-// remembered is how many recent ports are not handed out again in this process. It is half of the range, so that a
+// maxRecentPorts is how many recent ports are not handed out again in this process. It is half of the range, so that a
 // process that starts nodes for hours does not run out.
-const remembered = (last - first + 1) / 2
+const maxRecentPorts = (last - first + 1) / 2
 
-// given holds the ports that this process handed out most recently. It is needed because a process's own reservations
-// do not block it.
-var given struct {
+// recentPorts holds the ports that this process handed out most recently. It is needed because a process's own
+// reservations do not block it.
+var recentPorts struct {
 	sync.Mutex
 	ports []int
 }
 
-// take marks a port as handed out. It returns false if this or another process already has it.
-func take(port int) bool {
-	given.Lock()
-	defer given.Unlock()
-	if slices.Contains(given.ports, port) || !reserve(port) {
+// claimPort marks a port as handed out. It returns false if this or another process already has it.
+func claimPort(port int) bool {
+	recentPorts.Lock()
+	defer recentPorts.Unlock()
+	if slices.Contains(recentPorts.ports, port) || !reserve(port) {
 		return false
 	}
-	given.ports = append(given.ports[max(len(given.ports)+1-remembered, 0):], port)
+	recentPorts.ports = append(recentPorts.ports[max(len(recentPorts.ports)+1-maxRecentPorts, 0):], port)
 	return true
 }
 
 // Ports returns n free ports on 127.0.0.1 that no other caller has been given.
 func Ports(n int) (ports []int, err error) {
 	for range n {
-		port, err := free()
+		port, err := findFreePort()
 		if err != nil {
 			return nil, err
 		}
@@ -64,12 +64,12 @@ func Addresses(n int) (out []string, err error) {
 	return out, err
 }
 
-func free() (int, error) {
+func findFreePort() (int, error) {
 	var lastErr error
-	for range tries {
+	for range maxAttempts {
 		port := first + rand.IntN(last-first+1)
 		// Reserve before probing. Even a brief listen on another process's port could make its node fail to start.
-		if !take(port) {
+		if !claimPort(port) {
 			continue
 		}
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -78,7 +78,8 @@ func free() (int, error) {
 		}
 		lastErr = err
 	}
-	return 0, errors.Join(fmt.Errorf("found no free port between %d and %d after %d attempts", first, last, tries),
+	return 0, errors.Join(fmt.Errorf("found no free port between %d and %d after %d attempts", first, last,
+		maxAttempts),
 		lastErr)
 }
 

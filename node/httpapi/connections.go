@@ -15,21 +15,22 @@ import (
 // maxConnections keeps HTTP clients from taking the file descriptors that the broker needs.
 const maxConnections = 1024
 
-// connectionLimit makes room for a new connection by closing an idle one. If none is idle, it closes the oldest one
-// without an admitted request, from the address that has the most of those.
+// connectionLimit limits the number of open connections. When a new connection exceeds the limit, it closes an idle
+// one. If none is idle, it considers the connections that are not serving an authenticated request. It closes the
+// oldest of them from the address that has the most.
 type connectionLimit struct {
 	limit int
 
 	mu    sync.Mutex
 	open  map[net.Conn]*connection
-	count int // of all connections so far
+	count int // the number of connections accepted so far
 }
 
 type connection struct {
 	number   int
 	host     string
 	idle     bool
-	admitted bool // it carries an authenticated request
+	admitted bool // the connection is serving an authenticated request
 }
 
 func newConnectionLimit(limit int) *connectionLimit {
@@ -42,7 +43,7 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connectionKey{}, conn)
 }
 
-// protect keeps a request's connection open until you call the result.
+// protect keeps a request's connection from being closed by the limit, until you call release.
 func (l *connectionLimit) protect(ctx context.Context) (release func()) {
 	conn, _ := ctx.Value(connectionKey{}).(net.Conn)
 	set := func(admitted bool) {
@@ -69,14 +70,15 @@ func (l *connectionLimit) track(conn net.Conn, state http.ConnState) {
 		c.idle = state == http.StateIdle
 	}
 	if len(l.open) > l.limit {
-		surplus := l.leastNeeded()
+		surplus := l.connectionToClose()
 		delete(l.open, surplus)
 		go surplus.Close() // closing a TLS connection can block
 	}
 }
 
-// leastNeeded always finds a connection, because the newest one has no admitted request.
-func (l *connectionLimit) leastNeeded() (found net.Conn) {
+// connectionToClose picks the connection to close when the limit is exceeded. It always finds one, because the newest
+// connection is not serving an authenticated request yet.
+func (l *connectionLimit) connectionToClose() (found net.Conn) {
 	byHost := map[string]int{}
 	for conn, c := range l.open {
 		if c.idle {

@@ -41,7 +41,7 @@ type Endpoint struct {
 	options     Options
 	policy      policy
 	failures    *authlimit.UserLimiter
-	requests    *fair.Slots // that are in progress
+	requests    *fair.Slots // limits the requests in progress per principal
 	connections *connectionLimit
 	listener    net.Listener
 	server      *http.Server

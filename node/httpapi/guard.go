@@ -80,7 +80,8 @@ func (e *Endpoint) admit(w http.ResponseWriter, r *http.Request, c *Caller, next
 	next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), c)))
 }
 
-// verify checks a password or a token. Only guesses at a password are blocked, because a token cannot be guessed.
+// verify checks a password or a token. After too many failures it blocks further password attempts. It never blocks a
+// valid token, because tokens cannot be guessed.
 func (e *Endpoint) verify(c *Caller) (blocked bool, err error) {
 	if blocked = !e.failures.Allows(c.Host, c.User); blocked && c.User != "" {
 		return true, nil

@@ -49,7 +49,9 @@ func readPolicy(o *Options, cfg *config.Node, entries []config.Entry) (p policy,
 	return p, nil
 }
 
-// rankForTLS prefers a listener that authenticates, then one that only clients use, then one that takes certificates.
+// rankForTLS ranks a Kafka listener as the source of the endpoint's TLS settings. In order of priority, it prefers a
+// listener that authenticates clients, one that is not the inter-broker listener, and one that accepts client
+// certificates.
 func rankForTLS(l *security.Listener, cfg *config.Node) (rank int) {
 	if !l.Protocol.TLS() {
 		return 0

@@ -25,14 +25,14 @@ func linesOf(t *testing.T, msg string, fields func(i int) []any) (lines int) {
 }
 
 func TestEveryEventIsLimitedUnlessItIsAChange(t *testing.T) {
-	for _, msg := range slices.Concat(changes, widespread) {
+	for _, msg := range slices.Concat(stateChanges, widespreadEvents) {
 		if _, ok := Find(msg); !ok {
 			t.Errorf("limits.go names %q, which is not an event", msg)
 		}
 	}
 	for _, e := range events {
 		want := 6
-		if slices.Contains(changes, e.Msg) {
+		if slices.Contains(stateChanges, e.Msg) {
 			want = 200
 		}
 		if got := linesOf(t, e.Msg, func(i int) []any { return []any{"reason", i} }); got != want {

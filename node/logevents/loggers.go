@@ -24,10 +24,11 @@ var debugEvents = []Event{
 		Description: "why a coordinator rebalanced a group or removed a member"},
 }
 
-// byPrefix assigns the events whose logger is not that of their table.
+// byPrefix assigns loggers by the prefix of an event's msg. It overrides the default logger of the table that lists the
+// event.
 var byPrefix = []struct {
 	logger   loglevel.Logger
-	prefixes string // of msg, separated by commas
+	prefixes string // prefixes of msg, separated by commas
 }{
 	{loglevel.Authorizer, "change,refused by the ACLs,access-not-enforced"},
 	{loglevel.Cleaner, "compacted,not-compacted"},

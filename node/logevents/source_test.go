@@ -21,7 +21,8 @@ type site struct {
 	fields []string
 }
 
-// forwarded are the message arguments whose values the scanner finds where they originate.
+// forwarded lists the message expressions that only pass on a message. The scanner skips them, because it finds their
+// values where they are defined.
 var forwarded = []string{"string(note.Kind)", "w.Message", "message"}
 
 type scanner struct {

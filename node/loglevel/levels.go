@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// levelNames are Log4j's. They are levelStep apart in slog, starting at levelTrace.
+// levelNames are the level names of Log4j. The matching slog levels start at levelTrace and are levelStep apart.
 var levelNames = []string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"}
 
 const (
@@ -22,8 +22,8 @@ type Levels struct {
 	effective [count]slog.LevelVar
 	lowest    slog.LevelVar
 
-	mu  sync.Mutex
-	own [count]*slog.Level // nil: inherited
+	mu         sync.Mutex
+	configured [count]*slog.Level // nil if the logger inherits its level
 }
 
 // change sets the level of a logger, or makes it inherit if the level is nil.
@@ -71,9 +71,9 @@ func parseChange(name string, level *string) (change, error) {
 func (l *Levels) apply(c change) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.own[c.logger] = c.level
+	l.configured[c.logger] = c.level
 	inherited, lowest := slog.LevelInfo, slog.LevelError
-	for logger, own := range l.own {
+	for logger, own := range l.configured {
 		level := inherited
 		if own != nil {
 			level = *own
@@ -113,7 +113,8 @@ func (f filter) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= f.levels.lowest.Level() && f.next.Enabled(ctx, max(level, slog.LevelInfo))
 }
 
-// Drops lets package loglimit leave the record out of its counts.
+// Drops reports whether the filter discards a record. Package loglimit calls it, so that discarded records do not count
+// toward a rate limit.
 func (f filter) Drops(r slog.Record) bool {
 	return r.Level < f.levels.Of(f.loggerOf(r.Message)).Level()
 }

@@ -67,7 +67,8 @@ func (l *Levels) Alter(req *kmsg.IncrementalAlterConfigsRequest, self string,
 	return results
 }
 
-// validate must reject every malformed resource, because authorization lets those pass to get Kafka's error codes.
+// validate parses the changes of a resource. It must reject every malformed resource, because the authorizer lets
+// malformed resources through so that clients get the same error codes as from Kafka.
 func validate(r *resource, self string, occurrences int) (changes []change, _ errcode.Code, _ error) {
 	if occurrences > 1 {
 		return nil, errcode.InvalidRequest, errors.New("each resource must appear at most once")

@@ -20,22 +20,22 @@ const maxBuffered = 1 << 20
 type Pipe struct {
 	out io.Writer
 
-	mu         sync.Mutex
-	buffered   []byte
-	lost       int // the number of dropped lines
-	writing    bool
-	formatLost func(int) string
-	empty      sync.Cond // signaled when the buffer is empty and no write is in progress
+	mu            sync.Mutex
+	buffered      []byte
+	dropped       int // the number of dropped lines
+	writing       bool
+	formatDropped func(int) string
+	empty         sync.Cond // signaled when the buffer is empty and no write is in progress
 }
 
 // New returns a Pipe that writes to out.
 func New(out io.Writer) *Pipe {
-	p := &Pipe{out: out, formatLost: lostLines}
+	p := &Pipe{out: out, formatDropped: droppedLinesMessage}
 	p.empty.L = &p.mu
 	return p
 }
 
-func lostLines(n int) string {
+func droppedLinesMessage(n int) string {
 	return fmt.Sprintf("%d lines of this log were left out because the reader of the log was too slow", n)
 }
 
@@ -43,7 +43,7 @@ func lostLines(n int) string {
 func (p *Pipe) TellLost(line func(lines int) string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.formatLost = line
+	p.formatDropped = line
 }
 
 // Outlive keeps the process running when the reader of its standard output or standard error has gone. Otherwise the
@@ -57,12 +57,12 @@ func (p *Pipe) Write(lines []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.buffered)+len(lines) > maxBuffered {
-		p.lost++
+		p.dropped++
 		return len(lines), nil
 	}
-	if p.lost > 0 {
-		p.buffered = append(append(p.buffered, p.formatLost(p.lost)...), '\n')
-		p.lost = 0
+	if p.dropped > 0 {
+		p.buffered = append(append(p.buffered, p.formatDropped(p.dropped)...), '\n')
+		p.dropped = 0
 	}
 	p.buffered = append(p.buffered, lines...)
 	if !p.writing {

@@ -9,7 +9,7 @@ import (
 )
 
 // groups exports totals for the groups that this node coordinates. No group has its own series. If detail is set, each
-// partition of __consumer_offsets does.
+// partition of __consumer_offsets has its own series.
 func (s *scrape) groups(g *core.GroupsState, detail bool) {
 	all := int64(0)
 	for state, n := range g.Tally.States {

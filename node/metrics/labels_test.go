@@ -20,7 +20,8 @@ import (
 	"odradek/node/runtime"
 )
 
-// oddValues would be one series if invalid bytes were dropped or replaced with a fixed character.
+// oddValues are label values that would merge into one series if invalid UTF-8 bytes were dropped or replaced with a
+// fixed character.
 var oddValues = []string{"K\xe4fka", "K\xf6fka", "K?fka", "K\uFFFDfka", "Kfka"}
 
 // fixedLabels have values that are numbers or constants in the source.
@@ -28,10 +29,10 @@ var fixedLabels = []string{"area", "current_state", "gc", "goversion", "id", "ki
 	"protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result",
 	"direction", "verb", "operation"}
 
-// odd is a node on which every name has each of oddValues.
-type odd struct{ *complete }
+// oddNamesNode is a fake node that uses each of oddValues for every kind of name, such as topics, paths and users.
+type oddNamesNode struct{ *allFeaturesNode }
 
-func named[V any](value V) map[string]V {
+func mapOfOddValues[V any](value V) map[string]V {
 	out := map[string]V{}
 	for _, name := range oddValues {
 		out[name] = value
@@ -39,25 +40,25 @@ func named[V any](value V) map[string]V {
 	return out
 }
 
-func (odd) CertificateEnds() map[string]time.Time { return named(time.Time{}) }
-func (odd) Connections() map[string]int           { return named(1) }
-func (odd) OfflineDirs() []string                 { return oddValues }
+func (oddNamesNode) CertificateEnds() map[string]time.Time { return mapOfOddValues(time.Time{}) }
+func (oddNamesNode) Connections() map[string]int           { return mapOfOddValues(1) }
+func (oddNamesNode) OfflineDirs() []string                 { return oddValues }
 
-func (odd) Spaces() (out []runtime.Space) {
+func (oddNamesNode) Spaces() (out []runtime.Space) {
 	for _, path := range oddValues {
 		out = append(out, runtime.Space{Path: path})
 	}
 	return out
 }
 
-func (odd) Throttled(int) (sums [quota.Kinds]int64, worst []quota.Wait) {
+func (oddNamesNode) Throttled(int) (sums [quota.Kinds]int64, worst []quota.Wait) {
 	for _, name := range oddValues {
 		worst = append(worst, quota.Wait{Entity: quota.Entity{Who: quota.Who{User: name, ClientID: name}}})
 	}
 	return sums, worst
 }
 
-func newOdd(t *testing.T) odd {
+func newOddNamesNode(t *testing.T) oddNamesNode {
 	var records []image.Record
 	for i, name := range oddValues {
 		id := record.UUID{2, byte(i)}
@@ -65,7 +66,7 @@ func newOdd(t *testing.T) odd {
 			&image.PartitionRecord{TopicID: id, Replicas: []record.NodeID{1}, Isr: []record.NodeID{1}, Leader: 1},
 			&image.RegisterBrokerRecord{BrokerID: record.NodeID(2 + i), EndPoints: []image.Endpoint{{Host: name}}})
 	}
-	node := newComplete(t)
+	node := newAllFeaturesNode(t)
 	img, err := node.img.Replay(records, image.At{Offset: 100})
 	if err != nil {
 		t.Fatal(err)
@@ -74,12 +75,12 @@ func newOdd(t *testing.T) odd {
 	for _, name := range oddValues {
 		node.look.SharePartitions = append(node.look.SharePartitions, core.SharePartitionState{Group: name})
 	}
-	return odd{node}
+	return oddNamesNode{node}
 }
 
 // TestEveryLabelTakesAnyValue fails for a label that is neither in fixedLabels nor tested with oddValues.
 func TestEveryLabelTakesAnyValue(t *testing.T) {
-	small, detail := Handlers(newOdd(t))
+	small, detail := Handlers(newOddNamesNode(t))
 	for _, h := range []http.Handler{small, detail} {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
@@ -90,7 +91,7 @@ func TestEveryLabelTakesAnyValue(t *testing.T) {
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(submatches(labelName, page)))) {
 			lacks := func(value string) bool { return !strings.Contains(page, name+`="`+label.Escape(value)) }
 			if !slices.Contains(fixedLabels, name) && slices.ContainsFunc(oddValues, lacks) {
-				t.Errorf("label %s lacks a series for an odd value: extend the type odd, or fixedLabels", name)
+				t.Errorf("label %s lacks a series for an odd value: extend oddNamesNode, or fixedLabels", name)
 			}
 		}
 	}
@@ -137,9 +138,9 @@ var exporterMetrics = map[string]string{
 }
 
 func TestEveryExporterMetricExists(t *testing.T) {
-	_, detail := Handlers(newComplete(t))
-	all := scraped(detail)
-	maps.Copy(all, declared(sources(t, "../../clientlib/lag")))
+	_, detail := Handlers(newAllFeaturesNode(t))
+	all := scrapeFamilies(detail)
+	maps.Copy(all, declaredFamilies(sources(t, "../../clientlib/lag")))
 	for name, want := range exporterMetrics {
 		f, ok := all[name]
 		if got := strings.Join(slices.Compact(slices.Sorted(slices.Values(f.labels))), " "); !ok || got != want {

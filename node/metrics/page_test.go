@@ -27,21 +27,23 @@ import (
 	"odradek/node/telemetry"
 )
 
-// complete is a node that uses every feature that has metrics.
-type complete struct{ fakeNode }
+// allFeaturesNode is a fake node that uses every feature that has metrics.
+type allFeaturesNode struct{ fakeNode }
 
-func (*complete) CertificateEnds() map[string]time.Time { return map[string]time.Time{"SSL": {}} }
-func (*complete) Spaces() []runtime.Space               { return []runtime.Space{{Path: "/data"}} }
-func (*complete) Connections() map[string]int           { return map[string]int{"SSL": 1} }
-func (*complete) Peers() []runtime.PeerState {
+func (*allFeaturesNode) CertificateEnds() map[string]time.Time {
+	return map[string]time.Time{"SSL": {}}
+}
+func (*allFeaturesNode) Spaces() []runtime.Space     { return []runtime.Space{{Path: "/data"}} }
+func (*allFeaturesNode) Connections() map[string]int { return map[string]int{"SSL": 1} }
+func (*allFeaturesNode) Peers() []runtime.PeerState {
 	return []runtime.PeerState{{Node: 2, Lane: contract.LaneFetch}}
 }
-func (*complete) Latencies() map[api.Key]tcp.LatencyCounts {
+func (*allFeaturesNode) Latencies() map[api.Key]tcp.LatencyCounts {
 	return map[api.Key]tcp.LatencyCounts{api.Produce: {}}
 }
-func (*complete) Telemetry() *telemetry.Receiver { return new(telemetry.Receiver) }
+func (*allFeaturesNode) Telemetry() *telemetry.Receiver { return new(telemetry.Receiver) }
 
-func newComplete(t *testing.T) *complete {
+func newAllFeaturesNode(t *testing.T) *allFeaturesNode {
 	id := record.UUID{1}
 	img, err := image.Empty().Replay([]image.Record{
 		&image.RegisterBrokerRecord{BrokerID: 1, EndPoints: []image.Endpoint{{Host: "broker-1", Port: 9092}}},
@@ -51,7 +53,7 @@ func newComplete(t *testing.T) *complete {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &complete{fakeNode{img: img, look: runtime.Look{
+	return &allFeaturesNode{fakeNode{img: img, look: runtime.Look{
 		Partitions: []core.PartitionState{{Stream: stream.ID{Topic: id}, Topic: "orders", Leading: true}},
 		Groups:     core.GroupsState{Shards: []core.ShardState{{State: "active"}}},
 
@@ -62,31 +64,31 @@ func newComplete(t *testing.T) *complete {
 	}}}
 }
 
-// family is one row of the page.
-type family struct {
+// metricFamily describes one metric. It becomes one row of the metrics reference.
+type metricFamily struct {
 	kind, help string
 	labels     []string
 }
 
 var (
-	labelName = regexp.MustCompile(`[{,](\w+)="`)
-	quoted    = regexp.MustCompile(`"([^"]*)"`)
-	continued = regexp.MustCompile(`"\s*\+\s*"`)
+	labelName            = regexp.MustCompile(`[{,](\w+)="`)
+	quoted               = regexp.MustCompile(`"([^"]*)"`)
+	literalConcatenation = regexp.MustCompile(`"\s*\+\s*"`)
 	// descriptor matches a metric that another package declares: its name, its help and its labels.
 	descriptor = regexp.MustCompile(`prometheus\.NewDesc\(\s*"(\w+)",\s*"([^"]*)",\s*([^\n]*?),\s*nil\)`)
 	metricName = regexp.MustCompile(`"((?:kafka|odradek|jvm)_\w+)",`)
 )
 
-// scraped returns the metrics that a handler serves, except the standard ones of the Go client library.
-func scraped(h http.Handler) map[string]family {
+// scrapeFamilies returns the metrics that a handler serves, except the standard ones of the Go client library.
+func scrapeFamilies(h http.Handler) map[string]metricFamily {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest("GET", "/", nil))
-	out := map[string]family{}
+	out := map[string]metricFamily{}
 	for _, text := range strings.Split(w.Body.String(), "# HELP ")[1:] {
 		lines := strings.SplitN(text, "\n", 3)
 		name, help, _ := strings.Cut(lines[0], " ")
 		if !strings.HasPrefix(name, "go_") && !strings.HasPrefix(name, "process_") {
-			out[name] = family{strings.Fields(lines[1])[3], help, submatches(labelName, lines[2])}
+			out[name] = metricFamily{strings.Fields(lines[1])[3], help, submatches(labelName, lines[2])}
 		}
 	}
 	return out
@@ -101,7 +103,7 @@ func submatches(pattern *regexp.Regexp, text string) (out []string) {
 
 // sources returns the code of packages, without tests and with concatenated string literals joined.
 func sources(t *testing.T, dirs ...string) string {
-	return continued.ReplaceAllString(strings.Join(readSources(t, dirs...), ""), "")
+	return literalConcatenation.ReplaceAllString(strings.Join(readSources(t, dirs...), ""), "")
 }
 
 func readSources(t *testing.T, dirs ...string) (all []string) {
@@ -120,12 +122,12 @@ func readSources(t *testing.T, dirs ...string) (all []string) {
 	return all
 }
 
-// declared returns the metrics of the collectors that `odradek serve` passes to Handlers. This package must not
+// declaredFamilies returns the metrics of the collectors that `odradek serve` passes to Handlers. This package must not
 // import them, so it reads their source. TestMetricsPage in internal/e2e compares the result with a real node.
-func declared(source string) map[string]family {
-	out := map[string]family{}
+func declaredFamilies(source string) map[string]metricFamily {
+	out := map[string]metricFamily{}
 	for _, m := range descriptor.FindAllStringSubmatch(source, -1) {
-		f := family{"gauge", m[2], submatches(quoted, m[3])}
+		f := metricFamily{"gauge", m[2], submatches(quoted, m[3])}
 		if variable, first := strings.CutSuffix(m[3], "[:1]"); f.labels == nil {
 			f.labels = submatches(quoted, regexp.MustCompile(variable+` += .*`).FindString(source))
 			if first {
@@ -170,10 +172,10 @@ func TestPage(t *testing.T) {
 	if _, _, ok := diskBytes(); !ok {
 		t.Skip("the disk I/O metrics need /proc/self/io")
 	}
-	small, detail := Handlers(newComplete(t))
-	inSmall, all := scraped(small), scraped(detail)
+	small, detail := Handlers(newAllFeaturesNode(t))
+	inSmall, all := scrapeFamilies(small), scrapeFamilies(detail)
 	others := sources(t, "../cli", "../../clientlib/lag", "../..")
-	maps.Copy(all, declared(others))
+	maps.Copy(all, declaredFamilies(others))
 	names := slices.Sorted(maps.Keys(all))
 	for _, name := range submatches(metricName, sources(t, ".")+others) {
 		if _, ok := all[name]; !ok {

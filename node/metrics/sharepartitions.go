@@ -34,7 +34,8 @@ func (s *scrape) shareRequests(t *core.ShareStats) {
 	}
 }
 
-// shareOutcomes reports what became of the records of share partitions.
+// shareOutcomes reports the state loads and writes of share partitions, and the records that timed out, were archived
+// or went to a dead-letter topic.
 func (s *scrape) shareOutcomes(t *core.ShareStats) {
 	s.counter("odradek_share_partition_loads_total",
 		"Share partitions whose state this broker has loaded from a share coordinator.", t.Loads)
@@ -51,8 +52,8 @@ func (s *scrape) shareOutcomes(t *core.ShareStats) {
 			"cause: rejected, delivery_limit, gap (transaction markers and compaction), aborted or deleted.",
 			t.Archived[cause], "cause", cause.String())
 	}
-	letters := map[string]int64{"written": t.LettersWritten, "uncopied": t.LettersUncopied, "lost": t.LettersLost}
-	for result, n := range letters { // any order: Prometheus sorts
+	deadLetters := map[string]int64{"written": t.LettersWritten, "uncopied": t.LettersUncopied, "lost": t.LettersLost}
+	for result, n := range deadLetters { // any order: Prometheus sorts
 		s.counter("odradek_share_dead_letters_total", "Dead letters by result: written, uncopied (written without "+
 			"the source record, which was deleted, corrupt or too large) or lost (the topic was misconfigured).",
 			n, "result", result)

@@ -12,7 +12,7 @@ import (
 )
 
 // tier reports tiered storage and backup, on a broker with tier.url.
-func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, whole bool) {
+func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, allTopics bool) {
 	if traffic == nil {
 		return
 	}
@@ -44,21 +44,22 @@ func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, whole bool) {
 		s.sample(prometheus.GaugeValue, "odradek_backup_longest_pause_seconds", "Longest time in seconds for which a "+
 			"restore point has paused this broker's transaction coordinators.", float64(t.LongestPauseMs)/1e3)
 	}
-	s.tierTopics(t.Topics, whole)
+	s.tierTopics(t.Topics, allTopics)
 }
 
-// tierTopics reports each topic, or the largest ones and the sum of the rest, and the broker's total.
-func (s *scrape) tierTopics(topics []remote.TopicStats, whole bool) {
+// tierTopics reports the broker's total and per-topic metrics. Unless allTopics is set, it reports only the largest
+// topics, and one sum for the rest.
+func (s *scrape) tierTopics(topics []remote.TopicStats, allTopics bool) {
 	slices.SortStableFunc(topics, func(a, b remote.TopicStats) int { return cmp.Compare(b.StoredBytes, a.StoredBytes) })
 	var total, rest remote.TopicStats
 	for i := range topics {
-		if addTierStats(&total, &topics[i]); whole || i < TopicsMax {
+		if addTierStats(&total, &topics[i]); allTopics || i < TopicsMax {
 			s.tierTopic(&topics[i], "topic", topics[i].Topic)
 		} else {
 			addTierStats(&rest, &topics[i])
 		}
 	}
-	if !whole && len(topics) > TopicsMax {
+	if !allTopics && len(topics) > TopicsMax {
 		s.tierTopic(&rest, "topic", others)
 	}
 	s.tierTopic(&total)

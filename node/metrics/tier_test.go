@@ -10,7 +10,7 @@ import (
 )
 
 func TestTierTopicsAreSummed(t *testing.T) {
-	node := newComplete(t)
+	node := newAllFeaturesNode(t)
 	node.look.Tier.Topics = nil
 	for i := range TopicsMax + 2 {
 		node.look.Tier.Topics = append(node.look.Tier.Topics, remote.TopicStats{Topic: fmt.Sprint("t", i),

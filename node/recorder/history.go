@@ -22,7 +22,7 @@ func (r *Recorder) History() func() []byte {
 	if r == nil || r.piece == nil {
 		return func() []byte { return nil }
 	}
-	before, file, inFile, dir := r.before, r.piece.file, r.piece.mapping != nil, r.options.Dir
+	before, file, inFile, dir := r.previousPiece, r.piece.file, r.piece.mapping != nil, r.options.Dir
 	var last []byte
 	if !inFile {
 		last = bytes.Clone(r.piece.bytes())
@@ -38,12 +38,12 @@ func (r *Recorder) History() func() []byte {
 			head.Piece--
 			before = readPiece(dir, max(file.Number-1, 0), head)
 		}
-		return lines(append(lastSteps(before, historyEvents-len(steps)), steps...))
+		return formatSteps(append(lastSteps(before, historyEvents-len(steps)), steps...))
 	}
 }
 
-// readPiece reads the piece in the file with the given number, where 0 means the newest. It returns nil unless the
-// piece matches head.
+// readPiece reads the piece in the file with the given number, where 0 means the newest file. It returns nil unless the
+// piece has the same incarnation and piece number as head.
 func readPiece(dir string, number int64, head recording.Head) []byte {
 	if files, _ := archive.List(dir); number == 0 && len(files) > 0 {
 		number = files[len(files)-1].Number
@@ -75,7 +75,7 @@ func lastSteps(piece []byte, n int) (steps []recording.Step) {
 	return steps[max(len(steps)-n, 0):]
 }
 
-func lines(steps []recording.Step) (text []byte) {
+func formatSteps(steps []recording.Step) (text []byte) {
 	for _, s := range steps {
 		from := len(text)
 		text = append(strconv.AppendInt(text, int64(s.Now.Mono), 10), ' ')

@@ -18,24 +18,24 @@ const (
 	maxPause    = 10 * time.Millisecond
 )
 
-// pack replaces an uncompressed file with a compressed one. On failure, the uncompressed file remains and is still
-// readable.
-func (k *ringManager) pack(f archive.File) {
+// compressFile replaces an uncompressed file with a compressed one. On failure, the uncompressed file remains and is
+// still readable.
+func (k *ringManager) compressFile(f archive.File) {
 	open, err := os.Open(filepath.Join(k.dir, f.Name()))
 	if err != nil {
 		return
 	}
 	if piece := archive.PieceIn(open); piece.Size() > 0 {
-		err = k.store(archive.File{Number: f.Number}.Name(), &throttledReader{piece: piece, pause: k.pause})
+		err = k.writeCompressed(archive.File{Number: f.Number}.Name(), &throttledReader{piece: piece, pause: k.pause})
 	}
 	if open.Close(); err == nil {
 		_ = k.fs.Remove(f.Name())
 	}
 }
 
-// store atomically writes a compressed piece to a file. It syncs the file, because the events before a power loss are
-// needed after it.
-func (k *ringManager) store(name string, piece io.Reader) error {
+// writeCompressed atomically writes a compressed piece to a file. It syncs the file, so that the events leading up to a
+// power loss are available afterwards.
+func (k *ringManager) writeCompressed(name string, piece io.Reader) error {
 	temp := filepath.Join(k.dir, "packing")
 	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -20,7 +20,7 @@ func fullPiece(t *testing.T, pauses *int) (*ringManager, []byte) {
 	t.Helper()
 	dir := t.TempDir()
 	whole := recording.NewWriter(mask.New([32]byte{}, false)).Begin(recording.Head{Node: 7}, nil)
-	whole = append(whole, strings.Repeat(noise(1, 1000), archive.PieceMost/1000-1)...)
+	whole = append(whole, strings.Repeat(incompressibleString(1, 1000), archive.PieceMost/1000-1)...)
 	open := append(binary.LittleEndian.AppendUint64(nil, uint64(len(whole))), whole...)
 	open = append(open, make([]byte, 100)...)
 	if err := os.WriteFile(filepath.Join(dir, firstOpen.Name()), open, 0o600); err != nil {
@@ -37,7 +37,7 @@ func TestPackingPausesBetweenBlocks(t *testing.T) {
 	k, want := fullPiece(t, &pauses)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	k.pack(firstOpen)
+	k.compressFile(firstOpen)
 	runtime.ReadMemStats(&after)
 	if took := after.TotalAlloc - before.TotalAlloc; took > archive.PieceMost/4 {
 		t.Errorf("packing allocated %d bytes", took)
@@ -56,14 +56,14 @@ func TestPackingPausesBetweenBlocks(t *testing.T) {
 
 func TestPackingDoesNotPauseWhenWorkIsWaiting(t *testing.T) {
 	for name, wait := range map[string]func(*ringManager){
-		"for the next file":   (*ringManager).want,
+		"for the next file":   (*ringManager).requestNextFile,
 		"with the next piece": func(k *ringManager) { k.done <- &piece{} },
 		"for the stop":        func(k *ringManager) { k.stopping.Store(true) },
 	} {
 		pauses := 0
 		k, _ := fullPiece(t, &pauses)
 		wait(k)
-		if k.pack(firstOpen); pauses > 0 || len(piecesOf(t, k.dir, 0)) != 1 {
+		if k.compressFile(firstOpen); pauses > 0 || len(piecesOf(t, k.dir, 0)) != 1 {
 			t.Errorf("%s: %d pauses", name, pauses)
 		}
 	}

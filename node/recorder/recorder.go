@@ -1,10 +1,10 @@
-// Package recorder is the flight recorder. It writes each event of a node's core to a ring of files, from which
-// `odradek replay` reruns the node's decisions. Start reading at Recorder.Event.
+// Package recorder is the flight recorder. It writes each event that a node's state machine (the core) processes to a
+// ring of files. `odradek replay` reads those files and reruns the node's decisions. Start reading at Recorder.Event.
 //
-// A recording is a sequence of pieces, one per file. Events are copied straight into mapped pages, so they survive a
-// kill without any system call. A background goroutine prepares the next file and compresses the previous one. The node
-// never waits for it: while no file is ready, the recorder keeps the latest events in memory, to report them if the
-// node halts.
+// A recording is a sequence of chunks called pieces, one per file. Events are copied directly into memory-mapped pages,
+// so they survive a process kill without any system call. A background goroutine prepares the next file and compresses
+// the previous one. The node never waits for that goroutine. While no file is ready, the recorder keeps the latest
+// events in memory, so that it can report them if the node halts.
 package recorder
 
 import (
@@ -43,17 +43,19 @@ const LeastMaxBytes = 1 << 20
 func In(dir string) Options { return Options{Dir: dir, MaxBytes: 256 << 20, StateBytes: 2 << 20} }
 
 const (
-	memoryPiece = 1 << 20
-	// State snapshots are spaced so that they take at most 1/stateShare of the time. Every statesEvery-th piece gets
-	// one regardless, because a full ring might otherwise have none.
-	stateShare  = 1000
-	statesEvery = 8
-	// gapPause is the delay between the last gap and the start of a piece from which a replay can resume.
-	gapPause = contract.Instant(time.Second)
+	memoryPieceBytes = 1 << 20
+	// State snapshots are spaced so that they take at most 1/snapshotTimeRatio of the node's time. However, the
+	// recorder takes a snapshot at least every maxPiecesPerSnapshot pieces, because a full ring might otherwise have
+	// none.
+	snapshotTimeRatio    = 1000
+	maxPiecesPerSnapshot = 8
+	// gapRecoveryDelay is how long after the last unrecorded event the recorder starts a new piece, from which a replay
+	// can resume.
+	gapRecoveryDelay = contract.Instant(time.Second)
 )
 
-// Recorder records one incarnation of a node. A nil Recorder records nothing. Only the goroutine that runs the core's
-// Step may call its methods.
+// Recorder records one run of a node, from startup to exit. A nil Recorder records nothing. Only the goroutine that
+// runs the core's Step may call its methods.
 type Recorder struct {
 	// The fields that every Step uses are adjacent, for cache locality.
 	writer *recording.Writer
@@ -67,18 +69,18 @@ type Recorder struct {
 	ring    *ringManager // nil if there is no ring
 	head    recording.Head
 
-	before       []byte // the previous piece, if it was in memory
-	gapAt        contract.Instant
-	stateAt      time.Time
-	withoutState int // consecutive pieces without a state snapshot
-	tooLarge     bool
+	previousPiece  []byte // the previous piece, if it was in memory
+	gapAt          contract.Instant
+	nextSnapshotAt time.Time
+	withoutState   int // consecutive pieces without a state snapshot
+	tooLarge       bool
 }
 
 // piece is the part of the recording that is being written.
 type piece struct {
 	buf     []byte // a length prefix, followed by the data
 	used    int
-	checkAt int  // due need not be called until used reaches this
+	checkAt int  // needsNewPiece can be skipped until used reaches this value
 	failed  bool // a write to the piece has failed
 	file    archive.File
 	mapping vfs.Mapping // nil for a piece in memory
@@ -103,40 +105,41 @@ func Open(o Options, log *slog.Logger) *Recorder {
 
 // Event records an event that the core is about to process.
 func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
-	if r == nil || r.broken || r.repeat(now, ev) {
+	if r == nil || r.broken || r.appendRepeatedEvent(now, ev) {
 		return
 	}
 	defer r.recoverPanic()
 	if ev.Kind == contract.EvBoot {
 		r.head.Cluster, r.head.Node, r.head.Incarnation = ev.Boot.ClusterID, ev.Boot.NodeID, ev.Boot.Incarnation
 	}
-	if r.due(now.Mono) {
-		r.begin(c, now, true)
+	if r.needsNewPiece(now.Mono) {
+		r.beginPiece(c, now, true)
 	}
-	b, whole := r.writer.Event(now, ev)
+	b, complete := r.writer.Event(now, ev)
 	if !r.piece.add(b) { // The encoder's state now depends on the lost event, so the piece must end.
-		if r.begin(c, now, false); len(b) > len(r.piece.buf)*3/4 {
-			b, whole = r.writer.Gap(now, ev), false
+		if r.beginPiece(c, now, false); len(b) > len(r.piece.buf)*3/4 {
+			b, complete = r.writer.Gap(now, ev), false
 		} else {
-			b, whole = r.writer.Event(now, ev)
+			b, complete = r.writer.Event(now, ev)
 		}
 		if !r.piece.add(b) {
-			r.piece.failed, whole = true, false
+			r.piece.failed, complete = true, false
 			r.head.Piece++ // Skip a number, because the next piece does not continue this one.
 		}
 	}
-	if !whole {
+	if !complete {
 		r.gap, r.gapAt = true, now.Mono
 	}
 }
 
-// repeat is the fast path for most events. It encodes the event directly into a piece that needs no other work.
-func (r *Recorder) repeat(now contract.Now, ev *contract.Event) (added bool) {
+// appendRepeatedEvent is the fast path for an event that resembles an earlier one, as most events do. It encodes the
+// event directly into the current piece. It returns false if the caller must take the normal path.
+func (r *Recorder) appendRepeatedEvent(now contract.Now, ev *contract.Event) (added bool) {
 	p := r.piece
-	if p == nil || p.failed || r.gap || p.used >= p.checkAt || r.ring.handBack.Load() {
+	if p == nil || p.failed || r.gap || p.used >= p.checkAt || r.ring.releaseRequested.Load() {
 		return false
 	}
-	defer p.guard(&added, debug.SetPanicOnFault(true))
+	defer p.recoverFault(&added, debug.SetPanicOnFault(true))
 	free := p.buf[archive.OpenHead+p.used:]
 	b := r.writer.AppendRepeat(free[:0:len(free)], now, ev)
 	if p.failed = len(b) > len(free); b == nil || p.failed { // The encoder's state now depends on the lost event.
@@ -146,7 +149,7 @@ func (r *Recorder) repeat(now contract.Now, ev *contract.Event) (added bool) {
 	return true
 }
 
-// Outcome records the effects that the event produced, which are those after the mark.
+// Outcome records the effects that the event produced. These are the entries of fx after the position from.
 func (r *Recorder) Outcome(ev *contract.Event, fx *contract.Effects, from recording.Mark) {
 	if r == nil || r.broken {
 		return
@@ -166,8 +169,8 @@ func (r *Recorder) recoverPanic() {
 	}
 }
 
-// due reports whether a new piece should start.
-func (r *Recorder) due(now contract.Instant) bool {
+// needsNewPiece reports whether a new piece should start.
+func (r *Recorder) needsNewPiece(now contract.Instant) bool {
 	p := r.piece
 	if p == nil || p.failed {
 		return true
@@ -179,15 +182,15 @@ func (r *Recorder) due(now contract.Instant) bool {
 	if r.ring == nil {
 		return false
 	}
-	if p.mapping != nil && r.ring.handBack.Load() {
+	if p.mapping != nil && r.ring.releaseRequested.Load() {
 		return true
 	}
-	closesGap := r.gap && now-r.gapAt > gapPause
+	closesGap := r.gap && now-r.gapAt > gapRecoveryDelay
 	if p.mapping != nil {
 		p.checkAt = len(p.buf) / 2
 	}
 	if closesGap || p.mapping == nil || p.used > p.checkAt {
-		r.ring.want()
+		r.ring.requestNextFile()
 	}
 	if p.mapping != nil && p.used > p.checkAt {
 		p.checkAt = full
@@ -195,42 +198,43 @@ func (r *Recorder) due(now contract.Instant) bool {
 	return (closesGap || p.mapping == nil) && len(r.ring.ready) > 0
 }
 
-// begin starts a piece, in a file if one is ready.
-func (r *Recorder) begin(c *core.Core, now contract.Now, withState bool) {
-	r.end()
-	if r.piece = r.ring.take(); r.piece == nil {
-		r.piece = &piece{buf: make([]byte, memoryPiece)}
+// beginPiece starts a piece, in a file if one is ready.
+func (r *Recorder) beginPiece(c *core.Core, now contract.Now, withState bool) {
+	r.endPiece()
+	if r.piece = r.ring.takeNextFile(); r.piece == nil {
+		r.piece = &piece{buf: make([]byte, memoryPieceBytes)}
 	}
 	r.head.Piece, r.head.Began = r.head.Piece+1, now
 	var state []byte
 	if withState && r.head.Piece > 0 && r.piece.mapping != nil {
-		state = r.state(c)
+		state = r.snapshotState(c)
 	}
 	r.gap = r.gap && !withState
 	r.piece.failed = !r.piece.add(r.writer.Begin(r.head, state))
 }
 
-// end finishes the current piece.
-func (r *Recorder) end() {
+// endPiece finishes the current piece.
+func (r *Recorder) endPiece() {
 	switch p := r.piece; {
 	case p == nil:
 	case p.mapping != nil:
-		r.before = nil
+		r.previousPiece = nil
 		r.ring.done <- p // This never blocks, because the channel can hold all pieces in use.
 	default:
-		r.before, r.gap = p.bytes(), true
+		r.previousPiece, r.gap = p.bytes(), true
 	}
 	r.piece = nil
 }
 
-// state returns a snapshot of the core's state, or nil if this piece gets none.
-func (r *Recorder) state(c *core.Core) []byte {
+// snapshotState returns a snapshot of the core's state, or nil if this piece gets none.
+func (r *Recorder) snapshotState(c *core.Core) []byte {
 	start := time.Now()
-	if r.withoutState++; (start.Before(r.stateAt) && !r.gap || r.tooLarge) && r.withoutState < statesEvery {
+	if r.withoutState++; (start.Before(r.nextSnapshotAt) && !r.gap || r.tooLarge) &&
+		r.withoutState < maxPiecesPerSnapshot {
 		return nil
 	}
 	state, err := c.AppendState(nil, r.masks, min(r.options.StateBytes, len(r.piece.buf)/2))
-	r.withoutState, r.stateAt = 0, start.Add(stateShare*time.Since(start))
+	r.withoutState, r.nextSnapshotAt = 0, start.Add(snapshotTimeRatio*time.Since(start))
 	if err != nil && !r.tooLarge {
 		what := "raise recorder.state.max.bytes"
 		if !errors.Is(err, values.ErrTooLarge) {
@@ -248,15 +252,15 @@ func (p *piece) add(item []byte) (added bool) {
 	if p.failed || archive.OpenHead+p.used+len(item) > len(p.buf) {
 		return false
 	}
-	defer p.guard(&added, debug.SetPanicOnFault(true))
+	defer p.recoverFault(&added, debug.SetPanicOnFault(true))
 	copy(p.buf[archive.OpenHead+p.used:], item)
 	p.publish(len(item))
 	return true
 }
 
-// guard is deferred around stores to a piece, and recovers from a memory fault. A store faults if a copy-on-write file
-// system is full, or if the file has been truncated.
-func (p *piece) guard(added *bool, panicked bool) {
+// recoverFault is deferred around stores to a piece, and recovers from a memory fault. A store faults if a
+// copy-on-write file system is full, or if the file has been truncated.
+func (p *piece) recoverFault(added *bool, panicked bool) {
 	if debug.SetPanicOnFault(panicked); !*added && recover() != nil {
 		p.failed = true
 	}
@@ -279,7 +283,7 @@ func (p *piece) bytes() []byte { return p.buf[archive.OpenHead : archive.OpenHea
 // Close compresses the last piece. No Step may follow.
 func (r *Recorder) Close() {
 	if r != nil && r.ring != nil {
-		r.end()
+		r.endPiece()
 		r.ring.stop()
 		r.ring = nil
 	}

@@ -21,30 +21,30 @@ import (
 	"odradek/disk/archive"
 )
 
-// feeder sends synthetic events to a recorder, one second apart. No core processes them.
-type feeder struct {
+// eventFeeder sends synthetic events to a recorder, one second apart. No core processes them.
+type eventFeeder struct {
 	*Recorder
 	core *core.Core
 	n    int32
 	logs bytes.Buffer
 }
 
-func feed(o Options) *feeder {
-	f := &feeder{core: core.New()}
+func newEventFeeder(o Options) *eventFeeder {
+	f := &eventFeeder{core: core.New()}
 	f.Recorder = Open(o, slog.New(slog.NewTextHandler(&f.logs, nil)))
 	return f
 }
 
-func (f *feeder) request(size int) {
+func (f *eventFeeder) request(size int) {
 	f.n++
 	ev := &contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Correlation: f.n, Key: api.ListGroups,
-		Body: &kmsg.ListGroupsRequest{StatesFilter: []string{noise(f.n, size)}}}}
+		Body: &kmsg.ListGroupsRequest{StatesFilter: []string{incompressibleString(f.n, size)}}}}
 	f.Event(f.core, contract.Now{Mono: contract.Instant(f.n) * 1e9, Wall: record.UnixMillis(f.n) * 1000}, ev)
 	f.Outcome(ev, &contract.Effects{}, recording.Mark{})
 }
 
-// noise returns an incompressible string.
-func noise(seed int32, size int) string {
+// incompressibleString returns an incompressible string.
+func incompressibleString(seed int32, size int) string {
 	b, x := make([]byte, size), uint64(seed)
 	for i := range b {
 		x = x*6364136223846793005 + 1442695040888963407
@@ -54,9 +54,9 @@ func noise(seed int32, size int) string {
 }
 
 // requestSlowly sends requests, and waits for the next file whenever one has been requested.
-func (f *feeder) requestSlowly(events, size int) {
+func (f *eventFeeder) requestSlowly(events, size int) {
 	for range events {
-		for f.request(size); f.ring.wanted.Load() && len(f.ring.ready) == 0; {
+		for f.request(size); f.ring.nextFileRequested.Load() && len(f.ring.ready) == 0; {
 			runtime.Gosched()
 		}
 	}
@@ -89,7 +89,7 @@ func piecesOf(t *testing.T, dir string, last time.Duration) []archive.Piece {
 
 func TestRingWraps(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ring")
-	f := feed(Options{Dir: dir, MaxBytes: 2 << 20, StateBytes: 1 << 20})
+	f := newEventFeeder(Options{Dir: dir, MaxBytes: 2 << 20, StateBytes: 1 << 20})
 	f.requestSlowly(5000, 1000)
 	f.Close()
 	files, _ := archive.List(dir)
@@ -120,7 +120,7 @@ func TestRingWraps(t *testing.T) {
 
 func TestEventLargerThanAPiece(t *testing.T) {
 	dir := t.TempDir()
-	f := feed(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
+	f := newEventFeeder(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
 	f.requestSlowly(70, 1000) // The next file is ready afterwards.
 	f.requestSlowly(1, 4<<20)
 	f.requestSlowly(5, 10)
@@ -134,7 +134,7 @@ func TestEventLargerThanAPiece(t *testing.T) {
 
 func TestSecondNodeCannotUseTheRing(t *testing.T) {
 	o := In(t.TempDir())
-	first, second := feed(o), feed(o)
+	first, second := newEventFeeder(o), newEventFeeder(o)
 	first.request(1)
 	second.request(2)
 	second.Close()
@@ -148,7 +148,7 @@ func TestSecondNodeCannotUseTheRing(t *testing.T) {
 
 func TestTruncatedFileDoesNotCrash(t *testing.T) {
 	o := In(t.TempDir())
-	f := feed(o)
+	f := newEventFeeder(o)
 	f.request(1)
 	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
 		if runtime.GOOS == "windows" {
@@ -164,7 +164,7 @@ func TestTruncatedFileDoesNotCrash(t *testing.T) {
 }
 
 func TestRecorderPanicDoesNotCrash(t *testing.T) {
-	f := feed(Options{MaxBytes: LeastMaxBytes})
+	f := newEventFeeder(Options{MaxBytes: LeastMaxBytes})
 	f.Event(f.core, contract.Now{}, &contract.Event{Kind: contract.EvRequest}) // The missing request causes a panic.
 	if f.request(1); strings.Count(f.logs.String(), "nothing more is recorded") != 1 {
 		t.Errorf("the recorder logged %s", &f.logs)
@@ -174,7 +174,7 @@ func TestRecorderPanicDoesNotCrash(t *testing.T) {
 func TestHistory(t *testing.T) {
 	for name, o := range map[string]Options{"in memory": {MaxBytes: LeastMaxBytes},
 		"in a ring": {Dir: t.TempDir(), MaxBytes: 16 << 20}} {
-		f := feed(o)
+		f := newEventFeeder(o)
 		events := 0
 		for ; f.head.Piece < 2 || f.piece.used < 1000; events++ { // Some of the history is in the previous piece.
 			if f.ring == nil {

@@ -15,14 +15,14 @@ import (
 
 // produce records a Produce request with the given number of batches, which repeats the previous request. It waits for
 // the next file if one has been requested.
-func (f *feeder) produce(batches int) {
+func (f *eventFeeder) produce(batches int) {
 	f.n++
 	batch := api.ProducePartition{Topic: "orders", Batch: record.Batch{Size: 1, Data: []byte{0}}}
 	ev := &contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Correlation: f.n, Key: api.Produce,
 		Produce: &api.ProduceRequest{Partitions: slices.Repeat([]api.ProducePartition{batch}, batches)}}}
 	f.Event(f.core, contract.Now{Mono: contract.Instant(f.n)}, ev)
 	f.Outcome(ev, &contract.Effects{}, recording.Mark{})
-	for f.ring.wanted.Load() && len(f.ring.ready) == 0 {
+	for f.ring.nextFileRequested.Load() && len(f.ring.ready) == 0 {
 		runtime.Gosched()
 	}
 }
@@ -41,11 +41,12 @@ func wantRequests(t *testing.T, dir string, first, last int32) {
 	}
 }
 
-// Small requests fill a piece until the next one is due, and large requests overflow it.
+// Small requests fill a piece until the recorder starts the next one. A large request does not fit into the rest of a
+// piece. In both cases, no request may be lost.
 func TestRepeatsContinueInTheNextPiece(t *testing.T) {
 	for batches, requests := range map[int]int32{1: 30_000, 3000: 20} {
 		dir := t.TempDir()
-		f := feed(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
+		f := newEventFeeder(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
 		for range requests {
 			f.produce(batches)
 		}
@@ -61,11 +62,11 @@ func TestRepeatSurvivesATruncatedFile(t *testing.T) {
 		t.Skip("Windows cannot truncate a mapped file")
 	}
 	o := In(t.TempDir())
-	f := feed(o)
+	f := newEventFeeder(o)
 	for range 3 {
 		f.produce(1)
 	}
-	f.ring.want()
+	f.ring.requestNextFile()
 	f.produce(1)
 	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
 		t.Fatal(err)

@@ -30,59 +30,60 @@ var errLowSpace = errors.New("the disk is almost full, and the remaining space i
 // ringManager is the goroutine that owns the ring's files. It prepares the next file, and compresses and deletes old
 // ones.
 type ringManager struct {
-	dir      string
-	fs       vfs.FS
-	lock     vfs.File
-	log      *slog.Logger
-	maxBytes int64
-	size     int64 // the size of an uncompressed file
-	last     int64 // the highest file number
-	inUse    []int64
-	failing  bool
-	sleep    func(time.Duration)
+	dir            string
+	fs             vfs.FS
+	lock           vfs.File
+	log            *slog.Logger
+	maxBytes       int64
+	pieceFileSize  int64 // the size of an uncompressed file
+	lastFileNumber int64 // the highest file number
+	inUse          []int64
+	failing        bool
+	sleep          func(time.Duration)
 
-	warned   bool        // "recording has stopped" has been logged
-	wasLow   bool        // at the last measurement of free space
-	handBack atomic.Bool // asks the recorder to end its current piece, to free the space
+	warned           bool        // "recording has stopped" has been logged
+	wasLow           bool        // free space was low at the last measurement
+	releaseRequested atomic.Bool // asks the recorder to end its current piece, to free the space
 
-	stopping atomic.Bool
-	wanted   atomic.Bool // a file has been requested, or is ready
-	requests chan struct{}
-	ready    chan *piece
-	done     chan *piece
-	ended    chan struct{}
+	stopping          atomic.Bool
+	nextFileRequested atomic.Bool // a file has been requested, or is ready
+	requests          chan struct{}
+	ready             chan *piece
+	done              chan *piece
+	ended             chan struct{}
 }
 
 // startRingManager returns once the first file is ready, or could not be created.
 func startRingManager(o Options, log *slog.Logger) *ringManager {
 	k := &ringManager{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes, sleep: time.Sleep,
-		size: min(max(o.MaxBytes/piecesPerRing, minPieceBytes), archive.PieceMost), requests: make(chan struct{}, 1),
-		ready: make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
-	k.wanted.Store(true)
-	if k.acquire() == nil { // prepare reports the error.
+		pieceFileSize: min(max(o.MaxBytes/piecesPerRing, minPieceBytes), archive.PieceMost),
+		requests:      make(chan struct{}, 1),
+		ready:         make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
+	k.nextFileRequested.Store(true)
+	if k.lockDir() == nil { // prepareNextFile reports the error.
 		k.freeSpace() // The node may need the space to start.
 	}
-	k.prepare()
+	k.prepareNextFile()
 	go k.run()
 	return k
 }
 
-// want requests the next file.
-func (k *ringManager) want() {
-	if !k.wanted.Load() {
-		k.wanted.Store(true)
+// requestNextFile requests the next file.
+func (k *ringManager) requestNextFile() {
+	if !k.nextFileRequested.Load() {
+		k.nextFileRequested.Store(true)
 		k.requests <- struct{}{}
 	}
 }
 
-// take returns the next file, or nil if none is ready.
-func (k *ringManager) take() *piece {
+// takeNextFile returns the next file, or nil if none is ready.
+func (k *ringManager) takeNextFile() *piece {
 	if k == nil || len(k.ready) == 0 {
 		return nil
 	}
 	select {
 	case p := <-k.ready:
-		k.wanted.Store(false)
+		k.nextFileRequested.Store(false)
 		return p
 	default: // freeSpace has reclaimed it.
 		return nil
@@ -101,7 +102,7 @@ func (k *ringManager) run() {
 	defer retry.Stop()
 	space := time.NewTicker(spaceInterval)
 	defer space.Stop()
-	for k.compact(); ; {
+	for k.compressAndPrune(); ; {
 		select {
 		case p, open := <-k.done:
 			if !open {
@@ -113,12 +114,12 @@ func (k *ringManager) run() {
 			for len(k.done) > 0 { // Finish these first, so that at most two pieces are in use.
 				k.finish(<-k.done)
 			}
-			k.prepare()
+			k.prepareNextFile()
 		case <-space.C:
 			k.watchSpace()
 		case <-retry.C:
 			if k.failing {
-				k.prepare()
+				k.prepareNextFile()
 			}
 		}
 	}
@@ -135,10 +136,10 @@ func (k *ringManager) end() {
 
 func (k *ringManager) finish(p *piece) {
 	k.release(p)
-	if k.handBack.Load() {
+	if k.releaseRequested.Load() {
 		k.freeSpace()
 	}
-	k.compact()
+	k.compressAndPrune()
 }
 
 func (k *ringManager) release(p *piece) {
@@ -146,8 +147,8 @@ func (k *ringManager) release(p *piece) {
 	k.inUse = slices.DeleteFunc(k.inUse, func(n int64) bool { return n == p.file.Number })
 }
 
-// prepare creates the next file, and logs when that starts to fail or works again.
-func (k *ringManager) prepare() {
+// prepareNextFile creates the next file, and logs when that starts to fail or works again.
+func (k *ringManager) prepareNextFile() {
 	p, err := k.makePiece()
 	if err != nil {
 		k.fail(err)
@@ -157,11 +158,11 @@ func (k *ringManager) prepare() {
 		k.log.Info("the recording goes on", "path", k.dir)
 	}
 	k.failing, k.warned = false, false
-	k.handBack.Store(false)
+	k.releaseRequested.Store(false)
 	k.ready <- p
 }
 
-// fail records that a file is wanted and none is ready, so that run retries.
+// fail records that the next file could not be created, so that run retries.
 func (k *ringManager) fail(err error) {
 	k.warn(err)
 	k.failing = true
@@ -176,8 +177,8 @@ func (k *ringManager) warn(err error) {
 	k.warned = true
 }
 
-// acquire locks the ring's directory for this node.
-func (k *ringManager) acquire() error {
+// lockDir locks the ring's directory for this node.
+func (k *ringManager) lockDir() error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil || k.lock != nil {
 		return err
 	}
@@ -191,33 +192,33 @@ func (k *ringManager) acquire() error {
 	k.lock = lock
 	files, err := archive.List(k.dir)
 	if len(files) > 0 {
-		k.last = files[len(files)-1].Number
+		k.lastFileNumber = files[len(files)-1].Number
 	}
 	return err
 }
 
 func (k *ringManager) makePiece() (*piece, error) {
-	if err := k.acquire(); err != nil {
+	if err := k.lockDir(); err != nil {
 		return nil, err
 	}
-	if free, err := k.fs.Free(); err == nil && free < k.size+minFreeBytes {
+	if free, err := k.fs.Free(); err == nil && free < k.pieceFileSize+minFreeBytes {
 		return nil, fmt.Errorf("the disk has only %d MiB free, which is reserved for topic data", free>>20)
 	}
-	k.last++
-	p := &piece{file: archive.File{Number: k.last, Open: true}}
+	k.lastFileNumber++
+	p := &piece{file: archive.File{Number: k.lastFileNumber, Open: true}}
 	f, err := k.fs.Create(p.file.Name())
 	if err != nil {
 		return nil, err
 	}
-	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), allocate(f, k.size))
+	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), allocate(f, k.pieceFileSize))
 	if err == nil {
-		p.mapping, err = osfs.MapUnsynced(f, k.size)
+		p.mapping, err = osfs.MapUnsynced(f, k.pieceFileSize)
 	}
 	if f.Close(); err != nil {
 		_ = k.fs.Remove(p.file.Name())
 		return nil, err
 	}
-	p.buf, k.inUse = p.mapping.Bytes(), append(k.inUse, k.last)
+	p.buf, k.inUse = p.mapping.Bytes(), append(k.inUse, k.lastFileNumber)
 	return p, nil
 }
 
@@ -231,19 +232,19 @@ func allocate(f vfs.File, size int64) error {
 	return err
 }
 
-// compact compresses the finished pieces, including those of earlier processes, and deletes the oldest.
-func (k *ringManager) compact() {
+// compressAndPrune compresses the finished pieces, including those of earlier processes, and deletes the oldest.
+func (k *ringManager) compressAndPrune() {
 	if k.lock == nil {
 		return
 	}
 	files, _ := archive.List(k.dir)
 	for _, f := range files {
 		if f.Open && !slices.Contains(k.inUse, f.Number) {
-			k.pack(f)
+			k.compressFile(f)
 		}
 	}
 	files, _ = archive.List(k.dir)
-	size := 3 * k.size // the current piece, the next one, and one that is being compressed
+	size := 3 * k.pieceFileSize // the current piece, the next one, and one that is being compressed
 	for i, f := range slices.Backward(files) {
 		if slices.Contains(k.inUse, f.Number) {
 			continue

@@ -21,15 +21,15 @@ func isMetadata(path string) bool { return strings.HasPrefix(path, stream.Metada
 // isCache reports whether a path belongs to the read cache of tiered storage.
 func isCache(path string) bool { return strings.HasPrefix(path+"/", jobs.CacheDir+"/") }
 
-// isTemporaryName reports whether path is the output of a compaction, a repair or a move between
-// directories. These get nothing of the reserve: they fail, and their files are deleted.
+// isTemporaryName reports whether path is the temporary output of a compaction, a repair or a move between log
+// directories. Writes to these files may not use the reserve. They fail, and the files are deleted.
 func isTemporaryName(path string) bool {
 	dir, _, _ := strings.Cut(path, "/")
 	return strings.HasSuffix(path, ".cleaned") || strings.HasSuffix(dir, "-future")
 }
 
-// isTemporary reports whether a file that was opened as path is still such an output. If it has
-// been renamed, it is part of a log now.
+// isTemporary reports whether a file that was opened as path is still a temporary output file. If it has been renamed,
+// it is now part of a log.
 func (f *FS) isTemporary(path string) bool {
 	if !isTemporaryName(path) {
 		return false
@@ -49,18 +49,18 @@ func (f *FS) create(path string, op func() error) error {
 
 // Open opens an existing file.
 func (f *FS) Open(path string) (vfs.File, error) {
-	under, err := f.FS.Open(path)
-	return f.wrap(path, under, err)
+	underlying, err := f.FS.Open(path)
+	return f.wrap(path, underlying, err)
 }
 
 // Create creates an empty file.
 func (f *FS) Create(path string) (vfs.File, error) {
-	var under vfs.File
+	var underlying vfs.File
 	err := f.create(path, func() (err error) {
-		under, err = f.FS.Create(path)
+		underlying, err = f.FS.Create(path)
 		return err
 	})
-	return f.wrap(path, under, err)
+	return f.wrap(path, underlying, err)
 }
 
 // Mkdir creates a directory.
@@ -90,25 +90,25 @@ func (f *FS) Lock(path string) (lock vfs.File, err error) {
 
 // SyncFiles syncs files of this FS.
 func (f *FS) SyncFiles(files []vfs.File) []error {
-	under := make([]vfs.File, len(files))
+	underlying := make([]vfs.File, len(files))
 	for i := range files {
-		under[i] = files[i].(*file).File
+		underlying[i] = files[i].(*file).File
 	}
-	return vfs.SyncFiles(f.FS, under)
+	return vfs.SyncFiles(f.FS, underlying)
 }
 
 // file embeds the concrete type, so that it has all optional methods that the platform supports.
 type file struct {
 	*osfs.File
 	fs   *FS
-	path string // under which it was opened
+	path string // the path at the time when the file was opened
 }
 
-func (f *FS) wrap(path string, under vfs.File, err error) (vfs.File, error) {
+func (f *FS) wrap(path string, underlying vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &file{File: under.(*osfs.File), fs: f, path: path}, nil
+	return &file{File: underlying.(*osfs.File), fs: f, path: path}, nil
 }
 
 // WriteAt writes bufs at off. A retry writes all of them again, at the same position.
@@ -136,12 +136,12 @@ func (f *file) Truncate(size int64) error {
 
 // Allocate preallocates space, unless that would make space scarce.
 func (f *file) Allocate(off, length int64) error {
-	under, ok := vfs.File(f.File).(vfs.Allocator)
+	underlying, ok := vfs.File(f.File).(vfs.Allocator)
 	if !ok {
 		return fmt.Errorf("allocate %s: %w: not supported on this platform", f.path, vfs.ErrIO)
 	}
 	if free, err := f.fs.FS.Free(); err == nil && free-length < logdir.AmpleSpace {
 		return fmt.Errorf("allocate %s: %w: the remaining disk space is reserved for records", f.path, vfs.ErrNoSpace)
 	}
-	return under.Allocate(off, length)
+	return underlying.Allocate(off, length)
 }

@@ -1,9 +1,9 @@
-// Package reserve keeps a log directory usable when its file system has no free space left, for
-// example because another program has filled it (decision 39).
+// Package reserve keeps a log directory usable when its file system has no free space left, for example because another
+// program has filled it (decision 39).
 //
-// A reserve file holds some space in advance. When a write fails with ENOSPC, the file is shortened
-// and the write is repeated. When the file is used up, the write waits until there is space again.
-// A failed fsync is never repeated: it still takes the directory offline.
+// A reserve file preallocates some disk space. When a write fails with ENOSPC, the file is shortened and the write is
+// repeated. When the file is used up, the write waits until there is space again. A failed fsync is never repeated: it
+// still takes the directory offline.
 package reserve
 
 import (
@@ -27,19 +27,19 @@ import (
 const FileName = "odradek-reserve"
 
 const (
-	// The file has maxSize bytes, or a diskShare-th of the file system if that is less.
+	// The reserve file has maxSize bytes, or 1/diskShare of the file system's size if that is less.
 	maxSize   = logdir.DiskReserve
 	diskShare = 8
 	// metadataShare is the part of the file that only the metadata log and the quorum state may use.
 	metadataShare = logdir.ControlCopyFloor
-	// firstStep is how much of the file a write gets for its first retry; it doubles with each
-	// retry. It is small because the program that filled the disk may take whatever is left over.
-	firstStep = 16 << 10
-	// reportedMax limits how much of the file counts as free space. It is below DiskReserve, so that
+	// firstReleaseBytes is how much of the reserve file is released for the first retry of a write. The amount doubles
+	// with each retry. It is small because the program that filled the disk may take any space that is left over.
+	firstReleaseBytes = 16 << 10
+	// maxReportedFree limits how much of the file counts as free space. It is below DiskReserve, so that
 	// the directory still counts as full.
-	reportedMax = logdir.DiskReserve / 2
-	// leaveFree is the free space that a refill of the file leaves.
-	leaveFree = logdir.DiskReserve / 2
+	maxReportedFree = logdir.DiskReserve / 2
+	// freeAfterRefill is the disk space that must remain free after the reserve file has been refilled.
+	freeAfterRefill = logdir.DiskReserve / 2
 
 	retryInterval  = 100 * time.Millisecond
 	refillInterval = time.Second
@@ -48,15 +48,16 @@ const (
 // FS is a log directory whose writes fall back on its reserve file.
 type FS struct {
 	*osfs.FS
-	ctx context.Context // ends all waits
+	ctx context.Context // canceling it ends all waits for space
 	log *slog.Logger
 
-	mayWait atomic.Bool
-	locked  atomic.Bool   // this process has locked the directory
-	ranOut  chan struct{} // a write has failed for lack of space
+	mayWait          atomic.Bool
+	locked           atomic.Bool   // this process has locked the directory
+	outOfSpaceSignal chan struct{} // a write has failed for lack of space
 
 	waiting, metadataWaiting atomic.Int32
-	refillFailed             atomic.Bool // for lack of space, whatever statfs reports (quotas)
+	// The last refill ran out of space, which a disk quota can cause even if statfs reports free space.
+	refillFailed atomic.Bool
 
 	mu        sync.Mutex // guards the file's size, and allocated
 	allocated bool       // the file is known not to be sparse, as a restored copy can be
@@ -65,7 +66,7 @@ type FS struct {
 // New returns dir with a reserve. It does not touch any file. Until Maintain is called, writes wait
 // for space only if waitAtStart is set; otherwise they fail when the reserve file is used up.
 func New(ctx context.Context, dir *osfs.FS, waitAtStart bool, log *slog.Logger) *FS {
-	f := &FS{FS: dir, ctx: ctx, log: log, ranOut: make(chan struct{}, 1)}
+	f := &FS{FS: dir, ctx: ctx, log: log, outOfSpaceSignal: make(chan struct{}, 1)}
 	f.mayWait.Store(waitAtStart)
 	return f
 }
@@ -88,7 +89,7 @@ func (f *FS) Maintain(ranOut func()) {
 				return
 			case <-tick.C:
 				f.refill()
-			case <-f.ranOut:
+			case <-f.outOfSpaceSignal:
 				f.refill()
 				ranOut()
 			}
@@ -108,8 +109,8 @@ func (f *FS) Free() (int64, error) {
 	case f.refillFailed.Load():
 		free = 0
 	}
-	if free < reportedMax {
-		free = max(free, min(f.size(), reportedMax), vfs.Block)
+	if free < maxReportedFree {
+		free = max(free, min(f.size(), maxReportedFree), vfs.Block)
 	}
 	return free, nil
 }
@@ -135,7 +136,7 @@ func (f *FS) refill() {
 		return
 	}
 	have := f.size()
-	want := max(have, min(maxSize, total/diskShare, have+free-leaveFree)/vfs.Block*vfs.Block)
+	want := max(have, min(maxSize, total/diskShare, have+free-freeAfterRefill)/vfs.Block*vfs.Block)
 	if want == 0 || want == have && f.allocated {
 		f.refillFailed.Store(false)
 		return
@@ -157,9 +158,9 @@ func (f *FS) grow(have, want int64) error {
 	if a, ok := file.(vfs.Allocator); ok && a.Allocate(0, want) == nil {
 		return file.Truncate(want)
 	}
-	noise := make([]byte, want-have) // zeros would take no space on a file system that compresses
-	_, _ = rand.Read(noise)          // it never fails
-	_, err = file.WriteAt([][]byte{noise}, have)
+	randomBytes := make([]byte, want-have) // zeros would take no space on a file system that compresses
+	_, _ = rand.Read(randomBytes)          // it never fails
+	_, err = file.WriteAt([][]byte{randomBytes}, have)
 	return err
 }
 
@@ -172,14 +173,14 @@ func (f *FS) release(step, keep int64) bool {
 	return have > keep && os.Truncate(f.path(), max(have-step, keep)) == nil
 }
 
-// outOfSpace reports whether free space can cure an error. It cannot cure EFBIG, which
-// vfs.ErrNoSpace includes.
+// outOfSpace reports whether freeing disk space can fix an error. That is not true of EFBIG, which vfs.ErrNoSpace
+// includes.
 func outOfSpace(err error) bool {
 	return errors.Is(err, vfs.ErrNoSpace) && !errors.Is(err, syscall.EFBIG)
 }
 
 // retry repeats an operation on path that has failed with err, while the cause is a lack of space.
-func (f *FS) retry(path string, err error, again func() error) error {
+func (f *FS) retry(path string, err error, operation func() error) error {
 	if isCache(path) {
 		return err // the reserve is for the logs, and the broker can download the data again
 	}
@@ -187,25 +188,25 @@ func (f *FS) retry(path string, err error, again func() error) error {
 	if isMetadata(path) || !f.mayWait.Load() {
 		keep = 0
 	}
-	for step := int64(firstStep); outOfSpace(err); step *= 2 {
+	for step := int64(firstReleaseBytes); outOfSpace(err); step *= 2 {
 		if !f.release(step, keep) {
-			return f.wait(path, err, again)
+			return f.wait(path, err, operation)
 		}
 		f.notify()
-		err = again()
+		err = operation()
 	}
 	return err
 }
 
 func (f *FS) notify() {
 	select {
-	case f.ranOut <- struct{}{}:
+	case f.outOfSpaceSignal <- struct{}{}:
 	default:
 	}
 }
 
 // wait repeats an operation until there is space for it, or the node stops.
-func (f *FS) wait(path string, err error, again func() error) error {
+func (f *FS) wait(path string, err error, operation func() error) error {
 	if !f.mayWait.Load() {
 		return err
 	}
@@ -221,7 +222,7 @@ func (f *FS) wait(path string, err error, again func() error) error {
 	f.notify()
 	for outOfSpace(err) && f.ctx.Err() == nil {
 		time.Sleep(retryInterval)
-		err = again()
+		err = operation()
 	}
 	if f.waiting.Add(-1) == 0 && err == nil {
 		f.log.Info("writes no longer wait for disk space", "path", f.Root())

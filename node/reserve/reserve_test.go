@@ -85,8 +85,8 @@ func TestOnlyLogsUseTheReserve(t *testing.T) {
 		t.Fatalf("a write to a log that has moved here: %v", err)
 	}
 	got, _ := os.ReadFile(filepath.Join(f.Root(), "a-0/0.log"))
-	if !bytes.Equal(got, bytes.Repeat([]byte{7}, 100<<10)) || f.size() < 7<<20 || len(f.ranOut) == 0 {
-		t.Errorf("the log has %d bytes, the reserve %d; %d notifications", len(got), f.size(), len(f.ranOut))
+	if !bytes.Equal(got, bytes.Repeat([]byte{7}, 100<<10)) || f.size() < 7<<20 || len(f.outOfSpaceSignal) == 0 {
+		t.Errorf("the log has %d bytes, the reserve %d; %d notifications", len(got), f.size(), len(f.outOfSpaceSignal))
 	}
 }
 

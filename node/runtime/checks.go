@@ -13,11 +13,11 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Check is the result of one readiness check.
+// Check is the result of one readiness check. Well is true if the check passed.
 type Check struct {
 	Name string
 	Well bool
-	Text string // details, or empty if Well is all there is to report
+	Text string // details; may be empty if the check passed
 }
 
 // inspectTimeout bounds the wait for the core's state.
@@ -25,10 +25,11 @@ const inspectTimeout = 3 * time.Second
 
 // Checks runs the node's readiness checks in sequence.
 func (n *Node) Checks() []Check {
-	out := []Check{{Name: "recovery", Well: true}, checkResult("quorum", cmp.Or(n.uncontrolled(), n.diverged(),
-		n.cannotVote()))}
+	out := []Check{{Name: "recovery", Well: true},
+		checkResult("quorum", cmp.Or(n.noControllerTrouble(), n.divergedTrouble(),
+			n.cannotVoteTrouble()))}
 	if n.cfg.Broker {
-		out = append(out, checkResult("registration", n.fenced()), n.checkInSync(), n.checkLeaders())
+		out = append(out, checkResult("registration", n.fencedTrouble()), n.checkInSync(), n.checkLeaders())
 	}
 	return append(append(out, n.checkSpace()), n.checkCertificates()...)
 }
@@ -44,10 +45,10 @@ func checkResult(name string, t *trouble.Trouble) Check {
 // checkInSync checks the follower replicas. A replica that falls behind after the node has caught up is reported, but
 // does not fail the check.
 func (n *Node) checkInSync() Check {
-	if t := n.keepsCommitted(); t != nil {
+	if t := n.refusedTruncationTrouble(); t != nil {
 		return checkResult("replicas", t)
 	}
-	_, problem := n.behind()
+	_, problem := n.outOfSyncReplicas()
 	c := Check{Name: "replicas", Well: n.catchUpStatus() == "", Text: "all follower replicas are in sync"}
 	if problem != nil {
 		c.Text = problem.Line()

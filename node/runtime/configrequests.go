@@ -27,7 +27,8 @@ func (n *Node) describeConfigs(req *kmsg.DescribeConfigsRequest, from wire.Clien
 		return r.ResourceType == kmsg.ConfigResourceTypeBroker
 	}
 	if n.dynamic.pending() && slices.ContainsFunc(req.Resources, ofBroker) {
-		_ = n.dynamic.do(func() error { return nil }) // a client that sees a new value can rely on it
+		// Wait for pending changes, so that every value in the response is in effect.
+		_ = n.dynamic.do(func() error { return nil })
 	}
 	return func(body kmsg.Response) {
 		resp := body.(*kmsg.DescribeConfigsResponse)
@@ -36,8 +37,8 @@ func (n *Node) describeConfigs(req *kmsg.DescribeConfigsRequest, from wire.Clien
 	}
 }
 
-// alterIncrementally applies log levels and validates broker properties. It leaves in the request what the
-// controller still has to store.
+// alterIncrementally applies log levels and validates broker properties. It removes the resources that it has handled
+// or rejected from the request, so that the controller receives only the rest.
 func (n *Node) alterIncrementally(req *kmsg.IncrementalAlterConfigsRequest) (kmsg.Response, request.After) {
 	results := n.levels.Alter(req, strconv.Itoa(int(n.cfg.NodeID)), n.log)
 	rejected, touched := n.validateConfigs(req)
@@ -59,7 +60,8 @@ func (n *Node) alterIncrementally(req *kmsg.IncrementalAlterConfigsRequest) (kms
 	}
 }
 
-// alter is alterIncrementally for the older request.
+// alter validates the broker properties of an AlterConfigs request, as alterIncrementally does for
+// IncrementalAlterConfigs.
 func (n *Node) alter(req *kmsg.AlterConfigsRequest) (kmsg.Response, request.After) {
 	rejected, touched := n.validateConfigs(req)
 	for _, r := range rejected {
@@ -79,8 +81,8 @@ func (n *Node) alter(req *kmsg.AlterConfigsRequest) (kmsg.Response, request.Afte
 	}
 }
 
-// reloadAfter reloads the stores that an accepted change names. Setting the same path again writes no metadata
-// record, so the published image does not reveal it.
+// reloadAfter reloads the keystores and truststores that an accepted change names. Setting the same path again writes
+// no metadata record, so the node cannot detect that change in the metadata.
 func (n *Node) reloadAfter(r alterResult, touched []string, validateOnly bool) {
 	ofThisNode := r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName != ""
 	if ofThisNode && r.ErrorCode == 0 && !validateOnly && len(touched) > 0 {
@@ -88,8 +90,8 @@ func (n *Node) reloadAfter(r alterResult, touched []string, validateOnly bool) {
 	}
 }
 
-// validateConfigs returns the results of the resources that this node rejects, and the listener properties that the
-// others name.
+// validateConfigs returns the results of the resources that this node rejects, and the keystore and truststore
+// properties that the accepted resources set.
 func (n *Node) validateConfigs(req kmsg.Request) (rejected []alterResult, touched []string) {
 	for _, p := range controller.Proposals(n.cfg, n.Image(), req) {
 		problem := p.Problem
@@ -138,14 +140,16 @@ func (r *reconfigurer) validate(change *controller.Proposal) error {
 	return r.probe(p)
 }
 
-// describeLogDirs tells odradek cluster health about dynamic properties that are not in force.
+// describeLogDirs adds the failure to apply dynamic properties, if any, to a DescribeLogDirs response. odradek cluster
+// health reads it from there.
 func (n *Node) describeLogDirs() request.After {
 	failure := n.dynamic.failure.Load()
 	if failure == nil {
 		return nil
 	}
 	return func(body kmsg.Response) {
-		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 { // authorized
+		// The client is authorized.
+		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 {
 			trouble.SetConfigFailure(resp, failure)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// resolveConflict reads the conflict file of the metadata directory, and carries out
-// --discard-metadata. Without --accept-data-loss that flag acts only on a log that is missing or known
-// to conflict.
+// resolveConflict reads the file in which the node records that its metadata log conflicts with the cluster's, and
+// implements --discard-metadata. Without --accept-data-loss, that flag takes effect only if the node has no quorum
+// state or has recorded a conflict.
 func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 	d := n.dirs[contract.MetadataDir]
 	dir := segment.OpenDir(d.fs, contract.MetadataDir)
@@ -33,13 +33,13 @@ func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 			"hint", "remove the flag, or add --accept-data-loss to discard the metadata regardless")
 		return nil
 	}
-	aside, err := dir.DiscardMetadata()
+	backupName, err := dir.DiscardMetadata()
 	if err != nil {
 		return err
 	}
-	if aside != "" {
+	if backupName != "" {
 		n.log.Warn("the metadata log is set aside; this node copies the metadata from the controllers",
-			"path", filepath.Join(d.path, aside))
+			"path", filepath.Join(d.path, backupName))
 	}
 	boot.Quorum.Conflict = evidence.Discarded.File("The node removes this file when it has copied the metadata.")
 	return dir.WriteSlot(contract.Store{Slot: contract.ConflictSlot, Bytes: boot.Quorum.Conflict})
@@ -54,15 +54,15 @@ func troubleSince(since *time.Time, t trouble.Trouble) *trouble.Trouble {
 	return &t
 }
 
-func (n *Node) diverged() *trouble.Trouble {
+func (n *Node) divergedTrouble() *trouble.Trouble {
 	return troubleSince(n.health.diverged.Load(), trouble.Diverged(int32(n.cfg.NodeID)))
 }
 
-func (n *Node) cannotVote() *trouble.Trouble {
+func (n *Node) cannotVoteTrouble() *trouble.Trouble {
 	return troubleSince(n.health.noVote.Load(), trouble.CannotVote(int32(n.cfg.NodeID),
 		"this controller has not caught up yet, or the voter set does not have this controller's metadata directory"))
 }
 
-func (n *Node) keepsCommitted() *trouble.Trouble {
+func (n *Node) refusedTruncationTrouble() *trouble.Trouble {
 	return troubleSince(n.health.refusesTruncation.Load(), trouble.KeepsCommitted(int32(n.cfg.NodeID), ""))
 }

@@ -20,15 +20,16 @@ import (
 
 var floodRequests = flag.Int("flood", need.Count(200, 2000), "failing requests of each key")
 
-// floodLines is the most that one key may log in a window: three kinds of lines, each with its summary.
-const floodLines = 3 * (loglimit.ClientLines + 1)
+// maxLinesPerAPI is the maximum number of lines that requests of one API may log in a rate limit window: three kinds of
+// events, each with its summary line.
+const maxLinesPerAPI = 3 * (loglimit.ClientLines + 1)
 
 const (
 	authorizerOn  = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	allowEveryone = "allow.everyone.if.no.acl.found=true"
 )
 
-// TestNoRequestFloodsTheLog repeats a failing request of every key that a listener serves.
+// TestNoRequestFloodsTheLog repeats a failing request of every API that a listener serves.
 func TestNoRequestFloodsTheLog(t *testing.T) {
 	free, err := freeport.Addresses(1)
 	if err != nil {
@@ -48,7 +49,7 @@ func TestNoRequestFloodsTheLog(t *testing.T) {
 				flood(t, e, row)
 				loglimit.Flush(n.log)
 				lines := log.with("")[before:]
-				if most := floodLines * int(1+time.Since(start)/loglimit.ClientWindow); len(lines) > most {
+				if most := maxLinesPerAPI * int(1+time.Since(start)/loglimit.ClientWindow); len(lines) > most {
 					t.Errorf("%s %s on %s: %d lines for %d requests, such as %s", name, row.Name, e.Listener,
 						len(lines), *floodRequests, lines[len(lines)/2])
 				}
@@ -68,7 +69,7 @@ func flood(t *testing.T, e tcp.Endpoint, row api.Range) {
 		c := &client{nc: nc}
 		for size := 1; err == nil && sent < *floodRequests; size = min(2*size, 100, *floodRequests-sent) {
 			for i := range size {
-				_ = c.send(failing(row, sent+i)) // receive reports a closed connection
+				_ = c.send(failingRequest(row, sent+i)) // receive reports a closed connection
 			}
 			for ; err == nil && len(c.sent) > 0; sent++ {
 				_, err = c.receive()
@@ -81,9 +82,9 @@ func flood(t *testing.T, e tcp.Endpoint, row api.Range) {
 	}
 }
 
-// failing returns a request for resources that do not exist, with names that differ for each i. Every fifth request
-// has empty lists.
-func failing(row api.Range, i int) kmsg.Request {
+// failingRequest returns a request for resources that do not exist, with names that differ for each i. Every fifth
+// request has empty lists.
+func failingRequest(row api.Range, i int) kmsg.Request {
 	req := kmsg.RequestForKey(int16(row.Key))
 	fillInvalid(reflect.ValueOf(req).Elem(), "", i)
 	req.SetVersion(row.Max)

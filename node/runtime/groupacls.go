@@ -15,7 +15,7 @@ import (
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.
 func (n *Node) GroupReader() *security.GroupReader { return n.guard.groups }
 
-// logGroupDeny logs the warnings about a DENY for a group that the effects of this turn call for.
+// logGroupDeny inspects the core's latest effects, and logs the warnings about DENY ACLs for user groups.
 func (n *Node) logGroupDeny() {
 	if n.fx.Publish != nil && n.served { // before the node serves, the image may be an old one
 		n.guard.watchGroupDeny(n.fx.Publish)
@@ -27,33 +27,36 @@ func (n *Node) logGroupDeny() {
 	}
 }
 
-// watchGroupDeny logs when a broker starts to undermine a DENY for a group. A controller of this release prevents
-// that, but a controller of Apache Kafka or of an earlier release does not. Only the core's goroutine may call it.
+// watchGroupDeny logs a warning when the cluster has a DENY ACL for a user group and a registered broker does not
+// enforce it. A controller of this release prevents that state, but a controller of Apache Kafka or of an earlier
+// release does not. Only the core's goroutine may call watchGroupDeny.
 func (g *guard) watchGroupDeny(img *image.Image) {
-	if g.rights == nil {
+	if g.authorizer == nil {
 		return
 	}
 	b := access.BrokerWithoutGroupACLs(img)
-	open := b != nil && access.ReliesOnGroupDeny(img)
-	if open && !g.groupDenyOpen {
+	unenforced := b != nil && access.ReliesOnGroupDeny(img)
+	if unenforced && !g.groupDenyWarned {
 		g.log.Warn("group-deny-not-enforced", "broker", b.ID)
 	}
-	g.groupDenyOpen = open
+	g.groupDenyWarned = unenforced
 }
 
-// explainRejection logs a possible cause of a rejected registration that the broker itself may not know.
+// explainRejection logs on the controller that a broker's registration may have been rejected because of a DENY ACL for
+// a user group. The rejected broker may not know that cause.
 func (g *guard) explainRejection(img *image.Image, response kmsg.Response) {
 	r, ok := response.(*kmsg.BrokerRegistrationResponse)
-	if ok && errcode.Code(r.ErrorCode) == errcode.UnsupportedVersion && g.rights != nil &&
+	if ok && errcode.Code(r.ErrorCode) == errcode.UnsupportedVersion && g.authorizer != nil &&
 		access.ReliesOnGroupDeny(img) {
 		g.log.Warn("group-deny-requires-support")
 	}
 }
 
-// reportGroupDeny extends after, which may be nil, to report the gaps in DENY ACLs for groups to odradek cluster
-// health. Only a client that may describe the cluster learns of them, because they show where to escape a DENY.
+// reportGroupDeny returns a response hook that calls after, which may be nil, and then adds the brokers that do not
+// enforce DENY ACLs for user groups. odradek cluster health shows that list. Only a client that may describe the
+// cluster receives it, because it reveals where a DENY can be bypassed.
 func (n *Node) reportGroupDeny(req *kmsg.DescribeLogDirsRequest, after request.After) request.After {
-	if n.guard.rights == nil {
+	if n.guard.authorizer == nil {
 		return after
 	}
 	_, asked := api.Tagged(&req.UnknownTags, access.GroupsTag)
@@ -62,7 +65,8 @@ func (n *Node) reportGroupDeny(req *kmsg.DescribeLogDirsRequest, after request.A
 		if after != nil {
 			after(body)
 		}
-		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 { // authorized
+		// The client is authorized.
+		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 {
 			gaps.AddTo(resp, asked)
 		}
 	}

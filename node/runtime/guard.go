@@ -13,19 +13,19 @@ import (
 	"odradek/core/security"
 )
 
-// guard holds the security settings of each listener. They apply to incoming connections, and to this node's
-// connections to the listener of the same name on other nodes.
+// guard holds the TLS, SASL and authorizer settings of a node, for each listener. They apply to incoming connections,
+// and to this node's connections to the listener of the same name on other nodes.
 type guard struct {
 	log             *slog.Logger
-	current         atomic.Pointer[map[string]*protection] // keyed by listener name; replaced atomically
-	singleNodeLogin *security.Credentials                  // see singleNodeCredentials
-	rights          *access.Settings                       // nil without an authorizer
-	// By listener, the threshold in days of the last expiry warning.
+	current         atomic.Pointer[map[string]*listenerSecurity] // keyed by listener name; replaced atomically
+	singleNodeLogin *security.Credentials                        // see singleNodeCredentials
+	authorizer      *access.Settings                             // nil without an authorizer
+	// warned maps a listener name to the threshold, in days, of its last certificate expiry warning.
 	warned    sync.Map
 	passwords passwordVerifier
 
-	groups        *security.GroupReader // may be nil
-	groupDenyOpen bool                  // watchGroupDeny has logged its warning
+	groups          *security.GroupReader // may be nil
+	groupDenyWarned bool                  // true once watchGroupDeny has logged its warning
 }
 
 // read loads the security settings of each listener, and the files that they name. A listener with unusable files is
@@ -36,7 +36,7 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 	if err != nil {
 		return err
 	}
-	g.rights, _ = access.SettingsOf(cfg) // security.Read has validated the settings.
+	g.authorizer, _ = access.SettingsOf(cfg) // security.Read has validated the settings.
 	g.groups, _ = security.NewGroupReader(cfg)
 	g.singleNodeLogin = singleNodeCredentials(cfg, entries)
 	for _, note := range security.Notes(cfg, entries, listeners) {
@@ -76,7 +76,7 @@ func (g *guard) watch(ctx context.Context, renew func()) {
 	tick := time.NewTicker(renewInterval)
 	defer tick.Stop()
 	for {
-		g.warnOfExpiry()
+		g.warnAboutExpiry()
 		select {
 		case <-ctx.Done():
 			return
@@ -88,9 +88,9 @@ func (g *guard) watch(ctx context.Context, renew func()) {
 
 func (g *guard) renew() {
 	g.reloadKeytabs()
-	for name, by := range g.listeners() { // any order: independent
-		if by.TLS != nil {
-			by.TLS.Renew(g.log, name)
+	for name, listener := range g.listeners() { // any order: independent
+		if listener.TLS != nil {
+			listener.TLS.Renew(g.log, name)
 		}
 	}
 }
@@ -102,20 +102,20 @@ func (n *Node) RenewCertificates() {
 	n.dynamic.retry()
 }
 
-// warnOfExpiry logs a warning a month, a week and a day before a certificate expires.
-func (g *guard) warnOfExpiry() {
-	for name, by := range g.listeners() { // any order: independent
-		if by.TLS == nil || by.TLS.Leaf() == nil {
+// warnAboutExpiry logs a warning a month, a week and a day before a certificate expires.
+func (g *guard) warnAboutExpiry() {
+	for name, listener := range g.listeners() { // any order: independent
+		if listener.TLS == nil || listener.TLS.Leaf() == nil {
 			continue
 		}
-		end, subject := by.TLS.Ends()
-		ahead := 0
+		end, subject := listener.TLS.Ends()
+		thresholdDays := 0
 		for _, days := range []int{30, 7, 1} {
 			if time.Until(end) < time.Duration(days)*24*time.Hour {
-				ahead = days
+				thresholdDays = days
 			}
 		}
-		if last, _ := g.warned.Swap(name, ahead); ahead > 0 && last != ahead {
+		if last, _ := g.warned.Swap(name, thresholdDays); thresholdDays > 0 && last != thresholdDays {
 			g.log.Warn("the certificate ends soon: clients will be refused then", "listener", name, "ends",
 				end.Format(time.RFC3339), "certificate", subject)
 		}
@@ -126,9 +126,9 @@ func (g *guard) warnOfExpiry() {
 // earlier.
 func (n *Node) CertificateEnds() map[string]time.Time {
 	ends := map[string]time.Time{}
-	for name, by := range n.guard.listeners() {
-		if by.TLS != nil && by.TLS.Leaf() != nil {
-			ends[name], _ = by.TLS.Ends()
+	for name, listener := range n.guard.listeners() {
+		if listener.TLS != nil && listener.TLS.Leaf() != nil {
+			ends[name], _ = listener.TLS.Ends()
 		}
 	}
 	return ends

@@ -16,8 +16,8 @@ const electionGrace = 3 * time.Second
 // metadataStallGrace is how long metadata may stall before that is a problem. A slow disk causes shorter stalls.
 const metadataStallGrace = 10 * time.Second
 
-// health holds the node's problems as of the core's last turn. Each time is when the condition began, or nil if it does
-// not hold.
+// health holds the node's problems as of the last batch of events that the core processed. Each time is when the
+// condition began, or nil if the condition does not hold.
 type health struct {
 	last         core.Trouble              // accessed only by the goroutine that runs the core
 	full         atomic.Pointer[time.Time] // writes are rejected for lack of disk space
@@ -29,7 +29,7 @@ type health struct {
 	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
 }
 
-// update records the state after a turn of the core.
+// update records the problems that the core reports after it has processed a batch of events.
 func (h *health) update(t core.Trouble) {
 	if t == h.last {
 		return
@@ -52,9 +52,9 @@ func (h *health) update(t core.Trouble) {
 	h.last = t
 }
 
-// uncontrolled reports whether there has been no active controller for longer than an election takes. It uses the
+// lacksController reports whether there has been no active controller for longer than an election takes. It uses the
 // monotonic clock.
-func (h *health) uncontrolled() bool {
+func (h *health) lacksController() bool {
 	since := h.noController.Load()
 	return since != nil && time.Since(*since) > electionGrace
 }
@@ -71,10 +71,11 @@ func (h *health) addFailedDir(path string) {
 
 // Troubles returns the reasons why the node is not ready, if any. It never waits for the core.
 func (n *Node) Troubles() (list []string) {
-	if t := n.uncontrolled(); t != nil {
+	if t := n.noControllerTrouble(); t != nil {
 		list = append(list, t.Line())
 	}
-	for _, t := range []*trouble.Trouble{n.metadataStalled(), n.cannotVote(), n.fenced(), n.keepsCommitted()} {
+	for _, t := range []*trouble.Trouble{n.metadataStallTrouble(), n.cannotVoteTrouble(), n.fencedTrouble(),
+		n.refusedTruncationTrouble()} {
 		if t != nil {
 			list = append(list, t.Line())
 		}
@@ -97,12 +98,13 @@ func (n *Node) Troubles() (list []string) {
 	return list
 }
 
-// Assess returns the problems that this node can detect in itself, in the wording of odradek cluster health. It never
-// waits for the core.
+// Assess returns the health problems that this node can detect in itself, with the same text that odradek cluster
+// health prints. It never waits for the core.
 func (n *Node) Assess() (list []trouble.Trouble) {
-	_, behind := n.behind()
-	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.metadataStalled(), n.cannotVote(), n.fenced(), behind,
-		n.keepsCommitted(), n.dynamic.failure.Load()} {
+	_, behind := n.outOfSyncReplicas()
+	for _, t := range []*trouble.Trouble{n.noControllerTrouble(), n.metadataStallTrouble(), n.cannotVoteTrouble(),
+		n.fencedTrouble(), behind,
+		n.refusedTruncationTrouble(), n.dynamic.failure.Load()} {
 		if t != nil {
 			list = append(list, *t)
 		}
@@ -110,9 +112,9 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 	return append(append(list, n.spaceTroubles()...), n.certificateTroubles()...)
 }
 
-func (n *Node) uncontrolled() *trouble.Trouble {
+func (n *Node) noControllerTrouble() *trouble.Trouble {
 	since := n.health.noController.Load()
-	if !n.health.uncontrolled() || since == nil {
+	if !n.health.lacksController() || since == nil {
 		return nil
 	}
 	t := trouble.Uncontrolled()
@@ -120,8 +122,8 @@ func (n *Node) uncontrolled() *trouble.Trouble {
 	return &t
 }
 
-func (n *Node) metadataStalled() *trouble.Trouble {
-	if t := n.diverged(); t != nil {
+func (n *Node) metadataStallTrouble() *trouble.Trouble {
+	if t := n.divergedTrouble(); t != nil {
 		return t
 	}
 	since := n.health.stalled.Load()
@@ -133,7 +135,7 @@ func (n *Node) metadataStalled() *trouble.Trouble {
 	return &t
 }
 
-func (n *Node) fenced() *trouble.Trouble {
+func (n *Node) fencedTrouble() *trouble.Trouble {
 	since := n.health.fenced.Load()
 	if since == nil {
 		return nil

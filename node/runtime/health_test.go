@@ -14,8 +14,8 @@ import (
 func TestMetadataStall(t *testing.T) {
 	n := &Node{cfg: &config.Node{NodeID: 7}}
 	n.image.Store(image.Empty())
-	if n.health.update(core.Trouble{Waits: true}); n.metadataStalled() != nil {
-		t.Errorf("at the start of the stall: %v", n.metadataStalled())
+	if n.health.update(core.Trouble{Waits: true}); n.metadataStallTrouble() != nil {
+		t.Errorf("at the start of the stall: %v", n.metadataStallTrouble())
 	}
 	n.health.stalled.Store(new(time.Now().Add(-metadataStallGrace - time.Second)))
 	if list := n.Troubles(); len(list) != 1 || !strings.Contains(list[0], "node 7 has stopped applying metadata") {

@@ -24,23 +24,24 @@ type passwordVerifier struct {
 	known   *fair.Cache[[sha256.Size]byte, bool] // digests of valid names, passwords and stored credentials
 }
 
-// hashers is how many passwords are verified at the same time.
-const hashers = 2
+// maxConcurrentHashes is how many passwords are verified at the same time.
+const maxConcurrentHashes = 2
 
 // maxCachedPasswords is the size of the cache.
 const maxCachedPasswords = 10_000
 
-// Errors that Visit returns.
+// Errors that Visit returns: ErrVisitor means that authentication failed, and ErrMayNot that authorization failed.
 var (
 	ErrVisitor = errors.New("invalid user name or password")
 	ErrMayNot  = errors.New("the user lacks DESCRIBE permission on the cluster; grant it with odradek acl add " +
 		"--allow NAME --operation describe --cluster")
 )
 
-// Visit returns an error unless the credentials belong to a user who may describe the cluster. If user is empty, the
-// password is an OAuth token. Visit accepts the credentials that any listener of the node accepts. If the node has no
-// SASL listener for clients, as on a controller, the operator has chosen no mechanisms, and Visit also accepts SCRAM
-// users.
+// Visit authenticates and authorizes a client of the admin listener. It returns an error unless the credentials belong
+// to a user who may describe the cluster. If user is empty, the password is an OAuth token.
+//
+// Visit accepts the credentials that any listener of the node accepts. If the node has no SASL listener for clients, as
+// on a controller, the operator has chosen no mechanisms, and Visit also accepts SCRAM users.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
 	sasl, _ := n.Authenticates()
 	principal, groups, err := n.authenticate(n.guard.bound(), !sasl, user, password)
@@ -62,7 +63,8 @@ func (n *Node) Authenticate(user string, secret security.Secret) (access.Princip
 	return principal, err
 }
 
-// Identify is Authenticate, and also returns the groups of a token. Authorization needs both.
+// Identify is like Authenticate, but also returns the user groups that a token names. Authorization needs both the
+// principal and the groups.
 func (n *Node) Identify(user string, secret security.Secret) (access.Principal, access.Groups, error) {
 	return n.authenticate(n.brokerListeners(), false, user, secret)
 }
@@ -71,21 +73,21 @@ func (n *Node) Identify(user string, secret security.Secret) (access.Principal, 
 func (n *Node) Authenticates() (sasl, certificates bool) {
 	for _, p := range n.guard.listeners() { // any order: one match is enough
 		if n.servesClients(p) {
-			sasl, certificates = sasl || p.spec.Protocol.SASL(), certificates || p.wantsCertificates()
+			sasl, certificates = sasl || p.spec.Protocol.SASL(), certificates || p.requiresClientCertificate()
 		}
 	}
 	return sasl, certificates
 }
 
-func (n *Node) servesClients(p *protection) bool {
+func (n *Node) servesClients(p *listenerSecurity) bool {
 	return p.spec.Bound && !n.cfg.ControllerListener(p.spec.Name)
 }
 
-func (n *Node) brokerListeners() []*protection {
-	return slices.DeleteFunc(n.guard.sorted(), func(p *protection) bool { return !n.servesClients(p) })
+func (n *Node) brokerListeners() []*listenerSecurity {
+	return slices.DeleteFunc(n.guard.sorted(), func(p *listenerSecurity) bool { return !n.servesClients(p) })
 }
 
-func (n *Node) authenticate(listeners []*protection, anySCRAM bool, user string, secret security.Secret) (
+func (n *Node) authenticate(listeners []*listenerSecurity, anySCRAM bool, user string, secret security.Secret) (
 	principal access.Principal, groups access.Groups, err error) {
 	if user == "" {
 		user, groups, err = bearer(listeners, secret)
@@ -98,7 +100,7 @@ func (n *Node) authenticate(listeners []*protection, anySCRAM bool, user string,
 	return access.Principal{Type: "User", Name: user}, groups, nil
 }
 
-func (p *protection) enables(mechanism string) bool {
+func (p *listenerSecurity) enables(mechanism string) bool {
 	return p.spec.Protocol.SASL() && p.Logins != nil && slices.Contains(p.Logins.Mechanisms, mechanism)
 }
 
@@ -111,7 +113,7 @@ func (n *Node) ACLs() *access.Rules {
 }
 
 // bearer verifies a token, and returns its user and groups.
-func bearer(listeners []*protection, token security.Secret) (user string, groups access.Groups, err error) {
+func bearer(listeners []*listenerSecurity, token security.Secret) (user string, groups access.Groups, err error) {
 	err = errors.New("invalid token")
 	for _, p := range listeners {
 		if p.issuer == nil || !p.enables(security.OAuthBearer) {
@@ -124,14 +126,15 @@ func bearer(listeners []*protection, token security.Secret) (user string, groups
 	return user, groups, err
 }
 
-func (n *Node) validPassword(listeners []*protection, anySCRAM bool, user string, password security.Secret) bool {
+func (n *Node) validPassword(listeners []*listenerSecurity, anySCRAM bool, user string, password security.Secret) bool {
 	for _, p := range listeners {
 		if p.enables(security.Plain) && p.Logins.Fits(user, password) {
 			return true
 		}
 	}
 	for _, mechanism := range []string{security.ScramSHA256, security.ScramSHA512} {
-		enabled := anySCRAM || slices.ContainsFunc(listeners, func(p *protection) bool { return p.enables(mechanism) })
+		enabled := anySCRAM ||
+			slices.ContainsFunc(listeners, func(p *listenerSecurity) bool { return p.enables(mechanism) })
 		if credential, ok := n.Image().ScramCredential(user, security.ScramNumber(mechanism)); ok && enabled &&
 			n.guard.passwords.verify(credential, password) {
 			return true
@@ -147,7 +150,8 @@ func (v *passwordVerifier) verify(credential *image.UserScramCredentialRecord, p
 	}
 	key := [sha256.Size]byte(digest.Sum(nil))
 	v.once.Do(func() {
-		v.hashing, v.known = fair.NewSlots(hashers), fair.NewCache[[sha256.Size]byte, bool](maxCachedPasswords)
+		v.hashing, v.known = fair.NewSlots(maxConcurrentHashes),
+			fair.NewCache[[sha256.Size]byte, bool](maxCachedPasswords)
 	})
 	if v.known.Get(key) {
 		return true

@@ -24,10 +24,11 @@ const (
 // catchUpState tracks the period from startup until the node's replicas are back in the ISR. A rolling restart must
 // wait for that, because the next node may be needed for min.insync.replicas. Once the period is over, a replica that
 // falls behind does not restart it.
-type catchUpState struct{ over atomic.Bool }
+type catchUpState struct{ finished atomic.Bool }
 
-// behind returns this broker's out-of-sync replicas that its readiness waits for.
-func (n *Node) behind() (ids []stream.ID, problem *trouble.Trouble) {
+// outOfSyncReplicas returns the replicas of this broker that must rejoin the ISR before the node is ready, and a
+// description of the problem.
+func (n *Node) outOfSyncReplicas() (ids []stream.ID, problem *trouble.Trouble) {
 	img := n.Image()
 	if ids = core.OutOfSync(img, n.cfg.NodeID, len(n.OfflineDirs()) > 0); len(ids) == 0 || !n.cfg.Broker {
 		return nil, nil
@@ -45,12 +46,12 @@ func (n *Node) behind() (ids []stream.ID, problem *trouble.Trouble) {
 // catchUpStatus describes what the node still has to replicate after startup. It returns "" once the replicas have been
 // in sync.
 func (n *Node) catchUpStatus() string {
-	if n.comeback.over.Load() {
+	if n.comeback.finished.Load() {
 		return ""
 	}
-	_, problem := n.behind()
+	_, problem := n.outOfSyncReplicas()
 	if problem == nil {
-		n.comeback.over.Store(true)
+		n.comeback.finished.Store(true)
 		return ""
 	}
 	return problem.Line()
@@ -82,7 +83,7 @@ func (n *Node) awaitCatchUp(ctx context.Context) {
 
 // laggingEnds returns the log end offsets of the out-of-sync replicas.
 func (n *Node) laggingEnds(state *Look) map[stream.ID]record.Offset {
-	ids, _ := n.behind()
+	ids, _ := n.outOfSyncReplicas()
 	ends := make(map[stream.ID]record.Offset, len(ids))
 	for _, id := range ids {
 		ends[id] = record.NoOffset // The log is not open yet.

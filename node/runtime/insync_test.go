@@ -58,7 +58,8 @@ func TestReadyWhenInSync(t *testing.T) {
 	})
 }
 
-// TestCatchUp checks that a node waits only for replicas that it can bring back in sync itself, and only once.
+// TestCatchUp checks that a node's readiness waits only for replicas that the node can bring back in sync itself, and
+// only during the initial catch-up after startup.
 func TestCatchUp(t *testing.T) {
 	cfg, err := config.ParseNode([]config.Entry{{Key: "node.id", Value: "3"}})
 	if err != nil {

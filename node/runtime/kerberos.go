@@ -21,7 +21,8 @@ func readKeytab(l *security.Listener) (*kerberos.Acceptor, error) {
 	return acceptor, err
 }
 
-// reloadKeytabs makes the listeners forget keys that were removed. A new key is found with its first ticket.
+// reloadKeytabs rereads the keytabs, so that the listeners stop accepting keys that were removed. New keys need no
+// periodic reload: a listener loads one when the first ticket uses it.
 func (g *guard) reloadKeytabs() {
 	for _, p := range g.sorted() {
 		if p.keytab == nil {
@@ -33,7 +34,8 @@ func (g *guard) reloadKeytabs() {
 	}
 }
 
-// atOwnAddress adapts the node's credentials to its bound address, which may not be the host in its principal.
+// atOwnAddress returns the node's credentials for connecting to its own bound address. Kerberos needs that address,
+// because it may differ from the host name in the node's principal.
 func atOwnAddress(own *security.Credentials, address string) *security.Credentials {
 	if own == nil || own.Kerberos == nil {
 		return own

@@ -10,25 +10,25 @@ import (
 	"odradek/net/secure"
 )
 
-// listenerPlan is what it takes to bring the listeners in line with a set of dynamic properties. Making a plan reads
-// files and changes nothing.
+// listenerPlan lists the changes that make the listeners match a set of dynamic properties. Creating a plan reads files
+// but changes nothing.
 type listenerPlan struct {
 	cfg      *config.Node // with the dynamic listeners
-	remove   []*protection
-	open     []*protection // listeners that are not open yet
+	remove   []*listenerSecurity
+	open     []*listenerSecurity // listeners that are not open yet
 	update   []storeUpdate
-	problems []error // each leaves the listener that it concerns as it is
+	problems []error // a listener with a problem is left unchanged
 }
 
 // storeUpdate replaces the keystore and truststore of an open listener.
 type storeUpdate struct {
-	old    *protection
+	old    *listenerSecurity
 	spec   config.ListenerSpec
 	stores *secure.Certificates
 }
 
-// plan compares the listeners with the stored entries. It reloads the stores of a listener even without a difference
-// if touched names one of its properties.
+// plan compares the listeners with the dynamic properties in stored. If touched names a property of a listener, the
+// plan reloads that listener's keystore and truststore even if no value has changed.
 func (r *reconfigurer) plan(stored []config.Entry, touched []string) *listenerPlan {
 	n, p := r.n, new(listenerPlan)
 	var err error
@@ -58,14 +58,14 @@ func (r *reconfigurer) plan(stored []config.Entry, touched []string) *listenerPl
 	return p
 }
 
-// planOpen prepares a listener that is not open. static is its protection from the configuration file, or nil. If
-// the dynamic properties are unusable, the listener opens with that protection.
-func (r *reconfigurer) planOpen(p *listenerPlan, spec config.ListenerSpec, static *protection) error {
+// planOpen prepares a listener that is not open. static holds its security settings from the configuration file, or is
+// nil. If the dynamic properties are unusable, the listener opens with the static settings.
+func (r *reconfigurer) planOpen(p *listenerPlan, spec config.ListenerSpec, static *listenerSecurity) error {
 	if static != nil && static.spec.Equal(&spec) {
 		p.open = append(p.open, static)
 		return nil
 	}
-	var next *protection
+	var next *listenerSecurity
 	err := r.withSettings(p.cfg, &spec, func(l *security.Listener) (err error) {
 		if next, err = r.n.guard.protect(p.cfg, spec, l); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (r *reconfigurer) planOpen(p *listenerPlan, spec config.ListenerSpec, stati
 	return err
 }
 
-func (r *reconfigurer) planUpdate(p *listenerPlan, spec config.ListenerSpec, old *protection) error {
+func (r *reconfigurer) planUpdate(p *listenerPlan, spec config.ListenerSpec, old *listenerSecurity) error {
 	if err := old.spec.CheckUpdate(&spec, r.static); err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (r *reconfigurer) planUpdate(p *listenerPlan, spec config.ListenerSpec, old
 	rules := secure.Replacement{BetweenNodes: spec.Name == cfg.InterBroker || spec.Name == cfg.ControllersListener()}
 	rules.AllowSubjectChange, rules.AllowAltNameRemoval = spec.AllowsCertificateChanges(r.static)
 	return r.withSettings(p.cfg, &spec, func(l *security.Listener) (err error) {
-		// At startup, the stored values were already checked against the stores that preceded them.
+		// At startup, skip the comparison with the old keystore. The node checked it when the values were stored.
 		if u.stores, err = secure.Read(&l.TLS); err == nil && !r.starting {
 			err = old.TLS.CheckReplacement(u.stores, rules)
 		}
@@ -111,7 +111,8 @@ func (r *reconfigurer) planUpdate(p *listenerPlan, spec config.ListenerSpec, old
 	})
 }
 
-// withSettings resolves a listener's references and calls use with its settings. The error contains no provided value.
+// withSettings resolves the config provider references of a listener, and calls use with the listener's settings. It
+// redacts the resolved values from the error.
 func (r *reconfigurer) withSettings(cfg *config.Node, spec *config.ListenerSpec,
 	use func(*security.Listener) error) error {
 	resolved, err := r.providers.ResolveDynamic(spec.Stored)
@@ -146,7 +147,7 @@ func checkRegularFiles(l *security.Listener) error {
 func (r *reconfigurer) probe(p *listenerPlan) error {
 	for i, l := range p.open {
 		port := l.spec.Port
-		samePort := func(other *protection) bool { return port != 0 && other.spec.Port == port }
+		samePort := func(other *listenerSecurity) bool { return port != 0 && other.spec.Port == port }
 		if slices.ContainsFunc(p.open[:i], samePort) {
 			return fmt.Errorf("listeners uses port %d twice; give listener %s another port", port, l.spec.Name)
 		}
@@ -160,4 +161,4 @@ func (r *reconfigurer) probe(p *listenerPlan) error {
 	return nil
 }
 
-func (p *protection) address() string { return addresses([]config.Listener{p.spec.Listener})[0] }
+func (p *listenerSecurity) address() string { return addresses([]config.Listener{p.spec.Listener})[0] }

@@ -11,7 +11,7 @@ import (
 	"odradek/node/telemetry"
 )
 
-// newEnv returns the state that connections use while a view is the latest.
+// newEnv returns the state that connections use until the next view of the metadata is published.
 func (n *Node) newEnv(view *query.View) *wire.Env {
 	env := wire.NewEnv(view, n.prepare, n.prepareLight)
 	env.Local, env.Telemetry = n.serveLocally, n.cfg.Telemetry.Enabled

@@ -25,7 +25,7 @@ type LocalEndpoint struct {
 	Login      *security.Credentials // the node's own credentials, set only by BrokerEndpoint; may be nil
 	Mechanisms []string              // the SASL mechanisms for users; empty without SASL
 	Issuer     *security.Issuer      // the issuer of users' OAuth tokens; may be nil
-	ByLeaf     bool                  // the listener requires a client certificate
+	ByLeaf     bool                  // the listener authenticates clients by their TLS certificate
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -35,16 +35,16 @@ func (n *Node) BrokerEndpoint() (d LocalEndpoint, ok bool) {
 	if d, ok = n.localListener(n.cfg.InterBroker); !ok {
 		return d, false
 	}
-	if d.Login = atOwnAddress(n.guard.own(n.cfg.InterBroker), d.Address); d.Login == nil {
+	if d.Login = atOwnAddress(n.guard.ownCredentials(n.cfg.InterBroker), d.Address); d.Login == nil {
 		d.Login = n.guard.singleNodeLogin
 	}
 	if n.cfg.Protocol(n.cfg.InterBroker).SASL() && d.Login == nil {
 		return d, false
 	}
-	if by := n.guard.listeners()[n.cfg.InterBroker]; by != nil && by.TLS != nil {
+	if settings := n.guard.listeners()[n.cfg.InterBroker]; settings != nil && settings.TLS != nil {
 		plain := d.Dial
 		d.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return n.overTLS(ctx, address, plain, by.TLS.Client(""))
+			return n.overTLS(ctx, address, plain, settings.TLS.Client(""))
 		}
 	}
 	return d, true
@@ -57,7 +57,7 @@ func (n *Node) UserEndpoint() (d LocalEndpoint, ok bool) {
 		switch p := n.cfg.Protocol(l.Name); {
 		case p.SASL():
 			return 0
-		case n.guard.listeners()[l.Name].wantsCertificates():
+		case n.guard.listeners()[l.Name].requiresClientCertificate():
 			return 2
 		}
 		return 1
@@ -93,14 +93,14 @@ func (n *Node) userListener(name string) (d LocalEndpoint, ok bool) {
 	if d, ok = n.localListener(name); !ok {
 		return d, false
 	}
-	by := n.guard.listeners()[name]
-	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
-		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer
+	settings := n.guard.listeners()[name]
+	if settings != nil && settings.Logins != nil && n.cfg.Protocol(name).SASL() {
+		d.Mechanisms, d.Issuer = settings.Logins.Mechanisms, settings.Logins.Issuer
 	}
-	if by != nil && by.TLS != nil {
+	if settings != nil && settings.TLS != nil {
 		plain := d.Dial
 		d.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			anonymous := by.TLS.Client("")
+			anonymous := settings.TLS.Client("")
 			anonymous.Certificates = nil
 			return n.overTLS(ctx, address, plain, anonymous)
 		}
@@ -146,15 +146,17 @@ func (n *Node) localListener(listener string) (LocalEndpoint, bool) {
 
 // overTLS connects with TLS. It accepts a server certificate that the truststore validates, or one of this node's own
 // certificates, which needs no CA.
-func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Context, string) (net.Conn, error), by *tls.Config) (net.Conn, error) {
+func (n *Node) overTLS(
+	ctx context.Context, address string, dial func(context.Context, string) (net.Conn, error), settings *tls.Config,
+) (net.Conn, error) {
 	plain, err := dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	by.ServerName, _, _ = net.SplitHostPort(address)
-	verifyChain, anyName := by.VerifyConnection, by.InsecureSkipVerify
-	by.InsecureSkipVerify = true // VerifyConnection does the verification.
-	by.VerifyConnection = func(state tls.ConnectionState) error {
+	settings.ServerName, _, _ = net.SplitHostPort(address)
+	verifyChain, anyName := settings.VerifyConnection, settings.InsecureSkipVerify
+	settings.InsecureSkipVerify = true // VerifyConnection does the verification.
+	settings.VerifyConnection = func(state tls.ConnectionState) error {
 		for _, l := range n.guard.listeners() {
 			if l.TLS != nil && l.TLS.Leaf() != nil && bytes.Equal(l.TLS.Leaf().Raw, state.PeerCertificates[0].Raw) {
 				return nil
@@ -163,9 +165,9 @@ func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Co
 		if anyName && verifyChain != nil {
 			return verifyChain(state)
 		}
-		return verify(state, by)
+		return verify(state, settings)
 	}
-	conn := tls.Client(plain, by)
+	conn := tls.Client(plain, settings)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		plain.Close()
 		return nil, err
@@ -174,8 +176,9 @@ func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Co
 }
 
 // verify performs the standard certificate verification that InsecureSkipVerify turns off.
-func verify(state tls.ConnectionState, by *tls.Config) error {
-	options := x509.VerifyOptions{Roots: by.RootCAs, DNSName: by.ServerName, Intermediates: x509.NewCertPool()}
+func verify(state tls.ConnectionState, settings *tls.Config) error {
+	options := x509.VerifyOptions{Roots: settings.RootCAs, DNSName: settings.ServerName,
+		Intermediates: x509.NewCertPool()}
 	for _, other := range state.PeerCertificates[1:] {
 		options.Intermediates.AddCert(other)
 	}
@@ -184,7 +187,7 @@ func verify(state tls.ConnectionState, by *tls.Config) error {
 }
 
 // singleNodeCredentials returns the inter-broker credentials that are configured on a single-node cluster, or nil. The
-// node itself has no use for them, but the services in its process do.
+// node itself does not need them, but the embedded services use them to connect to it.
 func singleNodeCredentials(cfg *config.Node, entries []config.Entry) *security.Credentials {
 	prefix := config.ListenerPrefix(cfg.InterBroker)
 	get := func(key string) (value string) {

@@ -31,7 +31,7 @@ func isThisHost(host string) bool {
 // allLocal reports whether all addresses of a name can belong to one node on this machine. A name for all controllers,
 // such as a headless service, resolves to this node's address and to others.
 func allLocal(found []netip.Addr, local []net.Addr) bool {
-	loopbacks := map[netip.Addr]bool{} // Nodes that share a machine each have their own.
+	loopbacks := map[netip.Addr]bool{} // Nodes on one machine each have their own IPv4 loopback address.
 	for _, ip := range found {
 		if ip = ip.Unmap(); ip.IsLoopback() && ip.Is4() {
 			loopbacks[ip] = true

@@ -7,7 +7,8 @@ import (
 	"odradek/core/request"
 )
 
-// AnnotateMirrors adds the state of a broker's copiers to the response of its core. It must not block.
+// AnnotateMirrors adds the progress and errors of a broker's mirroring tasks to a DescribeMirrors response. It must not
+// block.
 type AnnotateMirrors func(*mirror.DescribeRequest, *mirror.DescribeResponse)
 
 // SetMirrorAnnotator sets the function that completes each DescribeMirrors response.

@@ -10,7 +10,7 @@ import (
 )
 
 // errUnmounted is the error for a log directory whose disk is not mounted. It is treated like a disk failure: the node
-// runs on its other directories, unless this is the first.
+// runs on its other directories, unless this is the first log directory.
 var errUnmounted = errors.New("its disk is not mounted")
 
 // unitDirs hold the mount units that administrators write. The distribution's units are ignored, because they are the
@@ -35,7 +35,7 @@ func checkMountedIn(root, dir string) error {
 		return nil // The check is skipped without mount information.
 	}
 	table, _ := os.ReadFile(filepath.Join(root, "etc/fstab"))
-	wanted := wantedMounts(string(table), "/etc/fstab")
+	wanted := fstabMounts(string(table), "/etc/fstab")
 	for _, dir := range unitDirs {
 		units, _ := filepath.Glob(filepath.Join(root, dir, "*.mount"))
 		for _, unit := range units {
@@ -47,7 +47,7 @@ func checkMountedIn(root, dir string) error {
 		if within(path, w.point) && !isMounted(string(mounted), w.point) {
 			return fmt.Errorf("the directory is empty and %w: %s lists a file system for %s. Mount it (mount %s) and "+
 				"restart the node; if the entry is obsolete, remove it from %s",
-				errUnmounted, w.by, w.point, w.point, w.by)
+				errUnmounted, w.source, w.point, w.point, w.source)
 		}
 	}
 	return nil
@@ -63,30 +63,30 @@ func resolveLinks(path string) (string, error) {
 	return resolved, err
 }
 
-// wantedMount is a mount point and the configuration file that lists it.
-type wantedMount struct{ point, by string }
+// configuredMount is a mount point and the configuration file that lists it.
+type configuredMount struct{ point, source string }
 
-// wantedMounts parses fstab(5).
-func wantedMounts(table, by string) (list []wantedMount) {
+// fstabMounts parses fstab(5).
+func fstabMounts(table, source string) (list []configuredMount) {
 	for line := range strings.Lines(table) {
 		f := strings.Fields(line)
 		if len(f) < 3 || strings.HasPrefix(f[0], "#") || f[2] == "swap" {
 			continue
 		}
 		if point := unescapeMount(f[1]); filepath.IsAbs(point) {
-			list = append(list, wantedMount{filepath.Clean(point), by})
+			list = append(list, configuredMount{filepath.Clean(point), source})
 		}
 	}
 	return list
 }
 
 // unitMounts parses systemd.mount(5).
-func unitMounts(unit, by string) (list []wantedMount) {
+func unitMounts(unit, source string) (list []configuredMount) {
 	for line := range strings.Lines(unit) {
 		key, value, _ := strings.Cut(line, "=")
 		value = strings.Trim(strings.TrimSpace(value), `"`)
 		if strings.TrimSpace(key) == "Where" && filepath.IsAbs(value) {
-			list = append(list, wantedMount{filepath.Clean(value), by})
+			list = append(list, configuredMount{filepath.Clean(value), source})
 		}
 	}
 	return list

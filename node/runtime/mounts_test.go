@@ -18,7 +18,7 @@ func TestWantedMounts(t *testing.T) {
 	const table = "# /dev/sdz /comment ext4\nUUID=1 / ext4 defaults 0 1\nUUID=2\t/data/  xfs noatime,nofail 0 " +
 		"2\nUUID=3 none swap sw\n/dev/sdb1 /my\\040disk ext4\n"
 	var points []string
-	for _, w := range append(wantedMounts(table, "fstab"),
+	for _, w := range append(fstabMounts(table, "fstab"),
 		unitMounts("[Mount]\nWhat=/dev/sdc\nWhere = /srv/kafka\nType=ext4\n", "unit")...) {
 		points = append(points, w.point)
 	}

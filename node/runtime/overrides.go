@@ -24,8 +24,9 @@ func (n *Node) warnOverrides() {
 	}
 }
 
-// adminAddress picks a registered listener for an operator's command: preferably of an unfenced
-// broker, then without authentication, then of this node. It is empty if no broker is registered.
+// adminAddress picks the address to show in a suggested command. In order of priority, it prefers a listener of an
+// unfenced broker, a listener without authentication, and a listener of this node. The address is empty if no broker is
+// registered.
 func adminAddress(img *image.Image, self record.NodeID) (address string, secured bool) {
 	best := -1
 	for b := range img.Brokers() {

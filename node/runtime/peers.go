@@ -128,7 +128,7 @@ func (n *Node) newLane(id laneID) *peerLane {
 		Frames:    frames,
 		Dial:      n.around.Dial,
 		Protect:   n.protect(id.lane),
-		Login:     n.guard.own(listenerOf(n.cfg, id.lane)),
+		Login:     n.guard.ownCredentials(listenerOf(n.cfg, id.lane)),
 		Now:       func() contract.Instant { return n.now().Mono },
 		Answer:    n.answered,
 		Changed:   func(up bool, addr, reason string) { n.laneChanged(id, l, up, addr, reason) },
@@ -162,7 +162,7 @@ func (n *Node) protect(lane contract.Lane) func(tcp.DialFunc) tcp.DialFunc {
 		} else if by != nil && by.TLS != nil {
 			dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, plain) }
 		}
-		return sasl.Before(n.guard.own(name), dial)
+		return sasl.Before(n.guard.ownCredentials(name), dial)
 	}
 }
 

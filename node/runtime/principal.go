@@ -15,7 +15,7 @@ import (
 // checkOwnPrincipal determines this node's principal on other nodes, and fails the start if their authorizer would deny
 // it. Otherwise the quorum would never form, with no message that explains why.
 func (g *guard) checkOwnPrincipal(cfg *config.Node) error {
-	if g.rights == nil {
+	if g.authorizer == nil {
 		return nil
 	}
 	for _, p := range g.sorted() {
@@ -34,7 +34,7 @@ func (g *guard) checkOwnPrincipal(cfg *config.Node) error {
 		if err != nil || name == "" {
 			return err
 		}
-		if slices.Contains(g.rights.SuperUsers, principal) {
+		if slices.Contains(g.authorizer.SuperUsers, principal) {
 			continue
 		}
 		if principal == access.Anonymous() {
@@ -47,7 +47,8 @@ func (g *guard) checkOwnPrincipal(cfg *config.Node) error {
 		// With allow.everyone.if.no.acl.found, a single controller allows everyone as long as no ACL covers the
 		// cluster. Several controllers cannot, because they do not know the ACLs until they have formed a quorum. A
 		// broker-only node is authorized by the controllers' super.users, which may differ from its own.
-		if name == cfg.ControllersListener() && cfg.Controller && !(g.rights.Everyone && len(cfg.Quorum.Voters) == 1) {
+		if name == cfg.ControllersListener() && cfg.Controller &&
+			!(g.authorizer.Everyone && len(cfg.Quorum.Voters) == 1) {
 			return &config.KeyError{Key: "super.users", Err: err}
 		}
 		g.log.Warn("other nodes may refuse this one, unless an ACL gives it CLUSTER_ACTION", "listener", name, "reason",
@@ -57,9 +58,9 @@ func (g *guard) checkOwnPrincipal(cfg *config.Node) error {
 }
 
 // checkAnonymous rejects a listener that would make every remote client a super user.
-func (g *guard) checkAnonymous(p *protection) error {
-	if g.rights == nil || !slices.Contains(g.rights.SuperUsers, access.Anonymous()) || !p.remote() ||
-		p.spec.Protocol.SASL() || p.wantsCertificates() {
+func (g *guard) checkAnonymous(p *listenerSecurity) error {
+	if g.authorizer == nil || !slices.Contains(g.authorizer.SuperUsers, access.Anonymous()) || !p.reachableRemotely() ||
+		p.spec.Protocol.SASL() || p.requiresClientCertificate() {
 		return nil
 	}
 	return &config.KeyError{Key: "super.users", Err: fmt.Errorf("super.users includes User:ANONYMOUS, "+
@@ -69,16 +70,16 @@ func (g *guard) checkAnonymous(p *protection) error {
 
 // self returns the principal that this node has on a listener of other nodes.
 func (g *guard) self(listener string) (access.Principal, error) {
-	by := g.listeners()[listener]
-	switch own := g.own(listener); {
-	case by == nil:
+	settings := g.listeners()[listener]
+	switch own := g.ownCredentials(listener); {
+	case settings == nil:
 		return access.Anonymous(), nil
 	case own != nil:
 		return access.Principal{Type: "User", Name: own.User}, nil
-	case by.TLS == nil || by.TLS.Leaf() == nil || by.TLS.Server().ClientAuth == tls.NoClientCert:
+	case settings.TLS == nil || settings.TLS.Leaf() == nil || settings.TLS.Server().ClientAuth == tls.NoClientCert:
 		return access.Anonymous(), nil
 	}
-	return secure.User(&tls.ConnectionState{PeerCertificates: []*x509.Certificate{by.TLS.Leaf()}}, by.Names)
+	return secure.User(&tls.ConnectionState{PeerCertificates: []*x509.Certificate{settings.TLS.Leaf()}}, settings.Names)
 }
 
 // loopback reports whether a listener's host is reachable only from this machine.

@@ -16,23 +16,25 @@ import (
 	"odradek/net/tcp"
 )
 
-// protection secures the connections of one listener. It is immutable once the guard has it.
-type protection struct {
+// listenerSecurity holds the TLS and SASL state of one listener. It must not be modified after it has been passed to
+// guard.set.
+type listenerSecurity struct {
 	*tcp.Security
 	spec     config.ListenerSpec
 	settings *security.Listener
 	issuer   *oauth.Keys        // nil unless the listener accepts OAuth tokens
 	keytab   *kerberos.Acceptor // nil unless the listener accepts Kerberos tickets
 	stop     context.CancelFunc // ends the refresh of the issuer's keys; may be nil
-	// broken is why the files of the static configuration are unusable. Such a listener has no connections until
-	// dynamic properties replace it.
+	// broken is the reason why the files of the static configuration are unusable, or nil. A broken listener accepts no
+	// connections until dynamic properties replace its settings.
 	broken error
 }
 
-// protect reads the files that a listener's settings name. It contacts no identity provider, so that a node starts
-// without one. It returns a broken protection together with an error.
-func (g *guard) protect(cfg *config.Node, spec config.ListenerSpec, l *security.Listener) (*protection, error) {
-	p := &protection{spec: spec, settings: l, Security: &tcp.Security{Names: l.TLS.Names, Logins: l.Logins,
+// protect creates the listenerSecurity of a listener by reading the files that its settings name. It does not contact
+// the identity provider, so that a node can start while the provider is down. On failure, it returns both the error and
+// a value whose broken field is set.
+func (g *guard) protect(cfg *config.Node, spec config.ListenerSpec, l *security.Listener) (*listenerSecurity, error) {
+	p := &listenerSecurity{spec: spec, settings: l, Security: &tcp.Security{Names: l.TLS.Names, Logins: l.Logins,
 		RefusedAfter: time.Duration(cfg.RefusedLoginMs) * time.Millisecond, Groups: l.Groups}}
 	var err error
 	if l.Logins != nil && l.Logins.Issuer != nil {
@@ -55,32 +57,32 @@ func (g *guard) protect(cfg *config.Node, spec config.ListenerSpec, l *security.
 	return p, p.broken
 }
 
-// wantsCertificates reports whether every client must present a certificate.
-func (p *protection) wantsCertificates() bool {
+// requiresClientCertificate reports whether every client must present a certificate.
+func (p *listenerSecurity) requiresClientCertificate() bool {
 	return p != nil && p.settings.TLS.ClientAuth == security.Required
 }
 
-// remote reports whether other machines can connect to the listener.
-func (p *protection) remote() bool { return p.spec.Bound && !loopback(p.spec.Host) }
+// reachableRemotely reports whether other machines can connect to the listener.
+func (p *listenerSecurity) reachableRemotely() bool { return p.spec.Bound && !loopback(p.spec.Host) }
 
 // refreshKeys keeps the identity provider's keys current until stop is called or the context ends.
-func (p *protection) refreshKeys(ctx context.Context) {
+func (p *listenerSecurity) refreshKeys(ctx context.Context) {
 	if p.issuer != nil {
 		ctx, p.stop = context.WithCancel(ctx)
 		go p.issuer.Run(ctx)
 	}
 }
 
-// listeners returns the protections by listener name. You must not modify the map.
-func (g *guard) listeners() map[string]*protection {
+// listeners returns the security state of each listener, by listener name. You must not modify the map.
+func (g *guard) listeners() map[string]*listenerSecurity {
 	if current := g.current.Load(); current != nil {
 		return *current
 	}
 	return nil
 }
 
-// sorted returns the protections in the order of their names.
-func (g *guard) sorted() (list []*protection) {
+// sorted returns the security state of each listener, ordered by listener name.
+func (g *guard) sorted() (list []*listenerSecurity) {
 	all := g.listeners()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		list = append(list, all[name])
@@ -88,14 +90,14 @@ func (g *guard) sorted() (list []*protection) {
 	return list
 }
 
-// bound returns the protections of the listeners that this node binds.
-func (g *guard) bound() []*protection {
-	return slices.DeleteFunc(g.sorted(), func(p *protection) bool { return !p.spec.Bound })
+// bound returns the security state of the listeners that this node binds.
+func (g *guard) bound() []*listenerSecurity {
+	return slices.DeleteFunc(g.sorted(), func(p *listenerSecurity) bool { return !p.spec.Bound })
 }
 
-// set replaces the protection of a listener, or removes it if p is nil. Only one goroutine at a time calls it.
-func (g *guard) set(name string, p *protection) {
-	next := map[string]*protection{}
+// set replaces the security state of a listener, or removes it if p is nil. Only one goroutine at a time calls it.
+func (g *guard) set(name string, p *listenerSecurity) {
+	next := map[string]*listenerSecurity{}
 	maps.Copy(next, g.listeners())
 	old := next[name]
 	if next[name] = p; p == nil {
@@ -107,8 +109,8 @@ func (g *guard) set(name string, p *protection) {
 	}
 }
 
-// own returns the credentials with which this node authenticates on a listener of other nodes, or nil.
-func (g *guard) own(listener string) *security.Credentials {
+// ownCredentials returns the credentials with which this node authenticates on a listener of other nodes, or nil.
+func (g *guard) ownCredentials(listener string) *security.Credentials {
 	if p := g.listeners()[listener]; p != nil {
 		return p.settings.Own
 	}

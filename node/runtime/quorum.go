@@ -19,14 +19,14 @@ import (
 // Discards apply at every start. The others apply only to new log directories.
 type Quorum struct {
 	Standalone bool          // start a dynamic quorum as its first voter
-	First      bool          // the same, unless a bootstrap server knows a quorum
+	First      bool          // like Standalone, unless a bootstrap server reports an existing quorum
 	Initial    []image.Voter // the initial voters, including this node
 	Replaces   bool          // replace the lost disk of a static voter
 	Joins      bool          // never start a quorum, even if no other controller is found
 	Leaves     bool          // Stop removes the node from the voters
 
 	AcceptsLoss bool // vote, lead and truncate even if that can lose committed data
-	Discards    bool // set aside a metadata log that conflicts with the cluster's
+	Discards    bool // discard the local metadata log if it conflicts with the cluster's
 }
 
 // planQuorum decides whether this controller forms a quorum on its own. It does not if the configuration lists other

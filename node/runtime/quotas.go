@@ -9,32 +9,32 @@ import (
 	"odradek/net/wire"
 )
 
-// meter tracks the quota usage of clients, for all connections and the core. Its lock is never taken while the cluster
-// has no quotas.
-type meter struct {
+// quotaMeter tracks the quota usage of clients, for all connections and the core. Its lock is never taken while the
+// cluster has no quotas.
+type quotaMeter struct {
 	started time.Time
 	mu      sync.Mutex
 	counts  quota.Meter
 }
 
-func (m *meter) now() int64 { return time.Since(m.started).Milliseconds() }
+func (m *quotaMeter) now() int64 { return time.Since(m.started).Milliseconds() }
 
 // Charge calls quota.Meter.Charge under the lock.
-func (m *meter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
+func (m *quotaMeter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.counts.Charge(t, kind, who, amount, m.now())
 }
 
-// Told calls quota.Meter.Told under the lock.
-func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32) {
+// Told records that a client was sent a throttle time. It calls quota.Meter.Told under the lock.
+func (m *quotaMeter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.counts.Told(t, kind, who, throttleMs, m.now())
 }
 
-// Worked charges the time since began to the request quota of the request's client. The time was spent on the
-// connection or in the core.
+// Worked charges the time since start to the request quota of the client that sent r. That time was spent on the
+// request's connection or in the core.
 func (n *Node) Worked(t *quota.Table, r *contract.Request, start time.Time) {
 	if who, ok := wire.Metered(r); ok {
 		took := time.Since(start)

@@ -5,18 +5,18 @@ import (
 	"odradek/node/loglevel"
 )
 
-var decisions = map[contract.Rule]string{contract.RuleRefuses: "reject-batch", contract.RuleLags: "shrink-isr",
+var decisionNames = map[contract.Rule]string{contract.RuleRefuses: "reject-batch", contract.RuleLags: "shrink-isr",
 	contract.RuleCaughtUp: "expand-isr", contract.RuleRebalances: "rebalance", contract.RuleRemoves: "remove-member"}
 
-func (n *Node) wantsReasons() bool {
+func (n *Node) logsDecisions() bool {
 	return n.levels.Debugs(loglevel.Replica) || n.levels.Debugs(loglevel.Group)
 }
 
-// logReasons writes the core's explanations of the current turn.
+// logReasons logs the reasons that the core gave for its replica and group decisions in the latest batch of events.
 func (n *Node) logReasons() {
 	for _, r := range n.fx.Reasons {
 		if r.Group != "" {
-			n.log.Debug("group-decision", "decision", decisions[r.Rule], "group", r.Group, "member", r.Member,
+			n.log.Debug("group-decision", "decision", decisionNames[r.Rule], "group", r.Group, "member", r.Member,
 				"reason", r.Because)
 			continue
 		}
@@ -24,7 +24,7 @@ func (n *Node) logReasons() {
 		if t, ok := n.Image().TopicByID(r.Stream.Topic); ok {
 			topic = t.Name
 		}
-		args := []any{"decision", decisions[r.Rule], "topic", topic, "partition", r.Stream.Partition}
+		args := []any{"decision", decisionNames[r.Rule], "topic", topic, "partition", r.Stream.Partition}
 		if r.Rule != contract.RuleRefuses {
 			args = append(args, "broker", int(r.Node))
 		}

@@ -19,8 +19,9 @@ import (
 	"odradek/node/settings/providers"
 )
 
-// reconfigurer applies the dynamic properties that need files, sockets or name resolution: listeners, their stores
-// and max.connections.per.ip.overrides. One goroutine does all of that work, so that it never delays the core.
+// reconfigurer applies the dynamic properties that need files, sockets or name resolution: listeners, their keystores
+// and truststores, and max.connections.per.ip.overrides. One goroutine does all of that work, so that it never delays
+// the core.
 type reconfigurer struct {
 	n         *Node
 	static    []config.Entry // with passwords
@@ -30,14 +31,14 @@ type reconfigurer struct {
 	jobs    chan func()
 	done    chan struct{} // closed when the goroutine has ended
 	running atomic.Bool
-	failure atomic.Pointer[trouble.Trouble] // nil if everything stored is in force
+	failure atomic.Pointer[trouble.Trouble] // nil if all stored properties have been applied
 
 	mu        sync.Mutex
-	requested int64    // counts the calls of request
-	applied   int64    // the value of requested that the last pass covered
+	requested int64    // the number of calls to request
+	applied   int64    // the value of requested when the last update started
 	touched   []string // properties that were set, perhaps to their old value
 
-	// These belong to the goroutine, and to Start before it.
+	// Only the reconfigurer's goroutine uses the following fields, except for Start before that goroutine runs.
 	starting  bool
 	listening *config.Node // has the last valid value of listeners
 	perIP     []config.HostLimit
@@ -63,7 +64,7 @@ func (r *reconfigurer) start(ctx context.Context) error {
 	return nil
 }
 
-// request schedules a pass over the latest metadata. It does not block.
+// request schedules an update that applies the latest metadata. It does not block.
 func (r *reconfigurer) request(touched ...string) {
 	r.mu.Lock()
 	r.requested++
@@ -88,15 +89,15 @@ func (r *reconfigurer) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-r.wake:
-			r.catchUp(ctx)
+			r.applyPending(ctx)
 		case job := <-r.jobs:
-			r.catchUp(ctx)
+			r.applyPending(ctx)
 			job()
 		}
 	}
 }
 
-func (r *reconfigurer) catchUp(ctx context.Context) {
+func (r *reconfigurer) applyPending(ctx context.Context) {
 	r.mu.Lock()
 	requested, applied, touched := r.requested, r.applied, r.touched
 	r.touched = nil
@@ -117,7 +118,7 @@ func (r *reconfigurer) retry() {
 	}
 }
 
-// apply brings the node in line with the published metadata, as far as that is possible.
+// apply applies the dynamic properties in the published metadata, as far as that is possible.
 func (r *reconfigurer) apply(ctx context.Context, touched []string) error {
 	n, img := r.n, r.n.Image()
 	stored := config.ListenerEntries(config.Entries(img, image.ResourceBroker, strconv.Itoa(int(n.cfg.NodeID))))
@@ -170,7 +171,7 @@ func (r *reconfigurer) replaceStores(u storeUpdate) {
 	}
 }
 
-func (r *reconfigurer) open(ctx context.Context, l *protection) error {
+func (r *reconfigurer) open(ctx context.Context, l *listenerSecurity) error {
 	if l.broken != nil {
 		return l.broken
 	}
@@ -190,12 +191,12 @@ func (r *reconfigurer) open(ctx context.Context, l *protection) error {
 		n.guard.warnOfCertificate(name, l.TLS)
 	}
 	if !r.starting {
-		n.guard.warnAboutInsecureListeners([]*protection{l}, n.Image())
+		n.guard.warnAboutInsecureListeners([]*listenerSecurity{l}, n.Image())
 	}
 	return nil
 }
 
-// report publishes what is stored but not in force. It logs each distinct failure once.
+// report publishes the errors of stored properties that could not be applied. It logs each distinct failure once.
 func (r *reconfigurer) report(problems []error) {
 	if len(problems) == 0 {
 		if r.failure.Swap(nil) != nil {
@@ -226,7 +227,7 @@ var (
 		"keystores and its DNS server respond", jobTimeout)
 )
 
-// do runs a job after all requested passes.
+// do runs a job on the reconfigurer's goroutine, after all requested updates have been applied.
 func (r *reconfigurer) do(job func() error) error {
 	if !r.running.Load() {
 		return errNotReady

@@ -7,8 +7,8 @@ import (
 
 // Schemas gives the node the registered schemas for broker-side validation.
 type Schemas interface {
-	// Snapshot returns a checker for the schemas that are known now, without blocking. A quick
-	// checker runs on the network event loop: it reports a schema as unknown instead of parsing it.
+	// Snapshot returns a checker for the schemas that are known now, without blocking. If quick is set, the checker is
+	// for the network event loop: it reports a schema that is not parsed yet as unknown instead of parsing it.
 	Snapshot(quick bool) record.SchemaChecker
 	// CatchUp waits, for a bounded time, until snapshots contain every acknowledged schema.
 	CatchUp() error
@@ -30,8 +30,8 @@ func (n *Node) countValidation(p *record.Policy, rejection *record.Refusal) {
 	}
 }
 
-// prepare validates a batch on its connection's goroutine. A producer may use a schema right after
-// registering it on another node, so an unknown schema is rejected only after catching up.
+// prepare validates a batch on its connection's goroutine. A producer may use a schema right after registering it on
+// another node, so an unknown schema is rejected only after the node has caught up with the schemas topic.
 func (n *Node) prepare(
 	p *record.Policy, data []byte, frame record.FrameID,
 ) (b record.Batch, rejection *record.Refusal) {

@@ -19,8 +19,8 @@ import (
 	"odradek/internal/seeded"
 )
 
-// seededBound is the virtual time in which a cluster without faults must start, serve or stop.
-const seededBound = 2 * time.Minute
+// seededTimeout is the virtual time in which a cluster without faults must start, serve or stop.
+const seededTimeout = 2 * time.Minute
 
 // TestSeeded runs one node or three under load, through disk faults, connection resets, power
 // losses and graceful shutdowns, and checks what the clients observe (design record 51).
@@ -31,23 +31,23 @@ func TestSeeded(t *testing.T) {
 	}.Test(t)
 }
 
-type clusterWorld struct {
+type simulatedCluster struct {
 	*seeded.Run
-	plan     *rand.Rand // of the scenario's goroutine
-	network  *seeded.Network
-	nodes    []*seededNode
-	settings []string
-	ledger   ledger
-	calm     atomic.Bool // the clients are to finish
+	rng         *rand.Rand // used only by the scenario's goroutine
+	network     *seeded.Network
+	nodes       []*seededNode
+	settings    []string
+	observed    observedRecords
+	faultsEnded atomic.Bool // fault injection has ended, so the clients must finish
 }
 
-// seededNode is what survives the restarts of a node.
+// seededNode holds the state of a node that survives its restarts.
 type seededNode struct {
 	name string
 	id   int
 	disk *seeded.Disk
 
-	// Of the current process.
+	// The following fields belong to the node's current process.
 	cancel  context.CancelFunc
 	started chan struct{} // closed when Start has returned
 	node    *Node
@@ -57,7 +57,7 @@ type seededNode struct {
 func (n *seededNode) address(port int) string { return fmt.Sprintf("127.0.0.%d:%d", n.id, port) }
 
 func clusterScenario(r *seeded.Run) {
-	w := &clusterWorld{Run: r, plan: r.Rand("plan"), network: r.NewNetwork()}
+	w := &simulatedCluster{Run: r, rng: r.Rand("plan"), network: r.NewNetwork()}
 	var voters []string
 	for id := 1; id <= []int{1, 1, 3}[r.Seed%3]; id++ {
 		n := &seededNode{name: fmt.Sprint("node", id), id: id, disk: r.NewDisk(fmt.Sprint("disk", id))}
@@ -68,50 +68,50 @@ func clusterScenario(r *seeded.Run) {
 		"controller.quorum.voters=" + strings.Join(voters, ","), "log.index.size.max.bytes=16384",
 		"inter.broker.listener.name=BROKERS", "broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500",
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
-		"socket.request.max.bytes=32768", "queued.max.request.bytes=" + seeded.Pick(w.plan, "-1", "32768")}
+		"socket.request.max.bytes=32768", "queued.max.request.bytes=" + seeded.Pick(w.rng, "-1", "32768")}
 	for _, n := range w.nodes {
 		w.start(n)
 	}
 	w.awaitReady()
-	r.Await(seededBound, "creating the topic", func() error {
-		return w.session("admin", func(c *client) error { return w.createTopic(c, seededTopic, "1") })
+	r.Await(seededTimeout, "creating the topic", func() error {
+		return w.withConnection("admin", func(c *client) error { return w.createTopic(c, seededTopic, "1") })
 	})
 	var clients sync.WaitGroup
-	for i := range 2 + w.plan.IntN(3) {
+	for i := range 2 + w.rng.IntN(3) {
 		clients.Go(func() { w.produce(fmt.Sprint("producer", i), int32(i%seededPartitions)) })
 	}
 	for p := range int32(seededPartitions) {
 		clients.Go(func() { w.consume(fmt.Sprint("consumer", p), p) })
 	}
-	clients.Go(w.churn)
-	for range 2 + w.plan.IntN(3) {
+	clients.Go(w.churnTopics)
+	for range 2 + w.rng.IntN(3) {
 		w.pause()
-		w.disturb()
+		w.injectFault()
 	}
-	w.calm.Store(true)
-	r.Within(seededBound, "the end of the clients", clients.Wait)
+	w.faultsEnded.Store(true)
+	r.Within(seededTimeout, "the end of the clients", clients.Wait)
 	for p := range int32(seededPartitions) {
-		r.Await(seededBound, "reading all acknowledged records", func() error { return w.verify(p) })
+		r.Await(seededTimeout, "reading all acknowledged records", func() error { return w.verify(p) })
 	}
 	for i, n := range w.nodes {
 		if i < len(w.nodes)-1 || i == 0 {
-			w.end(n, "stop")
+			w.endProcess(n, "stop")
 		} else {
-			w.end(n, "hurried stop") // it has no quorum any more
+			w.endProcess(n, "hurried stop") // the last node has no quorum for a graceful shutdown
 		}
 	}
 }
 
-func (w *clusterWorld) pause() {
-	limit := seeded.Pick(w.plan, 30*time.Millisecond, 300*time.Millisecond, time.Second)
-	w.Sleep(time.Duration(w.plan.Int64N(int64(limit))))
+func (w *simulatedCluster) pause() {
+	limit := seeded.Pick(w.rng, 30*time.Millisecond, 300*time.Millisecond, time.Second)
+	w.Sleep(time.Duration(w.rng.Int64N(int64(limit))))
 }
 
-// disturb injects one fault, and returns when all nodes run again.
-func (w *clusterWorld) disturb() {
-	victims := []*seededNode{seeded.Pick(w.plan, w.nodes...)}
-	how := seeded.Pick(w.plan, "power loss", "power loss", "crash", "stop", "hurried stop")
-	switch w.plan.IntN(6) {
+// injectFault injects one fault, and returns when all nodes run again.
+func (w *simulatedCluster) injectFault() {
+	victims := []*seededNode{seeded.Pick(w.rng, w.nodes...)}
+	how := seeded.Pick(w.rng, "power loss", "power loss", "crash", "stop", "hurried stop")
+	switch w.rng.IntN(6) {
 	case 0:
 		w.Count("connection resets")
 		w.network.Reset(victims[0].name, 2)
@@ -122,25 +122,26 @@ func (w *clusterWorld) disturb() {
 			n.disk.PowerLoss()
 		}
 	case 2, 3:
-		victims[0].disk.Arm(seeded.Pick(w.plan, seeded.Faults...), w.plan.IntN(30))
+		victims[0].disk.Arm(seeded.Pick(w.rng, seeded.Faults...), w.rng.IntN(30))
 		w.pause()
 	}
 	for _, n := range victims {
-		w.end(n, how)
+		w.endProcess(n, how)
 	}
 	w.pause()
 	for _, n := range victims {
-		if w.start(n); w.plan.IntN(3) == 0 {
+		if w.start(n); w.rng.IntN(3) == 0 {
 			w.pause()
-			w.end(n, seeded.Pick(w.plan, "power loss", "hurried stop")) // often while it starts
+			w.endProcess(n, seeded.Pick(w.rng, "power loss", "hurried stop")) // often while it starts
 			w.start(n)
 		}
 	}
 	w.awaitReady()
 }
 
-// start returns at once, because a node is not ready before a majority of the voters runs.
-func (w *clusterWorld) start(n *seededNode) {
+// start starts a node in the background, because a node does not become ready until a majority of the voters is
+// running.
+func (w *simulatedCluster) start(n *seededNode) {
 	o := Options{ClusterID: "4L6g3nShT-eMCtK--X86sw", FS: []vfs.FS{n.disk.Mount()}, Paths: []string{"/" + n.name},
 		Log: slog.New(slog.NewTextHandler(w.LogWriter(n.name), nil)), Index: segment.Options{IndexBytes: 1 << 14},
 		Surroundings: Surroundings{
@@ -158,14 +159,15 @@ func (w *clusterWorld) start(n *seededNode) {
 	go func() {
 		defer close(n.started)
 		if n.node, n.err = Start(ctx, o); n.err == nil {
-			w.delayTurns(n.name, n.node)
+			w.delayEventProcessing(n.name, n.node)
 			go w.monitor(ctx, n.name, n.node)
 		}
 	}()
 }
 
-// delayTurns makes turns take time. Events then pile up in the mailbox, as they do under load.
-func (w *clusterWorld) delayTurns(name string, node *Node) {
+// delayEventProcessing adds a delay to each batch of events that the core processes. Events then accumulate in the
+// mailbox, as they do under load.
+func (w *simulatedCluster) delayEventProcessing(name string, node *Node) {
 	defer node.Pause()()
 	slowest := []time.Duration{1, time.Millisecond, 20 * time.Millisecond}[w.IntN(name+" speed", 3)]
 	node.mailbox.turn = func(events []contract.Event) {
@@ -175,9 +177,9 @@ func (w *clusterWorld) delayTurns(name string, node *Node) {
 }
 
 // monitor inspects a node as a metrics scrape does, until ctx ends.
-func (w *clusterWorld) monitor(ctx context.Context, name string, node *Node) {
+func (w *simulatedCluster) monitor(ctx context.Context, name string, node *Node) {
 	for ctx.Err() == nil {
-		bounded, cancel := context.WithTimeout(ctx, seededResponse)
+		bounded, cancel := context.WithTimeout(ctx, seededResponseTimeout)
 		_, err := node.Inspect(bounded)
 		if cancel(); errors.Is(err, context.DeadlineExceeded) {
 			w.Errorf("%s: Inspect: %v", name, err)
@@ -191,15 +193,15 @@ func (w *clusterWorld) monitor(ctx context.Context, name string, node *Node) {
 	}
 }
 
-func (w *clusterWorld) awaitReady() {
+func (w *simulatedCluster) awaitReady() {
 	for _, n := range w.nodes {
-		w.Within(seededBound, "the start of "+n.name, func() { <-n.started })
+		w.Within(seededTimeout, "the start of "+n.name, func() { <-n.started })
 		w.Must("the start of "+n.name, n.err)
 	}
 }
 
-// end stops a node's process and checks that the process has released everything.
-func (w *clusterWorld) end(n *seededNode, how string) {
+// endProcess stops a node's process and checks that the process has released everything.
+func (w *simulatedCluster) endProcess(n *seededNode, how string) {
 	w.Count("end: " + how)
 	w.Logf("%s: %s", n.name, how)
 	killed := how == "power loss" || how == "crash"
@@ -209,7 +211,7 @@ func (w *clusterWorld) end(n *seededNode, how string) {
 		n.disk.Crash()
 	}
 	n.cancel()
-	w.Within(seededBound, "the cancelled start of "+n.name, func() { <-n.started })
+	w.Within(seededTimeout, "the cancelled start of "+n.name, func() { <-n.started })
 	if n.err != nil {
 		w.Count("interrupted starts")
 		if !killed && !errors.Is(n.err, context.Canceled) {
@@ -224,21 +226,21 @@ func (w *clusterWorld) end(n *seededNode, how string) {
 		}
 		return errors.Join(n.disk.Leaks(), w.network.Leaks(n.name))
 	})
-	if n.disk.Crash(); n.disk.Failed() || !killed && w.plan.IntN(2) == 0 {
+	if n.disk.Crash(); n.disk.Failed() || !killed && w.rng.IntN(2) == 0 {
 		n.disk.PowerLoss()
 	}
 }
 
-func (w *clusterWorld) stop(n *seededNode, how string) {
+func (w *simulatedCluster) stop(n *seededNode, how string) {
 	if how == "power loss" || how == "crash" {
 		w.network.Reset(n.name, 1)
-		w.Within(seededBound, "Discard", n.node.Discard)
+		w.Within(seededTimeout, "Discard", n.node.Discard)
 		_ = n.node.unlock() // the end of the process releases the locks
 		return
 	}
-	timeout := seededBound / 2
+	timeout := seededTimeout / 2
 	if how == "hurried stop" {
-		timeout = time.Duration(w.plan.Int64N(int64(100 * time.Millisecond)))
+		timeout = time.Duration(w.rng.Int64N(int64(100 * time.Millisecond)))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -248,9 +250,9 @@ func (w *clusterWorld) stop(n *seededNode, how string) {
 		w.Must("Stop without a fault", err)
 	}
 	if err != nil {
-		// After a timeout, Stop leaves the files to the end of the process.
+		// After a timeout, Stop leaves the files open until the process exits.
 		n.disk.Crash()
-		w.Within(seededBound, "closing the store", func() { _ = n.node.store.Close(context.Background()) })
+		w.Within(seededTimeout, "closing the store", func() { _ = n.node.store.Close(context.Background()) })
 	}
 	select {
 	case reason := <-n.node.Halted():

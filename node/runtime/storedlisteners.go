@@ -12,7 +12,8 @@ import (
 )
 
 // checkStaticListeners returns the error of a listener whose static settings are unusable, unless dynamic properties
-// may replace them. In that case the node starts, and fails only if the committed metadata does not help.
+// may replace them. In that case the node starts, and fails only if the committed metadata does not replace those
+// settings.
 func (n *Node) checkStaticListeners(dirs []vfs.FS) error {
 	for _, p := range n.guard.sorted() {
 		if p.broken == nil {

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/strange"
 )
 
-var strangeRequests = flag.Int("strange", 300, "strange requests on each of six connections")
+var randomRequestCount = flag.Int("strange", 300, "strange requests on each of six connections")
 
 // TestStrangeRequests has several clients concurrently send random, well-formed requests of every API to a running
 // node. Each request must get a response or have its connection closed. The node must keep serving, also after a
@@ -51,7 +51,7 @@ func TestStrangeRequests(t *testing.T) {
 func sendRandomRequests(t *testing.T, n *Node, seed uint64) {
 	d := strange.New(seed, api.Served)
 	var c *client
-	for range *strangeRequests {
+	for range *randomRequestCount {
 		if c == nil {
 			var err error
 			if c, err = dial(n); err != nil {

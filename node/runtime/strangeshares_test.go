@@ -12,8 +12,8 @@ import (
 	"odradek/internal/strange"
 )
 
-// TestStrangeShareRequests sends random requests of share groups only, so that they get as far as acquiring records.
-// Each gets a response, and the node logs no fault.
+// TestStrangeShareRequests sends random requests of the share group APIs only, so that some of them acquire records.
+// Each request must get a response, and the node must log no internal error.
 func TestStrangeShareRequests(t *testing.T) {
 	log := new(logLines)
 	n, _ := running(t, setup{log: log,
@@ -34,7 +34,7 @@ func TestStrangeShareRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	list := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("a")}}}
-	session := strangeSession{topic: ask(list).(*kmsg.MetadataResponse).Topics[0].TopicID}
+	session := randomShareSession{topic: ask(list).(*kmsg.MetadataResponse).Topics[0].TopicID}
 	ask(&kmsg.FindCoordinatorRequest{CoordinatorKey: "worker"})
 	eventually(t, "start offset of the group", func() bool {
 		alter := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "worker",
@@ -43,8 +43,8 @@ func TestStrangeShareRequests(t *testing.T) {
 		return ask(alter).(*kmsg.AlterShareGroupOffsetsResponse).ErrorCode == 0
 	})
 	sent, acquired := 0, 0
-	for ; sent < 5**strangeRequests || acquired < 20; sent++ {
-		if sent == 500**strangeRequests {
+	for ; sent < 5**randomRequestCount || acquired < 20; sent++ {
+		if sent == 500**randomRequestCount {
 			t.Fatalf("%d requests acquired only %d ranges", sent, acquired)
 		}
 		if sent%10 == 0 {
@@ -52,7 +52,7 @@ func TestStrangeShareRequests(t *testing.T) {
 			ask(list)
 		}
 		req := d.Request()
-		adopted := sent%4 != 0 && session.adopt(req)
+		adopted := sent%4 != 0 && session.rewriteForSession(req)
 		resp := ask(req)
 		if adopted {
 			request.VisitErrors(resp, session.advance)
@@ -71,14 +71,15 @@ func TestStrangeShareRequests(t *testing.T) {
 	}
 }
 
-// strangeSession is a share session that random requests continue.
-type strangeSession struct {
+// randomShareSession is a share session that random requests continue.
+type randomShareSession struct {
 	topic [16]byte
 	epoch int32
 }
 
-// adopt moves a fetch or an acknowledgement into the session. Its limits and acknowledgements stay random.
-func (s *strangeSession) adopt(req kmsg.Request) bool {
+// rewriteForSession changes a ShareFetch or ShareAcknowledge request so that it continues the session. Its limits and
+// acknowledgements stay random.
+func (s *randomShareSession) rewriteForSession(req kmsg.Request) bool {
 	switch q := req.(type) {
 	case *kmsg.ShareFetchRequest:
 		q.GroupID, q.MemberID, q.ShareSessionEpoch, q.IsRenewAck = new("worker"), new("m"), s.epoch, false
@@ -97,7 +98,7 @@ func (s *strangeSession) adopt(req kmsg.Request) bool {
 	return true
 }
 
-func (s *strangeSession) advance(code *int16, _ **string) {
+func (s *randomShareSession) advance(code *int16, _ **string) {
 	if s.epoch++; *code != 0 {
 		s.epoch = 0
 	}

@@ -10,7 +10,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Surroundings replace the network and the clock of a node that runs inside a test. A nil field means the real one.
+// Surroundings holds replacements for the network and the clock of a node that runs inside a test. If a field is nil,
+// the node uses the real network or clock.
 type Surroundings struct {
 	Bind func(address string) (net.Listener, error)
 	Dial func(ctx context.Context, address string) (net.Conn, error) // connects to other nodes, without TLS or tokens
@@ -33,9 +34,9 @@ func (n *Node) SetAhead(d time.Duration) {
 	n.mailbox.mu.Lock()
 	closed := n.mailbox.closed
 	n.mailbox.mu.Unlock()
-	// If a timer is late by half a session timeout, the core assumes that it was paused, and does not expire silent
-	// peers. A controller should do that for its brokers, so it jumps in one step. A broker advances in steps that grow
-	// by a third, so that no group timer is that late.
+	// If a timer fires half a session timeout late, the core assumes that the process was paused, and does not expire
+	// any sessions. A controller-only node should keep the sessions of its brokers, so its clock jumps in one step. A
+	// broker's clock advances in steps that grow by a third, so that no group timer fires that late.
 	from := time.Duration(n.ahead.Load())
 	for step := time.Millisecond; !closed && time.Duration(n.ahead.Load()) < d; step += step / 3 {
 		if !n.cfg.Broker {
@@ -46,8 +47,8 @@ func (n *Node) SetAhead(d time.Duration) {
 	}
 }
 
-// LookAtSpace reports the free space of the log directories to the core now, instead of at the next periodic check
-// within a second.
+// LookAtSpace measures the free space of the log directories and reports it to the core immediately. Otherwise the core
+// learns of it at the next periodic check, within a second.
 func (n *Node) LookAtSpace() {
 	for i := range n.dirs {
 		if free, err := n.store.Free(stream.DirID(i)); err == nil {
@@ -64,7 +65,7 @@ func (n *Node) Pause() (resume func()) {
 	for m.attended {
 		m.idle.Wait()
 	}
-	m.attended = true // No goroutine actually runs the core.
+	m.attended = true // Mark the core as busy, although no goroutine is running it.
 	return func() { go m.attend() }
 }
 

@@ -19,18 +19,19 @@ import (
 	"odradek/node/runtime/objects"
 )
 
-// tierHost runs the jobs of tiered storage and backup. A node without tier.url has none.
+// tierHost runs the jobs of tiered storage and backup. A node without tier.url has no tierHost.
 //
-// Each JobTier has its own goroutine, and the core bounds their number. A job that waits for the object store
-// therefore delays nothing else. Reads of the cache make no request, so the store's readers run them.
+// Each JobTier has its own goroutine, and the core bounds their number. A job that waits for the object store therefore
+// delays nothing else. Jobs that only read the local cache send no request, so they run on the log store's reader
+// goroutines.
 type tierHost struct {
 	config jobs.Config
 	store  *objects.Counter
 	runner *jobs.Runner // nil until the log directories are open
 
-	throttle *objects.Throttle
-	node     *config.Node // with the dynamic properties of the latest image
-	forget   *time.Timer  // frees the memory of restores; nil before the first one
+	throttle          *objects.Throttle
+	node              *config.Node // with the dynamic properties of the latest image
+	restoreCacheTimer *time.Timer  // frees the cached state of restore sources; nil before the first restore
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -73,8 +74,9 @@ func (n *Node) startTier() {
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 }
 
-// emptyCache removes the cache files of all log directories: another one may have come first in an earlier run. It
-// ignores errors, because the cache has no data that matters, and writes to the logs detect a failing disk.
+// emptyCache removes the read cache files from all log directories, because an earlier run may have kept the cache in
+// another directory. It ignores errors, because cached data can be downloaded again, and writes to the logs detect a
+// failing disk.
 func (n *Node) emptyCache() {
 	for _, d := range n.dirs {
 		names, _ := d.fs.List(jobs.CacheDir)
@@ -96,8 +98,8 @@ func (n *Node) objectTraffic() *objects.Traffic {
 // readCache executes a job for which ReadsCache is true.
 func (n *Node) readCache(job *contract.Job) contract.Event { return n.tier.runner.Answer(job) }
 
-// follow applies the rate limits of an image, also to the jobs that are running.
-func (t *tierHost) follow(img *image.Image) {
+// applyRateLimits applies the rate limits in a metadata image, including to the jobs that are already running.
+func (t *tierHost) applyRateLimits(img *image.Image) {
 	if t != nil {
 		t.node = t.node.At(img)
 		t.throttle.SetRates(t.node.Tier.CopyRate, t.node.Tier.FetchRate)
@@ -117,14 +119,14 @@ func (n *Node) startTierJobs(all []contract.Job) []contract.Job {
 	return others
 }
 
-// restoreMemory is how long after its last restore job a broker keeps what it knows about the source.
-const restoreMemory = 10 * time.Minute
+// restoreCacheRetention is how long a broker caches its information about a restore source after the last restore job.
+const restoreCacheRetention = 10 * time.Minute
 
 func (t *tierHost) start(job contract.Job, complete func([]contract.Event)) {
-	if job.Tier.Restore != nil && t.forget == nil {
-		t.forget = time.AfterFunc(restoreMemory, t.runner.ForgetSources)
+	if job.Tier.Restore != nil && t.restoreCacheTimer == nil {
+		t.restoreCacheTimer = time.AfterFunc(restoreCacheRetention, t.runner.ForgetSources)
 	} else if job.Tier.Restore != nil {
-		t.forget.Reset(restoreMemory)
+		t.restoreCacheTimer.Reset(restoreCacheRetention)
 	}
 	t.running.Go(func() { complete([]contract.Event{t.runner.Do(t.ctx, &job)}) })
 }
@@ -151,7 +153,7 @@ func (n *Node) closeStorage(ctx context.Context) error {
 	}()
 	select {
 	case <-idle:
-	case <-ctx.Done(): // the store then closes no file either
+	case <-ctx.Done(): // in this case, the log store does not close its files either
 	}
 	err := n.store.Close(ctx)
 	if ctx.Err() == nil {

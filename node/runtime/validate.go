@@ -45,7 +45,7 @@ func (n *Node) validate(o Options) (*contract.Boot, []error) {
 	return boot, slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 }
 
-// checkDirSet rejects directories that are valid one by one, but not together.
+// checkDirSet rejects a set of log directories that are valid individually but not in combination.
 func (n *Node) checkDirSet() error {
 	if n.cfg.Broker && len(n.dirs) == 1 && n.cfg.MetadataOnly(n.dirs[0].path) {
 		return fmt.Errorf("no directory in log.dirs is usable (%s); repair one of them or add another",

@@ -2,27 +2,27 @@ package runtime
 
 import goruntime "runtime"
 
-// Inline is the value of Options.Workers with which the goroutine that runs the core also writes the responses, and
-// the appends that need no fsync.
+// Inline is a value of Options.Workers that disables the worker goroutines. The goroutine that runs the core then also
+// writes the responses, and the appends that need no fsync.
 const Inline = -1
 
 const (
-	// parallelFrom is the smallest GOMAXPROCS at which workers gain more than their wake-ups cost.
-	parallelFrom = 4
-	// workersMax is more than the core can keep busy.
-	workersMax = 16
+	// minProcsForWorkers is the smallest GOMAXPROCS at which workers save more time than it costs to wake them.
+	minProcsForWorkers = 4
+	// maxWorkers limits the number of workers. The core cannot keep this many busy.
+	maxWorkers = 16
 )
 
-// workersFor returns the number of goroutines that write responses, and of those that write to each log directory,
-// for a value of Options.Workers. The result 0 selects the inline path.
-func workersFor(asked, procs int) int {
+// workersFor returns the number of worker goroutines for a value of Options.Workers. The node has that many workers for
+// responses, and that many for each log directory. The result 0 means that there are no workers; see Inline.
+func workersFor(configured, procs int) int {
 	switch {
-	case asked != 0:
-		return max(asked, 0)
-	case procs < parallelFrom:
+	case configured != 0:
+		return max(configured, 0)
+	case procs < minProcsForWorkers:
 		return 0
 	}
-	return min(procs/2, workersMax)
+	return min(procs/2, maxWorkers)
 }
 
 func (o *Options) workers() int { return workersFor(o.Workers, goruntime.GOMAXPROCS(0)) }

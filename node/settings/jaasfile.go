@@ -10,8 +10,9 @@ import (
 
 const jaasKey = "sasl.jaas.config"
 
-// addJaasFile turns the server sections of the JAAS file into the properties that have the same
-// precedence in Kafka. A file that is not used is no error, because a node may not need it.
+// addJaasFile converts the server sections of the JAAS file to the equivalent sasl.jaas.config properties, with the
+// same precedence as in Kafka. If it cannot use the file, it records the reason instead of failing, because the node
+// may not need the file.
 func (s *Settings) addJaasFile() {
 	if s.jaasPath == "" {
 		return

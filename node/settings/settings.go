@@ -64,10 +64,10 @@ func Gather(s Sources) (*Settings, error) {
 		return nil, fmt.Errorf("the configuration file %s is empty: restore its content, or omit the file to use "+
 			"the defaults", s.File)
 	}
-	if err := out.checkEmpty(); err != nil {
+	if err := out.checkEmptyAuthorizer(); err != nil {
 		return nil, err
 	}
-	if err := out.secrets(s.Environ, ofFile, secretsDir); err != nil {
+	if err := out.applySecretFiles(s.Environ, ofFile, secretsDir); err != nil {
 		return nil, err
 	}
 	if s.File == "" && !slices.ContainsFunc(out.Given, func(g Given) bool { return g.Origin != bySet || g.Key == "controller.quorum.voters" }) {

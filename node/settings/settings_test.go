@@ -214,7 +214,8 @@ func TestPasswordsOfKafkasImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := &Settings{Given: []Given{{config.Entry{Key: "listeners", Value: "SASL_SSL://:9093"}, bySet}}}
-	if err := s.secrets([]string{"KAFKA_SSL_KEYSTORE_FILENAME=a.p12", "KAFKA_SSL_KEYSTORE_CREDENTIALS=pw\r"}, 0,
+	if err := s.applySecretFiles([]string{"KAFKA_SSL_KEYSTORE_FILENAME=a.p12", "KAFKA_SSL_KEYSTORE_CREDENTIALS=pw\r"},
+		0,
 		dir); err != nil {
 		t.Fatal(err)
 	}

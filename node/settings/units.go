@@ -11,12 +11,12 @@ import (
 func (s *Settings) convertUnits() error {
 	for i := range s.Given {
 		g := &s.Given[i]
-		k, acts := config.Known(g.Key)
+		k, hasEffect := config.Known(g.Key)
 		if k == nil && !isProcessKey(g.Key) {
 			continue // a plugin's property can have its own syntax
 		}
 		plain, err := quantity.Property(g.Key, g.Value)
-		if err != nil && acts {
+		if err != nil && hasEffect {
 			return fmt.Errorf("%s: invalid %s=%s: %w", g.Origin, g.Key, config.Legible(g.Value), err)
 		}
 		g.Value = plain

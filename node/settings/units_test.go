@@ -29,7 +29,8 @@ func TestPropertiesTakeUnits(t *testing.T) {
 	}
 }
 
-// The descriptions are independent of the rule by which package quantity recognizes a property.
+// This test selects properties by their descriptions, so it is independent of the rule by which package quantity
+// recognizes durations and sizes.
 func TestEveryDurationAndSizeTakesAUnit(t *testing.T) {
 	for _, k := range slices.Concat(config.NodeKeys, ProcessKeys) {
 		typed := ""

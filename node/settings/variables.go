@@ -44,9 +44,9 @@ func isSecretVariable(variable string) bool {
 	return slices.ContainsFunc(secretFiles, func(f secretFile) bool { return f.variable == variable })
 }
 
-// secrets applies the keystore and truststore variables of Kafka's container image. As in that image, they apply only
-// if a listener uses TLS. They override the configuration file, but not properties from other sources.
-func (s *Settings) secrets(environ []string, fileEntries int, dir string) error {
+// applySecretFiles applies the keystore and truststore variables of Kafka's container image. As in that image, they
+// apply only if a listener uses TLS. They override the configuration file, but not properties from other sources.
+func (s *Settings) applySecretFiles(environ []string, fileEntries int, dir string) error {
 	if !slices.ContainsFunc(s.Given, func(g Given) bool {
 		return (g.Key == "listeners" || g.Key == "advertised.listeners" || g.Key == "listener.security.protocol.map") &&
 			strings.Contains(strings.ToUpper(g.Value), "SSL")
@@ -91,9 +91,9 @@ func readSecret(path string) (string, error) {
 	return strings.TrimSpace(text), err
 }
 
-// checkEmpty rejects an authorizer that an environment variable sets to empty, or that --set clears. The usual cause is
-// an unset variable in a script, and the result would give everyone full access.
-func (s *Settings) checkEmpty() error {
+// checkEmptyAuthorizer rejects an authorizer that an environment variable sets to empty, or that --set clears. The
+// usual cause is an unset variable in a script, and the result would give everyone full access.
+func (s *Settings) checkEmptyAuthorizer() error {
 	const key = "authorizer.class.name"
 	before := ""
 	for _, g := range s.Given {

@@ -18,7 +18,7 @@ const (
 	maxClients         = 16384
 	maxSeriesPerClient = 1000
 	maxSeries          = 200_000
-	maxSeriesBytes     = 1024 // of a series' name and labels
+	maxSeriesBytes     = 1024 // the maximum length of a series' name and labels
 	maxAttributeBytes  = 256  // longer client IDs and software names are truncated
 	minRetention       = time.Minute
 )
@@ -45,12 +45,12 @@ func (i *identity) attributes() []string {
 type client struct {
 	identity
 	assignment
-	generation int // of the subscriptions from which the assignment was made
+	generation int // the generation of the subscriptions from which the assignment was computed
 
-	seen, due       time.Time // of the latest request, and of the next permitted one
-	mayPushEarly    bool      // clients add jitter to their first push
-	mustResubscribe bool
-	terminated      bool
+	lastSeen, nextAllowed time.Time // the time of the latest request, and the earliest time for the next one
+	mayPushEarly          bool      // clients add jitter to their first push
+	mustResubscribe       bool
+	terminated            bool
 
 	series  map[string]series // by key; replaced as a whole, and never modified
 	element *list.Element     // in Receiver.recent
@@ -74,11 +74,11 @@ func (r *Receiver) clientOf(img *image.Image, who identity) *client {
 	r.recent.MoveToBack(c.element)
 	if r.subscriptions.update(img); c.generation != r.subscriptions.generation {
 		c.assignment, c.generation = r.subscriptions.assign(&who), r.subscriptions.generation
-		if c.due = (time.Time{}); len(c.metrics) == 0 {
+		if c.nextAllowed = (time.Time{}); len(c.metrics) == 0 {
 			r.replaceSeries(c, nil)
 		}
 	}
-	c.seen = time.Now()
+	c.lastSeen = time.Now()
 	return c
 }
 
@@ -90,7 +90,7 @@ func (r *Receiver) expire() {
 	}
 	r.swept = now
 	for _, c := range r.clients { // any order: each expires by itself
-		if silent := now.Sub(c.seen); silent > minRetention && (silent > 3*c.interval || c.terminated) {
+		if silent := now.Sub(c.lastSeen); silent > minRetention && (silent > 3*c.interval || c.terminated) {
 			r.remove(c)
 		}
 	}
@@ -116,7 +116,7 @@ func (r *Receiver) store(instance record.UUID, pushed []series) (dropped int) {
 	}
 	next, freeSpace := map[string]series{}, min(maxSeriesPerClient, maxSeries-r.series+len(c.series))
 	for key, s := range c.series { // any order: a copy
-		if s.delta { // a sum remains if a push does not add to it
+		if s.delta { // a delta sum is kept even if this push does not update it
 			next[key] = s
 		}
 	}

@@ -21,8 +21,8 @@ const (
 	forwardTimeout = 10 * time.Second
 )
 
-// forwarder sends pushes to an OTLP/HTTP endpoint. It never delays a client: what does not fit its queue or fails is
-// dropped, and the next cumulative push replaces it.
+// forwarder sends pushed metrics to an OTLP/HTTP endpoint. It never delays a client. It drops a push if the queue is
+// full or the request fails, and the client's next push replaces it, because the values are cumulative.
 type forwarder struct {
 	endpoint string
 	log      *slog.Logger
@@ -30,7 +30,7 @@ type forwarder struct {
 
 	mu      sync.Mutex
 	queue   []byte // concatenated messages, which Protobuf reads as one
-	pushes  int64  // in queue
+	pushes  int64  // the number of pushes in queue
 	running bool
 }
 
@@ -90,8 +90,8 @@ func attribute(name, value string) []byte {
 		appendField(nil, valueString, []byte(value)))
 }
 
-// withIdentity sets the client's identity on each resource, in place of any that the client claims. It stops once the
-// result is too large to queue.
+// withIdentity adds the client's identity to each resource as attributes, and removes any such attributes that the
+// client set itself. It stops once the result is too large to queue.
 func withIdentity(metricsData []byte, who *identity) (out []byte) {
 	names := append(slices.Clone(config.ClientAttributes), "principal")
 	var ours []byte

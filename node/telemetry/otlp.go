@@ -21,7 +21,7 @@ const (
 	valueString, valueBool, valueInt, valueDouble                       = 1, 2, 3, 4
 )
 
-// series is one data point, under its names in Prometheus.
+// series is one data point, with its name and labels converted to Prometheus conventions.
 type series struct {
 	key   string // the metric name and the sorted NAME=VALUE labels, separated by zero bytes
 	value float64
@@ -37,9 +37,9 @@ type decoder struct {
 
 type field struct {
 	number  protowire.Number
-	content []byte // of a length-delimited field
-	bits    uint64 // of a numeric field
-	encoded []byte // with its tag
+	content []byte // the value of a length-delimited field
+	bits    uint64 // the value of a numeric field
+	encoded []byte // the complete field, including its tag
 }
 
 // fields iterates over a message, and sets malformed if it cannot reach the end.

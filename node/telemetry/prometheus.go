@@ -14,10 +14,10 @@ import (
 // clientLabels are the labels that the broker adds to each series.
 var clientLabels = []string{"client_id", "client_instance_id"}
 
-// Counts describes the receiver's own work.
+// Counts holds statistics about the receiver itself.
 type Counts struct {
 	Clients, Series                             int64
-	Accepted, Rejected                          int64 // pushes
+	Accepted, Rejected                          int64 // numbers of pushes
 	DroppedSeries, EvictedClients, NotForwarded int64
 }
 

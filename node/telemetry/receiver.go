@@ -36,7 +36,7 @@ type Receiver struct {
 	subscriptions subscriptions
 	clients       map[record.UUID]*client
 	recent        list.List // of *client, with the least recently seen first
-	series        int       // of all clients
+	series        int       // the number of series of all clients
 	swept         time.Time
 
 	accepted, rejected, droppedSeries, evicted atomic.Int64
@@ -82,10 +82,10 @@ func (r *Receiver) subscribe(img *image.Image, who identity) *kmsg.GetTelemetryS
 	if c == nil {
 		return &kmsg.GetTelemetrySubscriptionsResponse{ErrorCode: int16(errcode.InvalidRequest)}
 	}
-	if c.seen.Before(c.due) && !c.mustResubscribe {
+	if c.lastSeen.Before(c.nextAllowed) && !c.mustResubscribe {
 		return &kmsg.GetTelemetrySubscriptionsResponse{ErrorCode: int16(errcode.ThrottlingQuotaExceeded)}
 	}
-	c.due, c.mustResubscribe, c.mayPushEarly = c.seen.Add(c.interval), false, true
+	c.nextAllowed, c.mustResubscribe, c.mayPushEarly = c.lastSeen.Add(c.interval), false, true
 	// Values are cumulative, so that totals stay correct when a client moves to another broker.
 	return &kmsg.GetTelemetrySubscriptionsResponse{ClientInstanceID: who.instance, SubscriptionID: c.subscriptionID,
 		RequestedMetrics: c.metrics, PushIntervalMillis: int32(c.interval.Milliseconds()),
@@ -104,7 +104,8 @@ func (r *Receiver) push(img *image.Image, who identity, req *kmsg.PushTelemetryR
 	if id := record.CodecID(req.CompressionType); id != record.CodecNone {
 		data, err = r.codec.Decompress(nil, data, id, int(r.config.MaxBytes))
 	}
-	if errors.Is(err, record.ErrTooLarge) { // after INVALID_RECORD, a Java client never pushes again
+	// Do not return INVALID_RECORD, after which a Java client never pushes again.
+	if errors.Is(err, record.ErrTooLarge) {
 		return errcode.TelemetryTooLarge
 	}
 	decoded := decode(data)
@@ -116,7 +117,7 @@ func (r *Receiver) push(img *image.Image, who identity, req *kmsg.PushTelemetryR
 	return errcode.None
 }
 
-// admit makes the checks that need no decoding, in Kafka's order.
+// admit runs the checks that do not need to decode the metrics, in the same order as Kafka.
 func (r *Receiver) admit(img *image.Image, who identity, req *kmsg.PushTelemetryRequest) (assignment, errcode.Code) {
 	if who.instance.IsZero() {
 		return assignment{}, errcode.InvalidRequest
@@ -127,11 +128,11 @@ func (r *Receiver) admit(img *image.Image, who identity, req *kmsg.PushTelemetry
 	if c == nil || c.terminated {
 		return assignment{}, errcode.InvalidRequest
 	}
-	if c.terminated = req.Terminating; c.seen.Before(c.due) && !c.mayPushEarly && !req.Terminating {
+	if c.terminated = req.Terminating; c.lastSeen.Before(c.nextAllowed) && !c.mayPushEarly && !req.Terminating {
 		return assignment{}, errcode.ThrottlingQuotaExceeded
 	}
 	code := errcode.None
-	switch c.due, c.mayPushEarly = c.seen.Add(c.interval), false; {
+	switch c.nextAllowed, c.mayPushEarly = c.lastSeen.Add(c.interval), false; {
 	case req.SubscriptionID != c.subscriptionID:
 		code, c.mustResubscribe = errcode.UnknownSubscriptionID, true
 	case req.CompressionType < 0 || req.CompressionType > int8(record.CodecZstd):

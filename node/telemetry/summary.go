@@ -11,17 +11,18 @@ import (
 	"odradek/core/api"
 )
 
-// summariesTag requests the summaries in ListConfigResources, and carries them as JSON in its response. That request
-// has the right permission, and lists the subscriptions too.
+// summariesTag is the tagged field that requests client summaries in a ListConfigResources request, and holds them as
+// JSON in the response. That API is used because it requires the appropriate permission, and because it also lists the
+// subscriptions.
 const summariesTag uint32 = 10_071
 
 // Summary describes one client for the console. A negative figure is one that the client does not report.
 type Summary struct {
 	Instance, ClientID, Software, Version, Host, Principal string
 
-	Silent           time.Duration // since its latest telemetry request
+	Silent           time.Duration // the time since the client's latest telemetry request
 	RecordsPerSecond float64
-	LatencyMs        float64 // the highest average
+	LatencyMs        float64 // the highest of the client's average latencies
 	Errors           float64 // records that a producer failed to send
 }
 
@@ -51,9 +52,9 @@ func (r *Receiver) addSummaries(resp kmsg.Response) {
 }
 
 func (c *client) summary() Summary {
-	out := Summary{c.instance.String(), c.clientID, c.software, c.version, c.host, c.principal, time.Since(c.seen),
+	out := Summary{c.instance.String(), c.clientID, c.software, c.version, c.host, c.principal, time.Since(c.lastSeen),
 		-1, -1, -1}
-	for key, s := range c.series { // any order: maxima. A client's total is at least its figure for one topic.
+	for key, s := range c.series { // any order: takes maxima. A client's total is at least its value for one topic.
 		if math.IsNaN(s.value) || math.IsInf(s.value, 0) {
 			continue
 		}

@@ -38,13 +38,13 @@ type Page struct {
 	session string
 	close   func() error
 
-	mu       sync.Mutex
-	calls    map[int]chan response
-	last     int
-	loads    int
-	changed  chan struct{} // closed and replaced on each event
-	Errors   []string      // errors from the JavaScript console; read them after Close
-	Requests []string      // the requested URLs; read them after Close
+	mu         sync.Mutex
+	calls      map[int]chan response
+	lastCallID int
+	loads      int
+	changed    chan struct{} // closed and replaced on each event
+	Errors     []string      // errors from the JavaScript console; read them after Close
+	Requests   []string      // the requested URLs; read them after Close
 }
 
 type response struct {
@@ -60,13 +60,13 @@ func Open(ctx context.Context, program string) (*Page, error) {
 	}
 	p, err := start(ctx, program, dir)
 	if err != nil {
-		return nil, errors.Join(err, remove(dir))
+		return nil, errors.Join(err, removeProfile(dir))
 	}
 	p.close = sync.OnceValue(func() error {
 		p.in.Close()
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
 		_ = p.cmd.Wait()
-		return remove(dir)
+		return removeProfile(dir)
 	})
 	if err := p.attach(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -74,9 +74,9 @@ func Open(ctx context.Context, program string) (*Page, error) {
 	return p, nil
 }
 
-// remove deletes a profile directory. It retries, because the child processes of a killed browser keep writing until
-// they exit.
-func remove(dir string) error {
+// removeProfile deletes a profile directory. It retries, because the child processes of a killed browser keep writing
+// until they exit.
+func removeProfile(dir string) error {
 	for tries := 0; ; tries++ {
 		err := os.RemoveAll(dir)
 		if err == nil || tries == 500 {
@@ -87,25 +87,25 @@ func remove(dir string) error {
 }
 
 func start(ctx context.Context, program, dir string) (*Page, error) {
-	theirIn, ourOut, err := os.Pipe()
+	browserIn, toBrowser, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	ourIn, theirOut, err := os.Pipe()
+	fromBrowser, browserOut, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, program, "--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
 		"--disable-background-networking", "--disable-component-update", "--disable-sync", "--hide-scrollbars", "--user-data-dir="+dir, "about:blank")
-	cmd.ExtraFiles = []*os.File{theirIn, theirOut}        // descriptors 3 and 4
+	cmd.ExtraFiles = []*os.File{browserIn, browserOut}    // descriptors 3 and 4
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Close reaches its children
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	theirIn.Close()
-	theirOut.Close()
-	p := &Page{cmd: cmd, in: ourOut, calls: map[int]chan response{}, changed: make(chan struct{})}
-	go p.listen(ourIn)
+	browserIn.Close()
+	browserOut.Close()
+	p := &Page{cmd: cmd, in: toBrowser, calls: map[int]chan response{}, changed: make(chan struct{})}
+	go p.readMessages(fromBrowser)
 	return p, nil
 }
 
@@ -131,7 +131,7 @@ func (p *Page) attach(ctx context.Context) error {
 // Close stops the browser. It is idempotent.
 func (p *Page) Close() error { return p.close() }
 
-func (p *Page) listen(in *os.File) {
+func (p *Page) readMessages(in *os.File) {
 	defer in.Close()
 	lines := bufio.NewReaderSize(in, 1<<20)
 	for {
@@ -177,9 +177,9 @@ func (p *Page) listen(in *os.File) {
 func (p *Page) call(ctx context.Context, method string, params map[string]any, result any) error {
 	done := make(chan response, 1)
 	p.mu.Lock()
-	p.last++
-	p.calls[p.last] = done
-	message := map[string]any{"id": p.last, "method": method, "params": params}
+	p.lastCallID++
+	p.calls[p.lastCallID] = done
+	message := map[string]any{"id": p.lastCallID, "method": method, "params": params}
 	if params == nil {
 		message["params"] = map[string]any{}
 	}
@@ -267,12 +267,12 @@ func (p *Page) EnableScripts(ctx context.Context, run bool) error {
 	return p.call(ctx, "Emulation.setScriptExecutionDisabled", map[string]any{"value": !run}, nil)
 }
 
-// codes maps key names to virtual key codes.
-var codes = map[string]int{"Enter": 13, "Tab": 9, "ArrowDown": 40, "ArrowUp": 38, "Escape": 27, " ": 32}
+// virtualKeyCodes maps key names to virtual key codes.
+var virtualKeyCodes = map[string]int{"Enter": 13, "Tab": 9, "ArrowDown": 40, "ArrowUp": 38, "Escape": 27, " ": 32}
 
 // Press presses one key, given as a character or a key name.
 func (p *Page) Press(ctx context.Context, key string) error {
-	down := map[string]any{"type": "keyDown", "key": key, "windowsVirtualKeyCode": codes[key]}
+	down := map[string]any{"type": "keyDown", "key": key, "windowsVirtualKeyCode": virtualKeyCodes[key]}
 	if len(key) == 1 {
 		down["text"] = key
 	}
@@ -280,7 +280,8 @@ func (p *Page) Press(ctx context.Context, key string) error {
 		down["text"] = "\r"
 	}
 	return errors.Join(p.call(ctx, "Input.dispatchKeyEvent", down, nil),
-		p.call(ctx, "Input.dispatchKeyEvent", map[string]any{"type": "keyUp", "key": key, "windowsVirtualKeyCode": codes[key]}, nil))
+		p.call(ctx, "Input.dispatchKeyEvent",
+			map[string]any{"type": "keyUp", "key": key, "windowsVirtualKeyCode": virtualKeyCodes[key]}, nil))
 }
 
 // Type inserts text at the cursor.

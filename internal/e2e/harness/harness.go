@@ -64,7 +64,7 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 	env := &Env{Flags: NewFlags(), Dir: dir, program: p, args: args[1:]}
 	code := p.report(c, env.Flags, interruptible(ctx, c, env))
 	if c.KeepOnFailure && code != 0 && code != ExitUsage && code != ExitMissing {
-		if os.Remove(dir) != nil { // it succeeds only if there is nothing to keep
+		if os.Remove(dir) != nil { // os.Remove succeeds only if the directory is empty
 			fmt.Fprintln(p.Stderr, "kept:", dir)
 		}
 	} else if err := os.RemoveAll(dir); err != nil {

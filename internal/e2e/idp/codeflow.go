@@ -14,7 +14,8 @@ import (
 // ConsoleID is the only client for browser sign-ins. It is a public client, so it must use PKCE.
 const ConsoleID = "console"
 
-// SignIn sets the user as whom every browser is signed in from now on, and the console's allowed redirect URL.
+// SignIn sets the user that the provider authenticates in every later browser sign-in, and the redirect URL that the
+// console may use.
 func (p *Provider) SignIn(user, callback string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -46,18 +47,18 @@ func (v *authSession) GetCodeChallenge() *oidc.CodeChallenge {
 	return &oidc.CodeChallenge{Challenge: v.request.CodeChallenge, Method: v.request.CodeChallengeMethod}
 }
 
-// keep stores a session under an ID, an authorization code or a refresh token.
-func (s *storage) keep(key string, v *authSession) string {
+// saveSession stores a session under an ID, an authorization code or a refresh token.
+func (s *storage) saveSession(key string, v *authSession) string {
 	s.sessions.Store(key, v)
 	return key
 }
 
-// take returns a stored session and removes it.
-func (s *storage) take(key string) (*authSession, error) {
+// takeSession returns a stored session and removes it.
+func (s *storage) takeSession(key string) (*authSession, error) {
 	kept, ok := s.sessions.LoadAndDelete(key)
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	if !ok || s.p.closed[kept.(*authSession).user] {
+	if !ok || s.p.closedAccounts[kept.(*authSession).user] {
 		return nil, errors.New("no such login")
 	}
 	return kept.(*authSession), nil
@@ -67,21 +68,21 @@ func (s *storage) CreateAuthRequest(_ context.Context, r *oidc.AuthRequest, _ st
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
 	v := &authSession{rand.Text(), s.p.user, r}
-	s.keep(v.id, v)
+	s.saveSession(v.id, v)
 	return v, nil
 }
 
 func (s *storage) AuthRequestByID(_ context.Context, id string) (op.AuthRequest, error) {
-	v, err := s.take(id)
+	v, err := s.takeSession(id)
 	if err == nil {
-		s.keep(id, v)
+		s.saveSession(id, v)
 	}
 	return v, err
 }
 
 func (s *storage) SaveAuthCode(_ context.Context, id, code string) error {
-	v, err := s.take(id)
-	s.keep(code, v)
+	v, err := s.takeSession(id)
+	s.saveSession(code, v)
 	return err
 }
 
@@ -104,11 +105,11 @@ const refreshPrefix = "refresh-"
 func (s *storage) CreateAccessAndRefreshTokens(ctx context.Context, r op.TokenRequest,
 	_ string) (id, refresh string, ends time.Time, err error) {
 	id, ends, err = s.CreateAccessToken(ctx, r)
-	return id, s.keep(refreshPrefix+rand.Text(), r.(*authSession)), ends, err
+	return id, s.saveSession(refreshPrefix+rand.Text(), r.(*authSession)), ends, err
 }
 
 func (s *storage) TokenRequestByRefreshToken(_ context.Context, token string) (op.RefreshTokenRequest, error) {
-	return s.take(token)
+	return s.takeSession(token)
 }
 
 func (s *storage) SetUserinfoFromScopes(context.Context, *oidc.UserInfo, string, string, []string) error {
@@ -121,29 +122,29 @@ func (s *storage) GetClientByClientID(_ context.Context, id string) (op.Client, 
 	}
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	return &console{account{id: id}, s.p.callback}, nil
+	return &consoleClient{account{id: id}, s.p.callback}, nil
 }
 
-type console struct {
+type consoleClient struct {
 	account
 	callback string
 }
 
-func (c *console) RedirectURIs() []string              { return []string{c.callback} }
-func (c *console) ApplicationType() op.ApplicationType { return op.ApplicationTypeNative }
-func (c *console) AuthMethod() oidc.AuthMethod         { return oidc.AuthMethodNone }
-func (c *console) ResponseTypes() []oidc.ResponseType {
+func (c *consoleClient) RedirectURIs() []string              { return []string{c.callback} }
+func (c *consoleClient) ApplicationType() op.ApplicationType { return op.ApplicationTypeNative }
+func (c *consoleClient) AuthMethod() oidc.AuthMethod         { return oidc.AuthMethodNone }
+func (c *consoleClient) ResponseTypes() []oidc.ResponseType {
 	return []oidc.ResponseType{oidc.ResponseTypeCode}
 }
-func (c *console) LoginURL(id string) string            { return "/authorize/callback?id=" + id }
-func (c *console) IDTokenLifetime() time.Duration       { return time.Hour }
-func (c *console) DevMode() bool                        { return false }
-func (c *console) IsScopeAllowed(string) bool           { return false }
-func (c *console) IDTokenUserinfoClaimsAssertion() bool { return false }
-func (c *console) GrantTypes() []oidc.GrantType {
+func (c *consoleClient) LoginURL(id string) string            { return "/authorize/callback?id=" + id }
+func (c *consoleClient) IDTokenLifetime() time.Duration       { return time.Hour }
+func (c *consoleClient) DevMode() bool                        { return false }
+func (c *consoleClient) IsScopeAllowed(string) bool           { return false }
+func (c *consoleClient) IDTokenUserinfoClaimsAssertion() bool { return false }
+func (c *consoleClient) GrantTypes() []oidc.GrantType {
 	return []oidc.GrantType{oidc.GrantTypeCode, oidc.GrantTypeRefreshToken}
 }
 
-func (c *console) RestrictAdditionalIdTokenScopes() func([]string) []string {
+func (c *consoleClient) RestrictAdditionalIdTokenScopes() func([]string) []string {
 	return c.RestrictAdditionalAccessTokenScopes()
 }

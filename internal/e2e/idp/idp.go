@@ -28,12 +28,12 @@ type Provider struct {
 	*httptest.Server
 	Unavailable atomic.Bool // if set, every request gets status 503
 
-	life   time.Duration
-	mu     sync.Mutex
-	keys   []*key // the last key signs
-	closed map[string]bool
-	issued map[string]int
-	claims sync.Map // by account
+	tokenLifetime  time.Duration
+	mu             sync.Mutex
+	keys           []*key // the last key is the signing key
+	closedAccounts map[string]bool
+	issued         map[string]int
+	claims         sync.Map // by account
 
 	user, callback string // see SignIn
 }
@@ -41,7 +41,7 @@ type Provider struct {
 // Start starts a provider whose tokens have the given lifetime. Every name is a valid account, with the secret that
 // Secret returns.
 func Start(life time.Duration) (*Provider, error) {
-	p := &Provider{life: life, closed: map[string]bool{}, issued: map[string]int{}}
+	p := &Provider{tokenLifetime: life, closedAccounts: map[string]bool{}, issued: map[string]int{}}
 	if err := p.Rotate(); err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (p *Provider) Signer() (id string, private *rsa.PrivateKey) {
 func (p *Provider) CloseAccount(account string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.closed[account] = true
+	p.closedAccounts[account] = true
 }
 
 // Issued returns the number of tokens issued to an account.
@@ -149,7 +149,7 @@ func (s *storage) KeySet(context.Context) (keys []op.Key, _ error) {
 func (s *storage) ClientCredentials(_ context.Context, id, secret string) (op.Client, error) {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	if secret != Secret(id) || s.p.closed[id] {
+	if secret != Secret(id) || s.p.closedAccounts[id] {
 		return nil, errors.New("no such account")
 	}
 	return &account{id: id}, nil
@@ -163,7 +163,7 @@ func (s *storage) CreateAccessToken(_ context.Context, r op.TokenRequest) (strin
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
 	s.p.issued[r.GetSubject()]++
-	return rand.Text(), time.Now().Add(s.p.life), nil
+	return rand.Text(), time.Now().Add(s.p.tokenLifetime), nil
 }
 
 func (s *storage) GetPrivateClaimsFromScopes(_ context.Context, user, _ string, _ []string) (map[string]any, error) {

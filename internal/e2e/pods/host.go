@@ -23,10 +23,10 @@ type Host struct {
 	// Programs are the files of the image in addition to odradek. Set them before the first pod starts.
 	Programs []Mount
 
-	binary string
-	claims string // the directory of persistent volumes, on a disk with enough free space
-	image  image
-	thread thread
+	binary          string
+	volumeClaimsDir string // the directory of persistent volumes, on a disk with enough free space
+	image           image
+	thread          thread
 
 	mu        sync.Mutex
 	count     int // the number of pods, directories and logs created so far

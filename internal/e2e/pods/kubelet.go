@@ -32,7 +32,7 @@ type Cluster interface {
 type Running struct {
 	*Pod
 	*Container // the main container
-	*Process   // and its process
+	*Process   // the process of the main container
 	Spec       *ContainerSpec
 
 	manifest *Manifest
@@ -40,7 +40,8 @@ type Running struct {
 	volumes  map[string]string
 }
 
-// Admit creates the network of a pod, with the DNS search domains of Kubernetes.
+// Admit creates a pod for a manifest and sets up its network, with the DNS search domains of Kubernetes. Call Run to
+// start its containers.
 func (h *Host) Admit(m *Manifest, cluster Cluster) (*Running, error) {
 	pod, err := h.NewPod(m.Metadata.Name,
 		m.Metadata.Namespace+".svc.cluster.local", "svc.cluster.local", "cluster.local")
@@ -48,7 +49,7 @@ func (h *Host) Admit(m *Manifest, cluster Cluster) (*Running, error) {
 		volumes: map[string]string{}}, err
 }
 
-// Run mounts the volumes, runs the init containers to their end, and starts the main container.
+// Run mounts the volumes, runs the init containers to completion, and starts the main container.
 func (r *Running) Run(ctx context.Context) error {
 	for _, v := range r.manifest.Spec.Volumes {
 		if err := r.prepare(v); err != nil {
@@ -90,7 +91,7 @@ func (r *Running) prepare(v Volume) (err error) {
 	case v.Projected != nil:
 		files, err = r.cluster.ServiceAccountFiles(r.manifest)
 	case v.PersistentVolumeClaim != nil:
-		dir = filepath.Join(r.Pod.host.claims, "claims", r.manifest.Metadata.Namespace,
+		dir = filepath.Join(r.Pod.host.volumeClaimsDir, "claims", r.manifest.Metadata.Namespace,
 			v.PersistentVolumeClaim.ClaimName)
 		err = os.MkdirAll(dir+"/lost+found", 0o700) // as on ext4
 	case v.EmptyDir == nil:

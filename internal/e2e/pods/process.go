@@ -49,7 +49,7 @@ func (h *Host) start(on thread, name string, cmd *exec.Cmd) (*Process, error) {
 
 // Log returns everything that the process has printed.
 func (p *Process) Log() string {
-	text, _ := os.ReadFile(p.log) // start has created it
+	text, _ := os.ReadFile(p.log) // Host.start has created the file
 	return string(text)
 }
 

@@ -24,7 +24,7 @@ import (
 const sandboxVariable = "ODRADEK_E2E_SANDBOX"
 
 // Sandbox starts the current subcommand again in new user, network and mount namespaces, and calls run there. Nothing
-// in the sandbox can reach the machine's network, and its mounts end with it.
+// in the sandbox can reach the machine's network, and its mounts disappear when it exits.
 //
 // The outer process owns the host's directory. Do not remove files from it in run, because it contains bind mounts.
 func Sandbox(ctx context.Context, env *harness.Env, binary string, run func(*Host) error) error {
@@ -34,7 +34,7 @@ func Sandbox(ctx context.Context, env *harness.Env, binary string, run func(*Hos
 			return err
 		}
 		var remove func()
-		host.claims, remove = testcluster.RoomyDir(dir)
+		host.volumeClaimsDir, remove = testcluster.RoomyDir(dir)
 		defer remove()
 		defer host.close()
 		return run(host)

@@ -11,24 +11,24 @@ import (
 const (
 	interBrokerName     = "inter.broker.listener.name"
 	interBrokerProtocol = "security.inter.broker.protocol"
-	ownKey              = "admin.listener" // Only Odradek nodes have this key.
+	odradekOnlyKey      = "admin.listener" // Only Odradek nodes have this key.
 )
 
-// broker queries a broker's configuration, which also shows whether it runs Odradek or Kafka.
-func (c *Client) broker(ctx context.Context, b *Broker) error {
+// queryBrokerConfig queries a broker's configuration, which also shows whether it runs Odradek or Kafka.
+func (c *Client) queryBrokerConfig(ctx context.Context, b *Broker) error {
 	l, err := c.connect(ctx, b.Address)
 	if err != nil {
 		return err
 	}
 	defer l.close()
-	return b.settings(l)
+	return b.readSettings(l)
 }
 
-func (b *Broker) settings(l *brokerConn) error {
+func (b *Broker) readSettings(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	resourceReq := kmsg.NewDescribeConfigsRequestResource()
 	resourceReq.ResourceType, resourceReq.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(b.ID))
-	resourceReq.ConfigNames = append(partitionKeys(), interBrokerName, interBrokerProtocol, ownKey)
+	resourceReq.ConfigNames = append(partitionKeys(), interBrokerName, interBrokerProtocol, odradekOnlyKey)
 	req.Resources = append(req.Resources, resourceReq)
 	response, err := l.request(req)
 	if err != nil {
@@ -40,7 +40,7 @@ func (b *Broker) settings(l *brokerConn) error {
 			return err
 		}
 		for _, c := range resource.Configs {
-			b.Ours = b.Ours || c.Name == ownKey
+			b.Ours = b.Ours || c.Name == odradekOnlyKey
 			if c.Value != nil {
 				b.Settings[c.Name] = *c.Value
 			}

@@ -101,7 +101,7 @@ func javaName(key string) string {
 }
 
 // read copies the supported properties from the file into given, and their file and line into sources. It rejects a
-// misspelled security property, because ignoring it would protect nothing.
+// misspelled security property, because ignoring it could leave the connection unprotected.
 func (s *Settings) read(given, sources map[string]string) error {
 	if s.File == "" {
 		return nil

@@ -85,7 +85,7 @@ func TestLookWithLogin(t *testing.T) {
 	}
 }
 
-// Settings that would protect nothing, or that do not apply here, are rejected by name.
+// The client rejects misspelled, incomplete and unsupported settings, and the error names the setting.
 func TestClientSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "client.properties")
 	for text, want := range map[string]string{
@@ -146,7 +146,7 @@ func TestInvalidResponses(t *testing.T) {
 	}
 	r := &Running{Brokers: []Broker{{ID: 1, Address: fakeServer(t, nil)},
 		{ID: 2, Fenced: true, Address: fakeServer(t, nil)}}}
-	c.eachBroker(t.Context(), r)
+	c.queryAllBrokers(t.Context(), r)
 	if silent := slices.IndexFunc(r.Brokers, func(b Broker) bool {
 		return strings.Contains(b.Silent,
 			"timed out waiting for a response")

@@ -17,14 +17,14 @@ import (
 // kraftVersion is the feature whose level determines whether the voters are stored in the metadata log.
 const kraftVersion = "kraft.version"
 
-// levels compares the cluster's finalized feature levels with those that this release supports.
-func (r *Running) levels() (out []doctor.Finding) {
-	any, err := config.ParseNode(nil)
+// checkFeatures compares the cluster's finalized feature levels with those that this release supports.
+func (r *Running) checkFeatures() (out []doctor.Finding) {
+	defaults, err := config.ParseNode(nil)
 	if err != nil {
 		panic("invariant: the default configuration is invalid: " + err.Error())
 	}
-	offered := controller.BrokerRegistration(any, r.ID, record.UUID{}, nil, -1).Features
-	var has []string
+	offered := controller.BrokerRegistration(defaults, r.ID, record.UUID{}, nil, -1).Features
+	var supported []string
 	for _, name := range slices.Sorted(maps.Keys(r.Levels)) {
 		level := r.Levels[name]
 		i := slices.IndexFunc(offered, func(f kmsg.BrokerRegistrationRequestFeature) bool { return f.Name == name })
@@ -42,18 +42,19 @@ func (r *Running) levels() (out []doctor.Finding) {
 				offered[i].MinSupportedVersion,
 				offered[i].MaxSupportedVersion))
 		case level < offered[i].MinSupportedVersion:
-			out = append(out, failed("features", r.tool("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
-				offered[i].MinSupportedVersion)),
-				"the cluster has finalized feature %s at version %d, but this release needs at least version %d",
-				name, level,
-				offered[i].MinSupportedVersion))
+			out = append(out,
+				failed("features", r.kafkaToolCommand("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
+					offered[i].MinSupportedVersion)),
+					"the cluster has finalized feature %s at version %d, but this release needs at least version %d",
+					name, level,
+					offered[i].MinSupportedVersion))
 		default:
-			has = append(has, fmt.Sprintf("%s %d", name, level))
+			supported = append(supported, fmt.Sprintf("%s %d", name, level))
 		}
 	}
 	if len(out) == 0 {
 		out = append(out,
-			passed("features", "this release supports the cluster's feature versions: %s", strings.Join(has,
+			passed("features", "this release supports the cluster's feature versions: %s", strings.Join(supported,
 				", ")))
 	}
 	return out
@@ -61,24 +62,26 @@ func (r *Running) levels() (out []doctor.Finding) {
 
 // downgradeCommand returns the command that lowers a feature level.
 func (r *Running) downgradeCommand(name string, level int16) string {
-	return r.tool("kafka-features", fmt.Sprintf("downgrade --feature %s=%d    # if Kafka rejects this, wait for an "+
-		"Odradek release that supports the version", name, level))
+	return r.kafkaToolCommand("kafka-features",
+		fmt.Sprintf("downgrade --feature %s=%d    # if Kafka rejects this, wait for an "+
+			"Odradek release that supports the version", name, level))
 }
 
-// tiered checks whether the cluster uses Kafka's tiered storage.
-func (r *Running) tiered() []doctor.Finding {
+// checkTieredStorage checks whether the cluster uses Kafka's tiered storage.
+func (r *Running) checkTieredStorage() []doctor.Finding {
 	const topic = "__remote_log_metadata"
-	if len(r.topic(topic)) == 0 {
+	if len(r.partitionsOf(topic)) == 0 {
 		return nil
 	}
-	return []doctor.Finding{failed("tiered", r.tool("kafka-configs", "--alter --entity-type topics --entity-name "+
-		"TOPIC --add-config remote.storage.enable=false,remote.log.delete.on.disable=true    # for each topic with "+
-		"tiered storage"),
+	return []doctor.Finding{failed("tiered",
+		r.kafkaToolCommand("kafka-configs", "--alter --entity-type topics --entity-name "+
+			"TOPIC --add-config remote.storage.enable=false,remote.log.delete.on.disable=true"+
+			"    # for each topic with tiered storage"),
 		"the topic %s exists, so the cluster uses tiered storage; Odradek cannot read remote segments", topic)}
 }
 
-// topic returns the partitions of a topic.
-func (r *Running) topic(name string) (out []Partition) {
+// partitionsOf returns the partitions of a topic.
+func (r *Running) partitionsOf(name string) (out []Partition) {
 	for _, p := range r.Partitions {
 		if p.Topic == name {
 			out = append(out, p)

@@ -10,8 +10,8 @@ import (
 	"odradek/node/doctor"
 )
 
-// settings reports the properties that Odradek rejects, and those that have no effect.
-func (n *Node) settings() []doctor.Finding {
+// checkSettings reports the properties that Odradek rejects, and those that have no effect.
+func (n *Node) checkSettings() []doctor.Finding {
 	entries := n.Given.Entries()
 	out := n.Refused
 	if inert := config.Inert(entries); len(inert) > 0 {
@@ -29,8 +29,8 @@ func (n *Node) settings() []doctor.Finding {
 	return out
 }
 
-// directories checks that each log directory belongs to this cluster and node.
-func (r *Running) directories(n *Node) (out []doctor.Finding) {
+// checkDirectories checks that each log directory belongs to this cluster and node.
+func (r *Running) checkDirectories(n *Node) (out []doctor.Finding) {
 	id, owned := strconv.Itoa(int(n.Config.NodeID)), 0
 	for _, d := range n.Dirs {
 		at := "grep . " + d.Path + "/meta.properties    # check that log.dirs belongs to this node"

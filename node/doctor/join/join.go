@@ -21,20 +21,20 @@ func failed(check, do, format string, args ...any) doctor.Finding {
 
 // Compare runs all checks and returns a finding for each.
 func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Finding {
-	out := append(r.levels(), r.checkQuorum(ctx, n)...)
-	out = append(out, r.tiered()...)
-	out = append(out, n.settings()...)
+	out := append(r.checkFeatures(), r.checkQuorum(ctx, n)...)
+	out = append(out, r.checkTieredStorage()...)
+	out = append(out, n.checkSettings()...)
 	if n.Config != nil {
-		out = append(out, r.directories(n)...)
+		out = append(out, r.checkDirectories(n)...)
 		out = append(out, r.checkNodeID(n)...)
-		out = append(out, c.controllers(ctx, r, n)...)
-		out = append(out, r.internalTopics(n)...)
-		out = append(out, r.listeners(n)...)
-		out = append(out, r.order(n)...)
+		out = append(out, c.checkControllers(ctx, r, n)...)
+		out = append(out, r.checkInternalTopics(n)...)
+		out = append(out, r.checkListeners(n)...)
+		out = append(out, r.adviseMigrationOrder(n)...)
 	}
-	out = append(out, r.brokers(n)...)
-	out = append(out, r.moving()...)
-	out = append(out, r.inSync(n)...)
+	out = append(out, r.checkBrokers(n)...)
+	out = append(out, r.checkReassignments()...)
+	out = append(out, r.checkReplicas(n)...)
 	for _, text := range r.Unknown {
 		out = append(out, failed("not known", "odradek quorum status --bootstrap "+r.Address+"    # check for an "+
 			"active controller; with ACLs, pass --config client.properties for a user with DESCRIBE on the cluster",
@@ -43,8 +43,8 @@ func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Find
 	return out
 }
 
-// tool returns a command line for one of Kafka's tools.
-func (r *Running) tool(name, rest string) string {
+// kafkaToolCommand returns a command line for one of Kafka's tools.
+func (r *Running) kafkaToolCommand(name, rest string) string {
 	return fmt.Sprintf("%s.sh --bootstrap-server %s %s", name, r.Address, rest)
 }
 

@@ -96,8 +96,8 @@ func failures(list []doctor.Finding) (out []doctor.Finding) {
 // Each problem yields exactly one finding, which names both sides of the mismatch and has a fix.
 func TestProblems(t *testing.T) {
 	for name, c := range map[string]struct {
-		spoil             func(w *fixture)
-		check, found, say string
+		introduceProblem  func(w *fixture)
+		check, found, fix string
 	}{
 		"metadata": {func(w *fixture) { w.r.Levels["metadata.version"] = 99 }, "features",
 			"metadata.version at version 99, but this release supports",
@@ -165,16 +165,18 @@ func TestProblems(t *testing.T) {
 			if list := failures(w.compare(t)); len(list) > 0 {
 				t.Fatalf("findings for a healthy cluster: %+v", list)
 			}
-			c.spoil(w)
+			c.introduceProblem(w)
 			list := failures(w.compare(t))
-			if len(list) != 1 || list[0].Check != c.check || !strings.Contains(list[0].Found, c.found) || !strings.Contains(list[0].Do, c.say) {
+			if len(list) != 1 || list[0].Check != c.check || !strings.Contains(list[0].Found, c.found) ||
+				!strings.Contains(list[0].Do, c.fix) {
 				t.Errorf("got %+v", list)
 			}
 		})
 	}
 }
 
-// It is no problem if the node is already stopped. Partitions that lack only its replica recover when it starts.
+// A node that is already stopped causes no finding. Partitions that are missing only its replica recover when it
+// starts.
 func TestStoppedAlready(t *testing.T) {
 	w := newFixture(t)
 	w.r.Brokers[0].Fenced, w.r.Voters[0].BehindMs = true, 60_000
@@ -205,8 +207,8 @@ func TestAllRejectedKeysAreReported(t *testing.T) {
 	}
 }
 
-// An unreachable controller is named. A finalized feature that the release supports is no problem. A broker-only node
-// without configured controllers gets the list of voters.
+// A finding names an unreachable controller. A finalized feature that the release supports causes no finding. For a
+// broker-only node without configured controllers, the suggested fix lists the voters.
 func TestControllerFindings(t *testing.T) {
 	w := newFixture(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -240,7 +242,8 @@ func TestControllerFindings(t *testing.T) {
 	}
 }
 
-// A dynamic quorum is no obstacle for a voter with its own directory, or for a broker that lists one of the voters.
+// A dynamic quorum causes no finding for a voter whose log directory is formatted, or for a broker whose configuration
+// lists one of the voters.
 func TestDynamicQuorum(t *testing.T) {
 	w := newFixture(t)
 	w.r.Levels[kraftVersion] = 1

@@ -12,8 +12,8 @@ import (
 	"odradek/node/weborigin"
 )
 
-// listeners checks that the other brokers can reach this node.
-func (r *Running) listeners(n *Node) (out []doctor.Finding) {
+// checkListeners checks that the other brokers can reach this node.
+func (r *Running) checkListeners(n *Node) (out []doctor.Finding) {
 	if r.isOnlyNode(n) || !n.Config.Broker {
 		return nil
 	}
@@ -46,9 +46,9 @@ func (r *Running) listeners(n *Node) (out []doctor.Finding) {
 	return out
 }
 
-// brokers reports the brokers that are fenced or do not respond.
-func (r *Running) brokers(n *Node) (out []doctor.Finding) {
-	self, stopped := r.stopped(n)
+// checkBrokers reports the brokers that are fenced or do not respond.
+func (r *Running) checkBrokers(n *Node) (out []doctor.Finding) {
+	self, stopped := r.isStopped(n)
 	for i := range r.Brokers {
 		b := &r.Brokers[i]
 		if stopped && b.ID == self {

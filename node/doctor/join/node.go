@@ -21,7 +21,7 @@ type Node struct {
 	Dirs    []Dir
 }
 
-// Dir is the owner that a log directory's meta.properties records.
+// Dir is a log directory, with the cluster ID and node ID from its meta.properties.
 type Dir struct {
 	Path            string
 	Cluster, NodeID string // empty for a new directory
@@ -63,7 +63,7 @@ func ReadNode(given *settings.Settings, data string, r *Running) (*Node, error) 
 		if origin == "" || origin == originCluster { // There is no property to remove.
 			return n, nil
 		}
-		n.without(keyErr.Key)
+		n.removeProperty(keyErr.Key)
 	}
 	return n, nil
 }
@@ -71,7 +71,7 @@ func ReadNode(given *settings.Settings, data string, r *Running) (*Node, error) 
 // originCluster is the origin of a value that comes from the cluster, not from the configuration.
 const originCluster = "the cluster"
 
-func (n *Node) without(key string) {
+func (n *Node) removeProperty(key string) {
 	kept := n.Given.Given[:0:0]
 	for _, g := range n.Given.Given {
 		if g.Key != key {
@@ -103,7 +103,7 @@ func cutLine(origin string) (file, line string, ok bool) {
 // maxPropertiesBytes is far above the size of any meta.properties.
 const maxPropertiesBytes = 64 << 10
 
-// readDir reads the owner of a log directory.
+// readDir reads the cluster ID and node ID of a log directory.
 func readDir(path string) Dir {
 	d := Dir{Path: path}
 	name := filepath.Join(path, "meta.properties")

@@ -34,15 +34,15 @@ func (r *Running) checkQuorum(ctx context.Context, n *Node) []doctor.Finding {
 			"%s is not set, but the cluster has a static quorum, so you must list its voters there",
 			votersKey)}
 	}
-	here := n.Config.Quorum.Voters
-	same := slices.EqualFunc(here, r.Voters, func(a config.Voter, b Voter) bool { return int32(a.ID) == b.ID })
-	for i := 0; same && i < len(here); i++ {
-		own := config.Address(here[i].Host, here[i].Port)
-		if there := r.Voters[i].Address; there != "" && !sameAddress(ctx, own, there) {
+	configured := n.Config.Quorum.Voters
+	same := slices.EqualFunc(configured, r.Voters, func(a config.Voter, b Voter) bool { return int32(a.ID) == b.ID })
+	for i := 0; same && i < len(configured); i++ {
+		own := config.Address(configured[i].Host, configured[i].Port)
+		if actual := r.Voters[i].Address; actual != "" && !sameAddress(ctx, own, actual) {
 			return []doctor.Finding{failed("voters", set,
 				"the setting %s lists controller %d at address %s, but the quorum has it at %s",
 				votersKey,
-				here[i].ID, own, there)}
+				configured[i].ID, own, actual)}
 		}
 	}
 	if !same {
@@ -101,8 +101,8 @@ func sameAddress(ctx context.Context, a, b string) bool {
 	return slices.ContainsFunc(first, func(ip string) bool { return slices.Contains(second, ip) })
 }
 
-// controllers connects to each other controller that this node must reach.
-func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []doctor.Finding) {
+// checkControllers connects to each other controller that this node must reach.
+func (c *Client) checkControllers(ctx context.Context, r *Running, n *Node) (out []doctor.Finding) {
 	others := slices.Clone(n.Config.Quorum.Voters)
 	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static { // The configuration lists only bootstrap servers.
 		others = nil
@@ -135,8 +135,8 @@ func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []do
 	return out
 }
 
-// order advises in which order to migrate brokers and controllers.
-func (r *Running) order(n *Node) []doctor.Finding {
+// adviseMigrationOrder advises in which order to migrate brokers and controllers.
+func (r *Running) adviseMigrationOrder(n *Node) []doctor.Finding {
 	var fromKafka []string
 	for i := range r.Brokers {
 		if b := &r.Brokers[i]; !b.Ours && !b.Fenced && b.ID != int32(n.Config.NodeID) {

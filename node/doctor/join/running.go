@@ -68,15 +68,15 @@ func (c *Client) Look(ctx context.Context, address string) (*Running, error) {
 	for _, f := range l.versions.FinalizedFeatures {
 		r.Levels[f.Name] = f.MaxVersionLevel
 	}
-	if err := r.cluster(l); err != nil {
+	if err := r.queryCluster(l); err != nil {
 		return nil, err
 	}
-	if err := r.metadata(l); err != nil {
+	if err := r.queryMetadata(l); err != nil {
 		return nil, err
 	}
-	c.eachBroker(ctx, r)
-	r.noteUnknown("the quorum", l.retry(r.quorum))
-	r.noteUnknown("reassignments", c.onAnyBroker(ctx, r, l, r.moves))
+	c.queryAllBrokers(ctx, r)
+	r.noteUnknown("the quorum", l.retry(r.queryQuorum))
+	r.noteUnknown("reassignments", c.onAnyBroker(ctx, r, l, r.queryReassignments))
 	return r, nil
 }
 
@@ -108,7 +108,7 @@ func responseError(l *brokerConn, what string, code int16, message *string) erro
 		l.address, what, text)}
 }
 
-// retriableCodes are the errors that end once a controller or coordinator failover completes.
+// retriableCodes are the errors that stop occurring once a controller or coordinator failover completes.
 var retriableCodes = []errcode.Code{errcode.NotLeaderOrFollower, errcode.LeaderNotAvailable, errcode.NotController,
 	errcode.CoordinatorLoadInProgress, errcode.CoordinatorNotAvailable, errcode.NotCoordinator, errcode.RequestTimedOut}
 
@@ -126,7 +126,7 @@ func (l *brokerConn) retry(query func(*brokerConn) error) error {
 	}
 }
 
-func (r *Running) cluster(l *brokerConn) error {
+func (r *Running) queryCluster(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType, req.IncludeFencedBrokers = 1, true
 	response, err := l.request(req)
@@ -147,7 +147,7 @@ func (r *Running) cluster(l *brokerConn) error {
 	return nil
 }
 
-func (r *Running) metadata(l *brokerConn) error {
+func (r *Running) queryMetadata(l *brokerConn) error {
 	response, err := l.request(kmsg.NewPtrMetadataRequest()) // all topics
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (r *Running) metadata(l *brokerConn) error {
 	return nil
 }
 
-func (r *Running) quorum(l *brokerConn) error {
+func (r *Running) queryQuorum(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"
@@ -210,7 +210,7 @@ func (r *Running) quorum(l *brokerConn) error {
 	return nil
 }
 
-func (r *Running) moves(l *brokerConn) error {
+func (r *Running) queryReassignments(l *brokerConn) error {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = int32(l.timeout.Milliseconds())
 	response, err := l.request(req)
@@ -251,8 +251,8 @@ func (c *Client) onAnyBroker(ctx context.Context, r *Running, first *brokerConn,
 // maxConcurrentQueries is how many brokers are queried at a time.
 const maxConcurrentQueries = 16
 
-// eachBroker queries every unfenced broker for its own configuration.
-func (c *Client) eachBroker(ctx context.Context, r *Running) {
+// queryAllBrokers queries every unfenced broker for its own configuration.
+func (c *Client) queryAllBrokers(ctx context.Context, r *Running) {
 	var all sync.WaitGroup
 	slots := make(chan struct{}, maxConcurrentQueries)
 	for i := range r.Brokers {
@@ -263,7 +263,7 @@ func (c *Client) eachBroker(ctx context.Context, r *Running) {
 		all.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if err := c.broker(ctx, b); err != nil {
+			if err := c.queryBrokerConfig(ctx, b); err != nil {
 				b.Silent = err.Error()
 			}
 		})

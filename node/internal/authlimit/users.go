@@ -16,21 +16,22 @@ const (
 	maxTrusted      = 10_000
 )
 
-// login is a user name at an address. The name is a digest, because a client chooses its length.
-type login struct {
+// userAtHost identifies a user name at a client address. It stores a digest of the name, because a client could send a
+// very long one.
+type userAtHost struct {
 	host string
 	user [sha256.Size]byte
 }
 
 type userFailure struct {
 	failure
-	login login
+	userAtHost userAtHost
 }
 
 // UserLimiter counts failed attempts by user and address, because applications often share the address of a proxy.
 // The failures of other users never block a user that has authenticated from the same address before.
 type UserLimiter struct {
-	trusted *fair.Cache[login, bool]
+	trusted *fair.Cache[userAtHost, bool]
 
 	mu       sync.Mutex
 	failures map[string][]userFailure // by address
@@ -38,10 +39,12 @@ type UserLimiter struct {
 
 // NewUserLimiter returns a limiter without failures.
 func NewUserLimiter() *UserLimiter {
-	return &UserLimiter{trusted: fair.NewCache[login, bool](maxTrusted), failures: map[string][]userFailure{}}
+	return &UserLimiter{trusted: fair.NewCache[userAtHost, bool](maxTrusted), failures: map[string][]userFailure{}}
 }
 
-func loginOf(host, user string) login { return login{host, sha256.Sum256([]byte(user))} }
+func newUserAtHost(host, user string) userAtHost {
+	return userAtHost{host, sha256.Sum256([]byte(user))}
+}
 
 func (f userFailure) expired() bool { return time.Since(f.at) > window }
 
@@ -52,27 +55,27 @@ func (l *UserLimiter) Allows(host, user string) bool {
 	if len(l.failures) >= maxHosts {
 		maps.DeleteFunc(l.failures, func(_ string, list []userFailure) bool { return list[len(list)-1].expired() })
 	}
-	who, own, all := loginOf(host, user), 0, 0
+	key, userFailures, hostFailures := newUserAtHost(host, user), 0, 0
 	for _, f := range l.failures[host] {
 		if f.expired() {
 			continue
 		}
-		if all++; f.login == who {
-			own++
+		if hostFailures++; f.userAtHost == key {
+			userFailures++
 		}
 	}
-	return own < MaxFailures &&
-		(all < MaxHostFailures && (all > 0 || len(l.failures) < maxHosts) || l.trusted.Get(who))
+	return userFailures < MaxFailures &&
+		(hostFailures < MaxHostFailures && (hostFailures > 0 || len(l.failures) < maxHosts) || l.trusted.Get(key))
 }
 
 // Fail counts a failed attempt that Allows has permitted. Attempts with the same credentials count once.
 func (l *UserLimiter) Fail(host, user, secret string) {
-	attempt := userFailure{failure{time.Now(), sha256.Sum256([]byte(secret))}, loginOf(host, user)}
+	attempt := userFailure{failure{time.Now(), sha256.Sum256([]byte(secret))}, newUserAtHost(host, user)}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	recent := slices.DeleteFunc(l.failures[host], userFailure.expired)
 	if !slices.ContainsFunc(recent, func(f userFailure) bool {
-		return f.login == attempt.login && f.credentials == attempt.credentials
+		return f.userAtHost == attempt.userAtHost && f.credentials == attempt.credentials
 	}) {
 		recent = append(recent, attempt)
 	}
@@ -81,7 +84,7 @@ func (l *UserLimiter) Fail(host, user, secret string) {
 
 // Succeed records that a user has authenticated from an address.
 func (l *UserLimiter) Succeed(host, user string) {
-	if who := loginOf(host, user); !l.trusted.Get(who) {
-		l.trusted.Put(user, who, true, 1)
+	if key := newUserAtHost(host, user); !l.trusted.Get(key) {
+		l.trusted.Put(user, key, true, 1)
 	}
 }

@@ -7,35 +7,38 @@ import (
 )
 
 const (
-	// portionsPerSecond divides a rate into the portions in which concurrent requests take turns.
+	// portionsPerSecond sets the size of a portion, which is the number of bytes that one request may transfer before
+	// the next request gets its turn. A portion is the rate divided by this number.
 	portionsPerSecond = 10
-	// recheck is how soon a waiting request notices a new rate.
-	recheck = 100 * time.Millisecond
+	// recheckInterval is how often a waiting request checks for a new rate.
+	recheckInterval = 100 * time.Millisecond
 )
 
-// limiter is a token bucket that serves its callers in order. It holds one portion at most.
+// limiter is a token bucket that serves its callers in order. Its capacity is one portion.
 type limiter struct {
 	mu   sync.Mutex // guards all fields
 	rate int64      // 0: unlimited
-	// taken is the bytes that callers have asked for, and allowed those that the rate has allowed until at.
+	// taken is the total number of bytes that callers have requested. allowed is the total that the rate has permitted
+	// up to the time updatedAt.
 	taken, allowed float64
-	at             time.Time
+	updatedAt      time.Time
 }
 
-func (l *limiter) advance() {
+func (l *limiter) refill() {
 	now := time.Now()
 	if l.rate == 0 {
 		l.allowed = l.taken
 	} else {
-		l.allowed = min(l.allowed+now.Sub(l.at).Seconds()*float64(l.rate), l.taken+float64(l.rate/portionsPerSecond))
+		l.allowed = min(l.allowed+now.Sub(l.updatedAt).Seconds()*float64(l.rate),
+			l.taken+float64(l.rate/portionsPerSecond))
 	}
-	l.at = now
+	l.updatedAt = now
 }
 
 func (l *limiter) setRate(rate int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.advance()
+	l.refill()
 	l.rate = rate
 }
 
@@ -56,15 +59,16 @@ func (l *limiter) take(ctx context.Context, want int) (int, error) {
 	return int(size), l.wait(ctx, size)
 }
 
-// wait takes some bytes. It returns when the rate has allowed those of all earlier callers, or when ctx ends.
+// wait reserves size bytes. It returns when the rate has permitted the bytes of all earlier callers, or when ctx is
+// done.
 func (l *limiter) wait(ctx context.Context, size int64) error {
 	l.mu.Lock()
-	l.advance()
+	l.refill()
 	turn := l.taken
 	l.taken += float64(size)
 	l.mu.Unlock()
 	for {
-		delay := l.until(turn)
+		delay := l.delayUntil(turn)
 		if delay <= 0 {
 			return nil
 		}
@@ -76,16 +80,16 @@ func (l *limiter) wait(ctx context.Context, size int64) error {
 	}
 }
 
-func (l *limiter) until(turn float64) time.Duration {
+func (l *limiter) delayUntil(turn float64) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.advance(); l.allowed >= turn {
+	if l.refill(); l.allowed >= turn {
 		return 0
 	}
-	return time.Duration(min((turn-l.allowed)/float64(l.rate), recheck.Seconds())*float64(time.Second)) + 1
+	return time.Duration(min((turn-l.allowed)/float64(l.rate), recheckInterval.Seconds())*float64(time.Second)) + 1
 }
 
-// refund returns bytes that were taken but not transferred. A negative size takes bytes without waiting.
+// refund gives back bytes that were reserved but not transferred. A negative size reserves bytes without waiting.
 func (l *limiter) refund(size int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

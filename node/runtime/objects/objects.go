@@ -10,7 +10,7 @@ import (
 	"odradek/disk/object"
 )
 
-// Verbs and Results name the indexes of Traffic.traffic.Requests.
+// Verbs and Results name the indexes of Traffic.Requests.
 var (
 	Verbs   = [...]string{"put", "get", "list", "delete", "copy"}
 	Results = [...]string{"ok", "not_found", "error"}

@@ -10,9 +10,9 @@ import (
 	"odradek/disk/object/progress"
 )
 
-// Throttle is an object.Store that limits the bytes per second of all uploads together, and of all downloads together.
-// Deletions and server-side copies transfer no data. Requests for the owner and conflict objects never wait, because
-// they decide whether the broker may use the store at all.
+// Throttle is an object.Store that limits the total upload rate and the total download rate, in bytes per second.
+// Deletions and server-side copies transfer no data. Requests for the objects that record the store's owner and
+// ownership conflicts are never throttled, because they decide whether the broker may use the store at all.
 type Throttle struct {
 	object.Store
 	upload, download limiter
@@ -27,14 +27,15 @@ func (t *Throttle) SetRates(upload, download int64) {
 	t.download.setRate(download)
 }
 
-func exempt(key string) bool {
+func isExemptFromLimit(key string) bool {
 	name := path.Base(key)
 	return name == object.KindOwner.String() || name == object.KindConflict.String()
 }
 
-// Put implements object.Store. The store may read body several times, so the store itself reports what it sends.
+// Put implements object.Store. The underlying store may read body several times, for example for a checksum. Put
+// therefore passes the limiter in the context, and the store applies it to the bytes that it sends.
 func (t *Throttle) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
-	if !exempt(key) {
+	if !isExemptFromLimit(key) {
 		ctx = progress.WithPace(ctx, t.upload.take)
 	}
 	return t.Store.Put(ctx, key, body, size)
@@ -43,14 +44,14 @@ func (t *Throttle) Put(ctx context.Context, key string, body io.ReaderAt, size i
 // Get implements object.Store. Under a limit, it divides a download into several requests and waits between them:
 // pausing a response would not stop the store from filling the socket buffers.
 func (t *Throttle) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
-	if exempt(key) || length == 0 {
+	if isExemptFromLimit(key) || length == 0 {
 		return t.Store.Get(ctx, key, offset, length, dst)
 	}
 	out := dst
 	for {
-		size, limited := t.download.portion(minRequest)
+		size, limited := t.download.portion(minRequestBytes)
 		if !limited {
-			return t.rest(ctx, key, offset, length, dst, out)
+			return t.getRemainder(ctx, key, offset, length, dst, out)
 		}
 		if length >= 0 {
 			size, out = min(size, length), slices.Grow(out, int(min(length, maxGrowth)))
@@ -75,14 +76,17 @@ func (t *Throttle) Get(ctx context.Context, key string, offset, length int64, ds
 }
 
 const (
-	// minRequest keeps a very low limit from multiplying the requests.
-	minRequest = 16 << 10
+	// minRequestBytes is the minimum size of a download request, so that a very low limit does not cause many tiny
+	// requests.
+	minRequestBytes = 16 << 10
 	// maxGrowth bounds the memory that Get allocates before the data has arrived.
 	maxGrowth = 8 << 20
 )
 
-// rest downloads the remainder of a Get in one request.
-func (t *Throttle) rest(ctx context.Context, key string, offset, length int64, dst, out []byte) ([]byte, error) {
+// getRemainder downloads the remainder of a Get in one request.
+func (t *Throttle) getRemainder(
+	ctx context.Context, key string, offset, length int64, dst, out []byte,
+) ([]byte, error) {
 	out, err := t.Store.Get(ctx, key, offset, length, out)
 	if err != nil {
 		return dst, err
@@ -90,7 +94,8 @@ func (t *Throttle) rest(ctx context.Context, key string, offset, length int64, d
 	return out, nil
 }
 
-// List implements object.Store. A page counts as a download of its keys and their typical markup.
+// List implements object.Store. Each page counts toward the download limit with the size of its keys, plus an estimate
+// for the XML around each key.
 func (t *Throttle) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	const markup = 200
 	if err := t.download.wait(ctx, 0); err != nil {

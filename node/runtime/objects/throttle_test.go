@@ -14,11 +14,11 @@ import (
 	"odradek/disk/object/progress"
 )
 
-// watched uploads as the S3 client does: it reads the body for a checksum, and then sends it. Its timeout is shorter
-// than most waits for the limit.
-type watched struct{ *memstore.Store }
+// s3LikeStore uploads as the S3 client does: it reads the body for a checksum, and then sends it. Its timeout is
+// shorter than most waits for the limit.
+type s3LikeStore struct{ *memstore.Store }
 
-func (w watched) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
+func (w s3LikeStore) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
 	ctx, watch := progress.Start(ctx, time.Millisecond)
 	defer watch.End()
 	_, checksum := watch.LocalBody(body, size).WriteTo(io.Discard)
@@ -33,7 +33,7 @@ func transfers(t *testing.T, s *Throttle) map[string]func(key string) {
 	data := bytes.Repeat([]byte("0123456"), size)[:size]
 	get := func(length int64) func(string) {
 		return func(key string) {
-			s.Store.(watched).Set(key, append([]byte("."), data...))
+			s.Store.(s3LikeStore).Set(key, append([]byte("."), data...))
 			if got, err := s.Get(t.Context(), key, 1, length, []byte("<")); err != nil || !bytes.Equal(got[1:], data) {
 				t.Errorf("downloaded %d other bytes: %v", len(got), err)
 			}
@@ -57,14 +57,14 @@ func wantSeconds(t *testing.T, what string, seconds float64, run func()) {
 
 func TestLimitsApplyWithinAndAcrossRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := Limit(watched{memstore.New()})
+		s := Limit(s3LikeStore{memstore.New()})
 		for name, transfer := range transfers(t, s) {
 			s.SetRates(0, 0)
 			wantSeconds(t, name+" without a limit", 0, func() { transfer("a.segment") })
 			if s.SetRates(1, rate); name == "put" {
 				s.SetRates(rate, 1)
 			}
-			time.Sleep(time.Hour) // saves up nothing
+			time.Sleep(time.Hour) // idle time must not allow a later burst
 			wantSeconds(t, name, 16, func() { transfer("a.segment") })
 			wantSeconds(t, name+" three times at once", 48, func() {
 				var running sync.WaitGroup

@@ -12,7 +12,7 @@ const ConfigSection = "docs/operations/dynamic-configuration.md#if-a-change-cann
 // configFailureTag is the tagged field of a DescribeLogDirs response that holds the text of ConfigNotApplied.
 const configFailureTag = 10_033
 
-// ConfigNotApplied is a broker whose stored dynamic configuration is not completely in force.
+// ConfigNotApplied returns the problem of a broker that cannot apply all of its stored dynamic configuration.
 func ConfigNotApplied(id int32, reason string) Trouble {
 	return configFailure(id, fmt.Sprintf("broker %d cannot apply its dynamic configuration: %s", id, reason))
 }

@@ -18,14 +18,15 @@ const (
 	sourcelessTag = 10_086
 )
 
-// GroupDenyGaps lists the brokers on which the members of a group escape its DENY ACLs.
+// GroupDenyGaps lists the brokers that do not enforce the DENY ACLs of user groups.
 type GroupDenyGaps struct {
 	Ignoring   []int32 // these brokers ignore ACLs for groups
 	Sourceless []int32 // these brokers read no groups from tokens or certificates, although others do
 }
 
-// AddTo adds the gaps to a broker's response. If the request has the first tagged field, so does the response, even
-// without a gap. A client learns from it that the broker enforces ACLs for groups.
+// AddTo adds the gaps to a broker's response. asked is true if the request had the tagged field ignoringTag. In that
+// case the response always has that field too, even if there is no gap, which shows the client that the broker enforces
+// ACLs for groups.
 func (g *GroupDenyGaps) AddTo(resp *kmsg.DescribeLogDirsResponse, asked bool) {
 	encode := func(ids []int32) (data []byte) {
 		for _, id := range ids {
@@ -54,8 +55,9 @@ func (g *GroupDenyGaps) Merge(resp *kmsg.DescribeLogDirsResponse) {
 	})
 }
 
-// Troubles returns a Trouble for each gap. A broker without a source is only a notice, because the rolling restart
-// that adds or removes a source passes through that state, and waits for a healthy cluster.
+// Troubles returns a Trouble for each gap. A broker that reads no groups from credentials gets the lowest urgency,
+// because that state is normal during a rolling restart that adds or removes the setting, and the restart waits for a
+// healthy cluster.
 func (g *GroupDenyGaps) Troubles() (list []Trouble) {
 	for _, id := range g.Ignoring { // Broker stays unset, because this does not explain the broker's other findings
 		list = append(list, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("group-deny ", id),

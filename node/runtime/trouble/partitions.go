@@ -9,8 +9,8 @@ import (
 // maxNamed is how many partitions a problem lists by name. The rest are counted.
 const maxNamed = 3
 
-// unhealthy is the command that lists the topics of such partitions.
-const unhealthy = "odradek topic list --unhealthy"
+// listUnhealthyCommand is the command that lists the topics with unhealthy partitions.
+const listUnhealthyCommand = "odradek topic list --unhealthy"
 
 // Partition is a partition's state in the cluster metadata.
 type Partition struct {
@@ -70,20 +70,21 @@ func (l *Partitions) Troubles() (out []Trouble) {
 	for _, c := range l.leaderless {
 		reason, next := "no in-sync replica remains", Restore
 		if len(c.offline) > 0 {
-			reason, next = "the records are on offline "+Brokers(c.offline), unhealthy
+			reason, next = "the records are on offline "+Brokers(c.offline), listUnhealthyCommand
 		}
 		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.offline), Next: next,
 			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions), reason)})
 	}
 	for _, c := range l.underMinISR {
-		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("refused ", c.offline), Next: unhealthy,
-			Text: fmt.Sprintf("writes with acks=all to %s fail: there are too few in-sync replicas without %s",
-				Which(c.partitions), Brokers(c.offline))})
+		out = append(out,
+			Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("refused ", c.offline), Next: listUnhealthyCommand,
+				Text: fmt.Sprintf("writes with acks=all to %s fail: there are too few in-sync replicas without %s",
+					Which(c.partitions), Brokers(c.offline))})
 	}
 	return out
 }
 
-// Lack describes how many partitions are under-replicated.
+// Lack formats the text "n of m partitions are under-replicated".
 func Lack(n, of int) string {
 	verb := "are"
 	if n == 1 {
@@ -94,11 +95,12 @@ func Lack(n, of int) string {
 
 // Behind returns the problem of a broker whose replicas are out of sync for no known reason.
 func Behind(broker int32, n, of int) Trouble {
-	return Trouble{Urgency: Soon, Broker: broker, Key: fmt.Sprint("behind ", broker), Next: unhealthy,
+	return Trouble{Urgency: Soon, Broker: broker, Key: fmt.Sprint("behind ", broker), Next: listUnhealthyCommand,
 		Text: fmt.Sprintf("broker %d is catching up with its leaders: %s", broker, Lack(n, of))}
 }
 
-// Which lists the partitions, or the first few and their number.
+// Which formats a list of partition names for a message. It abbreviates a long list to its length and the first few
+// names.
 func Which(partitions []string) string {
 	if len(partitions) <= maxNamed {
 		return strings.Join(partitions, ", ")

@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// The manual's pages about restored nodes and about voters.
+// Restore and Voters link to the troubleshooting sections about nodes with outdated data and about controllers that
+// cannot vote.
 const (
 	Restore = Page + "#node-has-outdated-data"
 	Voters  = Page + "#controller-cannot-vote"
 )
 
-// truncationAlarm is how long a truncation of committed records makes the cluster unhealthy. After that it is only a
-// notice, so that it does not block a rolling upgrade forever.
-const truncationAlarm = time.Hour
+// truncationAlertPeriod is how long a truncation of committed records makes the cluster unhealthy. After that it is
+// only a notice, so that it does not block a rolling upgrade forever.
+const truncationAlertPeriod = time.Hour
 
 // CannotVote returns the problem of a controller that is or should be a voter, but does not vote.
 func CannotVote(id int32, why string) Trouble {
@@ -34,7 +35,7 @@ func Truncated(broker int32, offsets int64, latest string, at, now time.Time) Tr
 	t := Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("truncated ", broker), Next: Restore, Since: at,
 		Text: fmt.Sprintf("broker %d has truncated %s that the leader lacked, most recently in %s", broker,
 			Plural(int(offsets), "committed offset"), latest), Effect: "acknowledged records are lost"}
-	if now.Sub(at) > truncationAlarm {
+	if now.Sub(at) > truncationAlertPeriod {
 		t.Urgency = Watch
 	}
 	return t

@@ -196,7 +196,8 @@ func (p *provider) read(path string) (string, error) {
 		return "", err
 	}
 	denied := fmt.Errorf("the file is outside config.providers.%s.param.allowed.paths", p.Name)
-	// The first check does not reveal whether the file exists. The second keeps symbolic links from leading out.
+	// The first check keeps the error from revealing whether a file outside the allowed paths exists. The second check
+	// rejects symbolic links that point outside those paths.
 	if !p.allows(path) {
 		return "", denied
 	}
