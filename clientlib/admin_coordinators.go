@@ -64,7 +64,7 @@ func perCoordinator[T any](ctx context.Context, a *Admin, kind proto.Coordinator
 	}
 }
 
-// batch is the keys of one request and the broker that receives it.
+// batch holds the keys of one request and the broker that receives it.
 type batch struct {
 	broker int32
 	keys   []string

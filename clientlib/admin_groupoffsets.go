@@ -32,7 +32,7 @@ func (a *Admin) OffsetsOfGroups(ctx context.Context, ids ...string) (map[string]
 				req.Groups = append(req.Groups, g)
 			}
 			resp, broker, err := do[*kmsg.OffsetFetchResponse](ctx, a,
-				Operation{Request: req, Target: to, MaxVersion: namedTopics, OneTry: true})
+				Operation{Request: req, Target: to, MaxVersion: maxVersionWithTopicNames, OneTry: true})
 			if err != nil {
 				return nil, err
 			}
@@ -71,7 +71,7 @@ func (a *Admin) AlterGroupOffsets(ctx context.Context, id string, to ...CommitOf
 		offsets = append(offsets, o.proto())
 	}
 	resp, broker, err := do[*kmsg.OffsetCommitResponse](ctx, a, Operation{Request: proto.CommitRequest(id, offsets),
-		MaxVersion: namedTopics, Target: proto.Coordinator(proto.GroupCoordinator, id),
+		MaxVersion: maxVersionWithTopicNames, Target: proto.Coordinator(proto.GroupCoordinator, id),
 		Refused: func(r kmsg.Response) errcode.Code {
 			for _, t := range r.(*kmsg.OffsetCommitResponse).Topics {
 				for _, p := range t.Partitions {

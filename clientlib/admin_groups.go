@@ -108,7 +108,7 @@ type DescribedGroup struct {
 	Members      []DescribedMember
 	Progress     *progress.Progress // the cause of the current or last rebalance; nil for Kafka's coordinators
 
-	Statuses []StreamsStatus // of a streams group; only Odradek's coordinators report them
+	Statuses []StreamsStatus // the statuses of a streams group; only Odradek's coordinators report them
 }
 
 // DescribedMember is a member of a group.

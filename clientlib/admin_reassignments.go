@@ -147,8 +147,8 @@ func (a *Admin) ElectPreferred(ctx context.Context, partitions ...TopicPartition
 	return a.elect(ctx, 0, partitions)
 }
 
-// ElectUnclean gives offline partitions a leader that may lack acknowledged records. A partition that
-// has a leader is no error.
+// ElectUnclean elects leaders for offline partitions. A new leader may lack acknowledged records. It is not an error if
+// a partition already has a leader.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions ...TopicPartition) error {
 	return a.elect(ctx, 1, partitions)
 }

@@ -23,15 +23,15 @@ type LogPosition struct {
 
 // Limits of the Fetch requests of RecordTimes.
 const (
-	probeBytes       = 8 << 10  // of a partition at first
-	probeBytesMax    = 1 << 20  // of a partition with large batches or several positions
-	probeFetchBytes  = 16 << 20 // of a response
-	probeFetchFormat = 12       // the last version of Fetch with topic names
+	probeBytes        = 8 << 10  // the initial fetch size for a partition
+	probeBytesMax     = 1 << 20  // the fetch size for a partition with large batches or several positions
+	probeFetchBytes   = 16 << 20 // the size limit of a response
+	probeFetchVersion = 12       // the last version of Fetch with topic names
 )
 
 // probe is the state of RecordTimes for one partition.
 type probe struct {
-	offsets []int64 // that have no result yet, in order
+	offsets []int64 // the offsets that have no result yet, in order
 	from    int64   // the offset to fetch next
 	bytes   int32
 }
@@ -98,7 +98,7 @@ func (r *recordTimes) request(list []TopicPartition) *kmsg.FetchRequest {
 // fetch sends one request to a leader and records the results.
 func (r *recordTimes) fetch(ctx context.Context, a *Admin, list []TopicPartition, to proto.Target) ([]decided, error) {
 	resp, broker, err := do[*kmsg.FetchResponse](ctx, a,
-		Operation{Request: r.request(list), Target: to, MaxVersion: probeFetchFormat, OneTry: true})
+		Operation{Request: r.request(list), Target: to, MaxVersion: probeFetchVersion, OneTry: true})
 	if err == nil {
 		err = refusal("Fetch", "", -1, broker, resp.ErrorCode, nil)
 	}

@@ -16,7 +16,7 @@ import (
 	"odradek/core/share"
 )
 
-// ShareDetail is what a partition's leader knows about a share group's progress in it.
+// ShareDetail is a share group's progress in a partition, as reported by the partition's leader.
 type ShareDetail struct {
 	Group, Topic      string
 	Partition, Leader int32
@@ -24,19 +24,19 @@ type ShareDetail struct {
 
 	Acquired     int64         // records that consumers hold
 	Delayed      int64         // records that wait for a back-off or a delivery delay
-	OldestAge    time.Duration // of the oldest unfinished record; 0 if there is none or it is unknown
+	OldestAge    time.Duration // the age of the oldest unfinished record; 0 if there is none or it is unknown
 	OldestHolder string        // the ID of the member that holds that record, or ""
 	WindowFull   bool          // share.partition.max.record.locks keeps waiting records from being delivered
 
 	DeadLettersPending int64  // records whose dead letters are not written yet
-	DeadLettersLost    int64  // under this leader; it returns to 0 a day after the last loss
-	DeadLettersBlocked bool   // the broker cannot write the pending ones, and keeps retrying
+	DeadLettersLost    int64  // counted by the current leader; reset to 0 a day after the last loss
+	DeadLettersBlocked bool   // the broker cannot write the pending dead letters, and keeps retrying
 	DeadLetterError    string // the cause and fix for lost or blocked dead letters
 }
 
-// ShareDetails asks every broker about the partitions of share groups, and sorts the result by group,
-// topic and partition. A partition is listed once its current leader has served a fetch of the group.
-// Apache Kafka brokers contribute nothing. If a broker fails, the result has the other brokers' partitions.
+// ShareDetails asks every broker about the partitions of share groups, and sorts the result by group, topic and
+// partition. A partition is listed once its current leader has served a fetch of the group. Apache Kafka brokers do not
+// report these details. If a broker fails, the result still has the partitions of the other brokers.
 func (a *Admin) ShareDetails(ctx context.Context, groups ...string) ([]ShareDetail, error) {
 	if len(groups) == 0 {
 		return nil, nil
@@ -58,7 +58,7 @@ func (a *Admin) ShareDetails(ctx context.Context, groups ...string) ([]ShareDeta
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic),
 			cmp.Compare(a.Partition, b.Partition))
 	}
-	// During a leader change, two brokers can list a partition. The one that is further ahead counts.
+	// During a leader change, two brokers can list the same partition. Use the entry that is further ahead.
 	slices.SortFunc(out, func(a, b ShareDetail) int {
 		return cmp.Or(order(a, b), cmp.Compare(b.StartOffset, a.StartOffset))
 	})

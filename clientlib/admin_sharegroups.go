@@ -20,7 +20,7 @@ func (a *Admin) DescribeShareGroups(ctx context.Context, ids ...string) ([]Descr
 	return describeWith(ctx, a, ids, a.describeShare)
 }
 
-// describer describes the groups of one type that a coordinator has.
+// describer asks a coordinator to describe groups of one type.
 type describer func(ctx context.Context, ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error)
 
 func describeWith(ctx context.Context, a *Admin, ids []string, describe describer) ([]DescribedGroup, error) {
@@ -55,7 +55,8 @@ func (a *Admin) describeShare(ctx context.Context, ids []string, to proto.Target
 	return out, nil
 }
 
-// describeMissing replaces the outcomes of groups that were not found because they have the describer's type.
+// describeMissing calls describe for the groups that were not found, because they may have another type, and replaces
+// the outcomes of those that it finds.
 func describeMissing(ctx context.Context, ids []string, to proto.Target, out map[string]outcomeOf[DescribedGroup],
 	describe describer) error {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return Code(out[id].err) != groupIDNotFound })

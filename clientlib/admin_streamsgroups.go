@@ -18,11 +18,12 @@ const StreamsGroupType = "streams"
 
 // StreamsStatus is a condition that a streams group reports to its members, such as a missing topic.
 type StreamsStatus struct {
-	Name   string // Kafka's, such as MISSING_SOURCE_TOPICS
+	Name   string // Kafka's name for the status, such as MISSING_SOURCE_TOPICS
 	Detail string
 }
 
-// StreamsMember holds what a member of a streams group has beyond a consumer. Each member is a stream thread.
+// StreamsMember holds the additional state that a member of a streams group has, compared with a consumer. Each member
+// is a stream thread.
 type StreamsMember struct {
 	ProcessID string // the same for all threads of a Kafka Streams instance
 	Endpoint  string // host:port for interactive queries; empty if the instance has none
@@ -114,7 +115,8 @@ func streamsGroup(r *kmsg.StreamsGroupDescribeResponseGroup, broker string) Desc
 	return g
 }
 
-// streamsMember gives a member the input partitions of its active tasks as its Assignment.
+// streamsMember converts a member's description. It sets Assignment to the input partitions of the member's active
+// tasks.
 func streamsMember(m *kmsg.StreamsGroupDescribeResponseGroupMember, inputs map[string][]string) DescribedMember {
 	now, target := &m.Assignment, &m.TargetAssignment
 	d := DescribedMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost,

@@ -23,21 +23,22 @@ type TierStatus struct {
 	StoreID     string // empty until the cluster first uses its object store
 	Coordinator int32  // the broker that creates restore points
 
-	// StoreError is why the broker may not write to the store, in which case FailingFor is 0. Otherwise these two
-	// describe the oldest of Failures.
+	// StoreError is the reason why the broker may not write to the object store, in which case FailingFor is 0. If the
+	// broker may write, StoreError and FailingFor describe the oldest entry of Failures.
 	StoreError string
 	FailingFor time.Duration
 	Failures   []StoreFailure // oldest first
 	Conflict   bool           // another cluster uses the same store ID
 	Stalled    string         // why the controller does not commit the broker's changes to the store's metadata
-	Reviews    bool           // the broker's release can compare the store with the metadata, and read its content
+	Reviews    bool           // the broker's release supports ClaimOptions and VerifyOptions
 
-	// Keys are the encryption keys that are configured or needed, as the coordinator counted them KeysAge ago.
+	// Keys lists the encryption keys that are configured or that objects require. KeysAge is the time since the
+	// coordinator counted those objects.
 	Keys    []EncryptionKey
 	KeysAge time.Duration
 
 	Backup     BackupStatus
-	Partitions []TierPartition // that the broker leads and that use the store, by topic and partition
+	Partitions []TierPartition // the partitions that the broker leads and that use the store, sorted
 }
 
 // StoreFailure is a kind of operation on the object store whose latest attempt has failed.
@@ -47,7 +48,7 @@ type StoreFailure struct {
 	For       time.Duration
 }
 
-// EncryptionKey says how many objects need a key.
+// EncryptionKey reports how many objects are encrypted with a key.
 type EncryptionKey struct {
 	ID      string `json:"id"`   // empty for the objects that are not encrypted
 	Line    int    `json:"line"` // the key's position in the key file, from 1; 0 if it is not configured
@@ -58,10 +59,10 @@ type EncryptionKey struct {
 type BackupStatus struct {
 	Enabled  bool
 	Interval time.Duration
-	Age      time.Duration // of Complete, or the broker's uptime if there is no complete point
-	Blocked  string        // on the coordinator: why no point can start, or why the last one was abandoned
+	Age      time.Duration // the age of Complete, or the broker's uptime if there is none
+	Blocked  string        // coordinator only: why no restore point can start, or why the last one was abandoned
 	Newest   RestorePoint  // zero if there is none
-	Complete RestorePoint  // the newest point that is not partial
+	Complete RestorePoint  // the newest restore point that is not partial
 
 	Verifying bool // on the coordinator: a verification of Newest has not finished
 }
@@ -70,11 +71,11 @@ type BackupStatus struct {
 type RestorePoint struct {
 	Number  int64     `json:"point"`
 	Time    time.Time `json:"time"`
-	Partial bool      `json:"partial"` // a partition had no leader, and has the records of an earlier point
+	Partial bool      `json:"partial"` // a partition had no leader, so its records come from an earlier restore point
 
-	// Damaged is set if the cluster knows that the point lacks an object.
+	// Damaged is set if the cluster knows that an object of the restore point is missing.
 	Damaged bool `json:"damaged,omitempty"`
-	// Abandoned is set in a listing if the point belongs to a history that the cluster has left.
+	// Abandoned is set in a listing if the restore point belongs to a history that the cluster no longer continues.
 	Abandoned bool `json:"abandoned,omitempty"`
 }
 
@@ -90,31 +91,31 @@ type TierPartition struct {
 	LocalBytes    int64
 	StoredBytes   int64
 	PendingBytes  int64 // in closed segments that are not stored yet
-	BorrowedBytes int64 // of StoredBytes, those that are still in the source of a restore
-	CopyBytes     int64 // what a new replica copies from the leader
+	BorrowedBytes int64 // the part of StoredBytes that is still in the source of a restore
+	CopyBytes     int64 // the bytes that a new replica copies from the leader
 
 	Verifying      bool
-	DamagedOffsets int64         // whose objects are missing or corrupt
+	DamagedOffsets int64         // the number of offsets whose objects are missing or corrupt
 	Missing        []OffsetRange // the damaged offsets that this leader has found
 	Error          string        // why the latest job failed, or what the partition waits for
 
 	Restoring bool // the topic is being restored
 	Restored  bool // with Restoring: the partition has all its records
 
-	Adopted        OffsetRange // the offsets that this leader has taken from the store after the latest claim
-	Expiring       int64       // the topic's retention deletes the adopted offsets below it at once
-	UnknownObjects int64       // segment objects that no manifest names
-	UnknownFrom    int64       // the lowest offset among them
-	Kept           bool        // they may hold another history of the log, so they stay until you delete them
+	Adopted        OffsetRange // the offsets that this leader adopted from the store after the latest claim
+	Expiring       int64       // retention immediately deletes the adopted offsets below this offset
+	UnknownObjects int64       // segment objects that no manifest references
+	UnknownFrom    int64       // the lowest offset in those objects
+	Kept           bool        // those objects may hold a diverged log, so they stay until you delete them
 }
 
 // OffsetRange is the offsets from From up to, but not including, To.
 type OffsetRange struct{ From, To int64 }
 
-// TierStatus asks every broker about its object store, and about the partitions of the given topics, or of all. If a
-// broker is Apache Kafka or has no tier.url, its error wraps proto.ErrUnsupported.
+// TierStatus asks every broker for the state of its object store and of the partitions of the given topics, or of all
+// topics if none are given. If a broker is Apache Kafka or has no tier.url, its error wraps proto.ErrUnsupported.
 func (a *Admin) TierStatus(ctx context.Context, topics ...string) ([]TierStatus, error) {
-	return a.manageAll(ctx, tiermsg.ManageTierRequest{AllTopics: len(topics) == 0, Topics: topics})
+	return a.manageTierOnAllBrokers(ctx, tiermsg.ManageTierRequest{AllTopics: len(topics) == 0, Topics: topics})
 }
 
 // BrokerTierStatus is TierStatus for one broker.
@@ -127,7 +128,7 @@ func (a *Admin) BrokerTierStatus(ctx context.Context, broker int32, topics ...st
 	return tierStatusOf(broker, resp), nil
 }
 
-func (a *Admin) manageAll(ctx context.Context, req tiermsg.ManageTierRequest) ([]TierStatus, error) {
+func (a *Admin) manageTierOnAllBrokers(ctx context.Context, req tiermsg.ManageTierRequest) ([]TierStatus, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -218,8 +219,8 @@ func restorePointOf(s tier.Stored, b *tier.Backup) RestorePoint {
 		Damaged: s.Number <= b.Damaged}
 }
 
-// TierPartitions returns the partitions of all brokers, by topic and partition. During a leader change, two brokers may
-// report a partition: the one with the longer log counts.
+// TierPartitions returns the partitions of all brokers, sorted by topic and partition. During a leader change, two
+// brokers may report the same partition. TierPartitions then uses the report with the longer log.
 func TierPartitions(brokers []TierStatus) []TierPartition {
 	var all []TierPartition
 	for i := range brokers {

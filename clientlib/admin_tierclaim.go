@@ -12,27 +12,29 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// ErrEmptyStore is wrapped by the error of a claim that has found nothing of the cluster in the store, or could not
+// ErrEmptyStore is wrapped by the error of a claim that found no data of this cluster in the object store, or could not
 // read the store.
 var ErrEmptyStore = errors.New("nothing was claimed")
 
-// ClaimOptions modify a claim.
+// ClaimOptions are the options of ClaimTierWith.
 type ClaimOptions struct {
 	DryRun     bool // only compare the store with the metadata
-	AllowEmpty bool // accept a store that has nothing of this cluster
+	AllowEmpty bool // accept a store that has no data of this cluster
 	KeepLogEnd bool // do not adopt records beyond the ends of the local logs
 }
 
-// ClaimReport is how the store differed from the metadata.
+// ClaimReport describes how the object store differed from the cluster metadata.
 type ClaimReport struct {
 	StoreID string
-	// FirstLaterPoint and LastLaterPoint are the restore points that the metadata did not know, or 0.
+	// FirstLaterPoint and LastLaterPoint are the first and last restore points that are in the store but not in the
+	// metadata. They are 0 if there are none.
 	FirstLaterPoint, LastLaterPoint int64
 	// UnknownTopics are the IDs of topics that have objects, but that the metadata does not know.
 	UnknownTopics []string
-	// UnknownPartitions, as TOPIC-N, have objects too, but do not exist or do not use the store.
+	// UnknownPartitions lists, as TOPIC-N, the partitions that have objects although they do not exist or do not use
+	// the store.
 	UnknownPartitions []string
-	Empty             bool // a dry run has found nothing of the cluster in the store
+	Empty             bool // a dry run found no data of this cluster in the store
 	Partitions        []TierPartition
 }
 
@@ -42,9 +44,10 @@ func (a *Admin) ClaimTier(ctx context.Context, progress func(string)) error {
 	return err
 }
 
-// ClaimTierWith declares this cluster the owner of its store ID, which ends a conflict with a clone or with the
-// cluster's own past. Stop any other cluster first. Each partition then adopts the objects that continue its log,
-// leaves the other unknown ones in the store, and uploads what the store lacks.
+// ClaimTierWith declares this cluster the owner of its store ID. This resolves a conflict with a clone of the cluster,
+// or with objects that the cluster wrote but no longer has in its metadata. Stop any other cluster that uses the store
+// ID first. Each partition then adopts the objects that continue its log, leaves other unknown objects in the store,
+// and uploads the data that the store lacks.
 func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func(string)) (*ClaimReport, error) {
 	resp, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
 	if err != nil {
@@ -53,7 +56,7 @@ func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func
 	if resp.Store == (record.UUID{}) {
 		return nil, errors.New("there is nothing to claim: the cluster has not used its object store yet")
 	}
-	before, err := a.requireReviews(ctx)
+	before, err := a.requireOptionSupport(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -78,8 +81,9 @@ func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func
 	return report, err
 }
 
-// requireReviews returns the status of all brokers, or an error if one would ignore the options of a request.
-func (a *Admin) requireReviews(ctx context.Context) ([]TierStatus, error) {
+// requireOptionSupport returns the status of all brokers, or an error if a broker would ignore the options of a
+// request.
+func (a *Admin) requireOptionSupport(ctx context.Context) ([]TierStatus, error) {
 	brokers, err := a.TierStatus(ctx)
 	for i := range brokers {
 		if !brokers[i].Reviews {
@@ -90,7 +94,7 @@ func (a *Admin) requireReviews(ctx context.Context) ([]TierStatus, error) {
 	return brokers, err
 }
 
-// surveyStore sends a Claim or a Compare to one broker, and waits until that broker has done its part.
+// surveyStore sends a Claim or Compare request to one broker, and waits until that broker has finished processing it.
 func (a *Admin) surveyStore(ctx context.Context, broker int32, req tiermsg.ManageTierRequest,
 	progress func(string)) (survey tiermsg.Survey, err error) {
 	claims, wait := req.Action == tiermsg.Claim, a.newStallTimer()

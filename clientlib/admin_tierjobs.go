@@ -21,17 +21,18 @@ import (
 
 // stallTimer ends a wait for work that is stuck.
 type stallTimer struct {
-	limit time.Duration
-	since time.Time // zero while the work is not stuck
-	least int64     // the least remaining work so far; negative before the first check
+	limit        time.Duration
+	since        time.Time // zero while the work is not stuck
+	minRemaining int64     // the least remaining work so far; negative before the first check
 }
 
-func (a *Admin) newStallTimer() *stallTimer { return &stallTimer{limit: a.c.timeout, least: -1} }
+func (a *Admin) newStallTimer() *stallTimer { return &stallTimer{limit: a.c.timeout, minRemaining: -1} }
 
-// check returns status, or an error if the work has been stuck for the limit without a decrease of what remains.
+// check returns status, or an error if the work has been stuck for longer than the limit and the remaining work has not
+// decreased.
 func (p *stallTimer) check(status string, stuck bool, remaining int64) (string, error) {
-	if p.least < 0 || remaining < p.least {
-		p.least, p.since = remaining, time.Time{}
+	if p.minRemaining < 0 || remaining < p.minRemaining {
+		p.minRemaining, p.since = remaining, time.Time{}
 	}
 	switch {
 	case !stuck:
@@ -44,7 +45,7 @@ func (p *stallTimer) check(status string, stuck bool, remaining int64) (string, 
 	return status, nil
 }
 
-// failureOf returns the reason why one of some operations fails, or "".
+// failureOf returns the reason why one of the given operations is failing, or "" if none is.
 func failureOf(failures []tiermsg.Failure, operations ...string) string {
 	for _, f := range failures {
 		if slices.Contains(operations, f.Operation) {
@@ -54,19 +55,20 @@ func failureOf(failures []tiermsg.Failure, operations ...string) string {
 	return ""
 }
 
-// VerifyOptions modify a verification.
+// VerifyOptions are the options of VerifyTierWith.
 type VerifyOptions struct {
-	Topics   []string // none: all
+	Topics   []string // empty selects all topics
 	ReadData bool     // download and check all content, and not only that each object exists
-	// DeleteUnknown deletes the objects that no manifest names, and the expired restore points that stay because of a
-	// lost object, even if they hold the only copy of some records.
+	// DeleteUnknown deletes the objects that no manifest references, and the expired restore points that are retained
+	// because an object was lost. It deletes them even if they hold the only copy of some records.
 	DeleteUnknown bool
 }
 
 // VerifyReport is the state after a verification.
 type VerifyReport struct {
 	Partitions []TierPartition // DamagedOffsets is not 0 if records are lost
-	// Replacement is the point that was created because the newest one lacked an object. It is zero if none was needed.
+	// Replacement is the restore point that was created because the newest one lacked an object. It is zero if none was
+	// needed.
 	Replacement RestorePoint
 }
 
@@ -81,7 +83,7 @@ func (a *Admin) VerifyTier(ctx context.Context, progress func(string), topics ..
 func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress func(string)) (r VerifyReport,
 	err error) {
 	if o.ReadData || o.DeleteUnknown {
-		if _, err := a.requireReviews(ctx); err != nil {
+		if _, err := a.requireOptionSupport(ctx); err != nil {
 			return r, err
 		}
 	}
@@ -95,11 +97,11 @@ func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress fu
 	return r, err
 }
 
-// auditTier sends a Verify or a Compare to all brokers, and returns the partitions and the backup once it has finished.
-// It also waits for those of the expected partitions that have no leader at the moment.
+// auditTier sends a Verify or Compare request to all brokers, and returns the state of the partitions and of the backup
+// once the brokers have finished. It also waits for expected partitions that currently have no leader.
 func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, expected []TierPartition,
 	progress func(string)) (results []TierPartition, backup BackupStatus, err error) {
-	started, err := a.manageAll(ctx, req)
+	started, err := a.manageTierOnAllBrokers(ctx, req)
 	if err != nil {
 		return nil, backup, err
 	}
@@ -111,7 +113,7 @@ func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, ex
 	results, status, wait := TierPartitions(append(started, absent)), req, a.newStallTimer()
 	status.Action = tiermsg.Status
 	err = poll.Until(ctx, progress, func() (string, error) {
-		brokers, err := a.manageAll(ctx, status)
+		brokers, err := a.manageTierOnAllBrokers(ctx, status)
 		if err != nil && !poll.Transient(err) {
 			return "", err
 		}
@@ -134,7 +136,8 @@ func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, ex
 	return results, backup, err
 }
 
-// obstacle returns why the broker may not use the store, or why one of some operations fails, or "".
+// obstacle returns the reason why the broker may not use the store or why one of the given operations is failing. It
+// returns "" if there is no problem.
 func (s *TierStatus) obstacle(operations ...string) string {
 	if s.FailingFor == 0 || len(s.Failures) == 0 {
 		return cmp.Or(s.StoreError, s.Stalled)
@@ -147,8 +150,8 @@ func (s *TierStatus) obstacle(operations ...string) string {
 	return s.Stalled
 }
 
-// followAudits updates the partitions that are being verified, and starts again where the leader has changed. It
-// returns how many remain, and what keeps one of them from finishing.
+// followAudits updates the state of the partitions that are being verified, and restarts the verification of those
+// whose leader has changed. It returns the number of unfinished partitions, and the reason why one of them is blocked.
 func (a *Admin) followAudits(ctx context.Context, req tiermsg.ManageTierRequest, results,
 	now []TierPartition) (left int, cause string) {
 	for i := range results {
@@ -175,18 +178,21 @@ func (a *Admin) followAudits(ctx context.Context, req tiermsg.ManageTierRequest,
 }
 
 const (
-	// askAgainAfter is how long the coordinator may be idle before it is asked again, because it forgets the request if
-	// it restarts or is replaced. Asking earlier would often create a second point.
+	// askAgainAfter is how long the coordinator may be idle before the client repeats its request. The coordinator
+	// forgets the request if it restarts or is replaced. Repeating the request sooner would often create a second
+	// restore point.
 	askAgainAfter = 5 * time.Second
-	// delayedFactor multiplies the timeout while points are delayed without an error, such as by one long upload.
+	// delayedFactor multiplies the timeout while restore points are delayed without an error, for example by one long
+	// upload.
 	delayedFactor = 20
-	// pointAttempts bounds the points of one call. A repair can mark a point as damaged that has just been stored.
+	// pointAttempts limits the number of restore points that one call creates. More than one can be necessary, because
+	// a repair can mark a newly stored restore point as damaged.
 	pointAttempts = 3
 )
 
-// CreateRestorePoint returns a restore point that was started after the call, once it is stored. The brokers check that
-// all its objects exist, repair what they can, and retry a point that is abandoned. The point is Damaged if records
-// have no copy left.
+// CreateRestorePoint creates a restore point that starts after the call, and returns it once it is stored. The brokers
+// check that all its objects exist, repair what they can, and retry if the restore point is abandoned. The result has
+// Damaged set if some records have no remaining copy.
 func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (point RestorePoint, err error) {
 	for range pointAttempts {
 		if point, err = a.createPoint(ctx, progress); err != nil || !point.Damaged {
@@ -242,20 +248,21 @@ func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point R
 	return point, err
 }
 
-// pointWait decides how long to wait for a restore point. Any broker can hold it up, so it asks all of them.
+// pointWait decides how long to wait for a restore point. It polls all brokers, because any broker can delay the
+// restore point.
 type pointWait struct {
 	failing, delayed *stallTimer
 	askedAt          time.Time
 	cause, blocked   string
-	number           int64 // of the latest attempt
-	remaining        int64 // bytes to upload, and partitions to audit
+	number           int64 // the number of the latest attempted restore point
+	remaining        int64 // the bytes to upload plus the partitions to verify
 }
 
 func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number int64) (string, error) {
 	if w.askedAt.IsZero() {
 		w.askedAt = time.Now()
 	} else if time.Since(w.askedAt) >= min(time.Second, a.c.timeout/4) {
-		brokers, _ := a.TierStatus(ctx) // a broker that is down abandons the point
+		brokers, _ := a.TierStatus(ctx) // the restore point is abandoned if a broker is down
 		w.askedAt, w.cause, w.remaining = time.Now(), "", 0
 		for i := range brokers {
 			b := &brokers[i]
@@ -268,11 +275,11 @@ func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number 
 				}
 			}
 		}
-		if w.delayed.least == 0 { // Earlier checks had no measure of progress.
-			w.failing.least, w.delayed.least = w.remaining, w.remaining
+		if w.delayed.minRemaining == 0 { // earlier checks had no measure of progress
+			w.failing.minRemaining, w.delayed.minRemaining = w.remaining, w.remaining
 		}
 	}
-	w.blocked = cmp.Or(blocked, w.blocked) // the coordinator forgets it at each attempt
+	w.blocked = cmp.Or(blocked, w.blocked) // the coordinator clears the reason at each attempt
 	status := poll.Because("waiting for the restore point", cmp.Or(w.cause, w.blocked))
 	if blocked != "" || number != w.number { // a single attempt may take long without being stuck
 		w.number = number

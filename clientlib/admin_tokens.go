@@ -18,7 +18,7 @@ import (
 // User:NAME.
 type DelegationToken struct {
 	ID               string // the SCRAM user name
-	HMAC             []byte // in Base64, the SCRAM password
+	HMAC             []byte // the SCRAM password, in Base64
 	Owner, Requester string
 	Renewers         []string
 	Issued, Expires  time.Time
@@ -47,7 +47,7 @@ var tokenHints = map[errcode.Code]string{
 	errcode.TokenExpired:             "create a new token",
 }
 
-func tokenRefusal(op, broker string, code int16) error {
+func tokenError(op, broker string, code int16) error {
 	err := refusal(op, "", -1, broker, code, nil)
 	if e, ok := errors.AsType[*proto.Error](err); ok {
 		e.Hint = tokenHints[e.Code]
@@ -71,7 +71,7 @@ func (a *Admin) CreateDelegationToken(ctx context.Context, t NewDelegationToken)
 	resp, broker, err := ask(ctx, a, req, proto.Any(),
 		func(r *kmsg.CreateDelegationTokenResponse) errcode.Code { return moved(r.ErrorCode) })
 	if err == nil {
-		err = tokenRefusal("CreateDelegationToken", broker, resp.ErrorCode)
+		err = tokenError("CreateDelegationToken", broker, resp.ErrorCode)
 	}
 	if err != nil {
 		return DelegationToken{}, err
@@ -107,7 +107,7 @@ func (a *Admin) DelegationTokens(ctx context.Context, principals ...string) (tok
 	slices.SortFunc(tokens, func(a, b DelegationToken) int {
 		return cmp.Or(a.Issued.Compare(b.Issued), cmp.Compare(a.ID, b.ID))
 	})
-	return tokens, tokenRefusal("DescribeDelegationToken", broker, resp.ErrorCode)
+	return tokens, tokenError("DescribeDelegationToken", broker, resp.ErrorCode)
 }
 
 // RenewDelegationToken makes a token valid for a period from now, and returns its new expiry. A period of 0 selects
@@ -119,7 +119,7 @@ func (a *Admin) RenewDelegationToken(ctx context.Context, hmac []byte, period ti
 	if err != nil {
 		return time.Time{}, err
 	}
-	return time.UnixMilli(resp.ExpiryTimestamp), tokenRefusal("RenewDelegationToken", broker, resp.ErrorCode)
+	return time.UnixMilli(resp.ExpiryTimestamp), tokenError("RenewDelegationToken", broker, resp.ErrorCode)
 }
 
 // ExpireDelegationToken ends a token after a period, and returns its new expiry. A period of 0 deletes the token.
@@ -130,5 +130,5 @@ func (a *Admin) ExpireDelegationToken(ctx context.Context, hmac []byte, period t
 	if err != nil {
 		return time.Time{}, err
 	}
-	return time.UnixMilli(resp.ExpiryTimestamp), tokenRefusal("ExpireDelegationToken", broker, resp.ErrorCode)
+	return time.UnixMilli(resp.ExpiryTimestamp), tokenError("ExpireDelegationToken", broker, resp.ErrorCode)
 }

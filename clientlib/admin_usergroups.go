@@ -11,8 +11,8 @@ import (
 	"odradek/core/access"
 )
 
-// MembershipACL returns the entry in which a cluster stores that a user belongs to a group. It grants nothing by
-// itself. Both names have no prefix.
+// MembershipACL returns the ACL entry with which a cluster stores that a user belongs to a group. The entry grants no
+// permission. Pass both names without the prefixes User: and Group:.
 func MembershipACL(user, group string) ACL {
 	r := access.MembershipRecord(user, group)
 	return ACL{Principal: r.Principal, Host: r.Host, Operation: kmsg.ACLOperation(r.Operation),
@@ -62,8 +62,9 @@ func (a *Admin) AddUserGroups(ctx context.Context, user string, groups ...string
 	return a.CreateACLs(ctx, acls...)
 }
 
-// RemoveUserGroups removes a user from stored groups, and returns the groups that the user was in. It sends one
-// request, so that the user never loses a group's DENY while it keeps another of these groups.
+// RemoveUserGroups removes a user from stored groups, and returns those of the groups that the user was in. It removes
+// all of them in one request. Otherwise the user could briefly lose one group's DENY while keeping another group's
+// ALLOW.
 func (a *Admin) RemoveUserGroups(ctx context.Context, user string, groups ...string) (removed []string, err error) {
 	var filters []ACLFilter
 	for _, group := range groups {
@@ -82,8 +83,9 @@ func (a *Admin) RemoveUserGroups(ctx context.Context, user string, groups ...str
 	return slices.Compact(removed), err
 }
 
-// SetUserGroups replaces the stored groups of a user. It adds before it removes, so in between, and after an error,
-// the user may do nothing that both the old and the new groups would deny.
+// SetUserGroups replaces the stored groups of a user. It adds the new groups before it removes the old ones. Between
+// the two steps, and after an error, the user therefore cannot do anything that both the old and the new groups would
+// deny.
 func (a *Admin) SetUserGroups(ctx context.Context, user string, groups ...string) error {
 	current, err := a.UserGroups(ctx, user)
 	if err == nil {

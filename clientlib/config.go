@@ -94,8 +94,8 @@ func (d *durations) positive(field string, value time.Duration) int64 {
 
 func (d *durations) err() error { return errors.Join(d.errs...) }
 
-// bothSet is the error of a configuration that sets a deprecated field and its replacement.
-func bothSet(deprecated, replacement string) error {
+// bothSetError returns the error for a configuration that sets both a deprecated field and its replacement.
+func bothSetError(deprecated, replacement string) error {
 	return &proto.Error{Op: deprecated, Partition: -1, Cause: fmt.Errorf("cannot be combined with %s", replacement),
 		Hint: "move all settings to " + replacement}
 }
@@ -106,13 +106,13 @@ func (cfg *Config) protocol() (proto.Config, error) {
 	d.check("Timeout", int64(cfg.Timeout))
 	c := &cfg.Connection
 	if reflect.ValueOf(*c).IsZero() {
-		// Only timeouts are checked: programs with a tiny backoff or interval work, and must keep working.
+		// Check only the timeouts. Existing programs with a tiny backoff or interval work, and must keep working.
 		d.check("Proto.RequestTimeout", cfg.Proto.RequestTimeout)
 		d.check("Proto.ConnectTimeout", cfg.Proto.ConnectTimeout)
 		return cfg.Proto, d.err()
 	}
 	if !reflect.ValueOf(cfg.Proto).IsZero() {
-		return proto.Config{}, bothSet("Config.Proto", "Config.Connection")
+		return proto.Config{}, bothSetError("Config.Proto", "Config.Connection")
 	}
 	out := proto.Config{
 		RequestTimeout:      d.positive("Connection.RequestTimeout", c.RequestTimeout),
@@ -175,7 +175,7 @@ func (cfg *GroupConfig) consumer() (proto.ConsumerConfig, error) {
 		return cfg.Consumer, d.err()
 	}
 	if cfg.Consumer != (proto.ConsumerConfig{}) {
-		return proto.ConsumerConfig{}, bothSet("GroupConfig.Consumer", "GroupConfig.Fetch")
+		return proto.ConsumerConfig{}, bothSetError("GroupConfig.Consumer", "GroupConfig.Fetch")
 	}
 	out, err := cfg.Fetch.protocol()
 	return out, errors.Join(d.err(), err)

@@ -170,8 +170,8 @@ func (g *Group) Committed(ctx context.Context, of ...TopicPartition) ([]CommitOf
 	return g.c.committed(ctx, g.cfg.ID, of, true)
 }
 
-// namedTopics is the highest version of OffsetCommit and OffsetFetch that identifies topics by name.
-const namedTopics = 9
+// maxVersionWithTopicNames is the highest version of OffsetCommit and OffsetFetch that identifies topics by name.
+const maxVersionWithTopicNames = 9
 
 // unstableOffsets is the error for an offset that an open transaction is about to change.
 const unstableOffsets = errcode.UnstableOffsetCommit
@@ -184,7 +184,7 @@ func (c *Client) committed(ctx context.Context, group string, of []TopicPartitio
 		want = append(want, proto.TopicPartition(tp))
 	}
 	resp, broker, err := c.askCoordinator(ctx, group, Operation{Request: proto.CommittedRequest(group, want, stable),
-		MaxVersion: namedTopics,
+		MaxVersion: maxVersionWithTopicNames,
 		Refused: func(r kmsg.Response) errcode.Code {
 			list, code := proto.Committed(r.(*kmsg.OffsetFetchResponse))
 			for i := range list {

@@ -107,7 +107,7 @@ func (g *Group) transact(ctx context.Context, p *Producer, records []Consumed, d
 		return err
 	}
 	err = t.Commit(ctx)
-	// The commit continues, and the next consumer waits for it.
+	// The commit continues in the background, and the next consumer of the partitions waits for it.
 	if err != nil && !errors.Is(err, ErrAborted) && ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -45,8 +45,8 @@ type Delivery struct {
 	lock  *proto.ShareDelivery
 }
 
-// Share is a member of a share group, which reads topics as a work queue. Delivery is at least once
-// and unordered. All methods are safe for concurrent use; calls of Poll and Process take turns.
+// Share is a member of a share group, which reads topics as a work queue. Delivery is at least once and unordered. All
+// methods are safe for concurrent use, but only one call of Poll or Process runs at a time.
 type Share struct {
 	c       *Client
 	cfg     ShareConfig

@@ -50,13 +50,13 @@ func (q *Share) Process(ctx context.Context, workers int, handle func(context.Co
 
 // workerPool is the state of one call of Process.
 type workerPool struct {
-	q        *Share
-	size     int
-	handle   func(context.Context, *Delivery) error
-	running  map[*Delivery]context.CancelCauseFunc
-	results  chan handlerResult
-	stopped  error // why no further handler starts
-	survived error // not yet passed to OnError
+	q           *Share
+	size        int
+	handle      func(context.Context, *Delivery) error
+	running     map[*Delivery]context.CancelCauseFunc
+	results     chan handlerResult
+	stopped     error // the reason why no further handler starts
+	nonFatalErr error // a non-fatal error that is not yet passed to OnError
 }
 
 type handlerResult struct {
@@ -69,10 +69,10 @@ func (p *workerPool) run(ctx context.Context) {
 	for {
 		p.stopped = cmp.Or(p.stopped, ctx.Err())
 		changed := p.q.watch(func(m *proto.Client, now int64) { p.step(ctx, m, now) })
-		if p.survived != nil && p.q.cfg.OnError != nil {
-			p.q.cfg.OnError(p.survived)
+		if p.nonFatalErr != nil && p.q.cfg.OnError != nil {
+			p.q.cfg.OnError(p.nonFatalErr)
 		}
-		if p.survived = nil; p.stopped != nil && len(p.running) == 0 {
+		if p.nonFatalErr = nil; p.stopped != nil && len(p.running) == 0 {
 			return
 		}
 		select {
@@ -99,11 +99,11 @@ func (p *workerPool) step(ctx context.Context, m *proto.Client, now int64) {
 			cancel(ErrLockLost)
 		}
 	}
-	p.survived = p.q.machine.AckFailures()
+	p.nonFatalErr = p.q.machine.AckFailures()
 	for p.stopped == nil {
 		deliveries, err := p.q.take(now, p.size-len(p.running))
 		if Code(err) == errcode.CorruptMessage {
-			p.survived = errors.Join(p.survived, err)
+			p.nonFatalErr = errors.Join(p.nonFatalErr, err)
 			continue
 		}
 		p.stopped = err

@@ -147,11 +147,11 @@ func Add(c *Cluster, brokers ...int32) Plan {
 }
 
 func (s *state) balanceAll() {
-	s.level(inBytes, s.shiftBytes)
-	s.level(inRate, s.shiftRate)
-	s.level(inReplicas, s.shiftReplica)
+	s.balanceMeasure(inBytes, s.shiftBytes)
+	s.balanceMeasure(inRate, s.shiftRate)
+	s.balanceMeasure(inReplicas, s.shiftReplica)
 	for i := range s.nodes {
 		s.nodes[i].receives = s.nodes[i].available // a leader change needs no disk space
 	}
-	s.level(inLeaders, s.shiftLeader)
+	s.balanceMeasure(inLeaders, s.shiftLeader)
 }

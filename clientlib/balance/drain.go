@@ -99,7 +99,7 @@ func (s *state) balanceMovedLeaders() {
 			s.nodes[at].movable = append(s.nodes[at].movable, s.candidateOf(int32(part)))
 		}
 	}
-	s.level(inLeaders, s.shiftLeader)
+	s.balanceMeasure(inLeaders, s.shiftLeader)
 }
 
 // relieveFullDisks moves replicas off brokers whose disks are over the limit. It picks the smallest replica that frees
@@ -107,12 +107,12 @@ func (s *state) balanceMovedLeaders() {
 func (s *state) relieveFullDisks() {
 	for i := range s.nodes {
 		n := &s.nodes[i]
-		if !n.up || n.over <= 0 {
+		if !n.up || n.excessBytes <= 0 {
 			continue
 		}
 		n.receives = false
 		list := slices.Clone(n.movable[firstLarger(n.movable, minBytes-1):])
-		for over := n.over; over > 0 && len(list) > 0; {
+		for over := n.excessBytes; over > 0 && len(list) > 0; {
 			at := min(firstLarger(list, over-1), len(list)-1)
 			if to, why := s.leastLoaded(list[at].part, int32(i), false); why == 0 {
 				s.move(list[at].part, int32(i), to)

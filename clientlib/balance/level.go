@@ -18,7 +18,7 @@ func tolerance(m measure, mean int64) int64 {
 	return [measures]int64{max(mean/100, minBytes), max(mean/20, minRate), mean / 20, mean / 100}[m]
 }
 
-// band is the range of broker loads in a measure that has been balanced. Later steps stay within it.
+// band is the range of broker loads for a measure that is already balanced. Later steps keep all brokers within it.
 type band struct{ low, mean, high int64 }
 
 // bandOf returns the minimum, mean and maximum load of the available brokers.
@@ -45,15 +45,16 @@ func (s *state) staysInBand(m measure, from, to int32, amount int64) bool {
 		s.nodes[from].load[m]-amount >= s.bands[m].low && s.nodes[to].load[m]+amount <= s.bands[m].high
 }
 
-// shift moves load from one broker to another whose load is lower by gap, and reports whether it succeeded. want is the
-// ideal amount to move.
-type shift func(from, to int32, gap, want int64) bool
+// shiftFunc moves load from one broker to another whose load is lower by gap, and reports whether it succeeded. want is
+// the ideal amount to move.
+type shiftFunc func(from, to int32, gap, want int64) bool
 
-// maxPasses limits how often level retries pairs of brokers between which no move was possible.
+// maxPasses limits how often balanceMeasure retries pairs of brokers between which no move was possible.
 const maxPasses = 8
 
-// level balances one measure. It reverts all its steps if together they gain less than the tolerance.
-func (s *state) level(m measure, by shift) {
+// balanceMeasure balances one measure across the brokers. It reverts all its steps if together they gain less than the
+// tolerance.
+func (s *state) balanceMeasure(m measure, by shiftFunc) {
 	before := s.bandOf(m)
 	allowed := tolerance(m, before.mean)
 	s.steps = nil
@@ -74,7 +75,7 @@ func (s *state) level(m measure, by shift) {
 
 // pass shifts load from the most loaded to the least loaded brokers until no pair can be improved. It reports whether
 // anything moved.
-func (s *state) pass(m measure, mean int64, by shift) (moved bool) {
+func (s *state) pass(m measure, mean int64, by shiftFunc) (moved bool) {
 	var order []int32
 	for i := range s.nodes {
 		if s.nodes[i].up {
@@ -151,19 +152,20 @@ func (s *state) shiftBytes(from, to int32, gap, want int64) bool {
 // hotCandidates is the number of a broker's hottest replicas that shiftRate tries to move.
 const hotCandidates = 8
 
-// heat returns the write rate that moving the replica shifts per byte copied.
-func (h candidate) heat() int64 { return h.rate << 16 / (h.bytes>>10 + minBytes>>10) }
+// ratePerByte returns the write rate that moving the replica shifts per byte copied.
+func (h candidate) ratePerByte() int64 { return h.rate << 16 / (h.bytes>>10 + minBytes>>10) }
 
 // shiftRate moves the replica with the highest write rate for its size. If that would unbalance the brokers' sizes, it
 // moves a colder replica of similar size in the other direction.
 func (s *state) shiftRate(from, to int32, gap, _ int64) bool {
 	var hottest []candidate
 	for _, h := range s.nodes[from].movable {
-		if h.rate == 0 || len(hottest) == hotCandidates && h.heat() <= hottest[hotCandidates-1].heat() ||
+		if h.rate == 0 || len(hottest) == hotCandidates && h.ratePerByte() <= hottest[hotCandidates-1].ratePerByte() ||
 			h.rate > gap/5*4 || s.obstacle(h.part, from, to) != 0 {
 			continue
 		}
-		i, _ := slices.BinarySearchFunc(hottest, h, func(a, b candidate) int { return cmp.Compare(b.heat(), a.heat()) })
+		i, _ := slices.BinarySearchFunc(hottest, h,
+			func(a, b candidate) int { return cmp.Compare(b.ratePerByte(), a.ratePerByte()) })
 		hottest = slices.Insert(hottest, i, h)
 		hottest = hottest[:min(len(hottest), hotCandidates)]
 	}
@@ -172,7 +174,7 @@ func (s *state) shiftRate(from, to int32, gap, _ int64) bool {
 			s.move(h.part, from, to)
 			return true
 		}
-		if cold, ok := s.counterweight(h, from, to); ok {
+		if cold, ok := s.findSwapPartner(h, from, to); ok {
 			s.move(h.part, from, to)
 			s.move(cold.part, to, from)
 			return true
@@ -181,8 +183,9 @@ func (s *state) shiftRate(from, to int32, gap, _ int64) bool {
 	return false
 }
 
-// counterweight returns the smallest replica on to that offsets the size of hot and has at most half its rate.
-func (s *state) counterweight(hot candidate, from, to int32) (candidate, bool) {
+// findSwapPartner returns the smallest replica on the broker to that compensates for the size of the replica hot, and
+// has at most half its write rate.
+func (s *state) findSwapPartner(hot candidate, from, to int32) (candidate, bool) {
 	list, b := s.nodes[to].movable, s.bands[inBytes]
 	spare := max(0, min(s.nodes[from].load[inBytes]-b.low, b.high-s.nodes[to].load[inBytes]))
 	for _, h := range list[firstLarger(list, hot.bytes-spare-1):] {

@@ -33,17 +33,17 @@ type node struct {
 	load      [measures]int64
 	// headroom is the number of bytes that the broker can still receive. Replicas that leave do not add to it, because
 	// all moves run concurrently.
-	headroom int64
-	largest  int64       // the largest headroom of one directory, which limits the size of a replica
-	over     int64       // bytes by which its disks together exceed fullPercent
-	movable  []candidate // replicas that may move, smallest first
+	headroom       int64
+	maxDirHeadroom int64       // the largest headroom of one directory, which limits the size of a replica
+	excessBytes    int64       // bytes by which its disks together exceed fullPercent
+	movable        []candidate // replicas that may move, smallest first
 }
 
 // candidate is a movable replica, with the fields that the searches use.
 type candidate struct {
 	bytes, rate int64
 	part        int32
-	shuffle     uint32 // breaks ties in size, so that no topic moves as a whole
+	shuffle     uint32 // breaks ties in size, so that a topic's partitions do not all move together
 }
 
 func (h candidate) compare(other candidate) int {
@@ -113,15 +113,16 @@ func nodeOf(b *Broker) node {
 	n := node{id: b.ID, rack: b.Rack, up: !b.Fenced}
 	usable := len(b.Dirs) == 0
 	if usable {
-		n.headroom, n.largest = unbounded, unbounded
+		n.headroom, n.maxDirHeadroom = unbounded, unbounded
 	}
 	for i := range b.Dirs {
 		d := &b.Dirs[i]
 		if !d.Offline {
-			n.over -= d.headroom()
+			n.excessBytes -= d.headroom()
 		}
 		if !d.Offline && !d.Cordoned {
-			usable, n.headroom, n.largest = true, n.headroom+max(d.headroom(), 0), max(n.largest, d.headroom())
+			usable, n.headroom, n.maxDirHeadroom = true, n.headroom+max(d.headroom(), 0),
+				max(n.maxDirHeadroom, d.headroom())
 		}
 	}
 	n.available = n.up && usable && !b.Cordoned
@@ -186,7 +187,7 @@ func (s *state) obstacle(part, from, to int32) Cause {
 func (s *state) fits(part, to int32) bool {
 	n := &s.nodes[to]
 	return slices.Contains(s.initial[part], to) ||
-		n.headroom > 0 && s.Partitions[part].Bytes <= min(n.headroom, n.largest)
+		n.headroom > 0 && s.Partitions[part].Bytes <= min(n.headroom, n.maxDirHeadroom)
 }
 
 // step is a change to one partition: to replaces from. If to already has a replica, they swap positions.

@@ -46,7 +46,7 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 
 // selected returns one partial ACL for each resource that the flags select, with the requested pattern type.
 func (r *resources) selected(cmd *cobra.Command) (out []clientlib.ACL, err error) {
-	if err := filled(cmd, "operation", "resource-pattern-type", "user", "allow", "deny", "host"); err != nil {
+	if err := rejectEmptyFlags(cmd, "operation", "resource-pattern-type", "user", "allow", "deny", "host"); err != nil {
 		return nil, err
 	}
 	pattern, err := kmsg.ParseACLResourcePatternType(r.pattern)

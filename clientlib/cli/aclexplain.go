@@ -31,7 +31,7 @@ func aclExplain() *cobra.Command {
 			err = checkHost("host", host)
 		}
 		if err == nil {
-			err = filled(s.cmd, "host", "member-of")
+			err = rejectEmptyFlags(s.cmd, "host", "member-of")
 		}
 		if err == nil {
 			request.Groups, err = groupNames(groups)

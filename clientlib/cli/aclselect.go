@@ -11,7 +11,7 @@ import (
 	"odradek/core/access"
 )
 
-// tokenOperations are the operations of the resources that control delegation tokens.
+// tokenOperations lists the operations of the resource types that control delegation tokens.
 var tokenOperations = map[kmsg.ACLResourceType][]kmsg.ACLOperation{
 	kmsg.ACLResourceTypeDelegationToken: {kmsg.ACLOperationDescribe},
 	kmsg.ACLResourceTypeUser:            {kmsg.ACLOperationCreateTokens, kmsg.ACLOperationDescribeTokens},
@@ -37,7 +37,7 @@ func (r *tokenResources) addTokenFlags(cmd *cobra.Command) {
 
 func (r *tokenResources) appendTokenResources(cmd *cobra.Command, list []clientlib.ACL,
 	pattern kmsg.ACLResourcePatternType) ([]clientlib.ACL, error) {
-	if err := filled(cmd, "delegation-token", "user-principal"); err != nil {
+	if err := rejectEmptyFlags(cmd, "delegation-token", "user-principal"); err != nil {
 		return nil, err
 	}
 	for _, id := range r.tokens {
@@ -71,9 +71,9 @@ func (e *entryFilter) addFilterFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&e.permission, "permission", "", "select only the ACLs of this type: allow or deny")
 }
 
-// narrow returns the filters for each selected host and the selected permission.
+// narrow returns a copy of the filters for each selected host, restricted to the selected permission.
 func (e *entryFilter) narrow(cmd *cobra.Command, filters []clientlib.ACLFilter) (out []clientlib.ACLFilter, _ error) {
-	if err := filled(cmd, "host", "permission"); err != nil {
+	if err := rejectEmptyFlags(cmd, "host", "permission"); err != nil {
 		return nil, err
 	}
 	permission, known := map[string]kmsg.ACLPermissionType{"": kmsg.ACLPermissionTypeAny,

@@ -47,7 +47,8 @@ func (s *session) warnIneffectiveACLs(ctx context.Context, acls []clientlib.ACL)
 	}
 }
 
-// groupWarning returns why an ACL's principal may not match the intended group, or "". The checker may be nil.
+// groupWarning returns the reason why an ACL's principal may not match the intended group, or "" if there is none. The
+// checker may be nil.
 func groupWarning(kind, name string, checker *aclcheck.Checker) string {
 	who := kind + ":" + name
 	switch invalid := access.CheckGroupName(name); {

@@ -26,8 +26,8 @@ func (f *alterFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "confirm a change that can delete records without a prompt")
 }
 
-// alterConfigs applies changes after it has warned about those that can delete records. It asks only if the user can
-// see the question and reply, so that scripts continue.
+// alterConfigs warns about changes that can delete records, and then applies the changes. It asks for confirmation only
+// if the user can see the question and reply, so that scripts are not blocked.
 func (s *session) alterConfigs(ctx context.Context, of clientlib.Resource, f alterFlags,
 	changes []clientlib.ConfigChange) error {
 	admin := s.admin()
@@ -43,14 +43,14 @@ func (s *session) alterConfigs(ctx context.Context, of clientlib.Resource, f alt
 		screen, question = s.cmd.OutOrStdout(), strings.Join(append(warnings, question), "\n")
 	}
 	stdin := s.cmd.InOrStdin()
-	if len(warnings) > 0 && !f.dryRun && !f.yes && isKeyboard(stdin) && terminal(screen) &&
+	if len(warnings) > 0 && !f.dryRun && !f.yes && isInteractive(stdin) && terminal(screen) &&
 		!confirmed(ctx, stdin, screen, question) {
 		return errors.New("the change was not confirmed, and nothing was changed")
 	}
 	return admin.AlterConfigs(ctx, of, f.dryRun, changes...)
 }
 
-func isKeyboard(stdin io.Reader) bool {
+func isInteractive(stdin io.Reader) bool {
 	file, isFile := stdin.(io.Writer)
 	return isFile && terminal(file)
 }

@@ -59,7 +59,7 @@ func applyCommand() *cobra.Command {
 
 // options validates the flags.
 func (f *applyFlags) options(cmd *cobra.Command) (options plan.Options, err error) {
-	if err := filled(cmd, "filename", "scope", "secrets", "rotate-password"); err != nil {
+	if err := rejectEmptyFlags(cmd, "filename", "scope", "secrets", "rotate-password"); err != nil {
 		return options, err
 	}
 	switch {
@@ -143,7 +143,7 @@ func (s *session) apply(ctx context.Context, f *applyFlags) error {
 	return err
 }
 
-// interruptible runs a read that can block, such as one of a terminal or a pipe, until ctx ends.
+// interruptible runs a read that can block, such as a read from a terminal or a pipe. It returns early if ctx ends.
 func interruptible[T any](ctx context.Context, read func() (T, error)) (value T, err error) {
 	type result struct {
 		value T

@@ -116,7 +116,7 @@ func (s *session) planFromFile(ctx context.Context, path string) (*moves.Survey,
 	c, err := survey.Given(file)
 	if err != nil {
 		err = errors.Join(s.mover().CheckVisibility(ctx, survey), err) // a hidden topic looks like a missing one
-		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
+		return nil, nil, rewordedError{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
 	return survey, c, nil
 }

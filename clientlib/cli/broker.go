@@ -56,8 +56,8 @@ func (s *session) surveyBrokers(ctx context.Context, given []string, dir string)
 	return survey, brokers, err
 }
 
-// resolveDir returns a running broker, and the path of its log directory typed as the broker spells it. The path is
-// empty if typed is empty.
+// resolveDir returns a running broker, and the broker's own spelling of the log directory path that the user typed. The
+// path is empty if typed is empty.
 func resolveDir(survey *moves.Survey, broker int32, typed string) (*moves.Broker, string, error) {
 	b, err := survey.Serving(broker)
 	if err != nil || typed == "" {

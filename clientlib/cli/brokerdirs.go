@@ -27,7 +27,7 @@ type storedJSON struct {
 	Partition int32  `json:"partition"`
 	Bytes     int64  `json:"bytes"`
 	Future    bool   `json:"future"`       // the replica is being copied to this directory
-	Reserve   int64  `json:"reserveBytes"` // the most that may be preallocated beyond its size
+	Reserve   int64  `json:"reserveBytes"` // the maximum space that may be preallocated beyond its size
 }
 
 func dirsOf(d *clientlib.LogDir) dirJSON {

@@ -61,7 +61,7 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 	flags.StringVar(&f.profile, "profile", "", "connection profile to use (see odradek profile add)")
 	_ = cmd.RegisterFlagCompletionFunc("profile", completeProfiles)
 	f.output.flag(cmd)
-	asKafka(cmd)
+	acceptKafkaFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if slices.Contains(f.settings, "help") {
 			return printKeys(cmd.OutOrStdout())
@@ -82,7 +82,7 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 			if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(cause, context.Canceled) {
 				return cause
 			}
-			return s.withGrants(abridged(err))
+			return s.withGrants(truncateError(err))
 		})
 	}
 	return cmd

@@ -14,7 +14,7 @@ import (
 
 func configCommand() *cobra.Command {
 	return also(group("config", "Describe and change the configuration of topics, brokers and groups",
-		configDescribe(), configAlter(), adopt(admincmd.Subscriptions())), "configs")
+		configDescribe(), configAlter(), wrapSubcommand(admincmd.Subscriptions())), "configs")
 }
 
 type configJSON struct {

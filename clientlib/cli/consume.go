@@ -164,9 +164,9 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if err != nil {
 		return err
 	}
-	r := &consumption{s: s, consumer: k, print: print, decode: f.decode, watch: s.watcher(), left: f.count,
-		counted: f.count > 0,
-		out:     bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
+	r := &consumption{s: s, consumer: k, print: print, decode: f.decode, watch: s.watcher(), remaining: f.count,
+		hasLimit: f.count > 0,
+		out:      bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
 	why := &stallReporter{s: s, explain: (*health.Report).Unread}
 	if !f.follow && (!atEnd || f.exit) {
 		over := why.reportLater(ctx, parts)

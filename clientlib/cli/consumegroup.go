@@ -37,7 +37,7 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	cfg.ID, cfg.Topics, cfg.Fetch = f.group, topics, s.config.consumer
 	if cfg.Protocol == clientlib.Classic {
 		cfg.Assignors = []proto.Assignor{proto.AssignRange, proto.AssignCooperativeSticky, proto.AssignRoundRobin,
-			proto.AssignSticky} // to match whichever the other members use
+			proto.AssignSticky} // offer all assignors, to match those of the other members
 	}
 	switch {
 	case isStart(f.from):
@@ -61,7 +61,7 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	}
 	r := &groupConsumption{follow: f.follow, lastProgress: time.Now(),
 		consumption: consumption{s: s, print: print, watch: s.watcher(),
-			decode: f.decode, left: f.count, counted: f.count > 0,
+			decode: f.decode, remaining: f.count, hasLimit: f.count > 0,
 			out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}}
 	if !f.follow {
 		if r.ends, err = s.ends(ctx, parts); err != nil {
@@ -118,10 +118,10 @@ func (r *groupConsumption) run(ctx context.Context) error {
 func (r *groupConsumption) showAll(f *clientlib.Fetched) (done bool, err error) {
 	ends := r.ends
 	r.ends = nil // print everything fetched, even beyond the initial end offset
-	before := r.left
+	before := r.remaining
 	done, err = r.show(f)
 	r.ends = ends
-	if n := int(before - r.left); done && err == nil && n > 0 {
+	if n := int(before - r.remaining); done && err == nil && n > 0 {
 		r.g.Seek(f.Topic, f.Partition, proto.At(record.Offset(f.Records[n-1].Offset+1)))
 	}
 	return done, err

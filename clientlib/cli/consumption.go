@@ -14,21 +14,21 @@ import (
 
 // consumption is the state of a running consume command.
 type consumption struct {
-	s        *session
-	consumer *clientlib.Consumer
-	decode   func(*clientlib.Consumed) // may be nil
-	print    func(dst []byte, p *clientlib.Fetched, r *clientlib.Consumed) []byte
-	out      *bufio.Writer
-	flushed  time.Time
-	parts    int                                // the number of assigned partitions
-	ends     map[clientlib.TopicPartition]int64 // end offsets of unfinished partitions; nil with --follow
-	left     int64
-	counted  bool
-	scratch  []byte
-	endsErr  error   // the error for skipped partitions whose end offset is unknown
-	failed   []error // errors of partitions that were abandoned
-	watch    *watcher
-	atEnd    bool // the end-of-log notice has been printed
+	s         *session
+	consumer  *clientlib.Consumer
+	decode    func(*clientlib.Consumed) // may be nil
+	print     func(dst []byte, p *clientlib.Fetched, r *clientlib.Consumed) []byte
+	out       *bufio.Writer
+	flushed   time.Time
+	parts     int                                // the number of assigned partitions
+	ends      map[clientlib.TopicPartition]int64 // end offsets of unfinished partitions; nil with --follow
+	remaining int64
+	hasLimit  bool
+	scratch   []byte
+	endsErr   error   // the error for skipped partitions whose end offset is unknown
+	failed    []error // errors of partitions that were abandoned
+	watch     *watcher
+	atEnd     bool // the end-of-log notice has been printed
 	// followed lists the assigned partitions.
 	followed []clientlib.TopicPartition
 	// newPartitions delivers partitions created while the command runs. It is nil if those are not consumed.
@@ -103,7 +103,7 @@ func (r *consumption) show(f *clientlib.Fetched) (done bool, err error) {
 		if _, err := r.out.Write(r.scratch); err != nil {
 			return true, err
 		}
-		if r.left--; r.counted && r.left == 0 {
+		if r.remaining--; r.hasLimit && r.remaining == 0 {
 			return true, nil
 		}
 	}

@@ -152,7 +152,7 @@ func (s *session) printDescribed(list []describedJSON) error {
 		for _, p := range d.Partitions {
 			replicas := ids(p.Replicas)
 			if person {
-				replicas = starred(p.Replicas, p.Kafka)
+				replicas = formatWithAsterisks(p.Replicas, p.Kafka)
 			}
 			line := []string{strconv.Itoa(int(p.Partition)), strconv.Itoa(int(p.Leader)), strconv.Itoa(int(p.LeaderEpoch)), replicas, ids(p.ISR), known(p.LogStart), known(p.HighWatermark),
 				ids(p.ELR), ids(p.Offline), p.State}

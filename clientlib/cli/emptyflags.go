@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// filled rejects flags that were given an empty value, which happens when a script uses an unset variable. Treating
-// such a flag as absent could make the command apply to everything.
-func filled(cmd *cobra.Command, names ...string) error {
+// rejectEmptyFlags rejects flags that were given an empty value, which happens when a script uses an unset variable.
+// Treating such a flag as absent could make the command apply to everything.
+func rejectEmptyFlags(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
 		f := cmd.Flags().Lookup(name)
 		if f == nil || !f.Changed {
@@ -42,5 +42,5 @@ func rejectEmptyArgs(cmd *cobra.Command, given []string) error {
 			return usagef("argument %d of %s is empty: check for an unset shell variable", i+1, cmd.CommandPath())
 		}
 	}
-	return filled(cmd, selectorFlags...)
+	return rejectEmptyFlags(cmd, selectorFlags...)
 }

@@ -9,14 +9,14 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// worded replaces the text of an error with a message for the user. It wraps the original error.
-type worded struct {
+// rewordedError replaces the text of an error with a message for the user. It wraps the original error.
+type rewordedError struct {
 	error
 	text string
 }
 
-func (w worded) Error() string { return w.text }
-func (w worded) Unwrap() error { return w.error }
+func (w rewordedError) Error() string { return w.text }
+func (w rewordedError) Unwrap() error { return w.error }
 
 // authErrorPattern extracts the address and, if present, the mechanism from an authentication error.
 var authErrorPattern = regexp.MustCompile(`(?:mechanism (\S+) )?from (\S+)$`)
@@ -26,15 +26,16 @@ func explainError(err error) error {
 	text := err.Error()
 	switch {
 	case errors.Is(err, proto.ErrLogin) && strings.Contains(text, "Authentication failed") &&
-		!strings.Contains(text, "GSSAPI") && !strings.Contains(text, "invalid_token"): // these name their cause
+		// These errors already name their cause.
+		!strings.Contains(text, "GSSAPI") && !strings.Contains(text, "invalid_token"):
 		where := ""
 		if m := authErrorPattern.FindStringSubmatch(text); m != nil {
 			where = " (" + strings.TrimPrefix(m[1]+" at "+m[2], " at ") + ")"
 		}
-		return worded{err, "authentication failed: incorrect user name or password" + where +
+		return rewordedError{err, "authentication failed: incorrect user name or password" + where +
 			"; check sasl.username, and sasl.password or --password-file"}
 	case errors.Is(err, proto.ErrUnreachable) && strings.Contains(text, "closed the connection immediately"):
-		return worded{err, text + "; you can set it in a file with --config client.properties"}
+		return rewordedError{err, text + "; you can set it in a file with --config client.properties"}
 	}
 	return err
 }
@@ -42,8 +43,8 @@ func explainError(err error) error {
 // errorLinesMax limits the lines of an error, which can have one for each partition or group.
 const errorLinesMax = 20
 
-// abridged shortens the text of many joined errors.
-func abridged(err error) error {
+// truncateError shortens the text of an error that has more than errorLinesMax lines.
+func truncateError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -51,6 +52,6 @@ func abridged(err error) error {
 	if len(lines) <= errorLinesMax {
 		return err
 	}
-	return worded{err, fmt.Sprintf("%s\nand %s", strings.Join(lines[:errorLinesMax], "\n"),
+	return rewordedError{err, fmt.Sprintf("%s\nand %s", strings.Join(lines[:errorLinesMax], "\n"),
 		count(int64(len(lines)-errorLinesMax), "more error"))}
 }

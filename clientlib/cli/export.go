@@ -53,7 +53,7 @@ func (s *session) export(ctx context.Context, scope plan.Scope) error {
 	if len(text) > manifest.MaxFileBytes {
 		report.warn("the output is larger than the file size limit of odradek apply; export it in parts with --scope")
 	} else if _, err := manifest.Parse("output", string(text)); err != nil {
-		report.warn("odradek apply cannot read this output until you edit it: " + abridged(err).Error())
+		report.warn("odradek apply cannot read this output until you edit it: " + truncateError(err).Error())
 	}
 	if len(state.Users) > 0 {
 		report.warn("passwords cannot be exported; to create the users in another cluster, see --secrets in " +

@@ -16,7 +16,7 @@ import (
 )
 
 type featuresJSON struct {
-	Epoch    int64         `json:"epoch"` // of the finalized levels
+	Epoch    int64         `json:"epoch"` // the epoch of the finalized levels
 	Features []featureJSON `json:"features"`
 }
 
@@ -45,7 +45,7 @@ func clusterFeatures() *cobra.Command {
 		var lines [][]string
 		for _, f := range features.List {
 			view.Features = append(view.Features, featureJSON(f))
-			lines = append(lines, []string{f.Name, level(f.Level), fmt.Sprintf("%d-%d", f.Min, f.Max),
+			lines = append(lines, []string{f.Name, formatLevel(f.Level), fmt.Sprintf("%d-%d", f.Min, f.Max),
 				strconv.FormatInt(features.Epoch, 10)})
 		}
 		return s.show(view, []string{"FEATURE", "LEVEL", "SUPPORTED", "EPOCH"}, lines, nil)
@@ -54,7 +54,7 @@ func clusterFeatures() *cobra.Command {
 	return cmd
 }
 
-func level(n int16) string { return strconv.Itoa(int(n)) }
+func formatLevel(n int16) string { return strconv.Itoa(int(n)) }
 
 // Raised describes the upgrade of one feature level.
 type Raised struct {
@@ -67,7 +67,7 @@ var raisedHeadings = []string{"FEATURE", "FROM", "TO"}
 
 func raisedLines(list []Raised) (lines [][]string) {
 	for _, r := range list {
-		lines = append(lines, []string{r.Name, level(r.From), level(r.To)})
+		lines = append(lines, []string{r.Name, formatLevel(r.From), formatLevel(r.To)})
 	}
 	return lines
 }
@@ -75,7 +75,7 @@ func raisedLines(list []Raised) (lines [][]string) {
 func featuresUpgrade(by Rehearser) *cobra.Command {
 	var wanted []string
 	var dry bool
-	rehearsal := rehearsalFlags{by: by}
+	rehearsal := rehearsalFlags{rehearser: by}
 	cmd := onCluster(&cobra.Command{
 		Use: "upgrade [NAME=LEVEL...]", Short: "Upgrade feature levels",
 		Long: "Upgrade the named features atomically and print their old and new levels. Without arguments, upgrade " +
@@ -99,7 +99,7 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 		if err := rehearsal.check(s.cmd, dry); err != nil {
 			return err
 		}
-		if rehearsal.on {
+		if rehearsal.enabled {
 			return rehearsal.run(ctx, s, levels)
 		}
 		features, err := s.admin().Features(ctx)

@@ -18,7 +18,7 @@ import (
 func groupCommand() *cobra.Command {
 	return also(group("group", "Manage consumer, share and streams groups and their offsets",
 		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets(), groupRedrive(),
-		adopt(admincmd.Topology()), adopt(admincmd.DeleteInternalTopics())), "groups")
+		wrapSubcommand(admincmd.Topology()), wrapSubcommand(admincmd.DeleteInternalTopics())), "groups")
 }
 
 // groupsFlag adds a hidden --group flag as an alternative to positional group arguments.
@@ -118,7 +118,7 @@ func groupList() *cobra.Command {
 			s.say("%s", noGroups(len(all)))
 		}
 		if len(all) == 0 && err == nil {
-			s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
+			s.noteHiddenResources(ctx, kmsg.ACLResourceTypeGroup)
 		}
 		return s.show(list, headings, lines, err)
 	})

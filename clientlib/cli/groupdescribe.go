@@ -100,7 +100,7 @@ func groupDescribe() *cobra.Command {
 		if s.json() || !members && !state {
 			err = errors.Join(err, s.addOffsets(ctx, groups, list), s.printGroupSummaries(ctx, list))
 			if err == nil && len(list) == 1 && len(list[0].Offsets) == 0 {
-				s.noteHidden(ctx, kmsg.ACLResourceTypeTopic)
+				s.noteHiddenResources(ctx, kmsg.ACLResourceTypeTopic)
 			}
 		}
 		for i := range groups {
@@ -122,7 +122,7 @@ func groupDescribe() *cobra.Command {
 			return s.showMembers(list, verbose, err)
 		case state:
 			return s.showStates(list, err)
-		case !all && !slices.ContainsFunc(list, func(g describedGroupJSON) bool { return !g.shares() }):
+		case !all && !slices.ContainsFunc(list, func(g describedGroupJSON) bool { return !g.isShareGroup() }):
 			return s.showShareOffsets(list, err)
 		}
 		return s.showOffsets(list, err)
@@ -143,7 +143,7 @@ func (s *session) groupsToDescribe(ctx context.Context, given []string, all bool
 	}
 	groups, err := s.admin().Groups(ctx)
 	if err == nil && len(groups) == 0 {
-		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
+		s.noteHiddenResources(ctx, kmsg.ACLResourceTypeGroup)
 	}
 	types := []string{"", "classic", "consumer", clientlib.ShareGroupType, clientlib.StreamsGroupType}
 	for _, g := range groups {
@@ -174,7 +174,7 @@ func (s *session) showOffsets(list []describedGroupJSON, err error) error {
 	for _, g := range list {
 		for _, o := range g.Offsets {
 			lines = append(lines, []string{g.Group, o.Topic, fmt.Sprint(o.Partition), known(o.Offset), known(o.End),
-				known(o.Lag), o.age(), dash(o.Member), dash(o.Host), dash(o.ClientID)})
+				known(o.Lag), o.age(), dashIfEmpty(o.Member), dashIfEmpty(o.Host), dashIfEmpty(o.ClientID)})
 		}
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",
@@ -182,7 +182,7 @@ func (s *session) showOffsets(list []describedGroupJSON, err error) error {
 		"CONSUMER-ID", "HOST", "CLIENT-ID"}, lines, err)
 }
 
-func dash(text string) string {
+func dashIfEmpty(text string) string {
 	if text == "" {
 		return "-"
 	}
@@ -197,9 +197,10 @@ func (s *session) showMembers(list []describedGroupJSON, verbose bool, err error
 	var lines [][]string
 	for _, g := range list {
 		for _, m := range g.Members {
-			line := []string{g.Group, m.Member, dash(m.InstanceID), m.Host, m.ClientID, strconv.Itoa(len(m.Partitions))}
+			line := []string{g.Group, m.Member, dashIfEmpty(m.InstanceID), m.Host, m.ClientID,
+				strconv.Itoa(len(m.Partitions))}
 			if verbose {
-				line = append(line, dash(assignment(m.Partitions)))
+				line = append(line, dashIfEmpty(formatAssignment(m.Partitions)))
 			}
 			lines = append(lines, line)
 		}
@@ -207,8 +208,8 @@ func (s *session) showMembers(list []describedGroupJSON, verbose bool, err error
 	return s.show(list, headings, lines, err)
 }
 
-// assignment formats partitions as Kafka's tool does: orders(0,1), payments(2).
-func assignment(list []groupAssignedJSON) string {
+// formatAssignment formats partitions as Kafka's tool does: orders(0,1), payments(2).
+func formatAssignment(list []groupAssignedJSON) string {
 	var out []string
 	for i := 0; i < len(list); {
 		var numbers []string
@@ -224,7 +225,8 @@ func assignment(list []groupAssignedJSON) string {
 func (s *session) showStates(list []describedGroupJSON, err error) error {
 	var lines [][]string
 	for _, g := range list {
-		lines = append(lines, []string{g.Group, g.Coordinator, dash(g.Assignor), g.State, strconv.Itoa(len(g.Members))})
+		lines = append(lines,
+			[]string{g.Group, g.Coordinator, dashIfEmpty(g.Assignor), g.State, strconv.Itoa(len(g.Members))})
 	}
 	return s.show(list, []string{"GROUP", "COORDINATOR", "ASSIGNMENT-STRATEGY", "STATE", "#MEMBERS"}, lines, err)
 }

@@ -18,7 +18,7 @@ import (
 func (s *session) addOffsets(ctx context.Context, groups []clientlib.DescribedGroup, list []describedGroupJSON) error {
 	var ids, shares []string
 	for i := range groups {
-		if list[i].shares() {
+		if list[i].isShareGroup() {
 			shares = append(shares, groups[i].ID)
 		} else {
 			ids = append(ids, groups[i].ID)
@@ -41,7 +41,7 @@ func (s *session) addOffsets(ctx context.Context, groups []clientlib.DescribedGr
 		for j := range list[i].Offsets {
 			o := &list[i].Offsets[j]
 			if end, ok := ends[o.partition()]; ok {
-				if o.End = end; o.Offset >= 0 && !list[i].shares() {
+				if o.End = end; o.Offset >= 0 && !list[i].isShareGroup() {
 					o.Lag = max(end-o.Offset, 0)
 				}
 			}
@@ -97,8 +97,8 @@ func offsetRows(g *clientlib.DescribedGroup, committed []clientlib.CommitOffset)
 	return rows
 }
 
-// addAges sets the age of the oldest unconsumed record of each row, which it has to read. A monitoring
-// user often has no READ permission, and Kafka's tool needs none, so a denial is only a warning.
+// addAges reads the oldest unconsumed record of each row, and sets the row's age from its timestamp. A monitoring user
+// often has no READ permission, which Kafka's tool does not need, so an authorization error is only a warning.
 func (s *session) addAges(ctx context.Context, rows []*groupOffsetJSON) error {
 	var positions []clientlib.LogPosition
 	for _, o := range rows {

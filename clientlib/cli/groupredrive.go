@@ -23,7 +23,7 @@ func groupRedrive() *cobra.Command {
 		Args:    args(cobra.ArbitraryArgs, "a group name"),
 	}, func(ctx context.Context, s *session, given []string) (err error) {
 		r.Group, err = oneGroup(s.cmd, given)
-		if err = cmp.Or(err, filled(s.cmd, "to")); err != nil {
+		if err = cmp.Or(err, rejectEmptyFlags(s.cmd, "to")); err != nil {
 			return err
 		}
 		r.OnSkip = func(l *clientlib.Consumed, cause string) {

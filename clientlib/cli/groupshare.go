@@ -43,11 +43,11 @@ func (s *session) showShareOffsets(list []describedGroupJSON, err error) error {
 				acquired, delayed = fmt.Sprint(o.Share.Acquired), fmt.Sprint(o.Share.Delayed)
 			}
 			lines = append(lines, []string{g.Group, o.Topic, fmt.Sprint(o.Partition), known(o.Offset), known(o.Lag),
-				acquired, delayed, o.age(), dash(o.Member), dash(o.Host), dash(o.ClientID)})
+				acquired, delayed, o.age(), dashIfEmpty(o.Member), dashIfEmpty(o.Host), dashIfEmpty(o.ClientID)})
 		}
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "START-OFFSET", "LAG", "ACQUIRED", "DELAYED",
 		"OLDEST-SECONDS", "HELD-BY", "HOST", "CLIENT-ID"}, lines, err)
 }
 
-func (g *describedGroupJSON) shares() bool { return g.Type == clientlib.ShareGroupType }
+func (g *describedGroupJSON) isShareGroup() bool { return g.Type == clientlib.ShareGroupType }

@@ -38,7 +38,7 @@ func (s *session) printGroupSummary(d *describedGroupJSON, starts map[clientlib.
 		o := &d.Offsets[i]
 		start, hasStart := starts[o.partition()]
 		switch {
-		case o.End < 0, o.Offset < 0 && !hasStart, d.shares() && o.Lag < 0:
+		case o.End < 0, o.Offset < 0 && !hasStart, d.isShareGroup() && o.Lag < 0:
 			unknown++
 		case o.Offset < 0:
 			uncommitted++

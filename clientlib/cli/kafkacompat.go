@@ -32,8 +32,8 @@ var kafkaFlags = map[string]map[string]string{
 	"produce": {"compression-codec": "compression", "compression-type": "compression", "request-required-acks": "acks", "producer-property": "set", "command-property": "set"},
 }
 
-// asKafka makes a command accept Kafka's names for its flags.
-func asKafka(cmd *cobra.Command) {
+// acceptKafkaFlags makes a command accept Kafka's names for its flags.
+func acceptKafkaFlags(cmd *cobra.Command) {
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		for _, of := range []string{"", cmd.Name()} {
 			if ours, ok := kafkaFlags[of][name]; ok {
@@ -42,7 +42,7 @@ func asKafka(cmd *cobra.Command) {
 		}
 		return pflag.NormalizedName(name)
 	})
-	for _, file := range kafkaFiles {
+	for _, file := range kafkaFileFlags {
 		cmd.Flags().String(file, "", "client properties file, for compatibility with Kafka's tools")
 		_ = cmd.Flags().MarkHidden(file)
 	}
@@ -51,15 +51,15 @@ func asKafka(cmd *cobra.Command) {
 	}
 }
 
-// kafkaFiles lists the flags with which Kafka's tools read a client.properties file.
-var kafkaFiles = []string{"command-config", "producer.config", "consumer.config"}
+// kafkaFileFlags lists the flags with which Kafka's tools read a client.properties file.
+var kafkaFileFlags = []string{"command-config", "producer.config", "consumer.config"}
 
 // configsOfTopic marks a command whose --config flag accepts topic configs as well as file names.
 const configsOfTopic = "configs of topic"
 
 // clientFiles extracts the names of client configuration files from the flags.
 func clientFiles(cmd *cobra.Command) (files [][2]string) {
-	for _, flag := range kafkaFiles {
+	for _, flag := range kafkaFileFlags {
 		if path, err := cmd.Flags().GetString(flag); err == nil && path != "" {
 			files = append(files, [2]string{flag, path})
 		}
@@ -128,7 +128,7 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error)
 					_ = f.Value.Set(p.Value)
 					read.sources[p.Key] = source
 				}
-			} else if near := mistyped(p.Key); near != "" {
+			} else if near := misspelledSecurityKey(p.Key); near != "" {
 				return nil, usagef("%s: unknown security property %s: did you mean %s?", source,
 					config.Legible(p.Key), near)
 			} else {
@@ -142,9 +142,9 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error)
 // settingsMax limits the size of a client configuration file. One with certificates has a few kilobytes.
 const settingsMax = 4 << 20
 
-// mistyped returns the security property of which a key is probably a misspelling, or "". Ignoring such a key would
-// make the connection less secure than intended.
-func mistyped(key string) string {
+// misspelledSecurityKey returns the security property of which a key is probably a misspelling, or "". Ignoring such a
+// key would make the connection less secure than intended.
+func misspelledSecurityKey(key string) string {
 	if k, _ := config.Known(key); k != nil {
 		return ""
 	}
@@ -155,8 +155,8 @@ func mistyped(key string) string {
 	return config.Near(strings.ToLower(key), names)
 }
 
-// elsewhere gives the alternative for each unsupported flag of Kafka's tools.
-var elsewhere = map[string]string{
+// unsupportedFlagHints gives the alternative for each unsupported flag of Kafka's tools.
+var unsupportedFlagHints = map[string]string{
 	"to": "use --to-earliest, --to-latest, --to-offset N or --to-datetime TIME",
 	"timeout-ms": "consume exits at the end of the log by default; use --timeout 5s to limit " +
 		"each request",
@@ -189,7 +189,7 @@ var unknownFlag = regexp.MustCompile(`^unknown flag: --([\w.-]+)$`)
 
 // Explain adds the equivalent or intended flag to a flag error, if it is known.
 func Explain(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); !cmd.HasParent() && len(words) > 0 { // the word before the flag was no command
+	if words := cmd.Flags().Args(); !cmd.HasParent() && len(words) > 0 { // the word before the flag is not a command
 		return NoCommand(cmd, words[0])
 	}
 	m := unknownFlag.FindStringSubmatch(err.Error())
@@ -201,18 +201,18 @@ func Explain(cmd *cobra.Command, err error) error {
 			return fmt.Errorf("%w: use the command %s", err, sub.CommandPath())
 		}
 	}
-	if hint, ok := elsewhere[m[1]]; ok {
+	if hint, ok := unsupportedFlagHints[m[1]]; ok {
 		return fmt.Errorf("%w: %s", err, hint)
 	}
-	if near := nearFlag(cmd, m[1]); near != "" {
+	if near := suggestFlag(cmd, m[1]); near != "" {
 		return fmt.Errorf("%w: did you mean --%s?", err, near)
 	}
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }
 
-// nearFlag returns the flag of which a name is probably a misspelling, or "".
-func nearFlag(cmd *cobra.Command, typed string) string {
-	words := &cobra.Command{SuggestionsMinimumDistance: 2} // which it measures for commands
+// suggestFlag returns the flag of which a name is probably a misspelling, or "".
+func suggestFlag(cmd *cobra.Command, typed string) string {
+	words := &cobra.Command{SuggestionsMinimumDistance: 2} // Cobra suggests only commands, so wrap each flag
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
 			words.AddCommand(&cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})

@@ -20,7 +20,7 @@ func Mirror() *cobra.Command {
 		if c.Annotations[mirrorcmd.TakesTopicConfigs] != "" {
 			c.Annotations[configsOfTopic] = "yes"
 		}
-		cmd := adopt(c)
+		cmd := wrapSubcommand(c)
 		if usage := c.Annotations[mirrorcmd.Waits]; usage != "" {
 			timeout := cmd.Flags().Lookup("timeout")
 			timeout.Usage, timeout.DefValue = usage, mirrorcmd.DefaultWait.String()
@@ -38,7 +38,7 @@ func ReadClientFile(path string) (clientlib.Config, error) {
 	bootstrap := cmd.Flags().String("bootstrap", "", "")
 	read, err := settingsFiles(cmd, [][2]string{{clientFileSource, path}})
 	if err != nil {
-		return clientlib.Config{}, errors.New(err.Error()) // without the exit code of a usage error
+		return clientlib.Config{}, errors.New(err.Error()) // drop the exit code of a usage error
 	}
 	cfg, err := parseSettings(read.given)
 	if err != nil {
@@ -57,5 +57,5 @@ func ReadClientFile(path string) (clientlib.Config, error) {
 	return cfg.client, nil
 }
 
-// clientFileSource stands for a file that no flag of this command has named.
+// clientFileSource is the source label of a client properties file that was not given by a flag of this command.
 const clientFileSource = "client file"

@@ -99,7 +99,8 @@ func TestMistakesWithACLs(t *testing.T) {
 	}, "--bootstrap="+at)
 }
 
-// A user gets the password as it appears in an editor, and the name that the client authenticates with.
+// The password of a user is the text that an editor shows in the password file, and the user name is the one that the
+// client authenticates with.
 func TestMistakesWithUsers(t *testing.T) {
 	at := startNodeWith(t, "listeners=PLAIN://127.0.0.1:0,LOGIN://127.0.0.1:0",
 		"listener.security.protocol.map=PLAIN:PLAINTEXT,LOGIN:SASL_PLAINTEXT", "inter.broker.listener.name=PLAIN",

@@ -36,8 +36,8 @@ func (d *describedJSON) markKafkaReplicas(kafkaIDs []int32) {
 	}
 }
 
-// starred formats the IDs in all, with an asterisk after those in marked.
-func starred(all, marked []int32) string {
+// formatWithAsterisks formats the IDs in all, with an asterisk after those in marked.
+func formatWithAsterisks(all, marked []int32) string {
 	var out []string
 	for _, id := range all {
 		text := strconv.Itoa(int(id))

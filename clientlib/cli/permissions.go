@@ -61,12 +61,12 @@ func (s *session) withGrants(err error) error {
 	if more := len(missing) - grantsShown; more > 0 {
 		text += fmt.Sprintf("\n  and %d more", more)
 	}
-	return worded{err, text}
+	return rewordedError{err, text}
 }
 
-// noteHidden explains an empty listing to a principal whom ACLs restrict. Brokers omit the resources
+// noteHiddenResources explains an empty listing to a principal that is restricted by ACLs. Brokers omit the resources
 // that a principal may not describe without returning an error, so an empty listing is a valid result.
-func (s *session) noteHidden(ctx context.Context, resource kmsg.ACLResourceType) {
+func (s *session) noteHiddenResources(ctx context.Context, resource kmsg.ACLResourceType) {
 	if restricted, _ := s.admin().Restricted(ctx); restricted { // the listing is complete without this note
 		all := proto.Permission{Operation: kmsg.ACLOperationDescribe, Resource: resource, Name: "*"}
 		s.say("odradek: the result includes only resources on which you have the DESCRIBE permission; "+
@@ -74,7 +74,7 @@ func (s *session) noteHidden(ctx context.Context, resource kmsg.ACLResourceType)
 	}
 }
 
-// requireVisibleTopics fails if a search of all topics saw none because of ACLs. Its empty result
+// requireVisibleTopics returns an error if a search of all topics found none because ACLs hide them. The empty result
 // would otherwise suggest that the cluster has no problem.
 func (s *session) requireVisibleTopics(ctx context.Context, visible int) error {
 	if visible > 0 {

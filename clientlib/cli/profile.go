@@ -197,9 +197,9 @@ func profileDelete() *cobra.Command {
 	})
 }
 
-func (s *session) showProfiles(list *profiles, needsBootstrap ...string) error {
+func (s *session) showProfiles(list *profiles, names ...string) error {
 	all, lines := []profileJSON{}, [][]string{}
-	for _, name := range needsBootstrap {
+	for _, name := range names {
 		p := list.Profiles[name]
 		mark := ""
 		if name == list.Current {

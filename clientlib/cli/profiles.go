@@ -69,7 +69,8 @@ func (p *profiles) read(path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	for _, entry := range root.Member("profiles").Children {
-		if e := p.Profiles[entry.Name]; e.Bootstrap+e.Config == "" { // A command would connect to the default address.
+		// Without this check, a command would connect to the default address.
+		if e := p.Profiles[entry.Name]; e.Bootstrap+e.Config == "" {
 			return fmt.Errorf("%s: %w", path,
 				entry.Errorf(`profile %s needs the field "bootstrap" or "config"`, entry.Name))
 		}

@@ -44,7 +44,7 @@ func entityFlags(cmd *cobra.Command) {
 
 // entityOf returns the entity that the entityFlags select.
 func entityOf(cmd *cobra.Command, needed bool) (clientlib.QuotaEntity, error) {
-	if err := filled(cmd, entityKinds...); err != nil {
+	if err := rejectEmptyFlags(cmd, entityKinds...); err != nil {
 		return nil, err
 	}
 	e := clientlib.QuotaEntity{}

@@ -105,7 +105,7 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 	if err == nil && len(saved) < len(sources) {
 		err = fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources))
 		if denial != nil {
-			return worded{denial, err.Error()}
+			return rewordedError{denial, err.Error()}
 		}
 	}
 	return err

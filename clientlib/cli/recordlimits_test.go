@@ -25,8 +25,8 @@ func (w *hookedWriter) Write(data []byte) (int, error) {
 	return w.text.Write(data)
 }
 
-// exportDuring fills a topic, and calls event when the export has written its first record. An export reads at most
-// two fetch responses ahead, and each has one record.
+// exportDuring fills a topic, and calls event when the export has written its first record. An export reads at most two
+// fetch responses ahead, and each response has one record.
 func exportDuring(s schemaShell, topic string, event func(fill func())) (code int, exported, log string) {
 	fill := func() {
 		large := `{"partition":0,"value":"` + strings.Repeat("x", 270_000) + "\"}\n"
@@ -39,7 +39,7 @@ func exportDuring(s schemaShell, topic string, event func(fill func())) (code in
 	stdout, stderr := &hookedWriter{hook: func() { event(fill) }}, &strings.Builder{}
 	code = command(s.Context(), []string{"topic", "export", topic, "-X", "max.partition.fetch.bytes=1", "--timeout=2m"},
 		strings.NewReader(""), stdout, stderr)
-	return code, places(stdout.text.String()), stderr.String()
+	return code, exportedPositions(stdout.text.String()), stderr.String()
 }
 
 func testChangesDuringAnExport(s schemaShell) {
@@ -70,7 +70,7 @@ func testImportLimits(s schemaShell) {
 	dated := func(d time.Duration) string {
 		return fmt.Sprintf(`{"value":"v","timestamp":%d}`, time.Now().Add(d).UnixMilli())
 	}
-	const largest = 930 // with 70 bytes for the batch and the record
+	const largest = 930 // allow 70 bytes for the batch and record headers
 	for line, want := range map[string]string{sized(largest + 1): "max.message.bytes",
 		dated(2 * time.Hour): "message.timestamp.after.max.ms", dated(-25 * time.Hour): "timestamp.before.max.ms"} {
 		s.write("limited.jsonl", small+line+"\n"+small)
@@ -108,15 +108,16 @@ func testDeletionGuards(s schemaShell) {
 		_, _ = io.WriteString(keyboard, "yes\n")
 	}}, &strings.Builder{}
 	command(s.Context(), strings.Fields("topic delete-records guarded --before latest --timeout 2m"), stdin, plan, log)
-	if got := places(s.run("topic export guarded", 0)); got != "0:0" || !strings.Contains(log.String(), "again") {
+	if got := exportedPositions(s.run("topic export guarded", 0)); got != "0:0" ||
+		!strings.Contains(log.String(), "again") {
 		s.Errorf("the topic that was created during the prompt has the records %q\n%s", got, log)
 	}
 }
 
 func testTimesBefore1970(s schemaShell) {
-	const at = "1969-12-31T23:59:59.999Z" // -1 ms, which means the log end offset to a broker
+	const at = "1969-12-31T23:59:59.999Z" // -1 ms, which a broker would take as a request for the log end offset
 	s.prints("group reset-offsets early --topic source:0 --export --to-datetime "+at, "source,0,0\n")
-	if got := places(s.run("consume source -p 0 -o json --from "+at, 0)); got != "0:0 0:1 0:2" {
+	if got := exportedPositions(s.run("consume source -p 0 -o json --from "+at, 0)); got != "0:0 0:1 0:2" {
 		s.Errorf("consume printed the records %q", got)
 	}
 }

@@ -26,8 +26,8 @@ const exportedRecords = `{"topic":"TOPIC","partition":0,"offset":0,"timestamp":1
 
 var exportedPlace = regexp.MustCompile(`"partition":(\d+),"offset":(\d+)`)
 
-// places returns PARTITION:OFFSET for each line of an export.
-func places(export string) string {
+// exportedPositions returns PARTITION:OFFSET for each line of an export.
+func exportedPositions(export string) string {
 	var list []string
 	for _, m := range exportedPlace.FindAllStringSubmatch(export, -1) {
 		list = append(list, m[1]+":"+m[2])
@@ -76,13 +76,13 @@ func testRecordFilters(s schemaShell) {
 		"--with-header a --with-header a=1": "2:2", "--with-header a=": "", "--from -1h": "",
 		"--from @2000 --until 1970-01-01T00:00:03Z": "0:1 2:2",
 	} {
-		if got := places(s.run("topic export source "+filter, 0)); got != want {
+		if got := exportedPositions(s.run("topic export source "+filter, 0)); got != want {
 			s.Errorf("export %s: got %q, want %q", filter, got, want)
 		}
 		s.run("topic import source records.jsonl --dry-run "+filter, 0,
 			fmt.Sprintf("would import %d record", len(strings.Fields(want))))
 	}
-	if got := places(s.run("topic export source --from -1", 0)); got != "0:2 2:2" {
+	if got := exportedPositions(s.run("topic export source --from -1", 0)); got != "0:2 2:2" {
 		s.Errorf("--from -1: got %s", got)
 	}
 	for _, flags := range []string{"--from 5 --until 2", "--from -6M", "--from soon", "--key-match (", "-n 0",
@@ -117,7 +117,7 @@ func testInvalidImports(s schemaShell) {
 	s.run("topic import strict < "+`{"value":"a"}`+"\n\n{", exitUsage, "line 3: ", "1 record imported",
 		"--skip-lines 2")
 	s.run("topic import strict records.jsonl --repartition --new-timestamps -n 1", 0)
-	if got := places(s.run("topic export strict --from -1h", 0)); got != "0:0 0:1" {
+	if got := exportedPositions(s.run("topic export strict --from -1h", 0)); got != "0:0 0:1" {
 		s.Errorf("the recent records are %s", got)
 	}
 }
@@ -148,7 +148,7 @@ func testInterruptedImport(s schemaShell) {
 	}()
 	_, _ = io.WriteString(input, exportedRecords[:strings.Index(exportedRecords, `"partition":2`)])
 	need.Eventually(s, "three records",
-		func() bool { return places(s.run("topic export resumed", 0)) == "0:0 0:1 0:2" })
+		func() bool { return exportedPositions(s.run("topic export resumed", 0)) == "0:0 0:1 0:2" })
 	interrupt()
 	if got := <-code; got == 0 || !strings.Contains(log.String(), "--skip-lines 3\n") {
 		s.Fatalf("exit code %d\n%s", got, &log)
@@ -178,11 +178,12 @@ func testExportOfTransactions(s schemaShell) {
 			check(end(txn, s.Context()))
 		}
 	}
-	if got := places(s.run("topic export orders", 0, "ends before offset 4 because of an open")); got != "0:0" {
+	if got := exportedPositions(s.run("topic export orders", 0,
+		"ends before offset 4 because of an open")); got != "0:0" {
 		s.Errorf("the committed records are %s", got)
 	}
 	for _, flag := range []string{"--uncommitted", "-X isolation.level=read_uncommitted"} {
-		if got := places(s.run("topic export orders "+flag, 0)); got != "0:0 0:2 0:4" {
+		if got := exportedPositions(s.run("topic export orders "+flag, 0)); got != "0:0 0:2 0:4" {
 			s.Errorf("%s: got %s", flag, got)
 		}
 	}
@@ -232,7 +233,7 @@ func testDeleteRecords(s schemaShell) {
 		_, _ = io.WriteString(keyboard, c[0])
 		command(s.Context(), strings.Fields("topic delete-records old:0 --before 2 --timeout 2m"), stdin, io.Discard,
 			io.Discard)
-		if got := places(s.run("topic export old", 0)); got != c[1] {
+		if got := exportedPositions(s.run("topic export old", 0)); got != c[1] {
 			s.Errorf("after the reply %q, the topic has %s", c[0], got)
 		}
 	}

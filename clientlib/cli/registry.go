@@ -114,7 +114,8 @@ func checkRegistryURL(source, url string) error {
 	return nil
 }
 
-// checkProfileRegistry also rejects a password, because profiles do not store credentials.
+// checkProfileRegistry validates the registry URL of a profile. It rejects a URL with credentials, because profiles do
+// not store credentials.
 func checkProfileRegistry(url string) error {
 	if strings.Contains(url, "@") {
 		return usagef("--registry must not contain credentials: set %s in the client properties file", registryUserKey)

@@ -9,8 +9,8 @@ import (
 	"odradek/clientlib"
 )
 
-// Rehearser tests a feature upgrade outside the cluster. The command prints a non-nil result even if there is also an
-// error.
+// Rehearser simulates a feature upgrade without changing the cluster. The command prints a non-nil result even if there
+// is also an error.
 type Rehearser func(context.Context, Rehearsal) (*Rehearsed, error)
 
 // Rehearsal is the request of cluster features upgrade --rehearse.
@@ -46,13 +46,13 @@ func Rehearsing(cluster *cobra.Command, by Rehearser) {
 
 // rehearsalFlags holds the flags of a rehearsal.
 type rehearsalFlags struct {
-	by          Rehearser
-	on          bool
+	rehearser   Rehearser
+	enabled     bool
 	seeds, save string
 }
 
 func (r *rehearsalFlags) flags(cmd *cobra.Command) {
-	if r.by == nil {
+	if r.rehearser == nil {
 		return
 	}
 	cmd.Long += "\n\n--rehearse does not change the cluster. It runs simulations with this cluster's nodes, feature " +
@@ -60,7 +60,7 @@ func (r *rehearsalFlags) flags(cmd *cobra.Command) {
 		"features. If a seed fails, the command exits with the same code as odradek sim and writes rehearsal.json, " +
 		"with which you can reproduce the failure."
 	cmd.Example += "\n  odradek cluster features upgrade --rehearse          # test the upgrade in the simulator"
-	cmd.Flags().BoolVar(&r.on, "rehearse", false,
+	cmd.Flags().BoolVar(&r.enabled, "rehearse", false,
 		"test the upgrade in simulations of this cluster, without changing the cluster")
 	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99",
 		"with --rehearse, the range of random seeds to simulate, one run per seed, such as 0-999")
@@ -71,17 +71,17 @@ func (r *rehearsalFlags) flags(cmd *cobra.Command) {
 // check rejects invalid flag combinations. A user who forgets --rehearse must not trigger a real upgrade.
 func (r *rehearsalFlags) check(cmd *cobra.Command, dry bool) error {
 	switch {
-	case r.on && dry:
+	case r.enabled && dry:
 		return usagef("--dry-run and --rehearse cannot be combined: --dry-run validates against the cluster, and " +
 			"--rehearse runs the simulator")
-	case !r.on && (cmd.Flags().Changed("seeds") || cmd.Flags().Changed("save")):
+	case !r.enabled && (cmd.Flags().Changed("seeds") || cmd.Flags().Changed("save")):
 		return usagef("--seeds and --save require --rehearse; no feature was upgraded")
 	}
 	return nil
 }
 
 func (r *rehearsalFlags) run(ctx context.Context, s *session, levels map[string]int16) error {
-	result, err := r.by(ctx, Rehearsal{s.admin(), levels, r.seeds, r.save, s.cmd.ErrOrStderr()})
+	result, err := r.rehearser(ctx, Rehearsal{s.admin(), levels, r.seeds, r.save, s.cmd.ErrOrStderr()})
 	if result == nil {
 		return err
 	}

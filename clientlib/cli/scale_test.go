@@ -17,13 +17,13 @@ import (
 
 var fullScale = flag.Bool("full-scale", false, "run TestCommandsAtScale with 10,000 partitions and 5,000 groups")
 
-// requestLimit is below the number of topics, groups and transactional IDs even in the short form.
+// requestLimit is lower than the number of topics, groups and transactional IDs, even without -full-scale.
 const requestLimit = 250
 
 // scaleCase is a listing or planning command. TOPICS, TOPICFLAGS, GROUPS and TXNS stand for all names.
 type scaleCase struct {
 	line string
-	rows string // the least number of output lines: partitions, topics, groups, txns, or empty for none
+	rows string // what the output needs one line for: partitions, topics, groups, txns, or empty
 	// tolerant explains why the command may succeed with other output while requests fail.
 	tolerant string
 }
@@ -76,8 +76,9 @@ var scaleChanges = []scaleCase{
 	{line: "broker undrain 3"},
 }
 
-// unscaled are the commands that neither list nor plan: they change or stream what their arguments name.
-var unscaled = []string{"topic create", "topic alter", "topic delete", "produce", "consume", "txn abort",
+// unscaledCommands are the commands that neither list nor plan. They only change or stream the resources that their
+// arguments name.
+var unscaledCommands = []string{"topic create", "topic alter", "topic delete", "produce", "consume", "txn abort",
 	"config alter", "broker move", "broker remove", "quorum add", "quorum remove", "quorum replace",
 	"quorum unregister", "user add", "user delete", "acl add", "acl delete", "quota set", "quota delete",
 	"recording save", "group redrive", "cluster features downgrade", "topic export", "topic import",
@@ -87,7 +88,7 @@ var unscaled = []string{"topic create", "topic alter", "topic delete", "produce"
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,
 // partition, group or transactional ID, and that none exits with code 0 after a partial result.
 func TestCommandsAtScale(t *testing.T) {
-	lines := slices.Clone(unscaled)
+	lines := slices.Clone(unscaledCommands)
 	for _, c := range slices.Concat(scaleCases, scaleChanges) {
 		lines = append(lines, c.line)
 	}
@@ -125,7 +126,7 @@ func TestCommandsAtScale(t *testing.T) {
 func checkPartialResults(t *testing.T, network *observedNetwork, line string, whole result, broker string) {
 	check := func(fault, flags string) {
 		r := runLine(t, line+" --timeout 400ms"+flags) // on a busy machine the command fails anyway, which is valid
-		// The complete result of cluster moves is empty here, so its shape proves nothing.
+		// The complete output of cluster moves is empty here, so comparing the output would prove nothing.
 		if r.code == 0 && flags == "" && strings.HasPrefix(line, "cluster moves") {
 			t.Errorf("%s: exit code 0, although that broker may be moving replicas between directories", fault)
 		}

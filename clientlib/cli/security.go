@@ -87,13 +87,13 @@ func securitySettings() []setting {
 	return out
 }
 
-func sorted(lists ...[]setting) []setting {
+func sortedSettings(lists ...[]setting) []setting {
 	all := slices.Concat(lists...)
 	slices.SortFunc(all, func(a, b setting) int { return strings.Compare(a.key, b.key) })
 	return all
 }
 
-// keyForDisplay returns a config key for a setting. Only its type matters, which determines whether the value is
+// keyForDisplay returns a config key for a setting. Only the key's type is used: it determines whether the value is
 // hidden.
 func keyForDisplay(key string) *config.Key {
 	if k, _ := config.Known(key); k != nil {
@@ -195,7 +195,8 @@ func (c *clientConfig) readCredentials(get security.Lookup) error {
 	c.client.Login = credentials
 	err = sasl.Equip(credentials) // once, shared by all clients of the command
 	if path := c.security["https.ca.location"]; err != nil && path != "" && strings.Contains(err.Error(), path) {
-		return fmt.Errorf("client property https.ca.location: %w", err) // The message calls it a trust store.
+		// The original message calls the file a trust store.
+		return fmt.Errorf("client property https.ca.location: %w", err)
 	}
 	return err
 }

@@ -19,18 +19,18 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// tally counts the outcomes of produced records.
-type tally struct {
-	mu                  sync.Mutex
-	given, sent, failed int64
-	printed             int // failures printed so far
-	last                error
-	closed              bool                       // set at the end, to ignore errors from closing the client
-	timedOut            []clientlib.TopicPartition // partitions for which a record timed out
-	once                map[string]bool            // errors already printed on a terminal; nil prints repeats
+// produceCounts counts the outcomes of produced records.
+type produceCounts struct {
+	mu                      sync.Mutex
+	submitted, sent, failed int64
+	printed                 int // failures printed so far
+	last                    error
+	closed                  bool                       // set at the end, to ignore errors from closing the client
+	timedOut                []clientlib.TopicPartition // partitions for which a record timed out
+	printedErrors           map[string]bool            // errors already printed on a terminal; nil prints repeats
 }
 
-func (t *tally) add(err error, report func()) {
+func (t *produceCounts) add(err error, report func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -40,12 +40,12 @@ func (t *tally) add(err error, report func()) {
 		t.sent++
 		return
 	}
-	if t.failed++; t.printed < maxPrintedErrors && !t.once[err.Error()] {
+	if t.failed++; t.printed < maxPrintedErrors && !t.printedErrors[err.Error()] {
 		t.printed++
 		report()
 	}
-	if t.once != nil {
-		t.once[err.Error()] = true
+	if t.printedErrors != nil {
+		t.printedErrors[err.Error()] = true
 	}
 	t.last = err
 	if of := (*proto.Error)(nil); errors.As(err, &of) && errors.Is(err, proto.ErrTimeout) && of.Partition >= 0 {
@@ -64,9 +64,9 @@ func (s *session) produce(ctx context.Context, f *produceFlags, topic string) er
 	if err != nil {
 		return err
 	}
-	t, stalls, watch := &tally{}, &stallReporter{s: s, explain: (*health.Report).Awaited}, s.watcher()
+	t, stalls, watch := &produceCounts{}, &stallReporter{s: s, explain: (*health.Report).Awaited}, s.watcher()
 	if terminal(s.cmd.ErrOrStderr()) {
-		t.once = map[string]bool{}
+		t.printedErrors = map[string]bool{}
 	}
 	report, stop := stalls.inBackground(ctx)
 	defer stop()
@@ -85,7 +85,9 @@ func (s *session) produce(ctx context.Context, f *produceFlags, topic string) er
 
 // sendLines produces one record per input line until the input ends or a signal arrives. It returns only errors from
 // reading the input.
-func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, p *clientlib.Producer, t *tally) error {
+func (s *session) sendLines(
+	ctx context.Context, f *produceFlags, topic string, p *clientlib.Producer, t *produceCounts,
+) error {
 	out := json.NewEncoder(s.cmd.OutOrStdout())
 	if file, ok := s.cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		s.say("enter one record per line; press Ctrl-D to finish")
@@ -124,7 +126,7 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 			s.say("interrupted: line %d and the following lines were not sent", n)
 			return nil
 		}
-		if t.given++; err != nil {
+		if t.submitted++; err != nil {
 			t.add(err, func() { s.say("line %d: %v", n, err) })
 		}
 	}
@@ -135,7 +137,7 @@ const interruptGrace = time.Second
 
 // finish waits for outstanding records and prints the totals. After an interrupt, it waits at most interruptGrace, and
 // reports the records whose outcome is unknown.
-func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *tally, topic string) error {
+func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *produceCounts, topic string) error {
 	flushErr := p.Flush(ctx)
 	if ctx.Err() != nil {
 		short, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptGrace)
@@ -146,7 +148,7 @@ func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *tally, t
 	defer t.mu.Unlock()
 	t.closed = true
 	s.say("%s sent to %s", count(t.sent, "record"), topic)
-	if unknown := t.given - t.sent - t.failed; flushErr != nil && unknown > 0 {
+	if unknown := t.submitted - t.sent - t.failed; flushErr != nil && unknown > 0 {
 		s.say("%s not acknowledged: the broker may or may not have stored them", count(unknown, "record"))
 	}
 	switch {

@@ -108,7 +108,7 @@ func text(field func(c *clientConfig) *string) func(c *clientConfig, value strin
 
 var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-var settings = sorted([]setting{
+var settings = sortedSettings([]setting{
 	{"acks", "acknowledgements that the producer waits for: all, 1 or 0",
 		choice(func(c *clientConfig) *proto.Acks { return &c.producer.Acks }, []string{"all", "-1", "1", "0"},
 			[]proto.Acks{proto.AcksAll, proto.AcksAll, proto.AcksLeader, proto.AcksNone})},

@@ -83,7 +83,7 @@ func TestRedriveReportsWhatItCannotRepublish(t *testing.T) {
 	s.run("consume orders --share w --ack reject", 0)
 	s.await("group describe w", "w\torders\t0\t3\t0\t")
 	s.run("topic create small -c max.message.bytes=20", 0)
-	s.run("group redrive w --to small", exitFailed) // and it keeps its position
+	s.run("group redrive w --to small", exitFailed) // the redrive keeps its position
 	client, err := clientlib.New(clientlib.Config{Bootstrap: os.Getenv(bootstrapVariable)})
 	if err == nil {
 		defer client.Close()

@@ -14,7 +14,7 @@ import (
 const (
 	bootstrapKey  = "bootstrap.servers"
 	flagSource    = "-X"
-	profileSource = "profile " // The name of the profile follows.
+	profileSource = "profile " // followed by the name of the profile
 )
 
 // givenSetting is a client property as key=value, and the flag or the file and line that set it.
@@ -37,7 +37,7 @@ func (g givenSetting) invalid(shown string, err error) error {
 type fileSettings struct {
 	given   []givenSetting // supported properties
 	ignored []string       // keys that the CLI does not use
-	sources origin.Sources // by the property's name in Java
+	sources origin.Sources // the source of each property, by its Java name
 }
 
 func (s *fileSettings) add(text, source string) {
@@ -63,7 +63,7 @@ func (s *fileSettings) parse(cmd *cobra.Command, overrides []string, name string
 		path, _ := profilesPath()
 		s.sources[bootstrapKey] = profileSource + name + " in " + path
 	case s.sources[bootstrapKey] != "":
-	case name != "": // The command would connect to a different cluster.
+	case name != "": // Without this check, the command would connect to a different cluster.
 		return nil, usagef("profile %s has no brokers: set bootstrap.servers in %s", name, p.Config)
 	case os.Getenv(bootstrapVariable) != "":
 		s.sources[bootstrapKey] = bootstrapVariable

@@ -11,15 +11,15 @@ import (
 	"odradek/clientlib/internal/subcommand"
 )
 
-// adopt gives a command of another package the common flags and a connection.
-func adopt(c subcommand.Command) *cobra.Command {
+// wrapSubcommand adds the common flags and a cluster connection to a command that another package defines.
+func wrapSubcommand(c subcommand.Command) *cobra.Command {
 	c.Args = args(c.Args, c.Arguments)
 	return onCluster(c.Command, func(ctx context.Context, s *session, args []string) error {
 		return c.Action(ctx, &subcommand.Session{
 			Command: s.cmd, Client: s.client, Producer: s.config.producer, Consumer: s.config.consumer,
 			StallTimeout: s.config.client.Timeout + s.config.answerTime(),
 			IsSet:        s.set, Partitions: s.topicPartitions, RequireVisibleTopics: s.requireVisibleTopics,
-			RejectEmpty: func(flags ...string) error { return filled(s.cmd, flags...) },
+			RejectEmpty: func(flags ...string) error { return rejectEmptyFlags(s.cmd, flags...) },
 			Show:        s.show, ShowInFull: s.showInFull, Log: s.say,
 			Confirm: func(ctx context.Context, summary string) error {
 				return s.confirm(ctx, s.cmd.InOrStdin(), summary)
@@ -28,10 +28,10 @@ func adopt(c subcommand.Command) *cobra.Command {
 	})
 }
 
-// adoptWithTopics is adopt for a command whose arguments are topics.
-func adoptWithTopics(c subcommand.Command) *cobra.Command {
+// wrapTopicSubcommand is like wrapSubcommand, for a command whose arguments are topics.
+func wrapTopicSubcommand(c subcommand.Command) *cobra.Command {
 	c.ValidArgsFunction = completeTopics(true)
-	return topicFlag(adopt(c))
+	return topicFlag(wrapSubcommand(c))
 }
 
 func (s *session) showInFull(asJSON any, headings []string, lines [][]string) error {
@@ -44,14 +44,14 @@ func (s *session) showInFull(asJSON any, headings []string, lines [][]string) er
 func tokenCommand() *cobra.Command {
 	cmd := group("token", "Manage delegation tokens")
 	for _, c := range admincmd.Tokens() {
-		cmd.AddCommand(adopt(c))
+		cmd.AddCommand(wrapSubcommand(c))
 	}
 	return cmd
 }
 
 // confirm asks the user before a destructive change. A script must use --yes instead.
 func (s *session) confirm(ctx context.Context, stdin io.Reader, summary string) error {
-	if !isKeyboard(stdin) {
+	if !isInteractive(stdin) {
 		return usagef("%s; nothing was changed, because standard input is not a terminal: add --yes to confirm",
 			summary)
 	}

@@ -371,7 +371,7 @@ func TestTally(t *testing.T) {
 		once map[string]bool
 		want int
 	}{{nil, maxPrintedErrors}, {map[string]bool{}, 2}} {
-		part, tally := 0, tally{once: c.once}
+		part, tally := 0, produceCounts{printedErrors: c.once}
 		for i := range 3 * maxPrintedErrors {
 			tally.add(fmt.Errorf("reason %d", i/(2*maxPrintedErrors)), func() { part++ })
 		}

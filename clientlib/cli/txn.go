@@ -18,7 +18,8 @@ import (
 
 func txnCommand() *cobra.Command {
 	return also(group("txn", "List, describe and abort transactions",
-		txnList(), txnDescribe(), txnAbort(), txnFindHanging(), adoptWithTopics(admincmd.Producers())), "transactions")
+		txnList(), txnDescribe(), txnAbort(), txnFindHanging(), wrapTopicSubcommand(admincmd.Producers())),
+		"transactions")
 }
 
 type txnJSON struct {
@@ -45,7 +46,7 @@ func txnList() *cobra.Command {
 	}, func(ctx context.Context, s *session, _ []string) error {
 		listed, failed := s.admin().Transactions(ctx)
 		if failed == nil && len(listed) == 0 {
-			s.noteHidden(ctx, kmsg.ACLResourceTypeTransactionalId)
+			s.noteHiddenResources(ctx, kmsg.ACLResourceTypeTransactionalId)
 		}
 		listed = slices.DeleteFunc(listed,
 			func(t clientlib.ListedTransaction) bool { return !matchesAny(states, t.State) })
@@ -139,7 +140,8 @@ func (s *session) showTransactions(list []txnJSON, err error) error {
 		if t.ProducerEpoch >= 0 {
 			producer += fmt.Sprintf("/%d", t.ProducerEpoch)
 		}
-		lines = append(lines, []string{t.ID, t.State, producer, age, dash(assignment(t.Partitions)), t.Coordinator, dash(t.Advice)})
+		lines = append(lines, []string{t.ID, t.State, producer, age, dashIfEmpty(formatAssignment(t.Partitions)),
+			t.Coordinator, dashIfEmpty(t.Advice)})
 	}
 	return s.show(list, []string{"TRANSACTIONAL-ID", "STATE", "PRODUCER/EPOCH", "AGE", "PARTITIONS", "COORDINATOR", "ADVICE"}, lines, err)
 }

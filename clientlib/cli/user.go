@@ -32,7 +32,7 @@ func userAdd() *cobra.Command {
 	}, func(ctx context.Context, s *session, names []string) error {
 		name, err := parseUserName(names[0])
 		if err == nil {
-			err = filled(s.cmd, "new-password-file", "mechanism")
+			err = rejectEmptyFlags(s.cmd, "new-password-file", "mechanism")
 		}
 		if err != nil {
 			return err
@@ -157,7 +157,7 @@ func userDelete() *cobra.Command {
 	}, func(ctx context.Context, s *session, names []string) error {
 		var failed error
 		for _, name := range names {
-			s.noteStoredGroups(ctx, name) // first, because this may be the client's own user
+			s.noteStoredGroups(ctx, name) // do this first, because the client may be deleting its own user
 			if err := s.admin().DeleteUser(ctx, name); err != nil && failed == nil {
 				failed = coded{err, codeOf(err)}
 			} else if err != nil {

@@ -126,7 +126,8 @@ const groupPrefix = access.GroupType + ":"
 const groupsIgnored = "the brokers ignore ACLs for groups, including DENY ACLs, because they run Apache Kafka or an " +
 	"earlier release: upgrade them, or create the ACLs for each user"
 
-// checkGroupList rejects a list of groups in one argument. An LDAP name also has commas.
+// checkGroupList rejects a comma-separated list of groups in one argument. It accepts an LDAP name, which also contains
+// commas.
 func checkGroupList(typed string) error {
 	if strings.Contains(typed, ",") && !strings.Contains(typed, "=") && !strings.HasPrefix(typed, groupPrefix) {
 		return usagef("group %s contains a comma: name each group separately, or write %s%[1]s for one group", typed,
@@ -151,8 +152,8 @@ func (s *session) showUserGroups(groups map[string][]string) error {
 	return s.show(list, []string{"USER", "GROUP"}, lines, nil)
 }
 
-// noteStoredGroups reports the groups that a name keeps when its password is created or deleted. It prints nothing if
-// the cluster has no authorizer, or if the client may not read them.
+// noteStoredGroups prints the stored groups that a user name keeps when its password is created or deleted. It prints
+// nothing if the cluster has no authorizer, or if the client may not read the groups.
 func (s *session) noteStoredGroups(ctx context.Context, user string) {
 	if groups, err := s.admin().UserGroups(ctx, user); err == nil && len(groups[user]) > 0 {
 		s.say("odradek: the name %s keeps its stored groups (%s), as it keeps its ACLs; to remove them, use odradek "+

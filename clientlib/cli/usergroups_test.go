@@ -11,7 +11,8 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// TestACLsForGroups follows the manual. The certificates of ann and tim name the group eng, and tim's also temps.
+// TestACLsForGroups follows the steps in the manual. The certificates of the users ann and tim name the group eng, and
+// the certificate of tim also names the group temps.
 func TestACLsForGroups(t *testing.T) {
 	ca := testcerts.New(t)
 	at := startNodeWith(t, "listeners=SSL://127.0.0.1:0", "inter.broker.listener.name=SSL", "ssl.client.auth=required",
@@ -26,9 +27,9 @@ func TestACLsForGroups(t *testing.T) {
 	ca.Write("eng.yaml", []byte("kind: UserGroup\nname: eng\nmembers: [bob]\n"))
 	const prune = "apply -f DIR/eng.yaml --prune --yes --scope acls=Group:temps"
 	for _, c := range []struct {
-		who, line string
-		code      int
-		says, not string
+		who, line       string
+		code            int
+		wantOutput, not string
 	}{
 		{"admin", "topic create orders", 0, "", ""},
 		{"admin", "config alter --group workers share.auto.offset.reset=earliest", 0, "", ""},
@@ -69,7 +70,7 @@ func TestACLsForGroups(t *testing.T) {
 		r := runLine(t, strings.ReplaceAll(c.line, "DIR", ca.Dir)+" --timeout 30s --bootstrap "+at+
 			" -X security.protocol=ssl -X ssl.ca.location="+ca.Path("ca.pem")+" -X ssl.certificate.location="+own+
 			" -X ssl.key.location="+own)
-		if out := r.stdout + r.stderr; r.code != c.code || !strings.Contains(out, c.says) ||
+		if out := r.stdout + r.stderr; r.code != c.code || !strings.Contains(out, c.wantOutput) ||
 			c.not != "" && strings.Contains(out, c.not) {
 			t.Errorf("%s: %s: exit code %d\n%s", c.who, c.line, r.code, out)
 		}

@@ -13,12 +13,12 @@ import (
 	"odradek/core/access"
 )
 
-// groupsMax is the number of groups in a form.
+// groupsMax is the maximum number of groups in a form.
 const groupsMax = 100
 
 const groupPrefix = access.GroupType + ":"
 
-// accessPage answers whether a user may perform an operation, as odradek acl explain does.
+// accessPage shows whether a user may perform an operation, as odradek acl explain does.
 type accessPage struct {
 	aclChoices
 	Form  url.Values
@@ -26,12 +26,12 @@ type accessPage struct {
 
 	Request      aclcheck.Request
 	Decision     *aclcheck.Decision // nil until the form is sent
-	Rule         aclTable           // has the deciding ACL, if there is one
+	Rule         aclTable           // contains the ACL that decided the result, if any
 	StoredGroups []string
-	MoreGroups   bool // the brokers read groups from tokens or certificates, and the form has none
+	MoreGroups   bool // the brokers read groups from tokens or certificates, but the form lists none
 	NoAuthorizer bool
-	Unknown      []string // conditions that would turn the denial into a permission, and that the broker hides
-	Kafka        string   // why the result ignores groups, if it does
+	Unknown      []string // broker settings that the user cannot read, and that could allow the operation
+	Kafka        string   // set if the result ignores groups, with the reason
 }
 
 func (p *accessPage) command() command {
@@ -90,7 +90,7 @@ func (p *accessPage) evaluate(acls []clientlib.ACL, authorizer *aclcheck.Authori
 	}
 	decision, err := checker.Check(p.Request)
 	if err != nil {
-		return wrong("%v", err)
+		return badRequest("%v", err)
 	}
 	if !decision.Allowed && authorizer.SuperUsersUnknown {
 		p.Unknown = append(p.Unknown, "the user is in super.users")
@@ -108,8 +108,8 @@ func (p *accessPage) evaluate(acls []clientlib.ACL, authorizer *aclcheck.Authori
 	return nil
 }
 
-// withoutGroups returns the ACLs as Apache Kafka applies them. An ACL for a group matches no client there, but it still
-// ends allow.everyone.if.no.acl.found for its resource.
+// withoutGroups returns the ACLs as Apache Kafka applies them. In Kafka, an ACL for a group matches no client, but it
+// still disables allow.everyone.if.no.acl.found for its resource.
 func withoutGroups(acls []clientlib.ACL) []clientlib.ACL {
 	acls = slices.Clone(acls)
 	for i := range acls {
@@ -124,19 +124,19 @@ func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 	var badUser, badGroups, badHost error
 	r.Principal, badUser = parsePrincipal(field(form, "user"))
 	if r.Principal.Type != "User" || r.Principal.Name == "*" {
-		badUser = wrong("%s is not one user: enter a user name, and list groups in their own field", r.Principal)
+		badUser = badRequest("%s is not one user: enter a user name, and list groups in their own field", r.Principal)
 	}
 	r.Groups, badGroups = parseGroups(form.Get("groups"))
 	if r.DelegationToken = form.Has("delegated"); r.DelegationToken && r.Groups != nil {
-		badGroups = wrong("a delegation token carries no groups: clear the groups or the checkbox")
+		badGroups = badRequest("a delegation token carries no groups: clear the groups or the checkbox")
 	}
 	if r.Host = field(form, "host"); r.Host != "" {
 		if _, err := netip.ParseAddr(r.Host); err != nil {
-			badHost = wrong("invalid host %q: expected an IP address such as 10.0.0.7", r.Host)
+			badHost = badRequest("invalid host %q: expected an IP address such as 10.0.0.7", r.Host)
 		}
 	}
 	if r.Type, r.Name, err = parseResource(form, false); err == nil && r.Name == "*" {
-		err = wrong("* is not one resource: enter a name")
+		err = badRequest("* is not one resource: enter a name")
 	}
 	if err == nil {
 		r.Operation, err = parseOperation(form.Get("operation"), r.Type)
@@ -144,7 +144,7 @@ func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 	return r, errors.Join(badUser, badGroups, badHost, err)
 }
 
-// groupNames returns the groups in a field that has one on each line. A name can contain commas.
+// groupNames parses a form field that has one group on each line. A name can contain commas.
 func groupNames(text string) (groups []string) {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimPrefix(strings.TrimSpace(line), groupPrefix); line != "" {
@@ -157,17 +157,18 @@ func groupNames(text string) (groups []string) {
 func parseGroups(text string) ([]string, error) {
 	groups := groupNames(text)
 	if len(groups) > groupsMax {
-		return nil, wrong("the form has %d groups: the console accepts at most %d", len(groups), groupsMax)
+		return nil, badRequest("the form has %d groups: the console accepts at most %d", len(groups), groupsMax)
 	}
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); looksLikeList(line, groupPrefix) {
-			return nil, wrong("group %s contains a comma: enter one group on each line, or write Group:%[1]s for one "+
-				"group with this name", line)
+			return nil, badRequest(
+				"group %s contains a comma: enter one group on each line, or write Group:%[1]s for one "+
+					"group with this name", line)
 		}
 	}
 	for _, group := range groups {
 		if err := access.CheckGroupName(group); err != nil {
-			return nil, wrong("%v", err)
+			return nil, badRequest("%v", err)
 		}
 	}
 	return groups, nil

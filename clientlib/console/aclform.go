@@ -34,7 +34,7 @@ var aclOperations = strings.Fields("READ WRITE CREATE DELETE ALTER DESCRIBE DESC
 // aclFields are the fields of the forms that create and delete ACLs.
 var aclFields = []string{"principal", "permission", "operation", "type", "pattern", "name", "host"}
 
-// aclChoices gives templates the choices of the forms.
+// aclChoices provides the options of the ACL forms to templates.
 type aclChoices struct{}
 
 func (aclChoices) Kinds() []resourceKind { return resourceKinds }
@@ -63,10 +63,10 @@ func parsePrincipal(typed string) (access.Principal, error) {
 	kind, name, _ := strings.Cut(principalOf(typed), ":")
 	err := checkName("principal's name", name)
 	if invalid := access.CheckGroupName(name); kind == access.GroupType && invalid != nil {
-		err = wrong("%v", invalid)
+		err = badRequest("%v", invalid)
 	}
 	if clean := access.CertificateName(name); err == nil && kind == "User" && clean != name {
-		err = wrong("certificate name %s is not in the form that brokers use: write %s", name, clean)
+		err = badRequest("certificate name %s is not in the form that brokers use: write %s", name, clean)
 	}
 	return access.Principal{Type: kind, Name: name}, err
 }
@@ -77,16 +77,17 @@ func parseResource(form url.Values, prefixed bool) (kmsg.ACLResourceType, string
 	name := field(form, "name")
 	switch {
 	case !known:
-		return 0, "", wrong("invalid resource type %q: expected TOPIC, GROUP, TRANSACTIONAL_ID or CLUSTER",
+		return 0, "", badRequest("invalid resource type %q: expected TOPIC, GROUP, TRANSACTIONAL_ID or CLUSTER",
 			form.Get("type"))
 	case kind.Type == kmsg.ACLResourceTypeCluster && (prefixed || name != "" && name != access.ClusterName):
-		return 0, "", wrong("the cluster has no name or prefix: leave the name empty, or select another resource type")
+		return 0, "",
+			badRequest("the cluster has no name or prefix: leave the name empty, or select another resource type")
 	case kind.Type == kmsg.ACLResourceTypeCluster:
 		return kind.Type, access.ClusterName, nil
 	case name == "*" && !prefixed:
 		return kind.Type, name, nil
 	case strings.HasSuffix(name, "*"):
-		return 0, "", wrong("%q is not a wildcard: for all names, use the exact name *; for all names that start "+
+		return 0, "", badRequest("%q is not a wildcard: for all names, use the exact name *; for all names that start "+
 			"with a text, use that text as a prefix", name)
 	}
 	err, topic := checkName("resource name", name), name
@@ -94,7 +95,8 @@ func parseResource(form url.Values, prefixed bool) (kmsg.ACLResourceType, string
 		topic += "0" // . and .. are valid prefixes
 	}
 	if err == nil && kind.Type == kmsg.ACLResourceTypeTopic && config.CheckTopicName(topic) != nil {
-		err = wrong("invalid topic name %q: it has at most 249 letters, digits, dots, hyphens and underscores", name)
+		err = badRequest("invalid topic name %q: it has at most 249 letters, digits, dots, hyphens and underscores",
+			name)
 	}
 	return kind.Type, name, err
 }
@@ -108,7 +110,7 @@ func parseOperation(name string, on kmsg.ACLResourceType) (kmsg.ACLOperation, er
 		operation, _ := kmsg.ParseACLOperation(name)
 		return !access.Supports(on, operation)
 	})
-	return 0, wrong("operation %q does not apply to a %s resource: select %s", name, on, strings.Join(valid, ", "))
+	return 0, badRequest("operation %q does not apply to a %s resource: select %s", name, on, strings.Join(valid, ", "))
 }
 
 // parseNewACLs returns one ACL for each selected operation.
@@ -118,21 +120,22 @@ func parseNewACLs(form url.Values) (acls []clientlib.ACL, err error) {
 		return nil, err
 	}
 	if typed := field(form, "principal"); looksLikeList(typed, who.Type+":") {
-		return nil, wrong("principal %s contains a comma: create the ACLs of each principal separately, or write %s "+
-			"for one principal with this name", typed, who)
+		return nil, badRequest(
+			"principal %s contains a comma: create the ACLs of each principal separately, or write %s "+
+				"for one principal with this name", typed, who)
 	}
 	a := aclOf(form)
 	a.Principal, a.Host = who.String(), cmp.Or(field(form, "host"), "*")
 	_, notAddress := netip.ParseAddr(a.Host)
 	switch {
 	case a.Permission != kmsg.ACLPermissionTypeAllow && a.Permission != kmsg.ACLPermissionTypeDeny:
-		return nil, wrong("invalid permission %q: expected ALLOW or DENY", form.Get("permission"))
+		return nil, badRequest("invalid permission %q: expected ALLOW or DENY", form.Get("permission"))
 	case a.Pattern != kmsg.ACLResourcePatternTypeLiteral && a.Pattern != kmsg.ACLResourcePatternTypePrefixed:
-		return nil, wrong("invalid pattern type %q: expected LITERAL or PREFIXED", form.Get("pattern"))
+		return nil, badRequest("invalid pattern type %q: expected LITERAL or PREFIXED", form.Get("pattern"))
 	case a.Host != "*" && notAddress != nil && !access.Network(a.Host).IsValid():
-		return nil, wrong("invalid host %q: expected an IP address, a range such as 10.0.0.0/8, or *", a.Host)
+		return nil, badRequest("invalid host %q: expected an IP address, a range such as 10.0.0.0/8, or *", a.Host)
 	case len(form["operation"]) == 0:
-		return nil, wrong("no operation is selected: select at least one")
+		return nil, badRequest("no operation is selected: select at least one")
 	}
 	if a.Type, a.Name, err = parseResource(form, a.Pattern == kmsg.ACLResourcePatternTypePrefixed); err != nil {
 		return nil, err
@@ -169,18 +172,19 @@ func aclOf(form url.Values) clientlib.ACL {
 	return a
 }
 
-// onResource adds the flags that name an ACL's resource. If the CLI cannot name the ACL, the result is a comment that
-// describes it.
-func onResource(c command, a clientlib.ACL) command {
+// withResourceFlags adds the flags that select an ACL's resource. If the CLI cannot express the ACL, the result is a
+// shell comment that describes it.
+func withResourceFlags(c command, a clientlib.ACL) command {
 	kind, known := kindOf(a.Type.String())
 	if a.Type == kmsg.ACLResourceTypeDelegationToken {
 		kind.flag, known = "--delegation-token", true
 	} else if a.Type == kmsg.ACLResourceTypeUser {
 		kind.flag = "--user-principal"
-		known = a.Name == "*" || strings.HasPrefix(a.Name, "User:") && a.Name != "User:*" && canonical(a.Name)
+		known = a.Name == "*" ||
+			strings.HasPrefix(a.Name, "User:") && a.Name != "User:*" && isCanonicalPrincipal(a.Name)
 	}
 	switch {
-	case !known || a.Operation == twoPhaseCommit || padded(a.Name) || !canonical(a.Principal):
+	case !known || a.Operation == twoPhaseCommit || hasSurroundingSpace(a.Name) || !isCanonicalPrincipal(a.Principal):
 		return describeACL(c, a)
 	case a.Type == kmsg.ACLResourceTypeCluster:
 		return c.with(kind.flag)
@@ -193,8 +197,8 @@ func describeACL(c command, a clientlib.ACL) command {
 		operationName(a.Operation), a.Pattern.String(), a.Type.String(), a.Name, a.Host)
 }
 
-// canonical reports whether the CLI reads a principal unchanged.
-func canonical(principal string) bool {
+// isCanonicalPrincipal reports whether the CLI would parse a principal without changing it.
+func isCanonicalPrincipal(principal string) bool {
 	name, user := strings.CutPrefix(principal, "User:")
 	return principalOf(principal) == principal && (!user || access.CertificateName(name) == name)
 }
@@ -205,7 +209,7 @@ func addACLCommand(a clientlib.ACL, operations ...string) command {
 	if a.Host != "*" {
 		c = c.withValue("--host", a.Host)
 	}
-	return onResource(c, a)
+	return withResourceFlags(c, a)
 }
 
 func createACLsCommand(form url.Values) command {
@@ -218,9 +222,9 @@ func deleteACLCommand(form url.Values) command {
 	a := aclOf(form)
 	c := odradek("acl delete").with("--user", a.Principal, "--operation", strings.ToLower(a.Operation.String()),
 		"--permission", strings.ToLower(a.Permission.String()), "--host", a.Host)
-	if padded(a.Host) || a.Type == kmsg.ACLResourceTypeCluster &&
+	if hasSurroundingSpace(a.Host) || a.Type == kmsg.ACLResourceTypeCluster &&
 		(a.Name != access.ClusterName || a.Pattern != kmsg.ACLResourcePatternTypeLiteral) {
 		return describeACL(c, a)
 	}
-	return onResource(c, a)
+	return withResourceFlags(c, a)
 }

@@ -40,8 +40,9 @@ func (a aclRow) Link() string {
 }
 
 func (a aclRow) String() string {
-	return fmt.Sprintf("%s %s %s on %s %s %s from host %s", a.Permission, visible(a.Principal), a.OperationName(),
-		a.Pattern, a.Type, visible(a.Name), visible(a.Host))
+	return fmt.Sprintf("%s %s %s on %s %s %s from host %s", a.Permission, quoteIfAmbiguous(a.Principal),
+		a.OperationName(),
+		a.Pattern, a.Type, quoteIfAmbiguous(a.Name), quoteIfAmbiguous(a.Host))
 }
 
 // aclRows returns the matching ACLs in the order of odradek acl list, without the stored group memberships.
@@ -66,7 +67,7 @@ type aclsPage struct {
 	Enabled                 bool // the cluster has an authorizer
 	Search, Principal, Kind string
 
-	Form  url.Values // of a rejected request
+	Form  url.Values // the fields of a rejected form
 	Wrong string
 }
 
@@ -88,11 +89,11 @@ func (c *Console) showACLs(w http.ResponseWriter, r *http.Request, s *session, s
 	q := r.URL.Query()
 	page.Enabled, page.Search, page.Principal, page.Kind = enabled, field(q, "q"), q.Get("principal"), q.Get("type")
 	words := strings.Fields(page.Search)
-	page.Rows, page.paging = cut(r, aclRows(all, func(a aclRow) bool {
+	page.Rows, page.paging = paginate(r, aclRows(all, func(a aclRow) bool {
 		text := strings.Join([]string{a.Principal, a.Permission.String(), a.OperationName(), a.Name, a.Host}, " ")
 		return cmp.Or(page.Principal, a.Principal) == a.Principal &&
 			cmp.Or(page.Kind, a.Type.String()) == a.Type.String() &&
-			!slices.ContainsFunc(words, func(word string) bool { return !contains(text, word) })
+			!slices.ContainsFunc(words, func(word string) bool { return !containsFold(text, word) })
 	}))
 	page.editing = c.mayEdit(r.Context(), s, kmsg.ACLOperationAlter)
 	c.render(w, r, s, status, "acls", "ACLs", page)
@@ -127,7 +128,7 @@ func (c *Console) createACLs(w http.ResponseWriter, r *http.Request, s *session)
 		return err
 	}
 	s.awaitACL(r, added[len(added)-1], true)
-	return back(w, r, "/acls", "acls-created", "principal", first.Principal)
+	return redirectAfterChange(w, r, "/acls", "acls-created", "principal", first.Principal)
 }
 
 func (s *session) awaitACL(r *http.Request, a clientlib.ACL, exists bool) {
@@ -144,9 +145,9 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 	if err != nil {
 		return err
 	}
-	// In a filter, an empty or unknown value would match every ACL.
+	// Validate the fields, because in a filter an empty or unknown value would match every ACL.
 	if !slices.Contains(before, a) || a.Principal == "" || a.Host == "" || a.Name == "" || a.Operation == 0 {
-		return &problem{http.StatusNotFound,
+		return &httpError{http.StatusNotFound,
 			"nothing was deleted, because the cluster has no such ACL: reload the list"}
 	}
 	ask := &confirmPage{Title: "Delete an ACL", Button: "Delete", Cancel: "/acls", Items: []string{aclRow{a}.String()},
@@ -164,5 +165,5 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 		return err
 	}
 	s.awaitACL(r, a, false)
-	return back(w, r, "/acls", "acl-deleted", "principal", a.Principal)
+	return redirectAfterChange(w, r, "/acls", "acl-deleted", "principal", a.Principal)
 }

@@ -10,12 +10,12 @@ import (
 	"odradek/net/loglimit"
 )
 
-// auditedBytes is the length at which an audit event truncates a command.
-const auditedBytes = 2200
+// maxAuditedBytes is the length at which an audit event truncates a command.
+const maxAuditedBytes = 2200
 
-// audit logs an attempted change. The brokers' own audit events lack the browser's address, produced records and offset
-// resets, and they require an authorizer.
-func (c *Console) audit(r *http.Request, a *attempt) {
+// audit logs an attempted change. The brokers' own audit events are not sufficient: they lack the browser's address, do
+// not cover produced records or offset resets, and require an authorizer.
+func (c *Console) audit(r *http.Request, a *changeAttempt) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	outcome, rule := "done", loglimit.Rule{}
 	switch {
@@ -30,12 +30,12 @@ func (c *Console) audit(r *http.Request, a *attempt) {
 	}
 	cmp.Or(c.options.Log, slog.Default()).Log(loglimit.With(context.Background(), rule), slog.LevelInfo,
 		"console change", "user", a.session.login(), "host", host, "request", r.URL.Path,
-		"command", shorten(a.script, auditedBytes), "outcome", outcome)
+		"command", shorten(a.script, maxAuditedBytes), "outcome", outcome)
 }
 
-func shorten(text string, most int) string {
-	if len(text) <= most {
+func shorten(text string, limit int) string {
+	if len(text) <= limit {
 		return text
 	}
-	return cutText([]byte(text), most) + "…"
+	return cutText([]byte(text), limit) + "…"
 }

@@ -16,7 +16,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// rangesMax is the number of lost offset ranges that the backup page lists for a topic.
+// rangesMax is the maximum number of lost offset ranges that the backup page lists for a topic.
 const rangesMax = 5
 
 type backupPage struct {
@@ -29,21 +29,21 @@ type backupPage struct {
 	Offline  int     // partitions without a leader, which no broker reports
 	Troubles []health.Trouble
 	Total    backupRow
-	Commands string // that read the object store
+	Commands string // CLI commands that read the object store
 
 	Search string
 	Rows   []backupRow
 	paging
 }
 
-// backupRow is what the object store has of one topic.
+// backupRow summarizes the data of one topic in the object store.
 type backupRow struct {
 	Topic           string
 	Tiered          bool
 	Partitions      int
 	Stored, Pending int64
-	Damaged         int64    // offsets
-	Ranges          []string // the first of the damaged ranges
+	Damaged         int64    // the number of damaged offsets
+	Ranges          []string // the first rangesMax damaged ranges
 	MoreRanges      int
 	Activity, Error string
 }
@@ -52,8 +52,8 @@ func (p *backupPage) command() command { return odradek("tier status") }
 
 func (p *backupPage) alarms() int { return (&health.Report{Troubles: p.Troubles}).Count() }
 
-// Restorable returns the newest point that odradek restore accepts without further flags, or nil. Damage is recorded
-// for a point together with all earlier ones, so the brokers know of no other candidate.
+// Restorable returns the newest restore point that odradek restore accepts without further flags, or nil. If that
+// restore point is damaged, it returns nil, because the brokers then treat all earlier restore points as damaged too.
 func (p *backupPage) Restorable() *clientlib.RestorePoint {
 	if p.Complete.Number == 0 || p.Complete.Damaged {
 		return nil
@@ -61,8 +61,8 @@ func (p *backupPage) Restorable() *clientlib.RestorePoint {
 	return &p.Complete
 }
 
-// commands returns the commands that list the restore points and check one topic, preferably a damaged one. A restore
-// rejects a topic that exists, even in a dry run, so the check uses another name.
+// commands returns the CLI commands that list the restore points and check one topic, preferably a damaged one. A
+// restore rejects a topic that already exists, even in a dry run, so the check restores the topic under another name.
 func (p *backupPage) commands(bootstrap string) string {
 	from, topic := []string{"--from", p.URL, "--source", p.StoreID}, "TOPIC"
 	if len(p.Rows) > 0 && !strings.HasPrefix(p.Rows[0].Topic, "_") {
@@ -80,7 +80,7 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 	if err != nil {
 		return err
 	}
-	if len(found.Tier) == 0 { // the health check drops the cause
+	if len(found.Tier) == 0 { // ask again, because the health check discards the error
 		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()
 		if found.Tier, err = s.admin().TierStatus(ctx); len(found.Tier) == 0 && !errors.Is(err, proto.ErrUnsupported) {
@@ -93,14 +93,14 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 		page.Excluded = s.brokerConfigs(r.Context(), key)[key]
 	}
 	page.Search = field(r.URL.Query(), "q")
-	page.Rows, page.paging = cut(r, slices.DeleteFunc(page.Rows,
-		func(row backupRow) bool { return !contains(row.Topic, page.Search) }))
+	page.Rows, page.paging = paginate(r, slices.DeleteFunc(page.Rows,
+		func(row backupRow) bool { return !containsFold(row.Topic, page.Search) }))
 	page.Commands = page.commands(c.options.Bootstrap)
 	return c.show(w, r, s, "backup", "Backup", page)
 }
 
-// contains reports whether a text matches a search, regardless of case.
-func contains(text, search string) bool {
+// containsFold reports whether a text contains a search term, ignoring case.
+func containsFold(text, search string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(search))
 }
 
@@ -155,7 +155,7 @@ func (row *backupRow) add(p *clientlib.TierPartition) {
 	}
 }
 
-// rank puts damaged topics first, and healthy internal topics last.
+// rank returns the sort key of a row. Damaged topics come first, and healthy internal topics last.
 func (row *backupRow) rank() int {
 	return slices.Index([]bool{row.Damaged > 0, row.Error != "", !strings.HasPrefix(row.Topic, "_"), true}, true)
 }
@@ -167,12 +167,12 @@ func (c *Console) createRestorePoint(w http.ResponseWriter, r *http.Request, s *
 	point, err := s.admin().CreateRestorePoint(ctx, func(latest string) { status = latest })
 	switch {
 	case err != nil && ctx.Err() != nil && clientlib.Code(err) == errcode.None:
-		return &problem{http.StatusGatewayTimeout, "the restore point is not stored yet (" + status + "): the " +
+		return &httpError{http.StatusGatewayTimeout, "the restore point is not stored yet (" + status + "): the " +
 			"brokers keep trying, and the Backup page shows the point when they succeed"}
 	case err != nil:
 		return err
 	case point.Damaged || point.Partial:
-		return back(w, r, "/backup", "point-incomplete")
+		return redirectAfterChange(w, r, "/backup", "point-incomplete")
 	}
-	return back(w, r, "/backup", "point")
+	return redirectAfterChange(w, r, "/backup", "point")
 }

@@ -10,83 +10,83 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// change is a route that changes the cluster.
-type change struct {
+// changeRoute is a route that changes the cluster.
+type changeRoute struct {
 	path   string
-	handle page
-	// commands returns the equivalent of a submitted form. The form may be invalid.
+	handle pageHandler
+	// commands returns the CLI commands that are equivalent to a submitted form. The form may be invalid.
 	commands func(form url.Values) []command
 }
 
-// changes lists all routes that change the cluster. Console.changing guards and audits each of them.
-func (c *Console) changes() []change {
-	return []change{
-		{"/produce", c.produce, one(produceCommand)},
-		{"/topics/create", c.createTopic, one(createTopicCommand)},
-		{"/topic/config", c.configureTopic, one(configureTopicCommand)},
-		{"/topic/grow", c.growTopic, one(growTopicCommand)},
-		{"/topic/delete", c.deleteTopic, named("topic delete", "name")},
+// changeRoutes lists all routes that change the cluster. Console.guardChange guards and audits each of them.
+func (c *Console) changeRoutes() []changeRoute {
+	return []changeRoute{
+		{"/produce", c.produce, singleCommand(produceCommand)},
+		{"/topics/create", c.createTopic, singleCommand(createTopicCommand)},
+		{"/topic/config", c.configureTopic, singleCommand(configureTopicCommand)},
+		{"/topic/grow", c.growTopic, singleCommand(growTopicCommand)},
+		{"/topic/delete", c.deleteTopic, commandWithArgument("topic delete", "name")},
 		{"/reset", c.reset, resetCommands},
-		{"/group/delete", c.deleteGroup, named("group delete", "id")},
-		{"/redrive", c.redrive, one(redriveCommand)},
-		{"/clients/subscribe", c.subscribeToClients, one(subscribeCommand)},
-		{"/drain", c.drain, one(drainCommand)},
-		{"/undrain", c.undrain, named("broker undrain", "broker")},
-		{"/moves/cancel", c.cancelMoves, fixed(odradek("cluster moves").with("--cancel"))},
-		{"/moves/throttle", c.throttleMoves, one(throttleCommand)},
-		{"/backup/create", c.createRestorePoint, fixed(odradek("backup create"))},
-		{"/schema/register", c.registerSchema, one(registerCommand)},
-		{"/schema/config", c.configureSubject, one(configureSubjectCommand)},
-		{"/users/create", c.createUser, one(createUserCommand)},
-		{"/user/password", c.setPassword, one(setPasswordCommand)},
-		{"/user/delete", c.deleteUser, named("user delete", "name")},
-		{"/user/groups/add", c.addUserGroups, one(addGroupsCommand)},
-		{"/user/groups/remove", c.removeUserGroup, one(removeGroupCommand)},
-		{"/acls/create", c.createACLs, one(createACLsCommand)},
-		{"/acls/delete", c.deleteACL, one(deleteACLCommand)},
-		{"/quota/set", c.setQuotas, one(setQuotasCommand)},
-		{"/quota/delete", c.deleteQuotas, one(deleteQuotasCommand)},
+		{"/group/delete", c.deleteGroup, commandWithArgument("group delete", "id")},
+		{"/redrive", c.redrive, singleCommand(redriveCommand)},
+		{"/clients/subscribe", c.subscribeToClients, singleCommand(subscribeCommand)},
+		{"/drain", c.drain, singleCommand(drainCommand)},
+		{"/undrain", c.undrain, commandWithArgument("broker undrain", "broker")},
+		{"/moves/cancel", c.cancelMoves, fixedCommand(odradek("cluster moves").with("--cancel"))},
+		{"/moves/throttle", c.throttleMoves, singleCommand(throttleCommand)},
+		{"/backup/create", c.createRestorePoint, fixedCommand(odradek("backup create"))},
+		{"/schema/register", c.registerSchema, singleCommand(registerCommand)},
+		{"/schema/config", c.configureSubject, singleCommand(configureSubjectCommand)},
+		{"/users/create", c.createUser, singleCommand(createUserCommand)},
+		{"/user/password", c.setPassword, singleCommand(setPasswordCommand)},
+		{"/user/delete", c.deleteUser, commandWithArgument("user delete", "name")},
+		{"/user/groups/add", c.addUserGroups, singleCommand(addGroupsCommand)},
+		{"/user/groups/remove", c.removeUserGroup, singleCommand(removeGroupCommand)},
+		{"/acls/create", c.createACLs, singleCommand(createACLsCommand)},
+		{"/acls/delete", c.deleteACL, singleCommand(deleteACLCommand)},
+		{"/quota/set", c.setQuotas, singleCommand(setQuotasCommand)},
+		{"/quota/delete", c.deleteQuotas, singleCommand(deleteQuotasCommand)},
 	}
 }
 
-func one(of func(url.Values) command) func(url.Values) []command {
+func singleCommand(of func(url.Values) command) func(url.Values) []command {
 	return func(form url.Values) []command { return []command{of(form)} }
 }
 
-func fixed(c command) func(url.Values) []command {
+func fixedCommand(c command) func(url.Values) []command {
 	return func(url.Values) []command { return []command{c} }
 }
 
-// named is the equivalent of a form with one field, which is the command's argument.
-func named(name, field string) func(url.Values) []command {
+// commandWithArgument returns the equivalent command for a form with one field, which is the command's argument.
+func commandWithArgument(name, field string) func(url.Values) []command {
 	return func(form url.Values) []command { return []command{odradek(name, form.Get(field))} }
 }
 
-// attempt is one request to a changing route. Only the request's goroutine uses it.
-type attempt struct {
-	script   string // the equivalent commands
-	session  *session
-	status   int  // of the page that the handler rendered, if any
-	proposed bool // the handler only asked for a confirmation
+// changeAttempt is one request to a route that changes the cluster. Only the request's goroutine uses it.
+type changeAttempt struct {
+	script             string // the equivalent commands
+	session            *session
+	status             int  // the HTTP status of the page that the handler rendered, if any
+	awaitsConfirmation bool // the handler only asked for a confirmation
 }
 
 type attemptKey struct{}
 
-// attemptOf returns nil for a request that changes nothing.
-func attemptOf(r *http.Request) *attempt {
-	a, _ := r.Context().Value(attemptKey{}).(*attempt)
+// attemptOf returns the changeAttempt of a request, or nil for a request that changes nothing.
+func attemptOf(r *http.Request) *changeAttempt {
+	a, _ := r.Context().Value(attemptKey{}).(*changeAttempt)
 	return a
 }
 
-var errReadOnly = &problem{http.StatusForbidden, "this console is read-only: to allow changes, set " +
+var errReadOnly = &httpError{http.StatusForbidden, "this console is read-only: to allow changes, set " +
 	"console.mode=write on the node, or run odradek console without --read-only"}
 
-// changing enforces read-only mode for a route, and writes its audit event. The cluster checks the user's permissions,
-// and ServeHTTP has already rejected cross-origin requests.
-func (c *Console) changing(route change) page {
+// guardChange enforces read-only mode for a route, and writes its audit event. The cluster checks the user's
+// permissions, and ServeHTTP has already rejected cross-origin requests.
+func (c *Console) guardChange(route changeRoute) pageHandler {
 	return func(w http.ResponseWriter, r *http.Request, s *session) error {
 		err := parseForm(r)
-		a := &attempt{script: script(route.commands(r.Form), c.options.Bootstrap), session: s}
+		a := &changeAttempt{script: script(route.commands(r.Form), c.options.Bootstrap), session: s}
 		if c.options.ReadOnly {
 			err = errReadOnly
 		} else if err == nil {
@@ -95,19 +95,20 @@ func (c *Console) changing(route change) page {
 		if err != nil {
 			a.status = statusOf(err)
 		}
-		if !a.proposed {
+		if !a.awaitsConfirmation {
 			c.audit(r, a)
 		}
-		if !a.proposed && uncertain(err) {
+		if !a.awaitsConfirmation && outcomeUnknown(err) {
 			return errors.Join(err, errors.New("the change may have been applied: check before you repeat it"))
 		}
 		return err
 	}
 }
 
-// uncertain reports whether an error, such as a timeout, leaves open whether the cluster has applied a change.
-func uncertain(err error) bool {
-	_, own := errors.AsType[*problem](err)
+// outcomeUnknown reports whether an error, such as a timeout, makes it impossible to know whether the cluster has
+// applied a change.
+func outcomeUnknown(err error) bool {
+	_, own := errors.AsType[*httpError](err)
 	return err != nil && !own && statusOf(err) >= http.StatusInternalServerError &&
 		!errors.Is(err, proto.ErrUnsupported)
 }
@@ -118,10 +119,10 @@ func parseForm(r *http.Request) error {
 		err = decodeFields(r.Form)
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		return &problem{http.StatusRequestEntityTooLarge, fmt.Sprintf("the form is larger than %d MiB: use odradek "+
+		return &httpError{http.StatusRequestEntityTooLarge, fmt.Sprintf("the form is larger than %d MiB: use odradek "+
 			"produce for a large record, and odradek schema register for a large schema", maxFormBytes>>20)}
 	} else if err != nil {
-		return wrong("cannot parse the form: %v", err)
+		return badRequest("cannot parse the form: %v", err)
 	}
 	return nil
 }

@@ -25,7 +25,8 @@ const (
 	sampleSchema = `{"type":"record","name":"Order","fields":[]}`
 )
 
-// sampleChanges has a valid request for each changing route, in an order in which each of them changes something.
+// sampleChanges has a valid request for each route that changes the cluster. They are ordered so that each request has
+// an effect.
 var sampleChanges = []struct {
 	path    string
 	form    []string
@@ -83,7 +84,7 @@ func (p *patterns) HandleFunc(pattern string, _ func(http.ResponseWriter, *http.
 
 // TestEveryChangeHasASample fails for a route or a form that TestEveryChangeIsGuarded does not cover.
 func TestEveryChangeHasASample(t *testing.T) {
-	covered := []string{"/login", "/logout"} // they change only the session
+	covered := []string{"/login", "/logout"} // these routes change only the session
 	for _, sample := range sampleChanges {
 		covered = append(covered, sample.path)
 	}
@@ -165,7 +166,7 @@ func TestEveryChangeIsGuarded(t *testing.T) {
 }
 
 // awaitBrokers waits until both brokers have applied the latest change.
-func (c *secured) awaitBrokers(after string) {
+func (c *securedCluster) awaitBrokers(after string) {
 	need.Eventually(c.t, "the brokers have the metadata after "+after, func() bool {
 		return c.nodes.Node(1).Image().Offset() == c.nodes.Node(2).Image().Offset()
 	})
@@ -173,7 +174,7 @@ func (c *secured) awaitBrokers(after string) {
 
 // startForChanges returns two brokers with backup and a schema registry. Topic jobs is on broker 2, and is too large
 // for a throttled reassignment to finish. Share group workers has one dead letter.
-func startForChanges(t *testing.T) *secured {
+func startForChanges(t *testing.T) *securedCluster {
 	nodes := testcluster.InProcess(t, testcluster.Config{Nodes: 2, Voters: []int{1}, Settings: slices.Concat(
 		securedSettings, []string{"tier.url=file://" + t.TempDir(), "backup.enable=true",
 			"remote.log.manager.task.interval.ms=50", "remote.log.manager.task.retry.backoff.ms=20",

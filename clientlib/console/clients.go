@@ -63,9 +63,9 @@ func (c *Console) clients(w http.ResponseWriter, r *http.Request, s *session) er
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Instance, b.Instance),
 			cmp.Compare(a.Silent, b.Silent))
 	})
-	// A client that has moved is known to two brokers. The later report counts.
+	// A client that has switched brokers is reported by both. Keep the more recent report.
 	rows = slices.CompactFunc(rows, func(a, b telemetry.Summary) bool { return a.Instance == b.Instance })
-	page.Rows, page.paging = cut(r, rows)
+	page.Rows, page.paging = paginate(r, rows)
 	return c.show(w, r, s, "clients", "Clients", page)
 }
 
@@ -101,5 +101,5 @@ func (c *Console) subscribeToClients(w http.ResponseWriter, r *http.Request, s *
 	if err != nil {
 		return err
 	}
-	return back(w, r, "/clients", "configured")
+	return redirectAfterChange(w, r, "/clients", "configured")
 }

@@ -169,7 +169,7 @@ func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) er
 	if page.Broker != "" {
 		id, err := strconv.ParseInt(page.Broker, 10, 32)
 		if err != nil || !slices.ContainsFunc(report.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
-			return wrong("broker %q does not exist", page.Broker)
+			return badRequest("broker %q does not exist", page.Broker)
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// command is an invocation of the CLI that shows or changes the same as a page. It never contains a password or the
-// content of a record. The zero value stands for no command.
+// command is a CLI invocation that shows the same data or makes the same change as a page. It never contains a password
+// or the content of a record. The zero value means that there is no command.
 type command struct {
 	name  string // such as "topic create"
 	args  []string
@@ -52,7 +52,7 @@ func (c command) line(bootstrap string) string {
 		words = slices.Concat(flags, []string{"--"}, c.args)
 	}
 	for _, word := range words {
-		line = append(line, shell(word))
+		line = append(line, shellQuote(word))
 	}
 	return strings.Join(line, " ")
 }
@@ -60,7 +60,7 @@ func (c command) line(bootstrap string) string {
 // commandTime is the layout of a UTC time in a command or a file.
 const commandTime = "2006-01-02T15:04:05.000Z"
 
-// commandsMax is the number of commands that the console shows for one change.
+// commandsMax is the maximum number of commands that the console shows for one change.
 const commandsMax = 20
 
 // script returns commands for a shell, one on each line.
@@ -75,9 +75,9 @@ func script(commands []command, bootstrap string) string {
 	return strings.Join(lines, "\n")
 }
 
-// shell quotes a word for a command line, if it needs that. It escapes characters that a page cannot show or a
-// terminal would act on.
-func shell(text string) string {
+// shellQuote quotes a word for a command line, if necessary. It escapes characters that a page cannot show or that a
+// terminal would interpret.
+func shellQuote(text string) string {
 	special := func(r rune) bool {
 		return r >= utf8.RuneSelf ||
 			!unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)

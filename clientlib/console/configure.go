@@ -23,7 +23,7 @@ func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *sess
 	if page.Reset {
 		change.Op, change.Value = clientlib.ConfigDelete, ""
 	} else if err := units.Check(page.Key, page.Value); err != nil {
-		return wrong("invalid %s=%s: %v", page.Key, page.Value, err)
+		return badRequest("invalid %s=%s: %v", page.Key, page.Value, err)
 	}
 	topic := clientlib.TopicResource(page.Name)
 	if typed := r.FormValue("typed"); typed == "" {
@@ -33,7 +33,7 @@ func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *sess
 		}
 		page.Warnings = warnings
 	} else if typed != page.Name {
-		return wrong("nothing was changed: you typed %q, but the name is %q", typed, page.Name)
+		return badRequest("nothing was changed: you typed %q, but the name is %q", typed, page.Name)
 	}
 	if len(page.Warnings) > 0 {
 		c.render(w, r, s, http.StatusConflict, "configure", "Confirm the change of "+page.Name, page)
@@ -42,5 +42,5 @@ func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *sess
 	if err := s.admin().AlterConfigs(r.Context(), topic, false, change); err != nil {
 		return err
 	}
-	return back(w, r, "/topic", "configured", "name", page.Name)
+	return redirectAfterChange(w, r, "/topic", "configured", "name", page.Name)
 }

@@ -7,13 +7,14 @@ import (
 	"net/url"
 )
 
-// confirmPage asks before a destructive change. Its form repeats the request, with the field "confirmed".
+// confirmPage asks for confirmation before a destructive change. Its form repeats the request, and adds the field
+// "confirmed".
 type confirmPage struct {
 	Title    string
 	Effect   string
 	Items    []string // what the change applies to
 	Warnings []string
-	Name     string // that the user must type; empty if the button is enough
+	Name     string // the name that the user must type; empty if a click is enough
 	Password bool   // the form asks for a new password
 	Button   string
 	Cancel   string // the URL of the previous page
@@ -23,17 +24,19 @@ type confirmPage struct {
 	Wrong  string
 }
 
-// confirmed reports whether the request answers a confirmation page, and otherwise renders that page. The page repeats
-// only the named fields, so that it never contains a password. It asks again if the items or warnings have changed.
+// confirmed reports whether the request confirms the change. If not, it renders the confirmation page. The page repeats
+// only the given form fields, so that it never contains a password. It asks again if the items or warnings have changed
+// since the user saw them.
 func (c *Console) confirmed(w http.ResponseWriter, r *http.Request, s *session, p *confirmPage, fields ...string) bool {
 	typed, status := r.FormValue("typed"), http.StatusOK
 	seen := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", p.Items, p.Warnings)))
 	switch {
 	case r.Form.Has("seen") && r.FormValue("seen") != seen:
-		attemptOf(r).proposed, status = true, http.StatusConflict
+		attemptOf(r).awaitsConfirmation, status = true, http.StatusConflict
 		p.Wrong = "the effect of this change is different from the one that you confirmed: review it again"
-	case r.FormValue("confirmed") == "" || p.Name != "" && !r.Form.Has("typed"): // a warning may be new
-		attemptOf(r).proposed = true
+	// A new warning may now require the name.
+	case r.FormValue("confirmed") == "" || p.Name != "" && !r.Form.Has("typed"):
+		attemptOf(r).awaitsConfirmation = true
 	case p.Name != "" && typed != p.Name:
 		p.Wrong = fmt.Sprintf("nothing was changed: you typed %q, but the name is %q", typed, p.Name)
 		status = http.StatusBadRequest

@@ -51,13 +51,13 @@ var static embed.FS
 
 // Console serves the pages.
 type Console struct {
-	options  Options
-	handler  http.Handler
-	searches chan struct{}
-	everyone *session // nil if each user has a separate session
-	logins   logins
-	names    names
-	closing  sync.Once
+	options       Options
+	handler       http.Handler
+	searches      chan struct{}
+	sharedSession *session // nil if each user has a separate session
+	logins        logins
+	names         identityCache
+	closing       sync.Once
 }
 
 // New returns a console. It connects to the cluster on the first request.
@@ -75,7 +75,7 @@ func New(o Options) (*Console, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.everyone = s
+		c.sharedSession = s
 	}
 	mux := http.NewServeMux()
 	c.routes(mux)
@@ -86,23 +86,23 @@ func New(o Options) (*Console, error) {
 // Close ends the connections to the cluster.
 func (c *Console) Close() {
 	c.closing.Do(func() {
-		if c.everyone != nil {
-			c.everyone.close()
+		if c.sharedSession != nil {
+			c.sharedSession.close()
 		}
 		c.logins.closeAll()
 	})
 }
 
-// page handles the request for one page.
-type page func(w http.ResponseWriter, r *http.Request, s *session) error
+// pageHandler handles the request for one page.
+type pageHandler func(w http.ResponseWriter, r *http.Request, s *session) error
 
-// router is the part of http.ServeMux that routes uses. A test lists the routes through it.
+// router is the part of http.ServeMux that routes uses. A test implements it to list the routes.
 type router interface {
 	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
 }
 
 func (c *Console) routes(mux router) {
-	for path, p := range map[string]page{ // any order: the mux picks the most specific pattern
+	for path, p := range map[string]pageHandler{ // any order: the mux picks the most specific pattern
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
 		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
@@ -113,8 +113,8 @@ func (c *Console) routes(mux router) {
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))
 	}
-	for _, route := range c.changes() {
-		mux.HandleFunc("POST "+route.path, c.serve(c.changing(route)))
+	for _, route := range c.changeRoutes() {
+		mux.HandleFunc("POST "+route.path, c.serve(c.guardChange(route)))
 	}
 	mux.HandleFunc("GET /login", c.loginForm)
 	mux.HandleFunc("POST /login", c.login)
@@ -123,15 +123,15 @@ func (c *Console) routes(mux router) {
 		mux.HandleFunc("GET "+callbackPath, c.fromProvider)
 	}
 	mux.HandleFunc("POST /logout", c.logout)
-	mux.HandleFunc("GET /console.css", file("console.css", "text/css; charset=utf-8"))
+	mux.HandleFunc("GET /console.css", serveStaticFile("console.css", "text/css; charset=utf-8"))
 	mux.HandleFunc("GET /icon.svg", icon)
-	mux.HandleFunc("GET /console.js", file("console.js", "text/javascript; charset=utf-8"))
+	mux.HandleFunc("GET /console.js", serveStaticFile("console.js", "text/javascript; charset=utf-8"))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		c.fail(w, r, nil, &problem{http.StatusNotFound, "page not found"})
+		c.fail(w, r, nil, &httpError{http.StatusNotFound, "page not found"})
 	})
 }
 
-func file(name, kind string) http.HandlerFunc {
+func serveStaticFile(name, kind string) http.HandlerFunc {
 	content, err := static.ReadFile("static/" + name)
 	if err != nil {
 		panic(err) // the file is embedded
@@ -165,14 +165,14 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.handler.ServeHTTP(w, r)
 }
 
-// problem is an error with its HTTP status.
-type problem struct {
+// httpError is an error with its HTTP status.
+type httpError struct {
 	status int
 	text   string
 }
 
-func (p *problem) Error() string { return p.text }
+func (p *httpError) Error() string { return p.text }
 
-func wrong(format string, args ...any) error {
-	return &problem{http.StatusBadRequest, fmt.Sprintf(format, args...)}
+func badRequest(format string, args ...any) error {
+	return &httpError{http.StatusBadRequest, fmt.Sprintf(format, args...)}
 }

@@ -160,7 +160,7 @@ func TestCommonTasks(t *testing.T) {
 		}
 	}
 	page = p.get("/messages", "topic", "orders", "from", "time", "value",
-		start.Add(190*time.Second).UTC().Format(layout))
+		start.Add(190*time.Second).UTC().Format(timeLayout))
 	if p.wantText(page, `"n":190,`); strings.Contains(visibleText(page), `"n":189,`) ||
 		strings.Count(page, "/record?") != 10 {
 		t.Errorf("search from a timestamp: %s", visibleText(page))
@@ -263,7 +263,7 @@ func (p *browser) checkGroupReset(at string) {
 	// A console refreshes lag only every 15 seconds.
 	fresh := openConsole(p.t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	for _, path := range []string{"/groups", "/", "/topic?name=orders", "/find?q=img"} {
-		<-fresh.console.everyone.lags.Refresh()
+		<-fresh.console.sharedSession.lags.Refresh()
 		resp, err := fresh.Get(fresh.baseURL + path)
 		page := p.read(resp, err, http.StatusOK)
 		p.wantEscaped(page)

@@ -14,10 +14,11 @@ import (
 type deadLetters struct {
 	Topic   string
 	Stored  int64
-	Waiting int64 // those that no redrive of the group has handled
+	Waiting int64 // the dead letters that no redrive of the group has handled
 }
 
-// deadLettersOf returns nil if the group has no dead-letter topic, or if the user may not see the group's configs.
+// deadLettersOf counts the dead letters of a group. It returns nil if the group has no dead-letter topic, or if the
+// user may not see the group's configs.
 func (s *session) deadLettersOf(ctx context.Context, group string) *deadLetters {
 	name, _ := queues.Config(ctx, s.admin(), group, config.ShareDeadLetterTopic)
 	if name == "" {
@@ -50,7 +51,7 @@ func (s *session) deadLettersOf(ctx context.Context, group string) *deadLetters 
 	return letters
 }
 
-// countDeadLetters adds the dead letters of the page's share groups, as far as the brokers respond in time.
+// countDeadLetters adds the dead-letter counts to the page's share groups. It omits counts that do not arrive in time.
 func (s *session) countDeadLetters(ctx context.Context, page *groupsPage) {
 	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// registryTimeout is below searchTime, so that a search still shows records while the registry is down.
+	// registryTimeout is shorter than searchTime, so that a search still shows records while the registry is down.
 	registryTimeout = 3 * time.Second
-	// registryLifetime bounds how long a session uses a discovered URL, and schemas that it may no longer read.
+	// registryLifetime limits how long a session caches the registry's URL and its schemas, because the user's
+	// permission to read them may be revoked.
 	registryLifetime = time.Minute
 )
 
@@ -47,8 +48,8 @@ func (s *session) registry(ctx context.Context) (*schema.Client, *schema.Serde, 
 	return c.client, c.serde, nil
 }
 
-// forget drops the cached schemas, so that the next record is encoded with a version that was just registered.
-func (c *registryCache) forget() {
+// invalidate drops the cached schemas, so that the next record is encoded with a version that was just registered.
+func (c *registryCache) invalidate() {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	c.expires = time.Time{}
@@ -56,18 +57,18 @@ func (c *registryCache) forget() {
 
 // decoder converts the records of one request to JSON. It contacts the registry only if a record has a schema ID.
 type decoder struct {
-	ctx     context.Context
-	session *session
-	serde   *schema.Serde
-	off     bool          // the user asked for raw data, or there is no registry
-	spent   time.Duration // in all conversions
-	wasted  time.Duration // in those that failed
-	Decoded bool          // at least one conversion succeeded
-	Failure string        // the first error
+	ctx        context.Context
+	session    *session
+	serde      *schema.Serde
+	disabled   bool          // the user asked for raw data, or there is no registry
+	totalTime  time.Duration // the time spent in all conversions
+	failedTime time.Duration // the time spent in failed conversions
+	Decoded    bool          // at least one conversion succeeded
+	Failure    string        // the first error
 }
 
 func (s *session) decoder(r *http.Request) decoder {
-	return decoder{ctx: r.Context(), session: s, off: r.URL.Query().Has("raw")}
+	return decoder{ctx: r.Context(), session: s, disabled: r.URL.Query().Has("raw")}
 }
 
 // flags returns the options with which odradek consume prints the same records.
@@ -91,25 +92,26 @@ func (d *decoder) record(r clientlib.Consumed) clientlib.Consumed {
 // part returns the JSON of a key or value, or nil.
 func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte) {
 	_, err := schema.ParseFrame(*part.Data, part.Header)
-	if d.off || errors.Is(err, schema.ErrNoID) || stored.Coordinators(r.Topic) {
+	if d.disabled || errors.Is(err, schema.ErrNoID) || stored.Coordinators(r.Topic) {
 		return nil
 	}
 	start := time.Now()
 	if d.serde == nil {
 		_, d.serde, err = d.session.registry(d.ctx)
-		d.off = err != nil
+		d.disabled = err != nil
 	}
-	if !d.off {
-		ctx, cancel := context.WithTimeout(d.ctx, registryTimeout-d.wasted) // cached schemas need no time
+	if !d.disabled {
+		// Cached schemas still work after the time is used up.
+		ctx, cancel := context.WithTimeout(d.ctx, registryTimeout-d.failedTime)
 		defer cancel()
 		decoded, err = part.Decode(ctx, d.serde, r.Topic)
 	}
-	d.spent, d.Decoded = d.spent+time.Since(start), d.Decoded || decoded != nil
+	d.totalTime, d.Decoded = d.totalTime+time.Since(start), d.Decoded || decoded != nil
 	if err == nil || errors.Is(err, schema.ErrNoID) || errors.Is(err, schemas.ErrNoRegistry) {
 		return decoded
 	}
 	// Eight bytes without a known schema are most likely a 64-bit integer.
-	d.wasted += time.Since(start)
+	d.failedTime += time.Since(start)
 	if d.Failure == "" && (len(*part.Data) != 8 || schemas.Status(err) != http.StatusNotFound) {
 		d.Failure = fmt.Sprintf("Cannot decode the %s at offset %d of partition %d: %v", part.Name, r.Offset,
 			r.Partition, err)

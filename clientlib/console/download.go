@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// downloadMax is the number of records in a download. The limits of a search apply too.
+	// downloadMax is the maximum number of records in a download. The limits of a search also apply.
 	downloadMax = 10_000
 	// downloadTime is how long a browser may take to receive a file, during which it occupies a search slot.
 	downloadTime = 2 * time.Minute
@@ -28,7 +28,7 @@ const (
 // downloadFormat is a file format for the results of a search. The file name extension is its key in downloadFormats.
 type downloadFormat struct {
 	contentType string
-	stored      bool // it has the stored bytes, and not the decoded ones
+	stored      bool // the format contains the stored bytes instead of the decoded ones
 	write       func(io.Writer, []clientlib.Consumed) error
 }
 
@@ -44,30 +44,30 @@ func (p *messagesPage) Download(format string) string {
 	return "/messages?" + q.Encode()
 }
 
-// DownloadMax returns the number of records that a download can have.
+// DownloadMax returns the maximum number of records in a download.
 func (p *messagesPage) DownloadMax() int { return downloadMax }
 
 // download runs a search, and responds with its results as a file, oldest first. The caller holds a search slot.
-func (s *session) download(w http.ResponseWriter, r *http.Request, page *messagesPage, survey *search,
+func (s *session) download(w http.ResponseWriter, r *http.Request, page *messagesPage, scan *search,
 	topic *clientlib.Topic, parts []clientlib.TopicPartition) error {
 	extension := r.URL.Query().Get("download")
 	format, known := downloadFormats[extension]
 	if !known {
-		return wrong("invalid URL parameter download=%s: expected jsonl or csv", extension)
+		return badRequest("invalid URL parameter download=%s: expected jsonl or csv", extension)
 	}
-	survey.want, survey.stored = downloadMax, format.stored
+	scan.want, scan.stored = downloadMax, format.stored
 	if format.stored && page.Filter == "" {
-		page.Decoder.off = true
+		page.Decoder.disabled = true
 	}
-	if err := s.searchPage(r.Context(), page, survey, parts, r.URL.Query()); err != nil {
+	if err := s.searchPage(r.Context(), page, scan, parts, r.URL.Query()); err != nil {
 		return err
 	}
 	if page.From == "newest" {
-		slices.Reverse(survey.found)
+		slices.Reverse(scan.found)
 	}
 	name := "records-" + topic.Name
 	unfiltered := page.Filter != "" && page.Decoder.Failure != "" // an undecoded record may have matched
-	if page.Next != "" || page.Missing != nil || unfiltered || unresponsive(topic, parts, survey.to).Partitions != nil {
+	if page.Next != "" || page.Missing != nil || unfiltered || unresponsive(topic, parts, scan.to).Partitions != nil {
 		name += "-partial"
 	}
 	w.Header().Set("Content-Type", format.contentType)
@@ -75,8 +75,8 @@ func (s *session) download(w http.ResponseWriter, r *http.Request, page *message
 		mime.FormatMediaType("attachment", map[string]string{"filename": name + "." + extension}))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTime))
 	out := bufio.NewWriter(w)
-	if format.write(out, survey.found) != nil || out.Flush() != nil {
-		panic(http.ErrAbortHandler) // the browser must not take a truncated file for a complete one
+	if format.write(out, scan.found) != nil || out.Flush() != nil {
+		panic(http.ErrAbortHandler) // the browser must not treat a truncated file as complete
 	}
 	return nil
 }
@@ -105,7 +105,8 @@ func cellOf(b []byte) (text, encoding string) {
 	return base64.StdEncoding.EncodeToString(b), "base64"
 }
 
-// columnOf is cellOf for a key or value, which has a column of its own.
+// columnOf is like cellOf, for a key or value. It encodes the text as JSON if a spreadsheet could find a formula inside
+// it.
 func columnOf(b []byte) (text, encoding string) {
 	if text, encoding = cellOf(b); hasInnerFormula(text) {
 		return jsonCell(text), "json"
@@ -132,11 +133,11 @@ func hasInnerFormula(text string) bool {
 
 // jsonCell returns JSON without semicolons, tabs and line breaks.
 func jsonCell(value any) string {
-	text, _ := json.Marshal(value) // strings cannot fail
+	text, _ := json.Marshal(value) // encoding strings cannot fail
 	return strings.ReplaceAll(string(text), ";", `\u003b`)
 }
 
-// headersCell returns a JSON array, because names can repeat.
+// headersCell formats headers as a JSON array, because header names can repeat.
 func headersCell(headers []clientlib.Header) string {
 	type header struct {
 		Name     string `json:"name"`
@@ -155,7 +156,7 @@ func headersCell(headers []clientlib.Header) string {
 // otherwise find the start of a formula inside a cell.
 func writeRow(w io.Writer, cells ...string) error {
 	for i, cell := range cells {
-		cells[i] = `"` + strings.ReplaceAll(defuse(cell), `"`, `""`) + `"`
+		cells[i] = `"` + strings.ReplaceAll(escapeFormula(cell), `"`, `""`) + `"`
 	}
 	_, err := io.WriteString(w, strings.Join(cells, ",")+"\r\n")
 	return err
@@ -165,9 +166,9 @@ const formulaStarts = "=+-@＝＋－＠"
 
 func blank(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }
 
-// defuse puts an apostrophe before a cell that a spreadsheet could evaluate as a formula. It does the same for a cell
-// that starts with an apostrophe, so that removing one always restores the text.
-func defuse(cell string) string {
+// escapeFormula puts an apostrophe before a cell that a spreadsheet could evaluate as a formula. It does the same for a
+// cell that starts with an apostrophe, so that removing one apostrophe always restores the text.
+func escapeFormula(cell string) string {
 	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(cell, blank))
 	if strings.ContainsRune(formulaStarts+"'", first) || strings.IndexAny(cell, "\t\r\n") == 0 {
 		return "'" + cell

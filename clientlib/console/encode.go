@@ -35,7 +35,7 @@ func (s *session) encode(r *http.Request, topic string, choice schemaChoice) ([]
 	encoder, err := schemas.Encoder(r.Context(), serde, cmp.Or(choice.Schema, "latest"), topic+"-"+choice.Field,
 		choice.Message)
 	if err != nil {
-		return nil, wrong("cannot use the %s schema: %v", choice.Field, err)
+		return nil, badRequest("cannot use the %s schema: %v", choice.Field, err)
 	}
 	encode := encoder.Encode
 	if choice.Field == "key" {
@@ -43,7 +43,7 @@ func (s *session) encode(r *http.Request, topic string, choice schemaChoice) ([]
 	}
 	data, err := encode([]byte(r.FormValue(choice.Field)))
 	if err != nil {
-		return nil, wrong("the %s does not match its schema: %v", choice.Field, err)
+		return nil, badRequest("the %s does not match its schema: %v", choice.Field, err)
 	}
 	return data, nil
 }

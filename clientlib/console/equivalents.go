@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// The functions in this file return the equivalent commands of the forms for topics, groups and brokers.
+// The functions in this file return the CLI commands that are equivalent to the forms for topics, groups and brokers.
 
 func field(form url.Values, name string) string { return strings.TrimSpace(form.Get(name)) }
 
-// produceCommand omits the record, because commands are written to the audit log.
+// produceCommand returns the command for the produce form. It omits the record, because commands are written to the
+// audit log.
 func produceCommand(form url.Values) command {
 	c := odradek("produce", field(form, "topic")).withValue("--partition", field(form, "partition"))
 	if form.Get("key") != "" {
@@ -50,7 +51,8 @@ func configureTopicCommand(form url.Values) command {
 
 var secretKey = regexp.MustCompile(`(?i)password|secret|jaas|keystore\.key`)
 
-// configArgument hides a secret. No topic config has one, but a user can paste a client's properties by mistake.
+// configArgument formats key=value, and hides a secret value. No topic config is secret, but a user can paste a
+// client's properties by mistake.
 func configArgument(key, value string) string {
 	if secretKey.MatchString(key) {
 		value = "HIDDEN"

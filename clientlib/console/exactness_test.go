@@ -30,7 +30,8 @@ func hiddenFields(part string) (fields []string) {
 	return fields
 }
 
-// TestOpenCluster uses a cluster with allow.everyone.if.no.acl.found. viewer may alter it, but not read its configs.
+// TestOpenCluster uses a cluster with allow.everyone.if.no.acl.found. The user viewer may alter the cluster, but may
+// not read its configs.
 func TestOpenCluster(t *testing.T) {
 	c := useSecured(t, startNode(t, slices.Concat(securedSettings[1:], []string{
 		"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "allow.everyone.if.no.acl.found=true",
@@ -40,11 +41,14 @@ func TestOpenCluster(t *testing.T) {
 		rule(kmsg.ACLPermissionTypeAllow, "User:viewer", kmsg.ACLOperationAlter, kmsg.ACLResourceTypeCluster)))
 	admin := c.signIn("admin", false)
 	admin.wantText(admin.get("/backup"), "Topics that match tmp-.* are not backed up")
-	for name, test := range map[string]func(*secured, *browser){
-		"cluster permission": (*secured).agreesOnClusterPermissions, "unusual ACLs": (*secured).deletesUnusualACLs,
-		"unusual quotas": (*secured).namesUnusualQuotas, "stale confirmation": (*secured).asksAgainAfterAChange,
-		"hidden configs": (*secured).warnsWithoutConfigs, "lists of names": (*secured).rejectsListsOfNames,
-		"ended session": (*secured).returnsAfterSignIn,
+	for name, test := range map[string]func(*securedCluster, *browser){
+		"cluster permission": (*securedCluster).agreesOnClusterPermissions,
+		"unusual ACLs":       (*securedCluster).deletesUnusualACLs,
+		"unusual quotas":     (*securedCluster).namesUnusualQuotas,
+		"stale confirmation": (*securedCluster).asksAgainAfterAChange,
+		"hidden configs":     (*securedCluster).warnsWithoutConfigs,
+		"lists of names":     (*securedCluster).rejectsListsOfNames,
+		"ended session":      (*securedCluster).returnsAfterSignIn,
 	} {
 		t.Run(name, func(t *testing.T) {
 			own, p := *c, *admin
@@ -54,7 +58,7 @@ func TestOpenCluster(t *testing.T) {
 	}
 }
 
-func (c *secured) agreesOnClusterPermissions(p *browser) {
+func (c *securedCluster) agreesOnClusterPermissions(p *browser) {
 	denied := rule(kmsg.ACLPermissionTypeDeny, "User:mallory", kmsg.ACLOperationAll, kmsg.ACLResourceTypeTopic)
 	denied.Name = "salaries"
 	must(c.t, c.admin.CreateACLs(c.t.Context(), denied,
@@ -77,8 +81,9 @@ func (c *secured) agreesOnClusterPermissions(p *browser) {
 	p.wantText(p.get("/access", with(ask, "operation", "READ")...), "Denied.")
 }
 
-// deletesUnusualACLs uses ACLs that other tools can create, and for which odradek acl delete would delete another one.
-func (c *secured) deletesUnusualACLs(p *browser) {
+// deletesUnusualACLs deletes ACLs that only other tools can create. For these ACLs, odradek acl delete would delete a
+// different one.
+func (c *securedCluster) deletesUnusualACLs(p *browser) {
 	for shown, edit := range map[string]func(*clientlib.ACL){
 		`"User:odd "`:      func(a *clientlib.ACL) { a.Principal = "User:odd " },
 		`"User: odd"`:      func(a *clientlib.ACL) { a.Principal = "User: odd" },
@@ -99,7 +104,7 @@ func (c *secured) deletesUnusualACLs(p *browser) {
 	}
 }
 
-func (c *secured) namesUnusualQuotas(p *browser) {
+func (c *securedCluster) namesUnusualQuotas(p *browser) {
 	for name, shown := range map[string]string{"<default>": `user="<default>"`, "User:bob": "user=User:bob",
 		"bob ": `user="bob "`} {
 		must(c.t, c.admin.AlterQuotas(c.t.Context(), clientlib.QuotaEntity{"user": name},
@@ -109,7 +114,7 @@ func (c *secured) namesUnusualQuotas(p *browser) {
 	}
 }
 
-func (c *secured) asksAgainAfterAChange(p *browser) {
+func (c *securedCluster) asksAgainAfterAChange(p *browser) {
 	first, second := with(readOrders, "name", "stale"), with(readOrders, "name", "stale", "principal", "User:bob")
 	p.post(http.StatusOK, "/acls/create", with(first, "confirmed", "1")...)
 	p.post(http.StatusOK, "/acls/create", second...)
@@ -125,7 +130,7 @@ func (c *secured) asksAgainAfterAChange(p *browser) {
 	p.wantText(p.post(http.StatusConflict, "/quota/delete", hiddenFields(asked)...), "Fetch rate: 2.0 MiB/s")
 }
 
-func (c *secured) warnsWithoutConfigs(admin *browser) {
+func (c *securedCluster) warnsWithoutConfigs(admin *browser) {
 	last := with(readOrders, "name", "last")
 	admin.post(http.StatusOK, "/acls/create", with(last, "confirmed", "1")...)
 	p := c.signIn("viewer", false)
@@ -134,7 +139,7 @@ func (c *secured) warnsWithoutConfigs(admin *browser) {
 	p.wantText(p.post(http.StatusOK, "/user/password", "name", "admin"), "cannot read super.users")
 }
 
-func (c *secured) rejectsListsOfNames(p *browser) {
+func (c *securedCluster) rejectsListsOfNames(p *browser) {
 	deny := with(readOrders, "permission", "DENY", "confirmed", "1")
 	p.wantText(p.post(http.StatusBadRequest, "/acls/create", with(deny, "principal", "ann,bea")...), "contains a comma")
 	p.post(http.StatusOK, "/acls/create", with(deny, "principal", "User:ann,bea")...)
@@ -148,7 +153,7 @@ func (c *secured) rejectsListsOfNames(p *browser) {
 		"delegated", "1", "groups", "g"), "carries no groups")
 }
 
-func (c *secured) returnsAfterSignIn(admin *browser) {
+func (c *securedCluster) returnsAfterSignIn(admin *browser) {
 	for from, next := range map[string]string{"/acls?q=a": "/acls?q=a", "/acls/delete": "/"} {
 		p := &browser{t: c.t, baseURL: admin.baseURL}
 		p.Jar, _ = cookiejar.New(nil)

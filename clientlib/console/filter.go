@@ -37,8 +37,9 @@ func parseFilter(text string) (f filter, err error) {
 	}
 	at, op := findOperator(text)
 	if op == "" {
-		return f, wrong("invalid filter %q: expected a JSON path, an operator and a value, such as $.customer.id = "+
-			"42 or $.total > 100", text)
+		return f, badRequest(
+			"invalid filter %q: expected a JSON path, an operator and a value, such as $.customer.id = "+
+				"42 or $.total > 100", text)
 	}
 	path, want := text[:at], text[at+len(op):]
 	f.op = op
@@ -127,24 +128,24 @@ func parsePath(text string) (out []step, err error) {
 				end = len(rest)
 			}
 			if end == 1 {
-				return nil, wrong("invalid JSON path %q: a field name is missing after a dot", text)
+				return nil, badRequest("invalid JSON path %q: a field name is missing after a dot", text)
 			}
 			out, rest = append(out, step{rest[1:end], -1}), rest[end:]
 		case '[':
 			inside, after, ok := strings.Cut(rest[1:], "]")
 			if !ok {
-				return nil, wrong("invalid JSON path %q: the closing ] is missing", text)
+				return nil, badRequest("invalid JSON path %q: the closing ] is missing", text)
 			}
 			if n, err := strconv.Atoi(inside); err == nil && n >= 0 {
 				out = append(out, step{"", n})
 			} else if len(inside) > 2 && (inside[0] == '"' || inside[0] == '\'') && inside[len(inside)-1] == inside[0] {
 				out = append(out, step{inside[1 : len(inside)-1], -1})
 			} else {
-				return nil, wrong("invalid JSON path %q: expected an index or a quoted name between [ and ]", text)
+				return nil, badRequest("invalid JSON path %q: expected an index or a quoted name between [ and ]", text)
 			}
 			rest = after
 		default:
-			return nil, wrong("invalid JSON path %q: expected . or [ before %q", text, rest)
+			return nil, badRequest("invalid JSON path %q: expected . or [ before %q", text, rest)
 		}
 	}
 	return out, nil

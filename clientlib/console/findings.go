@@ -11,8 +11,8 @@ import (
 
 const scalingPage = "docs/operations/scaling.md"
 
-// sectionsByKey has the section of the manual for findings whose own next step is a command, by the first word of
-// their key.
+// sectionsByKey maps the first word of a finding's key to a section of the manual. It is used for findings whose next
+// step is a command and not a link.
 var sectionsByKey = map[string]string{
 	"behind":      trouble.Page + "#under-replicated-partitions",
 	"refused":     trouble.Page + "#under-replicated-partitions",
@@ -32,7 +32,7 @@ var sectionsByKey = map[string]string{
 	"throttles":   scalingPage + "#throttle-a-reassignment",
 }
 
-// nextStep is what the console offers for a finding.
+// nextStep is the action and the manual section that the console suggests for a finding.
 type nextStep struct {
 	Action     string // a command or an instruction; may be empty
 	URL, Title string // a section of the manual; empty if none applies

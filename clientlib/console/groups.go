@@ -110,7 +110,7 @@ func (c *Console) groups(w http.ResponseWriter, r *http.Request, s *session) err
 	if page.Sort != "name" {
 		slices.SortStableFunc(rows, func(a, b groupRow) int { return cmp.Or(cmp.Compare(b.Lag, a.Lag), cmp.Compare(a.ID, b.ID)) })
 	}
-	page.Rows, page.paging = cut(r, rows)
+	page.Rows, page.paging = paginate(r, rows)
 	s.countDeadLetters(r.Context(), page)
 	return c.show(w, r, s, "groups", "Groups", page)
 }
@@ -144,7 +144,7 @@ func (p *groupPage) Reader(tp clientlib.TopicPartition) string {
 
 func (s *session) describe(ctx context.Context, id string) (*clientlib.DescribedGroup, error) {
 	if id == "" {
-		return nil, wrong("no group specified: select one on the Groups page")
+		return nil, badRequest("no group specified: select one on the Groups page")
 	}
 	list, err := s.admin().DescribeGroups(ctx, id)
 	if err != nil {
@@ -283,7 +283,7 @@ func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartitio
 	}
 	defer k.client.Close()
 	for topic := range from { // any order: independent
-		_, _ = k.read(ctx, topic, from[topic], to[topic], func(r *clientlib.Consumed) verdict {
+		_, _ = k.read(ctx, topic, from[topic], to[topic], func(r *clientlib.Consumed) readAction {
 			tp := clientlib.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 			p := rows[tp]
 			p.Seconds, p.Longer = max(time.Since(r.Timestamp).Seconds(), 0), false
@@ -296,10 +296,10 @@ func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartitio
 func (c *Console) deleteGroup(w http.ResponseWriter, r *http.Request, s *session) error {
 	id := r.FormValue("id")
 	if typed := r.FormValue("typed"); id == "" || typed != id {
-		return wrong("nothing was deleted: you typed %q, but the name is %q", typed, id)
+		return badRequest("nothing was deleted: you typed %q, but the name is %q", typed, id)
 	}
 	if _, err := s.admin().DeleteGroups(r.Context(), id); err != nil {
 		return err
 	}
-	return back(w, r, "/groups", "deleted")
+	return redirectAfterChange(w, r, "/groups", "deleted")
 }

@@ -17,8 +17,8 @@ const (
 	hitBefore = "before"
 )
 
-// miss describes a search that found no further match.
-type miss struct {
+// searchMiss describes a search that found no further match.
+type searchMiss struct {
 	Looked  int
 	Reached time.Time
 	More    string // URL that continues the search; empty at the end of the partition
@@ -37,14 +37,14 @@ func searchParams(q url.Values) url.Values {
 
 // nextMatch finds the next or previous record that matches the filter, and returns its URL. If there is none, it
 // returns how far it searched.
-func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to string, missed *miss, err error) {
+func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to string, missed *searchMiss, err error) {
 	q := r.URL.Query()
 	p, offset, err := s.recordLocation(r)
 	if err != nil {
 		return "", nil, err
 	}
 	if direction != hitAfter && direction != hitBefore {
-		return "", nil, wrong("invalid URL parameter hit=%s: expected %s or %s", direction, hitAfter, hitBefore)
+		return "", nil, badRequest("invalid URL parameter hit=%s: expected %s or %s", direction, hitAfter, hitBefore)
 	}
 	scan := &search{topic: p.Topic, want: 1, decoder: new(s.decoder(r))}
 	if scan.filter, err = parseFilter(q.Get("filter")); err != nil {
@@ -60,11 +60,11 @@ func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to s
 		return "", nil, err
 	}
 	if _, known := scan.to[p.Partition]; !known {
-		return "", nil, &problem{http.StatusServiceUnavailable, "partition " + strconv.Itoa(int(p.Partition)) +
+		return "", nil, &httpError{http.StatusServiceUnavailable, "partition " + strconv.Itoa(int(p.Partition)) +
 			" cannot be searched: it has no leader, or its leader does not respond"}
 	}
 	first, last := scan.from[p.Partition], scan.to[p.Partition]
-	start := offset + 1 // where the search starts, unless past overrides it
+	start := offset + 1 // the URL parameter "past" overrides this start offset
 	if direction == hitBefore {
 		start = offset
 	}
@@ -83,7 +83,7 @@ func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to s
 		state.Set("offset", strconv.FormatInt(scan.found[0].Offset, 10))
 		return "/record?" + state.Encode(), nil, nil
 	}
-	missed = &miss{Looked: scan.scanned, Reached: scan.latest}
+	missed = &searchMiss{Looked: scan.scanned, Reached: scan.latest}
 	end := last
 	if direction == hitBefore {
 		missed.Reached, end = scan.oldest, first

@@ -7,7 +7,8 @@ import (
 	"odradek/clientlib/internal/recordcmd"
 )
 
-// writeJSONLines escapes <, > and &, so the file has no markup even for a program that takes it for HTML.
+// writeJSONLines writes records as JSON Lines. It escapes <, > and &, so that the file contains no markup even if a
+// program treats it as HTML.
 func writeJSONLines(w io.Writer, records []clientlib.Consumed) error {
 	encoder := recordcmd.NewEncoder(w, true)
 	for i := range records {

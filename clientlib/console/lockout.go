@@ -12,8 +12,8 @@ import (
 	"odradek/core/access"
 )
 
-// principal returns the session's principal, as far as the console knows it. It is wrong for a client certificate, and
-// if the brokers map names.
+// principal returns the session's principal, derived from its login name. The result is wrong if the session uses a
+// client certificate, or if the brokers map names to other principals.
 func (s *session) principal() access.Principal {
 	if s.login() == "" {
 		return access.Anonymous()
@@ -21,8 +21,8 @@ func (s *session) principal() access.Principal {
 	return access.Principal{Type: "User", Name: s.login()}
 }
 
-// authorizer marks the properties as unknown if the user may not read the brokers' configuration, or if no broker
-// responds in time.
+// authorizer returns the authorizer settings of the brokers. It marks them as unknown if the user may not read the
+// brokers' configuration, or if no broker responds in time.
 func (s *session) authorizer(ctx context.Context) *aclcheck.Authorizer {
 	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
@@ -46,13 +46,15 @@ type aclChange struct {
 	settings               *access.Settings
 	before, added, removed []clientlib.ACL
 
-	user          access.Principal // who makes the change
+	user          access.Principal // the user who makes the change
 	unknownGroups bool             // the user may have groups from a token or a certificate
 }
 
 // addSideEffects adds the side effects of a change to its confirmation page. If the user may lock themselves out, the
 // page asks for their name.
-func (s *session) addSideEffects(ctx context.Context, ask *confirmPage, before, added, removed []clientlib.ACL) error {
+func (s *session) addSideEffects(
+	ctx context.Context, confirmation *confirmPage, before, added, removed []clientlib.ACL,
+) error {
 	kafka, err := s.admin().HasKafkaBrokers(ctx)
 	if err != nil {
 		return err
@@ -60,19 +62,19 @@ func (s *session) addSideEffects(ctx context.Context, ask *confirmPage, before, 
 	login := s.config.Login
 	change := aclChange{before: before, added: added, removed: removed, user: s.principal(),
 		unknownGroups: login == nil && s.config.TLS != nil || login != nil && login.Tokens != nil}
-	return change.explain(ask, *s.authorizer(ctx), kafka)
+	return change.explain(confirmation, *s.authorizer(ctx), kafka)
 }
 
-func (c *aclChange) explain(ask *confirmPage, authorizer aclcheck.Authorizer, kafka bool) error {
+func (c *aclChange) explain(confirmation *confirmPage, authorizer aclcheck.Authorizer, kafka bool) error {
 	if c.settings = &authorizer.Settings; kafka {
 		if slices.ContainsFunc(c.added, concernsGroup) {
-			ask.Warnings = append(ask.Warnings, kafkaIgnoresGroups)
+			confirmation.Warnings = append(confirmation.Warnings, kafkaIgnoresGroups)
 		}
 		c.before, c.added, c.removed = withoutGroups(c.before), withoutGroups(c.added), withoutGroups(c.removed)
 	}
 	lockout, others, err := c.warnings()
 	if lockout != "" {
-		ask.Warnings, ask.Name = append(ask.Warnings, lockout), c.user.Name
+		confirmation.Warnings, confirmation.Name = append(confirmation.Warnings, lockout), c.user.Name
 	}
 	if err == nil && authorizer.EveryoneUnknown {
 		c.settings.Everyone = true
@@ -82,7 +84,7 @@ func (c *aclChange) explain(ask *confirmPage, authorizer aclcheck.Authorizer, ka
 		}
 	}
 	if others != "" {
-		ask.Warnings = append(ask.Warnings, others)
+		confirmation.Warnings = append(confirmation.Warnings, others)
 	}
 	return err
 }
@@ -99,7 +101,7 @@ func (c *aclChange) warnings() (lockout, others string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	return c.lockout(before, after), c.effectOnOthers(before, after), nil
+	return c.lockoutWarning(before, after), c.effectOnOthers(before, after), nil
 }
 
 func allows(c *aclcheck.Checker, r aclcheck.Request) bool {
@@ -107,29 +109,30 @@ func allows(c *aclcheck.Checker, r aclcheck.Request) bool {
 	return err == nil && d.Allowed
 }
 
-func (c *aclChange) lockout(before, after *aclcheck.Checker) string {
+func (c *aclChange) lockoutWarning(before, after *aclcheck.Checker) string {
 	const remedy = " Only a super user or another administrator can then restore your access."
 	if slices.Contains(c.settings.SuperUsers, c.user) {
 		return ""
 	}
-	explained := true // the ACLs that the console can evaluate give the user the permission to make this change
+	allowedByKnownACLs := true // whether the ACLs that the console can evaluate allow the user to make this change
 	for _, operation := range []kmsg.ACLOperation{kmsg.ACLOperationAlter, kmsg.ACLOperationDescribe} {
 		r := aclcheck.Request{Principal: c.user, Operation: operation, Type: kmsg.ACLResourceTypeCluster,
 			Name: access.ClusterName}
 		if !allows(before, r) {
-			explained = false
+			allowedByKnownACLs = false
 		} else if !allows(after, r) {
 			return "You will lock yourself out: " + c.user.String() + " loses the " + operation.String() +
 				" permission on the cluster, which you need to manage users and ACLs." + remedy
 		}
 	}
 	risky := slices.ContainsFunc(c.removed, func(a clientlib.ACL) bool {
-		return !explained && (managesACLs(a) && a.Permission == kmsg.ACLPermissionTypeAllow || c.ownGroup(a))
+		return !allowedByKnownACLs &&
+			(managesACLs(a) && a.Permission == kmsg.ACLPermissionTypeAllow || c.isOwnMembership(a))
 	}) || slices.ContainsFunc(c.added, func(a clientlib.ACL) bool {
 		if !managesACLs(a) || a.Permission == kmsg.ACLPermissionTypeAllow {
-			return !explained && c.ownGroup(a)
+			return !allowedByKnownACLs && c.isOwnMembership(a)
 		}
-		return !explained || a.Host != "*" || c.unknownGroups && strings.HasPrefix(a.Principal, "Group:")
+		return !allowedByKnownACLs || a.Host != "*" || c.unknownGroups && strings.HasPrefix(a.Principal, "Group:")
 	})
 	if risky {
 		return "You may lock yourself out. The change affects who can manage users and ACLs, and the console does " +
@@ -144,13 +147,14 @@ func managesACLs(a clientlib.ACL) bool {
 		kmsg.ACLOperationAlter, kmsg.ACLOperationDescribe}, a.Operation)
 }
 
-func (c *aclChange) ownGroup(a clientlib.ACL) bool {
+func (c *aclChange) isOwnMembership(a clientlib.ACL) bool {
 	user, _, ok := a.Membership()
 	return ok && user == c.user.Name
 }
 
-// effectOnOthers describes how allow.everyone.if.no.acl.found closes a resource with its first ACL, and opens it again
-// when its last ACL is deleted.
+// effectOnOthers returns a warning if the change affects other users through allow.everyone.if.no.acl.found. With that
+// setting, creating the first ACL of a resource denies access to all other users, and deleting its last ACL allows
+// access to all users.
 func (c *aclChange) effectOnOthers(before, after *aclcheck.Checker) string {
 	for _, a := range slices.Concat(c.added, c.removed) {
 		if _, _, member := a.Membership(); member || !c.settings.Everyone {

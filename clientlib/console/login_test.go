@@ -65,7 +65,7 @@ func TestLogin(t *testing.T) {
 func TestSignInRedirectStaysLocal(t *testing.T) {
 	for to, want := range map[string]string{"/topics?q=x": "/topics?q=x", "": "/", "//elsewhere.example": "/", "/\\elsewhere.example": "/", "/\t/elsewhere.example": "/", "https://elsewhere.example/": "/", "topics": "/"} {
 		r := httptest.NewRequest(http.MethodGet, "/login?next="+url.QueryEscape(to), nil)
-		if got := next(r); got != want {
+		if got := redirectTarget(r); got != want {
 			t.Errorf("%q redirects to %q", to, got)
 		}
 	}

@@ -37,7 +37,7 @@ func (c *Console) manual(w http.ResponseWriter, r *http.Request, s *session) err
 		name = "README.md"
 	}
 	if info, err := fs.Stat(docs.Files, name); err != nil || info.IsDir() {
-		return &problem{http.StatusNotFound, "the manual has no page named " + name}
+		return &httpError{http.StatusNotFound, "the manual has no page named " + name}
 	}
 	if path.Ext(name) != ".md" {
 		http.ServeFileFS(w, r, docs.Files, name)

@@ -33,7 +33,7 @@ type messagesPage struct {
 	Bars       []bar
 	First      time.Time // First and Last are the range of the timeline
 	Last       time.Time
-	Missing    []missing
+	Missing    []missingPartitions
 	Wrong      string // the error message for invalid input
 	flags      []string
 	stable     url.Values // URL parameters with relative times and offsets resolved
@@ -124,7 +124,7 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 		n, err := strconv.Atoi(page.Partition)
 		if err != nil || n < 0 || n >= len(parts) {
 			return c.showInvalidInput(w, r, s, page,
-				wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name,
+				badRequest("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name,
 					page.Partition, len(parts)))
 		}
 		parts, page.flags = parts[n:n+1], []string{"-p", strconv.Itoa(n)}
@@ -178,7 +178,7 @@ func (c *Console) acquireSearch(ctx context.Context, s *session) (done func(), e
 			held = append(held, slots)
 		case <-ctx.Done():
 			done()
-			return nil, &problem{http.StatusServiceUnavailable, "too many searches are running: try again later"}
+			return nil, &httpError{http.StatusServiceUnavailable, "too many searches are running: try again later"}
 		}
 	}
 	return done, nil
@@ -210,7 +210,7 @@ func (p *messagesPage) inferStart() {
 func (c *Console) showInvalidInput(
 	w http.ResponseWriter, r *http.Request, s *session, page *messagesPage, err error,
 ) error {
-	var own *problem
+	var own *httpError
 	if !errors.As(err, &own) || own.status != http.StatusBadRequest {
 		return err
 	}
@@ -266,7 +266,7 @@ func (s *session) searchPage(
 	case "offset":
 		n, err := strconv.ParseInt(page.Value, 10, 64)
 		if err != nil || n < 0 {
-			return wrong("invalid offset %q: expected a number such as 100", page.Value)
+			return badRequest("invalid offset %q: expected a number such as 100", page.Value)
 		}
 		for partition, start := range scan.from {
 			scan.from[partition] = min(max(start, n), scan.to[partition])
@@ -277,7 +277,7 @@ func (s *session) searchPage(
 		if err != nil {
 			return err
 		}
-		page.stable.Set("value", when(at))
+		page.stable.Set("value", formatTime(at))
 		first, err := s.offsets(ctx, clientlib.OffsetAt(at), parts)
 		if err != nil {
 			return err
@@ -290,7 +290,7 @@ func (s *session) searchPage(
 		}
 		page.flags = append(page.flags, "--from", at.UTC().Format(commandTime))
 	default:
-		return wrong("invalid URL parameter from=%s: expected newest, start, offset or time", page.From)
+		return badRequest("invalid URL parameter from=%s: expected newest, start, offset or time", page.From)
 	}
 	if at := q.Get("at"); at != "" { // continue from an earlier page
 		given, err := parsePositions(at)
@@ -367,7 +367,7 @@ func (s *session) recordLocation(r *http.Request) (p clientlib.TopicPartition, o
 	partition, err1 := strconv.ParseInt(q.Get("partition"), 10, 32)
 	offset, err2 := strconv.ParseInt(q.Get("offset"), 10, 64)
 	if err := errors.Join(err1, err2); err != nil || partition < 0 || offset < 0 {
-		return p, 0, wrong("no record specified: the URL needs a topic, a partition and an offset")
+		return p, 0, badRequest("no record specified: the URL needs a topic, a partition and an offset")
 	}
 	t, err := s.findTopic(r.Context(), q.Get("topic"))
 	if err != nil {
@@ -394,7 +394,7 @@ func (s *session) readRecord(r *http.Request) (found *clientlib.Consumed, end in
 	defer k.client.Close()
 	ctx, cancel := context.WithTimeout(r.Context(), searchTime)
 	defer cancel()
-	_, err = k.read(ctx, p.Topic, map[int32]int64{p.Partition: offset}, ends, func(r *clientlib.Consumed) verdict {
+	_, err = k.read(ctx, p.Topic, map[int32]int64{p.Partition: offset}, ends, func(r *clientlib.Consumed) readAction {
 		if r.Offset < offset {
 			return proceed
 		}
@@ -405,7 +405,7 @@ func (s *session) readRecord(r *http.Request) (found *clientlib.Consumed, end in
 		return nil, 0, err
 	}
 	if found == nil {
-		return nil, 0, &problem{http.StatusNotFound, p.Topic + "-" + strconv.Itoa(int(p.Partition)) +
+		return nil, 0, &httpError{http.StatusNotFound, p.Topic + "-" + strconv.Itoa(int(p.Partition)) +
 			" has no record at offset " + strconv.FormatInt(offset, 10) + " or later"}
 	}
 	return found, ends[p.Partition], nil

@@ -51,12 +51,12 @@ func (c *Console) mirrors(w http.ResponseWriter, r *http.Request, s *session) er
 	for _, problems := range []bool{true, false} { // topics with a problem come first
 		for _, m := range all {
 			for i := range m.Topics {
-				if t := &m.Topics[i]; (t.Reason != "") == problems && contains(t.Name, page.Search) {
+				if t := &m.Topics[i]; (t.Reason != "") == problems && containsFold(t.Name, page.Search) {
 					page.Rows = append(page.Rows, mirroredRow{t, m.Name, pointTime(t.RecoveryPoint)})
 				}
 			}
 		}
 	}
-	page.Rows, page.paging = cut(r, page.Rows)
+	page.Rows, page.paging = paginate(r, page.Rows)
 	return c.show(w, r, s, "mirrors", "Mirrors", page)
 }

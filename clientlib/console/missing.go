@@ -6,14 +6,14 @@ import (
 	"odradek/clientlib"
 )
 
-// missing lists partitions that a page cannot show, and the brokers responsible.
-type missing struct {
+// missingPartitions lists partitions that a page cannot show, and the brokers responsible.
+type missingPartitions struct {
 	Partitions []int32
 	Brokers    []int32
 	Led        bool // the partitions have leaders, but those do not respond
 }
 
-func (m *missing) add(partition int32, brokers ...int32) {
+func (m *missingPartitions) add(partition int32, brokers ...int32) {
 	m.Partitions = append(m.Partitions, partition)
 	for _, b := range brokers {
 		if !slices.Contains(m.Brokers, b) {
@@ -26,7 +26,7 @@ func (m *missing) add(partition int32, brokers ...int32) {
 // withLeader separates out the partitions without a leader, which can be skipped without sending a request.
 func withLeader(
 	t *clientlib.Topic, parts []clientlib.TopicPartition,
-) (readable []clientlib.TopicPartition, rest missing) {
+) (readable []clientlib.TopicPartition, rest missingPartitions) {
 	byNumber := partitionsByNumber(t)
 	for _, tp := range parts {
 		if p := byNumber[tp.Partition]; p != nil && p.Leader < 0 {
@@ -39,7 +39,7 @@ func withLeader(
 }
 
 // unresponsive returns the partitions whose leaders did not return an end offset.
-func unresponsive(t *clientlib.Topic, parts []clientlib.TopicPartition, ends map[int32]int64) (rest missing) {
+func unresponsive(t *clientlib.Topic, parts []clientlib.TopicPartition, ends map[int32]int64) (rest missingPartitions) {
 	rest.Led = true
 	byNumber := partitionsByNumber(t)
 	for _, tp := range parts {

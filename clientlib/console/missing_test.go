@@ -22,7 +22,7 @@ func TestMissing(t *testing.T) {
 	}
 	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: "127.0.0.1:1"}})
 	w := httptest.NewRecorder()
-	page := &messagesPage{Topic: "t", From: "newest", Missing: []missing{leaderless, hangs}}
+	page := &messagesPage{Topic: "t", From: "newest", Missing: []missingPartitions{leaderless, hangs}}
 	p.console.render(w, httptest.NewRequest("GET", "/messages?topic=t", nil), nil, http.StatusOK, "messages", "t", page)
 	p.wantText(w.Body.String(), "Partitions 0, 2 are not shown: no leader is available. The data is on broker 3.",
 		"Partition 3 is not shown: its leader, broker 1, is not responding.")

@@ -77,7 +77,7 @@ func (c *Console) cancelMoves(w http.ResponseWriter, r *http.Request, s *session
 func (c *Console) throttleMoves(w http.ResponseWriter, r *http.Request, s *session) error {
 	rate, err := moves.ReadThrottle(r.FormValue("throttle"))
 	if err != nil {
-		return wrong("%v", err)
+		return badRequest("%v", err)
 	}
 	survey, err := s.mover().Survey(r.Context())
 	if err == nil {
@@ -93,21 +93,21 @@ func (s *session) finishMoveChange(w http.ResponseWriter, r *http.Request, what 
 	if _, tidyErr := s.mover().RemoveThrottles(r.Context()); err != nil || tidyErr != nil {
 		return errors.Join(err, tidyErr)
 	}
-	return back(w, r, "/moves", what)
+	return redirectAfterChange(w, r, "/moves", what)
 }
 
 // brokerOf surveys the cluster, and validates the broker ID in the request.
 func (s *session) brokerOf(r *http.Request) (*moves.Survey, int32, error) {
 	id, err := strconv.ParseInt(strings.TrimSpace(r.FormValue("broker")), 10, 32)
 	if err != nil {
-		return nil, 0, wrong("no broker specified: select one on the Cluster page")
+		return nil, 0, badRequest("no broker specified: select one on the Cluster page")
 	}
 	survey, err := s.mover().Survey(r.Context())
 	if err != nil {
 		return nil, 0, err
 	}
 	if err := survey.Known(int32(id)); err != nil {
-		return nil, 0, &problem{http.StatusNotFound, err.Error()}
+		return nil, 0, &httpError{http.StatusNotFound, err.Error()}
 	}
 	return survey, int32(id), nil
 }
@@ -119,7 +119,7 @@ func (c *Console) undrain(w http.ResponseWriter, r *http.Request, s *session) er
 	}
 	b, err := survey.Serving(id)
 	if err != nil {
-		return &problem{http.StatusConflict, err.Error()}
+		return &httpError{http.StatusConflict, err.Error()}
 	}
 	_, err = s.mover().Undrain(r.Context(), survey, b, "")
 	return s.finishMoveChange(w, r, "undrained", err)
@@ -216,7 +216,7 @@ func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) erro
 		return err
 	}
 	s.follow(d, page.Change, page.rate)
-	return back(w, r, "/moves", notice)
+	return redirectAfterChange(w, r, "/moves", notice)
 }
 
 // follow supervises a drain in the background until it completes or the session ends. A new drain of a broker replaces

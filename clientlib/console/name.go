@@ -19,7 +19,7 @@ const (
 	nameTTL     = time.Minute // the name can change when nodes restart
 	nameRetry   = 10 * time.Second
 	nameMax     = 40 // maximum bytes displayed
-	idMax       = 6  // characters of a random cluster ID that serve as a name
+	idMax       = 6  // the length to which a random cluster ID is shortened
 )
 
 // identity is the name and color that distinguish one cluster's pages from another's.
@@ -46,8 +46,8 @@ const (
 	colorKey = "cluster.color"
 )
 
-// names holds the last identity read from the cluster. All users of the console share it.
-type names struct {
+// identityCache holds the last identity read from the cluster. All users of the console share it.
+type identityCache struct {
 	refreshing sync.Mutex // held during a refresh; other requests do not wait for it
 
 	mu   sync.Mutex
@@ -84,13 +84,13 @@ func (c *Console) identity(ctx context.Context, s *session) identity {
 	return out
 }
 
-func (n *names) due() bool {
+func (n *identityCache) due() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return time.Now().After(n.next)
 }
 
-func (n *names) update(found identity, err error) {
+func (n *identityCache) update(found identity, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err != nil {

@@ -53,7 +53,7 @@ func TestClustersDiffer(t *testing.T) {
 
 	unnamed := startNode(t)
 	p = openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: unnamed}})
-	found, err := p.console.everyone.admin().Cluster(t.Context())
+	found, err := p.console.sharedSession.admin().Cluster(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestNameOfUnreachableCluster(t *testing.T) {
 
 // TestNameStays checks that a user who may not describe configurations does not erase the cached name.
 func TestNameStays(t *testing.T) {
-	var n names
+	var n identityCache
 	n.update(identity{Name: "MkU3OE", ByID: true}, nil)
 	n.update(identity{Name: "shop-prod", fromConfig: true}, nil)
 	n.update(identity{Name: "MkU3OE", ByID: true}, nil)

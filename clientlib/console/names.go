@@ -14,14 +14,14 @@ import (
 // Other tools can store names that the console's forms and the CLI would not create, such as "alice ". The functions in
 // this file keep such a name distinct from the name that it resembles.
 
-// padded reports whether a name has surrounding whitespace, which the CLI removes.
-func padded(name string) bool { return name != strings.TrimSpace(name) }
+// hasSurroundingSpace reports whether a name has leading or trailing whitespace, which the CLI removes.
+func hasSurroundingSpace(name string) bool { return name != strings.TrimSpace(name) }
 
 func unprintable(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
 
-// visible quotes a name or a principal if a page would hide a part of it.
-func visible(name string) string {
-	if padded(name) || strings.Contains(name, ": ") || strings.ContainsFunc(name, unprintable) {
+// quoteIfAmbiguous quotes a name or a principal that has whitespace or unprintable characters that a page would hide.
+func quoteIfAmbiguous(name string) string {
+	if hasSurroundingSpace(name) || strings.Contains(name, ": ") || strings.ContainsFunc(name, unprintable) {
 		return strconv.Quote(name)
 	}
 	return name
@@ -54,8 +54,9 @@ func decodeFields(form url.Values) error {
 	return nil
 }
 
-// unless returns a comment instead of a command that the CLI would apply to something else.
-func (c command) unless(ambiguous bool) command {
+// commentIfAmbiguous returns the command or, if ambiguous is set, a shell comment instead, because the CLI would apply
+// the command to a different name.
+func (c command) commentIfAmbiguous(ambiguous bool) command {
 	if !ambiguous || c.comment {
 		return c
 	}
@@ -63,12 +64,13 @@ func (c command) unless(ambiguous bool) command {
 		slices.Concat(c.args, c.flags)...)
 }
 
-// looksLikeList reports whether a typed name is probably several names. A certificate or LDAP name also has commas.
+// looksLikeList reports whether a typed name is probably a comma-separated list of names. A certificate or LDAP name
+// also contains commas, but does not count as a list.
 func looksLikeList(typed, prefix string) bool {
 	return strings.Contains(typed, ",") && !strings.Contains(typed, "=") && !strings.HasPrefix(typed, prefix)
 }
 
-// groupArgument returns the argument that the CLI reads as this group.
+// groupArgument returns the argument that the CLI parses as exactly this group.
 func groupArgument(group string) string {
 	if looksLikeList(group, groupPrefix) || strings.HasPrefix(group, groupPrefix) {
 		return groupPrefix + group

@@ -75,7 +75,7 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request, s *session) e
 		}
 	}
 	groups, at := s.knownLags()
-	page := &overviewPage{state: found, Counting: at.IsZero(), In: s.rates.of(names...)}
+	page := &overviewPage{state: found, Counting: at.IsZero(), In: s.rates.writeRate(names...)}
 	page.Start, page.Create = s.starterTopic(r.Context(), found.Topics)
 	for _, g := range lag.Busiest(groups) {
 		if g.Lag > 0 && len(page.Behind) < behindMax {

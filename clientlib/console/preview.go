@@ -11,23 +11,23 @@ import (
 	"odradek/clientlib/console/stored"
 )
 
-// Limits of a key or value in a list.
+// Limits on the preview of a key or value in a list of records.
 const (
 	previewBytes = 200
 	previewLines = 3
-	hexBytes     = 24 // of binary data
+	hexBytes     = 24 // the number of bytes shown of binary data
 )
 
-// cell is a key or value in a list.
+// cell is the preview of a key or value in a list of records.
 type cell struct {
 	None    string // "null" or "empty" if there is no text
 	Text    string
 	JSON    bool // Text is JSON, or the start of it
 	Clipped bool
-	Bytes   int64 // of the whole key or value
+	Bytes   int64 // the size of the whole key or value
 }
 
-// KeyCell returns what a list shows of the key.
+// KeyCell returns the preview of the key.
 func (m messageRow) KeyCell() cell {
 	if !stored.Coordinators(m.Topic) {
 		return preview(m.Key)
@@ -36,7 +36,7 @@ func (m messageRow) KeyCell() cell {
 	return previewStored(about, m.Key)
 }
 
-// ValueCell returns what a list shows of the value.
+// ValueCell returns the preview of the value.
 func (m messageRow) ValueCell() cell {
 	if !stored.Coordinators(m.Topic) {
 		return preview(m.Value)
@@ -84,7 +84,7 @@ func preview(b []byte) (c cell) {
 func previewText(b []byte) (c cell) {
 	var compact bytes.Buffer
 	if c.JSON = (b[0] == '{' || b[0] == '[') && json.Compact(&compact, b) == nil; c.JSON && bytes.Contains(b, newline) {
-		b = compact.Bytes() // its first lines would show almost nothing
+		b = compact.Bytes() // the first lines of indented JSON would show almost nothing
 	}
 	if c.Text = string(b[:min(len(b), previewBytes)]); len(b) > previewBytes {
 		c.Text = cutText(b, previewBytes)

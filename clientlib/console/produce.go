@@ -77,11 +77,11 @@ func bytesOf(r *http.Request, field string) ([]byte, error) {
 	case "base64":
 		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 		if err != nil {
-			return nil, wrong("the %s is not valid base64: %v", field, err)
+			return nil, badRequest("the %s is not valid base64: %v", field, err)
 		}
 		return b, nil
 	default:
-		return nil, wrong("invalid %s-kind=%s: expected text, null, base64 or schema", field, kind)
+		return nil, badRequest("invalid %s-kind=%s: expected text, null, base64 or schema", field, kind)
 	}
 }
 
@@ -94,7 +94,7 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 	if text := strings.TrimSpace(r.FormValue("partition")); text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || n < 0 || int(n) >= len(t.Partitions) {
-			return wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name, text,
+			return badRequest("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name, text,
 				len(t.Partitions))
 		}
 		out.Partition = new(int32(n))
@@ -110,7 +110,7 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 		}
 		name, value, ok := strings.Cut(line, ":")
 		if !ok {
-			return wrong("invalid header %q: expected NAME: VALUE, one per line", line)
+			return badRequest("invalid header %q: expected NAME: VALUE, one per line", line)
 		}
 		out.Headers = append(out.Headers, clientlib.Header{Key: strings.TrimSpace(name), Value: []byte(strings.TrimPrefix(value, " "))})
 	}
@@ -118,7 +118,8 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 	if err != nil {
 		return err
 	}
-	return back(w, r, "/record", "sent", "topic", sent.Topic, "partition", strconv.Itoa(int(sent.Partition)), "offset", strconv.FormatInt(max(sent.Offset, 0), 10))
+	return redirectAfterChange(w, r, "/record", "sent", "topic", sent.Topic, "partition",
+		strconv.Itoa(int(sent.Partition)), "offset", strconv.FormatInt(max(sent.Offset, 0), 10))
 }
 
 // send produces one record. It uses a separate client, so that retries end with the HTTP request.

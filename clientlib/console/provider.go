@@ -33,18 +33,20 @@ func (c *Console) callback(r *http.Request) string {
 // attemptCookie binds a sign-in attempt to the browser that started it, so that an injected authorization code is
 // rejected.
 func attemptCookie(r *http.Request, value string, seconds int) *http.Cookie {
-	return &http.Cookie{Name: cookie(r) + "_attempt", Value: value, Path: callbackPath, MaxAge: seconds, HttpOnly: true,
-		Secure: r.TLS != nil, SameSite: http.SameSiteLaxMode}
+	return &http.Cookie{Name: sessionCookieName(r) + "_attempt", Value: value, Path: callbackPath, MaxAge: seconds,
+		HttpOnly: true,
+		Secure:   r.TLS != nil, SameSite: http.SameSiteLaxMode}
 }
 
 func (c *Console) toProvider(w http.ResponseWriter, r *http.Request) {
 	to, a, err := c.options.Provider.Begin(r.Context(), c.callback(r))
 	if err != nil {
-		c.rejectSignIn(w, r, c.loginPage(next(r)), http.StatusBadGateway, "Cannot reach the identity provider: "+
-			err.Error())
+		c.rejectSignIn(w, r, c.loginPage(redirectTarget(r)), http.StatusBadGateway,
+			"Cannot reach the identity provider: "+
+				err.Error())
 		return
 	}
-	saved := url.Values{"state": {a.State}, "verifier": {a.Verifier}, "next": {next(r)}}
+	saved := url.Values{"state": {a.State}, "verifier": {a.Verifier}, "next": {redirectTarget(r)}}
 	http.SetCookie(w, attemptCookie(r, saved.Encode(), int(attemptMax.Seconds())))
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }

@@ -32,7 +32,7 @@ var quotaKinds = []quotaKind{
 func (k quotaKind) key() string   { return quota.Keys[k.kind] }
 func (k quotaKind) inBytes() bool { return k.kind == quota.Produce || k.kind == quota.Fetch }
 
-// format writes a value for reading. It rounds sizes.
+// format formats a value for display. It rounds sizes.
 func (k quotaKind) format(value float64) string {
 	if k.inBytes() && value < math.MaxInt64 {
 		return size(int64(value)) + k.unit
@@ -44,7 +44,7 @@ func (k quotaKind) parse(text string) (float64, error) {
 	if k.inBytes() {
 		rate, err := quantity.ParseRate(text)
 		if err != nil {
-			return 0, wrong("invalid %s %q: %v", strings.ToLower(k.Label), text, err)
+			return 0, badRequest("invalid %s %q: %v", strings.ToLower(k.Label), text, err)
 		} else if rate > 0 {
 			return float64(rate), nil
 		}
@@ -52,11 +52,12 @@ func (k quotaKind) parse(text string) (float64, error) {
 		value > 0 && value < math.MaxInt32 && (k.kind != quota.Connection || value == math.Trunc(value)) {
 		return value, nil
 	}
-	return 0, wrong("invalid %s %q: expected a value above 0, such as %s; to lift a limit, remove the quota",
+	return 0, badRequest("invalid %s %q: expected a value above 0, such as %s; to lift a limit, remove the quota",
 		strings.ToLower(k.Label), text, k.Example)
 }
 
-// defaultName stands for the default entity in lists and in the CLI. It is also a valid name.
+// defaultName represents the default entity in lists and in the CLI. A user or client ID can also have this literal
+// name.
 const defaultName = "<default>"
 
 // entityKind is a part of a quota entity. Its form fields are Field for a name, and "default-" + Field.
@@ -80,21 +81,23 @@ func entityForm(e clientlib.QuotaEntity) url.Values {
 	return form
 }
 
-// parseEntity keeps names exactly, so that it can identify any stored entity.
+// parseEntity parses the entity of a form. It does not trim or normalize names, so that it can identify any stored
+// entity.
 func parseEntity(form url.Values) (clientlib.QuotaEntity, error) {
 	e := clientlib.QuotaEntity{}
 	for _, kind := range entityKinds {
 		name, byDefault := form.Get(kind.Field), form.Get("default-"+kind.Field) != ""
 		if name != "" && byDefault {
-			return nil, wrong("the field %s has both a name and the default: clear one of them", kind.Label)
+			return nil, badRequest("the field %s has both a name and the default: clear one of them", kind.Label)
 		} else if name != "" || byDefault {
 			e[kind.Field] = name
 		}
 	}
 	if _, address := e[quota.IP]; address && len(e) > 1 {
-		return nil, wrong("an IP address quota cannot be combined with a user or a client ID")
+		return nil, badRequest("an IP address quota cannot be combined with a user or a client ID")
 	} else if len(e) == 0 {
-		return nil, wrong("no quota entity specified: enter a user, a client ID or an IP address, or select a default")
+		return nil, badRequest(
+			"no quota entity specified: enter a user, a client ID or an IP address, or select a default")
 	}
 	return e, nil
 }
@@ -107,11 +110,11 @@ func checkNewEntity(e clientlib.QuotaEntity) error {
 		switch {
 		case name == "":
 		case name == defaultName || name == "*":
-			return wrong("%s is not a wildcard: clear the field %s, and select its default", name, kind.Label)
+			return badRequest("%s is not a wildcard: clear the field %s, and select its default", name, kind.Label)
 		case kind.Field == quota.User && strings.HasPrefix(name, "User:"):
-			return wrong("invalid user name %s: omit the User: prefix", name)
+			return badRequest("invalid user name %s: omit the User: prefix", name)
 		case kind.Field == quota.IP && notAddress != nil:
-			return wrong("invalid IP address %q: expected one address, such as 192.0.2.7", name)
+			return badRequest("invalid IP address %q: expected one address, such as 192.0.2.7", name)
 		default:
 			if err := checkName("name", name); err != nil {
 				return err
@@ -131,15 +134,16 @@ func parseQuotas(form url.Values, of clientlib.QuotaEntity) (set map[string]floa
 			continue
 		}
 		if address != (k.kind == quota.Connection) {
-			return nil, wrong("the %s does not apply to %s: the connection rate is the only quota of an IP address, "+
-				"and applies to nothing else", strings.ToLower(k.Label), of)
+			return nil, badRequest(
+				"the %s does not apply to %s: the connection rate is the only quota of an IP address, "+
+					"and applies to nothing else", strings.ToLower(k.Label), of)
 		}
 		if set[k.key()], err = k.parse(text); err != nil {
 			return nil, err
 		}
 	}
 	if len(set) == 0 {
-		return nil, wrong("no quota specified: enter at least one value")
+		return nil, badRequest("no quota specified: enter at least one value")
 	}
 	return set, nil
 }
@@ -154,17 +158,19 @@ func entityCommand(name string, form url.Values) command {
 	return c
 }
 
-// ambiguousEntity reports whether the CLI would read the form's entity as another one.
+// ambiguousEntity reports whether the CLI would interpret the form's entity as a different entity.
 func ambiguousEntity(form url.Values) bool {
 	return strings.HasPrefix(form.Get(quota.User), "User:") || slices.ContainsFunc(entityKinds,
-		func(kind entityKind) bool { return padded(form.Get(kind.Field)) || form.Get(kind.Field) == defaultName })
+		func(kind entityKind) bool {
+			return hasSurroundingSpace(form.Get(kind.Field)) || form.Get(kind.Field) == defaultName
+		})
 }
 
-// entityText is QuotaEntity.String with quotes around a name that could be taken for another one, or for the default.
+// entityText is like QuotaEntity.String, but quotes a name that could be mistaken for another name or for the default.
 func entityText(e clientlib.QuotaEntity) string {
 	shown := clientlib.QuotaEntity{}
 	for kind, name := range e { // any order: String sorts
-		if shown[kind] = visible(name); name == defaultName {
+		if shown[kind] = quoteIfAmbiguous(name); name == defaultName {
 			shown[kind] = strconv.Quote(name)
 		}
 	}
@@ -176,7 +182,7 @@ func setQuotasCommand(form url.Values) command {
 	for _, k := range quotaKinds {
 		c = c.withValue("--"+k.Field, field(form, k.Field))
 	}
-	return c.unless(ambiguousEntity(form))
+	return c.commentIfAmbiguous(ambiguousEntity(form))
 }
 
 func deleteQuotasCommand(form url.Values) command {
@@ -184,5 +190,5 @@ func deleteQuotasCommand(form url.Values) command {
 	if slices.ContainsFunc(quotaKinds, func(k quotaKind) bool { return k.Field == form.Get("only") }) {
 		c = c.with("--" + form.Get("only"))
 	}
-	return c.unless(ambiguousEntity(form))
+	return c.commentIfAmbiguous(ambiguousEntity(form))
 }

@@ -58,8 +58,8 @@ func (c *Console) quotas(w http.ResponseWriter, r *http.Request, s *session) err
 	}
 	page := &quotasPage{Search: field(r.URL.Query(), "q"),
 		editing: c.mayEdit(r.Context(), s, kmsg.ACLOperationAlterConfigs)}
-	all, page.paging = cut(r, slices.DeleteFunc(all,
-		func(q clientlib.Quota) bool { return !contains(entityText(q.Entity), page.Search) }))
+	all, page.paging = paginate(r, slices.DeleteFunc(all,
+		func(q clientlib.Quota) bool { return !containsFold(entityText(q.Entity), page.Search) }))
 	page.Rows = quotaRows(all)
 	return c.show(w, r, s, "quotas", "Quotas", page)
 }
@@ -68,13 +68,13 @@ func (c *Console) quotas(w http.ResponseWriter, r *http.Request, s *session) err
 type quotaPage struct {
 	editing
 	Current *quotaRow  // nil if the entity has no quotas
-	Entity  url.Values // with Current: the fields that identify it
+	Entity  url.Values // the form fields that identify the entity; set only with Current
 	Form    url.Values
 	Wrong   string
 }
 
 func (p *quotaPage) command() command {
-	return entityCommand("quota list", p.Form).unless(ambiguousEntity(p.Form))
+	return entityCommand("quota list", p.Form).commentIfAmbiguous(ambiguousEntity(p.Form))
 }
 
 // EntityKinds returns the fields for a new entity.
@@ -128,7 +128,8 @@ func (c *Console) setQuotas(w http.ResponseWriter, r *http.Request, s *session) 
 		set, err = parseQuotas(r.Form, of)
 	}
 	if invalid := checkNewEntity(of); err == nil && invalid != nil {
-		if existing, _ := s.quotasOf(r.Context(), of); existing == nil { // another tool may have created it
+		// Allow an invalid name if another tool has already created the entity.
+		if existing, _ := s.quotasOf(r.Context(), of); existing == nil {
 			err = invalid
 		}
 	}
@@ -176,7 +177,7 @@ func (c *Console) deleteQuotas(w http.ResponseWriter, r *http.Request, s *sessio
 		}
 	}
 	if remove == nil {
-		return &problem{http.StatusNotFound, "nothing was removed, because " + entityText(of) + " has no such quota"}
+		return &httpError{http.StatusNotFound, "nothing was removed, because " + entityText(of) + " has no such quota"}
 	}
 	if !c.confirmed(w, r, s, ask, append([]string{"only"}, entityFields...)...) {
 		return nil
@@ -195,5 +196,5 @@ func (s *session) alterQuotas(
 		return !slices.ContainsFunc(slices.AppendSeq(slices.Clone(remove), maps.Keys(set)),
 			func(key string) bool { return values[key] != set[key] }), err
 	})
-	return back(w, r, "/quotas", "quotas-changed", "q", entityText(of))
+	return redirectAfterChange(w, r, "/quotas", "quotas-changed", "q", entityText(of))
 }

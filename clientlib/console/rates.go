@@ -101,9 +101,9 @@ func (s *session) committed() map[string]int64 {
 	return out
 }
 
-// out returns the records per second that groups consume from a topic, or -1 if that is not known yet. It averages over
-// a minute, because committed offsets are sampled less often than end offsets.
-func (r *rates) out(topic string) float64 {
+// consumeRate returns the records per second that groups consume from a topic, or -1 if that is not known yet. It
+// averages over a minute, because committed offsets are sampled less often than end offsets.
+func (r *rates) consumeRate(topic string) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := len(r.samples)
@@ -118,8 +118,8 @@ func (r *rates) out(topic string) float64 {
 	return float64(max(last.read[topic]-before, 0)) / last.at.Sub(first.at).Seconds()
 }
 
-// of returns the combined write rate of the given topics.
-func (r *rates) of(topics ...string) rate {
+// writeRate returns the combined write rate of the given topics.
+func (r *rates) writeRate(topics ...string) rate {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := rate{PerSecond: -1}

@@ -9,7 +9,7 @@ import (
 // TestRates checks that a new topic, a recreated topic and a missing sample do not produce a false rate.
 func TestRates(t *testing.T) {
 	var r rates
-	if got := r.of("a"); got.PerSecond != -1 || got.Drawn != "" {
+	if got := r.writeRate("a"); got.PerSecond != -1 || got.Drawn != "" {
 		t.Errorf("rate without samples: %+v", got)
 	}
 	start := time.Unix(0, 0)
@@ -24,14 +24,14 @@ func TestRates(t *testing.T) {
 			map[string]int64{"a": 100 * i}})
 	}
 	for topic, want := range map[string]float64{"a": 10, "idle": 0, "new": 0, "again": 0, "none": 0} { // any order
-		if got := r.of(topic); got.PerSecond != want || (got.Drawn != "") != (want > 0) {
+		if got := r.writeRate(topic); got.PerSecond != want || (got.Drawn != "") != (want > 0) {
 			t.Errorf("%s: %+v, want %v", topic, got, want)
 		}
 	}
-	if r.out("a") != 20 || r.out("idle") != -1 {
-		t.Errorf("consume rates: %v and %v per second", r.out("a"), r.out("idle"))
+	if r.consumeRate("a") != 20 || r.consumeRate("idle") != -1 {
+		t.Errorf("consume rates: %v and %v per second", r.consumeRate("a"), r.consumeRate("idle"))
 	}
-	if got := r.of("a", "idle"); got.PerSecond != 10 || got.Drawn != "████" {
+	if got := r.writeRate("a", "idle"); got.PerSecond != 10 || got.Drawn != "████" {
 		t.Errorf("together: %+v", got)
 	}
 }

@@ -18,10 +18,11 @@ func rebalance(p *progress.Progress) (out []string) {
 	}
 	state := "The group has been rebalancing"
 	if p.Since >= 0 {
-		state += " for " + span(p.Now-p.Since)
+		state += " for " + formatMillis(p.Now-p.Since)
 	}
 	if p.Gathering {
-		return append(out, fmt.Sprintf("%s. It accepts new members for another %s.", state, span(p.Until-p.Now)))
+		return append(out,
+			fmt.Sprintf("%s. It accepts new members for another %s.", state, formatMillis(p.Until-p.Now)))
 	}
 	out = append(out, state+". Its members cannot consume until the rebalance completes.")
 	for i, w := range p.Awaited {
@@ -30,16 +31,16 @@ func rebalance(p *progress.Progress) (out []string) {
 			break
 		}
 		out = append(out, fmt.Sprintf("The group is waiting for %s to %s (timeout in %s).", memberName(&w.Who), w.For,
-			span(w.Until-p.Now)))
+			formatMillis(w.Until-p.Now)))
 	}
-	cause := "The rebalance started " + span(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
+	cause := "The rebalance started " + formatMillis(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
 	if p.Cause.By != (progress.Client{}) {
 		cause += ", " + memberName(&p.Cause.By)
 	}
 	return append(out, cause+".")
 }
 
-func span(ms int64) string { return formatSeconds(float64(max(ms, 0)) / 1000) }
+func formatMillis(ms int64) string { return formatSeconds(float64(max(ms, 0)) / 1000) }
 
 // memberName returns the name and host of a member.
 func memberName(c *progress.Client) string {

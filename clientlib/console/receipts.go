@@ -13,8 +13,9 @@ const (
 	receiptBytes = 64 << 10
 )
 
-// receipts has the commands of a session's latest changes. The page after a change finds them by a random ID. If its
-// URL had the commands themselves, a link could make the console recommend any command.
+// receipts stores the equivalent CLI commands of a session's latest changes. The page that follows a change looks them
+// up by a random ID. If the URL contained the commands themselves, a crafted link could make the console recommend any
+// command.
 type receipts struct {
 	mu   sync.Mutex
 	list []receipt
@@ -42,8 +43,8 @@ func (r *receipts) find(id string) (script string) {
 	return ""
 }
 
-// back redirects to a page that reports a change and shows its equivalent command.
-func back(w http.ResponseWriter, r *http.Request, path, what string, query ...string) error {
+// redirectAfterChange redirects to a page that confirms a change and shows its equivalent command.
+func redirectAfterChange(w http.ResponseWriter, r *http.Request, path, what string, query ...string) error {
 	a := attemptOf(r)
 	q := url.Values{"done": {what}, "change": {a.session.receipts.add(a.script)}}
 	for i := 0; i < len(query); i += 2 {

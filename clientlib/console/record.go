@@ -93,7 +93,7 @@ func showPart(name string, b []byte, whole bool) shownPart {
 		}
 		p.Text = hex.Dump(b)
 		return p
-	// Changes only white space, so numbers keep all digits.
+	// json.Indent changes only white space, so numbers keep all their digits.
 	case (b[0] == '{' || b[0] == '[') && json.Indent(&pretty, b, "", "  ") == nil:
 		p.Kind, b = "JSON", pretty.Bytes()
 	default:
@@ -113,9 +113,9 @@ type recordPage struct {
 	Headers []shownPart
 	Codec   string
 	Txn     bool
-	Asked   string // the requested offset, if no record has it
-	Last    bool   // this is the last record of the partition
-	Missed  *miss  // set if a search found no further match
+	Asked   string      // the requested offset, if no record has it
+	Last    bool        // this is the last record of the partition
+	Missed  *searchMiss // set if a search found no further match
 	Decoder decoder
 	params  url.Values
 }
@@ -129,7 +129,7 @@ var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 func (c *Console) record(w http.ResponseWriter, r *http.Request, s *session) error {
 	q := r.URL.Query()
-	var missed *miss
+	var missed *searchMiss
 	if direction := q.Get("hit"); direction != "" {
 		to, noMatch, err := c.nextMatch(r, s, direction)
 		if err != nil {
@@ -181,7 +181,7 @@ func (c *Console) save(w http.ResponseWriter, r *http.Request, s *session) error
 	case "key":
 		content = found.Key
 	default:
-		return wrong("invalid URL parameter part=%s: expected key or value", part)
+		return badRequest("invalid URL parameter part=%s: expected key or value", part)
 	}
 	name := strings.Join([]string{found.Topic, strconv.Itoa(int(found.Partition)), strconv.FormatInt(found.Offset, 10), part}, "-") + ".bin"
 	w.Header().Set("Content-Type", "application/octet-stream")

@@ -75,16 +75,16 @@ var confirmations = map[string]string{"created": "The topic was created.", "dele
 	"acls-created": "The ACLs were created.", "acl-deleted": "The ACL was deleted.",
 	"quotas-changed": "The quotas were updated."}
 
-// alarming is a page that refreshes itself and shows a problem count, so that users can leave it open.
-type alarming interface{ alarms() int }
+// alarmPage is a page that refreshes itself and shows a problem count, so that users can leave it open.
+type alarmPage interface{ alarms() int }
 
-// commander is a page that has an equivalent CLI command.
-type commander interface{ command() command }
+// commandPage is a page that has an equivalent CLI command.
+type commandPage interface{ command() command }
 
 // serve wraps a page handler. It looks up the session, applies the request timeout and renders errors.
-func (c *Console) serve(p page) http.HandlerFunc {
+func (c *Console) serve(p pageHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		s := c.everyone
+		s := c.sharedSession
 		if s == nil {
 			if s = c.logins.find(r); s == nil {
 				http.Redirect(w, r, c.loginURL(r), http.StatusSeeOther)
@@ -106,7 +106,7 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err e
 // statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	status := http.StatusBadGateway
-	var own *problem
+	var own *httpError
 	switch {
 	case errors.As(err, &own):
 		status = own.status
@@ -138,7 +138,7 @@ func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name,
 }
 
 func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, status int, name, title string, p any) {
-	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.everyone == nil,
+	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.sharedSession == nil,
 		ReadOnly: c.options.ReadOnly, Page: p, Said: confirmations[r.URL.Query().Get("done")]}
 	if s != nil {
 		v.User, v.Receipt = s.user, s.receipts.find(r.URL.Query().Get("change"))
@@ -146,10 +146,10 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 	if r.URL.Query().Has("live") {
 		v.Live = 2000
 	}
-	if p, ok := p.(alarming); ok {
+	if p, ok := p.(alarmPage); ok {
 		v.Live, v.Alarms = 5000, p.alarms()
 	}
-	if p, ok := p.(commander); ok {
+	if p, ok := p.(commandPage); ok {
 		v.Command = p.command().line(c.options.Bootstrap)
 	}
 	if a := attemptOf(r); a != nil {
@@ -167,16 +167,17 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 
 // functions are the functions available to templates.
 var functions = template.FuncMap{
-	"number": spaced, "digits": number, "size": size, "when": when, "ago": ago, "waited": waited, "join": join, "add": func(a, b int) int { return a + b },
-	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond,
+	"number": formatNumberHTML, "digits": formatNumber, "size": size, "when": formatTime, "ago": formatAge,
+	"waited": formatLagSeconds, "join": join, "add": func(a, b int) int { return a + b },
+	"minus": func(n int) int { return -n }, "clock": formatTimeOfDay, "trend": trendArrow, "rate": perSecond,
 	"seconds": func(d time.Duration) string { return formatSeconds(d.Seconds()) },
-	"meaning": meaning, "shell": shell,
+	"meaning": formatConfigValue, "shell": shellQuote,
 	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
-	"securityTab": securityTab, "visible": visible, "hidden": hiddenField,
+	"securityTab": securityTab, "visible": quoteIfAmbiguous, "hidden": hiddenField,
 }
 
-// number formats a number with its digits in groups of three.
-func number(n any) string {
+// formatNumber formats a number with its digits in groups of three.
+func formatNumber(n any) string {
 	sign, text := "", fmt.Sprint(n)
 	if text[0] == '-' {
 		sign, text = "−", text[1:]
@@ -196,19 +197,19 @@ func perSecond(n float64) string {
 	if n > 0 && n < 10 {
 		return strconv.FormatFloat(n, 'f', 1, 64)
 	}
-	return number(int64(n + 0.5))
+	return formatNumber(int64(n + 0.5))
 }
 
-// meaning formats a config value in readable units.
-func meaning(e clientlib.ConfigEntry) string {
+// formatConfigValue formats a config value in readable units.
+func formatConfigValue(e clientlib.ConfigEntry) string {
 	if e.Value == nil {
 		return ""
 	}
 	return units.Format(e.Name, *e.Value)
 }
 
-// trend returns an arrow that shows whether lag is growing or shrinking.
-func trend(grows int) template.HTML {
+// trendArrow returns an arrow that shows whether lag is growing or shrinking.
+func trendArrow(grows int) template.HTML {
 	switch {
 	case grows > 0:
 		return `<span class="wrong" title="Lag is growing">↗</span>`
@@ -218,9 +219,9 @@ func trend(grows int) template.HTML {
 	return ""
 }
 
-// spaced is like number, but separates the groups with CSS, so that copied text contains only digits.
-func spaced(n any) template.HTML {
-	first, groups, grouped := strings.Cut(number(n), "\u202f")
+// formatNumberHTML is like number, but separates the groups with CSS, so that copied text contains only digits.
+func formatNumberHTML(n any) template.HTML {
+	first, groups, grouped := strings.Cut(formatNumber(n), "\u202f")
 	if !grouped {
 		return template.HTML(first)
 	}
@@ -229,25 +230,25 @@ func spaced(n any) template.HTML {
 
 func size(n int64) string { return units.Size(n) }
 
-// layout is the time format of pages and forms.
-const layout = "2006-01-02 15:04:05.000"
+// timeLayout is the time format of pages and forms.
+const timeLayout = "2006-01-02 15:04:05.000"
 
-func when(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return "–"
 	}
-	return t.UTC().Format(layout)
+	return t.UTC().Format(timeLayout)
 }
 
-// clock formats the time of day, with the date if it is not today.
-func clock(t time.Time) string {
+// formatTimeOfDay formats the time of day, with the date if it is not today.
+func formatTimeOfDay(t time.Time) string {
 	if t = t.UTC(); t.Format(time.DateOnly) != time.Now().UTC().Format(time.DateOnly) {
 		return t.Format(time.DateTime) + " UTC"
 	}
 	return t.Format(time.TimeOnly) + " UTC"
 }
 
-func ago(t time.Time) string {
+func formatAge(t time.Time) string {
 	if t.IsZero() {
 		return "–"
 	}
@@ -256,8 +257,8 @@ func ago(t time.Time) string {
 
 func formatSeconds(seconds float64) string { return units.Seconds(seconds) }
 
-// waited formats a lag in seconds. If longer is set, the value is only a lower bound.
-func waited(seconds float64, longer bool) string {
+// formatLagSeconds formats a lag in seconds. If longer is set, the value is only a lower bound.
+func formatLagSeconds(seconds float64, longer bool) string {
 	switch {
 	case longer && seconds < 1:
 		return "?"

@@ -122,15 +122,16 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 	case "offset", "shift":
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil || to == "offset" && n < 0 {
-			return nil, "", wrong("%q is not a valid %s: expected a number such as 100; only a shift can be negative",
-				value, to)
+			return nil, "",
+				badRequest("%q is not a valid %s: expected a number such as 100; only a shift can be negative",
+					value, to)
 		}
 		flag, target = "--to-offset "+value, func(clientlib.TopicPartition) int64 { return n }
 		if to == "shift" {
 			flag, target = "--shift-by "+value, func(tp clientlib.TopicPartition) int64 { return before[tp] + n }
 		}
 	default:
-		return nil, "", wrong("invalid reset target: expected earliest, latest, time, offset or shift")
+		return nil, "", badRequest("invalid reset target: expected earliest, latest, time, offset or shift")
 	}
 	for _, start := range starts {
 		tp := start.TopicPartition
@@ -154,7 +155,7 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 		for _, m := range g.Members {
 			names = append(names, m.ClientID+" at "+m.Host)
 		}
-		return &problem{http.StatusConflict,
+		return &httpError{http.StatusConflict,
 			"the offsets were not reset because the group has active members. Stop these consumers first: " +
 				strings.Join(names, ", ")}
 	}
@@ -170,13 +171,13 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 	for _, text := range r.Form["set"] {
 		fields := strings.SplitN(text, ":", 4)
 		if len(fields) != 4 {
-			return wrong("invalid partition offset %q in the form: preview the reset again", text)
+			return badRequest("invalid partition offset %q in the form: preview the reset again", text)
 		}
 		partition, err1 := strconv.ParseInt(fields[0], 10, 32)
 		was, err2 := strconv.ParseInt(fields[1], 10, 64)
 		offset, err3 := strconv.ParseInt(fields[2], 10, 64)
 		if err1 != nil || err2 != nil || err3 != nil || offset < 0 {
-			return wrong("invalid partition offset %q in the form: preview the reset again", text)
+			return badRequest("invalid partition offset %q in the form: preview the reset again", text)
 		}
 		tp := clientlib.TopicPartition{Topic: fields[3], Partition: int32(partition)}
 		now, ok := before[tp]
@@ -184,30 +185,31 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 			now = -1
 		}
 		if now != was {
-			return &problem{http.StatusConflict, fmt.Sprintf("the offsets were not reset because the committed "+
+			return &httpError{http.StatusConflict, fmt.Sprintf("the offsets were not reset because the committed "+
 				"offset of %s-%d changed from %d to %d after the preview. Preview the reset again", tp.Topic,
 				tp.Partition, was, now)}
 		}
 		to = append(to, clientlib.CommitOffset{TopicPartition: tp, Offset: offset, LeaderEpoch: -1})
 	}
 	if len(to) == 0 {
-		return wrong("there are no offsets to reset")
+		return badRequest("there are no offsets to reset")
 	}
 	if err := s.offsetsOf(g).Alter(r.Context(), to...); err != nil {
 		return err
 	}
-	return back(w, r, "/group", "reset", "id", g.ID)
+	return redirectAfterChange(w, r, "/group", "reset", "id", g.ID)
 }
 
-// parseTime reads a time, in UTC unless it has a zone. Unlike in a command, any positive number is Unix milliseconds,
-// because the forms ask separately whether a value is an offset, and +1h is one hour ago, as in earlier releases.
+// parseTime parses a time, which is in UTC unless it has a zone. It differs from the CLI in two ways. Any positive
+// number is Unix milliseconds, because the forms have a separate choice for offsets. And +1h means one hour ago, as in
+// earlier releases.
 func parseTime(text string) (time.Time, error) {
 	if ms, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && ms > 0 {
 		return time.UnixMilli(ms), nil
 	}
 	at, _, err := quantity.ParseTime(strings.TrimPrefix(strings.TrimSpace(text), "+"), time.Now().UTC(), time.UTC)
 	if err != nil {
-		return time.Time{}, wrong("invalid time %q: %v", text, err)
+		return time.Time{}, badRequest("invalid time %q: %v", text, err)
 	}
 	return at, nil
 }
@@ -220,14 +222,14 @@ func (r resetRow) Means() string {
 	case r.Skips == 0:
 		return "no change"
 	case r.Skips < 0:
-		return "rereads " + records(-r.Skips)
+		return "rereads " + formatRecordCount(-r.Skips)
 	}
-	return "skips " + records(r.Skips)
+	return "skips " + formatRecordCount(r.Skips)
 }
 
-func records(n int64) string {
+func formatRecordCount(n int64) string {
 	if n == 1 {
 		return "1 record"
 	}
-	return number(n) + " records"
+	return formatNumber(n) + " records"
 }

@@ -20,7 +20,7 @@ import (
 const (
 	schemaMax     = 1 << 20 // bytes
 	referencesMax = 100
-	reasonsMax    = 50 // incompatibilities that a page lists
+	reasonsMax    = 50 // the number of incompatibilities that a page lists
 )
 
 var (
@@ -39,10 +39,10 @@ type schemaForm struct {
 
 	Verdict *compatibility // nil before the check
 	Wrong   string
-	Unsure  bool // Wrong leaves open whether the registry has registered the schema
+	Unsure  bool // after the error in Wrong, the schema may or may not be registered
 }
 
-// compatibility is the registry's verdict on a schema that is not registered yet.
+// compatibility is the result of the registry's compatibility check for a schema that is not registered yet.
 type compatibility struct {
 	Compatible bool     `json:"is_compatible"`
 	Reasons    []string `json:"messages"`
@@ -51,13 +51,13 @@ type compatibility struct {
 	Level       string     `json:"-"`
 	Latest      int        `json:"-"` // the subject's latest version; 0 if it has none
 	Existing    int        `json:"-"` // the version that already has this schema, or 0
-	Diff        []diffLine `json:"-"` // from the latest version
+	Diff        []diffLine `json:"-"` // the differences from the latest version
 
-	// Basis identifies the state of the registry that the verdict depends on.
+	// Basis is a hash of the registry state on which the result depends.
 	Basis string `json:"-"`
 }
 
-var errStaleVerdict = &problem{http.StatusConflict,
+var errStaleVerdict = &httpError{http.StatusConflict,
 	"the subject or one of the references has changed since your check: review the new verdict"}
 
 func schemaFormOf(form url.Values) *schemaForm {
@@ -68,7 +68,8 @@ func schemaFormOf(form url.Values) *schemaForm {
 // Types returns the choices of the form.
 func (f *schemaForm) Types() []schema.Type { return schemaTypes }
 
-// Digest identifies the form's content, so that only the schema whose verdict the user has seen is registered.
+// Digest returns a hash of the form's content. It ensures that the console registers only the schema whose
+// compatibility result the user has seen.
 func (f *schemaForm) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", f.Subject, f.Type, f.Text, f.references())))
 }
@@ -116,12 +117,12 @@ func (c *Console) editSchema(w http.ResponseWriter, r *http.Request, s *session)
 	return c.show(w, r, s, "schemaedit", "Register a schema", form)
 }
 
-// registerSchema shows the compatibility verdict. It registers the schema only if the user has seen the verdict on
-// exactly this content, compared with the version that is still the latest.
+// registerSchema shows the result of the compatibility check. It registers the schema only if the user has already seen
+// the result for exactly this content, and the version that it was compared with is still the latest.
 func (c *Console) registerSchema(w http.ResponseWriter, r *http.Request, s *session) error {
 	ctx, form := r.Context(), schemaFormOf(r.Form)
 	saving := r.FormValue("checked") == form.Digest()
-	attemptOf(r).proposed = !saving
+	attemptOf(r).awaitsConfirmation = !saving
 	var proposed schema.Schema
 	client, _, err := s.registry(ctx)
 	if err == nil {
@@ -131,15 +132,15 @@ func (c *Console) registerSchema(w http.ResponseWriter, r *http.Request, s *sess
 		form.Verdict, err = checkCompatibility(ctx, client, form.Subject, proposed)
 	}
 	if err == nil && saving && r.Form.Has("basis") && r.FormValue("basis") != form.Verdict.Basis {
-		attemptOf(r).proposed, err = true, errStaleVerdict
+		attemptOf(r).awaitsConfirmation, err = true, errStaleVerdict
 	}
 	if err == nil && saving {
 		if proposed, err = client.Register(ctx, form.Subject, proposed, false); err == nil {
-			s.schemas.forget()
-			return back(w, r, "/schema", "registered", "subject", form.Subject,
+			s.schemas.invalidate()
+			return redirectAfterChange(w, r, "/schema", "registered", "subject", form.Subject,
 				"version", strconv.Itoa(cmp.Or(proposed.Version, schema.Latest)))
 		}
-		form.Verdict, form.Unsure = nil, uncertain(err)
+		form.Verdict, form.Unsure = nil, outcomeUnknown(err)
 	}
 	status := http.StatusOK
 	if err != nil { // an error page would lose the user's text
@@ -154,21 +155,22 @@ func (f *schemaForm) parse(ctx context.Context, client *schema.Client) (schema.S
 	parsed, references := schema.Schema{Type: f.Type, Text: f.Text}, f.references()
 	switch {
 	case f.Subject == "":
-		return parsed, wrong("the subject is empty: serializers use TOPIC-value and TOPIC-key by default")
+		return parsed, badRequest("the subject is empty: serializers use TOPIC-value and TOPIC-key by default")
 	case !slices.Contains(schemaTypes, f.Type):
-		return parsed, wrong("invalid schema type %q: expected AVRO, PROTOBUF or JSON", f.Type)
+		return parsed, badRequest("invalid schema type %q: expected AVRO, PROTOBUF or JSON", f.Type)
 	case strings.TrimSpace(f.Text) == "":
-		return parsed, wrong("the schema is empty: paste its definition")
+		return parsed, badRequest("the schema is empty: paste its definition")
 	case len(f.Text) > schemaMax || len(references) > referencesMax:
-		return parsed, wrong("the console accepts a schema of at most %s with %d references: use odradek schema "+
+		return parsed, badRequest("the console accepts a schema of at most %s with %d references: use odradek schema "+
 			"register", size(schemaMax), referencesMax)
 	}
 	for _, line := range references {
-		equals := strings.LastIndexByte(line, '=') // a $ref value can have a query
+		equals := strings.LastIndexByte(line, '=') // use the last one, because a $ref value can contain a URL query
 		subject, version, err := schemas.SplitVersion(line[equals+1:])
 		if err != nil || equals < 1 || version == 0 {
-			return parsed, wrong("invalid reference %q: expected NAME=SUBJECT@VERSION, such as money.proto=money@1",
-				line)
+			return parsed,
+				badRequest("invalid reference %q: expected NAME=SUBJECT@VERSION, such as money.proto=money@1",
+					line)
 		}
 		if version == schema.Latest {
 			latest, err := client.Version(ctx, schemas.Qualify(subject, f.Subject), schema.Latest)
@@ -183,7 +185,7 @@ func (f *schemaForm) parse(ctx context.Context, client *schema.Client) (schema.S
 	return parsed, nil
 }
 
-// checkCompatibility asks the registry what odradek schema check asks. It changes nothing.
+// checkCompatibility sends the same requests to the registry as odradek schema check. It changes nothing.
 func checkCompatibility(
 	ctx context.Context, client *schema.Client, subject string, proposed schema.Schema,
 ) (*compatibility, error) {
@@ -205,8 +207,9 @@ func checkCompatibility(
 		v.Compatible = true
 	case err != nil:
 		return nil, err
-	case len(v.Reasons) == 1 && strings.HasPrefix(v.Reasons[0], "Invalid schema"): // reported as a difference
-		return nil, &problem{http.StatusUnprocessableEntity, v.Reasons[0]}
+	// The registry reports an invalid schema as an incompatibility.
+	case len(v.Reasons) == 1 && strings.HasPrefix(v.Reasons[0], "Invalid schema"):
+		return nil, &httpError{http.StatusUnprocessableEntity, v.Reasons[0]}
 	}
 	v.Reasons, v.MoreReasons = v.Reasons[:min(len(v.Reasons), reasonsMax)], max(len(v.Reasons)-reasonsMax, 0)
 	if v.Latest == 0 {
@@ -217,7 +220,7 @@ func checkCompatibility(
 	if _, rejected := errors.AsType[*schema.Error](err); err != nil && !rejected {
 		return nil, err
 	}
-	proposed.Metadata, proposed.RuleSet = latest.Metadata, latest.RuleSet // the registry carries them over
+	proposed.Metadata, proposed.RuleSet = latest.Metadata, latest.RuleSet // the registry copies them to the new version
 	v.Existing, v.Diff = existing.Version, diffLines(comparedLines(latest), comparedLines(proposed))
 	return v, nil
 }
@@ -237,10 +240,10 @@ func configureSubjectCommand(form url.Values) command {
 func (c *Console) configureSubject(w http.ResponseWriter, r *http.Request, s *session) error {
 	subject, level := r.FormValue("subject"), r.FormValue("level")
 	if subject == "" {
-		return wrong("no subject specified: select one on the Schemas page")
+		return badRequest("no subject specified: select one on the Schemas page")
 	}
 	if !slices.Contains(compatibilityLevels, level) {
-		return wrong("invalid compatibility level %q: expected one of %s", level,
+		return badRequest("invalid compatibility level %q: expected one of %s", level,
 			strings.Join(compatibilityLevels, ", "))
 	}
 	if level == "NONE" && !c.confirmed(w, r, s, &confirmPage{Title: "Turn off compatibility checks for " + subject,
@@ -256,5 +259,5 @@ func (c *Console) configureSubject(w http.ResponseWriter, r *http.Request, s *se
 	if err != nil {
 		return err
 	}
-	return back(w, r, "/schema", "configured", "subject", subject)
+	return redirectAfterChange(w, r, "/schema", "configured", "subject", subject)
 }

@@ -40,7 +40,7 @@ func (p *subjectsPage) load(r *http.Request, client *schema.Client) error {
 	if err != nil {
 		return err
 	}
-	names, p.paging = cut(r, slices.DeleteFunc(names, func(name string) bool {
+	names, p.paging = paginate(r, slices.DeleteFunc(names, func(name string) bool {
 		return !strings.Contains(strings.ToLower(name), strings.ToLower(p.Search))
 	}))
 	p.Rows = make([]schema.Schema, len(names))
@@ -100,7 +100,7 @@ func (c *Console) schema(w http.ResponseWriter, r *http.Request, s *session) err
 	case q.Get("id") != "":
 		err = page.loadID(r.Context(), client, q.Get("id"))
 	default:
-		err = wrong("no schema specified: the URL needs a subject or an id")
+		err = badRequest("no schema specified: the URL needs a subject or an id")
 	}
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (p *schemaPage) loadVersion(
 ) (err error) {
 	number, versionErr := strconv.Atoi(cmp.Or(version, strconv.Itoa(schema.Latest)))
 	if p.Compared, err = strconv.Atoi(cmp.Or(compare, "0")); err != nil || versionErr != nil {
-		return wrong("invalid URL parameter: version and compare must be version numbers")
+		return badRequest("invalid URL parameter: version and compare must be version numbers")
 	}
 	if p.Schema, err = client.Version(ctx, subject, number); err != nil {
 		return err
@@ -150,7 +150,7 @@ func (p *schemaPage) Previous() bool {
 	return p.Compared == 0 || slices.Index(p.Versions, p.Compared)+1 == slices.Index(p.Versions, p.Version)
 }
 
-// comparedLines returns everything that can distinguish two versions.
+// comparedLines returns the lines to compare between two versions: the schema text, references, metadata and rule set.
 func comparedLines(s schema.Schema) []string {
 	lines := strings.Split(schemas.Indent(s.Text), "\n")
 	for _, ref := range s.References {

@@ -37,7 +37,7 @@ type search struct {
 	to     map[int32]int64 // the end offset, exclusive
 
 	decoder *decoder
-	stored  bool // found has the stored bytes, although the filter applies to the decoded ones
+	stored  bool // keep the stored bytes in found, although the filter sees the decoded ones
 
 	scanned   int
 	bytes     int64
@@ -68,18 +68,20 @@ func (s *session) reader(bytes int32, committed bool) (*reader, error) {
 	return &reader{client, k}, nil
 }
 
-// verdict is the decision of a callback on whether to continue reading.
-type verdict uint8
+// readAction tells a reader whether to continue after a callback has seen a record.
+type readAction uint8
 
 const (
-	proceed       verdict = iota
-	stopPartition         // skip the rest of this partition; the record counts as read
-	stop                  // stop altogether; the record does not count as read
+	proceed       readAction = iota
+	stopPartition            // skip the rest of this partition; the record counts as read
+	stop                     // stop altogether; the record does not count as read
 )
 
 // read passes each record in the ranges to take, and returns the position reached in each partition. That is the end of
 // its range, unless take or ctx stopped the read.
-func (k *reader) read(ctx context.Context, topic string, from, to map[int32]int64, take func(*clientlib.Consumed) verdict) (map[int32]int64, error) {
+func (k *reader) read(
+	ctx context.Context, topic string, from, to map[int32]int64, take func(*clientlib.Consumed) readAction,
+) (map[int32]int64, error) {
 	at := map[int32]int64{}
 	open := map[int32]bool{}
 	for partition, first := range from { // any order: all are read
@@ -170,13 +172,14 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 		}
 	}
 	if q.exhausted && q.scanned == 0 {
-		return nil, &problem{http.StatusGatewayTimeout,
+		return nil, &httpError{http.StatusGatewayTimeout,
 			fmt.Sprintf("no records arrived within %.0f s: a broker is slow or not responding. See the Overview page",
 				searchTime.Seconds())}
 	}
 	if q.exhausted && len(q.found) == 0 && maps.Equal(next, q.to) {
-		return nil, wrong("the newest records are too large to search in one request: select a partition, or start " +
-			"from an offset")
+		return nil, badRequest(
+			"the newest records are too large to search in one request: select a partition, or start " +
+				"from an offset")
 	}
 	for _, r := range q.merge(func(a, b *clientlib.Consumed) bool { return a.Offset > b.Offset }, func(a, b *clientlib.Consumed) bool { return a.Timestamp.After(b.Timestamp) }) {
 		next[r.Partition] = max(next[r.Partition], r.Offset+1) // they belong on the next page
@@ -189,7 +192,7 @@ func (q *search) forward(ctx context.Context, k *reader) (next map[int32]int64, 
 	ctx, cancel := context.WithTimeout(ctx, searchTime)
 	defer cancel()
 	matches := map[int32]int{}
-	next, err = k.read(ctx, q.topic, q.from, q.to, func(r *clientlib.Consumed) verdict {
+	next, err = k.read(ctx, q.topic, q.from, q.to, func(r *clientlib.Consumed) readAction {
 		before := len(q.found)
 		action := q.visit(r)
 		if matches[r.Partition] += len(q.found) - before; action == proceed && matches[r.Partition] >= q.want {
@@ -244,8 +247,8 @@ func (q *search) merge(inOrder, sooner func(a, b *clientlib.Consumed) bool) (res
 }
 
 // visit applies the filter to a record, unless the budget is exhausted.
-func (q *search) visit(r *clientlib.Consumed) verdict {
-	if q.bytes >= searchBytes || q.decoder.spent > searchTime {
+func (q *search) visit(r *clientlib.Consumed) readAction {
+	if q.bytes >= searchBytes || q.decoder.totalTime > searchTime {
 		q.exhausted = true
 		return stop
 	}
@@ -289,7 +292,7 @@ func parsePositions(text string) (positions, error) {
 		p, err1 := strconv.ParseInt(partition, 10, 32)
 		o, err2 := strconv.ParseInt(offset, 10, 64)
 		if !ok || errors.Join(err1, err2) != nil || p < 0 || o < 0 {
-			return nil, wrong("invalid positions %q: expected PARTITION:OFFSET,...", text)
+			return nil, badRequest("invalid positions %q: expected PARTITION:OFFSET,...", text)
 		}
 		out[int32(p)] = o
 	}

@@ -15,15 +15,15 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// secured is a cluster with an authorizer. The PLAIN users admin, viewer and mallory have their name as their
-// password. admin is a super user, viewer may describe everything, and mallory may do nothing.
-type secured struct {
+// securedCluster is a cluster with an authorizer. The PLAIN users admin, viewer and mallory have their name as their
+// password. admin is a super user, viewer may describe everything, and mallory has no permissions.
+type securedCluster struct {
 	t       *testing.T
-	nodes   testcluster.LocalCluster // if the test needs them
+	nodes   testcluster.LocalCluster // set only if the test needs them
 	options Options
-	client  *clientlib.Client // of admin
+	client  *clientlib.Client // authenticated as admin
 	admin   *clientlib.Admin
-	audit   *testcluster.Output // of the consoles
+	audit   *testcluster.Output // the audit log of the consoles
 }
 
 var securedSettings = []string{
@@ -56,8 +56,8 @@ func rule(permission kmsg.ACLPermissionType, principal string, operation kmsg.AC
 }
 
 // useSecured connects to a cluster that was started with securedSettings.
-func useSecured(t *testing.T, bootstrap string) *secured {
-	c := &secured{t: t, audit: new(testcluster.Output)}
+func useSecured(t *testing.T, bootstrap string) *securedCluster {
+	c := &securedCluster{t: t, audit: new(testcluster.Output)}
 	c.options = Options{Cluster: clientlib.Config{Bootstrap: bootstrap}, Mechanisms: []string{"PLAIN", "SCRAM-SHA-256"},
 		Log: slog.New(slog.NewJSONHandler(c.audit, nil))}
 	var err error
@@ -77,11 +77,11 @@ func useSecured(t *testing.T, bootstrap string) *secured {
 }
 
 // signIn opens a console as one of the PLAIN users.
-func (c *secured) signIn(user string, readOnly bool) *browser {
+func (c *securedCluster) signIn(user string, readOnly bool) *browser {
 	return c.signInWith("PLAIN", user, user, readOnly)
 }
 
-func (c *secured) signInWith(mechanism, user, password string, readOnly bool) *browser {
+func (c *securedCluster) signInWith(mechanism, user, password string, readOnly bool) *browser {
 	c.t.Helper()
 	options := c.options
 	options.ReadOnly = readOnly

@@ -15,18 +15,18 @@ import (
 	"odradek/core/errcode"
 )
 
-// securityNameMax is the length in bytes of a user, group, client ID or resource name in a form.
+// securityNameMax is the maximum length in bytes of a user, group, client ID or resource name in a form.
 const securityNameMax = 1024
 
 // checkName rejects a new name that is empty, or that would look like another name on a page.
 func checkName(what, name string) error {
 	switch {
 	case name == "":
-		return wrong("the %s is empty", what)
+		return badRequest("the %s is empty", what)
 	case len(name) > securityNameMax:
-		return wrong("the %s has %d bytes: the console accepts at most %d", what, len(name), securityNameMax)
+		return badRequest("the %s has %d bytes: the console accepts at most %d", what, len(name), securityNameMax)
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) || name != strings.TrimSpace(name):
-		return wrong("invalid %s %q: remove the control characters and the surrounding spaces", what, name)
+		return badRequest("invalid %s %q: remove the control characters and the surrounding spaces", what, name)
 	}
 	return nil
 }

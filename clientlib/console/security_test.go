@@ -48,7 +48,7 @@ func with(form []string, fields ...string) []string { return slices.Concat(field
 var readOrders = []string{"principal", "User:alice", "permission", "ALLOW", "operation", "READ", "type", "TOPIC",
 	"pattern", "LITERAL", "name", "orders", "host", "*"}
 
-func (c *secured) rejectsBadInput(p *browser) {
+func (c *securedCluster) rejectsBadInput(p *browser) {
 	user := []string{"name", "bob", "password", "a", "repeated", "a"}
 	for _, test := range []struct {
 		path string
@@ -96,7 +96,7 @@ func (c *secured) rejectsBadInput(p *browser) {
 	p.wantText(p.get("/quotas"), "0 entities")
 }
 
-func (c *secured) deletesExactlyOneACL(p *browser) {
+func (c *securedCluster) deletesExactlyOneACL(p *browser) {
 	p.post(http.StatusOK, "/acls/create", readOrders...)
 	p.post(http.StatusOK, "/acls/create", with(readOrders, "host", "10.0.0.7")...)
 	for i := 0; i < len(readOrders); i += 2 { // in a filter, these values match everything
@@ -111,7 +111,7 @@ func (c *secured) deletesExactlyOneACL(p *browser) {
 		"orders 10.0.0.7", "--permission allow --host '*' --topic orders")
 }
 
-func (c *secured) searchesAndPages(p *browser) {
+func (c *securedCluster) searchesAndPages(p *browser) {
 	var acls []clientlib.ACL
 	for i := range 2*perPage + 1 {
 		acls = append(acls, rule(kmsg.ACLPermissionTypeAllow, fmt.Sprintf("User:app-%03d", i), kmsg.ACLOperationRead,
@@ -128,7 +128,7 @@ func (c *secured) searchesAndPages(p *browser) {
 	p.wantText(p.get("/acls", "q", "app-", "type", "TOPIC"), "0 ACLs found")
 }
 
-func (c *secured) explainsAccess(p *browser) {
+func (c *securedCluster) explainsAccess(p *browser) {
 	p.post(http.StatusOK, "/acls/create", with(readOrders, "principal", "Group:eng")...)
 	p.post(http.StatusOK, "/acls/create",
 		with(readOrders, "principal", "Group:interns", "permission", "DENY", "confirmed", "1")...)
@@ -147,7 +147,7 @@ func (c *secured) explainsAccess(p *browser) {
 	p.wantText(p.get("/acls", "q", "member:"), "0 ACLs found")
 }
 
-func (c *secured) editsQuotas(p *browser) {
+func (c *securedCluster) editsQuotas(p *browser) {
 	p.wantText(p.post(http.StatusOK, "/quota/set", "user", "alice", "produce", "1Mi", "request", "50%"),
 		"user=alice 1.0 MiB/s 50%")
 	p.wantText(p.post(http.StatusOK, "/quota/set", "user", "alice", "consume", "2MB/s"), "1.0 MiB/s 2.0 MiB/s 50%")
@@ -161,7 +161,7 @@ func (c *secured) editsQuotas(p *browser) {
 	p.wantText(p.get("/quotas"), "0 entities")
 }
 
-func (c *secured) warnsOfLockout(admin *browser) {
+func (c *securedCluster) warnsOfLockout(admin *browser) {
 	manage := []string{"principal", "User:carol", "permission", "ALLOW", "operation", "ALL", "type", "CLUSTER",
 		"pattern", "LITERAL", "name", "kafka-cluster", "host", "*"}
 	create := []string{"name", "carol", "password", "first", "repeated", "first"}

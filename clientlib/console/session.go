@@ -22,17 +22,17 @@ import (
 
 // Limits on sessions and sign-in attempts.
 const (
-	sessionsMax  = 20
-	idleMax      = 30 * time.Minute
-	sessionMax   = 12 * time.Hour
-	failuresMax  = 5 // per minute and client address
-	failureTimes = time.Minute
-	addressesMax = 10_000 // addresses whose failures are tracked
+	sessionsMax        = 20
+	sessionIdleTimeout = 30 * time.Minute
+	sessionLifetime    = 12 * time.Hour
+	failuresMax        = 5 // per minute and client address
+	failureWindow      = time.Minute
+	addressesMax       = 10_000 // addresses whose failures are tracked
 )
 
-// cookie returns the name of the session cookie. It includes the port, because browsers share cookies between the ports
-// of a host, and the consoles of several nodes all appear as localhost through ssh -L.
-func cookie(r *http.Request) string {
+// sessionCookieName returns the name of the session cookie. It includes the port, because browsers share cookies
+// between the ports of a host, and the consoles of several nodes all appear as localhost through ssh -L.
+func sessionCookieName(r *http.Request) string {
 	const name = "odradek_console"
 	if _, port, err := net.SplitHostPort(r.Host); err == nil && port != "" {
 		return name + "_" + port
@@ -98,7 +98,7 @@ type logins struct {
 
 // find returns the session of a request, or nil if the user is not signed in.
 func (l *logins) find(r *http.Request) *session {
-	c, err := r.Cookie(cookie(r))
+	c, err := r.Cookie(sessionCookieName(r))
 	if err != nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (l *logins) find(r *http.Request) *session {
 // expire closes expired sessions. The caller must hold mu.
 func (l *logins) expire() {
 	for key, s := range l.sessions { // any order: independent
-		if time.Since(s.used) > idleMax || time.Since(s.began) > sessionMax || s.tokenExpired() {
+		if time.Since(s.used) > sessionIdleTimeout || time.Since(s.began) > sessionLifetime || s.tokenExpired() {
 			delete(l.sessions, key)
 			go s.close()
 		}
@@ -139,7 +139,7 @@ func (l *logins) add(s *session) string {
 }
 
 func (l *logins) end(r *http.Request) {
-	c, err := r.Cookie(cookie(r))
+	c, err := r.Cookie(sessionCookieName(r))
 	if err != nil {
 		return
 	}
@@ -165,13 +165,13 @@ func (l *logins) mayTry(address string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for from, times := range l.failed { // any order: independent
-		if time.Since(times[len(times)-1]) > failureTimes {
+		if time.Since(times[len(times)-1]) > failureWindow {
 			delete(l.failed, from)
 		}
 	}
 	recent := 0
 	for _, at := range l.failed[address] {
-		if time.Since(at) < failureTimes {
+		if time.Since(at) < failureWindow {
 			recent++
 		}
 	}
@@ -192,8 +192,8 @@ type loginPage struct {
 	Error      string
 }
 
-// next returns the redirect target after sign-in. It is always a page of the console, never another host.
-func next(r *http.Request) string { return localPath(r.FormValue("next")) }
+// redirectTarget returns the redirect target after sign-in. It is always a page of the console, never another host.
+func redirectTarget(r *http.Request) string { return localPath(r.FormValue("next")) }
 
 func localPath(to string) string {
 	u, err := url.Parse(to) // rejects control characters, which browsers ignore
@@ -217,11 +217,11 @@ func (c *Console) rejectSignIn(w http.ResponseWriter, r *http.Request, form *log
 const tooManyFailures = "too many failed sign-in attempts: try again in a minute"
 
 func (c *Console) loginForm(w http.ResponseWriter, r *http.Request) {
-	if c.everyone != nil {
+	if c.sharedSession != nil {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	form := c.loginPage(next(r))
+	form := c.loginPage(redirectTarget(r))
 	if r.URL.Query().Has("unsent") {
 		form.Error = "Nothing was changed, because your session had ended. Sign in, and submit the form again."
 	}
@@ -236,18 +236,18 @@ func (c *Console) loginURL(r *http.Request) string {
 	}
 	to := "/"
 	if from, err := url.Parse(r.Referer()); err == nil &&
-		!slices.ContainsFunc(c.changes(), func(route change) bool { return route.path == from.Path }) {
+		!slices.ContainsFunc(c.changeRoutes(), func(route changeRoute) bool { return route.path == from.Path }) {
 		to = from.RequestURI()
 	}
 	return "/login?unsent=1&next=" + url.QueryEscape(to)
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
-	if c.everyone != nil {
+	if c.sharedSession != nil {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	form := c.loginPage(next(r))
+	form := c.loginPage(redirectTarget(r))
 	form.User = r.FormValue("user")
 	if address, _, _ := net.SplitHostPort(r.RemoteAddr); !c.logins.mayTry(address) {
 		c.rejectSignIn(w, r, form, http.StatusTooManyRequests, tooManyFailures)
@@ -281,7 +281,7 @@ func (c *Console) startSession(
 	if err != nil {
 		c.logins.recordFailure(address)
 		text := err.Error()
-		// The message of both Kafka and Odradek.
+		// Both Kafka and Odradek use this error message.
 		if credentials.Tokens == nil && strings.Contains(text, "Authentication failed") {
 			text = "Incorrect user name or password."
 		}
@@ -297,13 +297,14 @@ func (c *Console) startSession(
 		return
 	}
 	// With SameSite=Strict, a signed-in user who follows an external link would get the sign-in page.
-	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: name, Path: "/", HttpOnly: true, Secure: r.TLS != nil,
-		SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w,
+		&http.Cookie{Name: sessionCookieName(r), Value: name, Path: "/", HttpOnly: true, Secure: r.TLS != nil,
+			SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, form.Next, http.StatusSeeOther)
 }
 
 func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	c.logins.end(r)
-	http.SetCookie(w, &http.Cookie{Name: cookie(r), Path: "/", MaxAge: -1, HttpOnly: true})
+	http.SetCookie(w, &http.Cookie{Name: sessionCookieName(r), Path: "/", MaxAge: -1, HttpOnly: true})
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }

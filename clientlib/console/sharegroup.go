@@ -35,8 +35,8 @@ func (v *shareView) Age(p queues.Partition) float64 {
 	return p.AgeSeconds()
 }
 
-// readShareAges reads the oldest unfinished records whose age no leader has reported. A leader knows it only after it
-// has served a fetch of the group.
+// readShareAges reads the oldest unfinished record of each partition whose leader has not reported its age. A leader
+// knows the age only after it has served a fetch of the group.
 func (s *session) readShareAges(ctx context.Context, v *shareView) {
 	var unknown []clientlib.LogPosition
 	for _, p := range v.Partitions {
@@ -83,14 +83,14 @@ type redrivePage struct {
 	queues.Redriven
 	To        string
 	Preview   bool
-	SkipCause string // of the first skipped dead letter
+	SkipCause string // why the first skipped dead letter was skipped
 }
 
 func (p *redrivePage) command() command {
 	return odradek("group redrive", p.Group).withValue("--to", p.To)
 }
 
-// redrive counts a group's dead letters, or republishes them for a POST request. It stops early enough to respond.
+// redrive counts a group's dead letters, or republishes them for a POST request. It stops before the request times out.
 func (c *Console) redrive(w http.ResponseWriter, r *http.Request, s *session) error {
 	g, err := s.describe(r.Context(), r.FormValue("id"))
 	if err != nil {
@@ -105,7 +105,7 @@ func (c *Console) redrive(w http.ResponseWriter, r *http.Request, s *session) er
 	run := queues.Redrive{Group: g.ID, To: page.To, DryRun: page.Preview, Until: time.Now().Add(requestTimeout / 2),
 		OnSkip: func(_ *clientlib.Consumed, cause string) { page.SkipCause = cmp.Or(page.SkipCause, cause) }}
 	if page.Redriven, err = run.Run(r.Context(), client, requestTimeout); errors.Is(err, queues.ErrNoDeadLetterTopic) {
-		return wrong("%v", err)
+		return badRequest("%v", err)
 	} else if err != nil {
 		return err
 	}

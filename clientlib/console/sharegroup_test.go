@@ -69,7 +69,7 @@ func TestShareGroupWithoutWorkersHasAnAge(t *testing.T) {
 	at := odradektest.Start(t, odradektest.Topic("jobs", 2)).Addr()
 	fill(t, at, "jobs", 2, time.Now().Add(-5*time.Hour))
 	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
-	s := p.console.everyone
+	s := p.console.sharedSession
 	must(t, queues.Offsets{Admin: s.admin(), Group: "workers", Share: true}.Alter(t.Context(),
 		clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: "jobs"}, LeaderEpoch: -1}))
 	<-s.lags.Refresh()

@@ -48,7 +48,7 @@ func (p *topicPage) command() command { return odradek("topic describe", p.Name)
 // findTopic returns the topic with the given name.
 func (s *session) findTopic(ctx context.Context, name string) (*clientlib.Topic, error) {
 	if name == "" {
-		return nil, wrong("no topic specified: select one on the Topics page")
+		return nil, badRequest("no topic specified: select one on the Topics page")
 	}
 	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
@@ -60,7 +60,7 @@ func (s *session) findTopic(ctx context.Context, name string) (*clientlib.Topic,
 		return nil, err
 	}
 	if len(topics) != 1 {
-		return nil, &problem{http.StatusNotFound, "topic " + name + " does not exist"}
+		return nil, &httpError{http.StatusNotFound, "topic " + name + " does not exist"}
 	}
 	return &topics[0], nil
 }
@@ -135,7 +135,7 @@ func (s *session) addUsage(ctx context.Context, page *topicPage, deletable bool)
 		}
 	}
 	s.watch() // start sampling for the next page view
-	page.In = s.rates.of(page.Name)
+	page.In = s.rates.writeRate(page.Name)
 	if deletable && (page.In.PerSecond > 0 || page.Active != nil) {
 		const key = "auto.create.topics.enable"
 		page.Returns = s.brokerConfigs(ctx, key)[key] == "true"
@@ -171,7 +171,7 @@ func formInt(r *http.Request, field string, limit int64) (int64, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 || n > limit {
-		return 0, wrong("invalid %s: expected a number from 0 to %d, got %q", field, limit, text)
+		return 0, badRequest("invalid %s: expected a number from 0 to %d, got %q", field, limit, text)
 	}
 	return n, nil
 }
@@ -192,10 +192,10 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 		}
 		key, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return wrong("invalid config %q: expected key=value, one per line", line)
+			return badRequest("invalid config %q: expected key=value, one per line", line)
 		}
 		if err := units.Check(strings.TrimSpace(key), value); err != nil {
-			return wrong("invalid config %q: %v", line, err)
+			return badRequest("invalid config %q: %v", line, err)
 		}
 		topic.Configs = append(topic.Configs, clientlib.ConfigValue{Name: strings.TrimSpace(key),
 			Value: units.Read(strings.TrimSpace(key), strings.TrimSpace(value))})
@@ -204,7 +204,7 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 		return err
 	}
 	s.invalidateTopics()
-	return back(w, r, "/topic", "created", "name", topic.Name)
+	return redirectAfterChange(w, r, "/topic", "created", "name", topic.Name)
 }
 
 func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -217,17 +217,17 @@ func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) 
 		return err
 	}
 	s.invalidateTopics()
-	return back(w, r, "/topic", "grown", "name", name)
+	return redirectAfterChange(w, r, "/topic", "grown", "name", name)
 }
 
 func (c *Console) deleteTopic(w http.ResponseWriter, r *http.Request, s *session) error {
 	name := r.FormValue("name")
 	if typed := r.FormValue("typed"); name == "" || typed != name {
-		return wrong("nothing was deleted: you typed %q, but the name is %q", typed, name)
+		return badRequest("nothing was deleted: you typed %q, but the name is %q", typed, name)
 	}
 	if _, err := s.admin().DeleteTopics(r.Context(), name); err != nil {
 		return err
 	}
 	s.invalidateTopics()
-	return back(w, r, "/topics", "deleted")
+	return redirectAfterChange(w, r, "/topics", "deleted")
 }

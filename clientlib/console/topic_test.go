@@ -39,7 +39,7 @@ func TestDeleteInUse(t *testing.T) {
 		}
 		// A console refreshes groups only every 15 seconds.
 		fresh := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
-		<-fresh.console.everyone.lags.Refresh()
+		<-fresh.console.sharedSession.lags.Refresh()
 		if page := visibleText(fresh.get("/topic", "name", "emails")); strings.Contains(page,
 			warning) != (auto == "true") {
 			t.Errorf("auto.create.topics.enable=%s: %s", auto, page)

@@ -60,8 +60,8 @@ type paging struct {
 	Total    int
 }
 
-// cut returns the part of a list that the request selects.
-func cut[T any](r *http.Request, list []T) ([]T, paging) {
+// paginate returns the part of a list that the request selects.
+func paginate[T any](r *http.Request, list []T) ([]T, paging) {
 	p := paging{query: r.URL.Query(), Total: len(list), Of: max((len(list)+perPage-1)/perPage, 1)}
 	n, _ := strconv.Atoi(p.query.Get("page"))
 	p.Page = min(max(n, 1), p.Of)
@@ -184,7 +184,7 @@ func (c *Console) topics(w http.ResponseWriter, r *http.Request, s *session) err
 		}
 		return cmp.Compare(a.Name, b.Name)
 	})
-	page.Rows, page.paging = cut(r, rows)
+	page.Rows, page.paging = paginate(r, rows)
 	if page.Sort != "size" {
 		s.measure(r.Context(), page.Rows, all)
 	}
@@ -229,7 +229,7 @@ func (s *session) addTraffic(rows []topicRow) {
 		}
 	}
 	for i := range rows {
-		rows[i].In, rows[i].Out = s.rates.of(rows[i].Name), s.rates.out(rows[i].Name)
+		rows[i].In, rows[i].Out = s.rates.writeRate(rows[i].Name), s.rates.consumeRate(rows[i].Name)
 		if n, known := behind[rows[i].Name]; known {
 			rows[i].Lag = n
 		}
@@ -336,7 +336,7 @@ func (c *Console) find(w http.ResponseWriter, r *http.Request, s *session) error
 			add("group", g.ID, "/group?id="+url.QueryEscape(g.ID))
 		}
 	}
-	transactions, _, _ := s.allTransactions(r.Context()) // likewise
+	transactions, _, _ := s.allTransactions(r.Context()) // on an error, search the rest
 	for _, t := range transactions {
 		if strings.Contains(strings.ToLower(t.ID), query) {
 			add("transaction", t.ID, "/transactions?q="+url.QueryEscape(t.ID))

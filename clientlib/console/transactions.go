@@ -69,7 +69,7 @@ func (c *Console) transactions(w http.ResponseWriter, r *http.Request, s *sessio
 		return t.Details.Begun.UnixMilli()
 	}
 	slices.SortStableFunc(page.Rows, func(a, b transactionRow) int { return cmp.Compare(startTime(a), startTime(b)) })
-	page.Rows, page.paging = cut(r, page.Rows)
+	page.Rows, page.paging = paginate(r, page.Rows)
 	return c.show(w, r, s, "transactions", "Transactions", page)
 }
 
@@ -152,7 +152,7 @@ func (s *session) markTxnStates(ctx context.Context, page *messagesPage) {
 	}
 	defer k.client.Close()
 	got := map[clientlib.TopicPartition]map[int64]bool{}
-	read, err := k.read(ctx, page.Topic, from, to, func(r *clientlib.Consumed) verdict {
+	read, err := k.read(ctx, page.Topic, from, to, func(r *clientlib.Consumed) readAction {
 		tp := clientlib.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 		if got[tp] == nil {
 			got[tp] = map[int64]bool{}
@@ -176,12 +176,12 @@ func (s *session) markTxnStates(ctx context.Context, page *messagesPage) {
 		}
 	}
 	if anyOpen {
-		s.nameOpen(ctx, page.Rows)
+		s.addTransactionalIDs(ctx, page.Rows)
 	}
 }
 
-// nameOpen adds the transactional ID to the records of open transactions, if the user may describe it.
-func (s *session) nameOpen(ctx context.Context, rows []messageRow) {
+// addTransactionalIDs adds the transactional ID to the records of open transactions, if the user may describe it.
+func (s *session) addTransactionalIDs(ctx context.Context, rows []messageRow) {
 	listed, _ := s.admin().Transactions(ctx)
 	for i := range rows {
 		m := &rows[i]

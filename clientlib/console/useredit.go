@@ -12,17 +12,17 @@ import (
 	"odradek/core/security"
 )
 
-// passwordMax is the length of a password in bytes.
+// passwordMax is the maximum length of a password in bytes.
 const passwordMax = 1024
 
-// newPassword reads the body only, because URLs end up in logs.
+// newPassword returns the password from a form. It reads only the request body, because URLs end up in logs.
 func newPassword(r *http.Request) (security.Secret, error) {
 	password := r.PostFormValue("password")
 	switch {
 	case password == "" || len(password) > passwordMax:
-		return "", wrong("the password must have 1 to %d bytes", passwordMax)
+		return "", badRequest("the password must have 1 to %d bytes", passwordMax)
 	case password != r.PostFormValue("repeated"):
-		return "", wrong("the two passwords differ: type the same password twice")
+		return "", badRequest("the two passwords differ: type the same password twice")
 	}
 	return security.Secret(password), nil
 }
@@ -30,17 +30,17 @@ func newPassword(r *http.Request) (security.Secret, error) {
 func createUserCommand(form url.Values) command { return odradek("user add", field(form, "name")) }
 
 func setPasswordCommand(form url.Values) command {
-	return odradek("user add", form.Get("name")).unless(padded(form.Get("name")))
+	return odradek("user add", form.Get("name")).commentIfAmbiguous(hasSurroundingSpace(form.Get("name")))
 }
 
 func checkNewUser(name string) error {
 	if strings.HasPrefix(name, "User:") || name == "*" {
-		return wrong("invalid user name %s: enter the name with which one user signs in, without User:", name)
+		return badRequest("invalid user name %s: enter the name with which one user signs in, without User:", name)
 	}
 	return checkName("user name", name)
 }
 
-// createUser never replaces a password: setPassword does that, after a confirmation.
+// createUser creates a SCRAM user. It never replaces a password, because that needs the confirmation in setPassword.
 func (c *Console) createUser(w http.ResponseWriter, r *http.Request, s *session) error {
 	name := field(r.Form, "name")
 	password, err := newPassword(r)
@@ -52,7 +52,7 @@ func (c *Console) createUser(w http.ResponseWriter, r *http.Request, s *session)
 		if exists, err = s.hasPassword(r.Context(), name); err != nil {
 			return err
 		} else if exists {
-			err = &problem{http.StatusConflict,
+			err = &httpError{http.StatusConflict,
 				"user " + name + " already has a password: change it on the user's page"}
 		}
 	}
@@ -63,7 +63,7 @@ func (c *Console) createUser(w http.ResponseWriter, r *http.Request, s *session)
 		return err
 	}
 	s.awaitPassword(r, name, true)
-	return back(w, r, "/user", "user-created", "name", name)
+	return redirectAfterChange(w, r, "/user", "user-created", "name", name)
 }
 
 func (s *session) awaitPassword(r *http.Request, name string, exists bool) {
@@ -78,7 +78,8 @@ func (s *session) usesPasswordOf(name string) bool {
 	return s.login() == name && security.ScramNumber(s.config.Login.Mechanism) != 0
 }
 
-// warnOfSuperUser adds a warning for a user that the brokers may authenticate as.
+// warnOfSuperUser adds a warning if the user is a super user, because the brokers may authenticate to each other as
+// that user.
 func (s *session) warnOfSuperUser(ctx context.Context, ask *confirmPage, name string) {
 	authorizer := s.authorizer(ctx)
 	if authorizer.SuperUsersUnknown {
@@ -105,7 +106,7 @@ func (c *Console) setPassword(w http.ResponseWriter, r *http.Request, s *session
 			return cmp.Or(err, invalid)
 		}
 	}
-	ask := &confirmPage{Title: "Set the password of " + visible(name), Password: true, Button: "Set password",
+	ask := &confirmPage{Title: "Set the password of " + quoteIfAmbiguous(name), Password: true, Button: "Set password",
 		Cancel: userURL(name), Effect: "The password applies to SCRAM-SHA-256 and SCRAM-SHA-512. " +
 			"Clients that use an earlier password are disconnected."}
 	if s.usesPasswordOf(name) {
@@ -127,7 +128,7 @@ func (c *Console) setPassword(w http.ResponseWriter, r *http.Request, s *session
 		return c.disconnected(w, r, "Your password was changed.")
 	}
 	s.awaitPassword(r, name, true)
-	return back(w, r, "/user", "password-set", "name", name)
+	return redirectAfterChange(w, r, "/user", "password-set", "name", name)
 }
 
 func (c *Console) deleteUser(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -135,7 +136,8 @@ func (c *Console) deleteUser(w http.ResponseWriter, r *http.Request, s *session)
 	if name == "" {
 		return errNoUser
 	}
-	ask := &confirmPage{Title: "Delete user " + visible(name), Name: name, Button: "Delete", Cancel: userURL(name),
+	ask := &confirmPage{Title: "Delete user " + quoteIfAmbiguous(name), Name: name, Button: "Delete",
+		Cancel: userURL(name),
 		Effect: "This deletes the user's SCRAM passwords, and closes the connections that use them. The user's ACLs, " +
 			"stored groups and quotas remain, and apply to a new user with the same name."}
 	if s.usesPasswordOf(name) {
@@ -152,7 +154,7 @@ func (c *Console) deleteUser(w http.ResponseWriter, r *http.Request, s *session)
 		return c.disconnected(w, r, "Your user was deleted.")
 	}
 	s.awaitPassword(r, name, false)
-	return back(w, r, "/users", "user-deleted")
+	return redirectAfterChange(w, r, "/users", "user-deleted")
 }
 
 // disconnected reports a change that has invalidated the session's own password, and ends the session.
@@ -168,13 +170,13 @@ func addGroupsCommand(form url.Values) command {
 
 func groupsCommand(name, user string, groups ...string) command {
 	c := odradek(name, user)
-	if strings.Contains(user, ":") { // the CLI would take the first part for a principal type
+	if strings.Contains(user, ":") { // otherwise the CLI would treat the first part as a principal type
 		c = odradek(name, "User:"+user)
 	}
 	for _, group := range groups {
 		c.args = append(c.args, groupArgument(group))
 	}
-	return c.unless(padded(user) || slices.ContainsFunc(groups, padded))
+	return c.commentIfAmbiguous(hasSurroundingSpace(user) || slices.ContainsFunc(groups, hasSurroundingSpace))
 }
 
 func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -186,7 +188,7 @@ func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *sessi
 	case err != nil:
 		return err
 	case len(groups) == 0:
-		return wrong("no group specified: enter one name on each line")
+		return badRequest("no group specified: enter one name on each line")
 	}
 	before, _, err := s.allACLs(r.Context())
 	if err != nil {
@@ -208,7 +210,7 @@ func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *sessi
 		return err
 	}
 	s.awaitACL(r, added[len(added)-1], true)
-	return back(w, r, "/user", "groups-changed", "name", name)
+	return redirectAfterChange(w, r, "/user", "groups-changed", "name", name)
 }
 
 func removeGroupCommand(form url.Values) command {
@@ -223,7 +225,7 @@ func (c *Console) removeUserGroup(w http.ResponseWriter, r *http.Request, s *ses
 	}
 	membership := clientlib.MembershipACL(name, group)
 	if !slices.Contains(before, membership) {
-		return &problem{http.StatusNotFound, "nothing was changed, because " + name + " has no stored group " + group}
+		return &httpError{http.StatusNotFound, "nothing was changed, because " + name + " has no stored group " + group}
 	}
 	ask := &confirmPage{Title: "Remove " + name + " from group " + group, Button: "Remove", Cancel: userURL(name),
 		Effect: "The group's ACLs, including each DENY, stop applying to the user at once, unless the user's " +
@@ -238,5 +240,5 @@ func (c *Console) removeUserGroup(w http.ResponseWriter, r *http.Request, s *ses
 		return err
 	}
 	s.awaitACL(r, membership, false)
-	return back(w, r, "/user", "groups-changed", "name", name)
+	return redirectAfterChange(w, r, "/user", "groups-changed", "name", name)
 }

@@ -25,32 +25,32 @@ type userRow struct {
 	Super      bool
 }
 
-// groupsShown is the number of a user's groups in the list of users.
+// groupsShown is the maximum number of a user's groups that the list of users shows.
 const groupsShown = 5
 
 // FirstGroups returns the groups that the list of users shows.
 func (u *userRow) FirstGroups() []string { return u.Groups[:min(len(u.Groups), groupsShown)] }
 
-// MoreGroups returns the number of the other groups.
+// MoreGroups returns the number of groups that FirstGroups omits.
 func (u *userRow) MoreGroups() int { return max(len(u.Groups)-groupsShown, 0) }
 
 func userURL(name string) string { return "/user?name=" + url.QueryEscape(name) }
 
-// directory is what the cluster stores about its users.
-type directory struct {
+// userDirectory holds the users and ACLs that the cluster stores.
+type userDirectory struct {
 	users      map[string]*userRow
 	acls       []clientlib.ACL
 	authorizer bool
 }
 
-func (d *directory) user(name string) *userRow {
+func (d *userDirectory) user(name string) *userRow {
 	if d.users[name] == nil {
 		d.users[name] = &userRow{Name: name}
 	}
 	return d.users[name]
 }
 
-func (s *session) directory(ctx context.Context) (d directory, err error) {
+func (s *session) directory(ctx context.Context) (d userDirectory, err error) {
 	scram, err := s.admin().Users(ctx)
 	if err != nil {
 		return d, err
@@ -87,7 +87,7 @@ type usersPage struct {
 	Authorizer bool
 	Rows       []*userRow
 
-	Name, Wrong string // of a rejected form
+	Name, Wrong string // the input and the error of a rejected form
 }
 
 func (p *usersPage) command() command { return odradek("user list") }
@@ -103,8 +103,8 @@ func (c *Console) showUsers(w http.ResponseWriter, r *http.Request, s *session, 
 	}
 	page.Search, page.Authorizer = field(r.URL.Query(), "q"), d.authorizer
 	rows := slices.SortedFunc(maps.Values(d.users), func(a, b *userRow) int { return cmp.Compare(a.Name, b.Name) })
-	page.Rows, page.paging = cut(r, slices.DeleteFunc(rows, func(u *userRow) bool {
-		return !contains(u.Name+"\n"+strings.Join(u.Groups, "\n"), page.Search)
+	page.Rows, page.paging = paginate(r, slices.DeleteFunc(rows, func(u *userRow) bool {
+		return !containsFold(u.Name+"\n"+strings.Join(u.Groups, "\n"), page.Search)
 	}))
 	page.editing = c.mayEdit(r.Context(), s, kmsg.ACLOperationAlter)
 	c.render(w, r, s, status, "users", "Users", page)
@@ -132,13 +132,13 @@ func (c *Console) user(w http.ResponseWriter, r *http.Request, s *session) error
 		return err
 	}
 	page := &userPage{userRow: d.user(name), Authorizer: d.authorizer}
-	page.Rows, page.paging = cut(r, aclRows(d.acls, func(a aclRow) bool {
+	page.Rows, page.paging = paginate(r, aclRows(d.acls, func(a aclRow) bool {
 		group, forGroup := strings.CutPrefix(a.Principal, "Group:")
 		return a.Principal == "User:"+name || a.Principal == "User:*" ||
 			forGroup && (slices.Contains(page.Groups, group) || group == "*" && page.Groups != nil)
 	}))
 	quotas, err := s.admin().Quotas(r.Context(), clientlib.QuotaEntity{quota.User: name})
-	if err != nil { // they need another permission than the rest of the page
+	if err != nil { // quotas need a different permission than the rest of the page
 		page.QuotasError = err.Error()
 	}
 	page.Quotas = quotaRows(quotas[:min(len(quotas), perPage)])
@@ -146,7 +146,7 @@ func (c *Console) user(w http.ResponseWriter, r *http.Request, s *session) error
 	return c.show(w, r, s, "user", "User "+name, page)
 }
 
-var errNoUser = wrong("no user specified: select one on the Users page")
+var errNoUser = badRequest("no user specified: select one on the Users page")
 
 // hasPassword reports whether a user has a SCRAM password.
 func (s *session) hasPassword(ctx context.Context, name string) (bool, error) {

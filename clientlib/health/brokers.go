@@ -70,7 +70,7 @@ func (a *assessment) truncations() {
 }
 
 func (a *assessment) dynamicConfigs() {
-	for _, t := range a.unapplied {
+	for _, t := range a.configFailures {
 		if t != nil {
 			a.add(*t)
 		}

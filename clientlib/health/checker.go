@@ -22,7 +22,7 @@ import (
 // cost only one timeout.
 type Checker struct {
 	Client   *clientlib.Client
-	Patience time.Duration // for each broker's response
+	Patience time.Duration // how long to wait for each broker's response
 
 	// Topics supplies cached topics. If it is nil, they are requested.
 	Topics func(context.Context) ([]clientlib.Topic, error)
@@ -48,17 +48,17 @@ func (l *Checker) Check(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	s := &State{At: time.Now(), Cluster: cluster, Silent: map[int32]error{}}
-	var asking sync.WaitGroup
-	asking.Go(func() { l.topics(ctx, s) })
-	asking.Go(func() { l.quorum(ctx, s) })
-	asking.Go(func() { l.registered(ctx, s) })
-	asking.Go(func() { l.groups(ctx, s) })
-	asking.Go(func() { l.transactions(ctx, s) })
-	asking.Go(func() { l.objectStore(ctx, s) })
-	asking.Go(func() { l.mirrors(ctx, s) })
+	var requests sync.WaitGroup
+	requests.Go(func() { l.topics(ctx, s) })
+	requests.Go(func() { l.quorum(ctx, s) })
+	requests.Go(func() { l.registered(ctx, s) })
+	requests.Go(func() { l.groups(ctx, s) })
+	requests.Go(func() { l.transactions(ctx, s) })
+	requests.Go(func() { l.objectStore(ctx, s) })
+	requests.Go(func() { l.mirrors(ctx, s) })
 	stored := l.directories(ctx, s)
-	asking.Wait()
-	l.unseen(ctx, s, stored)
+	requests.Wait()
+	l.countHiddenTopics(ctx, s, stored)
 	return s.Assess(), nil
 }
 
@@ -68,16 +68,16 @@ func (l *Checker) topics(ctx context.Context, s *State) {
 	} else {
 		s.Topics, s.TopicsErr = l.Client.Admin().TopicsMoving(ctx)
 	}
-	var lacking []string
+	var underReplicated []string
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
 			if p := &s.Topics[i].Partitions[j]; p.Leader >= 0 && !p.Healthy() {
-				lacking = append(lacking, s.Topics[i].Name)
+				underReplicated = append(underReplicated, s.Topics[i].Name)
 				break
 			}
 		}
 	}
-	s.MinInSync = l.minInSync(ctx, lacking)
+	s.MinInSync = l.minInSync(ctx, underReplicated)
 }
 
 // minInSync returns min.insync.replicas of the topics. It omits those that could not be described.
@@ -92,12 +92,12 @@ func (l *Checker) minInSync(ctx context.Context, topics []string) map[string]int
 		r.ResourceType, r.ResourceName, r.ConfigNames = kmsg.ConfigResourceTypeTopic, name, []string{key}
 		req.Resources = append(req.Resources, r)
 	}
-	answer, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Any()})
+	response, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Any()})
 	if err != nil {
 		return nil
 	}
 	out := map[string]int{}
-	for _, r := range answer.(*kmsg.DescribeConfigsResponse).Resources {
+	for _, r := range response.(*kmsg.DescribeConfigsResponse).Resources {
 		for _, c := range r.Configs {
 			if c.Name == key && c.Value != nil {
 				if n, err := strconv.Atoi(*c.Value); err == nil {
@@ -141,18 +141,18 @@ func (l *Checker) registered(ctx context.Context, s *State) {
 func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
-	s.unapplied = make([]*Trouble, len(s.Cluster.Brokers))
-	var asking sync.WaitGroup
+	s.configFailures = make([]*Trouble, len(s.Cluster.Brokers))
+	var requests sync.WaitGroup
 	var throttled atomic.Bool
 	var merging sync.Mutex
 	for i := range s.Cluster.Brokers {
-		asking.Go(func() {
+		requests.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, l.Patience)
 			defer cancel()
 			var resp *kmsg.DescribeLogDirsResponse
 			if dirs[i], resp, errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID); errs[i] == nil {
 				truncated[i] = evidence.TruncationsIn(resp)
-				s.unapplied[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
+				s.configFailures[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
 				merging.Lock()
 				s.groupDeny.Merge(resp)
 				merging.Unlock()
@@ -162,7 +162,7 @@ func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 			}
 		})
 	}
-	asking.Wait()
+	requests.Wait()
 	s.Throttled = throttled.Load()
 	stored := map[string]bool{}
 	s.truncated = map[int32]evidence.Truncations{}
@@ -189,11 +189,11 @@ func (l *Checker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir,
 	if !l.Hidden {
 		req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would request all topics
 	}
-	answer, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
+	response, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
 	if err != nil {
 		return nil, nil, err
 	}
-	resp := answer.(*kmsg.DescribeLogDirsResponse)
+	resp := response.(*kmsg.DescribeLogDirsResponse)
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
 		return nil, nil, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 	}
@@ -212,9 +212,9 @@ func (l *Checker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir,
 	return out, resp, nil
 }
 
-// unseen counts the topics that brokers store but that this user may not describe. With such topics, the check is
-// incomplete.
-func (l *Checker) unseen(ctx context.Context, s *State, stored map[string]bool) {
+// countHiddenTopics counts the topics that brokers store but that this user may not describe. If there are any, the
+// check is incomplete.
+func (l *Checker) countHiddenTopics(ctx context.Context, s *State, stored map[string]bool) {
 	for i := range s.Topics {
 		delete(stored, s.Topics[i].Name)
 	}
@@ -225,11 +225,12 @@ func (l *Checker) unseen(ctx context.Context, s *State, stored map[string]bool) 
 	for name := range stored { // any order: only counts
 		names = append(names, name)
 	}
-	_, err := l.Client.Admin().Topics(ctx, names...) // other topics were created or deleted in the meantime
+	// Ignore other errors: those topics were created or deleted in the meantime.
+	_, err := l.Client.Admin().Topics(ctx, names...)
 	s.Unseen = countDenied(err)
 }
 
-// countDenied counts the topics that a user may not describe among the errors of several.
+// countDenied counts the topic authorization errors within joined errors.
 func countDenied(err error) (n int) {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, err := range joined.Unwrap() {

@@ -114,26 +114,28 @@ type State struct {
 	Dirs       []clientlib.LogDir
 	Silent     map[int32]error            // brokers that did not describe their log directories
 	Unseen     int                        // topics that this user may not describe
-	MinInSync  map[string]int             // min.insync.replicas of the topics that lack replicas
+	MinInSync  map[string]int             // min.insync.replicas of the under-replicated topics
 	Throttled  bool                       // a broker has a throttle that a command has set for reassignments
 	Groups     []clientlib.DescribedGroup // the groups that are rebalancing
 
 	Transactions []clientlib.DescribedTransaction // the open transactions
 
-	Tier []clientlib.TierStatus // of the brokers that have an object store
+	Tier []clientlib.TierStatus // the status of the brokers that have an object store
 
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
-	unapplied []*Trouble                     // by position in Cluster.Brokers; nil if all is applied
-	shares    []clientlib.ShareDetail        // sorted by group
-	mirrors   []*mirroring.Status
-	groupDeny trouble.GroupDenyGaps
+	// Failed dynamic configs, by position in Cluster.Brokers; nil if none failed.
+	configFailures []*Trouble
+	shares         []clientlib.ShareDetail // sorted by group
+	mirrors        []*mirroring.Status
+	groupDeny      trouble.GroupDenyGaps
 }
 
 // Assess returns the problems in a State.
 func (s *State) Assess() *Report {
-	a := &assessment{State: s, report: &Report{State: s}, lacks: map[int32]int{}, waits: map[int32]int{}}
+	a := &assessment{State: s, report: &Report{State: s}, outOfSync: map[int32]int{},
+		unresponsiveLeaders: map[int32]int{}}
 	a.controllers()
 	a.brokers()
 	a.directories()
@@ -155,15 +157,15 @@ func (s *State) Assess() *Report {
 
 type assessment struct {
 	*State
-	report *Report
-	lacks  map[int32]int // partitions that lack the replica of a broker
-	waits  map[int32]int // partitions whose leader does not respond
+	report              *Report
+	outOfSync           map[int32]int // by broker, the number of partitions whose ISR lacks it
+	unresponsiveLeaders map[int32]int // by unresponsive broker, the number of partitions that it leads
 }
 
 func (a *assessment) add(t Trouble) { a.report.Troubles = append(a.report.Troubles, t) }
 
-// of returns the problem of a broker itself, or nil.
-func (a *assessment) of(broker int32) *Trouble {
+// brokerTrouble returns the problem that was found for a broker itself, or nil.
+func (a *assessment) brokerTrouble(broker int32) *Trouble {
 	for i := range a.report.Troubles {
 		if t := &a.report.Troubles[i]; t.Broker == broker && t.Urgency != Watch {
 			return t

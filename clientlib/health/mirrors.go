@@ -10,11 +10,12 @@ import (
 )
 
 const (
-	// recoveryPointLimit is the age from which a mirror's recovery point is a problem.
+	// recoveryPointLimit is the age at which a mirror's recovery point counts as a problem.
 	recoveryPointLimit = 5 * time.Minute
 )
 
-// mirrors asks for the status of all mirrors. A cluster that supports none, or does not respond, reports nothing here.
+// mirrors requests the status of all mirrors. The result is empty if the cluster does not support mirrors or does not
+// respond.
 func (l *Checker) mirrors(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()

@@ -31,7 +31,7 @@ func (a *assessment) moves() {
 	}
 	for i := range a.Brokers {
 		id := a.Brokers[i].ID
-		if t := a.of(id); t != nil && waiting[id] > 0 && t.Effect == "" {
+		if t := a.brokerTrouble(id); t != nil && waiting[id] > 0 && t.Effect == "" {
 			t.Effect, t.Next = "this blocks "+trouble.Plural(waiting[id], "reassignment"), "odradek cluster moves"
 		} else if t != nil && replicas[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil &&
 			a.Denied() == nil {

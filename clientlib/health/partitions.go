@@ -26,7 +26,7 @@ func (a *assessment) partitions() {
 			p := &t.Partitions[j]
 			a.report.Partitions++
 			if a.silent(p.Leader) {
-				a.waits[p.Leader]++
+				a.unresponsiveLeaders[p.Leader]++
 			} else if p.Leader >= 0 {
 				a.report.Led++
 			}
@@ -36,7 +36,7 @@ func (a *assessment) partitions() {
 				a.report.UnderReplicated++
 			}
 			for _, id := range seen.Missing() {
-				a.lacks[id]++
+				a.outOfSync[id]++
 			}
 			lost.Add(&seen, func(id int32) bool { return a.offline(id) || slices.Contains(p.Offline, id) })
 		}
@@ -54,20 +54,20 @@ func (a *assessment) silent(id int32) bool {
 // followers reports brokers with out-of-sync replicas. If a broker already has a problem, that is the cause, and the
 // missing replicas are added as its effect.
 func (a *assessment) followers() {
-	for id, n := range a.waits { // any order: brokers are independent
-		if t := a.of(id); t != nil {
+	for id, n := range a.unresponsiveLeaders { // any order: brokers are independent
+		if t := a.brokerTrouble(id); t != nil {
 			t.Effect = fmt.Sprintf("clients cannot produce to or consume from the %s that the broker leads",
 				trouble.Plural(n, "partition"))
 		}
 	}
-	ids := make([]int32, 0, len(a.lacks))
-	for id := range a.lacks { // any order: they are sorted
+	ids := make([]int32, 0, len(a.outOfSync))
+	for id := range a.outOfSync { // any order: they are sorted
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		t := a.of(id)
-		switch lack := trouble.Lack(a.lacks[id], a.report.Partitions); {
+		t := a.brokerTrouble(id)
+		switch lack := trouble.Lack(a.outOfSync[id], a.report.Partitions); {
 		case t != nil && t.Effect == "":
 			t.Effect = lack
 		case t != nil:
@@ -76,7 +76,7 @@ func (a *assessment) followers() {
 			gone.Text = fmt.Sprintf("broker %d is offline: %s", id, lack)
 			a.add(gone)
 		default:
-			a.add(trouble.Behind(id, a.lacks[id], a.report.Partitions))
+			a.add(trouble.Behind(id, a.outOfSync[id], a.report.Partitions))
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// Keys of the findings that report a missing permission and no fault of the cluster.
+// Keys of the findings that report a missing permission instead of a fault in the cluster.
 const (
 	deniedKey = "denied"
 	unseenKey = "unseen"

@@ -15,15 +15,16 @@ const (
 	tierPage   = "docs/operations/tiered-storage.md"
 	backupPage = "docs/operations/continuous-backup.md"
 
-	// storeFailureGrace is how long requests to the store may fail before the cluster counts as unhealthy. Stores
-	// reject single requests in normal operation.
+	// storeFailureGrace is how long requests to the object store may fail before the cluster counts as unhealthy.
+	// Object stores reject occasional requests in normal operation.
 	storeFailureGrace = 10 * time.Second
-	// backupGrace is added to three intervals before a backup counts as behind, so that short intervals allow for a
-	// leader election.
+	// backupGrace is added to three backup intervals to get the age at which a backup counts as behind. It leaves time
+	// for a leader election if the interval is short.
 	backupGrace = time.Minute
 )
 
-// objectStore asks the brokers about their store. Brokers that have none, or do not respond, report nothing here.
+// objectStore asks the brokers for the state of their object store. It omits brokers that have no store or do not
+// respond.
 func (l *Checker) objectStore(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
@@ -42,14 +43,15 @@ func (a *assessment) objectStore() {
 	a.backup()
 }
 
-// storeTrouble is one cause on any number of brokers.
+// storeTrouble is one cause of object store failures, which may affect several brokers.
 type storeTrouble struct {
 	clientlib.StoreFailure // the oldest
 	brokers                []int32
 	pending                int64
 }
 
-// storeFailures returns a broker's failures, and why it may not write to the store as one without an operation.
+// storeFailures returns a broker's failures. If the broker may not write to the store, the reason is included as a
+// failure without an operation.
 func storeFailures(b *clientlib.TierStatus) []clientlib.StoreFailure {
 	if b.StoreError == "" || b.Conflict || b.FailingFor > 0 && len(b.Failures) > 0 {
 		return b.Failures
@@ -57,7 +59,7 @@ func storeFailures(b *clientlib.TierStatus) []clientlib.StoreFailure {
 	return append([]clientlib.StoreFailure{{Reason: b.StoreError, For: b.FailingFor}}, b.Failures...)
 }
 
-// failureEffects has the operations whose failure does more than delay uploads.
+// failureEffects describes the effect of a failure for those operations where it does more than delay uploads.
 var failureEffects = map[string]string{
 	"audit":     "the brokers cannot check their objects, and keep uploaded segments on disk",
 	"copy":      "restored topics still depend on the objects of their source",
@@ -92,7 +94,7 @@ func (a *assessment) storeErrors() {
 		t := Trouble{Urgency: Soon, Broker: -1, Key: "store", Next: tierPage, Since: a.At.Add(-s.For),
 			Text:   fmt.Sprintf("%s cannot use the object store: %s", trouble.Brokers(s.brokers), s.Reason),
 			Effect: "pending uploads: " + units.Size(s.pending)}
-		if s.Operation == "expiry" { // the store may work
+		if s.Operation == "expiry" { // the object store itself may be working
 			t.Text = s.Reason
 		}
 		if i > 0 {
@@ -108,7 +110,7 @@ func (a *assessment) storeErrors() {
 	}
 }
 
-// storedPartitions reports lost objects by topic, and restores.
+// storedPartitions reports lost and unknown objects for each topic, and restores that are in progress.
 func (a *assessment) storedPartitions() {
 	partitions := clientlib.TierPartitions(a.Tier)
 	restoring := 0
@@ -147,7 +149,7 @@ func (a *assessment) storedPartitions() {
 	}
 }
 
-// backup reports a backup that is damaged or has fallen behind. The coordinator knows the cause.
+// backup reports a backup that is damaged or has fallen behind. It takes the cause from the coordinator's status.
 func (a *assessment) backup() {
 	var b *clientlib.BackupStatus
 	for i := range a.Tier {

@@ -12,7 +12,7 @@ import (
 const (
 	maxBodyBytes   = 4 << 20
 	smallBodyBytes = 64 << 10
-	maxLargeBodies = 32      // in memory at the same time
+	maxLargeBodies = 32      // the number of large bodies in memory at the same time
 	maxItems       = 100_000 // records or headers in a request
 )
 

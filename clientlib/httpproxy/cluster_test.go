@@ -86,7 +86,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// The broker that leads the topic and the schemas topic dies. The others have open sessions to it.
+// The test kills the broker that leads both the topic and the schemas topic, while the other brokers have open sessions
+// to it.
 func TestFailover(t *testing.T) {
 	nodes, cluster := startCluster(t, 3, "broker.session.timeout.ms=1500", "broker.heartbeat.interval.ms=250",
 		"default.replication.factor=3", "min.insync.replicas=2", "schema.registry.yield.group=")

@@ -80,7 +80,8 @@ func (f format) encode(data []byte) ([]byte, error) {
 	return base64.StdEncoding.DecodeString(text)
 }
 
-// replacementCharacters counts the U+FFFD that a JSON string spells out. Decoding adds one for each invalid escape.
+// replacementCharacters counts the U+FFFD characters that a JSON string contains explicitly. Decoding adds another one
+// for each invalid escape sequence.
 func replacementCharacters(quoted []byte) int {
 	text := strings.ToLower(strings.ReplaceAll(string(quoted), `\\`, " "))
 	return strings.Count(text, "\ufffd") + strings.Count(text, `\ufffd`)

@@ -28,7 +28,7 @@ import (
 // Guard finds the groups by a type assertion.
 var _ httpapi.GroupNode = (*runtime.Node)(nil)
 
-// engNotTemps allows everything to the group eng and to the user own, and denies it to the group temps.
+// engNotTemps allows all operations to the group eng and to the user named own, and denies them to the group temps.
 func (f fixture) engNotTemps() {
 	var acls []clientlib.ACL
 	for principal, permission := range map[string]kmsg.ACLPermissionType{"Group:eng": kmsg.ACLPermissionTypeAllow,

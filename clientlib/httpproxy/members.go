@@ -9,14 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// This file rejects the request bodies of which encoding/json would silently drop or change a part.
+// This file rejects request bodies in which encoding/json would silently drop or change some data.
 
 // object describes a JSON object of a request. It also applies to each element of an array.
 type object struct {
 	members map[string]*object // nil for a scalar, or for data that belongs to the record
-	// essential is a member whose absence has a meaning. An unknown member in its place is probably a misspelling.
+	// essential names a member whose absence changes the meaning of the request. If it is absent and the object has an
+	// unknown member, that member is probably a misspelling.
 	essential string
-	// misplaced holds the fix for each member that only the other version of the API reads.
+	// misplaced maps each member that only the other API version accepts to a hint on how to fix the request.
 	misplaced map[string]string
 }
 

@@ -80,7 +80,7 @@ func (m *metrics) countRecords(result string, n int) {
 	m.records[result] += n
 }
 
-// counters returns the samples in any order, because Prometheus sorts them.
+// counters returns the counter and histogram samples. Their order does not matter, because Prometheus sorts them.
 func (m *metrics) counters() (samples []prometheus.Metric) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// maxDecoders bounds the batches that are decompressed at the same time, at up to 100 MiB each.
+	// maxDecoders limits the number of batches that are decompressed concurrently. Each can take up to 100 MiB.
 	maxDecoders = 4
-	// itemOverhead is what a record or header counts towards max_bytes, in addition to its data.
+	// itemOverhead is the number of bytes that a record or header counts towards max_bytes, in addition to its data.
 	itemOverhead = 64
 )
 
@@ -125,7 +125,7 @@ func (p *page) embed(data, idHeader []byte, subjectSuffix string) (json.RawMessa
 		data, err = frame.Decode(parsed)
 	}
 	if err != nil {
-		return nil, p.unlessTransient(err, codeConversion)
+		return nil, p.withCodeUnlessTransient(err, codeConversion)
 	}
 	return data, nil
 }

@@ -13,15 +13,17 @@ import (
 
 const (
 	maxParsers = 4
-	// maxParsedBytes bounds the text of the cached schemas. A parsed schema is 10 to 50 times as large.
+	// maxParsedBytes limits the total text size of the cached schemas. A parsed schema is 10 to 50 times as large as
+	// its text.
 	maxParsedBytes  = 16 << 20
 	parsedEntryCost = 1 << 10
 )
 
 type schemaDigest [sha256.Size]byte
 
-// parsedSchema returns the schema of a frame. Each request asks the registry, which checks that the caller may read it.
-// The cache goes by content, because an import, a restore or a new context can give an ID another schema.
+// parsedSchema returns the parsed schema that a record's framing refers to. Each request queries the registry, which
+// checks that the caller may read the schema. The cache is keyed by the schema's content, because an import, a restore
+// or a new context can assign a different schema to the same ID.
 func (c *call) parsedSchema(frame schema.Frame, subject string) (schema.Parsed, error) {
 	path := fmt.Sprintf("/schemas/ids/%d?subject=%s", frame.ID, url.QueryEscape(subject))
 	if frame.HasGUID {
@@ -46,13 +48,13 @@ func (c *call) parsedSchema(frame schema.Frame, subject string) (schema.Parsed, 
 	return schema.NewSerde(c.schemas.client, parse).Parse(c.ctx, found)
 }
 
-// parse parses and caches a schema with the caller's share of the parsers and of the cache.
+// parse parses and caches a schema. It uses only the caller's share of the parser slots and of the cache.
 func (c *call) parse(digest schemaDigest, source schema.Source) (schema.Parsed, error) {
 	if err := c.acquire(c.parsers); err != nil {
 		return nil, err
 	}
 	defer c.parsers.Release(c.caller.Principal.Name)
-	if parsed := c.schemas.parsed.Get(digest); parsed != nil { // another request was ahead
+	if parsed := c.schemas.parsed.Get(digest); parsed != nil { // another request has parsed it in the meantime
 		return parsed, nil
 	}
 	parsed, err := formats.Parse(source)

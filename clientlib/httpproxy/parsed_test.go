@@ -65,7 +65,7 @@ func TestNoUserEvictsTheParsedSchemasOfAnother(t *testing.T) {
 	for n := range maxParsedBytes/900_000 + 1 {
 		produce("busy", "large", 900_000+n)
 	}
-	for f.proxy.parsers.TryAcquire("other") { // a request that had to parse would now fail
+	for f.proxy.parsers.TryAcquire("other") { // a request that had to parse its schema would now fail
 	}
 	produce("other", "modest", 0)
 }

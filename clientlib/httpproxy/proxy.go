@@ -19,12 +19,13 @@ import (
 )
 
 const (
-	// maxRequests bounds the produce requests in progress, and separately the reads, which can wait. One principal
-	// gets at most half of these and of the other slots.
+	// maxRequests limits the number of concurrent produce requests. The same limit applies separately to reads, because
+	// a read can wait for records. One principal gets at most half of each kind of slot.
 	maxRequests     = 256
 	queueTimeout    = 10 * time.Second
 	deliveryTimeout = 30 * time.Second
-	// requestTimeout is longer than the other timeouts together, because their errors name the cause.
+	// requestTimeout is longer than the sum of the other timeouts. Those must expire first, because their errors name
+	// the cause.
 	requestTimeout = time.Minute
 	writeTimeout   = 2 * time.Minute
 
@@ -40,12 +41,12 @@ type Proxy struct {
 	mux      http.ServeMux
 
 	metrics *metrics
-	config  atomic.Pointer[config.Node] // with the dynamic properties of a recent image
+	config  atomic.Pointer[config.Node] // includes the dynamic properties from a recent metadata image
 
 	produces, reads, largeBodies, decoders, parsers *fair.Slots
 }
 
-// call is one request.
+// call holds the state of one HTTP request.
 type call struct {
 	*Proxy
 	w       http.ResponseWriter
@@ -54,9 +55,9 @@ type call struct {
 	caller  *httpapi.Caller
 	topic   string
 	session *session                // set by withSession
-	code    int                     // of the response, for the metrics
-	held    []*fair.Slots           // released after the response
-	digests map[string]schemaDigest // of the schemas that the registry has returned, by path
+	code    int                     // the status code of the response, for the metrics
+	held    []*fair.Slots           // the slots to release after the response
+	digests map[string]schemaDigest // the digests of the schemas that the registry returned, by path
 }
 
 // New returns the proxy of a running broker. registry is the handler of its schema registry, or nil.
@@ -82,7 +83,7 @@ func New(node *runtime.Node, registry http.Handler) *Proxy {
 // ServeHTTP handles a request.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.mux.ServeHTTP(w, r) }
 
-// Close closes the idle connections to brokers, and the others when their requests end.
+// Close closes the idle connections to brokers immediately. Connections in use are closed when their requests end.
 func (p *Proxy) Close() { p.sessions.close() }
 
 func (p *Proxy) route(name, method, path string, handle func(*call) error) {
@@ -163,7 +164,7 @@ func (c *call) respond(status int, contentType string, body any) {
 	_ = encoder.Encode(body) // fails only if the client is gone
 }
 
-// acquire waits for one of the slots that the caller's principal may have.
+// acquire waits for a slot, within the limit for the caller's principal.
 func (c *call) acquire(s *fair.Slots) error {
 	ctx, cancel := context.WithTimeout(c.ctx, queueTimeout)
 	defer cancel()

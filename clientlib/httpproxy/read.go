@@ -19,7 +19,7 @@ import (
 const (
 	defaultWaitMillis, maxWaitMillis = 1000, 20_000
 	defaultReadBytes, maxReadBytes   = 1 << 20, 4 << 20
-	fetchByName                      = 12 // the last version of Fetch with topic names
+	fetchVersion                     = 12 // the last version of Fetch with topic names
 )
 
 // readRequest holds the parameters of a read.
@@ -76,8 +76,8 @@ func (c *call) read() error {
 	return nil
 }
 
-// fill fetches until the page has a record or the wait is over. A fetch can return only transaction
-// markers, and the caller could not know the offset after them.
+// fill fetches until the page has a record or the wait time has expired. It may need several fetches, because a fetch
+// can return only transaction markers, and the caller has no way to learn the offset after them.
 func (p *page) fill() error {
 	count, err := p.partitions(false)
 	if err = cmp.Or(err, p.checkPartition(&p.partition, count)); err != nil {
@@ -111,7 +111,7 @@ func (p *page) fetch(wait time.Duration) ([]byte, error) {
 		}
 		return resp.Topics[0].Partitions[0].RecordBatches, errcode.Code(resp.Topics[0].Partitions[0].ErrorCode)
 	}
-	resp, err := p.session.client.Do(p.ctx, clientlib.Operation{Request: req, MaxVersion: fetchByName,
+	resp, err := p.session.client.Do(p.ctx, clientlib.Operation{Request: req, MaxVersion: fetchVersion,
 		Target:  proto.Leader(p.topic, p.partition),
 		Refused: func(r kmsg.Response) errcode.Code { _, code := result(r); return code }})
 	if err != nil {
@@ -127,7 +127,7 @@ func (p *page) fetch(wait time.Duration) ([]byte, error) {
 	}
 }
 
-// outOfRange names the valid offsets, because the API has no other way to find them.
+// outOfRange returns an error that includes the valid offset range, because the API offers no other way to find it.
 func (p *page) outOfRange() error {
 	var bounds []int64
 	for _, which := range []clientlib.OffsetSpec{clientlib.OffsetEarliest, clientlib.OffsetLatest} {

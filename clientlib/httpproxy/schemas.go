@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// registrationTTL keeps clients that send their schema with every request below the registry's rate limit.
+	// registrationTTL is how long a session caches a schema registration. It keeps clients that send their schema with
+	// every request below the registry's rate limit.
 	registrationTTL  = 10 * time.Second
 	maxRegistrations = 256 // per session
 )
@@ -22,7 +23,7 @@ const (
 var errNoRegistry = errorf(codeInvalidSchema, "Formats with a schema need the schema registry; set "+
 	"schema.registry.listener on this node.")
 
-// schemas calls the node's registry as the caller in the context.
+// schemas calls the node's schema registry on behalf of the caller in the request's context.
 type schemas struct {
 	client *schema.Client
 	parsed *fair.Cache[schemaDigest, schema.Parsed]
@@ -51,7 +52,8 @@ type registration struct {
 	at          time.Time
 }
 
-// schemaEncoder returns the encoder of a schema for the part "key" or "value", and completes the choice.
+// schemaEncoder returns the encoder for the "key" or "value" of a record, and fills in the missing fields of the
+// schemaChoice.
 func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error) {
 	var err error
 	subject := cmp.Or(choice.Subject, c.topic+"-"+part)
@@ -75,7 +77,7 @@ func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error)
 		e, err = schema.NewEncoder(parsed, choice.ID, "")
 	}
 	if err != nil {
-		return nil, c.unlessTransient(err, codeInvalidSchema)
+		return nil, c.withCodeUnlessTransient(err, codeInvalidSchema)
 	}
 	for f, t := range schemaTypes {
 		if t == e.Type() && (choice.Type == "" || choice.Type == f) {
@@ -89,8 +91,9 @@ func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error)
 		choice.Type)
 }
 
-// unlessTransient gives a code to the error of a schema, unless the registry, a limit or a timeout caused it.
-func (c *call) unlessTransient(err error, code int) error {
+// withCodeUnlessTransient assigns an error code to a schema error, unless the error was caused by the registry, a limit
+// or a timeout.
+func (c *call) withCodeUnlessTransient(err error, code int) error {
 	_, hasCode := errors.AsType[*apiError](err)
 	if _, fromRegistry := errors.AsType[*schema.Error](err); hasCode || fromRegistry || c.ctx.Err() != nil {
 		return err

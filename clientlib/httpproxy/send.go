@@ -9,7 +9,8 @@ import (
 	"odradek/core/record"
 )
 
-// maxEncodedBytes bounds the records of a request. Schema defaults can make them larger than the body.
+// maxEncodedBytes limits the total size of a request's encoded records. Default values from a schema can make the
+// records larger than the request body.
 const maxEncodedBytes = 16 << 20
 
 // delivery is the result of producing one record.
@@ -20,7 +21,7 @@ type delivery struct {
 
 const maxBatchBytes = 64 << 10
 
-// batchSize returns the size up to which the topic accepts a batch of several records.
+// batchSize returns the size of the largest batch of several records that the topic accepts, up to maxBatchBytes.
 func (c *call) batchSize() int {
 	img := c.node.Image()
 	cfg := c.config.Load().At(img)
@@ -40,11 +41,12 @@ func (c *call) batchSize() int {
 // maxSessionTopics bounds the topics for which a session's producer keeps state.
 const maxSessionTopics = 1000
 
-// prepareProducer replaces a producer that knows another number of partitions. It would use the old
-// number until its metadata expires, and two sessions would send one key to different partitions.
+// prepareProducer replaces the session's producer if its cached partition count is outdated. The producer would
+// otherwise use the old count until its metadata expires, and two sessions could send the same key to different
+// partitions.
 func (s *session) prepareProducer(ctx context.Context, topic string, partitions int32) (err error) {
 	if known, ok := s.partitions[topic]; ok && known != partitions || len(s.partitions) > maxSessionTopics {
-		client, err := connect(ctx, s.door)
+		client, err := connect(ctx, s.endpoint)
 		if err != nil {
 			return err
 		}

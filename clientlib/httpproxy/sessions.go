@@ -27,11 +27,11 @@ const (
 type session struct {
 	principal   string
 	credentials [sha256.Size]byte
-	batchSize   int // of its producer
-	door        runtime.LocalEndpoint
+	batchSize   int // the batch size of the session's producer
+	endpoint    runtime.LocalEndpoint
 	client      *clientlib.Client
 	producer    *clientlib.Producer // created on first use
-	partitions  map[string]int32    // of the topics that the producer has used
+	partitions  map[string]int32    // the partition counts of the topics that the producer has used
 	registered  map[[sha256.Size]byte]registration
 	expiry      *time.Timer
 }
@@ -51,11 +51,12 @@ func (p *sessionPool) get(ctx context.Context, node *runtime.Node, caller *httpa
 	}
 	err := errorf(codeUnauthenticated, "No Kafka listener of this node accepts the credentials of %s; check "+
 		"sasl.enabled.mechanisms and the node's inter-broker credentials.", caller.Principal)
-	for _, door := range doorsFor(node, caller) {
+	for _, endpoint := range endpointsFor(node, caller) {
 		var client *clientlib.Client
-		if client, err = connect(ctx, door); err == nil {
-			return &session{principal: caller.Principal.Name, credentials: key, batchSize: batchSize, door: door,
-				client: client, registered: map[[sha256.Size]byte]registration{}}, nil
+		if client, err = connect(ctx, endpoint); err == nil {
+			return &session{principal: caller.Principal.Name, credentials: key, batchSize: batchSize,
+				endpoint: endpoint,
+				client:   client, registered: map[[sha256.Size]byte]registration{}}, nil
 		}
 		if !errors.Is(err, proto.ErrLogin) {
 			break
@@ -88,7 +89,7 @@ func (p *sessionPool) put(s *session, reusable bool) {
 			}
 		})
 		if p.idle, surplus = append(p.idle, s), nil; len(p.idle) > maxIdleSessions {
-			i := oldestOfLargest(p.idle)
+			i := oldestOfTopPrincipal(p.idle)
 			surplus = p.idle[i]
 			surplus.expiry.Stop()
 			p.idle = slices.Delete(p.idle, i, i+1)
@@ -100,8 +101,8 @@ func (p *sessionPool) put(s *session, reusable bool) {
 	}
 }
 
-// oldestOfLargest returns the index of the first session of the principal that has the most.
-func oldestOfLargest(sessions []*session) int {
+// oldestOfTopPrincipal returns the index of the oldest idle session of the principal that has the most idle sessions.
+func oldestOfTopPrincipal(sessions []*session) int {
 	counts, most := map[string]int{}, 0
 	for _, s := range sessions {
 		counts[s.principal]++
@@ -125,31 +126,31 @@ type bearerToken struct{ token security.Secret }
 
 func (t *bearerToken) Token() (security.Secret, error) { return t.token, nil }
 
-// doorsFor lists the listeners and credentials to try for a caller. A client certificate cannot be
-// forwarded, so its requests use the node's own identity, and call.authorize alone enforces the ACLs.
-func doorsFor(node *runtime.Node, caller *httpapi.Caller) (doors []runtime.LocalEndpoint) {
+// endpointsFor lists the listeners and credentials to try for a caller. The proxy cannot forward a client certificate,
+// so such a caller's requests use the node's own identity, and only call.authorize enforces the ACLs.
+func endpointsFor(node *runtime.Node, caller *httpapi.Caller) (endpoints []runtime.LocalEndpoint) {
 	if caller.User == "" && caller.Secret == "" {
-		door, ok := node.UserEndpoint()
+		endpoint, ok := node.UserEndpoint()
 		if caller.Principal != access.Anonymous() {
-			door, ok = node.BrokerEndpoint()
+			endpoint, ok = node.BrokerEndpoint()
 		}
 		if ok {
-			doors = append(doors, door)
+			endpoints = append(endpoints, endpoint)
 		}
-		return doors
+		return endpoints
 	}
-	for _, door := range node.SASLEndpoints() {
+	for _, endpoint := range node.SASLEndpoints() {
 		for _, mechanism := range mechanismsFor(node, caller.User) {
-			door.Login = &security.Credentials{Mechanism: mechanism, User: caller.User, Password: caller.Secret}
+			endpoint.Login = &security.Credentials{Mechanism: mechanism, User: caller.User, Password: caller.Secret}
 			if mechanism == security.OAuthBearer {
-				door.Login = &security.Credentials{Mechanism: mechanism, Tokens: &bearerToken{caller.Secret}}
+				endpoint.Login = &security.Credentials{Mechanism: mechanism, Tokens: &bearerToken{caller.Secret}}
 			}
-			if slices.Contains(door.Mechanisms, mechanism) {
-				doors = append(doors, door)
+			if slices.Contains(endpoint.Mechanisms, mechanism) {
+				endpoints = append(endpoints, endpoint)
 			}
 		}
 	}
-	return doors
+	return endpoints
 }
 
 func mechanismsFor(node *runtime.Node, user string) (mechanisms []string) {
@@ -165,10 +166,11 @@ func mechanismsFor(node *runtime.Node, user string) (mechanisms []string) {
 }
 
 // connect returns a client whose credentials the listener has accepted.
-func connect(ctx context.Context, door runtime.LocalEndpoint) (*clientlib.Client, error) {
-	client, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
+func connect(ctx context.Context, endpoint runtime.LocalEndpoint) (*clientlib.Client, error) {
+	client, err := clientlib.New(clientlib.Config{Bootstrap: endpoint.Address, Login: endpoint.Login,
+		Dial:     endpoint.Dial,
 		ClientID: "odradek-http-proxy", Timeout: deliveryTimeout})
-	if err != nil || door.Login == nil {
+	if err != nil || endpoint.Login == nil {
 		return client, err
 	}
 	if _, err := client.Admin().Cluster(ctx); err != nil {

@@ -63,12 +63,12 @@ func TestTheUserWithTheMostIdleSessionsLosesOne(t *testing.T) {
 	for _, principal := range []string{"other", "busy", "other", "busy", "busy"} {
 		idle = append(idle, &session{principal: principal})
 	}
-	if i := oldestOfLargest(idle); i != 1 {
+	if i := oldestOfTopPrincipal(idle); i != 1 {
 		t.Errorf("session %d is closed", i)
 	}
 }
 
-// Every kind of credentials exists in each case. HTTP accepts only those of the enabled mechanism.
+// Every kind of credential exists in each case. The HTTP API must accept only those of the enabled mechanism.
 func TestOnlyEnabledMechanismsAuthenticate(t *testing.T) {
 	token, keys := signedToken(t, "token")
 	all := []string{security.Plain, security.ScramSHA256, security.ScramSHA512, security.OAuthBearer}

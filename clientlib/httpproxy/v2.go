@@ -130,8 +130,8 @@ func (r *v2Request) encode(ctx context.Context, keys, values encoder, partition 
 	return messages, nil
 }
 
-// setResults returns the HTTP status. It is 200 only if every record is stored, because log shippers
-// look at nothing else. A retriable error takes precedence.
+// setResults fills in the result of each record, and returns the HTTP status. The status is 200 only if every record
+// was stored, because log shippers check only the status. A retriable error takes precedence over other errors.
 func (r *v2Response) setResults(results []delivery) int {
 	status := http.StatusOK
 	var last error

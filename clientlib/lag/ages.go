@@ -46,7 +46,7 @@ func (r *Reader) resolveAges(ctx context.Context, now time.Time, parts []*Partit
 	for at, stamp := range r.read(ctx, unknown) {
 		for _, p := range unknown[at] {
 			if seen := now.Add(-time.Duration(p.Seconds * float64(time.Second))); stamp.After(seen) {
-				stamp = seen // it existed by then, whatever its timestamp is
+				stamp = seen // the record existed by then, regardless of its timestamp
 			}
 			p.setAge(now, stamp)
 		}

@@ -58,8 +58,8 @@ type Reader struct {
 	reads      *clientlib.Consumer     // created on first use
 }
 
-// New returns a reader for the groups that only selects, or for all groups if only is nil. The reader sends no requests
-// until it is used. It creates the client's consumer, unless the client already has one.
+// New returns a reader for the groups that the function only accepts, or for all groups if only is nil. The reader
+// sends no requests until it is used. It creates the client's consumer, unless the client already has one.
 func New(client *clientlib.Client, only func(*clientlib.ListedGroup) bool) *Reader {
 	return &Reader{admin: client.Admin().Impatient(time.Second), client: client, only: only, ends: history{}}
 }
@@ -113,7 +113,8 @@ func (r *Reader) Last() ([]Group, time.Time, error) {
 	return r.groups, r.at, r.err
 }
 
-// Once measures the lag of the groups that only selects. It reads no records, so it does not determine their age.
+// Once measures the lag of the groups that the function only accepts. It reads no records, so it does not determine
+// their age.
 func Once(ctx context.Context, admin *clientlib.Admin, only func(*clientlib.ListedGroup) bool) ([]Group, error) {
 	return (&Reader{admin: admin.Impatient(time.Second), only: only, ends: history{}}).refresh(ctx)
 }

@@ -23,22 +23,22 @@ func NewCollector(r *Reader) *Collector { return &Collector{r} }
 func (c *Collector) Describe(chan<- *prometheus.Desc) {}
 
 var (
-	ofPartition = []string{"consumergroup", "topic", "partition"}
-	ofTopic     = []string{"consumergroup", "topic"}
+	partitionLabels = []string{"consumergroup", "topic", "partition"}
+	topicLabels     = []string{"consumergroup", "topic"}
 
-	current = prometheus.NewDesc("kafka_consumergroup_current_offset",
-		"Offset that the consumer group has committed for the partition.", ofPartition, nil)
-	behind = prometheus.NewDesc("kafka_consumergroup_lag", "Consumer lag of the group in the partition, in records.",
-		ofPartition, nil)
-	seconds = prometheus.NewDesc("kafka_consumergroup_lag_seconds",
+	offsetDesc = prometheus.NewDesc("kafka_consumergroup_current_offset",
+		"Offset that the consumer group has committed for the partition.", partitionLabels, nil)
+	lagDesc = prometheus.NewDesc("kafka_consumergroup_lag", "Consumer lag of the group in the partition, in records.",
+		partitionLabels, nil)
+	lagSecondsDesc = prometheus.NewDesc("kafka_consumergroup_lag_seconds",
 		"Age in seconds of the oldest record in the partition that the group has not consumed.",
-		ofPartition, nil)
-	currentSum = prometheus.NewDesc("kafka_consumergroup_current_offset_sum",
-		"Sum of the offsets that the consumer group has committed for the partitions of the topic.", ofTopic, nil)
-	behindSum = prometheus.NewDesc("kafka_consumergroup_lag_sum",
-		"Consumer lag of the group in the topic, in records: the sum of kafka_consumergroup_lag.", ofTopic, nil)
-	members = prometheus.NewDesc("kafka_consumergroup_members", "Number of members in the consumer group.",
-		ofPartition[:1], nil)
+		partitionLabels, nil)
+	offsetSumDesc = prometheus.NewDesc("kafka_consumergroup_current_offset_sum",
+		"Sum of the offsets that the consumer group has committed for the partitions of the topic.", topicLabels, nil)
+	lagSumDesc = prometheus.NewDesc("kafka_consumergroup_lag_sum",
+		"Consumer lag of the group in the topic, in records: the sum of kafka_consumergroup_lag.", topicLabels, nil)
+	membersDesc = prometheus.NewDesc("kafka_consumergroup_members", "Number of members in the consumer group.",
+		partitionLabels[:1], nil)
 )
 
 // Collect exports the cached lag. It omits groups that could not be queried, so that they do not fail the scrape.
@@ -60,25 +60,25 @@ func collectGroup(out chan<- prometheus.Metric, g *Group) {
 		out <- label.Sample(d, prometheus.GaugeValue, value, labels...)
 	}
 	if g.Members >= 0 {
-		send(members, float64(g.Members), g.ID)
+		send(membersDesc, float64(g.Members), g.ID)
 	}
 	offsets, lags := map[string]float64{}, map[string]float64{}
 	for _, p := range g.Partitions {
 		labels := []string{g.ID, p.Topic, strconv.Itoa(int(p.Partition))}
-		send(current, float64(p.Offset), labels...)
+		send(offsetDesc, float64(p.Offset), labels...)
 		offsets[p.Topic] += float64(p.Offset)
 		if p.Lag >= 0 {
-			send(behind, float64(p.Lag), labels...)
+			send(lagDesc, float64(p.Lag), labels...)
 			lags[p.Topic] += float64(p.Lag)
 		}
 		if p.Seconds >= 0 {
-			send(seconds, p.Seconds, labels...)
+			send(lagSecondsDesc, p.Seconds, labels...)
 		}
 	}
 	for topic, sum := range offsets {
-		send(currentSum, sum, g.ID, topic)
+		send(offsetSumDesc, sum, g.ID, topic)
 	}
 	for topic, sum := range lags { // a topic with no known lag has no series: 0 would scale consumers down
-		send(behindSum, sum, g.ID, topic)
+		send(lagSumDesc, sum, g.ID, topic)
 	}
 }

@@ -42,8 +42,9 @@ func (r *Reader) shareGroups(ctx context.Context, listed []clientlib.ListedGroup
 	return groups, errors.Join(statusErr, membersErr)
 }
 
-// withoutAge returns the partitions with a backlog whose leader has reported no age, which is the case until it has
-// served a fetch of the group. It marks them so that settle reads their oldest record.
+// withoutAge returns the partitions that have a backlog but whose leader has reported no age. A leader reports no age
+// until it has served a fetch of the group. withoutAge marks these partitions so that resolveAges reads their oldest
+// record.
 func withoutAge(groups []Group) (parts []*Partition) {
 	for i := range groups {
 		for j := range groups[i].Partitions {
@@ -56,7 +57,8 @@ func withoutAge(groups []Group) (parts []*Partition) {
 	return parts
 }
 
-// sumShares computes the totals of share groups after settle. An age that settle could not read is unknown again.
+// sumShares computes the totals of share groups after resolveAges has run. It resets to unknown each age that
+// resolveAges could not read.
 func sumShares(groups []Group) {
 	for i := range groups {
 		g := &groups[i]

@@ -18,8 +18,8 @@ type Change struct {
 	balance.Plan
 	Dirs     []balance.DirMove // Dir is empty if the replica is not on the broker yet
 	Warnings []string
-	// Joined are reassignments that are already running and serve the same goal. They are throttled and awaited with
-	// the new ones.
+	// Joined lists reassignments that are already running and serve the same goal. They are throttled and awaited
+	// together with the new ones.
 	Joined []clientlib.Reassignment
 }
 
@@ -106,7 +106,7 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 		}
 	}
 	// Request the directories first, so that new replicas are created in the right one.
-	if err := ignoring(m.moveBetweenDirs(ctx, c.Dirs), errcode.ReplicaNotAvailable); err != nil {
+	if err := withoutCodes(m.moveBetweenDirs(ctx, c.Dirs), errcode.ReplicaNotAvailable); err != nil {
 		return err
 	}
 	if err := m.reassign(ctx, s, c); err != nil {
@@ -125,18 +125,19 @@ func (m *Mover) reassign(ctx context.Context, s *Survey, c *Change) error {
 	keepReplicationFactor := true
 	for i := range c.Moves {
 		move := &c.Moves[i]
-		// Cancel a reassignment that should return to its original replicas. Apache Kafka never completes it otherwise.
+		// If the target is the partition's original replicas, cancel the reassignment first. Apache Kafka never
+		// completes it otherwise.
 		if r := s.moving[partitionOf(move)]; r != nil && sameSet(r.Former(), move.To) {
 			back = append(back, clientlib.Assignment{TopicPartition: r.TopicPartition})
 		}
 		all = append(all, clientlib.Assignment{TopicPartition: partitionOf(move), Replicas: move.To})
 		keepReplicationFactor = keepReplicationFactor && len(move.From) == len(move.To)
 	}
-	if _, err := m.Admin.Reassign(ctx, false, back...); ignoring(err, errcode.NoReassignmentInProgress) != nil {
-		return ignoring(err, errcode.NoReassignmentInProgress)
+	if _, err := m.Admin.Reassign(ctx, false, back...); withoutCodes(err, errcode.NoReassignmentInProgress) != nil {
+		return withoutCodes(err, errcode.NoReassignmentInProgress)
 	}
 	started, err := m.Admin.Reassign(ctx, keepReplicationFactor, all...)
-	if err = ignoring(err, errcode.UnknownTopicOrPartition); err != nil { // a deleted topic needs no move
+	if err = withoutCodes(err, errcode.UnknownTopicOrPartition); err != nil { // a deleted topic needs no move
 		return fmt.Errorf("only %d of %d reassignments were started: %w", len(started), len(all), err)
 	}
 	return nil
@@ -192,8 +193,8 @@ func (m *Mover) placeNewReplicas(ctx context.Context, list []balance.DirMove) er
 	list = slices.DeleteFunc(slices.Clone(list), func(d balance.DirMove) bool { return d.Dir != "" })
 	for start := time.Now(); ; {
 		err := m.moveBetweenDirs(ctx, list)
-		if err == nil || ignoring(err, errcode.ReplicaNotAvailable) != nil || time.Since(start) > 6*brokerTimeout {
-			return ignoring(err)
+		if err == nil || withoutCodes(err, errcode.ReplicaNotAvailable) != nil || time.Since(start) > 6*brokerTimeout {
+			return withoutCodes(err)
 		}
 		if err := pause(ctx, shortestPause); err != nil {
 			return err
@@ -218,7 +219,7 @@ func (m *Mover) Cancel(
 		}
 	}
 	done, err := m.Admin.Reassign(ctx, false, list...)
-	failed := []error{ignoring(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
+	failed := []error{withoutCodes(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
 	m.awaitUnlisted(ctx, done)
 	var back []balance.DirMove
 	for _, r := range s.futures() {
@@ -232,21 +233,21 @@ func (m *Mover) Cancel(
 		kept, err := m.cancelDirMoves(ctx, at, into[at])
 		done, failed = append(done, kept...), append(failed, err)
 	}
-	slices.SortFunc(done, byName)
-	return slices.Compact(done), ignoring(errors.Join(failed...))
+	slices.SortFunc(done, comparePartitions)
+	return slices.Compact(done), withoutCodes(errors.Join(failed...))
 }
 
 // awaitUnlisted waits until cancelled reassignments are no longer listed. Until then, their throttles would still
 // appear to be needed.
 func (m *Mover) awaitUnlisted(ctx context.Context, cancelled []partition) {
-	slices.SortFunc(cancelled, byName)
+	slices.SortFunc(cancelled, comparePartitions)
 	for start := time.Now(); len(cancelled) > 0 && time.Since(start) < settleTime; {
 		if pause(ctx, shortestPause) != nil {
 			return
 		}
 		list, err := m.Admin.Reassignments(ctx)
 		if err != nil || !slices.ContainsFunc(list, func(r clientlib.Reassignment) bool {
-			_, listed := slices.BinarySearchFunc(cancelled, r.TopicPartition, byName)
+			_, listed := slices.BinarySearchFunc(cancelled, r.TopicPartition, comparePartitions)
 			return listed
 		}) {
 			return

@@ -89,11 +89,11 @@ func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 			continue
 		}
 		list := splitList(b.value(cordonKey))
-		if slices.Contains(list, everything) || slices.Contains(list, d.Dir) {
+		if slices.Contains(list, wildcard) || slices.Contains(list, d.Dir) {
 			continue
 		}
 		if list = append(list, d.Dir); d.Dir == "" {
-			list = []string{everything}
+			list = []string{wildcard}
 		}
 		err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(id), false,
 			clientlib.ConfigChange{Name: cordonKey, Value: strings.Join(list, ",")})

@@ -13,7 +13,7 @@ import (
 	"odradek/core/errcode"
 )
 
-func byName(a, b partition) int {
+func comparePartitions(a, b partition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
@@ -60,9 +60,9 @@ func flatten(err error) (out []error) {
 // maxReportedErrors limits the errors reported for one request, which can have one for each partition.
 const maxReportedErrors = 10
 
-// ignoring removes the errors with the given codes from joined errors, and replaces those beyond maxReportedErrors with
-// a count.
-func ignoring(err error, codes ...errcode.Code) error {
+// withoutCodes removes the errors with the given codes from joined errors, and replaces those beyond maxReportedErrors
+// with a count.
+func withoutCodes(err error, codes ...errcode.Code) error {
 	left := slices.DeleteFunc(flatten(err), func(e error) bool { return slices.Contains(codes, clientlib.Code(e)) })
 	if n := len(left); n > maxReportedErrors {
 		left = append(left[:maxReportedErrors], fmt.Errorf("and %d more", n-maxReportedErrors))

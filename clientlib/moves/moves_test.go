@@ -235,8 +235,8 @@ func TestThrottleIgnoresDepartedBroker(t *testing.T) {
 	if err := m.throttle(t.Context(), s, &throttles{dirBrokers: []int32{1, 9}}, 1<<20); err != nil {
 		t.Fatal(err)
 	}
-	if m.hasLeft(t.Context(), 1) {
-		t.Error("hasLeft is true for running broker 1, so its errors would be ignored")
+	if m.wentOffline(t.Context(), 1) {
+		t.Error("wentOffline is true for running broker 1, so its errors would be ignored")
 	}
 }
 

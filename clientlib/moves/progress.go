@@ -36,7 +36,7 @@ type Watcher struct {
 // sample holds the sizes of all copies at one time.
 type sample struct {
 	at     time.Time
-	copies map[copyKey]amount
+	copies map[copyKey]copyBytes
 }
 
 type copyKey struct {
@@ -44,8 +44,8 @@ type copyKey struct {
 	betweenDirs bool
 }
 
-// amount is the number of bytes that a copy has, and still needs.
-type amount struct{ copied, remaining int64 }
+// copyBytes holds the number of bytes that a copy already has, and the number that it still needs.
+type copyBytes struct{ copied, remaining int64 }
 
 // rateWindow is the interval over which rates are averaged, because throttled copies advance in bursts. Older samples
 // are discarded.
@@ -53,7 +53,7 @@ const rateWindow = 15 * time.Second
 
 // addSample records a survey. It returns the oldest sample in the window and the new one.
 func (w *Watcher) addSample(s *Survey) (then, now sample) {
-	now = sample{s.At, map[copyKey]amount{}}
+	now = sample{s.At, map[copyKey]copyBytes{}}
 	for _, r := range s.Moving {
 		for _, id := range r.Adding {
 			has := s.current[replica{r.TopicPartition, id}].bytes
@@ -61,11 +61,11 @@ func (w *Watcher) addSample(s *Survey) (then, now sample) {
 			if p := s.parts[r.TopicPartition]; p != nil && slices.Contains(p.ISR, id) {
 				lacks = 0 // compaction can make the sizes of in-sync replicas differ
 			}
-			now.copies[copyKey{replica{r.TopicPartition, id}, false}] = amount{has, lacks}
+			now.copies[copyKey{replica{r.TopicPartition, id}, false}] = copyBytes{has, lacks}
 		}
 	}
 	for r, at := range s.future { // any order: independent
-		now.copies[copyKey{r, true}] = amount{at.bytes, max(0, s.current[r].bytes-at.bytes)}
+		now.copies[copyKey{r, true}] = copyBytes{at.bytes, max(0, s.current[r].bytes-at.bytes)}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -129,7 +129,7 @@ func (j *analyzer) all() (out []Progress) {
 // futures returns the replicas that are moving between directories, sorted by partition and broker.
 func (s *Survey) futures() []replica {
 	return slices.SortedFunc(maps.Keys(s.future), func(a, b replica) int {
-		return cmp.Or(byName(a.partition, b.partition), cmp.Compare(a.broker, b.broker))
+		return cmp.Or(comparePartitions(a.partition, b.partition), cmp.Compare(a.broker, b.broker))
 	})
 }
 

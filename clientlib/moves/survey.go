@@ -145,7 +145,7 @@ func (m *Mover) describe(ctx context.Context, registered clientlib.Registered) B
 	cordoned := splitList(b.value(cordonKey))
 	for i := range b.Dirs { // older brokers do not report Cordoned themselves
 		d := &b.Dirs[i]
-		d.Cordoned = d.Cordoned || slices.Contains(cordoned, everything) || slices.Contains(cordoned, d.Path)
+		d.Cordoned = d.Cordoned || slices.Contains(cordoned, wildcard) || slices.Contains(cordoned, d.Path)
 	}
 	return b
 }
@@ -171,7 +171,7 @@ func (s *Survey) index(later []clientlib.Reassignment) {
 		s.moving[all[i].TopicPartition] = &all[i]
 	}
 	s.Moving = nil
-	for _, tp := range slices.SortedFunc(maps.Keys(s.moving), byName) {
+	for _, tp := range slices.SortedFunc(maps.Keys(s.moving), comparePartitions) {
 		s.Moving = append(s.Moving, *s.moving[tp])
 	}
 	s.current, s.future = map[replica]location{}, map[replica]location{}
@@ -234,7 +234,7 @@ func (s *Survey) Cluster() *balance.Cluster {
 			tp := partition{Topic: s.Topics[i].Name, Partition: p.Partition}
 			out := balance.Partition{Topic: tp.Topic, Partition: p.Partition, Replicas: p.Replicas, Leader: p.Leader,
 				Bytes: s.size(tp), Rate: s.rates[tp], Unsettled: !p.Healthy(),
-				Skipped: s.size(tp) - s.toCopy(tp), Remote: s.remote(tp)}
+				Skipped: s.size(tp) - s.toCopy(tp), Remote: s.remoteBytes(tp)}
 			if r := s.moving[tp]; r != nil {
 				out.Replicas, out.Coming, out.Unsettled = r.Target(), without(r.Adding, p.ISR), true
 			}
@@ -318,7 +318,7 @@ func (m *Mover) CheckVisibility(ctx context.Context, s *Survey) error {
 	for _, err := range flatten(err) {
 		if clientlib.Code(err) == errcode.TopicAuthorizationFailed {
 			return fmt.Errorf("this command requires the DESCRIBE permission on all topics: %w",
-				&proto.Error{Op: "Metadata", Topic: everything, Partition: -1, Code: errcode.TopicAuthorizationFailed})
+				&proto.Error{Op: "Metadata", Topic: wildcard, Partition: -1, Code: errcode.TopicAuthorizationFailed})
 		}
 	}
 	return nil

@@ -23,7 +23,7 @@ const (
 	dirRate      = "replica.alter.log.dirs.io.max.bytes.per.second"
 	leaderList   = "leader.replication.throttled.replicas"
 	followerList = "follower.replication.throttled.replicas"
-	everything   = "*"
+	wildcard     = "*"
 
 	// rateMark is the last three digits of every rate that this package sets.
 	rateMark = 747
@@ -84,11 +84,11 @@ func (m *Mover) throttle(ctx context.Context, s *Survey, copies *throttles, rate
 	if copies.mark == 0 {
 		copies.mark = m.markFor(ctx, s, wildcards)
 	}
-	// Rates first: their mark identifies a "*" in the lists as ours.
+	// Set the rates first, because their mark shows that this package set a "*" in the lists.
 	if err := m.setRates(ctx, s, copies, rate-rate%1000+copies.mark); err != nil {
 		return err
 	}
-	return ignoring(m.Admin.AlterTopics(ctx, lists), errcode.UnknownTopicOrPartition)
+	return withoutCodes(m.Admin.AlterTopics(ctx, lists), errcode.UnknownTopicOrPartition)
 }
 
 // setRates sets a rate on each broker that takes part in a copy.
@@ -119,7 +119,7 @@ func (m *Mover) setRates(ctx context.Context, s *Survey, copies *throttles, rate
 		}
 		if len(changes) > 0 && !b.Away() {
 			err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, changes...)
-			if err != nil && !m.hasLeft(ctx, b.ID) {
+			if err != nil && !m.wentOffline(ctx, b.ID) {
 				failed = append(failed, err)
 			}
 		}
@@ -127,9 +127,9 @@ func (m *Mover) setRates(ctx context.Context, s *Survey, copies *throttles, rate
 	return errors.Join(failed...)
 }
 
-// hasLeft reports whether a broker has gone offline since the survey. Such a broker is skipped like one that was
+// wentOffline reports whether a broker has gone offline since the survey. Such a broker is skipped like one that was
 // already offline, because the other end of each copy still enforces the rate.
-func (m *Mover) hasLeft(ctx context.Context, id int32) bool {
+func (m *Mover) wentOffline(ctx context.Context, id int32) bool {
 	brokers, err := m.registered(ctx)
 	if err != nil {
 		return false
@@ -178,7 +178,7 @@ func (s *Survey) Throttled() (lowest int64) {
 
 // HasThrottle reports whether this package has set a rate for copies between brokers on the given broker.
 func (m *Mover) HasThrottle(ctx context.Context, id int32) bool {
-	// A user who may not read it cannot have set it.
+	// Ignore the error: a user who may not read the rate cannot have set it.
 	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(id), followerRate)
 	return slices.ContainsFunc(entries, func(e clientlib.ConfigEntry) bool {
 		_, ours := (&Broker{configs: map[string]clientlib.ConfigEntry{e.Name: e}}).hasRate(followerRate)
@@ -231,9 +231,9 @@ func staleRates(b *Broker, needed throttles) (deletes []clientlib.ConfigChange) 
 func (m *Mover) removeThrottles(ctx context.Context, s *Survey, needed throttles) (bool, error) {
 	changes := m.staleLists(ctx, s, needed)
 	removed := len(changes) > 0
-	failed := []error{ignoring(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
+	failed := []error{withoutCodes(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
 	if failed[0] != nil && s.ownsWildcards() {
-		return removed, failed[0] // the next attempt needs the mark of the rates
+		return removed, failed[0] // keep the rates, because the next attempt needs their mark
 	}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
@@ -255,14 +255,14 @@ func (m *Mover) staleLists(ctx context.Context, s *Survey, needed throttles) map
 	for _, r := range needed.copies {
 		moving[r.TopicPartition] = true
 	}
-	// A user who may not read a list cannot have set it.
+	// Ignore the error: a user who may not read a list cannot have set it.
 	lists, _ := m.Admin.TopicValues(ctx, topics, leaderList, followerList)
 	changes, wildcards := map[string][]clientlib.ConfigChange{}, s.staleWildcards(needed)
 	for topic, values := range lists { // any order: independent
 		for _, key := range []string{leaderList, followerList} {
 			all := splitList(values[key])
 			stale := staleEntries(all, func(n int32) bool { return moving[partition{Topic: topic, Partition: n}] })
-			if wildcards[topic] && values[key] == everything {
+			if wildcards[topic] && values[key] == wildcard {
 				stale = all
 			}
 			change := clientlib.ConfigChange{Name: key, Op: clientlib.ConfigSubtract, Value: strings.Join(stale, ",")}

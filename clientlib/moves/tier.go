@@ -20,7 +20,7 @@ func (s *Survey) indexTier() {
 }
 
 // toCopy returns how many bytes a new replica copies from the leader. For a tiered partition, the copy starts at the
-// tier end.
+// first offset that is not in the object store.
 func (s *Survey) toCopy(tp partition) int64 {
 	if p := s.tiered[tp]; p != nil {
 		return min(p.CopyBytes, s.size(tp))
@@ -28,18 +28,19 @@ func (s *Survey) toCopy(tp partition) int64 {
 	return s.size(tp)
 }
 
-// remote is the size of a tiered partition's objects, and 0 for any other partition.
-func (s *Survey) remote(tp partition) int64 {
+// remoteBytes returns the size of a tiered partition's objects, and 0 for any other partition.
+func (s *Survey) remoteBytes(tp partition) int64 {
 	if p := s.tiered[tp]; p != nil {
 		return p.StoredBytes
 	}
 	return 0
 }
 
-// storeObstacle says why a new replica cannot load its starting state from the object store, or returns "".
+// storeObstacle returns the reason why a new replica cannot load its initial state from the object store, or "" if it
+// can.
 func (s *Survey) storeObstacle(r replica) string {
 	b := s.Broker(r.broker)
-	if s.remote(r.partition) == 0 || s.current[r].bytes > 0 || b.tier.StoreError == "" {
+	if s.remoteBytes(r.partition) == 0 || s.current[r].bytes > 0 || b.tier.StoreError == "" {
 		return ""
 	}
 	return fmt.Sprintf("cannot use the object store, for %s: %s", units.Seconds(b.tier.FailingFor.Seconds()),

@@ -50,7 +50,7 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 			left, misplaced := c.remaining(s)
 			if left {
 				active = time.Now()
-				watch(append(c.own(w.Progress(ctx, m, s)), c.offlineDirMoves(s)...))
+				watch(append(c.filterProgress(w.Progress(ctx, m, s)), c.offlineDirMoves(s)...))
 			} else if len(misplaced) == 0 || time.Since(active) > settleTime {
 				return m.finish(ctx, s, c, misplaced)
 			}
@@ -110,8 +110,8 @@ func (c *Change) remaining(s *Survey) (moving bool, misplaced []string) {
 	return moving, slices.Compact(misplaced)
 }
 
-// own removes the moves that are not part of the change.
-func (c *Change) own(all []Progress) []Progress {
+// filterProgress removes the moves that are not part of the change.
+func (c *Change) filterProgress(all []Progress) []Progress {
 	targets := c.targets()
 	for i := range c.Dirs {
 		targets[replicaOf(&c.Dirs[i]).partition] = nil
@@ -143,7 +143,7 @@ func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, misplaced []st
 			elect = append(elect, tp)
 		}
 	}
-	err := ignoring(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
+	err := withoutCodes(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
 		errcode.UnknownTopicOrPartition)
 	if err != nil {
 		m.note("could not elect the planned leaders: %v", err)

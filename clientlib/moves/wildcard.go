@@ -15,11 +15,13 @@ import (
 // carry listMark, so the brokers' rates end in wildcardMark instead of rateMark while such a list exists.
 const (
 	wildcardMark = 748
-	// wildcardPartitions is the size below which a topic's lists always fit, so its "*" is never ours.
+	// wildcardPartitions is the partition count below which a topic's replica lists always fit in a config value. This
+	// package never sets "*" for such a topic.
 	wildcardPartitions = 100
 )
 
-// ownsWildcards reports whether a rate marks the "*" lists of large topics as ours.
+// ownsWildcards reports whether a broker's rate has the mark which shows that this package set the "*" lists of large
+// topics.
 func (s *Survey) ownsWildcards() bool {
 	for i := range s.Brokers {
 		for _, key := range []string{leaderRate, followerRate} {
@@ -31,7 +33,7 @@ func (s *Survey) ownsWildcards() bool {
 	return false
 }
 
-// largeTopics returns the names of the topics whose "*" can be ours.
+// largeTopics returns the names of the topics that are large enough for this package to have set their lists to "*".
 func (s *Survey) largeTopics() (names []string) {
 	for i := range s.Topics {
 		if len(s.Topics[i].Partitions) >= wildcardPartitions {
@@ -41,14 +43,14 @@ func (s *Survey) largeTopics() (names []string) {
 	return names
 }
 
-// listChanges returns the changes that enter copies in the replica lists of their topics, and the
-// topics that get a "*". It appends, so that concurrent commands keep each other's entries.
+// listChanges returns the config changes that add copies to the throttled replica lists of their topics, and the topics
+// whose lists are set to "*". The changes append, so that concurrent commands keep each other's entries.
 func (m *Mover) listChanges(ctx context.Context, copies []clientlib.Reassignment) (
 	changes map[string][]clientlib.ConfigChange, wildcards []string, err error) {
 	wanted := listEntries(copies)
 	topics := slices.Sorted(maps.Keys(wanted))
 	has, err := m.Admin.TopicValues(ctx, topics, leaderList, followerList)
-	if err := ignoring(err, errcode.UnknownTopicOrPartition); err != nil {
+	if err := withoutCodes(err, errcode.UnknownTopicOrPartition); err != nil {
 		return nil, nil, err
 	}
 	changes = map[string][]clientlib.ConfigChange{}
@@ -61,7 +63,7 @@ func (m *Mover) listChanges(ctx context.Context, copies []clientlib.Reassignment
 			if change.Value != "" {
 				changes[topic] = append(changes[topic], change)
 			}
-			if change.Value == everything {
+			if change.Value == wildcard {
 				wildcards = append(wildcards, topic)
 			}
 		}
@@ -94,7 +96,7 @@ func listChange(topic, key, current string, entries []string) (clientlib.ConfigC
 	}
 	more := strings.Join(slices.DeleteFunc(slices.Clone(entries), func(e string) bool { return listed[e] }), ",")
 	switch {
-	case more == "" || listed[everything]:
+	case more == "" || listed[wildcard]:
 		return clientlib.ConfigChange{}, nil
 	case len(current)+len(more) < maxValueLength:
 		return clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more}, nil
@@ -104,11 +106,11 @@ func listChange(topic, key, current string, entries []string) (clientlib.ConfigC
 			"%s '%s=*' and try again",
 			key, topic, topic, key)
 	}
-	return clientlib.ConfigChange{Name: key, Value: everything}, nil
+	return clientlib.ConfigChange{Name: key, Value: wildcard}, nil
 }
 
-// markFor returns the last three digits for new rates. It does not claim the wildcards if a large
-// topic already has one that is not ours, because the cleanup could not distinguish them.
+// markFor returns the last three digits for new rates. It does not use wildcardMark if another tool has already set "*"
+// for a large topic, because the cleanup could not distinguish that wildcard from those of this package.
 func (m *Mover) markFor(ctx context.Context, s *Survey, wildcards []string) int64 {
 	if s.ownsWildcards() {
 		return wildcardMark
@@ -116,9 +118,10 @@ func (m *Mover) markFor(ctx context.Context, s *Survey, wildcards []string) int6
 	if len(wildcards) == 0 {
 		return rateMark
 	}
-	has, _ := m.Admin.TopicValues(ctx, s.largeTopics(), leaderList, followerList) // the cleanup cannot read the rest
+	// Ignore the error: the cleanup cannot read those lists either.
+	has, _ := m.Admin.TopicValues(ctx, s.largeTopics(), leaderList, followerList)
 	for _, topic := range slices.Sorted(maps.Keys(has)) {
-		if has[topic][leaderList] == everything || has[topic][followerList] == everything {
+		if has[topic][leaderList] == wildcard || has[topic][followerList] == wildcard {
 			m.note("the throttled replicas of %s are set to *, and will stay so because topic %s already uses *: "+
 				"remove them afterwards with odradek config alter --topic TOPIC --delete %s --delete %s",
 				strings.Join(wildcards, ", "), topic, leaderList, followerList)
@@ -128,7 +131,7 @@ func (m *Mover) markFor(ctx context.Context, s *Survey, wildcards []string) int6
 	return wildcardMark
 }
 
-// staleWildcards returns the topics whose "*" lists are ours and no longer needed.
+// staleWildcards returns the topics whose "*" lists were set by this package and are no longer needed.
 func (s *Survey) staleWildcards(needed throttles) map[string]bool {
 	stale := map[string]bool{}
 	if !s.ownsWildcards() {

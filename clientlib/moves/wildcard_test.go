@@ -21,7 +21,7 @@ func TestWildcardThrottle(t *testing.T) {
 	}
 	_, err := admin.CreateTopics(ctx, false, clientlib.NewTopic{Name: "wide", Partitions: wildcardPartitions},
 		clientlib.NewTopic{Name: "other", Partitions: wildcardPartitions},
-		clientlib.NewTopic{Name: "small", Configs: []clientlib.ConfigValue{{Name: leaderList, Value: everything}}})
+		clientlib.NewTopic{Name: "small", Configs: []clientlib.ConfigValue{{Name: leaderList, Value: wildcard}}})
 	must(err)
 	var copies []clientlib.Reassignment
 	for i := range int32(10_000) {
@@ -66,7 +66,7 @@ func TestWildcardThrottle(t *testing.T) {
 	expect("with entries of another tool", "0:1|||*")
 
 	set("wide", "")
-	set("other", everything)
+	set("other", wildcard)
 	must(m.throttle(ctx, look(), &throttles{copies: copies}, 1<<20))
 	_, err = m.RemoveThrottles(ctx)
 	must(err)

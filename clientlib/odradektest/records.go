@@ -12,7 +12,7 @@ import (
 // Message is a record of a topic.
 type Message = rig.Record
 
-// AnyPartition, as the Partition of a Message passed to Send, selects the partition by key.
+// AnyPartition makes Send select the partition by key. Use it as the Partition of a Message.
 const AnyPartition = -1
 
 // CreateTopic creates a topic. Each config has the form "cleanup.policy=compact".

@@ -12,9 +12,9 @@ import (
 // produceTagged is the first version of Produce that has tagged fields.
 const produceTagged = 9
 
-// AppendAt returns the operation that appends a batch to partition 0 with acks=all, provided that
-// the log ends at the expected offset. Retries are safe, because at most one can meet the
-// condition. The client needs Config.ConditionalAppends. The timeout is in nanoseconds.
+// AppendAt returns the operation that appends a batch to partition 0 with acks=all, provided that the log ends at the
+// expected offset. Retries are safe, because at most one attempt can meet the condition. The client needs
+// Config.ConditionalAppends. The timeout is in nanoseconds.
 func AppendAt(topic string, expected int64, batch []byte, timeout int64) Operation {
 	partition := kmsg.ProduceRequestTopicPartition{Records: batch}
 	partition.UnknownTags.Set(api.TagExpectedOffset, binary.BigEndian.AppendUint64(nil, uint64(expected)))

@@ -34,8 +34,7 @@ func TestAssignedAgainWithinSession(t *testing.T) {
 }
 
 // TestStaleLeaderIsNotFetchedFrom covers a partitioned former leader whose epoch is older than that of the group's
-// committed offset. It would report the offset as out of range, and the consumer would read everything again (seed
-// 704306 of the profile txn).
+// committed offset. That leader would report the offset as out of range, and the consumer would read everything again.
 func TestStaleLeaderIsNotFetchedFrom(t *testing.T) {
 	s := newStage(t, 5, 3, ResetEarliest)
 	s.k.Assign(s.c, s.now, s.f.topic, 0, Earliest())

@@ -292,8 +292,8 @@ func (g *Group) closedError() *Error {
 	return &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: ErrClosed}
 }
 
-// rebalancing is the cause of an obstacle that is not a failure. It matches ErrTimeout, because it explains why a
-// caller's deadline has passed, but the member itself has no deadline that could have passed.
+// rebalancing is the cause reported while a member waits for a rebalance, which is not a failure. It matches
+// ErrTimeout, because it explains why the caller's deadline has passed, although the member itself has no deadline.
 type rebalancing struct{}
 
 func (rebalancing) Error() string        { return "no assignment yet" }

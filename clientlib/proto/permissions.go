@@ -16,7 +16,7 @@ import (
 type Permission struct {
 	Operation kmsg.ACLOperation
 	Resource  kmsg.ACLResourceType
-	Name      string // empty for the cluster, and if the name is unknown
+	Name      string // empty for the cluster, or if the name is unknown
 }
 
 // String returns a phrase such as "DESCRIBE on topic orders".
@@ -31,25 +31,26 @@ func (p Permission) String() string {
 	return fmt.Sprintf("%s on %s %s", p.Operation, kind, p.Name)
 }
 
-// usualRights holds, for each authorization error, the type of the resource and the operation to
-// report if the error does not name a request.
-var usualRights = map[errcode.Code]request.Right{
+// defaultPermissions holds, for each authorization error, the resource type and the operation to report if the error
+// does not name a request.
+var defaultPermissions = map[errcode.Code]request.Right{
 	errcode.TopicAuthorizationFailed:   {Operation: kmsg.ACLOperationDescribe, On: kmsg.ACLResourceTypeTopic},
 	errcode.GroupAuthorizationFailed:   {Operation: kmsg.ACLOperationRead, On: kmsg.ACLResourceTypeGroup},
 	errcode.TxnIDAuthorizationFailed:   {Operation: kmsg.ACLOperationWrite, On: kmsg.ACLResourceTypeTransactionalId},
 	errcode.ClusterAuthorizationFailed: {Operation: kmsg.ACLOperationDescribe, On: kmsg.ACLResourceTypeCluster},
 }
 
-// ChangeTierOp is the Op of an error of a ManageTier request that starts work, which needs another permission.
+// ChangeTierOp is the Op of an error for a ManageTier request that starts work. Such a request requires a different
+// permission than one that only reads the status.
 const ChangeTierOp = "ManageTier(change)"
 
-// groupOps are the prefixes of an Error's Op that are followed by a group ID but name no request.
+// groupOps lists the prefixes of Error.Op that are followed by a group ID, but are not the name of a request.
 var groupOps = []string{"the coordinator of ", "consumer group "}
 
 // MissingPermission returns the permission whose absence caused the error, if there is one. It reads
 // the table that the broker uses to authorize requests.
 func (e *Error) MissingPermission() (Permission, bool) {
-	right, denied := usualRights[e.Code]
+	right, denied := defaultPermissions[e.Code]
 	if !denied {
 		return Permission{}, false
 	}
@@ -59,7 +60,7 @@ func (e *Error) MissingPermission() (Permission, bool) {
 			subject = id
 		}
 	}
-	for _, need := range needsOf(name) {
+	for _, need := range requiredPermissions(name) {
 		betweenNodes := need.When == request.AtController || need.When == request.Replicas ||
 			need.When == request.Brokers
 		i := slices.IndexFunc(need.Any, func(r request.Right) bool { return r.On == right.On })
@@ -68,7 +69,7 @@ func (e *Error) MissingPermission() (Permission, bool) {
 		}
 		right = need.Any[i]
 		if last := need.Any[len(need.Any)-1]; last.On == kmsg.ACLResourceTypeTopic && e.Topic != "" {
-			right = last // narrower than the alternative on the cluster
+			right = last // a permission on the topic is narrower than the alternative on the cluster
 		}
 		break
 	}
@@ -81,8 +82,8 @@ func (e *Error) MissingPermission() (Permission, bool) {
 	return Permission{right.Operation, right.On, subject}, true
 }
 
-// needsOf returns the permissions that the request with the given name requires.
-func needsOf(name string) []request.Need {
+// requiredPermissions returns the permissions that the request with the given name requires.
+func requiredPermissions(name string) []request.Need {
 	if name == ChangeTierOp {
 		return request.Lookup(api.ManageTier).Needs[1:]
 	}

@@ -66,7 +66,7 @@ type sharePartition struct {
 	receivedAt int64
 }
 
-// retryState spaces out attempts that fail.
+// retryState holds the backoff between failed attempts.
 type retryState struct {
 	retryAt  int64
 	failures int
@@ -120,7 +120,7 @@ func (q *Share) Take(now int64, limit int) []*ShareDelivery {
 	return taken
 }
 
-// Failure returns, once, an error that retries are unlikely to resolve. The member keeps retrying.
+// Failure returns and clears an error that retries are unlikely to resolve. The member keeps retrying.
 func (q *Share) Failure() *Error {
 	failure := q.failure
 	q.failure = nil
@@ -228,7 +228,7 @@ func (q *Share) answered(c *Client, from *peer, a *reply) {
 	}
 }
 
-// lost handles only heartbeats: advance notices a session's closed connection.
+// lost handles only lost heartbeats, because advance detects when the connection of a session has closed.
 func (q *Share) lost(c *Client, at *peer, _ tag, req kmsg.Request, cause error) {
 	if _, ok := req.(*kmsg.ShareGroupHeartbeatRequest); ok {
 		q.coordinatorLost(c, at, cause)

@@ -48,7 +48,7 @@ func (q *Share) Acknowledge(d *ShareDelivery, kind AckType) {
 	}
 }
 
-// Commit sends the queued acknowledgements, and returns the argument for Committed.
+// Commit sends the queued acknowledgements, and returns the value to pass to Committed.
 func (q *Share) Commit(c *Client, now int64) uint64 {
 	commit := q.lastAck
 	q.due, q.urgent = commit, commit
@@ -75,8 +75,9 @@ type partitionAcks struct {
 	batches []ackBatch
 }
 
-// takeAcks marks either the queued renewals or the other acknowledgements as sent, and returns them
-// in order. Renewals travel alone, because a group that disables them rejects the whole partition.
+// takeAcks marks either the queued renewals or the other acknowledgements as sent, and returns them in order. Renewals
+// are sent in a separate request, because if the group has disabled renewals, the broker rejects all acknowledgements
+// for the partition.
 func (s *shareSession) takeAcks(renewals bool) (out []partitionAcks) {
 	var list []*ShareDelivery
 	for _, d := range s.held {
@@ -106,8 +107,8 @@ func (s *shareSession) takeAcks(renewals bool) (out []partitionAcks) {
 	return out
 }
 
-// sendAcks sends the due acknowledgements that no fetch has carried, and then closes a session that is
-// no longer needed. The closing request carries none, because it cannot be retried.
+// sendAcks sends the due acknowledgements that were not included in a fetch, and then closes the session if it is no
+// longer needed. The closing request contains no acknowledgements, because it cannot be retried.
 func (q *Share) sendAcks(c *Client, s *shareSession) {
 	if s.link == 0 || !s.idle(c) {
 		return

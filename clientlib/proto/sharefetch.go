@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// shareShortWait limits a fetch that delays other work: the session's next acknowledgement, or
-	// another leader's turn. It is also the interval at which a busy member probes leaders without records.
+	// shareShortWait limits the wait of a fetch that delays other work, such as the session's next acknowledgement or a
+	// fetch from another leader. It is also the interval at which a busy member polls leaders that had no records.
 	shareShortWait = 50 * millisecond
-	// shareOverdue is how long an unresponsive leader can keep the member from fetching elsewhere.
+	// shareOverdue is how long an unresponsive leader can prevent the member from fetching from other leaders.
 	shareOverdue = second
 )
 
-// fetch divides the application's demand among the leaders, so that the member never locks more
-// records than it was asked for. While one leader has a backlog, no fetch waits at another leader,
-// because a waiting fetch ties up its part of the demand.
+// fetch divides the number of records that the application has requested among the leaders, so that the member never
+// locks more records than that. While one leader has a backlog, fetches from other leaders do not wait for records,
+// because a waiting fetch keeps its part of that number reserved.
 func (q *Share) fetch(c *Client) {
 	if q.want == 0 || len(q.ready) > 0 {
 		return

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// LockState is what the member knows about its lock on a record.
+// LockState is the state of the member's lock on a record, as far as the member knows.
 type LockState uint8
 
 // The states of a lock.
@@ -27,7 +27,7 @@ type ShareDelivery struct {
 	Deadline  int64 // when the lock expires, counted from the arrival of the response
 
 	key          shareKey
-	last         record.Offset // above Offset only if internal
+	last         record.Offset // the last offset; above Offset only for an internal delivery
 	renewAt      int64
 	queued, sent ack
 	reason       string // why the lock was lost
@@ -52,8 +52,8 @@ func (q *Share) AutoRenew(on bool) {
 	}
 }
 
-// checkLocks renews and expires locks. The acknowledgement of an expired lock is never sent, because
-// the leader would reject the partition's other acknowledgements with it.
+// checkLocks renews and expires locks. The acknowledgement of an expired lock is never sent, because the leader would
+// then also reject the partition's other acknowledgements.
 func (q *Share) checkLocks(s *shareSession, now int64) {
 	if now < s.checkAt || len(s.held) == 0 {
 		return
@@ -63,7 +63,7 @@ func (q *Share) checkLocks(s *shareSession, now int64) {
 		at := d.Deadline
 		switch {
 		case d.sent.exists() && d.sent.kind != AckRenew:
-			continue // the response decides
+			continue // the response determines the lock's state
 		case now >= d.Deadline:
 			q.lose(d, "the lock expired; acknowledge or renew sooner, or raise share.record.lock.duration.ms")
 			continue
@@ -87,7 +87,7 @@ func (q *Share) sweep(s *shareSession) {
 	s.held, q.ready, s.checkAt = slices.DeleteFunc(s.held, ended), slices.DeleteFunc(q.ready, ended), 0
 }
 
-// lose gives up a lock, and fails its unconfirmed acknowledgement.
+// lose marks a lock as lost, and fails its unconfirmed acknowledgement.
 func (q *Share) lose(d *ShareDelivery, reason string) {
 	if d.state != LockHeld {
 		return

@@ -26,8 +26,9 @@ type shareMember struct {
 	heartbeatAt int64
 }
 
-// heartbeat joins the group, stays in it or leaves it. The member leaves after its sessions have
-// ended, so that no leader still has state in memory when an operator resets the empty group.
+// heartbeat sends the heartbeat that joins the group, maintains the membership or leaves the group. The member leaves
+// only after its sessions have ended, so that no leader still has state in memory when an operator resets the empty
+// group.
 func (q *Share) heartbeat(c *Client) {
 	m := &q.member
 	leaving := q.closing && len(q.sessions) == 0
@@ -93,7 +94,7 @@ func (q *Share) coordinatorLost(c *Client, at *peer, cause error) {
 	c.forgetCoordinator(GroupCoordinator, q.cfg.ID)
 }
 
-// heartbeatFailed reports an error that is not transient. A closing member gives up leaving.
+// heartbeatFailed reports an error that is not transient. A closing member then stops trying to leave the group.
 func (q *Share) heartbeatFailed(c *Client, cause *Error) {
 	q.member.registered = q.member.registered && !q.closing
 	q.member.backOff(c, cause)

@@ -15,17 +15,17 @@ import (
 
 type acquiredRange = kmsg.ShareFetchResponseTopicPartitionAcquiredRecord
 
-// acquisition matches the records of a response with its acquired ranges. Responses contain whole
-// batches, so a record may not be acquired. An acquired offset may have no record: it is a transaction
-// marker, or compaction removed it.
+// acquisition matches the records of a response with the offset ranges that the member has acquired. A response
+// contains whole batches, so it can include records that were not acquired. An acquired offset can also have no record,
+// because it is a transaction marker or compaction removed it.
 type acquisition struct {
-	ranges   []acquiredRange // the remaining ones, in order
-	next     record.Offset   // lower offsets are done
+	ranges   []acquiredRange // the remaining ranges, in order
+	next     record.Offset   // all lower offsets have been handled
 	template ShareDelivery
 	out      []ShareDelivery
 }
 
-// skipTo acknowledges the remaining acquired offsets below end on the application's behalf.
+// skipTo acknowledges the remaining acquired offsets below end, which the application never receives.
 func (a *acquisition) skipTo(end record.Offset, kind AckType) {
 	for ; len(a.ranges) > 0; a.ranges = a.ranges[1:] {
 		first, last := max(a.next, record.Offset(a.ranges[0].FirstOffset)), record.Offset(a.ranges[0].LastOffset)
@@ -51,7 +51,7 @@ func (a *acquisition) readBatch(codec record.Codec, b *record.Batch) error {
 	if err := b.CheckCRC(); err != nil {
 		return err
 	}
-	b.ExtendBack(a.next) // the offsets before a legacy wrapper's can be inside it
+	b.ExtendBack(a.next) // a legacy wrapper message can contain offsets below its own
 	if a.skipTo(b.BaseOffset, ackGap); !b.Control() && a.reaches(b.NextOffset()) {
 		records := b.Records(codec, nil)
 		for a.reaches(b.NextOffset()) && records.Next() {
@@ -70,8 +70,8 @@ func (a *acquisition) readBatch(codec record.Codec, b *record.Batch) error {
 	return nil
 }
 
-// read accounts for every acquired offset. It releases offsets whose batch is corrupt or missing,
-// because reporting them as gaps would discard records that no consumer has seen.
+// read handles every acquired offset of a response. It releases offsets whose batch is corrupt or missing, because
+// reporting them as gaps would discard records that no consumer has seen.
 func (a *acquisition) read(codec record.Codec, data []byte) (failed error) {
 	const smallestRecord, preallocated = 7, 4096
 	expected := 0
@@ -91,7 +91,7 @@ func (a *acquisition) read(codec record.Codec, data []byte) (failed error) {
 	return failed
 }
 
-// acquired takes over the locks that a fetch acquired in one partition.
+// acquired records the locks that a fetch acquired in one partition.
 func (q *Share) acquired(c *Client, s *shareSession, p *sharePartition, r *kmsg.ShareFetchResponseTopicPartition,
 	lock int64) {
 	ranges := r.AcquiredRecords
@@ -118,7 +118,7 @@ func (q *Share) acquired(c *Client, s *shareSession, p *sharePartition, r *kmsg.
 			q.ready = append(q.ready, d)
 		}
 	}
-	if len(q.ready) == 0 || q.want == 0 { // no call of the application is about to send the gaps
+	if len(q.ready) == 0 || q.want == 0 { // no application call is about to send the gap acknowledgements
 		q.due = q.lastAck
 	}
 }

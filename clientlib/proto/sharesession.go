@@ -22,7 +22,7 @@ type shareSession struct {
 	retryState
 	at      *peer
 	link    LinkID // the connection of the open session, or 0
-	epoch   int32  // of the request in flight, or else of the next one
+	epoch   int32  // the epoch of the request in flight, or else of the next request
 	request uint64 // the request in flight, or 0
 
 	leads     bool              // the broker leads an assigned partition
@@ -30,7 +30,7 @@ type shareSession struct {
 	added     []*sharePartition // the partitions in the broker's copy of the session, sorted by key
 
 	reserved  int   // the record limit of the fetch in flight
-	overdueAt int64 // when that fetch stops counting against the application's demand
+	overdueAt int64 // when that fetch stops reserving part of the records that the application wants
 	lastFetch uint64
 	fetchedAt int64
 	backlog   bool // the last fetch returned records
@@ -121,7 +121,7 @@ func (q *Share) sessionFailed(c *Client, s *shareSession, cause *Error) {
 	}
 }
 
-// endSession gives up the session's locks. The next fetch opens a new session.
+// endSession marks the session's locks as lost. The next fetch opens a new session.
 func (q *Share) endSession(s *shareSession, reason string) {
 	for _, d := range s.held {
 		q.lose(d, reason)
@@ -136,7 +136,7 @@ func (q *Share) completed(c *Client, s *shareSession) {
 		q.endSession(s, "the share session is closed")
 		return
 	}
-	if s.epoch = max(1, s.epoch+1); c.now >= s.retryAt { // 1 follows the largest epoch
+	if s.epoch = max(1, s.epoch+1); c.now >= s.retryAt { // the epoch wraps around to 1
 		s.retryState = retryState{}
 	}
 	q.sweep(s)

@@ -10,7 +10,8 @@ import (
 	"odradek/core/record"
 )
 
-// Request versions. Where the protocols differ, v1 uses only versions below the constant for v2.
+// Request versions. Where transaction protocols v1 and v2 differ, v1 uses only request versions below the constant for
+// v2.
 const (
 	initTxnVersion       = 5
 	initTxnMinVersion    = 3 // the first that can bump the epoch of an existing ID (KIP-360)
@@ -70,8 +71,8 @@ func (t *transactions) advance(c *Client) {
 
 func (t *transactions) begin(c *Client) {
 	if t.usedEpoch && c.transactionVersion >= protocolV2 {
-		// Without AddPartitionsToTxn, nothing waits for the markers of the previous transaction, which would then
-		// end this one's records, too. A new epoch separates the two, as in Kafka's client.
+		// Without AddPartitionsToTxn, nothing waits for the markers of the previous transaction, so those markers could
+		// also end the new transaction's records. A new epoch separates the two transactions, as in Kafka's client.
 		t.phase = txnNone
 		return
 	}

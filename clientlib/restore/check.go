@@ -15,11 +15,11 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// workers is how many requests to the store or the cluster a restore has in flight.
-const workers = 8
+// maxConcurrentRequests is the number of requests to the object store or the cluster that a restore has in flight.
+const maxConcurrentRequests = 8
 
-// checkBucket makes sure that the brokers can read the source, which they do through their own tier.url.
-func (r *run) checkBucket(brokers []clientlib.TierStatus) error {
+// checkBucket checks that the brokers can read the backup. They access it through their own tier.url.
+func (r *restoreRun) checkBucket(brokers []clientlib.TierStatus) error {
 	if len(brokers) == 0 {
 		return errors.New("the cluster has no active broker")
 	}
@@ -39,9 +39,9 @@ func (r *run) checkBucket(brokers []clientlib.TierStatus) error {
 func inParallel(n int, do func(i int) error) error {
 	errs := make([]error, n)
 	var running sync.WaitGroup
-	for first := range min(n, workers) {
+	for first := range min(n, maxConcurrentRequests) {
 		running.Go(func() {
-			for i := first; i < n; i += workers {
+			for i := first; i < n; i += maxConcurrentRequests {
 				if errs[i] = do(i); errs[i] != nil {
 					return
 				}
@@ -52,8 +52,8 @@ func inParallel(n int, do func(i int) error) error {
 	return errors.Join(errs...)
 }
 
-// check has the controller validate every request, and looks for groups with members.
-func (r *run) check(ctx context.Context) error {
+// check asks the controller to validate every request of the plan, and checks that the groups have no members.
+func (r *restoreRun) check(ctx context.Context) error {
 	var rejected []error
 	for _, req := range r.plan.Requests() {
 		req.ValidateOnly = true
@@ -66,7 +66,7 @@ func (r *run) check(ctx context.Context) error {
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode != errcode.None {
 				rejected = append(rejected, &proto.Error{Op: "cannot restore topic", Topic: t.Name, Partition: -1,
-					Code: t.ErrorCode, Message: t.Message, Hint: r.fixFor(t)})
+					Code: t.ErrorCode, Message: t.Message, Hint: r.hintFor(t)})
 			}
 		}
 		if err != nil && len(rejected) == before {
@@ -79,14 +79,14 @@ func (r *run) check(ctx context.Context) error {
 	return r.checkGroups(ctx)
 }
 
-func (r *run) fixFor(t *tiermsg.RestoreResult) string {
+func (r *restoreRun) hintFor(t *tiermsg.RestoreResult) string {
 	if t.ErrorCode == errcode.InvalidConfig && strings.HasPrefix(t.Message, "Tiered Storage functionality") {
 		return "to restore it to local disks instead, use -c remote.storage.enable=false"
 	}
 	if t.ErrorCode != errcode.TopicAlreadyExists {
 		return ""
 	}
-	for _, other := range r.running {
+	for _, other := range r.inProgress {
 		if other.Name == t.Name {
 			return fmt.Sprintf("it is being restored from point %d of store %s: repeat that restore, or delete the "+
 				"topic", other.Source.Point, other.Source.Store)
@@ -95,19 +95,19 @@ func (r *run) fixFor(t *tiermsg.RestoreResult) string {
 	return "a restore never overwrites: delete the topic, or choose another name with --topic NAME=NEW"
 }
 
-// noteSettings reports the settings that will not have the source's value.
-func (r *run) noteSettings(settings []image.Record, results []tiermsg.SettingResult) {
+// noteSettings reports the settings whose value in the target cluster will differ from the value in the backup.
+func (r *restoreRun) noteSettings(settings []image.Record, results []tiermsg.SettingResult) {
 	for i := range min(len(settings), len(results)) {
 		switch results[i].Outcome {
 		case tiermsg.SettingDifferent:
-			r.warn("%s already exists with another value, and keeps that value", nameOf(settings[i]))
+			r.warn("%s already exists with another value, and keeps that value", describeSetting(settings[i]))
 		case tiermsg.SettingInvalid:
-			r.warn("%s cannot be restored: %s", nameOf(settings[i]), results[i].Message)
+			r.warn("%s cannot be restored: %s", describeSetting(settings[i]), results[i].Message)
 		}
 	}
 }
 
-func nameOf(setting image.Record) string {
+func describeSetting(setting image.Record) string {
 	switch s := setting.(type) {
 	case *image.UserScramCredentialRecord:
 		return "the password of user " + s.Name
@@ -132,8 +132,8 @@ func nameOf(setting image.Record) string {
 	return setting.Type().String()
 }
 
-// checkGroups rejects groups with members, whose offsets only the members can commit.
-func (r *run) checkGroups(ctx context.Context) error {
+// checkGroups rejects groups that have members, because only the members of such a group can commit its offsets.
+func (r *restoreRun) checkGroups(ctx context.Context) error {
 	if len(r.plan.Groups) == 0 {
 		return nil
 	}

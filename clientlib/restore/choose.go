@@ -14,9 +14,10 @@ import (
 	"odradek/disk/object/points"
 )
 
-// choosePoint returns the point of an interrupted restore that the options describe, or else the one that they select.
-func (r *run) choosePoint(ctx context.Context, ownStore string) (*points.Point, error) {
-	point, err := r.interrupted(ctx)
+// choosePoint returns the restore point to use. If the options describe an interrupted restore, that is the restore
+// point of the interrupted restore. Otherwise it is the one that the options select.
+func (r *restoreRun) choosePoint(ctx context.Context, ownStore string) (*points.Point, error) {
+	point, err := r.interruptedRestorePoint(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +30,8 @@ func (r *run) choosePoint(ctx context.Context, ownStore string) (*points.Point, 
 	if err != nil {
 		return nil, err
 	}
-	// Only --at and the errors need more than one point, and each download is as large as the cluster's metadata.
+	// Only --at and the error messages need more than one restore point. Avoid downloading the others, because each is
+	// as large as the cluster's metadata.
 	list, err := history.Describe(ctx, cmp.Or(r.Point, math.MaxInt64), func(p tier.Stored) bool {
 		return r.At.IsZero() && r.allows(p) && !p.Partial && (r.Point != 0 || !history.Abandoned(p.Number))
 	})
@@ -51,8 +53,8 @@ func (o *Options) allows(point tier.Stored) bool {
 	return (o.Point == 0 || point.Number == o.Point) && (o.At.IsZero() || int64(point.Time) <= o.At.UnixMilli())
 }
 
-// noteForks names the histories that the chosen point is not part of.
-func (r *run) noteForks(history *points.History, chosen tier.Stored) {
+// noteForks reports the histories of the backup to which the chosen restore point does not belong.
+func (r *restoreRun) noteForks(history *points.History, chosen tier.Stored) {
 	for _, f := range history.Forks {
 		i, _ := slices.BinarySearch(history.Numbers, f.Last+1)
 		if i == 0 || history.Numbers[i-1] <= f.After {
@@ -69,7 +71,8 @@ func (r *run) noteForks(history *points.History, chosen tier.Stored) {
 	}
 }
 
-// latest returns the last of some points or, for --at, the one with the latest time. A wrong clock makes them differ.
+// latest returns the last of the given restore points or, for --at, the one with the latest time. The two differ if a
+// clock was wrong.
 func (o *Options) latest(list []tier.Stored) tier.Stored {
 	chosen := list[len(list)-1]
 	for _, p := range slices.Backward(list) {
@@ -80,8 +83,9 @@ func (o *Options) latest(list []tier.Stored) tier.Stored {
 	return chosen
 }
 
-// ambiguous is the error for options that select a point of an abandoned history without naming it.
-func ambiguous(chosen tier.Stored, allowed []tier.Stored, history *points.History, o *Options) error {
+// abandonedHistoryError returns the error for options that select a restore point of an abandoned history without
+// naming that restore point explicitly.
+func abandonedHistoryError(chosen tier.Stored, allowed []tier.Stored, history *points.History, o *Options) error {
 	current := "  the current history has no such point"
 	others := slices.DeleteFunc(allowed, func(p tier.Stored) bool { return history.Abandoned(p.Number) })
 	if len(others) > 0 {
@@ -93,7 +97,7 @@ func ambiguous(chosen tier.Stored, allowed []tier.Stored, history *points.Histor
 		chosen.Number, timeOf(chosen), current)
 }
 
-// pick returns the newest point that the options allow.
+// pick returns the newest restore point that the options allow.
 func pick(list []tier.Stored, history *points.History, o *Options) (tier.Stored, error) {
 	if len(list) == 0 {
 		return tier.Stored{}, errorOf(ErrNotFound, "there is no restore point at --from: the source cluster needs "+
@@ -107,7 +111,7 @@ func pick(list []tier.Stored, history *points.History, o *Options) (tier.Stored,
 	}
 	chosen := o.latest(allowed)
 	if o.Point == 0 && history.Abandoned(chosen.Number) {
-		return tier.Stored{}, ambiguous(chosen, allowed, history, o)
+		return tier.Stored{}, abandonedHistoryError(chosen, allowed, history, o)
 	}
 	if !chosen.Partial || o.AllowPartial {
 		return chosen, nil
@@ -125,12 +129,12 @@ func pick(list []tier.Stored, history *points.History, o *Options) (tier.Stored,
 	return tier.Stored{}, fmt.Errorf("restore point %d %s: %s", chosen.Number, problem, fix)
 }
 
-// interrupted returns the point from which one of the wanted topics is already being restored, or nil. Newer points
-// may have appeared since, and so may the target's own store.
-func (r *run) interrupted(ctx context.Context) (*points.Point, error) {
+// interruptedRestorePoint returns the restore point from which one of the requested topics is already being restored,
+// or nil. Since that restore began, newer restore points and the target cluster's own backup may have appeared.
+func (r *restoreRun) interruptedRestorePoint(ctx context.Context) (*points.Point, error) {
 	rejected := map[tier.Source]bool{} // without the topic
-	for i := 0; i < len(r.running) && !r.SecurityOnly; i++ {
-		t := &r.running[i]
+	for i := 0; i < len(r.inProgress) && !r.SecurityOnly; i++ {
+		t := &r.inProgress[i]
 		s := tier.Source{Store: t.Source.Store, Point: t.Source.Point}
 		if t.Source.Prefix != r.backup.url.Prefix || cmp.Or(r.backup.store, s.Store) != s.Store || rejected[s] ||
 			cmp.Or(r.Point, s.Point) != s.Point || len(r.Topics) > 0 && !r.selects(t.Name) {
@@ -142,7 +146,7 @@ func (r *run) interrupted(ctx context.Context) (*points.Point, error) {
 			return nil, fmt.Errorf("cannot continue the restore of topic %s (delete the topic to start again): %w",
 				t.Name, err)
 		}
-		ours, err := r.continues(ctx, point)
+		ours, err := r.continuesRestore(ctx, point)
 		if err != nil || ours {
 			return point, err
 		}
@@ -150,12 +154,13 @@ func (r *run) interrupted(ctx context.Context) (*points.Point, error) {
 	return nil, nil
 }
 
-func (r *run) selects(name string) bool {
+func (r *restoreRun) selects(name string) bool {
 	return slices.ContainsFunc(r.Topics, func(s plan.Selection) bool { return cmp.Or(s.To, s.From) == name })
 }
 
-// continues reports whether the options would create a topic that is being restored from a point.
-func (r *run) continues(ctx context.Context, point *points.Point) (bool, error) {
+// continuesRestore reports whether the options would create a topic that is already being restored from the given
+// restore point.
+func (r *restoreRun) continuesRestore(ctx context.Context, point *points.Point) (bool, error) {
 	catalog, err := point.Catalog(ctx)
 	if points.Damaged(err) {
 		catalog, err = point.RecoverCatalog(ctx)
@@ -163,7 +168,7 @@ func (r *run) continues(ctx context.Context, point *points.Point) (bool, error) 
 	if err != nil || !r.allows(point.Stored) {
 		return false, err
 	}
-	return slices.ContainsFunc(r.running, func(t tiermsg.RestoreResult) bool {
+	return slices.ContainsFunc(r.inProgress, func(t tiermsg.RestoreResult) bool {
 		source, ok := catalog.TopicByID(t.Source.Topic)
 		if !ok || t.Source.Store != point.Root.Store || t.Source.Point != point.Number {
 			return false

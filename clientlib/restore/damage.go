@@ -15,13 +15,14 @@ import (
 	"odradek/disk/object/points"
 )
 
-// ErrDamaged is the kind of the error for a restore point whose objects are missing, corrupt, or encrypted with an
+// ErrDamaged is wrapped by the error for a restore point whose objects are missing, corrupt, or encrypted with an
 // unknown key.
 var ErrDamaged = errors.New("the restore point is damaged")
 
-// damaged explains the ways out of damage. details has one finding per line.
-func (r *run) damaged(outcome string, details error) error {
-	var names []string // the point's errors have topic IDs
+// damageError returns an error that describes the damage and how the user can proceed. details has one finding per
+// line.
+func (r *restoreRun) damageError(outcome string, details error) error {
+	var names []string // the restore point's errors identify topics by ID
 	for i := 0; r.plan != nil && i < len(r.plan.Topics); i++ {
 		t := &r.plan.Topics[i]
 		names = append(names, "the topic with ID "+t.Restore.Source.Topic.String(), "topic "+t.From)
@@ -44,8 +45,9 @@ func lossError(losses []plan.Loss) error {
 	return errors.New(strings.Join(lines, "\n"))
 }
 
-// verify checks that the point has all objects that the brokers will read, or finds out what is lost.
-func (r *run) verify(ctx context.Context) error {
+// verify checks that the restore point has all objects that the brokers will read, or determines which records are
+// lost.
+func (r *restoreRun) verify(ctx context.Context) error {
 	if err := r.keepAcceptedLosses(); err != nil {
 		return err
 	}
@@ -53,58 +55,58 @@ func (r *run) verify(ctx context.Context) error {
 		if r.Progress != nil {
 			r.Progress(fmt.Sprintf("verifying the objects of %d partitions", len(streams)))
 		}
-		parts := slices.Collect(slices.Chunk(streams, len(streams)/workers+1))
+		parts := slices.Collect(slices.Chunk(streams, len(streams)/maxConcurrentRequests+1))
 		err := inParallel(len(parts), func(i int) error { return r.point.Verify(ctx, parts[i]) })
 		if points.Damaged(err) {
-			return r.damaged("nothing was restored", err)
+			return r.damageError("nothing was restored", err)
 		} else if err != nil || !r.ReadData {
 			return err
 		}
 	}
-	losses, err := r.survey(ctx, r.allPartitions())
+	losses, err := r.scanForLosses(ctx, r.allPartitions())
 	if err == nil {
 		losses, err = r.withoutRestored(ctx, losses)
 	}
 	if err != nil {
 		return err
 	} else if len(losses) > 0 && !r.AllowLoss {
-		return r.damaged("nothing was restored", lossError(losses))
+		return r.damageError("nothing was restored", lossError(losses))
 	}
 	return r.plan.Accept(losses)
 }
 
-// place is where a survey of a partition begins.
-type place struct {
+// scanStart is the partition and offset at which a scan for lost records begins.
+type scanStart struct {
 	topic     *plan.Topic
 	partition int32
 	from      record.Offset
 }
 
-func (r *run) allPartitions() (places []place) {
+func (r *restoreRun) allPartitions() (starts []scanStart) {
 	for i := range r.plan.Topics {
 		for _, id := range r.plan.Topics[i].Streams {
-			places = append(places, place{topic: &r.plan.Topics[i], partition: id.Partition})
+			starts = append(starts, scanStart{topic: &r.plan.Topics[i], partition: id.Partition})
 		}
 	}
-	return places
+	return starts
 }
 
-// survey reads partitions, and returns their losses.
-func (r *run) survey(ctx context.Context, places []place) ([]plan.Loss, error) {
-	found := make([][]plan.Loss, len(places))
+// scanForLosses reads the given partitions from the backup, and returns the offset ranges that cannot be read.
+func (r *restoreRun) scanForLosses(ctx context.Context, starts []scanStart) ([]plan.Loss, error) {
+	found := make([][]plan.Loss, len(starts))
 	var read atomic.Int64
-	err := inParallel(len(places), func(i int) (err error) {
-		if n := read.Add(1) - 1; i%workers == 0 && r.Progress != nil { // one worker reports
-			r.Progress(fmt.Sprintf("reading the records of %d partitions: %d started", len(places), n))
+	err := inParallel(len(starts), func(i int) (err error) {
+		if n := read.Add(1) - 1; i%maxConcurrentRequests == 0 && r.Progress != nil { // only one worker reports progress
+			r.Progress(fmt.Sprintf("reading the records of %d partitions: %d started", len(starts), n))
 		}
-		found[i], err = r.plan.Survey(ctx, r.point, places[i].topic, places[i].partition, places[i].from)
+		found[i], err = r.plan.Survey(ctx, r.point, starts[i].topic, starts[i].partition, starts[i].from)
 		return err
 	})
 	return plan.MergeLosses(slices.Concat(found...)), err
 }
 
-// topic returns the plan's topic with a name in the target, or nil.
-func (r *run) topic(name string) *plan.Topic {
+// topic returns the planned topic that has the given name in the target cluster, or nil.
+func (r *restoreRun) topic(name string) *plan.Topic {
 	i, ok := slices.BinarySearchFunc(r.plan.Topics, name, func(t plan.Topic, name string) int {
 		return strings.Compare(t.Name, name)
 	})
@@ -114,10 +116,10 @@ func (r *run) topic(name string) *plan.Topic {
 	return &r.plan.Topics[i]
 }
 
-// continued returns the plan's topics that are already being restored, by their IDs in the target.
-func (r *run) continued() map[record.UUID]*plan.Topic {
+// resumedTopics returns the planned topics that are already being restored, by their IDs in the target cluster.
+func (r *restoreRun) resumedTopics() map[record.UUID]*plan.Topic {
 	topics := map[record.UUID]*plan.Topic{}
-	for _, running := range r.running {
+	for _, running := range r.inProgress {
 		if t := r.topic(running.Name); t != nil && t.Restore.Source == running.Source {
 			topics[running.ID] = t
 		}
@@ -125,11 +127,11 @@ func (r *run) continued() map[record.UUID]*plan.Topic {
 	return topics
 }
 
-// keepAcceptedLosses enters the offsets that an interrupted restore already skips.
-func (r *run) keepAcceptedLosses() error {
+// keepAcceptedLosses adds to the plan the lost offsets that an interrupted restore already skips.
+func (r *restoreRun) keepAcceptedLosses() error {
 	var losses []plan.Loss
-	topics := r.continued()
-	for _, accepted := range r.accepted {
+	topics := r.resumedTopics()
+	for _, accepted := range r.acceptedLosses {
 		for i := 0; topics[accepted.ID] != nil && i < len(accepted.Ranges); i++ {
 			losses = append(losses, plan.Loss{Topic: topics[accepted.ID].Name, LostRange: accepted.Ranges[i],
 				Cause: "the interrupted restore has accepted this loss"})
@@ -142,22 +144,24 @@ func (r *run) keepAcceptedLosses() error {
 	return r.plan.Accept(losses)
 }
 
-// withoutRestored removes the offsets that an interrupted restore has read before they were lost.
-func (r *run) withoutRestored(ctx context.Context, losses []plan.Loss) (rest []plan.Loss, err error) {
+// withoutRestored removes from the losses those offsets that an interrupted restore had read before the backup lost
+// them.
+func (r *restoreRun) withoutRestored(ctx context.Context, losses []plan.Loss) (rest []plan.Loss, err error) {
 	var names []string
 	total := 0
-	for _, t := range r.continued() { // any order: the status is sorted
+	for _, t := range r.resumedTopics() { // any order: the status is sorted
 		names, total = append(names, t.Name), total+len(t.Restore.Partitions)
 	}
 	if len(losses) == 0 || total == 0 {
 		return losses, nil
 	}
 	var partitions []clientlib.TierPartition
-	if err := r.await(ctx, r.Progress, func() (x state, err error) {
-		if partitions, _, err = r.restoring(ctx, names); len(partitions) < total {
-			x = state{status: "waiting for the leaders of the interrupted restore", cause: "a partition is offline"}
+	if err := r.await(ctx, r.Progress, func() (result pollResult, err error) {
+		if partitions, _, err = r.restoringPartitions(ctx, names); len(partitions) < total {
+			result = pollResult{status: "waiting for the leaders of the interrupted restore",
+				cause: "a partition is offline"}
 		}
-		return x, err
+		return result, err
 	}); err != nil {
 		return nil, err
 	}
@@ -180,47 +184,48 @@ func (r *run) withoutRestored(ctx context.Context, losses []plan.Loss) (rest []p
 	return rest, nil
 }
 
-// suspectsDamage reports whether a leader's error is that of an object.Missing. Other errors, such as an outage of the
-// store, must not make the command download the partition.
+// suspectsDamage reports whether a leader's error comes from an object.Missing. Other errors, such as an outage of the
+// object store, must not make the command download the partition.
 func suspectsDamage(text string) bool {
 	return strings.Contains(text, " is missing") || strings.Contains(text, " is corrupt")
 }
 
-// examine reads the rest of the partitions whose leaders have met damage since the verification. With AllowLoss, it
-// makes the leaders skip what is lost.
-func (r *run) examine(ctx context.Context, partitions []clientlib.TierPartition) error {
-	var places []place
+// investigateDamage reads the rest of each partition whose leader has found damage since the verification. With
+// AllowLoss, it makes the leaders skip the lost records.
+func (r *restoreRun) investigateDamage(ctx context.Context, partitions []clientlib.TierPartition) error {
+	var starts []scanStart
 	for _, p := range partitions {
-		at := place{r.topic(p.Topic), p.Partition, record.Offset(max(p.LogEnd, p.TierEnd))}
+		at := scanStart{r.topic(p.Topic), p.Partition, record.Offset(max(p.LogEnd, p.TierEnd))}
 		if !p.Restored && at.topic != nil && suspectsDamage(p.Error) && r.examined[at] != p.Error {
-			places, r.examined[at] = append(places, at), p.Error
+			starts, r.examined[at] = append(starts, at), p.Error
 		}
 	}
-	if len(places) == 0 {
+	if len(starts) == 0 {
 		return nil
 	}
 	r.backup.reader.Cache.Clear()
 	r.backup.reader.Bucket.Cache.Clear()
-	losses, err := r.survey(ctx, places)
+	losses, err := r.scanForLosses(ctx, starts)
 	switch {
 	case err != nil || len(losses) == 0 && r.AllowLoss:
 		return err
-	case len(losses) == 0: // a lost manifest or page costs no offsets, but leaders replace it only with AllowLoss
+	// A lost manifest or manifest page loses no records, but leaders replace it only with AllowLoss.
+	case len(losses) == 0:
 		var streams []stream.ID
-		for _, at := range places {
+		for _, at := range starts {
 			streams = append(streams, stream.ID{Topic: at.topic.Restore.Source.Topic, Partition: at.partition})
 		}
 		if err = r.point.Verify(ctx, streams); points.Damaged(err) {
-			return r.damaged("the restore has stopped", err)
+			return r.damageError("the restore has stopped", err)
 		}
 		return err
 	case !r.AllowLoss:
-		return r.damaged("the restore has stopped", lossError(losses))
+		return r.damageError("the restore has stopped", lossError(losses))
 	}
 	if err := r.plan.Accept(losses); err != nil {
 		return err
 	}
-	if err := r.stillRunning(ctx); err != nil { // the requests would create a deleted topic again
+	if err := r.checkStillRestoring(ctx); err != nil { // the requests would recreate a deleted topic
 		return err
 	}
 	return r.create(ctx)

@@ -8,9 +8,10 @@ import (
 	"odradek/core/record"
 )
 
-// skipEmptyTarget selects the source of a restore if the URL has only two backups, and the target cluster's own
-// has nothing to restore. A new cluster with backup.enable=true creates such a backup as soon as it starts.
-func (r *run) skipEmptyTarget(ctx context.Context, ownStore string) {
+// skipEmptyTarget selects the backup to restore if the URL contains exactly two backups, and one of them is the target
+// cluster's own backup with nothing to restore. A new cluster with backup.enable=true creates such an empty backup as
+// soon as it starts.
+func (r *restoreRun) skipEmptyTarget(ctx context.Context, ownStore string) {
 	own, err := record.ParseUUID(ownStore)
 	if err != nil || r.backup.store != (record.UUID{}) || r.SecurityOnly {
 		return
@@ -32,8 +33,8 @@ func (r *run) skipEmptyTarget(ctx context.Context, ownStore string) {
 	}
 }
 
-// neverHadTopics reports whether all restore points of a store are readable and have only internal topics. The newest
-// point is not enough: the user may want to undo the deletion of all topics.
+// neverHadTopics reports whether all restore points of a store are readable and have only internal topics. It checks
+// all of them, and not only the newest, because the user may want to undo the deletion of all topics.
 func (b *backup) neverHadTopics(ctx context.Context, store record.UUID) bool {
 	history, err := b.reader.History(ctx, store)
 	if err != nil {

@@ -17,70 +17,71 @@ import (
 	"odradek/net/codec"
 )
 
-// Options say what to restore.
+// Options specify what to restore.
 type Options struct {
 	From         Source
-	Point        int64     // 0: the newest point
-	At           time.Time // if not zero: the newest point that is not after this time
+	Point        int64     // 0 selects the newest restore point
+	At           time.Time // if set, selects the newest restore point at or before this time
 	AllowPartial bool
 
-	Topics            []plan.Selection // none: all topics, with their offsets and the cluster's settings
+	Topics            []plan.Selection // if empty, restore all topics, their offsets and the cluster's settings
 	Offsets           bool             // with Topics: also restore the committed offsets of these topics
-	ReplicationFactor int16            // 0: that of the source, but at most the number of brokers
+	ReplicationFactor int16            // 0 keeps the source's value, limited to the number of brokers
 	Configs           []config.Entry   // override the configs of each topic
 
 	SecurityOnly bool // restore only the SCRAM users, ACLs and quotas
 
 	DryRun   bool // check everything, and change nothing
 	ReadData bool // before the restore, download all records and verify them
-	// AllowLoss restores what is left of a damaged point, and lists the rest in Plan.Lost. It implies ReadData.
+	// AllowLoss restores the readable records of a damaged restore point, and lists the lost ones in Plan.Lost. It
+	// implies ReadData.
 	AllowLoss bool
-	// StallTimeout ends a restore that makes no progress for this long while the cluster reports a problem, or for ten
-	// times as long otherwise. 0: DefaultStallTimeout.
+	// StallTimeout ends a restore that makes no progress for this long while the cluster reports a problem. If the
+	// cluster reports no problem, the limit is ten times as long. 0 selects DefaultStallTimeout.
 	StallTimeout time.Duration
 
 	Note     func(text string)   // receives warnings; may be nil
 	Progress func(status string) // receives the status after each poll; may be nil
 }
 
-// Result describes a restore that has finished, or would be made.
+// Result describes a finished restore or, for a dry run, the restore that would be performed.
 type Result struct {
 	Point   clientlib.RestorePoint
 	StoreID string
 	Plan    *plan.Plan
 }
 
-// run is one call of Run.
-type run struct {
+// restoreRun holds the state of one call of Run.
+type restoreRun struct {
 	Options
-	client   *clientlib.Client
-	backup   *backup
-	running  []tiermsg.RestoreResult // the topics that were already being restored
-	accepted []tiermsg.TopicLoss     // of running
-	point    *points.Point
-	plan     *plan.Plan
+	client         *clientlib.Client
+	backup         *backup
+	inProgress     []tiermsg.RestoreResult // the topics that were already being restored
+	acceptedLosses []tiermsg.TopicLoss     // the losses already accepted for those topics
+	point          *points.Point
+	plan           *plan.Plan
 
 	created  map[string]record.UUID // the topics that exist but serve no clients yet
-	examined map[place]string       // the errors of leaders that the command has investigated
+	examined map[scanStart]string   // the leader errors that the command has already investigated
 }
 
 // warn reports a warning, and adds it to the plan.
-func (r *run) warn(format string, args ...any) {
+func (r *restoreRun) warn(format string, args ...any) {
 	r.plan.Warnings = append(r.plan.Warnings, fmt.Sprintf(format, args...))
 	r.note(format, args...)
 }
 
-func (r *run) note(format string, args ...any) {
+func (r *restoreRun) note(format string, args ...any) {
 	if r.Note != nil {
 		r.Note(fmt.Sprintf(format, args...))
 	}
 }
 
-// Run restores a point, and returns when all its partitions serve clients. It changes nothing until all checks have
-// passed, and never overwrites a topic or a setting. The client's timeout limits each request, and StallTimeout each
-// wait. If Run ends early, the same call continues the restore.
+// Run restores a restore point, and returns when all its partitions serve clients. It changes nothing until all checks
+// have passed, and never overwrites a topic or a setting. The client's timeout limits each request, and StallTimeout
+// limits each wait. If Run ends early, calling it again with the same options resumes the restore.
 func Run(ctx context.Context, client *clientlib.Client, o Options) (*Result, error) {
-	r := &run{Options: o, client: client, created: map[string]record.UUID{}, examined: map[place]string{}}
+	r := &restoreRun{Options: o, client: client, created: map[string]record.UUID{}, examined: map[scanStart]string{}}
 	result, err := r.prepare(ctx)
 	if err == nil {
 		err = r.check(ctx)
@@ -94,8 +95,8 @@ func Run(ctx context.Context, client *clientlib.Client, o Options) (*Result, err
 	return result, nil
 }
 
-// prepare chooses and verifies the point, and makes the plan.
-func (r *run) prepare(ctx context.Context) (_ *Result, err error) {
+// prepare chooses and verifies the restore point, and builds the plan.
+func (r *restoreRun) prepare(ctx context.Context) (_ *Result, err error) {
 	if r.backup, err = r.From.parse(); err != nil {
 		return nil, err
 	}
@@ -103,7 +104,7 @@ func (r *run) prepare(ctx context.Context) (_ *Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r.running, r.accepted = described.Topics, described.Lost
+	r.inProgress, r.acceptedLosses = described.Topics, described.Lost
 	brokers, err := r.client.Admin().TierStatus(ctx)
 	if err == nil {
 		err = r.checkBucket(brokers)
@@ -126,7 +127,7 @@ func (r *run) prepare(ctx context.Context) (_ *Result, err error) {
 	return &Result{pointOf(r.point.Stored), r.point.Root.Store.String(), r.plan}, err
 }
 
-func (r *run) makePlan(ctx context.Context, brokers int) (err error) {
+func (r *restoreRun) makePlan(ctx context.Context, brokers int) (err error) {
 	r.plan, err = plan.Build(ctx, r.point, plan.Options{Topics: r.Topics, Offsets: r.Offsets, Configs: r.Configs,
 		ReplicationFactor: r.ReplicationFactor, Brokers: brokers, Codec: new(codec.Codec),
 		SecurityOnly: r.SecurityOnly, AllowLoss: r.AllowLoss})
@@ -139,7 +140,7 @@ func (r *run) makePlan(ctx context.Context, brokers int) (err error) {
 	case points.Damaged(err) && r.SecurityOnly:
 		return errorOf(ErrDamaged, "%w; select another point with --point", err)
 	case points.Damaged(err):
-		return r.damaged("nothing was restored", err)
+		return r.damageError("nothing was restored", err)
 	case err != nil:
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"odradek/core/record"
 )
 
-// warnOfDeletions warns if the defaults of one of the brokers will delete what the restore creates.
-func (r *run) warnOfDeletions(ctx context.Context, brokers []clientlib.TierStatus) error {
+// warnOfDeletions warns if the default retention settings of a broker will delete the restored data.
+func (r *restoreRun) warnOfDeletions(ctx context.Context, brokers []clientlib.TierStatus) error {
 	if len(r.plan.Topics) == 0 {
 		return nil
 	}
@@ -36,8 +36,8 @@ func (r *run) warnOfDeletions(ctx context.Context, brokers []clientlib.TierStatu
 	return nil
 }
 
-// defaults adds the restored cluster-wide defaults to a broker's properties. They replace only static values.
-func (r *run) defaults(entries []clientlib.ConfigEntry) plan.Defaults {
+// defaults adds the restored cluster-wide defaults to a broker's properties. They override only static values.
+func (r *restoreRun) defaults(entries []clientlib.ConfigEntry) plan.Defaults {
 	d, dynamic := plan.Defaults{}, map[string]bool{}
 	for _, e := range entries {
 		if e.Value != nil {

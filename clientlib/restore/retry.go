@@ -8,18 +8,19 @@ import (
 	"odradek/disk/object"
 )
 
-// retrying repeats failed reads. A restore makes thousands of requests, and stores reject a few in normal operation.
-type retrying struct{ object.Store }
+// retryingStore retries failed reads. A restore makes thousands of requests, and object stores reject a few requests in
+// normal operation.
+type retryingStore struct{ object.Store }
 
 const (
-	attempts     = 4
+	maxAttempts  = 4
 	firstBackoff = 100 * time.Millisecond
 )
 
 func retry(ctx context.Context, request func() error) error {
 	for attempt, pause := 1, firstBackoff; ; attempt, pause = attempt+1, 3*pause {
 		err := request()
-		if err == nil || errors.Is(err, object.ErrNotFound) || attempt == attempts {
+		if err == nil || errors.Is(err, object.ErrNotFound) || attempt == maxAttempts {
 			return err
 		}
 		select {
@@ -30,7 +31,7 @@ func retry(ctx context.Context, request func() error) error {
 	}
 }
 
-func (r retrying) Get(ctx context.Context, key string, offset, length int64, dst []byte) (data []byte, err error) {
+func (r retryingStore) Get(ctx context.Context, key string, offset, length int64, dst []byte) (data []byte, err error) {
 	err = retry(ctx, func() (err error) {
 		data, err = r.Store.Get(ctx, key, offset, length, dst)
 		return err
@@ -38,7 +39,7 @@ func (r retrying) Get(ctx context.Context, key string, offset, length int64, dst
 	return data, err
 }
 
-func (r retrying) List(ctx context.Context, prefix, after string,
+func (r retryingStore) List(ctx context.Context, prefix, after string,
 	dirs bool) (page []object.Info, more bool, err error) {
 	err = retry(ctx, func() (err error) {
 		page, more, err = r.Store.List(ctx, prefix, after, dirs)

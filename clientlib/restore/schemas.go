@@ -10,10 +10,10 @@ import (
 	"odradek/core/config"
 )
 
-// markRestored makes the schema registry skip the IDs that it may have assigned after the restore point. That concerns
-// a restore of the registry's topic, and a whole restore into a cluster with a registry, whose point may be older
-// than the topic.
-func (r *run) markRestored(ctx context.Context) error {
+// markRestored makes the schema registry skip the IDs that it may have assigned after the restore point. This applies
+// when the registry's topic is restored. It also applies to a full restore into a cluster that has a registry, because
+// the restore point may be older than the registry's topic.
+func (r *restoreRun) markRestored(ctx context.Context) error {
 	admin := r.client.Admin()
 	cluster, err := admin.Cluster(ctx)
 	if err != nil {
@@ -34,7 +34,7 @@ func (r *run) markRestored(ctx context.Context) error {
 			}
 		}
 	}
-	if !whole && !slices.Contains(r.names(), topic) {
+	if !whole && !slices.Contains(r.topicNames(), topic) {
 		return nil
 	}
 	mark := fmt.Sprintf("point-%d@%s", r.point.Number, time.Now().UTC().Format(time.RFC3339Nano))

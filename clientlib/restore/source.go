@@ -19,13 +19,13 @@ import (
 	"odradek/net/codec"
 )
 
-// Kinds of errors, for errors.Is.
+// Sentinel errors, for use with errors.Is.
 var (
 	ErrNotFound = errors.New("the backup, restore point or topic does not exist")
 	ErrOptions  = errors.New("the options are invalid or ambiguous")
 )
 
-// kindError has a kind without repeating it in its text.
+// kindError matches a sentinel error without including the sentinel's text in its message.
 type kindError struct {
 	error
 	kind error
@@ -37,7 +37,7 @@ func errorOf(kind error, format string, args ...any) error {
 	return kindError{fmt.Errorf(format, args...), kind}
 }
 
-// Source is where a backup is.
+// Source specifies the location of a backup.
 type Source struct {
 	URL     string // in the form of tier.url
 	KeyFile string // in the format of tier.encryption.key.file; empty if the backup is not encrypted
@@ -76,7 +76,7 @@ func (b *backup) connect() error {
 	if err != nil {
 		return fmt.Errorf("cannot use --from: %w", err)
 	}
-	b.reader = points.New(retrying{store}, prefix, b.keys)
+	b.reader = points.New(retryingStore{store}, prefix, b.keys)
 	b.reader.Decompress, b.reader.Cache.Parallel = new(codec.Codec).Decompress, true
 	return nil
 }
@@ -111,7 +111,8 @@ func pointOf(s tier.Stored) clientlib.RestorePoint {
 
 func timeOf(s tier.Stored) string { return pointOf(s).Time.Format(time.RFC3339Nano) }
 
-// history chooses the store, unless that has happened, and lists its points. own is the target cluster's store ID.
+// history selects the store if none is selected yet, and lists its restore points. own is the target cluster's store
+// ID.
 func (b *backup) history(ctx context.Context, own string) (*points.History, error) {
 	ids, err := b.reader.Stores(ctx)
 	switch {

@@ -7,8 +7,8 @@ import (
 	"odradek/core/group/records"
 )
 
-// consumerGroup describes a record of a group that uses the consumer protocol (KIP-848).
-func consumerGroup(kind uint16, key, value []byte) (about string, lines []string) {
+// describeConsumerGroup describes a record of a group that uses the consumer protocol (KIP-848).
+func describeConsumerGroup(kind uint16, key, value []byte) (about string, lines []string) {
 	group, name, err := records.ParseKey(key)
 	if err != nil {
 		return "", nil
@@ -16,22 +16,22 @@ func consumerGroup(kind uint16, key, value []byte) (about string, lines []string
 	about = "group " + group
 	switch kind {
 	case records.TypeGroupMetadata:
-		return about, epoch("group epoch %d", value)
+		return about, describeEpoch("group epoch %d", value)
 	case records.TypeTargetMetadata:
-		return about, epoch("target assignment epoch %d", value)
+		return about, describeEpoch("target assignment epoch %d", value)
 	case records.TypeCurrentAssignment:
-		return about + ", member " + name, epoch("member epoch %d", value)
+		return about + ", member " + name, describeEpoch("member epoch %d", value)
 	case records.TypeTargetAssignment:
-		return about + ", member " + name, target(value)
+		return about + ", member " + name, describeTargetAssignment(value)
 	case records.TypeMemberMetadata:
-		return about + ", member " + name, subscriber(value)
+		return about + ", member " + name, describeMember(value)
 	case records.TypeRegularExpression:
 		return about + ", pattern " + name, nil
 	}
 	return "", nil
 }
 
-func epoch(format string, value []byte) []string {
+func describeEpoch(format string, value []byte) []string {
 	var e records.Epoch
 	if records.Decode(value, &e) != nil {
 		return nil
@@ -39,7 +39,7 @@ func epoch(format string, value []byte) []string {
 	return []string{fmt.Sprintf(format, e)}
 }
 
-func target(value []byte) []string {
+func describeTargetAssignment(value []byte) []string {
 	var r records.TargetAssignment
 	if records.Decode(value, &r) != nil {
 		return nil
@@ -51,7 +51,7 @@ func target(value []byte) []string {
 	return []string{fmt.Sprintf("partitions assigned: %d", partitions)}
 }
 
-func subscriber(value []byte) []string {
+func describeMember(value []byte) []string {
 	var r records.Subscriber
 	if records.Decode(value, &r) != nil {
 		return nil

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	groups       = "__consumer_offsets"
-	transactions = "__transaction_state"
+	groupsTopic       = "__consumer_offsets"
+	transactionsTopic = "__transaction_state"
 )
 
-// Coordinators reports whether coordinators write to a topic.
-func Coordinators(topic string) bool { return topic == groups || topic == transactions }
+// Coordinators reports whether a topic is one of the internal topics to which coordinators write.
+func Coordinators(topic string) bool { return topic == groupsTopic || topic == transactionsTopic }
 
 // Record returns the subject of a record, taken from its key, and one line for each part of its value. If it cannot
 // decode the key, about is empty and lines is nil.
@@ -28,14 +28,14 @@ func Record(topic string, key, value []byte) (about string, lines []string) {
 	}
 	kind := binary.BigEndian.Uint16(key) // the key's version identifies the record type
 	switch {
-	case topic == transactions && kind == 0:
-		return transaction(key, value)
-	case topic == groups && kind <= 1:
-		return offset(key, value)
-	case topic == groups && kind == 2:
-		return generation(key, value)
-	case topic == groups:
-		return consumerGroup(kind, key, value)
+	case topic == transactionsTopic && kind == 0:
+		return describeTransaction(key, value)
+	case topic == groupsTopic && kind <= 1:
+		return describeOffsetCommit(key, value)
+	case topic == groupsTopic && kind == 2:
+		return describeClassicGroup(key, value)
+	case topic == groupsTopic:
+		return describeConsumerGroup(kind, key, value)
 	}
 	return "", nil
 }
@@ -45,7 +45,7 @@ func formatTime(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000")
 }
 
-func offset(key, value []byte) (about string, lines []string) {
+func describeOffsetCommit(key, value []byte) (about string, lines []string) {
 	var k kmsg.OffsetCommitKey
 	if k.ReadFrom(key) != nil {
 		return "", nil
@@ -65,7 +65,7 @@ func offset(key, value []byte) (about string, lines []string) {
 	return about, lines
 }
 
-func generation(key, value []byte) (about string, lines []string) {
+func describeClassicGroup(key, value []byte) (about string, lines []string) {
 	var k kmsg.GroupMetadataKey
 	if k.ReadFrom(key) != nil {
 		return "", nil
@@ -87,7 +87,7 @@ func generation(key, value []byte) (about string, lines []string) {
 		line := m.ClientID + " at " + host(m.ClientHost)
 		var assignment kmsg.ConsumerMemberAssignment
 		if v.ProtocolType == "consumer" && assignment.ReadFrom(m.Assignment) == nil {
-			line += ": " + assigned(assignment.Topics)
+			line += ": " + formatAssignment(assignment.Topics)
 		}
 		lines = append(lines, line)
 	}
@@ -97,7 +97,7 @@ func generation(key, value []byte) (about string, lines []string) {
 // host removes the leading slash that Java adds to an address.
 func host(address string) string { return strings.TrimPrefix(address, "/") }
 
-func assigned(topics []kmsg.ConsumerMemberAssignmentTopic) string {
+func formatAssignment(topics []kmsg.ConsumerMemberAssignmentTopic) string {
 	var out []string
 	for _, t := range topics {
 		out = append(out, formatPartitions(t.Topic, t.Partitions))
@@ -120,7 +120,7 @@ func formatPartitions(topic string, partitions []int32) string {
 	return out
 }
 
-func transaction(key, value []byte) (about string, lines []string) {
+func describeTransaction(key, value []byte) (about string, lines []string) {
 	var k kmsg.TxnMetadataKey
 	if k.ReadFrom(key) != nil {
 		return "", nil

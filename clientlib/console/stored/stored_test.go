@@ -20,14 +20,17 @@ func TestBrokenRecords(t *testing.T) {
 		key, value   []byte
 		lines        []string
 	}{
-		{groups, "group billing", (&kmsg.GroupMetadataKey{Version: 2, Group: "billing"}).AppendTo(nil), generation.AppendTo(nil),
+		{groupsTopic, "group billing", (&kmsg.GroupMetadataKey{Version: 2, Group: "billing"}).AppendTo(nil),
+			generation.AppendTo(nil),
 			[]string{"generation 7", "1 member", "assignor range", "app at 10.0.0.1: orders 0, 3"}},
-		{groups, "group billing, orders-3", (&kmsg.OffsetCommitKey{Version: 1, Group: "billing", Topic: "orders", Partition: 3}).AppendTo(nil),
+		{groupsTopic, "group billing, orders-3",
+			(&kmsg.OffsetCommitKey{Version: 1, Group: "billing", Topic: "orders", Partition: 3}).AppendTo(nil),
 			(&kmsg.OffsetCommitValue{Version: 1, Offset: 9, Metadata: "so far", CommitTimestamp: 1, ExpireTimestamp: 2}).AppendTo(nil),
 			[]string{"offset 9", "committed 1970-01-01 00:00:00.001", "expires 1970-01-01 00:00:00.002", `metadata "so far"`}},
-		{transactions, "transactional id w", (&kmsg.TxnMetadataKey{TransactionalID: "w"}).AppendTo(nil), transaction.AppendTo(nil),
+		{transactionsTopic, "transactional id w", (&kmsg.TxnMetadataKey{TransactionalID: "w"}).AppendTo(nil),
+			transaction.AppendTo(nil),
 			[]string{"Ongoing", "changed 1970-01-01 00:00:00.000", "producer 0, epoch 0", "timeout 1m0s", "orders 1"}},
-		{groups, "group billing, member m", []byte("\x00\x07\x00\x07billing\x00\x01m"),
+		{groupsTopic, "group billing, member m", []byte("\x00\x07\x00\x07billing\x00\x01m"),
 			append(append([]byte{0, 0, 2}, make([]byte, 16)...), 3, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0), []string{"partitions assigned: 2"}},
 	} {
 		if about, lines := Record(c.topic, c.key, c.value); about != c.about || !slices.Equal(lines, c.lines) {

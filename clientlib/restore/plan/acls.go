@@ -11,34 +11,36 @@ import (
 	"odradek/core/image"
 )
 
-// arrangeACLs sorts the ACLs among the settings, which take several requests. DENY entries come first, and then the
-// memberships through which they apply, so that an interrupted restore leaves no ALLOW without the DENY that narrows
-// it. It also warns of a DENY that depends on properties which no backup contains.
+// arrangeACLs orders the ACLs within the settings, which are sent in several requests. DENY entries come first,
+// followed by the group memberships through which they apply. An interrupted restore therefore never leaves an ALLOW
+// without the DENY that restricts it. arrangeACLs also warns about a DENY that depends on broker properties, which no
+// backup contains.
 func (b *builder) arrangeACLs() {
-	var places []int
+	var indexes []int
 	var acls []*image.AccessControlEntryRecord
-	populated := map[string]bool{}
+	hasMembers := map[string]bool{}
 	for i, r := range b.Settings {
 		if a, ok := r.(*image.AccessControlEntryRecord); ok {
-			places, acls = append(places, i), append(acls, a)
+			indexes, acls = append(indexes, i), append(acls, a)
 			if _, _, isMembership := access.Membership(a); isMembership {
-				populated[a.ResourceName], populated[access.GroupType+":*"] = true, true
+				hasMembers[a.ResourceName], hasMembers[access.GroupType+":*"] = true, true
 			}
 		}
 	}
-	slices.SortStableFunc(acls, func(x, y *image.AccessControlEntryRecord) int { return cmp.Compare(rank(x), rank(y)) })
+	slices.SortStableFunc(acls,
+		func(x, y *image.AccessControlEntryRecord) int { return cmp.Compare(restoreOrder(x), restoreOrder(y)) })
 	for i, a := range acls {
-		b.Settings[places[i]] = a
+		b.Settings[indexes[i]] = a
 	}
 	if i := slices.IndexFunc(acls, func(a *image.AccessControlEntryRecord) bool {
-		return access.DeniesGroup(a) && !populated[a.Principal]
+		return access.DeniesGroup(a) && !hasMembers[a.Principal]
 	}); i >= 0 {
 		b.warn("%s has a DENY ACL but no stored members: check that the nodes set %s or %s as in the source cluster, "+
 			"because a restore does not set them", acls[i].Principal, config.GroupsClaimKey, config.GroupsAttributeKey)
 	}
 }
 
-func rank(a *image.AccessControlEntryRecord) int {
+func restoreOrder(a *image.AccessControlEntryRecord) int {
 	switch _, _, isMembership := access.Membership(a); {
 	case kmsg.ACLPermissionType(a.PermissionType) == kmsg.ACLPermissionTypeDeny:
 		return 0

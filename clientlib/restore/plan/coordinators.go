@@ -17,17 +17,17 @@ import (
 	"odradek/disk/object/points"
 )
 
-// The record types, with which keys begin, and the newest known versions of their values.
+// The record types, which are the first field of a record's key, and the highest known version of each type's value.
 const (
-	transactionKey, newestTransaction = 0, 1
-	newestOffsetKey, newestOffset     = 1, 4
+	transactionKeyType, maxTransactionVersion = 0, 1
+	maxOffsetKeyType, maxOffsetVersion        = 1, 4
 )
 
 // visitor receives a record. A tombstone has a nil value.
 type visitor func(recordType uint16, key, value []byte) error
 
-// replay visits the records of a coordinator's topic that are committed at the cut. It calls lose, which may be nil,
-// in the place of lost records, with the keys that their partition has had so far.
+// replay visits the records of a coordinator's topic that were committed at the restore point. Where records are lost,
+// it calls lose, which may be nil, with the keys that it has seen in that partition so far.
 func (b *builder) replay(ctx context.Context, name string, visit visitor, lose func(keys []string, cause error)) error {
 	t, exists := b.catalog.Topic(name)
 	for i := 0; exists && i < len(t.Partitions); i++ {
@@ -103,21 +103,23 @@ func decode(value []byte, newest uint16, into interface{ ReadFrom([]byte) error 
 	return into.ReadFrom(value)
 }
 
-// replayTransactions finds the transactions that were decided as committed, but whose markers may be missing.
+// replayTransactions finds the transactions that the coordinator had decided to commit, but whose markers may be
+// missing.
 func (b *builder) replayTransactions(ctx context.Context) error {
 	decided := map[string]*kmsg.TxnMetadataValue{} // by the record's key
 	err := b.replay(ctx, config.TransactionsTopic, func(recordType uint16, key, value []byte) error {
-		if delete(decided, string(key)); recordType != transactionKey || value == nil {
+		if delete(decided, string(key)); recordType != transactionKeyType || value == nil {
 			return nil
 		}
 		v := new(kmsg.TxnMetadataValue)
-		err := decode(value, newestTransaction, v)
+		err := decode(value, maxTransactionVersion, v)
 		if v.State == kmsg.TransactionStatePrepareCommit {
 			decided[string(key)] = v
 		}
 		return err
 	}, func(keys []string, cause error) {
-		// A lost record may have completed a decided transaction, and the producer may have begun another one.
+		// A lost record may have completed a transaction whose outcome was decided, and the producer may then have
+		// begun another transaction.
 		for _, key := range keys {
 			delete(decided, key)
 		}
@@ -143,25 +145,25 @@ type offsetKey struct {
 
 // replayOffsets finds the committed offsets of the plan's topics.
 func (b *builder) replayOffsets(ctx context.Context) error {
-	targets := map[string][]*Topic{} // by the name in the point
+	targets := map[string][]*Topic{} // by the topic's name in the restore point
 	for i := range b.Topics {
 		targets[b.Topics[i].From] = append(targets[b.Topics[i].From], &b.Topics[i])
 	}
 	latest := map[offsetKey]Offset{}
 	err := b.replay(ctx, config.GroupsTopic, func(recordType uint16, key, value []byte) error {
-		if recordType > newestOffsetKey {
+		if recordType > maxOffsetKeyType {
 			return nil
 		}
 		var k kmsg.OffsetCommitKey
 		var v kmsg.OffsetCommitValue
 		err := k.ReadFrom(key)
 		if err == nil && value != nil && len(targets[k.Topic]) > 0 {
-			err = decode(value, newestOffset, &v)
+			err = decode(value, maxOffsetVersion, &v)
 		}
 		for _, t := range targets[k.Topic] {
 			at := offsetKey{k.Group, t.Name, k.Partition}
 			if delete(latest, at); value != nil && belongsTo(t, &k, &v) {
-				latest[at] = Offset{t.Name, k.Partition, b.reachable(t, k.Partition, v.Offset), v.Metadata}
+				latest[at] = Offset{t.Name, k.Partition, b.clampOffset(t, k.Partition, v.Offset), v.Metadata}
 			}
 		}
 		return err
@@ -179,15 +181,16 @@ func (b *builder) replayOffsets(ctx context.Context) error {
 	return err
 }
 
-// belongsTo is false for an offset of an earlier topic with the same name.
+// belongsTo reports whether an offset belongs to this topic, and not to an earlier topic with the same name.
 func belongsTo(t *Topic, k *kmsg.OffsetCommitKey, v *kmsg.OffsetCommitValue) bool {
 	id := record.UUID(v.TopicID)
 	return k.Partition >= 0 && int(k.Partition) < len(t.Restore.Partitions) &&
 		(id == record.UUID{} || id == t.Restore.Source.Topic)
 }
 
-// reachable limits an offset of a partial point to the end of its partition, which may be older than the offset.
-func (b *builder) reachable(t *Topic, partition int32, offset int64) int64 {
+// clampOffset limits a committed offset to the end of its partition. In a partial restore point, the partition's
+// records may be older than the committed offset.
+func (b *builder) clampOffset(t *Topic, partition int32, offset int64) int64 {
 	if b.point.Partial {
 		return min(offset, int64(t.Restore.Partitions[partition].End))
 	}

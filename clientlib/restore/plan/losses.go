@@ -16,8 +16,8 @@ import (
 	"odradek/disk/object/points"
 )
 
-// Loss is the offsets of a partition from From up to, but not including, To that a restore cannot read. Topic is the
-// name in the target.
+// Loss is a range of offsets of a partition that a restore cannot read. It includes From and excludes To. Topic is the
+// topic's name in the target cluster.
 type Loss struct {
 	Topic string
 	tier.LostRange
@@ -26,15 +26,15 @@ type Loss struct {
 
 func lossOf(topic string, partition int32, l *points.Loss) Loss {
 	cause := l.Err.Error()
-	if missing, ok := errors.AsType[*object.Missing](l.Err); ok { // without offsets, which may be those of the object
+	if missing, ok := errors.AsType[*object.Missing](l.Err); ok { // omit the offsets, which may cover the whole object
 		short := &object.Missing{Key: missing.Key, Err: missing.Err}
 		cause = strings.Replace(cause, missing.Error(), short.Error(), 1)
 	}
 	return Loss{topic, tier.LostRange{Partition: partition, From: l.From, To: l.To}, cause}
 }
 
-// Survey reads a partition of one of the plan's topics from an offset on, and returns the losses that the plan has not
-// accepted yet. It does not change the plan, so you can survey several partitions at the same time.
+// Survey reads a partition of a planned topic, starting at the given offset, and returns the losses that the plan has
+// not accepted yet. It does not change the plan, so you can survey several partitions concurrently.
 func (p *Plan) Survey(ctx context.Context, point *points.Point, t *Topic, partition int32,
 	from record.Offset) (losses []Loss, err error) {
 	id, span := stream.ID{Topic: t.Restore.Source.Topic, Partition: partition}, t.Restore.Partitions[partition]

@@ -18,11 +18,11 @@ import (
 
 // Options select and adapt what is restored. The zero value restores the whole cluster.
 type Options struct {
-	Topics  []Selection // none: all topics, with their offsets and the cluster's settings
+	Topics  []Selection // if empty, restore all topics, their offsets and the cluster's settings
 	Offsets bool        // with Topics: also restore the committed offsets of these topics
 
-	ReplicationFactor int16          // 0: that of the source, but at most Brokers
-	Brokers           int            // of the target; 0: unknown
+	ReplicationFactor int16          // 0 keeps the source's value, limited to Brokers
+	Brokers           int            // the number of brokers in the target; 0 if unknown
 	Configs           []config.Entry // override the configs of each topic
 
 	SecurityOnly bool // restore only the SCRAM users, ACLs and quotas
@@ -32,7 +32,7 @@ type Options struct {
 	Codec record.Codec // needed only if the coordinators' topics are compressed
 }
 
-// Selection is a topic of the point, and its name in the target.
+// Selection is a topic of the restore point, and the name that it gets in the target cluster.
 type Selection struct{ From, To string }
 
 // Errors of Build.
@@ -41,7 +41,7 @@ var (
 	ErrOptions = errors.New("invalid topic selection")
 )
 
-// Plan is what a restore creates.
+// Plan describes the topics, settings and committed offsets that a restore creates.
 type Plan struct {
 	Topics         []Topic // by name
 	Settings       []image.Record
@@ -50,16 +50,16 @@ type Plan struct {
 	Warnings       []string
 	Lost           []Loss // by topic, partition and offset
 
-	undecided error // why the outcome of a transaction that is open at the cut may be unknown
+	undecided error // why the outcome of a transaction that was open at the restore point may be unknown
 }
 
 // Topic is a topic to create.
 type Topic struct {
 	tiermsg.RestoreTopic
-	From     string      // its name in the point
-	Streams  []stream.ID // the partitions of the point that it reads
+	From     string      // the topic's name in the restore point
+	Streams  []stream.ID // the partitions of the restore point that the topic is read from
 	Bytes    int64       // an estimate of the size of one replica, including Borrowed
-	Borrowed int64       // what stays in the source until the brokers have copied it
+	Borrowed int64       // the bytes that stay in the source backup until the brokers have copied them
 }
 
 // Group holds the offsets to commit for a consumer group, by topic and partition. They have no leader epoch, because
@@ -77,7 +77,7 @@ type Offset struct {
 	Metadata  string
 }
 
-// Build reads a point's catalog and its coordinators' topics, and returns the plan.
+// Build reads the catalog of a restore point and its coordinators' topics, and returns the plan.
 func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
 	b := &builder{point: point, logs: point, options: &o}
 	var err error
@@ -126,7 +126,7 @@ func (b *builder) build(ctx context.Context) (*Plan, error) {
 			return nil, err
 		}
 	}
-	b.warnOfReplicas()
+	b.warnOfReducedReplication()
 	whole := len(o.Topics) == 0
 	if whole {
 		b.addSettings()
@@ -141,8 +141,8 @@ func (b *builder) build(ctx context.Context) (*Plan, error) {
 	return &b.Plan, nil
 }
 
-// logs are the partitions of a point.
-type logs interface {
+// pointPartitions gives access to the partitions of a restore point.
+type pointPartitions interface {
 	Partition(stream.ID) (points.Partition, bool)
 	Read(context.Context, stream.ID, record.Offset, []record.ProducerID) ([]byte, record.Offset, error)
 }
@@ -150,12 +150,13 @@ type logs interface {
 type builder struct {
 	Plan
 	point   *points.Point
-	logs    logs
+	logs    pointPartitions
 	catalog *image.Image
 	options *Options
 
-	committed map[string][]record.ProducerID // by topic: the producers whose transactions were decided as committed
-	reduced   []string                       // topics that get fewer replicas than they had
+	// By topic, the producers whose transactions the coordinator decided to commit.
+	committed map[string][]record.ProducerID
+	reduced   []string // topics that get fewer replicas than they had
 }
 
 func (b *builder) warn(format string, args ...any) {
@@ -186,7 +187,8 @@ func (b *builder) addSettings() {
 // Requests returns the requests that create the settings and then the topics, in this order. They share the plan's
 // slices.
 func (p *Plan) Requests() (list []*tiermsg.RestoreBackupRequest) {
-	// A setting is counted as one record whatever its size, so a request has fewer of them than it could.
+	// The controller counts a setting as one record regardless of its size, so keep well below its limit of records per
+	// request.
 	const settingsPerRequest = 100
 	next := func() *tiermsg.RestoreBackupRequest {
 		list = append(list, &tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreCreate,

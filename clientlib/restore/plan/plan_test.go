@@ -19,7 +19,7 @@ import (
 	"odradek/disk/object/points"
 )
 
-// entry is one record. It belongs to a transaction that is open at the cut, unless open is 0.
+// entry is one record. If open is not 0, the record belongs to a transaction that is open at the restore point.
 type entry struct {
 	key, value []byte
 	open       record.ProducerID

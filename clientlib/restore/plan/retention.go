@@ -34,12 +34,13 @@ type Defaults map[string]string
 const (
 	minuteMs = 60_000
 	hourMs   = 60 * minuteMs
-	// soonMs is how far ahead a deletion gets a warning: an operator must have time to notice it.
-	soonMs = 24 * hourMs
+	// warningHorizonMs is how far in the future a deletion can be and still cause a warning. It gives an operator time
+	// to notice the warning.
+	warningHorizonMs = 24 * hourMs
 )
 
-// number returns a property's value, or -1.
-func number(value string) int64 {
+// parseNumber returns a property's value, or -1.
+func parseNumber(value string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 	if err != nil {
 		return -1
@@ -51,11 +52,11 @@ func number(value string) int64 {
 func (d Defaults) retention() (ms int64, key string) {
 	switch {
 	case d[retentionMs] != "":
-		return number(d[retentionMs]), retentionMs
+		return parseNumber(d[retentionMs]), retentionMs
 	case d[retentionMinutes] != "":
-		return number(d[retentionMinutes]) * minuteMs, retentionMinutes
+		return parseNumber(d[retentionMinutes]) * minuteMs, retentionMinutes
 	}
-	return number(d[retentionHours]) * hourMs, retentionHours
+	return parseNumber(d[retentionHours]) * hourMs, retentionHours
 }
 
 // Ages is the part of a points.Point that DeletionWarnings reads.
@@ -64,8 +65,9 @@ type Ages interface {
 	Oldest(context.Context, stream.ID) (record.UnixMillis, error)
 }
 
-// DeletionWarnings describes how the target will delete restored records or offsets at once or within a day. A backup
-// does not have the defaults in the source's configuration files, so the source may have kept them.
+// DeletionWarnings returns a warning wherever the target cluster will delete restored records or offsets immediately or
+// within a day. A backup does not contain the defaults from the source cluster's configuration files, so the source
+// cluster may have retained the data for longer.
 func (p *Plan) DeletionWarnings(ctx context.Context, point Ages, d Defaults, now record.UnixMillis) ([]string, error) {
 	var warnings []string
 	for i := range p.Topics {
@@ -87,10 +89,11 @@ func (p *Plan) DeletionWarnings(ctx context.Context, point Ages, d Defaults, now
 			warnings = append(warnings, t.deletionWarnings(d, int64(now-oldest), largest)...)
 		}
 	}
-	if minutes := number(d[offsetsRetention]); len(p.Groups) > 0 && minutes > 0 && minutes*minuteMs <= soonMs {
+	if minutes := parseNumber(d[offsetsRetention]); len(p.Groups) > 0 && minutes > 0 &&
+		minutes*minuteMs <= warningHorizonMs {
 		warnings = append(warnings, fmt.Sprintf("the target deletes the restored offsets of a group that has no "+
 			"members after %s (%s=%d): start the consumers in time, or raise that retention first",
-			span(minutes*minuteMs), offsetsRetention, minutes))
+			formatDuration(minutes*minuteMs), offsetsRetention, minutes))
 	}
 	return warnings, nil
 }
@@ -103,7 +106,8 @@ func (t *Topic) config(key string) (value string, own bool) {
 	return t.Configs[i].Value, true
 }
 
-// deletionWarnings takes the age of the topic's oldest records, and the size of its largest partition.
+// deletionWarnings returns the warnings for one topic, given the age of its oldest records and the size of its largest
+// partition.
 func (t *Topic) deletionWarnings(d Defaults, ageMs, bytes int64) (warnings []string) {
 	warn := func(format string, args ...any) {
 		warnings = append(warnings, "topic "+t.Name+" "+fmt.Sprintf(format, args...))
@@ -120,31 +124,31 @@ func (t *Topic) deletionWarnings(d Defaults, ageMs, bytes int64) (warnings []str
 	}
 	limit, key := d.retention()
 	if value, own := t.config("retention.ms"); own {
-		if limit = number(value); limit >= 0 && ageMs > limit {
+		if limit = parseNumber(value); limit >= 0 && ageMs > limit {
 			warn("has records that are %s old, and its retention.ms=%d (%s) deletes them when the restore ends: to "+
-				"keep them, add -c retention.ms=-1", span(ageMs), limit, span(limit))
+				"keep them, add -c retention.ms=-1", formatDuration(ageMs), limit, formatDuration(limit))
 		}
-	} else if limit >= 0 && ageMs+soonMs > limit {
+	} else if limit >= 0 && ageMs+warningHorizonMs > limit {
 		when := "when the restore ends"
 		if ageMs < limit {
-			when = "in " + span(limit-ageMs)
+			when = "in " + formatDuration(limit-ageMs)
 		}
 		warn("has records that are %s old, and the target's default retention of %s (%s) deletes them %s: to keep "+
-			"them, add -c retention.ms=-1", span(ageMs), span(limit), key, when)
+			"them, add -c retention.ms=-1", formatDuration(ageMs), formatDuration(limit), key, when)
 	}
 	value, own := t.config("retention.bytes")
 	if key = "its retention.bytes"; !own {
 		value, key = d[retentionBytes], "the target's default "+retentionBytes
 	}
-	if limit = number(value); limit >= 0 && bytes > limit {
+	if limit = parseNumber(value); limit >= 0 && bytes > limit {
 		warn("has a partition of %d bytes, and %s=%d deletes its oldest records when the restore ends: to keep them, "+
 			"add -c retention.bytes=-1", bytes, key, limit)
 	}
 	return warnings
 }
 
-// span formats milliseconds in the largest unit of which they are at least two.
-func span(ms int64) string {
+// formatDuration formats milliseconds in the largest unit that gives a value of at least two.
+func formatDuration(ms int64) string {
 	for _, unit := range []struct {
 		ms   int64
 		name string

@@ -14,7 +14,8 @@ import (
 	"odradek/disk/object/points"
 )
 
-// selectTopics checks a selection, or selects all topics. It sorts them by their new names.
+// selectTopics validates the selected topics, or selects all topics if there is no selection. It sorts them by their
+// names in the target cluster.
 func selectTopics(catalog *image.Image, wanted []Selection) ([]Selection, error) {
 	selected := slices.Clone(wanted)
 	for t := range catalog.Topics() {
@@ -54,7 +55,7 @@ func (b *builder) addTopic(s Selection) error {
 	source, _ := b.catalog.Topic(s.From)
 	entries := b.configsOf(s.From)
 	t := Topic{From: s.From, RestoreTopic: tiermsg.RestoreTopic{Name: s.To,
-		ReplicationFactor: b.replicasOf(source, s.To),
+		ReplicationFactor: b.replicationFactorOf(source, s.To),
 		Restore: tier.Restore{Committed: b.committed[s.From], Salvage: b.options.AllowLoss,
 			Source: tier.Source{Prefix: b.point.Root.Prefix, Store: b.point.Root.Store, Point: b.point.Number,
 				Topic: source.ID}}}}
@@ -88,8 +89,9 @@ func (b *builder) addTopic(s Selection) error {
 	return nil
 }
 
-// rangeOf borrows the objects of a tiered partition if its new topic is tiered too. Objects that extend beyond the cut
-// cannot be borrowed.
+// rangeOf returns the range of a partition to restore. If both the source topic and the new topic are tiered, the new
+// topic borrows the source's objects: it references them instead of replaying their records. It cannot borrow objects
+// that extend beyond the restore point.
 func rangeOf(p *points.Partition, staysTiered bool) tier.RestoredPartition {
 	r := tier.RestoredPartition{LogStart: p.LogStart, Start: p.LogStart, End: p.End}
 	if staysTiered && p.Pointer.Tiered && p.Pointer.End <= p.End {
@@ -98,14 +100,16 @@ func rangeOf(p *points.Partition, staysTiered bool) tier.RestoredPartition {
 	return r
 }
 
-// configsOf returns a topic's own configs with the overrides, without those that the target cannot use.
+// configsOf returns a topic's explicitly set configs with the overrides applied. It omits configs that the target
+// cluster cannot use.
 func (b *builder) configsOf(topic string) (entries []config.Entry) {
 	overrides := b.options.Configs
 	for _, e := range config.Entries(b.catalog, image.ResourceTopic, topic) {
 		k, known := config.Find(config.TopicKeys, e.Key)
 		switch {
 		case slices.ContainsFunc(overrides, func(o config.Entry) bool { return o.Key == e.Key }):
-		case e.Key == config.LeaderThrottledReplicas || e.Key == config.FollowerThrottledReplicas: // they name brokers
+		// Their values contain broker IDs.
+		case e.Key == config.LeaderThrottledReplicas || e.Key == config.FollowerThrottledReplicas:
 		case !known || k.Check(e.Value) != nil:
 			b.warn("topic %s is restored without %s=%s, which this release does not accept", topic, e.Key, e.Value)
 		default:
@@ -115,7 +119,7 @@ func (b *builder) configsOf(topic string) (entries []config.Entry) {
 	return append(entries, overrides...)
 }
 
-func (b *builder) replicasOf(source *image.Topic, name string) int16 {
+func (b *builder) replicationFactorOf(source *image.Topic, name string) int16 {
 	if b.options.ReplicationFactor > 0 {
 		return b.options.ReplicationFactor
 	}
@@ -129,7 +133,7 @@ func (b *builder) replicasOf(source *image.Topic, name string) int16 {
 	return int16(n)
 }
 
-func (b *builder) warnOfReplicas() {
+func (b *builder) warnOfReducedReplication() {
 	if len(b.reduced) == 0 {
 		return
 	}
@@ -140,7 +144,7 @@ func (b *builder) warnOfReplicas() {
 	b.warn("the replication factor of topic %s is reduced to %d, the number of brokers", which, b.options.Brokers)
 }
 
-// Streams returns the partitions of the point that the brokers will read.
+// Streams returns the partitions of the restore point that the brokers will read.
 func (p *Plan) Streams() (ids []stream.ID) {
 	for i := range p.Topics {
 		ids = append(ids, p.Topics[i].Streams...)

@@ -16,8 +16,8 @@ import (
 var perPartitionErrors = []api.Key{api.Produce, api.Fetch, api.ListOffsets, api.DeleteRecords, api.OffsetForLeaderEpoch,
 	api.DescribeProducers}
 
-// divisible lists further requests in which one topic can fail while the others succeed.
-var divisible = []api.Key{api.OffsetCommit, api.TxnOffsetCommit, api.CreateTopics, api.CreatePartitions}
+// splittableRequests lists further requests in which one topic can fail while the others succeed.
+var splittableRequests = []api.Key{api.OffsetCommit, api.TxnOffsetCommit, api.CreateTopics, api.CreatePartitions}
 
 func canInjectError(key api.Key) bool {
 	return key == api.Metadata || errorResponse(kmsg.RequestForKey(int16(key)), errcode.UnknownServerError) != nil
@@ -37,14 +37,14 @@ func errorResponse(req kmsg.Request, code errcode.Code) kmsg.Response {
 		return resp
 	}
 	for _, reqTopic := range elements(field(reflect.ValueOf(req), "Topics")) {
-		topic := grow(field(respValue, "Topics"))
+		topic := appendDefault(field(respValue, "Topics"))
 		for _, name := range []string{"Topic", "TopicID"} {
 			if f := field(reqTopic, name); f.IsValid() {
 				set(topic, name, f.Interface())
 			}
 		}
 		for _, p := range elements(field(reqTopic, "Partitions")) {
-			out := grow(field(topic, "Partitions"))
+			out := appendDefault(field(topic, "Partitions"))
 			set(out, "Partition", partitionOf(p))
 			set(out, "ErrorCode", int16(code))
 			set(out, "BaseOffset", int64(-1))
@@ -65,8 +65,8 @@ func set(v reflect.Value, name string, to any) bool {
 	return f.IsValid()
 }
 
-// grow appends an element with Kafka's default values to a list, and returns the element.
-func grow(list reflect.Value) reflect.Value {
+// appendDefault appends an element with Kafka's default values to a list, and returns the element.
+func appendDefault(list reflect.Value) reflect.Value {
 	list.Set(reflect.Append(list, reflect.Zero(list.Type().Elem())))
 	last := list.Index(list.Len() - 1)
 	last.Addr().Interface().(interface{ Default() }).Default()
@@ -106,7 +106,7 @@ func divide(s *Spec, req kmsg.Request, names Names) (rejected kmsg.Response, res
 		return divideShare(s, req, names)
 	}
 	if s.Topic == "" && s.Partition == nil ||
-		!slices.Contains(perPartitionErrors, key) && !slices.Contains(divisible, key) {
+		!slices.Contains(perPartitionErrors, key) && !slices.Contains(splittableRequests, key) {
 		return errorResponse(req, s.Code), nil
 	}
 	selected := filterRequest(req, names, s.selects)

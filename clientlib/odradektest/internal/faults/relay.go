@@ -155,7 +155,7 @@ func (r *Relay) applyRules(frame []byte, whole bool) (x *exchange, forward []byt
 		return x, frame
 	}
 	req.Key, x.body = api.Key(req.Body.Key()), req.Body
-	if fetch, ok := req.Body.(*kmsg.ShareFetchRequest); ok && r.shares.complete(fetch) {
+	if fetch, ok := req.Body.(*kmsg.ShareFetchRequest); ok && r.shares.addSessionPartitions(fetch) {
 		frame = wire.AppendRequest(nil, x.correlation, req.ClientID, fetch)
 	}
 	req.describe(r.Names)

@@ -270,15 +270,15 @@ func (r *Rule) Remove() {
 
 // Finish removes all rules and clears the journal. It returns a message for each required rule that never fired,
 // because the test then did not exercise the fault that it claims to.
-func (rs *Rules) Finish() (complaints []string) {
+func (rs *Rules) Finish() (messages []string) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, r := range rs.list {
 		if r.removed = true; r.fired == 0 && !r.Optional && r.Action != Count {
-			complaints = append(complaints,
+			messages = append(messages,
 				fmt.Sprintf("the rule %v never matched a request. Fix the rule, or make it optional", &r.Spec))
 		}
 	}
 	rs.list, rs.journal = nil, journal{}
-	return complaints
+	return messages
 }

@@ -16,9 +16,9 @@ type sharePartition struct {
 // shareSessions tracks the partitions of the share sessions on one connection, by group and member ID.
 type shareSessions map[[2]string][]sharePartition
 
-// complete adds the session's other partitions to a ShareFetch, so that rules can match them. It also
+// addSessionPartitions adds the session's other partitions to a ShareFetch, so that rules can match them. It also
 // restores the partitions that an injected error has removed from the node's copy of the session.
-func (all shareSessions) complete(req *kmsg.ShareFetchRequest) (changed bool) {
+func (all shareSessions) addSessionPartitions(req *kmsg.ShareFetchRequest) (changed bool) {
 	if req.GroupID == nil || req.MemberID == nil {
 		return false
 	}
@@ -60,19 +60,19 @@ func (all shareSessions) complete(req *kmsg.ShareFetchRequest) (changed bool) {
 var sessionCodes = []errcode.Code{errcode.ShareSessionNotFound, errcode.InvalidShareSessionEpoch,
 	errcode.ShareSessionLimitReached, errcode.GroupAuthorizationFailed, errcode.UnsupportedVersion}
 
-// divideShare is divide for ShareFetch and ShareAcknowledge. The node receives the request even if all
-// of its partitions fail, because the session epoch must advance.
+// divideShare is like divide, for ShareFetch and ShareAcknowledge. The node receives the request even if all of its
+// partitions fail, because the session epoch must advance.
 func divideShare(s *Spec, req kmsg.Request, names Names) (rejected kmsg.Response, rest kmsg.Request) {
-	struck := filterRequest(req, names, s.selects)
-	if struck == nil || slices.Contains(sessionCodes, s.Code) {
+	selected := filterRequest(req, names, s.selects)
+	if selected == nil || slices.Contains(sessionCodes, s.Code) {
 		return errorResponse(req, s.Code), nil
 	}
 	others := filterRequest(req, names,
 		func(topic string, partition int32) bool { return !s.selects(topic, partition) })
-	if fetch, ok := struck.(*kmsg.ShareFetchRequest); ok {
+	if fetch, ok := selected.(*kmsg.ShareFetchRequest); ok {
 		return failShareFetch(fetch, others, s.Code)
 	}
-	ack, resp := struck.(*kmsg.ShareAcknowledgeRequest), kmsg.NewPtrShareAcknowledgeResponse()
+	ack, resp := selected.(*kmsg.ShareAcknowledgeRequest), kmsg.NewPtrShareAcknowledgeResponse()
 	for _, t := range ack.Topics {
 		topic := kmsg.ShareAcknowledgeResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
@@ -89,14 +89,14 @@ func divideShare(s *Spec, req kmsg.Request, names Names) (rejected kmsg.Response
 	return resp, ack
 }
 
-func failShareFetch(struck *kmsg.ShareFetchRequest, others kmsg.Request, code errcode.Code) (kmsg.Response,
+func failShareFetch(selected *kmsg.ShareFetchRequest, others kmsg.Request, code errcode.Code) (kmsg.Response,
 	kmsg.Request) {
-	resp, rest := kmsg.NewPtrShareFetchResponse(), *struck
+	resp, rest := kmsg.NewPtrShareFetchResponse(), *selected
 	rest.Topics, rest.MaxWaitMillis, rest.ForgottenTopicsData = nil, 0, slices.Clone(rest.ForgottenTopicsData)
 	if others != nil {
 		rest.Topics = others.(*kmsg.ShareFetchRequest).Topics
 	}
-	for _, t := range struck.Topics {
+	for _, t := range selected.Topics {
 		topic := kmsg.ShareFetchResponseTopic{TopicID: t.TopicID}
 		forget := kmsg.ShareFetchRequestForgottenTopicsData{TopicID: t.TopicID}
 		for _, p := range t.Partitions {

@@ -153,7 +153,7 @@ func (c *Cluster) Dial(ctx context.Context, to string) (net.Conn, error) {
 		if n.public != to || c.ctx.Err() != nil {
 			continue
 		}
-		inner, err := c.network.dial(ctx, outside, address(n.id, clientsPort))
+		inner, err := c.network.dial(ctx, clientNodeID, address(n.id, clientsPort))
 		if err != nil {
 			return nil, err
 		}

@@ -38,11 +38,12 @@ func (d *disk) mount() vfs.FS {
 	return &mount{d, d.memory.Mount()}
 }
 
-// crash simulates the end of the process that has the disk mounted. If power is false, unsynced data is lost.
-func (d *disk) crash(power bool) {
+// crash simulates the end of the process that has the disk mounted. If keepUnsynced is false, unsynced data is lost, as
+// in a power failure.
+func (d *disk) crash(keepUnsynced bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if power {
+	if keepUnsynced {
 		d.memory.Crash()
 	} else {
 		d.memory.PowerLoss(memory.NothingReaches)

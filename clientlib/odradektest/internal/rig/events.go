@@ -22,9 +22,9 @@ func (c *Cluster) broker(id int32) (*node, error) {
 	return c.nodes[id-1], nil
 }
 
-// changeNode applies an action to a broker that must be running or stopped, as runs specifies. It then waits until the
-// other nodes have seen the effect.
-func (c *Cluster) changeNode(ctx context.Context, id int32, runs bool, what string, do func(*node) error) error {
+// changeNode applies an action to a broker. The broker must be running if wantRunning is set, and stopped otherwise.
+// changeNode then waits until the other nodes have seen the effect.
+func (c *Cluster) changeNode(ctx context.Context, id int32, wantRunning bool, what string, do func(*node) error) error {
 	n, err := c.broker(id)
 	if err != nil {
 		return err
@@ -33,9 +33,9 @@ func (c *Cluster) changeNode(ctx context.Context, id int32, runs bool, what stri
 	switch running := n.running.Load() != nil; {
 	case c.ctx.Err() != nil:
 		err = errors.New("the test that started this broker has already ended")
-	case running && !runs:
+	case running && !wantRunning:
 		err = fmt.Errorf("node %d is already running", id)
-	case !running && runs:
+	case !running && wantRunning:
 		err = fmt.Errorf("node %d is not running: start it first", id)
 	default:
 		c.log.add("node %d  %s", id, what)

@@ -16,7 +16,7 @@ func (c *Cluster) Committed(ctx context.Context, group, topic string, partition 
 	offset = -1
 	err = c.withClient(func(client *clientlib.Client) error {
 		of := clientlib.TopicPartition{Topic: topic, Partition: partition}
-		if start, ok, err := shareStart(ctx, client.Admin(), group, of); ok {
+		if start, ok, err := shareStartOffset(ctx, client.Admin(), group, of); ok {
 			offset = start
 			return err
 		}

@@ -17,14 +17,14 @@ const offsetsTopic = "__consumer_offsets"
 // Leader returns the leader of a partition, or -1 if there is none.
 func (c *Cluster) Leader(ctx context.Context, topic string, partition int32) (leader int32, err error) {
 	err = c.withClient(func(client *clientlib.Client) error {
-		p, err := describe(ctx, client.Admin(), topic, partition)
+		p, err := describePartition(ctx, client.Admin(), topic, partition)
 		leader = p.Leader
 		return err
 	})
 	return leader, err
 }
 
-func describe(ctx context.Context, admin *clientlib.Admin, topic string, partition int32,
+func describePartition(ctx context.Context, admin *clientlib.Admin, topic string, partition int32,
 ) (p clientlib.Partition, err error) {
 	found, err := admin.Topics(ctx, topic)
 	if err != nil {
@@ -42,24 +42,26 @@ func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32)
 		return 0, ErrExternal
 	}
 	err = c.withClient(func(client *clientlib.Client) error {
-		p, err := describe(ctx, client.Admin(), topic, partition)
+		p, err := describePartition(ctx, client.Admin(), topic, partition)
 		if err != nil {
 			return err
 		}
-		replicas := c.successors(&p)
+		replicas := c.replicasWithNextLeader(&p)
 		if replicas == nil {
 			return fmt.Errorf("no other running broker can lead %s-%d: start the test broker with several nodes", topic,
 				partition)
 		}
 		to = replicas[0]
 		c.log.add("node %d  is chosen to lead %s-%d", to, topic, partition)
-		return c.lead(ctx, client.Admin(), clientlib.TopicPartition{Topic: topic, Partition: partition}, replicas)
+		return c.transferLeadership(ctx, client.Admin(), clientlib.TopicPartition{Topic: topic, Partition: partition},
+			replicas)
 	})
 	return to, err
 }
 
-// successors returns a replica list that starts with the next leader, or nil if no other broker is available.
-func (c *Cluster) successors(p *clientlib.Partition) []int32 {
+// replicasWithNextLeader returns a replica list that starts with the next leader, or nil if no other broker is
+// available.
+func (c *Cluster) replicasWithNextLeader(p *clientlib.Partition) []int32 {
 	fit := func(id int32) bool { return id != p.Leader && c.nodes[id-1].serving() != nil }
 	if i := slices.IndexFunc(p.Replicas, fit); i >= 0 {
 		return slices.Concat(p.Replicas[i:], p.Replicas[:i])
@@ -72,7 +74,7 @@ func (c *Cluster) successors(p *clientlib.Partition) []int32 {
 	return nil
 }
 
-func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib.TopicPartition,
+func (c *Cluster) transferLeadership(ctx context.Context, admin *clientlib.Admin, tp clientlib.TopicPartition,
 	replicas []int32) error {
 	to := record.NodeID(replicas[0])
 	until := func(what string, is func(*image.Partition) bool) error {

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// outside is the node ID used for clients and for the rig itself.
-const outside = 0
+// clientNodeID is the node ID used for clients and for the rig itself.
+const clientNodeID = 0
 
 var (
 	errRefused     = errors.New("connection refused")

@@ -72,7 +72,7 @@ func (n *node) accept() {
 			continue
 		}
 		n.c.running.Go(func() {
-			inner, err := n.c.network.dial(n.c.ctx, outside, address(n.id, clientsPort))
+			inner, err := n.c.network.dial(n.c.ctx, clientNodeID, address(n.id, clientsPort))
 			if err != nil {
 				_ = client.(*net.TCPConn).SetLinger(0) // a reset is the closest to a refused connection
 				_ = client.Close()
@@ -127,10 +127,10 @@ func (n *node) start(ctx context.Context) error {
 
 // kill stops the node if it is running. It cuts off the network and the disk first, so that the shutdown has no visible
 // effect.
-func (n *node) kill(power bool) {
+func (n *node) kill(keepUnsynced bool) {
 	r := n.running.Swap(nil)
 	n.c.network.setConnected(n.id, false)
-	n.disk.crash(power)
+	n.disk.crash(keepUnsynced)
 	n.resume()
 	n.stopRegistry()
 	if r != nil {

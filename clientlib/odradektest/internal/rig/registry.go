@@ -17,8 +17,8 @@ import (
 // registryInMemory is the address of the schema registry on the in-memory network.
 const registryInMemory = "registry.invalid:8081"
 
-// registryFront is the cluster's one registry address. Like a load balancer, it passes each request to a running
-// broker, so the URL keeps working when a test stops brokers.
+// registryFront is the single schema registry address of the cluster. Like a load balancer, it passes each request to a
+// running broker, so the URL keeps working when a test stops brokers.
 type registryFront struct {
 	address   string
 	server    *http.Server
@@ -31,7 +31,8 @@ type nodeRegistry struct {
 	handler http.Handler
 }
 
-// openRegistry must be called after the brokers are in c.nodes, and before they start.
+// openRegistry opens the cluster's schema registry address. Call it after the brokers are in c.nodes, and before they
+// start.
 func (c *Cluster) openRegistry() error {
 	brokers := c.brokers()
 	front := &registryFront{address: registryInMemory}
@@ -54,10 +55,10 @@ func (c *Cluster) openRegistry() error {
 		}
 	}
 	front.transport = &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return c.network.dial(ctx, outside, registryInMemory)
+		return c.network.dial(ctx, clientNodeID, registryInMemory)
 	}}
 	c.registry = front
-	inMemory, err := c.network.listen(outside, registryInMemory)
+	inMemory, err := c.network.listen(clientNodeID, registryInMemory)
 	if err != nil {
 		return err
 	}

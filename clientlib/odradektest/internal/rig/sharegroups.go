@@ -32,8 +32,8 @@ func (c *Cluster) ConfigureGroup(ctx context.Context, group string, configs map[
 	})
 }
 
-// shareStart returns a share group's start offset. ok is false if no share group has that ID.
-func shareStart(ctx context.Context, admin *clientlib.Admin, group string, of clientlib.TopicPartition) (
+// shareStartOffset returns a share group's start offset. ok is false if no share group has that ID.
+func shareStartOffset(ctx context.Context, admin *clientlib.Admin, group string, of clientlib.TopicPartition) (
 	offset int64, ok bool, err error) {
 	if found, _ := admin.DescribeShareGroups(ctx, group); len(found) == 0 {
 		return -1, false, nil

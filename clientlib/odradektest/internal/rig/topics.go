@@ -52,7 +52,9 @@ func (c *Cluster) withClient(do func(*clientlib.Client) error) error {
 			return errors.New("no broker is running: start one first")
 		}
 		cfg.Bootstrap = strings.Join(all, ",")
-		cfg.Dial = func(ctx context.Context, to string) (net.Conn, error) { return c.network.dial(ctx, outside, to) }
+		cfg.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+			return c.network.dial(ctx, clientNodeID, to)
+		}
 	}
 	client, err := clientlib.New(cfg)
 	if err != nil {
@@ -110,7 +112,7 @@ func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) e
 	}); err != nil {
 		return err
 	}
-	_, err := bounds(ctx, admin, t.Name, clientlib.OffsetLatest) // wait until the leaders respond
+	_, err := partitionOffsets(ctx, admin, t.Name, clientlib.OffsetLatest) // wait until the leaders respond
 	return err
 }
 
@@ -136,7 +138,7 @@ func (c *Cluster) createExternal(ctx context.Context, admin *clientlib.Admin, wa
 	c.createdTopics = append(c.createdTopics, want.Name)
 	c.mu.Unlock()
 	return await(ctx, func() string {
-		if ends, err := bounds(ctx, admin, want.Name, clientlib.OffsetLatest); len(ends) == 0 {
+		if ends, err := partitionOffsets(ctx, admin, want.Name, clientlib.OffsetLatest); len(ends) == 0 {
 			return fmt.Sprintf("topic %s has no partition leaders yet (%v)", want.Name, err)
 		}
 		return ""
@@ -160,9 +162,11 @@ func (c *Cluster) deleteCreatedTopics() error {
 	})
 }
 
-// bounds returns one offset for each partition of a topic, with read_committed isolation. It returns nil if the topic
-// does not exist.
-func bounds(ctx context.Context, admin *clientlib.Admin, topic string, spec clientlib.OffsetSpec) ([]int64, error) {
+// partitionOffsets returns one offset for each partition of a topic, with read_committed isolation. It returns nil if
+// the topic does not exist.
+func partitionOffsets(
+	ctx context.Context, admin *clientlib.Admin, topic string, spec clientlib.OffsetSpec,
+) ([]int64, error) {
 	found, err := admin.Topics(ctx, topic)
 	if clientlib.Code(err) == errcode.UnknownTopicOrPartition {
 		return nil, nil
@@ -205,11 +209,11 @@ func (c *Cluster) Records(ctx context.Context, topic string, atLeast int) (all [
 }
 
 func read(ctx context.Context, client *clientlib.Client, topic string) (all []Record, err error) {
-	starts, err := bounds(ctx, client.Admin(), topic, clientlib.OffsetEarliest)
+	starts, err := partitionOffsets(ctx, client.Admin(), topic, clientlib.OffsetEarliest)
 	if err != nil {
 		return nil, err
 	}
-	ends, err := bounds(ctx, client.Admin(), topic, clientlib.OffsetLatest)
+	ends, err := partitionOffsets(ctx, client.Admin(), topic, clientlib.OffsetLatest)
 	if err != nil {
 		return nil, err
 	}
@@ -297,6 +301,6 @@ func (c *Cluster) prepare(ctx context.Context, admin *clientlib.Admin, topic str
 	for i := range records {
 		highest = max(highest, records[i].Partition)
 	}
-	_, err := describe(ctx, admin, topic, highest)
+	_, err := describePartition(ctx, admin, topic, highest)
 	return err
 }
