@@ -70,8 +70,8 @@ highlight(document);
 
 let seen = new Date();
 
-// showStaleNotice shows the time of the last successful refresh, because the page may be outdated.
-function showStaleNotice(main) {
+// old shows since when the server has been unreachable, because the page may be outdated.
+function old(main) {
   let note = document.getElementById("old");
   if (!note) {
     note = document.createElement("p");
@@ -84,8 +84,8 @@ function showStaleNotice(main) {
   }
 }
 
-// refreshPage fetches the page again and replaces its content, unless the user is interacting with it.
-async function refreshPage(every) {
+// renew fetches the page again and replaces its content, unless the user is interacting with it.
+async function renew(every) {
   const main = document.querySelector("main");
   if (!document.hidden && !main.contains(document.activeElement) && String(getSelection()) === "") {
     try {
@@ -98,14 +98,14 @@ async function refreshPage(every) {
         document.title = page.title;
         seen = new Date();
       } else {
-        showStaleNotice(main);
+        old(main);
       }
     } catch {
-      showStaleNotice(main);
+      old(main);
     }
   }
-  setTimeout(refreshPage, every, every);
+  setTimeout(renew, every, every);
 }
 
 const live = Number(document.body.dataset.live);
-if (live) setTimeout(refreshPage, live, live);
+if (live) setTimeout(renew, live, live);

@@ -36,11 +36,11 @@ async function start({
     ...(likeProduction ? ['--like-production'] : []), ...(registry ? ['--registry'] : [])]
   const child = spawn(binary(), args, { windowsHide: true }) // exits when its stdin closes, so with this process
   let line = ''
-  let stderr = ''
-  child.stderr.on('data', (data) => { stderr += data })
+  let said = ''
+  child.stderr.on('data', (data) => { said += data })
   child.stdin.on('error', () => {}) // The exit is reported below.
   const ended = new Promise((resolve) => {
-    child.on('error', (e) => resolve(e.message)).on('close', () => resolve(stderr.trim()))
+    child.on('error', (e) => resolve(e.message)).on('close', () => resolve(said.trim()))
   })
   await new Promise((resolve, reject) => {
     child.stdout.on('data', (data) => (line += data).includes('\n') && resolve())

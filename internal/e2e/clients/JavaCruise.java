@@ -30,8 +30,8 @@ public class JavaCruise {
         admin = Admin.create(Map.of("bootstrap.servers", args[0], "request.timeout.ms", "5000"));
         int number = Integer.parseInt(args[2]);
         switch (args[1]) {
-            case "remove_broker" -> execute(proposeRemoval(number), args[3]);
-            case "rebalance" -> execute(proposeRoundRobin(number), args[3]);
+            case "remove_broker" -> execute(without(number), args[3]);
+            case "rebalance" -> execute(striped(number), args[3]);
             case "in_use" -> inUse(number);
             case "unregister" -> unregister(number);
             default -> throw new IllegalArgumentException(args[1]);
@@ -51,7 +51,7 @@ public class JavaCruise {
         return nodes.stream().map(Node::id).collect(Collectors.toList());
     }
 
-    private static Map<TopicPartition, List<Integer>> proposeRemoval(int broker) throws Exception {
+    private static Map<TopicPartition, List<Integer>> without(int broker) throws Exception {
         Map<TopicPartition, List<Integer>> out = new LinkedHashMap<>();
         List<Integer> brokers = ids(admin.describeCluster().nodes().get());
         admin.describeLogDirs(brokers).allDescriptions().get(); // Cruise Control builds its disk model from this.
@@ -66,7 +66,7 @@ public class JavaCruise {
         return out;
     }
 
-    private static Map<TopicPartition, List<Integer>> proposeRoundRobin(int brokers) throws Exception {
+    private static Map<TopicPartition, List<Integer>> striped(int brokers) throws Exception {
         Map<TopicPartition, List<Integer>> out = new LinkedHashMap<>();
         partitions().forEach((tp, p) -> {
             List<Integer> replicas = new ArrayList<>();
@@ -86,19 +86,19 @@ public class JavaCruise {
         List<TopicPartition> all = new ArrayList<>(proposals.keySet());
         int sent = 0;
         for (int from = 0; from < all.size(); from += CONCURRENT) {
-            Map<TopicPartition, List<Integer>> batch = new HashMap<>(proposals);
-            batch.keySet().retainAll(all.subList(from, Math.min(all.size(), from + CONCURRENT)));
-            Map<ConfigResource, Map<String, String>> throttles = throttles(batch, rate);
+            Map<TopicPartition, List<Integer>> some = new HashMap<>(proposals);
+            some.keySet().retainAll(all.subList(from, Math.min(all.size(), from + CONCURRENT)));
+            Map<ConfigResource, Map<String, String>> throttles = throttles(some, rate);
             configure(throttles, true);
-            sent += move(batch);
+            sent += move(some);
             configure(throttles, false);
         }
-        retryUntil(() -> {
-            for (Optional<Throwable> error :
+        until(() -> {
+            for (Optional<Throwable> refused :
                     admin.electLeaders(ElectionType.PREFERRED, proposals.keySet()).partitions().get().values()) {
-                if (error.isPresent() && !(error.get() instanceof ElectionNotNeededException
-                        || error.get() instanceof PreferredLeaderNotAvailableException)) {
-                    throw new IllegalStateException(error.get());
+                if (refused.isPresent() && !(refused.get() instanceof ElectionNotNeededException
+                        || refused.get() instanceof PreferredLeaderNotAvailableException)) {
+                    throw new IllegalStateException(refused.get());
                 }
             }
             Map<TopicPartition, TopicPartitionInfo> now = partitions();
@@ -111,30 +111,30 @@ public class JavaCruise {
     }
 
     /** Resubmits each reassignment that is neither in progress nor complete. */
-    private static int move(Map<TopicPartition, List<Integer>> batch) throws Exception {
+    private static int move(Map<TopicPartition, List<Integer>> some) throws Exception {
         int[] sent = {0};
-        retryUntil(() -> {
+        until(() -> {
             Set<TopicPartition> listed = admin.listPartitionReassignments().reassignments().get().keySet();
             Map<TopicPartition, TopicPartitionInfo> now = partitions();
-            Map<TopicPartition, Optional<NewPartitionReassignment>> missing = new HashMap<>();
-            batch.forEach((tp, replicas) -> {
+            Map<TopicPartition, Optional<NewPartitionReassignment>> ask = new HashMap<>();
+            some.forEach((tp, replicas) -> {
                 if (!listed.contains(tp) && !ids(now.get(tp).replicas()).equals(replicas)) {
-                    missing.put(tp, Optional.of(new NewPartitionReassignment(replicas)));
+                    ask.put(tp, Optional.of(new NewPartitionReassignment(replicas)));
                 }
             });
-            sent[0] += missing.size();
-            admin.alterPartitionReassignments(missing).all().get();
-            return missing.isEmpty() && listed.isEmpty();
+            sent[0] += ask.size();
+            admin.alterPartitionReassignments(ask).all().get();
+            return ask.isEmpty() && listed.isEmpty();
         });
         return sent[0];
     }
 
     /** Sets both replica lists to the old and the new replicas, and both rates on all their brokers. */
     private static Map<ConfigResource, Map<String, String>> throttles(
-            Map<TopicPartition, List<Integer>> batch, String rate) throws Exception {
+            Map<TopicPartition, List<Integer>> some, String rate) throws Exception {
         Map<ConfigResource, Map<String, String>> out = new HashMap<>();
         Map<TopicPartition, TopicPartitionInfo> now = partitions();
-        batch.forEach((tp, replicas) -> {
+        some.forEach((tp, replicas) -> {
             Set<Integer> brokers = new TreeSet<>(replicas);
             brokers.addAll(ids(now.get(tp).replicas()));
             for (int broker : brokers) {
@@ -152,14 +152,14 @@ public class JavaCruise {
     /** Changes the configs that differ, and waits until the broker reports the new values. */
     private static void configure(Map<ConfigResource, Map<String, String>> throttles, boolean set) throws Exception {
         for (var each : throttles.entrySet()) {
-            retryUntil(() -> {
-                Config current = admin.describeConfigs(List.of(each.getKey())).all().get().get(each.getKey());
+            until(() -> {
+                Config has = admin.describeConfigs(List.of(each.getKey())).all().get().get(each.getKey());
                 List<AlterConfigOp> changes = new ArrayList<>();
                 each.getValue().forEach((key, value) -> {
-                    ConfigEntry entry = current.get(key);
-                    if (set && (entry == null || !value.equals(entry.value()))) {
+                    ConfigEntry is = has.get(key);
+                    if (set && (is == null || !value.equals(is.value()))) {
                         changes.add(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET));
-                    } else if (!set && entry != null && entry.source().name().startsWith("DYNAMIC")) {
+                    } else if (!set && is != null && is.source().name().startsWith("DYNAMIC")) {
                         changes.add(new AlterConfigOp(new ConfigEntry(key, null), AlterConfigOp.OpType.DELETE));
                     }
                 });
@@ -171,7 +171,7 @@ public class JavaCruise {
         }
     }
 
-    private static void retryUntil(Callable<Boolean> done) throws Exception {
+    private static void until(Callable<Boolean> done) throws Exception {
         for (; ; Thread.sleep(100)) {
             try {
                 if (done.call()) {
@@ -186,11 +186,11 @@ public class JavaCruise {
     }
 
     private static void inUse(int broker) throws Exception {
-        long assigned = partitions().values().stream().filter(p -> ids(p.replicas()).contains(broker)).count();
+        long named = partitions().values().stream().filter(p -> ids(p.replicas()).contains(broker)).count();
         Collection<LogDirDescription> dirs = admin.describeLogDirs(List.of(broker)).allDescriptions().get()
             .get(broker).values();
         long stored = dirs.stream().mapToLong(d -> d.replicaInfos().size()).sum();
-        System.out.println("replicas: " + (assigned == 0 ? "none" : assigned) + "; in its directories: "
+        System.out.println("replicas: " + (named == 0 ? "none" : named) + "; in its directories: "
             + (stored == 0 ? "none" : stored) + "; cordoned: " + dirs.stream().allMatch(LogDirDescription::isCordoned));
     }
 
@@ -202,7 +202,7 @@ public class JavaCruise {
             throw new IllegalStateException("broker " + broker + " is not registered");
         }
         admin.unregisterBroker(broker).all().get();
-        retryUntil(() -> !registered.call().contains(broker));
+        until(() -> !registered.call().contains(broker));
         System.out.println("registered: " + registered.call());
     }
 }

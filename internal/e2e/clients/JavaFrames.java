@@ -22,14 +22,14 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 public class JavaFrames {
     public static void main(String[] args) throws Exception {
         if (args[0].equals("judge")) {
-            validateBatches();
+            judge();
         } else {
             read(args[1], args[2], Integer.parseInt(args[3]));
         }
     }
 
     /** Validates length-prefixed batches from stdin, as a broker does before it appends them. */
-    static void validateBatches() throws Exception {
+    static void judge() throws Exception {
         DataInputStream in = new DataInputStream(System.in);
         BufferSupplier buffers = BufferSupplier.create();
         for (int size; (size = lengthOrEnd(in)) >= 0; ) {
@@ -43,7 +43,7 @@ public class JavaFrames {
                             ByteBuffer value = records.next().value();
                             byte[] copy = new byte[value.remaining()];
                             value.get(copy);
-                            appendChecksum(line, copy);
+                            tell(line, copy);
                         }
                     }
                 }
@@ -62,7 +62,7 @@ public class JavaFrames {
         }
     }
 
-    static void appendChecksum(StringBuilder line, byte[] value) {
+    static void tell(StringBuilder line, byte[] value) {
         CRC32 crc = new CRC32();
         crc.update(value);
         line.append(value.length).append(' ').append(crc.getValue());
@@ -80,7 +80,7 @@ public class JavaFrames {
             while (count > 0) {
                 for (ConsumerRecord<byte[], byte[]> r : consumer.poll(Duration.ofMinutes(1))) {
                     StringBuilder line = new StringBuilder();
-                    appendChecksum(line, r.value());
+                    tell(line, r.value());
                     System.out.println(line);
                     count--;
                 }

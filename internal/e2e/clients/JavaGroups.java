@@ -34,19 +34,19 @@ public class JavaGroups {
         }
     }
 
-    interface Setup {
-        void apply(KafkaConsumer<byte[], byte[]> consumer);
+    interface Begin {
+        void on(KafkaConsumer<byte[], byte[]> consumer);
     }
 
     /**
      * Produces two records, the second after the first was consumed and an auto-commit was due. Returns the consumed
      * offsets. Closing the consumer commits the second.
      */
-    static Object read(Properties p, Callable<Object> write, Setup setup) throws Exception {
+    static Object read(Properties p, Callable<Object> write, Begin begin) throws Exception {
         write.call();
         List<Long> read = new ArrayList<>();
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(p, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            setup.apply(consumer);
+            begin.on(consumer);
             while (read.size() < 1) {
                 consumer.poll(Duration.ofSeconds(1)).forEach(r -> read.add(r.offset()));
             }

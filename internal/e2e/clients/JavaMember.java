@@ -48,15 +48,15 @@ public class JavaMember {
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(p, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {
                 public void onPartitionsAssigned(Collection<TopicPartition> all) {
-                    emit("assigned " + all.size());
+                    say("assigned " + all.size());
                 }
 
                 public void onPartitionsRevoked(Collection<TopicPartition> all) {
-                    emit("revoked " + all.size());
+                    say("revoked " + all.size());
                 }
 
                 public void onPartitionsLost(Collection<TopicPartition> all) {
-                    emit("lost " + all.size());
+                    say("lost " + all.size());
                 }
             };
             if (pattern != null) {
@@ -69,7 +69,7 @@ public class JavaMember {
                     process(consumer);
                 } catch (UnknownMemberIdException e) {
                     // poll throws this if the session expires during an offset fetch, also with Apache Kafka.
-                    emit("error: " + e.getClass().getSimpleName());
+                    say("error: " + e.getClass().getSimpleName());
                 }
             }
         }
@@ -78,23 +78,23 @@ public class JavaMember {
     static void process(KafkaConsumer<byte[], byte[]> consumer) {
         Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>();
         for (ConsumerRecord<byte[], byte[]> r : consumer.poll(Duration.ofMillis(100))) {
-            emit("read " + r.partition() + " " + r.offset());
+            say("read " + r.partition() + " " + r.offset());
             done.put(new TopicPartition(r.topic(), r.partition()), new OffsetAndMetadata(r.offset() + 1));
         }
         if (done.isEmpty()) {
             return;
         }
-        done.forEach((tp, at) -> emit("try " + tp.partition() + " " + at.offset()));
+        done.forEach((tp, at) -> say("try " + tp.partition() + " " + at.offset()));
         try {
             consumer.commitSync(done);
-            done.forEach((tp, at) -> emit("committed " + tp.partition() + " " + at.offset()));
+            done.forEach((tp, at) -> say("committed " + tp.partition() + " " + at.offset()));
         } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) {
             // The consumer protocol reports an expired session as UnknownMemberIdException.
-            emit("error: " + e.getClass().getSimpleName());
+            say("error: " + e.getClass().getSimpleName());
         }
     }
 
-    static void emit(String line) {
+    static void say(String line) {
         System.out.println(line);
     }
 }

@@ -33,22 +33,22 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public class JavaRoll {
     static final int PARTITIONS = 3; // of topic "transactions"
-    static volatile boolean stopping;
+    static volatile boolean ends;
 
     public static void main(String[] args) throws Exception {
         Properties common = new Properties();
         common.load(new FileInputStream(args[0]));
         for (String protocol : List.of("classic", "consumer")) {
             for (int member = 0; member < 2; member++) {
-                startThread(() -> consume(common, protocol, protocol, args[2]));
+                begin(() -> consume(common, protocol, protocol, args[2]));
             }
         }
-        startThread(() -> consume(common, "transactions", "classic", "transactions"));
-        startThread(() -> JavaOnce.main(new String[] {common.getProperty("bootstrap.servers"), args[1], args[0]}));
-        Thread producer = startThread(() -> produce(common));
+        begin(() -> consume(common, "transactions", "classic", "transactions"));
+        begin(() -> JavaOnce.main(new String[] {common.getProperty("bootstrap.servers"), args[1], args[0]}));
+        Thread producer = begin(() -> produce(common));
         while (System.in.read() >= 0) {
         }
-        stopping = true;
+        ends = true;
         producer.join();
         Thread.currentThread().join();
     }
@@ -57,7 +57,7 @@ public class JavaRoll {
         void run() throws Exception;
     }
 
-    static Thread startThread(Client c) {
+    static Thread begin(Client c) {
         Thread t = new Thread(() -> {
             try {
                 c.run();
@@ -90,13 +90,13 @@ public class JavaRoll {
                 if (done.isEmpty()) {
                     continue;
                 }
-                emit(lines.toString());
+                say(lines.toString());
                 try {
                     consumer.commitSync(done);
-                    done.forEach((tp, at) -> emit("committed " + group + " " + tp.partition() + " " + at.offset() + "\n"));
+                    done.forEach((tp, at) -> say("committed " + group + " " + tp.partition() + " " + at.offset() + "\n"));
                 } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) {
                     // The group has dropped this member, which rejoins.
-                    emit("refused " + group + " " + e.getClass().getSimpleName() + "\n");
+                    say("refused " + group + " " + e.getClass().getSimpleName() + "\n");
                 }
             }
         }
@@ -110,8 +110,8 @@ public class JavaRoll {
         try (KafkaProducer<String, String> producer = new KafkaProducer<>(p, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();
             int n = 0;
-            for (int attempt = 0; !stopping; attempt++) {
-                boolean abort = attempt % 4 == 3;
+            for (int turn = 0; !ends; turn++) {
+                boolean abort = turn % 4 == 3;
                 try {
                     producer.beginTransaction();
                     for (int i = 0; i < PARTITIONS; i++) {
@@ -123,15 +123,15 @@ public class JavaRoll {
                         continue;
                     }
                     commit(producer);
-                    emit("wrote " + n++ + "\n");
+                    say("wrote " + n++ + "\n");
                 } catch (ProducerFencedException | AuthorizationException e) {
                     throw e;
                 } catch (KafkaException e) {
-                    emit("again " + n + " " + e.getClass().getSimpleName() + ": " + e.getMessage() + "\n");
+                    say("again " + n + " " + e.getClass().getSimpleName() + ": " + e.getMessage() + "\n");
                     producer.abortTransaction();
                 }
             }
-            emit("ended " + n + "\n");
+            say("ended " + n + "\n");
         }
     }
 
@@ -142,12 +142,12 @@ public class JavaRoll {
                 producer.commitTransaction();
                 return;
             } catch (TimeoutException e) {
-                emit("slow commit\n");
+                say("slow commit\n");
             }
         }
     }
 
-    static synchronized void emit(String lines) {
+    static synchronized void say(String lines) {
         System.out.print(lines);
         System.out.flush();
     }

@@ -51,9 +51,9 @@ public class JavaTransactions {
             return read("in", 10).get(9);
         });
         report("a group's offsets", () -> {
-            copyInTransaction("passer", 4, false);
-            copyInTransaction("passer", 4, true);
-            copyInTransaction("passer", 6, true);
+            passOn("passer", 4, false);
+            passOn("passer", 4, true);
+            passOn("passer", 6, true);
             return read("out", 10);
         });
         report("replaced", () -> {
@@ -105,7 +105,7 @@ public class JavaTransactions {
      * Consumes the given number of records as a group member, copies them to another topic, and ends the transaction
      * that holds the copies and the offsets.
      */
-    static void copyInTransaction(String group, int count, boolean commit) throws Exception {
+    static void passOn(String group, int count, boolean commit) throws Exception {
         try (KafkaProducer<String, String> producer = producer(group); KafkaConsumer<String, String> c = consumer(group)) {
             c.subscribe(List.of("in"));
             producer.beginTransaction();

@@ -42,14 +42,14 @@ public class KafkaConfigs {
             return;
         }
         KafkaConfig node = new KafkaConfig(base(), false);
-        broker.values().forEach(k -> probe("node", k, value -> {
+        broker.values().forEach(k -> judge("node", k, value -> {
             Properties p = base();
             p.setProperty(k.name, value);
             KafkaConfig config = new KafkaConfig(p, false);
             new LogConfig(config.extractLogConfigMap()); // The log manager does this at startup.
             return config.values().get(k.name);
         }));
-        new TreeMap<>(LogConfig.configKeys()).values().forEach(k -> probe("topic", k, value -> {
+        new TreeMap<>(LogConfig.configKeys()).values().forEach(k -> judge("topic", k, value -> {
             LogConfig.validate(Map.of(), Map.of(k.name, value), node.extractLogConfigMap(), false);
             return ConfigDef.parseType(k.name, value, k.type);
         }));
@@ -71,7 +71,7 @@ public class KafkaConfigs {
     }
 
     /** Prints the values that a property accepts, with the parsed form if it differs, and those that it rejects. */
-    private static void probe(String of, ConfigDef.ConfigKey key, Reader reader) {
+    private static void judge(String of, ConfigDef.ConfigKey key, Reader reader) {
         StringBuilder taken = new StringBuilder();
         StringBuilder refused = new StringBuilder();
         for (String value : candidates(key)) {

@@ -3,7 +3,7 @@
 const { Kafka, logLevel } = require('kafkajs')
 
 const [, , brokers, topic, groupId] = process.argv
-const emit = (...words) => console.log(...words)
+const say = (...words) => console.log(...words)
 
 async function main() {
   const kafka = new Kafka({ brokers: brokers.split(','), logLevel: logLevel.ERROR })
@@ -17,18 +17,18 @@ async function main() {
     eachBatch: async ({ batch, resolveOffset, heartbeat, isRunning, isStale }) => {
       if (!isRunning() || isStale()) return
       for (const m of batch.messages) {
-        emit('read', batch.partition, m.offset)
+        say('read', batch.partition, m.offset)
         resolveOffset(m.offset)
       }
       const offset = String(BigInt(batch.lastOffset()) + 1n)
-      emit('try', batch.partition, offset)
+      say('try', batch.partition, offset)
       try {
         await consumer.commitOffsets([{ topic, partition: batch.partition, offset }])
       } catch (e) {
-        emit('refused', batch.partition, offset)
+        say('refused', batch.partition, offset)
         throw e
       }
-      emit('committed', batch.partition, offset)
+      say('committed', batch.partition, offset)
       await heartbeat()
     },
   })

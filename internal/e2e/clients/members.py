@@ -10,7 +10,7 @@ options = dict(o.split('=', 1) for o in sys.argv[5:])
 settings = {'bootstrap_servers': brokers.split(','), 'group_id': group, 'auto_offset_reset': 'earliest', 'enable_auto_commit': False, 'session_timeout_ms': 3000, 'heartbeat_interval_ms': 300}
 
 
-def emit(*words):
+def say(*words):
     print(*words, flush=True)
 
 
@@ -19,16 +19,16 @@ def processed(polled):
     done = {}
     for tp, records in polled.items():
         for r in records:
-            emit('read', tp.partition, r.offset)
+            say('read', tp.partition, r.offset)
             done[tp] = r.offset + 1
     for tp, at in done.items():
-        emit('try', tp.partition, at)
+        say('try', tp.partition, at)
     return done
 
 
 def committed(done):
     for tp, at in done.items():
-        emit('committed', tp.partition, at)
+        say('committed', tp.partition, at)
 
 
 def kafka_python():
@@ -44,7 +44,7 @@ def kafka_python():
                 consumer.commit({tp: OffsetAndMetadata(at, '', -1) for tp, at in done.items()})
                 committed(done)
         except KafkaError as e:
-            emit('error:', type(e).__name__)
+            say('error:', type(e).__name__)
 
 
 async def aio_kafka():
@@ -60,7 +60,7 @@ async def aio_kafka():
                 await consumer.commit(done)
                 committed(done)
         except KafkaError as e:
-            emit('error:', type(e).__name__)
+            say('error:', type(e).__name__)
 
 
 def confluent_kafka():
@@ -71,24 +71,24 @@ def confluent_kafka():
     else:
         own.update({'session.timeout.ms': 3000, 'heartbeat.interval.ms': 300, 'partition.assignment.strategy': 'range'})
     consumer = Consumer(own)
-    consumer.subscribe([options.get('pattern', topic)], on_assign=lambda _, all: emit('assigned', len(all)), on_revoke=lambda _, all: emit('revoked', len(all)))
+    consumer.subscribe([options.get('pattern', topic)], on_assign=lambda _, all: say('assigned', len(all)), on_revoke=lambda _, all: say('revoked', len(all)))
     while True:
         done = {}
         for m in consumer.consume(100, 0.1):
             if m.error():
-                emit('error:', m.error().name())
+                say('error:', m.error().name())
                 continue
-            emit('read', m.partition(), m.offset())
+            say('read', m.partition(), m.offset())
             done[m.partition()] = m.offset() + 1
         for p, at in done.items():
-            emit('try', p, at)
+            say('try', p, at)
         try:
             if done:
                 for tp in consumer.commit(offsets=[TopicPartition(topic, p, at) for p, at in done.items()], asynchronous=False):
                     if tp.error is None:
-                        emit('committed', tp.partition, tp.offset)
+                        say('committed', tp.partition, tp.offset)
         except KafkaException as e:
-            emit('error:', e.args[0].name())
+            say('error:', e.args[0].name())
 
 
 if client == 'aiokafka':

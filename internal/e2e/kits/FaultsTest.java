@@ -19,28 +19,28 @@ import org.junit.jupiter.params.provider.*;
 /** Tests each fault of the test broker with Kafka's own client. scripts/testkits-check runs this. */
 class FaultsTest {
     /** A broker, and a non-idempotent producer that has produced the record "a". */
-    abstract static class Fixture {
+    abstract static class Scene {
         @RegisterExtension final OdradekBroker kafka;
-        KafkaProducer<String, String> producer;
+        KafkaProducer<String, String> shop;
         KafkaConsumer<String, String> member;
 
-        Fixture(int nodes) { kafka = OdradekBroker.with().nodes(nodes).topic("orders", 1); }
+        Scene(int nodes) { kafka = OdradekBroker.with().nodes(nodes).topic("orders", 1); }
 
         @BeforeEach
         void open() throws Exception {
-            producer = new KafkaProducer<>(Map.of("bootstrap.servers", kafka.bootstrap(), "enable.idempotence", false,
+            shop = new KafkaProducer<>(Map.of("bootstrap.servers", kafka.bootstrap(), "enable.idempotence", false,
                 "request.timeout.ms", 1500), new StringSerializer(), new StringSerializer());
-            produce("a").get();
+            sell("a").get();
         }
 
         @AfterEach
         void close() {
-            producer.close();
+            shop.close();
             if (member != null) member.close();
         }
 
-        Future<RecordMetadata> produce(String value) { return producer.send(new ProducerRecord<>("orders", value)); }
-        String stored() { return kafka.records("orders").stream().map(Message::text).collect(Collectors.joining()); }
+        Future<RecordMetadata> sell(String value) { return shop.send(new ProducerRecord<>("orders", value)); }
+        String held() { return kafka.records("orders").stream().map(Message::text).collect(Collectors.joining()); }
 
         void join() {
             member = new KafkaConsumer<>(Map.of("bootstrap.servers", kafka.bootstrap(), "group.id", "billing",
@@ -54,8 +54,8 @@ class FaultsTest {
     }
 
     @Nested
-    class SingleNode extends Fixture {
-        SingleNode() { super(1); }
+    class Alone extends Scene {
+        Alone() { super(1); }
 
         @ParameterizedTest
         @CsvSource({"error,ab", "close,ab", "loseRequest,ab", "loseAnswer,abb", "delay,abb"})
@@ -64,23 +64,23 @@ class FaultsTest {
             Map.<String, Runnable>of("error", () -> once.error("NOT_LEADER_OR_FOLLOWER"), "close", once::close,
                 "loseRequest", once::loseRequest, "loseAnswer", once::loseAnswer,
                 "delay", () -> once.delay(Duration.ofSeconds(30))).get(action).run();
-            produce("b").get();
-            assertEquals(want, stored());
+            sell("b").get();
+            assertEquals(want, held());
         }
 
         @Test
         void errorIsTold() {
             kafka.on("Produce").topic("orders").partition(0).error("INVALID_RECORD");
             assertInstanceOf(InvalidRecordException.class, assertThrows(ExecutionException.class,
-                produce("b")::get).getCause());
-            assertEquals("a", stored());
+                sell("b")::get).getCause());
+            assertEquals("a", held());
         }
 
         @Test
         void throttle() throws Exception {
             kafka.on("Produce").once().throttle(Duration.ofMillis(300));
-            produce("b").get();
-            assertTrue(producer.metrics().values().stream().anyMatch(
+            sell("b").get();
+            assertTrue(shop.metrics().values().stream().anyMatch(
                 m -> m.metricName().name().equals("produce-throttle-time-max") && m.metricValue().equals(300.0)));
         }
 
@@ -89,20 +89,20 @@ class FaultsTest {
         void restart(String end, String want) throws Exception {
             TestBroker.class.getMethod(end, int.class).invoke(kafka, 1);
             kafka.start(1);
-            produce("b").get();
-            assertEquals(want, stored());
+            sell("b").get();
+            assertEquals(want, held());
         }
 
         @Test
         void fullDisk() throws Exception {
             Rule tries = kafka.on("Produce").count();
             kafka.fillDisk(1);
-            Future<?> pending = produce("b");
+            Future<?> sold = sell("b");
             tries.await(2);
-            assertEquals("a", stored());
+            assertEquals("a", held());
             kafka.freeDisk(1);
-            pending.get();
-            assertEquals("ab", stored());
+            sold.get();
+            assertEquals("ab", held());
         }
 
         @ParameterizedTest
@@ -124,7 +124,7 @@ class FaultsTest {
     }
 
     @Nested
-    class Cluster extends Fixture {
+    class Cluster extends Scene {
         Cluster() { super(3); }
 
         @ParameterizedTest
@@ -134,8 +134,8 @@ class FaultsTest {
             Map.<String, Runnable>of("kill", () -> kafka.kill(old), "move", () -> kafka.moveLeader("orders", 0),
                 "cut", () -> { kafka.cut(old, TestBroker.CONTROLLER); kafka.heal(); },
                 "pause", () -> kafka.pause(old, Duration.ofSeconds(4))).get(how).run();
-            produce("b").get();
-            assertEquals("ab", stored());
+            sell("b").get();
+            assertEquals("ab", held());
             assertNotEquals(old, kafka.leader("orders", 0));
         }
 

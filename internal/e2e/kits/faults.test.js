@@ -5,8 +5,8 @@ const { EventEmitter, once } = require('node:events')
 const { Kafka, logLevel, Partitioners } = require('kafkajs')
 const odradek = require('odradek-test')
 
-// faultTest runs a test with a broker, and a non-idempotent producer that has produced the record "a".
-function faultTest(name, nodes, run) {
+// scene runs a test with a broker, and a non-idempotent producer that has produced the record "a".
+function scene(name, nodes, run) {
   test(name, { timeout: 60_000 }, async (t) => {
     const kafka = await odradek.start({ nodes, topics: { orders: 1 } })
     const client = new Kafka({ brokers: kafka.brokers, clientId: 'till', logLevel: logLevel.NOTHING,
@@ -16,8 +16,8 @@ function faultTest(name, nodes, run) {
     const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100,
     sessionTimeout: 30_000 })
     t.after(async () => { await producer.disconnect(); await consumer.disconnect(); await kafka.close() })
-    const produce = (value) => producer.send({ topic: 'orders', timeout: 1000, messages: [{ value }] })
-    const stored = async () => (await kafka.records('orders')).map((r) => r.value).join('')
+    const sell = (value) => producer.send({ topic: 'orders', timeout: 1000, messages: [{ value }] })
+    const held = async () => (await kafka.records('orders')).map((r) => r.value).join('')
     const read = new EventEmitter()
     const join = async () => {
       const first = once(read, 'a')
@@ -27,52 +27,52 @@ function faultTest(name, nodes, run) {
     }
     const commit = () => consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
     await producer.connect()
-    await produce('a')
-    await run({ kafka, produce, stored, join, commit })
+    await sell('a')
+    await run({ kafka, sell, held, join, commit })
   })
 }
 
 for (const [action, arg, want] of [['error', 'NOT_LEADER_OR_FOLLOWER', 'ab'], ['close', null, 'ab'],
   ['loseRequest', null, 'ab'], ['loseAnswer', null, 'abb'], ['delay', 2000, 'abb']]) {
-  faultTest(`${action} is retried`, 1, async ({ kafka, produce, stored }) => {
+  scene(`${action} is tried again`, 1, async ({ kafka, sell, held }) => {
     await kafka.on('Produce', { topic: 'orders', times: 1 })[action](arg)
-    await produce('b')
-    assert.match(await stored(), new RegExp(`^${want}${action === 'delay' ? '+' : ''}$`))
+    await sell('b')
+    assert.match(await held(), new RegExp(`^${want}${action === 'delay' ? '+' : ''}$`))
   })
 }
 
-faultTest('an error is reported', 1, async ({ kafka, produce, stored }) => {
+scene('an error is told', 1, async ({ kafka, sell, held }) => {
   await kafka.on('Produce', { topic: 'orders', partition: 0 }).error('INVALID_RECORD')
-  await assert.rejects(produce('b'), (e) => (e.cause ?? e).type === 'INVALID_RECORD')
-  assert.equal(await stored(), 'a')
+  await assert.rejects(sell('b'), (e) => (e.cause ?? e).type === 'INVALID_RECORD')
+  assert.equal(await held(), 'a')
 })
 
-faultTest('throttle', 1, async ({ kafka, produce }) => {
+scene('throttle', 1, async ({ kafka, sell }) => {
   await kafka.on('Produce', { times: 1 }).throttle(300)
   const began = Date.now()
-  await produce('b')
-  await produce('c')
+  await sell('b')
+  await sell('c')
   assert.ok(Date.now() - began >= 300)
 })
 
 for (const [end, want] of [['kill', 'ab'], ['stop', 'ab'], ['powerOff', 'b']]) {
-  faultTest(`${end} and start`, 1, async ({ kafka, produce, stored }) => {
+  scene(`${end} and start`, 1, async ({ kafka, sell, held }) => {
     await kafka[end](1)
     await kafka.start(1)
-    await produce('b')
-    assert.equal(await stored(), want)
+    await sell('b')
+    assert.equal(await held(), want)
   })
 }
 
-faultTest('full disk', 1, async ({ kafka, produce, stored }) => {
+scene('full disk', 1, async ({ kafka, sell, held }) => {
   const tries = await kafka.on('Produce').count()
   await kafka.fillDisk(1)
-  const pending = produce('b')
+  const sold = sell('b')
   await tries.wait(2)
-  assert.equal(await stored(), 'a')
+  assert.equal(await held(), 'a')
   await kafka.freeDisk(1)
-  await pending
-  assert.equal(await stored(), 'ab')
+  await sold
+  assert.equal(await held(), 'ab')
 })
 
 for (const [how, befall] of Object.entries({
@@ -81,17 +81,17 @@ for (const [how, befall] of Object.entries({
   cut: async (kafka, old) => { await kafka.cut(old, odradek.CONTROLLER); await kafka.heal() },
   pause: (kafka, old) => kafka.pause(old, 4000),
 })) {
-  faultTest(`another leader: ${how}`, 3, async ({ kafka, produce, stored }) => {
+  scene(`another leader: ${how}`, 3, async ({ kafka, sell, held }) => {
     const old = await kafka.leader('orders')
     await befall(kafka, old)
-    await produce('b')
-    assert.equal(await stored(), 'ab')
+    await sell('b')
+    assert.equal(await held(), 'ab')
     assert.notEqual(await kafka.leader('orders'), old)
   })
 }
 
 for (const how of ['expire', 'advance']) {
-  faultTest(`a session ends: ${how}`, 1, async ({ kafka, join }) => {
+  scene(`a session ends: ${how}`, 1, async ({ kafka, join }) => {
     await join()
     const joins = await kafka.on('SyncGroup', { group: 'billing' }).count()
     await (how === 'expire' ? kafka.expire('billing', 'till') : kafka.advance(60_000))
@@ -99,14 +99,14 @@ for (const how of ['expire', 'advance']) {
   })
 }
 
-faultTest('a commit fails', 1, async ({ kafka, join, commit }) => {
+scene('a commit fails', 1, async ({ kafka, join, commit }) => {
   await join()
   await kafka.on('OffsetCommit', { group: 'billing', times: 1 }).error('OFFSET_METADATA_TOO_LARGE')
   await assert.rejects(commit(), (e) => (e.cause ?? e).type === 'OFFSET_METADATA_TOO_LARGE')
   assert.equal(await kafka.committed('billing', 'orders'), -1)
 })
 
-faultTest('another coordinator', 3, async ({ kafka, join, commit }) => {
+scene('another coordinator', 3, async ({ kafka, join, commit }) => {
   await join()
   await (await kafka.on('Heartbeat', { node: await kafka.moveCoordinator('billing') }).count()).wait()
   await commit()

@@ -8,80 +8,80 @@ pytestmark = pytest.mark.kafka(topics={"orders": 1})
 cluster = pytest.mark.kafka(nodes=3, topics={"orders": 1})
 
 
-class OrderProducer:
+class Shop:
     """A non-idempotent producer that has produced the record "a"."""
 
     def __init__(self, kafka):
         self.errors, self.throttled = [], []
         self.producer = Producer({"bootstrap.servers": kafka.bootstrap, "socket.timeout.ms": 1500,
                                   "request.timeout.ms": 1000, "throttle_cb": self.throttled.append})
-        self.produce("a")
+        self.sell("a")
 
     def send(self, value):
         self.producer.produce("orders", value, on_delivery=lambda e, _: e and self.errors.append(e.code()))
 
-    def produce(self, value):
+    def sell(self, value):
         self.send(value)
         assert self.producer.flush(60) == 0
 
 
-def stored(kafka):
+def held(kafka):
     return b"".join(r.value for r in kafka.records("orders")).decode()
 
 
 @pytest.mark.parametrize("action, args, want", [
     ("error", ["NOT_LEADER_OR_FOLLOWER"], "ab"), ("close", [], "ab"), ("lose_request", [], "ab"),
     ("lose_answer", [], "abb"), ("delay", [30], "abb")])
-def test_retried(kafka, action, args, want):
-    shop = OrderProducer(kafka)
+def test_tried_again(kafka, action, args, want):
+    shop = Shop(kafka)
     getattr(kafka.on("Produce", topic="orders", times=1), action)(*args)
-    shop.produce("b")
-    assert (stored(kafka), shop.errors) == (want, [])
+    shop.sell("b")
+    assert (held(kafka), shop.errors) == (want, [])
 
 
-def test_error_is_reported(kafka):
-    shop = OrderProducer(kafka)
+def test_error_is_told(kafka):
+    shop = Shop(kafka)
     kafka.on("Produce", topic="orders", partition=0).error("INVALID_RECORD")
-    shop.produce("b")
-    assert (stored(kafka), shop.errors) == ("a", [KafkaError.INVALID_RECORD])
+    shop.sell("b")
+    assert (held(kafka), shop.errors) == ("a", [KafkaError.INVALID_RECORD])
 
 
 def test_throttle(kafka):
-    shop = OrderProducer(kafka)
+    shop = Shop(kafka)
     kafka.on("Produce", times=1).throttle(0.3)
-    shop.produce("b")
+    shop.sell("b")
     assert [e.throttle_time for e in shop.throttled] == [0.3]
 
 
 @pytest.mark.parametrize("end, want", [("kill", "ab"), ("stop", "ab"), ("power_off", "b")])
 def test_restart(kafka, end, want):
-    shop = OrderProducer(kafka)
+    shop = Shop(kafka)
     getattr(kafka, end)(1)
     kafka.start(1)
-    shop.produce("b")
-    assert stored(kafka) == want
+    shop.sell("b")
+    assert held(kafka) == want
 
 
 def test_full_disk(kafka):
-    shop, tries = OrderProducer(kafka), kafka.on("Produce").count()
+    shop, tries = Shop(kafka), kafka.on("Produce").count()
     kafka.fill_disk(1)
     shop.send("b")
     tries.wait(2)
-    assert stored(kafka) == "a"
+    assert held(kafka) == "a"
     kafka.free_disk(1)
     shop.producer.flush(60)
-    assert stored(kafka) == "ab"
+    assert held(kafka) == "ab"
 
 
 @cluster
 @pytest.mark.parametrize("how", ["kill", "move", "cut", "pause"])
 def test_another_leader(kafka, how):
-    shop, old = OrderProducer(kafka), kafka.leader("orders")
+    shop, old = Shop(kafka), kafka.leader("orders")
     {"kill": lambda: kafka.kill(old), "move": lambda: kafka.move_leader("orders"),
      "cut": lambda: (kafka.cut(old, CONTROLLER), kafka.heal()), "pause": lambda: kafka.pause(old, 4)}[how]()
     others = [kafka.on("Produce", node=n).count() for n in {1, 2, 3} - {old}]
-    shop.produce("b")
-    assert stored(kafka) == "ab" and sum(r.hits() for r in others) > 0
+    shop.sell("b")
+    assert held(kafka) == "ab" and sum(r.hits() for r in others) > 0
 
 
 @pytest.fixture

@@ -61,11 +61,11 @@ class Broker:
         command += [f"--set={key}={_text(value)}" for key, value in (settings or {}).items()]
         command += ["--like-production"] if like_production else []
         command += ["--registry"] if registry else []
-        self._log = tempfile.TemporaryFile()
+        self._said = tempfile.TemporaryFile()
         try:  # The broker exits when its standard input closes, and therefore with this process.
-            self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log)
+            self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._said)
         except OSError as e:
-            self._log.close()
+            self._said.close()
             raise OdradekError(f"{command[0]} failed to start: {e}. Install this platform's wheel, "
                                "or set ODRADEKTEST_BINARY to the path of odradek") from None
         line = self._process.stdout.readline()
@@ -91,7 +91,7 @@ class Broker:
 
     def close(self):
         """Stops the broker."""
-        if not self._log.closed:
+        if not self._said.closed:
             self._end()
 
     def _end(self):
@@ -100,9 +100,9 @@ class Broker:
         if os.name != "nt":
             self._process.terminate()  # A child that the test has forked holds the pipe open.
         self._process.wait()
-        with self._log:
-            self._log.seek(0)
-            return self._log.read().decode(errors="replace").strip()
+        with self._said:
+            self._said.seek(0)
+            return self._said.read().decode(errors="replace").strip()
 
     def _ask(self, verb, **fields):
         __tracebackhide__ = True
@@ -112,7 +112,7 @@ class Broker:
             response = connection.getresponse()
             answer = json.load(response)
         except OSError as e:
-            ended = self._process.poll() is not None and not self._log.closed
+            ended = self._process.poll() is not None and not self._said.closed
             raise OdradekError(f"{verb}: the broker is not responding: {self._end() if ended else e}") from None
         finally:
             connection.close()

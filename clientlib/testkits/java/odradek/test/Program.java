@@ -21,13 +21,13 @@ import java.util.stream.Collectors;
 
 /** An odradek test-broker process. It exits when its standard input closes, and therefore with this JVM. */
 final class Program {
-    private static final int READ_TIMEOUT_MS = 90_000;
+    private static final int PATIENCE_MS = 90_000;
     private static String binary;
 
     final String bootstrap;
     final String registry;
     private final Process process;
-    private final BufferedReader output;
+    private final BufferedReader said;
     private final String control;
 
     Program(List<String> flags) {
@@ -35,8 +35,8 @@ final class Program {
             List<String> command = new ArrayList<>(List.of(binary(), "test-broker"));
             command.addAll(flags);
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
-            output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
-            String line = output.readLine();
+            said = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
+            String line = said.readLine();
             if (line == null || !line.startsWith("{")) {
                 throw new OdradekException("the broker failed to start: " + line + "\n" + end());
             }
@@ -51,9 +51,9 @@ final class Program {
 
     /** Stops the process and returns its output. */
     String end() {
-        try (output) {
+        try (said) {
             process.getOutputStream().close();
-            String text = output.lines().collect(Collectors.joining("\n"));
+            String text = said.lines().collect(Collectors.joining("\n"));
             process.onExit().join();
             return text;
         } catch (IOException e) {
@@ -69,7 +69,7 @@ final class Program {
             byte[] body = Json.write(fields).getBytes(UTF_8);
             c.setDoOutput(true);
             c.setFixedLengthStreamingMode(body.length); // Otherwise the request may be sent twice.
-            c.setReadTimeout(READ_TIMEOUT_MS);
+            c.setReadTimeout(PATIENCE_MS);
             try (OutputStream out = c.getOutputStream()) {
                 out.write(body);
             }
@@ -108,22 +108,22 @@ final class Program {
                 new String(sum.readAllBytes(), UTF_8));
             Path path = dir.resolve(name);
             if (Files.isExecutable(path)) return path;
-            Path temporary;
+            Path aside;
             try {
-                temporary = Files.createTempFile(Files.createDirectories(dir), "odradek", ".new");
+                aside = Files.createTempFile(Files.createDirectories(dir), "odradek", ".new");
             } catch (IOException e) { // The user has no home directory.
                 dir = Files.createTempDirectory("odradek-test");
                 path = dir.resolve(name);
-                temporary = dir.resolve("new");
+                aside = dir.resolve("new");
                 dir.toFile().deleteOnExit();
                 path.toFile().deleteOnExit();
             }
-            Files.copy(bytes, temporary, StandardCopyOption.REPLACE_EXISTING);
-            temporary.toFile().setExecutable(true);
+            Files.copy(bytes, aside, StandardCopyOption.REPLACE_EXISTING);
+            aside.toFile().setExecutable(true);
             try {
-                return Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+                return Files.move(aside, path, StandardCopyOption.ATOMIC_MOVE);
             } catch (IOException e) { // On Windows, another JVM may have extracted it first and be running it.
-                Files.delete(temporary);
+                Files.delete(aside);
                 return path;
             }
         }

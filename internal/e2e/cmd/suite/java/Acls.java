@@ -26,7 +26,7 @@ final class Acls {
         if (!Logins.hasAuthorizer(node)) {
             return Option.empty();
         }
-        Authorizer authorizer = Stubs.of(Authorizer.class, Map.of(
+        Authorizer authorizer = Hollow.of(Authorizer.class, Map.of(
             "acls", args -> node.image.read().acls().acls().values().stream().map(StandardAcl::toBinding)
                 .filter(((AclBindingFilter) args[0])::matches).toList(),
             "createAcls", args -> create(node, (List<?>) args[1]),

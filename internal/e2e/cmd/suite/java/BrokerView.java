@@ -43,7 +43,7 @@ final class BrokerView {
         this.node = node;
     }
 
-    static Map<String, Stubs.Answer> of(Node node) {
+    static Map<String, Hollow.Answer> of(Node node) {
         var view = new BrokerView(node);
         return Map.ofEntries(
             entry("startup", args -> {
@@ -58,7 +58,7 @@ final class BrokerView {
             entry("isShutdown", args -> !node.isBroker()),
             entry("brokerState", args -> node.isBroker() ? BrokerState.RUNNING : BrokerState.NOT_RUNNING),
             entry("boundPort", view::port),
-            entry("socketServer", args -> Stubs.of(SocketServer.class, Map.of("boundPort", view::port))),
+            entry("socketServer", args -> Hollow.of(SocketServer.class, Map.of("boundPort", view::port))),
             entry("metadataCache", args -> node.image.cache()),
             entry("authorizerPlugin", args -> Acls.plugin(node)),
             entry("raftManager", args -> ControllerView.raft(node)),
@@ -69,9 +69,9 @@ final class BrokerView {
             entry("remoteLogManagerOpt", args -> Tiering.manager(node)),
             entry("credentialProvider", args -> view.credentials()),
             entry("tokenCache", args -> view.tokens()),
-            entry("lifecycleManager", args -> Stubs.of(BrokerLifecycleManager.class,
+            entry("lifecycleManager", args -> Hollow.of(BrokerLifecycleManager.class,
                 Map.of("brokerEpoch", a -> node.image.read().cluster().broker(node.id).epoch()))),
-            entry("groupCoordinator", args -> Stubs.of(GroupCoordinator.class, Map.of("groupMetadataTopicConfigs",
+            entry("groupCoordinator", args -> Hollow.of(GroupCoordinator.class, Map.of("groupMetadataTopicConfigs",
                 a -> Map.of("cleanup.policy", "compact", "compression.type", "producer", "segment.bytes",
                     "" + node.config().groupCoordinatorConfig().offsetsTopicSegmentBytes())))));
     }
@@ -85,7 +85,7 @@ final class BrokerView {
     }
 
     private KafkaApis apis() {
-        return Stubs.of(KafkaApis.class, Map.of(
+        return Hollow.of(KafkaApis.class, Map.of(
             "brokerId", args -> node.id,
             "quotas", args -> Quotas.managers(node),
             "metadataCache", args -> node.image.cache(),
@@ -96,7 +96,7 @@ final class BrokerView {
     }
 
     private ReplicaManager replicas() {
-        return Stubs.of(ReplicaManager.class, Map.of(
+        return Hollow.of(ReplicaManager.class, Map.of(
             "metadataCache", args -> node.image.cache(),
             "logManager", args -> logs(),
             "onlinePartition", args -> OptionConverters.toScala(partition((TopicPartition) args[0])),
@@ -106,7 +106,7 @@ final class BrokerView {
     }
 
     private LogManager logs() {
-        return Stubs.of(LogManager.class, Map.of(
+        return Hollow.of(LogManager.class, Map.of(
             "liveLogDirs", args -> node.config().logDirs().stream().map(File::new).toList(),
             "getLog", args -> args.length > 1 && (Boolean) args[1] ? future((TopicPartition) args[0])
                 : log((TopicPartition) args[0])));
@@ -124,7 +124,7 @@ final class BrokerView {
             return Optional.empty();
         }
         boolean leads = state.leader == node.id;
-        return Optional.of(Stubs.of(Partition.class, Map.of(
+        return Optional.of(Hollow.of(Partition.class, Map.of(
             "isLeader", args -> leads,
             "leaderLogIfLocal", args -> Option.apply(leads ? log.get() : null),
             "leaderIdIfLocal", args -> Option.apply(leads ? (Integer) node.id : null),
@@ -140,7 +140,7 @@ final class BrokerView {
 
     private Optional<UnifiedLog> future(TopicPartition partition) {
         return directories("\\Q" + partition + "\\E\\..*-future").stream().findFirst()
-            .map(dir -> Stubs.of(UnifiedLog.class, Map.of("dir", args -> dir, "parentDir", args -> dir.getParent())));
+            .map(dir -> Hollow.of(UnifiedLog.class, Map.of("dir", args -> dir, "parentDir", args -> dir.getParent())));
     }
 
     /** A node creates a replica's directory only with its first record, so the path comes from the metadata. */
@@ -160,7 +160,7 @@ final class BrokerView {
     }
 
     private Optional<UnifiedLog> log(TopicPartition partition) throws IOException {
-        return directory(partition).map(File::getAbsoluteFile).map(dir -> Stubs.of(UnifiedLog.class, Map.ofEntries(
+        return directory(partition).map(File::getAbsoluteFile).map(dir -> Hollow.of(UnifiedLog.class, Map.ofEntries(
             entry("dir", args -> dir),
             entry("parentDir", args -> dir.getParent()),
             entry("config", args -> DynamicConfigs.ofTopic(node, partition.topic())),
@@ -203,7 +203,7 @@ final class BrokerView {
 
     private CredentialProvider credentials() {
         var provider = new CredentialProvider(ScramMechanism.mechanismNames(), null);
-        var cache = Stubs.of(CredentialCache.class, Map.of("cache", named -> Stubs.of(CredentialCache.Cache.class,
+        var cache = Hollow.of(CredentialCache.class, Map.of("cache", named -> Hollow.of(CredentialCache.Cache.class,
             Map.of("get", user -> {
                 var mechanism = org.apache.kafka.clients.admin.ScramMechanism.fromMechanismName((String) named[0]);
                 var stored = node.image.read().scram().mechanisms().getOrDefault(mechanism, Map.of()).get(user[0]);
@@ -220,7 +220,7 @@ final class BrokerView {
     }
 
     private DelegationTokenCache tokens() {
-        return Stubs.of(DelegationTokenCache.class, Map.of("tokens", args -> node.image.read().delegationTokens()
+        return Hollow.of(DelegationTokenCache.class, Map.of("tokens", args -> node.image.read().delegationTokens()
             .tokens().values().stream().map(token -> token.tokenInformation()).collect(Collectors.toSet())));
     }
 }

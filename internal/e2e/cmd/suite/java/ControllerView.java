@@ -23,7 +23,7 @@ import org.apache.kafka.raft.RaftLog;
 final class ControllerView {
     private ControllerView() { }
 
-    static Map<String, Stubs.Answer> of(Node node, ControllerServer server) {
+    static Map<String, Hollow.Answer> of(Node node, ControllerServer server) {
         return Map.of(
             "startup", args -> {
                 node.startController();
@@ -35,32 +35,32 @@ final class ControllerView {
                 return null;
             },
             "awaitShutdown", args -> null, // shutdown waits
-            "socketServer", args -> Stubs.of(SocketServer.class,
+            "socketServer", args -> Hollow.of(SocketServer.class,
                 Map.of("boundPort", a -> node.controllerPorts.get(((ListenerName) a[0]).value()),
                     "config", a -> server.config())),
             "metadataCache", args -> node.image.cache(),
             "authorizerPlugin", args -> Acls.plugin(node),
             "raftManager", args -> raft(node),
-            "registrationsPublisher", args -> Stubs.of(ControllerRegistrationsPublisher.class,
+            "registrationsPublisher", args -> Hollow.of(ControllerRegistrationsPublisher.class,
                 Map.of("controllers", a -> node.image.read().cluster().controllers())),
             "quotaManagers", args -> Quotas.managers(node),
             "controller", args -> controller(node));
     }
 
     /** The stubbed methods of the SharedServer, which brokers and controllers both have. */
-    static Map<String, Stubs.Answer> shared(Node node) {
+    static Map<String, Hollow.Answer> shared(Node node) {
         return Map.of(
             "raftManager", args -> raft(node),
             "loader", args -> !node.alive() ? null
-                : Stubs.of(MetadataLoader.class, Map.of("lastAppliedOffset", a -> node.image.applied())));
+                : Hollow.of(MetadataLoader.class, Map.of("lastAppliedOffset", a -> node.image.applied())));
     }
 
     static Object raft(Node node) {
-        Stubs.Answer end = args ->
+        Hollow.Answer end = args ->
             new LogOffsetMetadata(node.metric("/metrics", "kafka_server_raftmetrics_log_end_offset").orElse(0L));
-        return Stubs.of(KafkaRaftManager.class,
-            Map.of("raftLog", args -> Stubs.of(RaftLog.class, Map.of("endOffset", end)),
-                "client", args -> Stubs.of(KafkaRaftClient.class, Map.of("leaderAndEpoch", a -> leader(node)))));
+        return Hollow.of(KafkaRaftManager.class,
+            Map.of("raftLog", args -> Hollow.of(RaftLog.class, Map.of("endOffset", end)),
+                "client", args -> Hollow.of(KafkaRaftClient.class, Map.of("leaderAndEpoch", a -> leader(node)))));
     }
 
     private static LeaderAndEpoch leader(Node node) {
@@ -74,7 +74,7 @@ final class ControllerView {
     }
 
     private static Controller controller(Node node) {
-        return Stubs.of(Controller.class, Map.of(
+        return Hollow.of(Controller.class, Map.of(
             "isActive", args -> isActive(node),
             "waitForReadyBrokers", args -> {
                 node.await("see " + args[0] + " brokers", () -> node.image.read().cluster().brokers().values().stream()

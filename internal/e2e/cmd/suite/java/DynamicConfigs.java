@@ -109,7 +109,7 @@ public final class DynamicConfigs {
         for (var listener : node.config().effectiveListenerSecurityProtocolMap().keySet()) {
             if (node.metric("/metrics", "kafka_server_socket_server_metrics_connection_count",
                     "=\"" + listener.value() + "\"").isPresent()) {
-                acceptors.add(Stubs.of(DataPlaneAcceptor.class, Map.of("listenerName", args -> listener)));
+                acceptors.add(Hollow.of(DataPlaneAcceptor.class, Map.of("listenerName", args -> listener)));
             }
         }
         return acceptors;

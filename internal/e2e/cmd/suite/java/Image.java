@@ -51,7 +51,7 @@ final class Image {
                     throw new ReachesIntoKafka("metadata that only a snapshot holds");
                 }
                 for (var record : batch) {
-                    if (!batch.isControlBatch() && kafkaCanRead(record.value())) {
+                    if (!batch.isControlBatch() && isKafkas(record.value())) {
                         var bytes = new ByteBufferAccessor(record.value());
                         replay(delta, MetadataRecordSerde.INSTANCE.read(bytes, record.valueSize()).message());
                     }
@@ -64,7 +64,7 @@ final class Image {
     }
 
     /** Whether Kafka's classes can read a record. They do not know those of tiered storage and backup. */
-    private static boolean kafkaCanRead(ByteBuffer record) {
+    private static boolean isKafkas(ByteBuffer record) {
         var header = new ByteBufferAccessor(record.duplicate());
         header.readUnsignedVarint(); // the frame version
         return header.readUnsignedVarint() < FIRST_TIER_RECORD;
@@ -85,7 +85,7 @@ final class Image {
 
     /** A metadata cache that catches up with the node on each call. */
     KRaftMetadataCache cache() {
-        return Stubs.handled(KRaftMetadataCache.class, (method, args) -> {
+        return Hollow.handled(KRaftMetadataCache.class, (method, args) -> {
             var cache = new KRaftMetadataCache(node.id, () -> KRaftVersion.KRAFT_VERSION_0);
             cache.setImage(read());
             return method.invoke(cache, args);

@@ -206,7 +206,7 @@ final class Node {
         return broker && alive();
     }
 
-    /** Describes an unexpected exit of the process. Each exit is reported only once. */
+    /** Reports, once, how the process exited if that was unexpected. */
     synchronized Optional<String> died() {
         if (process == null || alive() || !broker && !controller) {
             return Optional.empty();
@@ -247,7 +247,7 @@ final class Node {
         return value(page, name, labels).map(Double::longValue);
     }
 
-    /** Returns the value of the first metric series that starts with name and has all the labels. */
+    /** The value of the first series of the page that begins with name and has all labels. */
     Optional<Double> value(String page, String name, String... labels) {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), adminPort)) {
             socket.setSoTimeout(10_000);

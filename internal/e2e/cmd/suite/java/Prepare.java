@@ -77,7 +77,7 @@ public final class Prepare {
             }
         }
         for (CtConstructor constructor : server.getDeclaredConstructors()) {
-            constructor.insertAfter("suite.Servers.track(this);");
+            constructor.insertAfter("suite.Servers.made(this);");
         }
         return server;
     }
@@ -95,11 +95,11 @@ public final class Prepare {
             .insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
 
         CtClass raft = method("org.apache.kafka.raft.KafkaRaftClient", "leaderAndEpoch").getDeclaringClass();
-        raft.setModifiers(raft.getModifiers() & ~Modifier.FINAL); // so that Stubs can subclass it
+        raft.setModifiers(raft.getModifiers() & ~Modifier.FINAL); // so that Hollow can subclass it
 
         // Tests start with the next release's metadata version, which a node of this release need not support.
         method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
-            + " && !$1.isProduction() && suite.Servers.isHarness()) $1 = "
+            + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
             + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
         for (String test : List.of("kafka.server.AbstractApiVersionsRequestTest",
                 "org.apache.kafka.clients.MetadataVersionIntegrationTest",
@@ -119,7 +119,7 @@ public final class Prepare {
         method("org.apache.kafka.server.UncleanLeaderElectionTest", "getLeaderElectionCount").setBody("return "
             + "suite.Servers.sum(\"kafka_controller_controllerstats_uncleanleaderelections_total\");");
 
-        // The test compares a meter in its own process. Copy the nodes' count into that meter first.
+        // The test compares a meter in its own process. That meter gets the count of the nodes first.
         method("org.apache.kafka.clients.consumer.ShareConsumerTest", "verifyYammerMetricCount")
             .insertBefore("suite.Servers.copyAcknowledgements($1);");
 
@@ -143,7 +143,7 @@ public final class Prepare {
             + " return createTopic(a, b, c, (java.util.Map) d, e, f); }", harness));
     }
 
-    /** Patches the test clients to authenticate as Principals and Tokens expect. */
+    /** The clients' side of Principals and Tokens. */
     private static void principals() throws Exception {
         // Where a builder names users after listeners, the test's client does not authenticate, and the others do.
         String anonymous = PRINCIPAL + ".ANONYMOUS";

@@ -68,7 +68,7 @@ final class PrepareConfigs {
             }
         });
 
-        // The test comes from the previous release, which had this tool in another package.
+        // The test is of the previous release, which had this tool in another package.
         CtClass telemetry = pool.get("org.apache.kafka.clients.admin.ClientTelemetryTest");
         CtClass tool = pool.get("org.apache.kafka.tools.ConfigCommand");
         CtClass options = pool.get(tool.getName() + "$ConfigCommandOptions");

@@ -17,7 +17,7 @@ public final class Principals {
     private static final String AUTHORIZER = "authorizer.class.name";
     private static final String CERTIFICATE_RULES = "RULE:^O=A server,CN=.*$/server/,RULE:^.*,CN=super-user$/server/,";
 
-    /** The users of those principal builders that ignore the connection. */
+    /** The users that the builders return which ignore the connection. */
     private static final List<String> CHOSEN_USERS = List.of("Unauthorized", "ThrottledPrincipal",
         "UnboundedPrincipal");
 
@@ -30,7 +30,7 @@ public final class Principals {
             .map(name -> name.replaceAll(".*\\.|\\$.*", "")).findAny().orElse("");
     }
 
-    /** Whether the builder maps one listener to a regular user, and all other listeners to a super user. */
+    /** Whether the builder makes a client of one listener, and a super user of all others. */
     static boolean byListener(Node node) {
         return List.of("AbstractAuthorizerIntegrationTest", "GroupAuthorizerIntegrationTest",
             "ConsumerGroupCommandAuthorizationTest").contains(owner(node));
@@ -107,7 +107,7 @@ public final class Principals {
         keys.merge("super.users", KafkaPrincipal.ANONYMOUS.toString(), (theirs, ours) -> theirs + ";" + ours);
     }
 
-    /** Connects to the broker on this port as the user that its builder returns now, or returns null if none. */
+    /** Connects to the broker with this port as the user that its builder returns now. Null: no user is chosen. */
     public static Socket connect(int port) throws IOException, ReflectiveOperationException {
         for (Node node : Servers.nodes()) {
             if (node.brokerPorts.containsValue(port) && chosenByTest(node)) {

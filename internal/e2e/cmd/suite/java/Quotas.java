@@ -33,7 +33,7 @@ public final class Quotas {
     }
 
     private static <T> T manager(Class<T> type, Node node, String key) {
-        return Stubs.of(type, Map.of("quota", args -> Quota.upperBound(bound(node, key,
+        return Hollow.of(type, Map.of("quota", args -> Quota.upperBound(bound(node, key,
             args[0] instanceof KafkaPrincipal user ? user.getName() : (String) args[0], (String) args[1]))));
     }
 

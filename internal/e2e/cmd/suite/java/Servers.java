@@ -14,7 +14,7 @@ import org.apache.kafka.server.common.MetadataVersion;
 
 /** Handles the calls that tests make to Kafka's servers. Prepare redirects them here. */
 public final class Servers {
-    private record View(Node node, Map<String, Stubs.Answer> answers) { }
+    private record View(Node node, Map<String, Hollow.Answer> answers) { }
 
     private static final Map<Object, View> VIEWS = Collections.synchronizedMap(new IdentityHashMap<>());
     private static final Map<String, Node> NODES = new ConcurrentHashMap<>(); // by metadata directory
@@ -23,7 +23,7 @@ public final class Servers {
 
     private Servers() { }
 
-    public static void track(Object server) {
+    public static void made(Object server) {
         SharedServer shared = server instanceof BrokerServer broker ? broker.sharedServer()
             : ((ControllerServer) server).sharedServer();
         Node node = NODES.computeIfAbsent(shared.brokerConfig().metadataLogDir(), dir -> new Node(shared));
@@ -42,20 +42,20 @@ public final class Servers {
     }
 
     public static Object call(Object server, String method, Object[] args) throws Exception {
-        Stubs.Answer answer = VIEWS.get(server).answers.get(method);
+        Hollow.Answer answer = VIEWS.get(server).answers.get(method);
         if (answer == null) {
             throw new ReachesIntoKafka(server.getClass().getSimpleName() + "." + method);
         }
         return answer.to(args);
     }
 
-    /** Whether the caller is the test harness formatting a cluster, and not a test of the storage tool. */
-    public static boolean isHarness() {
+    /** Whether a test cluster is being formatted, as opposed to the storage tool being under test. */
+    public static boolean isAsked() {
         return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame ->
             frame.getClassName().matches(".*\\.(KafkaClusterTestKit|QuorumTestHarness)")));
     }
 
-    /** Returns the given metadata version if it is released, and otherwise the latest released one. */
+    /** The version with which a cluster is formatted if a test asks for this one. */
     public static MetadataVersion released(MetadataVersion version) {
         return version.isProduction() ? version : MetadataVersion.latestProduction();
     }
@@ -113,7 +113,7 @@ public final class Servers {
         return used;
     }
 
-    /** Describes the nodes that exited unexpectedly. Each exit is reported only once. */
+    /** Reports, once, the nodes that exited unexpectedly. */
     static String died() {
         return NODES.values().stream().flatMap(node -> node.died().stream()).collect(Collectors.joining("; "));
     }

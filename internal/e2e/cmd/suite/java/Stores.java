@@ -12,16 +12,16 @@ import java.util.Collections;
 import java.util.Map;
 import org.apache.kafka.common.config.types.Password;
 
-/** Converts JKS files and encrypted PEM keys to PKCS #12, because Odradek does not read those formats. */
+/** Converts JKS files and encrypted PEM keys to PKCS #12, as a node asks its operator to do. */
 public final class Stores {
     private static final KeyPair[] KEYS = new KeyPair[16]; // more than one test uses
-    private static int nextKey;
+    private static int drawn;
 
     private Stores() { }
 
     /** Returns a short key pair, which an earlier test may have used. */
     public static synchronized KeyPair rsa() throws NoSuchAlgorithmException {
-        int next = nextKey++ % KEYS.length;
+        int next = drawn++ % KEYS.length;
         if (KEYS[next] == null) {
             var generator = KeyPairGenerator.getInstance("RSA");
             generator.initialize(1024);

@@ -83,8 +83,8 @@ final class TelemetryBridge {
             pushes.computeIfAbsent(id, absent -> MetricsData.newBuilder()).addResourceMetrics(metrics);
         }
         // OTLP does not carry the push interval, which the plugins only log.
-        var context = Stubs.of(ClientTelemetryContext.class, Map.of("pushIntervalMs", args -> -1));
-        pushes.forEach((id, push) -> exporter.exportMetrics(context, Stubs.of(ClientTelemetryPayload.class, Map.of(
+        var context = Hollow.of(ClientTelemetryContext.class, Map.of("pushIntervalMs", args -> -1));
+        pushes.forEach((id, push) -> exporter.exportMetrics(context, Hollow.of(ClientTelemetryPayload.class, Map.of(
             "clientInstanceId", args -> Uuid.fromString(id),
             "data", args -> ByteBuffer.wrap(push.build().toByteArray())))));
     }

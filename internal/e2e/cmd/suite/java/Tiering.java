@@ -94,7 +94,7 @@ public final class Tiering {
         if (endpoint == null) {
             throw new ReachesIntoKafka("BrokerServer.remoteLogManagerOpt");
         }
-        return Option.apply(Stubs.of(RemoteLogManager.class,
+        return Option.apply(Hollow.of(RemoteLogManager.class,
             Map.of("storageManager", args -> endpoint.events.storage)));
     }
 

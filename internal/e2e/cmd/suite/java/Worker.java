@@ -21,21 +21,21 @@ import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs the test classes named on standard input, in sequence. worker.go controls this process. */
+/** Runs the test classes named on standard input, in sequence. worker.go is the other side. */
 public final class Worker implements TestExecutionListener, ExecutionCondition {
     private static final String NOT_WANTED = "not wanted";
     private static final PrintStream OUT = System.out;
     private static final BlockingQueue<String> IN = new LinkedBlockingQueue<>();
     private static final Thread MAIN = Thread.currentThread();
-    private static volatile String interruptReason; // why the current test was interrupted
+    private static volatile String cutShort; // why the current test was interrupted
     private static volatile boolean testing;
 
-    private final Set<UniqueId> reported = new HashSet<>();
+    private final Set<UniqueId> told = new HashSet<>();
     private TestPlan plan;
 
     public static void main(String[] args) throws InterruptedException {
         System.setOut(System.err);
-        new Thread(Worker::listen, "junit-suite-input").start(); // Kafka's leak checks ignore this name
+        new Thread(Worker::listen, "junit-suite-input").start(); // Kafka's tests overlook threads of this name
         var launcher = LauncherFactory.create();
         while (true) {
             String name = IN.take();
@@ -46,11 +46,11 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
                     .build(), new Worker());
             } catch (RuntimeException | LinkageError e) {
                 e.printStackTrace();
-                emit("failed", "(class)", describe(e));
+                say("failed", "(class)", describe(e));
             }
             Servers.forget();
             Thread.interrupted();
-            emit("done", "", Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
+            say("done", "", Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
                 .filter(thread ->
                     thread.matches("(?i).*(kafka|consumer|producer|stream|admin|connect|qtp|executor-).*"))
                 .findAny().orElse(""));
@@ -61,7 +61,7 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         try (var lines = new BufferedReader(new InputStreamReader(System.in))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (line.equals("interrupt")) {
-                    interrupt("the test timed out");
+                    interrupt("no end within its time");
                 } else {
                     IN.add(line);
                 }
@@ -74,17 +74,17 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
     }
 
     private static synchronized void interrupt(String why) {
-        if (testing && interruptReason == null) {
-            interruptReason = why;
+        if (testing && cutShort == null) {
+            cutShort = why;
             MAIN.interrupt();
         }
     }
 
-    private static void emit(String what, String test, String text) {
+    private static void say(String what, String test, String text) {
         OUT.println("suite\t" + what + "\t" + test + "\t" + text.replaceAll("\\s+", " "));
     }
 
-    /** Returns the method name, plus the invocation number for a parameterized test. */
+    /** The method, and the number of its invocation where it has several. */
     private static String name(UniqueId id) {
         var name = new StringBuilder();
         for (var segment : id.getSegments()) {
@@ -105,7 +105,7 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         if (!Set.of("method", "test-template-invocation").contains(id.getLastSegment().getType())) {
             return ConditionEvaluationResult.enabled("");
         }
-        emit("wanted?", name(id), "");
+        say("wanted?", name(id), "");
         while (true) {
             try {
                 return IN.take().equals("yes") ? ConditionEvaluationResult.enabled("")
@@ -123,7 +123,7 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
 
     @Override
     public void executionStarted(TestIdentifier test) {
-        reported.add(test.getUniqueIdObject());
+        told.add(test.getUniqueIdObject());
         if (!test.isTest()) {
             return;
         }
@@ -133,15 +133,15 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         });
         Servers.beginTest(test.getUniqueIdObject().getSegments().get(1).getValue().replaceAll(".*\\.", "") + "."
             + name(test.getUniqueIdObject()));
-        interruptReason = null;
+        cutShort = null;
         testing = true;
     }
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        reported.add(test.getUniqueIdObject());
+        told.add(test.getUniqueIdObject());
         if (!NOT_WANTED.equals(reason)) {
-            emit("skipped", name(test.getUniqueIdObject()), reason);
+            say("skipped", name(test.getUniqueIdObject()), reason);
         }
     }
 
@@ -159,28 +159,28 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         String name = name(test.getUniqueIdObject());
         if (!test.isTest()) {
             if (thrown != null) {
-                reportUnstarted(test, outcome, describe(thrown));
+                neverBegun(test, outcome, describe(thrown));
             }
             return;
         }
         String died = Servers.died();
         if (!died.isEmpty()) {
-            emit("failed", name, died);
+            say("failed", name, died);
         } else if (thrown != null) {
-            emit(outcome, name, interruptReason != null ? interruptReason : describe(thrown));
+            say(outcome, name, cutShort != null ? cutShort : describe(thrown));
         } else {
-            emit(Servers.used() || Boolean.getBoolean("suite.kafka") ? "passed" : "no-server", name, "");
+            say(Servers.used() || Boolean.getBoolean("suite.kafka") ? "passed" : "no-server", name, "");
         }
     }
 
-    /** Gives the tests that never started the outcome of their failed class or method. */
-    private void reportUnstarted(TestIdentifier container, String outcome, String why) {
+    /** Reports the tests that a failed class or method did not reach with the same result. */
+    private void neverBegun(TestIdentifier container, String outcome, String why) {
         if (plan.getChildren(container).isEmpty()) {
-            emit(outcome, name(container.getUniqueIdObject()), why);
+            say(outcome, name(container.getUniqueIdObject()), why);
         }
         for (TestIdentifier child : plan.getChildren(container)) {
-            if (reported.add(child.getUniqueIdObject())) {
-                reportUnstarted(child, outcome, why);
+            if (told.add(child.getUniqueIdObject())) {
+                neverBegun(child, outcome, why);
             }
         }
     }

@@ -7,7 +7,7 @@ import javassist.util.proxy.ProxyFactory;
 import org.objenesis.ObjenesisStd;
 
 /** Creates uninitialized instances of Kafka's classes, on which only the stubbed methods work. */
-final class Stubs {
+final class Hollow {
     interface Answer {
         Object to(Object[] args) throws Exception;
     }
@@ -30,7 +30,7 @@ final class Stubs {
         }
     };
 
-    private Stubs() { }
+    private Hollow() { }
 
     static <T> T of(Class<T> type, Map<String, Answer> answers) {
         return handled(type, (method, args) -> {
