@@ -30,8 +30,9 @@ type Assigner struct {
 
 	placed  map[stream.ID]stream.DirID // the log directories of partitions that are not created yet
 	removed map[record.UUID]bool       // deleted topics whose partitions are not removed yet
-	left    map[stream.ID]bool         // replicas that were reassigned away and are not dropped yet
-	dropped stream.Generation          // the highest generation of the dropped replicas that may return
+	// Replicas that a reassignment removed from this node and that are not deleted yet.
+	left    map[stream.ID]bool
+	dropped stream.Generation // the highest generation among the deleted replicas that may be recreated here
 
 	withheld     map[stream.ID]*contract.Opened // recovered copies that may be outdated
 	verification verification
@@ -53,9 +54,9 @@ func (a *Assigner) UseRemote(host *remote.Host) { a.remote = host }
 // them if the topic's configs differ from those in old, and else those whose partition differs.
 func (a *Assigner) TopicChanged(old *image.Image, id record.UUID) {
 	t, ok := a.Committed.TopicByID(id)
-	configured := ok &&
+	configChanged := ok &&
 		!slices.Equal(old.Config(image.ResourceTopic, t.Name), a.Committed.Config(image.ResourceTopic, t.Name))
-	a.queueTopic(old, id, configured)
+	a.queueTopic(old, id, configChanged)
 }
 
 // ReviewTopic queues all of this node's replicas of a topic, whether or not their partitions changed.
@@ -91,11 +92,12 @@ func partitionsOf(img *image.Image, topic record.UUID) []*image.Partition {
 	return nil
 }
 
-// markMovedAway remembers that a replica was reassigned away, because it may be assigned back before the change is
-// applied. After a snapshot, the only evidence is that its directory is unassigned again.
+// markMovedAway records that a reassignment removed a replica from this node, because the replica may be assigned back
+// before the change is applied. If the change arrived in a metadata snapshot, the only sign of it is that the replica's
+// log directory is unassigned again.
 func (a *Assigner) markMovedAway(old *image.Image, id stream.ID) {
 	was, is := partitionOf(old, id), partitionOf(a.Committed, id)
-	if _, here := a.replica.Replicas[id]; !here || was == nil || is == nil {
+	if _, hosted := a.replica.Replicas[id]; !hosted || was == nil || is == nil {
 		return
 	}
 	if !slices.Contains(is.Replicas, a.Self) ||
@@ -129,7 +131,7 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 	n = min(n, len(a.replica.LocalChanges))
 	for _, id := range a.replica.LocalChanges[:n] {
 		a.applyChange(id)
-		a.review(id)
+		a.updateReporting(id)
 	}
 	return a.replica.ChangesApplied(n)
 }
@@ -148,7 +150,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 		return
 	}
-	if left && a.replica.Replaceable(p) { // reassigned away and back: start from scratch
+	if left && a.replica.Replaceable(p) { // the replica was removed and added again, so recreate it
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 	}
 	rep := a.getOrCreate(id, t, p)
@@ -167,19 +169,19 @@ func (a *Assigner) applyChange(id stream.ID) {
 		a.replica.QueueChanges(id)
 		return
 	}
-	a.assign(rep, p)
+	a.assignRole(rep, p)
 }
 
-// assign gives a replica its role. One that must first restart from the object store neither leads nor fetches.
-// The same applies to one that must first carry out the truncation of a rejoin.
-func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
+// assignRole makes a replica a leader or a follower. The replica neither leads nor fetches while it must first restart
+// from the object store, or while it must first apply a truncation that it missed.
+func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 	id, leader := rep.ID, p.Leader
-	_, cuts := a.replica.MissedCut(rep)
-	if cuts && (leader == a.Self || follower.CanCut(rep)) {
+	_, mustTruncate := a.replica.MissedCut(rep)
+	if mustTruncate && (leader == a.Self || follower.CanCut(rep)) {
 		leader = record.NoNode
 	}
-	restarts := a.remote.MustRestart(rep, leader)
-	if restarts && leader == a.Self {
+	mustRestart := a.remote.MustRestart(rep, leader)
+	if mustRestart && leader == a.Self {
 		leader = record.NoNode
 	}
 	a.replica.RecordRole(rep, leader, p.LeaderEpoch, len(p.Replicas))
@@ -201,28 +203,30 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	a.leader.CompleteDelayed(rep, &facts)
 	a.replica.RoleChanged(rep)
 	switch {
-	case !rep.Following() || restarts:
+	case !rep.Following() || mustRestart:
 		a.replica.Fetchers.Remove(id)
 		a.leader.MaybeAlterISR(rep)
 	case role != partition.Unchanged || !a.replica.Fetchers.Copies(id):
 		a.follower.CopyFromLeader(rep)
 	default:
-		a.replica.Fetchers.Count(rep.Position()) // written records may count once a reassignment ends
+		// When a reassignment ends, the next fetch may no longer wait for fsync.
+		a.replica.Fetchers.Count(rep.Position())
 	}
-	if a.follower.Repair(rep, p); cuts && leader == record.NoNode {
+	if a.follower.Repair(rep, p); mustTruncate && leader == record.NoNode {
 		a.follower.CutDiverged(rep)
 	}
 }
 
-// unflushedInISR reports whether the leader has anything to confirm. A replica in the ELR stays marked until it rejoins
-// the ISR, so confirming for it would only repeat the same proposal.
+// unflushedInISR reports whether a member of the ISR is marked as having unflushed records, which the leader must
+// confirm as flushed. A replica in the ELR stays marked until it rejoins the ISR, so a confirmation for that replica
+// would only repeat the same proposal.
 func unflushedInISR(p *image.Partition) bool {
 	return slices.ContainsFunc(p.Unflushed, func(id record.NodeID) bool { return slices.Contains(p.Isr, id) })
 }
 
 // beginRole syncs the records that a replica had before its current role. Recovered records may be only in the page
-// cache, and the completions of in-flight appends no longer count. A relaxed partition syncs its written records on the
-// same schedule as new ones.
+// cache, and the completions of in-flight appends are ignored from now on. A partition that acknowledges without fsync
+// syncs these records on the same schedule as new ones.
 func (a *Assigner) beginRole(rep *replica.Replica) {
 	if rep.Syncs() && rep.Ends.Durable < rep.Ends.Log || rep.Written < rep.Ends.Log {
 		a.replica.Sync(rep)
@@ -234,7 +238,7 @@ func (a *Assigner) beginRole(rep *replica.Replica) {
 
 // dropReplica removes a partition that this node no longer hosts, and fails its pending requests with the given error.
 func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
-	a.unplace(id)
+	a.clearPlacement(id)
 	a.replica.SetOffline(id, false)
 	a.dropWithheld(id)
 	rep, ok := a.replica.Replicas[id]

@@ -45,8 +45,8 @@ func (a *Assigner) Place(img *image.Image, records []image.Record) {
 	}
 }
 
-// unplace clears the pending placement of a partition that was created or deleted.
-func (a *Assigner) unplace(id stream.ID) {
+// clearPlacement clears the pending placement of a partition that was created or deleted.
+func (a *Assigner) clearPlacement(id stream.ID) {
 	if dir, ok := a.placed[id]; ok {
 		delete(a.placed, id)
 		a.logdir.Dirs[dir].Expected()
@@ -106,19 +106,20 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	if rep, ok := a.replica.Replicas[id]; ok {
 		return rep
 	}
-	o, usable := a.takeFound(id, p)
+	o, usable := a.takeRecoveredLog(id, p)
 	if !usable {
 		a.replica.SetOffline(id, true)
 		return nil
 	}
 	found := o != nil
 	if !found {
-		dir, stands := a.directoryOf(p)
-		if wished, ok := a.replica.WishedDir(t.Name, id.Partition); ok && p.DirectoryOf(a.Self) == image.DirUnassigned {
-			dir = wished
+		dir, online := a.directoryOf(p)
+		if requested, ok := a.replica.WishedDir(t.Name, id.Partition); ok &&
+			p.DirectoryOf(a.Self) == image.DirUnassigned {
+			dir = requested
 		}
-		if !stands {
-			a.unplace(id)
+		if !online {
+			a.clearPlacement(id)
 			a.replica.SetOffline(id, true)
 			return nil
 		}
@@ -129,7 +130,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 		o = &contract.Opened{Dir: dir}
 	}
 	a.replica.SetOffline(id, false)
-	a.unplace(id)
+	a.clearPlacement(id)
 	rep := a.replica.Open(id, t, o, found)
 	rep.Succeed(a.dropped)
 	a.follower.ReportDirectory(id)

@@ -14,27 +14,28 @@ import (
 	"odradek/core/stream"
 )
 
-// After a crash a broker cannot tell whether its disk is the one that it left or an earlier snapshot.
-// It therefore reports the replicas that the controller counts on as unverified, and the controller
-// compares them with their peers before it elects one. See decision 36.
+// After a crash, a broker cannot determine whether its disk is current or was restored from an earlier snapshot. The
+// broker therefore reports as unverified each replica that the controller could elect as leader. The controller
+// compares such a replica with the other replicas of the partition before it elects it. See decision 36.
 
-// verification is the state of that process.
+// verification tracks the unverified replicas of this broker and the reports that it sends about them.
 type verification struct {
-	known      *image.Image                  // the metadata as of the end of the unverified state
-	joined     map[stream.ID][]record.NodeID // replicas that were in an ISR after that
+	known      *image.Image                  // the metadata at the offset where the possibly outdated disk state ends
+	joined     map[stream.ID][]record.NodeID // the replicas that were in an ISR after that offset
 	unverified map[stream.ID]doubt
-	reported   map[stream.ID]bool // partitions that heartbeats have a report for
+	reported   map[stream.ID]bool // the partitions for which heartbeats include a report
 	outdated   bool               // the encoded reports must be rebuilt
 }
 
-// doubt is why a replica must not lead yet.
+// doubt describes why a replica is unverified and must not lead yet. Its witnesses are the other replicas that may have
+// committed records which this replica has lost.
 type doubt struct {
 	witnesses []record.NodeID
-	stale     bool // it is an outdated copy: from a directory that was offline, or a superseded one
+	stale     bool // the replica is outdated: its directory was offline, or a newer copy has superseded it
 }
 
-// MetadataReplayed is called, until the broker has registered, for each committed batch of the metadata log. old is the
-// image before the batch. local is true if the batch was on the disk at the start.
+// MetadataReplayed is called for each committed batch of the metadata log until the broker has registered. The
+// parameter old is the image before the batch, and local is true if the batch was already on disk at startup.
 func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*image.PartitionChangeRecord) {
 	v := &a.verification
 	if v.known == nil {
@@ -56,13 +57,13 @@ func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*ima
 	}
 }
 
-// MetadataSkipped is called when the leader's snapshot replaces metadata that this node never saw.
+// MetadataSkipped is called when the leader's snapshot replaces metadata records that this node never received.
 func (a *Assigner) MetadataSkipped() {
 	a.verification.known, a.verification.joined = image.Empty(), map[stream.ID][]record.NodeID{}
 }
 
-// unverifiedSince returns the earliest metadata offset at which the state of a directory may end.
-// Directories of unknown age are left out.
+// unverifiedSince returns the earliest metadata offset at which the state of an unverified log directory may end. It
+// ignores directories for which that offset is unknown.
 func (a *Assigner) unverifiedSince() (earliest record.Offset) {
 	for dir := range a.logdir.Dirs {
 		if since, is := a.logdir.Unverified(stream.DirID(dir)); is && since > 0 && (earliest == 0 || since < earliest) {
@@ -74,36 +75,38 @@ func (a *Assigner) unverifiedSince() (earliest record.Offset) {
 
 // witnesses returns the replicas that may have committed records which this one has lost.
 func (a *Assigner) witnesses(id stream.ID, p *image.Partition, since record.Offset) []record.NodeID {
-	var was *image.Partition
+	var previous *image.Partition
 	if v := &a.verification; since > 0 && v.known != nil {
-		was = partitionOf(v.known, id)
+		previous = partitionOf(v.known, id)
 	}
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(other record.NodeID) bool {
 		return other == a.Self ||
-			was != nil && !slices.Contains(was.Isr, other) && !slices.Contains(a.verification.joined[id], other)
+			previous != nil && !slices.Contains(previous.Isr, other) &&
+				!slices.Contains(a.verification.joined[id], other)
 	})
 }
 
-// countedOn reports whether the controller could elect this replica without seeing it catch up.
-func (a *Assigner) countedOn(p *image.Partition) bool {
+// isElectable reports whether the controller could elect this replica as leader without waiting for it to catch up.
+func (a *Assigner) isElectable(p *image.Partition) bool {
 	if p.Leader == record.NoNode && (slices.Contains(p.Isr, a.Self) || slices.Contains(p.LastKnownElr, a.Self)) {
 		return true
 	}
 	return slices.Contains(p.Elr, a.Self)
 }
 
-// review decides whether heartbeats report a partition, after a change of it was applied.
-func (a *Assigner) review(id stream.ID) {
+// updateReporting decides whether heartbeats include a report for a partition. It is called after a metadata change of
+// the partition has been applied.
+func (a *Assigner) updateReporting(id stream.ID) {
 	v, p := &a.verification, partitionOf(a.Committed, id)
-	here := p != nil && slices.Contains(p.Replicas, a.Self)
-	if !here || !a.countedOn(p) {
+	hosted := p != nil && slices.Contains(p.Replicas, a.Self)
+	if !hosted || !a.isElectable(p) {
 		delete(v.unverified, id)
 	} else if !a.RecoveryApplied {
-		a.doubt(id, p)
+		a.markUnverified(id, p)
 	}
 	_, unverified := v.unverified[id]
-	witness := here && p.Leader == record.NoNode && len(p.Replicas) > 1
-	if unverified || witness || here && (p.Leader == record.NoNode || a.countedOn(p)) && a.gone(id, p) {
+	witness := hosted && p.Leader == record.NoNode && len(p.Replicas) > 1
+	if unverified || witness || hosted && (p.Leader == record.NoNode || a.isElectable(p)) && a.isDirectoryLost(id, p) {
 		if v.reported == nil {
 			v.reported = map[stream.ID]bool{}
 		}
@@ -114,16 +117,16 @@ func (a *Assigner) review(id stream.ID) {
 	}
 }
 
-// doubt marks a replica as unverified if it may be old, and if there is anything to check.
-func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
+// markUnverified marks a replica as unverified if its log may be outdated and the controller can check that.
+func (a *Assigner) markUnverified(id stream.ID, p *image.Partition) {
 	rep, dir := a.replica.Replicas[id], contract.MetadataDir
 	if rep != nil {
 		dir = rep.Dir
 	}
 	since, unverified := a.logdir.Unverified(dir)
-	superseded := rep != nil && (rep.Superseded || a.missing(rep) && len(p.Replicas) > 1)
+	superseded := rep != nil && (rep.Superseded || a.isLogMissing(rep) && len(p.Replicas) > 1)
 	if superseded || rep != nil && rep.Shortened() {
-		since = 0 // the log is shorter than it was: an earlier copy of the partition's directory, perhaps
+		since = 0 // the log has shrunk, so the partition's directory may be an earlier copy
 	} else if !unverified {
 		return
 	}
@@ -137,20 +140,20 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 	}
 }
 
-// missing reports whether a working log directory lists a replica without having its log. The source of a move does
-// that if the destination is wiped before the next start. As the leader, such a replica could serve nothing, and would
-// prevent an unclean election of another one.
-func (a *Assigner) missing(rep *replica.Replica) bool {
+// isLogMissing reports whether an online log directory lists a replica but does not have its log. This happens to the
+// source directory of a move between log directories if the destination is wiped before the next start. As the leader,
+// such a replica could not serve records, and would prevent an unclean election of another replica.
+func (a *Assigner) isLogMissing(rep *replica.Replica) bool {
 	return rep.Failed() != errcode.None && !a.logdir.Dirs[rep.Dir].Failed && len(rep.Segments()) == 0
 }
 
-// gone reports whether the replica was in a directory that the operator has wiped or removed.
-func (a *Assigner) gone(id stream.ID, p *image.Partition) bool {
+// isDirectoryLost reports whether the replica was in a directory that the operator has wiped or removed.
+func (a *Assigner) isDirectoryLost(id stream.ID, p *image.Partition) bool {
 	return a.replica.Replicas[id] == nil && a.withheld[id] == nil && len(a.logdir.Absent) == 0 &&
 		a.logdir.AllStand() && !image.DirOnline(p.DirectoryOf(a.Self), a.logdir.Standing())
 }
 
-// AllVerified reports whether recovery is over and no replica waits for verification.
+// AllVerified reports whether recovery has finished and no replica is unverified.
 func (a *Assigner) AllVerified() bool {
 	return a.RecoveryApplied && len(a.verification.unverified) == 0
 }
@@ -170,7 +173,8 @@ func (a *Assigner) Reports() (encoded []byte) {
 	return encoded
 }
 
-// Standings returns the encoded standings of the replicas that Reports describes.
+// Standings returns an encoded evidence.Standing for each replica that Reports describes. A Standing summarizes the
+// replica's latest role for the controller.
 func (a *Assigner) Standings() (encoded []byte) {
 	for _, id := range replica.SortedIDs(a.verification.reported) {
 		if rep := a.replica.Replicas[id]; rep != nil && a.RecoveryApplied {
@@ -180,7 +184,8 @@ func (a *Assigner) Standings() (encoded []byte) {
 	return encoded
 }
 
-// HistoryStored lets the replicas continue whose roles are now on the disk.
+// HistoryStored is called when a version of a directory's role history is on disk. It resumes the replicas that were
+// waiting for their role to be stored.
 func (a *Assigner) HistoryStored(dir stream.DirID, version uint64) {
 	for _, rep := range a.replica.TakeRecorded(dir, version) {
 		a.leader.RoleRecorded(rep)
@@ -190,30 +195,31 @@ func (a *Assigner) HistoryStored(dir stream.DirID, version uint64) {
 func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 	d, unverified := a.verification.unverified[id]
 	r := evidence.Report{ID: id, LeaderEpoch: record.NoEpoch, Unverified: unverified, Witnesses: d.witnesses,
-		Stale: d.stale, Gone: a.gone(id, p)}
-	atRest := r.Gone
+		Stale: d.stale, Gone: a.isDirectoryLost(id, p)}
+	idle := r.Gone
 	if rep := a.replica.Replicas[id]; rep != nil {
 		epochs := rep.Epochs.Entries()
 		r.Epochs = epochs[max(len(epochs)-evidence.ReportedEpochs, 0):]
 		r.Start, r.HighWatermark, r.End = rep.Start, rep.HighWatermark(), rep.Ends.Log
-		if to, missed := a.replica.MissedCut(rep); missed { // these records prove nothing about other replicas
+		// The records that are still to be truncated are not reported.
+		if to, missed := a.replica.MissedCut(rep); missed {
 			r.Start, r.HighWatermark, r.End = min(r.Start, to), min(r.HighWatermark, to), to
 		}
 		r.Damaged, r.Relaxed = len(rep.Lost) > 0 || rep.Failed() != errcode.None, !rep.Durable()
 		if r.Shortened = rep.Shortened(); r.Shortened {
 			r.LostFrom = rep.Lost[len(rep.Lost)-1].From
 		}
-		atRest = rep.Assigned().LeaderEpoch == p.LeaderEpoch && !a.logdir.Dirs[rep.Dir].Failed &&
+		idle = rep.Assigned().LeaderEpoch == p.LeaderEpoch && !a.logdir.Dirs[rep.Dir].Failed &&
 			(rep.Settled() || rep.Failed() != errcode.None)
 	}
-	if atRest && p.Leader == record.NoNode {
+	if idle && p.Leader == record.NoNode {
 		r.LeaderEpoch = p.LeaderEpoch
 	}
 	return r
 }
 
-// NoteUnverified logs the partitions that have no leader because this broker's replica waits for
-// its peers.
+// NoteUnverified logs the partitions that have no leader because this broker's replica must first be compared with the
+// other replicas.
 func (a *Assigner) NoteUnverified() {
 	var waiting []string
 	var peers []record.NodeID

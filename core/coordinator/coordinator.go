@@ -47,7 +47,7 @@ type Machine interface {
 // Request is a client request. Its version is set in Body.
 type Request struct {
 	Token    uint64 // identifies the request in the Reply
-	Patient  bool   // no other request is queued behind it, so the response may be delayed
+	Patient  bool   // true if no other request is queued behind this one, so the response may be delayed
 	ClientID string
 	access.Subject
 	Body kmsg.Request
@@ -55,7 +55,7 @@ type Request struct {
 
 // Part is the part of a request that one coordinator handles.
 type Part struct {
-	Partition int32 // of the internal topic
+	Partition int32 // the partition of the internal topic
 	Request   kmsg.Request
 }
 
@@ -77,18 +77,19 @@ type In struct {
 	Mono     int64 // monotonic time in nanoseconds
 	Wall     record.UnixMillis
 	Image    *image.Image
-	Config   *config.Node // with the dynamic configs of Image
+	Config   *config.Node // the node's configuration, including the dynamic configs in Image
 	Random   *prng.Source
 	Epoch    record.Epoch      // the partition's leader epoch, used as the coordinator epoch of markers
-	Refused  errcode.Code      // if set, the reason why nothing can be written now
+	Refused  errcode.Code      // the error that prevents writes at the moment, or None
 	MaxBatch int32             // the topic's maximum batch size
 	NextID   record.ProducerID // an unused producer ID, or NoProducer if none is available
 	Rules    Rules
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
 	Explain func(group, member string, rebalances bool, because string)
 
-	// Whose is the group or transactional ID that the Machine is working on. The Machine sets it when a call concerns
-	// several or names none, so that a panic disables only that one.
+	// Whose is the group ID or transactional ID that the Machine is working on. The Machine sets it when a call
+	// involves several IDs or does not specify one, so that a panic disables only the affected group or transactional
+	// ID.
 	Whose string
 }
 

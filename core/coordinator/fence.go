@@ -10,11 +10,12 @@ import (
 	"odradek/core/record"
 )
 
-// Fence orders the requests that one coordinator sends to another. It is the position of the committed record that
-// caused the request, so it keeps rising across failovers, and when a group is deleted and created again. The receiver
-// uses it to recognize late and repeated requests. It travels in a tagged field, which Apache Kafka ignores.
+// Fence is a fencing token that orders the requests that one coordinator sends to another. It is the position of the
+// committed record that caused the request, so it keeps increasing across failovers, and when a group is deleted and
+// created again. The receiver uses it to detect late and repeated requests. It is sent in a tagged field, which Apache
+// Kafka ignores.
 type Fence struct {
-	Topic  record.UUID // of the sender's log
+	Topic  record.UUID // the ID of the topic that holds the sender's log
 	Epoch  record.Epoch
 	Offset record.Offset
 }

@@ -17,7 +17,8 @@ type Out struct {
 	Calls   []Call
 	Timers  []Timer
 	TookID  bool // the Machine has used In.NextID
-	// Obsolete, if not 0, is the offset below which the records written so far have replaced the log.
+	// Obsolete, if not 0, is an offset below which the log can be deleted, because later records have replaced all of
+	// its records.
 	Obsolete record.Offset
 
 	machine Machine
@@ -29,7 +30,7 @@ type Pair struct{ Key, Value []byte }
 
 // Write is one atomic batch.
 type Write struct {
-	Scope    uint64 // the state that it changes; replies of this scope wait for it
+	Scope    uint64 // identifies the state that the batch changes; replies with this scope wait for its commit
 	Notify   uint64 // if not 0, the value to pass to Committed
 	Producer Producer
 	Pairs    []Pair
@@ -52,7 +53,8 @@ const (
 // Lane separates calls that would block each other on a shared connection.
 type Lane uint8
 
-// The response to a marker waits for its commit, and verifications must not queue behind it.
+// WriteTxnMarkers calls have their own lane, because their response waits until the marker is committed. Transaction
+// verification calls must not queue behind them.
 const (
 	LaneVerify Lane = iota
 	LaneMarkers
@@ -65,8 +67,8 @@ type Call struct {
 	Topic     string
 	Partition int32
 	Body      kmsg.Request
-	// For is set if Body is a CreateTopics request that the controller gets on behalf of a client. The machine has
-	// checked the client's permissions.
+	// For is set if Body is a CreateTopics request that is sent to the controller on behalf of a client. The Machine
+	// has already checked the client's permissions.
 	For *Client
 }
 

@@ -35,7 +35,7 @@ func PartitionFor(name string, partitions int32) int32 {
 	return max(h, -h) % partitions
 }
 
-// ShareKey is the name by which PartitionFor places a share partition in __share_group_state.
+// ShareKey returns the key that PartitionFor hashes to map a share partition to a partition of __share_group_state.
 func ShareKey(group string, topic record.UUID, partition int32) string {
 	return group + ":" + topic.String() + ":" + strconv.Itoa(int(partition))
 }

@@ -2,7 +2,7 @@ package coordinator
 
 // Sweep visits up to n more elements of a list, and reports whether any remain. The counter left holds the number of
 // unvisited elements, and 0 starts a new sweep. The list may change between calls.
-func Sweep[T any](list *[]T, left *int, n int, look func(T)) (more bool) {
+func Sweep[T any](list *[]T, left *int, n int, visit func(T)) (more bool) {
 	if *left == 0 {
 		*left = len(*list)
 	}
@@ -13,7 +13,7 @@ func Sweep[T any](list *[]T, left *int, n int, look func(T)) (more bool) {
 			break
 		}
 		*left--
-		look((*list)[*left])
+		visit((*list)[*left])
 	}
 	return *left > 0
 }

@@ -17,7 +17,7 @@ func (g *group) protocolType() string {
 	if g.consumer != nil {
 		return consumerType
 	}
-	if kind := g.elsewhere(); kind != "" {
+	if kind := g.shareOrStreamsType(); kind != "" {
 		return kind
 	}
 	if g.members != nil {
@@ -36,9 +36,9 @@ func (s *Shard) listGroups(token uint64, q *kmsg.ListGroupsRequest, out *coordin
 		kind, state := "classic", g.state().String()
 		if g.consumer != nil {
 			kind, state = consumerType, g.consumer.stateName()
-		} else if g.elsewhere() == streamsType {
+		} else if g.shareOrStreamsType() == streamsType {
 			kind, state = streamsType, g.streams.stateName()
-		} else if other := g.elsewhere(); other != "" {
+		} else if other := g.shareOrStreamsType(); other != "" {
 			kind = other
 		}
 		if wanted(q.TypesFilter, kind) && wanted(q.StatesFilter, state) {
@@ -56,7 +56,7 @@ func (s *Shard) describeGroups(in *coordinator.In, token uint64, q *kmsg.Describ
 	resp := &kmsg.DescribeGroupsResponse{Version: q.Version}
 	for _, id := range q.Groups {
 		g := s.groups[id]
-		if g != nil && g.consumer == nil && g.elsewhere() == "" {
+		if g != nil && g.consumer == nil && g.shareOrStreamsType() == "" {
 			d := g.describe()
 			_, asked := api.Tagged(&q.UnknownTags, progress.Tag)
 			if p := g.progress(in); asked && p != nil {
@@ -133,7 +133,7 @@ func (s *Shard) deleteGroups(in *coordinator.In, token uint64, q *kmsg.DeleteGro
 		g := s.groups[id]
 		code := errcode.None
 		switch {
-		case g.elsewhere() == shareType:
+		case g.shareOrStreamsType() == shareType:
 			code = shareUndecided
 		case g == nil:
 			code = groupIDNotFound
@@ -167,7 +167,7 @@ func (g *group) tombstones() (pairs []coordinator.Pair) {
 	if g.consumer != nil {
 		pairs = append(pairs, g.consumer.tombstones(g.id)...)
 	}
-	if g.elsewhere() == streamsType {
+	if g.shareOrStreamsType() == streamsType {
 		pairs = append(pairs, g.streams.tombstones(g.id)...)
 	}
 	return pairs
@@ -179,24 +179,24 @@ func (s *Shard) deleteOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetDe
 	switch {
 	case q.Group == "":
 		resp.ErrorCode = int16(invalidGroupID)
-	case g == nil || g.elsewhere() == shareType:
+	case g == nil || g.shareOrStreamsType() == shareType:
 		resp.ErrorCode = int16(groupIDNotFound)
-	case g.state() != Empty && g.protocolType() != consumerType && g.elsewhere() != streamsType:
+	case g.state() != Empty && g.protocolType() != consumerType && g.shareOrStreamsType() != streamsType:
 		resp.ErrorCode = int16(nonEmptyGroup)
 	case in.Refused != errcode.None:
 		resp.ErrorCode = int16(coordinator.ClientError(in.Refused))
 	default:
-		pairs := g.deleteSome(in, q, resp)
+		pairs := g.deleteRequestedOffsets(in, q, resp)
 		s.totals.Deleted += int64(len(pairs))
 		writeInParts(in, g.scope, pairs, out)
 	}
 	reply(out, token, coordinator.ScopeOf(q.Group), resp)
 }
 
-// deleteSome fills in the result of each partition, and returns tombstones for the offsets to delete.
-func (g *group) deleteSome(in *coordinator.In, q *kmsg.OffsetDeleteRequest,
+// deleteRequestedOffsets fills in the result of each partition, and returns tombstones for the offsets to delete.
+func (g *group) deleteRequestedOffsets(in *coordinator.In, q *kmsg.OffsetDeleteRequest,
 	resp *kmsg.OffsetDeleteResponse) (pairs []coordinator.Pair) {
-	read, known := g.subscribed()
+	subscribed, known := g.subscribed()
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		there, _ := in.Image.Topic(t.Topic)
@@ -206,7 +206,7 @@ func (g *group) deleteSome(in *coordinator.In, q *kmsg.OffsetDeleteRequest,
 			switch {
 			case there == nil || p.Partition < 0 || int(p.Partition) >= len(there.Partitions):
 				code = errcode.UnknownTopicOrPartition
-			case !known || reads(read, t.Topic):
+			case !known || containsTopic(subscribed, t.Topic):
 				code = groupSubscribedToTopic
 			case g.offset(t.Topic, p.Partition) != nil:
 				pairs = append(pairs, coordinator.Pair{Key: offsetKey(g.id, t.Topic, p.Partition)})

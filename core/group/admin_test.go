@@ -16,8 +16,8 @@ func TestListGroups(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.inState("empty", Empty)
 	b.send(commit("simple", "", -1, "alpha", 0, 1))
-	b.stable("stable", 1)
-	b.joined("completing", 1)
+	b.stableGroup("stable", 1)
+	b.joinedGroup("completing", 1)
 	for _, c := range []struct {
 		states, types, want []string
 	}{
@@ -41,8 +41,8 @@ func TestListGroups(t *testing.T) {
 
 func TestDescribeGroups(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("stable", 1)
-	b.joined("completing", 1)
+	ids := b.stableGroup("stable", 1)
+	b.joinedGroup("completing", 1)
 	r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6,
 		Groups: []string{"stable", "completing", "missing"}, IncludeAuthorizedOperations: true})
 	if r.Groups[0].AuthorizedOperations != allOperations || r.Groups[2].AuthorizedOperations != -1<<31 {
@@ -89,7 +89,7 @@ func TestDescribeGroupsDuringRebalance(t *testing.T) {
 
 func TestDeleteGroups(t *testing.T) {
 	b := newBroker(t, Defaults())
-	b.stable("stable", 1)
+	b.stableGroup("stable", 1)
 	b.inState("empty", Empty)
 	b.send(commit("empty", "", -1, "alpha", 0, 1))
 	b.send(commit("empty", "", -1, "beta", 1, 1))
@@ -115,7 +115,7 @@ func TestDeleteGroups(t *testing.T) {
 
 func TestOffsetDelete(t *testing.T) {
 	b := newBroker(t, Defaults())
-	member := b.stable("g", 1)[0]
+	member := b.stableGroup("g", 1)[0]
 	b.send(commit("g", member, 1, "alpha", 0, 1))
 	b.send(commit("g", member, 1, "beta", 0, 1))
 	b.send(with(join("connect", ""), func(q *joinRequest) { q.Version, q.ProtocolType = 3, "connect" }))

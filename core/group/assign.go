@@ -7,7 +7,7 @@ import (
 	"odradek/core/record"
 )
 
-// reader is the assignor's view of a member.
+// reader is a group member as the assignor sees it. The assignor stores the member's new target assignment in gets.
 type reader struct {
 	id, instance string
 	topics       []int   // the indexes of its subscribed topics, in ascending order
@@ -82,10 +82,10 @@ func assignUniform(readers []*reader, topics []readTopic) {
 	if same {
 		u.least, u.extra = int(total)/len(readers), int(total)%len(readers)
 		u.keepQuota()
-		u.fillUp()
+		u.assignRemaining()
 	} else {
 		u.keepAll()
-		u.share()
+		u.assignToLeastLoaded()
 		u.balance()
 	}
 	for _, r := range readers {
@@ -93,6 +93,7 @@ func assignUniform(readers []*reader, topics []readTopic) {
 	}
 }
 
+// uniform holds the state of one run of the uniform assignor.
 type uniform struct {
 	readers      []*reader
 	topics       []readTopic
@@ -131,8 +132,8 @@ func (u *uniform) keepQuota() {
 	}
 }
 
-// fillUp assigns the remaining partitions to members that are below their quota.
-func (u *uniform) fillUp() {
+// assignRemaining assigns the remaining partitions to members that are below their quota.
+func (u *uniform) assignRemaining() {
 	at := 0
 	for _, t := range u.topics {
 		for n := range t.partitions {
@@ -160,7 +161,7 @@ func (u *uniform) keepAll() {
 	u.taken = map[place]bool{}
 	for _, r := range u.readers {
 		for _, p := range r.had {
-			if i, ok := u.exists(p); ok && !u.taken[p] && r.reads(i) {
+			if i, ok := u.exists(p); ok && !u.taken[p] && r.subscribesTo(i) {
 				u.taken[p] = true
 				r.gets = append(r.gets, p)
 			}
@@ -168,14 +169,14 @@ func (u *uniform) keepAll() {
 	}
 }
 
-func (r *reader) reads(topic int) bool {
+func (r *reader) subscribesTo(topic int) bool {
 	_, found := slices.BinarySearch(r.topics, topic)
 	return found
 }
 
-// share assigns each remaining partition to the least loaded subscriber. It starts with the topics that have the most
-// partitions per subscriber.
-func (u *uniform) share() {
+// assignToLeastLoaded assigns each remaining partition to the least loaded subscriber. It starts with the topics that
+// have the most partitions per subscriber.
+func (u *uniform) assignToLeastLoaded() {
 	order := make([]int, len(u.topics))
 	for i := range order {
 		order[i] = i
@@ -190,17 +191,17 @@ func (u *uniform) share() {
 		}
 		for n := range u.topics[i].partitions {
 			if p := (place{u.topics[i].id, n}); !u.taken[p] {
-				r := u.lightest(i)
+				r := u.leastLoaded(i)
 				r.gets = append(r.gets, p)
 			}
 		}
 	}
 }
 
-// lightest returns the first subscriber of a topic with the fewest partitions.
-func (u *uniform) lightest(topic int) (lightest *reader) {
+// leastLoaded returns the first subscriber of a topic with the fewest partitions.
+func (u *uniform) leastLoaded(topic int) (lightest *reader) {
 	for _, r := range u.readers {
-		if r.reads(topic) && (lightest == nil || len(r.gets) < len(lightest.gets)) {
+		if r.subscribesTo(topic) && (lightest == nil || len(r.gets) < len(lightest.gets)) {
 			lightest = r
 		}
 	}
@@ -218,7 +219,7 @@ func (u *uniform) balance() {
 		for _, r := range u.readers {
 			for i := len(r.gets) - 1; i >= 0; i-- {
 				topic, _ := u.exists(r.gets[i])
-				if to := u.lightest(topic); len(to.gets)+1 < len(r.gets) {
+				if to := u.leastLoaded(topic); len(to.gets)+1 < len(r.gets) {
 					to.gets = append(to.gets, r.gets[i])
 					r.gets = slices.Delete(r.gets, i, i+1)
 					moved = true

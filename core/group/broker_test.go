@@ -137,7 +137,7 @@ func responseTo[R kmsg.Response](b *broker, token uint64) R {
 	return r
 }
 
-func (b *broker) waits(token uint64) bool { return b.responses[token] == nil }
+func (b *broker) isPending(token uint64) bool { return b.responses[token] == nil }
 
 // advance advances the clock and fires the timers that become due.
 func (b *broker) advance(ms int64) {
@@ -150,14 +150,14 @@ func (b *broker) advance(ms int64) {
 		if !ok || at > until {
 			break
 		}
-		b.clock(max(at, b.in.Mono))
+		b.setClock(max(at, b.in.Mono))
 		id, _ := b.timers.Pop(b.in.Mono)
 		b.do(func() { b.shard.Due(&b.in, id, b.out) })
 	}
-	b.clock(until)
+	b.setClock(until)
 }
 
-func (b *broker) clock(mono int64) {
+func (b *broker) setClock(mono int64) {
 	b.in.Wall += record.UnixMillis((mono - b.in.Mono) / millisecond)
 	b.in.Mono = mono
 }
@@ -240,10 +240,10 @@ func (b *broker) newID(group string) string {
 	return resp.MemberID
 }
 
-// stable creates a stable group and returns its member IDs, with the leader first.
-func (b *broker) stable(group string, members int) []string {
+// stableGroup creates a stable group and returns its member IDs, with the leader first.
+func (b *broker) stableGroup(group string, members int) []string {
 	b.t.Helper()
-	ids := b.joined(group, members)
+	ids := b.joinedGroup(group, members)
 	for i := len(ids) - 1; i >= 0; i-- {
 		b.send(sync(group, ids[i], b.shard.groups[group].members.generation, ids...))
 	}
@@ -251,8 +251,8 @@ func (b *broker) stable(group string, members int) []string {
 	return ids
 }
 
-// joined creates a group that is waiting for its leader's assignment, and returns the member IDs.
-func (b *broker) joined(group string, members int) []string {
+// joinedGroup creates a group that is waiting for its leader's assignment, and returns the member IDs.
+func (b *broker) joinedGroup(group string, members int) []string {
 	b.t.Helper()
 	var ids []string
 	for range members {

@@ -10,7 +10,7 @@ import (
 
 // history helps operators to diagnose a group that keeps rebalancing. It is not persisted.
 type history struct {
-	rebalances int64 // the number started since this coordinator loaded the group
+	rebalances int64 // the number of rebalances since this coordinator loaded the group
 	last       progress.Cause
 }
 
@@ -47,13 +47,13 @@ func (g *group) progress(in *coordinator.In) *progress.Progress {
 		Cause: g.history.last}
 	if ms := g.members; ms != nil {
 		p.Since = int64(ms.since)
-		ms.awaited(in, p)
+		ms.addAwaitedMembers(in, p)
 	}
 	return p
 }
 
-// awaited adds the members that the group is waiting for, with their deadlines.
-func (ms *membership) awaited(in *coordinator.In, p *progress.Progress) {
+// addAwaitedMembers adds to p the members that the group is waiting for, with their deadlines.
+func (ms *membership) addAwaitedMembers(in *coordinator.In, p *progress.Progress) {
 	wall := func(mono int64) int64 { return int64(in.Wall) + (mono-in.Mono)/millisecond }
 	end := max(ms.joinAt, ms.syncAt)
 	wait := func(step progress.Step, who progress.Client, until int64) {

@@ -116,7 +116,7 @@ func (b *broker) stableGroupOfThree(group string) []string {
 // These causes can occur only while a rebalance is in progress.
 func TestCausesDuringRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.joined("g", 2)
+	ids := b.joinedGroup("g", 2)
 	b.send(sync("g", ids[0], 1, ids...))
 	for range 8 {
 		b.advance(7_500)
@@ -129,7 +129,7 @@ func TestCausesDuringRebalance(t *testing.T) {
 	}
 
 	b = newBroker(t, Defaults())
-	ids = b.joined("g", 1)
+	ids = b.joinedGroup("g", 1)
 	b.in.MaxBatch = 100
 	b.send(sync("g", ids[0], 1, ids...))
 	if p := b.describeProgress("g"); p.Cause.Kind != progress.TooLarge || p.Cause.By.Member != ids[0] {

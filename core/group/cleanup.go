@@ -23,24 +23,24 @@ func (s *Shard) TopicChanged(in *coordinator.In, id record.UUID, name string, ou
 		return
 	}
 	s.deleted++
-	s.clean(in, name, out.Next(), out)
+	s.queueCleanup(in, name, out.Next(), out)
 }
 
-// cleanAll checks all topics, because the previous leader may have failed before it removed the offsets of a deleted
-// topic. A lagging image cannot cause valid offsets to be removed: the record that made this node the leader is newer
-// than every topic for which earlier leaders accepted commits.
-func (s *Shard) cleanAll(in *coordinator.In, out *coordinator.Out) {
+// queueCleanupOfAllTopics checks all topics, because the previous leader may have failed before it removed the offsets
+// of a deleted topic. A lagging metadata image cannot cause valid offsets to be removed: the record that made this node
+// the leader is newer than every topic for which earlier leaders accepted commits.
+func (s *Shard) queueCleanupOfAllTopics(in *coordinator.In, out *coordinator.Out) {
 	names := make([]string, 0, len(s.topics))
 	for name := range s.topics { // any order: they are sorted below
 		names = append(names, name)
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		s.clean(in, name, record.NoOffset, out)
+		s.queueCleanup(in, name, record.NoOffset, out)
 	}
 }
 
-func (s *Shard) clean(in *coordinator.In, name string, before record.Offset, out *coordinator.Out) {
+func (s *Shard) queueCleanup(in *coordinator.In, name string, before record.Offset, out *coordinator.Out) {
 	t := s.topics[name]
 	if t == nil {
 		return
@@ -78,12 +78,12 @@ func (s *Shard) cleanupDue(in *coordinator.In, out *coordinator.Out) {
 
 func (c *cleanup) remove(in *coordinator.In, t *topicOffsets, out *coordinator.Out) {
 	in.Whose = t.group.id
-	present, _ := in.Image.Topic(c.topic)
+	currentTopic, _ := in.Image.Topic(c.topic)
 	var pairs []coordinator.Pair
 	for _, o := range t.partitions {
-		stale := !o.committed || c.stale(&o.offset, present)
+		stale := !o.committed || c.stale(&o.offset, currentTopic)
 		for i := range o.pending {
-			stale = stale && c.stale(&o.pending[i].offset, present)
+			stale = stale && c.stale(&o.pending[i].offset, currentTopic)
 		}
 		if stale {
 			pairs = append(pairs, coordinator.Pair{Key: offsetKey(t.group.id, c.topic, o.partition)})
@@ -92,12 +92,12 @@ func (c *cleanup) remove(in *coordinator.In, t *topicOffsets, out *coordinator.O
 	writeInParts(in, t.group.scope, pairs, out)
 }
 
-func (c *cleanup) stale(o *committedOffset, present *image.Topic) bool {
-	if present == nil {
+func (c *cleanup) stale(o *committedOffset, currentTopic *image.Topic) bool {
+	if currentTopic == nil {
 		return true
 	}
 	if !o.topicID.IsZero() {
-		return o.topicID != present.ID
+		return o.topicID != currentTopic.ID
 	}
 	return o.at < c.before
 }

@@ -19,7 +19,7 @@ type Config struct {
 	ConsumerSessionMs int32    // group.consumer.session.timeout.ms
 	ConsumerBeatMs    int32    // group.consumer.heartbeat.interval.ms
 	ConsumerAssignMs  int32    // group.consumer.assignment.interval.ms
-	LargeAbove        int      // the size above which ConsumerAssignMs applies
+	LargeAbove        int      // the group size above which ConsumerAssignMs applies
 	RegexRefreshMs    int64    // group.consumer.regex.refresh.interval.ms
 	ClassicOnly       bool     // group.coordinator.rebalance.protocols excludes consumer
 	Assignors         []string // group.consumer.assignors, with the default first
@@ -55,5 +55,5 @@ const (
 	maxPending      = 10_000  // the limit on issued but unused member IDs per group
 	groupsPerStep   = 256     // the groups that one timer event processes
 	millisecond     = 1_000_000
-	soon            = 1 // a timer set to now would fire again within the same Step
+	soon            = 1 // the shortest timer delay; a timer set to now would fire again within the same Step
 )

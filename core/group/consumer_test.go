@@ -26,7 +26,7 @@ type consumer struct {
 
 // act takes the next step if the previous response has arrived.
 func (c *consumer) act(b *broker) {
-	if c.fenced || c.token != 0 && b.waits(c.token) {
+	if c.fenced || c.token != 0 && b.isPending(c.token) {
 		return
 	}
 	if c.token == 0 || c.stable && c.changed {

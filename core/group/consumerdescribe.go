@@ -36,7 +36,7 @@ func (s *Shard) describeConsumers(in *coordinator.In, token uint64, q *kmsg.Cons
 	for _, id := range q.Groups {
 		g := s.groups[id]
 		if g == nil || g.consumer == nil {
-			d := undescribed(id, groupIDNotFound)
+			d := newGroupDescription(id, groupIDNotFound)
 			why := "Group " + id + " not found."
 			if g != nil {
 				why = "Group " + id + " is not a consumer group."
@@ -54,21 +54,21 @@ func (s *Shard) describeConsumers(in *coordinator.In, token uint64, q *kmsg.Cons
 	reply(out, token, scopeOfAll(q.Groups), resp)
 }
 
-func undescribed(id string, code errcode.Code) kmsg.ConsumerGroupDescribeResponseGroup {
+func newGroupDescription(id string, code errcode.Code) kmsg.ConsumerGroupDescribeResponseGroup {
 	return kmsg.ConsumerGroupDescribeResponseGroup{Group: id, ErrorCode: int16(code), AuthorizedOperations: -1 << 31}
 }
 
 func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup) kmsg.ConsumerGroupDescribeResponseGroup {
-	d := undescribed(id, errcode.None)
+	d := newGroupDescription(id, errcode.None)
 	d.State, d.Epoch, d.AssignmentEpoch, d.AssignorName = cg.stateName(), cg.epoch, cg.targetEpoch, s.assignor(cg)
 	for _, m := range cg.order {
 		o := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		o.MemberID, o.InstanceID, o.RackID, o.MemberEpoch = m.id, m.instanceID, m.rack, m.epoch
 		o.ClientID, o.ClientHost = m.clientID, m.clientHost
 		o.SubscribedTopics, o.SubscribedTopicRegex = m.topics, kmsg.StringPtr(m.pattern)
-		// It owns them until they are revoked.
+		// A member owns the partitions that it is revoking until the revocation is complete.
 		owned := sortedPlaces(slices.Concat(m.assigned.places, m.revoking.places))
-		o.Assignment, o.TargetAssignment = describedPlaces(img, owned), describedPlaces(img, m.target)
+		o.Assignment, o.TargetAssignment = toDescribedAssignment(img, owned), toDescribedAssignment(img, m.target)
 		if o.MemberType = 1; m.classic != nil {
 			o.MemberType = 0
 		}
@@ -77,8 +77,8 @@ func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup)
 	return d
 }
 
-// describedPlaces converts partitions to the format of the response. It omits deleted topics.
-func describedPlaces(img *image.Image, list []place) (a kmsg.Assignment) {
+// toDescribedAssignment converts partitions to the format of the response. It omits deleted topics.
+func toDescribedAssignment(img *image.Image, list []place) (a kmsg.Assignment) {
 	for _, t := range byTopic(list) {
 		if there, ok := img.TopicByID(t.id); ok {
 			a.TopicPartitions = append(a.TopicPartitions, kmsg.AssignmentTopicPartition{TopicID: t.id, Topic: there.Name,

@@ -96,7 +96,7 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	if why != nil {
 		return why
 	}
-	next, changed := s.described(r, q, m)
+	next, changed := s.applyHeartbeatFields(r, q, m)
 	if changed && next.pattern != m.pattern {
 		if why := checkPattern(next.pattern); why != nil {
 			return why
@@ -110,20 +110,22 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	g := s.groups[q.Group]
 	cg := g.consumer
 	now := cg.member(q.MemberID)
-	reads := !slices.Equal(next.topics, m.topics) || next.pattern != m.pattern
+	subscribes := !slices.Equal(next.topics, m.topics) || next.pattern != m.pattern
 	now.setSubject(&r.Subject)
 	before := now.assigned.places
 	if in.Refused == errcode.None {
-		s.refresh(in, g, out)
-		s.retarget(in, g, out)
-		cg.reconcile(in, g, now, q, reads, out)
+		s.checkTopicChanges(in, g, out)
+		s.updateTargetAssignment(in, g, out)
+		cg.reconcile(in, g, now, q, subscribes, out)
 	}
-	now.deadline = in.Mono + int64(s.sessionOf(in, g))*millisecond
-	s.wakeFor(g, now, out)
+	now.deadline = in.Mono + int64(s.sessionTimeoutMs(in, g))*millisecond
+	s.scheduleMemberTimer(g, now, out)
 	resp.MemberID, resp.MemberEpoch, resp.HeartbeatIntervalMillis = &now.id, now.epoch, s.heartbeatInterval(in, g, now)
-	full := q.RebalanceTimeoutMillis != -1 && (q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil) && q.Topics != nil
-	moved := !slices.Equal(before, now.assigned.places)
-	if again := now.needsResend(in.Mono, moved, q); q.MemberEpoch == 0 || full || moved || again {
+	isFullRequest := q.RebalanceTimeoutMillis != -1 &&
+		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil) && q.Topics != nil
+	assignmentChanged := !slices.Equal(before, now.assigned.places)
+	if resend := now.needsResend(in.Mono, assignmentChanged, q); q.MemberEpoch == 0 || isFullRequest ||
+		assignmentChanged || resend {
 		resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{Topics: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{}}
 		for _, t := range byTopic(now.assigned.places) {
 			resp.Assignment.Topics = append(resp.Assignment.Topics,
@@ -133,79 +135,80 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	return nil
 }
 
-// assignmentConfirmed is the value of toldAt once the member has confirmed its assignment.
+// assignmentConfirmed is the value of consumerMember.toldAt after the member has confirmed its assignment.
 const assignmentConfirmed = -1
 
-// needsResend reports whether to send the member its assignment again. Kafka sends it only once, but that response can
-// be lost: a delayed heartbeat on an abandoned connection is processed like any other, and its partitions would never
-// be consumed. The coordinator therefore repeats the assignment until the member confirms it, at most once per soonMs.
-// A new coordinator also repeats it once.
-func (m *consumerMember) needsResend(now int64, moved bool, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
-	told := m.toldAt
+// needsResend reports whether to send the member its assignment again. Kafka sends an assignment only once, but that
+// response can be lost. For example, the coordinator may process a delayed heartbeat from a connection that the client
+// has abandoned. The assigned partitions would then never be consumed. The coordinator therefore repeats the assignment
+// until the member confirms it, at most once per shortHeartbeatMs. A new coordinator also repeats the assignment once.
+func (m *consumerMember) needsResend(now int64, assignmentChanged bool, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
+	sentAt := m.toldAt
 	switch {
-	case q.Topics != nil && slices.Equal(placesOf(q.Topics), m.assigned.places):
+	case q.Topics != nil && slices.Equal(reportedPartitions(q.Topics), m.assigned.places):
 		m.toldAt = assignmentConfirmed
-	case moved:
+	case assignmentChanged:
 		m.toldAt = now
-	case told == 0:
+	case sentAt == 0:
 		m.toldAt = assignmentConfirmed
 		return true
-	case told != assignmentConfirmed && now >= told+soonMs*millisecond:
+	case sentAt != assignmentConfirmed && now >= sentAt+shortHeartbeatMs*millisecond:
 		m.toldAt = now
 		return true
 	}
 	return false
 }
 
-// soonMs is the heartbeat interval of a member that is waiting for partitions.
-const soonMs = 500
+// shortHeartbeatMs is the heartbeat interval of a member that is waiting for partitions.
+const shortHeartbeatMs = 500
 
 // heartbeatInterval returns the time until the member's next heartbeat, in milliseconds. A member that is waiting for
 // partitions gets a shorter interval, but the whole group sends at most two such heartbeats per millisecond.
 func (s *Shard) heartbeatInterval(in *coordinator.In, g *group, m *consumerMember) int32 {
 	usual := config.OfGroup(in.Image, g.id, config.GroupHeartbeat, s.config.ConsumerBeatMs)
 	if cg := g.consumer; m.state == memberUnreleased || cg.epoch > cg.targetEpoch {
-		return min(usual, max(soonMs, int32(len(cg.order)/2)))
+		return min(usual, max(shortHeartbeatMs, int32(len(cg.order)/2)))
 	}
 	return usual
 }
 
-// sessionOf returns the session timeout of the group's members.
-func (s *Shard) sessionOf(in *coordinator.In, g *group) int32 {
+// sessionTimeoutMs returns the session timeout of the group's members.
+func (s *Shard) sessionTimeoutMs(in *coordinator.In, g *group) int32 {
 	return config.OfGroup(in.Image, g.id, config.GroupSession, s.config.ConsumerSessionMs)
 }
 
-// wakeFor advances the group's timer to the member's next deadline.
-func (s *Shard) wakeFor(g *group, m *consumerMember, out *coordinator.Out) {
-	s.wake(g, m.deadline, out)
+// scheduleMemberTimer makes the group's timer fire no later than the member's next deadline.
+func (s *Shard) scheduleMemberTimer(g *group, m *consumerMember, out *coordinator.Out) {
+	s.scheduleTimer(g, m.deadline, out)
 	if m.revokeUntil != 0 {
-		s.wake(g, m.revokeUntil, out)
+		s.scheduleTimer(g, m.revokeUntil, out)
 	}
 	if m.pattern == "" {
 		return
 	}
 	if p := g.consumer.pattern(m.pattern); p != nil {
-		s.wake(g, p.due, out)
+		s.scheduleTimer(g, p.due, out)
 	} else {
-		s.wake(g, soon, out)
+		s.scheduleTimer(g, soon, out)
 	}
 }
 
-// candidate is the state of a member before a heartbeat is applied. It is empty for a new member.
+// candidate is the state of a member before a heartbeat is applied. For a new member, fresh is true and only the ID is
+// set.
 type candidate struct {
 	consumerMember
 	fresh    bool
-	replaces *consumerMember // the static member whose instance ID and partitions it takes over
+	replaces *consumerMember // the static member whose instance ID and partitions this member takes over
 }
 
 // admitConsumer finds the member that sent a heartbeat, or checks that a new member may join.
 func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest, out *coordinator.Out) (c *candidate, why *refusal) {
-	joins := q.MemberEpoch == 0
+	isJoining := q.MemberEpoch == 0
 	g := s.groups[q.Group]
-	if g.elsewhere() != "" {
-		return nil, g.notConsumer()
+	if g.shareOrStreamsType() != "" {
+		return nil, g.notConsumerGroupError()
 	}
-	if joins && g != nil && g.consumer == nil && g.state() != Empty {
+	if isJoining && g != nil && g.consumer == nil && g.state() != Empty {
 		if q.SubscribedTopicRegex != nil { // a rejected request must not upgrade the group
 			if why := checkPattern(*q.SubscribedTopicRegex); why != nil {
 				return nil, why
@@ -217,7 +220,7 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 		g = s.groups[q.Group]
 	}
 	if g == nil || g.consumer == nil {
-		if !joins {
+		if !isJoining {
 			return nil, reject(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
 		}
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
@@ -225,13 +228,13 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	cg := g.consumer
 	m := cg.member(q.MemberID)
 	if m == nil && len(cg.order) >= s.config.ConsumerMaxSize {
-		return nil, s.isFull()
+		return nil, s.groupFullError()
 	}
 	if q.InstanceID != nil {
-		return cg.admitInstance(q, joins)
+		return cg.admitStaticMember(q, isJoining)
 	}
 	switch {
-	case m == nil && !joins:
+	case m == nil && !isJoining:
 		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m == nil:
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
@@ -239,7 +242,7 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	return &candidate{consumerMember: *m}, m.checkEpoch(q)
 }
 
-func (s *Shard) isFull() *refusal {
+func (s *Shard) groupFullError() *refusal {
 	return reject(groupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.",
 		s.config.ConsumerMaxSize)
 }
@@ -248,26 +251,28 @@ func newConsumerMember(q *kmsg.ConsumerGroupHeartbeatRequest) consumerMember {
 	return consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}
 }
 
-// admitInstance is admitConsumer for static members. A joining member replaces the previous owner of the instance ID if
-// that member has left temporarily or uses the classic protocol.
-func (cg *consumerGroup) admitInstance(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*candidate, *refusal) {
-	had := cg.byInstance[*q.InstanceID]
+// admitStaticMember is admitConsumer for static members. A joining member replaces the previous owner of the instance
+// ID if that member has left temporarily or uses the classic protocol.
+func (cg *consumerGroup) admitStaticMember(
+	q *kmsg.ConsumerGroupHeartbeatRequest, isJoining bool,
+) (*candidate, *refusal) {
+	existing := cg.byInstance[*q.InstanceID]
 	switch {
-	case had == nil && joins:
+	case existing == nil && isJoining:
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
-	case had == nil:
+	case existing == nil:
 		return nil, reject(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
-	case !joins && had.id != q.MemberID:
+	case !isJoining && existing.id != q.MemberID:
 		return nil, reject(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.",
-			q.MemberID, *q.InstanceID, had.id)
-	case !joins:
-		return &candidate{consumerMember: *had}, had.checkEpoch(q)
-	case had.epoch != epochStaticLeave && had.classic == nil:
+			q.MemberID, *q.InstanceID, existing.id)
+	case !isJoining:
+		return &candidate{consumerMember: *existing}, existing.checkEpoch(q)
+	case existing.epoch != epochStaticLeave && existing.classic == nil:
 		return nil, reject(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group "+
 			"because the instance id is owned by %s member.",
-			q.MemberID, *q.InstanceID, had.id)
+			q.MemberID, *q.InstanceID, existing.id)
 	}
-	c := &candidate{consumerMember: *had, replaces: had}
+	c := &candidate{consumerMember: *existing, replaces: existing}
 	c.id, c.epoch, c.previous = strings.Clone(q.MemberID), 0, 0
 	return c, nil
 }
@@ -284,7 +289,7 @@ func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refu
 			"than the one known by the group coordinator (%d). %s",
 			q.MemberEpoch, m.epoch, abandon)
 	case q.MemberEpoch == m.previous && q.Topics != nil:
-		if _, more := splitPlaces(placesOf(q.Topics), m.assigned.places); len(more) == 0 {
+		if _, unassigned := splitPlaces(reportedPartitions(q.Topics), m.assigned.places); len(unassigned) == 0 {
 			return nil
 		}
 	}
@@ -293,7 +298,7 @@ func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refu
 		q.MemberEpoch, m.epoch, abandon)
 }
 
-func placesOf(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []place) {
+func reportedPartitions(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []place) {
 	for i := range topics {
 		for _, p := range topics[i].Partitions {
 			list = append(list, place{topics[i].TopicID, p})
@@ -302,18 +307,21 @@ func placesOf(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []place) {
 	return sortedPlaces(list)
 }
 
-// described returns the member with the heartbeat's fields applied. Fields that the heartbeat omits are unchanged.
-func (s *Shard) described(r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest, c *candidate) (next consumerMember, changed bool) {
+// applyHeartbeatFields returns a copy of the member with the heartbeat's fields applied. Fields that the heartbeat
+// omits are unchanged.
+func (s *Shard) applyHeartbeatFields(
+	r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest, c *candidate,
+) (next consumerMember, changed bool) {
 	next = c.consumerMember
-	keep := func(to **string, said *string) {
-		if said != nil && (*to == nil || **to != *said) {
-			clone := strings.Clone(*said)
+	update := func(to **string, value *string) {
+		if value != nil && (*to == nil || **to != *value) {
+			clone := strings.Clone(*value)
 			*to, changed = &clone, true
 		}
 	}
-	keep(&next.instanceID, q.InstanceID)
-	keep(&next.rack, q.RackID)
-	keep(&next.assignor, q.ServerAssignor)
+	update(&next.instanceID, q.InstanceID)
+	update(&next.rack, q.RackID)
+	update(&next.assignor, q.ServerAssignor)
 	if q.RebalanceTimeoutMillis != -1 && q.RebalanceTimeoutMillis != next.rebalanceMs {
 		next.rebalanceMs, changed = q.RebalanceTimeoutMillis, true
 	}
@@ -343,7 +351,9 @@ const firstEpoch = 1
 
 // storeMember writes the changes of a member as one batch. The batch also creates the group if it is new, and bumps the
 // group epoch if a new assignment is needed.
-func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next consumerMember, out *coordinator.Out) *refusal {
+func (s *Shard) storeMember(
+	in *coordinator.In, id string, previous *candidate, next consumerMember, out *coordinator.Out,
+) *refusal {
 	g := s.groups[id]
 	var pairs []coordinator.Pair
 	cg := &consumerGroup{epoch: firstEpoch}
@@ -352,20 +362,20 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 	} else if g != nil && g.metadata.known {
 		pairs = append(pairs, coordinator.Pair{Key: groupKey(id)}) // an empty classic group changes its protocol
 	}
-	if old := was.replaces; old != nil {
-		pairs = append(pairs, removal(id, old.id)...)
+	if old := previous.replaces; old != nil {
+		pairs = append(pairs, memberTombstones(id, old.id)...)
 	}
 	pairs = append(pairs, next.pair(id))
-	if was.replaces != nil {
+	if previous.replaces != nil {
 		pairs = append(pairs, targetPair(id, next.id, next.target), currentPair(id, next.id, &next.current))
 	}
-	if next.pattern != was.pattern && len(cg.patterns) > 0 {
-		used := cg.usedPatterns([]*consumerMember{was.replaces, cg.member(next.id)})
+	if next.pattern != previous.pattern && len(cg.patterns) > 0 {
+		used := cg.usedPatterns([]*consumerMember{previous.replaces, cg.member(next.id)})
 		used[next.pattern] = true
 		pairs = append(pairs, cg.unusedPatterns(id, used)...)
 	}
-	if !slices.Equal(next.topics, was.topics) || next.pattern != was.pattern || was.fresh ||
-		s.changesAssignor(cg, was, &next) {
+	if !slices.Equal(next.topics, previous.topics) || next.pattern != previous.pattern || previous.fresh ||
+		s.changesAssignor(cg, previous, &next) {
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}
 	if code := in.Refusal(pairs...); code != errcode.None {
@@ -378,11 +388,12 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 	return nil
 }
 
-// refresh bumps the group epoch if the subscribed topics have changed since the last check.
-func (s *Shard) refresh(in *coordinator.In, g *group, out *coordinator.Out) {
+// checkTopicChanges bumps the group epoch if the subscribed topics have changed since the last check.
+func (s *Shard) checkTopicChanges(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
-	if made := in.Image.TopicCount() + s.deleted; cg.made != made { // deletions could hide creations
-		cg.made = made
+	// Deleted topics count, or they would hide new ones.
+	if topicsCreated := in.Image.TopicCount() + s.deleted; cg.made != topicsCreated {
+		cg.made = topicsCreated
 		cg.scheduleRefresh(in.Mono)
 	}
 	if cg.looked == in.Image.Offset() && cg.epoch == cg.targetEpoch {
@@ -436,9 +447,9 @@ func (cg *consumerGroup) subscribed() (names []string) {
 	return slices.Compact(names)
 }
 
-// retarget computes a new target assignment if the group epoch has increased. In a large group, it does so at most once
-// per assignment interval, because an assignment for each joining member would be too expensive.
-func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
+// updateTargetAssignment computes a new target assignment if the group epoch has increased. In a large group, it does
+// so at most once per assignment interval, because an assignment for each joining member would be too expensive.
+func (s *Shard) updateTargetAssignment(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg, assignMs := g.consumer, s.config.ConsumerAssignMs
 	if in.Config != nil { // prefer the dynamic value
 		assignMs = in.Config.Groups.ConsumerAssignMs
@@ -448,7 +459,7 @@ func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
 		return
 	}
 	cg.assignedAt = in.Mono
-	readers, topics := cg.readers(in.Image)
+	readers, topics := cg.assignorInput(in.Image)
 	runAssignor(s.assignor(cg), readers, topics)
 	var pairs []coordinator.Pair
 	for i, m := range cg.order {
@@ -461,8 +472,8 @@ func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
 	writeInParts(in, g.scope, append(pairs, targetEpochPair(g.id, cg.epoch)), out)
 }
 
-// readers returns the members and their subscribed topics as input for an assignor.
-func (cg *consumerGroup) readers(img *image.Image) (readers []*reader, topics []readTopic) {
+// assignorInput returns the members and their subscribed topics as input for an assignor.
+func (cg *consumerGroup) assignorInput(img *image.Image) (readers []*reader, topics []readTopic) {
 	place := map[string]int{}
 	for _, name := range cg.subscribed() {
 		if t, ok := img.Topic(name); ok {
@@ -477,7 +488,7 @@ func (cg *consumerGroup) readers(img *image.Image) (readers []*reader, topics []
 	}
 	for _, m := range cg.order {
 		r := &reader{id: m.id, instance: text(m.instanceID), had: m.target}
-		for _, name := range cg.reads(m) {
+		for _, name := range cg.topicsOfMember(m) {
 			if i, ok := place[name]; ok {
 				r.topics = append(r.topics, i)
 				topics[i].readers++
@@ -489,8 +500,8 @@ func (cg *consumerGroup) readers(img *image.Image) (readers []*reader, topics []
 	return readers, topics
 }
 
-// reads returns the names of the topics to which a member subscribes, by name or by pattern.
-func (cg *consumerGroup) reads(m *consumerMember) []string {
+// topicsOfMember returns the names of the topics to which a member subscribes, by name or by pattern.
+func (cg *consumerGroup) topicsOfMember(m *consumerMember) []string {
 	p := cg.pattern(m.pattern)
 	if p == nil || len(p.topics) == 0 {
 		return m.topics
@@ -501,20 +512,20 @@ func (cg *consumerGroup) reads(m *consumerMember) []string {
 }
 
 // assignor returns the assignor that most members request. The configured order breaks ties.
-func (s *Shard) assignor(cg *consumerGroup) string { return s.assignorOf(cg.order) }
+func (s *Shard) assignor(cg *consumerGroup) string { return s.preferredAssignor(cg.order) }
 
 // changesAssignor reports whether the update of a member changes the group's assignor.
-func (s *Shard) changesAssignor(cg *consumerGroup, was *candidate, next *consumerMember) bool {
-	if text(next.assignor) == text(was.assignor) {
+func (s *Shard) changesAssignor(cg *consumerGroup, previous *candidate, next *consumerMember) bool {
+	if text(next.assignor) == text(previous.assignor) {
 		return false
 	}
 	others := slices.DeleteFunc(slices.Clone(cg.order), func(m *consumerMember) bool {
-		return m.id == next.id || m == was.replaces
+		return m.id == next.id || m == previous.replaces
 	})
-	return s.assignorOf(append(others, next)) != s.assignor(cg)
+	return s.preferredAssignor(append(others, next)) != s.assignor(cg)
 }
 
-func (s *Shard) assignorOf(members []*consumerMember) string {
+func (s *Shard) preferredAssignor(members []*consumerMember) string {
 	best, most := s.config.Assignors[0], 0
 	for _, name := range s.config.Assignors {
 		n := 0
@@ -536,12 +547,12 @@ func (cg *consumerGroup) reconcile(in *coordinator.In, g *group, m *consumerMemb
 	if !changed && m.state == memberStable && m.epoch == cg.targetEpoch {
 		return
 	}
-	names := cg.reads(m)
+	names := cg.topicsOfMember(m)
 	r := reconciliation{member: m, owners: cg.owners, targetEpoch: cg.targetEpoch, target: m.target, changed: changed,
-		told: q.Topics != nil, has: placesOf(q.Topics), subscribed: func(id record.UUID) bool {
+		told: q.Topics != nil, has: reportedPartitions(q.Topics), subscribed: func(id record.UUID) bool {
 			t, ok := in.Image.TopicByID(id)
-			_, reads := slices.BinarySearch(names, nameOf(t, ok))
-			return ok && reads
+			_, subscribes := slices.BinarySearch(names, nameOf(t, ok))
+			return ok && subscribes
 		}}
 	next := r.next()
 	if next.equal(&m.current) {
@@ -566,7 +577,7 @@ func (c *current) equal(o *current) bool {
 		slices.Equal(c.revoking.places, o.revoking.places)
 }
 
-// topicPlaces lists partitions of one topic.
+// topicPlaces lists the partitions of one topic.
 type topicPlaces struct {
 	id         record.UUID
 	partitions []int32
@@ -583,9 +594,11 @@ func byTopic(list []place) (out []topicPlaces) {
 	return out
 }
 
-// owned converts the owned partitions of a classic subscription to a consumer-protocol heartbeat. An eager consumer has
-// already revoked all of its partitions.
-func owned(in *coordinator.In, subscription *kmsg.ConsumerMemberMetadata) *kmsg.ConsumerGroupHeartbeatRequest {
+// ownedPartitionsHeartbeat converts the owned partitions of a classic subscription to a consumer-protocol heartbeat. An
+// eager consumer has already revoked all of its partitions.
+func ownedPartitionsHeartbeat(
+	in *coordinator.In, subscription *kmsg.ConsumerMemberMetadata,
+) *kmsg.ConsumerGroupHeartbeatRequest {
 	q := &kmsg.ConsumerGroupHeartbeatRequest{Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
 	for _, t := range subscription.OwnedPartitions {
 		if there, ok := in.Image.Topic(t.Topic); ok {

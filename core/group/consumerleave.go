@@ -34,55 +34,57 @@ func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	}
 	resp.MemberID, resp.MemberEpoch = &m.id, q.MemberEpoch
 	if q.MemberEpoch == epochStaticLeave {
-		// Its successor owns them from epoch 0.
-		away := current{epoch: epochStaticLeave, previous: m.epoch, state: m.state,
+		// The member that replaces this one owns the partitions from epoch 0.
+		departed := current{epoch: epochStaticLeave, previous: m.epoch, state: m.state,
 			assigned: heldSince(m.assigned.places, 0)}
-		if away.state == memberUnrevoked {
-			away.state = memberStable
+		if departed.state == memberUnrevoked {
+			departed.state = memberStable
 		}
-		cg.write(g, out, currentPair(g.id, m.id, &away))
+		cg.write(g, out, currentPair(g.id, m.id, &departed))
 		m.revokeUntil = 0 // only the session timeout applies now
 		return nil
 	}
-	if code := s.fence(in, g, []*consumerMember{m}, out); code != errcode.None {
+	if code := s.fenceMembers(in, g, []*consumerMember{m}, out); code != errcode.None {
 		return reject(code, "The coordinator cannot update the group at the moment.")
 	}
 	return nil
 }
 
-// fence removes members and triggers a new assignment. If only classic members remain, it downgrades the group.
-func (s *Shard) fence(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) errcode.Code {
+// fenceMembers removes members and triggers a new assignment. If only classic members remain, it downgrades the group.
+func (s *Shard) fenceMembers(
+	in *coordinator.In, g *group, removed []*consumerMember, out *coordinator.Out,
+) errcode.Code {
 	cg := g.consumer
-	if s.onlyClassic(cg, gone) && !onlyOfClassic(gone) {
-		first := gone[0]
+	if s.canDowngrade(cg, removed) && !allUseClassicProtocol(removed) {
+		first := removed[0]
 		why := causedBy(progress.Left, progress.Client{Member: first.id, InstanceID: text(first.instanceID),
 			ClientID: first.clientID, Host: first.clientHost}, nil)
 		// UNKNOWN_SERVER_ERROR means that the downgrade exceeds a batch.
-		if code := s.downgrade(in, g, gone, why, true, out); code != errcode.UnknownServerError {
+		if code := s.downgrade(in, g, removed, why, true, out); code != errcode.UnknownServerError {
 			return code
 		}
 	}
-	cg.write(g, out, cg.without(g.id, gone)...)
+	cg.write(g, out, cg.removalRecords(g.id, removed)...)
 	return errcode.None
 }
 
-// without returns the records that remove members.
-func (cg *consumerGroup) without(id string, gone []*consumerMember) (pairs []coordinator.Pair) {
-	for _, m := range gone {
-		pairs = append(pairs, removal(id, m.id)...)
+// removalRecords returns the records that remove the given members.
+func (cg *consumerGroup) removalRecords(id string, removed []*consumerMember) (pairs []coordinator.Pair) {
+	for _, m := range removed {
+		pairs = append(pairs, memberTombstones(id, m.id)...)
 	}
-	pairs = append(pairs, cg.unusedPatterns(id, cg.usedPatterns(gone))...)
+	pairs = append(pairs, cg.unusedPatterns(id, cg.usedPatterns(removed))...)
 	return append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 }
 
-func onlyOfClassic(members []*consumerMember) bool {
+func allUseClassicProtocol(members []*consumerMember) bool {
 	return !slices.ContainsFunc(members, func(m *consumerMember) bool { return m.classic == nil })
 }
 
 // consumerDue removes the members whose session has expired or that have not revoked their partitions in time.
 func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coordinator.Out) {
 	cg := g.consumer
-	session := int64(s.config.ConsumerSessionMs) * millisecond // per-member timeouts are similar
+	session := int64(s.config.ConsumerSessionMs) * millisecond // the timeouts of individual members are similar
 	// The node was paused, and heartbeats may still be unread.
 	if late > session/2 {
 		for _, m := range cg.order {
@@ -92,73 +94,73 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 			}
 		}
 	}
-	var gone []*consumerMember
+	var removed []*consumerMember
 	for _, m := range cg.order {
 		if m.deadline <= in.Mono || m.revokeUntil != 0 && m.revokeUntil <= in.Mono {
-			gone = append(gone, m)
+			removed = append(removed, m)
 		}
 	}
 	if in.Refused != errcode.None {
 		if len(cg.order) > 0 {
-			s.wake(g, in.Mono+retryMs*millisecond, out)
+			s.scheduleTimer(g, in.Mono+retryMs*millisecond, out)
 		}
 		return
 	}
-	for _, m := range gone {
+	for _, m := range removed {
 		if m.deadline <= in.Mono {
 			g.explainRemoval(in, m.id, missedSession, m.sessionMs(s.config.ConsumerSessionMs))
 		} else {
 			g.explainRemoval(in, m.id, missedRevoke, m.rebalanceMs)
 		}
 	}
-	if s.fenceAll(in, g, gone, out) != errcode.None {
-		s.wake(g, in.Mono+retryMs*millisecond, out)
+	if s.fenceAll(in, g, removed, out) != errcode.None {
+		s.scheduleTimer(g, in.Mono+retryMs*millisecond, out)
 		return
 	}
 	if s.groups[g.id] != g || g.consumer != cg {
 		return // the group was downgraded
 	}
-	s.resolve(in, g, out)
+	s.resolvePatterns(in, g, out)
 	if len(cg.order) > 0 {
-		s.wake(g, cg.next(), out)
+		s.scheduleTimer(g, cg.nextDeadline(), out)
 	}
 }
 
-// fencedAtOnce limits the members that one batch removes.
-const fencedAtOnce = 1000
+// maxRemovalsPerBatch limits the number of members that one batch removes.
+const maxRemovalsPerBatch = 1000
 
 // fenceAll removes members in as few batches as possible.
-func (s *Shard) fenceAll(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) errcode.Code {
-	for cg := g.consumer; len(gone) > 0; {
-		n := min(len(gone), s.config.Limits.Of(fencedAtOnce))
-		for n > 1 && coordinator.Size(cg.without(g.id, gone[:n])) > int(in.MaxBatch) {
+func (s *Shard) fenceAll(in *coordinator.In, g *group, removed []*consumerMember, out *coordinator.Out) errcode.Code {
+	for cg := g.consumer; len(removed) > 0; {
+		n := min(len(removed), s.config.Limits.Of(maxRemovalsPerBatch))
+		for n > 1 && coordinator.Size(cg.removalRecords(g.id, removed[:n])) > int(in.MaxBatch) {
 			n = (n + 1) / 2
 		}
-		if code := s.fence(in, g, gone[:n], out); code != errcode.None {
+		if code := s.fenceMembers(in, g, removed[:n], out); code != errcode.None {
 			return code
 		}
-		if gone = gone[n:]; s.groups[g.id] != g || g.consumer != cg { // the group was downgraded
-			s.dismissAll(in, s.groups[g.id], gone, out)
+		if removed = removed[n:]; s.groups[g.id] != g || g.consumer != cg { // the group was downgraded
+			s.removeClassicMembers(in, s.groups[g.id], removed, out)
 			return errcode.None
 		}
 	}
 	return errcode.None
 }
 
-// dismissAll removes members from a group that was just downgraded to the classic protocol.
-func (s *Shard) dismissAll(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) {
-	for _, was := range gone {
+// removeClassicMembers removes members from a group that was just downgraded to the classic protocol.
+func (s *Shard) removeClassicMembers(in *coordinator.In, g *group, removed []*consumerMember, out *coordinator.Out) {
+	for _, was := range removed {
 		if m := g.members.byID[was.id]; m != nil {
-			g.dismiss(m, out)
+			g.removeMember(m, out)
 		}
 	}
-	if len(gone) > 0 {
+	if len(removed) > 0 {
 		s.rebalance(in, g, g.history.last, out)
 	}
 }
 
-// next returns the earliest deadline in the group.
-func (cg *consumerGroup) next() int64 {
+// nextDeadline returns the earliest deadline in the group.
+func (cg *consumerGroup) nextDeadline() int64 {
 	at := cg.order[0].deadline
 	for _, m := range cg.order {
 		at = min(at, m.deadline)
@@ -181,13 +183,13 @@ func (cg *consumerGroup) next() int64 {
 func (s *Shard) restoreConsumer(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
 	for _, m := range cg.order {
-		m.deadline = in.Mono + int64(m.sessionMs(s.sessionOf(in, g)))*millisecond
+		m.deadline = in.Mono + int64(m.sessionMs(s.sessionTimeoutMs(in, g)))*millisecond
 		if m.state == memberUnrevoked {
 			m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
 		}
 	}
 	cg.scheduleRefresh(in.Mono)
 	if len(cg.order) > 0 {
-		s.wake(g, cg.next(), out)
+		s.scheduleTimer(g, cg.nextDeadline(), out)
 	}
 }

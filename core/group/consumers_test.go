@@ -53,18 +53,18 @@ func (c *consumerClient) request() *kmsg.ConsumerGroupHeartbeatRequest {
 	return q
 }
 
-// forget resets the client's state.
-func (c *consumerClient) forget() {
+// reset resets the client's state.
+func (c *consumerClient) reset() {
 	c.epoch, c.owned, c.assigned, c.reported, c.joined = 0, nil, nil, false, false
 }
 
-// beat sends a heartbeat and applies the response. It reports whether anything changed.
-func (c *consumerClient) beat() (changed bool) {
+// sendHeartbeat sends a heartbeat and applies the response. It reports whether anything changed.
+func (c *consumerClient) sendHeartbeat() (changed bool) {
 	r := ask[*kmsg.ConsumerGroupHeartbeatResponse](c.b, c.request())
 	switch errcode.Code(r.ErrorCode) {
 	case errcode.None:
 	case unknownMemberID, fencedMemberEpoch:
-		c.forget()
+		c.reset()
 		return true
 	default:
 		c.b.t.Fatalf("%s got %v: %s", c.id, errcode.Code(r.ErrorCode), text(r.ErrorMessage))
@@ -92,7 +92,7 @@ func (c *consumerClient) beat() (changed bool) {
 func (c *consumerClient) leave(epoch int32) *kmsg.ConsumerGroupHeartbeatResponse {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch, q.InstanceID = 1, c.group, c.id, epoch, c.instance
-	c.forget()
+	c.reset()
 	return ask[*kmsg.ConsumerGroupHeartbeatResponse](c.b, q)
 }
 
@@ -115,7 +115,7 @@ func settle(t interface{ Fatalf(string, ...any) }, all ...*consumerClient) {
 	for range 100 {
 		changed := false
 		for _, c := range all {
-			changed = c.beat() || changed
+			changed = c.sendHeartbeat() || changed
 			checkExclusive(t, all...)
 		}
 		if !changed {
@@ -159,7 +159,7 @@ func TestConsumerAssignmentIsBalancedAndSticky(t *testing.T) {
 	b.failover()
 	settle(t, one, two)
 	b.advance(int64(b.config.ConsumerSessionMs) - 1000)
-	one.beat()
+	one.sendHeartbeat()
 	b.advance(2000) // the second member's session expires
 	two.owned = nil
 	settle(t, one)
@@ -175,8 +175,8 @@ func TestPartitionIsRevokedBeforeReassignment(t *testing.T) {
 	settle(t, one)
 	one.slow = true
 	for range 5 {
-		two.beat()
-		one.beat()
+		two.sendHeartbeat()
+		one.sendHeartbeat()
 	}
 	if len(two.owned) != 0 || len(one.owned) != 4 {
 		t.Fatalf("before the revocation they have %d and %d partitions", len(one.owned), len(two.owned))
@@ -190,8 +190,8 @@ func TestPartitionIsRevokedBeforeReassignment(t *testing.T) {
 	}
 	for range 4 {
 		b.advance(10_000)
-		one.beat()
-		two.beat()
+		one.sendHeartbeat()
+		two.sendHeartbeat()
 	}
 	if one.epoch != 0 && len(one.owned) > 0 && one.joined {
 		t.Errorf("a member that did not revoke in time is still in the group: %+v", one)
@@ -205,23 +205,23 @@ func TestPartitionIsRevokedBeforeReassignment(t *testing.T) {
 
 // An assignment whose response was lost is sent again, also by the next coordinator.
 func TestLostAssignmentIsResent(t *testing.T) {
-	for _, after := range []func(b *broker){func(b *broker) { b.advance(soonMs) }, (*broker).failover} {
+	for _, after := range []func(b *broker){func(b *broker) { b.advance(shortHeartbeatMs) }, (*broker).failover} {
 		b := newBroker(t, Defaults())
 		one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 		settle(t, one)
 		one.slow = true
 		for range 3 {
-			two.beat()
-			one.beat()
+			two.sendHeartbeat()
+			one.sendHeartbeat()
 		}
 		one.slow = false // the member revokes two partitions
-		one.beat()
-		one.beat()
+		one.sendHeartbeat()
+		one.sendHeartbeat()
 		if unknown := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, two.request()); unknown.Assignment == nil ||
 			unknown.MemberEpoch != two.epoch {
 			t.Fatalf("the response that is lost is %+v", unknown)
 		}
-		two.beat()
+		two.sendHeartbeat()
 		if len(two.owned) != 0 {
 			t.Error("the assignment was resent immediately, but Kafka sends it once")
 		}
@@ -231,7 +231,7 @@ func TestLostAssignmentIsResent(t *testing.T) {
 			t.Errorf("they read %v of 4 partitions", got)
 		}
 		for range 3 {
-			b.advance(soonMs)
+			b.advance(shortHeartbeatMs)
 			if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, two.request()); r.Assignment != nil {
 				t.Error("an acknowledged assignment was resent")
 			}
@@ -285,8 +285,8 @@ func TestPatternSubscriptionIsResolved(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.in.Image = img
-	one.beat()
-	b.advance(patternRestMs)
+	one.sendHeartbeat()
+	b.advance(minPatternRefreshMs)
 	settle(t, one)
 	if len(one.owned) != 8 {
 		t.Errorf("with a new topic it has %v", one.owned)
@@ -312,13 +312,13 @@ func TestPatternSkipsUnauthorizedTopics(t *testing.T) {
 		t.Fatalf("by the pattern it has %v", one.owned)
 	}
 	b.failover()
-	b.advance(patternRestMs)
+	b.advance(minPatternRefreshMs)
 	if strings.Contains(string(b.shard.AppendStored(nil)), `"beta"`) {
 		t.Errorf("the stored state is %s", b.shard.AppendStored(nil))
 	}
 	b.hiddenTopic = ""
-	one.beat()
-	b.advance(patternRestMs)
+	one.sendHeartbeat()
+	b.advance(minPatternRefreshMs)
 	settle(t, one)
 	if len(one.owned) != 8 {
 		t.Errorf("with access to both topics the member has %v", one.owned)
@@ -352,7 +352,7 @@ func TestInvalidConsumerHeartbeatsAreRejected(t *testing.T) {
 		{"a classic group whose assignments nobody can read", func(q *request) { q.Group = "classic" }, groupIDNotFound},
 	} {
 		b := newBroker(t, Defaults())
-		b.stable("classic", 1)
+		b.stableGroup("classic", 1)
 		settle(t, newConsumer(b, "g", "one", "alpha"))
 		before := b.shard.AppendStored(nil)
 		q := newConsumer(b, "g", "two", "alpha").request()
@@ -447,13 +447,13 @@ func TestConsumerGroupAcceptsCommitsOnlyFromMembers(t *testing.T) {
 // An empty group accepts members of the other protocol, and keeps its offsets.
 func TestEmptyGroupChangesProtocol(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 1)
+	ids := b.stableGroup("g", 1)
 	b.send(commit("g", ids[0], 1, "alpha", 0, 5))
 	b.send(leave("g", ids[0]))
 	one := newConsumer(b, "g", "one", "alpha")
 	settle(t, one)
 	one.leave(-1)
-	b.stable("g", 2)
+	b.stableGroup("g", 2)
 	if got := b.committed("g", "alpha", 0); got != 5 {
 		t.Errorf("after both changes the group is at offset %d", got)
 	}
@@ -486,13 +486,13 @@ func TestRandomConsumerGroups(t *testing.T) {
 			case 3:
 				c.slow = !c.slow
 			case 4:
-				c.forget() // the client restarts
+				c.reset() // the client restarts
 			default:
-				c.beat()
+				c.sendHeartbeat()
 			}
 			for _, o := range all { // a client notices by itself that its session has expired
 				if m := b.shard.groups["g"]; m == nil || m.consumer == nil || m.consumer.member(o.id) == nil {
-					o.forget()
+					o.reset()
 				}
 			}
 			checkExclusive(rt, all...)

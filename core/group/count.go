@@ -39,13 +39,13 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 		}
 		*n--
 		g := s.order[from]
-		if g.elsewhere() != shareType {
+		if g.shareOrStreamsType() != shareType {
 			t.States[g.state()]++
 		}
-		if g.elsewhere() == streamsType {
+		if g.shareOrStreamsType() == streamsType {
 			t.Members += int64(len(g.streams.members))
 		}
-		if g.elsewhere() == shareType {
+		if g.shareOrStreamsType() == shareType {
 			t.ShareStates[g.state()]++
 			t.ShareMembers += int64(len(g.shared.members))
 		}

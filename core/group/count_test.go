@@ -6,15 +6,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Counting in slices gives the same result as counting all groups at once. The totals include deleted and expired
-// offsets.
+// Counting the groups over several calls gives the same result as counting them in one call. The totals include deleted
+// and expired offsets.
 func TestCountGroupsByState(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 0 // so that no session expires during the setup
 	b := newBroker(t, config)
-	b.stable("stable", 3)
+	b.stableGroup("stable", 3)
 	b.inState("preparing", PreparingRebalance)
-	b.joined("completing", 2)
+	b.joinedGroup("completing", 2)
 	b.inState("empty", Empty)
 	for i, id := range []string{"simple", "simpler", "simplest"} {
 		for p := range int32(i + 1) {

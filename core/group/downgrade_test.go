@@ -37,7 +37,7 @@ func (b *broker) joinAsClassic(t *testing.T, change func(*kmsg.JoinGroupRequest)
 func TestDowngradeKeepsAssignors(t *testing.T) {
 	b := newBroker(t, Defaults())
 	last := newConsumer(b, "g", "new", "alpha")
-	last.beat()
+	last.sendHeartbeat()
 	for _, names := range [][]string{{"range", "sticky"}, {"sticky", "range"}, {"sticky", "range"}} {
 		b.joinAsClassic(t, withAssignors(names...))
 	}
@@ -116,8 +116,8 @@ func TestStaticLeaveDuringRevocationKeepsMember(t *testing.T) {
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 	one.instance, one.slow = &name, true
 	settle(t, one)
-	two.beat()
-	one.beat()
+	two.sendHeartbeat()
+	one.sendHeartbeat()
 	one.leave(epochStaticLeave)
 	b.advance(31_000) // the rebalance timeout is 30 s
 	if b.shard.groups["g"].consumer.member("one") == nil {
@@ -132,7 +132,7 @@ func TestStaticLeaveDuringRevocationKeepsMember(t *testing.T) {
 // A new member gets its ID before its subscription is parsed.
 func TestMemberIDIsAssignedBeforeSubscriptionIsParsed(t *testing.T) {
 	b := newBroker(t, Defaults())
-	newConsumer(b, "g", "new", "alpha").beat()
+	newConsumer(b, "g", "new", "alpha").sendHeartbeat()
 	q := join("g", "")
 	q.Protocols[0].Metadata = nil
 	r := ask[*kmsg.JoinGroupResponse](b, q)
@@ -144,10 +144,10 @@ func TestMemberIDIsAssignedBeforeSubscriptionIsParsed(t *testing.T) {
 // If the first batch of removals downgrades the group, the remaining members leave the classic group.
 func TestBulkLeaveContinuesAfterDowngrade(t *testing.T) {
 	b := newBroker(t, Defaults())
-	newConsumer(b, "g", "new", "alpha").beat()
+	newConsumer(b, "g", "new", "alpha").sendHeartbeat()
 	q := leave("g", "new")
 	stays := b.joinAsClassic(t, withAssignors("range")).MemberID
-	for range fencedAtOnce + 10 {
+	for range maxRemovalsPerBatch + 10 {
 		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: b.joinAsClassic(t,
 			withAssignors("range")).MemberID})
 	}

@@ -27,7 +27,7 @@ func TestOffsetExpiry(t *testing.T) {
 				func(q *kmsg.OffsetCommitRequest) { q.Version, q.RetentionTimeMillis = 2, 3_600_000 }))
 		}, false, "alpha", 3_600_000},
 		{"Empty, from when it became so", func(b *broker) {
-			ids := b.stable("g", 1)
+			ids := b.stableGroup("g", 1)
 			b.send(commit("g", ids[0], 1, "alpha", 0, 1))
 			for range 1000 {
 				b.advance(9_000)
@@ -35,9 +35,10 @@ func TestOffsetExpiry(t *testing.T) {
 			}
 			b.send(leave("g", ids[0]))
 		}, false, "alpha", week},
-		{"subscribed", func(b *broker) { b.send(commit("g", b.stable("g", 1)[0], 1, "alpha", 0, 1)) }, true, "alpha",
+		{"subscribed", func(b *broker) { b.send(commit("g", b.stableGroup("g", 1)[0], 1, "alpha", 0, 1)) }, true,
+			"alpha",
 			0},
-		{"not subscribed any more", func(b *broker) { b.send(commit("g", b.stable("g", 1)[0], 1, "beta", 0, 1)) },
+		{"not subscribed any more", func(b *broker) { b.send(commit("g", b.stableGroup("g", 1)[0], 1, "beta", 0, 1)) },
 			true, "beta", week},
 		{"held by a transaction", func(b *broker) {
 			b.send(commit("g", "", -1, "alpha", 0, 1))
@@ -96,7 +97,7 @@ func TestExpiryIsIncremental(t *testing.T) {
 	for len(b.shard.groups) > 0 {
 		before := len(b.shard.groups)
 		at, _ := b.timers.Next()
-		b.clock(max(at, b.in.Mono))
+		b.setClock(max(at, b.in.Mono))
 		id, _ := b.timers.Pop(b.in.Mono)
 		b.do(func() { b.shard.Due(&b.in, id, b.out) })
 		most = max(most, before-len(b.shard.groups))
@@ -164,7 +165,7 @@ func TestNoExpiryWhilePatternsAreUnresolved(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, expression := newConsumer(b, "g", "one"), "alph.*"
 	one.pattern = &expression
-	one.beat()
+	one.sendHeartbeat()
 	if names, known := b.load().groups["g"].subscribed(); known {
 		t.Errorf("the next leader takes the topics to be %v", names)
 	}

@@ -43,9 +43,9 @@ func (s *Shard) Explain(in *coordinator.In, id string) (lines []string) {
 	switch {
 	case g == nil:
 		return nil
-	case g.elsewhere() == shareType:
+	case g.shareOrStreamsType() == shareType:
 		return g.shared.explain()
-	case g.elsewhere() == streamsType:
+	case g.shareOrStreamsType() == streamsType:
 		return g.streams.explain()
 	case g.consumer != nil:
 		lines = append(lines, fmt.Sprintf("consumer protocol, epoch %d", g.consumer.epoch))

@@ -26,19 +26,19 @@ func (s *Shard) fetchOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetFet
 		reply(out, token, scope, resp)
 		return
 	}
-	asked := kmsg.OffsetFetchRequestGroup{Group: q.Group, MemberEpoch: -1}
+	requested := kmsg.OffsetFetchRequestGroup{Group: q.Group, MemberEpoch: -1}
 	if q.Topics != nil || q.Version < 2 {
-		asked.Topics = make([]kmsg.OffsetFetchRequestGroupTopic, len(q.Topics))
+		requested.Topics = make([]kmsg.OffsetFetchRequestGroupTopic, len(q.Topics))
 	}
 	for i := range q.Topics {
-		asked.Topics[i] = kmsg.OffsetFetchRequestGroupTopic{Topic: q.Topics[i].Topic,
+		requested.Topics[i] = kmsg.OffsetFetchRequestGroupTopic{Topic: q.Topics[i].Topic,
 			Partitions: q.Topics[i].Partitions}
 	}
-	if code := s.groups[q.Group].checkOther(); code != errcode.None {
+	if code := s.groups[q.Group].rejectShareGroup(); code != errcode.None {
 		reply(out, token, coordinator.ScopeOf(q.Group), request.CoordinatorError(q, code))
 		return
 	}
-	for _, t := range s.fetchGroup(in.Image, q, &asked).Topics {
+	for _, t := range s.fetchGroup(in.Image, q, &requested).Topics {
 		old := kmsg.OffsetFetchResponseTopic{Topic: t.Topic,
 			Partitions: make([]kmsg.OffsetFetchResponseTopicPartition, len(t.Partitions))}
 		for i, p := range t.Partitions {
@@ -50,20 +50,20 @@ func (s *Shard) fetchOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetFet
 }
 
 func (s *Shard) fetchGroup(img *image.Image, q *kmsg.OffsetFetchRequest,
-	asked *kmsg.OffsetFetchRequestGroup) kmsg.OffsetFetchResponseGroup {
-	resp := kmsg.OffsetFetchResponseGroup{Group: asked.Group}
-	g := s.groups[asked.Group]
-	if code := g.checkFetch(asked); code != errcode.None {
+	requested *kmsg.OffsetFetchRequestGroup) kmsg.OffsetFetchResponseGroup {
+	resp := kmsg.OffsetFetchResponseGroup{Group: requested.Group}
+	g := s.groups[requested.Group]
+	if code := g.checkFetch(requested); code != errcode.None {
 		resp.ErrorCode = int16(code)
 		return resp
 	}
-	if asked.Topics == nil {
+	if requested.Topics == nil {
 		resp.Topics = g.fetchAll(img, q)
 		return resp
 	}
 	var unknown []kmsg.OffsetFetchResponseGroupTopic // as in Kafka, unknown topic IDs come last
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
+	for i := range requested.Topics {
+		t := &requested.Topics[i]
 		answer := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID,
 			Partitions: make([]kmsg.OffsetFetchResponseGroupTopicPartition, len(t.Partitions))}
 		there, known := img.Topic(t.Topic)
@@ -105,7 +105,7 @@ func (g *group) fetchAll(img *image.Image, q *kmsg.OffsetFetchRequest) []kmsg.Of
 			answer.TopicID = there.ID
 		}
 		for _, o := range t.partitions {
-			if o.has(answer.TopicID) {
+			if o.isCommitted(answer.TopicID) {
 				answer.Partitions = append(answer.Partitions,
 					o.toResponse(o.partition, answer.TopicID, q.RequireStable))
 			}
@@ -117,18 +117,18 @@ func (g *group) fetchAll(img *image.Image, q *kmsg.OffsetFetchRequest) []kmsg.Of
 	return topics
 }
 
-// has reports whether an offset is committed. It ignores an offset of a deleted topic with the same name.
-func (o *partitionOffset) has(present record.UUID) bool {
-	return o.committed && (present.IsZero() || o.offset.topicID.IsZero() || o.offset.topicID == present)
+// isCommitted reports whether an offset is committed. It ignores an offset of a deleted topic with the same name.
+func (o *partitionOffset) isCommitted(currentTopicID record.UUID) bool {
+	return o.committed && (currentTopicID.IsZero() || o.offset.topicID.IsZero() || o.offset.topicID == currentTopicID)
 }
 
 // toResponse returns the OffsetFetch result of a partition.
-func (o *partitionOffset) toResponse(partition int32, present record.UUID,
+func (o *partitionOffset) toResponse(partition int32, currentTopicID record.UUID,
 	stable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
 	if o != nil && stable && len(o.pending) > 0 {
 		return noOffset(partition, unstableOffsetCommit)
 	}
-	if o == nil || !o.has(present) {
+	if o == nil || !o.isCommitted(currentTopicID) {
 		return noOffset(partition, errcode.None)
 	}
 	metadata := o.offset.metadata
@@ -144,13 +144,13 @@ func noOffset(partition int32, code errcode.Code) kmsg.OffsetFetchResponseGroupT
 
 // checkFetch checks whether a member may fetch offsets. From version 9 on, the request can identify the member.
 func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
-	if code := g.checkOther(); code != errcode.None {
+	if code := g.rejectShareGroup(); code != errcode.None {
 		return code
 	}
 	if q.MemberID == nil && q.MemberEpoch < 0 {
 		return errcode.None
 	}
-	if g.elsewhere() == streamsType {
+	if g.shareOrStreamsType() == streamsType {
 		return g.streams.checkFetch(q)
 	}
 	if g == nil || g.consumer == nil {

@@ -11,7 +11,7 @@ func TestClassicGroupLifecycle(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two := b.newID("g"), b.newID("g")
 	j1, j2 := b.send(join("g", one)), b.send(join("g", two))
-	if !b.waits(j1) || !b.waits(j2) {
+	if !b.isPending(j1) || !b.isPending(j2) {
 		t.Fatal("a first rebalance did not wait for more members")
 	}
 	b.advance(6_000)
@@ -20,7 +20,7 @@ func TestClassicGroupLifecycle(t *testing.T) {
 		t.Fatalf("joined with %+v and %+v", r1, r2)
 	}
 	s2 := b.send(sync("g", two, 1))
-	if !b.waits(s2) {
+	if !b.isPending(s2) {
 		t.Fatal("a follower did not wait for its assignment")
 	}
 	s1 := ask[*kmsg.SyncGroupResponse](b, sync("g", one, 1, one, two))

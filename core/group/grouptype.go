@@ -2,8 +2,9 @@ package group
 
 import "odradek/core/errcode"
 
-// elsewhere is the type of a share group or a streams group. It is "" for classic and consumer groups.
-func (g *group) elsewhere() string {
+// shareOrStreamsType returns the group type if this is a share group or a streams group. It returns "" for classic and
+// consumer groups.
+func (g *group) shareOrStreamsType() string {
 	switch {
 	case g == nil || g.consumer != nil || g.metadata.known:
 	case g.shared != nil:
@@ -14,13 +15,13 @@ func (g *group) elsewhere() string {
 	return ""
 }
 
-func (g *group) notConsumer() *refusal {
+func (g *group) notConsumerGroupError() *refusal {
 	return reject(groupIDNotFound, "Group %s is not a consumer group.", g.id)
 }
 
-// checkOther rejects offset requests for a share group, which has no committed offsets.
-func (g *group) checkOther() errcode.Code {
-	if g.elsewhere() == shareType {
+// rejectShareGroup rejects offset requests for a share group, which has no committed offsets.
+func (g *group) rejectShareGroup() errcode.Code {
+	if g.shareOrStreamsType() == shareType {
 		return groupIDNotFound
 	}
 	return errcode.None

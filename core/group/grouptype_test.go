@@ -111,7 +111,7 @@ func txnCommit(group string) *kmsg.TxnOffsetCommitRequest {
 // and keeps its offsets.
 func TestStreamsGroupConvertsToClassic(t *testing.T) {
 	b := brokerWithKafkaGroups(t)
-	b.stable("t", 1)
+	b.stableGroup("t", 1)
 	if got := b.committed("t", "alpha", 0); got != 7 {
 		t.Errorf("the group resumes at offset %d", got)
 	}
@@ -143,7 +143,7 @@ func TestConsumerGroupWithShareGroupIDStillWorks(t *testing.T) {
 	if code := b.code(b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"s"}})); code != 0 {
 		t.Errorf("it is deleted with %v", code)
 	}
-	if b.shard.groups["s"].elsewhere() != shareType {
+	if b.shard.groups["s"].shareOrStreamsType() != shareType {
 		t.Error("the name is not the share group's again")
 	}
 }

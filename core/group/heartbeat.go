@@ -10,11 +10,11 @@ import (
 // heartbeat handles the most frequent request, so it only updates the member's deadline. It does not reset the group's
 // timer, which checks the deadline when it fires.
 func (s *Shard) heartbeat(in *coordinator.In, token uint64, q *kmsg.HeartbeatRequest, out *coordinator.Out) {
-	code := s.beat(in, q, out)
+	code := s.processHeartbeat(in, q, out)
 	reply(out, token, coordinator.NoWait, &kmsg.HeartbeatResponse{Version: q.Version, ErrorCode: int16(code)})
 }
 
-func (s *Shard) beat(in *coordinator.In, q *kmsg.HeartbeatRequest, out *coordinator.Out) errcode.Code {
+func (s *Shard) processHeartbeat(in *coordinator.In, q *kmsg.HeartbeatRequest, out *coordinator.Out) errcode.Code {
 	if q.Group == "" {
 		return invalidGroupID
 	}

@@ -12,7 +12,7 @@ import (
 // held is a set of partitions that a member owns.
 type held struct {
 	places []place
-	since  []int32 // the member epoch in which each was assigned
+	since  []int32 // for each partition, the member epoch in which it was assigned
 }
 
 func (h *held) epoch(p place) (epoch int32, has bool) {

@@ -56,7 +56,7 @@ func TestHugeRequestsTakeLinearTime(t *testing.T) {
 		{"list", &kmsg.ListGroupsRequest{Version: 5, StatesFilter: names}},
 	} {
 		t.Log(c.name) // after a timeout, the last logged name identifies the slow request
-		if b.waits(b.send(c.q)) {
+		if b.isPending(b.send(c.q)) {
 			b.advance(6_000)
 		}
 	}

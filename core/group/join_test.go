@@ -16,8 +16,8 @@ func TestJoinGroupErrorPrecedence(t *testing.T) {
 	config := Defaults()
 	config.MaxSize = 2
 	b := newBroker(t, config)
-	b.stable("full", 2)
-	b.stable("g", 1)
+	b.stableGroup("full", 2)
+	b.stableGroup("g", 1)
 	b.send(with(join("g", ""), static("taken")))
 	unknown := func(q *joinRequest) { q.MemberID = "nobody" }
 	fenced := func(q *joinRequest) { q.MemberID = "nobody"; static("taken")(q) }
@@ -104,7 +104,7 @@ func TestJoinGroupInEveryState(t *testing.T) {
 				b := newBroker(t, Defaults())
 				ids := b.inState("g", state)
 				token := b.send(c.request(b, ids))
-				got := outcome{b.waits(token), b.code(token), b.shard.groups["g"].state()}
+				got := outcome{b.isPending(token), b.code(token), b.shard.groups["g"].state()}
 				if got != want {
 					t.Errorf("in %v: %+v, want %+v", state, got, want)
 				}
@@ -123,9 +123,9 @@ func TestJoinGroupInEveryState(t *testing.T) {
 func (b *broker) inState(group string, state State) []string {
 	b.t.Helper()
 	if state == CompletingRebalance {
-		return b.joined(group, 3)
+		return b.joinedGroup(group, 3)
 	}
-	ids := b.stable(group, 3)
+	ids := b.stableGroup(group, 3)
 	switch state {
 	case Empty:
 		for _, id := range ids {
@@ -213,7 +213,7 @@ func TestStaticMemberRejoinsDuringRebalance(t *testing.T) {
 	b := newBroker(t, config)
 	first := b.send(with(join("g", ""), static("one")))
 	second := b.send(with(join("g", ""), static("one")))
-	if b.code(first) != fencedInstanceID || !b.waits(second) {
+	if b.code(first) != fencedInstanceID || !b.isPending(second) {
 		t.Fatalf("the first got %v", b.responses[first])
 	}
 	b.advance(15_000) // longer than the session, which is suspended while the member waits
@@ -298,7 +298,7 @@ func TestProtocolSelection(t *testing.T) {
 // If group.max.size is lowered, the first members to rejoin stay in the group.
 func TestShrinksToMaxSize(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 3)
+	ids := b.stableGroup("g", 3)
 	b.config.MaxSize = 2
 	b.failover()
 	b.wantState("g", PreparingRebalance)
@@ -307,7 +307,7 @@ func TestShrinksToMaxSize(t *testing.T) {
 		t.Fatalf("the third of two got %v", code)
 	}
 	if r := responseTo[*kmsg.JoinGroupResponse](b, one); r.Generation != 2 || r.LeaderID != ids[1] &&
-		r.LeaderID != ids[2] || b.waits(two) {
+		r.LeaderID != ids[2] || b.isPending(two) {
 		t.Fatalf("the others got %+v", r)
 	}
 }

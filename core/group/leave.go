@@ -23,16 +23,16 @@ func (s *Shard) leaveGroup(in *coordinator.In, token uint64, q *kmsg.LeaveGroupR
 	}
 	g := s.groups[q.Group]
 	left, why := false, progress.Cause{}
-	var inside []errcode.Code // the results for a consumer-protocol group
+	var consumerCodes []errcode.Code // the results for a consumer-protocol group
 	if g != nil && g.consumer != nil {
-		inside = s.leaveMixed(in, leaving, g, out)
+		consumerCodes = s.leaveMixed(in, leaving, g, out)
 		g = s.groups[q.Group]
 	}
 	for i := range leaving {
 		m := &leaving[i]
 		code := unknownMemberID
-		if inside != nil {
-			code = inside[i]
+		if consumerCodes != nil {
+			code = consumerCodes[i]
 		} else if g != nil {
 			var cause progress.Cause
 			if cause, code = g.leave(m, out); code == errcode.None && !left {
@@ -73,6 +73,6 @@ func (g *group) leave(q *kmsg.LeaveGroupRequestMember, out *coordinator.Out) (pr
 		return progress.Cause{}, code
 	}
 	why := causedBy(kind, m.client(), q.Reason)
-	g.dismiss(m, out)
+	g.removeMember(m, out)
 	return why, errcode.None
 }

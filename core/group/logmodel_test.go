@@ -50,8 +50,8 @@ func (f *logModel) apply(l logged, at int) {
 	}
 }
 
-// differs encodes the shard's state as records, and returns an error if they differ from the model.
-func (f *logModel) differs(s *Shard) error {
+// compare encodes the shard's state as records, and returns an error if they differ from the model.
+func (f *logModel) compare(s *Shard) error {
 	stored := 0
 	check := func(key, value []byte) error {
 		stored++
@@ -97,8 +97,8 @@ func (f *logModel) group(id string) (v kmsg.GroupMetadataValue, known bool) {
 	return v, known
 }
 
-// expired returns an error if an offset may not expire yet.
-func (f *logModel) expired(key []byte, now record.UnixMillis, retention int64) error {
+// checkExpiry returns an error if an offset may not expire yet.
+func (f *logModel) checkExpiry(key []byte, now record.UnixMillis, retention int64) error {
 	var k kmsg.OffsetCommitKey
 	var v kmsg.OffsetCommitValue
 	if err := k.ReadFrom(key); err != nil {

@@ -35,7 +35,7 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 		var v kmsg.OffsetCommitValue
 		if err := v.ReadFrom(value); err != nil || v.Metadata != "" {
 			v.Metadata = mask.Text(v.Metadata)
-			writeOver(value, v.AppendTo(nil), err)
+			overwriteValue(value, v.AppendTo(nil), err)
 		}
 	case kind == keyGroup:
 		var v kmsg.GroupMetadataValue
@@ -44,15 +44,15 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 			s := &v.Members[i]
 			s.Subscription, s.Assignment = m.Subscription(s.Subscription), m.Assignment(s.Assignment)
 		}
-		writeOver(value, v.AppendTo(nil), err)
-	default: // a client wrote it before the topic was protected
+		overwriteValue(value, v.AppendTo(nil), err)
+	default: // a client wrote this record before writes to the topic were restricted
 		clear(key[min(len(key), 2):])
 		clear(value)
 	}
 }
 
-// writeOver replaces a value with its masked form. An unparsable value keeps its version and stays unparsable.
-func writeOver(value, masked []byte, unreadable error) {
+// overwriteValue replaces a value with its masked form. An unparsable value keeps its version and stays unparsable.
+func overwriteValue(value, masked []byte, unreadable error) {
 	if unreadable == nil && len(masked) == len(value) {
 		copy(value, masked)
 		return
@@ -66,7 +66,7 @@ func writeOver(value, masked []byte, unreadable error) {
 func maskMember(m *mask.Masks, value []byte) {
 	var r records.MemberMetadata
 	if err := records.Decode(value, &r); err != nil {
-		writeOver(value, nil, err)
+		overwriteValue(value, nil, err)
 	} else if r.Classic != nil {
 		for _, p := range r.Classic.Protocols {
 			copy(p.Metadata, m.Subscription(p.Metadata))

@@ -66,11 +66,11 @@ func TestSyncAndHeartbeatErrorPrecedence(t *testing.T) {
 // large, all members get an error.
 func TestSyncGroupWhileLogRejectsWrites(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.joined("g", 2)
+	ids := b.joinedGroup("g", 2)
 	follower := b.send(sync("g", ids[1], 1))
 	b.in.Refused = errcode.NotEnoughReplicas
 	if code := b.code(b.send(sync("g", ids[0], 1, ids...))); code != errcode.CoordinatorNotAvailable ||
-		!b.waits(follower) {
+		!b.isPending(follower) {
 		t.Fatalf("the leader got %v, the other %+v", code, b.responses[follower])
 	}
 	b.in.Refused = errcode.None
@@ -89,7 +89,7 @@ func TestSyncGroupWhileLogRejectsWrites(t *testing.T) {
 // Members leave by member ID, by instance ID, and while their ID is pending.
 func TestLeaveGroup(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 2)
+	ids := b.stableGroup("g", 2)
 	s := b.send(with(join("g", ""), static("s")))
 	pending := b.newID("g")
 	instance, other := "s", "other"
@@ -124,7 +124,7 @@ func TestLeaveGroup(t *testing.T) {
 
 func TestLeaveGroupFailsPendingSync(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.joined("g", 2)
+	ids := b.joinedGroup("g", 2)
 	s := b.send(sync("g", ids[1], 1))
 	b.send(leave("g", ids[1]))
 	if b.code(s) != unknownMemberID {
@@ -136,7 +136,7 @@ func TestLeaveGroupFailsPendingSync(t *testing.T) {
 // the subscription.
 func TestCooperativeRebalanceTakesTwoGenerations(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 1)
+	ids := b.stableGroup("g", 1)
 	second := b.newID("g")
 	j := b.send(join("g", second))
 	owns := func(q *joinRequest) {
@@ -162,7 +162,7 @@ func TestCooperativeRebalanceTakesTwoGenerations(t *testing.T) {
 // A coordinator that resigns responds exactly once to each pending request.
 func TestResignationFailsPendingRequests(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.joined("g", 2)
+	ids := b.joinedGroup("g", 2)
 	s := b.send(sync("g", ids[1], 1))
 	j := b.send(with(join("h", ""), static("s")))
 	b.do(func() { b.shard.Resigned(b.out) })

@@ -43,7 +43,7 @@ type membership struct {
 	joinAt, syncAt int64 // the deadline of each phase, or 0 outside that phase
 	first          bool  // the rebalance began in Empty, so the initial delay applies
 	extend         bool  // a member has joined since joinAt was set
-	delay, rest    int64 // the current initial delay, and how much it may still be extended
+	delay, rest    int64 // the current initial delay, and the time by which it may still be extended
 }
 
 type member struct {
@@ -63,7 +63,7 @@ type protocol struct {
 	metadata []byte
 }
 
-// waiting is a request whose response is delayed.
+// waiting is a request whose response is delayed. The field on is false if there is no such request.
 type waiting struct {
 	token   uint64
 	version int16
@@ -72,7 +72,8 @@ type waiting struct {
 
 // state returns the state of the group, which may have no members.
 func (g *group) state() State {
-	if g.elsewhere() == shareType && len(g.shared.members) > 0 || g.elsewhere() == streamsType && !g.streams.empty() {
+	if g.shareOrStreamsType() == shareType && len(g.shared.members) > 0 ||
+		g.shareOrStreamsType() == streamsType && !g.streams.empty() {
 		return Stable
 	}
 	if g.consumer != nil && len(g.consumer.order) > 0 {
@@ -106,7 +107,7 @@ func (ms *membership) add(m *member, protocolType string) {
 		}
 		ms.byInstance[*m.instanceID] = m
 	}
-	ms.count(m, 1)
+	ms.countProtocols(m, 1)
 	delete(ms.pending, m.id)
 }
 
@@ -118,7 +119,7 @@ func (ms *membership) remove(m *member) {
 	if m.instanceID != nil {
 		delete(ms.byInstance, *m.instanceID)
 	}
-	ms.count(m, -1)
+	ms.countProtocols(m, -1)
 	if ms.leader == m {
 		ms.leader = nil
 		if len(ms.order) > 0 {
@@ -134,7 +135,7 @@ func (ms *membership) rename(m *member, id string) {
 	ms.byID[id] = m
 }
 
-func (ms *membership) count(m *member, by int) {
+func (ms *membership) countProtocols(m *member, by int) {
 	for _, p := range m.protocols {
 		if ms.support[p.name] += by; ms.support[p.name] == 0 {
 			delete(ms.support, p.name)
@@ -142,9 +143,9 @@ func (ms *membership) count(m *member, by int) {
 	}
 }
 
-// choose selects the protocol of the next generation. Each member votes for its favorite among the protocols that all
-// members support. The leader's preference breaks ties.
-func (ms *membership) choose() string {
+// selectProtocol selects the protocol of the next generation. Each member votes for its preferred protocol among those
+// that all members support. The leader's preference breaks ties.
+func (ms *membership) selectProtocol() string {
 	votes := map[string]int{}
 	for _, m := range ms.order {
 		for _, p := range m.protocols {
@@ -218,8 +219,8 @@ func (g *group) respondSync(m *member, code errcode.Code, out *coordinator.Out) 
 	}
 }
 
-// dismiss removes a member and fails its pending requests.
-func (g *group) dismiss(m *member, out *coordinator.Out) {
+// removeMember removes a member and fails its pending requests.
+func (g *group) removeMember(m *member, out *coordinator.Out) {
 	g.respondJoin(m, joinError(m.join.version, "", unknownMemberID), out)
 	g.respondSync(m, unknownMemberID, out)
 	g.members.remove(m)

@@ -16,36 +16,36 @@ import (
 
 // upgrade converts a classic group to a consumer group when a consumer-protocol member joins. The existing members keep
 // their assignments and continue to use the classic protocol.
-func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordinator.Out) *refusal {
+func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coordinator.Out) *refusal {
 	ms := g.members
-	no := func(why string) *refusal {
+	cannotUpgrade := func(why string) *refusal {
 		return reject(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
 	}
 	switch {
 	case !s.config.Upgrade:
-		return no("online upgrade is disabled")
+		return cannotUpgrade("online upgrade is disabled")
 	case ms.protocolType != consumerType:
-		return no("the group does not use the consumer embedded protocol")
+		return cannotUpgrade("the group does not use the consumer embedded protocol")
 	case len(ms.order) > s.config.ConsumerMaxSize:
-		return no("the group size exceeds the consumer group maximum size")
-	case len(ms.order) == s.config.ConsumerMaxSize && ms.byID[joins] == nil:
-		return s.isFull()
+		return cannotUpgrade("the group size exceeds the consumer group maximum size")
+	case len(ms.order) == s.config.ConsumerMaxSize && ms.byID[joiningID] == nil:
+		return s.groupFullError()
 	}
 	pairs, last := []coordinator.Pair{{Key: groupKey(g.id)}}, []coordinator.Pair(nil)
 	taken := map[place]bool{}
 	for _, m := range ms.order {
-		next, ok := upgraded(in.Image, m, ms)
+		next, ok := toConsumerMember(in.Image, m, ms)
 		switch a := kmsg.NewConsumerMemberAssignment(); {
 		case ok:
 		case a.ReadFrom(m.assignment) == nil && len(a.UserData) > 0:
-			return no("an unsupported custom assignor is in use. Please refer to the documentation or switch to a " +
-				"default assignor before re-attempting the upgrade")
+			return cannotUpgrade("an unsupported custom assignor is in use. Please refer to the documentation or " +
+				"switch to a default assignor before re-attempting the upgrade")
 		default:
-			return no("the embedded consumer protocol is malformed")
+			return cannotUpgrade("the embedded consumer protocol is malformed")
 		}
 		for _, p := range next.target {
 			if taken[p] { // Kafka could not load such a group
-				return no("the group leader assigned a partition to two members")
+				return cannotUpgrade("the group leader assigned a partition to two members")
 			}
 			taken[p] = true
 		}
@@ -66,13 +66,13 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 	g = s.groups[g.id] // the tombstone may have removed the old group object
 	for _, m := range g.consumer.order {
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
-		s.wake(g, m.deadline, out)
+		s.scheduleTimer(g, m.deadline, out)
 	}
 	return nil
 }
 
-// upgraded converts a classic member to a member of a consumer group.
-func upgraded(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
+// toConsumerMember converts a classic member to a member of a consumer group.
+func toConsumerMember(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
 	metadata := m.metadata(ms.protocol)
 	if metadata == nil && len(m.protocols) > 0 {
 		metadata = m.protocols[0].metadata // no protocol is selected yet
@@ -101,9 +101,9 @@ func upgraded(img *image.Image, m *member, ms *membership) (next consumerMember,
 	return next, ok
 }
 
-// onlyClassic reports whether the group can be downgraded after removing the members in gone. At least one member must
+// canDowngrade reports whether the group can be downgraded after removing the members in gone. At least one member must
 // remain, and all that remain must use the classic protocol.
-func (s *Shard) onlyClassic(cg *consumerGroup, gone []*consumerMember) bool {
+func (s *Shard) canDowngrade(cg *consumerGroup, gone []*consumerMember) bool {
 	if !s.config.Downgrade {
 		return false
 	}
@@ -133,10 +133,10 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 		ms.add(&member{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID,
 			rebalanceMs: m.rebalanceMs, sessionMs: m.classic.sessionMs,
 			protocols: m.classic.protocols, synced: true,
-			// The member may not know about the revocation yet.
+			// The member may not have received the revocation yet.
 			assignment: classicAssignment(in.Image, m, joinPlaces(m.assigned.places, m.revoking.places))}, consumerType)
 	}
-	ms.protocol = ms.choose()
+	ms.protocol = ms.selectProtocol()
 	pairs := append(cg.tombstones(g.id), new(ms.stored()).pair(g.id))
 	if code := in.Refusal(pairs...); code != errcode.None {
 		return code
@@ -144,9 +144,9 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 	out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: pairs})
 	now := s.groups[g.id] // the tombstones may have removed the old group object
 	now.members = ms
-	now.share()
+	now.deduplicateMemberData()
 	for _, m := range ms.order {
-		s.renew(in, now, m, out)
+		s.renewSession(in, now, m, out)
 	}
 	now.recordCause(in, why)
 	if rebalance || len(ms.order) > s.config.MaxSize {
@@ -155,7 +155,7 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 	return errcode.None
 }
 
-func (c *classicMember) knows(name string) bool {
+func (c *classicMember) supports(name string) bool {
 	for _, p := range c.protocols {
 		if p.name == name {
 			return true
@@ -166,12 +166,12 @@ func (c *classicMember) knows(name string) bool {
 
 // classicAssignment encodes a member's partitions for the classic protocol, in the same version as the member's
 // subscription.
-func classicAssignment(img *image.Image, m *consumerMember, has []place) []byte {
+func classicAssignment(img *image.Image, m *consumerMember, partitions []place) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
 	if p := m.classic.protocols; len(p) > 0 && len(p[0].metadata) >= 2 {
 		a.Version = min(int16(p[0].metadata[1]), 3)
 	}
-	for _, t := range byTopic(has) {
+	for _, t := range byTopic(partitions) {
 		if there, ok := img.TopicByID(t.id); ok {
 			a.Topics = append(a.Topics, kmsg.ConsumerMemberAssignmentTopic{Topic: there.Name, Partitions: t.partitions})
 		}

@@ -37,7 +37,7 @@ func (m *classicClient) step() (changed bool) {
 			m.state = "join"
 		}
 	}
-	if m.state != "joining" && m.state != "syncing" || !m.b.waits(m.token) {
+	if m.state != "joining" && m.state != "syncing" || !m.b.isPending(m.token) {
 		m.lastResponse = m.b.in.Mono
 	}
 	switch m.state {
@@ -56,7 +56,7 @@ func (m *classicClient) step() (changed bool) {
 		m.token, m.state = m.b.send(q), "joining"
 		return true
 	case "joining", "syncing":
-		if m.b.waits(m.token) {
+		if m.b.isPending(m.token) {
 			return false
 		}
 		if m.state == "joining" {
@@ -204,7 +204,7 @@ func (g *mixedGroup) settle(t interface{ Fatalf(string, ...any) }, b *broker) {
 			g.check(t)
 		}
 		for _, m := range g.new {
-			changed = m.beat() || changed
+			changed = m.sendHeartbeat() || changed
 			g.check(t)
 		}
 		if !changed && !slices.ContainsFunc(g.old, func(m *classicClient) bool { return m.state != "stable" }) &&
@@ -284,7 +284,7 @@ func TestRandomMixedProtocolGroups(t *testing.T) {
 			case what == 2:
 				g.new[i-len(g.old)].leave(-1)
 			default:
-				g.new[i-len(g.old)].beat()
+				g.new[i-len(g.old)].sendHeartbeat()
 			}
 			if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
 				rt.Fatalf("a new coordinator has\n%s, this one\n%s", got, want)
@@ -333,7 +333,7 @@ func TestDowngradeSurvivesFailover(t *testing.T) {
 // protocol allows only one owner.
 func TestOverlappingAssignmentsStayClassic(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.joined("g", 2)
+	ids := b.joinedGroup("g", 2)
 	a := (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "alpha",
 		Partitions: []int32{1}}}}).AppendTo(nil)
 	b.send(with(sync("g", ids[0], 1, ids...), func(q *kmsg.SyncGroupRequest) {

@@ -38,10 +38,10 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 	if m == nil && len(cg.order) >= s.config.ConsumerMaxSize {
 		return nil, groupMaxSizeReached
 	}
-	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !hasValidMetadata(q) || !cg.fits(q) {
+	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !hasValidMetadata(q) || !cg.hasCommonProtocol(q) {
 		return nil, inconsistentGroupProtocol
 	}
-	was, code := cg.admitClassic(in, r, q)
+	previous, code := cg.admitClassic(in, r, q)
 	if code != errcode.None {
 		return nil, code
 	}
@@ -49,7 +49,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 	if subscription.ReadFrom(q.Protocols[0].Metadata) != nil {
 		return nil, inconsistentGroupProtocol
 	}
-	next := was.consumerMember
+	next := previous.consumerMember
 	next.clientID, next.clientHost, next.instanceID, next.rack = strings.Clone(r.ClientID), r.ClientHost(), q.InstanceID, subscription.Rack
 	next.topics, next.pattern, next.assignor, next.rebalanceMs = slices.Clone(subscription.Topics), "", nil, rebalanceTimeout(q)
 	slices.Sort(next.topics)
@@ -58,21 +58,22 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 	for _, p := range q.Protocols {
 		next.classic.protocols = append(next.classic.protocols, protocol{strings.Clone(p.Name), slices.Clone(p.Metadata)})
 	}
-	if why := s.storeMember(in, q.Group, was, next, out); why != nil {
+	if why := s.storeMember(in, q.Group, previous, next, out); why != nil {
 		return nil, why.code
 	}
 	now := cg.member(next.id)
-	s.refresh(in, g, out)
-	if s.onlyClassic(cg, nil) {
+	s.checkTopicChanges(in, g, out)
+	if s.canDowngrade(cg, nil) {
 		if resp := s.downgradeOnRejoin(in, q, g, now, out); resp != nil {
 			return resp, errcode.None
 		}
 	}
-	s.retarget(in, g, out)
-	cg.reconcile(in, g, now, owned(in, &subscription), !slices.Equal(next.topics, was.topics), out)
+	s.updateTargetAssignment(in, g, out)
+	cg.reconcile(in, g, now, ownedPartitionsHeartbeat(in, &subscription), !slices.Equal(next.topics, previous.topics),
+		out)
 	now.deadline = in.Mono + int64(now.classic.sessionMs)*millisecond
 	now.revokeUntil = in.Mono + int64(now.rebalanceMs)*millisecond // the deadline for its SyncGroup request
-	s.wakeFor(g, now, out)
+	s.scheduleMemberTimer(g, now, out)
 	kind, name := consumerType, now.classic.protocols[0].name
 	return &kmsg.JoinGroupResponse{Version: q.Version, Generation: now.epoch, ProtocolType: &kind, Protocol: &name, MemberID: now.id}, errcode.None
 }
@@ -80,7 +81,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 // admitClassic finds the member that sent a JoinGroup request, or checks that a new member may join.
 func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request,
 	q *kmsg.JoinGroupRequest) (*candidate, errcode.Code) {
-	was := &candidate{consumerMember: consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}, fresh: true}
+	previous := &candidate{consumerMember: consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}, fresh: true}
 	if q.InstanceID == nil {
 		switch m := cg.member(q.MemberID); {
 		case m != nil:
@@ -88,24 +89,24 @@ func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request
 		case q.MemberID == "" && q.Version >= 4:
 			return nil, memberIDRequired
 		case q.MemberID == "":
-			was.id = newMemberID(r.ClientID, in.Random)
+			previous.id = newMemberID(r.ClientID, in.Random)
 		}
-		return was, errcode.None
+		return previous, errcode.None
 	}
-	had := cg.byInstance[*q.InstanceID]
+	existing := cg.byInstance[*q.InstanceID]
 	switch {
-	case had == nil && q.MemberID != "": // the member was removed and must be notified
+	case existing == nil && q.MemberID != "": // the member was removed and must be notified
 		return nil, unknownMemberID
-	case q.MemberID != "" && had.id != q.MemberID:
+	case q.MemberID != "" && existing.id != q.MemberID:
 		return nil, fencedInstanceID
 	case q.MemberID != "":
-		return &candidate{consumerMember: *had}, errcode.None
-	case had != nil: // the static member has restarted
-		was = &candidate{consumerMember: *had, replaces: had}
-		was.epoch, was.previous = 0, 0
+		return &candidate{consumerMember: *existing}, errcode.None
+	case existing != nil: // the static member has restarted
+		previous = &candidate{consumerMember: *existing, replaces: existing}
+		previous.epoch, previous.previous = 0, 0
 	}
-	was.id = newMemberID(*q.InstanceID, in.Random)
-	return was, errcode.None
+	previous.id = newMemberID(*q.InstanceID, in.Random)
+	return previous, errcode.None
 }
 
 // downgradeOnRejoin converts the group to the classic protocol when its last consumer-protocol member, a static one,
@@ -129,12 +130,12 @@ func (s *Shard) downgradeOnRejoin(in *coordinator.In, q *kmsg.JoinGroupRequest, 
 		ProtocolType: nullable(ms.protocolType), Protocol: nullable(ms.protocol), MemberID: id}
 }
 
-// fits reports whether the joining member shares a protocol with all classic members. A later downgrade depends on
-// that.
-func (cg *consumerGroup) fits(q *kmsg.JoinGroupRequest) bool {
+// hasCommonProtocol reports whether the joining member shares a protocol with all classic members. A later downgrade
+// requires a common protocol.
+func (cg *consumerGroup) hasCommonProtocol(q *kmsg.JoinGroupRequest) bool {
 	return slices.ContainsFunc(q.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
 		return !slices.ContainsFunc(cg.order, func(m *consumerMember) bool {
-			return m.classic != nil && m.id != q.MemberID && !m.classic.knows(p.Name)
+			return m.classic != nil && m.id != q.MemberID && !m.classic.supports(p.Name)
 		})
 	})
 }
@@ -143,7 +144,7 @@ func (cg *consumerGroup) fits(q *kmsg.JoinGroupRequest) bool {
 func (cg *consumerGroup) classicMember(id string, instanceID *string, generation int32) (*consumerMember, errcode.Code) {
 	m := cg.member(id)
 	if instanceID != nil {
-		if had := cg.byInstance[*instanceID]; had != nil && had.id != id {
+		if existing := cg.byInstance[*instanceID]; existing != nil && existing.id != id {
 			return nil, fencedInstanceID
 		}
 	}
@@ -162,7 +163,8 @@ func (s *Shard) syncMixed(in *coordinator.In, q *kmsg.SyncGroupRequest, g *group
 	m, code := g.consumer.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	switch {
 	case code != errcode.None:
-	case q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil) || differs(q.ProtocolType, consumerType) || differs(q.Protocol, m.classic.protocols[0].name):
+	case q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil) || conflicts(q.ProtocolType, consumerType) ||
+		conflicts(q.Protocol, m.classic.protocols[0].name):
 		code = inconsistentGroupProtocol
 	case m.epoch < g.consumer.targetEpoch && m.state != memberUnrevoked:
 		code = rebalanceInProgress
@@ -188,21 +190,22 @@ func (s *Shard) heartbeatMixed(
 	}
 	m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
 	if in.Refused == errcode.None { // there may be no consumer-protocol member to trigger this
-		s.refresh(in, g, out)
-		s.retarget(in, g, out)
+		s.checkTopicChanges(in, g, out)
+		s.updateTargetAssignment(in, g, out)
 	}
-	if m.epoch >= cg.targetEpoch && m.state != memberUnrevoked && !(m.state == memberUnreleased && cg.released(m)) {
+	if m.epoch >= cg.targetEpoch && m.state != memberUnrevoked &&
+		!(m.state == memberUnreleased && cg.isTargetReleased(m)) {
 		return errcode.None
 	}
 	if m.revokeUntil == 0 { // the deadline for its JoinGroup request
 		m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
-		s.wakeFor(g, m, out)
+		s.scheduleMemberTimer(g, m, out)
 	}
 	return rebalanceInProgress
 }
 
-// released reports whether other members have released all partitions of a member's target assignment.
-func (cg *consumerGroup) released(m *consumerMember) bool {
+// isTargetReleased reports whether other members have released all partitions of a member's target assignment.
+func (cg *consumerGroup) isTargetReleased(m *consumerMember) bool {
 	return !slices.ContainsFunc(m.target, func(p place) bool { return cg.owners[p] != nil && cg.owners[p] != m })
 }
 
@@ -211,17 +214,17 @@ func (cg *consumerGroup) released(m *consumerMember) bool {
 func (s *Shard) leaveMixed(in *coordinator.In, leaving []kmsg.LeaveGroupRequestMember, g *group,
 	out *coordinator.Out) []errcode.Code {
 	codes, named := make([]errcode.Code, len(leaving)), map[*consumerMember]bool{}
-	var gone []*consumerMember
+	var removed []*consumerMember
 	for i := range leaving {
-		m, code := g.consumer.leaving(&leaving[i])
+		m, code := g.consumer.findLeavingMember(&leaving[i])
 		if code == errcode.None && in.Refused != errcode.None {
 			code = coordinator.ClientError(in.Refused)
 		}
 		if codes[i] = code; code == errcode.None && !named[m] {
-			named[m], gone = true, append(gone, m)
+			named[m], removed = true, append(removed, m)
 		}
 	}
-	if refused := s.fenceAll(in, g, gone, out); refused != errcode.None {
+	if refused := s.fenceAll(in, g, removed, out); refused != errcode.None {
 		for i := range codes {
 			if codes[i] == errcode.None {
 				codes[i] = refused
@@ -231,8 +234,8 @@ func (s *Shard) leaveMixed(in *coordinator.In, leaving []kmsg.LeaveGroupRequestM
 	return codes
 }
 
-// leaving returns the member that an entry of a LeaveGroup request identifies.
-func (cg *consumerGroup) leaving(q *kmsg.LeaveGroupRequestMember) (*consumerMember, errcode.Code) {
+// findLeavingMember returns the member that an entry of a LeaveGroup request identifies.
+func (cg *consumerGroup) findLeavingMember(q *kmsg.LeaveGroupRequestMember) (*consumerMember, errcode.Code) {
 	m := cg.member(q.MemberID)
 	if q.InstanceID != nil {
 		m = cg.byInstance[*q.InstanceID]

@@ -2,5 +2,5 @@ package group
 
 import "odradek/core/request"
 
-// longestText is the maximum length in bytes of a string in a group record.
-const longestText = request.MaxStringBytes
+// maxStringBytes is the maximum length in bytes of a string in a group record.
+const maxStringBytes = request.MaxStringBytes

@@ -11,7 +11,7 @@ import (
 
 // Newer request versions can carry longer strings than the record format can store.
 func TestNamesTooLongForRecordsAreRejected(t *testing.T) {
-	long := strings.Repeat("x", longestText+1)
+	long := strings.Repeat("x", maxStringBytes+1)
 	type beat = kmsg.ConsumerGroupHeartbeatRequest
 	for what, change := range map[string]func(*beat){
 		"group":    func(q *beat) { q.Group = long },
@@ -44,9 +44,9 @@ func TestNamesTooLongForRecordsAreRejected(t *testing.T) {
 // A member ID starts with the client ID, but must still fit in a record.
 func TestLongClientID(t *testing.T) {
 	b := newBroker(t, Defaults())
-	b.client = strings.Repeat("c", longestText)
-	ids := b.stable("g", 1)
-	if len(ids[0]) != longestText {
+	b.client = strings.Repeat("c", maxStringBytes)
+	ids := b.stableGroup("g", 1)
+	if len(ids[0]) != maxStringBytes {
 		t.Errorf("the member id has %d bytes", len(ids[0]))
 	}
 	b.failover()
@@ -60,7 +60,7 @@ func TestOversizedCommitMetadataIsRejected(t *testing.T) {
 	b := newBroker(t, config)
 	q := commit("g", "", -1, "alpha", 0, 1)
 	q.Version, q.RetentionTimeMillis = 4, 1000
-	note := strings.Repeat("n", longestText+1)
+	note := strings.Repeat("n", maxStringBytes+1)
 	q.Topics[0].Partitions[0].Metadata = &note
 	if got := b.code(b.send(q)); got != offsetMetadataTooLarge {
 		t.Errorf("got %v", got)
@@ -72,7 +72,7 @@ func TestManyMembersWithLongIDsExpire(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.in.MaxBatch = 1 << 20
 	for i := range 30 {
-		newConsumer(b, "g", strings.Repeat(string(rune('A'+i)), 30_000), "alpha").beat()
+		newConsumer(b, "g", strings.Repeat(string(rune('A'+i)), 30_000), "alpha").sendHeartbeat()
 	}
 	b.advance(2 * int64(b.config.ConsumerSessionMs))
 	if n := len(b.shard.groups["g"].consumer.order); n != 0 {

@@ -22,7 +22,7 @@ type topic struct {
 type topicOffsets struct {
 	group      *group
 	topic      *topic
-	index      int // in topic.users
+	index      int // the index of this entry in topic.users
 	partitions []*partitionOffset
 }
 
@@ -37,8 +37,8 @@ type partitionOffset struct {
 type committedOffset struct {
 	offset      int64
 	leaderEpoch int32
-	// at is the position of the commit record in the log. The later record wins, even if the transaction of the earlier
-	// one ends after it.
+	// at is the position of the commit record in the log. Of two commits, the later record takes precedence, even if
+	// the transaction of the earlier record ends afterwards.
 	at       record.Offset
 	time     record.UnixMillis
 	expires  record.UnixMillis // NoTimestamp means that the group's retention applies
@@ -59,18 +59,18 @@ func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, valu
 	if err := v.UnsafeReadFrom(value); err != nil {
 		return fmt.Errorf("cannot parse an offset commit record of group %q: %w", k.Group, err)
 	}
-	o := s.offsets(s.find(k.Group), k.Topic).at(k.Partition)
+	o := s.offsets(s.getOrCreateGroup(k.Group), k.Topic).getOrCreate(k.Partition)
 	c := committedOffset{offset: v.Offset, leaderEpoch: v.LeaderEpoch, at: at,
 		time: record.UnixMillis(v.CommitTimestamp), expires: record.NoTimestamp, topicID: v.TopicID,
 		metadata: strings.Clone(v.Metadata)}
-	if v.Version == offsetValueUntil {
+	if v.Version == offsetValueWithExpiry {
 		c.expires = record.UnixMillis(v.ExpireTimestamp)
 	}
 	if v.Version < firstWithEpoch {
 		c.leaderEpoch = int32(record.NoEpoch)
 	}
 	if p.ID != record.NoProducer {
-		s.hold(p.ID, k, o, c)
+		s.addPendingOffset(p.ID, k, o, c)
 		return nil
 	}
 	o.offset, o.committed = c, true
@@ -107,8 +107,8 @@ func (t *topicOffsets) find(partition int32) (int, bool) {
 		func(o *partitionOffset, p int32) int { return cmp.Compare(o.partition, p) })
 }
 
-// at returns the entry of a partition, and creates it if necessary. Call it only when replaying a commit.
-func (t *topicOffsets) at(partition int32) *partitionOffset {
+// getOrCreate returns the entry of a partition, and creates it if necessary. Call it only when replaying a commit.
+func (t *topicOffsets) getOrCreate(partition int32) *partitionOffset {
 	i, found := t.find(partition)
 	if !found {
 		t.partitions = slices.Insert(t.partitions, i, &partitionOffset{partition: partition})
@@ -156,7 +156,7 @@ func (s *Shard) removeOffset(id, topic string, partition int32) {
 	if len(to.topic.users) == 0 {
 		delete(s.topics, to.topic.name)
 	}
-	s.forget(g)
+	s.removeIfUnused(g)
 }
 
 func offsetKey(group, topic string, partition int32) []byte {
@@ -169,7 +169,7 @@ func (c *committedOffset) pair(group, topic string, partition int32) coordinator
 		Metadata:        c.metadata,
 		CommitTimestamp: int64(c.time), ExpireTimestamp: int64(c.expires), TopicID: c.topicID}
 	if c.expires != record.NoTimestamp {
-		v.Version = offsetValueUntil
+		v.Version = offsetValueWithExpiry
 	}
 	return coordinator.Pair{Key: offsetKey(group, topic, partition), Value: v.AppendTo(nil)}
 }

@@ -23,11 +23,11 @@ type pattern struct {
 	due      int64 // when to resolve it next, or 0 if it is unused
 }
 
-const patternRestMs = 10_000 // the minimum time between refreshes after topic creations
+const minPatternRefreshMs = 10_000 // the minimum time between refreshes after topic creations
 
-// The cost of matching grows with the size of the compiled expression, and repetitions can expand a few bytes into many
-// instructions. An expression may have patternSteps more instructions than its length accounts for.
-const patternSteps = 4_096
+// maxExtraInstructions limits the size of a compiled expression, which determines the cost of matching. Repetitions can
+// expand a few bytes into many instructions. An expression may have two instructions per byte, plus this many.
+const maxExtraInstructions = 4_096
 
 func (cg *consumerGroup) pattern(expression string) *pattern {
 	if i := slices.IndexFunc(cg.patterns, func(p *pattern) bool { return p.expression == expression }); i >= 0 {
@@ -43,22 +43,22 @@ func checkPattern(expression string) *refusal {
 		return reject(invalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %v.",
 			expression, err)
 	}
-	if most := 2*len(expression) + patternSteps; stepsOf(re) > most {
+	if limit := 2*len(expression) + maxExtraInstructions; estimateInstructions(re) > limit {
 		return reject(invalidRegularExpression,
 			"SubscribedTopicRegex is too complex: its repetitions expand to %d steps, and the limit is %d.",
-			stepsOf(re), most)
+			estimateInstructions(re), limit)
 	}
 	return nil
 }
 
-// stepsOf estimates the number of instructions of the compiled expression.
-func stepsOf(re *syntax.Regexp) int {
+// estimateInstructions estimates the number of instructions of the compiled expression.
+func estimateInstructions(re *syntax.Regexp) int {
 	n := max(1, len(re.Rune))
 	if re.Op == syntax.OpCharClass {
 		n = 1 + len(re.Rune)/8 // one instruction that searches the ranges
 	}
 	for _, sub := range re.Sub {
-		n += stepsOf(sub)
+		n += estimateInstructions(sub)
 	}
 	if re.Op == syntax.OpRepeat {
 		n *= max(1, re.Min, re.Max)
@@ -112,9 +112,10 @@ func (cg *consumerGroup) unusedPatterns(id string, used map[string]bool) (pairs 
 	return pairs
 }
 
-// resolve matches the patterns that are due against the topics, and bumps the group epoch if a result has changed. A
-// pattern matches only topics that its first member with a known principal may describe.
-func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
+// resolvePatterns matches the patterns that are due against the topics, and bumps the group epoch if a result has
+// changed. It authorizes the topics with the principal of the first subscriber that has sent a heartbeat to this
+// coordinator: the pattern matches only topics that this principal may describe.
+func (s *Shard) resolvePatterns(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
 	if in.Refused != errcode.None {
 		return
@@ -131,7 +132,7 @@ func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
 			continue
 		}
 		found := pattern{expression: m.pattern, version: int64(in.Image.Offset()), at: int64(in.Wall)}
-		found.topics = matching(in, m.pattern, m.subject)
+		found.topics = matchingTopics(in, m.pattern, m.subject)
 		pairs := []coordinator.Pair{patternPair(g.id, &found)}
 		if p == nil || !slices.Equal(p.topics, found.topics) {
 			pairs = append(pairs, cg.epochPair(g.id, cg.epoch+1, cg.hash))
@@ -146,17 +147,17 @@ func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 	for _, p := range cg.patterns {
 		if p.due != 0 && p.due <= in.Mono { // no subscriber has sent a heartbeat to this coordinator
-			p.due = in.Mono + patternRestMs*millisecond
+			p.due = in.Mono + minPatternRefreshMs*millisecond
 		}
 	}
 }
 
 // setSubject remembers the principal of a member that subscribes by pattern.
-func (m *consumerMember) setSubject(by *access.Subject) {
+func (m *consumerMember) setSubject(subject *access.Subject) {
 	if m.pattern == "" {
 		m.subject = nil
-	} else if m.subject == nil || *m.subject != *by {
-		who := *by
+	} else if m.subject == nil || *m.subject != *subject {
+		who := *subject
 		m.subject = &who
 	}
 }
@@ -174,12 +175,13 @@ func (cg *consumerGroup) resolvable() bool {
 	return slices.ContainsFunc(cg.order, func(m *consumerMember) bool { return m.subject != nil && cg.pattern(m.pattern) == nil })
 }
 
-// scheduleRefresh schedules all patterns to be resolved again, but no sooner than patternRestMs after the last time.
+// scheduleRefresh schedules all patterns to be resolved again, but no sooner than minPatternRefreshMs after the last
+// time.
 func (cg *consumerGroup) scheduleRefresh(now int64) {
 	for _, p := range cg.patterns {
 		at := now + soon
 		if p.lookedAt != 0 {
-			at = max(at, p.lookedAt+patternRestMs*millisecond)
+			at = max(at, p.lookedAt+minPatternRefreshMs*millisecond)
 		}
 		if p.due == 0 || p.due > at {
 			p.due = at
@@ -187,13 +189,13 @@ func (cg *consumerGroup) scheduleRefresh(now int64) {
 	}
 }
 
-func matching(in *coordinator.In, expression string, by *access.Subject) (names []string) {
+func matchingTopics(in *coordinator.In, expression string, subject *access.Subject) (names []string) {
 	re, err := regexp.Compile("^(?:" + expression + ")$")
 	if err != nil {
 		return nil
 	}
 	for t := range in.Image.Topics() {
-		if re.MatchString(t.Name) && in.Rules.MayDescribe(by, t.Name) {
+		if re.MatchString(t.Name) && in.Rules.MayDescribe(subject, t.Name) {
 			names = append(names, t.Name)
 		}
 	}

@@ -89,9 +89,9 @@ func TestOrphanedPatternIsRemovedAfterLoad(t *testing.T) {
 					Pairs: []coordinator.Pair{left}})
 			})
 			b.failover()
-			newConsumer(b, "g", "two", "beta").beat()
+			newConsumer(b, "g", "two", "beta").sendHeartbeat()
 			one.read(t)
-			b.advance(patternRestMs)
+			b.advance(minPatternRefreshMs)
 			if strings.Contains(string(b.shard.AppendStored(nil)), `pattern "alph.*"`) {
 				t.Errorf("it is still there: %s", b.shard.AppendStored(nil))
 			}
@@ -125,10 +125,10 @@ func (b *broker) setTopics(t *testing.T, at record.Offset, names ...string) {
 func TestPatternMatchesTopicThatReplacesAnother(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one := patternConsumer(t, b, "one", "al.*", "uniform", nil)
-	b.advance(patternRestMs)
+	b.advance(minPatternRefreshMs)
 	b.setTopics(t, 9, "alpha", "altitude")
 	b.do(func() { b.shard.TopicChanged(&b.in, record.UUID{}, "beta", b.out) })
-	one.beat()
+	one.sendHeartbeat()
 	b.advance(1) // the minimum refresh interval has already passed
 	settle(t, one)
 	if len(one.owned) != 8 {
@@ -164,11 +164,11 @@ func TestLongPatterns(t *testing.T) {
 	}
 	for expression, want := range map[string]errcode.Code{
 		strings.Join(names, "|"):                            errcode.None,
-		strings.Repeat("x", longestText):                    errcode.None,
+		strings.Repeat("x", maxStringBytes):                 errcode.None,
 		"[a-z0-9._-]{1,249}":                                errcode.None,
 		strings.Repeat("(.?){1000}", 100):                   invalidRegularExpression,
 		strings.Repeat("(((.?){10}){10}){10}", 1000):        invalidRegularExpression,
-		strings.Repeat("x", longestText+1):                  errcode.InvalidRequest,
+		strings.Repeat("x", maxStringBytes+1):               errcode.InvalidRequest,
 		strings.Repeat("(", 2000) + strings.Repeat(")", 20): invalidRegularExpression,
 	} {
 		b := newBroker(t, Defaults())
@@ -194,5 +194,5 @@ func TestConsumerProtocolDisabled(t *testing.T) {
 	if len(r.Groups) != 1 || errcode.Code(r.Groups[0].ErrorCode) != errcode.UnsupportedVersion {
 		t.Errorf("the description is %+v", r.Groups)
 	}
-	b.stable("g", 1)
+	b.stableGroup("g", 1)
 }

@@ -9,7 +9,8 @@ import (
 	"odradek/core/record"
 )
 
-// place identifies a partition. A set of partitions is a sorted slice without duplicates.
+// place identifies a topic partition by topic ID and partition number. A set of partitions is a sorted slice of places
+// without duplicates.
 type place struct {
 	topic     record.UUID
 	partition int32

@@ -37,7 +37,7 @@ func TestMigrationPolicy(t *testing.T) {
 				t.Errorf("%+v: only classic members are left, and the group is classic: %t", c, back)
 			}
 		}
-		newConsumer(b, "other", "first", "alpha").beat()
+		newConsumer(b, "other", "first", "alpha").sendHeartbeat()
 		q := join("other", "")
 		q.Version, q.Protocols[0].Metadata = 3, subscription("alpha")
 		if r := ask[*kmsg.JoinGroupResponse](b, q); errcode.Code(r.ErrorCode) != c.classic {
@@ -52,7 +52,7 @@ func TestAssignors(t *testing.T) {
 	config.Assignors = []string{"range"}
 	b := newBroker(t, config)
 	c := newConsumer(b, "g", "a", "alpha")
-	c.beat()
+	c.sendHeartbeat()
 	if d := ask[*kmsg.ConsumerGroupDescribeResponse](b, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"g"}}).Groups[0]; d.AssignorName != "range" || d.Epoch != 2 {
 		t.Errorf("the assignor is %q, the first epoch %d", d.AssignorName, d.Epoch)
 	}
@@ -69,9 +69,10 @@ func TestLargeGroupBatchesAssignments(t *testing.T) {
 	config.LargeAbove = 1
 	b := newBroker(t, config)
 	a, c, d := newConsumer(b, "g", "a", "alpha"), newConsumer(b, "g", "c", "alpha"), newConsumer(b, "g", "d", "alpha")
-	a.beat()
+	a.sendHeartbeat()
 	for _, m := range []*consumerClient{c, d} {
-		if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, m.request()); r.HeartbeatIntervalMillis != soonMs || r.Assignment == nil || len(r.Assignment.Topics) > 0 {
+		r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, m.request())
+		if r.HeartbeatIntervalMillis != shortHeartbeatMs || r.Assignment == nil || len(r.Assignment.Topics) > 0 {
 			t.Errorf("a member that joins at once got %+v", r)
 		}
 	}

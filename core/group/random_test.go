@@ -16,7 +16,7 @@ import (
 type randomRun struct {
 	t         *rapid.T
 	b         *broker
-	fold      *logModel
+	model     *logModel
 	consumers []*consumer
 	newest    map[uint64]int32 // by group scope: the latest generation that was returned or stored
 	deleting  bool             // tombstones are caused by a DeleteGroups request
@@ -30,7 +30,7 @@ func TestRandomGroups(t *testing.T) {
 		config.InitialDelayMs = int32(rapid.SampledFrom([]int{0, 3_000}).Draw(rt, "delay"))
 		config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
 		config.MaxSize = rapid.SampledFrom([]int{2, 100}).Draw(rt, "max size")
-		w := &randomRun{t: rt, b: newBroker(t, config), fold: newLogModel(), newest: map[uint64]int32{}}
+		w := &randomRun{t: rt, b: newBroker(t, config), model: newLogModel(), newest: map[uint64]int32{}}
 		w.b.after = w.check
 		for i := range rapid.IntRange(1, 6).Draw(rt, "consumers") {
 			c := &consumer{group: fmt.Sprint("g", i%2), topics: []string{[]string{"alpha", "beta"}[i%3%2]},
@@ -72,7 +72,7 @@ func (w *randomRun) step() {
 	case "failover":
 		b.failover()
 		for _, id := range []string{"g0", "g1"} { // a generation that was not stored is lost
-			g, _ := w.fold.group(id)
+			g, _ := w.model.group(id)
 			w.newest[coordinator.ScopeOf(id)] = g.Generation
 		}
 	case "refuse":
@@ -121,7 +121,7 @@ func (w *randomRun) check() {
 		}
 	}
 	w.read()
-	if err := w.fold.differs(w.b.shard); err != nil {
+	if err := w.model.compare(w.b.shard); err != nil {
 		w.t.Fatal(err)
 	}
 	if now, loaded := string(w.b.shard.AppendStored(nil)), string(w.b.load().AppendStored(nil)); now != loaded {
@@ -134,21 +134,21 @@ func (w *randomRun) check() {
 
 // read checks the new records: no partition has two owners, and no offset expires early.
 func (w *randomRun) read() {
-	for ; w.fold.read < len(w.b.log); w.fold.read++ {
-		l := w.b.log[w.fold.read]
+	for ; w.model.read < len(w.b.log); w.model.read++ {
+		l := w.b.log[w.model.read]
 		if !l.marker {
 			if err := assignedOnce(l); err != nil {
 				w.t.Fatal(err)
 			}
 			if l.value == nil && l.key[1] == keyOffset && !w.deleting {
-				if err := w.fold.expired(l.key, w.b.in.Wall, w.b.config.RetentionMs); err != nil {
+				if err := w.model.checkExpiry(l.key, w.b.in.Wall, w.b.config.RetentionMs); err != nil {
 					w.t.Fatal(err)
 				}
 			}
 		}
-		w.fold.apply(l, w.fold.read)
+		w.model.apply(l, w.model.read)
 		for _, id := range []string{"g0", "g1"} {
-			if g, known := w.fold.group(id); known && !l.marker && string(l.key) == string(groupKey(id)) {
+			if g, known := w.model.group(id); known && !l.marker && string(l.key) == string(groupKey(id)) {
 				w.newest[coordinator.ScopeOf(id)] = g.Generation
 			}
 		}

@@ -37,17 +37,17 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 		// therefore waits for more members.
 		ms.extend, ms.delay = false, int64(s.config.InitialDelayMs)*millisecond
 		ms.rest = max(ms.rebalanceTimeout()-ms.delay, 0)
-		s.endJoinAt(g, in.Mono+ms.delay, out)
+		s.setJoinDeadline(g, in.Mono+ms.delay, out)
 	} else if ms.allJoined() {
 		s.completeJoin(in, g, out)
 	} else {
-		s.endJoinAt(g, in.Mono+ms.rebalanceTimeout(), out)
+		s.setJoinDeadline(g, in.Mono+ms.rebalanceTimeout(), out)
 	}
 }
 
-func (s *Shard) endJoinAt(g *group, at int64, out *coordinator.Out) {
+func (s *Shard) setJoinDeadline(g *group, at int64, out *coordinator.Out) {
 	g.members.joinAt = max(at, soon) // 0 means no deadline, but is a valid time on a fake clock
-	s.wake(g, at, out)
+	s.scheduleTimer(g, at, out)
 }
 
 func (ms *membership) enter(state State, now record.UnixMillis) { ms.state, ms.since = state, now }
@@ -59,7 +59,7 @@ func (s *Shard) joinDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	if ms.first && ms.extend && ms.rest > 0 {
 		delay := min(int64(s.config.InitialDelayMs)*millisecond, ms.rest)
 		ms.extend, ms.rest, ms.delay = false, max(ms.rest-ms.delay, 0), delay
-		s.endJoinAt(g, in.Mono+delay, out)
+		s.setJoinDeadline(g, in.Mono+delay, out)
 		return
 	}
 	s.completeJoin(in, g, out)
@@ -72,34 +72,34 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 	for i := len(ms.order) - 1; i >= 0; i-- {
 		if m := ms.order[i]; !m.join.on && m.instanceID == nil {
 			g.explainRemoval(in, m.id, missedJoin, m.rebalanceMs)
-			g.dismiss(m, out)
+			g.removeMember(m, out)
 		}
 	}
 	if len(ms.order) == 0 {
 		s.becomeEmpty(in, g, out)
 		return
 	}
-	if !ms.leader.join.on && !ms.leadByJoined() {
+	if !ms.leader.join.on && !ms.electJoinedLeader() {
 		// Only static members remain, and none has rejoined.
-		s.endJoinAt(g, in.Mono+max(ms.rebalanceTimeout(), retryMs*millisecond), out)
+		s.setJoinDeadline(g, in.Mono+max(ms.rebalanceTimeout(), retryMs*millisecond), out)
 		return
 	}
 	ms.generation++
-	ms.protocol = ms.choose()
+	ms.protocol = ms.selectProtocol()
 	ms.enter(CompletingRebalance, in.Wall)
 	for _, m := range ms.order {
 		m.isNew, m.synced = false, false
 		if m.join.on {
 			g.respondJoin(m, ms.joinResponse(m, m.join.version), out)
 		}
-		s.renew(in, g, m, out)
+		s.renewSession(in, g, m, out)
 	}
 	ms.syncAt = in.Mono + ms.rebalanceTimeout()
-	s.wake(g, ms.syncAt, out)
+	s.scheduleTimer(g, ms.syncAt, out)
 }
 
-// leadByJoined makes the first member that has joined the leader.
-func (ms *membership) leadByJoined() bool {
+// electJoinedLeader makes the first member that has joined the leader.
+func (ms *membership) electJoinedLeader() bool {
 	for _, m := range ms.order {
 		if m.join.on {
 			ms.leader = m
@@ -115,7 +115,7 @@ func (s *Shard) becomeEmpty(in *coordinator.In, g *group, out *coordinator.Out) 
 	ms := g.members
 	empty := metadata{generation: ms.generation + 1, protocolType: ms.protocolType, since: in.Wall}
 	if g.store(in, empty, out) != errcode.None {
-		s.endJoinAt(g, in.Mono+retryMs*millisecond, out)
+		s.setJoinDeadline(g, in.Mono+retryMs*millisecond, out)
 		return
 	}
 	ms.generation++
@@ -137,7 +137,7 @@ func (g *group) store(in *coordinator.In, d metadata, out *coordinator.Out) errc
 	code := in.Refusal(pair)
 	if code == errcode.None {
 		out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: []coordinator.Pair{pair}})
-		g.share()
+		g.deduplicateMemberData()
 	}
 	return code
 }
@@ -154,8 +154,9 @@ func (ms *membership) stored() metadata {
 	return d
 }
 
-// share makes the live and the stored members share their strings and slices. Both lists are in the order of joining.
-func (g *group) share() {
+// deduplicateMemberData makes the live and the stored members share their strings and slices, to save memory. Both
+// lists are in the order of joining.
+func (g *group) deduplicateMemberData() {
 	for i := range g.metadata.members {
 		m, d := g.members.order[i], &g.metadata.members[i]
 		d.id, d.clientID, d.clientHost, d.instanceID = m.id, m.clientID, m.clientHost, m.instanceID
@@ -163,10 +164,10 @@ func (g *group) share() {
 	}
 }
 
-// renew restarts a member's session timeout.
-func (s *Shard) renew(in *coordinator.In, g *group, m *member, out *coordinator.Out) {
+// renewSession restarts a member's session timeout.
+func (s *Shard) renewSession(in *coordinator.In, g *group, m *member, out *coordinator.Out) {
 	m.deadline = in.Mono + int64(m.sessionMs)*millisecond
-	s.wake(g, m.deadline, out)
+	s.scheduleTimer(g, m.deadline, out)
 }
 
 // restore recreates the members of the last stored generation. Members that are gone are removed when their sessions
@@ -181,7 +182,7 @@ func (s *Shard) restore(in *coordinator.In, g *group, out *coordinator.Out) {
 			rebalanceMs: o.rebalanceMs, sessionMs: o.sessionMs,
 			protocols: []protocol{{d.protocol, o.subscription}}, assignment: o.assignment, synced: true}
 		ms.add(m, d.protocolType)
-		s.renew(in, g, m, out)
+		s.renewSession(in, g, m, out)
 	}
 	if leader := ms.byID[d.leader]; leader != nil {
 		ms.leader = leader

@@ -3,7 +3,8 @@ package group
 import "odradek/core/record"
 
 // reconciliation advances a member by one step toward its target assignment. A target partition is withheld until its
-// previous owner has revoked it, so two members never own the same partition.
+// previous owner has revoked it, so two members never own the same partition. The field has holds the partitions that
+// the member reports as owned.
 type reconciliation struct {
 	member      *consumerMember
 	owners      map[place]*consumerMember
@@ -21,24 +22,24 @@ func (r *reconciliation) next() current {
 	switch m.state {
 	case memberStable:
 		if m.epoch != r.targetEpoch {
-			return r.compute()
+			return r.moveTowardTarget()
 		}
 	case memberUnrevoked:
-		if !r.stillHas(m.revoking.places) {
-			return r.compute()
+		if !r.stillOwnsAny(m.revoking.places) {
+			return r.moveTowardTarget()
 		}
 	default: // includes states that a newer broker has stored
-		return r.compute()
+		return r.moveTowardTarget()
 	}
 	if r.changed {
-		return r.drop()
+		return r.revokeUnsubscribed()
 	}
 	return m.current
 }
 
-// stillHas reports whether the member still owns any of the partitions. It assumes so until the member reports its
-// owned partitions.
-func (r *reconciliation) stillHas(list []place) bool {
+// stillOwnsAny reports whether the member still owns any of the partitions. It returns true if the heartbeat does not
+// list the owned partitions.
+func (r *reconciliation) stillOwnsAny(list []place) bool {
 	if !r.told {
 		return true
 	}
@@ -50,8 +51,8 @@ func (r *reconciliation) stillHas(list []place) bool {
 	return false
 }
 
-// compute moves the member toward its target, as far as the partitions are free.
-func (r *reconciliation) compute() current {
+// moveTowardTarget moves the member toward its target assignment. It assigns only partitions that no other member owns.
+func (r *reconciliation) moveTowardTarget() current {
 	m := r.member
 	var target []place
 	for _, p := range r.target {
@@ -59,10 +60,11 @@ func (r *reconciliation) compute() current {
 			target = append(target, p)
 		}
 	}
-	keep, giveUp := splitPlaces(m.assigned.places, target)
+	keep, revoke := splitPlaces(m.assigned.places, target)
 	_, take := splitPlaces(target, keep)
-	if len(giveUp) > 0 && r.stillHas(giveUp) {
-		return current{epoch: m.epoch, previous: m.epoch, state: memberUnrevoked, assigned: held{places: keep}, revoking: held{places: giveUp}}
+	if len(revoke) > 0 && r.stillOwnsAny(revoke) {
+		return current{epoch: m.epoch, previous: m.epoch, state: memberUnrevoked, assigned: held{places: keep},
+			revoking: held{places: revoke}}
 	}
 	next := current{epoch: r.targetEpoch, previous: m.epoch, state: memberStable}
 	var free []place
@@ -77,23 +79,23 @@ func (r *reconciliation) compute() current {
 	return next
 }
 
-// drop revokes the partitions of topics to which the member no longer subscribes.
-func (r *reconciliation) drop() current {
+// revokeUnsubscribed revokes the partitions of topics to which the member no longer subscribes.
+func (r *reconciliation) revokeUnsubscribed() current {
 	m := r.member
-	var keep, giveUp []place
+	var keep, revoke []place
 	for _, p := range m.assigned.places {
 		if r.subscribed(p.topic) {
 			keep = append(keep, p)
 		} else {
-			giveUp = append(giveUp, p)
+			revoke = append(revoke, p)
 		}
 	}
-	if len(giveUp) == 0 {
+	if len(revoke) == 0 {
 		return m.current
 	}
 	next := m.current
 	next.assigned.places, next.previous = keep, m.epoch
-	if revoking := joinPlaces(m.revoking.places, giveUp); r.stillHas(revoking) {
+	if revoking := joinPlaces(m.revoking.places, revoke); r.stillOwnsAny(revoking) {
 		next.state, next.revoking.places = memberUnrevoked, revoking
 	}
 	return next

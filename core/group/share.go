@@ -13,7 +13,7 @@ import (
 
 const shareType = "share"
 
-// shareGroup is the membership of a share group (KIP-932). Its delivery state is with the share coordinators.
+// shareGroup is the membership of a share group (KIP-932). The share coordinators store its delivery state.
 type shareGroup struct {
 	epoch, targetEpoch int32
 	hash               int64
@@ -24,22 +24,22 @@ type shareGroup struct {
 	unreadable bool
 
 	// The remaining fields are not stored.
-	view         *shareView      // nil after a change
+	view         *shareView      // cached; reset to nil when the group changes
 	operation    *shareOperation // the change of delivery state that is in progress
-	unusedEpoch  int32           // a group epoch that has certainly not served as a state epoch
+	unusedEpoch  int32           // a group epoch that has never been used as a state epoch
 	assignedAt   int64
-	waitingSince int64 // for the initialization of partitions; 0 if members do not wait
+	waitingSince int64 // when members began to wait for partition initialization, or 0
 }
 
 // firstShareEpoch is the epoch of a group that has never had a member.
 const firstShareEpoch = 1
 
 type shareMember struct {
-	records.ShareMember // with sorted topics
+	records.ShareMember // its topics are sorted
 	id                  string
 	epoch, previous     int32
 	assigned, target    []place
-	deadline            int64 // of the session; not stored
+	deadline            int64 // the session deadline, which is not persisted
 }
 
 func (sg *shareGroup) search(id string) (int, bool) {
@@ -55,8 +55,9 @@ func (sg *shareGroup) member(id string) *shareMember {
 	return nil
 }
 
-// at returns a member, and adds it if necessary: after compaction, any of a member's records can come first.
-func (sg *shareGroup) at(id string) *shareMember {
+// getOrCreateMember returns a member, and adds it if necessary. After compaction, any of a member's records can come
+// first in the log.
+func (sg *shareGroup) getOrCreateMember(id string) *shareMember {
 	i, found := sg.search(id)
 	if !found {
 		sg.members = slices.Insert(sg.members, i, &shareMember{id: id})
@@ -69,7 +70,7 @@ func (s *Shard) findShare(id string) (*group, *refusal) {
 	switch g := s.groups[id]; {
 	case g == nil:
 		return nil, reject(groupIDNotFound, "Group %s not found.", id)
-	case g.elsewhere() != shareType:
+	case g.shareOrStreamsType() != shareType:
 		return nil, reject(groupIDNotFound, "Group %s is not a share group.", id)
 	case g.shared.unreadable:
 		return nil, reject(errcode.UnknownServerError, "Share group %s is stored in a format that this release "+
@@ -82,18 +83,18 @@ func (s *Shard) findShare(id string) (*group, *refusal) {
 func (s *Shard) replayShare(recordType int16, key, value []byte) {
 	id, member, err := records.ParseKey(key)
 	if err != nil {
-		return // no coordinator wrote it
+		return // a coordinator never writes such a key
 	}
 	if value == nil {
 		if g := s.groups[id]; g != nil && g.shared != nil {
 			if g.shared.replayTombstone(recordType, member); recordType == records.TypeShareGroup {
 				g.shared = nil
-				s.forget(g)
+				s.removeIfUnused(g)
 			}
 		}
 		return
 	}
-	g := s.find(id)
+	g := s.getOrCreateGroup(id)
 	if g.shared == nil {
 		g.shared = &shareGroup{epoch: firstShareEpoch, targetEpoch: firstShareEpoch}
 	}
@@ -112,7 +113,7 @@ func (sg *shareGroup) replay(recordType int16, member string, value []byte) erro
 		sg.view = nil
 		return apply(value, func(r *records.SharePartitions) { sg.sharePartitions = storedSharePartitions(r) })
 	}
-	m := sg.at(member)
+	m := sg.getOrCreateMember(member)
 	switch recordType {
 	case records.TypeShareMember:
 		sg.view = nil
@@ -157,7 +158,8 @@ func shareTargetEpochPair(id string, epoch int32) coordinator.Pair {
 	return recordPair(records.TypeShareTargetMetadata, &records.TargetMetadata{Epoch: epoch}, id)
 }
 
-// shareMemberTombstones are in the order that Kafka requires when it loads them, as are shareTombstones.
+// shareMemberTombstones returns the tombstones that delete a member. Like shareTombstones, it returns them in the order
+// that Kafka requires when it loads them.
 func shareMemberTombstones(id, member string) []coordinator.Pair {
 	return []coordinator.Pair{{Key: records.Key(records.TypeShareAssignment, id, member)},
 		{Key: records.Key(records.TypeShareTarget, id, member)},

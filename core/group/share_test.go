@@ -103,7 +103,7 @@ var (
 func (r *shareRig) expect(q kmsg.Request, want errcode.Code) kmsg.Response {
 	r.t.Helper()
 	token := r.send(q)
-	for i := 0; r.waits(token) && i < 300; i++ {
+	for i := 0; r.isPending(token) && i < 300; i++ {
 		r.run(50)
 	}
 	resp := responseTo[kmsg.Response](r.broker, token)

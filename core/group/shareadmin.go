@@ -43,8 +43,9 @@ func (op *shareOperation) firstFailure() *refusal {
 	return nil
 }
 
-// idleShare returns a share group whose offsets can be changed now.
-func (s *Shard) idleShare(id string) (*shareGroup, *refusal) {
+// findIdleShareGroup returns a share group if its offsets can be changed now: it has no members and no operation in
+// progress.
+func (s *Shard) findIdleShareGroup(id string) (*shareGroup, *refusal) {
 	switch g, why := s.findShare(id); {
 	case id == "":
 		return nil, reject(invalidGroupID, "The group id is invalid.")
@@ -62,7 +63,7 @@ func (s *Shard) idleShare(id string) (*shareGroup, *refusal) {
 func (s *Shard) alterShareOffsets(in *coordinator.In, token uint64, q *kmsg.AlterShareGroupOffsetsRequest,
 	out *coordinator.Out) {
 	resp := &kmsg.AlterShareGroupOffsetsResponse{Version: q.Version}
-	sg, why := s.idleShare(q.GroupID)
+	sg, why := s.findIdleShareGroup(q.GroupID)
 	if q.GroupID != "" && s.groups[q.GroupID] == nil { // the request creates the group
 		sg, why = &shareGroup{epoch: firstShareEpoch, unusedEpoch: firstShareEpoch}, nil
 	}
@@ -92,13 +93,13 @@ func resolveShareOffsets(in *coordinator.In, q *kmsg.AlterShareGroupOffsetsReque
 	resp *kmsg.AlterShareGroupOffsetsResponse) (set []place, starts map[place]int64) {
 	starts = map[place]int64{}
 	unknown := unknownShareTopic()
-	for _, asked := range q.Topics {
-		a := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: asked.Topic}
-		t, exists := in.Image.Topic(asked.Topic)
+	for _, requested := range q.Topics {
+		a := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: requested.Topic}
+		t, exists := in.Image.Topic(requested.Topic)
 		if exists {
 			a.TopicID = t.ID
 		}
-		for _, p := range asked.Partitions {
+		for _, p := range requested.Partitions {
 			result := kmsg.AlterShareGroupOffsetsResponseTopicPartition{Partition: p.Partition}
 			if at := (place{a.TopicID, p.Partition}); hasPartition(t, p.Partition) {
 				set, starts[at] = append(set, at), max(p.StartOffset, -1)
@@ -112,7 +113,8 @@ func resolveShareOffsets(in *coordinator.In, q *kmsg.AlterShareGroupOffsetsReque
 	return sortedPlaces(set), starts
 }
 
-// shareOffsetsAltered fails the whole request if any partition has failed, because clients retry only such errors.
+// shareOffsetsAltered sends the AlterShareGroupOffsets response. It fails the whole request if any partition has
+// failed, because clients retry only request-level errors.
 func (s *Shard) shareOffsetsAltered(in *coordinator.In, op *shareOperation, resp *kmsg.AlterShareGroupOffsetsResponse,
 	out *coordinator.Out) {
 	why := cmp.Or(s.shareInitialized(in, op, out), op.firstFailure())
@@ -125,13 +127,13 @@ func (s *Shard) shareOffsetsAltered(in *coordinator.In, op *shareOperation, resp
 func (s *Shard) deleteShareOffsets(in *coordinator.In, token uint64, q *kmsg.DeleteShareGroupOffsetsRequest,
 	out *coordinator.Out) {
 	resp := &kmsg.DeleteShareGroupOffsetsResponse{Version: q.Version}
-	sg, why := s.idleShare(q.GroupID)
+	sg, why := s.findIdleShareGroup(q.GroupID)
 	var ids []record.UUID
 	if why == nil {
 		stored := allPlaces(in.Image, sg.topics())
-		for _, asked := range q.Topics {
-			a := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: asked.Topic}
-			switch t, exists := in.Image.Topic(asked.Topic); {
+		for _, requested := range q.Topics {
+			a := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: requested.Topic}
+			switch t, exists := in.Image.Topic(requested.Topic); {
 			case !exists:
 				a.ErrorCode, a.ErrorMessage = unknownShareTopic().fields()
 			case len(placesOfTopic(stored, t.ID)) == 0:
@@ -187,8 +189,9 @@ func (s *Shard) deleteNextShareGroup(in *coordinator.In, c *shareClient, out *co
 			continue
 		}
 		in.Whose = a.Group
-		sg, why := s.idleShare(a.Group)
-		if g := s.groups[a.Group]; g.elsewhere() == shareType && g.shared.unreadable && g.shared.operation == nil {
+		sg, why := s.findIdleShareGroup(a.Group)
+		if g := s.groups[a.Group]; g.shareOrStreamsType() == shareType && g.shared.unreadable &&
+			g.shared.operation == nil {
 			sg, why = g.shared, removeShareMembers(in, g, slices.Clone(g.shared.members), out)
 		}
 		if why == nil && len(sg.topics()) == 0 {

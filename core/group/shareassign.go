@@ -72,16 +72,17 @@ func (pool *sharePool) assign(members []*shareMember, targets [][]place) {
 }
 
 // spreadShares gives each partition ⌈members / partitions⌉ members, so that the numbers of partitions of any two
-// members differ by at most one. Within those rules, members keep their previous partitions. It consumes previous.
+// members differ by at most one. Within those rules, members keep their previous partitions. The function modifies
+// previous.
 func spreadShares(partitions int, previous [][]int) [][]int {
 	members := len(previous)
-	sharing := (members + partitions - 1) / partitions
-	quota, extra := partitions*sharing/members, partitions*sharing%members
+	membersPerPartition := (members + partitions - 1) / partitions
+	quota, extra := partitions*membersPerPartition/members, partitions*membersPerPartition%members
 	next, holders := make([][]int, members), make([]int, partitions)
 	give := func(m, p int) { next[m], holders[p] = append(next[m], p), holders[p]+1 }
-	keep := func(m, most int) {
-		for ; len(previous[m]) > 0 && len(next[m]) < most; previous[m] = previous[m][1:] {
-			if p := previous[m][0]; holders[p] < sharing {
+	keep := func(m, limit int) {
+		for ; len(previous[m]) > 0 && len(next[m]) < limit; previous[m] = previous[m][1:] {
+			if p := previous[m][0]; holders[p] < membersPerPartition {
 				give(m, p)
 			}
 		}
@@ -98,7 +99,7 @@ func spreadShares(partitions int, previous [][]int) [][]int {
 	p := 0
 	for m := range next {
 		for len(next[m]) < quota {
-			if holders[p] < sharing {
+			if holders[p] < membersPerPartition {
 				give(m, p)
 			} else {
 				p++
@@ -106,7 +107,7 @@ func spreadShares(partitions int, previous [][]int) [][]int {
 		}
 	}
 	for ; p < partitions; p++ {
-		for m := 0; holders[p] < sharing; m++ {
+		for m := 0; holders[p] < membersPerPartition; m++ {
 			if len(next[m]) == quota && !slices.Contains(next[m], p) {
 				give(m, p)
 			}

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	maxShareMemberID = 36 // characters
-	// maxShareTopics limits a subscription, because each change of the group visits the topics of all members.
+	maxShareMemberID = 36 // in characters
+	// maxShareTopics limits the topics of a subscription, because each change of the group iterates over the topics of
+	// all members.
 	maxShareTopics = 10_000
 	// shareWaitMs is the first heartbeat interval of a member that waits for the initialization of partitions.
 	shareWaitMs = 50
@@ -36,13 +37,13 @@ func (s *Shard) shareHeartbeat(in *coordinator.In, r *coordinator.Request, q *km
 			resp.MemberID, resp.MemberEpoch = &m.id, -1
 		}
 	default:
-		why = s.beatShareMember(in, r, m, resp, out)
+		why = s.handleShareHeartbeat(in, r, m, resp, out)
 	}
 	resp.ErrorCode, resp.ErrorMessage = why.fields()
 	reply(out, r.Token, coordinator.ScopeOf(q.GroupID), resp)
 }
 
-// fields returns the error code and message of a response. A nil refusal is success.
+// fields returns the error code and message for a response. A nil refusal means success.
 func (r *refusal) fields() (int16, *string) {
 	if r == nil {
 		return 0, nil
@@ -71,11 +72,11 @@ func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *refusal {
 
 // admitShareMember returns the sender of a heartbeat. A new member is not yet part of the group.
 func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeatRequest) (*shareMember, *refusal) {
-	joins := q.MemberEpoch == 0
-	if why := checkShareBrokers(in); why != nil && joins {
+	isJoining := q.MemberEpoch == 0
+	if why := checkShareBrokers(in); why != nil && isJoining {
 		return nil, why
 	}
-	if joins && s.groups[q.GroupID] == nil {
+	if isJoining && s.groups[q.GroupID] == nil {
 		return &shareMember{}, nil
 	}
 	g, why := s.findShare(q.GroupID)
@@ -92,7 +93,7 @@ func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeat
 	case len(sg.members) >= in.Config.Shares.MaxSize && q.MemberEpoch != -1:
 		return nil, reject(groupMaxSizeReached, "The share group has reached group.share.max.size, which is %d.",
 			in.Config.Shares.MaxSize)
-	case !joins:
+	case !isJoining:
 		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
 	case sg.operation != nil && sg.operation.client != nil:
 		return nil, shareBusy()
@@ -111,8 +112,9 @@ func checkShareBrokers(in *coordinator.In) *refusal {
 	return nil
 }
 
-// beatShareMember keeps a member's session alive even while the log takes no writes.
-func (s *Shard) beatShareMember(in *coordinator.In, r *coordinator.Request, m *shareMember,
+// handleShareHeartbeat updates a member and advances its assignment. It renews the member's session even while the log
+// rejects writes.
+func (s *Shard) handleShareHeartbeat(in *coordinator.In, r *coordinator.Request, m *shareMember,
 	resp *kmsg.ShareGroupHeartbeatResponse, out *coordinator.Out) *refusal {
 	q := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
 	if why := s.storeShareMember(in, r, m, out); why != nil {
@@ -121,7 +123,7 @@ func (s *Shard) beatShareMember(in *coordinator.In, r *coordinator.Request, m *s
 	g := s.groups[q.GroupID]
 	sg, settings := g.shared, config.ShareGroupOf(in.Config, in.Image, g.id)
 	m = sg.member(q.MemberID)
-	// A member that sends its previous epoch has missed the response with its assignment.
+	// A member that sends its previous epoch has missed the response that contained its assignment.
 	before, missed := m.assigned, q.MemberEpoch != m.epoch
 	if in.Refused == errcode.None {
 		s.rebalanceShare(in, g, settings.AssignMs, out)
@@ -129,9 +131,9 @@ func (s *Shard) beatShareMember(in *coordinator.In, r *coordinator.Request, m *s
 		s.initializeShare(in, g, out)
 	}
 	m.deadline = in.Mono + int64(settings.SessionMs)*millisecond
-	s.wake(g, m.deadline, out)
+	s.scheduleTimer(g, m.deadline, out)
 	resp.MemberID, resp.MemberEpoch = &m.id, m.epoch
-	resp.HeartbeatIntervalMillis = sg.nextBeat(in, settings.HeartbeatMs)
+	resp.HeartbeatIntervalMillis = sg.heartbeatInterval(in, settings.HeartbeatMs)
 	if q.SubscribedTopicNames != nil || missed || !slices.Equal(before, m.assigned) {
 		a := &kmsg.ShareGroupHeartbeatResponseAssignment{}
 		for _, t := range byTopic(m.assigned) {
@@ -163,7 +165,7 @@ func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *
 	if !sameTopics {
 		epoch, members := int32(firstShareEpoch), []*shareMember{{ShareMember: next}}
 		if g := s.groups[q.GroupID]; g != nil {
-			epoch, members = g.shared.epoch, append(members, g.shared.without(m)...)
+			epoch, members = g.shared.epoch, append(members, g.shared.membersExcept(m)...)
 		}
 		_, hash := subscribedShareTopics(in.Image, members)
 		pairs = append(pairs, shareEpochPair(q.GroupID, epoch+1, hash))
@@ -171,12 +173,13 @@ func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *
 	return writeBatch(in, q.GroupID, out, pairs...)
 }
 
-func (sg *shareGroup) without(gone ...*shareMember) []*shareMember {
-	return slices.DeleteFunc(slices.Clone(sg.members), func(m *shareMember) bool { return slices.Contains(gone, m) })
+func (sg *shareGroup) membersExcept(removed ...*shareMember) []*shareMember {
+	return slices.DeleteFunc(slices.Clone(sg.members), func(m *shareMember) bool { return slices.Contains(removed, m) })
 }
 
-// reconcile moves a member straight to its target: share groups have no revocation. The target can be older than the
-// member's subscription and than the deletion of a topic.
+// reconcile moves a member directly to its target assignment, because share groups have no revocation. The target may
+// predate a change of the member's subscription or the deletion of a topic, so reconcile omits the partitions of such
+// topics.
 func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.Out) {
 	next := records.ShareAssignment{Epoch: m.epoch, PreviousEpoch: m.previous}
 	if m.epoch != g.shared.targetEpoch {
@@ -186,7 +189,7 @@ func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.O
 	}
 	assigned := slices.DeleteFunc(slices.Clone(m.target), func(p place) bool {
 		t, ok := in.Image.TopicByID(p.topic)
-		return !ok || !reads(m.Topics, t.Name)
+		return !ok || !containsTopic(m.Topics, t.Name)
 	})
 	if next.Epoch != m.epoch || !slices.Equal(assigned, m.assigned) {
 		next.Assigned = storedTopics(assigned, nil)
@@ -194,23 +197,24 @@ func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.O
 	}
 }
 
-// nextBeat shortens the heartbeat interval while an assignment is imminent. The longer an initialization takes, the
-// closer the interval gets to the usual one.
-func (sg *shareGroup) nextBeat(in *coordinator.In, usual int32) int32 {
+// heartbeatInterval returns the time until a member's next heartbeat, which is shorter while an assignment is imminent.
+// The longer an initialization takes, the closer the interval gets to the usual one.
+func (sg *shareGroup) heartbeatInterval(in *coordinator.In, usual int32) int32 {
 	switch {
 	case sg.waitingSince != 0:
 		return int32(min(int64(usual), max(shareWaitMs, (in.Mono-sg.waitingSince)/millisecond/4)))
 	case sg.epoch > sg.targetEpoch:
-		return min(usual, soonMs)
+		return min(usual, shortHeartbeatMs)
 	}
 	return usual
 }
 
-// removeShareMembers writes a batch for each member. Each batch has the new epoch, so any prefix is consistent.
-func removeShareMembers(in *coordinator.In, g *group, gone []*shareMember, out *coordinator.Out) *refusal {
+// removeShareMembers writes one batch for each removed member. Each batch includes a new group epoch, so the state
+// stays consistent if a failover loses the later batches.
+func removeShareMembers(in *coordinator.In, g *group, removed []*shareMember, out *coordinator.Out) *refusal {
 	sg := g.shared
-	_, hash := subscribedShareTopics(in.Image, sg.without(gone...))
-	for _, m := range gone {
+	_, hash := subscribedShareTopics(in.Image, sg.membersExcept(removed...))
+	for _, m := range removed {
 		pairs := append(shareMemberTombstones(g.id, m.id), shareEpochPair(g.id, sg.epoch+1, hash))
 		if len(sg.members) == 1 {
 			pairs = append(pairs, shareTargetEpochPair(g.id, sg.epoch+1))
@@ -231,22 +235,22 @@ func (s *Shard) shareDue(in *coordinator.In, g *group, late int64, out *coordina
 		return
 	}
 	sessionMs := config.ShareGroupOf(in.Config, in.Image, g.id).SessionMs
-	var gone []*shareMember
+	var removed []*shareMember
 	for _, m := range g.shared.members {
 		if session := int64(sessionMs) * millisecond; m.deadline == 0 || late > session/2 {
 			m.deadline = in.Mono + session
 		}
 		if m.deadline > in.Mono {
-			s.wake(g, m.deadline, out)
+			s.scheduleTimer(g, m.deadline, out)
 		} else {
-			gone = append(gone, m)
+			removed = append(removed, m)
 		}
 	}
-	if len(gone) > 0 && removeShareMembers(in, g, gone, out) != nil {
-		s.wake(g, in.Mono+retryMs*millisecond, out)
+	if len(removed) > 0 && removeShareMembers(in, g, removed, out) != nil {
+		s.scheduleTimer(g, in.Mono+retryMs*millisecond, out)
 		return
 	}
-	for _, m := range gone {
+	for _, m := range removed {
 		g.explainRemoval(in, m.id, missedSession, sessionMs)
 	}
 }

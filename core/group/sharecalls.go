@@ -42,7 +42,7 @@ func (op *shareOperation) send(img *image.Image, out *coordinator.Out) {
 		source, exists := img.TopicByID(t.topic)
 		to, leader := coordinator.Call{ID: op.id, Topic: config.ShareStateTopic}, record.NoNode
 		switch {
-		case !exists || !hasState && op.step != initializeState: // there is no state, and none is needed
+		case !exists || !hasState && op.step != initializeState: // the partition has no state to read or delete
 			t.code = errcode.None
 			continue
 		case op.step == readEndOffsets:
@@ -66,8 +66,10 @@ func (op *shareOperation) send(img *image.Image, out *coordinator.Out) {
 	op.calls = len(calls)
 }
 
-// nest converts sorted tasks to the topics and partitions of a request.
-func nest[T, P any](tasks []*shareTask, topic func(record.UUID, []P) T, partition func(*shareTask) P) (topics []T) {
+// groupByTopic converts sorted tasks to the topics and partitions of a request.
+func groupByTopic[T, P any](
+	tasks []*shareTask, topic func(record.UUID, []P) T, partition func(*shareTask) P,
+) (topics []T) {
 	var partitions []P
 	for i, t := range tasks {
 		if partitions = append(partitions, partition(t)); i+1 == len(tasks) || tasks[i+1].topic != t.topic {
@@ -83,7 +85,7 @@ func (op *shareOperation) request(img *image.Image, tasks []*shareTask) kmsg.Req
 		type T = kmsg.InitializeShareGroupStateRequestTopic
 		type P = kmsg.InitializeShareGroupStateRequestTopicPartition
 		q := &kmsg.InitializeShareGroupStateRequest{GroupID: op.group}
-		q.Topics = nest(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
+		q.Topics = groupByTopic(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
 			func(t *shareTask) P {
 				return P{Partition: t.partition, StateEpoch: op.stateEpoch, StartOffset: t.start}
 			})
@@ -93,7 +95,7 @@ func (op *shareOperation) request(img *image.Image, tasks []*shareTask) kmsg.Req
 		type T = kmsg.DeleteShareGroupStateRequestTopic
 		type P = kmsg.DeleteShareGroupStateRequestTopicPartition
 		q := &kmsg.DeleteShareGroupStateRequest{GroupID: op.group}
-		q.Topics = nest(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
+		q.Topics = groupByTopic(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
 			func(t *shareTask) P { return P{Partition: t.partition} })
 		op.fence.Attach(&q.UnknownTags)
 		return q
@@ -101,7 +103,7 @@ func (op *shareOperation) request(img *image.Image, tasks []*shareTask) kmsg.Req
 		type T = kmsg.ReadShareGroupStateSummaryRequestTopic
 		type P = kmsg.ReadShareGroupStateSummaryRequestTopicPartition
 		q := &kmsg.ReadShareGroupStateSummaryRequest{Version: 1, GroupID: op.group}
-		q.Topics = nest(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
+		q.Topics = groupByTopic(tasks, func(id record.UUID, list []P) T { return T{TopicID: id, Partitions: list} },
 			func(t *shareTask) P { return P{Partition: t.partition} })
 		return q
 	}
@@ -109,15 +111,15 @@ func (op *shareOperation) request(img *image.Image, tasks []*shareTask) kmsg.Req
 	type P = kmsg.ListOffsetsRequestTopicPartition
 	q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1}
 	q.UnknownTags.Set(request.TagShareLag, nil)
-	q.Topics = nest(tasks, func(id record.UUID, list []P) T {
+	q.Topics = groupByTopic(tasks, func(id record.UUID, list []P) T {
 		t, _ := img.TopicByID(id)
 		return T{Topic: t.Name, Partitions: list}
 	}, func(t *shareTask) P { return P{Partition: t.partition, CurrentLeaderEpoch: -1, Timestamp: -1} })
 	return q
 }
 
-// settle stores the error code of a pending task. It returns the task if it has succeeded.
-func (op *shareOperation) settle(topic record.UUID, partition int32, code int16) *shareTask {
+// recordResult stores the error code of a pending task. It returns the task if the task has succeeded.
+func (op *shareOperation) recordResult(topic record.UUID, partition int32, code int16) *shareTask {
 	if t := op.task(topic, partition); t != nil && t.pending() {
 		if t.code = errcode.Code(code); code == 0 {
 			return t
@@ -126,25 +128,25 @@ func (op *shareOperation) settle(topic record.UUID, partition int32, code int16)
 	return nil
 }
 
-// receive takes a response. Tasks that it does not mention stay pending.
+// receive applies a response to the tasks. Tasks that the response does not include stay pending.
 func (op *shareOperation) receive(img *image.Image, resp kmsg.Response) {
 	switch r := resp.(type) {
 	case *kmsg.InitializeShareGroupStateResponse:
 		for _, topic := range r.Topics {
 			for _, p := range topic.Partitions {
-				op.settle(topic.TopicID, p.Partition, p.ErrorCode)
+				op.recordResult(topic.TopicID, p.Partition, p.ErrorCode)
 			}
 		}
 	case *kmsg.DeleteShareGroupStateResponse:
 		for _, topic := range r.Topics {
 			for _, p := range topic.Partitions {
-				op.settle(topic.TopicID, p.Partition, p.ErrorCode)
+				op.recordResult(topic.TopicID, p.Partition, p.ErrorCode)
 			}
 		}
 	case *kmsg.ReadShareGroupStateSummaryResponse:
 		for _, topic := range r.Topics {
 			for _, p := range topic.Partitions {
-				if t := op.settle(topic.TopicID, p.Partition, p.ErrorCode); t != nil {
+				if t := op.recordResult(topic.TopicID, p.Partition, p.ErrorCode); t != nil {
 					t.start, t.completed, t.leaderEpoch = p.StartOffset, p.DeliveryCompleteCount, p.LeaderEpoch
 				}
 			}
@@ -154,7 +156,7 @@ func (op *shareOperation) receive(img *image.Image, resp kmsg.Response) {
 			source, exists := img.Topic(topic.Topic)
 			for i := 0; exists && i < len(topic.Partitions); i++ {
 				p := &topic.Partitions[i]
-				if t := op.settle(source.ID, p.Partition, p.ErrorCode); t != nil {
+				if t := op.recordResult(source.ID, p.Partition, p.ErrorCode); t != nil {
 					t.end = p.Offset
 				}
 			}

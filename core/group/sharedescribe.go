@@ -10,8 +10,9 @@ import (
 	"odradek/core/image"
 )
 
-// firstOfEach removes repeated groups from a request, so that the size of the state bounds that of the response.
-func firstOfEach[T any](list []T, id func(T) string) []T {
+// withoutDuplicates removes repeated groups from a request, so that the response cannot be much larger than the stored
+// state.
+func withoutDuplicates[T any](list []T, id func(T) string) []T {
 	seen := make(map[string]bool, len(list))
 	return slices.DeleteFunc(slices.Clone(list), func(element T) bool {
 		repeated := seen[id(element)]
@@ -23,7 +24,7 @@ func firstOfEach[T any](list []T, id func(T) string) []T {
 func (s *Shard) describeShareGroups(in *coordinator.In, token uint64, q *kmsg.ShareGroupDescribeRequest,
 	out *coordinator.Out) {
 	resp := &kmsg.ShareGroupDescribeResponse{Version: q.Version}
-	for _, id := range firstOfEach(q.GroupIDs, func(id string) string { return id }) {
+	for _, id := range withoutDuplicates(q.GroupIDs, func(id string) string { return id }) {
 		d := kmsg.NewShareGroupDescribeResponseGroup()
 		d.GroupID = id
 		switch g, why := s.findShare(id); {
@@ -59,13 +60,14 @@ func (m *shareMember) describe(img *image.Image) kmsg.ShareGroupDescribeResponse
 	return d
 }
 
-// describeShareOffsets prepares a response without offsets, which one operation for each group then fills in.
+// describeShareOffsets prepares a response without offsets. One shareOperation for each group then fills in the
+// offsets.
 func (s *Shard) describeShareOffsets(in *coordinator.In, token uint64, q *kmsg.DescribeShareGroupOffsetsRequest,
 	out *coordinator.Out) {
 	resp := &kmsg.DescribeShareGroupOffsetsResponse{Version: q.Version}
 	id := func(g kmsg.DescribeShareGroupOffsetsRequestGroup) string { return g.GroupID }
-	for _, asked := range firstOfEach(q.Groups, id) {
-		d := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: asked.GroupID}
+	for _, requested := range withoutDuplicates(q.Groups, id) {
+		d := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: requested.GroupID}
 		add := func(name string, partitions []int32) {
 			a := kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: name}
 			if t, ok := in.Image.Topic(name); ok {
@@ -77,10 +79,10 @@ func (s *Shard) describeShareOffsets(in *coordinator.In, token uint64, q *kmsg.D
 			}
 			d.Topics = append(d.Topics, a)
 		}
-		for _, t := range asked.Topics {
+		for _, t := range requested.Topics {
 			add(t.Topic, t.Partitions)
 		}
-		if g, why := s.findShare(asked.GroupID); why == nil && asked.Topics == nil {
+		if g, why := s.findShare(requested.GroupID); why == nil && requested.Topics == nil {
 			for _, initialized := range byTopic(g.shared.initialized) {
 				if t, ok := in.Image.TopicByID(initialized.id); ok {
 					add(t.Name, initialized.partitions)
@@ -106,7 +108,7 @@ func (s *Shard) readNextShareOffsets(in *coordinator.In, c *shareClient, out *co
 			}
 		}
 		switch {
-		case len(set) == 0 || s.groups[d.GroupID].elsewhere() != shareType:
+		case len(set) == 0 || s.groups[d.GroupID].shareOrStreamsType() != shareType:
 		case len(s.operations) >= maxShareOperations:
 			d.Topics = nil
 			d.ErrorCode, d.ErrorMessage = shareBusy().fields()
@@ -126,7 +128,8 @@ func hasPartition(t *image.Topic, partition int32) bool {
 
 func (t *shareTask) hasLag() bool { return t.start >= 0 && t.completed >= 0 }
 
-// shareOffsetsRead continues with the end offsets after the summaries, and with the next group after those.
+// shareOffsetsRead is called when a read operation ends. After the state summaries, it requests the partitions' end
+// offsets. After the end offsets, it fills in the response and continues with the next group.
 func (s *Shard) shareOffsetsRead(in *coordinator.In, op *shareOperation, resp *kmsg.DescribeShareGroupOffsetsResponse,
 	out *coordinator.Out) {
 	if op.step == readSummaries {
@@ -137,7 +140,7 @@ func (s *Shard) shareOffsetsRead(in *coordinator.In, op *shareOperation, resp *k
 			}
 		}
 		s.addShareOperation(in, op)
-		s.shareRound(in, op, out)
+		s.startShareRound(in, op, out)
 		return
 	}
 	for _, a := range resp.Groups[op.client.at].Topics {

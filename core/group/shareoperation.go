@@ -13,35 +13,35 @@ import (
 )
 
 const (
-	maxShareOperations = 1000   // in progress on one shard
-	shareClientMs      = 10_000 // for which a client's request retries
-	sharePartialMs     = 3_000  // after which the initialized partitions no longer wait for the others
-	shareRetryLeastMs  = 20
-	shareRetryMostMs   = 1_000
-	tasksPerCall       = 200
+	maxShareOperations    = 1000   // the limit on concurrent operations of one shard
+	shareRequestTimeoutMs = 10_000 // how long an operation retries for a client's request
+	sharePartialMs        = 3_000  // how long initialized partitions wait for the remaining ones
+	minShareBackoffMs     = 20
+	maxShareBackoffMs     = 1_000
+	tasksPerCall          = 200
 )
 
 // shareOperation sends one kind of request about partitions of a group to other brokers. It works in rounds: each
 // round calls the brokers for the unfinished tasks and waits for all responses.
 type shareOperation struct {
-	id     uint64 // of its timer, its calls and its commit notification
+	id     uint64 // identifies the operation's timer, calls and commit notification
 	group  string
 	step   shareStep
 	tasks  []shareTask  // sorted by place
 	client *shareClient // nil for the initialization of subscribed partitions
 	began  int64
-	calls  int // without a response
+	calls  int // the number of calls that have no response yet
 
 	// Only operations that change state have these fields.
-	uncommitted bool // the intent
+	uncommitted bool // the record of the intended change is not committed yet
 	stateEpoch  int32
 	fence       coordinator.Fence
 }
 
-// shareTask is the work for one partition.
+// shareTask holds the progress and the result of a shareOperation for one partition.
 type shareTask struct {
 	place
-	code        errcode.Code // of the last attempt
+	code        errcode.Code // the result of the last attempt
 	start, end  int64
 	completed   int32
 	leaderEpoch int32
@@ -57,7 +57,7 @@ type shareClient struct {
 }
 
 func newShareClient(in *coordinator.In, token uint64, q kmsg.Request, resp kmsg.Response) *shareClient {
-	return &shareClient{token: token, request: q, response: resp, deadline: in.Mono + shareClientMs*millisecond}
+	return &shareClient{token: token, request: q, response: resp, deadline: in.Mono + shareRequestTimeoutMs*millisecond}
 }
 
 func newShareOperation(group string, step shareStep, set []place, client *shareClient) *shareOperation {
@@ -78,7 +78,8 @@ func (op *shareOperation) task(topic record.UUID, partition int32) *shareTask {
 	return &op.tasks[i]
 }
 
-// pending reports whether another attempt can succeed. A broker may not know a new topic yet.
+// pending reports whether the task is unfinished and a retry can succeed. UNKNOWN_TOPIC_OR_PARTITION is retriable
+// because a broker's metadata may not contain a new topic yet.
 func (t shareTask) pending() bool {
 	switch t.code {
 	case errcode.CoordinatorNotAvailable, errcode.CoordinatorLoadInProgress, errcode.NotCoordinator,
@@ -89,7 +90,7 @@ func (t shareTask) pending() bool {
 	return false
 }
 
-// shareBusy makes clients retry at the same coordinator.
+// shareBusy returns an error that makes clients retry at the same coordinator.
 func shareBusy() *refusal {
 	return reject(errcode.CoordinatorLoadInProgress, "The coordinator is waiting for share coordinators. Retry.")
 }
@@ -100,7 +101,8 @@ func (s *Shard) addShareOperation(in *coordinator.In, op *shareOperation) {
 	s.operations[op.id] = op
 }
 
-// changeShareState writes the intent of an operation. The operation starts when that write is committed.
+// changeShareState writes the records that describe the change that an operation is going to make. The operation starts
+// when those records are committed.
 func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *coordinator.Out,
 	intent ...coordinator.Pair) *refusal {
 	if len(s.operations) >= maxShareOperations {
@@ -117,22 +119,22 @@ func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *co
 		op.fence = coordinator.Fence{Topic: t.ID, Epoch: in.Epoch, Offset: out.Next()}
 	}
 	op.uncommitted = true
-	s.setTimer(op.id, in.Mono+shareClientMs*millisecond, out)
+	s.setTimer(op.id, in.Mono+shareRequestTimeoutMs*millisecond, out)
 	return nil
 }
 
-// Committed starts the operation whose intent is committed.
+// Committed starts an operation after the records from changeShareState are committed.
 func (s *Shard) Committed(in *coordinator.In, id uint64, out *coordinator.Out) {
 	if op := s.operations[id]; op != nil {
 		op.uncommitted = false
 		s.setTimer(op.id, 0, out)
-		s.shareRound(in, op, out)
+		s.startShareRound(in, op, out)
 	}
 }
 
-// shareRound starts a round. It ends an operation that has nothing left to do, or whose intent was not committed in
-// time.
-func (s *Shard) shareRound(in *coordinator.In, op *shareOperation, out *coordinator.Out) {
+// startShareRound sends the calls for the unfinished tasks of an operation. It ends the operation instead if no task is
+// left, or if the records from changeShareState were not committed in time.
+func (s *Shard) startShareRound(in *coordinator.In, op *shareOperation, out *coordinator.Out) {
 	in.Whose = op.group
 	if !op.uncommitted {
 		op.send(in.Image, out)
@@ -142,7 +144,7 @@ func (s *Shard) shareRound(in *coordinator.In, op *shareOperation, out *coordina
 	}
 }
 
-// Answered handles a response. After the last one of an attempt, it ends the operation or schedules a retry.
+// Answered handles a response. After the last response of a round, it ends the operation or schedules a retry.
 func (s *Shard) Answered(in *coordinator.In, id uint64, resp kmsg.Response, out *coordinator.Out) {
 	if _, creates := s.creations[id]; creates {
 		s.internalTopicsCreated(in, id, resp)
@@ -154,15 +156,15 @@ func (s *Shard) Answered(in *coordinator.In, id uint64, resp kmsg.Response, out 
 	if op.calls--; op.calls > 0 {
 		return
 	}
-	if !slices.ContainsFunc(op.tasks, shareTask.pending) || s.outOfTime(in, op) {
+	if !slices.ContainsFunc(op.tasks, shareTask.pending) || s.hasTimedOut(in, op) {
 		s.endShareOperation(in, op, out)
 		return
 	}
-	pause := min(max((in.Mono-op.began)/4, shareRetryLeastMs*millisecond), shareRetryMostMs*millisecond)
-	s.setTimer(op.id, in.Mono+pause, out)
+	backoff := min(max((in.Mono-op.began)/4, minShareBackoffMs*millisecond), maxShareBackoffMs*millisecond)
+	s.setTimer(op.id, in.Mono+backoff, out)
 }
 
-func (s *Shard) outOfTime(in *coordinator.In, op *shareOperation) bool {
+func (s *Shard) hasTimedOut(in *coordinator.In, op *shareOperation) bool {
 	if op.client != nil {
 		return in.Mono >= op.client.deadline
 	}
@@ -192,7 +194,7 @@ func (s *Shard) endShareOperation(in *coordinator.In, op *shareOperation, out *c
 	}
 }
 
-// resignShareOperations sends the waiting clients to the next coordinator.
+// resignShareOperations fails the waiting client requests with NOT_COORDINATOR.
 func (s *Shard) resignShareOperations(out *coordinator.Out) {
 	var ids []uint64
 	for id := range s.operations { // any order: sorted below

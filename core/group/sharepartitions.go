@@ -9,12 +9,12 @@ import (
 	"odradek/core/record"
 )
 
-// sharePartitions tracks for which partitions the share coordinators have state of a group. The group coordinator
-// stores its intent here before it sends them a request, so that a failover cannot leave state behind unnoticed.
-// Methods return modified copies.
+// sharePartitions tracks the partitions for which the share coordinators store state of a group. The group coordinator
+// records each initialization or deletion here before it sends the request, so that a failover cannot leave untracked
+// state behind. The methods return modified copies.
 type sharePartitions struct {
 	initializing []place
-	initialized  []place // only these are assigned
+	initialized  []place // only these partitions are assigned to members
 	deleting     []record.UUID
 }
 
@@ -34,7 +34,8 @@ func storedSharePartitions(r *records.SharePartitions) sharePartitions {
 	return p
 }
 
-// pair encodes the lists without the topics that no longer exist. Share coordinators delete their state unasked.
+// pair encodes the lists as a record. It omits deleted topics, because the share coordinators delete the state of those
+// topics on their own.
 func (p sharePartitions) pair(img *image.Image, group string) coordinator.Pair {
 	var r records.SharePartitions
 	add := func(list *[]records.ShareTopic, id record.UUID, partitions []int32) {
@@ -54,7 +55,7 @@ func (p sharePartitions) pair(img *image.Image, group string) coordinator.Pair {
 	return recordPair(records.TypeSharePartitions, &r, group)
 }
 
-// topics returns the topics of all three lists. It can repeat some.
+// topics returns the topics of all three lists. The result can contain duplicates.
 func (p sharePartitions) topics() []record.UUID {
 	ids := slices.Clone(p.deleting)
 	for _, t := range byTopic(joinPlaces(p.initialized, p.initializing)) {
@@ -63,9 +64,12 @@ func (p sharePartitions) topics() []record.UUID {
 	return ids
 }
 
-// splitAdded separates uninitialized partitions into those of the group's first subscription to their topic, and the
-// others, which the group must read from offset 0. Callers leave the others out of the initializing list, so that a
-// retry after a failover distinguishes them too. Their topic is listed already, which is all that a deletion needs.
+// splitAdded divides uninitialized partitions into two sets. The set first holds the partitions that existed when the
+// group first subscribed to their topic. The set added holds the partitions that were added later, which the group must
+// read from offset 0.
+//
+// Callers do not put added partitions in the initializing list, so that a retry after a failover can distinguish the
+// two sets. A deletion still finds their state, because their topic is already listed.
 func (p sharePartitions) splitAdded(missing []place) (first, added []place) {
 	for _, at := range missing {
 		known := len(placesOfTopic(p.initialized, at.topic))+len(placesOfTopic(p.initializing, at.topic)) > 0
@@ -80,7 +84,7 @@ func (p sharePartitions) splitAdded(missing []place) (first, added []place) {
 
 func (p sharePartitions) beginInitializing(set []place) sharePartitions {
 	_, p.initializing = splitPlaces(joinPlaces(p.initializing, set), p.initialized)
-	return p.endDeleting(set) // the initialization replaces whatever an unfinished deletion has left
+	return p.endDeleting(set) // the initialization overwrites any state left by an unfinished deletion
 }
 
 func (p sharePartitions) endInitializing(set []place) sharePartitions {
@@ -89,7 +93,7 @@ func (p sharePartitions) endInitializing(set []place) sharePartitions {
 	return p
 }
 
-// beginDeleting takes all partitions of some topics.
+// beginDeleting moves topics to the deleting list. The set must contain all partitions of those topics.
 func (p sharePartitions) beginDeleting(set []place) sharePartitions {
 	_, p.initializing = splitPlaces(p.initializing, set)
 	_, p.initialized = splitPlaces(p.initialized, set)
@@ -114,7 +118,7 @@ func placesOfTopic(set []place, id record.UUID) []place {
 	return set[from:to]
 }
 
-// allPlaces returns every partition of those topics that exist.
+// allPlaces returns all partitions of the given topics. It skips topics that do not exist.
 func allPlaces(img *image.Image, ids []record.UUID) (set []place) {
 	seen := map[record.UUID]bool{}
 	for _, id := range ids {
@@ -128,7 +132,8 @@ func allPlaces(img *image.Image, ids []record.UUID) (set []place) {
 	return sortedPlaces(set)
 }
 
-// dropDeletedTopics rewrites a share group's lists if they name a deleted topic. Readers skip such topics anyway.
+// dropDeletedTopics rewrites a share group's partition lists if they contain a deleted topic. This is only a cleanup,
+// because the code that uses the lists skips such topics.
 func dropDeletedTopics(in *coordinator.In, g *group, out *coordinator.Out) {
 	for _, id := range g.shared.topics() {
 		if _, exists := in.Image.TopicByID(id); !exists && !g.shared.unreadable {

@@ -13,17 +13,18 @@ import (
 	"odradek/core/record"
 )
 
-// shareView caches what follows from a group's subscriptions and the metadata, so that a heartbeat in a stable group
-// does not visit other members.
+// shareView caches values that are derived from a group's subscriptions and the cluster metadata, so that a heartbeat
+// in a stable group does not iterate over the other members.
 type shareView struct {
 	image          record.Offset
 	hash           int64
 	ready, missing []place // subscribed partitions that are initialized, and those that are not
 	covered        bool    // the targets consist of exactly the ready partitions
-	idle           bool    // a ready partition has no member, or a member has none of the ready partitions
+	idle           bool    // a ready partition is unassigned, or a member has no partitions although some are ready
 }
 
-// subscribedShareTopics returns the existing topics of the members, and a hash of their IDs and sizes.
+// subscribedShareTopics returns the existing topics to which the members subscribe, and a hash of their IDs and
+// partition counts.
 func subscribedShareTopics(img *image.Image, members []*shareMember) (ids []record.UUID, hash int64) {
 	seen := map[record.UUID]bool{}
 	for i, m := range members {
@@ -61,9 +62,9 @@ func (sg *shareGroup) viewAt(img *image.Image) *shareView {
 	return sg.view
 }
 
-// rebalanceShare starts a new group epoch if the assignable partitions have changed, and computes the targets of the
-// current epoch. A small group skips the assignment interval if that would leave work undone. If a write fails, the
-// next heartbeat retries.
+// rebalanceShare starts a new group epoch if the assignable partitions have changed, and computes the target assignment
+// of the current epoch. A small group does not wait for the assignment interval if a partition is unassigned or a
+// member is idle. If a write fails, the next heartbeat retries it.
 func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, out *coordinator.Out) {
 	sg := g.shared
 	v := sg.viewAt(in.Image)
@@ -71,7 +72,7 @@ func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, o
 		writeBatch(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
 	}
 	urgent := v.idle && len(sg.members) <= s.config.LargeAbove
-	if sg.targetEpoch >= sg.epoch || !urgent && sg.batches(in.Mono, intervalMs) {
+	if sg.targetEpoch >= sg.epoch || !urgent && sg.shouldDelayAssignment(in.Mono, intervalMs) {
 		return
 	}
 	var pairs []coordinator.Pair
@@ -89,9 +90,9 @@ func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, o
 	s.totals.ShareRebalances++
 }
 
-// batches reports whether the next assignment waits for further changes: during the assignment interval, and briefly
-// for partitions that are being initialized.
-func (sg *shareGroup) batches(now int64, intervalMs int32) bool {
+// shouldDelayAssignment reports whether to postpone the next assignment, so that it covers several changes. The
+// assignment is postponed during the assignment interval, and briefly while partitions are being initialized.
+func (sg *shareGroup) shouldDelayAssignment(now int64, intervalMs int32) bool {
 	imminent := len(sg.view.missing) > 0 && (sg.waitingSince == 0 || now < sg.waitingSince+sharePartialMs*millisecond)
 	return sg.assignedAt != 0 && intervalMs > 0 && (imminent || now < sg.assignedAt+int64(intervalMs)*millisecond)
 }
@@ -127,7 +128,7 @@ func (s *Shard) shareInitialized(in *coordinator.In, op *shareOperation, out *co
 			done = append(done, t.place)
 		}
 	}
-	if fenced { // a Kafka broker has state of an earlier group of this name, and only a higher epoch replaces it
+	if fenced { // a Kafka broker stores a higher state epoch from an earlier group with this ID
 		writeBatch(in, op.group, out, shareEpochPair(op.group, sg.epoch+1, sg.hash))
 	}
 	if len(done) == 0 {

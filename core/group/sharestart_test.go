@@ -43,7 +43,7 @@ func TestShareStartOffsets(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		steps []step
-		want  []int64 // -1 leaves the start to share.auto.offset.reset
+		want  []int64 // -1 means that share.auto.offset.reset determines the start offset
 	}{
 		{"added before the first subscription", []step{grow}, []int64{-1, -1, -1, -1, -1}},
 		{"first subscription is retried", []step{interrupted}, []int64{-1, -1, -1, -1}},

@@ -22,7 +22,7 @@ type metadata struct {
 	leader       string
 	since        record.UnixMillis // when the group entered the stored state; NoTimestamp in old records
 	members      []storedMember
-	handedBack   bool // the group was just downgraded, and has the assignments from before
+	handedBack   bool // the group was just downgraded and still has its consumer-protocol assignments
 }
 
 type storedMember struct {
@@ -34,14 +34,14 @@ type storedMember struct {
 
 // The version of a key identifies the type of the record.
 const (
-	keyOffset0       = 0
-	keyOffset        = 1
-	keyGroup         = 2
-	newestValue      = 4 // of both kinds of record
-	groupValue       = 3 // the version that Kafka writes
-	offsetValue      = 4
-	offsetValueUntil = 1 // the version with an expiration time
-	firstWithEpoch   = 3 // the first version with the leader epoch of the offset
+	keyOffset0            = 0
+	keyOffset             = 1
+	keyGroup              = 2
+	newestValue           = 4 // the newest value version of both offset and group records
+	groupValue            = 3 // the version that Kafka writes
+	offsetValue           = 4
+	offsetValueWithExpiry = 1 // the version with an expiration time
+	firstWithEpoch        = 3 // the first version with the leader epoch of the offset
 )
 
 // Replay applies a record. It ignores records that no coordinator wrote, because clients could write to the topic
@@ -90,7 +90,7 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 	if value == nil {
 		if g := s.groups[k.Group]; g != nil {
 			g.metadata = metadata{}
-			s.forget(g)
+			s.removeIfUnused(g)
 		}
 		return nil
 	}
@@ -102,7 +102,7 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 	if v.Version < 2 {
 		since = record.NoTimestamp
 	}
-	g := s.find(k.Group)
+	g := s.getOrCreateGroup(k.Group)
 	g.metadata = metadata{known: true, generation: v.Generation, protocolType: strings.Clone(v.ProtocolType),
 		protocol: strings.Clone(text(v.Protocol)),
 		leader:   strings.Clone(text(v.Leader)), since: since, members: storedMembers(v.Members, g.members), handedBack: ended == k.Group}
@@ -126,9 +126,10 @@ func storedMembers(from []kmsg.GroupMetadataValueMember, now *membership) []stor
 			kept := strings.Clone(*m.InstanceID)
 			instanceID = &kept
 		}
-		members[i] = storedMember{id: keepText(m.MemberID, known.id), clientID: keepText(m.ClientID, known.clientID), clientHost: keepText(m.ClientHost, known.clientHost),
+		members[i] = storedMember{id: shareOrCloneString(m.MemberID, known.id), clientID: shareOrCloneString(m.ClientID,
+			known.clientID), clientHost: shareOrCloneString(m.ClientHost, known.clientHost),
 			instanceID: instanceID, rebalanceMs: m.RebalanceTimeoutMillis, sessionMs: m.SessionTimeoutMillis,
-			subscription: keep(m.Subscription, members[0].subscription), assignment: bytes.Clone(m.Assignment)}
+			subscription: shareOrClone(m.Subscription, members[0].subscription), assignment: bytes.Clone(m.Assignment)}
 		if members[i].rebalanceMs < 0 {
 			members[i].rebalanceMs = m.SessionTimeoutMillis
 		}
@@ -136,16 +137,16 @@ func storedMembers(from []kmsg.GroupMetadataValueMember, now *membership) []stor
 	return members
 }
 
-// keep returns other if it equals b, and otherwise a copy of b.
-func keep(b, other []byte) []byte {
+// shareOrClone returns other if it equals b, and otherwise a copy of b.
+func shareOrClone(b, other []byte) []byte {
 	if bytes.Equal(b, other) {
 		return other
 	}
 	return bytes.Clone(b)
 }
 
-// keepText is keep for strings.
-func keepText(s, other string) string {
+// shareOrCloneString is shareOrClone for strings.
+func shareOrCloneString(s, other string) string {
 	if s == other {
 		return other
 	}

@@ -141,7 +141,7 @@ func TestStoredLeaderIsRestored(t *testing.T) {
 	if r := ask[*kmsg.JoinGroupResponse](b, join("g", "one")); r.Generation != 7 || r.LeaderID != "two" {
 		t.Fatalf("a follower got %+v", r)
 	}
-	if !b.waits(b.send(join("g", "two"))) {
+	if !b.isPending(b.send(join("g", "two"))) {
 		t.Fatal("the leader joined again, but no rebalance began")
 	}
 }

@@ -22,7 +22,8 @@ import (
 // recreated topics and failovers. The coordinator must always respond, never give a partition two owners, and match its
 // log.
 
-var strangeFor = flag.Duration("strange", 0, "draw strange requests for so long, from other seeds than the usual ones")
+var fuzzDuration = flag.Duration("strange", 0,
+	"draw strange requests for so long, from other seeds than the usual ones")
 
 const (
 	randomRuns     = 150 // the number of runs with the default seeds
@@ -30,16 +31,16 @@ const (
 )
 
 func TestStrangeRequests(t *testing.T) {
-	sent, first, worlds := 0, uint64(1), uint64(randomRuns)
+	sent, first, runs := 0, uint64(1), uint64(randomRuns)
 	responded := map[string]int{}
 	if !need.IsLong() {
-		worlds /= 3
+		runs /= 3
 	}
-	if *strangeFor > 0 {
-		first, worlds = uint64(time.Now().UnixNano()), 1<<62
+	if *fuzzDuration > 0 {
+		first, runs = uint64(time.Now().UnixNano()), 1<<62
 	}
-	for begun, seed := time.Now(), first; seed < first+worlds && (*strangeFor == 0 ||
-		time.Since(begun) < *strangeFor); seed++ {
+	for started, seed := time.Now(), first; seed < first+runs && (*fuzzDuration == 0 ||
+		time.Since(started) < *fuzzDuration); seed++ {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		steps := make([]uint64, 1+rng.IntN(maxRandomSteps))
 		for i := range steps {
@@ -88,7 +89,7 @@ type fuzzRun struct {
 	rng            *rand.Rand // seeded for the current step
 	seen           []knownMember
 	topicsCreated  int // used to make topic IDs unique
-	at             int64
+	metadataOffset int64
 	open           map[record.ProducerID]bool
 	static         []*string
 	responseCounts map[string]int // by API and error code
@@ -96,12 +97,12 @@ type fuzzRun struct {
 	trace          []string // requests are included only if verbose is set
 }
 
-// knownMember is what a client knows about a member from earlier responses.
+// knownMember holds the state of a member as reported in earlier responses.
 type knownMember struct {
 	group, id string
 	instance  *string
 	epoch     int32
-	has       []place
+	owned     []place
 }
 
 // fatal turns a fatal test failure into a panic, so that it ends only the current run.
@@ -111,16 +112,16 @@ func (fatal) Helper()                           {}
 func (fatal) Fatal(args ...any)                 { panic(fmt.Sprint(args...)) }
 func (fatal) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
-func runSteps(t *testing.T, seed uint64, steps []uint64, loud bool) (w *fuzzRun, failed string) {
+func runSteps(t *testing.T, seed uint64, steps []uint64, verbose bool) (w *fuzzRun, failed string) {
 	config := Defaults()
 	config.InitialDelayMs = []int32{0, 3_000}[seed%2]
 	config.MaxSize, config.ConsumerMaxSize = []int{2, 1000}[seed/2%2], []int{2, 1000, 1000}[seed%3]
 	config.LargeAbove = []int{1, 100}[seed/3%2]
 	config.Upgrade, config.Downgrade = seed%7 != 0, seed%5 != 0
 	config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
-	w = &fuzzRun{verbose: loud, responseCounts: map[string]int{}, b: newBroker(fatal{t}, config), at: 10,
+	w = &fuzzRun{verbose: verbose, responseCounts: map[string]int{}, b: newBroker(fatal{t}, config), metadataOffset: 10,
 		open: map[record.ProducerID]bool{}}
-	w.b.slack = 4 * longestText // a member with a long ID is removed even if the batch limit has been lowered
+	w.b.slack = 4 * maxStringBytes // a member with a long ID is removed even if the batch limit has been lowered
 	none, one, two := "", "i0", "i1"
 	w.static = []*string{nil, &one, &one, &one, &two, &two, &one, &two, &two, &none}
 	defer func() {
@@ -137,7 +138,7 @@ func runSteps(t *testing.T, seed uint64, steps []uint64, loud bool) (w *fuzzRun,
 		w.step()
 		w.check()
 	}
-	w.end()
+	w.finish()
 	return w, ""
 }
 
@@ -158,7 +159,7 @@ func (w *fuzzRun) step() {
 		w.logf("failover")
 		b.failover()
 	case n < 90:
-		w.topic()
+		w.changeRandomTopic()
 	case n < 94:
 		b.in.Refused = []errcode.Code{0, 0, 0, 0, errcode.NotEnoughReplicas, errcode.KafkaStorageError}[w.rng.IntN(6)]
 		w.logf("refused is %v", b.in.Refused)
@@ -181,17 +182,17 @@ func (w *fuzzRun) logf(format string, args ...any) {
 // pauseNode simulates a pause of the node, after which its timers fire late.
 func (w *fuzzRun) pauseNode(ms int64) {
 	w.logf("the node pauses for %d ms", ms)
-	w.b.clock(w.b.in.Mono + ms*millisecond)
+	w.b.setClock(w.b.in.Mono + ms*millisecond)
 	w.b.advance(0)
 }
 
-// topic creates, deletes or expands a random topic.
-func (w *fuzzRun) topic() {
+// changeRandomTopic creates, deletes or expands a random topic.
+func (w *fuzzRun) changeRandomTopic() {
 	name, img := w.topicName(), w.b.in.Image
 	if name == "" {
 		return
 	}
-	w.at++
+	w.metadataOffset++
 	t, there := img.Topic(name)
 	var records []image.Record
 	partition := func(id record.UUID, p int32) {
@@ -211,7 +212,7 @@ func (w *fuzzRun) topic() {
 	default:
 		records = append(records, &image.RemoveTopicRecord{TopicID: t.ID})
 	}
-	next, err := img.Replay(records, image.At{Offset: record.Offset(w.at), Epoch: 1})
+	next, err := img.Replay(records, image.At{Offset: record.Offset(w.metadataOffset), Epoch: 1})
 	if err != nil {
 		panic(err)
 	}
@@ -265,9 +266,9 @@ func (w *fuzzRun) reload() {
 		panic(fmt.Sprintf("another coordinator loads\n%s\ninstead of\n%s", loads, has))
 	}
 	s := New(w.b.config)
-	keeps := compacted(w.b.log)
+	survives := compacted(w.b.log)
 	for i, l := range w.b.log {
-		if !keeps[i] {
+		if !survives[i] {
 			continue
 		}
 		if l.marker {
@@ -304,11 +305,11 @@ func compacted(log []logged) []bool {
 			last[string(l.key)] = i
 		}
 	}
-	keeps := make([]bool, len(log))
+	survives := make([]bool, len(log))
 	for i, l := range log {
-		keeps[i] = i >= end || l.marker || !aborted[i] && last[string(l.key)] == i
+		survives[i] = i >= end || l.marker || !aborted[i] && last[string(l.key)] == i
 	}
-	return keeps
+	return survives
 }
 
 // wholeState returns the stored state, including the fields that AppendStored omits.
@@ -332,8 +333,8 @@ func wholeState(s *Shard) string {
 	return string(text)
 }
 
-// end advances the clock past all timeouts, so that every pending request completes.
-func (w *fuzzRun) end() {
+// finish advances the clock past all timeouts, so that every pending request completes.
+func (w *fuzzRun) finish() {
 	w.reload()
 	w.b.in.Refused, w.b.in.MaxBatch = 0, 8<<20
 	w.logf("the end")

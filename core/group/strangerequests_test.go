@@ -64,8 +64,8 @@ func (w *fuzzRun) member(group string) knownMember {
 	return m
 }
 
-// present usually returns a current member of the group, with its correct epoch and partitions.
-func (w *fuzzRun) present(group string) knownMember {
+// currentMember usually returns a current member of the group, with its correct epoch and partitions.
+func (w *fuzzRun) currentMember(group string) knownMember {
 	g := w.b.shard.groups[group]
 	if g == nil || w.rng.IntN(6) == 0 {
 		return w.member(group)
@@ -82,7 +82,7 @@ func (w *fuzzRun) present(group string) knownMember {
 	if g.consumer != nil {
 		for _, m := range g.consumer.order {
 			all = append(all, knownMember{group: group, id: m.id, instance: m.instanceID, epoch: m.epoch,
-				has: m.assigned.places})
+				owned: m.assigned.places})
 		}
 	}
 	if len(all) == 0 {
@@ -144,7 +144,7 @@ func (w *fuzzRun) partitions(m knownMember) []place {
 		}
 		return list
 	}
-	return m.has
+	return m.owned
 }
 
 func (w *fuzzRun) request() {
@@ -157,16 +157,16 @@ func (w *fuzzRun) request() {
 		w.b.client = strings.Repeat("c", 32_767)
 	}
 	w.b.hiddenTopic = pickFrom(w, "", "", "beta")
-	q, about := build()
+	q, sender := build()
 	token := w.b.token + 1
 	if w.verbose {
-		w.logf("%d: %T %s", token, q, brief(q))
+		w.logf("%d: %T %s", token, q, formatRequest(q))
 	}
 	w.b.send(q)
-	w.learn(token, about)
+	w.recordResponse(token, sender)
 }
 
-func brief(q any) string {
+func formatRequest(q any) string {
 	text := fmt.Sprintf("%+v", q)
 	switch q := q.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -197,7 +197,7 @@ func (w *fuzzRun) consumerHeartbeat() (kmsg.Request, knownMember) {
 	m := w.member(q.Group)
 	if g := w.b.shard.groups[q.Group]; (g == nil || g.consumer == nil || g.consumer.member(m.id) == nil) &&
 		w.rng.IntN(8) > 0 {
-		m.epoch = 0 // the client has learned that it is not a member, and joins
+		m.epoch = 0 // the client is not a member of the group, so it joins
 	}
 	if m.id == "" && w.rng.IntN(10) > 0 { // the client generates its own member ID
 		m.id = fmt.Sprint("m", w.rng.IntN(9))
@@ -249,7 +249,7 @@ func (w *fuzzRun) subscription(m knownMember) []byte {
 func (w *fuzzRun) join() (kmsg.Request, knownMember) {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group = pickFrom[int16](w, 0, 2, 3, 5, 9, 9, 9), w.group()
-	m := w.present(q.Group)
+	m := w.currentMember(q.Group)
 	if w.rng.IntN(3) == 0 {
 		m.id = ""
 	}
@@ -326,7 +326,7 @@ func (w *fuzzRun) sync() (kmsg.Request, knownMember) {
 	if g := w.b.shard.groups[q.Group]; (g == nil || g.state() == Empty) && w.rng.IntN(6) > 0 {
 		return w.join()
 	}
-	m := w.present(q.Group)
+	m := w.currentMember(q.Group)
 	q.MemberID, q.Generation, q.InstanceID = m.id, w.epoch(m), m.instance
 	if q.Version >= 5 && w.rng.IntN(20) > 0 {
 		kind, name := pickFrom(w, "consumer", "consumer", "consumer", "consumer", "connect"), pickFrom(w, "range",
@@ -344,14 +344,14 @@ func (w *fuzzRun) sync() (kmsg.Request, knownMember) {
 
 func (w *fuzzRun) heartbeat() (kmsg.Request, knownMember) {
 	group := w.group()
-	m := w.present(group)
+	m := w.currentMember(group)
 	return &kmsg.HeartbeatRequest{Version: 4, Group: group, MemberID: m.id, Generation: w.epoch(m),
 		InstanceID: m.instance}, m
 }
 
 func (w *fuzzRun) leave() (kmsg.Request, knownMember) {
 	q := &kmsg.LeaveGroupRequest{Version: pickFrom[int16](w, 1, 5, 5), Group: w.group()}
-	m := w.present(q.Group)
+	m := w.currentMember(q.Group)
 	q.MemberID = m.id
 	for range w.rng.IntN(4) {
 		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: m.id, InstanceID: m.instance})
@@ -364,7 +364,7 @@ func (w *fuzzRun) leave() (kmsg.Request, knownMember) {
 
 func (w *fuzzRun) commit() (kmsg.Request, knownMember) {
 	q := &kmsg.OffsetCommitRequest{Version: pickFrom[int16](w, 2, 4, 6, 8, 9, 9, 10), Group: w.group()}
-	m := w.present(q.Group)
+	m := w.currentMember(q.Group)
 	q.MemberID, q.Generation, q.InstanceID, q.RetentionTimeMillis = m.id, w.epoch(m), m.instance, pickFrom[int64](w,
 		-1, -1, -1, 0, 5_000, math.MaxInt64)
 	if w.rng.IntN(4) == 0 {
@@ -457,8 +457,8 @@ func (w *fuzzRun) adminRequest() (kmsg.Request, knownMember) {
 	return &kmsg.DeleteGroupsRequest{Version: 2, Groups: names}, knownMember{}
 }
 
-// learn records what a client would learn from a response, so that later requests are almost valid.
-func (w *fuzzRun) learn(token uint64, about knownMember) {
+// recordResponse stores the member ID, epoch and assignment from a response, so that later requests are almost valid.
+func (w *fuzzRun) recordResponse(token uint64, sender knownMember) {
 	w.responseCounts[responseSummary(w.b.responses[token])]++
 	switch r := w.b.responses[token].(type) {
 	case *kmsg.ConsumerGroupHeartbeatResponse:
@@ -466,12 +466,12 @@ func (w *fuzzRun) learn(token uint64, about knownMember) {
 			w.logf("  → %v", errcode.Code(r.ErrorCode))
 			return
 		}
-		about.id, about.epoch = *r.MemberID, r.MemberEpoch
+		sender.id, sender.epoch = *r.MemberID, r.MemberEpoch
 		if r.Assignment != nil {
-			about.has = nil
+			sender.owned = nil
 			for _, t := range r.Assignment.Topics {
 				for _, p := range t.Partitions {
-					about.has = append(about.has, place{t.TopicID, p})
+					sender.owned = append(sender.owned, place{t.TopicID, p})
 				}
 			}
 		}
@@ -479,8 +479,8 @@ func (w *fuzzRun) learn(token uint64, about knownMember) {
 		if r.ErrorCode != 0 {
 			w.logf("  → %v", errcode.Code(r.ErrorCode))
 		}
-		if about.id = r.MemberID; r.Generation > 0 {
-			about.epoch = r.Generation
+		if sender.id = r.MemberID; r.Generation > 0 {
+			sender.epoch = r.Generation
 		}
 	case *kmsg.SyncGroupResponse:
 		if r.ErrorCode != 0 {
@@ -490,8 +490,8 @@ func (w *fuzzRun) learn(token uint64, about knownMember) {
 	default:
 		return
 	}
-	if about.id != "" && about.group != "" && len(about.id) < 100 {
-		w.seen = append(w.seen, about)
+	if sender.id != "" && sender.group != "" && len(sender.id) < 100 {
+		w.seen = append(w.seen, sender)
 	}
 }
 

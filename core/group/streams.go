@@ -19,7 +19,7 @@ type streamsGroup struct {
 	records.StreamsGroup
 	targetEpoch int32
 	topology    *streams.Topology
-	readers     map[string]string // of the topology
+	readers     map[string]string // maps each input topic to the subtopology that reads it
 	members     []*streamsMember  // sorted by ID
 	// holders lists the members that hold each task in any role. While a compacted log is replayed, a task can have
 	// two owners, because the record in which the first one released it may be gone.
@@ -29,24 +29,24 @@ type streamsGroup struct {
 	unreadable bool
 
 	// The remaining fields are not stored.
-	view          *streamsView // nil until it is needed
+	view          *streamsView // cached; computed on first use
 	creation      topicCreation
 	delayUntil    int64 // the end of the initial rebalance delay
 	assignedAt    int64
 	shutdownBy    string // the member that asked all others to shut down
-	endpointEpoch *int32 // nil after a change
+	endpointEpoch *int32 // cached; reset to nil when the group changes
 }
 
 type streamsMember struct {
-	records.StreamsMember // with sorted tags
+	records.StreamsMember // its tags are sorted
 	streams.Current
 	id     string
 	target streams.Assignment
 
 	// The remaining fields are not stored.
-	deadline            int64 // of the session
-	revokeUntil         int64 // 0 if there is nothing to revoke
-	confirmed           bool  // the member has reported that it runs what is assigned
+	deadline            int64 // the session deadline
+	revokeUntil         int64 // the revocation deadline, or 0 if there is nothing to revoke
+	confirmed           bool  // the member has reported that it runs its assigned tasks
 	offsets, endOffsets []streams.Offset
 }
 
@@ -97,7 +97,7 @@ func (s *Shard) findStreams(id string) (*group, *refusal) {
 	if g == nil {
 		return nil, reject(groupIDNotFound, "Group %s not found.", id)
 	}
-	if g.elsewhere() != streamsType {
+	if g.shareOrStreamsType() != streamsType {
 		return nil, reject(groupIDNotFound, "Group %s is not a streams group.", id)
 	}
 	if g.streams.unreadable || g.streams.topology == nil {
@@ -110,17 +110,18 @@ func (s *Shard) findStreams(id string) (*group, *refusal) {
 // HasStreamsGroups reports whether the shard stores a streams group.
 func (s *Shard) HasStreamsGroups() bool { return s.streamsGroups > 0 }
 
-// replayStreams accepts the records in any order, because compaction can leave any of them first.
+// replayStreams applies a record of a streams group. It accepts the records in any order, because any of them can come
+// first after compaction.
 func (s *Shard) replayStreams(recordType int16, key, value []byte) {
 	id, member, err := records.ParseKey(key)
 	if err != nil {
-		return // no coordinator wrote it
+		return // a coordinator never writes such a key
 	}
 	g := s.groups[id]
 	exists := g != nil && g.streams != nil
 	switch {
 	case value != nil:
-		if g = s.find(id); !exists {
+		if g = s.getOrCreateGroup(id); !exists {
 			g.streams = newStreamsGroup()
 			s.streamsGroups++
 		}
@@ -130,7 +131,7 @@ func (s *Shard) replayStreams(recordType int16, key, value []byte) {
 	case exists && recordType == records.TypeStreamsGroup:
 		g.streams = nil
 		s.streamsGroups--
-		s.forget(g)
+		s.removeIfUnused(g)
 	case exists:
 		g.streams.replayTombstone(recordType, member)
 	}
@@ -159,7 +160,7 @@ func (sg *streamsGroup) replay(recordType int16, member string, value []byte) er
 	case records.TypeStreamsTarget:
 		return apply(value, func(r *records.StreamsTarget) { m.target = r.Assignment })
 	}
-	return apply(value, func(r *records.StreamsAssignment) { sg.hand(m, r.Current) })
+	return apply(value, func(r *records.StreamsAssignment) { sg.setCurrentTasks(m, r.Current) })
 }
 
 func (sg *streamsGroup) replayTombstone(recordType int16, member string) {
@@ -173,14 +174,15 @@ func (sg *streamsGroup) replayTombstone(recordType int16, member string) {
 	case recordType == records.TypeStreamsTarget:
 		sg.members[i].target = streams.Assignment{}
 	default:
-		if sg.hand(sg.members[i], newStreamsMember(member).Current); recordType == records.TypeStreamsMember {
+		if sg.setCurrentTasks(sg.members[i],
+			newStreamsMember(member).Current); recordType == records.TypeStreamsMember {
 			sg.members = slices.Delete(sg.members, i, i+1)
 		}
 	}
 }
 
-// hand replaces the tasks that a member holds.
-func (sg *streamsGroup) hand(m *streamsMember, next streams.Current) {
+// setCurrentTasks replaces the tasks that a member holds.
+func (sg *streamsGroup) setCurrentTasks(m *streamsMember, next streams.Current) {
 	for _, t := range m.Held() {
 		sg.holders[t] = slices.DeleteFunc(sg.holders[t], func(holder *streamsMember) bool { return holder == m })
 		if len(sg.holders[t]) == 0 {
@@ -196,7 +198,7 @@ func (sg *streamsGroup) hand(m *streamsMember, next streams.Current) {
 	m.Current, sg.endpointEpoch = next, nil
 }
 
-// sortedTags sorts client tags by key. Of two tags with the same key, the first one stays.
+// sortedTags sorts client tags by key. If two tags have the same key, it keeps the first one.
 func sortedTags(tags []streams.KeyValue) []streams.KeyValue {
 	slices.SortStableFunc(tags, func(a, b streams.KeyValue) int { return strings.Compare(a.Key, b.Key) })
 	return slices.CompactFunc(tags, func(a, b streams.KeyValue) bool { return a.Key == b.Key })
@@ -228,7 +230,8 @@ func tombstonesOf(recordTypes []int16, names ...string) (pairs []coordinator.Pai
 	return pairs
 }
 
-// streamsMemberTombstones are in the order that Kafka requires when it loads them, as are those of the group.
+// streamsMemberTombstones returns the tombstones that delete a member. Like streamsGroup.tombstones, it returns them in
+// the order that Kafka requires when it loads them.
 func streamsMemberTombstones(id, member string) []coordinator.Pair {
 	return tombstonesOf([]int16{records.TypeStreamsAssignment, records.TypeStreamsTarget, records.TypeStreamsMember},
 		id, member)

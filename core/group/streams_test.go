@@ -29,8 +29,8 @@ func newStreamsBroker(t testing.TB, more ...config.Entry) *broker {
 	return b
 }
 
-// change applies metadata records to the broker's image.
-func (b *broker) change(records ...image.Record) {
+// applyMetadata applies metadata records to the broker's image.
+func (b *broker) applyMetadata(records ...image.Record) {
 	img, err := b.in.Image.Replay(records, image.At{Offset: b.in.Image.Offset() + 10, Epoch: 1})
 	if err != nil {
 		b.t.Fatal(err)
@@ -73,8 +73,8 @@ func (m *streamThread) request() *streamsRequest {
 	return q
 }
 
-// beat sends a heartbeat with the given changes, and applies the response immediately.
-func (m *streamThread) beat(changes ...func(*streamsRequest)) *streamsResponse {
+// sendHeartbeat sends a heartbeat with the given changes, and applies the response immediately.
+func (m *streamThread) sendHeartbeat(changes ...func(*streamsRequest)) *streamsResponse {
 	q := m.request()
 	for _, change := range changes {
 		change(q)
@@ -128,21 +128,21 @@ func wantStatus(t *testing.T, r *streamsResponse, code streams.StatusCode, detai
 func TestStreamsTasksMoveAfterTheirRevocation(t *testing.T) {
 	b := newStreamsBroker(t)
 	one, two := b.thread("one", "p"), b.thread("two", "q")
-	one.beat()
+	one.sendHeartbeat()
 	one.wantTasks("[0 1 2 3] []")
 	first := one.epoch
-	if r := two.beat(); r.HeartbeatIntervalMillis != soonMs {
+	if r := two.sendHeartbeat(); r.HeartbeatIntervalMillis != shortHeartbeatMs {
 		t.Errorf("a member that waits for tasks has the heartbeat interval %d", r.HeartbeatIntervalMillis)
 	}
 	two.wantTasks("[] [0 1]")
-	one.beat()
+	one.sendHeartbeat()
 	one.wantTasks("[0 1] [2 3]")
 	b.wantCode("a commit during the revocation", commit("app", "one", first, "alpha", 3, 1), errcode.None)
 	b.failover()
-	two.beat()
+	two.sendHeartbeat()
 	two.wantTasks("[] [0 1]")
-	one.beat()
-	two.beat()
+	one.sendHeartbeat()
+	two.sendHeartbeat()
 	two.wantTasks("[2 3] [0 1]")
 	if state := b.streamsState(); state != "Stable" {
 		t.Errorf("the group is %s", state)
@@ -155,7 +155,7 @@ func TestStreamsTasksMoveAfterTheirRevocation(t *testing.T) {
 
 	for range 10 { // the session of the second member expires, and its standbys become active without a gap
 		b.advance(5_000)
-		one.beat()
+		one.sendHeartbeat()
 	}
 	one.wantTasks("[0 1 2 3] []")
 	b.wantCode("an old epoch for a regained task", commit("app", "one", first, "alpha", 3, 2), staleMemberEpoch)
@@ -164,18 +164,18 @@ func TestStreamsTasksMoveAfterTheirRevocation(t *testing.T) {
 func TestStreamsMemberThatDoesNotRevokeIsRemoved(t *testing.T) {
 	b := newStreamsBroker(t)
 	one, two := b.thread("one", "p"), b.thread("two", "p")
-	one.beat()
-	two.beat()
-	stubborn := one.request()
-	ask[*streamsResponse](b, stubborn)
+	one.sendHeartbeat()
+	two.sendHeartbeat()
+	staleRequest := one.request()
+	ask[*streamsResponse](b, staleRequest)
 	b.advance(9_000)
-	if r := ask[*streamsResponse](b, stubborn); r.ErrorCode != 0 || r.ActiveTasks == nil {
+	if r := ask[*streamsResponse](b, staleRequest); r.ErrorCode != 0 || r.ActiveTasks == nil {
 		t.Fatalf("a member that missed its assignment gets %+v", r)
 	}
 	b.advance(1_001)
-	two.beat()
+	two.sendHeartbeat()
 	two.wantTasks("[0 1 2 3] []")
-	if code := errcode.Code(one.beat().ErrorCode); code != unknownMemberID {
+	if code := errcode.Code(one.sendHeartbeat().ErrorCode); code != unknownMemberID {
 		t.Errorf("the removed member gets %v", code)
 	}
 }
@@ -186,10 +186,10 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	b.after = func() { calls = append(calls, b.out.Calls...) }
 	m := b.thread("one", "p")
 	m.changelog, b.hiddenTopic = "log", "log"
-	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
+	wantStatus(t, m.sendHeartbeat(), streams.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
 	b.hiddenTopic = ""
-	m.beat()
-	m.beat()
+	m.sendHeartbeat()
+	m.sendHeartbeat()
 	if len(calls) != 1 || calls[0].For.ID != "client" || b.streamsState() != "NotReady" {
 		t.Fatalf("the group is %s after the calls %+v", b.streamsState(), calls)
 	}
@@ -199,36 +199,38 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	failed := &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "log", ErrorCode: 38}}}
 	b.do(func() { b.shard.Answered(&b.in, calls[0].ID, failed, b.out) })
 	b.advance(9_000)
-	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Creation failed: log (INVALID_REPLICATION_FACTOR).")
+	wantStatus(t, m.sendHeartbeat(), streams.MissingInternalTopics,
+		"Creation failed: log (INVALID_REPLICATION_FACTOR).")
 	b.advance(1_000)
-	if m.beat(); len(calls) != 2 {
+	if m.sendHeartbeat(); len(calls) != 2 {
 		t.Fatalf("%d calls after the back-off", len(calls))
 	}
-	b.change(topicRecords("log", topicID("log"), 4)...)
-	m.beat()
+	b.applyMetadata(topicRecords("log", topicID("log"), 4)...)
+	m.sendHeartbeat()
 	m.wantTasks("[0 1 2 3] []")
-	b.change(&image.RemoveTopicRecord{TopicID: topicID("alpha")})
-	wantStatus(t, m.beat(), streams.MissingSourceTopics, "alpha")
+	b.applyMetadata(&image.RemoveTopicRecord{TopicID: topicID("alpha")})
+	wantStatus(t, m.sendHeartbeat(), streams.MissingSourceTopics, "alpha")
 	m.wantTasks("[] []")
 }
 
 func TestStreamsStatuses(t *testing.T) {
 	b := newStreamsBroker(t, config.Entry{Key: "group.streams.rack.aware.assignment.tags", Value: "zone"})
-	b.change(&image.ConfigRecord{ResourceType: image.ResourceGroup, ResourceName: "app",
+	b.applyMetadata(&image.ConfigRecord{ResourceType: image.ResourceGroup, ResourceName: "app",
 		Name: config.StreamsInitialDelay, Value: new("3000")})
 	one, two := b.thread("one", "p"), b.thread("two", "q")
-	r := one.beat(func(q *streamsRequest) { q.Topology.Epoch = 2 })
+	r := one.sendHeartbeat(func(q *streamsRequest) { q.Topology.Epoch = 2 })
 	wantStatus(t, r, streams.AssignmentDelayed, "initial")
 	wantStatus(t, r, streams.MissingClientTags, "[zone]")
 	b.advance(int64(r.HeartbeatIntervalMillis))
-	if r = one.beat(func(q *streamsRequest) { q.Version = 0 }); len(r.Status) > 0 || len(one.runs.Active) != 4 {
+	if r = one.sendHeartbeat(func(q *streamsRequest) { q.Version = 0 }); len(r.Status) > 0 ||
+		len(one.runs.Active) != 4 {
 		t.Errorf("after the delay, version 0 gets %+v", r)
 	}
-	wantStatus(t, two.beat(), streams.StaleTopology, "epoch 0")
-	two.beat(func(q *streamsRequest) { q.MemberEpoch, q.ShutdownApplication = -1, true })
-	wantStatus(t, one.beat(), streams.ShutdownApplication, "two")
-	one.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
-	if r = b.thread("three", "p").beat(); len(r.Status) != 3 {
+	wantStatus(t, two.sendHeartbeat(), streams.StaleTopology, "epoch 0")
+	two.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch, q.ShutdownApplication = -1, true })
+	wantStatus(t, one.sendHeartbeat(), streams.ShutdownApplication, "two")
+	one.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	if r = b.thread("three", "p").sendHeartbeat(); len(r.Status) != 3 {
 		t.Errorf("a restarted application gets %+v, want the delay, the topology and the tags", r.Status)
 	}
 }
@@ -236,19 +238,19 @@ func TestStreamsStatuses(t *testing.T) {
 func TestStreamsEndpointsSurviveAFailover(t *testing.T) {
 	b := newStreamsBroker(t)
 	one, two := b.thread("one", "p"), b.thread("two", "q")
-	r := one.beat(func(q *streamsRequest) {
+	r := one.sendHeartbeat(func(q *streamsRequest) {
 		q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: "h"}
 	})
 	if e := r.PartitionsByUserEndpoint; len(e) != 1 || len(e[0].ActivePartitions[0].Partitions) != 4 {
 		t.Fatalf("the endpoints are %+v", e)
 	}
-	knows := func(q *streamsRequest) { q.EndpointInformationEpoch = r.EndpointInformationEpoch }
-	if e := two.beat(knows).PartitionsByUserEndpoint; e != nil {
+	withEndpointEpoch := func(q *streamsRequest) { q.EndpointInformationEpoch = r.EndpointInformationEpoch }
+	if e := two.sendHeartbeat(withEndpointEpoch).PartitionsByUserEndpoint; e != nil {
 		t.Errorf("unchanged endpoints are sent again: %+v", e)
 	}
-	one.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	one.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = -1 })
 	b.failover()
-	if e := two.beat(knows).PartitionsByUserEndpoint; e == nil || len(e) > 0 {
+	if e := two.sendHeartbeat(withEndpointEpoch).PartitionsByUserEndpoint; e == nil || len(e) > 0 {
 		t.Errorf("after the only endpoint has left, the endpoints are %#v", e)
 	}
 }
@@ -258,17 +260,17 @@ func TestStaticStreamsMemberKeepsItsTasks(t *testing.T) {
 	old, next, other := b.thread("old", "p"), b.thread("next", "p"), b.thread("other", "q")
 	old.instance, next.instance = new("i"), new("i")
 	for range 3 {
-		old.beat()
-		other.beat()
+		old.sendHeartbeat()
+		other.sendHeartbeat()
 	}
-	if code := errcode.Code(next.beat().ErrorCode); code != unreleasedInstanceID {
+	if code := errcode.Code(next.sendHeartbeat().ErrorCode); code != unreleasedInstanceID {
 		t.Errorf("a second use of the instance ID: %v", code)
 	}
 	zombie, epoch := old.request(), other.epoch
-	old.beat(func(q *streamsRequest) { q.MemberEpoch = epochStaticLeave })
-	next.beat()
+	old.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = epochStaticLeave })
+	next.sendHeartbeat()
 	next.wantTasks("[0 1] [2 3]")
-	if other.beat(); other.epoch != epoch {
+	if other.sendHeartbeat(); other.epoch != epoch {
 		t.Errorf("the restart has moved another member from epoch %d to %d", epoch, other.epoch)
 	}
 	if code := errcode.Code(ask[*streamsResponse](b, zombie).ErrorCode); code != fencedInstanceID {
@@ -279,17 +281,17 @@ func TestStaticStreamsMemberKeepsItsTasks(t *testing.T) {
 func TestStreamsGroupConvertsOnlyWhileEmpty(t *testing.T) {
 	b := newStreamsBroker(t)
 	b.wantCode("a commit", commit("app", "", -1, "alpha", 0, 7), errcode.None)
-	b.stable("app", 1)
+	b.stableGroup("app", 1)
 	m := b.thread("one", "p")
-	if code := errcode.Code(m.beat().ErrorCode); code != groupIDNotFound {
+	if code := errcode.Code(m.sendHeartbeat().ErrorCode); code != groupIDNotFound {
 		t.Fatalf("joining a classic group with a member: %v", code)
 	}
 	b.advance(11_000)
-	m.beat()
+	m.sendHeartbeat()
 	b.wantCode("a classic join", join("app", ""), inconsistentGroupProtocol)
 	b.wantCode("a deletion", &kmsg.DeleteGroupsRequest{Groups: []string{"app"}}, nonEmptyGroup)
-	m.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
-	b.stable("app", 1)
+	m.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	b.stableGroup("app", 1)
 	if got := b.committed("app", "alpha", 0); got != 7 || b.shard.HasStreamsGroups() {
 		t.Errorf("after both conversions the offset is %d, and the state is\n%s", got, b.shard.AppendStored(nil))
 	}
@@ -298,12 +300,12 @@ func TestStreamsGroupConvertsOnlyWhileEmpty(t *testing.T) {
 func TestEmptyStreamsGroupExpires(t *testing.T) {
 	b := newStreamsBroker(t)
 	m := b.thread("one", "p")
-	m.beat()
+	m.sendHeartbeat()
 	b.wantCode("a commit", commit("app", "one", m.epoch, "alpha", 0, 7), errcode.None)
 	b.in.Wall += record.UnixMillis(b.config.RetentionMs)
 	for range b.config.RetentionCheckMs/40_000 + 1 {
 		b.advance(40_000)
-		m.beat()
+		m.sendHeartbeat()
 	}
 	if got := b.committed("app", "alpha", 0); got != 7 {
 		t.Errorf("a running application has the offset %d", got)
@@ -316,7 +318,7 @@ func TestEmptyStreamsGroupExpires(t *testing.T) {
 func TestInvalidStreamsHeartbeatsChangeNothing(t *testing.T) {
 	b := newStreamsBroker(t, config.Entry{Key: "group.streams.max.size", Value: "1"})
 	m := b.thread("one", "p")
-	m.beat()
+	m.sendHeartbeat()
 	before := b.shard.AppendStored(nil)
 	sub := func(q *streamsRequest) *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology {
 		return &q.Topology.Subtopologies[0]
@@ -339,7 +341,7 @@ func TestInvalidStreamsHeartbeatsChangeNothing(t *testing.T) {
 		"has no task 4":        func(q *streamsRequest) { *q = *m.request(); q.ActiveTasks[0].Partitions[0] = 4 },
 		"greater member epoch": func(q *streamsRequest) { *q = *m.request(); q.MemberEpoch++ },
 	} {
-		r := b.thread("one", "p").beat(change)
+		r := b.thread("one", "p").sendHeartbeat(change)
 		if r.ErrorCode == 0 || !strings.Contains(text(r.ErrorMessage), want) {
 			t.Errorf("got error %d %q, want one with %q", r.ErrorCode, text(r.ErrorMessage), want)
 		}
@@ -351,9 +353,9 @@ func TestInvalidStreamsHeartbeatsChangeNothing(t *testing.T) {
 
 func TestNoStreamsGroupWhileABrokerLacksTheMarker(t *testing.T) {
 	b := newStreamsBroker(t)
-	b.change(&image.RegisterBrokerRecord{BrokerID: 3, Features: []image.FeatureRange{{Name: image.FlushesEach},
+	b.applyMetadata(&image.RegisterBrokerRecord{BrokerID: 3, Features: []image.FeatureRange{{Name: image.FlushesEach},
 		{Name: image.StreamsVersion, Max: 1}}})
-	r := b.thread("one", "p").beat()
+	r := b.thread("one", "p").sendHeartbeat()
 	if errcode.Code(r.ErrorCode) != errcode.UnsupportedVersion || !strings.Contains(text(r.ErrorMessage), "Broker 3") {
 		t.Errorf("got error %d %q", r.ErrorCode, text(r.ErrorMessage))
 	}

@@ -15,7 +15,7 @@ import (
 	"odradek/core/streams"
 )
 
-// streamsBeat is one heartbeat of a member of a streams group.
+// streamsBeat holds one StreamsGroupHeartbeat request, with the group, member and settings that apply to it.
 type streamsBeat struct {
 	*kmsg.StreamsGroupHeartbeatRequest
 	from     *coordinator.Request
@@ -30,7 +30,7 @@ func (s *Shard) streamsHeartbeat(in *coordinator.In, r *coordinator.Request, q *
 	out *coordinator.Out) {
 	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
 	resp.Version, resp.Status = q.Version, []kmsg.StreamsGroupHeartbeatResponseStatus{}
-	b, why := s.admitStreamsBeat(in, r, q)
+	b, why := s.admitStreamsHeartbeat(in, r, q)
 	switch {
 	case why != nil:
 	case q.MemberEpoch < 0:
@@ -38,14 +38,14 @@ func (s *Shard) streamsHeartbeat(in *coordinator.In, r *coordinator.Request, q *
 			resp.MemberID, resp.MemberEpoch = q.MemberID, q.MemberEpoch
 		}
 	default:
-		why = s.beatStreamsMember(in, b, resp, out)
+		why = s.handleStreamsHeartbeat(in, b, resp, out)
 	}
 	resp.ErrorCode, resp.ErrorMessage = why.fields()
 	reply(out, r.Token, coordinator.ScopeOf(q.Group), resp)
 }
 
-// admitStreamsBeat makes all checks of a heartbeat, and writes nothing.
-func (s *Shard) admitStreamsBeat(in *coordinator.In, r *coordinator.Request,
+// admitStreamsHeartbeat validates a heartbeat and finds its group and member. It writes no records.
+func (s *Shard) admitStreamsHeartbeat(in *coordinator.In, r *coordinator.Request,
 	q *kmsg.StreamsGroupHeartbeatRequest) (b *streamsBeat, why *refusal) {
 	if why = checkStreamsHeartbeat(q); why != nil {
 		return nil, why
@@ -69,8 +69,9 @@ func (s *Shard) admitStreamsBeat(in *coordinator.In, r *coordinator.Request,
 	return b, cmp.Or(why, checkTasks(b.view.layout, b.reported))
 }
 
-// beatStreamsMember keeps a member's session alive even while the log takes no writes.
-func (s *Shard) beatStreamsMember(in *coordinator.In, b *streamsBeat, resp *kmsg.StreamsGroupHeartbeatResponse,
+// handleStreamsHeartbeat updates a member and advances its assignment. It renews the member's session even while the
+// log rejects writes.
+func (s *Shard) handleStreamsHeartbeat(in *coordinator.In, b *streamsBeat, resp *kmsg.StreamsGroupHeartbeatResponse,
 	out *coordinator.Out) *refusal {
 	first := b.group.empty()
 	if why := s.storeStreamsMember(in, b, out); why != nil {
@@ -94,14 +95,15 @@ func (s *Shard) beatStreamsMember(in *coordinator.In, b *streamsBeat, resp *kmsg
 	}
 	s.createInternalTopics(in, g, b.from, out)
 	m.deadline = in.Mono + int64(b.settings.SessionMs)*millisecond
-	s.wake(g, m.nextDeadline(), out)
+	s.scheduleTimer(g, m.nextDeadline(), out)
 
 	resp.MemberID, resp.MemberEpoch = m.id, m.Epoch
-	resp.HeartbeatIntervalMillis = sg.nextBeat(in, m, b.settings.HeartbeatMs)
+	resp.HeartbeatIntervalMillis = sg.heartbeatInterval(in, m, b.settings.HeartbeatMs)
 	resp.TaskOffsetIntervalMillis, resp.AcceptableRecoveryLag = b.settings.TaskOffsetMs, b.settings.RecoveryLag
 	resp.Status = sg.statuses(in, []*streamsMember{m}, b.settings.RackTags, b.Version)
-	// Kafka sends an assignment only once, but a response can be lost without the member noticing: the heartbeat may
-	// have come over a connection that the member has already closed.
+	// Kafka sends an assignment only once, but a response can be lost without the member noticing, because the
+	// heartbeat may have arrived on a connection that the member has already closed. This coordinator repeats the
+	// assignment until the member confirms it.
 	if b.reported != nil {
 		m.confirmed = b.reported.Equal(m.Assigned)
 	}
@@ -115,7 +117,7 @@ func (s *Shard) beatStreamsMember(in *coordinator.In, b *streamsBeat, resp *kmsg
 	return nil
 }
 
-// taskOffsets returns the offsets of a heartbeat, sorted by task, or the last ones if it has none.
+// taskOffsets returns the task offsets in a heartbeat, sorted by task. If the heartbeat omits them, it returns last.
 func taskOffsets(reported []kmsg.TaskOffset, last []streams.Offset) (list []streams.Offset) {
 	if reported == nil {
 		return last
@@ -136,7 +138,7 @@ func (b *streamsBeat) metadata(m records.StreamsMember) *records.StreamsMember {
 	if b.RebalanceTimeoutMillis != -1 {
 		m.RebalanceTimeoutMs = b.RebalanceTimeoutMillis
 	}
-	if b.Topology != nil { // the member joins, and may no longer have an endpoint
+	if b.Topology != nil { // the member is joining, and may no longer have an endpoint
 		m.TopologyEpoch, m.Endpoint = b.Topology.Epoch, nil
 	}
 	if e := b.UserEndpoint; e != nil {
@@ -152,20 +154,21 @@ func (b *streamsBeat) metadata(m records.StreamsMember) *records.StreamsMember {
 	return &m
 }
 
-// storeStreamsMember writes what the heartbeat changes about its sender, together with the group if that is new. It is
-// one batch, because Kafka cannot load a member without an assignment record or a group without a topology.
+// storeStreamsMember writes the member changes that a heartbeat causes, and also the group's records if the group is
+// new. It writes one batch, because Kafka cannot load a member without an assignment record or a group without a
+// topology.
 func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsBeat, out *coordinator.Out) *refusal {
-	sg, was := b.group, b.sender
-	if was == nil {
-		was = newStreamsMember(b.MemberID)
+	sg, previous := b.group, b.sender
+	if previous == nil {
+		previous = newStreamsMember(b.MemberID)
 	}
-	next, replaces := b.metadata(was.StreamsMember), was.id != b.MemberID
+	next, replaces := b.metadata(previous.StreamsMember), previous.id != b.MemberID
 	member := recordPair(records.TypeStreamsMember, next, b.Group, b.MemberID)
-	if b.sender != nil && !replaces && bytes.Equal(member.Value, records.Encode(&was.StreamsMember)) {
+	if b.sender != nil && !replaces && bytes.Equal(member.Value, records.Encode(&previous.StreamsMember)) {
 		return nil
 	}
 	var pairs []coordinator.Pair
-	if g := s.groups[b.Group]; g.elsewhere() != streamsType {
+	if g := s.groups[b.Group]; g.shareOrStreamsType() != streamsType {
 		if g != nil { // an empty classic group changes its type, and keeps its offsets
 			pairs = append(pairs, coordinator.Pair{Key: groupKey(b.Group)})
 		}
@@ -173,27 +176,28 @@ func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsBeat, out *coor
 			&records.StreamsTopology{Topology: *sg.topology}, b.Group))
 	}
 	if replaces {
-		pairs = append(pairs, streamsMemberTombstones(b.Group, was.id)...)
+		pairs = append(pairs, streamsMemberTombstones(b.Group, previous.id)...)
 	}
 	pairs = append(pairs, member)
 	if replaces {
-		pairs = append(pairs, streamsTargetPair(b.Group, b.MemberID, was.target))
+		pairs = append(pairs, streamsTargetPair(b.Group, b.MemberID, previous.target))
 	}
 	if b.MemberEpoch == 0 {
-		pairs = append(pairs, streamsAssignmentPair(b.Group, b.MemberID, sg.resumed(was, next.ProcessID, replaces)))
+		pairs = append(pairs,
+			streamsAssignmentPair(b.Group, b.MemberID, sg.assignmentOnJoin(previous, next.ProcessID, replaces)))
 	}
-	// A static member restarts without a rebalance, unless something changed that an assignor could use.
-	if b.sender == nil || next.InstanceID == nil || next.ProcessID != was.ProcessID ||
-		next.TopologyEpoch != was.TopologyEpoch || text(next.RackID) != text(was.RackID) ||
-		!slices.Equal(next.Tags, was.Tags) {
+	// A static member restarts without a rebalance, unless a field that affects the assignment has changed.
+	if b.sender == nil || next.InstanceID == nil || next.ProcessID != previous.ProcessID ||
+		next.TopologyEpoch != previous.TopologyEpoch || text(next.RackID) != text(previous.RackID) ||
+		!slices.Equal(next.Tags, previous.Tags) {
 		pairs = append(pairs, recordPair(records.TypeStreamsGroup, sg.nextEpochAt(b.view, &b.settings), b.Group))
 	}
 	return writeBatch(in, b.Group, out, pairs...)
 }
 
-// resumed returns the tasks with which a member joins: those that it held, except any that another member of its
-// process holds, which is possible if the process is a different one now.
-func (sg *streamsGroup) resumed(m *streamsMember, process string, replaced bool) streams.Current {
+// assignmentOnJoin returns the tasks that a joining member starts with. The member keeps its previous tasks, except
+// those that another member of the same process holds. That can happen if the member has moved to a different process.
+func (sg *streamsGroup) assignmentOnJoin(m *streamsMember, process string, replaced bool) streams.Current {
 	c := m.Current
 	if replaced {
 		c.Epoch, c.PreviousEpoch = 0, 0

@@ -17,7 +17,7 @@ import (
 // maxClientTags limits the tags of a member. Kafka Streams itself allows five for rack awareness.
 const maxClientTags = 100
 
-// checkStreamsHeartbeat finds the errors that do not depend on the group.
+// checkStreamsHeartbeat performs the checks that do not depend on the state of the group.
 func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
 	if q.Topology != nil {
 		if why := request.ForbiddenTopics(streams.TopologyOf(q.Topology).Topics()); why != "" {
@@ -25,7 +25,7 @@ func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
 		}
 	}
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
-	lists, joins := [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks, q.WarmupTasks}, q.MemberEpoch == 0
+	lists, isJoining := [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks, q.WarmupTasks}, q.MemberEpoch == 0
 	someNull := slices.ContainsFunc(lists, func(l []kmsg.TaskIDs) bool { return l == nil })
 	somePresent := slices.ContainsFunc(lists, func(l []kmsg.TaskIDs) bool { return l != nil })
 	tasks := 0
@@ -42,13 +42,13 @@ func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
 		{blank(&q.Group), "GroupId can't be empty."},
 		{blank(q.InstanceID), "InstanceId can't be empty."},
 		{blank(q.RackID), "RackId can't be empty."},
-		{joins && q.RebalanceTimeoutMillis == -1, "RebalanceTimeoutMs must be provided in first request."},
-		{joins && (someNull || tasks > 0), "The three task lists must be empty when (re-)joining."},
-		{joins && q.Topology == nil, "Topology must be non-null when (re-)joining."},
+		{isJoining && q.RebalanceTimeoutMillis == -1, "RebalanceTimeoutMs must be provided in first request."},
+		{isJoining && (someNull || tasks > 0), "The three task lists must be empty when (re-)joining."},
+		{isJoining && q.Topology == nil, "Topology must be non-null when (re-)joining."},
 		{q.MemberEpoch == epochStaticLeave && q.InstanceID == nil, "InstanceId can't be null."},
 		{q.MemberEpoch < epochStaticLeave, "MemberEpoch must be -2 or greater."},
 		{someNull && somePresent, "If one task-type is non-null, all must be non-null."},
-		{!joins && q.Topology != nil, "Topology can only be provided when (re-)joining."},
+		{!isJoining && q.Topology != nil, "Topology can only be provided when (re-)joining."},
 	} {
 		if rule.broken {
 			return reject(errcode.InvalidRequest, "%s", rule.why)
@@ -68,8 +68,8 @@ func hasSourcePattern(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bo
 // admitStreamsGroup returns the group of a heartbeat. A new group is not yet part of the shard.
 func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartbeatRequest) (*streamsGroup, *refusal) {
 	g := s.groups[q.Group]
-	vacant := g == nil || g.elsewhere() == "" && g.consumer == nil && g.state() == Empty
-	if q.MemberEpoch == 0 && vacant {
+	isUnused := g == nil || g.shareOrStreamsType() == "" && g.consumer == nil && g.state() == Empty
+	if q.MemberEpoch == 0 && isUnused {
 		if why := config.FeatureBlocked(in.Image, image.StreamsVersion, 1); why != "" {
 			return nil, reject(errcode.UnsupportedVersion, "%s", why)
 		}
@@ -90,17 +90,17 @@ func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartb
 	return sg, nil
 }
 
-// admit returns the sender of a heartbeat. It returns nil for a new member, and the previous holder of the instance ID
-// for a static member that comes back.
+// admit returns the member that sent a heartbeat. It returns nil for a new member. For a static member that rejoins, it
+// returns the previous owner of the instance ID.
 func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int) (*streamsMember, *refusal) {
-	m, joins := sg.member(q.MemberID), q.MemberEpoch == 0
+	m, isJoining := sg.member(q.MemberID), q.MemberEpoch == 0
 	if q.InstanceID != nil && (m == nil || text(m.InstanceID) != *q.InstanceID) {
 		i := slices.IndexFunc(sg.members, func(m *streamsMember) bool { return text(m.InstanceID) == *q.InstanceID })
 		switch {
-		case i < 0 && !joins:
+		case i < 0 && !isJoining:
 			return nil, reject(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
 		case i < 0:
-		case !joins:
+		case !isJoining:
 			return nil, reject(fencedInstanceID, "Member %s has replaced member %s as instance %s.", sg.members[i].id,
 				q.MemberID, *q.InstanceID)
 		case sg.members[i].Epoch != epochStaticLeave || m != nil:
@@ -111,7 +111,7 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 		}
 	}
 	switch {
-	case m == nil && !joins:
+	case m == nil && !isJoining:
 		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m == nil && len(sg.members) >= maxSize:
 		return nil, reject(groupMaxSizeReached, "The streams group has reached group.streams.max.size, which is %d.",
@@ -120,8 +120,8 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 	return m, nil
 }
 
-// checkEpoch fences a member with the wrong epoch. A member that only missed the response with its last epoch
-// continues, unless it runs a task that is no longer assigned to it.
+// checkEpoch fences a member with the wrong epoch. A member that has only missed the response with its latest epoch may
+// continue, unless it runs a task that is no longer assigned to it.
 func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *refusal {
 	missed := epoch < m.Epoch && epoch == m.PreviousEpoch
 	if epoch == m.Epoch || missed && reported != nil && reported.Within(m.Assigned) {

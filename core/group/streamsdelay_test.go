@@ -10,13 +10,13 @@ import (
 // The initial delay lets more members join before the first assignment.
 func TestStreamsGroupAssignsNothingDuringItsInitialDelay(t *testing.T) {
 	b := newStreamsBroker(t)
-	b.change(&image.ConfigRecord{ResourceType: image.ResourceGroup, ResourceName: "app",
+	b.applyMetadata(&image.ConfigRecord{ResourceType: image.ResourceGroup, ResourceName: "app",
 		Name: config.StreamsInitialDelay, Value: new("3000")})
 	one := b.thread("one", "p")
-	one.beat()
-	one.beat()
+	one.sendHeartbeat()
+	one.sendHeartbeat()
 	one.wantTasks("[] []")
 	b.advance(3000)
-	one.beat()
+	one.sendHeartbeat()
 	one.wantTasks("[0 1 2 3] []")
 }

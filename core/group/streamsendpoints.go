@@ -48,8 +48,8 @@ func inputPartitions(img *image.Image, l *streams.Layout, tasks streams.Tasks) (
 	return list
 }
 
-// endpointsEpoch is a hash of the endpoints, or 0 if there are none. Members only compare it for equality. A counter,
-// as in Kafka, would restart with each coordinator and could then match a member's outdated value.
+// endpointsEpoch returns a hash of the endpoints, or 0 if there are none. Members only compare the value for equality.
+// Kafka uses a counter, but a counter restarts with each coordinator and could then match a member's outdated value.
 func (sg *streamsGroup) endpointsEpoch(img *image.Image) int32 {
 	if sg.viewAt(img); sg.endpointEpoch == nil {
 		sg.endpointEpoch = new(int32)

@@ -12,14 +12,15 @@ import (
 
 const missedTaskRevoke = "the member did not revoke its tasks within max.poll.interval.ms"
 
-// leave removes the sender. A static member can instead keep its assigned tasks until its session expires.
+// leave removes the member that sent the heartbeat. A static member that leaves temporarily stays in the group and
+// keeps its assigned tasks until its session expires.
 func (b *streamsBeat) leave(in *coordinator.In, out *coordinator.Out) (why *refusal) {
 	sg, m := b.group, b.sender
 	if b.MemberEpoch == epochStaticLeave {
-		// The assignment epochs become 0, which is the epoch that the member has when it comes back.
-		away := streams.Current{Epoch: epochStaticLeave, PreviousEpoch: m.Epoch, State: streams.Stable,
+		// The assignment epochs become 0, because the member rejoins with epoch 0.
+		departed := streams.Current{Epoch: epochStaticLeave, PreviousEpoch: m.Epoch, State: streams.Stable,
 			Assigned: m.Assigned}
-		why = writeBatch(in, b.Group, out, streamsAssignmentPair(b.Group, m.id, away))
+		why = writeBatch(in, b.Group, out, streamsAssignmentPair(b.Group, m.id, departed))
 	} else {
 		why = sg.remove(in, b.Group, m, out)
 	}
@@ -68,9 +69,9 @@ func (s *Shard) streamsDue(in *coordinator.In, g *group, late int64, out *coordi
 		}
 		switch {
 		case m.nextDeadline() > in.Mono:
-			s.wake(g, m.nextDeadline(), out)
+			s.scheduleTimer(g, m.nextDeadline(), out)
 		case sg.remove(in, g.id, m, out) != nil:
-			s.wake(g, in.Mono+retryMs*millisecond, out)
+			s.scheduleTimer(g, in.Mono+retryMs*millisecond, out)
 		case m.deadline <= in.Mono:
 			g.explainRemoval(in, m.id, missedSession, sessionMs)
 		default:

@@ -9,16 +9,17 @@ import (
 	"odradek/core/streams"
 )
 
-// staleEpoch is the error for a commit with the wrong member epoch. Old versions of TxnOffsetCommit do not know
-// STALE_MEMBER_EPOCH.
-func staleEpoch(q *kmsg.OffsetCommitRequest, transaction bool) errcode.Code {
+// staleEpochError returns the error for a commit with the wrong member epoch. Old versions of TxnOffsetCommit do not
+// support STALE_MEMBER_EPOCH.
+func staleEpochError(q *kmsg.OffsetCommitRequest, transaction bool) errcode.Code {
 	if transaction && q.Version < 10 {
 		return illegalGeneration
 	}
 	return staleMemberEpoch
 }
 
-// checkCommit reports whether the group takes commits from this member. Shard.checkOwner checks each partition.
+// checkCommit checks whether the group accepts commits from this member. Shard.checkOwner checks the individual
+// partitions.
 func (sg *streamsGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction bool) errcode.Code {
 	anonymous := transaction && q.MemberID == "" && q.InstanceID == nil
 	switch m := sg.member(q.MemberID); {
@@ -29,21 +30,24 @@ func (sg *streamsGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction boo
 	case q.Version < 9 && !transaction:
 		return errcode.UnsupportedVersion
 	case q.Generation > m.Epoch:
-		return staleEpoch(q, transaction)
+		return staleEpochError(q, transaction)
 	}
 	return errcode.None
 }
 
-// mayCommit reports whether a member may commit the offset of a partition. With an earlier epoch, it must have owned
-// the partition's task since then. With its current epoch, Kafka lets it commit anything; but a member that was removed
-// and has joined again can have the same epoch as before, so here the task must not have another owner.
+// mayCommit reports whether a member may commit the offset of a partition. If the member sends an earlier epoch, it
+// must have owned the partition's task since that epoch.
+//
+// If the member sends its current epoch, Kafka accepts a commit for any partition. However, a member that was removed
+// and has rejoined can have the same epoch as before. This coordinator therefore also requires that no other member
+// owns the task.
 func (sg *streamsGroup) mayCommit(m *streamsMember, epoch int32, topic string, partition int32) bool {
-	subtopology, read := sg.readers[topic]
+	subtopology, isInput := sg.readers[topic]
 	t := streams.Task{Subtopology: subtopology, Partition: partition}
 	if epoch == m.Epoch {
-		return !read || !sg.activeElsewhere(t, m)
+		return !isInput || !sg.activeElsewhere(t, m)
 	}
-	return read && m.OwnedIn(epoch, t)
+	return isInput && m.OwnedIn(epoch, t)
 }
 
 func (sg *streamsGroup) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {

@@ -50,7 +50,7 @@ func TestRandomStreamsRequests(t *testing.T) {
 
 func randomStreamsBeat(rng *rand.Rand, m *streamThread) errcode.Code {
 	before := *m
-	r := m.beat(func(q *streamsRequest) {
+	r := m.sendHeartbeat(func(q *streamsRequest) {
 		switch rng.IntN(25) {
 		case 0:
 			q.MemberEpoch = rng.Int32N(3) - 2
@@ -82,9 +82,9 @@ func disturbStreams(rng *rand.Rand, b *broker, step int) {
 		b.in.Refused = errcode.NotEnoughReplicas
 	case 2:
 		if t, ok := b.in.Image.Topic("alpha"); ok {
-			b.change(&image.RemoveTopicRecord{TopicID: t.ID})
+			b.applyMetadata(&image.RemoveTopicRecord{TopicID: t.ID})
 		}
-		b.change(topicRecords("alpha", record.UUID{1, byte(step)}, []int32{4, 4, 4, 2}[rng.IntN(4)])...)
+		b.applyMetadata(topicRecords("alpha", record.UUID{1, byte(step)}, []int32{4, 4, 4, 2}[rng.IntN(4)])...)
 	case 3:
 		b.send(join("app", ""))
 	case 4:
@@ -95,7 +95,7 @@ func disturbStreams(rng *rand.Rand, b *broker, step int) {
 }
 
 func heldTwice(g *group) string {
-	if g.elsewhere() != streamsType {
+	if g.shareOrStreamsType() != streamsType {
 		return ""
 	}
 	for i, a := range g.streams.members {

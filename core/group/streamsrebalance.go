@@ -56,7 +56,8 @@ func (s *Shard) rebalanceStreams(in *coordinator.In, g *group, settings *config.
 			}
 		}
 	}
-	// The epoch goes last: if a failover loses some of the batches, the next coordinator assigns again.
+	// The epoch is written last. If a failover loses some of the batches, the next coordinator computes the assignment
+	// again.
 	writeInParts(in, g.scope, append(pairs, streamsTargetEpochPair(g.id, sg.Epoch)), out)
 	sg.assignedAt = in.Mono
 }
@@ -82,15 +83,16 @@ func (sg *streamsGroup) heldInProcess(t streams.Task, process string, except *st
 	})
 }
 
-// nextBeat shortens the heartbeat interval while the member waits for something that is about to happen. The members
-// of a large group then send at most two heartbeats per millisecond in total.
-func (sg *streamsGroup) nextBeat(in *coordinator.In, m *streamsMember, usual int32) int32 {
-	short := min(usual, max(soonMs, int32(len(sg.members)/2)))
+// heartbeatInterval returns the time until a member's next heartbeat. The interval is shorter while the member is
+// waiting for internal topics or for tasks, but a large group sends at most two such heartbeats per millisecond in
+// total.
+func (sg *streamsGroup) heartbeatInterval(in *coordinator.In, m *streamsMember, usual int32) int32 {
+	short := min(usual, max(shortHeartbeatMs, int32(len(sg.members)/2)))
 	l := sg.viewAt(in.Image).layout
 	switch {
 	case len(l.Missing) > 0 && sg.creation.failure == "":
 		return short
-	case !l.Ready(): // Kafka Streams waits for its source topics for two intervals, and then fails
+	case !l.Ready(): // Kafka Streams fails if source topics are missing for two intervals
 		return usual
 	case in.Mono < sg.delayUntil:
 		return int32(min(int64(usual), (sg.delayUntil-in.Mono)/millisecond+1))

@@ -11,8 +11,9 @@ import (
 	"odradek/core/streams"
 )
 
-// statuses returns the conditions of the group, and each condition of a member for the first of the given members that
-// has it. Version 0 of the heartbeat does not know the status for missing tags.
+// statuses returns the status list of a heartbeat response. It includes all conditions of the whole group. It reports
+// each per-member condition once, for the first of the given members that it applies to. Version 0 of the heartbeat
+// does not support the status for missing tags.
 func (sg *streamsGroup) statuses(in *coordinator.In, members []*streamsMember, rackTags []string,
 	version int16) []kmsg.StreamsGroupHeartbeatResponseStatus {
 	list := []kmsg.StreamsGroupHeartbeatResponseStatus{}

@@ -17,10 +17,10 @@ import (
 	"odradek/core/streams"
 )
 
-// streamsView caches what follows from a group's topology and the metadata.
+// streamsView caches values that are derived from a group's topology and the cluster metadata.
 type streamsView struct {
 	image  record.Offset
-	hash   int64 // of the IDs and sizes of the topology's topics
+	hash   int64 // the hash of the IDs and partition counts of the topology's topics
 	layout *streams.Layout
 }
 
@@ -51,21 +51,23 @@ func (sg *streamsGroup) viewAt(img *image.Image) *streamsView {
 
 // topicCreation is a group's attempt to create its internal topics.
 type topicCreation struct {
-	call    uint64 // 0 unless a request is in progress
+	call    uint64 // the ID of the request in progress, or 0
 	retryAt int64
-	failure string // of the last attempt
+	failure string // the error message of the last attempt
 }
 
 const (
-	// createdPartitions ends a request, which keeps it below the number of records that a controller writes at once.
-	createdPartitions = 2_000
-	// createdAgainMs is the time that created topics get to appear in this broker's metadata.
-	createdAgainMs  = 250
+	// maxPartitionsPerCreate limits the partitions in one CreateTopics request, so that the request stays below the
+	// number of records that a controller writes at once.
+	maxPartitionsPerCreate = 2_000
+	// recreateDelayMs is how long the coordinator waits for created topics to appear in this broker's metadata before
+	// it requests them again.
+	recreateDelayMs = 250
 	createTimeoutMs = 30_000
 )
 
-// createInternalTopics asks the controller for missing topics, with the permissions of the member that sent r. It
-// creates none unless the member may create all.
+// createInternalTopics asks the controller to create the missing topics, with the permissions of the member that sent
+// r. If the member is not authorized to create all of them, it creates none.
 func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinator.Request, out *coordinator.Out) {
 	c, missing := &g.streams.creation, g.streams.viewAt(in.Image).layout.Missing
 	if len(missing) == 0 {
@@ -80,8 +82,8 @@ func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinato
 	for _, t := range missing {
 		if !in.Rules.MayCreate(&r.Subject, t.Name) {
 			denied = append(denied, t.Name)
-		} else if partitions += t.Partitions; partitions <= createdPartitions || len(q.Topics) == 0 {
-			q.Topics = append(q.Topics, creatable(t))
+		} else if partitions += t.Partitions; partitions <= maxPartitionsPerCreate || len(q.Topics) == 0 {
+			q.Topics = append(q.Topics, toCreateTopicsEntry(t))
 		}
 	}
 	if len(denied) > 0 {
@@ -94,7 +96,7 @@ func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinato
 		For: &coordinator.Client{Subject: r.Subject, ID: strings.Clone(r.ClientID)}})
 }
 
-func creatable(t streams.InternalTopic) kmsg.CreateTopicsRequestTopic {
+func toCreateTopicsEntry(t streams.InternalTopic) kmsg.CreateTopicsRequestTopic {
 	c := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: t.Partitions,
 		ReplicationFactor: cmp.Or(t.Replicas, -1)}
 	for _, e := range t.Configs {
@@ -103,12 +105,13 @@ func creatable(t streams.InternalTopic) kmsg.CreateTopicsRequestTopic {
 	return c
 }
 
-// internalTopicsCreated takes the controller's response. After a failure, the group waits two heartbeat intervals.
+// internalTopicsCreated handles the controller's response. After a failure, the coordinator waits two heartbeat
+// intervals before it retries.
 func (s *Shard) internalTopicsCreated(in *coordinator.In, call uint64, resp kmsg.Response) {
 	in.Whose = s.creations[call]
 	delete(s.creations, call)
 	g := s.groups[in.Whose]
-	if g.elsewhere() != streamsType || g.streams.creation.call != call {
+	if g.shareOrStreamsType() != streamsType || g.streams.creation.call != call {
 		return
 	}
 	var failed []string
@@ -121,7 +124,7 @@ func (s *Shard) internalTopicsCreated(in *coordinator.In, call uint64, resp kmsg
 		}
 	}
 	c := &g.streams.creation
-	if *c = (topicCreation{retryAt: in.Mono + createdAgainMs*millisecond}); len(failed) > 0 {
+	if *c = (topicCreation{retryAt: in.Mono + recreateDelayMs*millisecond}); len(failed) > 0 {
 		c.failure = "Creation failed: " + streams.Summary(failed) + "."
 		c.retryAt = in.Mono + 2*int64(config.StreamsGroupOf(in.Config, in.Image, g.id).HeartbeatMs)*millisecond
 	}

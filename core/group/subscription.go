@@ -6,8 +6,8 @@ import "encoding/binary"
 // tolerates truncated data. An impossible length, however, makes it fail to load the whole partition of
 // __consumer_offsets.
 
-// loadable reports whether Kafka could load a group that contains this subscription.
-func loadable(subscription []byte) bool {
+// kafkaCanLoad reports whether Kafka could load a group that contains this subscription.
+func kafkaCanLoad(subscription []byte) bool {
 	b := subscription
 	count, short := int32(0), len(b) < 6
 	if !short {

@@ -31,7 +31,7 @@ func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupReq
 	}
 	if g.members.state == Stable {
 		m.synced = true
-		s.renew(in, g, m, out)
+		s.renewSession(in, g, m, out)
 		reply(out, token, g.scope, g.assignment(m, q.Version, errcode.None))
 		return
 	}
@@ -60,7 +60,7 @@ func checkSync(g *group, q *kmsg.SyncGroupRequest) (*member, errcode.Code) {
 		return nil, code
 	case q.Generation != ms.generation:
 		return nil, illegalGeneration
-	case differs(q.ProtocolType, ms.protocolType) || differs(q.Protocol, ms.protocol):
+	case conflicts(q.ProtocolType, ms.protocolType) || conflicts(q.Protocol, ms.protocol):
 		return nil, inconsistentGroupProtocol
 	case ms.state == PreparingRebalance:
 		return nil, rebalanceInProgress
@@ -68,8 +68,11 @@ func checkSync(g *group, q *kmsg.SyncGroupRequest) (*member, errcode.Code) {
 	return m, errcode.None
 }
 
-// differs reports whether the client's value conflicts with the group's. A missing value on either side is no conflict.
-func differs(asked *string, is string) bool { return asked != nil && is != "" && *asked != is }
+// conflicts reports whether the client's value conflicts with the group's. A missing value on either side is not a
+// conflict.
+func conflicts(requested *string, actual string) bool {
+	return requested != nil && actual != "" && *requested != actual
+}
 
 // assign persists the leader's assignment and responds to all waiting members. The responses are sent when the record
 // is committed.
@@ -95,7 +98,7 @@ func (s *Shard) assign(in *coordinator.In, token uint64, q *kmsg.SyncGroupReques
 	for _, m := range ms.order {
 		if m.sync.on {
 			g.respondSync(m, errcode.None, out)
-			s.renew(in, g, m, out)
+			s.renewSession(in, g, m, out)
 		}
 	}
 }

@@ -13,11 +13,11 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 		s.consumerDue(in, g, late, out)
 		return
 	}
-	if g.elsewhere() == shareType {
+	if g.shareOrStreamsType() == shareType {
 		s.shareDue(in, g, late, out)
 		return
 	}
-	if g.elsewhere() == streamsType {
+	if g.shareOrStreamsType() == streamsType {
 		s.streamsDue(in, g, late, out)
 		return
 	}
@@ -25,8 +25,8 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 		return
 	}
 	g.members.extendAfterPause(in.Mono, late)
-	if gone, who := s.expireMembers(in, g, out); gone {
-		s.rebalance(in, g, causedBy(progress.SessionExpired, who, nil), out)
+	if removed, client := s.expireMembers(in, g, out); removed {
+		s.rebalance(in, g, causedBy(progress.SessionExpired, client, nil), out)
 	}
 	if ms := g.members; ms != nil && ms.joinAt != 0 && ms.joinAt <= in.Mono {
 		s.joinDue(in, g, out)
@@ -36,8 +36,8 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 	g.releaseIfEmpty()
 	if g.members != nil {
-		if at := g.members.next(); at != 0 {
-			s.wake(g, at, out)
+		if at := g.members.nextDeadline(); at != 0 {
+			s.scheduleTimer(g, at, out)
 		}
 	}
 }
@@ -70,26 +70,29 @@ func (ms *membership) extendAfterPause(now, late int64) {
 
 // expireMembers removes the members and pending IDs whose sessions have expired. It reports whether a rebalance must
 // start or advance, and returns the first removed member.
-func (s *Shard) expireMembers(in *coordinator.In, g *group, out *coordinator.Out) (gone bool, first progress.Client) {
+func (s *Shard) expireMembers(
+	in *coordinator.In, g *group, out *coordinator.Out,
+) (removed bool, first progress.Client) {
 	ms := g.members
 	for id, o := range ms.pending { // any order: the entries are independent
 		if o.until <= in.Mono {
 			delete(ms.pending, id)
-			gone = ms.state == PreparingRebalance
+			removed = ms.state == PreparingRebalance
 		}
 	}
 	for i := len(ms.order) - 1; i >= 0; i-- {
 		if m := ms.order[i]; m.deadline <= in.Mono && !m.sessionSuspended() {
-			gone, first = true, m.client()
+			removed, first = true, m.client()
 			g.explainRemoval(in, m.id, missedSession, m.sessionMs)
-			g.dismiss(m, out)
+			g.removeMember(m, out)
 		}
 	}
-	return gone, first
+	return removed, first
 }
 
-// sessionSuspended reports whether the member's session is suspended because it is waiting for the group. This excludes
-// new members, which learn their ID only from the response and may already have disconnected.
+// sessionSuspended reports whether the member's session timeout is suspended because the member has a pending JoinGroup
+// or SyncGroup request. This excludes new members, which receive their ID only with the response and may already have
+// disconnected.
 func (m *member) sessionSuspended() bool { return !m.isNew && (m.join.on || m.sync.on) }
 
 // syncDue removes the members that joined but did not send SyncGroup in time.
@@ -101,7 +104,7 @@ func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 		if m := ms.order[i]; !m.synced {
 			first = m.client()
 			g.explainRemoval(in, m.id, missedSync, m.rebalanceMs)
-			g.dismiss(m, out)
+			g.removeMember(m, out)
 		}
 	}
 	if len(ms.order) < before {
@@ -109,8 +112,8 @@ func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 }
 
-// next returns the earliest deadline, or 0 if there is none.
-func (ms *membership) next() int64 {
+// nextDeadline returns the earliest deadline, or 0 if there is none.
+func (ms *membership) nextDeadline() int64 {
 	at := int64(0)
 	sooner := func(t int64) {
 		if t != 0 && (at == 0 || t < at) {

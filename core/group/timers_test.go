@@ -19,7 +19,7 @@ func TestInitialRebalanceDelay(t *testing.T) {
 		done  bool
 	}{{2_999, true, false}, {3_000, true, false}, {2_999, true, false}, {1_001, false, false}, {1, false, true}} {
 		b.advance(step.pass)
-		if b.waits(first) == step.done {
+		if b.isPending(first) == step.done {
 			t.Fatalf("after %d ms the join phase is over: %v", b.in.Mono/millisecond, !step.done)
 		}
 		if step.joins {
@@ -34,11 +34,11 @@ func TestInitialRebalanceDelay(t *testing.T) {
 // A client obtains a member ID and never returns. The join phase waits for it until its session expires.
 func TestJoinPhaseWaitsForPendingMember(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 1)
+	ids := b.stableGroup("g", 1)
 	b.newID("g")
 	j := b.send(join("g", ids[0]))
 	b.advance(9_999)
-	if !b.waits(j) {
+	if !b.isPending(j) {
 		t.Fatal("the join phase ended without the pending member")
 	}
 	b.advance(1)
@@ -66,7 +66,7 @@ func TestJoinTimeoutRemovesOnlyDynamicMembers(t *testing.T) {
 	b.wantState("g", Stable)
 	j := b.send(with(join("g", ids[0]), longSession))
 	b.advance(59_999)
-	if !b.waits(j) {
+	if !b.isPending(j) {
 		t.Fatal("the join phase ended early")
 	}
 	b.advance(1)
@@ -101,7 +101,7 @@ func TestJoinPhaseWaitsForOnlyStaticMember(t *testing.T) {
 func TestSyncTimeoutRemovesMember(t *testing.T) {
 	for _, silent := range []int{0, 1} {
 		b := newBroker(t, Defaults())
-		ids := b.joined("g", 2)
+		ids := b.joinedGroup("g", 2)
 		s := b.send(sync("g", ids[1-silent], 1, ids...))
 		for range 9 {
 			b.advance(6_000)
@@ -109,7 +109,7 @@ func TestSyncTimeoutRemovesMember(t *testing.T) {
 				b.send(heartbeat("g", id, 1))
 			}
 		}
-		if b.wantState("g", []State{CompletingRebalance, Stable}[silent]); b.waits(s) != (silent == 0) {
+		if b.wantState("g", []State{CompletingRebalance, Stable}[silent]); b.isPending(s) != (silent == 0) {
 			t.Fatalf("the other one's response is %+v", b.responses[s])
 		}
 		b.advance(6_000)
@@ -136,7 +136,7 @@ func TestRequestsThatRenewSession(t *testing.T) {
 		"refused heartbeat": {func(b *broker, id string) { b.send(heartbeat("g", id, 7)) }, Empty},
 	} {
 		b := newBroker(t, Defaults())
-		ids := b.stable("g", 1)
+		ids := b.stableGroup("g", 1)
 		for range 3 {
 			b.advance(6_000)
 			c.renew(b, ids[0])
@@ -150,7 +150,7 @@ func TestRequestsThatRenewSession(t *testing.T) {
 // Sessions are suspended while members wait for a slow one to join and sync. Each response restarts the session.
 func TestWaitingSuspendsSessions(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 2)
+	ids := b.stableGroup("g", 2)
 	slow := func() {
 		b.advance(9_000)
 		b.send(heartbeat("g", ids[0], b.shard.groups["g"].members.generation))
@@ -167,7 +167,7 @@ func TestWaitingSuspendsSessions(t *testing.T) {
 	s := b.send(sync("g", ids[1], 2))
 	slow()
 	b.send(sync("g", ids[0], 2, ids...))
-	if code := b.code(s); code != 0 || b.waits(s) {
+	if code := b.code(s); code != 0 || b.isPending(s) {
 		t.Fatalf("the member waiting in SyncGroup got %v", code)
 	}
 	b.advance(9_000)
@@ -179,7 +179,7 @@ func TestWaitingSuspendsSessions(t *testing.T) {
 // A member is removed if it does not sync in the current generation, even if it synced in the previous one.
 func TestSyncInEachGeneration(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 2)
+	ids := b.stableGroup("g", 2)
 	b.send(join("g", ids[0]))
 	b.send(join("g", ids[1]))
 	b.send(sync("g", ids[0], 2, ids...))
@@ -207,7 +207,7 @@ func TestNewMemberOutlivesSessionWhileJoining(t *testing.T) {
 	b.send(sync("g", id, 1, id))
 	waiting := b.send(with(join("g", ""), func(q *joinRequest) { q.Version = 3 }))
 	b.advance(299_999)
-	if !b.waits(waiting) {
+	if !b.isPending(waiting) {
 		t.Fatalf("a new member got %+v", b.responses[waiting])
 	}
 	b.advance(1)
@@ -220,8 +220,8 @@ func TestNewMemberOutlivesSessionWhileJoining(t *testing.T) {
 // unread.
 func TestNodePauseDoesNotExpireSessions(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 2)
-	b.clock(b.in.Mono + 3_600_000*millisecond)
+	ids := b.stableGroup("g", 2)
+	b.setClock(b.in.Mono + 3_600_000*millisecond)
 	b.advance(0)
 	b.wantState("g", Stable)
 	b.advance(9_000)
@@ -235,12 +235,12 @@ func TestNodePauseDoesNotExpireSessions(t *testing.T) {
 // If the node pauses during the join phase, the members that have not rejoined yet get more time.
 func TestPauseWhileJoining(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 2)
+	ids := b.stableGroup("g", 2)
 	first := b.send(join("g", ids[0]))
-	b.clock(b.in.Mono + 3_600_000*millisecond)
+	b.setClock(b.in.Mono + 3_600_000*millisecond)
 	b.advance(5_000)
 	second := b.send(join("g", ids[1]))
-	if r := responseTo[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 2 || b.waits(second) {
+	if r := responseTo[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 2 || b.isPending(second) {
 		t.Fatalf("after the pause the first joined with %+v", r)
 	}
 }
@@ -248,7 +248,7 @@ func TestPauseWhileJoining(t *testing.T) {
 // The last member leaves while the log rejects writes, so the coordinator stores the empty group later.
 func TestEmptyStateIsWrittenAfterRetry(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 1)
+	ids := b.stableGroup("g", 1)
 	b.in.Refused = errcode.NotEnoughReplicas
 	if code := b.code(b.send(leave("g", ids[0]))); code != 0 {
 		t.Fatalf("leaving got %v", code)
@@ -266,7 +266,7 @@ func TestEmptyStateIsWrittenAfterRetry(t *testing.T) {
 // Heartbeats set no timers. The group has a single timer, which checks all sessions when it fires.
 func TestHeartbeatSetsNoTimer(t *testing.T) {
 	b := newBroker(t, Defaults())
-	ids := b.stable("g", 3)
+	ids := b.stableGroup("g", 3)
 	for range 100 {
 		b.advance(100)
 		for _, id := range ids {

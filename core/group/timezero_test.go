@@ -15,7 +15,7 @@ func TestJoinAtTimeZero(t *testing.T) {
 	b.in.Mono = 0
 	token := b.send(join("g", b.newID("g")))
 	b.advance(1)
-	if b.waits(token) {
+	if b.isPending(token) {
 		t.Fatal("the join phase does not end")
 	}
 	if r := responseTo[*kmsg.JoinGroupResponse](b, token); r.ErrorCode != 0 || r.Generation != 1 {

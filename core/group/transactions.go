@@ -22,8 +22,10 @@ type pendingPlace struct {
 	partition    int32
 }
 
-// hold stores a transactional offset until the transaction marker arrives.
-func (s *Shard) hold(producer record.ProducerID, k kmsg.OffsetCommitKey, o *partitionOffset, c committedOffset) {
+// addPendingOffset stores a transactional offset until the transaction marker arrives.
+func (s *Shard) addPendingOffset(
+	producer record.ProducerID, k kmsg.OffsetCommitKey, o *partitionOffset, c committedOffset,
+) {
 	if i := o.pendingOf(producer); i >= 0 {
 		o.pending[i].offset = c
 		return
@@ -92,15 +94,15 @@ func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.Tx
 		}
 		plain.Topics = append(plain.Topics, t)
 	}
-	answer := &kmsg.OffsetCommitResponse{Topics: make([]kmsg.OffsetCommitResponseTopic, len(plain.Topics))}
+	commitResponse := &kmsg.OffsetCommitResponse{Topics: make([]kmsg.OffsetCommitResponseTopic, len(plain.Topics))}
 	if q.Group == "" {
-		answer = request.CoordinatorError(plain, invalidGroupID).(*kmsg.OffsetCommitResponse)
-	} else if topics := knownTopics(in.Image, plain, answer); topics != nil {
+		commitResponse = request.CoordinatorError(plain, invalidGroupID).(*kmsg.OffsetCommitResponse)
+	} else if topics := knownTopics(in.Image, plain, commitResponse); topics != nil {
 		s.commitKnown(in, plain, coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch},
-			topics, answer, out)
+			topics, commitResponse, out)
 	}
 	resp := &kmsg.TxnOffsetCommitResponse{Version: q.Version}
-	for _, t := range answer.Topics {
+	for _, t := range commitResponse.Topics {
 		r := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			r.Partitions = append(r.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition{Partition: p.Partition,

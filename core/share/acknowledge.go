@@ -8,10 +8,10 @@ import (
 	"odradek/core/record"
 )
 
-// AckType is an acknowledgement type, with Kafka's numbers.
+// AckType is an acknowledgement type. The values are the same as in Kafka.
 type AckType int8
 
-// The acknowledgement types. AckTypes is their number.
+// These are the acknowledgement types. AckTypes is the number of types.
 const (
 	AckGap AckType = iota
 	AckAccept
@@ -30,9 +30,9 @@ type Ack struct {
 // MaxAcks is the largest number of ranges that one request can acknowledge.
 const MaxAcks = 1 << 16
 
-// AppendAcks appends an acknowledgement batch of a request, which has one type or one per offset.
-// It returns false if the batch is malformed, begins below the last offset of the previous one, or
-// exceeds MaxAcks.
+// AppendAcks appends an acknowledgement batch of a request to acks. A batch has either one type for all of its offsets,
+// or one type per offset. AppendAcks returns false if the batch is malformed, begins below the last offset of the
+// previous batch, or exceeds MaxAcks.
 func AppendAcks(acks []Ack, first, last int64, types []int8, mayRenew bool) ([]Ack, bool) {
 	previous := int64(-1)
 	if len(acks) > 0 {
@@ -72,8 +72,8 @@ var (
 	errNoRenewal = Error{errcode.InvalidRecordState, "Renewing acquisition locks is not enabled for the group."}
 )
 
-// Acknowledge applies all of a member's acknowledgements, or none. If pending is true, they take
-// effect when the next write commits.
+// Acknowledge applies either all of a member's acknowledgements or none of them. If pending is true, they take effect
+// when the next write commits.
 func (p *Partition) Acknowledge(member string, acks []Ack, r *Rules, now int64) (pending bool, err Error) {
 	for len(acks) > 0 && acks[0].Next <= p.start {
 		acks = acks[1:]
@@ -128,9 +128,9 @@ func (p *Partition) check(member string, acks []Ack, r *Rules) Error {
 func (p *Partition) apply(s *status, t AckType, r *Rules, now int64) {
 	switch t {
 	case AckGap:
-		p.propose(s, Archived, Gap)
+		p.queueChange(s, Archived, Gap)
 	case AckAccept:
-		p.propose(s, Acknowledged, NoCause)
+		p.queueChange(s, Acknowledged, NoCause)
 	case AckRelease:
 		p.release(s, r)
 	case AckReject:
@@ -145,15 +145,15 @@ func (p *Partition) release(s *status, r *Rules) {
 		p.discard(s, Exhausted, r)
 		return
 	}
-	p.propose(s, Available, NoCause)
+	p.queueChange(s, Available, NoCause)
 }
 
 func (p *Partition) discard(s *status, cause Cause, r *Rules) {
 	if r.DeadLetters {
-		p.propose(s, Archiving, cause)
+		p.queueChange(s, Archiving, cause)
 		return
 	}
-	p.propose(s, Archived, cause)
+	p.queueChange(s, Archived, cause)
 }
 
 // ReleaseMember releases the records of a member whose session has ended.

@@ -12,8 +12,10 @@ type Delivery struct {
 	Count int16
 }
 
-// Take is what one fetch acquires from one partition. The caller alternates between Next and one
-// of Acquire, Skip and Delay, so that it has to look up only the batches that are needed.
+// Take tracks the records that one fetch acquires from one partition. The caller alternates between Next and one of
+// Acquire, Skip and Delay, so that it has to look up only the batches that are needed.
+//
+// A unit is a range of offsets that were first acquired together.
 type Take struct {
 	Member     string
 	MaxRecords int64
@@ -23,20 +25,20 @@ type Take struct {
 	Deliveries []Delivery
 	Records    int64
 
-	from    record.Offset // lower offsets were considered
-	unit    Range         // of the last Delivery
+	from    record.Offset // the take has already examined all lower offsets
+	unit    Range         // the unit of the last Delivery
 	growing bool          // this take has created that unit
 	mixed   bool          // the deliveries belong to several units
-	quota   int64         // limit on Records because of suspected poison records; 0: none
+	quota   int64         // a lower limit on Records while poison records are suspected, or 0
 	done    bool
 }
 
-// maxPerBatch is how many records of one batch enter the window at a time. A compressed batch can
-// have millions, and each could end up with its own span and state batch.
+// maxPerBatch is the number of records of one batch that can enter the in-flight window at a time. A compressed batch
+// can have millions of records, and each record could end up with its own span and state batch.
 const maxPerBatch = 8192
 
-// free returns how many new records the window admits.
-func (p *Partition) free(r *Rules) int64 {
+// windowCapacity returns how many more records fit into the in-flight window.
+func (p *Partition) windowCapacity(r *Rules) int64 {
 	used := int64(p.end - p.start)
 	if r.Unfinished {
 		used -= p.finished
@@ -44,7 +46,7 @@ func (p *Partition) free(r *Rules) int64 {
 	return r.Window - used
 }
 
-// Next returns the lowest offset that a take may still acquire. The log may not have it yet.
+// Next returns the lowest offset that a take may still acquire. The log may not contain that offset yet.
 func (p *Partition) Next(t *Take, r *Rules) (record.Offset, bool) {
 	if t.done || t.Records >= t.MaxRecords {
 		return 0, false
@@ -56,24 +58,24 @@ func (p *Partition) Next(t *Take, r *Rules) (record.Offset, bool) {
 		}
 	}
 	t.from = p.end
-	return p.end, t.quota == 0 && p.free(r) > 0
+	return p.end, t.quota == 0 && p.windowCapacity(r) > 0
 }
 
 // Peek returns the offset at which a new take would begin. It returns false if the window is full
 // and no record in it can be delivered.
 func (p *Partition) Peek(r *Rules) (record.Offset, bool) { return p.Next(&Take{MaxRecords: 1}, r) }
 
-// Acquire locks records of the batch that holds the offset that Next has returned. The batch ends
-// below next. The result is false if no record was acquired.
+// Acquire locks records of the batch that contains the offset that Next has returned. The parameter next is the offset
+// after the end of that batch. Acquire returns false if it acquired no record.
 func (p *Partition) Acquire(t *Take, next record.Offset, stamp record.UnixMillis, r *Rules, now int64) bool {
 	before, partial := t.Records, next-t.from > maxPerBatch
 	if partial {
 		next = t.from + maxPerBatch
 	}
 	if t.from >= p.end {
-		t.MaxRecords = min(t.MaxRecords, t.Records+p.free(r))
+		t.MaxRecords = min(t.MaxRecords, t.Records+p.windowCapacity(r))
 	}
-	if p.free(r) > 0 && t.quota == 0 {
+	if p.windowCapacity(r) > 0 && t.quota == 0 {
 		p.extend(next)
 	}
 	first := p.find(t.from)
@@ -82,7 +84,7 @@ func (p *Partition) Acquire(t *Take, next record.Offset, stamp record.UnixMillis
 		if !p.spans[i].deliverable() {
 			continue
 		}
-		n := t.allowance(&p.spans[i], next, r)
+		n := t.maxAcquirable(&p.spans[i], next, r)
 		if t.done = n <= 0; !t.done {
 			i = p.lock(t, i, n, next, stamp, now+r.Lock)
 		}
@@ -92,10 +94,10 @@ func (p *Partition) Acquire(t *Take, next record.Offset, stamp record.UnixMillis
 	return t.Records > before
 }
 
-// allowance returns how many records of a span, below next, the take may acquire. Records that have
-// failed repeatedly are delivered in ever smaller groups, so that a poison record does not take its
-// neighbours to the delivery limit.
-func (t *Take) allowance(s *span, next record.Offset, r *Rules) int64 {
+// maxAcquirable returns how many records of a span the take may acquire below the offset next. Records that have failed
+// repeatedly are delivered in progressively smaller groups, so that a poison record does not cause its neighbors to
+// reach the delivery limit too.
+func (t *Take) maxAcquirable(s *span, next record.Offset, r *Rules) int64 {
 	threshold := max(2, (r.DeliveryLimit+1)/2)
 	suspect := s.count >= threshold
 	switch {
@@ -116,7 +118,7 @@ func (t *Take) allowance(s *span, next record.Offset, r *Rules) int64 {
 	return n
 }
 
-// lock acquires the first n records of span i, and returns the index of the span that has them.
+// lock acquires the first n records of span i, and returns the index of the span that contains them.
 func (p *Partition) lock(t *Take, i int, n int64, next record.Offset, stamp record.UnixMillis, until int64) int {
 	first, fresh := p.spans[i].First, p.spans[i].unit == Range{}
 	last := len(t.Deliveries) - 1
@@ -150,22 +152,22 @@ func (p *Partition) lock(t *Take, i int, n int64, next record.Offset, stamp reco
 	return i
 }
 
-// Skip archives the Available offsets of a range that has nothing to deliver.
+// Skip archives the Available offsets of a range that contains no deliverable records.
 func (p *Partition) Skip(offsets Range, cause Cause) {
 	p.extend(offsets.Next)
-	p.change(offsets, func(s *status) {
+	p.updateRange(offsets, func(s *status) {
 		if s.is(Available) {
 			*s = status{count: s.count}
-			p.propose(s, Archived, cause)
+			p.queueChange(s, Archived, cause)
 		}
 	})
 }
 
-// Delay withholds the deliverable offsets of a range until a time.
+// Delay postpones the delivery of the deliverable offsets in a range until the given time.
 func (p *Partition) Delay(offsets Range, stamp record.UnixMillis, until int64) {
 	offsets.Next = min(offsets.Next, offsets.First+maxPerBatch)
 	p.extend(offsets.Next)
-	p.change(offsets, func(s *status) {
+	p.updateRange(offsets, func(s *status) {
 		if s.deliverable() {
 			s.stamp = stamp
 			p.setDeadline(s, until)
@@ -173,7 +175,8 @@ func (p *Partition) Delay(offsets Range, stamp record.UnixMillis, until int64) {
 	})
 }
 
-// ShortenDelays applies changed settings: no record waits longer than its back-off from now on.
+// ShortenDelays applies changed settings. It shortens each delay that would end later than the record's back-off,
+// measured from now.
 func (p *Partition) ShortenDelays(r *Rules, now int64) {
 	for i := range p.spans {
 		if s := &p.spans[i]; s.is(Available) {

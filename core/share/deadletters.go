@@ -1,6 +1,6 @@
 package share
 
-// The headers of a dead letter (KIP-1191). Their values are text.
+// These are the header names of a dead-letter record (KIP-1191). The header values are text.
 const (
 	HeaderPrefix        = "__dlq.errors."
 	HeaderTopic         = HeaderPrefix + "topic"
@@ -11,7 +11,7 @@ const (
 	HeaderMessage       = HeaderPrefix + "message"
 )
 
-// DeadRange is a range of records that need dead letters.
+// DeadRange is a range of records that must be written to the dead-letter topic.
 type DeadRange struct {
 	Range
 	Count int16
@@ -26,7 +26,7 @@ func (d *DeadRange) Message() string {
 	return "Offset rejected by client."
 }
 
-// DeadRanges returns up to limit of the lowest ranges that are stored as Archiving.
+// DeadRanges returns the lowest ranges whose stored state is Archiving. It returns at most limit ranges.
 func (p *Partition) DeadRanges(limit int) (ranges []DeadRange) {
 	for i := 0; p.archiving && i < len(p.spans) && len(ranges) < limit; i++ {
 		if s := &p.spans[i]; s.is(Archiving) {
@@ -37,11 +37,11 @@ func (p *Partition) DeadRanges(limit int) (ranges []DeadRange) {
 	return ranges
 }
 
-// Archive finishes the Archiving records of a range.
+// Archive moves the Archiving records of a range to Archived.
 func (p *Partition) Archive(offsets Range) {
-	p.change(offsets, func(s *status) {
+	p.updateRange(offsets, func(s *status) {
 		if s.is(Archiving) {
-			p.propose(s, Archived, s.cause)
+			p.queueChange(s, Archived, s.cause)
 		}
 	})
 }

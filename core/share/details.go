@@ -11,16 +11,16 @@ import (
 // groups' share partitions that it leads, each with Details under the same tag.
 const DetailsTag uint32 = 10_000
 
-// Details is what only the leader knows about a share partition.
+// Details holds the metrics of a share partition that are available only on its leader.
 type Details struct {
 	Acquired     int64
 	Delayed      int64  // records that wait for a back-off or a delivery delay
-	OldestAgeMs  int64  // of the record at the start offset; 0: none, or unknown
+	OldestAgeMs  int64  // the age of the record at the start offset; 0 if there is none or it is unknown
 	OldestHolder string // the member that holds that record
-	WindowFull   bool   // records are waiting, and the window admits none of them
+	WindowFull   bool   // records are waiting, but the in-flight window is full
 
 	DeadLettersPending int64
-	DeadLettersLost    int64 // returns to 0 a day after the last loss
+	DeadLettersLost    int64 // resets to 0 one day after the last loss
 	DeadLettersBlocked bool
 	DeadLetterError    string // why dead letters are blocked or were lost
 }

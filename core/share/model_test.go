@@ -29,8 +29,8 @@ type model struct {
 	rules Rules
 	now   int64
 
-	cells       []offsetState
-	batchEnd    []record.Offset // by offset
+	offsets     []offsetState
+	batchEnd    []record.Offset // for each offset, the end of its batch
 	gap         []bool
 	write       *Write
 	storedStart record.Offset
@@ -40,10 +40,10 @@ func newModel(t *testing.T, seed uint64) *model {
 	m := &model{T: t, Rand: rand.New(rand.NewPCG(seed, 72)), now: 1}
 	m.rules = Rules{Lock: 100, DeliveryLimit: int16(2 + m.IntN(5)), Window: 1 + m.Int64N(40),
 		Unfinished: m.IntN(2) == 0, Renew: true, DeadLetters: m.IntN(2) == 0, Backoff: m.Int64N(2) * 10, BackoffMax: 50}
-	for len(m.cells) < 120 {
-		next, gap := len(m.cells)+1+m.IntN(9), m.IntN(8) == 0
-		for len(m.cells) < next {
-			m.cells, m.gap = append(m.cells, offsetState{}), append(m.gap, gap)
+	for len(m.offsets) < 120 {
+		next, gap := len(m.offsets)+1+m.IntN(9), m.IntN(8) == 0
+		for len(m.offsets) < next {
+			m.offsets, m.gap = append(m.offsets, offsetState{}), append(m.gap, gap)
 			m.batchEnd = append(m.batchEnd, record.Offset(next))
 		}
 	}
@@ -63,10 +63,10 @@ func (c *offsetState) heldBy(member string) bool {
 
 func (m *model) fetch() {
 	t := Take{Member: m.member(), MaxRecords: 1 + m.Int64N(20), Strict: m.IntN(2) == 0, BatchSize: m.Int64N(12)}
-	limit, free, end := t.MaxRecords, m.p.free(&m.rules), m.p.end
+	limit, free, end := t.MaxRecords, m.p.windowCapacity(&m.rules), m.p.end
 	for {
 		from, ok := m.p.Next(&t, &m.rules)
-		if !ok || int(from) == len(m.cells) {
+		if !ok || int(from) == len(m.offsets) {
 			break
 		}
 		if !m.gap[from] {
@@ -75,16 +75,16 @@ func (m *model) fetch() {
 		}
 		m.p.Skip(Range{from, m.batchEnd[from]}, Gap)
 		for o := from; o < m.batchEnd[from]; o++ {
-			m.cells[o].target, m.cells[o].phase = Archived, queued
+			m.offsets[o].target, m.offsets[o].phase = Archived, queued
 		}
 	}
-	if t.Strict && t.Records > limit || free <= 0 && m.p.end > end || m.p.free(&m.rules) < min(free, -8) {
+	if t.Strict && t.Records > limit || free <= 0 && m.p.end > end || m.p.windowCapacity(&m.rules) < min(free, -8) {
 		m.Fatalf("%+v exceeds its limit of %d or the window of %d", t, limit, free)
 	}
 	covered := m.p.end
 	for _, d := range t.Deliveries {
 		for o := d.First; o < d.Next; o++ {
-			c := &m.cells[o]
+			c := &m.offsets[o]
 			if !c.deliverable() || m.gap[o] || d.Count != c.count+1 || d.Count > m.rules.DeliveryLimit {
 				m.Fatalf("%+v delivers offset %d, which is %+v", d, o, *c)
 			}
@@ -95,7 +95,7 @@ func (m *model) fetch() {
 		}
 	}
 	for o := range covered {
-		if m.cells[o].deliverable() {
+		if m.offsets[o].deliverable() {
 			m.Fatalf("%+v skips offset %d", t.Deliveries, o)
 		}
 	}
@@ -121,8 +121,8 @@ func (m *model) apply(c *offsetState, t AckType) {
 func (m *model) acknowledge() {
 	member, valid, kind := m.member(), true, AckAccept
 	var acks []Ack
-	for o := range record.Offset(len(m.cells)) {
-		held := m.cells[o].heldBy(member)
+	for o := range record.Offset(len(m.offsets)) {
+		held := m.offsets[o].heldBy(member)
 		if held && m.IntN(5) == 0 || !held && m.IntN(400) > 0 {
 			continue
 		}
@@ -139,7 +139,7 @@ func (m *model) acknowledge() {
 	changes := false
 	for _, a := range acks {
 		for o := max(a.First, m.p.start); valid && o < a.Next; o++ {
-			m.apply(&m.cells[o], a.Type)
+			m.apply(&m.offsets[o], a.Type)
 			changes = changes || a.Type != AckRenew
 		}
 	}
@@ -149,12 +149,12 @@ func (m *model) acknowledge() {
 }
 
 func (m *model) each(f func(c *offsetState)) {
-	for i := range m.cells {
-		f(&m.cells[i])
+	for i := range m.offsets {
+		f(&m.offsets[i])
 	}
 }
 
-func (m *model) passTime() {
+func (m *model) advanceTime() {
 	m.now += m.Int64N(40)
 	m.p.Expire(&m.rules, m.now)
 	m.each(func(c *offsetState) {
@@ -179,7 +179,7 @@ func (m *model) leave() {
 	})
 }
 
-func (m *model) settle(c *offsetState, state State) {
+func (m *model) finishWrite(c *offsetState, state State) {
 	if c.state, c.phase, c.member, c.deadline = state, stored, "", 0; state == Available && c.count > 0 {
 		if wait := min(m.rules.Backoff<<(c.count-1), m.rules.BackoffMax); wait > 0 {
 			c.deadline = m.now + wait
@@ -200,7 +200,7 @@ func (m *model) store() {
 	}
 	for _, b := range w.Batches {
 		for o := b.First; o < b.Next; o++ {
-			if c := &m.cells[o]; b.Count > c.storedCount || b.Count == c.storedCount && b.State > c.storedState {
+			if c := &m.offsets[o]; b.Count > c.storedCount || b.Count == c.storedCount && b.State > c.storedState {
 				c.storedState, c.storedCount = b.State, b.Count
 			}
 		}
@@ -208,7 +208,7 @@ func (m *model) store() {
 	m.p.Committed(&m.rules, m.now)
 	m.each(func(c *offsetState) {
 		if c.phase == sent {
-			m.settle(c, c.target)
+			m.finishWrite(c, c.target)
 		}
 	})
 	if m.storedStart = w.Start; w.Start != m.p.Start() || w.Completed != m.p.Completed() {
@@ -234,19 +234,19 @@ func (m *model) writeDeadLetters() {
 	for _, r := range m.p.DeadRanges(2) {
 		m.p.Archive(r.Range)
 		for o := r.First; o < r.Next; o++ {
-			m.cells[o].target, m.cells[o].phase = Archived, queued
+			m.offsets[o].target, m.offsets[o].phase = Archived, queued
 		}
 	}
 }
 
 func (m *model) failOver() {
 	var batches []StateBatch
-	for o := m.storedStart; int(o) < len(m.cells); o++ {
-		c := &m.cells[o]
+	for o := m.storedStart; int(o) < len(m.offsets); o++ {
+		c := &m.offsets[o]
 		if c.count = c.storedCount; c.count > 0 || c.storedState != Available {
 			batches = append(batches, StateBatch{Range{o, o + 1}, c.storedState, c.count})
 		}
-		m.settle(c, c.storedState)
+		m.finishWrite(c, c.storedState)
 	}
 	m.p, m.write = Load(m.storedStart, batches, &m.rules, m.now), nil
 }
@@ -264,7 +264,7 @@ func (m *model) compare() {
 	if next != p.end || finished != p.finished {
 		m.Fatalf("the spans end at %d with %d finished: %+v", next, finished, *p)
 	}
-	for o, c := range m.cells {
+	for o, c := range m.offsets {
 		var s status
 		if o := record.Offset(o); o < p.start {
 			s.state = Archived
@@ -283,9 +283,9 @@ func TestPartitionMatchesModel(t *testing.T) {
 	for seed := range uint64(150) {
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)
-			usual := []func(){m.fetch, m.fetch, m.acknowledge, m.store, m.store, m.passTime, m.writeDeadLetters}
+			usual := []func(){m.fetch, m.fetch, m.acknowledge, m.store, m.store, m.advanceTime, m.writeDeadLetters}
 			rare := []func(){m.leave, m.rejectWrite, m.rejectWrite, m.failOver}
-			for step := 0; int(m.p.Start()) < len(m.cells); step++ {
+			for step := 0; int(m.p.Start()) < len(m.offsets); step++ {
 				if step > 20_000 {
 					t.Fatalf("the partition is stuck: %+v", *m.p)
 				}

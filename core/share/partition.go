@@ -11,15 +11,15 @@ import (
 	"odradek/core/record"
 )
 
-// State is the delivery state of a record, with Kafka's numbers.
+// State is the delivery state of a record. The values are the same as in Kafka.
 type State int8
 
-// The delivery states. Acquired is never stored.
+// These are the delivery states. Acquired is never persisted.
 const (
 	Available State = iota
 	Acquired
 	Acknowledged
-	Archiving // the record's dead letter is not written yet
+	Archiving // the record is not written to the dead-letter topic yet
 	Archived
 )
 
@@ -28,14 +28,14 @@ func (s State) finished() bool { return s == Acknowledged || s == Archived }
 // Cause is the reason why a record is archived.
 type Cause uint8
 
-// The causes. Causes is their number.
+// These are the causes. Causes is the number of causes.
 const (
 	NoCause   Cause = iota
-	Rejected        // by a consumer
-	Exhausted       // it has reached the delivery limit
+	Rejected        // a consumer rejected the record
+	Exhausted       // the record has reached the delivery limit
 	Gap             // the offset has a control record or was removed by compaction
-	Aborted         // its transaction was aborted
-	Deleted         // it is below the log start offset
+	Aborted         // the record's transaction was aborted
+	Deleted         // the record is below the log start offset
 	Causes
 )
 
@@ -44,23 +44,23 @@ func (c Cause) String() string {
 	return [...]string{"none", "rejected", "delivery_limit", "gap", "aborted", "deleted"}[c]
 }
 
-// Never is the deadline of a Partition that waits for no time.
+// Never is the deadline of a Partition that has no lock or delay to expire.
 const Never = math.MaxInt64
 
 // Rules are the group's settings. They may differ from call to call.
 type Rules struct {
 	Lock          int64 // duration of an acquisition lock
 	DeliveryLimit int16
-	Window        int64 // share.partition.max.record.locks
+	Window        int64 // the size of the in-flight window, share.partition.max.record.locks
 	Unfinished    bool  // only unfinished records count against the window
 	Renew         bool
 	DeadLetters   bool
-	Backoff       int64 // before the second delivery; 0: none
+	Backoff       int64 // the delay before the second delivery, or 0 for no delay
 	BackoffMax    int64
 }
 
-// availableAt returns when a record that was delivered count times may be delivered again, or 0
-// for at once.
+// availableAt returns when a record that was delivered count times may be delivered again. It returns 0 if there is no
+// delay.
 func (r *Rules) availableAt(count int16, now int64) int64 {
 	if r.Backoff <= 0 || count <= 0 {
 		return 0
@@ -72,13 +72,13 @@ func (r *Rules) availableAt(count int16, now int64) int64 {
 	return now + wait
 }
 
-// Range is the offsets from First up to, but not including, Next.
+// Range holds the offsets from First up to, but not including, Next.
 type Range struct{ First, Next record.Offset }
 
 // Len returns the number of offsets.
 func (r Range) Len() int64 { return int64(r.Next - r.First) }
 
-// phase is how far the write of a state change has come.
+// phase is the progress of writing a state change to the share coordinator.
 type phase uint8
 
 const (
@@ -87,38 +87,39 @@ const (
 	sent                // the change is in the write in flight
 )
 
-// status is what the offsets of a span have in common.
+// status is the delivery state that all offsets of a span share.
 type status struct {
 	state    State
 	target   State // the state once the pending change commits
 	phase    phase
 	cause    Cause
 	count    int16
-	member   string            // who holds an Acquired record
-	deadline int64             // Acquired: the lock expires. Available: the delay ends; 0: none
-	unit     Range             // the offsets that were first acquired together; zero: none yet
-	stamp    record.UnixMillis // timestamp of the unit's first batch; 0: unknown
+	member   string            // the member that holds an Acquired record
+	deadline int64             // when the lock (if Acquired) or the delay (if Available) ends, or 0
+	unit     Range             // the offsets that were first acquired together; zero if never acquired
+	stamp    record.UnixMillis // the timestamp of the unit's first batch, or 0 if unknown
 }
 
 func (s *status) is(state State) bool { return s.state == state && s.phase == stored }
 
 func (s *status) deliverable() bool { return s.is(Available) && s.deadline == 0 }
 
+// span is a range of consecutive offsets with the same status.
 type span struct {
 	Range
 	status
 }
 
-// Partition is the delivery state of one partition for one share group.
+// Partition is the delivery state of one partition for one share group. A record is finished when it is Acknowledged or
+// Archived.
 //
-// Invariant: the spans cover the offsets from start to end without holes, the first span is
-// unfinished, and no two finished spans are neighbours. The number of spans is therefore at most
-// twice the number of unfinished records.
+// Invariant: the spans cover the offsets from start to end without gaps, the first span is unfinished, and no two
+// finished spans are adjacent. The number of spans is therefore at most twice the number of unfinished records.
 type Partition struct {
 	start, end record.Offset
 	spans      []span
-	finished   int64 // offsets in finished spans
-	due        int64 // no deadline is earlier
+	finished   int64 // the number of offsets in finished spans
+	due        int64 // a lower bound on the deadlines of all spans
 	dirty      bool  // a write is needed
 	archiving  bool  // a span may be Archiving
 	fragments  int   // state batches written since finished spans were last consolidated
@@ -136,14 +137,14 @@ func New(start record.Offset) *Partition {
 	return &Partition{start: start, end: start, due: Never, dirty: true}
 }
 
-// Load returns the partition that stored state describes. The batches must ascend.
+// Load restores a partition from its stored state. The batches must be in ascending order.
 func Load(start record.Offset, batches []StateBatch, r *Rules, now int64) *Partition {
 	p := &Partition{start: start, end: start, due: Never}
 	for _, b := range batches {
 		if b.First = max(b.First, p.end); b.First >= b.Next {
 			continue
 		}
-		p.extend(b.First) // a hole was acquired, but nothing about it was stored
+		p.extend(b.First) // offsets between batches were acquired, but their state was not stored
 		s := span{b.Range, status{state: b.State, count: min(max(b.Count, 0), math.MaxInt16-1)}}
 		switch {
 		case s.state.finished():
@@ -159,7 +160,7 @@ func Load(start record.Offset, batches []StateBatch, r *Rules, now int64) *Parti
 		p.spans, p.end = append(p.spans, s), s.Next
 	}
 	p.fragments = len(batches)
-	p.tidy()
+	p.compact()
 	return p
 }
 
@@ -174,7 +175,7 @@ func (p *Partition) find(offset record.Offset) int {
 	return sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Next > offset })
 }
 
-// extend tracks the offsets below next. New ones are Available.
+// extend starts to track the offsets below next. Newly tracked offsets are Available.
 func (p *Partition) extend(next record.Offset) {
 	if next > p.end {
 		p.spans, p.end = append(p.spans, span{Range: Range{p.end, next}}), next
@@ -192,8 +193,8 @@ func (p *Partition) split(offset record.Offset) int {
 	return i + 1
 }
 
-// change calls f for the spans within a range.
-func (p *Partition) change(r Range, f func(*status)) {
+// updateRange calls f for the spans within a range.
+func (p *Partition) updateRange(r Range, f func(*status)) {
 	i := p.split(r.First)
 	j := p.split(r.Next)
 	for k := i; k < j; k++ {
@@ -202,8 +203,8 @@ func (p *Partition) change(r Range, f func(*status)) {
 	p.merge(i-1, j+1)
 }
 
-// merge joins equal neighbours among the spans from index i up to j. Finished spans are all equal,
-// and keep the highest count and state.
+// merge joins adjacent spans that are equal, from index i up to j. It treats all finished spans as equal, and keeps
+// their highest count and state.
 func (p *Partition) merge(i, j int) {
 	if i, j = max(i, 0), min(j, len(p.spans)); j-i < 2 {
 		return
@@ -223,17 +224,17 @@ func (p *Partition) merge(i, j int) {
 	p.spans = slices.Delete(p.spans, i+1, j)
 }
 
-// keptSpans is the capacity that a partition keeps however few spans it has.
-const keptSpans = 128
+// minSpanCapacity is the capacity of the spans slice up to which a partition never shrinks the slice.
+const minSpanCapacity = 128
 
-// tidy merges all spans and advances the start offset.
-func (p *Partition) tidy() {
+// compact merges all spans and advances the start offset.
+func (p *Partition) compact() {
 	p.merge(0, len(p.spans))
 	if len(p.spans) > 0 && p.spans[0].state.finished() {
 		p.start, p.finished = p.spans[0].Next, p.finished-p.spans[0].Len()
 		p.spans = slices.Delete(p.spans, 0, 1)
 	}
-	if cap(p.spans) > max(keptSpans, 8*len(p.spans)) {
+	if cap(p.spans) > max(minSpanCapacity, 8*len(p.spans)) {
 		p.spans = append([]span(nil), p.spans...)
 	}
 }
@@ -244,18 +245,18 @@ func (p *Partition) setDeadline(s *status, at int64) {
 	}
 }
 
-// propose queues a state change for the next write.
-func (p *Partition) propose(s *status, target State, cause Cause) {
+// queueChange queues a state change for the next write.
+func (p *Partition) queueChange(s *status, target State, cause Cause) {
 	s.target, s.cause, s.phase, p.dirty = target, cause, queued, true
 }
 
 // Summary describes a Partition for operators.
 type Summary struct {
-	InFlight                     int64 // offsets from the start offset to the highest one tracked
+	InFlight                     int64 // the number of offsets from the start offset to the highest tracked offset
 	Spans                        int
 	Acquired, Delayed, Archiving int64
 	OldestHolder                 string            // the member that holds the start offset
-	OldestStamp                  record.UnixMillis // 0: unknown
+	OldestStamp                  record.UnixMillis // the timestamp of the oldest record's batch, or 0 if unknown
 }
 
 // Summary counts the records in each state.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/stream"
 )
 
-// The session epochs that open and close a session.
+// These session epochs open and close a session.
 const (
 	OpenEpoch  = 0
 	CloseEpoch = -1
@@ -22,17 +22,17 @@ type Session struct {
 	SessionKey
 	Parts []Part // sorted by ID
 	conn  uint64 // the connection that opened the session
-	epoch int32  // of the next request
+	epoch int32  // the expected epoch of the next request
 }
 
 // Part is a partition of a session.
 type Part struct {
 	ID     stream.ID
-	Listed bool // a response has listed the partition without an error since it was added or failed
-	Failed bool // the last response that listed it had an error
+	Listed bool // a response has included the partition without an error since it was added or last failed
+	Failed bool // the last response that included the partition reported an error for it
 }
 
-// Sessions are the share sessions of a broker. The zero value is ready.
+// Sessions holds the share sessions of a broker. The zero value is ready to use.
 type Sessions struct {
 	byKey  map[SessionKey]*Session
 	byConn map[uint64][]*Session
@@ -42,8 +42,8 @@ type Sessions struct {
 // Len returns the number of sessions and of their partitions.
 func (c *Sessions) Len() (sessions, partitions int) { return len(c.byKey), c.parts }
 
-// Open starts a session without partitions. It reuses the member's existing session, which moves to
-// the connection. It returns nil if the broker already has limit other sessions.
+// Open starts a session without partitions. If the member already has a session, Open empties it and moves it to the
+// given connection. Open returns nil if the broker already has limit other sessions.
 func (c *Sessions) Open(key SessionKey, conn uint64, limit int) (s *Session, created bool) {
 	if s = c.byKey[key]; s != nil {
 		c.Close(s)
@@ -77,7 +77,7 @@ func (c *Sessions) Continue(key SessionKey, epoch int32) (*Session, errcode.Code
 	return s, errcode.None
 }
 
-// Update adds partitions to a session, then removes others. It reorders forget.
+// Update adds the partitions in add to a session, and then removes those in forget. It sorts forget in place.
 func (c *Sessions) Update(s *Session, add, forget []stream.ID) {
 	before := len(s.Parts)
 	for _, id := range add {

@@ -2,17 +2,18 @@ package share
 
 import "odradek/core/record"
 
-// Write is an update for the share coordinator. Start and Completed hold once it commits.
+// Write is a state update for the share coordinator. Start and Completed are the values that apply after the write
+// commits.
 type Write struct {
 	Start     record.Offset
 	Completed int64
 	Batches   []StateBatch
 }
 
-// maxFragments bounds the state batches that finished records occupy at the coordinator. It merges
-// only neighbours of equal state and count, and with Rules.Unfinished any number of records can
-// finish behind a slow one. After this many batches, a write overwrites each finished span as a
-// whole.
+// maxFragments limits the number of state batches that the share coordinator stores for finished records. The
+// coordinator merges only adjacent batches with the same state and count. With Rules.Unfinished, any number of records
+// can finish while an earlier record is still in flight. After this many batches, a write therefore overwrites each
+// finished span with a single batch.
 const maxFragments = 4096
 
 // Dirty reports whether changes are waiting for a write.
@@ -75,18 +76,18 @@ func (p *Partition) Committed(r *Rules, now int64) (archived [Causes]int64) {
 			p.finished += s.Len()
 		}
 	}
-	p.tidy()
+	p.compact()
 	return archived
 }
 
-// Refused ends a write that was certainly not stored. Members get their locks back, unless those
-// have expired. All other changes go into the next write.
+// Refused rolls back a write that was definitely not stored. Members keep their locks, unless the locks have expired.
+// All other changes go into the next write.
 func (p *Partition) Refused(r *Rules, now int64) {
 	for i := range p.spans {
 		switch s := &p.spans[i].status; {
 		case s.phase != sent:
 		case s.state != Acquired:
-			p.propose(s, s.target, s.cause)
+			p.queueChange(s, s.target, s.cause)
 		case s.deadline <= now:
 			p.release(s, r)
 		default:

@@ -11,9 +11,9 @@ type Batch struct {
 
 func (b Batch) valid() bool { return 0 <= b.First && b.First <= b.Last && b.Last < math.MaxInt64 }
 
-// outranks decides between overlapping batches. It does not depend on the order of arrival, so a late or repeated
-// write cannot undo a newer one.
-func (b Batch) outranks(other Batch) bool {
+// overrides reports whether b takes precedence over an overlapping batch. The result does not depend on the order of
+// arrival, so a late or repeated write cannot undo a newer one.
+func (b Batch) overrides(other Batch) bool {
 	return b.Count > other.Count || b.Count == other.Count && b.State > other.State
 }
 
@@ -53,7 +53,7 @@ func merge(a, b []Batch, start int64) (out []Batch) {
 		if out == nil {
 			out = make([]Batch, 0, len(a)+len(b))
 		}
-		out, at = extend(out, next), next.Last+1
+		out, at = appendBatch(out, next), next.Last+1
 	}
 }
 
@@ -64,14 +64,15 @@ func dropBelow(list []Batch, offset int64) []Batch {
 	return list
 }
 
-// precedes reports whether x rather than y determines the next offset from at onward.
+// precedes reports whether x comes before y in the merged list, considering only offsets from at onward. If both start
+// at the same offset, the batch that overrides the other comes first.
 func precedes(x, y Batch, at int64) bool {
 	xFirst, yFirst := max(x.First, at), max(y.First, at)
-	return xFirst < yFirst || xFirst == yFirst && x.outranks(y)
+	return xFirst < yFirst || xFirst == yFirst && x.overrides(y)
 }
 
-// extend appends a batch, or joins it to an equal neighbor.
-func extend(list []Batch, b Batch) []Batch {
+// appendBatch appends a batch, or merges it into the last batch if that is adjacent and has the same state and count.
+func appendBatch(list []Batch, b Batch) []Batch {
 	if n := len(list) - 1; n >= 0 && list[n].Last+1 == b.First && list[n].State == b.State && list[n].Count == b.Count {
 		list[n].Last = b.Last
 		return list

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// Totals count the events of a shard since it was created.
+// Totals holds the counters of a shard since it was created.
 type Totals struct {
-	Writes int64 // records
+	Writes int64 // the number of records written
 }
 
 // Totals returns the shard's counters.

@@ -44,8 +44,8 @@ func checkPartition(in *coordinator.In, k Key) result {
 	return result{}
 }
 
-// forLeader returns the entry that a partition leader may read or write.
-func (s *Shard) forLeader(in *coordinator.In, k Key, leaderEpoch int32) (*entry, result) {
+// entryForLeader returns the entry of a share partition if a partition leader with this epoch may read or write it.
+func (s *Shard) entryForLeader(in *coordinator.In, k Key, leaderEpoch int32) (*entry, result) {
 	e := s.entries[k]
 	switch {
 	case leaderEpoch < 0:
@@ -72,11 +72,12 @@ func (s *Shard) initialize(in *coordinator.In, k Key, stateEpoch int32, start in
 	}
 	if e := s.entries[k]; e != nil {
 		switch {
-		case !fence.IsZero() && fence == e.Fence: // a retry must not discard what consumers have done since
+		// A retry must not discard the progress that consumers have made since.
+		case !fence.IsZero() && fence == e.Fence:
 			return result{}
 		case fence.Before(e.Fence), fence.IsZero() && stateEpoch < e.StateEpoch:
 			return fencedState
-		case stateEpoch < e.StateEpoch && !fence.IsZero(): // left over from an earlier group of this name
+		case stateEpoch < e.StateEpoch && !fence.IsZero(): // the state belongs to an earlier group with the same ID
 			next.StateEpoch = e.StateEpoch + 1
 		}
 		next.SnapshotEpoch = e.SnapshotEpoch + 1
@@ -88,9 +89,10 @@ func (s *Shard) initialize(in *coordinator.In, k Key, stateEpoch int32, start in
 	return r
 }
 
-// read stores a new leader's epoch, which fences the writes of earlier leaders.
+// read returns the state of a share partition. It also stores a new leader's epoch, which fences the writes of earlier
+// leaders.
 func (s *Shard) read(in *coordinator.In, k Key, leaderEpoch int32, out *coordinator.Out) (State, result) {
-	e, r := s.forLeader(in, k, leaderEpoch)
+	e, r := s.entryForLeader(in, k, leaderEpoch)
 	if r.ok() && leaderEpoch > e.LeaderEpoch {
 		r = s.update(in, e, &State{LeaderEpoch: leaderEpoch, Start: e.Start, Completed: e.Completed}, out)
 	}
@@ -102,7 +104,7 @@ func (s *Shard) read(in *coordinator.In, k Key, leaderEpoch int32, out *coordina
 }
 
 func (s *Shard) write(in *coordinator.In, k Key, w *State, out *coordinator.Out) result {
-	e, r := s.forLeader(in, k, w.LeaderEpoch)
+	e, r := s.entryForLeader(in, k, w.LeaderEpoch)
 	switch {
 	case w.StateEpoch < 0:
 		return negativeEpoch
@@ -114,7 +116,7 @@ func (s *Shard) write(in *coordinator.In, k Key, w *State, out *coordinator.Out)
 		return fencedState
 	case slices.ContainsFunc(w.Batches, func(b Batch) bool { return !b.valid() }):
 		return invalidBatch
-	case w.Start < e.Start: // a late write must not bring finished records back
+	case w.Start < e.Start: // a late write must not make finished records available again
 		w.Start, w.Completed = e.Start, e.Completed
 	case w.Start == e.Start:
 		w.Completed = max(w.Completed, e.Completed)
@@ -123,10 +125,10 @@ func (s *Shard) write(in *coordinator.In, k Key, w *State, out *coordinator.Out)
 	return s.update(in, e, w, out)
 }
 
-// update stores a change as an update record, or as a snapshot if one is due. It also takes the snapshot if the state
-// could outgrow a record, so that the change is rejected before the state becomes impossible to store.
+// update stores a change as an update record, or as a snapshot if one is due. It also writes a snapshot if the state
+// could exceed the maximum record size. Such a change is then rejected before the state becomes too large to store.
 func (s *Shard) update(in *coordinator.In, e *entry, change *State, out *coordinator.Out) result {
-	const overhead = 256 // of the record batch, the key and the value
+	const overhead = 256 // bytes for the record batch, the key and the value
 	largest := overhead + len(e.key.Group) + 2*batchBytes*(len(e.Batches)+len(change.Batches))
 	if e.updates < s.config.UpdatesPerSnapshot && largest <= int(in.MaxBatch) {
 		change.SnapshotEpoch = e.SnapshotEpoch

@@ -11,10 +11,10 @@ const (
 	millisecond    = 1_000_000
 )
 
-// pass is a visit of all entries, spread over several steps. It deletes the state of deleted topics, writes snapshots
-// of idle entries, and finds the oldest record that is still needed.
+// pass is one scan over all entries, spread over several steps. It deletes the state of deleted topics, writes
+// snapshots of idle entries, and finds the oldest record that is still needed.
 type pass struct {
-	left   int // entries; 0 between passes
+	left   int // the number of entries left to scan; 0 between passes
 	oldest record.Offset
 	again  bool // a topic was deleted during the pass
 }
@@ -38,7 +38,7 @@ func (s *Shard) Due(in *coordinator.In, _ uint64, out *coordinator.Out) {
 		s.pass = pass{oldest: out.Next()}
 	}
 	budget := s.config.Limits.Of(entriesPerStep)
-	more := coordinator.Sweep(&s.order, &s.pass.left, budget, func(e *entry) { s.visit(in, e, out) })
+	more := coordinator.Sweep(&s.order, &s.pass.left, budget, func(e *entry) { s.pruneEntry(in, e, out) })
 	if !more {
 		out.Obsolete = s.pass.oldest
 	}
@@ -49,8 +49,9 @@ func (s *Shard) Due(in *coordinator.In, _ uint64, out *coordinator.Out) {
 	}
 }
 
-// visit ignores write errors, because the next pass retries.
-func (s *Shard) visit(in *coordinator.In, e *entry, out *coordinator.Out) {
+// pruneEntry deletes an entry if its topic was deleted, or writes a new snapshot if the old one prevents pruning of the
+// log. It ignores write errors, because the next pass retries.
+func (s *Shard) pruneEntry(in *coordinator.In, e *entry, out *coordinator.Out) {
 	in.Whose = e.key.Group
 	if _, exists := in.Image.TopicByID(e.key.Topic); !exists {
 		if s.store(in, e.key, tombstone(e.key), out).ok() {
@@ -64,8 +65,8 @@ func (s *Shard) visit(in *coordinator.In, e *entry, out *coordinator.Out) {
 	s.pass.oldest = min(s.pass.oldest, e.base)
 }
 
-// blocksPruning reports whether an entry's snapshot is old and is followed by more records than the entries need. The
-// second condition keeps an idle shard from rewriting its snapshots forever.
+// blocksPruning reports whether an entry's snapshot is old and is followed by more records than the shard has entries.
+// The second condition prevents an idle shard from rewriting its snapshots forever.
 func (s *Shard) blocksPruning(in *coordinator.In, e *entry, end record.Offset) bool {
 	age := int64(in.Wall - e.Written)
 	return max(age, -age) >= s.config.ColdSnapshotMs && int64(end-e.base) > int64(len(s.order))

@@ -15,7 +15,7 @@ const (
 	TypeUpdate   int16 = 1
 )
 
-// Unset is the value of a start offset or a completed count that is not known or does not change.
+// Unset is the value of a start offset or a completed count that is unknown or unchanged.
 const Unset = -1
 
 var format = coder.Format{Malformed: errors.New("invalid share state record"), Lenient: true}
@@ -53,16 +53,16 @@ type State struct {
 	SnapshotEpoch int32
 	LeaderEpoch   int32
 	Start         int64
-	Completed     int32 // finished offsets at or above Start
+	Completed     int32 // the number of finished offsets at or above Start
 	Batches       []Batch
 
 	// Only snapshots have the remaining fields.
 	StateEpoch       int32
 	Created, Written record.UnixMillis
-	Fence            coordinator.Fence // of the last initialization; zero if Apache Kafka requested it
+	Fence            coordinator.Fence // the fence of the last initialization; zero if a Kafka broker requested it
 }
 
-// The encoded size of a Batch, and an upper bound for the rest of a value.
+// These are the encoded size of a Batch, and an upper bound on the size of the other fields of a value.
 const (
 	batchBytes = 20
 	valueBytes = 96

@@ -9,14 +9,15 @@ import (
 	"odradek/core/request"
 )
 
-// Request serves keys 83 to 87. The response waits until the group's writes are committed.
+// Request serves the share group state APIs (keys 83 to 87). The response is sent when the group's writes are
+// committed.
 func (s *Shard) Request(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) {
 	if request.Oversized(r.Body) {
 		refusal := request.CoordinatorError(r.Body, errcode.InvalidRequest)
 		out.Replies = append(out.Replies, coordinator.Reply{Token: r.Token, Scope: coordinator.NoWait, Body: refusal})
 		return
 	}
-	resp := request.CoordinatorError(r.Body, errcode.None) // has the request's partitions, in the same order
+	resp := request.CoordinatorError(r.Body, errcode.None) // lists the request's partitions in the same order
 	switch q := r.Body.(type) {
 	case *kmsg.WriteShareGroupStateRequest:
 		in.Whose = q.GroupID
@@ -62,7 +63,7 @@ func (s *Shard) onRead(in *coordinator.In, q *kmsg.ReadShareGroupStateRequest, r
 	for i, t := range q.Topics {
 		for j, p := range t.Partitions {
 			a, k := &resp.Topics[i].Partitions[j], Key{q.GroupID, t.TopicID, p.Partition}
-			if seen[k] { // or a small request could copy a large state any number of times
+			if seen[k] { // otherwise a small request could copy a large state many times
 				a.ErrorCode = int16(errcode.CoordinatorLoadInProgress)
 				continue
 			}

@@ -31,17 +31,18 @@ type Shard struct {
 type entry struct {
 	State
 	key     Key
-	index   int           // in Shard.order
+	index   int           // the index of this entry in Shard.order
 	base    record.Offset // the oldest record that the state depends on
-	updates int           // since the last snapshot
-	// unread is set from an initialization until a leader reads the state. A write in between comes from a leader that
-	// still has the state of a deleted group, whose state epoch can equal the new one. It is not stored.
+	updates int           // the number of update records since the last snapshot
+	// unread is true from an initialization until a leader reads the state. A write during that time must come from a
+	// leader that still has the state of a deleted group, whose state epoch can equal the new one. The field is not
+	// persisted.
 	unread bool
 }
 
 var _ coordinator.Machine = (*Shard)(nil)
 
-// New returns a shard that has replayed nothing.
+// New returns an empty shard.
 func New(config Config) *Shard { return &Shard{config: config, entries: map[Key]*entry{}} }
 
 // Replay applies a record. Like Kafka, it skips unknown record types.

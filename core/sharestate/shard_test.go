@@ -22,15 +22,15 @@ func fenceAt(offset record.Offset) coordinator.Fence {
 	return coordinator.Fence{Topic: record.UUID{2}, Offset: offset}
 }
 
-// host runs a shard. The writes in out form its log, and those below out.Obsolete count as deleted.
-type host struct {
+// testShard runs a shard. The writes in out form its log, and those below out.Obsolete count as deleted.
+type testShard struct {
 	*Shard
 	t   *testing.T
 	in  *coordinator.In
 	out *coordinator.Out
 }
 
-func newHost(t *testing.T) *host {
+func newTestShard(t *testing.T) *testShard {
 	records := []image.Record{&image.TopicRecord{Name: "t", ID: topic}}
 	for p := range int32(4) {
 		one := []record.NodeID{1}
@@ -41,22 +41,22 @@ func newHost(t *testing.T) *host {
 		t.Fatal(err)
 	}
 	s := New(Config{Limits: 7, UpdatesPerSnapshot: 4, ColdSnapshotMs: 100, PruneMs: 100})
-	return &host{s, t, &coordinator.In{Image: img, MaxBatch: 1 << 20}, coordinator.NewOut(s, 0)}
+	return &testShard{s, t, &coordinator.In{Image: img, MaxBatch: 1 << 20}, coordinator.NewOut(s, 0)}
 }
 
-func (h *host) want(what string, r result, code errcode.Code) {
+func (h *testShard) want(what string, r result, code errcode.Code) {
 	h.t.Helper()
 	if r.code != code {
 		h.t.Fatalf("%s: got %v, want %v", what, r.code, code)
 	}
 }
 
-func (h *host) readAs(k Key, leaderEpoch int32) result {
+func (h *testShard) readAs(k Key, leaderEpoch int32) result {
 	_, r := h.read(h.in, k, leaderEpoch, h.out)
 	return r
 }
 
-func (h *host) checkReplay() {
+func (h *testShard) checkReplay() {
 	h.t.Helper()
 	loaded := New(h.config)
 	for at := h.out.Obsolete; at < h.out.Next(); at++ {
@@ -70,7 +70,7 @@ func (h *host) checkReplay() {
 	}
 }
 
-func (h *host) idle(steps int) {
+func (h *testShard) runIdlePasses(steps int) {
 	for range steps {
 		h.in.Wall += 60
 		h.Due(h.in, passTimer, h.out)
@@ -80,7 +80,7 @@ func (h *host) idle(steps int) {
 // The state matches a model and the replay of the pruned log, and an idle shard shrinks to one record per key.
 func TestRandomHistories(t *testing.T) {
 	for seed := range uint64(30) {
-		h, rng := newHost(t), rand.New(rand.NewPCG(seed, 0))
+		h, rng := newTestShard(t), rand.New(rand.NewPCG(seed, 0))
 		model := map[Key]*State{}
 		for range 200 {
 			k := Key{"gh"[rng.IntN(2):], topic, rng.Int32N(4)}
@@ -92,7 +92,7 @@ func TestRandomHistories(t *testing.T) {
 				delete(model, k)
 				h.want("delete", h.delete(h.in, k, noFence, h.out), errcode.None)
 			case draw < 8:
-				h.idle(1)
+				h.runIdlePasses(1)
 				h.checkReplay()
 			default:
 				w := State{Start: rng.Int64N(15) - 1, Batches: randomBatches(rng)}
@@ -104,14 +104,14 @@ func TestRandomHistories(t *testing.T) {
 				}
 			}
 		}
-		h.idle(100)
+		h.runIdlePasses(100)
 		end := h.out.Next()
-		if h.idle(20); h.out.Next() != end || int(end-h.out.Obsolete) != len(model) {
+		if h.runIdlePasses(20); h.out.Next() != end || int(end-h.out.Obsolete) != len(model) {
 			t.Fatalf("seed %d: %d keys idle in the log from %d to %d, then %d", seed, len(model), h.out.Obsolete, end,
 				h.out.Next())
 		}
 		h.in.Image = image.Empty()
-		if h.idle(20); h.Len() != 0 {
+		if h.runIdlePasses(20); h.Len() != 0 {
 			t.Fatalf("seed %d: %d keys outlive their topic", seed, h.Len())
 		}
 		h.checkReplay()
@@ -119,7 +119,7 @@ func TestRandomHistories(t *testing.T) {
 }
 
 func TestEpochs(t *testing.T) {
-	h, k := newHost(t), Key{"g", topic, 0}
+	h, k := newTestShard(t), Key{"g", topic, 0}
 	write := func(state, leader int32) result {
 		return h.write(h.in, k, &State{StateEpoch: state, LeaderEpoch: leader}, h.out)
 	}
@@ -145,7 +145,7 @@ func TestEpochs(t *testing.T) {
 }
 
 func TestLateRequestsKeepTheState(t *testing.T) {
-	h, k := newHost(t), Key{"g", topic, 0}
+	h, k := newTestShard(t), Key{"g", topic, 0}
 	write := func(start int64, completed int32) result {
 		return h.write(h.in, k, &State{StateEpoch: 2, Start: start, Completed: completed}, h.out)
 	}
@@ -170,7 +170,7 @@ func TestLateRequestsKeepTheState(t *testing.T) {
 }
 
 func TestStateNeverOutgrowsARecord(t *testing.T) {
-	h, k := newHost(t), Key{"g", topic, 0}
+	h, k := newTestShard(t), Key{"g", topic, 0}
 	h.config.UpdatesPerSnapshot, h.in.MaxBatch = 500, 1000
 	r := h.initialize(h.in, k, 0, 0, noFence, h.out)
 	for i := int64(0); r.ok() && i < 100; i++ {

@@ -10,7 +10,8 @@ import (
 	"odradek/core/stream"
 )
 
-// partitionAcks are a request's acknowledgements for one partition.
+// partitionAcks holds a request's acknowledgements for one partition. The field unstored is true while they wait for a
+// write to the share coordinator.
 type partitionAcks struct {
 	id       stream.ID
 	acks     []share.Ack
@@ -18,13 +19,14 @@ type partitionAcks struct {
 	unstored bool
 }
 
-// pendingAck names the acknowledgements of a request that wait for a write.
+// pendingAck identifies an element of request.acks that is waiting for a write.
 type pendingAck struct {
 	request *request
 	index   int
 }
 
-// add parses an acknowledgement batch. total counts the ranges of the whole request.
+// add parses an acknowledgement batch. It adds the number of new ranges to total, which counts the ranges of the whole
+// request.
 func (p *partitionAcks) add(first, last int64, types []int8, mayRenew bool, total *int) {
 	before, ok := len(p.acks), false
 	if *total < share.MaxAcks {
@@ -63,9 +65,9 @@ func acksOfAcknowledge(body *kmsg.ShareAcknowledgeRequest) (all []partitionAcks)
 	return all
 }
 
-// distinct sorts acknowledgements by partition. A partition has one result, so two entries that
-// both acknowledge records are invalid.
-func distinct(all []partitionAcks) []partitionAcks {
+// mergeByPartition sorts acknowledgements by partition and leaves one entry for each partition. The response has one
+// result per partition, so two entries that both acknowledge records of one partition are invalid.
+func mergeByPartition(all []partitionAcks) []partitionAcks {
 	slices.SortStableFunc(all, func(a, b partitionAcks) int { return a.id.Compare(b.id) })
 	out := all[:0]
 	for _, p := range all {
@@ -86,7 +88,7 @@ func (p *partitionAcks) empty() bool { return len(p.acks) == 0 && p.err.Code == 
 // acknowledge applies a request's acknowledgements, and makes the request wait for their writes.
 func (h *Host) acknowledge(r *request, all []partitionAcks) {
 	h.stats.Acknowledgements++
-	r.acks = distinct(all)
+	r.acks = mergeByPartition(all)
 	applied := false
 	for i := range r.acks {
 		p := &r.acks[i]
@@ -96,7 +98,7 @@ func (h *Host) acknowledge(r *request, all []partitionAcks) {
 		case len(p.acks) == 0 && (code == errcode.None || code == errcode.NotLeaderOrFollower):
 		case code != errcode.None:
 			p.err.Code = code
-		case q == nil || q.records == nil: // Kafka's code for a share partition that is not loaded
+		case q == nil || q.records == nil: // Kafka returns this error for a share partition that is not loaded
 			p.err = share.Error{Code: errcode.UnknownTopicOrPartition,
 				Message: "This server does not host this topic-partition."}
 		default:
@@ -104,7 +106,7 @@ func (h *Host) acknowledge(r *request, all []partitionAcks) {
 			h.applyAcks(q, pendingAck{r, i})
 		}
 	}
-	if !applied { // Kafka then lists only the errors
+	if !applied { // in this case, Kafka lists only the partitions with errors
 		r.acks = slices.DeleteFunc(r.acks, func(p partitionAcks) bool { return p.empty() })
 	}
 	if r.unstored > 0 {
@@ -126,7 +128,7 @@ func (h *Host) applyAcks(q *queue, a pendingAck) {
 	h.advance(q)
 }
 
-// completeAcks gives acknowledgements the result of their write, and empties the list.
+// completeAcks sets the result of the acknowledgements whose write has ended, and empties the list.
 func (h *Host) completeAcks(list *[]pendingAck, code errcode.Code) {
 	for _, a := range *list {
 		h.completeAck(a, code)

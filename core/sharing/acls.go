@@ -8,10 +8,10 @@ import (
 	"odradek/core/mask"
 )
 
-// aclCache holds the rules of an image. The connection cannot authorize the topics of a ShareFetch,
-// because the request does not name all partitions of its session.
+// aclCache caches the ACLs of a metadata image. The connection layer cannot authorize the topics of a ShareFetch,
+// because the request does not list all partitions of its session.
 type aclCache struct {
-	rules *access.Rules // nil: there is no authorizer
+	rules *access.Rules // nil if no authorizer is configured
 	of    *image.Image
 }
 
@@ -28,5 +28,5 @@ func (h *Host) mayRead(s *access.Subject, topic string) bool {
 	return c.rules == nil || c.rules.Allows(s, kmsg.ACLOperationRead, kmsg.ACLResourceTypeTopic, topic)
 }
 
-// Masks omit the cached ACLs from recordings.
+// Masks returns the rules that omit the cached ACLs from recordings.
 func Masks() []mask.Rule { return []mask.Rule{mask.Of(func(c *aclCache) { *c = aclCache{} })} }

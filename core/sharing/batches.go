@@ -11,24 +11,25 @@ import (
 	"odradek/core/stream"
 )
 
-// The limits of one JobListBatches.
+// These constants limit the result of one JobListBatches.
 const (
 	listedBatches   = 512
 	listedBytes     = 2 << 20
 	redeliveryBytes = 64 << 10
 )
 
-// batchCache remembers where the batches below the tail ring are stored, so that one disk job
-// serves many fetches. Redeliveries have their own list, or they would evict the backlog's.
+// batchCache caches the locations of batches that are older than the replica's in-memory index of recent batches
+// (Ring), so that one disk job serves many fetches. Redeliveries have their own list, because they would otherwise
+// evict the entries of the backlog.
 type batchCache struct {
 	backlog    []stream.BatchInfo // consecutive offsets, from at most two jobs
 	redelivery []stream.BatchInfo
 	generation stream.Generation
-	refillAt   record.Offset // reading from here on starts the job that extends backlog; 0: never
+	refillAt   record.Offset // a read at or above this offset starts a job that extends backlog; 0 disables that
 
-	job     contract.JobID // 0: none is running
+	job     contract.JobID // the running job, or 0
 	jobFrom record.Offset
-	jobFile uint32 // of the read cache; 0: the job reads the local log
+	jobFile uint32 // the read cache file that the job reads, or 0 for the local log
 }
 
 func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
@@ -36,7 +37,7 @@ func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
 	return i, i < len(list) && list[i].Base <= offset
 }
 
-// cachedBatch describes the batch that holds an offset, if that needs no disk job.
+// cachedBatch returns the batch that contains an offset, if it can be found without a disk job.
 func (h *Host) cachedBatch(q *queue, offset record.Offset) (stream.BatchInfo, bool) {
 	b, inRing := q.rep.Ring.BatchAt(offset)
 	inRing = inRing && offset >= q.rep.Start
@@ -45,18 +46,19 @@ func (h *Host) cachedBatch(q *queue, offset record.Offset) (stream.BatchInfo, bo
 	}
 	for _, list := range [...][]stream.BatchInfo{q.batches.backlog, q.batches.redelivery} {
 		if i, ok := search(list, offset); ok && q.batches.generation == q.rep.Generation &&
-			(list[i].Size == 0 || h.names(q, &list[i])) {
+			(list[i].Size == 0 || h.batchFileExists(q, &list[i])) {
 			return list[i], true
 		}
 	}
-	// An aborted transaction ahead needs the job anyway. Starting it now keeps the response from ending there.
+	// If an aborted transaction follows, the disk job is needed anyway. Starting the job now keeps the response from
+	// ending at that transaction.
 	if inRing && len(q.rep.AbortedWithin(b.Next, max(b.Next, q.end()))) == 0 {
 		return b, true
 	}
 	return stream.BatchInfo{}, false
 }
 
-// batchAt is cachedBatch, but also starts the disk job for a missing batch, or reads ahead.
+// batchAt is like cachedBatch, but it also starts a disk job to find a missing batch or to read ahead.
 func (h *Host) batchAt(q *queue, offset record.Offset) (stream.BatchInfo, bool) {
 	c := &q.batches
 	if c.generation != q.rep.Generation {
@@ -66,23 +68,23 @@ func (h *Host) batchAt(q *queue, offset record.Offset) (stream.BatchInfo, bool) 
 	switch {
 	case c.job != 0:
 	case !ok:
-		h.list(q, offset)
+		h.startListJob(q, offset)
 	case c.refillAt > 0 && offset >= c.refillAt:
 		c.refillAt = 0
 		next := c.backlog[len(c.backlog)-1].Next
 		if offset < next && next < q.end() && !q.rep.Ring.Covers(next) && !q.rep.IsLost(next) {
-			h.list(q, next)
+			h.startListJob(q, next)
 		}
 	}
 	return b, ok
 }
 
-// isRedelivery reports whether an offset is below the backlog's list.
+// isRedelivery reports whether an offset is below the first batch in backlog.
 func (c *batchCache) isRedelivery(offset record.Offset) bool {
 	return len(c.backlog) > 0 && offset < c.backlog[0].Base
 }
 
-func (h *Host) list(q *queue, from record.Offset) {
+func (h *Host) startListJob(q *queue, from record.Offset) {
 	bytes := int64(listedBytes)
 	if q.batches.isRedelivery(from) || q.group.sessions == 0 {
 		bytes = redeliveryBytes

@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	maxLetterRanges  = 1024 // in one batch
-	maxLettering     = 8    // batches that one group holds in memory
-	letterTurn       = 20 * millisecond
-	produceTimeoutMs = 5000
-	blockedAfter     = 30_000 * millisecond // of transient errors
-	warnEvery        = 60_000 * millisecond
-	lossRemembered   = 24 * 3_600_000 * millisecond
+	maxDeadLetterRanges  = 1024 // the limit on offset ranges in one batch
+	maxDeadLetterBatches = 8    // the limit on batches that one group holds in memory
+	slotRetryDelay       = 20 * millisecond
+	produceTimeoutMs     = 5000
+	blockedAfter         = 30_000 * millisecond // how long transient errors last before they are reported
+	warningInterval      = 60_000 * millisecond
+	lossReportDuration   = 24 * 3_600_000 * millisecond
 
 	enableKey = "errors.deadletterqueue.group.enable"
 )
 
-// letters is a queue's progress in writing dead letters (KIP-1191). A disk job builds one batch,
-// the broker produces it with acks=all, and only then are its source records archived.
+// letters is a queue's progress in writing records to the dead-letter topic (KIP-1191). A disk job builds one batch,
+// and the broker produces it with acks=all. Only then does the broker archive the source records.
 type letters struct {
 	active bool
 	ranges []share.DeadRange
@@ -40,11 +40,11 @@ type letters struct {
 	batch  *contract.DeadLetterBatch
 	retry  backoff
 
-	blocked      string // why no dead letter can be written; "": one can
+	blocked      string // why dead letters cannot be written, or "" if they can
 	lost         int64
 	lostAt       int64
 	lostBecause  string
-	nextWarnings [2]int64 // of lost and of blocked dead letters
+	nextWarnings [2]int64 // the earliest times of the next warnings about lost and blocked dead letters
 }
 
 // target is a partition of a dead-letter topic.
@@ -56,10 +56,10 @@ type target struct {
 	compacted bool
 }
 
-// obstacle is a reason why dead letters cannot be written.
+// obstacle is an error that prevents dead letters from being written.
 type obstacle struct {
 	reason        string
-	misconfigured bool // it lasts until an operator acts
+	misconfigured bool // the error persists until an operator changes the configuration
 }
 
 func transient(format string, args ...any) *obstacle {
@@ -70,8 +70,8 @@ func misconfigured(format string, args ...any) *obstacle {
 	return &obstacle{fmt.Sprintf(format, args...), true}
 }
 
-// advanceLetters starts the next batch of dead letters, and returns when to call it again.
-func (h *Host) advanceLetters(q *queue) (due int64) {
+// advanceDeadLetters starts the next batch of dead letters, and returns when to call it again.
+func (h *Host) advanceDeadLetters(q *queue) (due int64) {
 	l, g := &q.letters, q.group
 	if l.active || q.records == nil {
 		return share.Never
@@ -79,20 +79,20 @@ func (h *Host) advanceLetters(q *queue) (due int64) {
 	if h.now() < l.retry.until {
 		return l.retry.until
 	}
-	if l.ranges = q.records.DeadRanges(h.Config.Limits.Of(maxLetterRanges)); len(l.ranges) == 0 {
+	if l.ranges = q.records.DeadRanges(h.Config.Limits.Of(maxDeadLetterRanges)); len(l.ranges) == 0 {
 		l.blocked, l.retry = "", backoff{}
 		return share.Never
 	}
-	if g.config.DeadLetterTopic == "" { // the group no longer wants dead letters
-		h.archiveLetters(q, math.MaxInt64)
+	if g.config.DeadLetterTopic == "" { // the group's dead-letter topic is no longer configured
+		h.archiveSourceRecords(q, math.MaxInt64)
 		return share.Never
 	}
 	if o := h.findTarget(q); o != nil {
-		h.lettersFailed(q, o)
+		h.onDeadLettersFailed(q, o)
 		return share.Never
 	}
-	if g.lettering >= h.Config.Limits.Of(maxLettering) {
-		return h.now() + letterTurn
+	if g.lettering >= h.Config.Limits.Of(maxDeadLetterBatches) {
+		return h.now() + slotRetryDelay
 	}
 	job := &contract.DeadLetters{Group: g.name, Topic: q.rep.Topic, LogStart: q.rep.LogStart(),
 		Copy: g.config.DeadLetterCopy, MaxBytes: l.target.maxBytes, Timestamp: h.Now.Wall}
@@ -101,7 +101,7 @@ func (h *Host) advanceLetters(q *queue) (due int64) {
 			contract.DeadLetterRange{First: r.First, Next: r.Next, Count: r.Count, Message: r.Message()})
 	}
 	letters := contract.Job{Kind: contract.JobDeadLetters, DeadLetters: job}
-	if h.lettersFromCache(q, &letters) {
+	if h.prepareRemoteCopy(q, &letters) {
 		g.lettering++
 		l.active, l.job = true, h.startJob(q, letters)
 	}
@@ -134,7 +134,7 @@ func (h *Host) findTarget(q *queue) *obstacle {
 	q.letters.target = target{name, t.ID, q.id.Partition % int32(len(t.Partitions)), c.Policy.MaxMessageBytes,
 		c.Policy.Compacted}
 	if _, ok := h.targetLeader(q); !ok {
-		return q.letters.target.obstacle(errcode.LeaderNotAvailable)
+		return q.letters.target.produceError(errcode.LeaderNotAvailable)
 	}
 	return nil
 }
@@ -143,8 +143,8 @@ func (h *Host) targetLeader(q *queue) (record.NodeID, bool) {
 	return h.ReachableLeader(q.letters.target.topic, q.letters.target.partition)
 }
 
-// obstacle explains the error of a Produce request.
-func (t *target) obstacle(code errcode.Code) *obstacle {
+// produceError converts the error code of a Produce request to an obstacle with a message for operators.
+func (t *target) produceError(code errcode.Code) *obstacle {
 	switch code {
 	case errcode.TopicAuthorizationFailed:
 		return misconfigured("the broker may not write to dead-letter topic %q: grant WRITE on it to the "+
@@ -173,7 +173,7 @@ func (h *Host) createTopic(g *group) {
 	}
 }
 
-// OnTopicCreated takes the controller's response to the creation of a group's dead-letter topic.
+// OnTopicCreated handles the controller's response to the creation of a group's dead-letter topic.
 func (h *Host) OnTopicCreated(group string, resp kmsg.Response) {
 	if g := h.groups[group]; g != nil {
 		g.creating, g.createError = false, ""
@@ -183,34 +183,34 @@ func (h *Host) OnTopicCreated(group string, resp kmsg.Response) {
 	}
 }
 
-func (h *Host) onLettersBuilt(q *queue, b *contract.DeadLetterBatch) {
+func (h *Host) onDeadLettersBuilt(q *queue, b *contract.DeadLetterBatch) {
 	l := &q.letters
 	if l.job = 0; b.Err == errcode.None {
 		l.batch = b
 	}
 	switch to, reachable := h.targetLeader(q); {
 	case b.Err == errcode.MessageTooLarge:
-		h.lettersFailed(q, misconfigured("the headers of a dead letter exceed max.message.bytes=%d of topic %q: "+
+		h.onDeadLettersFailed(q, misconfigured("the headers of a dead letter exceed max.message.bytes=%d of topic %q: "+
 			"raise that limit", l.target.maxBytes, l.target.topic))
 	case b.Err != errcode.None:
-		h.lettersFailed(q, transient("the broker cannot read the source records (%v): check its disks", b.Err))
+		h.onDeadLettersFailed(q, transient("the broker cannot read the source records (%v): check its disks", b.Err))
 	case b.Records == 0:
-		h.archiveLetters(q, b.Next)
+		h.archiveSourceRecords(q, b.Next)
 	case b.Keyless && l.target.compacted:
-		h.lettersFailed(q, l.target.obstacle(errcode.InvalidRecord))
+		h.onDeadLettersFailed(q, l.target.produceError(errcode.InvalidRecord))
 	case !reachable:
-		h.lettersFailed(q, l.target.obstacle(errcode.LeaderNotAvailable))
+		h.onDeadLettersFailed(q, l.target.produceError(errcode.LeaderNotAvailable))
 	default:
 		h.letterCalls.Add(to, q)
 	}
 }
 
-func (h *Host) howToProduce() *env.Bundled[*queue] {
-	return &env.Bundled[*queue]{Kind: env.CallDeadLetters, Lane: contract.LaneDeadLetters, Pack: packLetters,
-		Done: h.produced, Recipient: h.targetLeader, Together: func(_, _ *queue) bool { return false }}
+func (h *Host) deadLetterCallOptions() *env.Bundled[*queue] {
+	return &env.Bundled[*queue]{Kind: env.CallDeadLetters, Lane: contract.LaneDeadLetters, Pack: buildProduceRequest,
+		Done: h.handleProduceResponse, Recipient: h.targetLeader, Together: func(_, _ *queue) bool { return false }}
 }
 
-func packLetters(queues []*queue) (kmsg.Request, int) {
+func buildProduceRequest(queues []*queue) (kmsg.Request, int) {
 	l := &queues[0].letters
 	return &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: produceTimeoutMs,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: l.target.topic, TopicID: l.target.id,
@@ -218,43 +218,43 @@ func packLetters(queues []*queue) (kmsg.Request, int) {
 				{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
 }
 
-// OnProduced takes the response to a batch of dead letters, which is nil if none arrived.
+// OnProduced handles the Produce response for a batch of dead letters. The response is nil if the call failed.
 func (h *Host) OnProduced(bundle uint64, resp kmsg.Response) {
-	env.EndBundle(h.Env, &h.letterCalls, h.howToProduce(), bundle, resp)
+	env.EndBundle(h.Env, &h.letterCalls, h.deadLetterCallOptions(), bundle, resp)
 }
 
-func (h *Host) produced(queues []*queue, resp kmsg.Response) {
+func (h *Host) handleProduceResponse(queues []*queue, resp kmsg.Response) {
 	code := errcode.NetworkException
 	if r, ok := resp.(*kmsg.ProduceResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
 		code = errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
 	}
 	for _, q := range queues {
-		h.guard(q.group, func() {
+		h.isolatePanics(q.group, func() {
 			h.stats.LetterRequests++
 			switch b := q.letters.batch; {
-			case !h.verify(q):
+			case !h.checkLeadership(q):
 			case code != errcode.None:
 				h.stats.FailedLetterRequests++
-				h.lettersFailed(q, q.letters.target.obstacle(code))
+				h.onDeadLettersFailed(q, q.letters.target.produceError(code))
 			default:
 				h.stats.LettersWritten += int64(b.Records - b.Uncopied)
 				h.stats.LettersUncopied += int64(b.Uncopied)
-				h.archiveLetters(q, b.Next)
+				h.archiveSourceRecords(q, b.Next)
 			}
 		})
 	}
 }
 
-// endLetters returns the queue's share of the group's memory for dead letters.
-func (q *queue) endLetters() {
+// releaseDeadLetterSlot ends the queue's current batch, so that it no longer counts against maxDeadLetterBatches.
+func (q *queue) releaseDeadLetterSlot() {
 	if q.letters.active {
 		q.letters.active = false
 		q.group.lettering--
 	}
 }
 
-// archiveLetters archives the current attempt's records below next, and returns their number.
-func (h *Host) archiveLetters(q *queue, next record.Offset) (n int64) {
+// archiveSourceRecords archives the current attempt's records below next, and returns their number.
+func (h *Host) archiveSourceRecords(q *queue, next record.Offset) (n int64) {
 	l := &q.letters
 	for _, r := range l.ranges {
 		if r.Next = min(r.Next, next); r.Len() > 0 {
@@ -262,28 +262,28 @@ func (h *Host) archiveLetters(q *queue, next record.Offset) (n int64) {
 			n += r.Len()
 		}
 	}
-	q.endLetters()
+	q.releaseDeadLetterSlot()
 	l.ranges, l.batch, l.blocked, l.retry = nil, nil, "", backoff{}
 	h.wake(q)
 	return n
 }
 
-// lettersFailed retries later. After a misconfiguration it archives the records without dead
-// letters instead, as Kafka does, unless the group requires them.
-func (h *Host) lettersFailed(q *queue, o *obstacle) {
+// onDeadLettersFailed schedules a retry. If the cause is a misconfiguration, it instead archives the records without
+// writing dead letters, as Kafka does, unless the group requires dead letters.
+func (h *Host) onDeadLettersFailed(q *queue, o *obstacle) {
 	l := &q.letters
 	if h.configure(q.group); o.misconfigured && !q.group.config.DeadLetterRequired {
 		next := record.Offset(math.MaxInt64)
 		if l.batch != nil {
 			next = l.batch.Next
 		}
-		n := h.archiveLetters(q, next)
+		n := h.archiveSourceRecords(q, next)
 		l.lost, l.lostAt, l.lostBecause = l.recentlyLost(h.now())+n, h.now(), o.reason
 		h.stats.LettersLost += n
 		h.warn(q, contract.NoteDeadLettersLost, o, &l.nextWarnings[0])
 		return
 	}
-	q.endLetters()
+	q.releaseDeadLetterSlot()
 	l.batch = nil
 	if l.retry.fail(h.now()); o.misconfigured || h.now()-l.retry.since >= blockedAfter {
 		l.blocked = o.reason
@@ -293,7 +293,7 @@ func (h *Host) lettersFailed(q *queue, o *obstacle) {
 }
 
 func (l *letters) recentlyLost(now int64) int64 {
-	if now-l.lostAt > lossRemembered {
+	if now-l.lostAt > lossReportDuration {
 		return 0
 	}
 	return l.lost
@@ -301,7 +301,7 @@ func (l *letters) recentlyLost(now int64) int64 {
 
 func (h *Host) warn(q *queue, kind contract.NoteKind, o *obstacle, next *int64) {
 	if h.now() >= *next {
-		*next = h.now() + warnEvery
+		*next = h.now() + warningInterval
 		h.Note(kind, env.Text("group", q.group.name), env.Text("topic", q.rep.Topic),
 			env.Number("partition", q.id.Partition), env.Text("reason", o.reason))
 	}

@@ -12,7 +12,7 @@ import (
 	"odradek/core/stream"
 )
 
-// The values of ShareAcquireMode (KIP-1206).
+// These are the values of ShareAcquireMode (KIP-1206).
 const (
 	batchOptimized = 0
 	recordLimit    = 1
@@ -30,26 +30,26 @@ type fetched struct {
 	extents    []stream.Extent
 }
 
-// attempt is one pass of a fetch over the partitions of its session. If it acquires records, the
-// response leaves in the same Step, while the segments that it names still exist.
+// attempt is one pass of a fetch over the partitions of its session. If it acquires records, the response is sent in
+// the same Step, while the segments that the response refers to still exist.
 type attempt struct {
 	body     *kmsg.ShareFetchRequest
-	records  int64 // that may still be acquired
-	bytes    int64 // likewise
+	records  int64 // the number of records that may still be acquired
+	bytes    int64 // the number of bytes that may still be acquired
 	acquired bool
 	loading  bool // a partition waits for the disk or for the share coordinator
-	newError bool // the client does not know one of the errors yet
+	newError bool // a partition has an error that was not yet reported to the client
 	results  []fetched
 }
 
-// fetch responds to a ShareFetch, or parks it.
+// fetch responds to a ShareFetch, or parks it. A parked fetch waits until records are available or its deadline passes.
 func (h *Host) fetch(r *request) {
 	h.configure(r.group)
 	body, parts := r.Body.(*kmsg.ShareFetchRequest), r.session.Parts
 	a := attempt{body: body, records: int64(body.MaxRecords), bytes: int64(min(body.MaxBytes, h.Config.FetchMaxBytes))}
-	queues, theirParts := make([]*queue, 0, 8), make([]*share.Part, 0, 8)
+	queues, queueParts := make([]*queue, 0, 8), make([]*share.Part, 0, 8)
 	for i := range parts {
-		part := &parts[(i+int(body.ShareSessionEpoch))%len(parts)] // each fetch begins with another partition
+		part := &parts[(i+int(body.ShareSessionEpoch))%len(parts)] // each fetch starts with a different partition
 		q, rep, code := h.lookUp(r, part.ID)
 		if code == errcode.None {
 			code = r.failed[part.ID]
@@ -60,19 +60,19 @@ func (h *Host) fetch(r *request) {
 			if q == nil {
 				q = h.newQueue(r.group, rep)
 			}
-			queues, theirParts = append(queues, q), append(theirParts, part)
+			queues, queueParts = append(queues, q), append(queueParts, part)
 		}
 	}
 	expired := h.now() >= r.deadline
-	if expired || hasBytes(queues, min(int64(body.MinBytes), a.bytes)) {
+	if expired || hasMinBytes(queues, min(int64(body.MinBytes), a.bytes)) {
 		for i, q := range queues {
-			h.fetchFrom(q, theirParts[i], r.member, &a)
+			h.fetchFrom(q, queueParts[i], r.member, &a)
 		}
 	}
 	until := r.deadline
 	if a.loading {
 		until += loadGrace
-	} else if body.MinBytes <= 0 && slices.ContainsFunc(queues, (*queue).open) {
+	} else if body.MinBytes <= 0 && slices.ContainsFunc(queues, (*queue).canDeliver) {
 		until = h.now()
 	}
 	if a.acquired || a.newError || len(queues)+len(r.failed) == 0 || h.now() >= until {
@@ -93,22 +93,23 @@ func (a *attempt) add(f fetched) {
 	a.results = append(a.results, f)
 }
 
-// open reports whether a queue would deliver a record if the log had one.
-func (q *queue) open() bool {
+// canDeliver reports whether a queue would deliver a record if the log had one.
+func (q *queue) canDeliver() bool {
 	_, ok := q.peek()
 	return ok
 }
 
 // peek returns the next offset to deliver, or false if the queue is loading or its window is full.
 func (q *queue) peek() (record.Offset, bool) {
-	if !q.serves() {
+	if !q.isReady() {
 		return 0, false
 	}
 	return q.records.Peek(&q.group.rules)
 }
 
-// hasBytes estimates whether queues can deliver MinBytes. A backlog beyond the tail ring suffices.
-func hasBytes(queues []*queue, want int64) bool {
+// hasMinBytes estimates whether the queues can deliver MinBytes. It assumes that they can if a queue's next offset is
+// older than the replica's in-memory index of recent batches.
+func hasMinBytes(queues []*queue, want int64) bool {
 	if want <= 1 {
 		return true
 	}
@@ -123,11 +124,11 @@ func hasBytes(queues []*queue, want int64) bool {
 }
 
 func (h *Host) fetchFrom(q *queue, part *share.Part, member string, a *attempt) {
-	if !q.serves() {
+	if !q.isReady() {
 		a.loading = true
 		return
 	}
-	listed := !part.Listed && q.open() // as in Kafka, a new partition is listed once even without records
+	listed := !part.Listed && q.canDeliver() // as in Kafka, a new partition is listed once even without records
 	f := fetched{part: part}
 	if a.records > 0 && a.bytes > 0 {
 		t := share.Take{Member: member, MaxRecords: a.records, Strict: a.body.ShareAcquireMode == recordLimit,
@@ -197,7 +198,7 @@ func appendExtent(extents []stream.Extent, x stream.Extent) []stream.Extent {
 	return append(extents, x)
 }
 
-// park makes a fetch wait for exactly these queues.
+// park makes a fetch wait for the given queues, and removes it from all other queues.
 func (r *request) park(queues []*queue) {
 	if slices.Equal(r.parkedAt, queues) {
 		return
@@ -211,9 +212,9 @@ func (r *request) park(queues []*queue) {
 	}
 }
 
-// serveParked advances a queue, and offers its records to parked fetches in order of arrival.
+// serveParked advances a queue, and offers its records to the parked fetches in order of arrival.
 func (h *Host) serveParked(q *queue) {
-	if !h.verify(q) {
+	if !h.checkLeadership(q) {
 		return
 	}
 	h.configure(q.group)
@@ -224,7 +225,7 @@ func (h *Host) serveParked(q *queue) {
 			return
 		}
 		r := q.parked[i]
-		if h.proceed(r); !r.done {
+		if h.tryComplete(r); !r.done {
 			i++
 		}
 	}

@@ -1,6 +1,6 @@
-// Package sharing is the partition leader's role in share groups (KIP-932). It serves ShareFetch
-// and ShareAcknowledge, stores the delivery state at the share coordinators, and writes dead
-// letters. Package share makes the decisions about individual records.
+// Package sharing implements the partition leader's part of share groups (KIP-932). It serves ShareFetch and
+// ShareAcknowledge, stores the delivery state at the share coordinators, and writes records to dead-letter topics.
+// Package share tracks the state of individual records.
 package sharing
 
 import (
@@ -29,17 +29,17 @@ type Host struct {
 
 	sessions share.Sessions
 	groups   map[string]*group
-	queues   []*queue // by ascending number
+	queues   []*queue // the share partitions, sorted by number
 	byStream map[stream.ID][]*queue
 	jobs     map[contract.JobID]*queue
 
-	downloading map[stream.ID]bool // share partitions wait for the object store
+	downloading map[stream.ID]bool // the partitions whose queues wait for a download from the object store
 
-	requests map[uint64]*request // without a response, by number
+	requests map[uint64]*request // the requests that have no response yet, by number
 	byConn   map[contract.ConnID]*request
-	excluded []*request // the fetches for which there is no free session, oldest first
+	excluded []*request // the fetches that wait because the session limit is reached, oldest first
 
-	// Work finishes these at the end of the Step.
+	// Work processes these lists at the end of the Step.
 	woken []*queue
 	ready []*request
 
@@ -50,7 +50,7 @@ type Host struct {
 	stats Stats
 }
 
-// New returns a Host that uses the components below it.
+// New returns a Host that uses the given components.
 func New(env *env.Env, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Host {
 	return &Host{Env: env, lifecycle: lifecycle, replica: replica, groups: map[string]*group{},
 		byStream: map[stream.ID][]*queue{}, jobs: map[contract.JobID]*queue{},
@@ -69,27 +69,27 @@ func (h *Host) ReplicaChanged(id stream.ID) {
 // Work serves the requests that can proceed, and sends the calls that the Step has prepared.
 func (h *Host) Work() {
 	if h.Stop == env.Serving {
-		h.admitExcluded()
+		h.admitWaitingFetches()
 	}
 	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.letterCalls.Called) > 0 && h.Stop == env.Serving {
-		// Parked fetches come first, so that a busy member cannot keep the records from an idle one.
+		// Parked fetches are served first, so that a busy member cannot starve an idle one.
 		for i := 0; i < len(h.woken); i++ {
 			q := h.woken[i]
 			h.woken[i], q.woken = nil, false
-			h.guard(q.group, func() { h.serveParked(q) })
+			h.isolatePanics(q.group, func() { h.serveParked(q) })
 		}
 		h.woken = h.woken[:0]
 		for i := 0; i < len(h.ready); i++ {
 			r := h.ready[i]
 			h.ready[i] = nil
-			h.guard(r.group, func() { h.proceed(r) })
+			h.isolatePanics(r.group, func() { h.tryComplete(r) })
 		}
 		h.ready = h.ready[:0]
 		if len(h.stateCalls.Called) > 0 {
-			env.SendBundles(h.Env, &h.stateCalls, h.howToStore())
+			env.SendBundles(h.Env, &h.stateCalls, h.stateCallOptions())
 		}
 		if len(h.letterCalls.Called) > 0 {
-			env.SendBundles(h.Env, &h.letterCalls, h.howToProduce())
+			env.SendBundles(h.Env, &h.letterCalls, h.deadLetterCallOptions())
 		}
 	}
 }
@@ -97,26 +97,26 @@ func (h *Host) Work() {
 // Reroute sends pending calls to the current leaders of their partitions.
 func (h *Host) Reroute() {
 	if len(h.queues) > 0 {
-		env.RerouteBundles(h.Env, &h.stateCalls, h.howToStore())
-		env.RerouteBundles(h.Env, &h.letterCalls, h.howToProduce())
+		env.RerouteBundles(h.Env, &h.stateCalls, h.stateCallOptions())
+		env.RerouteBundles(h.Env, &h.letterCalls, h.deadLetterCallOptions())
 	}
 }
 
-// OnLocated takes the result of a disk job. It returns the corruption that the job found, or nil.
+// OnLocated handles the result of a disk job. It returns the corruption that the job found, or nil.
 func (h *Host) OnLocated(job contract.JobID, found *contract.Located) (damage *leader.Damage) {
 	q := h.jobs[job]
 	if delete(h.jobs, job); q == nil || h.Stop != env.Serving {
 		return nil
 	}
-	h.guard(q.group, func() {
-		if !h.verify(q) {
+	h.isolatePanics(q.group, func() {
+		if !h.checkLeadership(q) {
 			return
 		}
 		switch job {
 		case q.batches.job:
 			damage = h.onListed(q, found)
 		case q.letters.job:
-			h.onLettersBuilt(q, found.DeadLetters)
+			h.onDeadLettersBuilt(q, found.DeadLetters)
 		case q.store.resetJob:
 			h.onResetLocated(q, &found.Partitions[0])
 		}
@@ -132,9 +132,9 @@ func (h *Host) startJob(q *queue, job contract.Job) contract.JobID {
 	return job.ID
 }
 
-// guard confines an error of the code to one group: its requests fail, and its share partitions are
-// loaded again.
-func (h *Host) guard(g *group, do func()) {
+// isolatePanics runs do and confines a panic to one group. After a panic, it fails the group's requests and unloads the
+// group's share partitions, so that they are loaded again.
+func (h *Host) isolatePanics(g *group, do func()) {
 	f := fault.Catch(do)
 	if f == nil {
 		return
@@ -149,7 +149,7 @@ func (h *Host) guard(g *group, do func()) {
 	}
 	slices.Sort(failed)
 	for _, number := range failed {
-		h.refuse(h.requests[number], errcode.UnknownServerError)
+		h.reject(h.requests[number], errcode.UnknownServerError)
 	}
 	for _, q := range slices.Clone(g.queues) {
 		h.drop(q, errcode.UnknownServerError)

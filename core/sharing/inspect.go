@@ -11,13 +11,13 @@ import (
 	"odradek/core/share"
 )
 
-// Stats are the broker's gauges, and its counters since the start.
+// Stats holds the broker's share group gauges, and its counters since startup.
 type Stats struct {
 	Sessions, SessionPartitions int
-	SessionEvictions            int64 // sessions that ended with their connection
+	SessionEvictions            int64 // the number of sessions that ended because their connection closed
 
 	Fetches, FailedFetches, ExpiredFetches   int64
-	Acknowledgements, FailedAcknowledgements int64 // requests of either type that acknowledge
+	Acknowledgements, FailedAcknowledgements int64 // the number of requests that contain acknowledgements
 	Acknowledged                             [share.AckTypes]int64
 	Archived                                 [share.Causes]int64
 	LockTimeouts                             int64
@@ -48,7 +48,7 @@ func (s *Stats) count(acks []partitionAcks, results []fetched) {
 	}
 }
 
-// Stats returns the broker's figures. It is called between Steps.
+// Stats returns the broker's share group metrics. It is called between Steps.
 func (h *Host) Stats() Stats {
 	s := h.stats
 	s.Sessions, s.SessionPartitions = h.sessions.Len()
@@ -61,14 +61,14 @@ type PartitionState struct {
 	Partition    int32
 	Start        record.Offset
 	Lag          int64
-	InFlight     int64 // offsets from the start offset to the highest one tracked
-	Spans        int   // ranges that describe them
+	InFlight     int64 // the number of offsets from the start offset to the highest tracked offset
+	Spans        int   // the number of ranges that store the state of those offsets
 	LockTimeouts int64
 	share.Details
 }
 
-// Inspect appends up to n share partitions to out, from a position that is 0 at first. It returns
-// the next position, or 0 at the end. It is called between Steps.
+// Inspect appends up to n share partitions to out, starting at the position from, which is 0 in the first call. It
+// returns the next position, or 0 at the end. It is called between Steps.
 func (h *Host) Inspect(from uint64, n int, out []PartitionState) (_ []PartitionState, next uint64) {
 	i, _ := h.findNumber(from)
 	for _, q := range h.queues[i:] {
@@ -115,14 +115,14 @@ func WantsDetails(r *contract.Request) (wants bool) {
 	return wants
 }
 
-// OnDetails describes the share partitions that this broker has loaded for the request's groups.
-// Only a group with a null topic list gets details, because the connection filters only that
-// response by the client's topic permissions.
+// OnDetails describes the share partitions that this broker has loaded for the request's groups. It returns details
+// only for groups with a null topic list, because only in that case does the connection layer filter the response by
+// the client's topic permissions.
 func (h *Host) OnDetails(r *contract.Request) {
 	resp, seen := new(kmsg.DescribeShareGroupOffsetsResponse), map[string]bool{}
-	for _, asked := range r.Body.(*kmsg.DescribeShareGroupOffsetsRequest).Groups {
-		out := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: asked.GroupID}
-		if g := h.groups[asked.GroupID]; g != nil && asked.Topics == nil && !seen[g.name] {
+	for _, requested := range r.Body.(*kmsg.DescribeShareGroupOffsetsRequest).Groups {
+		out := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: requested.GroupID}
+		if g := h.groups[requested.GroupID]; g != nil && requested.Topics == nil && !seen[g.name] {
 			seen[g.name], out.Topics = true, h.detailsOf(g)
 		}
 		resp.Groups = append(resp.Groups, out)

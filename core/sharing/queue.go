@@ -17,19 +17,19 @@ import (
 type group struct {
 	name     string
 	sessions int
-	fetches  map[string]*request // each member's ShareFetch without a response
+	fetches  map[string]*request // each member's pending ShareFetch
 	queues   []*queue            // sorted by partition
 
 	config     config.ShareGroup
 	rules      share.Rules
 	configured record.Offset // the metadata offset at which config was read
 
-	lettering   int    // queues that are building or producing dead letters
+	lettering   int    // the number of queues that are building or producing dead letters
 	creating    bool   // the controller is creating the dead-letter topic
-	createError string // why it did not the last time
+	createError string // the error of the last attempt to create that topic
 }
 
-// queue is a share partition: one partition as one group reads it, during one leader epoch.
+// queue is a share partition. It holds the delivery state of one partition for one group, during one leader epoch.
 type queue struct {
 	number uint64
 	group  *group
@@ -42,7 +42,7 @@ type queue struct {
 	batches batchCache
 	letters letters
 
-	parked  []*request // fetches, oldest first
+	parked  []*request // the fetches that wait for records, oldest first
 	timer   int64      // when the timer fires, or share.Never
 	woken   bool
 	dropped bool
@@ -50,7 +50,7 @@ type queue struct {
 	lockTimeouts int64
 }
 
-// groupNamed returns a group. A new one is not registered until it has a session.
+// groupNamed returns the group with the given name, or a new one. A new group is not registered until it has a session.
 func (h *Host) groupNamed(name string) *group {
 	g := h.groups[name]
 	if g == nil {
@@ -97,11 +97,11 @@ func (h *Host) findNumber(number uint64) (int, bool) {
 	return slices.BinarySearchFunc(h.queues, number, func(q *queue, n uint64) int { return cmp.Compare(q.number, n) })
 }
 
-// lookUp returns the share partition that a request names. If this broker leads the partition but
-// has not loaded it for the group, the queue is nil.
+// lookUp returns the share partition with the given ID for a request. If this broker leads the partition but has not
+// loaded it for the group, the queue is nil.
 func (h *Host) lookUp(r *request, id stream.ID) (*queue, *replica.Replica, errcode.Code) {
 	if i, ok := r.group.find(id); ok {
-		if q := r.group.queues[i]; h.verify(q) && h.mayRead(&r.Subject, q.rep.Topic) {
+		if q := r.group.queues[i]; h.checkLeadership(q) && h.mayRead(&r.Subject, q.rep.Topic) {
 			return q, q.rep, errcode.None
 		}
 	}
@@ -131,8 +131,8 @@ func (h *Host) newQueue(g *group, rep *replica.Replica) *queue {
 	return q
 }
 
-// verify drops a queue whose leadership has ended, and reports whether the queue is still in use.
-func (h *Host) verify(q *queue) bool {
+// checkLeadership drops a queue whose leadership has ended, and reports whether the queue is still in use.
+func (h *Host) checkLeadership(q *queue) bool {
 	if !q.dropped && (!q.rep.Leading() || q.rep.Assigned().LeaderEpoch != q.epoch) {
 		h.drop(q, cmp.Or(q.rep.Failed(), errcode.NotLeaderOrFollower))
 	}
@@ -143,7 +143,7 @@ func (h *Host) verify(q *queue) bool {
 func (h *Host) drop(q *queue, code errcode.Code) {
 	q.dropped, q.batches = true, batchCache{}
 	h.Timers.Cancel(env.Key(env.TimerSharePartition, q.number))
-	q.endLetters()
+	q.releaseDeadLetterSlot()
 	if i, ok := q.group.find(q.id); ok {
 		q.group.queues = slices.Delete(q.group.queues, i, i+1)
 	}
@@ -167,7 +167,7 @@ func without[T comparable](list []T, x T) []T {
 	return list
 }
 
-// wake makes Work advance a queue and serve its parked fetches.
+// wake schedules a queue, so that Work advances it and serves its parked fetches.
 func (h *Host) wake(q *queue) {
 	if !q.woken {
 		q.woken, h.woken = true, append(h.woken, q)
@@ -193,11 +193,11 @@ func (h *Host) expire(q *queue) {
 
 // advance starts the calls and jobs that a queue needs, and sets its timer.
 func (h *Host) advance(q *queue) {
-	due := min(h.advanceLetters(q), h.advanceStorage(q))
+	due := min(h.advanceDeadLetters(q), h.advanceStorage(q))
 	if q.records != nil {
 		due = min(due, q.records.Deadline())
 	}
-	if due < q.timer && !q.dropped { // a timer that fires too early costs less than moving it each time
+	if due < q.timer && !q.dropped { // letting a timer fire early is cheaper than rescheduling it each time
 		q.timer = due
 		h.Timers.Set(env.Key(env.TimerSharePartition, q.number), due)
 	}
@@ -211,9 +211,10 @@ func (q *queue) end() record.Offset {
 	return q.rep.ReadEnd()
 }
 
-// backoff spaces out the attempts of an operation. The zero value has no failures.
+// backoff computes the exponential delay between the attempts of an operation. The zero value means that no attempt has
+// failed.
 type backoff struct {
-	since, until int64 // the first failure, and the end of the current pause
+	since, until int64 // the time of the first failure, and the end of the current delay
 	pause        int64
 }
 

@@ -14,8 +14,8 @@ import (
 // UseRemote gives share partitions access to the object store.
 func (h *Host) UseRemote(host *remote.Host) { h.remote = host }
 
-// cachedFile returns the cache file for an offset, or 0 for a local one. If ok is false, the share partition is woken
-// when the download has ended.
+// cachedFile returns the read cache file that contains an offset, or 0 if the offset is in the local log. If ok is
+// false, the file is being downloaded, and the queue is scheduled again when the download ends.
 func (h *Host) cachedFile(q *queue, offset record.Offset) (file uint32, next record.Offset, ok bool) {
 	if offset >= q.rep.Start {
 		return 0, q.rep.Ends.Log, true
@@ -41,15 +41,15 @@ func (h *Host) remoteError(q *queue, offset record.Offset) errcode.Code {
 	return code
 }
 
-// names reports whether the file of a listed batch still exists.
-func (h *Host) names(q *queue, b *stream.BatchInfo) bool {
+// batchFileExists reports whether the file of a cached batch location still exists.
+func (h *Host) batchFileExists(q *queue, b *stream.BatchInfo) bool {
 	if x := b.Extent(q.id); x.Cached() {
 		return h.remote.Names(x)
 	}
 	return q.rep.Names(b.Extent(q.id))
 }
 
-// RemoteReadable lets the share partitions that wait for a partition's downloads try again.
+// RemoteReadable retries the queues that are waiting for a download of the given partition.
 func (h *Host) RemoteReadable(id stream.ID) {
 	if !h.downloading[id] {
 		return
@@ -61,7 +61,8 @@ func (h *Host) RemoteReadable(id stream.ID) {
 	}
 }
 
-// findRemoteReset looks up share.auto.offset.reset=by_duration in the store first, and reports whether it does.
+// findRemoteReset starts a timestamp lookup in the object store for share.auto.offset.reset=by_duration, if the object
+// store may contain the start offset. It reports whether it started a lookup.
 func (h *Host) findRemoteReset(q *queue, time record.UnixMillis) bool {
 	if !remote.MayHaveTime(q.rep, time) || q.store.searchedTo == q.rep.Start {
 		return false
@@ -72,7 +73,7 @@ func (h *Host) findRemoteReset(q *queue, time record.UnixMillis) bool {
 	return true
 }
 
-// OnTimeFound takes the result of that lookup.
+// OnTimeFound handles the result of the lookup that findRemoteReset started.
 func (h *Host) OnTimeFound(found *remote.Found) {
 	job := contract.JobID(found.ID)
 	if q := h.jobs[job]; q != nil && h.Stop == env.Serving && found.Err == errcode.None &&
@@ -85,16 +86,16 @@ func (h *Host) OnTimeFound(found *remote.Found) {
 	h.OnLocated(job, &contract.Located{Partitions: []contract.LocatedPartition{found.LocatedPartition}})
 }
 
-// lettersFromCache limits a job that copies records into dead letters to one cache file, if its first record is not
-// local. It returns false while that file is being downloaded.
-func (h *Host) lettersFromCache(q *queue, job *contract.Job) bool {
+// prepareRemoteCopy restricts a job that copies records into dead letters to one read cache file, if the job's first
+// record is not in the local log. It returns false while that file is being downloaded.
+func (h *Host) prepareRemoteCopy(q *queue, job *contract.Job) bool {
 	d := job.DeadLetters
 	from := max(d.Ranges[0].First, d.LogStart)
 	if !d.Copy || from >= q.rep.Start {
 		return true
 	}
 	if h.remoteError(q, from) != errcode.None {
-		d.LogStart = q.rep.Start // the records are lost, like deleted ones
+		d.LogStart = q.rep.Start // the lost records are treated as deleted
 		return true
 	}
 	file, next, ok := h.cachedFile(q, from)

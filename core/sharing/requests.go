@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	maxMemberID = 36 // characters
-	// foreignParts is how many more partitions a request or a session may have than the broker hosts.
-	foreignParts = 1000
+	maxMemberID = 36 // in characters
+	// maxExtraPartitions is the number by which the partitions of a request or a session may exceed the partitions that
+	// the broker hosts.
+	maxExtraPartitions = 1000
 	// ackTimeoutMs is how long a request waits for its acknowledgements to be stored. It is below the
 	// request timeout of clients, which would close the connection and lose their session.
 	ackTimeoutMs = 20_000
@@ -34,11 +35,11 @@ type request struct {
 	done   bool
 
 	acks     []partitionAcks // sorted by partition
-	unstored int             // how many of them wait for a write
+	unstored int             // the number of elements of acks that wait for a write
 
-	session  *share.Session // whose partitions are fetched; nil: none are
+	session  *share.Session // the session whose partitions are fetched, or nil if the request fetches nothing
 	deadline int64          // the end of MaxWaitMs
-	refusal  errcode.Code   // the response at the deadline
+	refusal  errcode.Code   // if set, the error to return at the deadline
 	parkedAt []*queue
 	failed   map[stream.ID]errcode.Code // partitions that failed while the fetch was parked
 }
@@ -48,7 +49,7 @@ func (h *Host) OnShareFetch(from *contract.Request) {
 	body := from.Body.(*kmsg.ShareFetchRequest)
 	h.stats.Fetches++
 	if r := h.admit(from, body.GroupID, body.MemberID); r != nil {
-		h.guard(r.group, func() { h.beginFetch(r, body) })
+		h.isolatePanics(r.group, func() { h.beginFetch(r, body) })
 	}
 }
 
@@ -56,7 +57,7 @@ func (h *Host) OnShareFetch(from *contract.Request) {
 func (h *Host) OnShareAcknowledge(from *contract.Request) {
 	body := from.Body.(*kmsg.ShareAcknowledgeRequest)
 	if r := h.admit(from, body.GroupID, body.MemberID); r != nil {
-		h.guard(r.group, func() { h.beginAcknowledge(r, body) })
+		h.isolatePanics(r.group, func() { h.beginAcknowledge(r, body) })
 	}
 }
 
@@ -80,15 +81,15 @@ func (r *request) key() share.SessionKey {
 	return share.SessionKey{Group: r.group.name, Member: r.member}
 }
 
-func (h *Host) maxParts() int { return len(h.replica.Replicas) + foreignParts }
+func (h *Host) maxPartitions() int { return len(h.replica.Replicas) + maxExtraPartitions }
 
 func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 	epoch := body.ShareSessionEpoch
-	named, acknowledges := namedPartitions(body)
+	named, hasAcks := namedPartitions(body)
 	if body.IsRenewAck && body.MaxBytes|body.MinBytes|body.MaxRecords|body.MaxWaitMillis != 0 ||
-		epoch == share.OpenEpoch && acknowledges || len(named) > h.maxParts() ||
+		epoch == share.OpenEpoch && hasAcks || len(named) > h.maxPartitions() ||
 		body.ShareAcquireMode != batchOptimized && body.ShareAcquireMode != recordLimit {
-		h.refuse(r, errcode.InvalidRequest)
+		h.reject(r, errcode.InvalidRequest)
 		return
 	}
 	if r.refusal == errcode.None {
@@ -101,16 +102,16 @@ func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 		return
 	}
 	if r.refusal = errcode.None; code != errcode.None {
-		h.refuse(r, code)
+		h.reject(r, code)
 		return
 	}
 	h.stopFetch(r.group, r.member)
-	if h.sessions.Update(s, named, forgottenPartitions(body)); len(s.Parts) > h.maxParts() {
+	if h.sessions.Update(s, named, forgottenPartitions(body)); len(s.Parts) > h.maxPartitions() {
 		h.closeSession(s)
-		h.refuse(r, errcode.InvalidRequest)
+		h.reject(r, errcode.InvalidRequest)
 		return
 	}
-	if acknowledges {
+	if hasAcks {
 		h.acknowledge(r, acksOfFetch(body))
 	}
 	if epoch == share.CloseEpoch {
@@ -118,7 +119,7 @@ func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 	} else if !body.IsRenewAck {
 		r.session, r.group.fetches[r.member] = s, r
 	}
-	h.proceed(r)
+	h.tryComplete(r)
 }
 
 func (h *Host) beginAcknowledge(r *request, body *kmsg.ShareAcknowledgeRequest) {
@@ -126,29 +127,29 @@ func (h *Host) beginAcknowledge(r *request, body *kmsg.ShareAcknowledgeRequest) 
 	for i := range body.Topics {
 		named += len(body.Topics[i].Partitions)
 	}
-	if named > h.maxParts() {
-		h.refuse(r, errcode.InvalidRequest)
+	if named > h.maxPartitions() {
+		h.reject(r, errcode.InvalidRequest)
 		return
 	}
 	s, code := h.sessions.Continue(r.key(), body.ShareSessionEpoch)
 	if code != errcode.None {
-		h.refuse(r, code)
+		h.reject(r, code)
 		return
 	}
 	if h.acknowledge(r, acksOfAcknowledge(body)); body.ShareSessionEpoch == share.CloseEpoch {
 		h.closeSession(s)
 	}
-	h.proceed(r)
+	h.tryComplete(r)
 }
 
-func namedPartitions(body *kmsg.ShareFetchRequest) (ids []stream.ID, acknowledges bool) {
+func namedPartitions(body *kmsg.ShareFetchRequest) (ids []stream.ID, hasAcks bool) {
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
 			ids = append(ids, stream.ID{Topic: t.TopicID, Partition: p.Partition})
-			acknowledges = acknowledges || len(p.AcknowledgementBatches) > 0
+			hasAcks = hasAcks || len(p.AcknowledgementBatches) > 0
 		}
 	}
-	return ids, acknowledges
+	return ids, hasAcks
 }
 
 func forgottenPartitions(body *kmsg.ShareFetchRequest) (ids []stream.ID) {
@@ -175,7 +176,7 @@ func (h *Host) sessionFor(r *request, epoch int32) (*share.Session, errcode.Code
 	if g := r.group; created {
 		g.sessions++
 		h.groups[g.name] = g
-		for _, q := range g.queues { // the group may have been empty, and so may have been reset
+		for _, q := range g.queues { // the group may have been empty, so its offsets may have been reset
 			q.store.wantsRead = true
 			h.wake(q)
 		}
@@ -183,7 +184,8 @@ func (h *Host) sessionFor(r *request, epoch int32) (*share.Session, errcode.Code
 	return s, errcode.None
 }
 
-// closeSession releases a member's records, including those of partitions that it has forgotten.
+// closeSession closes a session and releases the member's records. This includes records of partitions that the member
+// has removed from the session.
 func (h *Host) closeSession(s *share.Session) {
 	g := h.groups[s.Group]
 	h.sessions.Close(s)
@@ -202,9 +204,9 @@ func (h *Host) closeSession(s *share.Session) {
 	h.forgetIfUnused(g)
 }
 
-// admitExcluded gives free sessions to the fetches that wait for SHARE_SESSION_LIMIT_REACHED, oldest first. A worker
-// that reconnects can be faster than the close of its old connection.
-func (h *Host) admitExcluded() {
+// admitWaitingFetches opens sessions for the fetches that are waiting because the session limit was reached, oldest
+// first. This helps a client that reconnects before the broker has noticed that its old connection is closed.
+func (h *Host) admitWaitingFetches() {
 	for len(h.excluded) > 0 {
 		if sessions, _ := h.sessions.Len(); sessions >= h.Config.Shares.MaxSessions {
 			return
@@ -212,7 +214,7 @@ func (h *Host) admitExcluded() {
 		r := h.excluded[0]
 		h.excluded, r.group = slices.Delete(h.excluded, 0, 1), h.groupNamed(r.group.name)
 		h.Timers.Cancel(r.timer())
-		h.guard(r.group, func() { h.beginFetch(r, r.Body.(*kmsg.ShareFetchRequest)) })
+		h.isolatePanics(r.group, func() { h.beginFetch(r, r.Body.(*kmsg.ShareFetchRequest)) })
 	}
 }
 
@@ -231,7 +233,7 @@ func (h *Host) ConnectionClosed(conn contract.ConnID) {
 	}
 	for _, s := range h.sessions.OfConn(uint64(conn)) {
 		h.stats.SessionEvictions++
-		h.guard(h.groups[s.Group], func() { h.closeSession(s) })
+		h.isolatePanics(h.groups[s.Group], func() { h.closeSession(s) })
 	}
 }
 
@@ -243,7 +245,7 @@ func (h *Host) RequestDue(number uint64) {
 	switch {
 	case r == nil:
 	case r.refusal != errcode.None:
-		h.refuse(r, r.refusal)
+		h.reject(r, r.refusal)
 	default:
 		for i := range r.acks { // the write continues, so the outcome is unknown
 			h.completeAck(pendingAck{r, i}, errcode.RequestTimedOut)
@@ -252,8 +254,8 @@ func (h *Host) RequestDue(number uint64) {
 	}
 }
 
-// proceed responds to a request unless it has to wait.
-func (h *Host) proceed(r *request) {
+// tryComplete responds to a request unless the request has to wait.
+func (h *Host) tryComplete(r *request) {
 	switch {
 	case r.done || r.unstored > 0:
 	case r.session != nil:
@@ -277,8 +279,8 @@ func (h *Host) finish(r *request) {
 	}
 }
 
-// refuse fails a whole request.
-func (h *Host) refuse(r *request, code errcode.Code) {
+// reject fails a whole request.
+func (h *Host) reject(r *request, code errcode.Code) {
 	h.finish(r)
 	h.sendError(r, code)
 }

@@ -17,20 +17,22 @@ import (
 )
 
 const (
-	// A request takes no more partitions once it has this many state batches, of 20 bytes each.
+	// maxWrittenBatches is the number of state batches, of 20 bytes each, after which no more partitions are added to a
+	// write request.
 	maxWrittenBatches = 20_000
-	// maxReads normally keeps a response below the limit of 4 MiB. A read that has failed goes alone.
+	// maxReads limits the partitions of a read request, which normally keeps the response below the limit of 4 MiB. A
+	// read that has failed before is always the last one in its request.
 	maxReads = 16
 )
 
-func (h *Host) howToStore() *env.Bundled[*queue] {
+func (h *Host) stateCallOptions() *env.Bundled[*queue] {
 	return &env.Bundled[*queue]{Kind: env.CallSharePartitions, Lane: contract.LaneShare, Pack: packStateCall,
-		Done: h.stateCallDone, Recipient: h.coordinatorOf, Together: sameCall}
+		Done: h.stateCallDone, Recipient: h.coordinatorOf, Together: canShareRequest}
 }
 
-// OnStateAnswered takes a share coordinator's response, which is nil if none arrived.
+// OnStateAnswered handles a share coordinator's response. The response is nil if the call failed.
 func (h *Host) OnStateAnswered(bundle uint64, resp kmsg.Response) {
-	env.EndBundle(h.Env, &h.stateCalls, h.howToStore(), bundle, resp)
+	env.EndBundle(h.Env, &h.stateCalls, h.stateCallOptions(), bundle, resp)
 }
 
 func (h *Host) coordinatorOf(q *queue) (record.NodeID, bool) {
@@ -45,17 +47,18 @@ func (h *Host) coordinatorOf(q *queue) (record.NodeID, bool) {
 	return h.ReachableLeader(config.ShareStateTopic, q.store.partition)
 }
 
-// sameCall reports whether two queues fit into one request. A dropped queue goes alone, because its
-// successor has the same key.
-func sameCall(a, b *queue) bool {
+// canShareRequest reports whether two queues can be included in one request. A dropped queue gets its own request,
+// because the queue that replaces it has the same key.
+func canShareRequest(a, b *queue) bool {
 	return a == b || a.group == b.group && a.store.reading == b.store.reading && !a.dropped && !b.dropped
 }
 
-// packStateCall moves the queues that go with the first one to the front, and builds their request.
+// packStateCall builds one request for the first queue and for the queues that can share a request with it. It moves
+// those queues to the front of the slice, and returns their number.
 func packStateCall(queues []*queue) (kmsg.Request, int) {
 	first, n, batches := queues[0], 0, 0
 	for i, q := range queues {
-		if !sameCall(first, q) {
+		if !canShareRequest(first, q) {
 			continue
 		}
 		copy(queues[n+1:i+1], queues[n:i])
@@ -114,8 +117,8 @@ func writeRequest(queues []*queue) kmsg.Request {
 
 func (h *Host) stateCallDone(queues []*queue, resp kmsg.Response) {
 	for _, q := range queues {
-		h.guard(q.group, func() {
-			if q.store.calling = false; !h.verify(q) {
+		h.isolatePanics(q.group, func() {
+			if q.store.calling = false; !h.checkLeadership(q) {
 				return
 			}
 			if h.configure(q.group); q.store.reading {

@@ -15,44 +15,44 @@ import (
 )
 
 const (
-	// refusalMs is how long a write that no coordinator has accepted is retried before its
-	// acknowledgements fail.
-	refusalMs = 10_000
-	// idleRead is how often a share partition without sessions reads its state again, to notice that
-	// its group was reset or deleted. It stays loaded for its back-offs, dead letters and metrics.
-	idleRead = 30_000 * millisecond
+	// writeRejectionTimeoutMs is how long the broker retries a write that no coordinator has accepted before it fails
+	// the write's acknowledgements.
+	writeRejectionTimeoutMs = 10_000
+	// idleReadInterval is how often a share partition without sessions reads its state again, to detect that its group
+	// was reset or deleted. The share partition stays loaded to preserve its back-offs, dead letters and metrics.
+	idleReadInterval = 30_000 * millisecond
 )
 
-// storage is a queue's exchange with its share coordinator. One read or write is in flight at most.
+// storage tracks a queue's reads and writes at its share coordinator. At most one read or write is in flight.
 type storage struct {
-	partition  int32 // of the state topic
-	among      int   // the number of partitions for which that was computed
+	partition  int32 // the partition of __share_group_state that stores the queue's state
+	among      int   // the partition count of that topic when partition was computed
 	stateEpoch int32
 	fence      coordinator.Fence // identifies the state's initialization; zero if the coordinator sent none
 	created    int64
 	readAt     int64
 	wantsRead  bool
-	confirmed  bool // the state was read after the group last had no session here
+	confirmed  bool // the state has been read since the group last had no session on this broker
 
 	resolving  bool // the stored start offset is -1, and share.auto.offset.reset is being applied
 	resetJob   contract.JobID
-	resetEnd   record.Offset // the result if that job finds no record
-	resetFrom  record.Offset // the first local offset when that job began
-	searchedTo record.Offset // the object store has no such record below it
+	resetEnd   record.Offset // the start offset to use if resetJob finds no record
+	resetFrom  record.Offset // the first local offset when resetJob started
+	searchedTo record.Offset // the object store has no matching record below this offset
 	unstarted  bool          // the resolved start offset is not stored yet
 
 	calling bool // a read or write is waiting to be sent, or for its response
-	reading bool // it is a read
+	reading bool // the pending call is a read
 	retry   backoff
 
-	write      *share.Write // begun and not ended
-	unanswered int          // attempts that were sent and not clearly rejected: any of them may have stored it
-	writing    []pendingAck // the acknowledgements in write
-	waiting    []pendingAck // those for the next one
+	write      *share.Write // the write in progress, or nil
+	unanswered int          // the number of attempts that may have stored write: sent and not clearly rejected
+	writing    []pendingAck // the acknowledgements that write includes
+	waiting    []pendingAck // the acknowledgements for the next write
 }
 
-// serves reports whether a queue may deliver records.
-func (q *queue) serves() bool { return q.records != nil && q.store.confirmed && !q.store.unstarted }
+// isReady reports whether a queue may deliver records.
+func (q *queue) isReady() bool { return q.records != nil && q.store.confirmed && !q.store.unstarted }
 
 // advanceStorage starts the next read or write, and returns when to call it again.
 func (h *Host) advanceStorage(q *queue) (due int64) {
@@ -69,12 +69,12 @@ func (h *Host) advanceStorage(q *queue) (due int64) {
 		}
 	}
 	idle := q.group.sessions == 0
-	s.wantsRead = s.wantsRead || idle && h.now() >= s.readAt+idleRead
-	// A read of a serving queue only checks the state epoch, which a write does too.
+	s.wantsRead = s.wantsRead || idle && h.now() >= s.readAt+idleReadInterval
+	// For a loaded queue, a read only checks the state epoch. A write also checks it, so it makes the read unnecessary.
 	s.reading = s.write == nil && (q.records == nil || !q.records.Dirty())
 	switch {
 	case s.reading && !s.wantsRead && idle:
-		return s.readAt + idleRead
+		return s.readAt + idleReadInterval
 	case s.reading && !s.wantsRead:
 		return share.Never
 	case s.reading:
@@ -141,12 +141,14 @@ func (h *Host) onWritten(q *queue, code errcode.Code) {
 	}
 }
 
-// retryWrite repeats a failed write. Only a write that is certainly not stored is ever rolled back.
+// retryWrite schedules a retry of a failed write. After a timeout it rolls the write back, but only if the write is
+// definitely not stored.
 func (h *Host) retryWrite(q *queue) {
 	s := &q.store
 	h.stats.FailedWrites++
 	s.retry.fail(h.now())
-	if s.unanswered == 0 && !s.unstarted && h.now()-s.retry.since >= int64(h.Config.Limits.Of(refusalMs))*millisecond {
+	if s.unanswered == 0 && !s.unstarted &&
+		h.now()-s.retry.since >= int64(h.Config.Limits.Of(writeRejectionTimeoutMs))*millisecond {
 		q.records.Refused(&q.group.rules, h.now())
 		s.write, s.retry.since = nil, h.now()
 		h.completeAcks(&s.writing, errcode.CoordinatorNotAvailable)
@@ -160,7 +162,8 @@ func (h *Host) onRead(q *queue, code errcode.Code, state *kmsg.ReadShareGroupSta
 	case finalError(code) != errcode.None:
 		h.drop(q, finalError(code))
 	case idle && q.records == nil && code != errcode.None,
-		idle && q.records != nil && code == errcode.None && state.StartOffset < 0: // only a fetch resolves it
+		// Only a fetch resolves the start offset.
+		idle && q.records != nil && code == errcode.None && state.StartOffset < 0:
 		h.drop(q, errcode.NotLeaderOrFollower)
 	case code != errcode.None:
 		s.wantsRead = true
@@ -171,7 +174,7 @@ func (h *Host) onRead(q *queue, code errcode.Code, state *kmsg.ReadShareGroupSta
 		s.confirmed = s.confirmed || !idle && !s.wantsRead
 		h.retryParked(q)
 		if idle && q.records != nil && q.oldest() < q.end() && !q.rep.IsLost(q.oldest()) {
-			h.batchAt(q, q.oldest()) // for the age of the oldest record
+			h.batchAt(q, q.oldest()) // Details needs the age of the oldest record
 		}
 	}
 	h.wake(q)
@@ -235,7 +238,7 @@ func (h *Host) onResetLocated(q *queue, found *contract.LocatedPartition) {
 	}
 }
 
-// startAt sets the first start offset. It is stored before any delivery: otherwise the next leader
+// startAt sets the initial start offset. The offset is stored before any record is delivered. Otherwise the next leader
 // would resolve "latest" again, and skip the records in between.
 func (q *queue) startAt(offset record.Offset) {
 	q.records, q.store.resolving, q.store.unstarted = share.New(offset), false, true

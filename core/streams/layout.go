@@ -9,7 +9,7 @@ import (
 // StatusCode identifies a condition that a heartbeat reports without removing the member.
 type StatusCode int8
 
-// The status codes of the protocol.
+// These are the status codes of the StreamsGroupHeartbeat protocol.
 const (
 	StaleTopology StatusCode = iota
 	MissingSourceTopics
@@ -37,11 +37,12 @@ type Status struct {
 	Detail string
 }
 
-// Layout is a topology applied to the topics of a cluster.
+// Layout holds the tasks and internal topics that a topology needs, given the topics that exist in the cluster.
 type Layout struct {
 	// Invalid is set if the topology can never run. The other fields are then empty.
 	Invalid string
-	// Waits is set while the cluster's topics do not fit the topology.
+	// Waits is the reason why tasks cannot be assigned yet. It is set while topics are missing or have the wrong
+	// partition counts.
 	Waits *Status
 	// Missing lists the internal topics to create, sorted by name and with their partition counts.
 	Missing []InternalTopic
@@ -77,13 +78,13 @@ func Configure(t *Topology, existing func(topic string) int32) *Layout {
 	}
 	c := counts{subtopologies: t.inOrder(), existing: existing, decided: map[string]int32{}, fixed: map[string]bool{}}
 	if missing := c.missingSources(); len(missing) > 0 {
-		return waitsFor(MissingSourceTopics, "Source topics %s are missing.", Summary(missing))
+		return notReadyLayout(MissingSourceTopics, "Source topics %s are missing.", Summary(missing))
 	}
 	if why := c.deriveRepartitions(); why != "" {
 		return &Layout{Invalid: why}
 	}
 	if why := c.copartition(); why != "" {
-		return waitsFor(IncorrectlyPartitionedTopics, "%s", why)
+		return notReadyLayout(IncorrectlyPartitionedTopics, "%s", why)
 	}
 	l, total := &Layout{}, 0
 	for _, s := range c.subtopologies {
@@ -94,14 +95,15 @@ func Configure(t *Topology, existing func(topic string) int32) *Layout {
 		l.Subtopologies, total = append(l.Subtopologies, sized), total+int(sized.Tasks)
 	}
 	if total > MaxTasks {
-		return waitsFor(IncorrectlyPartitionedTopics, "The topology has %d tasks, and the limit is %d. Use topics "+
-			"with fewer partitions, or split the application.", total, MaxTasks)
+		return notReadyLayout(IncorrectlyPartitionedTopics,
+			"The topology has %d tasks, and the limit is %d. Use topics "+
+				"with fewer partitions, or split the application.", total, MaxTasks)
 	}
 	slices.SortFunc(l.Subtopologies, func(a, b SizedSubtopology) int { return strings.Compare(a.ID, b.ID) })
 	return l.checkInternalTopics(existing)
 }
 
-func waitsFor(code StatusCode, format string, args ...any) *Layout {
+func notReadyLayout(code StatusCode, format string, args ...any) *Layout {
 	return &Layout{Waits: &Status{code, fmt.Sprintf(format, args...)}}
 }
 
@@ -113,8 +115,9 @@ func (l *Layout) checkInternalTopics(existing func(string) int32) *Layout {
 			if n := existing(t.Name); n == 0 {
 				missing = append(missing, t)
 			} else if n != t.Partitions {
-				return waitsFor(IncorrectlyPartitionedTopics, "Existing topic %s has different number of partitions: "+
-					"expected %d, found %d", t.Name, t.Partitions, n)
+				return notReadyLayout(IncorrectlyPartitionedTopics,
+					"Existing topic %s has different number of partitions: "+
+						"expected %d, found %d", t.Name, t.Partitions, n)
 			}
 		}
 	}
@@ -123,7 +126,7 @@ func (l *Layout) checkInternalTopics(existing func(string) int32) *Layout {
 	}
 	slices.SortStableFunc(missing, func(a, b InternalTopic) int { return strings.Compare(a.Name, b.Name) })
 	missing = slices.CompactFunc(missing, func(a, b InternalTopic) bool { return a.Name == b.Name })
-	waiting := waitsFor(MissingInternalTopics, "Internal topics are missing: %s", Summary(names(missing)))
+	waiting := notReadyLayout(MissingInternalTopics, "Internal topics are missing: %s", Summary(names(missing)))
 	waiting.Missing = missing
 	return waiting
 }

@@ -2,23 +2,23 @@ package streams
 
 import "slices"
 
-// MemberState is how far a member is from its target. The numbers are those of the stored records.
+// MemberState is a member's progress toward its target assignment. The values are those of the stored records.
 type MemberState int8
 
-// The states of a member.
+// These are the states of a member.
 const (
 	Stable     MemberState = 1
 	Unrevoked  MemberState = 2 // the member must revoke tasks first
-	Unreleased MemberState = 3 // it waits for tasks that other members still hold
+	Unreleased MemberState = 3 // the member waits for tasks that other members still hold
 )
 
-// Current is the tasks that a member holds.
+// Current is a member's current assignment and its progress toward the target assignment.
 type Current struct {
 	Epoch, PreviousEpoch int32
 	State                MemberState
 	Assigned             Assignment
-	Revoking             Assignment // held until the member reports that it has given them up
-	// Since has the member epoch in which each active task, assigned or revoking, was granted.
+	Revoking             Assignment // the member holds these tasks until it reports that it has revoked them
+	// Since holds, for each active task in Assigned or Revoking, the member epoch in which it was assigned.
 	Since map[Task]int32
 }
 
@@ -30,7 +30,7 @@ func (c *Current) Reconciled(targetEpoch int32) bool {
 // Held returns the tasks that the member may be running in any role.
 func (c *Current) Held() Tasks { return Union(c.Assigned.All(), c.Revoking.All()) }
 
-// RunsActive reports whether the member may be running a task as its owner.
+// RunsActive reports whether the member may be running a task as an active task.
 func (c *Current) RunsActive(t Task) bool {
 	return c.Assigned.Active.Has(t) || c.Revoking.Active.Has(t)
 }
@@ -42,17 +42,17 @@ func (c *Current) OwnedIn(epoch int32, t Task) bool { return c.RunsActive(t) && 
 type Step struct {
 	TargetEpoch int32
 	Target      Assignment
-	// Reported is what the member runs according to its heartbeat, or nil if the heartbeat omits the tasks.
+	// Reported holds the tasks that the member's heartbeat lists as running, or nil if the heartbeat omits the tasks.
 	Reported *Assignment
-	// ActiveElsewhere reports whether another member runs a task as its owner.
+	// ActiveElsewhere reports whether another member runs a task as an active task.
 	ActiveElsewhere func(Task) bool
 	// InProcess reports whether another member of the same process holds a task in any role.
 	InProcess func(Task) bool
 }
 
 // Next moves a member toward its target, and reports whether anything changed. A member revokes tasks before it gets
-// new ones, and gets a task only when it is free. A task that changes its role within the member is never closed in
-// between, so it keeps its in-memory state.
+// new ones, and gets a task only when no other member holds it in a conflicting role. If a task changes between active
+// and standby on the same member, the member does not close it, so the task keeps its in-memory state.
 func (c *Current) Next(s *Step) (next Current, changed bool) {
 	if c.Reconciled(s.TargetEpoch) || c.State == Unrevoked && s.stillRuns(c.Revoking) {
 		return *c, false
@@ -67,9 +67,9 @@ func (c *Current) Next(s *Step) (next Current, changed bool) {
 	demoted, _ := lost.Active.Split(s.Target.Standby.Has)
 	kept.Standby = Union(kept.Standby, demoted)
 	if lost.Empty() || !s.stillRuns(*lost) {
-		next.grant(s)
+		next.assignFreeTasks(s)
 	} else if c.State == Unrevoked {
-		next.Epoch++ // the current epoch would still let the member commit for the tasks that it has just released
+		next.Epoch++ // with the old epoch, the member could still commit for the tasks that it has just released
 	}
 	next.Since = map[Task]int32{}
 	for _, t := range slices.Concat(kept.Active, lost.Active) {
@@ -84,8 +84,8 @@ func (s *Step) stillRuns(tasks Assignment) bool {
 	return s.Reported == nil || s.Reported.Overlaps(tasks)
 }
 
-// grant enters the target epoch, and adds the tasks of the target that are free.
-func (c *Current) grant(s *Step) {
+// assignFreeTasks moves the member to the target epoch, and assigns it the target tasks that no other member blocks.
+func (c *Current) assignFreeTasks(s *Step) {
 	a := &c.Assigned
 	blockedActive, active := s.Target.Active.Minus(a.Active).Split(func(t Task) bool {
 		return s.ActiveElsewhere(t) || s.InProcess(t)

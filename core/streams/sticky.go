@@ -8,16 +8,17 @@ import (
 // StickyAssignor is the name of the assignor that Assign implements.
 const StickyAssignor = "sticky"
 
-// Member is what the assignor knows of a member.
+// Member is the assignor's input for one member.
 type Member struct {
 	Process  string
-	Previous Assignment // its last target
-	Offsets  []Offset   // of the state in its process's state directory
+	Previous Assignment // the member's previous target assignment
+	Offsets  []Offset   // the offsets of the task state in its process's state directory
 }
 
-// Assign returns the target of each member. The members' numbers of active tasks differ by at most one. Within that
-// limit a task goes to its previous owner, else to a previous standby, else to the process with the most state. Each
-// stateful task also gets the given number of standbys, as far as there are other processes.
+// Assign returns the target assignment of each member. The members' numbers of active tasks differ by at most one.
+// Within that limit, Assign prefers a task's previous owner, then a member that had it as a standby, and then the
+// process with the most state for it. Each stateful task also gets the given number of standbys, if there are enough
+// other processes.
 func Assign(l *Layout, members []Member, standbys int) []Assignment {
 	if len(members) == 0 {
 		return nil
@@ -35,10 +36,10 @@ func Assign(l *Layout, members []Member, standbys int) []Assignment {
 type assignor struct {
 	workers   []*worker
 	processes int
-	tasks     []*placement // by subtopology, then by partition
+	tasks     []*placement // sorted by subtopology, then by partition
 }
 
-// worker is a member during an assignment.
+// worker holds the tasks that the assignor has given to one member so far.
 type worker struct {
 	process         *process
 	active, standby []Task
@@ -51,15 +52,15 @@ type process struct {
 	load    int
 }
 
-// placement is a task during an assignment.
+// placement holds the assignor's state for one task.
 type placement struct {
 	Task
 	stateful bool
-	claims   []claim    // the best first
-	holders  []*process // the first one has the active task
+	claims   []claim    // sorted by descending priority
+	holders  []*process // the processes that have the task; the first one runs the active task
 }
 
-// claim is a reason to give a task to a worker.
+// claim records that a worker is a preferred candidate for a task, because it ran the task before or has state for it.
 type claim struct {
 	worker *worker
 	kind   claimKind
@@ -89,7 +90,7 @@ func newAssignor(l *Layout, members []Member) *assignor {
 		}
 		w := &worker{process: processes[m.Process]}
 		a.workers, w.process.workers = append(a.workers, w), append(w.process.workers, w)
-		w.claim(m, byTask)
+		w.addClaims(m, byTask)
 	}
 	a.processes = len(processes)
 	for _, t := range a.tasks {
@@ -100,7 +101,7 @@ func newAssignor(l *Layout, members []Member) *assignor {
 	return a
 }
 
-func (w *worker) claim(m Member, byTask map[Task]*placement) {
+func (w *worker) addClaims(m Member, byTask map[Task]*placement) {
 	offsets := make(map[Task]int64, len(m.Offsets))
 	add := func(kind claimKind, tasks ...Task) {
 		for _, task := range tasks {
@@ -117,7 +118,8 @@ func (w *worker) claim(m Member, byTask map[Task]*placement) {
 	add(wasStandby, m.Previous.Standby...)
 }
 
-// byPartition orders the tasks so that a member that keeps only some of its tasks keeps some of each subtopology.
+// byPartition sorts the tasks by partition. A member that keeps only some of its tasks then keeps tasks of each
+// subtopology.
 func (a *assignor) byPartition() []*placement {
 	return slices.SortedStableFunc(slices.Values(a.tasks), func(a, b *placement) int {
 		return cmp.Compare(a.Partition, b.Partition)
@@ -125,14 +127,14 @@ func (a *assignor) byPartition() []*placement {
 }
 
 func (a *assignor) assignActive() {
-	share, extra := len(a.tasks)/len(a.workers), len(a.tasks)%len(a.workers)
-	hasRoom := func(w *worker) bool { return w.load() < share || w.load() == share && extra > 0 }
+	quota, extra := len(a.tasks)/len(a.workers), len(a.tasks)%len(a.workers)
+	hasCapacity := func(w *worker) bool { return w.load() < quota || w.load() == quota && extra > 0 }
 	give := func(t *placement, w *worker) {
-		if w.load() == share {
+		if w.load() == quota {
 			extra--
 		}
 		w.active = append(w.active, t.Task)
-		t.heldBy(w)
+		t.addHolder(w)
 	}
 	ordered := a.byPartition()
 	for kind := wasActive; kind <= hasState; kind++ {
@@ -141,7 +143,7 @@ func (a *assignor) assignActive() {
 				if c.kind != kind || len(t.holders) > 0 {
 					continue
 				}
-				if w := c.taker(hasRoom); w != nil {
+				if w := c.selectWorker(hasCapacity); w != nil {
 					give(t, w)
 				}
 			}
@@ -149,35 +151,36 @@ func (a *assignor) assignActive() {
 	}
 	for _, t := range a.tasks {
 		if len(t.holders) == 0 {
-			give(t, leastLoaded(a.workers, hasRoom))
+			give(t, leastLoaded(a.workers, hasCapacity))
 		}
 	}
 }
 
-// taker returns the claimant if it has capacity. Otherwise another member of its process can use the same state, except
-// that the surplus of a previous owner is left for the other claims and for new processes.
-func (c claim) taker(hasRoom func(*worker) bool) *worker {
+// selectWorker returns the worker that should get the claimed task, or nil. It selects the claiming worker if that has
+// capacity. Otherwise it selects another worker of the same process, which can use the same state. The exception is a
+// claim of a previous owner without capacity: its excess tasks are left for other claims and for new processes.
+func (c claim) selectWorker(hasCapacity func(*worker) bool) *worker {
 	switch {
-	case c.kind != hasState && hasRoom(c.worker):
+	case c.kind != hasState && hasCapacity(c.worker):
 		return c.worker
 	case c.kind == wasActive:
 		return nil
 	}
-	return leastLoaded(c.worker.process.workers, hasRoom)
+	return leastLoaded(c.worker.process.workers, hasCapacity)
 }
 
 func (a *assignor) assignStandbys(copies int) {
 	stateful := slices.DeleteFunc(a.byPartition(), func(t *placement) bool { return !t.stateful })
 	total := len(a.tasks) + copies*len(stateful)
-	hasRoom := func(w *worker) bool { return w.load()*len(a.workers) < total }
+	hasCapacity := func(w *worker) bool { return w.load()*len(a.workers) < total }
 	give := func(t *placement, w *worker) {
 		w.standby = append(w.standby, t.Task)
-		t.heldBy(w)
+		t.addHolder(w)
 	}
 	for _, t := range stateful {
 		for _, c := range t.claims {
-			if len(t.holders) <= copies && t.admits(c.worker) {
-				if w := c.taker(hasRoom); w != nil {
+			if len(t.holders) <= copies && t.canPlaceOn(c.worker) {
+				if w := c.selectWorker(hasCapacity); w != nil {
 					give(t, w)
 				}
 			}
@@ -185,15 +188,16 @@ func (a *assignor) assignStandbys(copies int) {
 	}
 	for _, t := range stateful {
 		for len(t.holders) <= copies {
-			give(t, leastLoaded(a.workers, t.admits))
+			give(t, leastLoaded(a.workers, t.canPlaceOn))
 		}
 	}
 }
 
-// admits reports whether a worker's process is free of the task: the threads of a process share a state directory.
-func (t *placement) admits(w *worker) bool { return !slices.Contains(t.holders, w.process) }
+// canPlaceOn reports whether a worker's process does not hold the task yet. A process can hold a task only once,
+// because its threads share a state directory.
+func (t *placement) canPlaceOn(w *worker) bool { return !slices.Contains(t.holders, w.process) }
 
-func (t *placement) heldBy(w *worker) {
+func (t *placement) addHolder(w *worker) {
 	t.holders = append(t.holders, w.process)
 	w.process.load++
 }

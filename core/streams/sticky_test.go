@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// sized returns a ready layout whose even subtopologies are stateful.
-func sized(tasks ...int32) *Layout {
+// layoutWithTasks returns a ready layout whose even subtopologies are stateful.
+func layoutWithTasks(tasks ...int32) *Layout {
 	l := &Layout{}
 	for i, n := range tasks {
 		s := SizedSubtopology{Subtopology{ID: fmt.Sprint(i)}, n}
@@ -21,7 +21,7 @@ func sized(tasks ...int32) *Layout {
 
 func TestAssignPrefersState(t *testing.T) {
 	a, b, c := Task{"0", 0}, Task{"0", 1}, Task{"0", 2}
-	got := Assign(sized(3), []Member{
+	got := Assign(layoutWithTasks(3), []Member{
 		{Process: "p", Offsets: []Offset{{a, 900}, {b, 900}, {c, 5}}},
 		{Process: "q", Offsets: []Offset{{c, 70}}},
 		{Process: "r", Previous: Assignment{Standby: Tasks{a, b}}},
@@ -38,7 +38,7 @@ func TestAssignPrefersState(t *testing.T) {
 func TestAssignWithRandomMembershipChanges(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		l, standbys := sized(1+rng.Int32N(9), 1+rng.Int32N(9), 1+rng.Int32N(3)), rng.IntN(3)
+		l, standbys := layoutWithTasks(1+rng.Int32N(9), 1+rng.Int32N(9), 1+rng.Int32N(3)), rng.IntN(3)
 		var members []Member
 		for range 12 {
 			joins := len(members) < 2 || rng.IntN(3) > 0
@@ -48,7 +48,7 @@ func TestAssignWithRandomMembershipChanges(t *testing.T) {
 				members = members[1:]
 			}
 			targets := Assign(l, members, standbys)
-			if why := misassigned(l, members, targets, standbys, joins); why != "" {
+			if why := checkAssignment(l, members, targets, standbys, joins); why != "" {
 				t.Fatalf("seed %d: %s\nmembers %v\ntargets %v", seed, why, members, targets)
 			}
 			for i := range members {
@@ -58,7 +58,7 @@ func TestAssignWithRandomMembershipChanges(t *testing.T) {
 	}
 }
 
-func misassigned(l *Layout, members []Member, targets []Assignment, standbys int, joined bool) string {
+func checkAssignment(l *Layout, members []Member, targets []Assignment, standbys int, joined bool) string {
 	active, copies, held, processes := map[Task]int{}, map[Task]int{}, map[string]bool{}, map[string]bool{}
 	least, most := MaxTasks, 0
 	for i, m := range members {

@@ -1,5 +1,6 @@
-// Package streams holds the decisions of streams groups (KIP-1071): which topics and tasks a topology has, which
-// member runs each task, and the steps by which a member reaches its target. Package group stores the results.
+// Package streams implements the assignment logic of streams groups (KIP-1071). It derives the topics and tasks of a
+// topology, assigns the tasks to members, and reconciles each member with its target assignment. Package group stores
+// the results.
 package streams
 
 import (
@@ -30,7 +31,7 @@ func Sorted(list []Task) Tasks {
 	return slices.Compact(list)
 }
 
-// TasksOf converts the protocol's form of a set.
+// TasksOf converts the task IDs of a request or response to a set.
 func TasksOf(ids []kmsg.TaskIDs) Tasks {
 	var list []Task
 	for _, id := range ids {
@@ -41,7 +42,8 @@ func TasksOf(ids []kmsg.TaskIDs) Tasks {
 	return Sorted(list)
 }
 
-// IDs returns the protocol's form of the set. It is never nil, because null means "unchanged" there.
+// IDs converts the set to the task IDs of a request or response. The result is never nil, because the protocol uses
+// null to mean "unchanged".
 func (s Tasks) IDs() []kmsg.TaskIDs {
 	ids := []kmsg.TaskIDs{}
 	for _, t := range s {
@@ -61,9 +63,9 @@ func (s Tasks) Has(t Task) bool {
 }
 
 // Split separates the tasks that satisfy a condition from the others.
-func (s Tasks) Split(holds func(Task) bool) (yes, no Tasks) {
+func (s Tasks) Split(condition func(Task) bool) (yes, no Tasks) {
 	for _, t := range s {
-		if holds(t) {
+		if condition(t) {
 			yes = append(yes, t)
 		} else {
 			no = append(no, t)
@@ -81,8 +83,8 @@ func (s Tasks) Minus(other Tasks) Tasks {
 // Union returns the tasks that are in any of the sets.
 func Union(sets ...Tasks) Tasks { return Sorted(slices.Concat(sets...)) }
 
-// Assignment is the tasks of a member by role. No assignor produces warm-up tasks, but the protocol and the stored
-// records have the role.
+// Assignment holds the tasks of a member by role. No assignor produces warm-up tasks, but the protocol and the stored
+// records include that role.
 type Assignment struct{ Active, Standby, Warmup Tasks }
 
 // Equal reports whether both assignments have the same tasks in the same roles.
@@ -107,7 +109,7 @@ func (a Assignment) Overlaps(b Assignment) bool {
 		slices.ContainsFunc(a.Warmup, b.Warmup.Has)
 }
 
-// Offset is how far a member has restored the state of a task: the sum of its changelog offsets.
+// Offset measures how much of a task's state a member has restored, as the sum of the task's changelog offsets.
 type Offset struct {
 	Task
 	Sum int64

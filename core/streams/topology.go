@@ -9,16 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The limits of one group. The coordinator configures a topology and assigns its tasks within one step of the core,
-// and all tasks of a member must fit into one record.
+// These limits apply to each group. They are needed because the coordinator configures a topology and assigns its tasks
+// within one step of the core, and because all tasks of a member must fit into one record.
 const (
 	MaxSubtopologies = 1_000
-	MaxTopics        = 20_000 // counting each mention in a subtopology or a copartition group
+	MaxTopics        = 20_000 // counts each reference in a subtopology or a copartition group
 	MaxTasks         = 50_000
 )
 
-// Topology is what the members of a group run. Its lists keep the client's order, because Apache Kafka compares
-// a stored topology with a member's list by list.
+// Topology is the Kafka Streams processing topology that the members of a group run. Its lists keep the client's order,
+// because Apache Kafka compares the lists of a stored topology with those of a member in order.
 type Topology struct {
 	Epoch         int32
 	Subtopologies []Subtopology
@@ -38,8 +38,8 @@ type Subtopology struct {
 // InternalTopic is a topic that the coordinator creates.
 type InternalTopic struct {
 	Name       string
-	Partitions int32 // 0: derived from the topology
-	Replicas   int16 // 0: the cluster's default
+	Partitions int32 // 0 means that the count is derived from the topology
+	Replicas   int16 // 0 means the cluster's default
 	Configs    []KeyValue
 }
 
@@ -139,7 +139,8 @@ func names(topics []InternalTopic) (list []string) {
 	return list
 }
 
-// Invalid returns why no cluster could run the topology, or "". It does not check topic names.
+// Invalid returns the reason why the topology cannot run on any cluster, or "" if it is valid. It does not check topic
+// names.
 func (t *Topology) Invalid() string {
 	if t.Epoch < 0 {
 		return fmt.Sprintf("The topology epoch is %d, but it must not be negative.", t.Epoch)

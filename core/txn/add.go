@@ -15,29 +15,31 @@ import (
 // In transaction version 0, the client adds partitions itself. In version 2, the partition leader adds them on the
 // first write.
 const (
-	addsItself   int16 = 0
-	addsByBroker int16 = 2
+	versionClientAdds int16 = 0
+	versionBrokerAdds int16 = 2
 )
 
 // addPartitions adds partitions to a transaction, or only verifies that it contains them. A client's request has one
 // transaction. A broker's request, from version 4 on, can have several, which Split passes here one at a time.
 func (s *Shard) addPartitions(in *coordinator.In, token uint64, q *kmsg.AddPartitionsToTxnRequest, out *coordinator.Out) {
-	t, version := oneOf(q)
-	codes := s.addTo(in, t, version, out)
+	t, version := singleTransaction(q)
+	codes := s.addOrVerify(in, t, version, out)
 	reply(out, token, coordinator.ScopeOf(t.TransactionalID), addPartitionsResponse(q, t, codes))
 }
 
-// oneOf returns the single transaction in a request, and the transaction version that the request implies.
-func oneOf(q *kmsg.AddPartitionsToTxnRequest) (t *kmsg.AddPartitionsToTxnRequestTransaction, version int16) {
+// singleTransaction returns the single transaction in a request, and the transaction version that the request implies.
+func singleTransaction(
+	q *kmsg.AddPartitionsToTxnRequest,
+) (t *kmsg.AddPartitionsToTxnRequestTransaction, version int16) {
 	if q.Version >= 4 {
-		return &q.Transactions[0], addsByBroker
+		return &q.Transactions[0], versionBrokerAdds
 	}
 	t = &kmsg.AddPartitionsToTxnRequestTransaction{TransactionalID: q.TransactionalID, ProducerID: q.ProducerID,
 		ProducerEpoch: q.ProducerEpoch}
 	for _, topic := range q.Topics {
 		t.Topics = append(t.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(topic))
 	}
-	return t, addsItself
+	return t, versionClientAdds
 }
 
 // addPartitionsResponse builds the response in the format of the request's version.
@@ -67,9 +69,9 @@ func Unknown(img *image.Image, request kmsg.Request) kmsg.Response {
 	if !ok {
 		return nil
 	}
-	t, version := oneOf(q)
-	if _, refused := classifyPartitions(img, t, version); len(refused) > 0 {
-		return addPartitionsResponse(q, t, notAttempted(refused))
+	t, version := singleTransaction(q)
+	if _, rejected := classifyPartitions(img, t, version); len(rejected) > 0 {
+		return addPartitionsResponse(q, t, notAttempted(rejected))
 	}
 	return nil
 }
@@ -89,19 +91,19 @@ func transactionResult(t *kmsg.AddPartitionsToTxnRequestTransaction,
 	return r
 }
 
-// addTo adds or verifies the partitions of one transaction. It adds either all of them or none.
-func (s *Shard) addTo(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16,
+// addOrVerify adds or verifies the partitions of one transaction. It adds either all of them or none.
+func (s *Shard) addOrVerify(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16,
 	out *coordinator.Out) func(place) errcode.Code {
-	places, refused := classifyPartitions(in.Image, q, version)
-	if len(refused) > 0 {
-		return notAttempted(refused)
+	places, rejected := classifyPartitions(in.Image, q, version)
+	if len(rejected) > 0 {
+		return notAttempted(rejected)
 	}
-	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
+	producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	if !q.VerifyOnly {
-		code := s.add(in, q.TransactionalID, by, places, version, out)
+		code := s.add(in, q.TransactionalID, producer, places, version, out)
 		return func(place) errcode.Code { return code }
 	}
-	t, code := s.of(q.TransactionalID, by)
+	t, code := s.transactionFor(q.TransactionalID, producer)
 	return func(p place) errcode.Code {
 		if code != errNone || t.has(p) {
 			return code
@@ -111,9 +113,9 @@ func (s *Shard) addTo(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTrans
 }
 
 // notAttempted returns the errors of the rejected partitions, and OPERATION_NOT_ATTEMPTED for all others.
-func notAttempted(refused map[place]errcode.Code) func(place) errcode.Code {
+func notAttempted(rejected map[place]errcode.Code) func(place) errcode.Code {
 	return func(p place) errcode.Code {
-		if code, ok := refused[p]; ok {
+		if code, ok := rejected[p]; ok {
 			return code
 		}
 		return errcode.OperationNotAttempted
@@ -122,22 +124,22 @@ func notAttempted(refused map[place]errcode.Code) func(place) errcode.Code {
 
 // classifyPartitions separates the partitions that can be added from those that are rejected.
 func classifyPartitions(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16) (places []place,
-	refused map[place]errcode.Code) {
-	refused = map[place]errcode.Code{}
+	rejected map[place]errcode.Code) {
+	rejected = map[place]errcode.Code{}
 	for _, t := range q.Topics {
 		for _, p := range t.Partitions {
 			at := place{t.Topic, p}
 			switch {
-			case version == addsItself && config.InternalTopic(t.Topic):
-				refused[at] = errcode.TopicAuthorizationFailed // clients must use AddOffsetsToTxn
+			case version == versionClientAdds && config.InternalTopic(t.Topic):
+				rejected[at] = errcode.TopicAuthorizationFailed // clients must use AddOffsetsToTxn
 			case !exists(img, at):
-				refused[at] = errcode.UnknownTopicOrPartition
+				rejected[at] = errcode.UnknownTopicOrPartition
 			default:
 				places = append(places, at)
 			}
 		}
 	}
-	return places, refused
+	return places, rejected
 }
 
 func exists(img *image.Image, p place) bool {
@@ -150,19 +152,19 @@ func (t *transaction) has(p place) bool {
 	return found
 }
 
-// of returns the transaction of an ID if the producer owns it and may change it now.
-func (s *Shard) of(id string, by coordinator.Producer) (*transaction, errcode.Code) {
+// transactionFor returns the transaction of an ID if the producer owns it and may change it now.
+func (s *Shard) transactionFor(id string, producer coordinator.Producer) (*transaction, errcode.Code) {
 	t := s.ids[id]
 	switch {
 	case id == "":
 		return nil, errcode.InvalidRequest
 	case t == nil:
 		return nil, errcode.InvalidProducerIDMapping
-	case t.follows(by):
+	case t.isNextProducer(producer):
 		return nil, errcode.ConcurrentTransactions
-	case by.ID != t.producer:
+	case producer.ID != t.producer:
 		return nil, errcode.InvalidProducerIDMapping
-	case by.Epoch != t.epoch:
+	case producer.Epoch != t.epoch:
 		return nil, errcode.ProducerFenced
 	case t.state.decided():
 		return nil, errcode.ConcurrentTransactions
@@ -171,17 +173,17 @@ func (s *Shard) of(id string, by coordinator.Producer) (*transaction, errcode.Co
 }
 
 // add adds partitions to a transaction, and starts the transaction if it is not open.
-func (s *Shard) add(in *coordinator.In, id string, by coordinator.Producer, places []place, version int16,
+func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer, places []place, version int16,
 	out *coordinator.Out) errcode.Code {
-	t, code := s.of(id, by)
+	t, code := s.transactionFor(id, producer)
 	if code != errNone {
 		return code
 	}
-	begins := t.state != Ongoing
-	if !begins && !slices.ContainsFunc(places, func(p place) bool { return !t.has(p) }) {
+	isNew := t.state != Ongoing
+	if !isNew && !slices.ContainsFunc(places, func(p place) bool { return !t.has(p) }) {
 		return errNone
 	}
-	if begins && s.open >= s.config.MaxOpen {
+	if isNew && s.open >= s.config.MaxOpen {
 		return errcode.ConcurrentTransactions // retriable, because other transactions will end
 	}
 	d := t.stored
@@ -189,13 +191,13 @@ func (s *Shard) add(in *coordinator.In, id string, by coordinator.Producer, plac
 	slices.SortFunc(d.places, comparePlaces)
 	d.places = slices.Compact(d.places)
 	d.state, d.previous, d.version, d.updated = Ongoing, t.producer, version, in.Wall
-	if begins {
+	if isNew {
 		d.began = in.Wall
 	}
 	if code := s.store(in, id, &d, 0, out); code != errNone {
 		return code
 	}
-	if begins {
+	if isNew {
 		s.setTimer(t, in.Mono+int64(t.timeoutMs)*millisecond, out)
 	}
 	return errNone
@@ -206,8 +208,8 @@ func (s *Shard) addOffsets(in *coordinator.In, token uint64, q *kmsg.AddOffsetsT
 	code := errcode.CoordinatorNotAvailable
 	if t, ok := in.Image.Topic(config.GroupsTopic); ok && len(t.Partitions) > 0 {
 		at := place{config.GroupsTopic, coordinator.PartitionFor(q.Group, int32(len(t.Partitions)))}
-		by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
-		code = s.add(in, q.TransactionalID, by, []place{at}, addsItself, out)
+		producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
+		code = s.add(in, q.TransactionalID, producer, []place{at}, versionClientAdds, out)
 	}
 	resp := q.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
 	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 2))

@@ -185,40 +185,45 @@ func (b *broker) failover() {
 	b.do(func() { b.shard.Loaded(&b.in, b.out) })
 }
 
-// initialize sends InitProducerId for a transactional ID. had is the client's current producer, if it has one.
-func (b *broker) initialize(id string, had ...coordinator.Producer) (coordinator.Producer, errcode.Code) {
+// initialize sends InitProducerId for a transactional ID. The optional argument is the client's current producer.
+func (b *broker) initialize(id string, current ...coordinator.Producer) (coordinator.Producer, errcode.Code) {
 	b.t.Helper()
 	q := kmsg.NewPtrInitProducerIDRequest()
 	q.Version, q.TransactionalID, q.TransactionTimeoutMillis = 5, &id, 60_000
-	if len(had) > 0 {
-		q.ProducerID, q.ProducerEpoch = int64(had[0].ID), had[0].Epoch
+	if len(current) > 0 {
+		q.ProducerID, q.ProducerEpoch = int64(current[0].ID), current[0].Epoch
 	}
 	r := b.ask(q).(*kmsg.InitProducerIDResponse)
 	return coordinator.Producer{ID: record.ProducerID(r.ProducerID), Epoch: r.ProducerEpoch}, errcode.Code(r.ErrorCode)
 }
 
-func (b *broker) add(id string, by coordinator.Producer, topic string, partitions ...int32) errcode.Code {
+func (b *broker) add(id string, producer coordinator.Producer, topic string, partitions ...int32) errcode.Code {
 	b.t.Helper()
-	r := b.ask(&kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: id, ProducerID: int64(by.ID), ProducerEpoch: by.Epoch,
-		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: partitions}}}).(*kmsg.AddPartitionsToTxnResponse)
+	r := b.ask(&kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: id, ProducerID: int64(producer.ID),
+		ProducerEpoch: producer.Epoch,
+		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic,
+			Partitions: partitions}}}).(*kmsg.AddPartitionsToTxnResponse)
 	return errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
 }
 
 // addAsBroker sends the broker form of AddPartitionsToTxn, which adds a partition or only verifies it.
 func (b *broker) addAsBroker(
-	id string, by coordinator.Producer, verify bool, topic string, partition int32,
+	id string, producer coordinator.Producer, verify bool, topic string, partition int32,
 ) errcode.Code {
 	b.t.Helper()
 	r := b.ask(&kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
-		TransactionalID: id, ProducerID: int64(by.ID), ProducerEpoch: by.Epoch, VerifyOnly: verify,
+		TransactionalID: id, ProducerID: int64(producer.ID), ProducerEpoch: producer.Epoch, VerifyOnly: verify,
 		Topics: []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: topic, Partitions: []int32{partition}}}}}})
 	return errcode.Code(r.(*kmsg.AddPartitionsToTxnResponse).Transactions[0].Topics[0].Partitions[0].ErrorCode)
 }
 
-func (b *broker) end(version int16, id string, by coordinator.Producer, commit bool) (coordinator.Producer, errcode.Code) {
+func (b *broker) end(
+	version int16, id string, producer coordinator.Producer, commit bool,
+) (coordinator.Producer, errcode.Code) {
 	b.t.Helper()
-	r := b.ask(&kmsg.EndTxnRequest{Version: version, TransactionalID: id, ProducerID: int64(by.ID), ProducerEpoch: by.Epoch,
-		Commit: commit}).(*kmsg.EndTxnResponse)
+	r := b.ask(&kmsg.EndTxnRequest{Version: version, TransactionalID: id, ProducerID: int64(producer.ID),
+		ProducerEpoch: producer.Epoch,
+		Commit:        commit}).(*kmsg.EndTxnResponse)
 	return coordinator.Producer{ID: record.ProducerID(r.ProducerID), Epoch: r.ProducerEpoch}, errcode.Code(r.ErrorCode)
 }
 

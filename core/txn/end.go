@@ -11,22 +11,22 @@ import (
 	"odradek/core/record"
 )
 
-// raisesEpoch is the first version of EndTxn that bumps the producer epoch with every transaction.
-const raisesEpoch = 5
+// firstEndTxnWithBump is the first version of EndTxn that bumps the producer epoch with every transaction.
+const firstEndTxnWithBump = 5
 
 func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, out *coordinator.Out) {
-	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
+	producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	now, code := coordinator.NoProducer, errcode.None
 	switch t := s.ids[q.TransactionalID]; {
 	case q.TransactionalID == "":
 		code = errcode.InvalidRequest
 	case t == nil:
 		code = errcode.InvalidProducerIDMapping
-	case q.Version >= raisesEpoch:
-		now, code = s.endAndRaise(in, t, by, q.Commit, out)
-	case by.ID != t.producer:
+	case q.Version >= firstEndTxnWithBump:
+		now, code = s.endAndBumpEpoch(in, t, producer, q.Commit, out)
+	case producer.ID != t.producer:
 		code = errcode.InvalidProducerIDMapping
-	case by.Epoch != t.epoch:
+	case producer.Epoch != t.epoch:
 		code = errcode.ProducerFenced
 	default:
 		code = s.end(in, t, q.Commit, out)
@@ -40,16 +40,16 @@ func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, 
 // end commits or aborts a transaction without bumping the producer epoch.
 func (s *Shard) end(in *coordinator.In, t *transaction, commit bool, out *coordinator.Out) errcode.Code {
 	if t.state != Ongoing {
-		return t.state.repeated(commit)
+		return t.state.retriedEndResult(commit)
 	}
 	d := t.stored
 	d.version = 0
 	return s.decide(in, t, &d, commit, out)
 }
 
-// repeated returns the result of EndTxn for a transaction that is not open. The request may be a retry after a lost
-// response.
-func (s State) repeated(commit bool) errcode.Code {
+// retriedEndResult returns the result of EndTxn for a transaction that is not open. The request may be a retry after a
+// lost response.
+func (s State) retriedEndResult(commit bool) errcode.Code {
 	switch {
 	case commit && s == CompleteCommit, !commit && s == CompleteAbort:
 		return errNone
@@ -59,24 +59,25 @@ func (s State) repeated(commit bool) errcode.Code {
 	return errcode.InvalidTxnState
 }
 
-// endAndRaise commits or aborts a transaction, bumps the epoch, and returns the new producer ID and epoch. The producer
-// may abort without an open transaction, because it cannot know whether a broker added a partition for it.
-func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.Producer, commit bool,
+// endAndBumpEpoch commits or aborts a transaction, bumps the epoch, and returns the new producer ID and epoch. The
+// producer may abort without an open transaction, because it cannot determine whether a broker added a partition for
+// it.
+func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coordinator.Producer, commit bool,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	complete := t.state == CompleteCommit || t.state == CompleteAbort
-	repeats := by.ID == t.producer && int(by.Epoch) == int(t.epoch)-1 ||
-		by.ID == t.previous && by.Epoch == lastEpochGiven && t.epoch == 0 && by.ID != t.producer
+	isRetry := producer.ID == t.producer && int(producer.Epoch) == int(t.epoch)-1 ||
+		producer.ID == t.previous && producer.Epoch == maxClientEpoch && t.epoch == 0 && producer.ID != t.producer
 	switch {
-	case t.follows(by):
+	case t.isNextProducer(producer):
 		return coordinator.NoProducer, errcode.ConcurrentTransactions
-	case repeats && (complete || t.state.decided()):
-		if code := t.state.repeated(commit); code != errNone {
+	case isRetry && (complete || t.state.decided()):
+		if code := t.state.retriedEndResult(commit); code != errNone {
 			return coordinator.NoProducer, code
 		}
 		return coordinator.Producer{ID: t.producer, Epoch: t.epoch}, errNone
-	case by.ID != t.producer && !repeats:
+	case producer.ID != t.producer && !isRetry:
 		return coordinator.NoProducer, errcode.InvalidProducerIDMapping
-	case by.ID != t.producer || by.Epoch != t.epoch:
+	case producer.ID != t.producer || producer.Epoch != t.epoch:
 		return coordinator.NoProducer, errcode.ProducerFenced
 	case t.state.decided():
 		return coordinator.NoProducer, errcode.ConcurrentTransactions // the previous transaction is not complete yet
@@ -87,8 +88,8 @@ func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.P
 	if t.state != Ongoing {
 		d.began = in.Wall
 	}
-	d.version = raisedVersion
-	if code := s.raise(in, &d, out); code != errNone {
+	d.version = epochBumpVersion
+	if code := s.bumpEpoch(in, &d, out); code != errNone {
 		return coordinator.NoProducer, code
 	}
 	if code := s.decide(in, t, &d, commit, out); code != errNone {
@@ -101,16 +102,16 @@ func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.P
 	return coordinator.Producer{ID: d.producer, Epoch: d.epoch}, errNone
 }
 
-// raisedVersion is the first transaction version that bumps the epoch at the end of each transaction.
-const raisedVersion = image.TransactionRaises
+// epochBumpVersion is the first transaction version that bumps the epoch at the end of each transaction.
+const epochBumpVersion = image.TransactionRaises
 
-// raise bumps the epoch of a transaction that is about to end. In version 2, the producer continues with the new epoch,
-// so it needs a new producer ID when the epochs are exhausted.
-func (s *Shard) raise(in *coordinator.In, d *stored, out *coordinator.Out) errcode.Code {
+// bumpEpoch bumps the epoch of a transaction that is about to end. In version 2, the producer continues with the new
+// epoch, so it needs a new producer ID when the epochs are exhausted.
+func (s *Shard) bumpEpoch(in *coordinator.In, d *stored, out *coordinator.Out) errcode.Code {
 	if d.epoch < math.MaxInt16 {
 		d.epoch++
 	}
-	if d.epoch < math.MaxInt16 || d.version < raisedVersion {
+	if d.epoch < math.MaxInt16 || d.version < epochBumpVersion {
 		return errNone
 	}
 	if in.NextID == record.NoProducer {
@@ -125,14 +126,14 @@ func (s *Shard) raise(in *coordinator.In, d *stored, out *coordinator.Out) errco
 func (s *Shard) abort(in *coordinator.In, t *transaction, out *coordinator.Out) errcode.Code {
 	d := t.stored
 	d.version = clusterVersion(in.Image)
-	if code := s.raise(in, &d, out); code != errNone {
+	if code := s.bumpEpoch(in, &d, out); code != errNone {
 		return code
 	}
 	if code := s.decide(in, t, &d, false, out); code != errNone {
 		out.TookID = false
 		return code
 	}
-	if d.version < raisedVersion {
+	if d.version < epochBumpVersion {
 		t.lastEpoch = record.NoProducerEpoch // the producer is fenced permanently
 	}
 	return errNone

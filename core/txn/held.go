@@ -16,7 +16,7 @@ func (s *Shard) hold(in *coordinator.In, r *coordinator.Request, out *coordinato
 	if !r.Patient {
 		return false
 	}
-	t := s.begins(r.Body)
+	t := s.blockingTransaction(r.Body)
 	if t == nil || !t.state.decided() {
 		return false
 	}
@@ -25,12 +25,13 @@ func (s *Shard) hold(in *coordinator.In, r *coordinator.Request, out *coordinato
 	return true
 }
 
-// begins returns the transaction that must complete before a request can succeed. It returns nil if there is none, or
-// if the request fails in any case.
-func (s *Shard) begins(body kmsg.Request) *transaction {
-	by := func(id string, producer int64, epoch int16) *transaction {
+// blockingTransaction returns the transaction that must complete before a request can succeed. It returns nil if there
+// is none, or if the request fails in any case.
+func (s *Shard) blockingTransaction(body kmsg.Request) *transaction {
+	lookUp := func(id string, producer int64, epoch int16) *transaction {
 		t := s.ids[id]
-		if p := (coordinator.Producer{ID: record.ProducerID(producer), Epoch: epoch}); t == nil || p != (coordinator.Producer{ID: t.producer, Epoch: t.epoch}) && !t.follows(p) {
+		if p := (coordinator.Producer{ID: record.ProducerID(producer), Epoch: epoch}); t == nil ||
+			p != (coordinator.Producer{ID: t.producer, Epoch: t.epoch}) && !t.isNextProducer(p) {
 			return nil
 		}
 		return t
@@ -38,13 +39,13 @@ func (s *Shard) begins(body kmsg.Request) *transaction {
 	switch q := body.(type) {
 	case *kmsg.AddPartitionsToTxnRequest:
 		if q.Version < 4 {
-			return by(q.TransactionalID, q.ProducerID, q.ProducerEpoch)
+			return lookUp(q.TransactionalID, q.ProducerID, q.ProducerEpoch)
 		}
 		if x := &q.Transactions[0]; !x.VerifyOnly {
-			return by(x.TransactionalID, x.ProducerID, x.ProducerEpoch)
+			return lookUp(x.TransactionalID, x.ProducerID, x.ProducerEpoch)
 		}
 	case *kmsg.AddOffsetsToTxnRequest:
-		return by(q.TransactionalID, q.ProducerID, q.ProducerEpoch)
+		return lookUp(q.TransactionalID, q.ProducerID, q.ProducerEpoch)
 	}
 	return nil
 }

@@ -10,15 +10,15 @@ import (
 	"odradek/core/record"
 )
 
-// lastEpochGiven is the highest epoch that a client receives. The next one is reserved for fencing it.
-const lastEpochGiven int16 = math.MaxInt16 - 1
+// maxClientEpoch is the highest epoch that a client receives. The next epoch is reserved for fencing that client.
+const maxClientEpoch int16 = math.MaxInt16 - 1
 
 func (s *Shard) initProducerID(in *coordinator.In, token uint64, q *kmsg.InitProducerIDRequest, out *coordinator.Out) {
 	id := *q.TransactionalID
-	given, code := s.initialize(in, id, q, out)
+	assigned, code := s.initialize(in, id, q, out)
 	resp := q.ResponseKind().(*kmsg.InitProducerIDResponse)
 	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 4))
-	resp.ProducerID, resp.ProducerEpoch = int64(given.ID), given.Epoch
+	resp.ProducerID, resp.ProducerEpoch = int64(assigned.ID), assigned.Epoch
 	reply(out, token, coordinator.ScopeOf(id), resp)
 }
 
@@ -34,17 +34,17 @@ func downgradeFenced(code errcode.Code, old bool) errcode.Code {
 // error sends its current ID and epoch, and is rejected if another producer has taken over.
 func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerIDRequest,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
-	had := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
+	current := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	if q.Version < 3 {
-		had = coordinator.NoProducer
+		current = coordinator.NoProducer
 	}
 	t := s.ids[id]
 	switch {
 	case q.TransactionTimeoutMillis <= 0 || q.TransactionTimeoutMillis > s.config.MaxTimeoutMs:
 		return coordinator.NoProducer, errcode.InvalidTxnTimeout
 	case t == nil:
-		return s.renew(in, id, stored{previous: record.NoProducer}, q.TransactionTimeoutMillis, out)
-	case had != coordinator.NoProducer && !t.knows(had):
+		return s.storeNextEpoch(in, id, stored{previous: record.NoProducer}, q.TransactionTimeoutMillis, out)
+	case current != coordinator.NoProducer && !t.matchesProducer(current):
 		return coordinator.NoProducer, errcode.ProducerFenced
 	case t.state.decided():
 		return coordinator.NoProducer, errcode.ConcurrentTransactions
@@ -54,47 +54,48 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 			code = errcode.ConcurrentTransactions // until the markers are written
 		}
 		return coordinator.NoProducer, code
-	case had != coordinator.NoProducer && had.Epoch != t.epoch:
-		if had.Epoch == t.lastEpoch {
+	case current != coordinator.NoProducer && current.Epoch != t.epoch:
+		if current.Epoch == t.lastEpoch {
 			return coordinator.Producer{ID: t.producer, Epoch: t.epoch}, errNone // a retry after a lost response
 		}
 		return coordinator.NoProducer, errcode.ProducerFenced
 	}
 	last := record.NoProducerEpoch
-	if had != coordinator.NoProducer {
+	if current != coordinator.NoProducer {
 		last = t.epoch
 	}
-	given, code := s.renew(in, id, t.stored, q.TransactionTimeoutMillis, out)
+	assigned, code := s.storeNextEpoch(in, id, t.stored, q.TransactionTimeoutMillis, out)
 	if code == errNone {
 		t.lastEpoch = last
 	}
-	return given, code
+	return assigned, code
 }
 
-// knows reports whether p is the current producer, its predecessor that exhausted its epochs, or its designated
-// successor.
-func (t *transaction) knows(p coordinator.Producer) bool {
-	return p.ID == t.producer || p.ID == t.previous && p.Epoch >= lastEpochGiven || t.follows(p)
+// matchesProducer reports whether p is the current producer, the previous producer whose epochs are exhausted, or the
+// next producer.
+func (t *transaction) matchesProducer(p coordinator.Producer) bool {
+	return p.ID == t.producer || p.ID == t.previous && p.Epoch >= maxClientEpoch || t.isNextProducer(p)
 }
 
-// follows reports whether p is the successor that was returned to the client and takes effect when the transaction
-// completes.
-func (t *transaction) follows(p coordinator.Producer) bool {
+// isNextProducer reports whether p has the new producer ID that was returned to the client and takes effect when the
+// transaction completes.
+func (t *transaction) isNextProducer(p coordinator.Producer) bool {
 	return t.state.decided() && t.next != record.NoProducer && p.ID == t.next && p.Epoch == 0
 }
 
-// renew stores a transactional ID with its next epoch. It assigns a new producer ID if the ID is new or its epochs are
-// exhausted.
-func (s *Shard) renew(in *coordinator.In, id string, had stored, timeoutMs int32,
+// storeNextEpoch stores a transactional ID with its next epoch. It assigns a new producer ID if the transactional ID is
+// new or its epochs are exhausted.
+func (s *Shard) storeNextEpoch(in *coordinator.In, id string, current stored, timeoutMs int32,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
-	d := stored{state: Empty, producer: had.producer, epoch: had.epoch + 1, previous: had.producer, next: record.NoProducer,
-		timeoutMs: timeoutMs, version: had.version, began: record.NoTimestamp, updated: in.Wall}
+	d := stored{state: Empty, producer: current.producer, epoch: current.epoch + 1, previous: current.producer,
+		next:      record.NoProducer,
+		timeoutMs: timeoutMs, version: current.version, began: record.NoTimestamp, updated: in.Wall}
 	fresh := s.ids[id] == nil
 	if fresh {
 		d.previous = record.NoProducer
 	}
-	takes := fresh || had.epoch >= lastEpochGiven
-	if takes {
+	needsNewID := fresh || current.epoch >= maxClientEpoch
+	if needsNewID {
 		if in.NextID == record.NoProducer {
 			return coordinator.NoProducer, errcode.CoordinatorLoadInProgress
 		}
@@ -106,7 +107,7 @@ func (s *Shard) renew(in *coordinator.In, id string, had stored, timeoutMs int32
 	if code := s.store(in, id, &d, 0, out); code != errNone {
 		return coordinator.NoProducer, code
 	}
-	out.TookID = out.TookID || takes
+	out.TookID = out.TookID || needsNewID
 	return coordinator.Producer{ID: d.producer, Epoch: d.epoch}, errNone
 }
 

@@ -38,14 +38,14 @@ func (s *Shard) describe(token uint64, q *kmsg.DescribeTransactionsRequest, out 
 
 const maxPattern = 1 << 10 // the maximum length of a regular expression, in bytes
 
-// unstored lists the states that Kafka accepts as filters, but that never occur here.
-var unstored = []string{"Dead", "PrepareEpochFence"}
+// unusedStateNames lists the states that Kafka accepts as filters, but that this coordinator never uses.
+var unusedStateNames = []string{"Dead", "PrepareEpochFence"}
 
 // list returns the transactional IDs that match the filters of a request.
 func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsRequest, out *coordinator.Out) {
 	resp := q.ResponseKind().(*kmsg.ListTransactionsResponse)
 	for _, name := range q.StateFilters {
-		if !slices.Contains(stateNames[:], name) && !slices.Contains(unstored, name) {
+		if !slices.Contains(stateNames[:], name) && !slices.Contains(unusedStateNames, name) {
 			resp.UnknownStateFilters = append(resp.UnknownStateFilters, name)
 		}
 	}
@@ -79,9 +79,9 @@ func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsR
 // Tally holds the metrics of transaction coordinators.
 type Tally struct {
 	IDs     int64
-	Open    int64             // in Ongoing
+	Open    int64             // the number of transactions in the state Ongoing
 	Oldest  record.UnixMillis // the start of the oldest open transaction, or 0
-	Ending  int64             // decided, but not complete
+	Ending  int64             // the number of transactions in PrepareCommit or PrepareAbort
 	Markers int64             // markers that are not written yet
 }
 
@@ -101,7 +101,7 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 			}
 		case x.state.decided():
 			t.Ending++
-			// All of them until the decision is committed.
+			// Until the decision is committed, all markers count as unwritten.
 			t.Markers += int64(max(x.unmarked, len(x.places)-len(x.markers)))
 		}
 	}

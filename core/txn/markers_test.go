@@ -128,7 +128,7 @@ func TestTransactionTimeoutAborts(t *testing.T) {
 // A producer with the maximum epoch gets a new producer ID, regardless of how its transaction ends, and even across a
 // failover.
 func TestEpochExhaustionRotatesProducerID(t *testing.T) {
-	last := coordinator.Producer{ID: 7, Epoch: lastEpochGiven}
+	last := coordinator.Producer{ID: 7, Epoch: maxClientEpoch}
 	open := storedIn(Ongoing)
 	open.epoch, open.version = last.Epoch, 2
 	for name, end := range map[string]func(b *broker){
@@ -163,7 +163,7 @@ func TestEpochExhaustionRotatesProducerID(t *testing.T) {
 	}
 	b := newBroker(t, 2)
 	idle := storedIn(CompleteCommit)
-	idle.epoch = lastEpochGiven
+	idle.epoch = maxClientEpoch
 	b.put("t", idle)
 	for range 2 { // the second request is a retry after a lost response
 		if got, code := b.initialize("t", last); code != none || got != (coordinator.Producer{ID: 1000}) {
@@ -175,10 +175,10 @@ func TestEpochExhaustionRotatesProducerID(t *testing.T) {
 // A new transactional ID can be configured to start near the maximum epoch. Its next producer ID starts at epoch 0.
 func TestFirstEpoch(t *testing.T) {
 	b := newBroker(t, 2)
-	b.shard.config.FirstEpoch = lastEpochGiven
+	b.shard.config.FirstEpoch = maxClientEpoch
 	first, _ := b.initialize("t")
 	next, _ := b.initialize("t")
-	if first != (coordinator.Producer{ID: 1000, Epoch: lastEpochGiven}) || next != (coordinator.Producer{ID: 1001}) {
+	if first != (coordinator.Producer{ID: 1000, Epoch: maxClientEpoch}) || next != (coordinator.Producer{ID: 1001}) {
 		t.Errorf("it begins as %v, and then is %v", first, next)
 	}
 }

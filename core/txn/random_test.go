@@ -25,9 +25,9 @@ var validTransitions = map[State][]State{
 
 // client is a producer that uses a transactional ID and assumes that its producer epoch is current.
 type client struct {
-	id      string
-	has     coordinator.Producer
-	version int16 // the EndTxn version
+	id       string
+	producer coordinator.Producer
+	version  int16 // the EndTxn version
 }
 
 // TestRandomTransactions runs random transactions with shared IDs, failovers, lost markers and write failures. The log
@@ -36,10 +36,10 @@ func TestRandomTransactions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		version := int16(rapid.IntRange(0, 2).Draw(rt, "transaction.version"))
 		b := newBroker(rt, version)
-		w := &randomRun{t: rt, b: b, was: map[string]stored{}, given: map[coordinator.Producer]bool{}}
+		w := &randomRun{t: rt, b: b, lastStored: map[string]stored{}, issued: map[coordinator.Producer]bool{}}
 		b.after = w.check
 		for i := range 3 {
-			c := &client{id: fmt.Sprint("t", i/2), has: coordinator.NoProducer, version: 4}
+			c := &client{id: fmt.Sprint("t", i/2), producer: coordinator.NoProducer, version: 4}
 			if version == 2 && rapid.Bool().Draw(rt, "raises its epoch") {
 				c.version = 5
 			}
@@ -47,8 +47,9 @@ func TestRandomTransactions(t *testing.T) {
 		}
 		if rapid.Bool().Draw(rt, "epochs are nearly used up") {
 			for i, id := range []string{"t0", "t1"} {
-				d := stored{producer: record.ProducerID(i), epoch: lastEpochGiven - 2, previous: record.ProducerID(i), next: record.NoProducer, timeoutMs: 60_000, began: record.NoTimestamp, updated: b.in.Wall}
-				w.was[id] = d
+				d := stored{producer: record.ProducerID(i), epoch: maxClientEpoch - 2, previous: record.ProducerID(i),
+					next: record.NoProducer, timeoutMs: 60_000, began: record.NoTimestamp, updated: b.in.Wall}
+				w.lastStored[id] = d
 				b.put(id, d)
 			}
 		}
@@ -60,7 +61,7 @@ func TestRandomTransactions(t *testing.T) {
 			b.advance(61_000)
 			b.settle()
 		}
-		for _, token := range w.asked {
+		for _, token := range w.holdableTokens {
 			if b.responses[token] == nil {
 				rt.Fatalf("request %d never got a response", token)
 			}
@@ -74,13 +75,13 @@ func TestRandomTransactions(t *testing.T) {
 }
 
 type randomRun struct {
-	t       *rapid.T
-	b       *broker
-	clients []*client
-	read    int
-	was     map[string]stored
-	given   map[coordinator.Producer]bool
-	asked   []uint64 // the tokens of requests that the coordinator may hold
+	t              *rapid.T
+	b              *broker
+	clients        []*client
+	read           int
+	lastStored     map[string]stored
+	issued         map[coordinator.Producer]bool
+	holdableTokens []uint64 // the tokens of requests that the coordinator may hold
 }
 
 func (w *randomRun) step() {
@@ -89,34 +90,35 @@ func (w *randomRun) step() {
 	switch rapid.SampledFrom([]string{"init", "add", "add", "add", "add patiently", "verify", "end", "end", "commit", "commit", "commit", "marker", "marker", "marker", "pass", "sleep", "failover", "refuse"}).Draw(w.t, "what") {
 	case "init":
 		var had []coordinator.Producer
-		if c.has != coordinator.NoProducer && rapid.Bool().Draw(w.t, "names what it has") {
-			had = []coordinator.Producer{c.has}
+		if c.producer != coordinator.NoProducer && rapid.Bool().Draw(w.t, "names what it has") {
+			had = []coordinator.Producer{c.producer}
 		}
 		got, code := b.initialize(c.id, had...)
 		if code != none {
 			break
 		}
-		if len(had) == 0 && w.given[got] {
+		if len(had) == 0 && w.issued[got] {
 			w.t.Fatalf("%v is given to two clients", got)
 		}
-		c.has, w.given[got] = got, true
+		c.producer, w.issued[got] = got, true
 	case "add patiently":
 		who := rapid.SampledFrom([]string{"a client", "a broker", "a client with offsets"}).Draw(w.t, "by")
-		w.asked = append(w.asked, b.sendHoldable(addRequests(c.id, c.has)[who]))
+		w.holdableTokens = append(w.holdableTokens, b.sendHoldable(addRequests(c.id, c.producer)[who]))
 	case "add":
 		if c.version == 5 {
-			b.addAsBroker(c.id, c.has, false, "alpha", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
+			b.addAsBroker(c.id, c.producer, false, "alpha", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
 		} else {
-			b.add(c.id, c.has, "beta", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
+			b.add(c.id, c.producer, "beta", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
 		}
 	case "verify":
-		if code := b.addAsBroker(c.id, c.has, true, "alpha", 0); code == none && b.shard.ids[c.id].state != Ongoing {
+		if code := b.addAsBroker(c.id, c.producer, true, "alpha", 0); code == none &&
+			b.shard.ids[c.id].state != Ongoing {
 			w.t.Fatal("a partition is in a transaction that is not open")
 		}
 	case "end":
 		commit := rapid.Bool().Draw(w.t, "commit")
-		if got, code := b.end(c.version, c.id, c.has, commit); code == none && c.version == 5 {
-			c.has, w.given[got] = got, true
+		if got, code := b.end(c.version, c.id, c.producer, commit); code == none && c.version == 5 {
+			c.producer, w.issued[got] = got, true
 		}
 	case "commit":
 		b.commit()
@@ -146,8 +148,8 @@ func (w *randomRun) check() {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		was, known := w.was[k.TransactionalID]
-		w.was[k.TransactionalID] = now
+		was, known := w.lastStored[k.TransactionalID]
+		w.lastStored[k.TransactionalID] = now
 		switch {
 		case !known:
 			if now.state != Empty || now.epoch != 0 {
@@ -156,7 +158,7 @@ func (w *randomRun) check() {
 		case !slices.Contains(validTransitions[was.state], now.state),
 			now.producer == was.producer && (now.epoch < was.epoch || int(now.epoch) > int(was.epoch)+1),
 			now.producer != was.producer && now.epoch != 0,
-			now.state == Ongoing && (now.epoch != was.epoch || now.epoch > lastEpochGiven),
+			now.state == Ongoing && (now.epoch != was.epoch || now.epoch > maxClientEpoch),
 			now.state.decided() && !slices.Equal(now.places, was.places):
 			w.t.Fatalf("after %+v comes %+v", was, now)
 		}

@@ -16,7 +16,7 @@ import (
 // State is the state of a transaction. The values are those of the stored records.
 type State int8
 
-// The states that are stored.
+// These are the states that appear in the transaction log.
 const (
 	Empty State = iota
 	Ongoing
@@ -76,7 +76,7 @@ func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byt
 	if value == nil {
 		if t := s.ids[k.TransactionalID]; t != nil {
 			s.count(t.state, -1)
-			s.forget(t)
+			s.remove(t)
 		}
 		return nil
 	}
@@ -86,7 +86,7 @@ func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byt
 	}
 	t := s.ids[k.TransactionalID]
 	if t == nil {
-		t = s.find(k.TransactionalID)
+		t = s.getOrCreate(k.TransactionalID)
 	} else {
 		s.count(t.state, -1)
 	}
@@ -132,11 +132,11 @@ func parse(value []byte) (stored, error) {
 	return out, nil
 }
 
-// pair encodes the state of an ID. At transaction version 0, it uses value version 0, because some brokers may support
-// no other.
+// pair encodes the state of an ID as a record. At transaction version 0, it uses value version 0, because some brokers
+// may not support newer versions.
 func (d *stored) pair(id string, cluster int16) coordinator.Pair {
 	v := kmsg.NewTxnMetadataValue()
-	if v.Version = min(cluster, newestValue); d.version >= raisedVersion {
+	if v.Version = min(cluster, newestValue); d.version >= epochBumpVersion {
 		v.Version = newestValue // only this version can store the next producer ID
 	}
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis = int64(d.producer), d.epoch, d.timeoutMs

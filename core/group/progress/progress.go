@@ -20,7 +20,7 @@ type Progress struct {
 	Since      int64  // when the group entered its state, or negative if unknown
 	Until      int64  // the deadline of the current rebalance phase, or 0
 	Gathering  bool   // the initial rebalance is waiting for more members
-	Rebalances int64  // the number started since the coordinator loaded the group
+	Rebalances int64  // the number of rebalances since the coordinator loaded the group
 	Cause      Cause  // the cause of the last rebalance
 	Awaited    []Wait // the members that the group is waiting for
 }
@@ -141,9 +141,9 @@ func appendText(dst []byte, s string) []byte {
 func Parse(b []byte) (Progress, error) {
 	r := reader{left: b}
 	p := Progress{Now: r.number(), Since: r.number(), Until: r.number(), Gathering: r.number() != 0, Rebalances: r.number()}
-	p.Cause = Cause{Kind: Kind(r.small()), At: r.number(), By: r.client(), Reason: r.text()}
+	p.Cause = Cause{Kind: Kind(r.enum()), At: r.number(), By: r.client(), Reason: r.text()}
 	for n := r.number(); n > 0 && r.err == nil; n-- {
-		p.Awaited = append(p.Awaited, Wait{For: Step(r.small()), Until: r.number(), Who: r.client()})
+		p.Awaited = append(p.Awaited, Wait{For: Step(r.enum()), Until: r.number(), Who: r.client()})
 	}
 	if r.err != nil {
 		return Progress{}, fmt.Errorf("cannot parse the group's rebalance progress: %w", r.err)
@@ -169,8 +169,8 @@ func (r *reader) number() int64 {
 	return n
 }
 
-// small reads an enum value. A value that is out of range becomes MaxUint8, which counts as unknown.
-func (r *reader) small() uint8 {
+// enum reads an enum value. A value that is out of range becomes MaxUint8, which counts as unknown.
+func (r *reader) enum() uint8 {
 	n := r.number()
 	if n < 0 || n > math.MaxUint8 {
 		return math.MaxUint8

@@ -14,7 +14,7 @@ func (e *Epoch) Code(c *coder.Coder) { coder.Int32(c, e) }
 // GroupMetadata is Kafka's ConsumerGroupMetadataValue.
 type GroupMetadata struct {
 	Epoch int32
-	Hash  int64 // of the subscribed topics
+	Hash  int64 // the hash of the subscribed topics' metadata
 }
 
 // Code implements Value.
@@ -59,7 +59,7 @@ func (r *MemberMetadata) Code(c *coder.Coder) {
 	coder.Int32(c, &r.RebalanceTimeoutMs)
 	c.NullString(&r.Assignor)
 	if c.Reading() {
-		r.Classic = &ClassicMember{} // Kafka's default, so null is always written out
+		r.Classic = &ClassicMember{} // this is Kafka's default, so null is always encoded explicitly
 	}
 	c.Tags(1, func(uint32) bool {
 		coder.NullStruct(c, &r.Classic, (*ClassicMember).code)
@@ -73,7 +73,7 @@ type ClassicMember struct {
 	Protocols        []ClassicProtocol
 }
 
-// ClassicProtocol is one protocol that such a member supports.
+// ClassicProtocol is one protocol that a ClassicMember supports.
 type ClassicProtocol struct {
 	Name     string
 	Metadata []byte // aliases the decoded value
@@ -160,8 +160,8 @@ func (r *CurrentAssignment) Code(c *coder.Coder) {
 
 // RegularExpression is Kafka's ConsumerGroupRegularExpressionValue.
 type RegularExpression struct {
-	Topics             []string // that match the expression
-	Version, Timestamp int64    // of the metadata in which they were resolved, and when
+	Topics             []string // the topics that match the expression
+	Version, Timestamp int64    // the metadata version and the time at which the topics were resolved
 }
 
 // Code implements Value.

@@ -39,7 +39,7 @@ func (r *ShareMember) Code(c *coder.Coder) {
 // ShareGroup is Kafka's ShareGroupMetadataValue.
 type ShareGroup struct {
 	Epoch int32
-	Hash  int64 // of the subscribed topics
+	Hash  int64 // the hash of the subscribed topics' metadata
 }
 
 // Code implements Value.
@@ -65,11 +65,11 @@ func (r *ShareAssignment) Code(c *coder.Coder) {
 	c.End()
 }
 
-// SharePartitions is Kafka's ShareGroupStatePartitionMetadataValue. It lists the partitions for which share
-// coordinators have, or may have, state of the group.
+// SharePartitions is Kafka's ShareGroupStatePartitionMetadataValue. It lists the partitions for which the share
+// coordinators store, or may store, delivery state for the group.
 type SharePartitions struct {
 	Initializing, Initialized []ShareTopic
-	Deleting                  []ShareTopic // without partitions
+	Deleting                  []ShareTopic // these topics are stored without partitions
 }
 
 // ShareTopic is a topic in SharePartitions.

@@ -26,8 +26,8 @@ const NoTopologyEpoch = -1
 // StreamsGroup is Kafka's StreamsGroupMetadataValue.
 type StreamsGroup struct {
 	Epoch             int32
-	Hash              int64 // of the topology's topics
-	ValidatedEpoch    int32 // the topology epoch, while the topics fit the topology
+	Hash              int64 // the hash of the metadata of the topology's topics
+	ValidatedEpoch    int32 // the topology epoch, as long as the topics are valid for the topology
 	AssignmentConfigs []streams.KeyValue
 	// These belong to Kafka's topology description plugin (KIP-1331). Odradek only preserves them.
 	StoredDescription, FailedDescription int32
@@ -128,7 +128,8 @@ func (r *StreamsAssignment) Code(c *coder.Coder) {
 	c.End()
 }
 
-// codeAssignment codes the three roles. If owner is not nil, the active tasks carry its assignment epochs.
+// codeAssignment reads or writes the active, standby and warm-up tasks. If owner is not nil, the active tasks include
+// its assignment epochs.
 func codeAssignment(c *coder.Coder, a *streams.Assignment, owner *streams.Current) {
 	codeTasks(c, &a.Active, owner)
 	codeTasks(c, &a.Standby, nil)
