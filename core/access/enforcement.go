@@ -5,14 +5,14 @@ import (
 	"odradek/core/image"
 )
 
-// Features in the registrations of nodes. They are never finalized, so Apache Kafka and earlier releases store them and
-// otherwise ignore them.
+// Nodes list these features in their registrations. The features are never finalized, so Apache Kafka and earlier
+// releases store them and otherwise ignore them.
 const (
 	GroupACLsFeature        = "odradek.group.acls"        // the node enforces ACLs for groups
-	CredentialGroupsFeature = "odradek.credential.groups" // it reads groups from tokens or certificates
+	CredentialGroupsFeature = "odradek.credential.groups" // the node reads groups from tokens or certificates
 )
 
-// Features returns what a node registers about ACLs for groups.
+// Features returns the features with which a node's registration announces its support for group ACLs.
 func Features(n *config.Node) (list []image.FeatureRange) {
 	if n.Authorizer {
 		list = append(list, image.FeatureRange{Name: GroupACLsFeature, Max: 1})
@@ -33,8 +33,9 @@ func BrokerWithoutGroupACLs(img *image.Image) *image.Broker {
 	return nil
 }
 
-// ReliesOnGroupDeny reports whether the cluster has a DENY for a group, and a source of groups. Without a source, the
-// DENY applies to no client on any release.
+// ReliesOnGroupDeny reports whether the cluster has both a DENY entry for a group and a way for clients to belong to
+// groups: a stored membership, or a broker that reads groups from credentials. If no client can belong to a group, the
+// DENY has no effect on any release.
 func ReliesOnGroupDeny(img *image.Image) bool {
 	deny, source := false, false
 	for b := range img.Brokers() {

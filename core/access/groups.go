@@ -12,8 +12,8 @@ import (
 // GroupType is the type of the principal with which an ACL names a group of users.
 const GroupType = "Group"
 
-// Limits of the groups of one token or certificate, and of the stored groups of one user. Exceeding one is an error,
-// because a dropped group could be the one that a DENY names.
+// These limits apply to the groups in one token or certificate, and to the stored groups of one user. Exceeding a limit
+// is an error, because ignoring a group could bypass a DENY for that group.
 const (
 	MaxGroups         = 1000
 	MaxGroupNameBytes = 512
@@ -23,8 +23,9 @@ const (
 // string of lines, so that a Subject stays comparable and immutable, and copying it does not allocate.
 type Groups string
 
-// UnknownGroups stands for the groups of a client whose token or certificate this node has not seen. Every DENY for a
-// group applies to such a client, and no ALLOW does, except through its stored groups.
+// UnknownGroups is the value for a client whose token or certificate is not available on this node. Every DENY for a
+// group applies to such a client. An ALLOW for a group applies only if the client has a stored membership in that
+// group.
 const UnknownGroups Groups = "\x00"
 
 // GroupsTag is the tagged field of an Envelope's principal that holds the client's Groups. Apache Kafka skips it.
@@ -73,7 +74,7 @@ func CheckGroupName(name string) error {
 
 // groupEntries are the ACLs for groups on one resource pattern.
 type groupEntries struct {
-	byName map[string][]entry // the name * stands for every group
+	byName map[string][]entry // the entries for each group; the name * matches every group
 	denies []entry
 }
 
@@ -112,7 +113,7 @@ func (g *groupEntries) visit(c *client, found func(*entry)) {
 	}
 }
 
-// client is a Subject with everything that ACLs match.
+// client holds all attributes of a Subject that an ACL can match.
 type client struct {
 	who     Principal
 	host    string

@@ -9,8 +9,8 @@ import (
 	"odradek/core/image"
 )
 
-// The cluster stores a group membership as an ACL entry that matches no client (design record 85). Memberships thus
-// share the permission, audit event, replication and backup of ACLs, and Apache Kafka can read them.
+// The cluster stores a group membership as an ACL entry that matches no client (design record 85). Memberships are
+// therefore authorized, audited, replicated and backed up in the same way as ACLs, and Apache Kafka can read them.
 
 const (
 	memberPrefix = "Member:"
@@ -27,7 +27,7 @@ func MembershipRecord(user, group string) image.AccessControlEntryRecord {
 
 // Membership reports whether an entry is a stored group membership instead of a rule.
 func Membership(a *image.AccessControlEntryRecord) (user, group string, ok bool) {
-	if user, group, ok = namesMembership(a); !ok {
+	if user, group, ok = parseMembership(a); !ok {
 		return "", "", false
 	}
 	want := MembershipRecord(user, group)
@@ -37,7 +37,7 @@ func Membership(a *image.AccessControlEntryRecord) (user, group string, ok bool)
 	return user, group, true
 }
 
-func namesMembership(a *image.AccessControlEntryRecord) (user, group string, ok bool) {
+func parseMembership(a *image.AccessControlEntryRecord) (user, group string, ok bool) {
 	user, isMember := strings.CutPrefix(a.Principal, memberPrefix)
 	group, isGroup := strings.CutPrefix(a.ResourceName, groupPrefix)
 	return user, group, isMember && isGroup && kmsg.ACLResourceType(a.ResourceType) == kmsg.ACLResourceTypeUser
@@ -45,9 +45,9 @@ func namesMembership(a *image.AccessControlEntryRecord) (user, group string, ok 
 
 // CheckMembership returns an error for an entry that is meant as a membership, but would not act as one.
 func CheckMembership(a *image.AccessControlEntryRecord) error {
-	user, group, meant := namesMembership(a)
+	user, group, looksLikeMembership := parseMembership(a)
 	switch _, _, ok := Membership(a); {
-	case !meant:
+	case !looksLikeMembership:
 		return nil
 	case !ok:
 		return errors.New("a group membership must be a LITERAL entry that allows DESCRIBE from the host *")

@@ -9,8 +9,8 @@ func isWildcardHost(host string) bool { return host == "" || host == "0.0.0.0" |
 // machineKey holds the host name. The caller sets it, because this package makes no system calls.
 const machineKey = "machine.name"
 
-// WantsMachine returns the entry that sets the host name. The result ok is true if the name is not set yet and a
-// listener needs it because it has no host of its own.
+// WantsMachine returns the config entry that sets the machine's host name to name. The result ok is true if the host
+// name is not set yet and is needed, because a listener has an empty or wildcard host.
 func (n *Node) WantsMachine(name string) (e Entry, ok bool) {
 	return Entry{machineKey, name}, n.machine == "" && slices.ContainsFunc(slices.Concat(n.advertised(),
 		n.ControllerEndpoints()), func(l Listener) bool { return isWildcardHost(l.Host) })

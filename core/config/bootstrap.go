@@ -34,7 +34,7 @@ func (n *Node) setBootstrap(v *values) error {
 
 // BadServer returns the error for an invalid entry of controller.quorum.bootstrap.servers.
 func BadServer(entry string) error {
-	return wrong(bootstrapKey, "%s: invalid entry %q; expected HOST:PORT, such as 127.0.0.1:9093", bootstrapKey, entry)
+	return keyErr(bootstrapKey, "%s: invalid entry %q; expected HOST:PORT, such as 127.0.0.1:9093", bootstrapKey, entry)
 }
 
 // ControllerEndpoints returns the addresses at which other nodes reach this controller. It prefers the advertised

@@ -16,11 +16,11 @@ func (n *Node) setVoters(text string) error {
 		colon := strings.LastIndexByte(address, ':')
 		id, err := strconv.ParseInt(number, 10, 32)
 		if !ok || colon < 0 || err != nil || id < 0 {
-			return wrong(key, "%s: invalid entry %q; expected ID@HOST:PORT, such as 1@127.0.0.1:9093", key, part)
+			return keyErr(key, "%s: invalid entry %q; expected ID@HOST:PORT, such as 1@127.0.0.1:9093", key, part)
 		}
 		port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 		if err != nil {
-			return wrong(key, "%s: the port of %q must be a number from 0 to 65535", key, part)
+			return keyErr(key, "%s: the port of %q must be a number from 0 to 65535", key, part)
 		}
 		n.Quorum.Voters = append(n.Quorum.Voters, Voter{record.NodeID(id), strings.Trim(address[:colon], "[]"), int32(port)})
 	}
@@ -31,20 +31,20 @@ func (n *Node) setVoters(text string) error {
 	named := false
 	for i, v := range n.Quorum.Voters {
 		if i > 0 && n.Quorum.Voters[i-1].ID == v.ID {
-			return wrong(key, "%s lists node %d twice; remove one of the entries", key, v.ID)
+			return keyErr(key, "%s lists node %d twice; remove one of the entries", key, v.ID)
 		}
 		named = named || v.ID == n.NodeID
 	}
 	switch {
 	case len(n.Quorum.Voters) == 0 && len(n.Quorum.Bootstrap) == 0:
-		return wrong(key, "%s is empty, but a broker needs the addresses of the controllers; list them there as "+
+		return keyErr(key, "%s is empty, but a broker needs the addresses of the controllers; list them there as "+
 			"ID@HOST:PORT, or in %s as HOST:PORT", key,
 			bootstrapKey)
 	case n.Controller && !named:
-		return wrong(key, "%s does not list node %d, although its process.roles includes controller; add the node or "+
+		return keyErr(key, "%s does not list node %d, although its process.roles includes controller; add the node or "+
 			"remove the role", key, n.NodeID)
 	case !n.Controller && named:
-		return wrong(key,
+		return keyErr(key,
 			"%s lists node %d, but its process.roles does not include controller; remove the entry or add the role",
 			key, n.NodeID)
 	}

@@ -10,7 +10,7 @@ import (
 // CoordinatorKind identifies a kind of coordinator. It is an index into Coordinators.
 type CoordinatorKind int
 
-// The kinds of coordinators. The host visits them in this order, so only append.
+// These are the kinds of coordinators. The host iterates over them in this order, so add new kinds only at the end.
 const (
 	GroupCoordinator CoordinatorKind = iota
 	TransactionCoordinator
@@ -28,7 +28,7 @@ const (
 type Coordinator struct {
 	KeyType int8 // in FindCoordinator
 	Topic   string
-	// Feature is set if earlier releases lack the coordinator. See TopicBlocked.
+	// Feature is the feature that enables the coordinator, if earlier releases do not implement it. See TopicBlocked.
 	Feature string
 	// PartitionsKey and ReplicasKey are the config keys that size the topic.
 	PartitionsKey, ReplicasKey string

@@ -3,7 +3,7 @@ package config
 // DefaultKey is a broker property that provides the default of a topic property.
 type DefaultKey struct {
 	Name string
-	Unit int64 // the topic property's value that corresponds to a value of 1
+	Unit int64 // the factor that converts a value to the unit of the topic property
 }
 
 // DefaultKeys returns the broker properties that provide the default of a topic property. The first one that is set

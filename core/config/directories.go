@@ -7,7 +7,7 @@ const MetadataLogDirKey = "metadata.log.dir"
 
 // metadataEntry returns the index of metadata.log.dir in log.dirs, or -1.
 func (n *Node) metadataEntry() int {
-	return slices.IndexFunc(n.LogDirs, func(dir string) bool { return namesDir([]string{dir}, n.MetadataLogDir) })
+	return slices.IndexFunc(n.LogDirs, func(dir string) bool { return containsDir([]string{dir}, n.MetadataLogDir) })
 }
 
 // Directories lists all directories of the node. The first holds the metadata log; the others
@@ -23,8 +23,8 @@ func (n *Node) Directories() []string {
 	return slices.Insert(rest, 0, first)
 }
 
-// MetadataOnly reports whether one of Directories is a metadata.log.dir outside log.dirs. Such a
-// directory holds no partitions, and neither the controller nor clients know it as a log directory.
+// MetadataOnly reports whether dir is a metadata.log.dir that is not in log.dirs. Such a directory holds no partitions,
+// and is not reported to the controller or to clients as a log directory.
 func (n *Node) MetadataOnly(dir string) bool {
 	return n.MetadataLogDir != "" && dir == n.MetadataLogDir && len(n.LogDirs) > 0 && n.metadataEntry() < 0
 }

@@ -81,7 +81,7 @@ func (n *Node) with(d dynamic) *Node {
 	next := *n
 	next.dynamic = d
 	next.reloadLive()
-	next.rereadOthers(&n.dynamic)
+	next.reloadOtherSettings(&n.dynamic)
 	var err error
 	if next.topicDefaults, err = n.defaultsUnder(&d); err == nil {
 		next.Topic, err = ParseTopic(&next, nil)

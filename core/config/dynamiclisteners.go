@@ -16,7 +16,8 @@ const (
 	MaxBrokerConfigs = 2000
 )
 
-// storeKeys locate and unlock a listener's keystore and truststore. Only these can change while it is open.
+// storeKeys are the locations, contents and passwords of a listener's keystore and truststore. They are the only
+// properties that can change while the listener is open.
 var storeKeys = []string{
 	"ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location",
 	"ssl.keystore.password", "ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location",
@@ -45,8 +46,8 @@ func IsListenerKey(name string) bool {
 	case base == name:
 		return name == listenersKey || name == protocolMapKey || slices.Contains(sharedSecurityKeys, name)
 	}
-	// These two relax the checks of a change, so a change must not set them.
-	return ofListener(name) != nil && !strings.HasPrefix(base, "ssl.allow.")
+	// The ssl.allow.* properties relax the validation of dynamic changes, so they cannot be set dynamically.
+	return perListenerKey(name) != nil && !strings.HasPrefix(base, "ssl.allow.")
 }
 
 // baseKey returns the broker property that listener.name.NAME[.MECHANISM].KEY overrides. It returns any other name
@@ -62,9 +63,9 @@ func baseKey(name string) string {
 }
 
 func isBrokerKey(name string) bool {
-	_, ours := Find(NodeKeys, name)
-	_, kafkas := inertKeys[name]
-	return ours || kafkas
+	_, isOdradekKey := Find(NodeKeys, name)
+	_, isKafkaKey := inertKeys[name]
+	return isOdradekKey || isKafkaKey
 }
 
 // IsStoreKey reports whether a property, with or without a listener prefix, describes a keystore or a truststore.
@@ -108,8 +109,9 @@ func ListenerEntries(stored []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(stored), func(e Entry) bool { return !IsListenerKey(e.Key) })
 }
 
-// WithListeners returns the static configuration n with the listeners that the stored entries define. The node has
-// registered its static listeners with the controller, so it rejects a change to those that others connect to.
+// WithListeners returns a copy of the static configuration n with the listeners that the stored entries define. It
+// rejects changes to the listeners that clients or other nodes connect to, because the node has already registered
+// these with the controller.
 func (n *Node) WithListeners(stored []Entry) (*Node, error) {
 	next := *n
 	var err error
@@ -135,8 +137,8 @@ func (n *Node) WithListeners(stored []Entry) (*Node, error) {
 		}
 	}
 	for _, l := range n.Listeners {
-		advertised := slices.ContainsFunc(n.advertised(), named(l.Name))
-		switch i := slices.IndexFunc(next.Listeners, named(l.Name)); {
+		advertised := slices.ContainsFunc(n.advertised(), hasListenerName(l.Name))
+		switch i := slices.IndexFunc(next.Listeners, hasListenerName(l.Name)); {
 		case !advertised && l.Name != n.InterBroker:
 		case i < 0:
 			return nil, fmt.Errorf("listener %s is advertised or used between brokers, so it cannot be removed "+
@@ -150,14 +152,16 @@ func (n *Node) WithListeners(stored []Entry) (*Node, error) {
 	return &next, nil
 }
 
-func named(name string) func(Listener) bool { return func(l Listener) bool { return l.Name == name } }
+func hasListenerName(name string) func(Listener) bool {
+	return func(l Listener) bool { return l.Name == name }
+}
 
 // brokerListeners parses a stored value of listeners. Port 0 keeps the port of the static listener of that name.
 func (n *Node) brokerListeners(text string) (out []Listener, err error) {
 	all, err := parseListeners(listenersKey, text)
 	static := slices.Concat(n.Listeners, n.Controllers)
 	for _, l := range all {
-		i := slices.IndexFunc(static, named(l.Name))
+		i := slices.IndexFunc(static, hasListenerName(l.Name))
 		if i >= 0 && l.Port == 0 {
 			l.Port = static[i].Port
 		}
@@ -198,7 +202,7 @@ func (n *Node) storedListener(name string) (l Listener, p Protocol, ok bool) {
 			n = next
 		}
 	}
-	if i := slices.IndexFunc(n.Listeners, named(name)); i >= 0 {
+	if i := slices.IndexFunc(n.Listeners, hasListenerName(name)); i >= 0 {
 		return n.Listeners[i], n.Protocol(name), true
 	}
 	return l, p, false

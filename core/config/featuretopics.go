@@ -6,8 +6,9 @@ import (
 	"odradek/core/image"
 )
 
-// TopicBlocked returns why a coordinator's topic must not be created yet, or "" if it can be: a broker that does not
-// implement the coordinator could become the leader of one of its partitions.
+// TopicBlocked returns the reason why a coordinator's topic must not be created yet, or "" if it can be created. The
+// topic is blocked while any broker does not implement the coordinator, because that broker could become the leader of
+// one of its partitions.
 func TopicBlocked(img *image.Image, topic string) string {
 	kind, ok := CoordinatorOfTopic(topic)
 	if !ok {
@@ -16,7 +17,8 @@ func TopicBlocked(img *image.Image, topic string) string {
 	return FeatureBlocked(img, Coordinators[kind].Feature, 1)
 }
 
-// FeatureBlocked names a broker that lacks the marker for a level of a feature. It returns "" if there is none.
+// FeatureBlocked returns an error message that names a broker which does not implement a level of a feature, as shown
+// by its marker feature (see image.HasMarker). It returns "" if there is no such broker.
 func FeatureBlocked(img *image.Image, feature string, level int16) string {
 	b := img.BrokerWithoutMarker(feature, level)
 	if b == nil {
@@ -26,8 +28,8 @@ func FeatureBlocked(img *image.Image, feature string, level int16) string {
 		"unregister it if you have removed it.", b.ID, feature)
 }
 
-// FeatureInUse reports whether the cluster relies on all brokers to implement a feature that has a marker: the feature
-// is enabled, its topic exists if it has one, and no upgrade from a release without the marker is in progress.
+// FeatureInUse reports whether all brokers must implement a feature that has a marker. That is the case if the feature
+// is enabled, its internal topic exists (if it has one), and every registered broker already implements it.
 func FeatureInUse(img *image.Image, feature string) bool {
 	for _, c := range Coordinators {
 		if _, exists := img.Topic(c.Topic); c.Feature == feature && !exists {

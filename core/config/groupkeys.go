@@ -33,7 +33,9 @@ var consumerGroupKeys = []Key{
 			"Overrides group.consumer.session.timeout.ms."},
 }
 
-func nodesKey(bound, name string) string {
+// brokerKeyFor returns the broker property for a group property. bound is "min." or "max." for its limits, or "" for
+// its default.
+func brokerKeyFor(bound, name string) string {
 	protocol, rest, _ := strings.Cut(name, ".")
 	return "group." + protocol + "." + bound + rest
 }
@@ -41,12 +43,12 @@ func nodesKey(bound, name string) string {
 func (k *Key) boundedByBroker() bool { return k.Type == Int && k.Default == "" }
 
 func (k *Key) inheritsFromBroker() bool {
-	return k.boundedByBroker() || k.ofStreams() && k.Name != StreamsAssignor
+	return k.boundedByBroker() || k.isStreamsKey() && k.Name != StreamsAssignor
 }
 
 // GroupBounds returns the broker properties that bound a group property, if there are any.
 func GroupBounds(k *Key) (least, most string, ok bool) {
-	return nodesKey("min.", k.Name), nodesKey("max.", k.Name), k.boundedByBroker()
+	return brokerKeyFor("min.", k.Name), brokerKeyFor("max.", k.Name), k.boundedByBroker()
 }
 
 // GroupSettings lists every config of a group, with where it comes from.
@@ -62,7 +64,7 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 		case k.Internal && len(s.Synonyms) == 0:
 			continue
 		case k.inheritsFromBroker():
-			nodeKey, _ := Find(NodeKeys, nodesKey("", k.Name))
+			nodeKey, _ := Find(NodeKeys, brokerKeyFor("", k.Name))
 			s.Synonyms = append(s.Synonyms, node.synonyms(nodeKey)...)
 		case k.Name == StreamsAssignor: // Kafka takes the first of the broker's assignors
 			s.Synonyms = append(s.Synonyms, Synonym{Name: "group.streams.assignors", Value: k.Default,
@@ -79,7 +81,7 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 func CheckGroupChange(node *Node, before, after []Entry) error {
 	for _, e := range after {
 		k, known := Find(groupKeys, e.Key)
-		if had, kept := entry(before, e.Key); kept && had == e.Value {
+		if oldValue, wasSet := findEntry(before, e.Key); wasSet && oldValue == e.Value {
 			continue
 		}
 		if !known {
@@ -95,8 +97,8 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 		if n, err := strconv.ParseInt(e.Value, 10, 32); err != nil {
 			//lint:ignore ST1005 these are Kafka's words
 			return fmt.Errorf("Invalid value %s for configuration %s: Not a number of type INT", e.Value, e.Key)
-		} else if least, most := node.Groups.bounds[nodesKey("min.", e.Key)],
-			node.Groups.bounds[nodesKey("max.", e.Key)]; n < least || n > most {
+		} else if least, most := node.Groups.bounds[brokerKeyFor("min.", e.Key)],
+			node.Groups.bounds[brokerKeyFor("max.", e.Key)]; n < least || n > most {
 			//lint:ignore ST1005 these are Kafka's words
 			return fmt.Errorf("%s must be in the range %d to %d inclusive.", e.Key, least, most)
 		}
@@ -109,7 +111,7 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 }
 
 func checkGroupValue(node *Node, k *Key, value string) error {
-	if k.ofStreams() {
+	if k.isStreamsKey() {
 		return checkStreamsValue(node, k, value)
 	}
 	return checkShareValue(k, value)
@@ -117,23 +119,23 @@ func checkGroupValue(node *Node, k *Key, value string) error {
 
 // checkSessionTimeout rejects a change that makes the session timeout no longer than the heartbeat interval.
 func checkSessionTimeout(before, after []Entry, session, heartbeat string, sessionMs, heartbeatMs int32) error {
-	wrong := func(entries []Entry) bool {
-		value := func(key string, nodes int32) int64 {
-			text, _ := entry(entries, key)
+	isInvalid := func(entries []Entry) bool {
+		value := func(key string, brokerDefault int32) int64 {
+			text, _ := findEntry(entries, key)
 			if n, err := strconv.ParseInt(text, 10, 32); err == nil {
 				return n
 			}
-			return int64(nodes)
+			return int64(brokerDefault)
 		}
 		return value(session, sessionMs) <= value(heartbeat, heartbeatMs)
 	}
-	if wrong(after) && !wrong(before) {
+	if isInvalid(after) && !isInvalid(before) {
 		return fmt.Errorf("%s must be greater than %s", session, heartbeat)
 	}
 	return nil
 }
 
-func entry(list []Entry, key string) (string, bool) {
+func findEntry(list []Entry, key string) (string, bool) {
 	for _, e := range list {
 		if e.Key == key {
 			return e.Value, true
@@ -143,16 +145,16 @@ func entry(list []Entry, key string) (string, bool) {
 }
 
 // OfGroup returns the value of a group property, or the broker's default if the group does not set it.
-func OfGroup(img *image.Image, group, key string, brokers int32) int32 {
+func OfGroup(img *image.Image, group, key string, brokerDefault int32) int32 {
 	if value, ok := img.ConfigValue(image.ResourceGroup, group, key); ok {
 		if n, err := strconv.ParseInt(value, 10, 32); err == nil && n >= 0 {
 			return int32(n)
 		}
 	}
-	return brokers
+	return brokerDefault
 }
 
-// IgnoredGroup counts the stored group configs that this release does not know.
+// IgnoredGroup counts the stored group configs that this release does not support.
 func IgnoredGroup(img *image.Image) (n int) {
 	for _, group := range img.Configured(image.ResourceGroup) {
 		for _, e := range img.Config(image.ResourceGroup, group) {

@@ -8,21 +8,21 @@ import (
 // assignorClasses is the Java package of Kafka's built-in assignors. A configuration may name them by class.
 const assignorClasses = "org.apache.kafka.coordinator.group.assignor."
 
-const largeGroup = "internal.group.consumer.large.above"
+const largeGroupKey = "internal.group.consumer.large.above"
 
-const firstEpoch = "internal.transaction.first.epoch"
+const firstEpochKey = "internal.transaction.first.epoch"
 
 // checkGroupConsistency checks the constraints between group properties that are individually valid.
 func checkGroupConsistency(v *values) error {
 	const beats, session, protocols = "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms",
 		"group.coordinator.rebalance.protocols"
-	if beat, silent := v.long(beats), v.long(session); beat >= silent {
-		return wrong(beats,
+	if heartbeatMs, sessionMs := v.long(beats), v.long(session); heartbeatMs >= sessionMs {
+		return keyErr(beats,
 			"%s=%d must be less than %s=%d, or every member's session would expire before its next heartbeat",
-			beats, beat, session, silent)
+			beats, heartbeatMs, session, sessionMs)
 	}
 	if !slices.Contains(splitList(v.text(protocols)), classicProtocol) {
-		return wrong(protocols, "%s=%s must include classic; that protocol cannot be disabled", protocols,
+		return keyErr(protocols, "%s=%s must include classic; that protocol cannot be disabled", protocols,
 			v.text(protocols))
 	}
 	return nil
@@ -34,7 +34,7 @@ const (
 	consumerProtocol = "consumer"
 )
 
-func (n *Node) group(v *values) {
+func (n *Node) readGroups(v *values) {
 	const replicas = "offsets.topic.replication.factor"
 	var assignors []string
 	for name := range strings.SplitSeq(v.text("group.consumer.assignors"), ",") {
@@ -56,7 +56,7 @@ func (n *Node) group(v *values) {
 		ConsumerSessionMs: int32(v.long("group.consumer.session.timeout.ms")),
 		ConsumerBeatMs:    int32(v.long("group.consumer.heartbeat.interval.ms")),
 		ConsumerAssignMs:  int32(v.long("group.consumer.assignment.interval.ms")),
-		LargeAbove:        int(v.long(largeGroup)),
+		LargeAbove:        int(v.long(largeGroupKey)),
 		RegexRefreshMs:    v.long("group.consumer.regex.refresh.interval.ms"),
 		ClassicOnly: !slices.Contains(splitList(v.text("group.coordinator.rebalance.protocols")),
 			consumerProtocol),
@@ -75,7 +75,7 @@ func (n *Node) group(v *values) {
 	n.readStreams(v)
 }
 
-func (n *Node) transactions(v *values) {
+func (n *Node) readTransactions(v *values) {
 	const replicas = "transaction.state.log.replication.factor"
 	n.VerifiesTransactions = v.flag("transaction.partition.verification.enable")
 	n.Transactions = Transactions{
@@ -86,6 +86,6 @@ func (n *Node) transactions(v *values) {
 		Replicas:            int16(v.long(replicas)),
 		InSync:              int32(v.long("transaction.state.log.min.isr")),
 		ReplicasAreDefaults: !slices.ContainsFunc(n.given, func(e Entry) bool { return e.Key == replicas }),
-		FirstEpoch:          int16(v.long(firstEpoch)),
+		FirstEpoch:          int16(v.long(firstEpochKey)),
 	}
 }

@@ -2,8 +2,8 @@ package config
 
 import "strings"
 
-// The keys that select where a client's groups for ACLs come from. They apply to all listeners, so that a client cannot
-// escape a DENY by connecting to another one.
+// These keys select where the node reads a client's groups for ACLs from. They apply to all listeners, so that a client
+// cannot bypass a DENY by connecting to another listener.
 const (
 	GroupsClaimKey     = "authorizer.groups.claim"
 	GroupsRequiredKey  = "authorizer.groups.claim.required"

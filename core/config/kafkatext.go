@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// worded is an error that Kafka reports with another text. Applications match on Kafka's text, so responses use it.
+// worded is an error together with the message that Kafka uses for the same problem. Responses use Kafka's message,
+// because applications match on it.
 type worded struct {
 	error
 	kafka string
@@ -50,7 +51,8 @@ const unknownTopicKeyText = "Unknown topic config name: "
 // TooManyPartitions is Kafka's message for a CreateTopics request that needs more metadata records than one batch has.
 const TooManyPartitions = "Excessively large number of partitions per request."
 
-// Advice returns what a command can add to a broker's message about an invalid topic, or "".
+// Advice returns a hint that the CLI can print after a broker's error message about an invalid topic, or "" if there is
+// none.
 func Advice(message string) string {
 	if message == TooManyPartitions {
 		return "create fewer than 10000 partitions per request"

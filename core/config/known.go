@@ -17,10 +17,10 @@ func Known(name string) (k *Key, acts bool) {
 	if k, ok := inertKeys[name]; ok {
 		return &k, false
 	}
-	if k := ofListener(name); k != nil {
+	if k := perListenerKey(name); k != nil {
 		return k, true
 	}
-	if k, ok := ofMechanism(name); ok {
+	if k, ok := mechanismKey(name); ok {
 		return k, true
 	}
 	if k := providerKey(name); k != nil {

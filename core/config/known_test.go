@@ -39,7 +39,9 @@ func TestKafkasOwnFileIsAccepted(t *testing.T) {
 // Our keys are Kafka's, with its types and defaults, but for those named here.
 func TestKeysAreKafkas(t *testing.T) {
 	ours := []string{LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate, // Kafka has these in the metadata alone
-		"admin.listener", "cluster.color", "cluster.name", "log.scrub.days", IgnoreCase, machineKey, "allow.everyone.if.no.acl.found", "super.users", largeGroup, firstEpoch} // two are of Kafka's authorizer
+		// Two are of Kafka's authorizer.
+		"admin.listener", "cluster.color", "cluster.name", "log.scrub.days", IgnoreCase, machineKey,
+		"allow.everyone.if.no.acl.found", "super.users", largeGroupKey, firstEpochKey}
 	ours = append(ours, "client.telemetry.enable", telemetryEndpointKey, LimitScale)
 	differ := map[string]string{
 		"sasl.login.read.timeout.ms": "a provider that does not answer must not hold a login for ever",

@@ -12,48 +12,49 @@ var mechanisms = []string{"plain", "scram-sha-256", "scram-sha-512", "gssapi"}
 var byMechanism = []string{"connections.max.reauth.ms", "sasl.jaas.config"}
 
 // CheckListenerKeys rejects misspelled per-listener keys, which would leave a listener less secure than intended. It
-// returns the keys of listeners that this node does not have as idle.
-func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
-	var here, named []string
+// returns the keys that refer to listeners which this node does not have.
+func (n *Node) CheckListenerKeys(entries []Entry) (unused []string, err error) {
+	var ownListeners, otherListeners []string
 	for _, l := range slices.Concat(n.Listeners, n.Controllers) {
-		here = append(here, strings.ToLower(l.Name))
+		ownListeners = append(ownListeners, strings.ToLower(l.Name))
 	}
 	if name := n.ControllersListener(); name != "" {
-		here = append(here, strings.ToLower(name))
+		ownListeners = append(ownListeners, strings.ToLower(name))
 	}
 	if _, given := lookup(entries, "listener.security.protocol.map"); given {
 		for name := range n.protocols { // any order: the list is only searched
-			named = append(named, strings.ToLower(name))
+			otherListeners = append(otherListeners, strings.ToLower(name))
 		}
 	}
 	for _, name := range n.controllerNames {
-		named = append(named, strings.ToLower(name))
+		otherListeners = append(otherListeners, strings.ToLower(name))
 	}
 	for _, e := range entries {
 		rest, ok := strings.CutPrefix(strings.ToLower(e.Key), listenerPrefix)
 		if !ok {
 			continue
 		}
-		name, key := cutName(rest, here)
+		name, key := cutName(rest, ownListeners)
 		if name == "" {
-			if name, key = cutName(rest, named); name == "" {
-				name, key = cutSegment(rest, here)
+			if name, key = cutName(rest, otherListeners); name == "" {
+				name, key = cutMisspelledName(rest, ownListeners)
 			}
-			if !slices.Contains(idle, e.Key) && !slices.Contains(here, name) {
-				idle = append(idle, e.Key)
+			if !slices.Contains(unused, e.Key) && !slices.Contains(ownListeners, name) {
+				unused = append(unused, e.Key)
 			}
 		}
 		if name == "" {
 			continue
 		}
-		right := listenerPrefix + name + "." + intendedKey(key)
-		_, acts := Known(right) // the key of a plug-in may contain capital letters
-		if !strings.EqualFold(right, e.Key) || acts && right != e.Key {
-			return nil, wrong(e.Key, "configuration key %q applies to no listener: did you mean %q? (As an "+
-				"environment variable, with ___ for - and __ for _: %s)", Legible(e.Key), right, Variable(right))
+		corrected := listenerPrefix + name + "." + intendedKey(key)
+		_, known := Known(corrected) // the key of a plug-in may contain capital letters
+		if !strings.EqualFold(corrected, e.Key) || known && corrected != e.Key {
+			return nil, keyErr(e.Key, "configuration key %q applies to no listener: did you mean %q? (As an "+
+				"environment variable, with ___ for - and __ for _: %s)", Legible(e.Key), corrected,
+				Variable(corrected))
 		}
 	}
-	return idle, nil
+	return unused, nil
 }
 
 // normalizeSeparators replaces dashes and underscores with dots, because environment variables confuse the three.
@@ -72,13 +73,13 @@ func cutName(rest string, names []string) (name, key string) {
 	return name, key
 }
 
-// cutSegment removes a misspelled name from the start of a key. It accepts only one wrong letter or transposed letters,
-// so that "internal" does not match "external".
-func cutSegment(rest string, names []string) (name, key string) {
+// cutMisspelledName removes a misspelled name from the start of a key. It accepts only one wrong letter or transposed
+// letters, so that "internal" does not match "external".
+func cutMisspelledName(rest string, names []string) (name, key string) {
 	typed, key, _ := strings.Cut(rest, ".")
 	letters := func(s string) string { return string(slices.Sorted(slices.Values([]byte(s)))) }
 	for _, name := range names {
-		if len(name) > 2*typo && (edits(typed, name) == 1 || letters(typed) == letters(name)) {
+		if len(name) > 2*maxTypoDistance && (editDistance(typed, name) == 1 || letters(typed) == letters(name)) {
 			return name, key
 		}
 	}
@@ -93,7 +94,7 @@ func intendedKey(key string) string {
 	}
 	mechanism, rest := cutName(key, mechanisms)
 	if mechanism == "" {
-		mechanism, rest = cutSegment(key, mechanisms)
+		mechanism, rest = cutMisspelledName(key, mechanisms)
 	}
 	if mechanism != "" {
 		if near := Near(rest, byMechanism); near != "" {
@@ -115,15 +116,16 @@ func Variable(key string) string {
 	return "KAFKA_" + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(key))
 }
 
-// ofListeners reports whether a key configures listeners, which validate its value when they open. The keys of config
-// providers also count, because only the host reads them.
-func ofListeners(name string) bool {
-	_, ok := ofMechanism(name)
+// isListenerOrProviderKey reports whether a key configures listeners, which validate its value when they open. It also
+// returns true for the keys of config providers, because only the host reads them.
+func isListenerOrProviderKey(name string) bool {
+	_, ok := mechanismKey(name)
 	return ok || strings.HasPrefix(name, listenerPrefix) || isProviderKey(name)
 }
 
-// ofMechanism returns the key if name configures one mechanism on all listeners, such as plain.sasl.jaas.config.
-func ofMechanism(name string) (*Key, bool) {
+// mechanismKey returns the definition of a key that configures one mechanism on all listeners, such as
+// plain.sasl.jaas.config.
+func mechanismKey(name string) (*Key, bool) {
 	mechanism, rest, _ := strings.Cut(name, ".")
 	if !slices.Contains(mechanisms, mechanism) || !slices.Contains(byMechanism, rest) {
 		return nil, false

@@ -26,7 +26,7 @@ func (n *Node) listen(v *values) error {
 		all, err := parseListeners(key, v.text(key))
 		for _, l := range all {
 			if _, ok := protocols[l.Name]; !ok && !slices.Contains(controllers, l.Name) { // Kafka's map has CONTROLLER:PLAINTEXT by default
-				return nil, wrong(key,
+				return nil, keyErr(key,
 					"%s: listener %s is not in listener.security.protocol.map; add an entry such as %s:PLAINTEXT", key,
 					l.Name, l.Name)
 			}
@@ -45,7 +45,7 @@ func (n *Node) listen(v *values) error {
 		return err
 	}
 	if len(n.Listeners) == 0 && n.Broker {
-		return wrong("listeners", "listeners is empty; set at least one address, such as PLAINTEXT://127.0.0.1:9092")
+		return keyErr("listeners", "listeners is empty; set at least one address, such as PLAINTEXT://127.0.0.1:9092")
 	}
 	if n.Advertised, err = parse("advertised.listeners"); err != nil {
 		return err
@@ -67,15 +67,15 @@ func (n *Node) checkAdvertised() error {
 	}
 	for _, l := range n.Advertised {
 		if isWildcardHost(l.Host) && l.Host != "" {
-			return wrong(key, "%s: clients cannot connect to the wildcard address %s; set a host name or IP address "+
+			return keyErr(key, "%s: clients cannot connect to the wildcard address %s; set a host name or IP address "+
 				"that clients can reach", key, l.Host)
 		}
 		if !named(n.Listeners, l.Name) {
-			return wrong(key, "%s: listener %s is not in listeners; add it there or do not advertise it", key, l.Name)
+			return keyErr(key, "%s: listener %s is not in listeners; add it there or do not advertise it", key, l.Name)
 		}
 	}
 	if len(n.Advertised) > 1 && !n.Alone() && !named(n.Advertised, n.InterBroker) {
-		return wrong(key, "%s does not include the inter-broker listener %s; add it, or set "+
+		return keyErr(key, "%s does not include the inter-broker listener %s; add it, or set "+
 			"inter.broker.listener.name to an advertised listener", key, n.InterBroker)
 	}
 	return nil
@@ -95,11 +95,11 @@ func (n *Node) checkControllers(names []string) error {
 		return nil
 	}
 	if len(names) == 0 {
-		return wrong("controller.listener.names", "controller.listener.names is empty; set it to the name of the "+
+		return keyErr("controller.listener.names", "controller.listener.names is empty; set it to the name of the "+
 			"entry in listeners that other controllers connect to")
 	}
 	if len(n.Controllers) == 0 {
-		return wrong("controller.listener.names",
+		return keyErr("controller.listener.names",
 			"controller.listener.names: none of %v is in listeners; add %s://HOST:PORT to listeners", names, names[0])
 	}
 	return nil
@@ -111,16 +111,16 @@ func parseListeners(key, s string) ([]Listener, error) {
 		name, address, ok := strings.Cut(part, "://")
 		colon := strings.LastIndexByte(address, ':')
 		if !ok || colon < 0 {
-			return nil, wrong(key,
+			return nil, keyErr(key,
 				"%s: invalid entry %q; expected NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092", key, part)
 		}
 		port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 		if err != nil {
-			return nil, wrong(key, "%s: the port of %q must be a number from 0 to 65535", key, part)
+			return nil, keyErr(key, "%s: the port of %q must be a number from 0 to 65535", key, part)
 		}
 		name = strings.ToUpper(name)
 		if slices.ContainsFunc(out, func(l Listener) bool { return l.Name == name }) {
-			return nil, wrong(key, "%s lists the listener name %s twice; give each listener a unique name and add "+
+			return nil, keyErr(key, "%s lists the listener name %s twice; give each listener a unique name and add "+
 				"the name to listener.security.protocol.map", key, name)
 		}
 		out = append(out, Listener{Name: name, Host: strings.Trim(address[:colon], "[]"), Port: int32(port)})
@@ -141,14 +141,14 @@ func parseHostLimits(s string) ([]HostLimit, error) {
 	for _, part := range splitList(s) {
 		colon := strings.LastIndexByte(part, ':') // an IPv6 address has colons of its own
 		if colon <= 0 {
-			return nil, wrong(key, "%s: invalid entry %q; expected HOST:NUMBER, such as 10.0.0.7:200", key, part)
+			return nil, keyErr(key, "%s: invalid entry %q; expected HOST:NUMBER, such as 10.0.0.7:200", key, part)
 		}
 		if strings.ContainsAny(part[:colon], " \t") {
-			return nil, wrong(key, "%s: %q is not a valid IP address or host name", key, part[:colon])
+			return nil, keyErr(key, "%s: %q is not a valid IP address or host name", key, part[:colon])
 		}
 		most, err := strconv.ParseUint(part[colon+1:], 10, 31)
 		if err != nil {
-			return nil, wrong(key, "%s: the connection limit in %q must be a number from 0 to %d", key, part,
+			return nil, keyErr(key, "%s: the connection limit in %q must be a number from 0 to %d", key, part,
 				math.MaxInt32)
 		}
 		out = append(out, HostLimit{Host: strings.Trim(part[:colon], "[]"), Most: int(most)})

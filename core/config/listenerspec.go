@@ -19,7 +19,7 @@ type ListenerSpec struct {
 func (n *Node) ListenerSpec(name string, stored []Entry) ListenerSpec {
 	s := ListenerSpec{Listener: Listener{Name: name}, Protocol: n.Protocol(name)}
 	all := slices.Concat(n.Listeners, n.Controllers)
-	if i := slices.IndexFunc(all, named(name)); i >= 0 {
+	if i := slices.IndexFunc(all, hasListenerName(name)); i >= 0 {
 		s.Listener, s.Bound = all[i], true
 	}
 	for _, e := range stored {

@@ -81,8 +81,9 @@ func (n *Node) reloadLive() {
 	n.Live = readLive(&v)
 }
 
-// rereadOthers updates the dynamic settings that are not part of Live. previous is what the metadata log held before.
-func (n *Node) rereadOthers(previous *dynamic) {
+// reloadOtherSettings updates the dynamic settings that are not part of Live. previous is the dynamic configuration
+// before the change.
+func (n *Node) reloadOtherSettings(previous *dynamic) {
 	others := append([]string{PerIPOverrides, verificationKey, consumerAssignKey}, tierLiveKeys...)
 	if slices.ContainsFunc(others, n.dynamic.names) || slices.ContainsFunc(others, previous.names) {
 		v := n.liveValues()
@@ -93,7 +94,8 @@ func (n *Node) rereadOthers(previous *dynamic) {
 			n.PerIP = limits
 		}
 	}
-	if n.MaxConnectionsPerIP == 0 && len(n.PerIP) == 0 { // no client could connect to revert it
+	// Ignore a limit of 0, because no client could connect to revert it.
+	if n.MaxConnectionsPerIP == 0 && len(n.PerIP) == 0 {
 		n.MaxConnectionsPerIP = cmp.Or(n.ownLive.MaxConnectionsPerIP, math.MaxInt32)
 	}
 }

@@ -48,10 +48,10 @@ func readMoves(v *values) Moves {
 
 // Cordoned reports whether a log directory is excluded from new partitions.
 func (m *Moves) Cordoned(path string) bool {
-	return m.cordoned == All || m.cordoned != "" && namesDir(splitList(m.cordoned), path)
+	return m.cordoned == All || m.cordoned != "" && containsDir(splitList(m.cordoned), path)
 }
 
-func namesDir(paths []string, path string) bool {
+func containsDir(paths []string, path string) bool {
 	path = strings.TrimRight(path, "/")
 	return slices.ContainsFunc(paths, func(other string) bool { return strings.TrimRight(other, "/") == path })
 }
@@ -62,10 +62,11 @@ func (n *Node) CheckCordoned(value string) error {
 	for _, path := range paths {
 		switch {
 		case path == All && len(paths) > 1:
-			return wrong(CordonedLogDirs, "When %s is set to *, it must not contain other values", CordonedLogDirs)
-		case path != All && len(n.LogDirs) > 0 && !namesDir(n.LogDirs, path):
-			return wrong(CordonedLogDirs, "Invalid entry in %s: %s. All cordoned log dirs must be entries of log.dirs "+
-				"or log.dir: %s", CordonedLogDirs, path, strings.Join(n.LogDirs, ","))
+			return keyErr(CordonedLogDirs, "When %s is set to *, it must not contain other values", CordonedLogDirs)
+		case path != All && len(n.LogDirs) > 0 && !containsDir(n.LogDirs, path):
+			return keyErr(CordonedLogDirs,
+				"Invalid entry in %s: %s. All cordoned log dirs must be entries of log.dirs "+
+					"or log.dir: %s", CordonedLogDirs, path, strings.Join(n.LogDirs, ","))
 		}
 	}
 	return nil
@@ -118,7 +119,7 @@ func checkThrottled(name, value string) error {
 	return nil
 }
 
-// throttles reports whether a key lists throttled replicas.
-func throttles(name string) bool {
+// isThrottledReplicasKey reports whether a key lists throttled replicas.
+func isThrottledReplicasKey(name string) bool {
 	return name == LeaderThrottledReplicas || name == FollowerThrottledReplicas
 }

@@ -10,7 +10,7 @@ func Nearest(name string, candidates []string) string {
 
 // Near returns a candidate within two edits of name, or "" if there is none.
 func Near(name string, candidates []string) string {
-	if best, distance := nearest(name, "", math.MaxInt, candidates); distance <= typo {
+	if best, distance := nearest(name, "", math.MaxInt, candidates); distance <= maxTypoDistance {
 		return best
 	}
 	return ""
@@ -20,7 +20,7 @@ func Near(name string, candidates []string) string {
 // distance unless a candidate is closer.
 func nearest(name, best string, distance int, candidates []string) (string, int) {
 	for _, c := range candidates {
-		if d := edits(name, c); d < distance {
+		if d := editDistance(name, c); d < distance {
 			best, distance = c, d
 		}
 	}
@@ -35,8 +35,8 @@ func names(table []Key) []string {
 	return out
 }
 
-// edits is the Levenshtein distance of a and b.
-func edits(a, b string) int {
+// editDistance returns the Levenshtein distance between a and b.
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

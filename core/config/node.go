@@ -222,8 +222,8 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)
-	n.group(&v)
-	n.transactions(&v)
+	n.readGroups(&v)
+	n.readTransactions(&v)
 	n.readShares(&v)
 	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry, n.readTier,
 		n.readMirror} {
@@ -252,7 +252,7 @@ func checkGiven(entries []Entry) ([]Entry, error) {
 			if err := checkUnknownKey(e.Key, entries); err != nil {
 				return nil, err
 			}
-		case ofListeners(e.Key): // looked at when the listener is opened (core/security)
+		case isListenerOrProviderKey(e.Key): // looked at when the listener is opened (core/security)
 		case acts:
 			acting = append(acting, e)
 		default:
@@ -268,15 +268,15 @@ func checkGiven(entries []Entry) ([]Entry, error) {
 func together(v *values) error {
 	queued, largest := v.long("queued.max.request.bytes"), v.long("socket.request.max.bytes")
 	if _, given := v.set["queued.max.request.bytes"]; given && queued > 0 && queued < largest {
-		return wrong("queued.max.request.bytes", "queued.max.request.bytes=%d must be at least "+
+		return keyErr("queued.max.request.bytes", "queued.max.request.bytes=%d must be at least "+
 			"socket.request.max.bytes=%d, or the broker could never read the largest request", queued, largest)
 	}
 	if wait, lag := v.long("replica.fetch.wait.max.ms"), v.long("replica.lag.time.max.ms"); wait > lag {
-		return wrong("replica.lag.time.max.ms", "replica.lag.time.max.ms=%d must be at least "+
+		return keyErr("replica.lag.time.max.ms", "replica.lag.time.max.ms=%d must be at least "+
 			"replica.fetch.wait.max.ms=%d, or followers of an idle partition would leave the ISR", lag, wait)
 	}
 	if v.long("max.connections.per.ip") == 0 && v.text("max.connections.per.ip.overrides") == "" {
-		return wrong("max.connections.per.ip", "max.connections.per.ip=0 blocks all clients; list the allowed "+
+		return keyErr("max.connections.per.ip", "max.connections.per.ip=0 blocks all clients; list the allowed "+
 			"addresses in max.connections.per.ip.overrides")
 	}
 	return checkGroupConsistency(v)
@@ -316,15 +316,15 @@ func (n *Node) identify(v *values) error {
 		case "controller":
 			n.Controller = true
 		default:
-			return wrong("process.roles", "process.roles: invalid role %q; expected broker or controller", role)
+			return keyErr("process.roles", "process.roles: invalid role %q; expected broker or controller", role)
 		}
 	}
 	if !n.Broker && !n.Controller {
-		return wrong("process.roles", "process.roles is empty; set it to broker, controller or broker,controller")
+		return keyErr("process.roles", "process.roles is empty; set it to broker, controller or broker,controller")
 	}
 	if old := v.long("broker.id"); old >= 0 {
 		if _, ok := v.set["node.id"]; ok && old != v.long("node.id") {
-			return wrong("broker.id",
+			return keyErr("broker.id",
 				"broker.id=%d conflicts with node.id=%d; remove broker.id, which is the former name of node.id", old,
 				v.long("node.id"))
 		}

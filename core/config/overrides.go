@@ -9,10 +9,10 @@ import (
 // Override is a static setting that has no effect because the metadata log stores another value.
 type Override struct {
 	Key       string // the dynamic key
-	StaticKey string // the key as it was given: Key, or a coarser one such as log.retention.hours
-	Static    string // in the unit of Key
+	StaticKey string // the key in the static configuration: Key, or one with a coarser unit such as log.retention.hours
+	Static    string // the static value, converted to the unit of Key
 	Dynamic   string
-	Broker    string // the node id for which Dynamic is stored; empty: for all brokers
+	Broker    string // the ID of the broker for which Dynamic is stored, or empty for the cluster default
 }
 
 // Overrides lists the static settings that dynamic ones override. Call it on the result of At.

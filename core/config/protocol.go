@@ -52,11 +52,11 @@ func protocolMap(s string) (map[string]Protocol, error) {
 		name, text, ok := strings.Cut(strings.ToUpper(part), ":")
 		protocol, known := ParseProtocol(trim(text))
 		if !ok || name == "" || !known {
-			return nil, wrong(key, "%s: invalid entry %q; expected NAME:PROTOCOL, where PROTOCOL is one of %s", key,
+			return nil, keyErr(key, "%s: invalid entry %q; expected NAME:PROTOCOL, where PROTOCOL is one of %s", key,
 				part, strings.Join(protocolNames, ", "))
 		}
 		if before, twice := out[trim(name)]; twice && before != protocol {
-			return nil, wrong(key, "%s maps listener %s to both %s and %s; remove one of the entries", key, trim(name),
+			return nil, keyErr(key, "%s maps listener %s to both %s and %s; remove one of the entries", key, trim(name),
 				before, protocol)
 		}
 		out[trim(name)] = protocol
@@ -79,7 +79,7 @@ func (n *Node) interBroker(v *values) error {
 			i = slices.IndexFunc(n.Listeners, func(l Listener) bool { return n.Protocol(l.Name).String() == protocol })
 		}
 		if i < 0 && len(n.Listeners) > 0 {
-			return wrong(byProtocol, "%s=%s: no entry in listeners uses this security protocol", byProtocol, protocol)
+			return keyErr(byProtocol, "%s=%s: no entry in listeners uses this security protocol", byProtocol, protocol)
 		}
 		if i >= 0 {
 			name = n.Listeners[i].Name
@@ -89,9 +89,9 @@ func (n *Node) interBroker(v *values) error {
 	case name == "" && len(n.Listeners) > 0:
 		name = n.Listeners[0].Name
 	case name != "" && !slices.ContainsFunc(n.Listeners, func(l Listener) bool { return l.Name == name }):
-		return wrong(byName, "%s=%s is not in listeners; set it to the name of one of the listeners", byName, name)
+		return keyErr(byName, "%s=%s is not in listeners; set it to the name of one of the listeners", byName, name)
 	case given && name != "" && n.Protocol(name).String() != protocol:
-		return wrong(byProtocol, "%s=%s conflicts with %s=%s, which uses %s; remove %s", byProtocol, protocol, byName,
+		return keyErr(byProtocol, "%s=%s conflicts with %s=%s, which uses %s; remove %s", byProtocol, protocol, byName,
 			name, n.Protocol(name), byProtocol)
 	}
 	n.InterBroker = name

@@ -59,7 +59,7 @@ func ParseProviders(entries []Entry) (out []Provider, err error) {
 		class, _ := lookup(entries, prefix+"class")
 		kind := slices.Index(providerClasses, strings.TrimPrefix(trim(class), providerPackage))
 		if kind < 0 {
-			return nil, wrong(prefix+"class", "%sclass must be %s followed by one of %s, not %q; Odradek does not "+
+			return nil, keyErr(prefix+"class", "%sclass must be %s followed by one of %s, not %q; Odradek does not "+
 				"run other Java classes", prefix, providerPackage, strings.Join(providerClasses, ", "), class)
 		}
 		p := Provider{Name: name, Kind: ProviderKind(kind), Allowlist: ".*"}
@@ -74,7 +74,7 @@ func ParseProviders(entries []Entry) (out []Provider, err error) {
 			case e.Key == parameter:
 				p.AllowedPaths = splitList(e.Value)
 			case strings.HasPrefix(e.Key, prefix) && e.Key != prefix+"class": // a typo would lift the restriction
-				return nil, wrong(e.Key, "config provider %s has no parameter %q; its only parameter is %s", name,
+				return nil, keyErr(e.Key, "config provider %s has no parameter %q; its only parameter is %s", name,
 					Legible(e.Key), parameter)
 			}
 		}

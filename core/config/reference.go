@@ -34,13 +34,13 @@ func KafkaDefault(name string) (value string, ok bool) {
 // BrokerKeyOf returns the broker property that supplies the default of a topic property or a group property.
 func BrokerKeyOf(name string) (string, bool) {
 	if k, ok := Find(groupKeys, name); ok && k.inheritsFromBroker() {
-		return nodesKey("", name), true
+		return brokerKeyFor("", name), true
 	}
 	return synonymOf(name)
 }
 
 // RemovalNote returns what replaces a property that Kafka 4 removed, or "" if name is not such a property.
-func RemovalNote(name string) string { return removed(name) }
+func RemovalNote(name string) string { return removalReason(name) }
 
 // AllNodeSettings is NodeSettings plus the Internal keys that are not set, except those that exist only for tests.
 func AllNodeSettings(node *Node) []Setting {

@@ -50,19 +50,20 @@ func (n *Node) readRegistry(v *values) error {
 	n.HTTPProxy = HTTPProxy{Listener: v.text(HTTPProxyListenerKey), TLS: v.flag("http.proxy.ssl")}
 	for _, key := range []string{RegistryListenerKey, HTTPProxyListenerKey} {
 		if _, _, ok := splitHTTPAddress(v.text(key)); !ok && v.text(key) != "" {
-			return wrong(key, "%s must be HOST:PORT without a scheme, such as 127.0.0.1:8081, not %q", key, v.text(key))
+			return keyErr(key, "%s must be HOST:PORT without a scheme, such as 127.0.0.1:8081, not %q", key,
+				v.text(key))
 		}
 	}
 	if url := n.Registry.AdvertisedURL; url != "" &&
 		(!strings.HasPrefix(url, "http://") && !strings.HasPrefix(url, "https://") || strings.Contains(url, "@")) {
-		return wrong("schema.registry.advertised.url", "schema.registry.advertised.url must start with http:// or "+
+		return keyErr("schema.registry.advertised.url", "schema.registry.advertised.url must start with http:// or "+
 			"https://, followed by a host without credentials")
 	}
 	if err := CheckTopicName(n.Registry.Topic); err != nil {
-		return wrong("schema.registry.topic", "schema.registry.topic: %v", err)
+		return keyErr("schema.registry.topic", "schema.registry.topic: %v", err)
 	}
 	if InternalTopic(n.Registry.Topic) {
-		return wrong("schema.registry.topic", "schema.registry.topic cannot be the internal topic %s; use a "+
+		return keyErr("schema.registry.topic", "schema.registry.topic cannot be the internal topic %s; use a "+
 			"dedicated topic, such as _schemas", n.Registry.Topic)
 	}
 	return nil

@@ -25,7 +25,8 @@ func (n *Node) Risks() []Risk {
 		add("log.retention.ms", strconv.FormatInt(ms, 10),
 			"the broker deletes records within a minute; check that the value is in milliseconds")
 	}
-	if factor, least := int(n.ReplicationFactor), int(n.Topic.MinInsync); factor > 1 && least == 1 && n.gave(MinInsync) {
+	if factor, least := int(n.ReplicationFactor), int(n.Topic.MinInsync); factor > 1 && least == 1 &&
+		n.isSetExplicitly(MinInsync) {
 		add(MinInsync, "1",
 			"writes with acks=all can succeed with a single replica; use 2 to survive the loss of a disk")
 	}
@@ -44,7 +45,7 @@ func (n *Node) Risks() []Risk {
 // shortRetentionMs is one minute. A shorter retention is usually a mistake in the unit.
 const shortRetentionMs = 60_000
 
-func (n *Node) gave(key string) bool {
+func (n *Node) isSetExplicitly(key string) bool {
 	_, ok := lookup(n.given, key)
 	return ok
 }

@@ -7,9 +7,9 @@ func ListenerPrefix(listener string) string {
 	return listenerPrefix + strings.ToLower(listener) + "."
 }
 
-// ofListener returns the key that listener.name.NAME.KEY or listener.name.NAME.MECHANISM.KEY overrides, or nil if the
-// name has no effect.
-func ofListener(name string) *Key {
+// perListenerKey returns the key that listener.name.NAME.KEY or listener.name.NAME.MECHANISM.KEY overrides, or nil if
+// the name has no effect.
+func perListenerKey(name string) *Key {
 	rest, ok := strings.CutPrefix(name, listenerPrefix)
 	if !ok {
 		return nil

@@ -79,7 +79,7 @@ func (n *Node) readShares(v *values) {
 		k := &shareGroupKeys[i]
 		value := k.Default
 		if k.inheritsFromBroker() {
-			value = v.text(nodesKey("", k.Name))
+			value = v.text(brokerKeyFor("", k.Name))
 		}
 		n.Shares.defaults.set(k.Name, value)
 	}
@@ -112,7 +112,7 @@ func ShareGroupOf(node *Node, img *image.Image, group string) ShareGroup {
 	return g
 }
 
-// set stores a valid value.
+// set assigns a validated value to the field for the named config.
 func (g *ShareGroup) set(name, value string) {
 	number := func() int32 {
 		n, _ := strconv.ParseInt(value, 10, 32)
@@ -154,7 +154,7 @@ func (g *ShareGroup) set(name, value string) {
 	}
 }
 
-// checkShareValue validates a group config that the broker does not bound.
+// checkShareValue validates a share group config that has no minimum and maximum in the broker's configuration.
 func checkShareValue(k *Key, value string) error {
 	switch value = k.Read(value); k.Name {
 	case ShareOffsetReset:

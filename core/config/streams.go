@@ -31,7 +31,7 @@ type StreamsGroup struct {
 
 const streamsProtocol = "streams"
 
-func (k *Key) ofStreams() bool { return strings.HasPrefix(k.Name, streamsProtocol+".") }
+func (k *Key) isStreamsKey() bool { return strings.HasPrefix(k.Name, streamsProtocol+".") }
 
 func (n *Node) readStreams(v *values) {
 	n.Streams = Streams{MaxSize: int(v.long("group.streams.max.size")),
@@ -39,7 +39,7 @@ func (n *Node) readStreams(v *values) {
 	for i := range streamsGroupKeys {
 		k := &streamsGroupKeys[i]
 		if k.inheritsFromBroker() {
-			n.Streams.defaults.set(k.Name, v.text(nodesKey("", k.Name)))
+			n.Streams.defaults.set(k.Name, v.text(brokerKeyFor("", k.Name)))
 		}
 		for _, bound := range streamsBounds[k.Name] {
 			if bound != "" {
@@ -89,7 +89,7 @@ func StreamsGroupOf(node *Node, img *image.Image, group string) StreamsGroup {
 	return g
 }
 
-// set stores a valid value.
+// set assigns a validated value to the field for the named config.
 func (g *StreamsGroup) set(name, value string) {
 	n, _ := strconv.ParseInt(value, 10, 64)
 	switch name {
@@ -110,7 +110,8 @@ func (g *StreamsGroup) set(name, value string) {
 	}
 }
 
-// checkStreamsValue checks a config that has no pair of bounds on the broker.
+// checkStreamsValue validates a streams group config that does not have both a minimum and a maximum in the broker's
+// configuration.
 func checkStreamsValue(node *Node, k *Key, value string) error {
 	switch k.Name {
 	case StreamsAssignor:

@@ -14,7 +14,7 @@ import (
 type Telemetry struct {
 	Enabled  bool
 	MaxBytes int32
-	Endpoint string // for OTLP/HTTP; "": pushes are not forwarded
+	Endpoint string // the OTLP/HTTP endpoint; if empty, the broker does not forward the metrics
 }
 
 const telemetryEndpointKey = "client.telemetry.otlp.endpoint"
@@ -25,13 +25,13 @@ func (n *Node) readTelemetry(v *values) error {
 	scheme, rest, _ := strings.Cut(n.Telemetry.Endpoint, "://")
 	valid := (scheme == "http" || scheme == "https") && rest != "" && !strings.ContainsAny(rest, "@ ")
 	if n.Telemetry.Endpoint != "" && !valid {
-		return wrong(telemetryEndpointKey, "%s must be a URL without credentials, such as "+
+		return keyErr(telemetryEndpointKey, "%s must be a URL without credentials, such as "+
 			"http://localhost:4318/v1/metrics", telemetryEndpointKey)
 	}
 	return nil
 }
 
-// MaxSubscriptions is the most client metrics subscriptions that a cluster can have.
+// MaxSubscriptions is the maximum number of client metrics subscriptions in a cluster.
 const MaxSubscriptions = 1000
 
 // SubscriptionKeys are the configs of a CLIENT_METRICS resource.
@@ -53,7 +53,8 @@ type Subscription struct {
 	patterns   []*regexp.Regexp // in the order of ClientAttributes; nil: any value
 }
 
-// ParseSubscription returns a subscription, or the problem with Kafka's error code for it.
+// ParseSubscription parses the configs of a subscription. If they are invalid, it returns an error and Kafka's error
+// code for it.
 func ParseSubscription(entries []Entry) (*Subscription, errcode.Code, error) {
 	for _, e := range entries {
 		if _, known := Find(SubscriptionKeys, e.Key); !known {

@@ -58,15 +58,16 @@ func (n *Node) readTier(v *values) error {
 	}
 	t.readLive(v)
 	if _, err := ParseTierURL(t.URL); err != nil && t.URL != "" {
-		return wrong(TierURLKey, "invalid %s: %v", TierURLKey, err)
+		return keyErr(TierURLKey, "invalid %s: %v", TierURLKey, err)
 	}
 	if pattern := v.text(backupExcludeKey); pattern != "" {
-		_, err := regexp.Compile(pattern) // by itself, so that the error quotes what was written
+		// Compile the pattern without anchors first, so that an error quotes the user's text.
+		_, err := regexp.Compile(pattern)
 		if err == nil {
 			t.exclude, err = regexp.Compile("^(?:" + pattern + ")$")
 		}
 		if err != nil {
-			return wrong(backupExcludeKey, "%s must be a regular expression in RE2 syntax, such as tmp-.*|test: %v",
+			return keyErr(backupExcludeKey, "%s must be a regular expression in RE2 syntax, such as tmp-.*|test: %v",
 				backupExcludeKey, err)
 		}
 	}
@@ -75,7 +76,7 @@ func (n *Node) readTier(v *values) error {
 	}
 	for _, key := range []string{TierSystemKey, BackupKey} {
 		if n.Broker && v.flag(key) && t.URL == "" {
-			return wrong(key, "%s=true requires an object store, but %s is not set: %s", key, TierURLKey, tierURLForms)
+			return keyErr(key, "%s=true requires an object store, but %s is not set: %s", key, TierURLKey, tierURLForms)
 		}
 	}
 	n.Tier = t
@@ -95,14 +96,14 @@ func (t *Tier) readLive(v *values) {
 	t.CopyRate, t.FetchRate = rate(tierCopyRateKey), rate(tierFetchRateKey)
 }
 
-// checkTierDefaults checks that the broker's own defaults suit a tiered topic.
+// checkTierDefaults checks that the broker's default retention settings are valid for a tiered topic.
 func (n *Node) checkTierDefaults() error {
 	if !n.Tier.Enabled {
 		return nil
 	}
 	for _, unit := range []string{"bytes", "ms"} {
 		if err := checkLocalRetention(&n.ownDefaults, unit); err != nil {
-			return wrong("log.local.retention."+unit, "log.local.retention.%s=%d exceeds the default retention of "+
+			return keyErr("log.local.retention."+unit, "log.local.retention.%s=%d exceeds the default retention of "+
 				"%d (log.retention.%[1]s): lower it, or set it to -2", unit,
 				n.ownDefaults.long("local.retention."+unit), n.ownDefaults.long("retention."+unit))
 		}

@@ -13,11 +13,11 @@ type Tiering struct {
 	On           bool // remote.storage.enable, on a broker with a tier.url
 	CopyDisabled bool // remote.log.copy.disable
 
-	// The limits of local data, with -2 resolved to the topic's retention. Negative: none. They equal the topic's
-	// retention unless On is set and CopyDisabled is not.
+	// LocalMs and LocalBytes limit the data on local disk. The config value -2 is replaced with the topic's retention,
+	// and a negative value means no limit. They equal the topic's retention unless On is set and CopyDisabled is not.
 	LocalMs, LocalBytes int64
-	// LagMs and LagBytes are remote.copy.lag.ms and remote.copy.lag.bytes, with -1 resolved to the local limit.
-	// Negative: that check never allows an upload. They are 0 unless On is set.
+	// LagMs and LagBytes are remote.copy.lag.ms and remote.copy.lag.bytes, with -1 replaced by the local retention
+	// limit. A negative value means that this limit never triggers an upload. Both are 0 unless On is set.
 	LagMs, LagBytes int64
 }
 
@@ -38,18 +38,20 @@ func isTrue(entries []Entry, key string) bool {
 	return strings.EqualFold(trim(value), "true")
 }
 
-// readTiering sets t.Tiering after the other fields.
+// readTiering sets t.Tiering. The other fields of t must already be set.
 func (t *Topic) readTiering(v *values, hasStore bool) {
 	t.Tiering = Tiering{On: hasStore && v.set[RemoteStorageKey] == "true",
 		CopyDisabled: v.set["remote.log.copy.disable"] == "true", LocalMs: t.RetentionMs, LocalBytes: t.RetentionSize}
 	if !t.Tiering.On {
 		return
 	}
-	// The default cleanup.policy can change to compact later. Ending tiered storage would then delete data.
+	// A tiered topic is never compacted, even if the default cleanup.policy later changes to compact. Disabling tiered
+	// storage for the topic instead would delete data.
 	t.Compacted, t.Policy.Compacted = false, false
 	localMs, localBytes := localRetention(v, "ms"), localRetention(v, "bytes")
 	if !t.Tiering.CopyDisabled {
-		t.Tiering.LocalMs, t.Tiering.LocalBytes = tighter(localMs, t.RetentionMs), tighter(localBytes, t.RetentionSize)
+		t.Tiering.LocalMs, t.Tiering.LocalBytes = lowerLimit(localMs, t.RetentionMs),
+			lowerLimit(localBytes, t.RetentionSize)
 	}
 	if t.Tiering.LagMs = v.long("remote.copy.lag.ms"); t.Tiering.LagMs < 0 {
 		t.Tiering.LagMs = localMs
@@ -67,8 +69,8 @@ func localRetention(v *values, unit string) int64 {
 	return max(v.long("retention."+unit), -1)
 }
 
-// tighter returns the lower of two limits, where a negative one means no limit.
-func tighter(a, b int64) int64 {
+// lowerLimit returns the lower of two limits, where a negative value means no limit.
+func lowerLimit(a, b int64) int64 {
 	if a < 0 || b < 0 {
 		return max(a, b)
 	}
@@ -88,7 +90,7 @@ func checkTiering(v *values) error {
 		checkCopyLag(v, "ms"), checkCopyDisabled(v, "bytes"), checkCopyDisabled(v, "ms"))
 }
 
-// kafkaError returns an error with a text of Kafka's, which does not follow Go's conventions.
+// kafkaError returns an error with one of Kafka's messages, which do not follow Go's conventions for error strings.
 func kafkaError(text string) error { return errors.New(text) }
 
 func invalidValue(key string, value int64, reason string, args ...any) error {
@@ -125,7 +127,7 @@ func checkCopyDisabled(v *values, unit string) error {
 		"remote storage.", unit))
 }
 
-// checkTieringChange requires consent before a change deletes tiered data.
+// checkTieringChange rejects a change that would delete tiered data, unless remote.log.delete.on.disable is true.
 func checkTieringChange(before, after []Entry) error {
 	if !EnablesTiering(before) || EnablesTiering(after) || isTrue(after, deleteOnDisableKey) {
 		return nil

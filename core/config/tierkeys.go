@@ -2,7 +2,7 @@ package config
 
 import "math"
 
-// Broker properties of tiered storage and backup that other packages name.
+// These are the broker properties of tiered storage and backup that other packages refer to.
 const (
 	TierURLKey     = "tier.url"
 	TierKeyFileKey = "tier.encryption.key.file"

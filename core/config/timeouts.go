@@ -2,11 +2,11 @@ package config
 
 import "math"
 
-// Timeout limits how long another node may be silent. The first attempt waits FirstMs. After each
+// Timeout limits how long a node waits for a response from another node. The first attempt waits FirstMs. After each
 // attempt that times out, the next one waits twice as long, up to MaxMs.
 type Timeout struct{ FirstMs, MaxMs int32 }
 
-// Timeouts are the limits of connections between nodes; see decision 40.
+// Timeouts holds the timeouts of connections between nodes. See design record 40.
 type Timeouts struct {
 	Quorum     Timeout // controller.quorum.request.timeout.ms
 	Controller Timeout // controller.socket.timeout.ms
@@ -15,8 +15,8 @@ type Timeouts struct {
 	Setup      Timeout // socket.connection.setup.timeout.ms and socket.connection.setup.timeout.max.ms
 }
 
-// First attempts when a key is not set. Kafka's default of 30 s is then only the maximum: it would
-// leave a broken connection unnoticed for many broker sessions.
+// These are the timeouts of the first attempt when a key is not set. Kafka's default of 30 s is then used only as the
+// maximum, because it would leave a broken connection unnoticed for several broker session timeouts.
 const (
 	firstAttemptMs       = 2000
 	firstBrokerAttemptMs = 5000 // the response waits until replicas have confirmed a write
@@ -37,7 +37,7 @@ func timeoutsOf(v *values) Timeouts {
 	}
 }
 
-// timeout reads a key that, if it is set, applies to the first attempt too.
+// timeout reads the Timeout of a key. If the key is set, its value also applies to the first attempt.
 func (v *values) timeout(name string, firstMs int32) Timeout {
 	ms, set := v.timeoutMs(name)
 	if set {

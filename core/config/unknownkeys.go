@@ -16,7 +16,10 @@ type KeyError struct {
 func (e *KeyError) Error() string { return e.Err.Error() }
 func (e *KeyError) Unwrap() error { return e.Err }
 
-func wrong(key, format string, args ...any) error { return &KeyError{key, fmt.Errorf(format, args...)} }
+// keyErr returns a KeyError with a formatted message.
+func keyErr(key, format string, args ...any) error {
+	return &KeyError{key, fmt.Errorf(format, args...)}
+}
 
 // plugInKeys are the keys that Kafka passes to its plug-in classes. An entry that ends in a dot is a prefix.
 var plugInKeys = []string{"rlmm.config.", "rsm.config."}
@@ -59,18 +62,18 @@ func Unprotected(inert []string) []string {
 	return slices.DeleteFunc(slices.Clone(inert), func(name string) bool { return !isSecurityKey(name) })
 }
 
-// typo is the largest edit distance at which an unknown key counts as a misspelling of a known one.
-const typo = 2
+// maxTypoDistance is the largest edit distance at which an unknown key counts as a misspelling of a known one.
+const maxTypoDistance = 2
 
 // checkUnknownKey rejects an unknown key if ignoring it would be dangerous: a misspelled key, a security-related key,
 // or zookeeper.connect without process.roles. Like Kafka, the node ignores all other unknown keys, because plug-ins
 // define their own.
 func checkUnknownKey(name string, entries []Entry) error {
 	if name == "zookeeper.connect" && !slices.ContainsFunc(entries, func(e Entry) bool { return e.Key == "process.roles" }) {
-		return wrong(name, "configuration key %q was removed in Kafka 4, where KRaft controllers replace ZooKeeper; "+
+		return keyErr(name, "configuration key %q was removed in Kafka 4, where KRaft controllers replace ZooKeeper; "+
 			"remove the key and set process.roles", name)
 	}
-	if removed(name) != "" {
+	if removalReason(name) != "" {
 		return nil
 	}
 	if Mistyped(name) != "" {
@@ -78,7 +81,7 @@ func checkUnknownKey(name string, entries []Entry) error {
 	}
 	words := strings.Split(name, ".") // a plug-in's own TLS keys, like my.reporter.ssl.*, are harmless
 	if slices.Contains(connectionWords, words[0]) || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(accessWords, word) }) {
-		return wrong(name, "configuration key %q appears to configure a security plug-in, and Odradek does not run "+
+		return keyErr(name, "configuration key %q appears to configure a security plug-in, and Odradek does not run "+
 			"plug-ins; remove the key if the node can run without that protection", Legible(name))
 	}
 	return nil
@@ -88,17 +91,18 @@ func checkUnknownKey(name string, entries []Entry) error {
 // such a key or belongs to a security plug-in. Other variables may belong to other programs.
 func CheckVariable(key string) error {
 	plain := strings.TrimPrefix(key, "cfg.") // the prefix of Bitnami's image
-	right := Mistyped(plain)
+	corrected := Mistyped(plain)
 	if k, _ := Known(plain); k != nil {
-		right = plain
+		corrected = plain
 	}
-	if right != "" && isSecurityKey(right) {
-		return wrong(key, "this environment variable matches no configuration key: did you mean %s?", Variable(right))
+	if corrected != "" && isSecurityKey(corrected) {
+		return keyErr(key, "this environment variable matches no configuration key: did you mean %s?",
+			Variable(corrected))
 	}
 	if slices.ContainsFunc(strings.Split(key, "."), func(word string) bool {
 		return slices.Contains(accessWords, word)
 	}) {
-		return wrong(key, "%q is not a configuration key, but looks like a security setting; unset the environment "+
+		return keyErr(key, "%q is not a configuration key, but looks like a security setting; unset the environment "+
 			"variable if the node can run without that protection", Legible(key))
 	}
 	return nil
@@ -108,7 +112,7 @@ func CheckVariable(key string) error {
 func Mistyped(name string) string {
 	best, distance := nearestKnown(name)
 	// Plug-ins and clients use schema.registry.url, which is two letters from schema.registry.ssl.
-	if distance > typo || name == "schema.registry.url" || name == "http.proxy.url" {
+	if distance > maxTypoDistance || name == "schema.registry.url" || name == "http.proxy.url" {
 		return ""
 	}
 	return best
@@ -119,15 +123,15 @@ func CheckKnown(name string) error {
 	if k, _ := Known(name); k != nil {
 		return nil
 	}
-	if why := removed(name); why != "" {
-		return wrong(name, "configuration key %q was removed in Kafka 4 (%s); remove the key", name, why)
+	if why := removalReason(name); why != "" {
+		return keyErr(name, "configuration key %q was removed in Kafka 4 (%s); remove the key", name, why)
 	}
 	best, _ := nearestKnown(name)
-	return wrong(name, "unknown configuration key %q: did you mean %q?", Legible(name), best)
+	return keyErr(name, "unknown configuration key %q: did you mean %q?", Legible(name), best)
 }
 
-// removed returns the reason why Kafka 4 removed a key, or "" if it did not.
-func removed(name string) string {
+// removalReason returns the reason why Kafka 4 removed a key, or "" if it did not.
+func removalReason(name string) string {
 	for _, r := range removedKeys {
 		if inList(r[:1], name) {
 			return r[1]
@@ -143,14 +147,14 @@ func Foreign(entries []Entry) []string {
 		if k, _ := Known(e.Key); k != nil {
 			continue
 		}
-		said := Legible(e.Key)
-		if why := removed(e.Key); why != "" {
-			said += " (removed in Kafka 4: " + why + ")"
+		description := Legible(e.Key)
+		if why := removalReason(e.Key); why != "" {
+			description += " (removed in Kafka 4: " + why + ")"
 		} else if of, ok := synonymOf(e.Key); ok {
-			said += " (a topic property; the broker property is " + of + ")"
+			description += " (a topic property; the broker property is " + of + ")"
 		}
-		if !slices.Contains(out, said) {
-			out = append(out, said)
+		if !slices.Contains(out, description) {
+			out = append(out, description)
 		}
 	}
 	return out
@@ -161,22 +165,22 @@ func Foreign(entries []Entry) []string {
 func nearestKnown(name string) (string, int) {
 	plain := strings.NewReplacer("_", ".", "-", ".").Replace(strings.ToLower(name))
 	best, distance := nearest(plain, "", math.MaxInt, names(NodeKeys))
-	var kafkas []string
+	var kafkaNames []string
 	for line := range strings.Lines(kafkaKeys) {
 		if fields := strings.Fields(line); len(fields) > 0 {
-			kafkas = append(kafkas, fields[0])
+			kafkaNames = append(kafkaNames, fields[0])
 		}
 	}
-	return nearest(plain, best, distance, kafkas)
+	return nearest(plain, best, distance, kafkaNames)
 }
 
 // unknownTopicKey returns the error for an unknown topic property. Users often specify the broker property by mistake.
 func unknownTopicKey(name string) error {
 	for _, s := range topicSynonyms {
 		if s[1] == name || slices.ContainsFunc(coarser[s[1]], func(c Synonym) bool { return c.Name == name }) {
-			return wrong(name, "unknown configuration key %q: this is a broker property; the topic property is %q",
+			return keyErr(name, "unknown configuration key %q: this is a broker property; the topic property is %q",
 				name, s[0])
 		}
 	}
-	return wrong(name, "unknown configuration key %q: did you mean %q?", name, Nearest(name, names(TopicKeys)))
+	return keyErr(name, "unknown configuration key %q: did you mean %q?", name, Nearest(name, names(TopicKeys)))
 }

@@ -65,11 +65,11 @@ func (k *Key) Check(value string) error {
 				fmt.Errorf("%s must be true or false, not %q", k.Name, value))
 		}
 	case Int, Long, Short:
-		return k.checkWhole(value)
+		return k.checkInteger(value)
 	case String:
 		return k.oneOf(value)
 	case List:
-		if throttles(k.Name) {
+		if isThrottledReplicasKey(k.Name) {
 			return checkThrottled(k.Name, value)
 		}
 		return k.checkList(value)
@@ -86,13 +86,13 @@ func (k *Key) checkStored(value string) error {
 	return k.Check(value)
 }
 
-func (k *Key) checkWhole(value string) error {
+func (k *Key) checkInteger(value string) error {
 	n, err := strconv.ParseInt(value, 10, widths[k.Type].bits)
 	if err != nil {
 		// Kafka's message.
-		words := fmt.Sprintf("Invalid value %s for configuration %s: Not a number of type %s", value, k.Name,
+		message := fmt.Sprintf("Invalid value %s for configuration %s: Not a number of type %s", value, k.Name,
 			widths[k.Type].name)
-		return errors.New(words)
+		return errors.New(message)
 	}
 	if k.Not0 && n == 0 {
 		return fmt.Errorf("%s must be -1 or between 1 and %d, not 0", k.Name, k.Max)

@@ -21,9 +21,9 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 	if response.Results = s.rejectGroupACLs(img, req); response.Results != nil {
 		return nil, response
 	}
-	there := map[image.AccessControlEntryRecord]bool{}
+	existing := map[image.AccessControlEntryRecord]bool{}
 	for a := range img.ACLs() {
-		there[withoutID(a)] = true
+		existing[withoutID(a)] = true
 	}
 	var records []image.Record
 	for i := range req.Creations {
@@ -40,10 +40,10 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 		}
 		response.Results = append(response.Results, out)
 		a := recordOfACL(c)
-		if there[a] {
+		if existing[a] {
 			continue
 		}
-		there[a] = true
+		existing[a] = true
 		a.ID = s.NewID()
 		records = append(records, &a)
 	}
@@ -89,14 +89,14 @@ func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]image.Record, *kmsg.DeleteACLsResponse) {
 	response := req.ResponseKind().(*kmsg.DeleteACLsResponse)
 	all := slices.Collect(img.ACLs())
-	gone := map[record.UUID]bool{}
+	deleted := map[record.UUID]bool{}
 	var records []image.Record
 	for i := range req.Filters {
 		q := &req.Filters[i]
 		f := access.Choice{Type: q.ResourceType, Pattern: q.ResourcePatternType, Name: q.ResourceName, Principal: q.Principal, Host: q.Host, Operation: q.Operation, Permission: q.PermissionType}
 		out := kmsg.NewDeleteACLsResponseResult()
-		if half := f.Unknown(); half != "" {
-			message := "Unknown " + half + "."
+		if invalidPart := f.Unknown(); invalidPart != "" {
+			message := "Unknown " + invalidPart + "."
 			out.ErrorCode, out.ErrorMessage = int16(errcode.InvalidRequest), &message
 			response.Results = append(response.Results, out)
 			continue
@@ -109,8 +109,8 @@ func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]ima
 			m.ResourceType, m.ResourceName, m.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), a.ResourceName, kmsg.ACLResourcePatternType(a.PatternType)
 			m.Principal, m.Host, m.Operation, m.PermissionType = a.Principal, a.Host, kmsg.ACLOperation(a.Operation), kmsg.ACLPermissionType(a.PermissionType)
 			out.MatchingACLs = append(out.MatchingACLs, m)
-			if !gone[a.ID] {
-				gone[a.ID] = true
+			if !deleted[a.ID] {
+				deleted[a.ID] = true
 				records = append(records, &image.RemoveAccessControlEntryRecord{ID: a.ID})
 			}
 		}

@@ -35,7 +35,7 @@ func (s *State) AlterTier(img *image.Image,
 		store = records[len(records)-1].(*image.TierStoreRecord).Store
 	}
 	backup := *img.Backup()
-	forked := fork(&backup, req.Ahead)
+	forked := skipForkedRestorePoints(&backup, req.Ahead)
 	reviewed := s.startReview(&store, &backup, req, forked)
 	if alterStore(&store, req) || reviewed {
 		records = append(records, &image.TierStoreRecord{Store: store})
@@ -50,7 +50,7 @@ func (s *State) AlterTier(img *image.Image,
 		}
 	}
 	changes := []bool{forked, reviewed && backup.Number > 0, setOldest(&backup, req), setDamaged(&backup, req.Damaged),
-		s.stepPoint(img, &backup, b.ID, &req.Step), backup.Advance(req.Tick)}
+		s.applyRestorePointStep(img, &backup, b.ID, &req.Step), backup.Advance(req.Tick)}
 	if slices.Contains(changes, true) {
 		records = append(records, &image.BackupRecord{Backup: backup})
 	}
@@ -60,8 +60,12 @@ func (s *State) AlterTier(img *image.Image,
 	return records, response
 }
 
-// startReview starts the review that a broker asks for or that a fork needs, and reports whether it did. The point in
-// progress may name objects that the store lacks, and after a claim so may all points.
+// startReview starts a review, in which each partition compares its metadata with the object store, and reports whether
+// it started one. A review starts when a broker requests it, or when the store has restore points that the metadata
+// lacks (forked).
+//
+// It abandons the restore point in progress, which may refer to missing objects. After the operator has claimed the
+// store, any existing restore point may refer to missing objects, so it marks all of them as damaged.
 func (s *State) startReview(store *tier.Store, b *tier.Backup, req *tiermsg.AlterTierRequest, forked bool) bool {
 	switch {
 	case req.Review != 0 && req.Review != store.Review:
@@ -78,7 +82,8 @@ func (s *State) startReview(store *tier.Store, b *tier.Backup, req *tiermsg.Alte
 	return true
 }
 
-// alterStore applies the owner token, the claim and the keys, and reports whether they have changed anything.
+// alterStore applies the request's changes to the ownership and the encryption keys of the object store. It reports
+// whether anything changed.
 func alterStore(store *tier.Store, req *tiermsg.AlterTierRequest) (changed bool) {
 	if req.Token != (record.UUID{}) && !slices.Contains(store.Tokens, req.Token) &&
 		(req.After.IsZero() || req.After == store.Newest()) {
@@ -110,16 +115,16 @@ func appendPointers(records []image.Record, img *image.Image,
 			current = img.TierPointer(p.Stream.Topic, p.Stream.Partition)
 		}
 		code := errcode.None
-		if p.Pointer != current || current.Sequence == 0 { // otherwise it is a retry
+		if p.Pointer != current || current.Sequence == 0 { // an unchanged pointer means that the request is a retry
 			code = checkProposal(img, req.BrokerID, p, current.Sequence)
-			if n := newEpochs(p); code == errcode.None && n > 0 && len(records)+n > MaxRecords {
-				code = errcode.PolicyViolation // the broker sends it again without the pointers that fit
+			if n := leaderEpochIncrease(p); code == errcode.None && n > 0 && len(records)+n > MaxRecords {
+				code = errcode.PolicyViolation // the broker sends the remaining pointers again in a later request
 			}
 			if code == errcode.None {
 				accepted[p.Stream] = p.Pointer
 				records = append(records, &image.TierPointerRecord{TopicID: p.Stream.Topic,
 					PartitionID: p.Stream.Partition, Pointer: p.Pointer})
-				records = appendEpochs(records, img, p)
+				records = appendEpochIncreases(records, img, p)
 			}
 		}
 		results = append(results, code)
@@ -127,9 +132,10 @@ func appendPointers(records []image.Record, img *image.Image,
 	return records, results
 }
 
-// newEpochs returns by how much a proposal raises the leader epoch: above the epochs of the objects that it fences, and
-// of those with which it extends the log.
-func newEpochs(p *tiermsg.Proposal) int {
+// leaderEpochIncrease returns the amount by which a proposed pointer raises the partition's leader epoch. The new epoch
+// must be at least the pointer's Fence. If the proposal extends the log with objects from the store, the new epoch must
+// also exceed the current epoch and the last epoch of those objects.
+func leaderEpochIncrease(p *tiermsg.Proposal) int {
 	epoch := max(p.LeaderEpoch, p.Pointer.Fence)
 	if p.Extends {
 		epoch = max(epoch, p.LeaderEpoch+1, p.Pointer.LastEpoch+1)
@@ -137,9 +143,10 @@ func newEpochs(p *tiermsg.Proposal) int {
 	return int(epoch - p.LeaderEpoch)
 }
 
-// appendEpochs uses that each change of the leader raises the epoch by one, even if it names the same broker.
-func appendEpochs(records []image.Record, img *image.Image, p *tiermsg.Proposal) []image.Record {
-	for range newEpochs(p) {
+// appendEpochIncreases appends the partition changes that raise the leader epoch for a proposal. Each change sets the
+// current leader again, which raises the epoch by one.
+func appendEpochIncreases(records []image.Record, img *image.Image, p *tiermsg.Proposal) []image.Record {
+	for range leaderEpochIncrease(p) {
 		t, _ := img.TopicByID(p.Stream.Topic)
 		c := image.NewPartitionChange()
 		c.TopicID, c.PartitionID, c.Leader = t.ID, p.Stream.Partition, t.Partitions[p.Stream.Partition].Leader

@@ -13,7 +13,7 @@ import (
 	"odradek/core/record"
 )
 
-// checkBrokerConfigs validates the new configs of one broker, or of all if name is empty.
+// checkBrokerConfigs validates the new configs of one broker, or the cluster-wide defaults if name is empty.
 func checkBrokerConfigs(img *image.Image, name string, before, after []config.Entry, changes []change) *Problem {
 	// INVALID_CONFIG would fit better, but Kafka returns this code and clients expect it (KAFKA-13609).
 	err := cmp.Or(config.CheckBrokerChange(before, after), config.CheckBrokerScope(name, before, after))
@@ -24,7 +24,7 @@ func checkBrokerConfigs(img *image.Image, name string, before, after []config.En
 		if slices.Contains(before, e) {
 			continue
 		}
-		for _, id := range earlierReleases(img) {
+		for _, id := range nodesWithEarlierRelease(img) {
 			if strconv.Itoa(int(id)) == name {
 				return problem(errcode.InvalidRequest, "cannot set %s, because node %d runs an earlier release "+
 					"that would ignore it: upgrade that node first", e.Key, id)
@@ -42,9 +42,10 @@ func checkBrokerConfigs(img *image.Image, name string, before, after []config.En
 // values.
 var releaseFeatures = []string{image.ShareVersion, "streams.version"}
 
-// earlierReleases returns the registered nodes of Odradek that lack one of releaseFeatures. A broker shows a feature
-// by its marker. A controller registers only what it implements, and so do Kafka's.
-func earlierReleases(img *image.Image) (ids []record.NodeID) {
+// nodesWithEarlierRelease returns the registered Odradek nodes that do not implement one of releaseFeatures. A broker
+// implements a feature if it also registers the feature's marker. A controller needs no marker, because both Odradek
+// and Kafka controllers register only the features that they implement.
+func nodesWithEarlierRelease(img *image.Image) (ids []record.NodeID) {
 	for _, feature := range releaseFeatures {
 		if !image.HasMarker(feature) {
 			continue
@@ -73,11 +74,12 @@ type Proposal struct {
 	Problem  *Problem       // why the controller would reject the change
 }
 
-// Proposals returns the resources of an AlterConfigs or IncrementalAlterConfigs request that the node with the static
-// configuration cfg must validate. It replaces their list operations with the resulting values, because the
-// controller does not know this node's static values.
+// Proposals returns the resources of an AlterConfigs or IncrementalAlterConfigs request that this node must validate.
+// cfg is the node's static configuration. Proposals replaces append and subtract operations in the request with the
+// resulting values, because the controller does not have this node's static values.
 //
-// It skips malformed resources. Authorization lets those pass, so that they get Kafka's error codes.
+// It skips malformed resources. These have not been authorized, because Kafka reports a validation error for them
+// instead of an authorization error.
 func Proposals(cfg *config.Node, img *image.Image, body kmsg.Request) (out []Proposal) {
 	s, seen := &State{Config: cfg, Self: cfg.NodeID}, map[resource]int{}
 	switch req := body.(type) {

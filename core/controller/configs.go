@@ -64,7 +64,7 @@ func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterC
 		}
 		response.Resources = append(response.Resources, out)
 	}
-	return s.withTier(img, s.harden(img, s.settleConfigs(img, records))), response
+	return s.prependEnableTier(img, s.harden(img, s.settleConfigs(img, records))), response
 }
 
 // AlterConfigs is the older request: what it names is all that a resource has from then on.
@@ -91,7 +91,7 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		}
 		response.Resources = append(response.Resources, out)
 	}
-	return s.withTier(img, s.harden(img, s.settleConfigs(img, records))), response
+	return s.prependEnableTier(img, s.harden(img, s.settleConfigs(img, records))), response
 }
 
 // replacing returns the changes of the older request, which deletes every config that it does not name.

@@ -24,7 +24,8 @@ func allCordoned(id record.NodeID) *Problem {
 		"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
 }
 
-// checkCordons validates a change of this broker's cordoned.log.dirs. Only the broker itself knows its paths.
+// checkCordons validates a change of this broker's cordoned.log.dirs. The broker does this itself, because the
+// controller does not have its directory paths.
 func (s *State) checkCordons(of resource, changes []change) *Problem {
 	for _, c := range changes {
 		if image.ResourceType(of.kind) != image.ResourceBroker || c.name != config.CordonedLogDirs || !c.sets() {
@@ -41,9 +42,9 @@ func (s *State) checkCordons(of resource, changes []change) *Problem {
 	return nil
 }
 
-// forgetDrain returns the records that remove the settings of a broker drain. Otherwise the next broker with the same
-// ID would start cordoned and throttled.
-func forgetDrain(img *image.Image, id record.NodeID) (records []image.Record) {
+// clearDrainSettings returns the records that remove the settings of a broker drain. Otherwise the next broker with the
+// same ID would start cordoned and throttled.
+func clearDrainSettings(img *image.Image, id record.NodeID) (records []image.Record) {
 	name := strconv.Itoa(int(id))
 	keys := []string{config.CordonedLogDirs, config.LeaderThrottledRate, config.FollowerThrottledRate}
 	for _, e := range img.Config(image.ResourceBroker, name) {

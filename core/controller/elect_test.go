@@ -54,7 +54,7 @@ func TestUnflushedIsLost(t *testing.T) {
 		img := replay(t, image.Empty(), records)
 		b, _ := img.Broker(2)
 		topic, _ := img.Topic("t")
-		if got := s.unflushed(img, 2, b)(topic, &image.Partition{}); got != c.lost {
+		if got := s.unflushedPredicate(img, 2, b)(topic, &image.Partition{}); got != c.lost {
 			t.Errorf("%s: lost is %t", c.name, got)
 		}
 	}

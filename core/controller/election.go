@@ -104,13 +104,13 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 		e.leave(d, a)
 	}
 	if a.unclean {
-		if e.recreate(d); !slices.Equal(d.dirs, p.Directories) {
+		if e.recreateMissingReplica(d); !slices.Equal(d.dirs, p.Directories) {
 			a.directories = d.dirs
 		}
 	}
 	e.elect(t, d, a)
-	recall := e.shrinkFull(t, d)
-	if e.settleMove(t, d, a) {
+	recall := e.removeFullFromISR(t, d)
+	if e.removeUnneededReplicas(t, d, a) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
 	if e.settleElr(t, d, a); a.stale {
@@ -120,7 +120,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 
 	c := image.NewPartitionChange()
 	c.TopicID, c.PartitionID, c.Directories = t.ID, int32(partition), a.directories
-	if d.leader != p.Leader || recall || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
+	if d.leader != p.Leader || recall || d.leader != record.NoNode && e.mustRedirectConsumers(t, p, a) {
 		c.Leader = d.leader
 	}
 	if d.recovery != p.RecoveryState {
@@ -128,7 +128,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 	}
 	c.Isr, c.Elr, c.LastKnownElr = differs(p.Isr, d.isr), differs(p.Elr, d.elr), differs(p.LastKnownElr, d.lastKnown)
 	c.Unflushed = differs(p.Unflushed, d.unflushed)
-	e.describeMove(d, c)
+	e.setReplicaChanges(d, c)
 	if c.Leader == image.LeaderSame && c.RecoveryState == image.RecoverySame && c.Isr == nil && c.Elr == nil &&
 		c.LastKnownElr == nil && c.Directories == nil && c.Unflushed == nil && c.Replicas == nil &&
 		c.AddingReplicas == nil && c.RemovingReplicas == nil {
@@ -173,7 +173,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	}
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
 	candidate := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
-	can := func(id record.NodeID) bool { return candidate(id) && !e.unverified(d, id) }
+	can := func(id record.NodeID) bool { return candidate(id) && !e.needsVerification(d, id) }
 	writable := func(id record.NodeID) bool { return can(id) && !e.isFull(d, id) }
 	first := func(can func(record.NodeID) bool) bool {
 		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
@@ -188,7 +188,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	case writable(d.leader) || first(writable) || can(d.leader) || first(can):
 	case !a.unclean && slices.ContainsFunc(d.replicas, candidate):
 		candidates := slices.DeleteFunc(slices.Clone(d.replicas), func(id record.NodeID) bool { return !candidate(id) })
-		if d.leader = e.verified(d, candidates, e.configs(t).UncleanElection); d.leader != record.NoNode {
+		if d.leader = e.chooseVerifiedLeader(d, candidates, e.configs(t).UncleanElection); d.leader != record.NoNode {
 			d.isr = []record.NodeID{d.leader}
 		}
 	case slices.ContainsFunc(d.replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
@@ -221,7 +221,7 @@ func (e *election) settleElr(t *image.Topic, d *draft, a ask) {
 	}
 	var elr []record.NodeID
 	for _, id := range common(slices.Concat(d.p.Elr, d.p.Isr), common(d.replicas, d.p.Replicas)) {
-		lost := a.lost && id == *a.leaves || e.losesWitness(d, id)
+		lost := a.lost && id == *a.leaves || e.removesWitness(d, id)
 		if !lost && !slices.Contains(d.isr, id) && !slices.Contains(elr, id) {
 			elr = append(elr, id)
 		}
@@ -277,7 +277,7 @@ func (e *election) leaderless() (records []image.Record) {
 				if c := e.change(t, i, ask{}); c != nil && (c.Leader != image.LeaderSame || c.AddingReplicas != nil) {
 					records = append(records, c)
 				} else {
-					records = append(records, e.prompt(t, i)...)
+					records = append(records, e.requestConfirmation(t, i)...)
 				}
 			}
 		}
@@ -331,7 +331,7 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 			if c := e.change(t, i, ask{}); c != nil {
 				records = append(records, c)
 			} else {
-				records = append(records, e.prompt(t, i)...)
+				records = append(records, e.requestConfirmation(t, i)...)
 			}
 		}
 	}

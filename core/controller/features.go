@@ -73,9 +73,9 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 	name, level, current := u.Feature, u.MaxVersionLevel, img.Feature(u.Feature)
 	switch name {
 	case tier.Feature:
-		return updateOwnFeature(img, u, "tiered storage or backup", whyTierIsInUse)
+		return updateFirstUseFeature(img, u, "tiered storage or backup", whyTierIsInUse)
 	case mirror.Feature:
-		return updateOwnFeature(img, u, "a mirror", whyMirrorsAreInUse)
+		return updateFirstUseFeature(img, u, "a mirror", whyMirrorsAreInUse)
 	}
 	if name == kraftVersion {
 		current = s.KRaftVersion
@@ -83,23 +83,23 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 	invalid := func(format string, args ...any) ([]image.Record, string) {
 		return nil, fmt.Sprintf("Invalid update version %d for feature %s. ", level, name) + fmt.Sprintf(format, args...)
 	}
-	lacking := ""
+	unsupported := ""
 	if level > current && u.UpgradeType == upgrade && skippedInReleaseUpgrade(name, proposed) {
 		return nil, ""
 	}
 	if level >= 0 {
-		lacking = s.checkSupport(img, name, level)
+		unsupported = s.checkSupport(img, name, level)
 	}
-	if lacking == "" && level > current {
-		lacking = config.FeatureBlocked(img, name, level)
+	if unsupported == "" && level > current {
+		unsupported = config.FeatureBlocked(img, name, level)
 	}
 	switch {
 	case u.UpgradeType < upgrade || u.UpgradeType > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
 	case level < 0:
 		return invalid("A feature version cannot be less than 0.")
-	case lacking != "":
-		return invalid("%s", lacking)
+	case unsupported != "":
+		return invalid("%s", unsupported)
 	case level < current && u.UpgradeType == upgrade:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.")
 	case level > current && u.UpgradeType != upgrade:
@@ -134,9 +134,9 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 // feature would fail them all. Requesting that feature by itself still returns an error. The feature kraft.version is
 // also ignored, because its upgrade is irreversible and must be explicit.
 func skippedInReleaseUpgrade(name string, proposed map[string]int16) bool {
-	_, whole := proposed[image.MetadataVersion]
-	runs := slices.ContainsFunc(image.Supported(), func(f image.FeatureRange) bool { return f.Name == name })
-	return whole && (!runs || name == kraftVersion) && slices.Contains(kafkaFeatures, name)
+	_, withMetadataVersion := proposed[image.MetadataVersion]
+	implemented := slices.ContainsFunc(image.Supported(), func(f image.FeatureRange) bool { return f.Name == name })
+	return withMetadataVersion && (!implemented || name == kraftVersion) && slices.Contains(kafkaFeatures, name)
 }
 
 // switchElr returns the records that must precede enabling or disabling eligible leader replicas, or the reason why the
@@ -150,7 +150,7 @@ func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int
 		if metadata < image.MetadataVersionElr {
 			return nil, fmt.Sprintf("%s could not be set to %d because it depends on %s level %d", image.EligibleLeaders, level, image.MetadataVersion, image.MetadataVersionElr)
 		}
-		return s.oneMinInsync(img), ""
+		return s.clusterWideMinInsync(img), ""
 	}
 	// The ELR is valid only while it is maintained, so disabling the feature clears it. Every partition then needs an
 	// in-sync replica that has the committed records.
@@ -169,7 +169,7 @@ func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int
 // checkSupport returns a message that names a node that does not support a level, or "" if all do. It checks this node,
 // the registered brokers and the controllers. An unregistered controller counts as unsupported.
 func (s *State) checkSupport(img *image.Image, feature string, level int16) string {
-	lacks := func(who string, features []image.FeatureRange) string {
+	checkNode := func(who string, features []image.FeatureRange) string {
 		var has image.FeatureRange // the default is level 0 only, like Kafka's DISABLED
 		if i := slices.IndexFunc(features, func(f image.FeatureRange) bool { return f.Name == feature }); i >= 0 {
 			has = features[i]
@@ -184,11 +184,11 @@ func (s *State) checkSupport(img *image.Image, feature string, level int16) stri
 		}
 		return fmt.Sprintf("%s only supports versions %d-%d", who, has.Min, has.Max)
 	}
-	if why := lacks(fmt.Sprintf("Local controller %d", s.Self), image.Supported()); why != "" {
+	if why := checkNode(fmt.Sprintf("Local controller %d", s.Self), image.Supported()); why != "" {
 		return why
 	}
 	for b := range img.Brokers() {
-		if why := lacks(fmt.Sprintf("Broker %d", b.ID), b.Features); why != "" {
+		if why := checkNode(fmt.Sprintf("Broker %d", b.ID), b.Features); why != "" {
 			return why
 		}
 	}
@@ -200,7 +200,7 @@ func (s *State) checkSupport(img *image.Image, feature string, level int16) stri
 		if c.ControllerID == s.Self {
 			continue
 		}
-		if why := lacks(fmt.Sprintf("Controller %d", c.ControllerID), c.Features); why != "" {
+		if why := checkNode(fmt.Sprintf("Controller %d", c.ControllerID), c.Features); why != "" {
 			return why
 		}
 		found = append(found, c.ControllerID)

@@ -25,8 +25,8 @@ type FullDir struct {
 	Dir    record.UUID
 }
 
-// FullDirs is a list of full log directories. It is not stored in the metadata log: every heartbeat
-// repeats it, so it cannot become stale under a controller that does not maintain it (decision 39).
+// FullDirs is a list of full log directories. It is not stored in the metadata log, where it would become stale under a
+// controller that does not maintain it. Instead, every heartbeat repeats it. See design record 39.
 type FullDirs []FullDir
 
 // ReadFullDirs returns the list in the tagged fields of a heartbeat or of its response.
@@ -74,10 +74,10 @@ func (v *Sessions) FullDirs() FullDirs {
 	return v.full
 }
 
-// directoriesFull processes the full directories in a heartbeat, and lists those of the cluster in
-// the response. If the broker's list has changed, it returns the records that move leadership and
-// shrink ISRs, and the image with these records applied.
-func (s *State) directoriesFull(img *image.Image, req *kmsg.BrokerHeartbeatRequest,
+// applyFullDirs processes the full directories in a heartbeat, and lists the full directories of all brokers in the
+// response. If the broker's list has changed, it returns the records that move leadership and shrink ISRs, and the
+// image with these records applied.
+func (s *State) applyFullDirs(img *image.Image, req *kmsg.BrokerHeartbeatRequest,
 	response *kmsg.BrokerHeartbeatResponse) ([]image.Record, *image.Image) {
 	id := record.NodeID(req.BrokerID)
 	reported := slices.DeleteFunc(ReadFullDirs(&req.UnknownTags), func(d FullDir) bool { return d.Broker != id })
@@ -99,7 +99,7 @@ func (s *State) directoriesFull(img *image.Image, req *kmsg.BrokerHeartbeatReque
 	return records, s.newElection(img, records...).img
 }
 
-// avoidFull returns the changes of all partitions that have a full replica in their ISR.
+// avoidFull returns the leader and ISR changes for all partitions whose ISR has a replica in a full log directory.
 func (e *election) avoidFull() (records []image.Record) {
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
@@ -118,7 +118,7 @@ func (e *election) fullInISR(p *image.Partition) bool {
 	return slices.ContainsFunc(p.Isr, func(id record.NodeID) bool { return e.full.Contains(id, p.DirectoryOf(id)) })
 }
 
-// isFull reports whether a replica of a draft is in a full directory.
+// isFull reports whether a replica of the partition d is in a full log directory.
 func (e *election) isFull(d *draft, id record.NodeID) bool {
 	dir := image.DirUnassigned
 	if i := slices.Index(d.replicas, id); i >= 0 && i < len(d.dirs) {
@@ -127,11 +127,13 @@ func (e *election) isFull(d *draft, id record.NodeID) bool {
 	return e.full.Contains(id, dir)
 }
 
-// shrinkFull removes the full replicas from the ISR if the others satisfy min.insync.replicas.
-// Otherwise they stay: removing them would not make the partition writable, and would block offset
-// commits and transaction markers, for which they still have space. So a full disk never moves a
-// replica to the ELR. It reports whether consumers must be recalled from a removed follower.
-func (e *election) shrinkFull(t *image.Topic, d *draft) (recall bool) {
+// removeFullFromISR removes the replicas in full log directories from the ISR if the other replicas satisfy
+// min.insync.replicas. Otherwise they stay in the ISR. Removing them would not make the partition writable, and would
+// block offset commits and transaction markers, for which they still have space. A full disk therefore never moves a
+// replica to the ELR.
+//
+// It reports whether the leader epoch must be raised to redirect consumers away from a removed follower.
+func (e *election) removeFullFromISR(t *image.Topic, d *draft) (redirect bool) {
 	if len(e.full) == 0 || d.leader == record.NoNode || e.isFull(d, d.leader) {
 		return false
 	}
@@ -140,10 +142,10 @@ func (e *election) shrinkFull(t *image.Topic, d *draft) (recall bool) {
 		return false
 	}
 	for _, id := range except(d.isr, rest) {
-		recall = recall || e.recallsConsumers(t, d.p, ask{leaves: &id})
+		redirect = redirect || e.mustRedirectConsumers(t, d.p, ask{leaves: &id})
 	}
 	d.isr = rest
-	return recall
+	return redirect
 }
 
 // checkSpace rejects a reassignment that adds a replica on a broker without free space. Such a
@@ -163,15 +165,15 @@ func (e *election) checkSpace(p *image.Partition, target []record.NodeID) *Probl
 // brokers: they come last in their rack, and are not preferred leaders. If all unfenced brokers are
 // full, nothing changes.
 func (w *placer) avoidFull(full FullDirs, factor int) {
-	able, racks := 0, 0
+	available, racks := 0, 0
 	for _, r := range w.racks {
 		n := len(slices.DeleteFunc(slices.Clone(r.unfenced.ids), full.brokerFull))
-		able, racks = able+n, racks+min(n, 1)
+		available, racks = available+n, racks+min(n, 1)
 	}
-	if able == 0 || able == w.able {
+	if available == 0 || available == w.able {
 		return
 	}
-	needed := able < factor || racks < min(factor, len(w.racks))
+	needed := available < factor || racks < min(factor, len(w.racks))
 	for _, r := range w.racks {
 		for _, id := range r.unfenced.ids {
 			if needed && full.brokerFull(id) {
@@ -180,12 +182,12 @@ func (w *placer) avoidFull(full FullDirs, factor int) {
 		}
 		r.unfenced.ids = slices.DeleteFunc(r.unfenced.ids, full.brokerFull)
 	}
-	w.able = able
+	w.able = available
 }
 
-// avoidFullInNew applies the rules for full replicas to the partitions that records create, before
-// these records are written. It changes them in place.
-func (s *State) avoidFullInNew(img *image.Image, records []image.Record) {
+// avoidFullInNewPartitions moves the leadership and the ISR of new partitions away from full log directories. It
+// modifies the partition records in place, before they are written.
+func (s *State) avoidFullInNewPartitions(img *image.Image, records []image.Record) {
 	if len(s.Sessions.FullDirs()) == 0 {
 		return
 	}
@@ -198,7 +200,7 @@ func (s *State) avoidFullInNew(img *image.Image, records []image.Record) {
 		t, _ := e.img.TopicByID(p.TopicID)
 		d := newDraft(t.Partitions[p.PartitionID])
 		e.elect(t, d, ask{})
-		e.shrinkFull(t, d)
+		e.removeFullFromISR(t, d)
 		p.Leader, p.Isr = d.leader, d.isr
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"odradek/core/record"
 )
 
-// Apache Kafka and earlier releases ignore ACLs for groups. That is safe for an ALLOW, but a DENY would fail open. This
-// file keeps such nodes and such DENY entries from meeting in one cluster.
+// Apache Kafka and earlier releases ignore ACLs for groups. That is safe for an ALLOW, but an ignored DENY would grant
+// too much access. The checks in this file ensure that a cluster never has both such a node and such a DENY entry.
 
-// checkGroupACLs returns why new entries cannot be stored. The problem applies to all of them, so that an ALLOW is
-// never stored without the DENY that narrows it.
+// checkGroupACLs returns an error if new ACL entries cannot be stored. The error applies to all of the entries, so that
+// an ALLOW is never stored without the DENY that restricts it.
 func (s *State) checkGroupACLs(img *image.Image, added []image.AccessControlEntryRecord) *Problem {
 	deny := false
-	groups := map[string]map[string]bool{} // of the users that get a membership
+	groups := map[string]map[string]bool{} // the groups of each user who gets a new membership
 	var users []string
 	for i := range added {
 		if err := access.CheckMembership(&added[i]); err != nil {
@@ -48,15 +48,16 @@ func (s *State) checkGroupACLs(img *image.Image, added []image.AccessControlEntr
 	if !deny || !s.Config.Authorizer {
 		return nil
 	}
-	if why := s.whoIgnoresGroups(img); why != "" {
+	if why := s.missingGroupACLSupport(img); why != "" {
 		return problem(errcode.PolicyViolation, "A DENY ACL for a group would not be enforced everywhere, so nothing "+
 			"was changed: %s", why)
 	}
 	return nil
 }
 
-// whoIgnoresGroups names a broker or voter that may ignore ACLs for groups, and the fix. It returns "" for none.
-func (s *State) whoIgnoresGroups(img *image.Image) string {
+// missingGroupACLSupport returns an error message that names a broker or voter that may ignore ACLs for groups, and
+// explains the fix. It returns "" if there is no such node.
+func (s *State) missingGroupACLSupport(img *image.Image) string {
 	const fix = "Run this release of Odradek with authorizer.class.name on that node"
 	if b := access.BrokerWithoutGroupACLs(img); b != nil {
 		return fmt.Sprintf("broker %d ignores ACLs for groups. %s, or unregister it if you have removed it.", b.ID, fix)
@@ -75,9 +76,10 @@ func (s *State) whoIgnoresGroups(img *image.Image) string {
 	return ""
 }
 
-// opensGroupDeny reports whether admitting a broker would let clients escape a DENY for a group. A broker that ignored
-// groups before may restart, so that a rolling upgrade survives a crash.
-func (s *State) opensGroupDeny(img *image.Image, id record.NodeID, features []image.FeatureRange) bool {
+// wouldBypassGroupDeny reports whether registering a broker would let clients bypass a DENY for a group. A broker whose
+// previous registration also ignored groups may register again, so that it can restart after a crash during a rolling
+// upgrade.
+func (s *State) wouldBypassGroupDeny(img *image.Image, id record.NodeID, features []image.FeatureRange) bool {
 	old, known := img.Broker(id)
 	if image.Offers(features, access.GroupACLsFeature) ||
 		known && !image.Offers(old.Features, access.GroupACLsFeature) {
@@ -86,7 +88,8 @@ func (s *State) opensGroupDeny(img *image.Image, id record.NodeID, features []im
 	return access.ReliesOnGroupDeny(img) && s.Config.Authorizer
 }
 
-// rejectGroupACLs returns a result for each entry of a request that checkGroupACLs rejects, or nil.
+// rejectGroupACLs returns an error result for each entry of the request if checkGroupACLs rejects the request.
+// Otherwise it returns nil.
 func (s *State) rejectGroupACLs(img *image.Image, req *kmsg.CreateACLsRequest) []kmsg.CreateACLsResponseResult {
 	added := make([]image.AccessControlEntryRecord, len(req.Creations))
 	for i := range req.Creations {

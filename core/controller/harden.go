@@ -30,7 +30,7 @@ func (s *State) harden(img *image.Image, records []image.Record) []image.Record 
 	after := s.newElection(img, records...).img
 	levels := s.syncLevels(img, after)
 	for t := range after.Topics() {
-		hardens := (topics[t.Name] || policy) && levels.rise(t.Name)
+		hardens := (topics[t.Name] || policy) && levels.increased(t.Name)
 		if !hardens && !(node && !own(after, t.Name, "flush.messages")) {
 			continue
 		}

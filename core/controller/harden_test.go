@@ -10,8 +10,8 @@ import (
 	"odradek/core/record"
 )
 
-// When a topic becomes durable, a broker may not have seen the change or flushed its records yet. Until the leader
-// confirms the flush, that broker must not lead after a power loss, even after a controller failover.
+// When a topic starts to require fsync, a broker may not have applied the change or flushed its records yet. Until the
+// leader confirms the flush, that broker must not lead after a power loss, even after a controller failover.
 func TestUnflushedReplicaIsNotEligibleAfterPowerLoss(t *testing.T) {
 	for _, c := range []struct {
 		name      string

@@ -8,10 +8,10 @@ import (
 	"odradek/core/record"
 )
 
-// When a config change makes a topic sync more than before, the controller bumps the leader epoch and marks the
-// replicas as unflushed. Other changes do neither.
+// When a config change makes a topic require fsync for more of its records, the controller bumps the leader epoch and
+// marks the replicas as unflushed. Other changes do neither.
 func TestStricterSyncPolicyBumpsLeaderEpoch(t *testing.T) {
-	const relaxed, compact, tiered = "flush.messages=1000 ", "cleanup.policy=compact ", "remote.storage.enable=true "
+	const noFsync, compact, tiered = "flush.messages=1000 ", "cleanup.policy=compact ", "remote.storage.enable=true "
 	entries := func(text string) (records []image.Record) {
 		for _, field := range strings.Fields(text) {
 			name, value, _ := strings.Cut(field, "=")
@@ -25,19 +25,19 @@ func TestStricterSyncPolicyBumpsLeaderEpoch(t *testing.T) {
 	}
 	for _, c := range []struct {
 		before, change string
-		hardens        bool
+		wantBump       bool
 	}{
-		{relaxed, compact, true},
-		{relaxed, tiered, true},
-		{relaxed, "log.cleanup.policy=compact", true},
-		{relaxed + compact, "flush.messages=1", true},
-		{relaxed + "cleanup.policy=delete", "log.cleanup.policy=compact", false},
-		{relaxed + compact, "cleanup.policy=compact,delete", false},
-		{relaxed + compact, "cleanup.policy=delete", false},
+		{noFsync, compact, true},
+		{noFsync, tiered, true},
+		{noFsync, "log.cleanup.policy=compact", true},
+		{noFsync + compact, "flush.messages=1", true},
+		{noFsync + "cleanup.policy=delete", "log.cleanup.policy=compact", false},
+		{noFsync + compact, "cleanup.policy=compact,delete", false},
+		{noFsync + compact, "cleanup.policy=delete", false},
 		{"", compact, true}, // only the broker's own configuration turns fsync off
 		{"", "flush.messages=1", true},
 		{"flush.messages=1", compact, false},
-		{"flush.messages=1", relaxed + compact, false},
+		{"flush.messages=1", noFsync + compact, false},
 	} {
 		both := []record.NodeID{1, 2}
 		img := replay(t, image.Empty(), append([]image.Record{
@@ -47,9 +47,9 @@ func TestStricterSyncPolicyBumpsLeaderEpoch(t *testing.T) {
 			&image.PartitionRecord{TopicID: record.UUID{5}, Replicas: both, Isr: both, Leader: 1},
 		}, entries(c.before)...))
 		topic, _ := replay(t, img, state(t).harden(img, entries(c.change))).Topic("t")
-		if p := topic.Partitions[0]; p.LeaderEpoch == 1 != c.hardens || len(p.Unflushed) == 2 != c.hardens {
+		if p := topic.Partitions[0]; p.LeaderEpoch == 1 != c.wantBump || len(p.Unflushed) == 2 != c.wantBump {
 			t.Errorf("%s after %s: epoch %d, unflushed %v; want a change: %t", c.change, c.before, p.LeaderEpoch,
-				p.Unflushed, c.hardens)
+				p.Unflushed, c.wantBump)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 	req *kmsg.ListPartitionReassignmentsRequest) ([]image.Record, *kmsg.ListPartitionReassignmentsResponse) {
 	response := req.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	list := func(t *image.Topic, i int32) {
-		if i < 0 || int(i) >= len(t.Partitions) || !listed(t.Partitions[i]) {
+		if i < 0 || int(i) >= len(t.Partitions) || !isListedAsReassigning(t.Partitions[i]) {
 			return
 		}
 		if n := len(response.Topics); n == 0 || response.Topics[n-1].Topic != t.Name {
@@ -21,8 +21,8 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 		}
 		p, topic := t.Partitions[i], &response.Topics[len(response.Topics)-1]
 		topic.Partitions = append(topic.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{Partition: i,
-			Replicas: numbers(p.Replicas), AddingReplicas: numbers(except(p.Adding, p.Removing)),
-			RemovingReplicas: numbers(p.Removing)})
+			Replicas: int32IDs(p.Replicas), AddingReplicas: int32IDs(except(p.Adding, p.Removing)),
+			RemovingReplicas: int32IDs(p.Removing)})
 	}
 	if req.Topics == nil {
 		for t := range img.Topics() {
@@ -41,14 +41,14 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 	return nil, response
 }
 
-// listed reports whether a partition is being reassigned. A cancellation that waits only for its leader counts as
-// complete, because tools expect it to take effect at once.
-func listed(p *image.Partition) bool {
+// isListedAsReassigning reports whether ListPartitionReassignments includes a partition. A cancellation that waits only
+// for the leader's confirmation counts as complete, because tools expect it to take effect immediately.
+func isListedAsReassigning(p *image.Partition) bool {
 	withdrawn := len(p.Withdrawn())
 	return p.Moving() && !(withdrawn == len(p.Adding) && withdrawn == len(p.Removing) && p.AwaitsRemoval())
 }
 
-func numbers(ids []record.NodeID) []int32 {
+func int32IDs(ids []record.NodeID) []int32 {
 	out := make([]int32, len(ids))
 	for i, id := range ids {
 		out[i] = int32(id)

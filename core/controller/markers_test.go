@@ -13,9 +13,9 @@ import (
 	"odradek/core/record"
 )
 
-// registerReleased registers a broker of an earlier release, which offers share.version but lacks the feature marker
-// that shows that it serves share groups.
-func (w *world) registerReleased(id record.NodeID) errcode.Code {
+// registerEarlierRelease registers a broker of an earlier release. That broker lists share.version, but lacks the
+// marker feature which shows that it implements share groups.
+func (w *world) registerEarlierRelease(id record.NodeID) errcode.Code {
 	cfg := *w.s.Config
 	cfg.NodeID = id
 	w.s.Sessions.forget(id)
@@ -51,30 +51,30 @@ func TestMarkerProtectsReleasedBrokers(t *testing.T) {
 		}
 	}
 	w.up(1)
-	expect("a released broker at level 0", w.registerReleased(2), errcode.None)
+	expect("a released broker at level 0", w.registerEarlierRelease(2), errcode.None)
 	expect("raising the level", setLevel(1, upgrade), errcode.InvalidUpdateVersion)
 	w.up(2)
 	expect("raising the level after the upgrade", setLevel(2, upgrade), errcode.None)
-	expect("a rollback before the first use", w.registerReleased(2), errcode.None)
+	expect("a rollback before the first use", w.registerEarlierRelease(2), errcode.None)
 	expect("the first use", createTopic(), errcode.PolicyViolation)
 	w.up(2)
 	expect("the first use after the upgrade", createTopic(), errcode.None)
-	expect("a rollback after the first use", w.registerReleased(2), errcode.UnsupportedVersion)
+	expect("a rollback after the first use", w.registerEarlierRelease(2), errcode.UnsupportedVersion)
 	expect("disabling the feature", setLevel(0, safeDowngrade), errcode.None)
-	expect("a rollback at level 0", w.registerReleased(2), errcode.None)
+	expect("a rollback at level 0", w.registerEarlierRelease(2), errcode.None)
 
 	// A cluster that was migrated from Kafka can already have the feature level and the topic before its upgrade
 	// begins.
 	w.take([]image.Record{&image.FeatureLevelRecord{Name: image.ShareVersion, Level: 1}})
-	expect("a restart during the upgrade", w.registerReleased(2), errcode.None)
-	expect("a rollback during the upgrade", w.registerReleased(1), errcode.None)
+	expect("a restart during the upgrade", w.registerEarlierRelease(2), errcode.None)
+	expect("a rollback during the upgrade", w.registerEarlierRelease(1), errcode.None)
 }
 
 func TestMarkerProtectsStreamsGroupsWhileTheyAreReported(t *testing.T) {
 	w := newWorld(t, false)
 	w.up(1)
 	w.take([]image.Record{&image.FeatureLevelRecord{Name: image.StreamsVersion, Level: 1}})
-	if code := w.registerReleased(2); code != errcode.None {
+	if code := w.registerEarlierRelease(2); code != errcode.None {
 		t.Fatalf("a released broker before the first use: %v", code)
 	}
 	w.up(2)
@@ -82,11 +82,11 @@ func TestMarkerProtectsStreamsGroupsWhileTheyAreReported(t *testing.T) {
 	beat := &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: b.Epoch, CurrentMetadataOffset: b.Epoch}
 	ReportStreamsGroups(beat)
 	w.s.Heartbeat(w.img, beat)
-	if code := w.registerReleased(2); code != errcode.UnsupportedVersion {
+	if code := w.registerEarlierRelease(2); code != errcode.UnsupportedVersion {
 		t.Fatalf("a rollback while a broker coordinates a streams group: %v", code)
 	}
 	w.s.Now += streamsUseNanos
-	if code := w.registerReleased(2); code != errcode.None {
+	if code := w.registerEarlierRelease(2); code != errcode.None {
 		t.Fatalf("a rollback after the last streams group is gone: %v", code)
 	}
 }

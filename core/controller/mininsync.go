@@ -22,12 +22,12 @@ func checkMinInsync(img *image.Image, broker string, before []config.Entry, chan
 		if c.name != config.MinInsync {
 			continue
 		}
-		old, had := find(before, c.name)
+		old, wasSet := find(before, c.name)
 		removed := c.op == kmsg.IncrementalAlterConfigOpDelete
 		switch {
 		case broker == "" && removed:
 			return problem(errcode.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", c.name)
-		case broker != "" && !(had && (removed || *c.value == old)):
+		case broker != "" && !(wasSet && (removed || *c.value == old)):
 			return problem(errcode.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", c.name)
 		}
 	}
@@ -41,10 +41,10 @@ func (s *State) UniteMinInsync(img *image.Image) []image.Record {
 	if img.Feature(image.EligibleLeaders) == 0 {
 		return nil
 	}
-	return s.oneMinInsync(img)
+	return s.clusterWideMinInsync(img)
 }
 
-func (s *State) oneMinInsync(img *image.Image) []image.Record {
+func (s *State) clusterWideMinInsync(img *image.Image) []image.Record {
 	var out []image.Record
 	set := func(broker string, value *string) {
 		out = append(out, &image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: broker, Name: config.MinInsync, Value: value})

@@ -60,7 +60,7 @@ func (s *State) alterMirror(img *image.Image, req *mirror.AlterRequest) ([]image
 		return []image.Record{&image.MirrorRecord{Mirror: mirror.Mirror{Name: m.Name}, Remove: true}}, nil
 	case mirror.SetPoint:
 		if req.Point.Sequence != m.Point.Sequence+1 || req.Point.Covers >= s.Next || req.Point.Time <= 0 {
-			return nil, nil // another round has ended in the meantime
+			return nil, nil // another sync round has already stored a recovery point
 		}
 		return []image.Record{&image.MirrorPointRecord{Name: m.Name, Point: req.Point}}, nil
 	}
@@ -130,7 +130,7 @@ func (s *State) resumeMirror(img *image.Image, m mirror.Mirror) (records []image
 	return records
 }
 
-// withState returns the record that moves a topic to a state, in a new generation.
+// withState returns the record that changes the mirror state of a topic and gives it a new generation.
 func (s *State) withState(m *mirror.Mirror, t *image.Topic, old *mirror.Topic,
 	state mirror.State) *image.MirrorTopicRecord {
 	next := *old

@@ -13,7 +13,7 @@ import (
 var createMirror = mirror.AlterRequest{Action: mirror.Create, Name: "m", Source: "source",
 	Spec: mirror.Spec{Topics: []string{"*"}}}
 
-// mirrorWorld has the brokers 1 and 2, which support mirrors.
+// mirrorWorld returns a cluster with brokers 1 and 2, which both support mirrors.
 func mirrorWorld(t *testing.T) *world {
 	w := newWorld(t, false)
 	w.s.Config.Mirror.Dir = "sources"

@@ -10,7 +10,7 @@ import (
 	"odradek/core/record"
 )
 
-// mirrorFeatures returns what a broker or a controller registers about mirrors.
+// mirrorFeatures returns the features with which a node's registration announces support for mirrors.
 func mirrorFeatures(cfg *config.Node) []image.FeatureRange {
 	if cfg.Mirror.Dir == "" {
 		return nil
@@ -18,13 +18,14 @@ func mirrorFeatures(cfg *config.Node) []image.FeatureRange {
 	return []image.FeatureRange{{Name: mirror.Feature, Max: 1}}
 }
 
-// WhoLacksMirrors says which node prevents the first mirror, or returns "".
+// WhoLacksMirrors returns an error message that names a node without support for mirrors. It returns "" if mirrors can
+// be created.
 func (s *State) WhoLacksMirrors(img *image.Image) string {
 	if img.Feature(mirror.Feature) > 0 {
 		return ""
 	}
 	with := " with " + config.MirrorDirKey
-	return s.whoLacksOwn(img, mirror.Feature, "Cluster mirroring requires", with, with)
+	return s.missingFeatureSupport(img, mirror.Feature, "Cluster mirroring requires", with, with)
 }
 
 // whyMirrorsAreInUse returns the next step that the operator must take before mirror.Feature can be lowered, or "".

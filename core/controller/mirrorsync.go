@@ -12,7 +12,8 @@ import (
 	"odradek/core/mirror"
 )
 
-// syncMirrored makes topics follow the source. It skips a topic with an error, and returns the first such error.
+// syncMirrored creates and updates local topics so that they match the source cluster's topics. It skips each topic
+// that causes an error, and returns the first of these errors.
 func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 	changes []mirror.TopicChange) (records []image.Record, first *Problem) {
 	fail := func(topic string, p *Problem) {
@@ -22,23 +23,24 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 	names := map[string]bool{}
 	for i := range changes {
 		change := &changes[i]
-		var made []image.Record
+		var topicRecords []image.Record
 		var p *Problem
-		flat := strings.ReplaceAll(change.Name, ".", "_")
+		normalizedName := strings.ReplaceAll(change.Name, ".", "_")
 		switch t, ok := findMirrored(img, m, change); {
 		case ok && t.state.State == mirror.Copying:
-			made, p = s.growMirrored(img, t)
+			topicRecords, p = s.growMirrored(img, t)
 			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
-		case ok && t.state.State == mirror.Stopped && !t.state.Held: // the overrides of a failover
+		// A failover sets its config overrides while the topic is stopped.
+		case ok && t.state.State == mirror.Stopped && !t.state.Held:
 			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
 		case change.Generation != 0 || m.Closed || !m.Spec.Selects(change.Name):
 		case t.Topic != nil:
-			made = s.markConflict(t)
-		case names[flat]:
+			topicRecords = s.markConflict(t)
+		case names[normalizedName]:
 			p = problem(errcode.InvalidTopicException, "its name differs from another one only in '.' and '_'")
 		default:
-			names[flat] = true
-			if made, p = s.createMirrored(img, m, s.mirroredCreation(img, m, change), change); p == nil &&
+			names[normalizedName] = true
+			if topicRecords, p = s.createMirrored(img, m, s.mirroredTopicRequest(img, m, change), change); p == nil &&
 				s.Config.IgnoreCase {
 				p = checkCase(img, records, change.Name)
 			}
@@ -46,10 +48,10 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 		if p != nil {
 			fail(change.Name, p)
 		} else {
-			records = append(records, made...)
+			records = append(records, topicRecords...)
 		}
 	}
-	if records = s.withTier(img, records); len(configs.Resources) == 0 {
+	if records = s.prependEnableTier(img, records); len(configs.Resources) == 0 {
 		return records, first
 	}
 	altered, response := s.alterIncrementally(s.newElection(img, records...).img, &configs, true)
@@ -61,8 +63,8 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 	return append(records, altered...), first
 }
 
-// checkReadOnlyConfigs rejects a client's change of the cleanup policy of a read-only topic. Compaction would remove
-// records that the source still has, and no later round would copy them again.
+// checkReadOnlyConfigs rejects a client's change of the cleanup policy of a read-only mirrored topic. Compaction would
+// remove records that the source still has, and the mirror would not copy them again.
 func checkReadOnlyConfigs(img *image.Image, records []image.Record) *Problem {
 	for _, r := range records {
 		c, ok := r.(*image.ConfigRecord)
@@ -77,7 +79,8 @@ func checkReadOnlyConfigs(img *image.Image, records []image.Record) *Problem {
 	return nil
 }
 
-// markConflict leaves a topic alone that belongs to a mirror already.
+// markConflict returns the record that marks an existing local topic as conflicting with a source topic of the same
+// name. It returns nil if the topic already belongs to a mirror.
 func (s *State) markConflict(t mirroredTopic) []image.Record {
 	next := mirror.Topic{Mirror: t.mirror.Name, State: mirror.Conflict, Generation: s.Next}
 	if t.state != nil {
@@ -89,9 +92,9 @@ func (s *State) markConflict(t mirroredTopic) []image.Record {
 	return []image.Record{&image.MirrorTopicRecord{TopicID: t.ID, Topic: next}}
 }
 
-// mirroredCreation describes a new topic. By default it has as many replicas as on the source, if there are enough
-// brokers, and at least default.replication.factor.
-func (s *State) mirroredCreation(img *image.Image, m *mirror.Mirror,
+// mirroredTopicRequest returns the CreateTopics entry for a new mirrored topic. By default, the topic has as many
+// replicas as on the source if there are enough brokers, and at least default.replication.factor.
+func (s *State) mirroredTopicRequest(img *image.Image, m *mirror.Mirror,
 	change *mirror.TopicChange) *kmsg.CreateTopicsRequestTopic {
 	replicas, placer := change.Replicas, newPlacer(img, s.Random)
 	for replicas > 1 && placer.check(replicas) != nil {
@@ -105,11 +108,12 @@ func (s *State) mirroredCreation(img *image.Image, m *mirror.Mirror,
 	return create
 }
 
-// growMirrored adds partitions, and stores the topic ID of a source that had none before.
+// growMirrored adds the partitions that the source topic has gained. It also stores the source's topic ID if none is
+// stored yet.
 func (s *State) growMirrored(img *image.Image, t mirroredTopic) (records []image.Record, p *Problem) {
 	if int(t.change.Partitions) > len(t.Partitions) {
 		records, p = s.morePartitions(img, t.Topic, &kmsg.CreatePartitionsRequestTopic{Count: t.change.Partitions})
-		s.avoidFullInNew(img, records)
+		s.avoidFullInNewPartitions(img, records)
 	}
 	if t.state.SourceID.IsZero() && !t.change.SourceID.IsZero() {
 		next := *t.state

@@ -10,7 +10,7 @@ import (
 	"odradek/core/mirror"
 )
 
-// mirroredTopic is a topic of a mirror, with the change that a request asks for.
+// mirroredTopic combines a mirrored topic with the change that a request makes to it.
 type mirroredTopic struct {
 	*image.Topic
 	mirror *mirror.Mirror
@@ -18,7 +18,7 @@ type mirroredTopic struct {
 	change *mirror.TopicChange
 }
 
-// mirrorActions decide the change of one topic.
+// mirrorActions maps each action to the function that applies it to one topic.
 var mirrorActions = map[mirror.Action]func(*State, *image.Image, mirroredTopic) ([]image.Record, *Problem){
 	mirror.Release:     (*State).releaseMirrored,
 	mirror.Stop:        (*State).stopMirrored,
@@ -28,7 +28,8 @@ var mirrorActions = map[mirror.Action]func(*State, *image.Image, mirroredTopic) 
 	mirror.Rejoin:      (*State).rejoinMirrored,
 }
 
-// alterMirroredTopics changes all topics of a request, or none.
+// alterMirroredTopics applies a request's action to its topics. Except for Sync, an error for one topic rejects the
+// whole request.
 func (s *State) alterMirroredTopics(img *image.Image, m *mirror.Mirror,
 	req *mirror.AlterRequest) (records []image.Record, _ *Problem) {
 	seen, weight := map[string]bool{}, 0
@@ -58,11 +59,11 @@ func (s *State) alterMirroredTopics(img *image.Image, m *mirror.Mirror,
 			return nil, problem(errcode.FencedStateEpoch, "the state of topic %.249s has changed in the meantime",
 				req.Topics[i].Name)
 		}
-		made, p := decide(s, img, t)
+		topicRecords, p := decide(s, img, t)
 		if p != nil {
 			return nil, problem(p.Code, "cannot %v topic %s: %s", req.Action, t.Name, p.Message)
 		}
-		records = append(records, made...)
+		records = append(records, topicRecords...)
 	}
 	return records, nil
 }
@@ -92,8 +93,9 @@ func (t mirroredTopic) partitions() []mirror.Partition {
 	return all
 }
 
-// inNewEpoch returns a record, followed by those that raise the leader epochs of its topic and keep the leaders.
-func inNewEpoch(t *image.Topic, r *image.MirrorTopicRecord) []image.Record {
+// withEpochBumps returns r, followed by the records that raise the leader epoch of each partition of the topic without
+// changing its leader.
+func withEpochBumps(t *image.Topic, r *image.MirrorTopicRecord) []image.Record {
 	records := []image.Record{r}
 	for i, p := range t.Partitions {
 		c := image.NewPartitionChange()
@@ -114,17 +116,19 @@ func (s *State) stopMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 	return []image.Record{r}, t.require(mirror.Copying)
 }
 
-// promoteMirrored fences the copiers. Each leader then appends its reset marker.
+// promoteMirrored starts the promotion that makes a mirrored topic writable. It raises the leader epochs, so that
+// leaders reject further copied records. Each leader then appends a reset marker to its log.
 func (s *State) promoteMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	r := s.withState(t.mirror, t.Topic, t.state, mirror.Promoting)
 	r.Topic.Partitions = t.partitions()
 	for i, p := range t.Partitions {
 		r.Topic.Partitions[i].Fence, r.Topic.Partitions[i].Seal = p.LeaderEpoch+1, mirror.Seal{}
 	}
-	return inNewEpoch(t.Topic, r), t.require(mirror.Copying, mirror.Stopped)
+	return withEpochBumps(t.Topic, r), t.require(mirror.Copying, mirror.Stopped)
 }
 
-// sealMirrored accepts a seal only from the partition's current leader.
+// sealMirrored stores seals, with which leaders report that their reset markers are committed. It accepts a seal only
+// from the partition's current leader epoch. The promotion is complete when all partitions have a seal.
 func (s *State) sealMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	if p := t.require(mirror.Promoting); p != nil {
 		return nil, p
@@ -149,7 +153,8 @@ func (s *State) sealMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 	return []image.Record{r}, nil
 }
 
-// holdMirrored raises the leader epochs, so that a leader which reports the new epoch appends no further records.
+// holdMirrored stops writes to a topic in preparation for a rejoin. It raises the leader epochs, so a leader that
+// reports the new epoch is known to append no further records.
 func (s *State) holdMirrored(img *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	if img.Restoring(t.ID) != nil {
 		return nil, problem(errcode.PolicyViolation, "it is being restored")
@@ -160,10 +165,11 @@ func (s *State) holdMirrored(img *image.Image, t mirroredTopic) ([]image.Record,
 		r.Topic.Reason = "odradek mirror rejoin has not finished: repeat it, or make the topic writable again with " +
 			"odradek mirror failover --topic " + t.Name
 	}
-	return inNewEpoch(t.Topic, r), t.require(mirror.Conflict, mirror.Stopped)
+	return withEpochBumps(t.Topic, r), t.require(mirror.Conflict, mirror.Stopped)
 }
 
-// rejoinMirrored records the truncations in the same batch as their leader epochs.
+// rejoinMirrored makes a stopped topic copy from the source again. It stores the offsets to which the partitions must
+// be truncated, and raises the leader epochs in the same batch.
 func (s *State) rejoinMirrored(img *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	if p := t.require(mirror.Stopped); p != nil {
 		return nil, p
@@ -189,7 +195,7 @@ func (s *State) rejoinMirrored(img *image.Image, t mirroredTopic) ([]image.Recor
 		p := &next.Partitions[c.Partition]
 		p.Cuts = mirror.WithCut(p.Cuts, mirror.Cut{Offset: to, Epoch: t.Partitions[c.Partition].LeaderEpoch + 1})
 	}
-	return inNewEpoch(t.Topic, r), nil
+	return withEpochBumps(t.Topic, r), nil
 }
 
 // recreateMirrored replaces a topic with an empty one of the same configs and replication factor, in one batch.
@@ -218,7 +224,7 @@ func (s *State) createMirrored(img *image.Image, m *mirror.Mirror, create *kmsg.
 	if p != nil {
 		return nil, p
 	}
-	s.avoidFullInNew(img, records)
+	s.avoidFullInNewPartitions(img, records)
 	return append(records, &image.MirrorTopicRecord{TopicID: created.TopicID, Topic: mirror.Topic{Mirror: m.Name,
 		State: mirror.Copying, Generation: s.Next, SourceID: change.SourceID, Since: s.Wall}}), nil
 }

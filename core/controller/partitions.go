@@ -28,7 +28,7 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 			counts[asked.Topic] = 0
 		}
 		if p == nil && !req.ValidateOnly {
-			p = s.overQuota(len(made))
+			p = s.checkMutationQuota(len(made))
 		}
 		if p != nil {
 			out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message
@@ -37,7 +37,7 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 		}
 		response.Topics = append(response.Topics, out)
 	}
-	s.avoidFullInNew(img, records)
+	s.avoidFullInNewPartitions(img, records)
 	return records, response
 }
 

@@ -9,15 +9,18 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// The functions here change a copy of an image's tier.Backup. The image shares its slices, so they replace those.
+// The functions in this file modify a copy of an image's tier.Backup. The copy shares its slices with the image, so
+// they replace a slice instead of modifying it.
 
-// stepPoint applies a broker's step, and reports whether it has changed anything.
-func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, step *tiermsg.Step) bool {
+// applyRestorePointStep applies a broker's request to begin, advance, finish or abandon a restore point. It reports
+// whether the state changed.
+func (s *State) applyRestorePointStep(img *image.Image, b *tier.Backup, from record.NodeID, step *tiermsg.Step) bool {
 	current := step.Number == b.Number && b.Phase != tier.Idle
 	switch {
 	case step.Kind == tiermsg.Begin && step.Number == b.Number+1:
 		b.Number, b.Brokers, b.Packs = step.Number, leaders(img), nil
-		// Such a mark was made while backup was disabled, when no point replaced the newest one.
+		// Remove the time marks that refer to this or a later restore point. They were added while backup was disabled,
+		// when no new restore point replaced the newest one.
 		b.Marks = slices.DeleteFunc(slices.Clone(b.Marks), func(m tier.Mark) bool { return m.Point >= b.Number })
 		if !img.Borrows() {
 			b.Sources = nil
@@ -27,7 +30,7 @@ func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, 
 			s.enterPhase(b, tier.Writing)
 		}
 	case step.Kind == tiermsg.Report && current && step.Phase == b.Phase && b.Phase != tier.Writing:
-		return s.takeReport(b, from, step.Pack)
+		return s.recordPhaseReport(b, from, step.Pack)
 	case step.Kind == tiermsg.Finish && current && b.Phase == tier.Writing:
 		b.Phase, b.Newest = tier.Idle, tier.Stored{Number: b.Number, Time: b.Time, Partial: step.Partial}
 		if !step.Partial {
@@ -41,7 +44,7 @@ func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, 
 	return true
 }
 
-func (s *State) takeReport(b *tier.Backup, from record.NodeID, pack tier.Pack) bool {
+func (s *State) recordPhaseReport(b *tier.Backup, from record.NodeID, pack tier.Pack) bool {
 	if !slices.Contains(b.Brokers, from) || slices.Contains(b.Reported, from) {
 		return false
 	}
@@ -78,14 +81,15 @@ func leaders(img *image.Image) (ids []record.NodeID) {
 	return ids
 }
 
-// setOldest records that earlier points have expired, and reports whether that has changed anything.
+// setOldest sets the oldest restore point that still exists, after earlier ones have expired. It reports whether the
+// state changed.
 func setOldest(b *tier.Backup, req *tiermsg.AlterTierRequest) bool {
 	if !req.SetOldest || req.OldestAt != b.Number || b.Phase == tier.Writing || req.Oldest == b.Oldest ||
 		req.Oldest > b.Number || req.Oldest < 0 {
 		return false
 	}
 	if req.Oldest != 0 && (req.Oldest < b.Oldest || b.Oldest == 0) {
-		return false // a delayed request: partitions may already have deleted what that point needed
+		return false // the request was delayed, and the objects of that restore point may already be deleted
 	}
 	b.Oldest = req.Oldest
 	for _, stored := range []*tier.Stored{&b.Newest, &b.Complete} {
@@ -96,8 +100,10 @@ func setOldest(b *tier.Backup, req *tiermsg.AlterTierRequest) bool {
 	return true
 }
 
-// fork continues the numbering after the points that another history has stored, and reports whether there are any.
-func fork(b *tier.Backup, ahead int64) bool {
+// skipForkedRestorePoints handles an object store that has restore points up to the number ahead, which the metadata
+// lacks because it was restored from an earlier copy. It continues the numbering after these restore points, and
+// reports whether there were any.
+func skipForkedRestorePoints(b *tier.Backup, ahead int64) bool {
 	if ahead <= b.Number {
 		return false
 	}
@@ -108,7 +114,7 @@ func fork(b *tier.Backup, ahead int64) bool {
 	return true
 }
 
-// setDamaged records that a point lacks an object, and reports whether that is new.
+// setDamaged records that an object of a restore point is missing, and reports whether the state changed.
 func setDamaged(b *tier.Backup, point int64) bool {
 	was := b.Damaged
 	b.Damaged = max(was, min(point, b.Number))

@@ -20,28 +20,28 @@ func (s *State) AlterClientQuotas(img *image.Image,
 	response := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
 	seen := map[string]bool{}
 	for i := range req.Entries {
-		asked, out := &req.Entries[i], kmsg.NewAlterClientQuotasResponseEntry()
+		entry, out := &req.Entries[i], kmsg.NewAlterClientQuotasResponseEntry()
 		var entity []image.QuotaEntity
-		for _, e := range asked.Entity {
+		for _, e := range entry.Entity {
 			entity = append(entity, image.QuotaEntity{Type: e.Type, Name: e.Name})
 			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: e.Type, Name: e.Name})
 		}
 		slices.SortStableFunc(entity, func(a, b image.QuotaEntity) int { return cmp.Compare(a.Type, b.Type) })
-		made, wrong := alterQuotas(img, entity, asked.Ops)
+		entityRecords, rejection := alterQuotas(img, entity, entry.Ops)
 		switch key := image.QuotaKey(entity); {
-		case wrong != nil:
+		case rejection != nil:
 		case seen[key]:
-			wrong = problem(errcode.InvalidRequest, "Ignoring duplicate entity")
-		case len(records)+len(made) > MaxRecords:
-			wrong = problem(errcode.PolicyViolation,
+			rejection = problem(errcode.InvalidRequest, "Ignoring duplicate entity")
+		case len(records)+len(entityRecords) > MaxRecords:
+			rejection = problem(errcode.PolicyViolation,
 				"a request can change at most %d quotas: split it into smaller requests", MaxRecords)
 		default:
 			seen[key] = true
 		}
-		if wrong != nil {
-			out.ErrorCode, out.ErrorMessage = int16(wrong.Code), &wrong.Message
+		if rejection != nil {
+			out.ErrorCode, out.ErrorMessage = int16(rejection.Code), &rejection.Message
 		} else if !req.ValidateOnly {
-			records = append(records, made...)
+			records = append(records, entityRecords...)
 		}
 		response.Entries = append(response.Entries, out)
 	}
@@ -51,12 +51,12 @@ func (s *State) AlterClientQuotas(img *image.Image,
 // alterQuotas returns the records for one entity. The components of the entity must be sorted.
 func alterQuotas(img *image.Image, entity []image.QuotaEntity,
 	ops []kmsg.AlterClientQuotasRequestEntryOp) (records []image.Record, _ *Problem) {
-	if wrong := checkEntity(entity); wrong != nil {
-		return nil, wrong
+	if rejection := checkEntity(entity); rejection != nil {
+		return nil, rejection
 	}
-	var has []image.QuotaValue
+	var current []image.QuotaValue
 	if q, ok := img.Quota(entity); ok {
-		has = q.Values
+		current = q.Values
 	}
 	seen := make(map[string]bool, len(ops))
 	for _, op := range ops {
@@ -67,12 +67,12 @@ func alterQuotas(img *image.Image, entity []image.QuotaEntity,
 		r := &image.ClientQuotaRecord{Entity: entity, Key: op.Key, Remove: op.Remove}
 		if !op.Remove {
 			r.ValueBits = math.Float64bits(op.Value)
-			if wrong := checkQuota(entity[0].Type == quota.IP, r.Key, r.ValueBits); wrong != nil {
-				return nil, wrong
+			if rejection := checkQuota(entity[0].Type == quota.IP, r.Key, r.ValueBits); rejection != nil {
+				return nil, rejection
 			}
 		}
-		at := slices.IndexFunc(has, func(v image.QuotaValue) bool { return v.Key == r.Key })
-		if r.Remove && at >= 0 || !r.Remove && (at < 0 || has[at].ValueBits != r.ValueBits) {
+		at := slices.IndexFunc(current, func(v image.QuotaValue) bool { return v.Key == r.Key })
+		if r.Remove && at >= 0 || !r.Remove && (at < 0 || current[at].ValueBits != r.ValueBits) {
 			records = append(records, r)
 		}
 	}
@@ -117,9 +117,9 @@ func checkEntity(entity []image.QuotaEntity) *Problem {
 }
 
 // checkQuota validates a quota value, which is given as the bits of a float64.
-func checkQuota(ofAddress bool, key string, value uint64) *Problem {
+func checkQuota(isIPQuota bool, key string, value uint64) *Problem {
 	kind := slices.Index(quota.Keys[:], key)
-	if kind < 0 || ofAddress != (quota.Kind(kind) == quota.Connection) {
+	if kind < 0 || isIPQuota != (quota.Kind(kind) == quota.Connection) {
 		return problem(errcode.InvalidRequest, "Invalid configuration key %.100s", key)
 	}
 	number, whole, ok := quota.Scale(value, 1)
@@ -144,8 +144,8 @@ const twoToThe63 = 0x43e0 << 48
 // to the quota.
 type Mutations func(partitions int) bool
 
-// overQuota returns an error if controller_mutation_rate does not allow changing this many partitions now.
-func (s *State) overQuota(partitions int) *Problem {
+// checkMutationQuota returns an error if controller_mutation_rate does not allow changing this many partitions now.
+func (s *State) checkMutationQuota(partitions int) *Problem {
 	if s.Mutations == nil || s.Mutations(partitions) {
 		return nil
 	}

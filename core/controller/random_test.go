@@ -67,7 +67,7 @@ func TestImagesStaySound(t *testing.T) {
 						r.Fatalf("%s of broker %d, record %d of %d: %v", what, id, i, len(records), err)
 					}
 				}
-				if missed := slices.DeleteFunc(w.s.Elect(w.img), w.isPrompt); len(missed) > 0 {
+				if missed := slices.DeleteFunc(w.s.Elect(w.img), w.isConfirmationRequest); len(missed) > 0 {
 					r.Fatalf("%s of broker %d leaves a partition without a leader that could have one: %+v", what, id, missed[0])
 				}
 			}

@@ -25,8 +25,8 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 		for _, asked := range req.Topics[i].Partitions {
 			out := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
 			out.Partition = asked.Partition
-			if wrong := w.reassign(topic.Topic, asked.Partition, asked.Replicas); wrong != nil {
-				out.ErrorCode, out.ErrorMessage = int16(wrong.Code), &wrong.Message
+			if rejection := w.reassign(topic.Topic, asked.Partition, asked.Replicas); rejection != nil {
+				out.ErrorCode, out.ErrorMessage = int16(rejection.Code), &rejection.Message
 			}
 			topic.Partitions = append(topic.Partitions, out)
 		}
@@ -59,13 +59,14 @@ func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *
 			"a request can reassign at most %d partitions: split it into smaller requests", MaxRecords)
 	}
 	p := t.Partitions[partition]
-	target, wrong := w.targetOf(p, replicas)
-	if wrong != nil {
-		return wrong
+	target, rejection := w.targetOf(p, replicas)
+	if rejection != nil {
+		return rejection
 	}
 	c := w.change(t, int(partition), ask{target: target})
 	// Replicas that only the previous target needed are removed, and they may hold the only copy of some records.
-	if have := holders(p); len(have) > 0 && len(common(have, slices.Concat(target, p.Former()))) == 0 &&
+	if candidates := bestCandidates(p); len(candidates) > 0 &&
+		len(common(candidates, slices.Concat(target, p.Former()))) == 0 &&
 		(!w.configs(t).UncleanElection || c == nil || c.Leader == record.NoNode) {
 		return problem(errcode.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because "+
 			"it would require an unclean leader election.", topic, partition)
@@ -85,8 +86,8 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 		}
 		return p.Former(), nil
 	}
-	if wrong := checkReplicas(w.img, replicas, 0); wrong != nil {
-		return nil, wrong
+	if rejection := checkReplicas(w.img, replicas, 0); rejection != nil {
+		return nil, rejection
 	}
 	for _, id := range nodeIDs(replicas) {
 		if b, ok := w.img.Broker(id); ok && isCordoned(w.img, b) && !slices.Contains(p.Replicas, id) {
@@ -100,9 +101,9 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 	return nodeIDs(replicas), w.checkSpace(p, nodeIDs(replicas))
 }
 
-// holders returns the best leader candidates of a partition: the replicas that have all committed records, or the last
-// ones that did.
-func holders(p *image.Partition) []record.NodeID {
+// bestCandidates returns the best leader candidates of a partition: the replicas that have all committed records or, if
+// there are none, the last replicas that had them.
+func bestCandidates(p *image.Partition) []record.NodeID {
 	switch {
 	case len(p.Isr) > 0:
 		return p.Isr
@@ -116,10 +117,11 @@ func holders(p *image.Partition) []record.NodeID {
 // replicas, however often the target has changed.
 func (e *election) retarget(d *draft, target []record.NodeID) {
 	former := d.p.Former()
-	// Added replicas that are no longer wanted stay until withdraw removes them. If they are the only holders, the
-	// request accepts an unclean election, and there is nothing to wait for.
+	// Added replicas that are not in the new target stay until withdraw removes them. If they are the only leader
+	// candidates, the request implies an unclean election, so they are removed immediately.
 	withdrawn := except(d.p.Adding, target)
-	if have := holders(d.p); len(have) > 0 && len(common(have, slices.Concat(target, former))) == 0 {
+	if candidates := bestCandidates(d.p); len(candidates) > 0 &&
+		len(common(candidates, slices.Concat(target, former))) == 0 {
 		withdrawn = nil
 	}
 	d.adding, d.removing = slices.Sorted(slices.Values(append(except(target, former), withdrawn...))),
@@ -165,8 +167,8 @@ func (e *election) setReplicas(d *draft, replicas []record.NodeID) {
 	d.isr, d.elr, d.lastKnown = common(d.isr, stay), common(d.elr, stay), common(d.lastKnown, stay)
 }
 
-// describeMove fills in the replica changes of a PartitionChangeRecord.
-func (e *election) describeMove(d *draft, c *image.PartitionChangeRecord) {
+// setReplicaChanges fills in the replica changes of a PartitionChangeRecord.
+func (e *election) setReplicaChanges(d *draft, c *image.PartitionChangeRecord) {
 	c.Replicas = differs(d.p.Replicas, d.replicas)
 	c.AddingReplicas, c.RemovingReplicas = differs(d.p.Adding, d.adding), differs(d.p.Removing, d.removing)
 	if c.Replicas == nil {

@@ -98,13 +98,13 @@ func TestRemovalTakesUnverifiedReplicasOutOfTheELR(t *testing.T) {
 
 func TestRemovalDoesNotWaitForAnEarlierRelease(t *testing.T) {
 	w := reassignmentCluster(t, "1", 1, 2)
-	w.withoutRemovals(2)
+	w.disableRemovalConfirmation(2)
 	w.move(2)
 	w.wantReplicas("[2] +[] -[]")
 }
 
-// withoutRemovals makes brokers look like those of a release that does not confirm removals.
-func (w *world) withoutRemovals(ids ...record.NodeID) {
+// disableRemovalConfirmation makes brokers look like those of a release that does not confirm removals.
+func (w *world) disableRemovalConfirmation(ids ...record.NodeID) {
 	for _, id := range ids {
 		b, _ := w.img.Broker(id)
 		b.Features = slices.DeleteFunc(slices.Clone(b.Features), func(f image.FeatureRange) bool {
@@ -126,8 +126,9 @@ func TestPendingCancellationIsListedOnlyWhileOffline(t *testing.T) {
 	}
 }
 
-// isPrompt reports whether a record only asks the leader of a reassignment for a new proposal.
-func (w *world) isPrompt(r image.Record) bool {
+// isConfirmationRequest reports whether the only purpose of a record is to make the leader of a partition that is being
+// reassigned send AlterPartition again.
+func (w *world) isConfirmationRequest(r image.Record) bool {
 	c := r.(*image.PartitionChangeRecord)
 	for t := range w.img.Topics() {
 		if t.ID == c.TopicID {

@@ -69,7 +69,7 @@ func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest
 	if why != "" {
 		return nil, problem(errcode.UnsupportedVersion, "%s", why)
 	}
-	settings, first := s.restoreSettings(img, req.Settings, response)
+	settings, firstProblem := s.restoreSettings(img, req.Settings, response)
 	if next := req.NextProducerID + lostProducerIDs; req.NextProducerID > 0 && next > img.NextProducerID() {
 		records = append(records, &image.ProducerIDsRecord{BrokerID: record.NoNode, BrokerEpoch: -1,
 			NextProducerID: next})
@@ -79,30 +79,32 @@ func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		out := tiermsg.RestoreResult{Name: t.Name, Source: t.Restore.Source}
-		made, p := s.restoreTopic(img, t, &out, topics)
-		if flat := strings.ReplaceAll(t.Name, ".", "_"); !names[flat] {
-			names[flat] = true
+		topicRecords, p := s.restoreTopic(img, t, &out, topics)
+		if normalizedName := strings.ReplaceAll(t.Name, ".", "_"); !names[normalizedName] {
+			names[normalizedName] = true
 		} else if p == nil {
 			p = problem(errcode.InvalidRequest, "Duplicate topic name.")
 		}
 		if p != nil {
 			out.ErrorCode, out.Message = p.Code, p.Message
-			first = cmp.Or(first, problem(p.Code, "cannot restore topic %.249s: %s", t.Name, p.Message))
+			firstProblem = cmp.Or(firstProblem, problem(p.Code, "cannot restore topic %.249s: %s", t.Name, p.Message))
 		}
-		topics, response.Topics = append(topics, made...), append(response.Topics, out)
+		topics, response.Topics = append(topics, topicRecords...), append(response.Topics, out)
 	}
-	s.avoidFullInNew(img, topics)
-	// The topics come first, so that they are in one batch: a config can cause any number of partition changes.
-	return slices.Concat(records, topics, settings), first
+	s.avoidFullInNewPartitions(img, topics)
+	// The topic records come first, so that they are all in one batch. The settings may not fit in that batch, because
+	// a config can cause any number of partition changes.
+	return slices.Concat(records, topics, settings), firstProblem
 }
 
-// restoreTopic returns the records of one topic. earlier are those of the request's previous topics.
+// restoreTopic returns the records that restore one topic. earlier holds the records of the preceding topics in the
+// request.
 func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tiermsg.RestoreResult,
 	earlier []image.Record) ([]image.Record, *Problem) {
 	if old, ok := img.Topic(t.Name); ok {
 		if r := img.Restoring(old.ID); r != nil && r.Source == t.Restore.Source {
 			out.ID, out.Continued = old.ID, true
-			return acceptLoss(old.ID, r, t)
+			return addLostRanges(old.ID, r, t)
 		}
 	}
 	create := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(len(t.Restore.Partitions)),
@@ -128,8 +130,9 @@ func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tie
 	return append(records, &image.RestoreRecord{TopicID: out.ID, Restore: t.Restore}), nil
 }
 
-// acceptLoss returns the record that adds the lost offsets of a request to a restore in progress, if any are new.
-func acceptLoss(id record.UUID, running *tier.Restore, t *tiermsg.RestoreTopic) ([]image.Record, *Problem) {
+// addLostRanges returns the record that adds a request's ranges of lost offsets to a restore in progress. It returns no
+// record if nothing changes.
+func addLostRanges(id record.UUID, running *tier.Restore, t *tiermsg.RestoreTopic) ([]image.Record, *Problem) {
 	next := *running
 	next.Salvage, next.Lost = running.Salvage || t.Restore.Salvage, tier.MergeLost(running.Lost, t.Restore.Lost)
 	if p := checkLost(&next); p != nil || next.Salvage == running.Salvage && slices.Equal(next.Lost, running.Lost) {

@@ -76,7 +76,7 @@ func (s *State) restoreSetting(img *image.Image, setting image.Record,
 	return setting, outcome, p
 }
 
-func existing(same bool) tiermsg.SettingOutcome {
+func outcomeForExisting(same bool) tiermsg.SettingOutcome {
 	if same {
 		return tiermsg.SettingPresent
 	}
@@ -85,7 +85,7 @@ func existing(same bool) tiermsg.SettingOutcome {
 
 func restoreCredential(img *image.Image, r *image.UserScramCredentialRecord) (tiermsg.SettingOutcome, *Problem) {
 	if old, ok := img.ScramCredential(r.Name, r.Mechanism); ok {
-		return existing(bytes.Equal(old.StoredKey, r.StoredKey)), nil
+		return outcomeForExisting(bytes.Equal(old.StoredKey, r.StoredKey)), nil
 	}
 	return tiermsg.SettingAdded, checkUpsertion(img, &kmsg.AlterUserSCRAMCredentialsRequestUpsertion{Name: r.Name,
 		Mechanism: r.Mechanism, Iterations: r.Iterations, Salt: r.Salt,
@@ -100,7 +100,7 @@ func restoreQuota(img *image.Image, r *image.ClientQuotaRecord) (tiermsg.Setting
 	}
 	if q, ok := img.Quota(entity); ok {
 		if i := slices.IndexFunc(q.Values, func(v image.QuotaValue) bool { return v.Key == r.Key }); i >= 0 {
-			return existing(q.Values[i].ValueBits == r.ValueBits), nil
+			return outcomeForExisting(q.Values[i].ValueBits == r.ValueBits), nil
 		}
 	}
 	return tiermsg.SettingAdded, checkQuota(entity[0].Type == quota.IP, r.Key, r.ValueBits)
@@ -108,7 +108,7 @@ func restoreQuota(img *image.Image, r *image.ClientQuotaRecord) (tiermsg.Setting
 
 func (s *State) restoreConfig(img *image.Image, r *image.ConfigRecord) (tiermsg.SettingOutcome, *Problem) {
 	if old, ok := img.ConfigValue(r.ResourceType, r.ResourceName, r.Name); ok {
-		return existing(old == *r.Value), nil
+		return outcomeForExisting(old == *r.Value), nil
 	}
 	if r.ResourceType == image.ResourceBroker && (config.IsListenerKey(r.Name) || config.Secret(r.Name)) {
 		return tiermsg.SettingInvalid, problem(errcode.InvalidConfig,

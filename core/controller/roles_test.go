@@ -16,30 +16,32 @@ func TestDivergedLogsAfterACrash(t *testing.T) {
 	log := func(tail record.Epoch, end record.Offset, s evidence.Standing) evidence.Report {
 		return evidence.Report{End: end, Epochs: []stream.EpochStart{{}, {Epoch: tail, Start: 3}}, Standing: s}
 	}
-	upTo := func(epoch record.Epoch) evidence.Standing { return evidence.Standing{Bounded: true, Latest: epoch} }
+	committedUpTo := func(epoch record.Epoch) evidence.Standing {
+		return evidence.Standing{Bounded: true, Latest: epoch}
+	}
 	matched := func(epoch record.Epoch, end record.Offset) evidence.Standing {
 		return evidence.Standing{Bounded: true, Latest: epoch, Matched: epoch, MatchedEnd: end}
 	}
-	trimmed := log(1, 9, upTo(1))
+	trimmed := log(1, 9, committedUpTo(1))
 	trimmed.Start = 2
 	for _, c := range []struct {
 		name       string
 		one, other evidence.Report
 		leader     record.NodeID
 	}{
-		{"snapshot from before the next epoch", log(1, 9, upTo(1)), log(2, 5, upTo(3)), 2},
-		{"snapshot with a later log start", trimmed, log(2, 5, upTo(3)), 2},
-		{"snapshot from just before the truncation", log(1, 9, upTo(2)), log(2, 5, upTo(3)), 2},
-		{"it has committed its end in a later epoch", log(1, 9, upTo(3)), log(2, 5, upTo(3)), 1},
-		{"an earlier release", log(1, 9, evidence.Standing{}), log(2, 5, upTo(3)), 1},
+		{"snapshot from before the next epoch", log(1, 9, committedUpTo(1)), log(2, 5, committedUpTo(3)), 2},
+		{"snapshot with a later log start", trimmed, log(2, 5, committedUpTo(3)), 2},
+		{"snapshot from just before the truncation", log(1, 9, committedUpTo(2)), log(2, 5, committedUpTo(3)), 2},
+		{"it has committed its end in a later epoch", log(1, 9, committedUpTo(3)), log(2, 5, committedUpTo(3)), 1},
+		{"an earlier release", log(1, 9, evidence.Standing{}), log(2, 5, committedUpTo(3)), 1},
 		{"a later leader had older records", log(2, 9, matched(2, 3)), log(1, 5, matched(3, 5)), 2},
-		{"the other log only knows a later epoch", log(2, 9, upTo(2)), log(1, 5, upTo(3)), 1},
-		{"the other log matched only below the divergence", log(2, 9, upTo(2)), log(1, 5, matched(3, 3)), 1},
+		{"the other log only knows a later epoch", log(2, 9, committedUpTo(2)), log(1, 5, committedUpTo(3)), 1},
+		{"the other log matched only below the divergence", log(2, 9, committedUpTo(2)), log(1, 5, matched(3, 3)), 1},
 		{"the other log is the snapshot", log(1, 5, matched(3, 5)), log(2, 9, matched(2, 3)), 1},
-		{"a role from lost metadata", log(2, 9, upTo(2)), log(1, 5, matched(99, 5)), 1},
+		{"a role from lost metadata", log(2, 9, committedUpTo(2)), log(1, 5, matched(99, 5)), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := offline(t, true, 1)
+			w := offlineCluster(t, true, 1)
 			for w.partition("t").LeaderEpoch < 3 { // broker 1 leads and fails again
 				w.report(1, logTo(3, 0))
 				w.silence(1)

@@ -36,11 +36,12 @@ func checkValidationSupport(img *image.Image, before, after []config.Entry) *Pro
 	return nil
 }
 
-// Screen responds to the parts of a client's request that the receiving broker rejects itself: those of Foreign, and
-// changes that would damage its schemas topic. The controller cannot check these, because it may have no registry
-// configuration. The results are as for Foreign.
-func (s *State) Screen(img *image.Image, body kmsg.Request) (rest kmsg.Request, refused *Refused) {
-	if req, ok := body.(*kmsg.CreateACLsRequest); ok { // the active controller may not know ACLs for groups
+// Screen rejects parts of a client's request on the receiving broker, before the request is forwarded. These are the
+// parts that Foreign rejects, and changes that would damage the schema registry's topic. The controller cannot check
+// the latter, because it may have no registry configuration. Screen returns the remaining request and the rejected
+// parts, like Foreign.
+func (s *State) Screen(img *image.Image, body kmsg.Request) (rest kmsg.Request, denied *Refused) {
+	if req, ok := body.(*kmsg.CreateACLsRequest); ok { // the active controller may not support ACLs for groups
 		if results := s.rejectGroupACLs(img, req); results != nil {
 			return nil, &Refused{acls: results}
 		}
@@ -56,7 +57,7 @@ func (s *State) Screen(img *image.Image, body kmsg.Request) (rest kmsg.Request, 
 	return s.Foreign(body)
 }
 
-func (s *State) protected(rule string) *Problem {
+func (s *State) schemasTopicProblem(rule string) *Problem {
 	return problem(errcode.PolicyViolation, "the topic %s stores the schemas of the schema registry and %s; to "+
 		"remove this protection, restart the brokers with an empty %s", s.Config.Registry.Topic, rule,
 		config.RegistryListenerKey)
@@ -71,7 +72,7 @@ func (s *State) screenDeletions(img *image.Image, req *kmsg.DeleteTopicsRequest)
 	if at < 0 {
 		return req, nil
 	}
-	kept, name, p := *req, topic.Name, s.protected("cannot be deleted")
+	kept, name, p := *req, topic.Name, s.schemasTopicProblem("cannot be deleted")
 	kept.Topics = slices.DeleteFunc(slices.Clone(req.Topics), isSchemas)
 	kept.TopicNames = slices.DeleteFunc(slices.Clone(req.TopicNames), s.Config.Registry.Stores)
 	answer := kmsg.DeleteTopicsResponseTopic{Topic: &name, TopicID: topic.ID, ErrorCode: int16(p.Code),
@@ -86,7 +87,7 @@ func (s *State) screenNewPartitions(req *kmsg.CreatePartitionsRequest) (kmsg.Req
 	if at < 0 {
 		return req, nil
 	}
-	kept, p := *req, s.protected("must have one partition")
+	kept, p := *req, s.schemasTopicProblem("must have one partition")
 	kept.Topics = slices.DeleteFunc(slices.Clone(req.Topics), isSchemas)
 	answer := kmsg.CreatePartitionsResponseTopic{Topic: req.Topics[at].Topic, ErrorCode: int16(p.Code),
 		ErrorMessage: &p.Message}
@@ -94,8 +95,8 @@ func (s *State) screenNewPartitions(req *kmsg.CreatePartitionsRequest) (kmsg.Req
 		&Refused{partitions: []placed[kmsg.CreatePartitionsResponseTopic]{{at, answer}}})
 }
 
-// checkSchemasPolicy rejects any change of the schemas topic's cleanup policy, except towards
-// compaction alone. replaces means that the request removes the configs that it does not name.
+// checkSchemasPolicy rejects any change of the schemas topic's cleanup.policy, unless the change sets it to compact or
+// removes delete from it. replaces is true if the request also deletes the configs that it does not list.
 func (s *State) checkSchemasPolicy(of resource, changes []change, replaces bool) *Problem {
 	if of.kind != kmsg.ConfigResourceTypeTopic || !s.Config.Registry.Stores(of.name) {
 		return nil
@@ -112,5 +113,5 @@ func (s *State) checkSchemasPolicy(of resource, changes []change, replaces bool)
 			return nil
 		}
 	}
-	return s.protected("must keep cleanup.policy=compact")
+	return s.schemasTopicProblem("must keep cleanup.policy=compact")
 }

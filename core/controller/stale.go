@@ -11,26 +11,27 @@ import (
 	"odradek/core/record"
 )
 
-// A stale replica is one that is known to have lost records which it had acknowledged. It leaves the
-// ISR, the ELR and the last known leader, even if no other replica is eligible then. The partition
-// stays offline until the operator accepts the loss.
+// A stale replica is one that is known to have lost records which it had acknowledged. The controller removes it from
+// the ISR, from the ELR and from the last known ELR, even if no other replica is eligible. In that case, the partition
+// stays offline until the operator accepts the data loss.
 
-// StaleReplicas counts the replicas that one decision has found stale.
+// StaleReplicas counts the stale replicas that the controller found while it handled one request.
 type StaleReplicas struct {
 	Count     int
-	Offline   int // of them, those whose partition has no other eligible replica
+	Offline   int // the number of stale replicas whose partition has no other eligible replica
 	Broker    record.NodeID
-	Topic     string // an example
+	Topic     string // Topic and Partition identify one of the stale replicas as an example
 	Partition int
 }
 
-// staleOn returns which replicas a registration shows to be stale. old is the broker's previous
-// registration, or nil.
-func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image.Partition) bool {
+// staleReplicaPredicate returns a function that reports whether a registration request shows the broker's replica of a
+// partition to be stale. old is the broker's previous registration, or nil.
+func staleReplicaPredicate(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image.Partition) bool {
 	dirs := evidence.Directories(req)
 	if old == nil || evidence.Level(old.Features) == 0 || dirs == nil {
-		// Without histories, the record of a clean shutdown is the only evidence. A delayed registration of a dead
-		// process also makes that record look old, so the last eligible replica stays eligible.
+		// The directories' incarnation histories are not available, so the only sign of a restore is a clean shutdown
+		// marker with an old broker epoch. A delayed request from a process that has since died looks the same, so the
+		// last eligible replica is never treated as stale.
 		earlier := old != nil && req.PreviousBrokerEpoch > 0 && req.PreviousBrokerEpoch < old.Epoch
 		return func(p *image.Partition) bool { return earlier && othersEligible(p, old.ID) }
 	}
@@ -38,11 +39,14 @@ func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image
 	return func(p *image.Partition) bool { return len(stale) > 0 && image.DirOnline(p.DirectoryOf(old.ID), stale) }
 }
 
-// staleDirectories returns the directories that are earlier copies. Each directory of the previous registration must
-// list its incarnation. A directory that has failed is no longer in that registration, and may lack the incarnation
-// for a good reason. It is stale if the same process has used it last as a stale one: both are from the same copy.
+// staleDirectories returns the log directories that were restored from an earlier copy. A directory of the previous
+// registration is stale if its history lacks the incarnation ID of that registration.
+//
+// A directory that has failed is no longer registered, so it may lack that ID without having been restored. Such a
+// directory is stale only if its last incarnation is also the last incarnation of a stale directory, which shows that
+// both were restored from the same backup.
 func staleDirectories(old *image.Broker, current record.UUID, dirs []evidence.Directory) (stale []record.UUID) {
-	lastUser := func(d evidence.Directory) record.UUID {
+	lastIncarnation := func(d evidence.Directory) record.UUID {
 		for _, id := range slices.Backward(d.Incarnations) {
 			if id != current {
 				return id
@@ -56,22 +60,22 @@ func staleDirectories(old *image.Broker, current record.UUID, dirs []evidence.Di
 		switch {
 		case slices.Contains(d.Incarnations, old.Incarnation):
 		case slices.Contains(old.LogDirs, d.ID) || i == 0 && len(old.LogDirs) == 0:
-			stale, copiedFrom = append(stale, d.ID), append(copiedFrom, lastUser(d))
+			stale, copiedFrom = append(stale, d.ID), append(copiedFrom, lastIncarnation(d))
 		default:
 			failed = append(failed, d)
 		}
 	}
 	for _, d := range failed {
-		if slices.Contains(copiedFrom, lastUser(d)) {
+		if slices.Contains(copiedFrom, lastIncarnation(d)) {
 			stale = append(stale, d.ID)
 		}
 	}
 	return stale
 }
 
-// superseded reports whether a process ran on a broker's disks before the registered one. Its late registration request
-// would look like that of a restored broker.
-func (v *Sessions) superseded(registered *image.Broker, incarnation record.UUID) bool {
+// isEarlierIncarnation reports whether a process used a broker's disks before the currently registered process did. A
+// delayed registration request from such a process would otherwise look like the request of a restored broker.
+func (v *Sessions) isEarlierIncarnation(registered *image.Broker, incarnation record.UUID) bool {
 	return incarnation != registered.Incarnation && slices.ContainsFunc(v.histories[registered.ID],
 		func(d evidence.Directory) bool { return slices.Contains(d.Incarnations, incarnation) })
 }
@@ -81,7 +85,7 @@ func electable(p *image.Partition, id record.NodeID) bool {
 	return slices.Contains(p.Isr, id) || slices.Contains(p.Elr, id) || slices.Contains(p.LastKnownElr, id)
 }
 
-// disqualify returns the record that takes a stale replica out of all sets that leaders come from.
+// disqualify returns the record that removes a stale replica from the ISR, the ELR and the last known ELR.
 func (e *election) disqualify(t *image.Topic, partition int, id record.NodeID) *image.PartitionChangeRecord {
 	found := e.stale
 	found.Broker, found.Topic, found.Partition = id, t.Name, partition
@@ -91,9 +95,9 @@ func (e *election) disqualify(t *image.Topic, partition int, id record.NodeID) *
 	return e.change(t, partition, ask{leaves: &id, lost: true, stale: true})
 }
 
-// returned returns the records that follow when a broker registers again. stale and lost describe what it is known to
-// have lost, and what it may have lost.
-func (e *election) returned(id record.NodeID, stale func(*image.Partition) bool,
+// changesOnReregistration returns the partition changes for a broker that registers again. stale reports whether the
+// broker's replica is known to have lost records, and lost reports whether it may have lost records.
+func (e *election) changesOnReregistration(id record.NodeID, stale func(*image.Partition) bool,
 	lost func(*image.Topic, *image.Partition) bool) (records []image.Record) {
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
@@ -111,10 +115,12 @@ func (e *election) returned(id record.NodeID, stale func(*image.Partition) bool,
 	return records
 }
 
-// doubtUnknownDirectories registers a broker as unverified if its previous incarnation ran on other
-// disks. These may be the right ones coming back, or a backup, even after a clean shutdown. The same applies
-// if the broker was unregistered.
-func doubtUnknownDirectories(r *image.RegisterBrokerRecord, old *image.Broker, req *kmsg.BrokerRegistrationRequest) {
+// markUnverifiedIfDisksChanged marks a registration as unverified if the broker's previous process ran on other disks,
+// or if the broker has no previous registration. Even after a clean shutdown, the controller cannot determine whether
+// the current disks are the up-to-date ones or a backup.
+func markUnverifiedIfDisksChanged(
+	r *image.RegisterBrokerRecord, old *image.Broker, req *kmsg.BrokerRegistrationRequest,
+) {
 	if old != nil && slices.ContainsFunc(evidence.Directories(req), func(d evidence.Directory) bool {
 		return slices.Contains(old.LogDirs, d.ID) || len(old.LogDirs) == 0
 	}) {
@@ -127,7 +133,8 @@ func doubtUnknownDirectories(r *image.RegisterBrokerRecord, old *image.Broker, r
 	}
 }
 
-// lostProducerIDs is more than any lost part of the metadata log has allocated.
+// lostProducerIDs is the number of producer IDs to skip after metadata was lost. It exceeds the number of IDs that the
+// lost part of the metadata log can have allocated.
 const lostProducerIDs = 1 << 40
 
 // skipProducerIDs returns the record that skips the producer ids which lost metadata may have
@@ -141,9 +148,10 @@ func skipProducerIDs(img *image.Image, req *kmsg.BrokerRegistrationRequest) []im
 		NextProducerID: img.NextProducerID() + lostProducerIDs}}
 }
 
-// provesRestore reports whether a controller's previous registration names an incarnation that its disk does not list.
-// That registration is the other voters' only proof of the restore, so it stays until the controller has caught up. The
-// controller then sends its request without a history.
+// provesRestore reports whether a controller's disk was restored from a backup: the disk's history lacks the
+// incarnation ID of the controller's previous registration. The other voters can detect the restore only from that
+// registration, so it must not be replaced until the controller has caught up. After catching up, the controller sends
+// its registration request without a history.
 func provesRestore(previous *image.RegisterControllerRecord, req *kmsg.ControllerRegistrationRequest) bool {
 	dir, ok := evidence.MetadataDirectory(req)
 	return ok && previous != nil && evidence.Level(previous.Features) > 0 &&

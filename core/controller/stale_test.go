@@ -51,9 +51,9 @@ func (w *world) reregister(id record.NodeID, r restart) {
 	}
 }
 
-// offline returns a cluster in which topic t is assigned to brokers 1, 2 and 3, which have stopped in the order 3, 2,
-// 1.
-func offline(t *testing.T, elr bool, minISR int, more ...func(*kmsg.CreateTopicsRequestTopic)) *world {
+// offlineCluster returns a cluster in which topic t is assigned to brokers 1, 2 and 3, which have stopped in the order
+// 3, 2, 1.
+func offlineCluster(t *testing.T, elr bool, minISR int, more ...func(*kmsg.CreateTopicsRequestTopic)) *world {
 	w := newWorld(t, elr)
 	for _, id := range nodes(1, 2, 3) {
 		w.reregister(id, restart{level: evidence.Verified})
@@ -109,7 +109,7 @@ func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
 		{"another directory was restored", true, 1, record.UUID{9, 1}, 1, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := offline(t, c.elr, c.minISR)
+			w := offlineCluster(t, c.elr, c.minISR)
 			w.reregister(1, restart{level: evidence.Verified, restored: []record.UUID{c.restored}})
 			if w.report(1, logTo(5, 5)); w.partition("t").Leader != c.first {
 				t.Fatalf("with the restored broker alone, %d leads", w.partition("t").Leader)
@@ -128,12 +128,12 @@ func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
 	}
 }
 
-// Broker 1 is the only eligible replica and restarts after a crash. An expected leader of 0 means that the partition
-// stays offline.
+// Broker 1 is the only eligible replica and restarts after a crash. Its witnesses are the replicas with which the
+// controller compares its log. An expected leader of 0 means that the partition stays offline.
 func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 	diverged := evidence.Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 1, Start: 3}}}
-	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
-	damaged.Damaged, relaxed.Relaxed, trimmed.Start = true, true, 2
+	damaged, withoutFsync, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
+	damaged.Damaged, withoutFsync.Relaxed, trimmed.Start = true, true, 2
 	longerTrimmed := logTo(7, 5)
 	longerTrimmed.Start = 2
 	shortened := damaged
@@ -164,7 +164,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 		{"the longest witness has an earlier log start", unverifiedReport(trimmed, 2, 3),
 			reports{2: longerTrimmed, 3: logTo(9, 5)}, 3, 3},
 		{"a witness proves a loss", unverifiedReport(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
-		{"a loss without fsync", unverifiedReport(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
+		{"a loss without fsync", unverifiedReport(withoutFsync, 2), reports{2: logTo(9, 9)}, 2, 2},
 		{"a witness has the damaged records", unverifiedReport(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},
 		{"a witness has committed the missing end", unverifiedReport(shortened, 2), reports{2: logTo(5, 5)}, 2, 2},
 		{"a witness may have the missing end", unverifiedReport(shortened, 2), reports{2: logTo(5, 3)}, 0, 0},
@@ -173,7 +173,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 		{"no witness has the missing end", unverifiedReport(shortened, 2), reports{2: logTo(3, 3)}, 1, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := offline(t, true, 1)
+			w := offlineCluster(t, true, 1)
 			for _, id := range nodes(1, 2, 3) {
 				w.reregister(id, restart{level: evidence.Unverified})
 			}
@@ -194,7 +194,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 }
 
 func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
-	w := offline(t, true, 1, set("unclean.leader.election.enable", "true"))
+	w := offlineCluster(t, true, 1, set("unclean.leader.election.enable", "true"))
 	w.reregister(1, restart{level: evidence.Unverified})
 	w.report(1, unverifiedReport(logTo(5, 5), 2, 3))
 	w.reregister(2, restart{level: evidence.Verified})
@@ -211,7 +211,7 @@ func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
 // restored.
 func TestNewControllerWaitsForReports(t *testing.T) {
 	for _, start := range []restart{{level: evidence.Unverified}, {level: evidence.Verified}} {
-		w := offline(t, true, 1)
+		w := offlineCluster(t, true, 1)
 		w.reregister(1, start)
 		w.report(1, unverifiedReport(logTo(5, 5), 2))
 		w.s.Sessions.Begin(w.img, w.s.Now)
@@ -225,7 +225,7 @@ func TestNewControllerWaitsForReports(t *testing.T) {
 }
 
 func TestBrokerWithOtherDisksIsUnverified(t *testing.T) {
-	w := offline(t, true, 1)
+	w := offlineCluster(t, true, 1)
 	w.reregister(1, restart{level: evidence.Verified, replaced: true})
 	if b, _ := w.img.Broker(1); evidence.Level(b.Features) != evidence.Unverified {
 		t.Errorf("the registration has the features %v", b.Features)
@@ -234,7 +234,7 @@ func TestBrokerWithOtherDisksIsUnverified(t *testing.T) {
 
 // After older metadata has been restored, no leader epoch or producer ID may be reused.
 func TestLogsNewerThanMetadata(t *testing.T) {
-	w := offline(t, true, 1)
+	w := offlineCluster(t, true, 1)
 	next := w.img.NextProducerID()
 	w.reregister(1, restart{level: evidence.Unverified, lost: true})
 	newer := unverifiedReport(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}})
@@ -246,7 +246,7 @@ func TestLogsNewerThanMetadata(t *testing.T) {
 }
 
 func TestWipedReplicaIsRecreatedOnlyOnRequest(t *testing.T) {
-	w := offline(t, true, 1)
+	w := offlineCluster(t, true, 1)
 	w.reregister(1, restart{level: evidence.Unverified, replaced: true})
 	w.report(1, evidence.Report{Gone: true})
 	w.want("t", record.NoNode, nil, nodes(1))
@@ -315,10 +315,11 @@ func TestDelayedRegistrationIsNotTreatedAsRestore(t *testing.T) {
 	}
 }
 
-// The candidate may be an earlier snapshot. Replicas delete their local copies of tiered records at different times.
+// The candidate's disk may be an earlier snapshot, so the longer log must win. The local start offsets must not affect
+// the result, because replicas delete their local copies of tiered records at different times.
 func TestLongerTieredLogLeadsWhereverItsLocalSegmentsBegin(t *testing.T) {
 	for _, starts := range [][2]record.Offset{{5, 2}, {2, 5}, {5, 5}} {
-		w := offline(t, true, 1)
+		w := offlineCluster(t, true, 1)
 		topic, _ := w.img.Topic("t")
 		w.take([]image.Record{&image.TierPointerRecord{TopicID: topic.ID,
 			Pointer: tier.Pointer{Sequence: 1, Tiered: true, End: 5}}})
@@ -337,7 +338,7 @@ func TestLongerTieredLogLeadsWhereverItsLocalSegmentsBegin(t *testing.T) {
 
 func TestReplicaIsNotStaleForRecordsInTheStore(t *testing.T) {
 	for end, leads := range map[record.Offset]bool{5: false, 6: true} {
-		w := offline(t, true, 1)
+		w := offlineCluster(t, true, 1)
 		topic, _ := w.img.Topic("t")
 		w.take([]image.Record{&image.TierPointerRecord{TopicID: topic.ID,
 			Pointer: tier.Pointer{Sequence: 1, Tiered: true, End: end}}})

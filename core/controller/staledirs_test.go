@@ -9,7 +9,8 @@ import (
 	"odradek/core/record"
 )
 
-// The broker has the directories a and b. Its processes are numbered: 3 is registered, and 4 registers now.
+// The broker has the log directories a and b. Each run of the broker has a number: process 3 has the current
+// registration, and process 4 is registering now.
 func TestStaleDirectories(t *testing.T) {
 	a, b := record.UUID{'a'}, record.UUID{'b'}
 	history := func(dir record.UUID, processes ...byte) evidence.Directory {

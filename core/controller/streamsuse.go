@@ -10,10 +10,12 @@ import (
 // Streams groups have no topic of their own, so the metadata does not show whether a cluster uses them. Their
 // coordinators report it in their heartbeats instead.
 
-// tagStreamsGroups marks the heartbeat of a broker that coordinates a streams group. Other controllers ignore it.
+// tagStreamsGroups is the tagged field that marks the heartbeat of a broker that coordinates a streams group.
+// Controllers that do not support the field ignore it.
 const tagStreamsGroups uint32 = 10_088
 
-// streamsUseNanos is how long a report counts. It covers the failover of a coordinator.
+// streamsUseNanos is how long the controller considers streams groups to be in use after such a heartbeat. It is long
+// enough for the failover of a coordinator.
 const streamsUseNanos = 60_000_000_000
 
 // ReportStreamsGroups marks a heartbeat as that of a broker that coordinates a streams group.
@@ -29,7 +31,8 @@ func (s *State) noteStreamsGroups(req *kmsg.BrokerHeartbeatRequest) {
 	})
 }
 
-// featureInUse reports whether a broker needs the marker of a feature to register.
+// featureInUse reports whether the cluster uses a feature, so that a broker can register only if it implements the
+// feature.
 func (s *State) featureInUse(img *image.Image, feature string) bool {
 	return config.FeatureInUse(img, feature) && (feature != image.StreamsVersion || s.Now < s.Sessions.streamsUntil)
 }

@@ -7,7 +7,8 @@ import (
 	"odradek/core/image"
 )
 
-// syncLevel specifies what the replicas of a topic must sync before it counts as replicated.
+// syncLevel specifies which records a replica must fsync before they count as replicated: none, only transaction
+// markers, or all.
 type syncLevel int
 
 const (
@@ -22,13 +23,14 @@ var hardeningKeys = []string{"flush.messages", "cleanup.policy", config.RemoteSt
 // syncLevels compares the sync levels of topics in two images.
 type syncLevels struct {
 	before, after *image.Image
-	defaults      [][2]*config.Node // the topic defaults of each kind of broker, before and after
+	// The node configuration before and after the change, for each flush default that brokers use.
+	defaults [][2]*config.Node
 }
 
-// syncLevels uses the default of flush.messages that the brokers have registered, because the configuration of a
-// dedicated controller may have another one.
+// syncLevels prepares the comparison of two images. It uses the defaults of flush.messages that the brokers have
+// registered, because a dedicated controller may be configured with a different default.
 func (s *State) syncLevels(before, after *image.Image) syncLevels {
-	var kinds []bool
+	var flushDefaults []bool
 	for b := range before.Brokers() {
 		flushes := s.Config.FlushesEach()
 		for _, f := range b.Features {
@@ -36,20 +38,20 @@ func (s *State) syncLevels(before, after *image.Image) syncLevels {
 				flushes = f.Max > 0
 			}
 		}
-		if !slices.Contains(kinds, flushes) {
-			kinds = append(kinds, flushes)
+		if !slices.Contains(flushDefaults, flushes) {
+			flushDefaults = append(flushDefaults, flushes)
 		}
 	}
 	levels := syncLevels{before: before, after: after}
-	for _, flushes := range kinds {
+	for _, flushes := range flushDefaults {
 		node := s.Config.Peer(s.Config.NodeID, flushes)
 		levels.defaults = append(levels.defaults, [2]*config.Node{node.At(before), node.At(after)})
 	}
 	return levels
 }
 
-// rise reports whether any broker must sync more of a topic than before.
-func (l syncLevels) rise(topic string) bool {
+// increased reports whether any broker must fsync more of a topic's records than before the change.
+func (l syncLevels) increased(topic string) bool {
 	return slices.ContainsFunc(l.defaults, func(node [2]*config.Node) bool {
 		return syncLevelOf(node[1], l.after, topic) > syncLevelOf(node[0], l.before, topic)
 	})
@@ -60,7 +62,8 @@ func syncLevelOf(node *config.Node, img *image.Image, topic string) syncLevel {
 	switch cfg, _ := config.StoredTopic(node, entries); {
 	case cfg.Durable():
 		return syncsAll
-	case cfg.Compacted || config.EnablesTiering(entries): // a controller need not have an object store itself
+	// Check the entries directly, because a controller may have no object store configured.
+	case cfg.Compacted || config.EnablesTiering(entries):
 		return syncsMarkers
 	}
 	return syncsNothing

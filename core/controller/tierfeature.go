@@ -12,11 +12,11 @@ import (
 	"odradek/core/tier"
 )
 
-// tierSupport is the range of tier.Feature that this release implements. It is not in image.Supported, because only its
-// first use finalizes it, and because a broker without a tier.url lacks it.
+// tierSupport is the range of tier.Feature levels that this release implements. It is not in image.Supported, because
+// the feature is finalized only when it is first used, and because a broker without a tier.url does not support it.
 var tierSupport = image.FeatureRange{Name: tier.Feature, Max: 1}
 
-// tierFeatures returns what a broker registers about its object store.
+// tierFeatures returns the features with which a broker's registration describes its object store settings.
 func tierFeatures(t *config.Tier) (list []image.FeatureRange) {
 	if t.URL != "" {
 		list = append(list, tierSupport)
@@ -30,25 +30,27 @@ func tierFeatures(t *config.Tier) (list []image.FeatureRange) {
 	return list
 }
 
-// enableTier returns the records that finalize tier.Feature and create the store ID, or why a node prevents that. It
-// returns neither if the feature is already finalized.
+// enableTier returns the records that finalize tier.Feature and create the store ID. If a node does not support the
+// feature, it returns an error message instead. It returns neither if the feature is already finalized.
 func (s *State) enableTier(img *image.Image) (records []image.Record, why string) {
 	if img.Feature(tier.Feature) > 0 {
 		return nil, ""
 	}
-	if why = s.whoLacksTier(img); why != "" {
+	if why = s.missingTierSupport(img); why != "" {
 		return nil, why
 	}
 	return []image.Record{&image.FeatureLevelRecord{Name: tier.Feature, Level: 1},
 		&image.TierStoreRecord{Store: tier.Store{ID: s.NewID()}}}, ""
 }
 
-func (s *State) whoLacksTier(img *image.Image) string {
-	return s.whoLacksOwn(img, tier.Feature, "Tiered storage and backup require", " with "+config.TierURLKey, "")
+func (s *State) missingTierSupport(img *image.Image) string {
+	return s.missingFeatureSupport(img, tier.Feature, "Tiered storage and backup require", " with "+config.TierURLKey,
+		"")
 }
 
-// whoLacksOwn describes which node lacks a feature that is finalized on first use, and how to run such a node.
-func (s *State) whoLacksOwn(img *image.Image, feature, subject, brokerNeeds, controllerNeeds string) string {
+// missingFeatureSupport checks a feature that is finalized when it is first used. It returns an error message that
+// names a node without the feature and explains the fix, or "" if all nodes support it.
+func (s *State) missingFeatureSupport(img *image.Image, feature, subject, brokerNeeds, controllerNeeds string) string {
 	needs := subject + " the feature " + feature + " on all nodes, but "
 	for b := range img.Brokers() {
 		if !image.Offers(b.Features, feature) {
@@ -98,14 +100,14 @@ func (s *State) checkTiering(img *image.Image, name string, before, after []conf
 	if img.Feature(tier.Feature) > 0 {
 		return nil
 	}
-	if why := s.whoLacksTier(img); why != "" {
+	if why := s.missingTierSupport(img); why != "" {
 		return problem(errcode.InvalidConfig, "%s", why)
 	}
 	return nil
 }
 
-// withTier puts the records of enableTier before records that enable tiered storage for a topic.
-func (s *State) withTier(img *image.Image, records []image.Record) []image.Record {
+// prependEnableTier prepends the records of enableTier if any of the records enables tiered storage for a topic.
+func (s *State) prependEnableTier(img *image.Image, records []image.Record) []image.Record {
 	enables := func(r image.Record) bool {
 		c, ok := r.(*image.ConfigRecord)
 		return ok && c.ResourceType == image.ResourceTopic && c.Value != nil &&
@@ -114,12 +116,13 @@ func (s *State) withTier(img *image.Image, records []image.Record) []image.Recor
 	if !slices.ContainsFunc(records, enables) {
 		return records
 	}
-	first, _ := s.enableTier(img) // checkTiering has reported any obstacle
+	first, _ := s.enableTier(img) // checkTiering has already rejected the change if a node lacks support
 	return append(first, records...)
 }
 
-// updateOwnFeature is updateFeature for a feature that its first use finalizes. It can only be lowered this way.
-func updateOwnFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, use string,
+// updateFirstUseFeature is like updateFeature for a feature that is finalized when it is first used. A request can only
+// lower such a feature to 0.
+func updateFirstUseFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, use string,
 	whyInUse func(*image.Image) string) ([]image.Record, string) {
 	level, why := u.MaxVersionLevel, ""
 	switch current := img.Feature(u.Feature); {

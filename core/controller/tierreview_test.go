@@ -32,7 +32,8 @@ func TestPointNumbersContinueAfterAFork(t *testing.T) {
 	}
 }
 
-// The token in the object store must remain in the list of recent tokens, however many brokers start at once.
+// The owner token that is stored in the object store must remain in the list of recent tokens, regardless of how many
+// brokers start at the same time.
 func TestOnlyOneTokenFollowsAnother(t *testing.T) {
 	w := tierWorld(t, withBackup)
 	first := record.UUID{1}

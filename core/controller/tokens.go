@@ -38,32 +38,32 @@ func (s *State) tokenIDs(img *image.Image) map[string]string {
 func (s *State) CreateDelegationToken(img *image.Image,
 	req *kmsg.CreateDelegationTokenRequest) ([]image.Record, *kmsg.CreateDelegationTokenResponse) {
 	resp := req.ResponseKind().(*kmsg.CreateDelegationTokenResponse)
-	asker, owner, d := s.Asker.Principal, request.TokenOwner(req, &s.Asker), s.Config.Delegation
+	requester, owner, d := s.Asker.Principal, request.TokenOwner(req, &s.Asker), s.Config.Delegation
 	resp.PrincipalType, resp.PrincipalName = owner.Type, owner.Name
-	resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = asker.Type, asker.Name
-	t := &image.DelegationTokenRecord{Owner: owner.String(), Requester: asker.String(), IssueTimestamp: s.Wall}
-	named := []access.Principal{owner}
+	resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = requester.Type, requester.Name
+	t := &image.DelegationTokenRecord{Owner: owner.String(), Requester: requester.String(), IssueTimestamp: s.Wall}
+	principals := []access.Principal{owner}
 	for _, r := range req.Renewers {
-		named = append(named, access.Principal{Type: r.PrincipalType, Name: r.PrincipalName})
-		t.Renewers = append(t.Renewers, named[len(named)-1].String())
+		principals = append(principals, access.Principal{Type: r.PrincipalType, Name: r.PrincipalName})
+		t.Renewers = append(t.Renewers, principals[len(principals)-1].String())
 	}
 	code := errcode.None
 	switch {
-	case slices.ContainsFunc(named, func(p access.Principal) bool { return p.Type != "User" }):
+	case slices.ContainsFunc(principals, func(p access.Principal) bool { return p.Type != "User" }):
 		code = errcode.InvalidPrincipalType
 	case d == nil:
 		code = errcode.TokenAuthDisabled
 	case img.Feature(image.MetadataVersion) < tokensSince:
 		code = errcode.UnsupportedVersion
 	case len(t.Renewers) > maxRenewers || len(s.tokenIDs(img)) >= maxTokens ||
-		slices.ContainsFunc(named, func(p access.Principal) bool { return len(p.Name) > maxPrincipalBytes }):
+		slices.ContainsFunc(principals, func(p access.Principal) bool { return len(p.Name) > maxPrincipalBytes }):
 		code = errcode.PolicyViolation
 	}
 	if resp.ErrorCode = int16(code); code != errcode.None {
 		return nil, resp
 	}
-	t.TokenID, t.MaxTimestamp = s.NewID().String(), s.after(req.MaxLifetimeMillis, d.LifetimeMs)
-	t.ExpirationTimestamp = min(t.MaxTimestamp, s.after(0, d.ExpiryMs))
+	t.TokenID, t.MaxTimestamp = s.NewID().String(), s.deadline(req.MaxLifetimeMillis, d.LifetimeMs)
+	t.ExpirationTimestamp = min(t.MaxTimestamp, s.deadline(0, d.ExpiryMs))
 	resp.TokenID, resp.HMAC = t.TokenID, d.HMAC(t.TokenID)
 	resp.IssueTimestamp, resp.ExpiryTimestamp = int64(t.IssueTimestamp), int64(t.ExpirationTimestamp)
 	resp.MaxTimestamp = int64(t.MaxTimestamp)
@@ -74,24 +74,24 @@ func (s *State) CreateDelegationToken(img *image.Image,
 // tokensSince is the first metadata.version with delegation token records (3.6-IV2).
 const tokensSince = 14
 
-// after returns the current time plus askedMs. It uses mostMs instead if askedMs is larger or not positive.
-func (s *State) after(askedMs, mostMs int64) record.UnixMillis {
-	if askedMs > 0 {
-		mostMs = min(askedMs, mostMs)
+// deadline returns the current time plus requestedMs. It uses maxMs instead if requestedMs is larger or not positive.
+func (s *State) deadline(requestedMs, maxMs int64) record.UnixMillis {
+	if requestedMs > 0 {
+		maxMs = min(requestedMs, maxMs)
 	}
-	return s.Wall + record.UnixMillis(mostMs)
+	return s.Wall + record.UnixMillis(maxMs)
 }
 
-// ownToken looks up a token and checks that the requester may renew or expire it.
-func (s *State) ownToken(img *image.Image, hmac []byte) (*image.DelegationTokenRecord, errcode.Code) {
+// authorizedToken looks up a token and checks that the requester may renew or expire it.
+func (s *State) authorizedToken(img *image.Image, hmac []byte) (*image.DelegationTokenRecord, errcode.Code) {
 	if s.Config.Delegation == nil {
 		return nil, errcode.TokenAuthDisabled
 	}
 	t, ok := img.Token(s.tokenIDs(img)[string(hmac)])
-	switch asker := s.Asker.Principal.String(); {
+	switch requester := s.Asker.Principal.String(); {
 	case !ok:
 		return nil, errcode.TokenNotFound
-	case t.Owner != asker && !slices.Contains(t.Renewers, asker):
+	case t.Owner != requester && !slices.Contains(t.Renewers, requester):
 		return nil, errcode.TokenOwnerMismatch
 	}
 	return t, errcode.None
@@ -113,10 +113,10 @@ func (s *State) setExpiry(t *image.DelegationTokenRecord, until record.UnixMilli
 func (s *State) RenewDelegationToken(img *image.Image,
 	req *kmsg.RenewDelegationTokenRequest) (records []image.Record, resp *kmsg.RenewDelegationTokenResponse) {
 	resp = req.ResponseKind().(*kmsg.RenewDelegationTokenResponse)
-	t, code := s.ownToken(img, req.HMAC)
+	t, code := s.authorizedToken(img, req.HMAC)
 	if resp.ErrorCode = int16(code); code == errcode.None {
 		records, resp.ErrorCode, resp.ExpiryTimestamp = s.setExpiry(t,
-			s.after(req.RenewTimeMillis, s.Config.Delegation.ExpiryMs))
+			s.deadline(req.RenewTimeMillis, s.Config.Delegation.ExpiryMs))
 	}
 	return records, resp
 }
@@ -125,7 +125,7 @@ func (s *State) RenewDelegationToken(img *image.Image,
 func (s *State) ExpireDelegationToken(img *image.Image,
 	req *kmsg.ExpireDelegationTokenRequest) (records []image.Record, resp *kmsg.ExpireDelegationTokenResponse) {
 	resp = req.ResponseKind().(*kmsg.ExpireDelegationTokenResponse)
-	t, code := s.ownToken(img, req.HMAC)
+	t, code := s.authorizedToken(img, req.HMAC)
 	switch resp.ErrorCode = int16(code); {
 	case code != errcode.None:
 	case req.ExpiryPeriodMillis < 0:

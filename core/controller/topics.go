@@ -65,7 +65,7 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 			counts[t.Topic] = 0
 		}
 		if problem == nil && !req.ValidateOnly {
-			problem = s.overQuota(int(out.NumPartitions))
+			problem = s.checkMutationQuota(int(out.NumPartitions))
 		}
 		if problem != nil {
 			out = kmsg.NewCreateTopicsResponseTopic()
@@ -76,8 +76,8 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		}
 		response.Topics = append(response.Topics, out)
 	}
-	s.avoidFullInNew(img, records)
-	return s.withTier(img, records), response
+	s.avoidFullInNewPartitions(img, records)
+	return s.prependEnableTier(img, records), response
 }
 
 // Problem says why a topic cannot be made.
@@ -260,7 +260,7 @@ func (s *State) DeleteTopics(img *image.Image, req *kmsg.DeleteTopicsRequest) ([
 			continue
 		}
 		if t, ok := img.TopicByID(out.TopicID); ok && out.ErrorCode == int16(errcode.None) {
-			if over := s.overQuota(len(t.Partitions)); over != nil {
+			if over := s.checkMutationQuota(len(t.Partitions)); over != nil {
 				out.ErrorCode, out.ErrorMessage = int16(over.Code), &over.Message
 			}
 		}

@@ -15,23 +15,23 @@ import (
 // before failures.
 func (s *State) AlterUserSCRAM(img *image.Image, req *kmsg.AlterUserSCRAMCredentialsRequest) ([]image.Record, *kmsg.AlterUserSCRAMCredentialsResponse) {
 	response := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
-	var done, failed []kmsg.AlterUserSCRAMCredentialsResponseResult
+	var succeeded, failed []kmsg.AlterUserSCRAMCredentialsResponseResult
 	var records []image.Record
-	named := map[string]int{}
+	occurrences := map[string]int{}
 	for i := range req.Deletions {
-		named[req.Deletions[i].Name]++
+		occurrences[req.Deletions[i].Name]++
 	}
 	for i := range req.Upsertions {
-		named[req.Upsertions[i].Name]++
+		occurrences[req.Upsertions[i].Name]++
 	}
-	take := func(name string, p *Problem, r image.Record) {
+	addResult := func(name string, p *Problem, r image.Record) {
 		out := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
 		out.User = name
-		if p == nil && named[name] > 1 {
+		if p == nil && occurrences[name] > 1 {
 			p = problem(errcode.DuplicateResource, "A user credential cannot be altered twice in the same request")
 		}
 		if p == nil {
-			done, records = append(done, out), append(records, r)
+			succeeded, records = append(succeeded, out), append(records, r)
 			return
 		}
 		out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message
@@ -41,7 +41,8 @@ func (s *State) AlterUserSCRAM(img *image.Image, req *kmsg.AlterUserSCRAMCredent
 	}
 	for i := range req.Deletions {
 		d := &req.Deletions[i]
-		take(d.Name, checkDeletion(img, d), &image.RemoveUserScramCredentialRecord{Name: d.Name, Mechanism: d.Mechanism})
+		addResult(d.Name, checkDeletion(img, d),
+			&image.RemoveUserScramCredentialRecord{Name: d.Name, Mechanism: d.Mechanism})
 	}
 	for i := range req.Upsertions {
 		u := &req.Upsertions[i]
@@ -50,9 +51,9 @@ func (s *State) AlterUserSCRAM(img *image.Image, req *kmsg.AlterUserSCRAMCredent
 		if p == nil {
 			r = security.CredentialOf(u.Name, u.Mechanism, u.Salt, u.SaltedPassword, int(u.Iterations))
 		}
-		take(u.Name, p, r)
+		addResult(u.Name, p, r)
 	}
-	response.Results = append(done, failed...)
+	response.Results = append(succeeded, failed...)
 	return records, response
 }
 

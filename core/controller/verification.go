@@ -11,29 +11,31 @@ import (
 	"odradek/core/stream"
 )
 
-// A broker that starts after a crash may have an earlier snapshot of its disk. So an eligible replica
-// on it is elected only after its log was compared with those of its witnesses, and the most complete
-// log leads. Brokers report their logs in heartbeats. See decision 36.
+// A broker that starts after a crash may be running on an earlier snapshot of its disk. Its replicas are therefore
+// "unverified", even if they are eligible to lead. Before the controller elects such a replica, it compares the
+// replica's log with the logs of its witnesses, which are the other replicas that were in sync with it. The replica
+// with the most complete log becomes the leader. Brokers report the state of their logs in heartbeats. See design
+// record 36.
 
 // witnessWaitMs is how long an election waits for the remaining witnesses once a majority has
 // reported. A node that does not return from a power loss must not keep partitions offline.
 const witnessWaitMs = 10_000
 
-// heardReport is a broker's latest report of a replica.
+// heardReport is the latest report about one replica that the controller has received from a broker.
 type heardReport struct {
 	evidence.Report
 	since int64 // monotonic time of the first report in this leader epoch
 }
 
-// reports are the replicas that one incarnation of a broker reported in its latest heartbeat.
+// reports holds the replica reports from the latest heartbeat of one broker process.
 type reports struct {
 	epoch int64 // broker epoch
 	of    map[stream.ID]*heardReport
 }
 
-// takeReports stores the reports of a heartbeat and returns them. A broker that wants to stay fenced
-// has not looked at all its replicas yet.
-func (s *State) takeReports(img *image.Image, b *image.Broker, req *kmsg.BrokerHeartbeatRequest) []evidence.Report {
+// storeReports stores the replica reports of a heartbeat and returns them. It ignores the reports of a broker that asks
+// to stay fenced, because that broker has not inspected all of its replicas yet.
+func (s *State) storeReports(img *image.Image, b *image.Broker, req *kmsg.BrokerHeartbeatRequest) []evidence.Report {
 	v := s.Sessions
 	list, ok := evidence.Reports(req)
 	if !ok || req.WantFence || evidence.Level(b.Features) == 0 {
@@ -45,24 +47,25 @@ func (s *State) takeReports(img *image.Image, b *image.Broker, req *kmsg.BrokerH
 		now.of = make(map[stream.ID]*heardReport, len(list))
 	}
 	for _, r := range list {
-		// A replica of a tiered partition reports where its local segments begin, which does not indicate deleted
-		// records. The pointer has the log start of all replicas.
+		// A replica of a tiered partition reports the offset at which its local segments begin. Earlier records may
+		// still be in the object store, so use the log start offset from the tier pointer, which is the same for all
+		// replicas.
 		if pointer := img.TierPointer(r.ID.Topic, r.ID.Partition); pointer.Tiered {
 			r.Start = pointer.LogStart
 		}
-		heard := &heardReport{r, s.Now}
+		received := &heardReport{r, s.Now}
 		if old := before.of[r.ID]; old != nil && before.epoch == b.Epoch && old.LeaderEpoch == r.LeaderEpoch {
-			heard.since = old.since
+			received.since = old.since
 		}
-		now.of[r.ID] = heard
+		now.of[r.ID] = received
 	}
 	v.reports[b.ID] = now
 	return list
 }
 
-// reportOf returns a broker's report of a partition, or nil. heard is false if this controller has
-// no heartbeat of that incarnation.
-func (e *election) reportOf(d *draft, id record.NodeID) (r *heardReport, heard bool) {
+// reportOf returns a broker's report about its replica of a partition, or nil. The result received is false if this
+// controller has not received any reports from the broker's current process.
+func (e *election) reportOf(d *draft, id record.NodeID) (r *heardReport, received bool) {
 	b, ok := e.img.Broker(id)
 	if !ok || e.sessions == nil {
 		return nil, false
@@ -73,8 +76,9 @@ func (e *election) reportOf(d *draft, id record.NodeID) (r *heardReport, heard b
 	return nil, false
 }
 
-// logOf returns the report of a log that is at rest in the partition's current epoch, or nil.
-func (e *election) logOf(d *draft, id record.NodeID) *heardReport {
+// offlineLogReport returns the report about a replica if the replica's log cannot change: the partition has no leader,
+// and the report is from the current leader epoch. Otherwise, or if the broker is not active, it returns nil.
+func (e *election) offlineLogReport(d *draft, id record.NodeID) *heardReport {
 	r, _ := e.reportOf(d, id)
 	if r == nil || r.LeaderEpoch != d.p.LeaderEpoch || d.p.Leader != record.NoNode {
 		return nil
@@ -85,16 +89,17 @@ func (e *election) logOf(d *draft, id record.NodeID) *heardReport {
 	return r
 }
 
-// unverified reports whether an eligible replica must be compared with its witnesses before it leads.
-func (e *election) unverified(d *draft, id record.NodeID) bool {
+// needsVerification reports whether the log of an eligible replica must be compared with the logs of its witnesses
+// before the replica can become the leader.
+func (e *election) needsVerification(d *draft, id record.NodeID) bool {
 	if len(d.isr) > 0 && d.p.Leader != record.NoNode {
-		return false // a leader has seen the members of its ISR catch up
+		return false // the leader has already checked that the members of its ISR are caught up
 	}
-	r, heard := e.reportOf(d, id)
-	if len(d.replicas) == 1 { // it has no witnesses
+	r, received := e.reportOf(d, id)
+	if len(d.replicas) == 1 { // a sole replica has no witnesses
 		return r != nil && r.LastEpoch() > d.p.LeaderEpoch
 	}
-	if b, ok := e.img.Broker(id); ok && !heard {
+	if b, ok := e.img.Broker(id); ok && !received {
 		// After a clean shutdown, a partition directory may have been restored. If the partition has a leader, the
 		// broker reports that replica as lost before it is unfenced. Otherwise only its heartbeats reveal the restore.
 		level := evidence.Level(b.Features)
@@ -103,16 +108,17 @@ func (e *election) unverified(d *draft, id record.NodeID) bool {
 	return r != nil && r.Unverified
 }
 
-// witnessed reports whether enough witnesses of an unverified replica have reported their logs: all
-// of them, or a majority for witnessWaitMs. Where unclean elections are enabled, no majority is needed.
-func (e *election) witnessed(d *draft, r *heardReport, unclean bool) bool {
+// enoughWitnessesReported reports whether the election of an unverified replica can proceed. It can if all witnesses
+// have reported their logs, or if a majority reported at least witnessWaitMs ago. If unclean elections are enabled, the
+// election proceeds after that delay even without a majority.
+func (e *election) enoughWitnessesReported(d *draft, r *heardReport, unclean bool) bool {
 	present, missing, since := 1, 0, r.since
 	for _, id := range common(r.Witnesses, d.replicas) {
 		b, registered := e.img.Broker(id)
-		switch w := e.logOf(d, id); {
+		switch w := e.offlineLogReport(d, id); {
 		case w != nil:
 			present, since = present+1, max(since, w.since)
-		case !registered || active(b) && evidence.Level(b.Features) == 0: // it will never report
+		case !registered || active(b) && evidence.Level(b.Features) == 0: // this witness will never report
 		default:
 			missing++
 		}
@@ -120,38 +126,41 @@ func (e *election) witnessed(d *draft, r *heardReport, unclean bool) bool {
 	return missing == 0 || (present > missing || unclean) && e.now-since >= witnessWaitMs*1_000_000
 }
 
-// verified returns the replica that leads in place of unverified candidates, or NoNode if the
-// election must wait. It is a candidate, or a replica whose log extends or supersedes the best
-// candidate's.
-func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) record.NodeID {
+// chooseVerifiedLeader returns the leader of a partition whose candidates are unverified, or NoNode if the election
+// must wait. The result is either the best candidate, or another replica whose log extends or supersedes the log of
+// that candidate.
+func (e *election) chooseVerifiedLeader(d *draft, candidates []record.NodeID, unclean bool) record.NodeID {
 	best, ready := record.NoNode, false
 	for _, id := range candidates {
-		r := e.logOf(d, id)
+		r := e.offlineLogReport(d, id)
 		if r == nil {
 			continue
 		}
 		if r.LastEpoch() > d.p.LeaderEpoch {
-			return record.NoNode // corrections has to raise the epoch first
+			return record.NoNode // epochAndStaleCorrections must raise the leader epoch first
 		}
-		ready = ready || e.witnessed(d, r, unclean)
-		if best == record.NoNode || r.Ahead(&e.logOf(d, best).Report) {
+		ready = ready || e.enoughWitnessesReported(d, r, unclean)
+		if best == record.NoNode || r.Ahead(&e.offlineLogReport(d, best).Report) {
 			best = id
 		}
 	}
 	if !ready {
 		return record.NoNode
 	}
-	witnesses := e.logOf(d, best).Witnesses
+	witnesses := e.offlineLogReport(d, best).Witnesses
 	if candidate := best; !slices.Contains(d.p.Unflushed, candidate) {
-		best = e.bestRival(d, candidate, witnesses, func(r, other *evidence.Report) bool {
-			// A role from beyond the metadata belongs to a history that the cluster has lost.
+		best = e.bestAlternative(d, candidate, witnesses, func(r, other *evidence.Report) bool {
+			// Ignore a matched epoch that is later than the leader epoch in the metadata. It was recorded under
+			// metadata that the cluster has since lost.
 			return r.Replaces(other) || r.Standing.Matched <= d.p.LeaderEpoch && r.Supersedes(other)
 		})
 	}
-	best = e.bestRival(d, best, witnesses, (*evidence.Report).Replaces)
-	if other := e.mostComplete(d); e.logOf(d, best).Shortened && other != record.NoNode && !e.logOf(d, other).Damaged {
-		// The other log has records where this one has lost its own, but does not know that they are
-		// committed. Under this leader it could truncate their only copy, so the operator must decide.
+	best = e.bestAlternative(d, best, witnesses, (*evidence.Report).Replaces)
+	if other := e.mostComplete(d); e.offlineLogReport(d, best).Shortened && other != record.NoNode &&
+		!e.offlineLogReport(d, other).Damaged {
+		// The best replica has lost the end of its log. The other replica has records at those offsets, but its high
+		// watermark does not show them as committed. If the best replica became the leader, the other replica could
+		// truncate the only copy of those records, so the operator must decide.
 		if unclean {
 			return other
 		}
@@ -160,39 +169,39 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	return best
 }
 
-// bestRival returns the best replica whose log can lead in place of a candidate's, or else the candidate.
-//
-// A log that starts earlier would make deleted records readable again. That does not rule out a witness, which may have
-// the only copy of acknowledged records. A witness was in sync, so a confirmed deletion has waited for it.
-func (e *election) bestRival(d *draft, candidate record.NodeID, witnesses []record.NodeID,
-	can func(r, other *evidence.Report) bool) record.NodeID {
-	best, other := candidate, &e.logOf(d, candidate).Report
+// bestAlternative returns the best replica that can lead instead of the candidate, or the candidate if there is none. A
+// replica with an earlier log start offset is normally excluded, because it would make deleted records readable again.
+// A witness is not excluded for that reason, because it may have the only copy of acknowledged records. The witness was
+// in sync, so it has applied every deletion that was confirmed to a client.
+func (e *election) bestAlternative(d *draft, candidate record.NodeID, witnesses []record.NodeID,
+	canReplace func(r, other *evidence.Report) bool) record.NodeID {
+	best, other := candidate, &e.offlineLogReport(d, candidate).Report
 	for _, id := range d.replicas {
-		r := e.logOf(d, id)
+		r := e.offlineLogReport(d, id)
 		if r == nil || r.Damaged || !e.serves(d, id) {
 			continue
 		}
-		rival := r.Report
+		alternative := r.Report
 		if slices.Contains(witnesses, id) {
-			rival.Start = max(rival.Start, other.Start)
+			alternative.Start = max(alternative.Start, other.Start)
 		}
-		if can(&rival, other) && (best == candidate || r.Outranks(&e.logOf(d, best).Report)) {
+		if canReplace(&alternative, other) && (best == candidate || r.Outranks(&e.offlineLogReport(d, best).Report)) {
 			best = id
 		}
 	}
 	return best
 }
 
-// mostComplete returns the serving replica that has reported the most complete log, or NoNode. Of equal logs, it
-// prefers an intact one.
+// mostComplete returns the available replica that has reported the most complete log, or NoNode. If two logs are
+// equally complete, it prefers one that is not damaged.
 func (e *election) mostComplete(d *draft) record.NodeID {
 	best := record.NoNode
 	for _, id := range d.replicas {
-		r := e.logOf(d, id)
+		r := e.offlineLogReport(d, id)
 		if r == nil || !e.serves(d, id) {
 			continue
 		}
-		if b := e.logOf(d, best); b == nil || r.MoreComplete(&b.Report) ||
+		if b := e.offlineLogReport(d, best); b == nil || r.MoreComplete(&b.Report) ||
 			b.Damaged && !r.Damaged && !b.MoreComplete(&r.Report) {
 			best = id
 		}
@@ -200,14 +209,14 @@ func (e *election) mostComplete(d *draft) record.NodeID {
 	return best
 }
 
-// recreate lets a replica whose directory is gone start again, empty. It is the last resort of an
-// unclean election that the operator has requested.
-func (e *election) recreate(d *draft) {
+// recreateMissingReplica lets a replica whose directory is missing start again with an empty log. It is the last resort
+// of an unclean election that the operator has requested.
+func (e *election) recreateMissingReplica(d *draft) {
 	if slices.ContainsFunc(d.replicas, func(id record.NodeID) bool { return e.serves(d, id) }) {
 		return
 	}
 	for i, id := range d.replicas {
-		if r := e.logOf(d, id); r != nil && r.Gone && i < len(d.dirs) {
+		if r := e.offlineLogReport(d, id); r != nil && r.Gone && i < len(d.dirs) {
 			d.dirs = slices.Clone(d.dirs)
 			d.dirs[i] = image.DirUnassigned
 			return
@@ -215,8 +224,8 @@ func (e *election) recreate(d *draft) {
 	}
 }
 
-// reviewed returns the records that elect leaders for reported partitions whose witnesses have reported.
-func (e *election) reviewed(list []evidence.Report) (records []image.Record) {
+// electReported tries to elect a leader for each reported partition that has none, and returns the resulting records.
+func (e *election) electReported(list []evidence.Report) (records []image.Record) {
 	for i := range list {
 		if t, p := e.partition(list[i].ID); p != nil && p.Leader == record.NoNode {
 			if c := e.change(t, int(list[i].ID.Partition), ask{}); c != nil {
@@ -227,9 +236,12 @@ func (e *election) reviewed(list []evidence.Report) (records []image.Record) {
 	return records
 }
 
-// corrections returns the records that must precede an election of the reported partitions. The
-// reports are compared in view, where the reporting broker is unfenced.
-func (e *election) corrections(view *election, from record.NodeID, list []evidence.Report) (records []image.Record) {
+// epochAndStaleCorrections returns the records that must be written before the reported partitions can elect a leader.
+// These records disqualify stale replicas and raise outdated leader epochs. The argument view is a version of the
+// election state in which the reporting broker is unfenced, and is used to compare the reports.
+func (e *election) epochAndStaleCorrections(
+	view *election, from record.NodeID, list []evidence.Report,
+) (records []image.Record) {
 	for i := range list {
 		r := &list[i]
 		t, p := e.partition(r.ID)
@@ -237,13 +249,14 @@ func (e *election) corrections(view *election, from record.NodeID, list []eviden
 			continue
 		}
 		d := &draft{id: r.ID, p: p}
-		if id := view.provenStale(d, from, r); id != record.NoNode {
+		if id := view.findStaleReplica(d, from, r); id != record.NoNode {
 			if c := e.disqualify(t, int(r.ID.Partition), id); c != nil {
 				records = append(records, c)
 			}
 			continue
 		}
-		// The metadata is older than the log. The next leader epoch must be above all that the log has.
+		// If the log has a later epoch than the metadata, raise the leader epoch, so that the next leader's epoch is
+		// higher than every epoch in the log.
 		if r.LeaderEpoch != p.LeaderEpoch || p.Leader != record.NoNode {
 			continue
 		}
@@ -256,26 +269,28 @@ func (e *election) corrections(view *election, from record.NodeID, list []eviden
 	return records
 }
 
-// provenStale returns an electable replica that the reports show to be stale, or NoNode: its broker reports that, or a
-// witness knows records to be committed that it lacks.
-func (e *election) provenStale(d *draft, from record.NodeID, r *evidence.Report) record.NodeID {
-	// A directory that is gone may only be unmounted. Its replica stays eligible until another one leads.
-	led := d.p.Leader != record.NoNode
-	if r.Stale && !led && electable(d.p, from) || (r.Stale || r.Gone) && led && slices.Contains(d.p.Elr, from) {
+// findStaleReplica returns an electable replica that is stale according to the reports, or NoNode. A replica is stale
+// if its own broker reports it as stale, or if it lacks records below the high watermark of one of its witnesses.
+func (e *election) findStaleReplica(d *draft, from record.NodeID, r *evidence.Report) record.NodeID {
+	// A missing directory may only be unmounted, so its replica stays eligible until another replica is the leader.
+	hasLeader := d.p.Leader != record.NoNode
+	if r.Stale && !hasLeader && electable(d.p, from) ||
+		(r.Stale || r.Gone) && hasLeader && slices.Contains(d.p.Elr, from) {
 		return from
 	}
-	// A leader that has restarted at the tier end has its high watermark there before its followers do.
-	var stored record.Offset
+	// A leader that restarts its log at the end of the tiered data moves its high watermark to that offset before its
+	// followers do. A replica is therefore not stale for lacking records that are in the object store.
+	var tieredEnd record.Offset
 	if pointer := e.img.TierPointer(d.id.Topic, d.id.Partition); pointer.Tiered {
-		stored = pointer.End
+		tieredEnd = pointer.End
 	}
 	for _, id := range slices.Concat(d.p.Isr, d.p.Elr) {
-		candidate := e.logOf(d, id)
+		candidate := e.offlineLogReport(d, id)
 		if candidate == nil || !candidate.Unverified || candidate.Relaxed || slices.Contains(d.p.Unflushed, id) {
 			continue
 		}
 		for _, witness := range candidate.Witnesses {
-			if w := e.logOf(d, witness); w != nil && w.HighWatermark > max(candidate.End, stored) &&
+			if w := e.offlineLogReport(d, witness); w != nil && w.HighWatermark > max(candidate.End, tieredEnd) &&
 				w.Ahead(&candidate.Report) {
 				return id
 			}

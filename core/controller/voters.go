@@ -25,9 +25,9 @@ func (s *State) voters() []record.NodeID {
 	return s.Quorum.VoterIDs()
 }
 
-// byQuorum is the placeholder for requests that brokers forward like controller requests, but that the quorum leader
-// handles.
-func byQuorum[Q kmsg.Request](_ *State, _ *image.Image, req Q) ([]image.Record, kmsg.Response) {
+// handledByQuorum is the placeholder for requests that brokers forward like controller requests, but that the quorum
+// leader handles.
+func handledByQuorum[Q kmsg.Request](_ *State, _ *image.Image, req Q) ([]image.Record, kmsg.Response) {
 	return nil, request.ErrorResponse(req, errcode.NotLeaderOrFollower, nil)
 }
 

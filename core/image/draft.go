@@ -167,7 +167,7 @@ func (d *Draft) topic(r *TopicRecord) error {
 		return inconsistent("ID %s of topic %q is already used by topic %q", r.ID, r.Name, t.Name)
 	}
 	d.setTopic(&Topic{Name: r.Name, ID: r.ID})
-	d.abandonPoint()
+	d.abandonRestorePoint()
 	return nil
 }
 
@@ -206,7 +206,7 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	delete(d.fresh, t.ID)
 	d.removeFromTier(t)
 	d.img.mirror.topics.remove(&d.own.mirrored, uuidKey(t.ID))
-	d.abandonPoint()
+	d.abandonRestorePoint()
 	return nil
 }
 

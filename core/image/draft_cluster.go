@@ -81,7 +81,7 @@ func (d *Draft) partition(r *PartitionRecord) error {
 		Adding: tidy(r.AddingReplicas), Elr: tidy(r.Elr), LastKnownElr: tidy(r.LastKnownElr), Unflushed: tidy(r.Unflushed), Leader: r.Leader,
 		LeaderEpoch: r.LeaderEpoch, PartitionEpoch: r.PartitionEpoch, RecoveryState: r.RecoveryState,
 	}
-	d.abandonPoint()
+	d.abandonRestorePoint()
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (d *Draft) partitionChange(r *PartitionChangeRecord) error {
 	if r.Leader != LeaderSame {
 		p.Leader = r.Leader
 		p.LeaderEpoch++
-		d.abandonPoint()
+		d.abandonRestorePoint()
 	}
 	if r.RecoveryState != RecoverySame {
 		p.RecoveryState = r.RecoveryState

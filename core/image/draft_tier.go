@@ -6,7 +6,7 @@ import (
 	"odradek/core/tier"
 )
 
-// replayTier takes the records of tiered storage and backup.
+// replayTier applies a record of tiered storage or backup.
 func (d *Draft) replayTier(r Record) error {
 	s := &d.img.tier
 	switch r := r.(type) {
@@ -15,7 +15,7 @@ func (d *Draft) replayTier(r Record) error {
 	case *BackupRecord:
 		s.backup = &r.Backup
 	case *TierPointerRecord:
-		return d.tierPointer(r)
+		return d.replayTierPointer(r)
 	case *TierTombstoneRecord:
 		if !r.Remove {
 			s.tombstones.put(&d.own.tombstones, uuidKey(r.Topic), r.Tombstone)
@@ -40,7 +40,8 @@ func (d *Draft) replayTier(r Record) error {
 	return nil
 }
 
-// addSource records that a topic is restored from one of this cluster's own points.
+// addSource adds a restore point to Backup.Sources if a topic is being restored from it and it belongs to this
+// cluster's own object store.
 func (d *Draft) addSource(source tier.Source) {
 	if b := *d.img.Backup(); source.Store == d.img.TierStore().ID && !slices.Contains(b.Sources, source.Point) {
 		b.Sources = append(slices.Clone(b.Sources), source.Point)
@@ -48,7 +49,7 @@ func (d *Draft) addSource(source tier.Source) {
 	}
 }
 
-func (d *Draft) tierPointer(r *TierPointerRecord) error {
+func (d *Draft) replayTierPointer(r *TierPointerRecord) error {
 	t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
 	if !found || r.PartitionID < 0 || int(r.PartitionID) >= len(t.Partitions) || t.Partitions[r.PartitionID] == nil {
 		return inconsistent("no topic with ID %s and partition %d exists", r.TopicID, r.PartitionID)
@@ -64,8 +65,9 @@ func (d *Draft) tierPointer(r *TierPointerRecord) error {
 	return nil
 }
 
-// removeFromTier drops the pointers and the restore of a deleted topic, and leaves a tombstone if it had either. A
-// restore writes a partition's first manifest before it commits the pointer.
+// removeFromTier removes the tier pointers and the restore state of a deleted topic. If the topic had either, it adds a
+// tombstone, so that the topic's objects are deleted later. A topic that is being restored can have objects without a
+// pointer, because the restore writes a partition's first manifest before it commits the pointer.
 func (d *Draft) removeFromTier(t *Topic) {
 	s, stored := &d.img.tier, false
 	for i := 0; i < len(t.Partitions) && s.pointers.n > 0; i++ {
@@ -84,9 +86,10 @@ func (d *Draft) removeFromTier(t *Topic) {
 	}
 }
 
-// abandonPoint ends a restore point whose cuts are being taken. Cuts of different leaders of a partition, or of
-// different sets of partitions, would not be consistent.
-func (d *Draft) abandonPoint() {
+// abandonRestorePoint abandons the restore point in progress if brokers are still recording its partition offsets.
+// Offsets that were recorded by different leaders of a partition, or for different sets of partitions, would not be
+// consistent.
+func (d *Draft) abandonRestorePoint() {
 	if b := d.img.tier.backup; b != nil && b.Phase.Cutting() {
 		abandoned := *b
 		abandoned.Phase = tier.Idle

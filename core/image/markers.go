@@ -9,7 +9,8 @@ import "slices"
 // marked lists the features that have a marker.
 var marked = []string{ShareVersion, StreamsVersion}
 
-// HasMarker reports whether the registration of a feature counts only together with its marker.
+// HasMarker reports whether a feature has a marker, without which an Odradek broker is not considered to implement the
+// feature.
 func HasMarker(feature string) bool { return slices.Contains(marked, feature) }
 
 func markerOf(feature string) string { return "odradek.serves." + feature }

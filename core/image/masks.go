@@ -74,7 +74,8 @@ func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 		mask.Of(func(p *pair[nameKey, *Quota]) { p.key = "" }))
 }
 
-// Restored rebuilds the tables that are keyed by user name, using the masked names.
+// Restored is called after an image was decoded from a recording. It rebuilds the tables that are keyed by user name,
+// using the masked names.
 func (img *Image) Restored() {
 	credentials, quotas := img.credentials.sorted(), img.quotas.sorted()
 	img.credentials, img.quotas = table[credentialKey, *UserScramCredentialRecord]{}, table[nameKey, *Quota]{}

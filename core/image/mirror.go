@@ -8,22 +8,22 @@ import (
 	"odradek/core/record"
 )
 
-// The records of cluster mirroring. Apache Kafka and earlier releases halt on them, so a controller writes them only
-// while mirror.Feature is finalized.
+// These are the record types of cluster mirroring. Apache Kafka and earlier releases halt when they read one, so a
+// controller writes them only while mirror.Feature is finalized.
 const (
 	TypeMirror Type = 10_100 + iota
 	TypeMirrorPoint
 	TypeMirrorTopic
 )
 
-// mirrorKinds continues kinds, from TypeMirror on.
+// mirrorKinds describes the record types from TypeMirror on, in the same way as kinds.
 var mirrorKinds = [...]kind{
 	{"Mirror", 0, func() Record { return &MirrorRecord{} }},
 	{"MirrorPoint", 0, func() Record { return &MirrorPointRecord{} }},
 	{"MirrorTopic", 0, func() Record { return &MirrorTopicRecord{} }},
 }
 
-// MirrorRecord creates, replaces or removes a mirror. The removal releases the mirror's topics.
+// MirrorRecord creates, replaces or removes a mirror. Removing a mirror changes its topics to the state Released.
 type MirrorRecord struct {
 	Mirror mirror.Mirror
 	Remove bool
@@ -38,7 +38,8 @@ func (r *MirrorRecord) code(c *coder.Coder, _ int16) {
 	c.End()
 }
 
-// MirrorPointRecord replaces the recovery point of a mirror. Every round writes one, so it is small.
+// MirrorPointRecord replaces the recovery point of a mirror. It is separate from MirrorRecord and small, because one is
+// written after every sync round.
 type MirrorPointRecord struct {
 	Name  string
 	Point mirror.Point
@@ -68,7 +69,8 @@ func (r *MirrorTopicRecord) code(c *coder.Coder, _ int16) {
 	c.End()
 }
 
-// mirrorState is zero in a cluster that has never had a mirror.
+// mirrorState is the part of an image that describes mirrors. It is the zero value in a cluster that has never had a
+// mirror.
 type mirrorState struct {
 	mirrors table[nameKey, *mirror.Mirror]
 	topics  table[uuidKey, *mirror.Topic]
@@ -120,7 +122,7 @@ func (img *Image) mirrorRecords(yield func(Record) bool) bool {
 	return true
 }
 
-// replayMirror takes the records of cluster mirroring.
+// replayMirror applies a record of cluster mirroring, and passes any other record to replayTier.
 func (d *Draft) replayMirror(r Record) error {
 	s := &d.img.mirror
 	switch r := r.(type) {
@@ -146,7 +148,7 @@ func (d *Draft) replayMirror(r Record) error {
 			return inconsistent("no mirror named %q exists", r.Topic.Mirror)
 		}
 		if d.img.Mirrored(r.TopicID).ReadOnly() != r.Topic.ReadOnly() {
-			d.abandonPoint() // restore points skip read-only topics
+			d.abandonRestorePoint() // restore points skip read-only topics
 		}
 		d.setMirrored(uuidKey(r.TopicID), &r.Topic)
 	default:
@@ -175,7 +177,8 @@ func (d *Draft) removeMirror(name string) {
 	d.img.mirror.mirrors.remove(&d.own.mirrors, nameKey(name))
 }
 
-// EndsOwnRecords reports whether a record lowers a feature to 0 whose records only Odradek can read.
+// EndsOwnRecords reports whether a record disables tiered storage or mirroring by lowering the feature to 0. These are
+// the features whose records only Odradek can read.
 func EndsOwnRecords(r Record) bool {
 	f, ok := r.(*FeatureLevelRecord)
 	return EndsTier(r) || ok && f.Name == mirror.Feature && f.Level == 0

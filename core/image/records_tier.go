@@ -6,8 +6,8 @@ import (
 	"odradek/core/tier"
 )
 
-// The records of tiered storage and backup. Apache Kafka and earlier releases halt on them, so a controller writes them
-// only while tier.Feature is finalized.
+// These are the record types of tiered storage and backup. Apache Kafka and earlier releases halt when they read one,
+// so a controller writes them only while tier.Feature is finalized.
 const (
 	TypeTierStore Type = 10_000 + iota
 	TypeTierPointer
@@ -17,7 +17,7 @@ const (
 	TypeEndRestore
 )
 
-// tierKinds continues kinds, from TypeTierStore on.
+// tierKinds describes the record types from TypeTierStore on, in the same way as kinds.
 var tierKinds = [...]kind{
 	{"TierStore", 0, func() Record { return &TierStoreRecord{} }},
 	{"TierPointer", 0, func() Record { return &TierPointerRecord{} }},
@@ -35,7 +35,7 @@ func (*TierStoreRecord) Type() Type { return TypeTierStore }
 
 func (r *TierStoreRecord) code(c *coder.Coder, _ int16) { tier.CodeStore(c, &r.Store) }
 
-// TierPointerRecord replaces the pointer of a partition.
+// TierPointerRecord replaces the pointer that describes a partition's data in the object store.
 type TierPointerRecord struct {
 	TopicID     record.UUID
 	PartitionID int32
@@ -91,7 +91,8 @@ func (r *RestoreRecord) code(c *coder.Coder, _ int16) {
 	c.End()
 }
 
-// EndRestoreRecord ends the restore of topics. One record has all of them, so that a restore never ends partly.
+// EndRestoreRecord ends the restore of topics. A single record lists all topics of the restore, so that it ends
+// atomically.
 type EndRestoreRecord struct{ TopicIDs []record.UUID }
 
 // Type returns TypeEndRestore.

@@ -22,7 +22,7 @@ type tierState struct {
 	pointers   table[partitionKey, *tier.Pointer]
 	tombstones table[uuidKey, tier.Tombstone]
 	restores   table[uuidKey, *tier.Restore]
-	borrowers  int // pointers with borrowed objects
+	borrowers  int // the number of partitions that still read objects of the restore point that they were restored from
 }
 
 type partitionKey struct {
@@ -35,7 +35,7 @@ func (k partitionKey) compare(o partitionKey) int {
 	return cmp.Or(k.topic.compare(o.topic), cmp.Compare(k.partition, o.partition))
 }
 
-// What images without such state return.
+// These empty values are returned for an image without an object store or without restore points.
 var (
 	noStore  = tier.Store{}
 	noBackup = tier.Backup{}
@@ -44,7 +44,8 @@ var (
 // TierStore returns the state of the cluster's object store. The caller must not modify it.
 func (img *Image) TierStore() *tier.Store { return cmp.Or(img.tier.store, &noStore) }
 
-// TierPointer returns a partition's pointer, which is zero if it has none.
+// TierPointer returns the pointer that describes a partition's data in the object store. It returns the zero value if
+// the partition has none.
 func (img *Image) TierPointer(topic record.UUID, partition int32) tier.Pointer {
 	if p, ok := img.tier.pointers.get(partitionKey{uuidKey(topic), partition}); ok {
 		return *p
@@ -61,11 +62,12 @@ func (img *Image) HasTombstone(topic record.UUID) bool {
 	return ok
 }
 
-// Backup returns the state of restore points. The caller must not modify it. Images between which it has not changed
-// return the same pointer.
+// Backup returns the state of the restore points. The caller must not modify it. Two images return the same pointer if
+// the state has not changed between them.
 func (img *Image) Backup() *tier.Backup { return cmp.Or(img.tier.backup, &noBackup) }
 
-// Restoring returns the restore of a topic, or nil. The caller must not modify it.
+// Restoring returns the state of a topic's restore, or nil if the topic is not being restored. The caller must not
+// modify it.
 func (img *Image) Restoring(topic record.UUID) *tier.Restore {
 	r, _ := img.tier.restores.get(uuidKey(topic))
 	return r
@@ -82,7 +84,8 @@ func (img *Image) Restores() iter.Seq2[*Topic, *tier.Restore] {
 	}
 }
 
-// Borrows reports whether a topic is being restored or has borrowed objects.
+// Borrows reports whether any topic still depends on the restore point that it was restored from: the restore is in
+// progress, or a partition still reads objects of that restore point.
 func (img *Image) Borrows() bool { return img.tier.restores.n > 0 || img.tier.borrowers > 0 }
 
 // SameTier reports whether two images share all state of the object store, apart from the pointers.
@@ -109,7 +112,8 @@ func Offers(features []FeatureRange, name string) bool {
 	})
 }
 
-// tierRecords yields the records of tierState. They follow the topics, whose creation would abandon a restore point.
+// tierRecords yields the snapshot records of tierState. They must follow the topic records, because replaying the
+// creation of a topic would abandon the restore point in progress.
 func (img *Image) tierRecords(yield func(Record) bool) bool {
 	s := &img.tier
 	// The restores come first, so that replaying them cannot add to Backup.Sources.

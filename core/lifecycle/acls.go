@@ -8,21 +8,21 @@ import (
 	"odradek/core/image"
 )
 
-// awaitACLs delays the controller's response to a change of ACLs until this broker enforces the change, for at most
-// seenMs. The client's next request would otherwise be authorized by the old ACLs.
-func (l *Lifecycle) awaitACLs(r *contract.Request, answer kmsg.Response, leftMs int64) {
+// awaitACLs delays the response to an ACL change until this broker enforces the change, for at most
+// visibilityTimeoutMs. The client's next request would otherwise be authorized by the old ACLs.
+func (l *Lifecycle) awaitACLs(r *contract.Request, response kmsg.Response, remainingMs int64) {
 	id := l.NewID()
-	l.awaits = append(l.awaits, awaited{id: id, request: r, answer: answer})
-	l.After(env.Key(env.TimerAutoCreated, id), min(max(leftMs, 0), seenMs))
+	l.awaits = append(l.awaits, awaited{id: id, request: r, answer: response})
+	l.After(env.Key(env.TimerAutoCreated, id), min(max(remainingMs, 0), visibilityTimeoutMs))
 }
 
-// lacksACLs reports whether a response confirms a change of ACLs that an image does not have.
-func lacksACLs(img *image.Image, req kmsg.Request, answer kmsg.Response) bool {
+// aclChangePending reports whether a response confirms an ACL change that is not in the image yet.
+func aclChangePending(img *image.Image, req kmsg.Request, response kmsg.Response) bool {
 	var acls []image.AccessControlEntryRecord
-	created, isCreation := answer.(*kmsg.CreateACLsResponse)
+	created, isCreation := response.(*kmsg.CreateACLsResponse)
 	if isCreation {
 		acls = createdACLs(req.(*kmsg.CreateACLsRequest), created)
-	} else if deleted, ok := answer.(*kmsg.DeleteACLsResponse); ok {
+	} else if deleted, ok := response.(*kmsg.DeleteACLsResponse); ok {
 		acls = deletedACLs(deleted)
 	}
 	if len(acls) == 0 {

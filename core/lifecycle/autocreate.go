@@ -12,11 +12,12 @@ import (
 // AutoCreateTimeoutMs limits how long a Metadata request waits for automatic topic creation.
 const AutoCreateTimeoutMs = 30000
 
-// seenMs limits how long a response waits for created topics to appear in this node's metadata.
-const seenMs = 500
+// visibilityTimeoutMs limits how long a response waits for created topics or changed ACLs to appear in this node's
+// metadata.
+const visibilityTimeoutMs = 500
 
-// awaited is a request whose topics the controller has created. Once they are visible, it gets the controller's
-// response, or one that is built from the image.
+// awaited is a request whose response waits until new topics or changed ACLs are visible on this node. The client then
+// receives answer, which is the controller's response. If answer is nil, the response is built from the image.
 type awaited struct {
 	id      uint64
 	request *contract.Request
@@ -24,27 +25,27 @@ type awaited struct {
 	answer  kmsg.Response
 }
 
-// AwaitTopics responds to a request when the topics are visible on this node, or after seenMs. The client retries for
-// topics that are still missing, including those that the controller rejected.
+// AwaitTopics responds to a request when the topics are visible on this node, or after visibilityTimeoutMs. The client
+// retries for topics that are still missing, including those that the controller rejected.
 func (l *Lifecycle) AwaitTopics(r *contract.Request, topics []string) {
 	id := l.NewID()
 	l.awaits = append(l.awaits, awaited{id: id, request: r, topics: topics})
-	l.After(env.Key(env.TimerAutoCreated, id), seenMs)
+	l.After(env.Key(env.TimerAutoCreated, id), visibilityTimeoutMs)
 	l.AnswerAutoCreated()
 }
 
 // respondWhenVisible delays a CreateTopics response until the topics are visible on this node, within the remaining
 // timeout. The client can then produce to them immediately.
-func (l *Lifecycle) respondWhenVisible(r *contract.Request, answer *kmsg.CreateTopicsResponse, leftMs int64) {
-	var made []string
+func (l *Lifecycle) respondWhenVisible(r *contract.Request, answer *kmsg.CreateTopicsResponse, remainingMs int64) {
+	var created []string
 	for i := range answer.Topics {
 		if answer.Topics[i].ErrorCode == 0 && !r.Body.(*kmsg.CreateTopicsRequest).ValidateOnly {
-			made = append(made, answer.Topics[i].Topic)
+			created = append(created, answer.Topics[i].Topic)
 		}
 	}
 	id := l.NewID()
-	l.awaits = append(l.awaits, awaited{id, r, made, answer})
-	l.After(env.Key(env.TimerAutoCreated, id), min(max(leftMs, 0), seenMs))
+	l.awaits = append(l.awaits, awaited{id, r, created, answer})
+	l.After(env.Key(env.TimerAutoCreated, id), min(max(remainingMs, 0), visibilityTimeoutMs))
 	l.AnswerAutoCreated()
 }
 
@@ -53,7 +54,7 @@ func (l *Lifecycle) AnswerAutoCreated() {
 	for i := 0; i < len(l.awaits); {
 		w := l.awaits[i]
 		if slices.ContainsFunc(w.topics, func(name string) bool { _, ok := l.Committed.Topic(name); return !ok }) ||
-			lacksACLs(l.Committed, w.request.Body, w.answer) {
+			aclChangePending(l.Committed, w.request.Body, w.answer) {
 			i++
 			continue
 		}

@@ -38,7 +38,7 @@ func wrap(r *contract.Request, body kmsg.Request, readsGroups bool) *kmsg.Envelo
 	if r.ByToken {
 		e.RequestPrincipal[len(e.RequestPrincipal)-2] = 1
 	}
-	if r.Groups != "" || readsGroups { // even an empty set, which differs from unknown groups
+	if r.Groups != "" || readsGroups { // send an empty set too, because a missing tag means that the groups are unknown
 		e.RequestPrincipal[len(e.RequestPrincipal)-1] = 1
 		e.RequestPrincipal = binary.AppendUvarint(e.RequestPrincipal, access.GroupsTag)
 		e.RequestPrincipal = append(binary.AppendUvarint(e.RequestPrincipal, uint64(len(r.Groups))), r.Groups...)

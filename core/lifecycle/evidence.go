@@ -10,7 +10,8 @@ import (
 	"odradek/core/evidence"
 )
 
-// brokerRegistration builds the broker's registration, with the histories of its directories.
+// brokerRegistration builds the broker's registration request. The request lists the processes that have used each log
+// directory, so that the controller can detect a restored disk.
 func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	req := controller.BrokerRegistration(l.Config, l.ClusterID, l.Incarnation, l.logdir.Standing(),
 		l.logdir.CleanEpoch())
@@ -31,7 +32,7 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	return req
 }
 
-// controllerRegistration builds the controller's registration, which names its metadata directory.
+// controllerRegistration builds the controller's registration request, which identifies its metadata directory.
 func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	req := controller.ControllerRegistration(l.Config, l.Incarnation)
 	req.Features = append(req.Features, kmsg.ControllerRegistrationRequestFeature{Name: evidence.Feature,
@@ -42,10 +43,12 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	return req
 }
 
-// SetStandings sets the encoded standings that heartbeats carry with the reports.
+// SetStandings sets the encoded evidence.Standing of each reported replica, which describes the leader epochs in which
+// the replica took part. Heartbeats send these values with the replica reports.
 func (l *Lifecycle) SetStandings(standings []byte) { l.standings.Bytes = standings }
 
-// SetReports sets the encoded reports that heartbeats carry. It returns true if they have changed.
+// SetReports sets the encoded replica reports that heartbeats send to the controller. It returns true if the reports
+// have changed.
 func (l *Lifecycle) SetReports(reports []byte) (changed bool) {
 	changed = !bytes.Equal(l.reports.Bytes, reports)
 	l.reports.Bytes = reports

@@ -15,11 +15,13 @@ import (
 )
 
 // AskController sends a request to the active controller. If none is known, it returns false and no response follows.
-func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (asked bool) {
-	return l.ask(contract.LaneControl, l.Config.Timeouts.Controller.FirstMs, body, then)
+func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (sent bool) {
+	return l.callController(contract.LaneControl, l.Config.Timeouts.Controller.FirstMs, body, then)
 }
 
-func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, then env.Continuation) (asked bool) {
+func (l *Lifecycle) callController(
+	lane contract.Lane, timeoutMs int32, body kmsg.Request, then env.Continuation,
+) (sent bool) {
 	leader := l.metadata.Quorum.LeaderID()
 	addr, ok := l.metadata.Address(leader)
 	if leader == record.NoNode || !ok || l.metadata.Diverged() {
@@ -58,12 +60,12 @@ func (l *Lifecycle) MayForward(r *contract.Request) bool {
 
 // Forward forwards a request to the active controller. The response also includes the parts that this broker has
 // rejected itself.
-func (l *Lifecycle) Forward(r *contract.Request, refused *controller.Refused) {
+func (l *Lifecycle) Forward(r *contract.Request, denied *controller.Refused) {
 	timeoutMs := int32(controller.RequestTimeoutMs)
 	if o, ok := controller.Operations[r.Key]; ok {
 		timeoutMs = o.TimeoutMs(r.Body)
 	}
-	if f, resp := l.Send(r, r.Body, timeoutMs, env.Continuation{Kind: env.ForwardReply, Whose: refused}); f != nil {
+	if f, resp := l.Send(r, r.Body, timeoutMs, env.Continuation{Kind: env.ForwardReply, Whose: denied}); f != nil {
 		l.AnswerForwarded(f, resp)
 	}
 }
@@ -72,11 +74,11 @@ func (l *Lifecycle) Forward(r *contract.Request, refused *controller.Refused) {
 func (l *Lifecycle) AnswerForwarded(f *Forwarded, resp kmsg.Response) {
 	f.Then.Whose.(*controller.Refused).Put(resp)
 	r := f.Request
-	if made, ok := resp.(*kmsg.CreateTopicsResponse); ok {
-		l.respondWhenVisible(r, made, int64(f.until-l.Now.Mono)/1_000_000)
+	if created, ok := resp.(*kmsg.CreateTopicsResponse); ok {
+		l.respondWhenVisible(r, created, int64(f.until-l.Now.Mono)/1_000_000)
 		return
 	}
-	if lacksACLs(l.Committed, r.Body, resp) {
+	if aclChangePending(l.Committed, r.Body, resp) {
 		l.awaitACLs(r, resp, int64(f.until-l.Now.Mono)/1_000_000)
 		return
 	}
@@ -112,17 +114,17 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 		return f, l.Refusal(f.body, errcode.RequestTimedOut)
 	}
 	forClient := f.Then.Kind == env.ForwardReply || f.Then.Kind == env.ForwardGroupCall
-	body, named := f.body, forClient && l.needsPrincipal(f.Request)
+	body, withPrincipal := f.body, forClient && l.needsPrincipal(f.Request)
 	toSelf := l.metadata.Quorum.LeaderID() == l.Self
-	if named && !toSelf {
+	if withPrincipal && !toSelf {
 		body = wrap(f.Request, body, l.Config.CredentialGroups())
 	}
 	timeoutMs := min(f.left, int64(env.LaneTimeout(l.Config, contract.LaneForward).FirstMs))
-	if !l.ask(contract.LaneForward, int32(timeoutMs), body,
+	if !l.callController(contract.LaneForward, int32(timeoutMs), body,
 		env.Continuation{Kind: env.CallForward, Whose: id}) {
 		return l.OnForwarded(id, nil)
 	}
-	if named && toSelf {
+	if withPrincipal && toSelf {
 		l.Effects.Calls[len(l.Effects.Calls)-1].For = f.Request
 	}
 	return nil, nil
@@ -152,8 +154,8 @@ func notController(resp kmsg.Response) bool {
 	return ok && o.FirstCode(resp) == controller.NotLeader(api.Key(resp.Key()))
 }
 
-// Observed returns the part of the controller state that every node knows. It lacks the broker sessions, which only the
-// active controller has.
+// Observed returns the part of the controller state that is available on every node. It lacks the broker sessions,
+// which only the active controller has.
 func (l *Lifecycle) Observed() *controller.State {
 	return &controller.State{Self: l.Self, Incarnation: l.Incarnation, ClusterID: l.ClusterID, Config: l.NodeConfig(),
 		NewID: l.NewUUID, Random: &l.Random,
@@ -171,7 +173,7 @@ func (l *Lifecycle) Refusal(body kmsg.Request, code errcode.Code) kmsg.Response 
 	return response
 }
 
-// Again reports whether an error means that the controller did not decide the request, so that it should be retried.
+// Again reports whether a request should be retried, because the error means that the controller did not process it.
 func Again(code errcode.Code) bool {
 	return code == errcode.NotController || code == errcode.RequestTimedOut || code == errcode.CoordinatorNotAvailable
 }

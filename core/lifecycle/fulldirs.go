@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// fullDirs is what this broker knows of the cluster's full log directories.
+// fullDirs is this broker's copy of the cluster's list of full log directories.
 type fullDirs struct {
 	cluster controller.FullDirs
 	changed bool

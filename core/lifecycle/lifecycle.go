@@ -32,20 +32,20 @@ type Lifecycle struct {
 	controller       record.NodeID
 	communication    uint64 // the sequence number of the current request; older responses are ignored
 	inFlight         bool   // a registration or heartbeat is in flight
-	communicateAgain bool   // the state has changed since it was sent
+	communicateAgain bool   // the broker's state has changed since the request in flight was sent
 	named            bool   // the controller registration is complete or not supported
-	naming           bool
-	displaced        int   // how often another process has replaced that registration
-	shuttingDown     bool  // a controlled shutdown is in progress
-	shutdownBy       int64 // its deadline, in milliseconds
-	lastHeartbeat    int64 // the time of the last heartbeat response
-	ShutdownGranted  bool  // the controlled shutdown has completed or timed out
+	naming           bool   // the controller registration is in flight
+	displaced        int    // how often another process has replaced this controller's registration
+	shuttingDown     bool   // a controlled shutdown is in progress
+	shutdownBy       int64  // the deadline of the controlled shutdown, in milliseconds
+	lastHeartbeat    int64  // the time of the last heartbeat response
+	ShutdownGranted  bool   // the controlled shutdown has completed or timed out
 	full             fullDirs
 
-	reports   evidence.EncodedReports // of replicas, for heartbeats
+	reports   evidence.EncodedReports // the replica reports that heartbeats send
 	standings evidence.EncodedStandings
 
-	hasStreamsGroups bool // this broker coordinates one
+	hasStreamsGroups bool // this broker coordinates at least one streams group
 }
 
 // New returns a Lifecycle that uses the given components.
@@ -53,7 +53,7 @@ func New(env *env.Env, logdir *logdir.Dirs, joining *joining.Joining, metadata *
 	return &Lifecycle{Env: env, logdir: logdir, joining: joining, metadata: metadata, controller: record.NoNode}
 }
 
-// RetryLifeMs is the backoff after a failed registration or heartbeat.
+// RetryLifeMs is the backoff in milliseconds after a failed registration or heartbeat.
 const RetryLifeMs = 50
 
 // LeaderChanged is called when the quorum may have a new leader. It abandons the requests to the previous leader, which
@@ -85,17 +85,17 @@ func (l *Lifecycle) Communicate() {
 	l.inFlight, l.communicateAgain = true, false
 	l.Timers.Cancel(env.Key(env.TimerLife, 0))
 	l.communication++
-	turn := l.communication
+	sequence := l.communication
 	if b, ok := l.Committed.Broker(l.Self); l.Epoch == 0 ||
 		ok && b.LacksDirectories(l.Committed.Feature(image.MetadataVersion)) {
-		if !l.AskController(l.brokerRegistration(), env.Continuation{Kind: env.CallRegister, Whose: turn}) {
-			l.OnRegistered(turn, nil)
+		if !l.AskController(l.brokerRegistration(), env.Continuation{Kind: env.CallRegister, Whose: sequence}) {
+			l.OnRegistered(sequence, nil)
 		}
 	} else {
 		timeoutMs := env.LaneTimeout(l.Config, contract.LaneHeartbeat).FirstMs
-		if !l.ask(l.HeartbeatLane(l.controller), timeoutMs, l.brokerHeartbeat(),
-			env.Continuation{Kind: env.CallHeartbeat, Whose: turn}) {
-			l.OnHeartbeat(turn, nil)
+		if !l.callController(l.HeartbeatLane(l.controller), timeoutMs, l.brokerHeartbeat(),
+			env.Continuation{Kind: env.CallHeartbeat, Whose: sequence}) {
+			l.OnHeartbeat(sequence, nil)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func (l *Lifecycle) SetStreamsGroups(has bool) { l.hasStreamsGroups = has }
 func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 2
-	req.CordonedLogDirs = l.cordoned()
+	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	l.reports.AddTo(req)
 	l.standings.AddTo(req)
@@ -124,9 +124,9 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	return req
 }
 
-// cordoned returns the cordoned log directories. It returns nil, which omits the field, if there is nothing to report
-// or clear, or if a controller may not support the field.
-func (l *Lifecycle) cordoned() (dirs [][16]byte) {
+// cordonedDirs returns the cordoned log directories. It returns nil, which omits the field, if there is nothing to
+// report or clear, or if a controller may not support the field.
+func (l *Lifecycle) cordonedDirs() (dirs [][16]byte) {
 	if l.Committed.Feature(image.MetadataVersion) < image.MetadataVersionCordoned {
 		return nil
 	}
@@ -143,15 +143,15 @@ func (l *Lifecycle) cordoned() (dirs [][16]byte) {
 
 // ConfigsChanged sends an immediate heartbeat if the cordoned directories may have changed.
 func (l *Lifecycle) ConfigsChanged() {
-	if l.Epoch != 0 && l.cordoned() != nil {
+	if l.Epoch != 0 && l.cordonedDirs() != nil {
 		l.Communicate()
 	}
 }
 
 // OnRegistered handles the response to a registration. The broker counts as registered only once the committed image
 // shows it, which guarantees that it has all earlier metadata.
-func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
-	if turn != l.communication {
+func (l *Lifecycle) OnRegistered(sequence uint64, resp kmsg.Response) {
+	if sequence != l.communication {
 		return
 	}
 	wait := int64(RetryLifeMs)
@@ -176,8 +176,8 @@ func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
 }
 
 // OnHeartbeat handles the response to a heartbeat.
-func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
-	if turn != l.communication {
+func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
+	if sequence != l.communication {
 		return
 	}
 	wait := int64(RetryLifeMs)
@@ -226,7 +226,7 @@ func (l *Lifecycle) registerController() {
 		return
 	}
 	l.naming = true
-	if !l.ask(contract.LaneForward, l.Config.Timeouts.Controller.FirstMs,
+	if !l.callController(contract.LaneForward, l.Config.Timeouts.Controller.FirstMs,
 		l.controllerRegistration(),
 		env.Continuation{Kind: env.CallNameController, Whose: l.controller}) {
 		l.OnNamed(l.controller, nil)
@@ -234,8 +234,8 @@ func (l *Lifecycle) registerController() {
 }
 
 // OnNamed handles the response to a controller registration.
-func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
-	if asked != l.controller {
+func (l *Lifecycle) OnNamed(target record.NodeID, resp kmsg.Response) {
+	if target != l.controller {
 		return
 	}
 	l.naming = false
@@ -244,8 +244,8 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 		code = errcode.Code(r.ErrorCode)
 	}
 	l.named = code != errcode.NotController && code != errcode.RequestTimedOut && code != errcode.StaleBrokerEpoch
-	// The metadata.version was too low. If this node has seen such a version, it will also see the upgrade and register
-	// again then.
+	// The controller rejected the request because metadata.version was too low. If this node's image also has such a
+	// version, the node registers again when it applies the upgrade. Otherwise it retries after a backoff.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {
 		l.named = level > 0 && level < image.MetadataVersionControllers
 	}

@@ -7,11 +7,11 @@ import (
 
 // In a controlled shutdown, the broker hands the leadership of its partitions to other brokers before it stops.
 
-// leaveMs limits the whole controlled shutdown. leaveSilentMs limits the wait for an unresponsive controller, because
-// none is left if all nodes stop together.
+// shutdownTimeoutMs limits the whole controlled shutdown. controllerSilenceMs limits the wait for an unresponsive
+// controller, because no controller remains if all nodes stop together.
 const (
-	leaveMs       = 5000
-	leaveSilentMs = 2000
+	shutdownTimeoutMs   = 5000
+	controllerSilenceMs = 2000
 )
 
 // OnLeave starts a controlled shutdown. The broker keeps serving followers and clients during it.
@@ -38,15 +38,15 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 		!l.Config.Broker || !others || !ok || b.Fenced {
 		return false
 	}
-	l.shuttingDown, l.shutdownBy = true, l.NowMs()+leaveMs
-	l.After(env.Key(env.TimerLeave, 0), leaveSilentMs)
+	l.shuttingDown, l.shutdownBy = true, l.NowMs()+shutdownTimeoutMs
+	l.After(env.Key(env.TimerLeave, 0), controllerSilenceMs)
 	l.Communicate()
 	return true
 }
 
 // ControlledShutdownDue ends the controlled shutdown if it has timed out or the controller is unresponsive.
 func (l *Lifecycle) ControlledShutdownDue() {
-	if until := min(l.shutdownBy, l.lastHeartbeat+leaveSilentMs); l.NowMs() < until {
+	if until := min(l.shutdownBy, l.lastHeartbeat+controllerSilenceMs); l.NowMs() < until {
 		l.After(env.Key(env.TimerLeave, 0), until-l.NowMs())
 		return
 	}

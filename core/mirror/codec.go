@@ -15,7 +15,7 @@ var ErrMalformed = errors.New("malformed message")
 
 var format = coder.Format{Malformed: ErrMalformed, Unsupported: ErrMalformed, Lenient: true}
 
-// message states its layout once, for reading and writing.
+// message is implemented by types with a single method that both encodes and decodes them.
 type message interface{ code(*coder.Coder) }
 
 func write(dst []byte, m message) []byte {
@@ -138,7 +138,8 @@ func (m *AlterRequest) code(c *coder.Coder) {
 
 func (m *AlterResponse) code(c *coder.Coder) { codeError(c, &m.ErrorCode, &m.Message); c.End() }
 
-// codeAppend codes an AppendRequest, and the bytes of each partition's batches by a function.
+// codeAppend encodes or decodes an AppendRequest. It calls batches to encode or decode the record batches of each
+// partition.
 func (m *AppendRequest) codeAppend(c *coder.Coder, batches func(*coder.Coder, *Append)) {
 	coder.Int32(c, &m.TimeoutMs)
 	coder.Array(c, &m.Partitions, 55, func(c *coder.Coder, p *Append) {

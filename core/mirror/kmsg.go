@@ -6,7 +6,8 @@ import (
 	"odradek/core/api"
 )
 
-// RequestForKey returns an empty request of one of the three keys, or nil.
+// RequestForKey returns an empty MirrorAppend, AlterMirror or DescribeMirrors request. It returns nil for any other
+// key.
 func RequestForKey(key api.Key) kmsg.Request {
 	switch key {
 	case api.MirrorAppend:
@@ -19,7 +20,7 @@ func RequestForKey(key api.Key) kmsg.Request {
 	return nil
 }
 
-// The methods of kmsg.Request and kmsg.Response.
+// The following methods implement kmsg.Request and kmsg.Response.
 
 func (*AppendRequest) Key() int16                    { return int16(api.MirrorAppend) }
 func (*AppendRequest) MaxVersion() int16             { return 0 }

@@ -1,58 +1,67 @@
-// Package mirror defines the metadata and the requests of cluster mirroring. The controller and the leaders use them
-// to keep a mirrored topic read-only until its promotion. The copier is a client, in odradek/internal/mirroring.
+// Package mirror defines the metadata and the requests of cluster mirroring, which copies topics from a source cluster.
+// The controller and the partition leaders use them to keep a mirrored topic read-only until the operator promotes it
+// to a writable topic. The records are copied by a client, called the copier, in odradek/internal/mirroring.
 package mirror
 
 import (
 	"odradek/core/record"
 )
 
-// Feature is finalized by the first mirror. Nodes announce it only if they have mirror.sources.dir.
+// Feature is finalized when the first mirror is created. Nodes register it only if mirror.sources.dir is set.
 const Feature = "odradek.mirror.version"
 
-// Limits of a cluster and of a request.
+// These are the limits of a cluster and of a request.
 const (
 	MaxMirrors    = 16
-	MaxPatterns   = 1000 // of all kinds in one mirror
+	MaxPatterns   = 1000 // the total number of topic, group and ACL patterns in one mirror
 	MaxBatchBytes = 64 << 20
-	// MaxWeight bounds the sum of TopicChange.Weight, so that the records of a request are one atomic batch.
+	// MaxWeight limits the sum of TopicChange.Weight in a request, so that its metadata records fit in one atomic
+	// batch.
 	MaxWeight = 9_990
 	// MaxReason is the longest Topic.Reason, in bytes.
 	MaxReason = 1000
-	// MaxCuts bounds Partition.Cuts.
+	// MaxCuts is the maximum length of Partition.Cuts.
 	MaxCuts = 16
 )
 
 // Mirror is the configuration and state of one mirror.
 type Mirror struct {
 	Name string
-	// Generation is the metadata offset of the mirror's creation. It tells mirrors of the same name apart.
+	// Generation is the metadata offset at which the mirror was created. It distinguishes mirrors that had the same
+	// name.
 	Generation record.Offset
 	Source     string // the source's cluster ID
 	Created    record.UnixMillis
 	Spec       Spec
 	Paused     bool
-	Closed     bool // a promotion of all topics has ended the copying of new topics and ACLs
+	Closed     bool // all topics were promoted, so the mirror no longer copies new topics or ACLs
 	Point      Point
 }
 
-// Point is a recovery point.
+// Point is a recovery point: a time up to which the mirror has copied everything that the source had committed.
 type Point struct {
-	Time     record.UnixMillis // 0: there is none
-	Covers   record.Offset     // it applies to the copying topics whose Generation is not above this metadata offset
+	Time     record.UnixMillis // 0 if there is no recovery point yet
+	Covers   record.Offset     // the recovery point applies to Copying topics whose Generation is at most this offset
 	Sequence int64             // the number of recovery points so far
 }
 
 // State is the state of a mirrored topic.
 type State int8
 
-// The states.
+// These are the states of a mirrored topic.
 const (
-	// Released is a topic that no longer belongs to a mirror. Its record keeps the cuts and seals for late replicas.
+	// Released means that the topic no longer belongs to a mirror. Its record keeps the Cuts and Seals, which replicas
+	// that were offline still need.
 	Released State = iota
+	// Copying means that the topic is read-only and receives the source's records.
 	Copying
+	// Stopped means that the topic is read-only and receives no records. Topic.Reason has the cause.
 	Stopped
+	// Promoting means that a promotion has started, and waits for a Seal from the leader of each partition.
 	Promoting
+	// Promoted means that the promotion is complete and clients can write to the topic.
 	Promoted
+	// Conflict means that a local topic already had the name of a source topic, which is therefore not copied.
 	Conflict
 )
 
@@ -67,15 +76,17 @@ func (s State) String() string {
 type Topic struct {
 	Mirror string // empty if the topic is Released
 	State  State
-	// Generation is the metadata offset of the latest change of State or Held. Requests name it, so that a delayed
-	// request cannot act on a later state.
+	// Generation is the metadata offset of the latest change of State or Held. Requests include the generation that
+	// they expect, so that a delayed request cannot act on a later state.
 	Generation record.Offset
 	SourceID   record.UUID // zero if the source has no topic IDs
 	Reason     string      // why the topic is Stopped
-	// Held marks a Stopped topic whose records were written locally, and which a rejoin has made read-only. Local
-	// coordinators can still end its transactions, and only a rejoin or a promotion changes its state.
+	// Held is set for a Stopped topic whose records were produced to this cluster, and which odradek mirror rejoin has
+	// made read-only. Local coordinators can still end its transactions. Only a rejoin or a promotion changes its
+	// state.
 	Held bool
-	// Since is a time at which the source still had every tombstone and marker that the topic needs.
+	// Since is a time at which the source had not yet removed any tombstone or transaction marker that the topic still
+	// has to copy.
 	Since record.UnixMillis
 	// Point is the recovery point as of Generation, or 0.
 	Point record.UnixMillis
@@ -83,21 +94,23 @@ type Topic struct {
 	Partitions []Partition
 }
 
-// Partition is what the replicas of one partition must know about promotions and truncations.
+// Partition holds the promotion and truncation state that the replicas of one partition need.
 type Partition struct {
 	Fence record.Epoch // the first leader epoch of the promotion
 	Seal  Seal
-	Cuts  []Cut // ascending in both fields
+	Cuts  []Cut // sorted by both offset and epoch
 }
 
-// Seal is a leader's report that its reset marker is committed. The zero value is no report.
+// Seal is a leader's report that the reset marker, which it appends to the log during a promotion, is committed. The
+// zero value means that the leader has not reported yet.
 type Seal struct {
 	Copied record.Offset // the end of the copied records
 	End    record.Offset // the offset after the reset marker
-	Epoch  record.Epoch  // of the leader
+	Epoch  record.Epoch  // the leader epoch of the reporting leader
 }
 
-// Cut orders replicas to remove the records from Offset on, unless their logs end in Epoch or a later leader epoch.
+// Cut is a required truncation. A replica must remove the records from Offset on, unless its log ends in Epoch or a
+// later leader epoch.
 type Cut struct {
 	Offset record.Offset
 	Epoch  record.Epoch
@@ -116,7 +129,8 @@ func (t *Topic) Partition(index int32) Partition {
 	return t.Partitions[index]
 }
 
-// RecoveryPoint returns the time before which the topic has everything that the source committed, or 0.
+// RecoveryPoint returns the time up to which the topic has everything that the source had committed, or 0 if there is
+// no such time.
 func (t *Topic) RecoveryPoint(m *Mirror) record.UnixMillis {
 	if t.State == Copying && t.Generation <= m.Point.Covers {
 		return m.Point.Time
@@ -124,7 +138,7 @@ func (t *Topic) RecoveryPoint(m *Mirror) record.UnixMillis {
 	return t.Point
 }
 
-// WithCut returns the cuts after a further one, which replaces those at or above its offset.
+// WithCut returns the list of truncations with next added. It drops the truncations at or above the offset of next.
 func WithCut(cuts []Cut, next Cut) []Cut {
 	var kept []Cut
 	for _, c := range cuts[max(len(cuts)-MaxCuts+1, 0):] {
@@ -135,7 +149,8 @@ func WithCut(cuts []Cut, next Cut) []Cut {
 	return append(kept, next)
 }
 
-// MissedCut returns the offset to which a log must be truncated, given its end and the epoch of its last record.
+// MissedCut reports whether a log has missed one of the truncations, and returns the offset to truncate it to. end is
+// the log end offset, and last is the epoch of the last record.
 func MissedCut(cuts []Cut, end record.Offset, last record.Epoch) (to record.Offset, missed bool) {
 	for _, c := range cuts {
 		if last < c.Epoch && end > c.Offset {

@@ -9,26 +9,26 @@ import (
 	"odradek/core/record"
 )
 
-// Action is what an AlterRequest does.
+// Action is the operation that an AlterRequest performs.
 type Action int8
 
-// The actions. Each can be repeated. Those from Sync on require AlterRequest.Generation.
+// These are the actions. Each can safely be retried. Sync and the actions after it require AlterRequest.Generation.
 const (
 	Create Action = iota + 1
 	Alter
 	Pause
-	Resume // also lets the stopped topics copy again
+	Resume // also restarts the copying of stopped topics
 	Delete
-	// Sync creates Topics, adds partitions and sets configs, or records a conflict. It applies the valid changes even
-	// if it returns an error for another topic.
+	// Sync creates the topics in Topics, adds partitions and sets configs, or records a conflict with an existing local
+	// topic. It applies the valid changes even if it returns an error for another topic.
 	Sync
-	Release  // forgets conflicts
+	Release  // removes conflicting topics from the mirror
 	SetPoint // stores Point, if its Sequence is the next one
 	Stop
 	Promote
-	ReportSeals // stores the seals of promoting topics. The last one makes a topic Promoted
+	ReportSeals // stores leaders' Seals; a topic is Promoted when all of its partitions have one
 	Hold        // makes conflicting or stopped topics read-only in a new leader epoch
-	Rejoin      // truncates or recreates held topics, and lets them copy
+	Rejoin      // truncates or recreates Held topics, and resumes copying them
 )
 
 func (a Action) String() string {
@@ -39,16 +39,16 @@ func (a Action) String() string {
 		"promote", "report-seals", "hold", "rejoin"}[a-Create]
 }
 
-// AlterRequest is AlterMirror. Brokers forward it to the active controller.
+// AlterRequest is the request of the AlterMirror API. Brokers forward it to the active controller.
 type AlterRequest struct {
 	Version      int16
 	Action       Action
 	ValidateOnly bool
-	Close        bool // with Promote
+	Close        bool // for Promote: sets Mirror.Closed
 	Name         string
-	Generation   record.Offset // of the mirror; 0: any
-	Source       string        // with Create
-	Spec         Spec          // with Create and Alter
+	Generation   record.Offset // the expected generation of the mirror, or 0 for any
+	Source       string        // for Create: the source's cluster ID
+	Spec         Spec          // for Create and Alter
 	Point        Point
 	Topics       []TopicChange
 }
@@ -56,15 +56,16 @@ type AlterRequest struct {
 // TopicChange is one topic of an AlterRequest.
 type TopicChange struct {
 	Name       string
-	Generation record.Offset // that the topic must have; with Sync, 0 for a topic that the mirror does not have yet
+	Generation record.Offset // the expected generation; for Sync, 0 means that the topic is not mirrored yet
 	SourceID   record.UUID
 	Since      record.UnixMillis
 	Partitions int32
-	Replicas   int16 // of the source
+	Replicas   int16 // the replication factor on the source
 	Recreate   bool
 	Reason     string
 	Configs    []Config
-	// Offsets has the seals of ReportSeals. With Rejoin, Seal.Copied is the offset to truncate a partition to.
+	// For ReportSeals, Offsets holds the seal of each partition. For Rejoin, Seal.Copied is the offset to which the
+	// partition is truncated.
 	Offsets []PartitionChange
 }
 
@@ -74,20 +75,22 @@ type PartitionChange struct {
 	Seal      Seal
 }
 
-// Weight is an upper bound of the metadata records that the change needs, if Partitions is set.
+// Weight returns an upper bound on the number of metadata records that the change needs, provided that Partitions is
+// set.
 func (t *TopicChange) Weight() int { return 4 + max(int(t.Partitions), 0) + len(t.Configs) }
 
-// AlterResponse answers an AlterRequest.
+// AlterResponse is the response to an AlterRequest.
 type AlterResponse struct {
 	Version   int16
 	ErrorCode errcode.Code
 	Message   string
 }
 
-// Batch is a batch of the source. It has a type of its own, so that flight recordings can keep its markers.
+// Batch is a record batch from the source cluster. It is a separate type, so that flight recordings can preserve the
+// transaction markers in it.
 type Batch record.Batch
 
-// AppendRequest is MirrorAppend. A copier sends it to its own broker.
+// AppendRequest is the request of the MirrorAppend API. The copier on a broker sends it to that same broker.
 type AppendRequest struct {
 	Version    int16
 	TimeoutMs  int32
@@ -100,17 +103,18 @@ type Append struct {
 	Partition   int32
 	LeaderEpoch record.Epoch
 	Generation  record.Offset
-	// End is the expected log end. With NoOffset the leader changes nothing, and only reports its offsets.
+	// End is the expected log end offset. If it is NoOffset, the leader changes nothing and only reports its offsets.
 	End record.Offset
-	// SourceEpoch is the source's leader epoch, in which the copier has found that both logs agree up to End.
+	// SourceEpoch is the source's leader epoch at the time when the copier verified that both logs match up to End.
 	SourceEpoch record.Epoch
 	SourceStart record.Offset
-	// Skips says that the source has no records, so the log continues at SourceStart.
+	// Skips is set if the source has no records between End and SourceStart, so the log continues at SourceStart.
 	Skips   bool
 	Batches []Batch
 }
 
-// maxOffset leaves room for the records that follow a promotion.
+// maxOffset is the highest base offset of a copied batch. The offsets above it are reserved for records that are
+// produced after a promotion.
 const maxOffset = math.MaxInt64 / 2
 
 // CheckBatch validates a batch that must begin at or after an offset. It decompresses nothing.
@@ -144,7 +148,8 @@ func readableControl(b *record.Batch) bool {
 	return marker || err == nil && kind != record.ControlAbort && kind != record.ControlCommit
 }
 
-// AppendResponse answers an AppendRequest when the appended batches are committed, or after its timeout.
+// AppendResponse is the response to an AppendRequest. The broker sends it when the appended batches are committed, or
+// after the request's timeout.
 type AppendResponse struct {
 	Version    int16
 	ErrorCode  errcode.Code
@@ -156,21 +161,22 @@ type AppendResponse struct {
 type Appended struct {
 	ErrorCode                 errcode.Code
 	Start, HighWatermark, End record.Offset
-	Skipped                   int64 // offsets that the source had deleted before they were copied
-	Seal                      Seal  // of a promoting partition, once it is committed
+	Skipped                   int64 // the number of offsets that the source deleted before they were copied
+	Seal                      Seal  // set during a promotion, once the reset marker is committed
 }
 
-// DescribeRequest is DescribeMirrors. Each broker responds with its metadata and the partitions that it leads.
+// DescribeRequest is the request of the DescribeMirrors API. Each broker responds with its view of the metadata and the
+// state of the partitions that it leads.
 type DescribeRequest struct {
 	Version int16
 	Name    string // empty: all mirrors
-	// Probe is a number of the client's choice. If it is not 0, the broker tests the source of Name with Spec. The
-	// client repeats the request until the response has the result.
+	// Probe is an ID that the client chooses for a connection test. If it is not 0, the broker tests the source cluster
+	// of the mirror Name, using Spec. The client repeats the request until the response contains the result.
 	Probe int64
 	Spec  Spec
 }
 
-// DescribeResponse answers a DescribeRequest.
+// DescribeResponse is the response to a DescribeRequest.
 type DescribeResponse struct {
 	Version   int16
 	ErrorCode errcode.Code
@@ -178,7 +184,7 @@ type DescribeResponse struct {
 
 	Broker  record.NodeID
 	Now     record.UnixMillis
-	Offset  record.Offset // of the broker's metadata
+	Offset  record.Offset // the offset of the broker's metadata image
 	Mirrors []Description
 
 	Probed     bool
@@ -190,9 +196,9 @@ type DescribeResponse struct {
 // Description is one mirror of a DescribeResponse.
 type Description struct {
 	Mirror
-	Topics  []TopicDescription // by name
-	Error   string             // of this broker's copier or rounds
-	Waiting string             // what the current round waits for
+	Topics  []TopicDescription // sorted by name
+	Error   string             // the error of this broker's copier or sync rounds, if any
+	Waiting string             // describes what the current sync round is waiting for
 }
 
 // TopicDescription is one topic of a Description.
@@ -203,7 +209,7 @@ type TopicDescription struct {
 	Compacted  bool
 	Epochs     []record.Epoch // the leader epoch of each partition
 	Logs       []Log
-	SourceEnds []record.Offset // as far as this broker knows them: empty, or NoOffset for some partitions
+	SourceEnds []record.Offset // the source's end offsets; empty or NoOffset where this broker does not have them
 }
 
 // Log is the state of a partition at its leader.
@@ -213,8 +219,8 @@ type Log struct {
 	Start, Stable, HighWatermark, End record.Offset
 	// Fixed is the offset below which the log cannot be truncated, because it is compacted, uploaded or corrupt.
 	Fixed        record.Offset
-	Transactions int32 // that are open
-	// Checked says that the copier has compared the log with that of the source's leader in SourceEpoch.
+	Transactions int32 // the number of open transactions
+	// Checked is set if the copier has compared the log with the log of the source's leader in SourceEpoch.
 	Checked     bool
 	SourceEpoch record.Epoch
 }

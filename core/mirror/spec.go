@@ -8,15 +8,16 @@ import (
 	"unicode"
 )
 
-// Spec is what the user configures. A pattern is a name, or a prefix followed by an asterisk.
+// Spec holds the settings of a mirror that the user configures. Its lists contain patterns. A pattern is a name, or a
+// prefix followed by an asterisk.
 type Spec struct {
 	Topics   []string
 	Exclude  []string
 	Groups   []string
-	ACLs     []string // principals
-	Throttle int64    // bytes per second and broker; 0: unlimited
-	Replicas int16    // of new topics; 0: as on the source
-	Configs  []Config // override the source's; ascending by name
+	ACLs     []string // patterns of the principals whose ACLs are copied
+	Throttle int64    // bytes per second for each broker, or 0 for unlimited
+	Replicas int16    // the replication factor of new topics, or 0 to use the source's
+	Configs  []Config // topic configs that override those of the source, sorted by name
 }
 
 // Config is one topic property.
@@ -31,8 +32,8 @@ const (
 
 // CheckName accepts only names that are safe as a file name on every system.
 func CheckName(name string) error {
-	wrong := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' && r != '_' }
-	if name == "" || len(name) > maxName || strings.ContainsFunc(name, wrong) || name[0] == '-' {
+	isInvalid := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' && r != '_' }
+	if name == "" || len(name) > maxName || strings.ContainsFunc(name, isInvalid) || name[0] == '-' {
 		return fmt.Errorf("invalid mirror name %.100q: use 1 to %d lowercase letters, digits, hyphens and "+
 			"underscores, and do not start with a hyphen", name, maxName)
 	}
@@ -79,14 +80,14 @@ func checkPattern(p string) error {
 
 // CheckTopicPatterns rejects patterns that no topic name can match.
 func CheckTopicPatterns(patterns []string) error {
-	wrong := func(r rune) bool {
+	isInvalid := func(r rune) bool {
 		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
 	for _, p := range patterns {
 		if err := checkPattern(p); err != nil {
 			return err
 		}
-		if p == ".*" || strings.ContainsFunc(strings.TrimSuffix(p, "*"), wrong) {
+		if p == ".*" || strings.ContainsFunc(strings.TrimSuffix(p, "*"), isInvalid) {
 			return fmt.Errorf("invalid topic pattern %q: use one name or PREFIX*, not a list or a regular expression",
 				p)
 		}
@@ -97,8 +98,8 @@ func CheckTopicPatterns(patterns []string) error {
 // Matches reports whether any pattern selects a name.
 func Matches(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
-		prefix, open := strings.CutSuffix(p, "*")
-		return name == prefix || open && strings.HasPrefix(name, prefix)
+		prefix, isPrefix := strings.CutSuffix(p, "*")
+		return name == prefix || isPrefix && strings.HasPrefix(name, prefix)
 	})
 }
 
@@ -106,8 +107,8 @@ func Matches(patterns []string, name string) bool {
 var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata",
 	"__remote_log_metadata"}
 
-// MatchesTopic is Matches, except that * omits topics that start with an underscore, and that internal topics never
-// match.
+// MatchesTopic is like Matches, except that * does not match topics that start with an underscore, and internal topics
+// never match.
 func MatchesTopic(patterns []string, name string) bool {
 	if !strings.HasPrefix(name, "_") {
 		return Matches(patterns, name)

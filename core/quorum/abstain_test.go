@@ -8,7 +8,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// A voter that may have been restored denies a vote that it would otherwise grant.
+// A voter whose disk may have been restored from a backup denies a vote that it would otherwise grant.
 func TestAbstainDeniesTheVote(t *testing.T) {
 	q := machine(t, 1, follows)
 	var f Facts
@@ -19,7 +19,8 @@ func TestAbstainDeniesTheVote(t *testing.T) {
 	}
 }
 
-// A restored voter ends its own election, but keeps following a leader, from which it must catch up.
+// A voter with a restored disk abandons its own candidacy. If it has a leader, it keeps following that leader in order
+// to catch up.
 func TestDistrustKeepsTheLeader(t *testing.T) {
 	for role, want := range map[Role]Role{Follower: Follower, Prospective: Unattached, Candidate: Unattached} {
 		q := machine(t, 1, follows)
@@ -32,9 +33,9 @@ func TestDistrustKeepsTheLeader(t *testing.T) {
 
 // An addition is in progress from the moment at which the leader contacts the new voter.
 func TestChangeWaitsForPendingAddition(t *testing.T) {
-	d := leading(t, 1, 2, 3)
+	d := leadingQuorum(t, 1, 2, 3)
 	d.fetchFrom(key(2), key(4))
-	d.wantCode("an addition", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addition(4), "", f) }), noResponse)
+	d.wantCode("an addition", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addVoterRequest(4), "", f) }), noResponse)
 	d.wantCode("a removal", d.requestRemove(key(3)), errcode.RequestTimedOut)
 	d.wantVoters(1, 2, 3)
 }

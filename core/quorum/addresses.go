@@ -27,8 +27,8 @@ func (q *Quorum) Reach(endpoints []image.VoterEndpoint) Address {
 	return Address{}
 }
 
-// static reports whether a node is a voter of a static quorum.
-func (q *Quorum) static(id record.NodeID) bool {
+// isStaticVoter reports whether a node is a voter of a static quorum.
+func (q *Quorum) isStaticVoter(id record.NodeID) bool {
 	return q.set().level == 0 && q.set().find(id) != nil
 }
 
@@ -36,7 +36,7 @@ func (q *Quorum) static(id record.NodeID) bool {
 // the leader takes precedence over the log, which may be stale.
 func (q *Quorum) Address(id record.NodeID) (at Address, ok bool) {
 	switch v := q.set().find(id); {
-	case q.static(id):
+	case q.isStaticVoter(id):
 		return q.Reach(v.Endpoints), true
 	case id == q.cfg.Self:
 		return q.Reach(q.cfg.Endpoints), true
@@ -67,12 +67,12 @@ func (q *Quorum) Hint() (record.NodeID, record.Epoch) {
 	return leader, q.epoch
 }
 
-// firstServer is the placeholder ID of the first bootstrap server, whose real ID is unknown. The following servers
-// count down from it.
-const firstServer record.NodeID = -2
+// firstBootstrapID is the placeholder ID of the first bootstrap server, whose real ID is unknown. The IDs of the
+// following servers count down from it.
+const firstBootstrapID record.NodeID = -2
 
-// discoveryTargets returns the nodes that may know the leader: the other voters, and the bootstrap servers that are not
-// voters.
+// discoveryTargets returns the nodes that this node can ask for the current leader: the other voters, and the bootstrap
+// servers that are not voters.
 func (q *Quorum) discoveryTargets() (voters, servers []Call) {
 	known := []Address{q.Reach(q.cfg.Endpoints)}
 	for _, id := range q.set().ids {
@@ -84,15 +84,15 @@ func (q *Quorum) discoveryTargets() (voters, servers []Call) {
 	}
 	for i, at := range q.cfg.Bootstrap {
 		if !slices.Contains(known, at) {
-			servers = append(servers, Call{To: firstServer - record.NodeID(i), At: at})
+			servers = append(servers, Call{To: firstBootstrapID - record.NodeID(i), At: at})
 		}
 	}
 	return voters, servers
 }
 
-// seek queries a bootstrap server when no known voter leads. All voters may have been replaced while this node was
-// down.
-func (q *Quorum) seek(f *Facts) {
+// queryBootstrapServer asks a bootstrap server for the leader when none of the known voters is the leader. All voters
+// may have been replaced while this node was down.
+func (q *Quorum) queryBootstrapServer(f *Facts) {
 	_, servers := q.discoveryTargets()
 	if len(servers) == 0 || q.seeking || q.Ends.Durable < q.Ends.Log {
 		return
@@ -106,7 +106,7 @@ func (q *Quorum) discoverLeader(nodes []Call, f *Facts) kmsg.Request {
 	c := nodes[q.asked%len(nodes)]
 	q.asked++
 	req := q.fetchRequest()
-	if c.To <= firstServer { // records from a bootstrap server are ignored
+	if c.To <= firstBootstrapID { // records from a bootstrap server are ignored
 		req.MaxWaitMillis, req.MaxBytes = 0, 1
 	}
 	c.Body = req

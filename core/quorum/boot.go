@@ -16,14 +16,14 @@ type Founding uint8
 
 // These are the values of Founding.
 const (
-	FoundsNot       Founding = iota
-	FoundsAtOnce             // no other node is configured
-	FoundsIfUnknown          // unless a bootstrap server knows of an epoch
+	FoundsNot       Founding = iota // never create a quorum
+	FoundsAtOnce                    // create the quorum immediately, because no other node is configured
+	FoundsIfUnknown                 // create the quorum unless a bootstrap server reports an epoch
 )
 
-// foundAfter is the minimum number of fetch timeouts for which a node queries the bootstrap servers before it creates a
-// quorum.
-const foundAfter = 3
+// discoveryTimeouts is the minimum number of fetch timeouts for which a node queries the bootstrap servers before it
+// creates a quorum.
+const discoveryTimeouts = 3
 
 // Boot creates the Quorum from the recovered log and the contents of the quorum-state file, which may be nil. It adds
 // the state to store to f. The argument snapshot is the epoch of the newest snapshot, or NoEpoch.
@@ -48,10 +48,11 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 			"the metadata log", q.epoch)
 	}
 	if q.empty() && (cfg.Founds == FoundsAtOnce || cfg.Founds == FoundsIfUnknown && q.leader == cfg.Self) {
-		q.found()
+		q.createQuorum()
 	}
 	switch {
-	// Otherwise the log must show whether the quorum has grown.
+	// The only voter leads immediately if it was also alone before, or if its log is empty. In any other case, the node
+	// must first read the log, which shows whether voters were added.
 	case q.Alone() && q.mayBeCandidate() && (wasAlone || q.empty()):
 		q.epoch++
 		q.role, q.leader, q.voted = Leader, cfg.Self, record.NoNode
@@ -98,24 +99,25 @@ func (q *Quorum) empty() bool { return q.Ends.Log == 0 && q.below == record.NoEp
 // LedLast reports whether the previous process was not a follower. If so, it cannot have been fetching a snapshot.
 func (q *Quorum) LedLast() bool { return q.ledLast }
 
-// found makes this node the only voter of a new dynamic quorum. Its first batch records that.
-func (q *Quorum) found() {
-	q.sets, q.schema = []voterSet{newSet(record.NoOffset, image.KRaftDynamic, []image.Voter{q.own()})},
+// createQuorum makes this node the only voter of a new dynamic quorum. The node's first batch stores that voter set.
+func (q *Quorum) createQuorum() {
+	q.sets, q.schema = []voterSet{newSet(record.NoOffset, image.KRaftDynamic, []image.Voter{q.ownVoter()})},
 		image.KRaftDynamic
-	q.findSelf()
+	q.updateIsVoter()
 }
 
-// maybeFound creates a quorum once each bootstrap server has been queried twice, enough time has passed, and none has
-// reported an epoch.
-func (q *Quorum) maybeFound(now int64, f *Facts) {
+// maybeCreateQuorum creates a quorum once each bootstrap server has been queried twice, enough time has passed, and no
+// server has reported an epoch.
+func (q *Quorum) maybeCreateQuorum(now int64, f *Facts) {
 	if q.cfg.Founds != FoundsIfUnknown || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
 		q.foreign {
 		return
 	}
 	_, servers := q.discoveryTargets()
 	askedAll := q.cfg.AsksOnce && q.asked >= len(servers) && !q.pull.busy
-	if len(servers) == 0 || askedAll || q.asked > 2*len(servers) && now-q.booted >= foundAfter*q.cfg.FetchMs*1_000_000 {
-		q.found()
+	if len(servers) == 0 || askedAll ||
+		q.asked > 2*len(servers) && now-q.booted >= discoveryTimeouts*q.cfg.FetchMs*1_000_000 {
+		q.createQuorum()
 		q.leadAsSoleVoter(now, f)
 	}
 }
@@ -140,16 +142,16 @@ func (q *Quorum) Loaded(now int64, f *Facts) {
 	case q.leader != record.NoNode: // the voters have changed, or the log does not list the leader yet
 		q.forgetLeader(now, f)
 	}
-	q.maybeFound(now, f)
+	q.maybeCreateQuorum(now, f)
 	q.maybeBegin(now, f)
 	q.maybeFetch(now, f)
 }
 
-// Abstains reports whether this node replaces a lost disk and has not caught up yet.
+// Abstains reports whether this node does not vote, because its disk replaces a lost one and it has not caught up yet.
 func (q *Quorum) Abstains() bool { return q.abstains }
 
-// maybeVoteAgain lets a node with a replaced disk vote again once it has all committed records. Any earlier, it could
-// help to elect a leader that lacks records which the lost disk had acknowledged.
+// maybeVoteAgain lets a node with a replaced disk vote again once it has all committed records. If it voted earlier, it
+// could help to elect a leader that lacks records which the node had acknowledged before it lost its disk.
 func (q *Quorum) maybeVoteAgain(f *Facts) {
 	if q.CaughtUp() {
 		q.abstains, q.distrusted, f.Replaced = false, false, f.Replaced || q.abstains

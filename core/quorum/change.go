@@ -31,8 +31,8 @@ const (
 	endpointsMax = 16
 	nameMax      = 255    // of a host name or a listener name
 	changeMs     = 30_000 // the maximum wait for a response
-	// caughtUpWithin is the number of fetch timeouts for which a replica still counts as caught up.
-	caughtUpWithin = 5
+	// caughtUpTimeouts is the number of fetch timeouts for which a replica still counts as caught up.
+	caughtUpTimeouts = 5
 )
 
 // refusal is the reason why a request is rejected. The zero value means success.
@@ -53,46 +53,46 @@ func (q *Quorum) respond(f *Facts, token uint64, req kmsg.Request, r refusal) {
 	q.reply(f, token, request.ErrorResponse(req, r.code, message))
 }
 
-// AddVoter handles a request to promote an observer to a voter. If a node does not support the change, lacking names
-// it.
-func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest, lacking string, f *Facts) {
+// AddVoter handles a request to promote an observer to a voter. unsupportedNode is the name of a node that does not
+// support voter changes, or "" if all nodes do.
+func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest, unsupportedNode string, f *Facts) {
 	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID}
 	for _, l := range req.Listeners {
 		v.Endpoints = append(v.Endpoints,
 			image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
 	}
-	if r := q.checkAddition(req.ClusterID, &v, lacking); r.code != errcode.None {
+	if r := q.checkAddition(req.ClusterID, &v, unsupportedNode); r.code != errcode.None {
 		q.respond(f, token, req, r)
 		return
 	}
-	ask := kmsg.NewPtrApiVersionsRequest()
+	versions := kmsg.NewPtrApiVersionsRequest()
 	// Earlier versions omit the feature.
-	ask.Version, ask.ClientSoftwareName, ask.ClientSoftwareVersion = 4, "odradek", "1"
+	versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 4, "odradek", "1"
 	waitMs := int64(req.TimeoutMillis)
 	if waitMs <= 0 || waitMs > changeMs {
 		waitMs = changeMs
 	}
-	q.change = &change{token: token, request: req, voter: v, asked: ask, until: now + waitMs*1_000_000,
+	q.change = &change{token: token, request: req, voter: v, asked: versions, until: now + waitMs*1_000_000,
 		atAppend: req.Version >= 1 && !req.AckWhenCommitted}
-	q.send(f, Call{To: v.ID, At: q.Reach(v.Endpoints), Body: ask})
+	q.send(f, Call{To: v.ID, At: q.Reach(v.Endpoints), Body: versions})
 }
 
 // checkAddition validates a new voter, in the same order as Kafka.
-func (q *Quorum) checkAddition(cluster *string, v *image.Voter, lacking string) refusal {
+func (q *Quorum) checkAddition(cluster *string, v *image.Voter, unsupportedNode string) refusal {
 	if r := q.checkChangeRequest(cluster, keyOf(v)); r.code != errcode.None {
 		return r
 	}
 	if why := q.checkEndpoints(v.Endpoints); why != "" {
 		return refusal{errcode.InvalidRequest, why}
 	}
-	if r := q.mayChange(lacking); r.code != errcode.None {
+	if r := q.checkVotersCanChange(unsupportedNode); r.code != errcode.None {
 		return r
 	}
 	switch has := q.set().find(v.ID); {
 	case has != nil:
 		return reject(errcode.DuplicateVoter, "Node %d is already a voter, with directory ID %v.", v.ID,
 			has.DirectoryID)
-	case v.ID == q.cfg.Self: // removed, and about to resign
+	case v.ID == q.cfg.Self: // the leader has removed itself and is about to resign
 		return reject(errcode.RequestTimedOut, "Node %d is still handing over the quorum leadership.", v.ID)
 	case len(q.set().ids) >= votersMax:
 		return reject(errcode.InvalidRequest, "A quorum can have at most %d voters.", votersMax)
@@ -136,9 +136,9 @@ func (q *Quorum) checkEndpoints(endpoints []image.VoterEndpoint) string {
 	return ""
 }
 
-// unsettled returns the reason why the voters cannot change now, or "" if they can. Until a leader has committed a
-// record in its own epoch, a change from an earlier epoch could still take effect.
-func (q *Quorum) unsettled() string {
+// whyVotersCannotChange returns the reason why the voters cannot change now, or "" if they can. Until a leader has
+// committed a record in its own epoch, a change from an earlier epoch could still take effect.
+func (q *Quorum) whyVotersCannotChange() string {
 	switch {
 	case !q.Ready() || q.stored < q.version:
 		return "The leader has not committed a record in its current epoch yet."
@@ -148,15 +148,15 @@ func (q *Quorum) unsettled() string {
 	return ""
 }
 
-func (q *Quorum) mayChange(lacking string) refusal {
-	switch why := q.unsettled(); {
+func (q *Quorum) checkVotersCanChange(unsupportedNode string) refusal {
+	switch why := q.whyVotersCannotChange(); {
 	case why != "":
 		return refusal{errcode.RequestTimedOut, why}
 	case q.set().level == 0:
 		return reject(errcode.UnsupportedVersion,
 			"The quorum has static voters, because kraft.version is 0: upgrade kraft.version to 1 first.")
-	case lacking != "":
-		return reject(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", lacking)
+	case unsupportedNode != "":
+		return reject(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", unsupportedNode)
 	}
 	return refusal{}
 }
@@ -184,7 +184,7 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	switch {
 	case c.voter.Min > level || c.voter.Max < level:
 		q.endChange(f, reject(errcode.InvalidRequest, "Node %d does not support kraft.version %d.", c.voter.ID, level))
-	case p == nil || p.end < 0 || p.caughtUp < 0 || now-p.caughtUp > caughtUpWithin*q.cfg.FetchMs*1_000_000:
+	case p == nil || p.end < 0 || p.caughtUp < 0 || now-p.caughtUp > caughtUpTimeouts*q.cfg.FetchMs*1_000_000:
 		q.endChange(f, reject(errcode.RequestTimedOut,
 			"Node %d with directory ID %v has not caught up with the leader's log.", c.voter.ID, c.voter.DirectoryID))
 	default:
@@ -196,11 +196,13 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 }
 
 // RemoveVoter handles a request to demote a voter to an observer.
-func (q *Quorum) RemoveVoter(now int64, token uint64, req *kmsg.RemoveRaftVoterRequest, lacking string, f *Facts) {
+func (q *Quorum) RemoveVoter(
+	now int64, token uint64, req *kmsg.RemoveRaftVoterRequest, unsupportedNode string, f *Facts,
+) {
 	k := Key{record.NodeID(req.VoterID), req.VoterDirectoryID}
 	r := q.checkChangeRequest(req.ClusterID, k)
 	if r.code == errcode.None {
-		r = q.mayChange(lacking)
+		r = q.checkVotersCanChange(unsupportedNode)
 	}
 	switch {
 	case r.code != errcode.None:

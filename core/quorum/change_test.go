@@ -13,14 +13,14 @@ import (
 
 func TestAddVoterValidation(t *testing.T) {
 	modified := func(modify func(*kmsg.AddRaftVoterRequest)) *kmsg.AddRaftVoterRequest {
-		req := addition(4)
+		req := addVoterRequest(4)
 		modify(req)
 		return req
 	}
-	follower := dynamic(t, configOf(1), 1, 2, 3)
-	follower.wantCode("at a follower", follower.requestAdd(addition(4), nil), errcode.NotLeaderOrFollower)
-	d := leading(t, 1, 2, 3)
-	d.wantCode("before the epoch is committed", d.requestAdd(addition(2), nil), errcode.RequestTimedOut)
+	follower := dynamicQuorum(t, configOf(1), 1, 2, 3)
+	follower.wantCode("at a follower", follower.requestAdd(addVoterRequest(4), nil), errcode.NotLeaderOrFollower)
+	d := leadingQuorum(t, 1, 2, 3)
+	d.wantCode("before the epoch is committed", d.requestAdd(addVoterRequest(2), nil), errcode.RequestTimedOut)
 	d.fetchFrom(key(2), key(4))
 	for _, c := range []struct {
 		what     string
@@ -43,15 +43,16 @@ func TestAddVoterValidation(t *testing.T) {
 			nil, errcode.InvalidRequest},
 		{"a number that votes", modified(func(r *kmsg.AddRaftVoterRequest) { r.VoterID = 3 }), nil,
 			errcode.DuplicateVoter},
-		{"it does not answer", addition(4), nil, errcode.RequestTimedOut},
-		{"it lacks the level", addition(4), new(kmsg.ApiVersionsResponse), errcode.InvalidRequest},
-		{"it has never fetched", addition(5), supportsDynamicQuorum, errcode.RequestTimedOut},
+		{"it does not answer", addVoterRequest(4), nil, errcode.RequestTimedOut},
+		{"it lacks the level", addVoterRequest(4), new(kmsg.ApiVersionsResponse), errcode.InvalidRequest},
+		{"it has never fetched", addVoterRequest(5), supportsDynamicQuorum, errcode.RequestTimedOut},
 		{"another disk has", modified(func(r *kmsg.AddRaftVoterRequest) { r.VoterDirectoryID[9] = 1 }),
 			supportsDynamicQuorum, errcode.RequestTimedOut},
 	} {
 		d.wantCode(c.what, d.requestAdd(c.req, c.versions), c.want)
 	}
-	d.wantCode("a broker cannot follow", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addition(4), "Broker 7", f) }),
+	d.wantCode("a broker cannot follow",
+		d.do(func(f *Facts) { d.AddVoter(d.now, 1, addVoterRequest(4), "Broker 7", f) }),
 		errcode.InvalidRequest)
 	d.wantVoters(1, 2, 3)
 
@@ -66,9 +67,9 @@ func TestAddVoterValidation(t *testing.T) {
 
 // A leader that removes itself keeps leading until the other voters have committed the removal, and then resigns.
 func TestLeaderRemovesItself(t *testing.T) {
-	alone := leading(t, 1)
+	alone := leadingQuorum(t, 1)
 	alone.wantCode("the last voter", alone.requestRemove(key(1)), errcode.InvalidRequest)
-	d := leading(t, 1, 2, 3)
+	d := leadingQuorum(t, 1, 2, 3)
 	d.fetchFrom(key(2))
 	d.wantCode("another directory", d.requestRemove(Key{1, disk(9)}), errcode.VoterNotFound)
 	d.wantCode("appended", d.requestRemove(key(1)), noResponse)
@@ -86,7 +87,7 @@ func TestLeaderRemovesItself(t *testing.T) {
 }
 
 func TestLosingLeadershipFailsPendingChange(t *testing.T) {
-	d := leading(t, 1, 2, 3)
+	d := leadingQuorum(t, 1, 2, 3)
 	d.fetchFrom(key(2))
 	d.requestRemove(key(3))
 	d.wantCode("no majority fetches", d.after(1000), errcode.NotLeaderOrFollower)
@@ -95,7 +96,7 @@ func TestLosingLeadershipFailsPendingChange(t *testing.T) {
 // A voter set takes effect when it is appended, and a truncation reverts it. A snapshot contains the set that applies
 // at its end offset.
 func TestVoterSetFollowsTheLog(t *testing.T) {
-	d := dynamic(t, configOf(1), 1, 2, 3)
+	d := dynamicQuorum(t, configOf(1), 1, 2, 3)
 	d.Take(6, votersOf(2, 3))
 	if d.wantVoters(2, 3); !d.Observer() || !d.mayBeCandidate() {
 		t.Errorf("after an uncommitted removal: observer: %t, may be a candidate: %t", d.Observer(), d.mayBeCandidate())
@@ -118,7 +119,8 @@ func TestVoterSetFollowsTheLog(t *testing.T) {
 func TestKRaftVersionUpgrade(t *testing.T) {
 	cfg := configOf(1)
 	cfg.Voters = []record.NodeID{1, 2}
-	d := booted(t, cfg, machine(t, 1, follows).Log, []byte(`{"leaderId":2,"leaderEpoch":4,"votedId":-1,"data_version":0}`))
+	d := bootQuorum(t, cfg, machine(t, 1, follows).Log,
+		[]byte(`{"leaderId":2,"leaderEpoch":4,"votedId":-1,"data_version":0}`))
 	d.do(func(f *Facts) { d.Loaded(0, f) })
 	elect(t, d.Quorum)
 	d.write(d.FirstControls(), new(Facts))

@@ -42,17 +42,17 @@ type testQuorum struct {
 	now int64
 }
 
-// dynamic boots a node that followed node 2 in epoch 4. Its log has 9 offsets, with a voter set at offset 2.
-func dynamic(t *testing.T, cfg Config, ids ...record.NodeID) *testQuorum {
+// dynamicQuorum boots a node that followed node 2 in epoch 4. Its log has 9 offsets, with a voter set at offset 2.
+func dynamicQuorum(t *testing.T, cfg Config, ids ...record.NodeID) *testQuorum {
 	t.Helper()
 	log := stream.NewLog(stream.Metadata, 0, 0, 9, 9, []stream.Segment{{}}, []stream.EpochStart{{Epoch: 4}})
-	d := booted(t, cfg, log, []byte(follows))
+	d := bootQuorum(t, cfg, log, []byte(follows))
 	d.Take(2, votersOf(ids...))
 	d.do(func(f *Facts) { d.Loaded(0, f) })
 	return d
 }
 
-func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *testQuorum {
+func bootQuorum(t *testing.T, cfg Config, log stream.Log, state []byte) *testQuorum {
 	t.Helper()
 	var f Facts
 	q, err := Boot(cfg, log, state, record.NoEpoch, prng.FromNumber(1, 1), 0, &f)
@@ -66,9 +66,9 @@ func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *testQuorum 
 func emptyLog() stream.Log { return stream.NewLog(stream.Metadata, 0, 0, 0, 0, nil, nil) }
 
 // do runs an action, completes the disk operations that it requests, and returns the resulting facts.
-func (d *testQuorum) do(something func(*Facts)) *Facts {
+func (d *testQuorum) do(action func(*Facts)) *Facts {
 	f := new(Facts)
-	if something(f); f.Write != nil {
+	if action(f); f.Write != nil {
 		d.write(f.Write, f)
 	}
 	if f.Store != nil {
@@ -88,14 +88,14 @@ func (d *testQuorum) write(controls []image.Control, f *Facts) {
 	d.OnDurable(d.now, d.Generation, d.Ends.Log, f)
 }
 
-func (d *testQuorum) after(passed int64) *Facts {
-	d.now += passed * ms
+func (d *testQuorum) after(elapsedMs int64) *Facts {
+	d.now += elapsedMs * ms
 	return d.do(func(f *Facts) { d.Timeout(d.now, f) })
 }
 
-// leading returns node 1 as the leader of epoch 5, with its first batch appended.
-func leading(t *testing.T, ids ...record.NodeID) *testQuorum {
-	d := dynamic(t, configOf(1), ids...)
+// leadingQuorum returns node 1 as the leader of epoch 5, with its first batch appended.
+func leadingQuorum(t *testing.T, ids ...record.NodeID) *testQuorum {
+	d := dynamicQuorum(t, configOf(1), ids...)
 	if len(ids) > 1 {
 		elect(t, d.Quorum)
 	}
@@ -115,7 +115,7 @@ func (d *testQuorum) fetchFrom(keys ...Key) *Facts {
 
 func key(id record.NodeID) Key { return Key{id, disk(id)} }
 
-func addition(id record.NodeID) *kmsg.AddRaftVoterRequest {
+func addVoterRequest(id record.NodeID) *kmsg.AddRaftVoterRequest {
 	return (&Quorum{cfg: configOf(id)}).joinRequest().(*kmsg.AddRaftVoterRequest)
 }
 

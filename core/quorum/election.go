@@ -34,8 +34,8 @@ func (q *Quorum) Timeout(now int64, f *Facts) {
 		}
 	}
 	q.memberTimeout(now, f)
-	q.maybeFound(now, f)
-	q.maybeAskOthers(now, f)
+	q.maybeCreateQuorum(now, f)
+	q.maybeQueryOtherVoters(now, f)
 	q.maybeFetch(now, f)
 }
 
@@ -101,7 +101,7 @@ func (q *Quorum) becomeProspective(now int64, leader record.NodeID, f *Facts) {
 	if q.cutting || !q.loaded {
 		return // what this log is to end with, and who votes, is not known yet
 	}
-	q.seek(f)
+	q.queryBootstrapServer(f)
 	q.askVotes(now, true, f)
 }
 
@@ -284,7 +284,7 @@ func (q *Quorum) onVote(now int64, from record.NodeID, req *kmsg.VoteRequest, re
 func (q *Quorum) tally(now int64, f *Facts) {
 	switch {
 	case len(q.granted) >= q.majority() && q.role == Prospective:
-		if !q.hesitates(now) {
+		if !q.mustDelayCandidacy(now) {
 			q.becomeCandidate(now, f)
 		}
 	case len(q.granted) >= q.majority():

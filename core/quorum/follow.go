@@ -84,7 +84,7 @@ func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
 
 // onFetched takes the answer to a fetch. It counts only if this node is still where it asked from.
 func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp kmsg.Response, f *Facts) {
-	asked, server := &req.Topics[0].Partitions[0], call.To <= firstServer
+	asked, server := &req.Topics[0].Partitions[0], call.To <= firstBootstrapID
 	q.seeking = q.seeking && !server
 	q.endProbe(call)
 	if q.pull.asked == req {
@@ -158,7 +158,7 @@ func (q *Quorum) Learn(f *Facts) {
 	if hw := min(q.pull.known, q.Ends.Log); q.role != Leader && hw > q.hw {
 		q.hw, f.Moved = hw, true
 	}
-	q.noteServed()
+	q.noteCommittedVoter()
 	q.maybeVoteAgain(f)
 }
 

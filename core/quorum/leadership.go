@@ -98,8 +98,8 @@ func (q *Quorum) FirstControls() []image.Control {
 		}
 	}
 	voters := s.voters
-	if q.outdated() {
-		voters = newSet(0, 0, append(s.without(q.cfg.Self), q.own())).voters
+	if q.ownEntryOutdated() {
+		voters = newSet(0, 0, append(s.without(q.cfg.Self), q.ownVoter())).voters
 	} else if s.level == 0 || s.at >= 0 {
 		return []image.Control{change}
 	}

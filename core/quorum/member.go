@@ -13,30 +13,31 @@ import (
 type membership struct {
 	busy    bool
 	due     int64        // the earliest time of the next request
-	told    record.Epoch // the epoch whose leader has this static voter's directory and endpoints
-	served  bool         // this process was a voter, so it must not rejoin after a removal
+	told    record.Epoch // the last epoch in which this static voter reported its directory and endpoints to the leader
+	served  bool         // this process has been a voter, so it must not rejoin after a removal
 	leaveBy int64        // the deadline for leaving the quorum, or 0 if it is not leaving
 	rival   rival
 }
 
-// rival is a voter with this node's ID but another directory ID.
+// rival describes a voter that has this node's ID but another directory ID, for example this node before its disk was
+// replaced.
 type rival struct {
 	directory record.UUID
 	fetched   int64 // the time of its last fetch, on the leader's clock
-	since     int64 // when this node saw that time change
+	since     int64 // the local time at which this node last saw fetched change
 }
 
 const (
-	// rivalSilentMs is how long a rival must be inactive before it is removed. Without the delay, two machines with the
-	// same ID would remove each other forever.
-	rivalSilentMs = 60_000
-	leaveMs       = 8000
+	// duplicateVoterTimeoutMs is how long a voter with this node's ID and another directory ID must be inactive before
+	// this node removes it. Without the delay, two machines with the same ID would remove each other forever.
+	duplicateVoterTimeoutMs = 60_000
+	leaveTimeoutMs          = 8000
 	// fetchJitterMs is how much the reported time of one fetch can vary. The leader converts it from its monotonic
 	// clock for each response, and rounds both clocks.
 	fetchJitterMs = 100
 )
 
-// wish is the next request that a controller needs to send to the leader.
+// wish is the kind of membership request that a controller needs to send to the leader next.
 type wish uint8
 
 const (
@@ -58,7 +59,7 @@ func (q *Quorum) nextRequest() wish {
 	case m.leaveBy > 0:
 		return needDescribe
 	case q.role == Leader:
-	case q.outdated() || q.voter && q.set().level == 0 && m.told != q.epoch && !q.abstains:
+	case q.ownEntryOutdated() || q.voter && q.set().level == 0 && m.told != q.epoch && !q.abstains:
 		return needUpdate
 	case q.voter || !q.cfg.AutoJoin || m.served || q.set().level == 0:
 	case q.set().find(q.cfg.Self) != nil:
@@ -80,8 +81,9 @@ func (q *Quorum) memberDue() int64 {
 	return at
 }
 
-// noteServed is called when the high watermark may have moved.
-func (q *Quorum) noteServed() {
+// noteCommittedVoter records whether this node is in the committed voter set. It is called when the high watermark may
+// have moved.
+func (q *Quorum) noteCommittedVoter() {
 	if !q.member.served && (q.Current() || q.Ready()) {
 		s := &q.sets[q.setIndexAt(q.hw)]
 		q.member.served = s.level > 0 && s.has(q.self())
@@ -117,7 +119,7 @@ func (q *Quorum) sendToLeader(f *Facts, body kmsg.Request) {
 }
 
 func (q *Quorum) updateRequest() kmsg.Request {
-	req, own := kmsg.NewPtrUpdateRaftVoterRequest(), q.own()
+	req, own := kmsg.NewPtrUpdateRaftVoterRequest(), q.ownVoter()
 	req.ClusterID, req.CurrentLeaderEpoch = &q.cfg.ClusterID, int32(q.epoch)
 	req.VoterID, req.VoterDirectoryID = int32(own.ID), own.DirectoryID
 	req.KRaftVersionFeature.MinSupportedVersion, req.KRaftVersionFeature.MaxSupportedVersion = own.Min, own.Max
@@ -171,15 +173,16 @@ func (q *Quorum) onMemberResponse(now int64, body kmsg.Request, resp kmsg.Respon
 			return
 		}
 		if p := &r.Topics[0].Partitions[0]; p.ErrorCode == 0 && m.leaveBy > 0 {
-			q.leaveIfSpared(p, f)
+			q.leaveIfMajorityRemains(p, f)
 		} else if p.ErrorCode == 0 {
-			q.removeRival(now, p, f)
+			q.removeDuplicateVoter(now, p, f)
 		}
 	}
 }
 
-// removeRival requests the removal of a voter with this node's ID that has been inactive for rivalSilentMs.
-func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
+// removeDuplicateVoter requests the removal of a voter that has this node's ID and has been inactive for
+// duplicateVoterTimeoutMs.
+func (q *Quorum) removeDuplicateVoter(now int64, p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
 	for _, v := range p.CurrentVoters {
 		if record.NodeID(v.ReplicaID) != q.cfg.Self || v.ReplicaDirectoryID == q.cfg.Directory {
 			continue
@@ -189,7 +192,7 @@ func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicParti
 		switch {
 		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && drift > fetchJitterMs:
 			*r = rival{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
-		case now-r.since >= rivalSilentMs*1_000_000:
+		case now-r.since >= duplicateVoterTimeoutMs*1_000_000:
 			q.sendToLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))
 		}
 	}
@@ -201,7 +204,7 @@ func (q *Quorum) Leave(now int64, f *Facts) {
 	if m.leaveBy > 0 {
 		return
 	}
-	m.served, m.leaveBy, m.due = true, now+leaveMs*1_000_000, now
+	m.served, m.leaveBy, m.due = true, now+leaveTimeoutMs*1_000_000, now
 	switch {
 	case q.set().level == 0 && q.voter:
 		q.endLeave(f, "the quorum is static (kraft.version is 0)")
@@ -212,31 +215,31 @@ func (q *Quorum) Leave(now int64, f *Facts) {
 	}
 }
 
-// leaveIfSpared requests this node's removal if a majority of the other voters is fetching.
-func (q *Quorum) leaveIfSpared(p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
-	latest, named, others, alive := int64(-1), false, 0, 0
+// leaveIfMajorityRemains requests this node's removal if a majority of the other voters is fetching.
+func (q *Quorum) leaveIfMajorityRemains(p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
+	latest, isListed, others, alive := int64(-1), false, 0, 0
 	for _, v := range p.CurrentVoters {
 		latest = max(latest, v.LastFetchTimestamp)
 	}
 	for _, v := range p.CurrentVoters {
 		if (Key{record.NodeID(v.ReplicaID), v.ReplicaDirectoryID}) == q.self() {
-			named = true
+			isListed = true
 		} else if others++; v.LastFetchTimestamp >= 0 && latest-v.LastFetchTimestamp <= q.cfg.FetchMs {
 			alive++
 		}
 	}
 	switch {
-	case !named && !q.mayBeCandidate():
+	case !isListed && !q.mayBeCandidate():
 		q.endLeave(f, "")
-	case named && others == 0:
+	case isListed && others == 0:
 		q.endLeave(f, "this controller is the only remaining voter")
-	case named && alive > others/2:
+	case isListed && alive > others/2:
 		q.sendToLeader(f, q.removeRequest(q.self()))
 	}
 }
 
-func (q *Quorum) endLeave(f *Facts, stays string) {
+func (q *Quorum) endLeave(f *Facts, failure string) {
 	if q.member.leaveBy > 0 {
-		q.member.leaveBy, f.Left, f.Stays = 0, true, stays
+		q.member.leaveBy, f.Left, f.Stays = 0, true, failure
 	}
 }

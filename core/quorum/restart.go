@@ -2,20 +2,21 @@ package quorum
 
 import "odradek/core/record"
 
-// A voter that has just started may have a restored or wiped disk. Two such voters could elect each other while a third
-// one has the newer log. So a voter that has had no contact with a leader since its start waits for all pre-vote
-// responses, and yields for a while to a voter that rejects it.
+// A voter that has just started may have a restored or wiped disk. Two such voters could elect one of themselves while
+// a third voter has a newer log. Therefore, a voter that has had no contact with a leader since it started waits for
+// all pre-vote responses. If another voter rejects its pre-vote, it delays its candidacy, so that the other voter can
+// win.
 
-// restart is the state of that caution.
+// restart holds the state of that delay after a start.
 type restart struct {
-	over    bool  // this process has followed a leader, or has led
-	pending int   // pre-vote requests of this round without a response
-	until   int64 // when the caution ends; 0: this node has not had a majority yet
+	over    bool  // this process has already been a follower or a leader, so the delay no longer applies
+	pending int   // the number of pre-vote requests in this round that have no response yet
+	until   int64 // the end of the delay, or 0 if this node has not had a majority of pre-votes yet
 }
 
-// cautious reports whether a node with a majority of pre-votes still gives the other voters time to
-// win the election. Their election timeout is at most twice ElectionMs.
-func (q *Quorum) cautious(now int64) bool {
+// inRestartDelay reports whether a node with a majority of pre-votes must still give the other voters time to win the
+// election. Their election timeout is at most twice ElectionMs.
+func (q *Quorum) inRestartDelay(now int64) bool {
 	r := &q.restart
 	if r.until == 0 {
 		r.until = now + q.cfg.ElectionMs*5/2*1_000_000
@@ -23,15 +24,15 @@ func (q *Quorum) cautious(now int64) bool {
 	return !r.over && now < r.until
 }
 
-// hesitates reports whether a prospective voter with a majority must not become candidate yet.
-func (q *Quorum) hesitates(now int64) bool {
-	return q.cautious(now) && (q.restart.pending > 0 || len(q.rejected) > 0)
+// mustDelayCandidacy reports whether a prospective voter with a majority of pre-votes must not become a candidate yet.
+func (q *Quorum) mustDelayCandidacy(now int64) bool {
+	return q.inRestartDelay(now) && (q.restart.pending > 0 || len(q.rejected) > 0)
 }
 
-// wonPreVote reports whether this node has a majority of pre-votes and no reason to yield.
+// wonPreVote reports whether this node has a majority of pre-votes and no reason to delay its candidacy.
 func (q *Quorum) wonPreVote(now int64) bool {
 	return q.role == Prospective && len(q.granted) >= q.majority() && !q.stopping && q.mayBeCandidate() && !q.cutting &&
-		(len(q.rejected) == 0 || !q.cautious(now))
+		(len(q.rejected) == 0 || !q.inRestartDelay(now))
 }
 
 // preVoteEnded is called for each pre-vote request that has a response or has failed.
@@ -41,15 +42,15 @@ func (q *Quorum) preVoteEnded(now int64, f *Facts) {
 	}
 }
 
-// Distrust makes this node step down, and abstain until it has caught up. Its disk lacks what an earlier process of
-// this node has acknowledged.
+// Distrust is called when this node's disk lacks data that an earlier process of this node acknowledged. The node steps
+// down, and does not vote until it has caught up.
 func (q *Quorum) Distrust(now int64, f *Facts) {
 	if q.distrusted = true; q.role == Prospective || q.role == Candidate || q.role == Leader {
 		q.becomeUnattached(now, q.epoch, f)
 	}
 }
 
-// Distrusted reports whether this node abstains because its disk was found to be old.
+// Distrusted reports whether this node does not vote because its disk was found to be outdated.
 func (q *Quorum) Distrusted() bool { return q.distrusted }
 
 // CaughtUp reports whether this node has, on its disk, all records up to its leader's high watermark.
@@ -60,15 +61,15 @@ func (q *Quorum) Votes() bool {
 	return q.voter && (q.Alone() || q.sets[q.setIndexAt(q.hw)].has(q.self())) && q.mayBeCandidate()
 }
 
-// ShouldVote reports whether the operator counts on this node as a voter: its id is in the voter set,
-// or it is about to join automatically.
+// ShouldVote reports whether this node is meant to be a voter: its ID is in the voter set, or it is about to join
+// automatically.
 func (q *Quorum) ShouldVote() bool {
 	joins := q.cfg.AutoJoin && q.set().level > 0 && !q.member.served
 	return !q.cfg.BrokerOnly && (q.set().find(q.cfg.Self) != nil || joins)
 }
 
-// Holds reports whether the log of a leader has the record before end, in that epoch. For a record that a snapshot has
-// replaced, it can only check that its epoch is possible.
+// Holds reports whether the leader's log contains a record of the given epoch at offset end-1. If a snapshot has
+// replaced that record, Holds can only check that the epoch is not later than the first epoch in the log.
 func (q *Quorum) Holds(end record.Offset, epoch record.Epoch) bool {
 	switch {
 	case end > q.Ends.Log:
@@ -81,15 +82,16 @@ func (q *Quorum) Holds(end record.Offset, epoch record.Epoch) bool {
 	return epoch <= first || first == record.NoEpoch
 }
 
-// Overtake ends a leadership whose epoch is lower than that of a node which cannot follow it. That
-// node would ignore this leader, and so never learn that their logs conflict.
+// Overtake makes this leader step down and move to the given epoch if that epoch is higher than its own. The epoch
+// comes from a node that cannot follow this leader. That node would ignore a leader with a lower epoch, and so would
+// never detect that their logs conflict.
 func (q *Quorum) Overtake(now int64, epoch record.Epoch, f *Facts) {
 	if epoch > q.epoch {
 		q.becomeUnattached(now, epoch, f)
 	}
 }
 
-// RefuseCut ends a truncation that would remove committed records. The log stays as it is.
+// RefuseCut cancels a truncation that would remove committed records. The log is left unchanged.
 func (q *Quorum) RefuseCut(now int64) {
 	q.cutting, q.refused = false, true
 	q.pull.known, q.pull.retry = 0, now+int64(q.fetchWait())*1_000_000

@@ -6,10 +6,10 @@ import (
 	"odradek/core/record"
 )
 
-// On a slow link, a fetch response or a snapshot can take longer than the fetch timeout. The
-// follower sees the bytes arrive. The leader cannot see that, because buffers on the way accept
-// megabytes at once. It sends BeginQuorumEpoch to every voter that has not fetched for a while, and
-// the follower reports the transfer in its response.
+// On a slow link, a fetch response or a snapshot can take longer than the fetch timeout. The follower can observe that
+// bytes are still arriving. The leader cannot, because network buffers accept megabytes at once. The leader therefore
+// sends BeginQuorumEpoch to every voter that has not fetched for a while, and the follower reports the ongoing transfer
+// in its response.
 
 // receivingTag is Odradek's own tagged field in the partition of a BeginQuorumEpoch response. It
 // has no value. Apache Kafka and earlier releases ignore it.
@@ -31,8 +31,8 @@ func (q *Quorum) reportReceiving(now int64, out *kmsg.BeginQuorumEpochResponseTo
 	}
 }
 
-// noteReceiving counts a voter that reports a transfer towards the majority that keeps the leader
-// in office. The report never moves the high watermark.
+// noteReceiving treats a voter that reports an ongoing transfer as reachable, so that the leader does not resign for
+// lack of a majority. The report never moves the high watermark.
 func (q *Quorum) noteReceiving(now int64, from record.NodeID, in *kmsg.BeginQuorumEpochResponseTopicPartition) {
 	p := q.peerOf(from)
 	if q.role != Leader || p == nil || in.ErrorCode != 0 || record.Epoch(in.LeaderEpoch) != q.epoch {
@@ -46,8 +46,8 @@ func (q *Quorum) noteReceiving(now int64, from record.NodeID, in *kmsg.BeginQuor
 	})
 }
 
-// SnapshotRequested counts a voter that fetches a snapshot towards the same majority. Kafka's
-// followers and earlier releases give no other sign of life meanwhile.
+// SnapshotRequested treats a voter that fetches a snapshot as reachable, like noteReceiving. Followers that run Apache
+// Kafka or an earlier release send no other requests during a snapshot transfer.
 func (q *Quorum) SnapshotRequested(now int64, by Key) {
 	if p := q.peerOf(by.ID); q.role == Leader && p != nil && q.set().has(by) {
 		p.receiving = now

@@ -52,7 +52,7 @@ func (q *Quorum) checkUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) e
 		return errcode.NotLeaderOrFollower
 	case v.ID < 0 || v.DirectoryID.IsZero() || len(v.Endpoints) == 0 || v.Min < 0 || v.Max < v.Min:
 		return errcode.InvalidRequest
-	case q.unsettled() != "":
+	case q.whyVotersCannotChange() != "":
 		return errcode.RequestTimedOut
 	case v.Min > level || v.Max < level || level > 0 && q.checkEndpoints(v.Endpoints) != "":
 		return errcode.InvalidRequest
@@ -62,10 +62,11 @@ func (q *Quorum) checkUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) e
 	return errcode.None
 }
 
-// described returns the static voters with their reported details, or the reason why a report is missing or unusable.
-func (q *Quorum) described() (voters []image.Voter, why string) {
+// reportedVoters returns the static voters with the directory IDs and endpoints that they have reported. If a report is
+// missing or unusable, it returns the reason instead.
+func (q *Quorum) reportedVoters() (voters []image.Voter, why string) {
 	for _, id := range q.set().ids {
-		v := q.own()
+		v := q.ownVoter()
 		if id != q.cfg.Self {
 			p := q.peers[Key{ID: id}]
 			if p == nil || p.said == nil || p.said.DirectoryID != p.directory {
@@ -88,14 +89,14 @@ func (q *Quorum) described() (voters []image.Voter, why string) {
 
 // WhyStatic returns the reason why this leader cannot raise kraft.version to 1, or "" if it can.
 func (q *Quorum) WhyStatic() string {
-	_, why := q.described()
+	_, why := q.reportedVoters()
 	return why
 }
 
 // Raise returns the records that raise kraft.version to 1, which must be appended as one batch. WhyStatic must return
 // "".
 func (q *Quorum) Raise() []image.Control {
-	voters, why := q.described()
+	voters, why := q.reportedVoters()
 	if why != "" {
 		panic("invariant: kraft.version was raised although it cannot be: " + why)
 	}

@@ -20,8 +20,9 @@ func keyOf(v *image.Voter) Key { return Key{v.ID, v.DirectoryID} }
 
 // voterSet is the set of voters from an offset on. It takes effect before it is committed (Raft dissertation §4.1).
 type voterSet struct {
-	at     record.Offset // of its record, or NoOffset if configured or set by formatting
-	level  int16         // of kraft.version
+	// The offset of the Voters record, or NoOffset if the set comes from configuration or formatting.
+	at     record.Offset
+	level  int16         // the level of kraft.version
 	voters []image.Voter // sorted by ID, and immutable
 	ids    []record.NodeID
 }
@@ -69,8 +70,8 @@ func (q *Quorum) setIndexAt(end record.Offset) int {
 
 func (q *Quorum) self() Key { return Key{q.cfg.Self, q.cfg.Directory} }
 
-// own returns this node's entry for a Voters record.
-func (q *Quorum) own() image.Voter {
+// ownVoter returns this node's entry for a Voters record.
+func (q *Quorum) ownVoter() image.Voter {
 	return image.Voter{ID: q.cfg.Self, DirectoryID: q.cfg.Directory, Endpoints: q.cfg.Endpoints,
 		Max: image.KRaftDynamic}
 }
@@ -100,8 +101,9 @@ func (q *Quorum) KRaftVersion() int16 { return q.set().level }
 // Alone reports whether this node is the only voter, and so can lead without an election.
 func (q *Quorum) Alone() bool { return q.voter && len(q.set().ids) == 1 }
 
-// mayBeCandidate reports whether this node may run for election. A removed voter may until its removal is committed,
-// because the others may lack that record and could not win against its longer log (Raft dissertation §4.2.2).
+// mayBeCandidate reports whether this node may run for election. A removed voter may still run until its removal is
+// committed, because the other voters may lack that record and could not win against its longer log (Raft dissertation
+// §4.2.2).
 func (q *Quorum) mayBeCandidate() bool {
 	if q.abstains && q.set().level == 0 || q.cfg.BrokerOnly || q.distrusted || q.cfg.Copies && q.empty() {
 		return false
@@ -130,20 +132,20 @@ func Check(r image.Control) error {
 // Take applies the control records of the batch that ends at the given offset. It reports whether they define a new
 // voter set. If so, the caller must call Settle once the log is loaded.
 func (q *Quorum) Take(at record.Offset, controls []image.Control) bool {
-	level, voters, says := q.set().level, q.set().voters, false
+	level, voters, changed := q.set().level, q.set().voters, false
 	for _, r := range controls {
 		switch r := r.(type) {
 		case *image.KRaftVersion:
-			level, says = r.Level, true
+			level, changed = r.Level, true
 		case *image.Voters:
-			voters, says = r.Voters, true
+			voters, changed = r.Voters, true
 		}
 	}
-	if says {
+	if changed {
 		q.sets = append(q.sets, newSet(at, level, voters))
-		q.findSelf()
+		q.updateIsVoter()
 	}
-	return says
+	return changed
 }
 
 // Restore resets the voter sets from the control records of a snapshot.
@@ -152,16 +154,16 @@ func (q *Quorum) Restore(end record.Offset, controls []image.Control) {
 	if q.Take(end-1, controls) {
 		q.sets = q.sets[1:]
 	}
-	q.findSelf()
+	q.updateIsVoter()
 }
 
 // truncateSets discards the voter sets whose records were truncated.
 func (q *Quorum) truncateSets(end record.Offset) {
 	q.sets = q.sets[:q.setIndexAt(end)+1]
-	q.findSelf()
+	q.updateIsVoter()
 }
 
-func (q *Quorum) findSelf() { q.voter = !q.cfg.BrokerOnly && q.set().has(q.self()) }
+func (q *Quorum) updateIsVoter() { q.voter = !q.cfg.BrokerOnly && q.set().has(q.self()) }
 
 // SnapshotControls returns the control records that follow a snapshot's header. For a dynamic quorum, they hold the
 // voters at the end of the snapshot. It also discards the earlier voter sets.
@@ -198,9 +200,9 @@ func sameVoter(a, b *image.Voter) bool {
 		!slices.ContainsFunc(a.Endpoints, lacks)
 }
 
-// outdated reports whether the log has stale endpoints or versions for this voter. A node that was started without a
-// listener leaves them unchanged.
-func (q *Quorum) outdated() bool {
-	own := q.own()
+// ownEntryOutdated reports whether the log has stale endpoints or versions for this voter. A node that was started
+// without a listener leaves them unchanged.
+func (q *Quorum) ownEntryOutdated() bool {
+	own := q.ownVoter()
 	return q.voter && q.set().level > 0 && len(own.Endpoints) > 0 && !sameVoter(&own, q.set().find(own.ID))
 }

@@ -1,7 +1,7 @@
 package quorum
 
-// Yield makes a leader that cannot write its log resign in favor of the other voters. Unlike after
-// Stop, the node can be elected again, but only after it has stored its own vote.
+// Yield makes a leader that cannot write its log resign in favor of the other voters. Unlike a stopped node, this node
+// can be elected again, but only after it has been able to write its own vote to disk.
 func (q *Quorum) Yield(now int64, f *Facts) {
 	if q.role == Leader && !q.Alone() {
 		q.handOver(now, f)

@@ -16,6 +16,7 @@ type Meter struct {
 	throttled [Kinds]int64 // the total throttle time returned to clients
 }
 
+// account holds the token bucket and the total throttle time of one entity.
 type account struct {
 	bucket
 	rate      int64 // the rate of the last charge
@@ -25,7 +26,7 @@ type account struct {
 const (
 	// maxAccounts limits the number of tracked entities. Additional entities share one account.
 	maxAccounts = 100_000
-	// idleMs is the time after which an entity without debt is forgotten.
+	// idleMs is the idle time after which the account of an entity without debt is removed.
 	idleMs = 3_600_000
 )
 
@@ -64,7 +65,8 @@ func (m *Meter) Admit(t *Table, kind Kind, who Who, amount, now int64) (throttle
 	return int32(min(a.wait(a.rate), math.MaxInt32)), ok
 }
 
-// Told adds a throttle time to the metrics. The time comes from Admit, on this node or on the controller.
+// Told adds a throttle time that was returned to a client to the metrics. The time comes from Admit, on this node or on
+// the controller.
 func (m *Meter) Told(t *Table, kind Kind, who Who, throttleMs int32, now int64) {
 	if a := m.account(t, kind, who, now); a != nil {
 		m.recordThrottle(kind, a, int64(throttleMs))
@@ -86,19 +88,19 @@ func (m *Meter) account(t *Table, kind Kind, who Who, now int64) *account {
 	}
 	a := m.accounts[e]
 	if a == nil {
-		a = m.open(e, now)
+		a = m.newAccount(e, now)
 	}
-	saved := t.windowMs
+	maxCreditMs := t.windowMs
 	if kind == Mutation {
-		saved = t.burstMs
+		maxCreditMs = t.burstMs
 	}
 	a.rate = rate
-	a.pay(now, rate, saved)
+	a.refill(now, rate, maxCreditMs)
 	return a
 }
 
-// open creates an account with the maximum burst credit.
-func (m *Meter) open(e Entity, now int64) *account {
+// newAccount creates an account with the maximum burst credit.
+func (m *Meter) newAccount(e Entity, now int64) *account {
 	if m.accounts == nil {
 		m.accounts = map[Entity]*account{}
 	}
@@ -133,15 +135,15 @@ type Wait struct {
 }
 
 // Throttled returns the total throttle time of each kind, and the n entities with the highest totals.
-func (m *Meter) Throttled(n int) (sums [Kinds]int64, worst []Wait) {
+func (m *Meter) Throttled(n int) (sums [Kinds]int64, highest []Wait) {
 	for e, a := range m.accounts { // any order: sorted below
 		if n > 0 && a.throttled > 0 {
-			worst = append(worst, Wait{e, a.throttled})
+			highest = append(highest, Wait{e, a.throttled})
 		}
 	}
-	slices.SortFunc(worst, func(a, b Wait) int {
+	slices.SortFunc(highest, func(a, b Wait) int {
 		return cmp.Or(cmp.Compare(b.Ms, a.Ms), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.User, b.User),
 			cmp.Compare(a.ClientID, b.ClientID))
 	})
-	return m.throttled, worst[:min(n, len(worst))]
+	return m.throttled, highest[:min(n, len(highest))]
 }

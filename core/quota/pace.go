@@ -17,11 +17,12 @@ const (
 	maxDebt  = 1 << 61
 )
 
-// pay repays the debt for the elapsed time. The credit is limited to savedMs at the given rate.
-func (b *bucket) pay(now, rate, savedMs int64) {
+// refill reduces the debt by the amount that the rate allows for the elapsed time. The credit is limited to maxCreditMs
+// at the given rate.
+func (b *bucket) refill(now, rate, maxCreditMs int64) {
 	rate = min(rate, maxRate)
-	pause := min(max(now-b.at, 0), maxPause)
-	b.debt, b.at = max(b.debt-pause*rate, -rate*min(savedMs, maxPause)), max(now, b.at)
+	elapsed := min(max(now-b.at, 0), maxPause)
+	b.debt, b.at = max(b.debt-elapsed*rate, -rate*min(maxCreditMs, maxPause)), max(now, b.at)
 }
 
 func (b *bucket) spend(amount int64) { b.debt = min(b.debt+min(amount, maxDebt/1000)*1000, maxDebt) }
@@ -34,21 +35,22 @@ func (b *bucket) wait(rate int64) int64 {
 	return (b.debt-1)/min(rate, maxRate) + 1
 }
 
-// Pace throttles a data transfer without bursts. Nothing may be sent while there is a debt, and idle time earns at most
-// one Share. Rates are in bytes per second, and 0 means unlimited.
+// Pace throttles a data transfer without bursts. Nothing may be sent while its token bucket has a debt, and idle time
+// earns credit for at most ShareMs. Rates are in bytes per second, and 0 means unlimited.
 type Pace struct {
 	bucket
 	nextAsk int64 // the earliest time of the next request
 }
 
-// ShareMs is the duration of one Share. It is also the longest wait that is returned, because the rate may change.
+// ShareMs is the interval whose bytes Share returns. It is also the longest wait that Pace returns, because the rate
+// may change.
 const ShareMs = 100
 
-// Share returns the preferred number of bytes to transfer at once.
+// Share returns the number of bytes that the rate allows in ShareMs, which is the preferred size of one transfer.
 func Share(rate int64) int64 { return max(min(rate, maxRate)*ShareMs/1000, 1) }
 
-// portionMs is the duration whose bytes one transfer between brokers carries. Large responses delay produce requests,
-// and many small ones waste CPU time.
+// portionMs determines the size of one transfer between brokers, which is the number of bytes that the rate allows in
+// this time. Large responses delay produce requests, and many small ones waste CPU time.
 const portionMs = 30
 
 // Portion returns the number of bytes for the next transfer between brokers. A transfer that cannot reach its rate, for
@@ -61,8 +63,9 @@ func (p *Pace) Wait(now, rate int64) int64 {
 	return min(p.wait(rate), ShareMs)
 }
 
-// Ask records that bytes were requested. They are charged only when they arrive, so other fetchers would see no debt in
-// the meantime. The next request therefore waits for their transfer time, up to portionMs.
+// Ask records that a fetcher has requested bytes. Bytes are charged only when they arrive, so other fetchers would not
+// be throttled in the meantime. Ask therefore delays the next request by the transfer time of these bytes, up to
+// portionMs.
 func (p *Pace) Ask(now, rate, bytes int64) {
 	if rate > 0 && bytes > 0 {
 		p.nextAsk = now + min(bytes*1000/rate, portionMs)
@@ -80,6 +83,6 @@ func (p *Pace) Spend(now, rate, bytes int64) {
 		p.bucket = bucket{at: now}
 		return
 	}
-	p.pay(now, rate, ShareMs)
+	p.refill(now, rate, ShareMs)
 	p.spend(bytes)
 }

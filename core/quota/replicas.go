@@ -12,6 +12,7 @@ type Replicas struct {
 	lists map[string]list
 }
 
+// list is a topic's parsed list of throttled replicas, with the config value that it was parsed from.
 type list struct {
 	value string
 	config.Throttled

@@ -65,7 +65,7 @@ var precedence = [...][2]part{{byName, byName}, {byName, byDefault}, {byName, ab
 type Table struct {
 	rates    [Kinds]map[scope]int64
 	windowMs int64 // quota.window.size.seconds
-	burstMs  int64 // of mutations
+	burstMs  int64 // the longest idle time that earns credit for a Mutation quota
 }
 
 // NewTable returns the quotas of an image, or nil if there are none. An idle client earns credit for up to windowMs, or
@@ -114,11 +114,12 @@ func (t *Table) Has(kind Kind) bool { return t != nil && t.rates[kind] != nil }
 // Entity identifies the clients that share an account. Fields that the quota does not specify are empty.
 type Entity struct {
 	Kind           Kind
-	OfUser, OfName bool // the quota specifies a user or address, and a client ID
+	OfUser, OfName bool // whether the quota specifies a user or address (OfUser), and a client ID (OfName)
 	Who
 }
 
-// maxNameBytes limits the prefix of a name that distinguishes entities, because clients choose their own IDs.
+// maxNameBytes is the length to which the names in an Entity are truncated, because clients can choose arbitrarily long
+// IDs.
 const maxNameBytes = 256
 
 // find returns the entity of a client and its rate in units per second. The rate is 0 if no quota applies.

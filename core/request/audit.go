@@ -21,18 +21,18 @@ type Act struct {
 	Unknown bool     // there was no response; Done then means that it may have been done
 	Denied  []string // the first permissions that were missing
 
-	effective bool // see Submit
+	effective bool // the authorized part of the request changes something; see Submit
 }
 
-// actNames limits the names in one entry.
-const actNames = 10
+// maxAuditNames limits the number of names in one entry.
+const maxAuditNames = 10
 
-func (a *Act) on(name string) {
+func (a *Act) addResource(name string) {
 	const longest = 249
 	if len(name) > longest {
 		name = name[:longest] + "…"
 	}
-	if len(a.On) < actNames {
+	if len(a.On) < maxAuditNames {
 		a.On = append(a.On, name)
 	} else {
 		a.More++
@@ -41,7 +41,7 @@ func (a *Act) on(name string) {
 
 // Deny records a missing permission.
 func (a *Act) Deny(operation kmsg.ACLOperation, on kmsg.ACLResourceType, name string) {
-	if len(a.Denied) < actNames {
+	if len(a.Denied) < maxAuditNames {
 		a.Denied = append(a.Denied, operation.String()+" "+on.String()+" "+name)
 	}
 }
@@ -51,17 +51,17 @@ type Audit struct {
 	// Resources adds the names of the changed resources. It must not add config values or tokens,
 	// which may be secrets. Optional.
 	Resources func(*Act, kmsg.Request)
-	// Outcome notes the error codes of the response. If it is nil, all codes of Spec.Errors count.
+	// Outcome records the error codes of the response. If it is nil, all codes that Spec.Errors visits are recorded.
 	Outcome func(*Act, kmsg.Response)
-	// Skips reports whether a request of this key only reads. Optional.
+	// Skips reports whether a request is not audited, for example because it only reads. It is optional.
 	Skips func(kmsg.Request) bool
 }
 
-func resources[Q kmsg.Request](add func(*Act, Q)) func(*Act, kmsg.Request) {
+func auditResources[Q kmsg.Request](add func(*Act, Q)) func(*Act, kmsg.Request) {
 	return func(a *Act, req kmsg.Request) { add(a, req.(Q)) }
 }
 
-func outcome[A kmsg.Response](note func(*Act, A)) func(*Act, kmsg.Response) {
+func auditOutcome[A kmsg.Response](note func(*Act, A)) func(*Act, kmsg.Response) {
 	return func(a *Act, resp kmsg.Response) { note(a, resp.(A)) }
 }
 
@@ -85,7 +85,7 @@ func (a *Act) Outcome(resp kmsg.Response) {
 	case s.Audit.Outcome != nil:
 		s.Audit.Outcome(a, resp)
 	default:
-		s.Errors.parts(resp, func(code *int16, _ **string) { a.note(*code) })
+		s.Errors.parts(resp, func(code *int16, _ **string) { a.recordCode(*code) })
 		a.Done = a.Done && (s.Audit.Resources == nil || len(a.On) > 0)
 	}
 }
@@ -101,15 +101,15 @@ func (a *Act) Submit(req kmsg.Request) {
 // Abandon records that the connection closed before the response. The change may still happen.
 func (a *Act) Abandon() { a.Unknown, a.Done = true, a.effective }
 
-// noteRequest records a code that covers several parts of a response. Success there does not mean
-// that any part succeeded.
-func (a *Act) noteRequest(code int16) {
+// recordTopLevelCode records an error code that applies to several parts of a response. It ignores success, because
+// that does not mean that any part succeeded.
+func (a *Act) recordTopLevelCode(code int16) {
 	if code != 0 {
-		a.note(code)
+		a.recordCode(code)
 	}
 }
 
-func (a *Act) note(code int16) {
+func (a *Act) recordCode(code int16) {
 	a.Done = a.Done || code == 0
 	if a.Code == errcode.None {
 		a.Code = errcode.Code(code)

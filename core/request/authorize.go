@@ -11,28 +11,29 @@ import (
 	"odradek/core/image"
 )
 
-// Judge authorizes one request against the Needs of its Spec. It removes the denied parts from the
-// request, and reports them in the response.
+// Judge is the authorizer of one request. It checks the permissions that the request's Spec lists in Needs, removes the
+// denied parts from the request, and reports them in the response.
 type Judge struct {
 	Rules        *access.Rules
 	Subject      *access.Subject
 	Image        *image.Image
 	AtController bool // the request arrived on a controller listener
-	AutoCreate   bool // Metadata creates topics that do not exist
+	AutoCreate   bool // a Metadata request creates the topics that do not exist
 	key          api.Key
 	Act          *Act // records denials; nil until the first one, unless the request is audited
 }
 
-// After adds the denied parts to a response, and removes what the client may not see.
+// After is a function that edits the response after the request was handled. It adds errors for the denied parts, and
+// removes the resources that the client may not see.
 type After func(kmsg.Response)
 
 // Authorizer authorizes a request. It returns either the response that rejects the whole request, or an optional After.
-// It receives its own Spec because a lookup would be an initialization cycle.
-type Authorizer func(j *Judge, s *Spec, req kmsg.Request) (refused kmsg.Response, after After)
+// The Spec is passed as an argument, because calling Lookup would create an initialization cycle.
+type Authorizer func(j *Judge, s *Spec, req kmsg.Request) (denied kmsg.Response, after After)
 
 // Request authorizes a request other than Produce and Fetch. If ok is false, the key has no
 // authorization rule and must not be served.
-func (j *Judge) Request(req kmsg.Request) (refused kmsg.Response, after After, ok bool) {
+func (j *Judge) Request(req kmsg.Request) (denied kmsg.Response, after After, ok bool) {
 	j.key = api.Key(req.Key())
 	s := Lookup(j.key)
 	if s == nil || s.OwnDecoder {
@@ -41,25 +42,26 @@ func (j *Judge) Request(req kmsg.Request) (refused kmsg.Response, after After, o
 	needs := s.Needs
 	if len(needs) > 0 && needs[0].When == AtController {
 		if j.AtController {
-			return j.whole(s, needs[:1], req, ""), nil, true
+			return j.requireAll(s, needs[:1], req, ""), nil, true
 		}
 		needs = needs[1:]
 	}
 	if s.Authorize != nil {
-		refused, after = s.Authorize(j, s, req)
-		return refused, after, true
+		denied, after = s.Authorize(j, s, req)
+		return denied, after, true
 	}
 	if slices.ContainsFunc(needs, func(n Need) bool { return n.Told != Whole }) {
 		return nil, nil, false
 	}
-	return j.whole(s, needs, req, ""), nil, true
+	return j.requireAll(s, needs, req, ""), nil, true
 }
 
-// whole returns the error response for the first need that the client lacks on the named resource, or nil.
-func (j *Judge) whole(s *Spec, needs []Need, req kmsg.Request, name string) kmsg.Response {
+// requireAll checks each of the required permissions on the named resource. It returns the error response for the first
+// one that the client lacks, or nil.
+func (j *Judge) requireAll(s *Spec, needs []Need, req kmsg.Request, name string) kmsg.Response {
 	for i := range needs {
-		if !j.has(&needs[i], name) {
-			return s.refuse(req, needs[i].Code)
+		if !j.permits(&needs[i], name) {
+			return s.reject(req, needs[i].Code)
 		}
 	}
 	return nil
@@ -68,12 +70,12 @@ func (j *Judge) whole(s *Spec, needs []Need, req kmsg.Request, name string) kmsg
 // onResource authorizes a request that is allowed or denied as a whole and names one resource.
 func onResource[Q kmsg.Request](name func(Q) string) Authorizer {
 	return func(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
-		return j.whole(s, s.Needs, req, name(req.(Q))), nil
+		return j.requireAll(s, s.Needs, req, name(req.(Q))), nil
 	}
 }
 
-// has reports whether the client meets a need on the named resource.
-func (j *Judge) has(n *Need, name string) bool {
+// permits reports whether the client has the required permission n on the named resource.
+func (j *Judge) permits(n *Need, name string) bool {
 	if slices.ContainsFunc(n.Any, func(r Right) bool {
 		if r.On == cluster {
 			return j.Rules.Allows(j.Subject, r.Operation, cluster, access.ClusterName)
@@ -111,29 +113,29 @@ func (j *Judge) topicName(name string, id [16]byte) (string, bool) {
 	return t.Name, true
 }
 
-// hasTopic is has for a topic given by name or by ID. An unknown ID passes, and the handler reports
-// it.
-func (j *Judge) hasTopic(n *Need, name string, id [16]byte) bool {
+// permitsTopic is like permits for a topic that is given by name or by ID. It returns true for an unknown ID, which the
+// handler then reports as an error.
+func (j *Judge) permitsTopic(n *Need, name string, id [16]byte) bool {
 	name, known := j.topicName(name, id)
-	return !known || j.has(n, name)
+	return !known || j.permits(n, name)
 }
 
-// split separates the allowed elements of a list from the denied ones.
-func split[T any](list []T, may func(*T) bool) (kept, refused []T) {
+// splitAllowed separates the allowed elements of a list from the denied ones.
+func splitAllowed[T any](list []T, isAllowed func(*T) bool) (kept, denied []T) {
 	for i := range list {
-		if may(&list[i]) {
+		if isAllowed(&list[i]) {
 			kept = append(kept, list[i])
 		} else {
-			refused = append(refused, list[i])
+			denied = append(denied, list[i])
 		}
 	}
 	if kept == nil && list != nil {
 		kept = []T{} // a nil list would mean "all"
 	}
-	return kept, refused
+	return kept, denied
 }
 
-func (j *Judge) operations(on kmsg.ACLResourceType, name string) int32 {
+func (j *Judge) authorizedOperations(on kmsg.ACLResourceType, name string) int32 {
 	return j.Rules.Operations(j.Subject, on, name)
 }
 
@@ -142,20 +144,20 @@ func (j *Judge) clusterOperations() int32 {
 	if !j.Rules.Allows(j.Subject, describe, cluster, access.ClusterName) {
 		return 0
 	}
-	return j.operations(cluster, access.ClusterName)
+	return j.authorizedOperations(cluster, access.ClusterName)
 }
 
-// notAsked is the value of AuthorizedOperations when the client did not request it.
-const notAsked int32 = -1 << 31
+// notRequested is the value of AuthorizedOperations when the client did not request it.
+const notRequested int32 = -1 << 31
 
-// refusal returns Kafka's message for an authorization error.
-func refusal(code errcode.Code) string {
+// denialMessage returns Kafka's message for an authorization error.
+func denialMessage(code errcode.Code) string {
 	switch code {
-	case noTopic:
+	case topicDenied:
 		return "Topic authorization failed."
-	case noGroup:
+	case groupDenied:
 		return "Group authorization failed."
-	case noTxn:
+	case txnDenied:
 		return "Transactional Id authorization failed."
 	}
 	return "Cluster authorization failed."

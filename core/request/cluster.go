@@ -25,14 +25,14 @@ var findCoordinatorSpec = Spec{
 	Key:   api.FindCoordinator,
 	Shape: Shape{Text().Until(3), Fixed(1).Since(1), List(Text()).Since(4)},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
-		{Always, []Right{{describe, txn}}, Each, noTxn},
-		{Others, []Right{{clusterAction, cluster}}, Whole, noCluster},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
+		{Always, []Right{{describe, txn}}, Each, txnDenied},
+		{Others, []Right{{clusterAction, cluster}}, Whole, clusterDenied},
 	},
 	Authorize: authorizeFindCoordinator,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.FindCoordinatorRequest, r *kmsg.FindCoordinatorResponse) {
-			r.NodeID, r.Port = -1, -1 // before version 4, which asks for several
+			r.NodeID, r.Port = -1, -1 // versions before 4 look up a single coordinator
 			for _, key := range q.CoordinatorKeys {
 				r.Coordinators = append(r.Coordinators,
 					kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: -1, Port: -1})
@@ -63,17 +63,17 @@ func authorizeFindCoordinator(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 		}
 	}
 	if req.Version < 4 {
-		if j.has(n, req.CoordinatorKey) {
+		if j.permits(n, req.CoordinatorKey) {
 			return nil, nil
 		}
-		return s.refuse(req, n.Code), nil
+		return s.reject(req, n.Code), nil
 	}
-	kept, refused := split(req.CoordinatorKeys, func(name *string) bool { return j.has(n, *name) })
+	kept, denied := splitAllowed(req.CoordinatorKeys, func(name *string) bool { return j.permits(n, *name) })
 	rest := *req
-	req.CoordinatorKeys, rest.CoordinatorKeys = kept, refused
+	req.CoordinatorKeys, rest.CoordinatorKeys = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.FindCoordinatorResponse)
-		more := s.refuse(&rest, n.Code).(*kmsg.FindCoordinatorResponse)
+		more := s.reject(&rest, n.Code).(*kmsg.FindCoordinatorResponse)
 		resp.Coordinators = append(resp.Coordinators, more.Coordinators...)
 	}
 }
@@ -81,14 +81,14 @@ func authorizeFindCoordinator(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 var describeClusterSpec = Spec{
 	Key:       api.DescribeCluster,
 	Shape:     Shape{Fixed(1), Fixed(1).Since(1), Fixed(1).Since(2)},
-	Needs:     []Need{{AtController, []Right{{alter, cluster}}, Whole, noCluster}},
+	Needs:     []Need{{AtController, []Right{{alter, cluster}}, Whole, clusterDenied}},
 	Authorize: authorizeDescribeCluster,
-	Errors:    one(func(r *kmsg.DescribeClusterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors:    singleError(func(r *kmsg.DescribeClusterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 }
 
 func authorizeDescribeCluster(j *Judge, _ *Spec, _ kmsg.Request) (kmsg.Response, After) {
 	return nil, func(r kmsg.Response) {
-		if resp := r.(*kmsg.DescribeClusterResponse); resp.ClusterAuthorizedOperations != notAsked {
+		if resp := r.(*kmsg.DescribeClusterResponse); resp.ClusterAuthorizedOperations != notRequested {
 			resp.ClusterAuthorizedOperations = j.clusterOperations()
 		}
 	}
@@ -98,15 +98,15 @@ var describeLogDirsSpec = Spec{
 	Key:    api.DescribeLogDirs,
 	Shape:  Shape{Array(Text(), List(Fixed(4))).OrNull(0)},
 	Needs:  describesCluster,
-	Errors: one(func(r *kmsg.DescribeLogDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.DescribeLogDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var alterReplicaLogDirsSpec = Spec{
 	Key:       api.AlterReplicaLogDirs,
 	Shape:     Shape{Array(Text(), Array(Text(), List(Fixed(4))))},
-	Needs:     []Need{{Always, []Right{{alter, cluster}}, Each, noCluster}},
+	Needs:     []Need{{Always, []Right{{alter, cluster}}, Each, clusterDenied}},
 	Authorize: authorizeAlterReplicaLogDirs,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.AlterReplicaLogDirsRequest, r *kmsg.AlterReplicaLogDirsResponse) {
 			for i := range q.Dirs {
 				for _, asked := range q.Dirs[i].Topics {
@@ -131,17 +131,17 @@ var alterReplicaLogDirsSpec = Spec{
 // authorizeAlterReplicaLogDirs reports the error for each partition, because the response has no
 // top-level code.
 func authorizeAlterReplicaLogDirs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
-	if j.has(&s.Needs[0], "") {
+	if j.permits(&s.Needs[0], "") {
 		return nil, nil
 	}
-	return s.refuse(r, s.Needs[0].Code), nil
+	return s.reject(r, s.Needs[0].Code), nil
 }
 
 var electLeadersSpec = Spec{
 	Key:   api.ElectLeaders,
 	Shape: Shape{Fixed(1).Since(1), Array(Text(), List(Fixed(4))).OrNull(0), Fixed(4)},
 	Needs: altersCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.ElectLeadersRequest, r *kmsg.ElectLeadersResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
@@ -161,11 +161,11 @@ var electLeadersSpec = Spec{
 		},
 		func(r *kmsg.ElectLeadersResponse) { r.Topics = nil }),
 	Audit: &Audit{
-		Outcome: outcome(func(a *Act, r *kmsg.ElectLeadersResponse) {
-			a.noteRequest(r.ErrorCode)
+		Outcome: auditOutcome(func(a *Act, r *kmsg.ElectLeadersResponse) {
+			a.recordTopLevelCode(r.ErrorCode)
 			for _, t := range r.Topics {
 				for _, p := range t.Partitions {
-					a.note(p.ErrorCode)
+					a.recordCode(p.ErrorCode)
 				}
 			}
 			if a.Done { // most partitions of a successful request need no election
@@ -179,7 +179,7 @@ var alterReassignmentsSpec = Spec{
 	Key:   api.AlterReassignments,
 	Shape: Shape{Fixed(4), Fixed(1).Since(1), Array(Text(), Array(Fixed(4), List(Fixed(4)).OrNull(0)))},
 	Needs: altersCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.AlterPartitionAssignmentsRequest, r *kmsg.AlterPartitionAssignmentsResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic}
@@ -200,16 +200,16 @@ var alterReassignmentsSpec = Spec{
 		},
 		func(r *kmsg.AlterPartitionAssignmentsResponse) { r.Topics = nil }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.AlterPartitionAssignmentsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.AlterPartitionAssignmentsRequest) {
 			for _, t := range q.Topics {
-				a.on(t.Topic)
+				a.addResource(t.Topic)
 			}
 		}),
-		Outcome: outcome(func(a *Act, r *kmsg.AlterPartitionAssignmentsResponse) {
-			a.noteRequest(r.ErrorCode)
+		Outcome: auditOutcome(func(a *Act, r *kmsg.AlterPartitionAssignmentsResponse) {
+			a.recordTopLevelCode(r.ErrorCode)
 			for _, t := range r.Topics {
 				for _, p := range t.Partitions {
-					a.note(p.ErrorCode)
+					a.recordCode(p.ErrorCode)
 				}
 			}
 		}),
@@ -220,9 +220,9 @@ var listPartitionReassignmentsSpec = Spec{
 	Key:   api.ListPartitionReassignments,
 	Shape: Shape{Fixed(4), Array(Text(), List(Fixed(4))).OrNull(0)},
 	Needs: describesCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.ListPartitionReassignmentsRequest, r *kmsg.ListPartitionReassignmentsResponse) {
-			for _, t := range q.Topics { // as Kafka does
+			for _, t := range q.Topics { // Kafka also lists the requested partitions in an error response
 				out := kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Topic}
 				for _, p := range t.Partitions {
 					out.Partitions = append(out.Partitions,
@@ -238,11 +238,11 @@ var updateFeaturesSpec = Spec{
 	Key:    api.UpdateFeatures,
 	Shape:  Shape{Fixed(4), Array(Text(), Fixed(2), Fixed(1)), Fixed(1).Since(1)},
 	Needs:  altersCluster,
-	Errors: one(func(r *kmsg.UpdateFeaturesResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.UpdateFeaturesResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.UpdateFeaturesRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.UpdateFeaturesRequest) {
 			for _, u := range q.FeatureUpdates {
-				a.on(u.Feature)
+				a.addResource(u.Feature)
 			}
 		}),
 	},
@@ -252,7 +252,7 @@ var unregisterBrokerSpec = Spec{
 	Key:    api.UnregisterBroker,
 	Shape:  Shape{Fixed(4)},
 	Needs:  altersCluster,
-	Errors: one(func(r *kmsg.UnregisterBrokerResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.UnregisterBrokerResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit:  &Audit{},
 }
 
@@ -260,7 +260,7 @@ var unregisterControllerSpec = Spec{
 	Key:   api.UnregisterController,
 	Shape: Shape{Fixed(4)},
 	Needs: altersCluster,
-	Errors: one(func(r *kmsg.UnregisterControllerResponse, v Visit) {
+	Errors: singleError(func(r *kmsg.UnregisterControllerResponse, v Visit) {
 		v(&r.ErrorCode, &r.ErrorMessage)
 	}),
 	Audit: &Audit{},

@@ -18,22 +18,22 @@ var describeConfigsSpec = Spec{
 	Key:   api.DescribeConfigs,
 	Shape: Shape{Array(Fixed(1), Text(), List(Text()).OrNull(0)), Fixed(1), Fixed(1).Since(3)},
 	Needs: []Need{
-		{Always, []Right{{describeConfigs, topic}}, Each, noTopic},
-		{Always, []Right{{describeConfigs, group}}, Each, noGroup},
-		{Others, []Right{{describeConfigs, cluster}}, Each, noCluster},
+		{Always, []Right{{describeConfigs, topic}}, Each, topicDenied},
+		{Always, []Right{{describeConfigs, group}}, Each, groupDenied},
+		{Others, []Right{{describeConfigs, cluster}}, Each, clusterDenied},
 	},
 	Authorize: authorizeDescribeConfigs,
 }
 
 func authorizeDescribeConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DescribeConfigsRequest)
-	kept, refused := split(req.Resources, func(c *kmsg.DescribeConfigsRequestResource) bool {
+	kept, denied := splitAllowed(req.Resources, func(c *kmsg.DescribeConfigsRequestResource) bool {
 		return j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeConfigsResponse)
-		for _, c := range refused {
+		for _, c := range denied {
 			code, message := configError(s, c.ResourceType)
 			resp.Resources = append(resp.Resources, kmsg.DescribeConfigsResponseResource{
 				ResourceType: c.ResourceType, ResourceName: c.ResourceName, ErrorCode: code, ErrorMessage: message,
@@ -45,8 +45,8 @@ func authorizeDescribeConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 var listConfigResourcesSpec = Spec{
 	Key:    api.ListConfigResources,
 	Shape:  Shape{List(Fixed(1)).Since(1)},
-	Needs:  []Need{{Always, []Right{{describeConfigs, cluster}}, Whole, noCluster}},
-	Errors: one(func(r *kmsg.ListConfigResourcesResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Needs:  []Need{{Always, []Right{{describeConfigs, cluster}}, Whole, clusterDenied}},
+	Errors: singleError(func(r *kmsg.ListConfigResourcesResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var alterConfigsSpec = Spec{
@@ -54,7 +54,7 @@ var alterConfigsSpec = Spec{
 	Shape:     Shape{Array(Fixed(1), Text(), Array(Text(), Text().OrNull(0))), Fixed(1)},
 	Needs:     altersConfigs,
 	Authorize: authorizeAlterConfigs,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.AlterConfigsRequest, r *kmsg.AlterConfigsResponse) {
 			for _, c := range q.Resources {
 				r.Resources = append(r.Resources,
@@ -67,9 +67,9 @@ var alterConfigsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.AlterConfigsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.AlterConfigsRequest) {
 			for _, c := range q.Resources {
-				a.on(c.ResourceType.String() + " " + c.ResourceName)
+				a.addResource(c.ResourceType.String() + " " + c.ResourceName)
 			}
 		}),
 	},
@@ -77,21 +77,21 @@ var alterConfigsSpec = Spec{
 
 func authorizeAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.AlterConfigsRequest)
-	times := map[configured]int{}
+	occurrences := map[configured]int{}
 	for i := range req.Resources {
-		times[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
+		occurrences[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
-	kept, refused := split(req.Resources, func(c *kmsg.AlterConfigsRequestResource) bool {
-		malformed := hasTwice(c.Configs, func(e *kmsg.AlterConfigsRequestResourceConfig) (string, bool) {
+	kept, denied := splitAllowed(req.Resources, func(c *kmsg.AlterConfigsRequestResource) bool {
+		malformed := hasMalformedChange(c.Configs, func(e *kmsg.AlterConfigsRequestResourceConfig) (string, bool) {
 			return e.Name, e.Value == nil
 		})
-		return malformed || times[configured{c.ResourceType, c.ResourceName}] > 1 ||
+		return malformed || occurrences[configured{c.ResourceType, c.ResourceName}] > 1 ||
 			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.AlterConfigsResponse)
-		for _, c := range refused {
+		for _, c := range denied {
 			code, message := configError(s, c.ResourceType)
 			resp.Resources = append(resp.Resources, kmsg.AlterConfigsResponseResource{
 				ResourceType: c.ResourceType, ResourceName: c.ResourceName, ErrorCode: code, ErrorMessage: message,
@@ -105,7 +105,7 @@ var incrementalAlterConfigsSpec = Spec{
 	Shape:     Shape{Array(Fixed(1), Text(), Array(Text(), Fixed(1), Text().OrNull(0))), Fixed(1)},
 	Needs:     altersConfigs,
 	Authorize: authorizeIncrementalAlterConfigs,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.IncrementalAlterConfigsRequest, r *kmsg.IncrementalAlterConfigsResponse) {
 			for _, c := range q.Resources {
 				r.Resources = append(r.Resources, kmsg.IncrementalAlterConfigsResponseResource{
@@ -119,9 +119,9 @@ var incrementalAlterConfigsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.IncrementalAlterConfigsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.IncrementalAlterConfigsRequest) {
 			for _, c := range q.Resources {
-				a.on(c.ResourceType.String() + " " + c.ResourceName)
+				a.addResource(c.ResourceType.String() + " " + c.ResourceName)
 			}
 		}),
 	},
@@ -129,21 +129,22 @@ var incrementalAlterConfigsSpec = Spec{
 
 func authorizeIncrementalAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.IncrementalAlterConfigsRequest)
-	times := map[configured]int{}
+	occurrences := map[configured]int{}
 	for i := range req.Resources {
-		times[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
+		occurrences[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
-	kept, refused := split(req.Resources, func(c *kmsg.IncrementalAlterConfigsRequestResource) bool {
-		malformed := hasTwice(c.Configs, func(e *kmsg.IncrementalAlterConfigsRequestResourceConfig) (string, bool) {
-			return e.Name, e.Value == nil && e.Op != kmsg.IncrementalAlterConfigOpDelete
-		})
-		return malformed || times[configured{c.ResourceType, c.ResourceName}] > 1 ||
+	kept, denied := splitAllowed(req.Resources, func(c *kmsg.IncrementalAlterConfigsRequestResource) bool {
+		malformed := hasMalformedChange(c.Configs,
+			func(e *kmsg.IncrementalAlterConfigsRequestResourceConfig) (string, bool) {
+				return e.Name, e.Value == nil && e.Op != kmsg.IncrementalAlterConfigOpDelete
+			})
+		return malformed || occurrences[configured{c.ResourceType, c.ResourceName}] > 1 ||
 			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.IncrementalAlterConfigsResponse)
-		for _, c := range refused {
+		for _, c := range denied {
 			code, message := configError(s, c.ResourceType)
 			resp.Resources = append(resp.Resources, kmsg.IncrementalAlterConfigsResponseResource{
 				ResourceType: c.ResourceType, ResourceName: c.ResourceName, ErrorCode: code, ErrorMessage: message,
@@ -152,9 +153,9 @@ func authorizeIncrementalAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.R
 	}
 }
 
-// needOf returns the need for the configs of a resource type, or nil for an unknown type, which the
-// handler rejects.
-func needOf(s *Spec, kind kmsg.ConfigResourceType) *Need {
+// configPermission returns the permission that is required for the configs of a resource type. It returns nil for an
+// unknown type, which the handler rejects.
+func configPermission(s *Spec, kind kmsg.ConfigResourceType) *Need {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
 		return s.need(Always, topic)
@@ -167,29 +168,29 @@ func needOf(s *Spec, kind kmsg.ConfigResourceType) *Need {
 }
 
 func (j *Judge) mayConfigure(s *Spec, kind kmsg.ConfigResourceType, name string) bool {
-	n := needOf(s, kind)
-	return n == nil || j.has(n, name)
+	n := configPermission(s, kind)
+	return n == nil || j.permits(n, name)
 }
 
 func configError(s *Spec, kind kmsg.ConfigResourceType) (int16, *string) {
-	code := needOf(s, kind).Code
-	message := refusal(code)
+	code := configPermission(s, kind).Code
+	message := denialMessage(code)
 	return int16(code), &message
 }
 
-// configured is a resource whose configs a request changes. Naming it twice is an error.
+// configured identifies a resource whose configs a request changes. A request must not list a resource twice.
 type configured struct {
 	kind kmsg.ConfigResourceType
 	name string
 }
 
-// hasTwice reports whether changes repeat a key or lack a value. That error is reported before a
+// hasMalformedChange reports whether the changes repeat a key or lack a value. That error is reported instead of a
 // missing permission.
-func hasTwice[T any](changes []T, look func(*T) (name string, lacks bool)) bool {
+func hasMalformedChange[T any](changes []T, inspect func(*T) (name string, lacksValue bool)) bool {
 	seen := map[string]bool{}
 	for i := range changes {
-		name, lacks := look(&changes[i])
-		if lacks || seen[name] {
+		name, lacksValue := inspect(&changes[i])
+		if lacksValue || seen[name] {
 			return true
 		}
 		seen[name] = true
@@ -200,8 +201,8 @@ func hasTwice[T any](changes []T, look func(*T) (name string, lacks bool)) bool 
 var describeClientQuotasSpec = Spec{
 	Key:   api.DescribeClientQuotas,
 	Shape: Shape{Array(Text(), Fixed(1), Text().OrNull(0)), Fixed(1)},
-	Needs: []Need{{Always, []Right{{describeConfigs, cluster}}, Whole, noCluster}},
-	Errors: one(func(r *kmsg.DescribeClientQuotasResponse, v Visit) {
+	Needs: []Need{{Always, []Right{{describeConfigs, cluster}}, Whole, clusterDenied}},
+	Errors: singleError(func(r *kmsg.DescribeClientQuotasResponse, v Visit) {
 		v(&r.ErrorCode, &r.ErrorMessage)
 	}),
 }
@@ -209,8 +210,8 @@ var describeClientQuotasSpec = Spec{
 var alterClientQuotasSpec = Spec{
 	Key:   api.AlterClientQuotas,
 	Shape: Shape{Array(Array(Text(), Text().OrNull(0)), Array(Text(), Fixed(8), Fixed(1))), Fixed(1)},
-	Needs: []Need{{Always, []Right{{alterConfigs, cluster}}, Whole, noCluster}},
-	Errors: several(
+	Needs: []Need{{Always, []Right{{alterConfigs, cluster}}, Whole, clusterDenied}},
+	Errors: errorPerItem(
 		func(q *kmsg.AlterClientQuotasRequest, r *kmsg.AlterClientQuotasResponse) {
 			for _, e := range q.Entries {
 				var out kmsg.AlterClientQuotasResponseEntry
@@ -227,10 +228,10 @@ var alterClientQuotasSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.AlterClientQuotasRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.AlterClientQuotasRequest) {
 			for _, entry := range q.Entries {
 				for _, e := range entry.Entity {
-					a.on(e.Type + " " + *cmp.Or(e.Name, kmsg.StringPtr("<default>")))
+					a.addResource(e.Type + " " + *cmp.Or(e.Name, kmsg.StringPtr("<default>")))
 				}
 			}
 		}),

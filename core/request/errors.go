@@ -14,7 +14,8 @@ type Visit func(code *int16, message **string)
 // ErrorForm describes how a response reports an error, like Kafka's getErrorResponse. Some
 // responses have one code, others one for each requested topic, group or partition.
 type ErrorForm struct {
-	// name adds each requested part to an empty response. It is nil if the response has one part.
+	// name adds an entry for each requested item to an empty response. It is nil if the response has a single error
+	// code.
 	name func(kmsg.Request, kmsg.Response)
 	// parts visits the error code of each part.
 	parts func(kmsg.Response, Visit)
@@ -22,15 +23,15 @@ type ErrorForm struct {
 	clear func(kmsg.Response)
 }
 
-// answer is a pointer to one of kmsg's response types.
+// answer is a type constraint for a pointer to one of kmsg's response types.
 type answer[T any] interface {
 	*T
 	kmsg.Response
 	Default()
 }
 
-// one is the form of a response that has one code.
-func one[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
+// singleError returns the ErrorForm of a response that has a single error code.
+func singleError[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
 	return &ErrorForm{
 		parts: func(r kmsg.Response, visit Visit) { part(r.(A), visit) },
 		clear: func(r kmsg.Response) {
@@ -42,9 +43,9 @@ func one[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
 	}
 }
 
-// several is the form of a response with a part for each requested item. clear is nil if a part
+// errorPerItem returns the ErrorForm of a response that has an entry for each requested item. clear is nil if an entry
 // holds only its name and its error.
-func several[Q kmsg.Request, A kmsg.Response](name func(Q, A), parts func(A, Visit), clear func(A)) *ErrorForm {
+func errorPerItem[Q kmsg.Request, A kmsg.Response](name func(Q, A), parts func(A, Visit), clear func(A)) *ErrorForm {
 	return &ErrorForm{
 		name:  func(q kmsg.Request, r kmsg.Response) { name(q.(Q), r.(A)) },
 		parts: func(r kmsg.Response, visit Visit) { parts(r.(A), visit) },
@@ -114,15 +115,16 @@ func FirstErrorCode(resp kmsg.Response) (first errcode.Code) {
 	return first
 }
 
-// Refuse is ErrorResponse for a request that no handler serves. Authorization errors get Kafka's message.
+// Refuse is like ErrorResponse for a request that is rejected before it reaches a handler. Authorization errors get
+// Kafka's message.
 func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
 	if s := Lookup(api.Key(req.Key())); s != nil {
-		return s.refuse(req, code)
+		return s.reject(req, code)
 	}
 	return nil
 }
 
-func (s *Spec) refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+func (s *Spec) reject(req kmsg.Request, code errcode.Code) kmsg.Response {
 	if s.Refusal != nil {
 		if resp := s.Refusal(req, code); resp != nil {
 			return resp
@@ -130,8 +132,8 @@ func (s *Spec) refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
 	}
 	var message *string
 	switch code {
-	case noTopic, noGroup, noTxn, noCluster:
-		text := refusal(code)
+	case topicDenied, groupDenied, txnDenied, clusterDenied:
+		text := denialMessage(code)
 		message = &text
 	}
 	return s.Errors.response(req, code, message)

@@ -21,7 +21,7 @@ var joinGroupSpec = Spec{
 	Key: api.JoinGroup,
 	Shape: Shape{Text(), Fixed(4), Fixed(4).Since(1), Text(), Text().Since(5).OrNull(5), Text(),
 		Array(Text(), Bytes()), Text().Since(8).OrNull(8)},
-	Needs:     []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Needs:     []Need{{Always, []Right{{read, group}}, Whole, groupDenied}},
 	Authorize: onResource(func(q *kmsg.JoinGroupRequest) string { return q.Group }),
 	Errors: &ErrorForm{
 		parts: func(r kmsg.Response, visit Visit) { visit(&r.(*kmsg.JoinGroupResponse).ErrorCode, nil) },
@@ -52,9 +52,9 @@ var syncGroupSpec = Spec{
 	Key: api.SyncGroup,
 	Shape: Shape{Text(), Fixed(4), Text(), Text().Since(3).OrNull(3), Text().Since(5).OrNull(5),
 		Text().Since(5).OrNull(5), Array(Text(), Bytes())},
-	Needs:     []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Needs:     []Need{{Always, []Right{{read, group}}, Whole, groupDenied}},
 	Authorize: authorizeSyncGroup,
-	Errors:    one(func(r *kmsg.SyncGroupResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.SyncGroupResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.SyncGroupRequest) string { return q.Group }),
@@ -64,20 +64,20 @@ var syncGroupSpec = Spec{
 // authorizeSyncGroup reports a missing protocol in place of a missing permission, as Kafka does.
 func authorizeSyncGroup(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.SyncGroupRequest)
-	refused := j.whole(s, s.Needs, req, req.Group)
-	if refused != nil && req.Version >= 5 && (req.ProtocolType == nil || req.Protocol == nil) {
-		refused.(*kmsg.SyncGroupResponse).ErrorCode = int16(errcode.InconsistentGroupProtocol)
+	denied := j.requireAll(s, s.Needs, req, req.Group)
+	if denied != nil && req.Version >= 5 && (req.ProtocolType == nil || req.Protocol == nil) {
+		denied.(*kmsg.SyncGroupResponse).ErrorCode = int16(errcode.InconsistentGroupProtocol)
 	}
-	return refused, nil
+	return denied, nil
 }
 
 var heartbeatSpec = Spec{
 	Key:        api.Heartbeat,
 	Shape:      Shape{Text(), Fixed(4), Text(), Text().Since(3).OrNull(3)},
-	Needs:      []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Needs:      []Need{{Always, []Right{{read, group}}, Whole, groupDenied}},
 	Authorize:  onResource(func(q *kmsg.HeartbeatRequest) string { return q.Group }),
 	LightBytes: memberLightBytes,
-	Errors:     one(func(r *kmsg.HeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:     singleError(func(r *kmsg.HeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.HeartbeatRequest) string { return q.Group }),
@@ -94,9 +94,9 @@ var heartbeatSpec = Spec{
 var leaveGroupSpec = Spec{
 	Key:       api.LeaveGroup,
 	Shape:     Shape{Text(), Text().Until(2), Array(Text(), Text().OrNull(3), Text().Since(5).OrNull(5)).Since(3)},
-	Needs:     []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Needs:     []Need{{Always, []Right{{read, group}}, Whole, groupDenied}},
 	Authorize: onResource(func(q *kmsg.LeaveGroupRequest) string { return q.Group }),
-	Errors:    one(func(r *kmsg.LeaveGroupResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.LeaveGroupResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.LeaveGroupRequest) string { return q.Group }),
@@ -106,12 +106,13 @@ var leaveGroupSpec = Spec{
 var describeGroupsSpec = Spec{
 	Key:       api.DescribeGroups,
 	Shape:     Shape{List(Text()), Fixed(1).Since(3)},
-	Needs:     []Need{{Always, []Right{{describe, group}}, Each, noGroup}},
+	Needs:     []Need{{Always, []Right{{describe, group}}, Each, groupDenied}},
 	Authorize: authorizeDescribeGroups,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DescribeGroupsRequest, r *kmsg.DescribeGroupsResponse) {
 			for _, id := range q.Groups {
-				r.Groups = append(r.Groups, kmsg.DescribeGroupsResponseGroup{Group: id, AuthorizedOperations: notAsked})
+				r.Groups = append(r.Groups,
+					kmsg.DescribeGroupsResponseGroup{Group: id, AuthorizedOperations: notRequested})
 			}
 		},
 		func(r *kmsg.DescribeGroupsResponse, visit Visit) {
@@ -121,7 +122,7 @@ var describeGroupsSpec = Spec{
 		},
 		func(r *kmsg.DescribeGroupsResponse) {
 			for i, g := range r.Groups {
-				r.Groups[i] = kmsg.DescribeGroupsResponseGroup{Group: g.Group, AuthorizedOperations: notAsked}
+				r.Groups[i] = kmsg.DescribeGroupsResponseGroup{Group: g.Group, AuthorizedOperations: notRequested}
 			}
 		}),
 	Route: &Route{
@@ -137,17 +138,17 @@ var describeGroupsSpec = Spec{
 func authorizeDescribeGroups(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DescribeGroupsRequest)
 	n := s.need(Always, group)
-	kept, refused := split(req.Groups, func(name *string) bool { return j.has(n, *name) })
+	kept, denied := splitAllowed(req.Groups, func(name *string) bool { return j.permits(n, *name) })
 	rest := *req
-	req.Groups, rest.Groups = kept, refused
+	req.Groups, rest.Groups = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeGroupsResponse)
 		for i := range resp.Groups {
-			if g := &resp.Groups[i]; g.AuthorizedOperations != notAsked {
-				g.AuthorizedOperations = j.operations(group, g.Group)
+			if g := &resp.Groups[i]; g.AuthorizedOperations != notRequested {
+				g.AuthorizedOperations = j.authorizedOperations(group, g.Group)
 			}
 		}
-		resp.Groups = append(resp.Groups, s.refuse(&rest, n.Code).(*kmsg.DescribeGroupsResponse).Groups...)
+		resp.Groups = append(resp.Groups, s.reject(&rest, n.Code).(*kmsg.DescribeGroupsResponse).Groups...)
 	}
 }
 
@@ -156,7 +157,7 @@ var listGroupsSpec = Spec{
 	Shape:     Shape{List(Text()).Since(4), List(Text()).Since(5)},
 	Needs:     []Need{{Always, []Right{{describe, cluster}, {describe, group}}, Filter, errcode.None}},
 	Authorize: authorizeListGroups,
-	Errors:    one(func(r *kmsg.ListGroupsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.ListGroupsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:      config.GroupCoordinator,
 		AllShards: true,
@@ -174,16 +175,17 @@ func authorizeListGroups(j *Judge, s *Spec, _ kmsg.Request) (kmsg.Response, Afte
 	n := s.need(Always, group)
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.ListGroupsResponse)
-		resp.Groups, _ = split(resp.Groups, func(g *kmsg.ListGroupsResponseGroup) bool { return j.has(n, g.Group) })
+		resp.Groups, _ = splitAllowed(resp.Groups,
+			func(g *kmsg.ListGroupsResponseGroup) bool { return j.permits(n, g.Group) })
 	}
 }
 
 var deleteGroupsSpec = Spec{
 	Key:       api.DeleteGroups,
 	Shape:     Shape{List(Text())},
-	Needs:     []Need{{Always, []Right{{remove, group}}, Each, noGroup}},
+	Needs:     []Need{{Always, []Right{{remove, group}}, Each, groupDenied}},
 	Authorize: authorizeDeleteGroups,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DeleteGroupsRequest, r *kmsg.DeleteGroupsResponse) {
 			for _, id := range q.Groups {
 				r.Groups = append(r.Groups, kmsg.DeleteGroupsResponseGroup{Group: id})
@@ -195,9 +197,9 @@ var deleteGroupsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.DeleteGroupsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.DeleteGroupsRequest) {
 			for _, name := range q.Groups {
-				a.on(name)
+				a.addResource(name)
 			}
 		}),
 	},
@@ -213,12 +215,12 @@ var deleteGroupsSpec = Spec{
 func authorizeDeleteGroups(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DeleteGroupsRequest)
 	n := s.need(Always, group)
-	kept, refused := split(req.Groups, func(name *string) bool { return j.has(n, *name) })
+	kept, denied := splitAllowed(req.Groups, func(name *string) bool { return j.permits(n, *name) })
 	rest := *req
-	req.Groups, rest.Groups = kept, refused
+	req.Groups, rest.Groups = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DeleteGroupsResponse)
-		resp.Groups = append(resp.Groups, s.refuse(&rest, n.Code).(*kmsg.DeleteGroupsResponse).Groups...)
+		resp.Groups = append(resp.Groups, s.reject(&rest, n.Code).(*kmsg.DeleteGroupsResponse).Groups...)
 	}
 }
 
@@ -226,15 +228,16 @@ var consumerGroupHeartbeatSpec = Spec{
 	Key: api.ConsumerGroupHeartbeat,
 	Shape: Shape{Text(), Text(), Fixed(4), Text().OrNull(0), Text().OrNull(0), Fixed(4), List(Text()).OrNull(0),
 		Text().Since(1).OrNull(1), Text().OrNull(0), Array(Fixed(16), List(Fixed(4))).OrNull(0)},
-	// The topics of a pattern are not named: a member gets those that it may describe.
+	// A regular expression does not name its topics. The member is assigned only the matching topics that it may
+	// describe.
 	Needs: []Need{
-		{Always, []Right{{read, group}}, Whole, noGroup},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
-		{Always, []Right{{describe, topic}}, Whole, noTopic},
+		{Always, []Right{{describe, topic}}, Whole, topicDenied},
 	},
 	Authorize:  authorizeConsumerGroupHeartbeat,
 	LightBytes: memberLightBytes,
-	Errors:     one(func(r *kmsg.ConsumerGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:     singleError(func(r *kmsg.ConsumerGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:     config.GroupCoordinator,
 		Split:    byName(func(q *kmsg.ConsumerGroupHeartbeatRequest) string { return q.Group }),
@@ -250,19 +253,19 @@ var consumerGroupHeartbeatSpec = Spec{
 // Topics that match a pattern are filtered out of the member's assignment instead.
 func authorizeConsumerGroupHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.ConsumerGroupHeartbeatRequest)
-	if n := s.need(Always, group); !j.has(n, req.Group) {
-		return s.refuse(req, n.Code), nil
+	if n := s.need(Always, group); !j.permits(n, req.Group) {
+		return s.reject(req, n.Code), nil
 	}
 	n, unnamed := s.need(Always, topic), s.need(Unnamed, topic)
 	for _, name := range req.SubscribedTopicNames {
-		if !j.has(n, name) {
-			return s.refuse(req, n.Code), nil
+		if !j.permits(n, name) {
+			return s.reject(req, n.Code), nil
 		}
 	}
 	return nil, func(r kmsg.Response) {
 		if a := r.(*kmsg.ConsumerGroupHeartbeatResponse).Assignment; a != nil {
-			a.Topics, _ = split(a.Topics, func(t *kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic) bool {
-				return j.hasTopic(unnamed, "", t.TopicID)
+			a.Topics, _ = splitAllowed(a.Topics, func(t *kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic) bool {
+				return j.permitsTopic(unnamed, "", t.TopicID)
 			})
 		}
 	}
@@ -272,14 +275,14 @@ var consumerGroupDescribeSpec = Spec{
 	Key:   api.ConsumerGroupDescribe,
 	Shape: Shape{List(Text()), Fixed(1)},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeConsumerGroupDescribe,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.ConsumerGroupDescribeRequest, r *kmsg.ConsumerGroupDescribeResponse) {
 			for _, id := range q.Groups {
-				g := kmsg.ConsumerGroupDescribeResponseGroup{Group: id, AuthorizedOperations: notAsked}
+				g := kmsg.ConsumerGroupDescribeResponseGroup{Group: id, AuthorizedOperations: notRequested}
 				r.Groups = append(r.Groups, g)
 			}
 		},
@@ -290,7 +293,8 @@ var consumerGroupDescribeSpec = Spec{
 		},
 		func(r *kmsg.ConsumerGroupDescribeResponse) {
 			for i, g := range r.Groups {
-				r.Groups[i] = kmsg.ConsumerGroupDescribeResponseGroup{Group: g.Group, AuthorizedOperations: notAsked}
+				r.Groups[i] = kmsg.ConsumerGroupDescribeResponseGroup{Group: g.Group,
+					AuthorizedOperations: notRequested}
 			}
 		}),
 	Route: &Route{
@@ -309,30 +313,30 @@ var consumerGroupDescribeSpec = Spec{
 func authorizeConsumerGroupDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.ConsumerGroupDescribeRequest)
 	n, ofTopic := s.need(Always, group), s.need(Always, topic)
-	kept, refused := split(req.Groups, func(name *string) bool { return j.has(n, *name) })
+	kept, denied := splitAllowed(req.Groups, func(name *string) bool { return j.permits(n, *name) })
 	rest := *req
-	req.Groups, rest.Groups = kept, refused
+	req.Groups, rest.Groups = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.ConsumerGroupDescribeResponse)
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
 			if slices.ContainsFunc(g.Members, func(m kmsg.ConsumerGroupDescribeResponseGroupMember) bool {
-				return !j.hasAll(ofTopic, m.Assignment.TopicPartitions) ||
-					!j.hasAll(ofTopic, m.TargetAssignment.TopicPartitions)
+				return !j.permitsAssignment(ofTopic, m.Assignment.TopicPartitions) ||
+					!j.permitsAssignment(ofTopic, m.TargetAssignment.TopicPartitions)
 			}) {
 				message := "The group has described topic(s) that the client is not authorized to describe."
 				g.ErrorCode, g.ErrorMessage, g.Members = int16(ofTopic.Code), &message, nil
 			}
-			if g.AuthorizedOperations != notAsked {
-				g.AuthorizedOperations = j.operations(group, g.Group)
+			if g.AuthorizedOperations != notRequested {
+				g.AuthorizedOperations = j.authorizedOperations(group, g.Group)
 			}
 		}
-		resp.Groups = append(resp.Groups, s.refuse(&rest, n.Code).(*kmsg.ConsumerGroupDescribeResponse).Groups...)
+		resp.Groups = append(resp.Groups, s.reject(&rest, n.Code).(*kmsg.ConsumerGroupDescribeResponse).Groups...)
 	}
 }
 
-func (j *Judge) hasAll(n *Need, topics []kmsg.AssignmentTopicPartition) bool {
+func (j *Judge) permitsAssignment(n *Need, topics []kmsg.AssignmentTopicPartition) bool {
 	return !slices.ContainsFunc(topics, func(t kmsg.AssignmentTopicPartition) bool {
-		return !j.has(n, t.Topic)
+		return !j.permits(n, t.Topic)
 	})
 }

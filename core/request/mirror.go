@@ -29,8 +29,8 @@ var alterMirrorSpec = Spec{
 	Shape: Shape{Fixed(3), Text(), Fixed(8), Text(), mirrorSpecShape(), Fixed(24),
 		Array(Text(), Fixed(39), Text(), Array(Text(), Text()), Array(Fixed(24)))},
 	Needs: []Need{
-		{AtController, []Right{{clusterAction, cluster}}, Whole, noCluster},
-		{Always, []Right{{alter, cluster}}, Whole, noCluster},
+		{AtController, []Right{{clusterAction, cluster}}, Whole, clusterDenied},
+		{Always, []Right{{alter, cluster}}, Whole, clusterDenied},
 	},
 	Errors: tierErrors(func(r *mirror.AlterResponse) (*errcode.Code, *string) {
 		return &r.ErrorCode, &r.Message
@@ -40,10 +40,10 @@ var alterMirrorSpec = Spec{
 			q := r.(*mirror.AlterRequest)
 			return q.ValidateOnly || q.Action == mirror.SetPoint || q.Action == mirror.ReportSeals
 		},
-		Resources: resources(func(a *Act, q *mirror.AlterRequest) {
-			a.on(q.Action.String() + " " + q.Name)
+		Resources: auditResources(func(a *Act, q *mirror.AlterRequest) {
+			a.addResource(q.Action.String() + " " + q.Name)
 			for i := range q.Topics {
-				a.on(q.Topics[i].Name)
+				a.addResource(q.Topics[i].Name)
 			}
 		}),
 	},
@@ -53,8 +53,8 @@ var describeMirrorsSpec = Spec{
 	Key:   api.DescribeMirrors,
 	Shape: Shape{Text(), Fixed(8), mirrorSpecShape()},
 	Needs: []Need{
-		{Always, []Right{{describe, cluster}}, Whole, noCluster},
-		{Others, []Right{{alter, cluster}}, Whole, noCluster},
+		{Always, []Right{{describe, cluster}}, Whole, clusterDenied},
+		{Others, []Right{{alter, cluster}}, Whole, clusterDenied},
 	},
 	Authorize: authorizeDescribeMirrors,
 	Errors: tierErrors(func(r *mirror.DescribeResponse) (*errcode.Code, *string) {
@@ -68,8 +68,8 @@ func authorizeDescribeMirrors(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 	if r.(*mirror.DescribeRequest).Probe != 0 {
 		n = s.need(Others, cluster)
 	}
-	if j.has(n, "") {
+	if j.permits(n, "") {
 		return nil, nil
 	}
-	return s.refuse(r, n.Code), nil
+	return s.reject(r, n.Code), nil
 }

@@ -6,13 +6,13 @@ import (
 	"odradek/core/errcode"
 )
 
-// Need is a permission that a request requires on the cluster, or on each resource of that type that it names. One of
-// the permissions in Any is enough.
+// Need is a permission that a request requires, either on the cluster or on each resource of one type that the request
+// names. The client must have at least one of the permissions in Any.
 type Need struct {
 	When When
 	Any  []Right
 	Told Told
-	Code errcode.Code // the error for a client that lacks it; None for Filter
+	Code errcode.Code // the error for a client that lacks the permission; None if Told is Filter
 }
 
 // Right is a permission: an operation on a resource type.
@@ -21,7 +21,7 @@ type Right struct {
 	On        kmsg.ACLResourceType
 }
 
-// Told determines how much of a request fails if a permission is missing.
+// Told determines how a missing permission is reported to the client.
 type Told uint8
 
 const (
@@ -38,7 +38,7 @@ const (
 	AtController      // requests on a controller listener; no other Need applies
 	Replicas          // replica fetches on a broker listener; no other Need applies
 	Brokers           // versions that only brokers send; no other Need applies
-	Unnamed           // requests for all resources; replaces the Need with Each
+	Unnamed           // requests that name no resources and so ask for all; applies instead of the Need with Each
 	Others            // requests or parts that no other Need covers
 	Creating          // requests that automatically create missing topics
 	Configs           // responses that include the configuration of a new topic
@@ -64,24 +64,25 @@ const (
 	token   = kmsg.ACLResourceTypeDelegationToken
 	owner   = kmsg.ACLResourceTypeUser
 
-	noTopic   = errcode.TopicAuthorizationFailed
-	noGroup   = errcode.GroupAuthorizationFailed
-	noCluster = errcode.ClusterAuthorizationFailed
-	noTxn     = errcode.TxnIDAuthorizationFailed
+	topicDenied   = errcode.TopicAuthorizationFailed
+	groupDenied   = errcode.GroupAuthorizationFailed
+	clusterDenied = errcode.ClusterAuthorizationFailed
+	txnDenied     = errcode.TxnIDAuthorizationFailed
 )
 
-// Needs that several requests share.
+// These are the permission requirements that several requests share.
 var (
 	public           = []Need{} // every client may send the request
-	describesCluster = []Need{{Always, []Right{{describe, cluster}}, Whole, noCluster}}
-	altersCluster    = []Need{{Always, []Right{{alter, cluster}}, Whole, noCluster}}
-	ofNodes          = []Need{{Always, []Right{{clusterAction, cluster}}, Whole, noCluster}}
-	altersConfigs    = []Need{{Always, []Right{{alterConfigs, topic}}, Each, noTopic},
-		{Always, []Right{{alterConfigs, group}}, Each, noGroup},
-		{Others, []Right{{alterConfigs, cluster}}, Each, noCluster}}
+	describesCluster = []Need{{Always, []Right{{describe, cluster}}, Whole, clusterDenied}}
+	altersCluster    = []Need{{Always, []Right{{alter, cluster}}, Whole, clusterDenied}}
+	// Only the nodes of the cluster send these requests.
+	ofNodes       = []Need{{Always, []Right{{clusterAction, cluster}}, Whole, clusterDenied}}
+	altersConfigs = []Need{{Always, []Right{{alterConfigs, topic}}, Each, topicDenied},
+		{Always, []Right{{alterConfigs, group}}, Each, groupDenied},
+		{Others, []Right{{alterConfigs, cluster}}, Each, clusterDenied}}
 )
 
-// need returns the first need that applies in the given case to the given resource type.
+// need returns the first Need of the Spec that has the given condition and resource type.
 func (s *Spec) need(when When, on kmsg.ACLResourceType) *Need {
 	for i := range s.Needs {
 		if n := &s.Needs[i]; n.When == when && n.Any[len(n.Any)-1].On == on {

@@ -21,12 +21,12 @@ var offsetCommitSpec = Spec{
 	Shape: Shape{Text(), Fixed(4), Text(), Text().Since(7).OrNull(7), Fixed(8).Until(4),
 		Array(Text().Until(9), Fixed(16).Since(10), Array(Fixed(4), Fixed(8), Fixed(4).Since(6), Text().OrNull(0)))},
 	Needs: []Need{
-		{Always, []Right{{read, group}}, Whole, noGroup},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	Authorize:  authorizeOffsetCommit,
 	LightBytes: memberLightBytes,
-	Errors:     several(nameCommit, commitParts, nil),
+	Errors:     errorPerItem(addCommitEntries, visitCommitErrors, nil),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.OffsetCommitRequest) string { return q.Group }),
@@ -38,22 +38,22 @@ var offsetCommitSpec = Spec{
 
 func authorizeOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.OffsetCommitRequest)
-	if n := s.need(Always, group); !j.has(n, req.Group) {
-		return s.refuse(req, n.Code), nil
+	if n := s.need(Always, group); !j.permits(n, req.Group) {
+		return s.reject(req, n.Code), nil
 	}
 	n := s.need(Always, topic)
-	kept, refused := split(req.Topics, func(t *kmsg.OffsetCommitRequestTopic) bool {
-		return j.hasTopic(n, t.Topic, t.TopicID)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.OffsetCommitRequestTopic) bool {
+		return j.permitsTopic(n, t.Topic, t.TopicID)
 	})
 	rest := *req
-	req.Topics, rest.Topics = kept, refused
+	req.Topics, rest.Topics = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetCommitResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.OffsetCommitResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.OffsetCommitResponse).Topics...)
 	}
 }
 
-func nameCommit(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
+func addCommitEntries(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
 	for _, t := range q.Topics {
 		out := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for i := range t.Partitions {
@@ -64,7 +64,7 @@ func nameCommit(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
 	}
 }
 
-func commitParts(r *kmsg.OffsetCommitResponse, visit Visit) {
+func visitCommitErrors(r *kmsg.OffsetCommitResponse, visit Visit) {
 	for _, t := range r.Topics {
 		for i := range t.Partitions {
 			visit(&t.Partitions[i].ErrorCode, nil)
@@ -77,12 +77,12 @@ var txnOffsetCommitSpec = Spec{
 	Shape: Shape{Text(), Text(), Fixed(8), Fixed(2), Fixed(4).Since(3), Text().Since(3), Text().Since(3).OrNull(3),
 		Array(Text().Until(5), Fixed(16).Since(6), Array(Fixed(4), Fixed(8), Fixed(4).Since(2), Text().OrNull(0)))},
 	Needs: []Need{
-		{Always, []Right{{write, txn}}, Whole, noTxn},
-		{Always, []Right{{read, group}}, Whole, noGroup},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{Always, []Right{{write, txn}}, Whole, txnDenied},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeTxnOffsetCommit,
-	Errors:    several(nameTxnCommit, txnCommitParts, nil),
+	Errors:    errorPerItem(addTxnCommitEntries, visitTxnCommitErrors, nil),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.TxnOffsetCommitRequest) string { return q.Group }),
@@ -94,22 +94,22 @@ var txnOffsetCommitSpec = Spec{
 
 func authorizeTxnOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.TxnOffsetCommitRequest)
-	if refused := j.txnAndGroup(s, req, req.TransactionalID, req.Group); refused != nil {
-		return refused, nil
+	if denied := j.requireTxnAndGroup(s, req, req.TransactionalID, req.Group); denied != nil {
+		return denied, nil
 	}
 	n := s.need(Always, topic)
-	kept, refused := split(req.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) bool {
-		return j.hasTopic(n, t.Topic, t.TopicID)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) bool {
+		return j.permitsTopic(n, t.Topic, t.TopicID)
 	})
 	rest := *req
-	req.Topics, rest.Topics = kept, refused
+	req.Topics, rest.Topics = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.TxnOffsetCommitResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.TxnOffsetCommitResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.TxnOffsetCommitResponse).Topics...)
 	}
 }
 
-func nameTxnCommit(q *kmsg.TxnOffsetCommitRequest, r *kmsg.TxnOffsetCommitResponse) {
+func addTxnCommitEntries(q *kmsg.TxnOffsetCommitRequest, r *kmsg.TxnOffsetCommitResponse) {
 	for _, t := range q.Topics {
 		out := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for i := range t.Partitions {
@@ -120,7 +120,7 @@ func nameTxnCommit(q *kmsg.TxnOffsetCommitRequest, r *kmsg.TxnOffsetCommitRespon
 	}
 }
 
-func txnCommitParts(r *kmsg.TxnOffsetCommitResponse, visit Visit) {
+func visitTxnCommitErrors(r *kmsg.TxnOffsetCommitResponse, visit Visit) {
 	for _, t := range r.Topics {
 		for i := range t.Partitions {
 			visit(&t.Partitions[i].ErrorCode, nil)
@@ -134,12 +134,12 @@ var offsetFetchSpec = Spec{
 		Array(Text(), Text().Since(9).OrNull(9), Fixed(4).Since(9),
 			Array(Text().Until(9), Fixed(16).Since(10), List(Fixed(4))).OrNull(8)).Since(8), Fixed(1).Since(7)},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeOffsetFetch,
-	Errors:    several(nameOffsets, offsetsParts, clearOffsets),
+	Errors:    errorPerItem(addOffsetFetchEntries, visitOffsetFetchErrors, clearOffsets),
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: splitOffsetFetch,
@@ -157,8 +157,8 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 	if req.Version < 8 {
 		return authorizeSingleOffsetFetch(j, s, ofGroup, named, unnamed, req)
 	}
-	groups, refusedGroups := split(req.Groups, func(g *kmsg.OffsetFetchRequestGroup) bool {
-		return j.has(ofGroup, g.Group)
+	groups, deniedGroups := splitAllowed(req.Groups, func(g *kmsg.OffsetFetchRequestGroup) bool {
+		return j.permits(ofGroup, g.Group)
 	})
 	type hidden struct {
 		all    bool
@@ -168,21 +168,21 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 	for i := range groups {
 		g := &groups[i]
 		h := hidden{all: g.Topics == nil}
-		g.Topics, h.topics = split(g.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) bool {
-			return j.hasTopic(named, t.Topic, t.TopicID)
+		g.Topics, h.topics = splitAllowed(g.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) bool {
+			return j.permitsTopic(named, t.Topic, t.TopicID)
 		})
 		of[g.Group] = h
 	}
 	rest := *req
-	req.Groups, rest.Groups = groups, refusedGroups
+	req.Groups, rest.Groups = groups, deniedGroups
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetFetchResponse)
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
 			h := of[g.Group]
 			if h.all {
-				g.Topics, _ = split(g.Topics, func(t *kmsg.OffsetFetchResponseGroupTopic) bool {
-					return j.hasTopic(unnamed, t.Topic, t.TopicID)
+				g.Topics, _ = splitAllowed(g.Topics, func(t *kmsg.OffsetFetchResponseGroupTopic) bool {
+					return j.permitsTopic(unnamed, t.Topic, t.TopicID)
 				})
 			}
 			for _, t := range h.topics {
@@ -195,35 +195,36 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 				g.Topics = append(g.Topics, out)
 			}
 		}
-		resp.Groups = append(resp.Groups, s.refuse(&rest, ofGroup.Code).(*kmsg.OffsetFetchResponse).Groups...)
+		resp.Groups = append(resp.Groups, s.reject(&rest, ofGroup.Code).(*kmsg.OffsetFetchResponse).Groups...)
 	}
 }
 
 // authorizeSingleOffsetFetch handles the versions that name one group.
 func authorizeSingleOffsetFetch(j *Judge, s *Spec, ofGroup, named, unnamed *Need,
 	req *kmsg.OffsetFetchRequest) (kmsg.Response, After) {
-	if !j.has(ofGroup, req.Group) {
-		return s.refuse(req, ofGroup.Code), nil
+	if !j.permits(ofGroup, req.Group) {
+		return s.reject(req, ofGroup.Code), nil
 	}
 	all := req.Topics == nil
-	kept, refused := split(req.Topics, func(t *kmsg.OffsetFetchRequestTopic) bool { return j.has(named, t.Topic) })
+	kept, denied := splitAllowed(req.Topics,
+		func(t *kmsg.OffsetFetchRequestTopic) bool { return j.permits(named, t.Topic) })
 	rest := *req
-	req.Topics, rest.Topics = kept, refused
+	req.Topics, rest.Topics = kept, denied
 	rest.Version = 1 // this version has an error code for each partition
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetFetchResponse)
 		if all {
-			resp.Topics, _ = split(resp.Topics, func(t *kmsg.OffsetFetchResponseTopic) bool {
-				return j.has(unnamed, t.Topic)
+			resp.Topics, _ = splitAllowed(resp.Topics, func(t *kmsg.OffsetFetchResponseTopic) bool {
+				return j.permits(unnamed, t.Topic)
 			})
 		}
-		resp.Topics = append(resp.Topics, s.refuse(&rest, named.Code).(*kmsg.OffsetFetchResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, named.Code).(*kmsg.OffsetFetchResponse).Topics...)
 	}
 }
 
-// nameOffsets adds the requested groups or, before version 2, which has no top-level error code,
-// the requested partitions.
-func nameOffsets(q *kmsg.OffsetFetchRequest, r *kmsg.OffsetFetchResponse) {
+// addOffsetFetchEntries adds an entry for each requested group to an error response. Before version 2, which introduced
+// the top-level error code, it adds an entry for each requested partition.
+func addOffsetFetchEntries(q *kmsg.OffsetFetchRequest, r *kmsg.OffsetFetchResponse) {
 	for i := range q.Groups {
 		r.Groups = append(r.Groups, kmsg.OffsetFetchResponseGroup{Group: q.Groups[i].Group})
 	}
@@ -245,7 +246,7 @@ func noOffset(partition int32) kmsg.OffsetFetchResponseTopicPartition {
 	}
 }
 
-func offsetsParts(r *kmsg.OffsetFetchResponse, visit Visit) {
+func visitOffsetFetchErrors(r *kmsg.OffsetFetchResponse, visit Visit) {
 	visit(&r.ErrorCode, nil)
 	for i := range r.Groups {
 		visit(&r.Groups[i].ErrorCode, nil)
@@ -300,20 +301,20 @@ var offsetDeleteSpec = Spec{
 	Key:   api.OffsetDelete,
 	Shape: Shape{Text(), Array(Text(), Array(Fixed(4)))},
 	Needs: []Need{
-		{Always, []Right{{remove, group}}, Whole, noGroup},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{Always, []Right{{remove, group}}, Whole, groupDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeOffsetDelete,
-	Errors:    one(func(r *kmsg.OffsetDeleteResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.OffsetDeleteResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.OffsetDeleteRequest) {
-			a.on(q.Group)
+		Resources: auditResources(func(a *Act, q *kmsg.OffsetDeleteRequest) {
+			a.addResource(q.Group)
 		}),
-		Outcome: outcome(func(a *Act, r *kmsg.OffsetDeleteResponse) {
-			a.noteRequest(r.ErrorCode)
+		Outcome: auditOutcome(func(a *Act, r *kmsg.OffsetDeleteResponse) {
+			a.recordTopLevelCode(r.ErrorCode)
 			for _, t := range r.Topics {
 				for _, p := range t.Partitions {
-					a.note(p.ErrorCode)
+					a.recordCode(p.ErrorCode)
 				}
 			}
 		}),
@@ -326,15 +327,16 @@ var offsetDeleteSpec = Spec{
 
 func authorizeOffsetDelete(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.OffsetDeleteRequest)
-	if n := s.need(Always, group); !j.has(n, req.Group) {
-		return s.refuse(req, n.Code), nil
+	if n := s.need(Always, group); !j.permits(n, req.Group) {
+		return s.reject(req, n.Code), nil
 	}
 	n := s.need(Always, topic)
-	kept, refused := split(req.Topics, func(t *kmsg.OffsetDeleteRequestTopic) bool { return j.has(n, t.Topic) })
+	kept, denied := splitAllowed(req.Topics,
+		func(t *kmsg.OffsetDeleteRequestTopic) bool { return j.permits(n, t.Topic) })
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetDeleteResponse)
-		for _, t := range refused {
+		for _, t := range denied {
 			out := kmsg.OffsetDeleteResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
 				out.Partitions = append(out.Partitions,

@@ -18,8 +18,8 @@ var produceSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Fixed(2), Fixed(4),
 		Array(Text().Until(12), Fixed(16).Since(13), Array(Fixed(4), Bytes()))},
 	Needs: []Need{
-		{Always, []Right{{write, txn}}, Whole, noTxn},
-		{Always, []Right{{write, topic}}, Each, noTopic},
+		{Always, []Right{{write, txn}}, Whole, txnDenied},
+		{Always, []Right{{write, topic}}, Each, topicDenied},
 	},
 	OwnDecoder: true,
 }
@@ -31,9 +31,9 @@ var fetchSpec = Spec{
 			Array(Fixed(4), Fixed(4).Since(9), Fixed(8), Fixed(4).Since(12), Fixed(8).Since(5), Fixed(4))),
 		Array(Text().Until(12), Fixed(16).Since(13), List(Fixed(4))).Since(7), Text().Since(11)},
 	Needs: []Need{
-		{AtController, []Right{{clusterAction, cluster}}, Whole, noCluster},
-		{Replicas, []Right{{clusterAction, cluster}}, Each, noTopic},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{AtController, []Right{{clusterAction, cluster}}, Whole, clusterDenied},
+		{Replicas, []Right{{clusterAction, cluster}}, Each, topicDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	OwnDecoder: true,
 }
@@ -43,9 +43,9 @@ var listOffsetsSpec = Spec{
 	FromBroker: listOffsetsSender,
 	Shape: Shape{Fixed(4), Fixed(1).Since(2), Array(Text(), Array(Fixed(4), Fixed(4).Since(4), Fixed(8))),
 		Fixed(4).Since(10)},
-	Needs:     []Need{{Always, []Right{{describe, topic}}, Each, noTopic}},
+	Needs:     []Need{{Always, []Right{{describe, topic}}, Each, topicDenied}},
 	Authorize: authorizeListOffsets,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.ListOffsetsRequest, r *kmsg.ListOffsetsResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
@@ -69,22 +69,22 @@ var listOffsetsSpec = Spec{
 func authorizeListOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req, n := r.(*kmsg.ListOffsetsRequest), s.need(Always, topic)
 	rest := *req
-	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.ListOffsetsRequestTopic) bool {
-		return j.has(n, t.Topic)
+	req.Topics, rest.Topics = splitAllowed(req.Topics, func(t *kmsg.ListOffsetsRequestTopic) bool {
+		return j.permits(n, t.Topic)
 	})
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.ListOffsetsResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.ListOffsetsResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.ListOffsetsResponse).Topics...)
 	}
 }
 
 var offsetForLeaderEpochSpec = Spec{
 	Key:        api.OffsetForLeaderEpoch,
-	FromBroker: namesReplica(func(q *kmsg.OffsetForLeaderEpochRequest) int32 { return q.ReplicaID }),
+	FromBroker: senderFromReplicaID(func(q *kmsg.OffsetForLeaderEpochRequest) int32 { return q.ReplicaID }),
 	Shape:      Shape{Fixed(4).Since(3), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4)))},
-	Needs:      []Need{{Always, []Right{{clusterAction, cluster}, {describe, topic}}, Each, noTopic}},
+	Needs:      []Need{{Always, []Right{{clusterAction, cluster}, {describe, topic}}, Each, topicDenied}},
 	Authorize:  authorizeOffsetForLeaderEpoch,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.OffsetForLeaderEpochRequest, r *kmsg.OffsetForLeaderEpochResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
@@ -108,21 +108,21 @@ var offsetForLeaderEpochSpec = Spec{
 func authorizeOffsetForLeaderEpoch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req, n := r.(*kmsg.OffsetForLeaderEpochRequest), s.need(Always, topic)
 	rest := *req
-	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.OffsetForLeaderEpochRequestTopic) bool {
-		return j.has(n, t.Topic)
+	req.Topics, rest.Topics = splitAllowed(req.Topics, func(t *kmsg.OffsetForLeaderEpochRequestTopic) bool {
+		return j.permits(n, t.Topic)
 	})
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetForLeaderEpochResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.OffsetForLeaderEpochResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.OffsetForLeaderEpochResponse).Topics...)
 	}
 }
 
 var deleteRecordsSpec = Spec{
 	Key:       api.DeleteRecords,
 	Shape:     Shape{Array(Text(), Array(Fixed(4), Fixed(8))), Fixed(4)},
-	Needs:     []Need{{Always, []Right{{remove, topic}}, Each, noTopic}},
+	Needs:     []Need{{Always, []Right{{remove, topic}}, Each, topicDenied}},
 	Authorize: authorizeDeleteRecords,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DeleteRecordsRequest, r *kmsg.DeleteRecordsResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.DeleteRecordsResponseTopic{Topic: t.Topic}
@@ -142,9 +142,9 @@ var deleteRecordsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.DeleteRecordsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.DeleteRecordsRequest) {
 			for _, t := range q.Topics {
-				a.on(t.Topic)
+				a.addResource(t.Topic)
 			}
 		}),
 	},
@@ -153,21 +153,21 @@ var deleteRecordsSpec = Spec{
 func authorizeDeleteRecords(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req, n := r.(*kmsg.DeleteRecordsRequest), s.need(Always, topic)
 	rest := *req
-	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.DeleteRecordsRequestTopic) bool {
-		return j.has(n, t.Topic)
+	req.Topics, rest.Topics = splitAllowed(req.Topics, func(t *kmsg.DeleteRecordsRequestTopic) bool {
+		return j.permits(n, t.Topic)
 	})
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DeleteRecordsResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.DeleteRecordsResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.DeleteRecordsResponse).Topics...)
 	}
 }
 
 var describeProducersSpec = Spec{
 	Key:       api.DescribeProducers,
 	Shape:     Shape{Array(Text(), List(Fixed(4)))},
-	Needs:     []Need{{Always, []Right{{read, topic}}, Each, noTopic}},
+	Needs:     []Need{{Always, []Right{{read, topic}}, Each, topicDenied}},
 	Authorize: authorizeDescribeProducers,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DescribeProducersRequest, r *kmsg.DescribeProducersResponse) {
 			for _, t := range q.Topics {
 				out := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
@@ -191,25 +191,25 @@ var describeProducersSpec = Spec{
 func authorizeDescribeProducers(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req, n := r.(*kmsg.DescribeProducersRequest), s.need(Always, topic)
 	rest := *req
-	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.DescribeProducersRequestTopic) bool {
-		return config.CheckTopicName(t.Topic) != nil || j.has(n, t.Topic) // an invalid name is reported first
+	req.Topics, rest.Topics = splitAllowed(req.Topics, func(t *kmsg.DescribeProducersRequestTopic) bool {
+		return config.CheckTopicName(t.Topic) != nil || j.permits(n, t.Topic) // an invalid name is reported first
 	})
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeProducersResponse)
-		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.DescribeProducersResponse).Topics...)
+		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.DescribeProducersResponse).Topics...)
 	}
 }
 
-// namesReplica returns the FromBroker of a request in which a follower sends its broker ID, and a
-// client a negative number.
-func namesReplica[Q kmsg.Request](replicaID func(Q) int32) func(kmsg.Request) (record.NodeID, bool) {
+// senderFromReplicaID returns the Spec.FromBroker function for a request with a replica ID field. A follower sets that
+// field to its broker ID, and a client sets it to a negative number.
+func senderFromReplicaID[Q kmsg.Request](replicaID func(Q) int32) func(kmsg.Request) (record.NodeID, bool) {
 	return func(q kmsg.Request) (record.NodeID, bool) {
 		id := replicaID(q.(Q))
 		return record.NodeID(id), id >= 0
 	}
 }
 
-// TagShareLag is an empty tagged field of the ListOffsets with which a group coordinator computes a share
+// TagShareLag is an empty tagged field that marks a ListOffsets request with which a group coordinator computes a share
 // group's lag. A client quota must not throttle that request, because transaction markers share its connection.
 const TagShareLag uint32 = 10_090
 

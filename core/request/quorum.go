@@ -20,7 +20,7 @@ var voteSpec = Spec{
 		Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4), Fixed(16).Since(1), Fixed(16).Since(1), Fixed(4), Fixed(8),
 			Fixed(1).Since(2)))},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.VoteResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.VoteResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var beginQuorumEpochSpec = Spec{
@@ -29,7 +29,7 @@ var beginQuorumEpochSpec = Spec{
 		Array(Text(), Array(Fixed(4), Fixed(16).Since(1), Fixed(4), Fixed(4))),
 		Array(Text(), Text(), Fixed(2)).Since(1)},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.BeginQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.BeginQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var endQuorumEpochSpec = Spec{
@@ -37,28 +37,28 @@ var endQuorumEpochSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4), List(Fixed(4)).Until(0),
 		Array(Fixed(4), Fixed(16)).Since(1))), Array(Text(), Text(), Fixed(2)).Since(1)},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.EndQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.EndQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var describeQuorumSpec = Spec{
 	Key:    api.DescribeQuorum,
 	Shape:  Shape{Array(Text(), Array(Fixed(4)))},
 	Needs:  describesCluster,
-	Errors: one(func(r *kmsg.DescribeQuorumResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.DescribeQuorumResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 }
 
 var fetchSnapshotSpec = Spec{
 	Key:    api.FetchSnapshot,
 	Shape:  Shape{Fixed(4), Fixed(4), Array(Text(), Array(Fixed(4), Fixed(4), Struct(Fixed(8), Fixed(4)), Fixed(8)))},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.FetchSnapshotResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.FetchSnapshotResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var addRaftVoterSpec = Spec{
 	Key:    api.AddRaftVoter,
 	Shape:  Shape{Text().OrNull(0), Fixed(4), Fixed(4), Fixed(16), Array(Text(), Text(), Fixed(2)), Fixed(1).Since(1)},
 	Needs:  altersCluster,
-	Errors: one(func(r *kmsg.AddRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.AddRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit:  &Audit{},
 }
 
@@ -66,7 +66,7 @@ var removeRaftVoterSpec = Spec{
 	Key:    api.RemoveRaftVoter,
 	Shape:  Shape{Text().OrNull(0), Fixed(4), Fixed(16)},
 	Needs:  altersCluster,
-	Errors: one(func(r *kmsg.RemoveRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.RemoveRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit:  &Audit{},
 }
 
@@ -75,14 +75,14 @@ var updateRaftVoterSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Fixed(4), Fixed(4), Fixed(16), Array(Text(), Text(), Fixed(2)),
 		Struct(Fixed(2), Fixed(2))},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.UpdateRaftVoterResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.UpdateRaftVoterResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var envelopeSpec = Spec{
 	Key:    api.Envelope,
 	Shape:  Shape{Bytes(), Bytes(), Bytes()},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.EnvelopeResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.EnvelopeResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var alterPartitionSpec = Spec{
@@ -90,21 +90,21 @@ var alterPartitionSpec = Spec{
 	Shape: Shape{Fixed(4), Fixed(8), Array(Fixed(16),
 		Array(Fixed(4), Fixed(4), List(Fixed(4)).Until(2), Array(Fixed(4), Fixed(8)).Since(3), Fixed(1), Fixed(4)))},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.AlterPartitionResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.AlterPartitionResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var allocateProducerIDsSpec = Spec{
 	Key:    api.AllocateProducerIDs,
 	Shape:  Shape{Fixed(4), Fixed(8)},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.AllocateProducerIDsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.AllocateProducerIDsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var assignReplicasToDirsSpec = Spec{
 	Key:    api.AssignReplicasToDirs,
 	Shape:  Shape{Fixed(4), Fixed(8), Array(Fixed(16), Array(Fixed(16), Array(Fixed(4))))},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.AssignReplicasToDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.AssignReplicasToDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var brokerRegistrationSpec = Spec{
@@ -112,23 +112,23 @@ var brokerRegistrationSpec = Spec{
 	Shape: Shape{Fixed(4), Text(), Fixed(16), endpoints(), featureRanges(), Text().OrNull(0), Fixed(1).Since(1),
 		List(Fixed(16)).Since(2), Fixed(8).Since(3)},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.BrokerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.BrokerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var brokerHeartbeatSpec = Spec{
 	Key:    api.BrokerHeartbeat,
 	Shape:  Shape{Fixed(4), Fixed(8), Fixed(8), Fixed(1), Fixed(1)},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.BrokerHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.BrokerHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var controllerRegistrationSpec = Spec{
 	Key:    api.ControllerRegistration,
 	Shape:  Shape{Fixed(4), Fixed(16), Fixed(1), endpoints(), featureRanges()},
 	Needs:  ofNodes,
-	Errors: one(func(r *kmsg.ControllerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.ControllerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
-// The listeners and the supported features that a node registers with.
+// endpoints and featureRanges return the layouts of the listeners and the supported features in a node's registration.
 func endpoints() Field     { return Array(Text(), Text(), Fixed(2), Fixed(2)) }
 func featureRanges() Field { return Array(Text(), Fixed(2), Fixed(2)) }

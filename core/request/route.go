@@ -17,7 +17,8 @@ type Route struct {
 	Kind config.CoordinatorKind
 	// AllShards sends the unchanged request to every shard on the node. Set either this or Split.
 	AllShards bool
-	// Split divides the request into parts, and calls place once for each group or ID that it names.
+	// Split divides the request into one part per shard. It calls place to find the shard of each group or ID in the
+	// request.
 	Split Splitter
 	// Merge adds the response of one part to the others. It is nil if there is always one part.
 	Merge func(all, part kmsg.Response)
@@ -27,8 +28,8 @@ type Route struct {
 	ReadOnly bool
 	// Protocol names the optional group protocol that the request belongs to, if any.
 	Protocol string
-	// Oversized reports whether the request holds more than a record can store. Optional; the
-	// coordinator checks it with the function Oversized.
+	// Oversized reports whether the request has a field that is too large for the coordinator's records. It is
+	// optional. The coordinator calls it through the package's function Oversized.
 	Oversized func(kmsg.Request) bool
 	// AdjustError changes the response that CoordinatorError returns. Optional.
 	AdjustError func(kmsg.Request, kmsg.Response)
@@ -48,7 +49,7 @@ func RouteOf(key api.Key) *Route {
 	return nil
 }
 
-// Split divides a coordinator request into parts. A request for all shards has none.
+// Split divides a coordinator request into one part per shard. It returns nil for a request that goes to all shards.
 func Split(req kmsg.Request, place coordinator.Place) []coordinator.Part {
 	route := RouteOf(api.Key(req.Key()))
 	if route.AllShards {
@@ -77,7 +78,7 @@ func CoordinatorError(req kmsg.Request, code errcode.Code) kmsg.Response {
 	return resp
 }
 
-// Oversized reports whether a coordinator request holds more than a record can store.
+// Oversized reports whether a coordinator request has a field that is too large for the coordinator's records.
 func Oversized(req kmsg.Request) bool {
 	route := RouteOf(api.Key(req.Key()))
 	return route != nil && route.Oversized != nil && route.Oversized(req)

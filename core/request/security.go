@@ -35,14 +35,14 @@ var describeACLsSpec = Spec{
 	Shape: Shape{Fixed(1), Text().OrNull(0), Fixed(1).Since(1), Text().OrNull(0), Text().OrNull(0), Fixed(1),
 		Fixed(1)},
 	Needs:  describesCluster,
-	Errors: one(func(r *kmsg.DescribeACLsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors: singleError(func(r *kmsg.DescribeACLsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 }
 
 var createACLsSpec = Spec{
 	Key:   api.CreateACLs,
 	Shape: Shape{Array(Fixed(1), Text(), Fixed(1).Since(1), Text(), Text(), Fixed(1), Fixed(1))},
 	Needs: altersCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.CreateACLsRequest, r *kmsg.CreateACLsResponse) {
 			r.Results = make([]kmsg.CreateACLsResponseResult, len(q.Creations))
 		},
@@ -52,9 +52,9 @@ var createACLsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.CreateACLsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.CreateACLsRequest) {
 			for _, c := range q.Creations {
-				a.on(aclText(c.PermissionType, c.Principal, c.Operation, c.ResourceType, c.ResourceName))
+				a.addResource(aclText(c.PermissionType, c.Principal, c.Operation, c.ResourceType, c.ResourceName))
 			}
 		}),
 	},
@@ -65,7 +65,7 @@ var deleteACLsSpec = Spec{
 	Shape: Shape{Array(Fixed(1), Text().OrNull(0), Fixed(1).Since(1), Text().OrNull(0), Text().OrNull(0), Fixed(1),
 		Fixed(1))},
 	Needs: altersCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DeleteACLsRequest, r *kmsg.DeleteACLsResponse) {
 			r.Results = make([]kmsg.DeleteACLsResponseResult, len(q.Filters))
 		},
@@ -80,12 +80,12 @@ var deleteACLsSpec = Spec{
 			}
 		}),
 	Audit: &Audit{
-		Outcome: outcome(func(a *Act, r *kmsg.DeleteACLsResponse) {
+		Outcome: auditOutcome(func(a *Act, r *kmsg.DeleteACLsResponse) {
 			for _, result := range r.Results {
-				a.noteRequest(result.ErrorCode) // a filter that matches nothing changes nothing
+				a.recordTopLevelCode(result.ErrorCode) // a filter that matches nothing changes nothing
 				for _, m := range result.MatchingACLs {
-					a.note(m.ErrorCode)
-					a.on(aclText(m.PermissionType, m.Principal, m.Operation, m.ResourceType, m.ResourceName))
+					a.recordCode(m.ErrorCode)
+					a.addResource(aclText(m.PermissionType, m.Principal, m.Operation, m.ResourceType, m.ResourceName))
 				}
 			}
 		}),
@@ -102,7 +102,7 @@ var describeUserSCRAMSpec = Spec{
 	Key:   api.DescribeUserSCRAM,
 	Shape: Shape{Array(Text()).OrNull(0)},
 	Needs: describesCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DescribeUserSCRAMCredentialsRequest, r *kmsg.DescribeUserSCRAMCredentialsResponse) {
 			for _, u := range q.Users {
 				r.Results = append(r.Results, kmsg.DescribeUserSCRAMCredentialsResponseResult{User: u.Name})
@@ -120,7 +120,7 @@ var alterUserSCRAMSpec = Spec{
 	Key:   api.AlterUserSCRAM,
 	Shape: Shape{Array(Text(), Fixed(1)), Array(Text(), Fixed(1), Fixed(4), Bytes(), Bytes())},
 	Needs: altersCluster,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.AlterUserSCRAMCredentialsRequest, r *kmsg.AlterUserSCRAMCredentialsResponse) {
 			named := map[string]bool{}
 			add := func(name string) {
@@ -142,12 +142,12 @@ var alterUserSCRAMSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.AlterUserSCRAMCredentialsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.AlterUserSCRAMCredentialsRequest) {
 			for _, u := range q.Upsertions {
-				a.on(u.Name)
+				a.addResource(u.Name)
 			}
 			for _, d := range q.Deletions {
-				a.on(d.Name)
+				a.addResource(d.Name)
 			}
 		}),
 	},
@@ -158,18 +158,18 @@ var createDelegationTokenSpec = Spec{
 	Shape:     Shape{Text().OrNull(0).Since(3), Text().OrNull(0).Since(3), Array(Text(), Text()), Fixed(8)},
 	Needs:     []Need{{Others, []Right{{createTokens, owner}}, Whole, errcode.TokenAuthorizationFailed}},
 	Authorize: authorizeCreateDelegationToken,
-	Errors:    one(func(r *kmsg.CreateDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.CreateDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.CreateDelegationTokenRequest) {
-			a.on(TokenOwner(q, &a.Who).String())
+		Resources: auditResources(func(a *Act, q *kmsg.CreateDelegationTokenRequest) {
+			a.addResource(TokenOwner(q, &a.Who).String())
 		}),
 	},
 }
 
 func authorizeCreateDelegationToken(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
 	owner := TokenOwner(req.(*kmsg.CreateDelegationTokenRequest), j.Subject)
-	if owner != j.Subject.Principal && !j.has(&s.Needs[0], owner.String()) {
-		return s.refuse(req, s.Needs[0].Code), nil
+	if owner != j.Subject.Principal && !j.permits(&s.Needs[0], owner.String()) {
+		return s.reject(req, s.Needs[0].Code), nil
 	}
 	return nil, nil
 }
@@ -179,7 +179,7 @@ var renewDelegationTokenSpec = Spec{
 	Shape: Shape{Bytes(), Fixed(8)},
 	// Only the owner and the renewers may renew or expire a token, and they need no ACL.
 	Needs:  public,
-	Errors: one(func(r *kmsg.RenewDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.RenewDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Audit:  &Audit{},
 }
 
@@ -187,7 +187,7 @@ var expireDelegationTokenSpec = Spec{
 	Key:    api.ExpireDelegationToken,
 	Shape:  Shape{Bytes(), Fixed(8)},
 	Needs:  public,
-	Errors: one(func(r *kmsg.ExpireDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.ExpireDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Audit:  &Audit{},
 }
 
@@ -199,23 +199,23 @@ var describeDelegationTokenSpec = Spec{
 		{Others, []Right{{kmsg.ACLOperationDescribeTokens, owner}}, Filter, errcode.None},
 	},
 	Authorize: authorizeDescribeDelegationToken,
-	Errors:    one(func(r *kmsg.DescribeDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.DescribeDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 // authorizeDescribeDelegationToken keeps the tokens that the client owns, requested, may renew or
 // may describe. The response contains their secrets.
 func authorizeDescribeDelegationToken(j *Judge, s *Spec, _ kmsg.Request) (kmsg.Response, After) {
 	type detail = kmsg.DescribeDelegationTokenResponseTokenDetail
-	return nil, func(answer kmsg.Response) {
-		resp := answer.(*kmsg.DescribeDelegationTokenResponse)
+	return nil, func(response kmsg.Response) {
+		resp := response.(*kmsg.DescribeDelegationTokenResponse)
 		resp.TokenDetails = slices.DeleteFunc(resp.TokenDetails, func(t detail) bool {
 			named := []access.Principal{{Type: t.PrincipalType, Name: t.PrincipalName},
 				{Type: t.TokenRequesterPrincipalType, Name: t.TokenRequesterPrincipalName}}
 			for _, r := range t.Renewers {
 				named = append(named, access.Principal{Type: r.PrincipalType, Name: r.PrincipalName})
 			}
-			return !slices.Contains(named, j.Subject.Principal) && !j.has(&s.Needs[0], t.TokenID) &&
-				!j.has(&s.Needs[1], named[0].String())
+			return !slices.Contains(named, j.Subject.Principal) && !j.permits(&s.Needs[0], t.TokenID) &&
+				!j.permits(&s.Needs[1], named[0].String())
 		})
 	}
 }
@@ -227,10 +227,10 @@ func BarredFromTokens(key api.Key, s *access.Subject) bool {
 		(s.ByToken || s.Principal == access.Anonymous())
 }
 
-// TokenOwner returns the principal that a new token stands for.
-func TokenOwner(req *kmsg.CreateDelegationTokenRequest, asker *access.Subject) access.Principal {
+// TokenOwner returns the principal that owns the token which a request creates.
+func TokenOwner(req *kmsg.CreateDelegationTokenRequest, requester *access.Subject) access.Principal {
 	if req.OwnerPrincipalName == nil || *req.OwnerPrincipalName == "" {
-		return asker.Principal
+		return requester.Principal
 	}
 	owner := access.Principal{Name: *req.OwnerPrincipalName}
 	if req.OwnerPrincipalType != nil {

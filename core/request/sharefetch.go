@@ -12,9 +12,10 @@ var shareFetchSpecs = []*Spec{&shareFetchSpec, &shareAcknowledgeSpec}
 // acknowledgedTopic is a topic, its partitions, and the acknowledgement batches of each.
 var acknowledgedTopic = Shape{Fixed(16), Array(Fixed(4), Array(Fixed(8), Fixed(8), List(Fixed(1))))}
 
+// consumesShared lists the permissions that a share consumer requires.
 var consumesShared = []Need{
-	{Always, []Right{{read, group}}, Whole, noGroup},
-	{Always, []Right{{read, topic}}, Each, noTopic},
+	{Always, []Right{{read, group}}, Whole, groupDenied},
+	{Always, []Right{{read, topic}}, Each, topicDenied},
 }
 
 var shareFetchSpec = Spec{
@@ -24,7 +25,7 @@ var shareFetchSpec = Spec{
 	Needs:      consumesShared,
 	Authorize:  authorizeShareFetch,
 	LightBytes: memberLightBytes,
-	Errors:     one(func(r *kmsg.ShareFetchResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:     singleError(func(r *kmsg.ShareFetchResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var shareAcknowledgeSpec = Spec{
@@ -33,25 +34,25 @@ var shareAcknowledgeSpec = Spec{
 	Needs:      consumesShared,
 	Authorize:  authorizeShareAcknowledge,
 	LightBytes: memberLightBytes,
-	Errors:     one(func(r *kmsg.ShareAcknowledgeResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:     singleError(func(r *kmsg.ShareAcknowledgeResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
-// authorizeShareFetch authorizes the group, and checks the topics only for the audit log. The handler denies them,
-// because a request does not name all partitions of its session.
+// authorizeShareFetch authorizes the group. It checks the topics only to record denials in the audit log. The handler
+// enforces the topic permissions, because a request does not list all partitions of its share session.
 func authorizeShareFetch(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
 	q := req.(*kmsg.ShareFetchRequest)
-	refused := j.whole(s, s.Needs[:1], req, orEmpty(q.GroupID))
-	for i := 0; refused == nil && i < len(q.Topics); i++ {
-		j.hasTopic(&s.Needs[1], "", q.Topics[i].TopicID)
+	denied := j.requireAll(s, s.Needs[:1], req, orEmpty(q.GroupID))
+	for i := 0; denied == nil && i < len(q.Topics); i++ {
+		j.permitsTopic(&s.Needs[1], "", q.Topics[i].TopicID)
 	}
-	return refused, nil
+	return denied, nil
 }
 
 func authorizeShareAcknowledge(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
 	q := req.(*kmsg.ShareAcknowledgeRequest)
-	refused := j.whole(s, s.Needs[:1], req, orEmpty(q.GroupID))
-	for i := 0; refused == nil && i < len(q.Topics); i++ {
-		j.hasTopic(&s.Needs[1], "", q.Topics[i].TopicID)
+	denied := j.requireAll(s, s.Needs[:1], req, orEmpty(q.GroupID))
+	for i := 0; denied == nil && i < len(q.Topics); i++ {
+		j.permitsTopic(&s.Needs[1], "", q.Topics[i].TopicID)
 	}
-	return refused, nil
+	return denied, nil
 }

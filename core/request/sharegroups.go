@@ -15,19 +15,19 @@ import (
 var shareGroupSpecs = []*Spec{&shareGroupHeartbeatSpec, &shareGroupDescribeSpec, &describeShareOffsetsSpec,
 	&alterShareOffsetsSpec, &deleteShareOffsetsSpec}
 
-// ShareProtocol is the Route.Protocol of those requests.
+// ShareProtocol is the Route.Protocol of the share group requests.
 const ShareProtocol = "share"
 
 var shareGroupHeartbeatSpec = Spec{
 	Key:   api.ShareGroupHeartbeat,
 	Shape: Shape{Text(), Text(), Fixed(4), Text().OrNull(0), List(Text()).OrNull(0)},
 	Needs: []Need{
-		{Always, []Right{{read, group}}, Whole, noGroup},
-		{Always, []Right{{describe, topic}}, Whole, noTopic},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
+		{Always, []Right{{describe, topic}}, Whole, topicDenied},
 	},
 	Authorize:  authorizeShareGroupHeartbeat,
 	LightBytes: memberLightBytes,
-	Errors:     one(func(r *kmsg.ShareGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:     singleError(func(r *kmsg.ShareGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:     config.GroupCoordinator,
 		Split:    byName(func(q *kmsg.ShareGroupHeartbeatRequest) string { return q.GroupID }),
@@ -40,26 +40,26 @@ var shareGroupHeartbeatSpec = Spec{
 
 func authorizeShareGroupHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.ShareGroupHeartbeatRequest)
-	refused := j.whole(s, s.Needs[:1], req, req.GroupID)
-	for i := 0; refused == nil && i < len(req.SubscribedTopicNames); i++ {
-		refused = j.whole(s, s.Needs[1:], req, req.SubscribedTopicNames[i])
+	denied := j.requireAll(s, s.Needs[:1], req, req.GroupID)
+	for i := 0; denied == nil && i < len(req.SubscribedTopicNames); i++ {
+		denied = j.requireAll(s, s.Needs[1:], req, req.SubscribedTopicNames[i])
 	}
-	return refused, nil
+	return denied, nil
 }
 
 func emptyShareGroup(id string) kmsg.ShareGroupDescribeResponseGroup {
-	return kmsg.ShareGroupDescribeResponseGroup{GroupID: id, AuthorizedOperations: notAsked}
+	return kmsg.ShareGroupDescribeResponseGroup{GroupID: id, AuthorizedOperations: notRequested}
 }
 
 var shareGroupDescribeSpec = Spec{
 	Key:   api.ShareGroupDescribe,
 	Shape: Shape{List(Text()), Fixed(1)},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeShareGroupDescribe,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.ShareGroupDescribeRequest, r *kmsg.ShareGroupDescribeResponse) {
 			for _, id := range q.GroupIDs {
 				r.Groups = append(r.Groups, emptyShareGroup(id))
@@ -91,10 +91,10 @@ func authorizeShareGroupDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Respon
 	req := r.(*kmsg.ShareGroupDescribeRequest)
 	n, ofTopic := s.need(Always, group), s.need(Always, topic)
 	rest := *req
-	req.GroupIDs, rest.GroupIDs = split(req.GroupIDs, func(name *string) bool { return j.has(n, *name) })
+	req.GroupIDs, rest.GroupIDs = splitAllowed(req.GroupIDs, func(name *string) bool { return j.permits(n, *name) })
 	hidden := func(m kmsg.ShareGroupDescribeResponseGroupMember) bool {
 		for _, t := range m.Assignment.TopicPartitions {
-			if !j.has(ofTopic, t.Topic) {
+			if !j.permits(ofTopic, t.Topic) {
 				return true
 			}
 		}
@@ -105,17 +105,17 @@ func authorizeShareGroupDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Respon
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; slices.ContainsFunc(g.Members, hidden) {
 				*g = emptyShareGroup(g.GroupID)
-				g.ErrorCode, g.ErrorMessage = denial(ofTopic)
-			} else if g.AuthorizedOperations != notAsked {
-				g.AuthorizedOperations = j.operations(group, g.GroupID)
+				g.ErrorCode, g.ErrorMessage = denialError(ofTopic)
+			} else if g.AuthorizedOperations != notRequested {
+				g.AuthorizedOperations = j.authorizedOperations(group, g.GroupID)
 			}
 		}
-		resp.Groups = append(s.refuse(&rest, n.Code).(*kmsg.ShareGroupDescribeResponse).Groups, resp.Groups...)
+		resp.Groups = append(s.reject(&rest, n.Code).(*kmsg.ShareGroupDescribeResponse).Groups, resp.Groups...)
 	}
 }
 
-func denial(n *Need) (code int16, message *string) {
-	text := refusal(n.Code)
+func denialError(n *Need) (code int16, message *string) {
+	text := denialMessage(n.Code)
 	return int16(n.Code), &text
 }
 
@@ -129,12 +129,12 @@ var describeShareOffsetsSpec = Spec{
 	Key:   api.DescribeShareGroupOffsets,
 	Shape: Shape{Array(Text(), Array(Text(), List(Fixed(4))).OrNull(0))},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeDescribeShareOffsets,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DescribeShareGroupOffsetsRequest, r *kmsg.DescribeShareGroupOffsetsResponse) {
 			for _, g := range q.Groups {
 				r.Groups = append(r.Groups, shareOffsetsResult{GroupID: g.GroupID})
@@ -171,13 +171,14 @@ func authorizeDescribeShareOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Resp
 	req := r.(*kmsg.DescribeShareGroupOffsetsRequest)
 	n, named, unnamed := s.need(Always, group), s.need(Always, topic), s.need(Unnamed, topic)
 	rest := *req
-	req.Groups, rest.Groups = split(req.Groups, func(g *shareOffsetsQuery) bool { return j.has(n, g.GroupID) })
+	req.Groups, rest.Groups = splitAllowed(req.Groups,
+		func(g *shareOffsetsQuery) bool { return j.permits(n, g.GroupID) })
 	denied := map[string][]shareOffsetsTopic{}
-	code, message := denial(named)
+	code, message := denialError(named)
 	for i := range req.Groups {
 		g := &req.Groups[i]
-		kept, refused := split(g.Topics, func(t *kmsg.DescribeShareGroupOffsetsRequestGroupTopic) bool {
-			return j.has(named, t.Topic)
+		kept, refused := splitAllowed(g.Topics, func(t *kmsg.DescribeShareGroupOffsetsRequestGroupTopic) bool {
+			return j.permits(named, t.Topic)
 		})
 		g.Topics = kept
 		for _, t := range refused {
@@ -193,12 +194,13 @@ func authorizeDescribeShareOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Resp
 		resp := r.(*kmsg.DescribeShareGroupOffsetsResponse)
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; g.ErrorCode == 0 {
-				g.Topics, _ = split(g.Topics, func(t *shareOffsetsTopic) bool { return j.has(unnamed, t.Topic) })
+				g.Topics, _ = splitAllowed(g.Topics,
+					func(t *shareOffsetsTopic) bool { return j.permits(unnamed, t.Topic) })
 				g.Topics = append(g.Topics, denied[g.GroupID]...)
 				delete(denied, g.GroupID)
 			}
 		}
-		resp.Groups = append(resp.Groups, s.refuse(&rest, n.Code).(*kmsg.DescribeShareGroupOffsetsResponse).Groups...)
+		resp.Groups = append(resp.Groups, s.reject(&rest, n.Code).(*kmsg.DescribeShareGroupOffsetsResponse).Groups...)
 	}
 }
 
@@ -206,18 +208,18 @@ var alterShareOffsetsSpec = Spec{
 	Key:   api.AlterShareGroupOffsets,
 	Shape: Shape{Text(), Array(Text(), Array(Fixed(4), Fixed(8)))},
 	Needs: []Need{
-		{Always, []Right{{read, group}}, Whole, noGroup},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeAlterShareOffsets,
-	Errors:    one(func(r *kmsg.AlterShareGroupOffsetsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors:    singleError(func(r *kmsg.AlterShareGroupOffsetsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.AlterShareGroupOffsetsRequest) { a.on(q.GroupID) }),
-		Outcome: outcome(func(a *Act, r *kmsg.AlterShareGroupOffsetsResponse) {
-			a.noteRequest(r.ErrorCode)
+		Resources: auditResources(func(a *Act, q *kmsg.AlterShareGroupOffsetsRequest) { a.addResource(q.GroupID) }),
+		Outcome: auditOutcome(func(a *Act, r *kmsg.AlterShareGroupOffsetsResponse) {
+			a.recordTopLevelCode(r.ErrorCode)
 			for _, t := range r.Topics {
 				for _, p := range t.Partitions {
-					a.note(p.ErrorCode)
+					a.recordCode(p.ErrorCode)
 				}
 			}
 		}),
@@ -232,17 +234,17 @@ var alterShareOffsetsSpec = Spec{
 
 func authorizeAlterShareOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.AlterShareGroupOffsetsRequest)
-	if refused := j.whole(s, s.Needs[:1], req, req.GroupID); refused != nil {
-		return refused, nil
+	if denied := j.requireAll(s, s.Needs[:1], req, req.GroupID); denied != nil {
+		return denied, nil
 	}
 	n := s.need(Always, topic)
-	kept, denied := split(req.Topics, func(t *kmsg.AlterShareGroupOffsetsRequestTopic) bool {
-		return j.has(n, t.Topic)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.AlterShareGroupOffsetsRequestTopic) bool {
+		return j.permits(n, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.AlterShareGroupOffsetsResponse)
-		code, message := denial(n)
+		code, message := denialError(n)
 		for i := 0; i < len(denied) && resp.ErrorCode == 0; i++ {
 			a := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: denied[i].Topic}
 			for _, p := range denied[i].Partitions {
@@ -258,17 +260,17 @@ var deleteShareOffsetsSpec = Spec{
 	Key:   api.DeleteShareGroupOffsets,
 	Shape: Shape{Text(), Array(Text())},
 	Needs: []Need{
-		{Always, []Right{{remove, group}}, Whole, noGroup},
-		{Always, []Right{{read, topic}}, Each, noTopic},
+		{Always, []Right{{remove, group}}, Whole, groupDenied},
+		{Always, []Right{{read, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeDeleteShareOffsets,
-	Errors:    one(func(r *kmsg.DeleteShareGroupOffsetsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	Errors:    singleError(func(r *kmsg.DeleteShareGroupOffsetsResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.DeleteShareGroupOffsetsRequest) { a.on(q.GroupID) }),
-		Outcome: outcome(func(a *Act, r *kmsg.DeleteShareGroupOffsetsResponse) {
-			a.noteRequest(r.ErrorCode)
+		Resources: auditResources(func(a *Act, q *kmsg.DeleteShareGroupOffsetsRequest) { a.addResource(q.GroupID) }),
+		Outcome: auditOutcome(func(a *Act, r *kmsg.DeleteShareGroupOffsetsResponse) {
+			a.recordTopLevelCode(r.ErrorCode)
 			for _, t := range r.Topics {
-				a.note(t.ErrorCode)
+				a.recordCode(t.ErrorCode)
 			}
 		}),
 	},
@@ -281,17 +283,17 @@ var deleteShareOffsetsSpec = Spec{
 
 func authorizeDeleteShareOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DeleteShareGroupOffsetsRequest)
-	if refused := j.whole(s, s.Needs[:1], req, req.GroupID); refused != nil {
-		return refused, nil
+	if denied := j.requireAll(s, s.Needs[:1], req, req.GroupID); denied != nil {
+		return denied, nil
 	}
 	n := s.need(Always, topic)
-	kept, denied := split(req.Topics, func(t *kmsg.DeleteShareGroupOffsetsRequestTopic) bool {
-		return j.has(n, t.Topic)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.DeleteShareGroupOffsetsRequestTopic) bool {
+		return j.permits(n, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DeleteShareGroupOffsetsResponse)
-		code, message := denial(n)
+		code, message := denialError(n)
 		for i := 0; i < len(denied) && resp.ErrorCode == 0; i++ {
 			resp.Topics = append(resp.Topics, kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: denied[i].Topic,
 				ErrorCode: code, ErrorMessage: message})

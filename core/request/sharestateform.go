@@ -24,7 +24,7 @@ type stateRequest[R, T, P any] struct {
 	partition func(*P) int32
 }
 
-// stateResponse does the same for a response.
+// stateResponse is like stateRequest for the response types.
 type stateResponse[R, T, P any] struct {
 	topics    func(*R) *[]T
 	topic     func(*T) (id *[16]byte, partitions *[]P)
@@ -75,7 +75,8 @@ func makeStateSpec[Q, QT, QP, A, AT, AP any](key api.Key, partition Shape, q sta
 	}
 }
 
-// count returns the number of partitions. As in Kafka, a request counts as empty if its group ID or any topic is.
+// count returns the number of partitions in a request. As in Kafka, it returns 0 if the group ID is empty or any topic
+// has no partitions.
 func (f stateRequest[R, T, P]) count(req kmsg.Request) (n int) {
 	group, topics := f.fields(any(req).(*R))
 	for i := range *topics {
@@ -115,7 +116,8 @@ func (f stateRequest[R, T, P]) split(req kmsg.Request, place coordinator.Place) 
 				*list, lists[shard] = nil, list
 				parts = append(parts, coordinator.Part{Partition: shard, Request: any(&part).(kmsg.Request)})
 			}
-			*list = append(*list, (*topics)[i]) // one entry for each partition; joinTopics reverses that
+			// Add one topic entry for each partition; joinTopics merges the entries in the response.
+			*list = append(*list, (*topics)[i])
 			_, own := f.topic(&(*list)[len(*list)-1])
 			*own = (*partitions)[j : j+1]
 		}

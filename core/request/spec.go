@@ -1,8 +1,6 @@
-// Package request describes each Kafka request once, in a Spec: its layout, the permissions it
-// needs, how its response reports errors, how it is audited and which coordinator serves it.
-//
-// The Specs are grouped in one file per family. Handlers stay in the packages that own their state,
-// and package api lists the served versions.
+// Package request describes each type of Kafka request in one Spec: its layout, the permissions that it requires, how
+// its response reports errors, how it is audited and which coordinator serves it. Related Specs share a file. The
+// handlers are in the packages that own the affected state, and package api lists the supported versions.
 package request
 
 import (
@@ -28,17 +26,18 @@ type Spec struct {
 	LightBytes int
 	// Needs lists the required permissions in the order in which Kafka checks them.
 	Needs []Need
-	// Authorize checks Needs. It may be nil if every need is on the cluster and denies the whole
-	// request.
+	// Authorize checks the permissions in Needs. It may be nil if every permission is on the cluster and a denial
+	// rejects the whole request.
 	Authorize Authorizer
 	// Errors describes the error response. It is nil if the request never fails as a whole.
 	Errors *ErrorForm
-	// Refusal replaces Errors in Refuse whenever it returns a response. Optional.
+	// Refusal optionally builds the response for Refuse. If it is nil or returns nil, Refuse uses Errors.
 	Refusal func(kmsg.Request, errcode.Code) kmsg.Response
 	// Audit is set if the request changes something for other clients.
 	Audit *Audit
-	// FromBroker is set if brokers send the request to each other's broker listeners. It reports
-	// whether a request has that form, and returns the sender that it names, or record.NoNode.
+	// FromBroker is set if brokers send this type of request to each other's broker listeners. It reports whether a
+	// request looks like one from a broker. It also returns the broker ID in the request, or record.NoNode if there is
+	// none.
 	FromBroker func(kmsg.Request) (sender record.NodeID, ok bool)
 	// Route is set if a coordinator serves the request.
 	Route *Route
@@ -47,7 +46,7 @@ type Spec struct {
 // memberLightBytes is the LightBytes of the requests that group members send all the time.
 const memberLightBytes = 4 << 10
 
-// specs is indexed by the slot of a key.
+// specs holds all Specs, at the positions that specIndex returns.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
 	streamsGroupSpecs, tierSpecs, mirrorSpecs)
@@ -55,18 +54,19 @@ var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offse
 func makeIndex(families ...[]*Spec) []*Spec {
 	all := slices.Concat(families...)
 	last := slices.MaxFunc(all, func(a, b *Spec) int { return int(a.Key) - int(b.Key) })
-	index := make([]*Spec, slot(last.Key)+1)
+	index := make([]*Spec, specIndex(last.Key)+1)
 	for _, s := range all {
-		if index[slot(s.Key)] != nil {
+		if index[specIndex(s.Key)] != nil {
 			panic("invariant: two Specs describe " + s.Key.String())
 		}
-		index[slot(s.Key)] = s
+		index[specIndex(s.Key)] = s
 	}
 	return index
 }
 
-// slot closes the gap between Kafka's keys and Odradek's own. It is negative for a key in that gap.
-func slot(key api.Key) int {
+// specIndex returns the position of an API key in specs. It skips the unused range between Kafka's keys and Odradek's
+// own, and returns -1 for a key in that range.
+func specIndex(key api.Key) int {
 	const kafkaKeys = 256
 	switch {
 	case key < kafkaKeys:
@@ -79,14 +79,15 @@ func slot(key api.Key) int {
 
 // Lookup returns the Spec of a key, or nil if no listener serves the key.
 func Lookup(key api.Key) *Spec {
-	if i := slot(key); i >= 0 && i < len(specs) {
+	if i := specIndex(key); i >= 0 && i < len(specs) {
 		return specs[i]
 	}
 	return nil
 }
 
-// Sender reports whether a request has a form that brokers send to each other, and returns the
-// broker that it names, or record.NoNode. Any client can make that claim.
+// Sender reports whether a request looks like one that brokers send to each other. It also returns the broker ID in the
+// request, or record.NoNode if there is none. The result is not authenticated, because any client can send such a
+// request.
 func Sender(q kmsg.Request) (id record.NodeID, claimed bool) {
 	if s := Lookup(api.Key(q.Key())); s != nil && s.FromBroker != nil {
 		return s.FromBroker(q)

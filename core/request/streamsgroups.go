@@ -14,7 +14,7 @@ import (
 // streamsGroupSpecs are the requests of streams groups (KIP-1071).
 var streamsGroupSpecs = []*Spec{&streamsHeartbeatSpec, &streamsDescribeSpec, &topologyDescriptionSpec}
 
-// StreamsProtocol is the Route.Protocol of those requests.
+// StreamsProtocol is the Route.Protocol of the streams group requests.
 const StreamsProtocol = "streams"
 
 var processorNode = Shape{Text(), Fixed(1), List(Text()), Text().OrNull(0), List(Text()), List(Text())}
@@ -34,13 +34,13 @@ var streamsHeartbeatSpec = Spec{
 	Key:   api.StreamsGroupHeartbeat,
 	Shape: streamsHeartbeatShape(),
 	Needs: []Need{
-		{Always, []Right{{read, group}}, Whole, noGroup},
-		{Always, []Right{{describe, topic}}, Whole, noTopic},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
+		{Always, []Right{{describe, topic}}, Whole, topicDenied},
 	},
 	Authorize:  authorizeStreamsHeartbeat,
 	LightBytes: memberLightBytes,
-	Errors: one(func(r *kmsg.StreamsGroupHeartbeatResponse, v Visit) {
-		if v(&r.ErrorCode, nil); r.Status == nil { // Kafka's errors have an empty list
+	Errors: singleError(func(r *kmsg.StreamsGroupHeartbeatResponse, v Visit) {
+		if v(&r.ErrorCode, nil); r.Status == nil { // Kafka's error responses have an empty status list instead of null
 			r.Status = []kmsg.StreamsGroupHeartbeatResponseStatus{}
 		}
 	}),
@@ -89,38 +89,39 @@ func ForbiddenTopics(names []string) string {
 	return ""
 }
 
-// authorizeStreamsHeartbeat leaves forbidden topics to the coordinator, which rejects them for every principal. The
-// coordinator also checks the permission to create internal topics, because only it knows which are missing.
+// authorizeStreamsHeartbeat does not authorize the topics of a topology that contains a forbidden topic, because the
+// coordinator rejects that topology for every principal. The coordinator also checks the permission to create internal
+// topics, because only the coordinator can determine which of them are missing.
 func authorizeStreamsHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.StreamsGroupHeartbeatRequest)
-	if refused := j.whole(s, s.Needs[:1], req, req.Group); refused != nil || req.Topology == nil {
-		return refused, nil
+	if denied := j.requireAll(s, s.Needs[:1], req, req.Group); denied != nil || req.Topology == nil {
+		return denied, nil
 	}
 	names := streams.TopologyOf(req.Topology).Topics()
-	if ForbiddenTopics(names) == "" && !j.hasEach(&s.Needs[1], names) {
-		return s.refuse(req, noTopic), nil
+	if ForbiddenTopics(names) == "" && !j.permitsEach(&s.Needs[1], names) {
+		return s.reject(req, topicDenied), nil
 	}
 	return nil, nil
 }
 
-func (j *Judge) hasEach(n *Need, names []string) bool {
-	return !slices.ContainsFunc(names, func(name string) bool { return !j.has(n, name) })
+func (j *Judge) permitsEach(n *Need, names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !j.permits(n, name) })
 }
 
 // EmptyStreamsGroup returns the description of a group without any details.
 func EmptyStreamsGroup(id string) kmsg.StreamsGroupDescribeResponseGroup {
-	return kmsg.StreamsGroupDescribeResponseGroup{Group: id, AuthorizedOperations: notAsked}
+	return kmsg.StreamsGroupDescribeResponseGroup{Group: id, AuthorizedOperations: notRequested}
 }
 
 var streamsDescribeSpec = Spec{
 	Key:   api.StreamsGroupDescribe,
 	Shape: Shape{List(Text()), Fixed(1), Fixed(1).Since(1)},
 	Needs: []Need{
-		{Always, []Right{{describe, group}}, Each, noGroup},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, group}}, Each, groupDenied},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeStreamsDescribe,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.StreamsGroupDescribeRequest, r *kmsg.StreamsGroupDescribeResponse) {
 			for _, id := range q.Groups {
 				r.Groups = append(r.Groups, EmptyStreamsGroup(id))
@@ -152,16 +153,16 @@ func authorizeStreamsDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 	req := r.(*kmsg.StreamsGroupDescribeRequest)
 	ofGroup, ofTopic := s.need(Always, group), s.need(Always, topic)
 	denied := *req
-	req.Groups, denied.Groups = split(req.Groups, func(id *string) bool { return j.has(ofGroup, *id) })
+	req.Groups, denied.Groups = splitAllowed(req.Groups, func(id *string) bool { return j.permits(ofGroup, *id) })
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.StreamsGroupDescribeResponse)
-		all := s.refuse(&denied, ofGroup.Code).(*kmsg.StreamsGroupDescribeResponse).Groups
+		all := s.reject(&denied, ofGroup.Code).(*kmsg.StreamsGroupDescribeResponse).Groups
 		for _, g := range resp.Groups {
-			if !j.hasEach(ofTopic, describedTopics(g.Topology)) {
+			if !j.permitsEach(ofTopic, describedTopics(g.Topology)) {
 				g = EmptyStreamsGroup(g.Group)
-				g.ErrorCode, g.ErrorMessage = denial(ofTopic)
-			} else if g.AuthorizedOperations != notAsked {
-				g.AuthorizedOperations = j.operations(group, g.Group)
+				g.ErrorCode, g.ErrorMessage = denialError(ofTopic)
+			} else if g.AuthorizedOperations != notRequested {
+				g.AuthorizedOperations = j.authorizedOperations(group, g.Group)
 			}
 			all = append(all, g)
 		}
@@ -182,14 +183,15 @@ func describedTopics(t *kmsg.StreamsGroupDescribeResponseGroupTopology) (names [
 	return names
 }
 
-// topologyDescriptionSpec is the request with which a member feeds Kafka's topology description plugin (KIP-1331).
+// topologyDescriptionSpec describes the request with which a member sends its topology to Kafka's topology description
+// plugin (KIP-1331).
 var topologyDescriptionSpec = Spec{
 	Key: api.StreamsGroupTopologyDescriptionUpdate,
 	Shape: Shape{Text(), Text(), Fixed(4), Struct(Array(Text(), Array(processorNode...)),
 		Array(Struct(processorNode...), Struct(processorNode...)))},
-	Needs:     []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Needs:     []Need{{Always, []Right{{read, group}}, Whole, groupDenied}},
 	Authorize: onResource(describedGroup),
-	Errors: one(func(r *kmsg.StreamsGroupTopologyDescriptionUpdateResponse, v Visit) {
+	Errors: singleError(func(r *kmsg.StreamsGroupTopologyDescriptionUpdateResponse, v Visit) {
 		v(&r.ErrorCode, &r.ErrorMessage)
 	}),
 	Route: &Route{Kind: config.GroupCoordinator, Split: byName(describedGroup), Protocol: StreamsProtocol,

@@ -11,10 +11,10 @@ var telemetrySpecs = []*Spec{{
 	Key:    api.GetTelemetrySubscriptions,
 	Shape:  Shape{Fixed(16)},
 	Needs:  public,
-	Errors: one(func(r *kmsg.GetTelemetrySubscriptionsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.GetTelemetrySubscriptionsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }, {
 	Key:    api.PushTelemetry,
 	Shape:  Shape{Fixed(16), Fixed(4), Fixed(1), Fixed(1), Bytes()},
 	Needs:  public,
-	Errors: one(func(r *kmsg.PushTelemetryResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.PushTelemetryResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }}

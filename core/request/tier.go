@@ -24,8 +24,8 @@ var manageTierSpec = Spec{
 	Key:   api.ManageTier,
 	Shape: Shape{Fixed(2), List(Text())},
 	Needs: []Need{
-		{Always, []Right{{describe, cluster}}, Whole, noCluster},
-		{Others, []Right{{alter, cluster}}, Whole, noCluster},
+		{Always, []Right{{describe, cluster}}, Whole, clusterDenied},
+		{Others, []Right{{alter, cluster}}, Whole, clusterDenied},
 	},
 	Authorize: authorizeManageTier,
 	Errors: tierErrors(func(r *tiermsg.ManageTierResponse) (*errcode.Code, *string) {
@@ -33,8 +33,9 @@ var manageTierSpec = Spec{
 	}),
 	Audit: &Audit{
 		Skips: func(q kmsg.Request) bool { return q.(*tiermsg.ManageTierRequest).Action == tiermsg.Status },
-		Resources: resources(func(a *Act, q *tiermsg.ManageTierRequest) {
-			a.on([...]string{"status", "verify", "claim", "create-point", "compare", "unknown"}[min(q.Action, 5)])
+		Resources: auditResources(func(a *Act, q *tiermsg.ManageTierRequest) {
+			a.addResource([...]string{"status", "verify", "claim", "create-point", "compare",
+				"unknown"}[min(q.Action, 5)])
 		}),
 	},
 }
@@ -44,10 +45,10 @@ func authorizeManageTier(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Afte
 	if r.(*tiermsg.ManageTierRequest).Action == tiermsg.Status {
 		n = s.need(Always, cluster)
 	}
-	if j.has(n, "") {
+	if j.permits(n, "") {
 		return nil, nil
 	}
-	return s.refuse(r, n.Code), nil
+	return s.reject(r, n.Code), nil
 }
 
 var restoreBackupSpec = Spec{
@@ -65,21 +66,21 @@ var restoreBackupSpec = Spec{
 			q := r.(*tiermsg.RestoreBackupRequest)
 			return q.ValidateOnly || q.Action == tiermsg.RestoreDescribe
 		},
-		Resources: resources(func(a *Act, q *tiermsg.RestoreBackupRequest) {
+		Resources: auditResources(func(a *Act, q *tiermsg.RestoreBackupRequest) {
 			if len(q.Settings) > 0 || q.NextProducerID > 0 {
-				a.on("cluster settings")
+				a.addResource("cluster settings")
 			}
 			for i := range q.Topics {
-				a.on(q.Topics[i].Name)
+				a.addResource(q.Topics[i].Name)
 			}
 			for _, id := range q.Finish {
-				a.on(id.String())
+				a.addResource(id.String())
 			}
 		}),
 	},
 }
 
-// tierErrors is the form of a response with one code and a message that is never null.
+// tierErrors returns the ErrorForm of a response with a single error code and a message that is never null.
 func tierErrors[T any, A interface {
 	*T
 	kmsg.Response

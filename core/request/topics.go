@@ -20,8 +20,8 @@ var metadataSpec = Spec{
 		Fixed(1).Since(8).Until(10), Fixed(1).Since(8)},
 	Needs: []Need{
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
-		{Creating, []Right{{create, cluster}, {create, topic}}, Each, noTopic},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
+		{Creating, []Right{{create, cluster}, {create, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeMetadata,
 }
@@ -31,16 +31,16 @@ func authorizeMetadata(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After)
 	n, creating := s.need(Always, topic), s.need(Creating, topic)
 	all := req.Topics == nil || req.Version == 0 && len(req.Topics) == 0
 	mayCreate := j.AutoCreate && (req.Version < 4 || req.AllowAutoTopicCreation)
-	var refused []kmsg.MetadataRequestTopic
+	var denied []kmsg.MetadataRequestTopic
 	if !all {
-		req.Topics, refused = split(req.Topics, func(t *kmsg.MetadataRequestTopic) bool {
+		req.Topics, denied = splitAllowed(req.Topics, func(t *kmsg.MetadataRequestTopic) bool {
 			if t.Topic == nil || t.TopicID != [16]byte{} {
-				return j.hasTopic(n, "", t.TopicID)
+				return j.permitsTopic(n, "", t.TopicID)
 			}
-			if _, made := j.Image.Topic(*t.Topic); !made && mayCreate && !j.has(creating, *t.Topic) {
+			if _, exists := j.Image.Topic(*t.Topic); !exists && mayCreate && !j.permits(creating, *t.Topic) {
 				return false
 			}
-			return j.has(n, *t.Topic)
+			return j.permits(n, *t.Topic)
 		})
 		if len(req.Topics) == 0 && req.Version == 0 {
 			req.Version = 1 // in version 0 an empty list means all topics
@@ -49,19 +49,20 @@ func authorizeMetadata(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After)
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.MetadataResponse)
 		if all {
-			resp.Topics, _ = split(resp.Topics, func(t *kmsg.MetadataResponseTopic) bool {
-				return j.has(s.need(Unnamed, topic), *t.Topic)
+			resp.Topics, _ = splitAllowed(resp.Topics, func(t *kmsg.MetadataResponseTopic) bool {
+				return j.permits(s.need(Unnamed, topic), *t.Topic)
 			})
 		}
-		if resp.AuthorizedOperations != notAsked {
+		if resp.AuthorizedOperations != notRequested {
 			resp.AuthorizedOperations = j.clusterOperations()
 		}
 		for i := range resp.Topics {
-			if t := &resp.Topics[i]; t.AuthorizedOperations != notAsked && t.Topic != nil {
-				t.AuthorizedOperations = j.operations(topic, *t.Topic)
+			if t := &resp.Topics[i]; t.AuthorizedOperations != notRequested && t.Topic != nil {
+				t.AuthorizedOperations = j.authorizedOperations(topic, *t.Topic)
 			}
 		}
-		for _, t := range refused { // reveal neither the name of an ID nor the ID of a name
+		// The response must not reveal the name for a requested ID, or the ID for a requested name.
+		for _, t := range denied {
 			out := kmsg.NewMetadataResponseTopic()
 			out.ErrorCode, out.TopicID = int16(n.Code), t.TopicID
 			if t.TopicID == [16]byte{} {
@@ -77,7 +78,7 @@ var describeTopicPartitionsSpec = Spec{
 	Shape: Shape{Array(Text()), Fixed(4), NullableStruct(Text(), Fixed(4))},
 	Needs: []Need{
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
-		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Always, []Right{{describe, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeDescribeTopicPartitions,
 }
@@ -85,13 +86,13 @@ var describeTopicPartitionsSpec = Spec{
 func authorizeDescribeTopicPartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DescribeTopicPartitionsRequest)
 	n := s.need(Always, topic)
-	var refused []kmsg.DescribeTopicPartitionsRequestTopic
+	var denied []kmsg.DescribeTopicPartitionsRequestTopic
 	if len(req.Topics) > 0 {
-		req.Topics, refused = split(req.Topics, func(t *kmsg.DescribeTopicPartitionsRequestTopic) bool {
-			return j.has(n, t.Topic)
+		req.Topics, denied = splitAllowed(req.Topics, func(t *kmsg.DescribeTopicPartitionsRequestTopic) bool {
+			return j.permits(n, t.Topic)
 		})
 	} else if req.Cursor == nil || req.Cursor.Partition >= 0 {
-		j.nameTopics(s.need(Unnamed, topic), req)
+		j.listVisibleTopics(s.need(Unnamed, topic), req)
 	}
 	none := len(req.Topics) == 0
 	if none { // an empty list would mean all topics
@@ -104,11 +105,11 @@ func authorizeDescribeTopicPartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.R
 			resp.Topics = nil
 		}
 		for i := range resp.Topics {
-			if t := &resp.Topics[i]; t.AuthorizedOperations != notAsked {
-				t.AuthorizedOperations = j.operations(topic, *t.Topic)
+			if t := &resp.Topics[i]; t.AuthorizedOperations != notRequested {
+				t.AuthorizedOperations = j.authorizedOperations(topic, *t.Topic)
 			}
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			if req.Cursor != nil && t.Topic < req.Cursor.Topic { // reported on an earlier page
 				continue
 			}
@@ -119,11 +120,11 @@ func authorizeDescribeTopicPartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.R
 	}
 }
 
-// nameTopics turns a request for all topics into one for the topics that the client may describe.
-// If the cursor is at a hidden topic, it moves to the next one.
-func (j *Judge) nameTopics(n *Need, req *kmsg.DescribeTopicPartitionsRequest) {
+// listVisibleTopics turns a request for all topics into a request for the topics that the client may describe. If the
+// cursor is at a topic that the client may not describe, it moves the cursor to the next topic.
+func (j *Judge) listVisibleTopics(n *Need, req *kmsg.DescribeTopicPartitionsRequest) {
 	for t := range j.Image.Topics() {
-		if j.has(n, t.Name) && (req.Cursor == nil || t.Name >= req.Cursor.Topic) {
+		if j.permits(n, t.Name) && (req.Cursor == nil || t.Name >= req.Cursor.Topic) {
 			req.Topics = append(req.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: t.Name})
 		}
 	}
@@ -137,11 +138,11 @@ var createTopicsSpec = Spec{
 	Shape: Shape{Array(Text(), Fixed(4), Fixed(2), Array(Fixed(4), List(Fixed(4))), Array(Text(), Text().OrNull(0))),
 		Fixed(4), Fixed(1).Since(1)},
 	Needs: []Need{
-		{Always, []Right{{create, cluster}, {create, topic}}, Each, noTopic},
-		{Configs, []Right{{describeConfigs, topic}}, Each, noTopic},
+		{Always, []Right{{create, cluster}, {create, topic}}, Each, topicDenied},
+		{Configs, []Right{{describeConfigs, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeCreateTopics,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.CreateTopicsRequest, r *kmsg.CreateTopicsResponse) {
 			for i := range q.Topics {
 				t := kmsg.NewCreateTopicsResponseTopic()
@@ -155,9 +156,9 @@ var createTopicsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.CreateTopicsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.CreateTopicsRequest) {
 			for _, t := range q.Topics {
-				a.on(t.Topic)
+				a.addResource(t.Topic)
 			}
 		}),
 	},
@@ -166,23 +167,23 @@ var createTopicsSpec = Spec{
 func authorizeCreateTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.CreateTopicsRequest)
 	n, configs := s.need(Always, topic), s.need(Configs, topic)
-	times := map[string]int{}
+	occurrences := map[string]int{}
 	for i := range req.Topics {
-		times[req.Topics[i].Topic]++
+		occurrences[req.Topics[i].Topic]++
 	}
-	kept, refused := split(req.Topics, func(t *kmsg.CreateTopicsRequestTopic) bool {
-		return times[t.Topic] > 1 || t.Topic == metadataLog || j.has(n, t.Topic)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.CreateTopicsRequestTopic) bool {
+		return occurrences[t.Topic] > 1 || t.Topic == metadataLog || j.permits(n, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.CreateTopicsResponse)
 		for i := range resp.Topics {
-			if t := &resp.Topics[i]; t.ErrorCode == 0 && !j.has(configs, t.Topic) {
+			if t := &resp.Topics[i]; t.ErrorCode == 0 && !j.permits(configs, t.Topic) {
 				t.ConfigErrorCode, t.Configs, t.NumPartitions, t.ReplicationFactor = int16(configs.Code),
 					[]kmsg.CreateTopicsResponseTopicConfig{}, -1, -1
 			}
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			message := "Authorization failed."
 			out := kmsg.NewCreateTopicsResponseTopic()
 			out.Topic, out.ErrorCode, out.ErrorMessage, out.Configs = t.Topic, int16(n.Code), &message,
@@ -192,15 +193,15 @@ func authorizeCreateTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 	}
 }
 
-// metadataLog cannot be created. That error is reported before a missing permission.
+// metadataLog is a topic name that clients cannot create. That error is reported instead of a missing permission.
 const metadataLog = "__cluster_metadata"
 
 var deleteTopicsSpec = Spec{
 	Key:       api.DeleteTopics,
 	Shape:     Shape{List(Text()).Until(5), Array(Text().OrNull(6), Fixed(16)).Since(6), Fixed(4)},
-	Needs:     []Need{{Always, []Right{{remove, cluster}, {remove, topic}}, Each, noTopic}},
+	Needs:     []Need{{Always, []Right{{remove, cluster}, {remove, topic}}, Each, topicDenied}},
 	Authorize: authorizeDeleteTopics,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DeleteTopicsRequest, r *kmsg.DeleteTopicsResponse) {
 			for _, name := range q.TopicNames {
 				r.Topics = append(r.Topics, kmsg.DeleteTopicsResponseTopic{Topic: &name})
@@ -215,12 +216,12 @@ var deleteTopicsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.DeleteTopicsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.DeleteTopicsRequest) {
 			for _, name := range q.TopicNames {
-				a.on(name)
+				a.addResource(name)
 			}
 			for _, t := range q.Topics {
-				a.on(*cmp.Or(t.Topic, kmsg.StringPtr("a topic specified by ID")))
+				a.addResource(*cmp.Or(t.Topic, kmsg.StringPtr("a topic specified by ID")))
 			}
 		}),
 	},
@@ -229,43 +230,44 @@ var deleteTopicsSpec = Spec{
 func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DeleteTopicsRequest)
 	n := s.need(Always, topic)
-	times, ids := map[string]int{}, map[[16]byte]int{}
+	occurrences, ids := map[string]int{}, map[[16]byte]int{}
 	for _, name := range req.TopicNames {
-		times[name]++
+		occurrences[name]++
 	}
 	for i := range req.Topics {
 		if t := &req.Topics[i]; t.Topic != nil && req.Version >= 6 {
-			times[*t.Topic]++
+			occurrences[*t.Topic]++
 		}
 		ids[req.Topics[i].TopicID]++
 	}
-	may := func(name string) bool { // DESCRIBE is enough to learn that a topic does not exist
-		_, made := j.Image.Topic(name)
-		return !made && j.Rules.Allows(j.Subject, describe, topic, name) || j.has(n, name)
+	mayDelete := func(name string) bool { // DESCRIBE is enough to learn that a topic does not exist
+		_, exists := j.Image.Topic(name)
+		return !exists && j.Rules.Allows(j.Subject, describe, topic, name) || j.permits(n, name)
 	}
-	names, refusedNames := split(req.TopicNames, func(name *string) bool { return times[*name] > 1 || may(*name) })
-	topics, refused := split(req.Topics, func(t *kmsg.DeleteTopicsRequestTopic) bool {
+	names, deniedNames := splitAllowed(req.TopicNames,
+		func(name *string) bool { return occurrences[*name] > 1 || mayDelete(*name) })
+	topics, denied := splitAllowed(req.Topics, func(t *kmsg.DeleteTopicsRequestTopic) bool {
 		switch {
 		case req.Version < 6:
 			return true
 		case t.Topic != nil:
 			// a name together with an ID is reported as invalid
-			return t.TopicID != [16]byte{} || times[*t.Topic] > 1 || may(*t.Topic)
+			return t.TopicID != [16]byte{} || occurrences[*t.Topic] > 1 || mayDelete(*t.Topic)
 		}
-		return t.TopicID == [16]byte{} || ids[t.TopicID] > 1 || j.hasTopic(n, "", t.TopicID)
+		return t.TopicID == [16]byte{} || ids[t.TopicID] > 1 || j.permitsTopic(n, "", t.TopicID)
 	})
 	req.TopicNames, req.Topics = names, topics
 	return nil, func(r kmsg.Response) {
-		resp, message := r.(*kmsg.DeleteTopicsResponse), refusal(n.Code)
+		resp, message := r.(*kmsg.DeleteTopicsResponse), denialMessage(n.Code)
 		add := func(name *string, id [16]byte) {
 			out := kmsg.NewDeleteTopicsResponseTopic()
 			out.Topic, out.TopicID, out.ErrorCode, out.ErrorMessage = name, id, int16(n.Code), &message
 			resp.Topics = append(resp.Topics, out)
 		}
-		for _, name := range refusedNames {
+		for _, name := range deniedNames {
 			add(&name, [16]byte{})
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			name := t.Topic
 			if known, ok := j.Image.TopicByID(t.TopicID); name == nil && ok &&
 				j.Rules.Allows(j.Subject, describe, topic, known.Name) {
@@ -279,9 +281,9 @@ func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 var createPartitionsSpec = Spec{
 	Key:       api.CreatePartitions,
 	Shape:     Shape{Array(Text(), Fixed(4), Array(List(Fixed(4))).OrNull(0)), Fixed(4), Fixed(1)},
-	Needs:     []Need{{Always, []Right{{alter, topic}}, Each, noTopic}},
+	Needs:     []Need{{Always, []Right{{alter, topic}}, Each, topicDenied}},
 	Authorize: authorizeCreatePartitions,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.CreatePartitionsRequest, r *kmsg.CreatePartitionsResponse) {
 			for i := range q.Topics {
 				r.Topics = append(r.Topics, kmsg.CreatePartitionsResponseTopic{Topic: q.Topics[i].Topic})
@@ -293,9 +295,9 @@ var createPartitionsSpec = Spec{
 			}
 		}, nil),
 	Audit: &Audit{
-		Resources: resources(func(a *Act, q *kmsg.CreatePartitionsRequest) {
+		Resources: auditResources(func(a *Act, q *kmsg.CreatePartitionsRequest) {
 			for _, t := range q.Topics {
-				a.on(t.Topic)
+				a.addResource(t.Topic)
 			}
 		}),
 	},
@@ -304,17 +306,17 @@ var createPartitionsSpec = Spec{
 func authorizeCreatePartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.CreatePartitionsRequest)
 	n := s.need(Always, topic)
-	times := map[string]int{} // a duplicate is reported before a missing permission
+	occurrences := map[string]int{} // a duplicate is reported before a missing permission
 	for i := range req.Topics {
-		times[req.Topics[i].Topic]++
+		occurrences[req.Topics[i].Topic]++
 	}
-	kept, refused := split(req.Topics, func(t *kmsg.CreatePartitionsRequestTopic) bool {
-		return times[t.Topic] > 1 || j.has(n, t.Topic)
+	kept, denied := splitAllowed(req.Topics, func(t *kmsg.CreatePartitionsRequestTopic) bool {
+		return occurrences[t.Topic] > 1 || j.permits(n, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.CreatePartitionsResponse)
-		for _, t := range refused {
+		for _, t := range denied {
 			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{Topic: t.Topic,
 				ErrorCode: int16(n.Code)})
 		}

@@ -23,8 +23,8 @@ var initProducerIDSpec = Spec{
 	Key:   api.InitProducerID,
 	Shape: Shape{Text().OrNull(0), Fixed(4), Fixed(8).Since(3), Fixed(2).Since(3)},
 	Needs: []Need{
-		{Always, []Right{{write, txn}}, Whole, noTxn},
-		{Others, []Right{{idempotentWrite, cluster}, {write, topic}}, Whole, noCluster},
+		{Always, []Right{{write, txn}}, Whole, txnDenied},
+		{Others, []Right{{idempotentWrite, cluster}, {write, topic}}, Whole, clusterDenied},
 	},
 	Authorize: authorizeInitProducerID,
 	Errors: &ErrorForm{
@@ -41,13 +41,13 @@ var initProducerIDSpec = Spec{
 	},
 }
 
-// authorizeInitProducerID lets a producer without a transactional ID in if it may write to any
-// topic. Older brokers required IDEMPOTENT_WRITE, which few principals have.
+// authorizeInitProducerID accepts a producer without a transactional ID if it may write to any topic. Older brokers
+// required IDEMPOTENT_WRITE, which few principals have.
 func authorizeInitProducerID(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.InitProducerIDRequest)
 	if req.TransactionalID != nil {
-		if n := s.need(Always, txn); !j.has(n, *req.TransactionalID) {
-			return s.refuse(req, n.Code), nil
+		if n := s.need(Always, txn); !j.permits(n, *req.TransactionalID) {
+			return s.reject(req, n.Code), nil
 		}
 		return nil, nil
 	}
@@ -55,7 +55,7 @@ func authorizeInitProducerID(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, 
 	if !j.Rules.Allows(j.Subject, idempotentWrite, cluster, access.ClusterName) &&
 		!j.Rules.AllowsAny(j.Subject, write, topic) {
 		j.deny(n.Any[0], access.ClusterName)
-		return s.refuse(req, n.Code), nil
+		return s.reject(req, n.Code), nil
 	}
 	return nil, nil
 }
@@ -66,13 +66,13 @@ var addPartitionsToTxnSpec = Spec{
 	Shape: Shape{Array(Text(), Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4)))).Since(4), Text().Until(3),
 		Fixed(8).Until(3), Fixed(2).Until(3), Array(Text(), List(Fixed(4))).Until(3)},
 	Needs: []Need{
-		{Brokers, []Right{{clusterAction, cluster}}, Whole, noCluster},
-		{Always, []Right{{write, txn}}, Whole, noTxn},
-		{Always, []Right{{write, topic}}, Each, noTopic},
+		{Brokers, []Right{{clusterAction, cluster}}, Whole, clusterDenied},
+		{Always, []Right{{write, txn}}, Whole, txnDenied},
+		{Always, []Right{{write, topic}}, Each, topicDenied},
 	},
 	Authorize: authorizeAddPartitionsToTxn,
-	Errors:    several(nameAdded, addedParts, nil),
-	Refusal:   refuseAddPartitions,
+	Errors:    errorPerItem(addTxnPartitionEntries, visitAddPartitionsErrors, nil),
+	Refusal:   rejectAddPartitions,
 	Route: &Route{
 		Kind:  config.TransactionCoordinator,
 		Split: splitAddPartitions,
@@ -82,31 +82,32 @@ var addPartitionsToTxnSpec = Spec{
 	},
 }
 
-// authorizeAddPartitionsToTxn adds nothing if the client may not write to one of the topics.
+// authorizeAddPartitionsToTxn rejects the whole request if the client lacks the permission to write to any one of the
+// topics.
 func authorizeAddPartitionsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.AddPartitionsToTxnRequest)
 	if req.Version >= 4 {
-		if n := s.need(Brokers, cluster); !j.has(n, "") {
-			return s.refuse(req, n.Code), nil
+		if n := s.need(Brokers, cluster); !j.permits(n, "") {
+			return s.reject(req, n.Code), nil
 		}
 		return nil, nil
 	}
-	if n := s.need(Always, txn); !j.has(n, req.TransactionalID) {
-		return s.refuse(req, n.Code), nil
+	if n := s.need(Always, txn); !j.permits(n, req.TransactionalID) {
+		return s.reject(req, n.Code), nil
 	}
-	n, refused := s.need(Always, topic), map[string]bool{}
+	n, denied := s.need(Always, topic), map[string]bool{}
 	for _, t := range req.Topics {
-		if !j.has(n, t.Topic) {
-			refused[t.Topic] = true
+		if !j.permits(n, t.Topic) {
+			denied[t.Topic] = true
 		}
 	}
-	if len(refused) == 0 {
+	if len(denied) == 0 {
 		return nil, nil
 	}
-	resp := s.refuse(req, errcode.OperationNotAttempted).(*kmsg.AddPartitionsToTxnResponse)
+	resp := s.reject(req, errcode.OperationNotAttempted).(*kmsg.AddPartitionsToTxnResponse)
 	for _, t := range resp.Topics {
 		for i := range t.Partitions {
-			if refused[t.Topic] {
+			if denied[t.Topic] {
 				t.Partitions[i].ErrorCode = int16(n.Code)
 			}
 		}
@@ -114,9 +115,9 @@ func authorizeAddPartitionsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Respon
 	return resp, nil
 }
 
-// nameAdded adds the topics that a client names and the transactions that a broker names from
-// version 4 on.
-func nameAdded(q *kmsg.AddPartitionsToTxnRequest, r *kmsg.AddPartitionsToTxnResponse) {
+// addTxnPartitionEntries adds the entries of an AddPartitionsToTxn error response: the topics in a client's request or,
+// from version 4 on, the transactions in a broker's request.
+func addTxnPartitionEntries(q *kmsg.AddPartitionsToTxnRequest, r *kmsg.AddPartitionsToTxnResponse) {
 	for _, t := range q.Topics {
 		out := kmsg.AddPartitionsToTxnResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
@@ -138,7 +139,7 @@ func nameAdded(q *kmsg.AddPartitionsToTxnRequest, r *kmsg.AddPartitionsToTxnResp
 	}
 }
 
-func addedParts(r *kmsg.AddPartitionsToTxnResponse, visit Visit) {
+func visitAddPartitionsErrors(r *kmsg.AddPartitionsToTxnResponse, visit Visit) {
 	for _, t := range r.Topics {
 		for i := range t.Partitions {
 			visit(&t.Partitions[i].ErrorCode, nil)
@@ -153,8 +154,9 @@ func addedParts(r *kmsg.AddPartitionsToTxnResponse, visit Visit) {
 	}
 }
 
-// refuseAddPartitions gives a broker a top-level error and names none of its transactions.
-func refuseAddPartitions(req kmsg.Request, code errcode.Code) kmsg.Response {
+// rejectAddPartitions returns a response with only a top-level error for the versions that brokers send. It returns nil
+// for earlier versions.
+func rejectAddPartitions(req kmsg.Request, code errcode.Code) kmsg.Response {
 	if req.GetVersion() < 4 {
 		return nil
 	}
@@ -163,8 +165,7 @@ func refuseAddPartitions(req kmsg.Request, code errcode.Code) kmsg.Response {
 	return resp
 }
 
-// splitAddPartitions makes one part for each transactional ID, so that none waits for the writes of
-// another.
+// splitAddPartitions makes one part for each transactional ID, so that no transaction waits for the writes of another.
 func splitAddPartitions(req kmsg.Request, place coordinator.Place) (parts []coordinator.Part) {
 	q := req.(*kmsg.AddPartitionsToTxnRequest)
 	if q.Version < 4 {
@@ -181,11 +182,11 @@ var addOffsetsToTxnSpec = Spec{
 	Key:   api.AddOffsetsToTxn,
 	Shape: Shape{Text(), Fixed(8), Fixed(2), Text()},
 	Needs: []Need{
-		{Always, []Right{{write, txn}}, Whole, noTxn},
-		{Always, []Right{{read, group}}, Whole, noGroup},
+		{Always, []Right{{write, txn}}, Whole, txnDenied},
+		{Always, []Right{{read, group}}, Whole, groupDenied},
 	},
 	Authorize: authorizeAddOffsetsToTxn,
-	Errors:    one(func(r *kmsg.AddOffsetsToTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.AddOffsetsToTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:  config.TransactionCoordinator,
 		Split: byName(func(q *kmsg.AddOffsetsToTxnRequest) string { return q.TransactionalID }),
@@ -194,16 +195,17 @@ var addOffsetsToTxnSpec = Spec{
 
 func authorizeAddOffsetsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.AddOffsetsToTxnRequest)
-	return j.txnAndGroup(s, req, req.TransactionalID, req.Group), nil
+	return j.requireTxnAndGroup(s, req, req.TransactionalID, req.Group), nil
 }
 
-// txnAndGroup rejects a client that may not write with the transactional ID or read from the group.
-func (j *Judge) txnAndGroup(s *Spec, req kmsg.Request, id, name string) kmsg.Response {
-	if n := s.need(Always, txn); !j.has(n, id) {
-		return s.refuse(req, n.Code)
+// requireTxnAndGroup returns an error response if the client may not write with the transactional ID or read from the
+// group. Otherwise it returns nil.
+func (j *Judge) requireTxnAndGroup(s *Spec, req kmsg.Request, id, name string) kmsg.Response {
+	if n := s.need(Always, txn); !j.permits(n, id) {
+		return s.reject(req, n.Code)
 	}
-	if n := s.need(Always, group); !j.has(n, name) {
-		return s.refuse(req, n.Code)
+	if n := s.need(Always, group); !j.permits(n, name) {
+		return s.reject(req, n.Code)
 	}
 	return nil
 }
@@ -211,9 +213,9 @@ func (j *Judge) txnAndGroup(s *Spec, req kmsg.Request, id, name string) kmsg.Res
 var endTxnSpec = Spec{
 	Key:       api.EndTxn,
 	Shape:     Shape{Text(), Fixed(8), Fixed(2), Fixed(1)},
-	Needs:     []Need{{Always, []Right{{write, txn}}, Whole, noTxn}},
+	Needs:     []Need{{Always, []Right{{write, txn}}, Whole, txnDenied}},
 	Authorize: onResource(func(q *kmsg.EndTxnRequest) string { return q.TransactionalID }),
-	Errors:    one(func(r *kmsg.EndTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.EndTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:  config.TransactionCoordinator,
 		Split: byName(func(q *kmsg.EndTxnRequest) string { return q.TransactionalID }),
@@ -224,11 +226,11 @@ var writeTxnMarkersSpec = Spec{
 	Key:        api.WriteTxnMarkers,
 	FromBroker: func(kmsg.Request) (record.NodeID, bool) { return record.NoNode, true },
 	Shape:      Shape{Array(Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4))), Fixed(4), Fixed(1).Since(2))},
-	Needs:      []Need{{Always, []Right{{alter, cluster}, {clusterAction, cluster}}, Whole, noCluster}},
-	Errors:     several(nameMarkers, markersParts, nil),
+	Needs:      []Need{{Always, []Right{{alter, cluster}, {clusterAction, cluster}}, Whole, clusterDenied}},
+	Errors:     errorPerItem(addMarkerEntries, visitMarkerErrors, nil),
 }
 
-func nameMarkers(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse) {
+func addMarkerEntries(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse) {
 	for _, m := range q.Markers {
 		out := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
 		for _, t := range m.Topics {
@@ -243,7 +245,7 @@ func nameMarkers(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse
 	}
 }
 
-func markersParts(r *kmsg.WriteTxnMarkersResponse, visit Visit) {
+func visitMarkerErrors(r *kmsg.WriteTxnMarkersResponse, visit Visit) {
 	for _, m := range r.Markers {
 		for _, t := range m.Topics {
 			for i := range t.Partitions {
@@ -258,11 +260,11 @@ var describeTransactionsSpec = Spec{
 	Shape: Shape{List(Text())},
 	// The request does not name the topics of a transaction.
 	Needs: []Need{
-		{Always, []Right{{describe, txn}}, Each, noTxn},
+		{Always, []Right{{describe, txn}}, Each, txnDenied},
 		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
 	},
 	Authorize: authorizeDescribeTransactions,
-	Errors: several(
+	Errors: errorPerItem(
 		func(q *kmsg.DescribeTransactionsRequest, r *kmsg.DescribeTransactionsResponse) {
 			for _, id := range q.TransactionalIDs {
 				s := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id}
@@ -293,18 +295,19 @@ var describeTransactionsSpec = Spec{
 func authorizeDescribeTransactions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DescribeTransactionsRequest)
 	n, ofTopic := s.need(Always, txn), s.need(Unnamed, topic)
-	kept, refused := split(req.TransactionalIDs, func(id *string) bool { return j.has(n, *id) })
+	kept, denied := splitAllowed(req.TransactionalIDs, func(id *string) bool { return j.permits(n, *id) })
 	rest := *req
-	req.TransactionalIDs, rest.TransactionalIDs = kept, refused
+	req.TransactionalIDs, rest.TransactionalIDs = kept, denied
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeTransactionsResponse)
 		for i := range resp.TransactionStates {
 			state := &resp.TransactionStates[i]
-			state.Topics, _ = split(state.Topics, func(t *kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
-				return j.has(ofTopic, t.Topic)
-			})
+			state.Topics, _ = splitAllowed(state.Topics,
+				func(t *kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
+					return j.permits(ofTopic, t.Topic)
+				})
 		}
-		more := s.refuse(&rest, n.Code).(*kmsg.DescribeTransactionsResponse)
+		more := s.reject(&rest, n.Code).(*kmsg.DescribeTransactionsResponse)
 		resp.TransactionStates = append(resp.TransactionStates, more.TransactionStates...)
 	}
 }
@@ -325,7 +328,7 @@ var listTransactionsSpec = Spec{
 	Shape:     Shape{List(Text()), List(Fixed(8)), Fixed(8).Since(1), Text().Since(2).OrNull(2)},
 	Needs:     []Need{{Always, []Right{{describe, txn}}, Filter, errcode.None}},
 	Authorize: authorizeListTransactions,
-	Errors:    one(func(r *kmsg.ListTransactionsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors:    singleError(func(r *kmsg.ListTransactionsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	Route: &Route{
 		Kind:      config.TransactionCoordinator,
 		AllShards: true,
@@ -343,9 +346,9 @@ func authorizeListTransactions(j *Judge, s *Spec, _ kmsg.Request) (kmsg.Response
 	n := s.need(Always, txn)
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.ListTransactionsResponse)
-		resp.TransactionStates, _ = split(resp.TransactionStates,
+		resp.TransactionStates, _ = splitAllowed(resp.TransactionStates,
 			func(s *kmsg.ListTransactionsResponseTransactionState) bool {
-				return j.has(n, s.TransactionalID)
+				return j.permits(n, s.TransactionalID)
 			})
 	}
 }

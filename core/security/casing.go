@@ -55,14 +55,14 @@ func toLower(name string) string {
 
 // endsWord reports whether the rune at index i follows a letter and is not followed by one.
 func endsWord(letters []rune, i int) bool {
-	before, behind := slices.Clone(letters[:i]), letters[i+1:]
+	before, after := slices.Clone(letters[:i]), letters[i+1:]
 	slices.Reverse(before)
-	return meetsLetter(before) && !meetsLetter(behind)
+	return startsWithCasedLetter(before) && !startsWithCasedLetter(after)
 }
 
-// meetsLetter reports whether the first rune that is not case-ignorable is a cased letter.
-func meetsLetter(signs []rune) bool {
-	for _, r := range signs {
+// startsWithCasedLetter reports whether the first rune that is not case-ignorable is a cased letter.
+func startsWithCasedLetter(runes []rune) bool {
+	for _, r := range runes {
 		switch {
 		case unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf, unicode.Lm, unicode.Sk),
 			strings.ContainsRune("'.:\u00b7\u2018\u2019\u2024\u2027", r):

@@ -10,13 +10,13 @@ import (
 func ReadCredentials(get Lookup) (*Credentials, error) {
 	c := &Credentials{Mechanism: strings.ToUpper(get.text("sasl.mechanism", ""))}
 	m := &Module{}
-	if text, ok := get(allModules); ok {
+	if text, ok := get(jaasConfigKey); ok {
 		modules, err := ParseJaas(text)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", allModules, err)
+			return nil, fmt.Errorf("%s: %w", jaasConfigKey, err)
 		}
 		if len(modules) != 1 {
-			return nil, fmt.Errorf("%s contains %d login modules: specify exactly one", allModules, len(modules))
+			return nil, fmt.Errorf("%s contains %d login modules: specify exactly one", jaasConfigKey, len(modules))
 		}
 		m = &modules[0]
 	}

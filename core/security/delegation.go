@@ -14,7 +14,7 @@ import (
 // the password is an HMAC of the ID with a key that all nodes share. The metadata contains neither the key nor the
 // password.
 
-// Known holds the state against which a client is authenticated.
+// Known holds the cluster state and the current time, which the broker needs to authenticate a client.
 type Known struct {
 	Image      *image.Image
 	Delegation *config.Delegation // nil if delegation tokens are disabled
@@ -26,8 +26,9 @@ func Ends(t *image.DelegationTokenRecord) record.UnixMillis {
 	return min(t.ExpirationTimestamp, t.MaxTimestamp)
 }
 
-// findToken looks up the delegation token that a client presents. The expensive salting is deferred until the proof
-// arrives. A failed authentication is delayed, but an abandoned one is not, so it must be cheap.
+// findToken looks up the delegation token that a client presents. It defers the expensive password hashing until the
+// client's proof arrives. The broker delays its response to a failed authentication, but cannot slow down a client that
+// abandons the exchange, so this first step must be cheap.
 func (s *scramServer) findToken(k Known) error {
 	t, ok := k.Image.Token(s.user)
 	switch {

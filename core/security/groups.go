@@ -10,11 +10,12 @@ import (
 	"odradek/core/config"
 )
 
-// GroupReader reads a client's groups from its token or certificate. A nil GroupReader reads none. An error rejects
-// the client, because continuing with fewer groups could skip a DENY. Super users need no groups, and never get one.
+// GroupReader reads a client's groups from its token or certificate. A nil GroupReader returns no groups. If the groups
+// cannot be read, the client is rejected, because continuing with fewer groups could bypass a DENY. Super users need no
+// groups, so they are never rejected for that reason.
 type GroupReader struct {
 	config     config.GroupSources
-	path       []string // of the claim; nil if tokens carry no groups
+	path       []string // the path of the groups claim, or nil if tokens carry no groups
 	superUsers []access.Principal
 }
 
@@ -22,7 +23,7 @@ type GroupReader struct {
 func NewGroupReader(n *config.Node) (*GroupReader, error) {
 	path, err := parseClaimPath(n.GroupSources.Claim)
 	if err != nil {
-		return nil, wrong(config.GroupsClaimKey, "invalid %s %q: %v; write a claim name such as groups, or a path "+
+		return nil, keyErr(config.GroupsClaimKey, "invalid %s %q: %v; write a claim name such as groups, or a path "+
 			"such as $.realm_access.roles or $.resource_access['my.client'].roles", config.GroupsClaimKey,
 			n.GroupSources.Claim, err)
 	}
@@ -66,16 +67,16 @@ func parseClaimPath(text string) (path []string, err error) {
 	return path, nil
 }
 
-func (g *GroupReader) exempts(user string) bool {
+func (g *GroupReader) skipsGroups(user string) bool {
 	return g == nil || slices.Contains(g.superUsers, access.Principal{Type: "User", Name: user})
 }
 
 // FromClaims returns the groups in the claims of a verified token. The client may see the error.
 func (g *GroupReader) FromClaims(user string, claims map[string]any) (groups access.Groups, err error) {
-	if g.exempts(user) || g.path == nil {
+	if g.skipsGroups(user) || g.path == nil {
 		return "", nil
 	}
-	names, err := g.claimed(claims)
+	names, err := g.groupNamesInClaims(claims)
 	if err == nil {
 		groups, err = access.NewGroups(names...)
 	}
@@ -86,8 +87,8 @@ func (g *GroupReader) FromClaims(user string, claims map[string]any) (groups acc
 	return groups, nil
 }
 
-func (g *GroupReader) claimed(claims map[string]any) (names []string, err error) {
-	if g.overage(claims) {
+func (g *GroupReader) groupNamesInClaims(claims map[string]any) (names []string, err error) {
+	if g.hasGroupOverage(claims) {
 		return nil, errors.New("the identity provider left the groups out (overage); configure it to include only " +
 			"the groups that are assigned to this application")
 	}
@@ -101,9 +102,9 @@ func (g *GroupReader) claimed(claims map[string]any) (names []string, err error)
 	}
 	switch value := value.(type) {
 	case nil:
-		return nil, g.missing()
+		return nil, g.missingClaimError()
 	case string:
-		return g.split(strings.TrimSpace(value))
+		return g.splitGroupString(strings.TrimSpace(value))
 	case []any:
 		for _, item := range value {
 			name, ok := item.(string)
@@ -117,9 +118,9 @@ func (g *GroupReader) claimed(claims map[string]any) (names []string, err error)
 	return nil, errors.New("the value is neither a string nor a list of strings")
 }
 
-// overage reports whether the token refers to groups that it does not contain: by a distributed claim of OpenID
-// Connect, or by Microsoft Entra ID's hasgroups.
-func (g *GroupReader) overage(claims map[string]any) bool {
+// hasGroupOverage reports whether the token refers to groups that it does not contain. A token does so with a
+// distributed claim of OpenID Connect, or with the hasgroups claim of Microsoft Entra ID.
+func (g *GroupReader) hasGroupOverage(claims map[string]any) bool {
 	elsewhere, _ := claims["_claim_names"].(map[string]any)
 	if _, ok := elsewhere[g.path[0]]; ok {
 		return true
@@ -128,7 +129,7 @@ func (g *GroupReader) overage(claims map[string]any) bool {
 	return g.path[0] == "groups" && claims["groups"] == nil && (marker == true || marker == "true")
 }
 
-func (g *GroupReader) missing() error {
+func (g *GroupReader) missingClaimError() error {
 	if !g.config.ClaimRequired {
 		return nil
 	}
@@ -136,9 +137,10 @@ func (g *GroupReader) missing() error {
 		config.GroupsRequiredKey + "=false")
 }
 
-// split does not guess a delimiter. Many providers send a string for a user with one group, whose name may contain
-// commas or spaces, and others join all groups into a string. The wrong reading would skip a DENY.
-func (g *GroupReader) split(text string) ([]string, error) {
+// splitGroupString splits a string claim into group names. It returns an error instead of guessing the delimiter. Many
+// providers send a string for a user with one group, whose name may contain commas or spaces, while others join all
+// groups into one string. A wrong guess could bypass a DENY.
+func (g *GroupReader) splitGroupString(text string) ([]string, error) {
 	switch delimiter := g.config.Delimiter; {
 	case delimiter == "none":
 	case strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]"):
@@ -157,7 +159,7 @@ func (g *GroupReader) split(text string) ([]string, error) {
 
 // FromCertificate returns the groups of a verified certificate, given the values of its subject's OU and O attributes.
 func (g *GroupReader) FromCertificate(user string, units, organizations []string) (access.Groups, error) {
-	if g.exempts(user) || g.config.Attribute == "" {
+	if g.skipsGroups(user) || g.config.Attribute == "" {
 		return "", nil
 	}
 	names := units
@@ -173,26 +175,26 @@ func (g *GroupReader) FromCertificate(user string, units, organizations []string
 }
 
 // ClaimsVerifier is a Verifier that also returns the token's claims.
-type ClaimsVerifier func(token Secret) (user string, holdsMs int64, claims map[string]any, err error)
+type ClaimsVerifier func(token Secret) (user string, lifetimeMs int64, claims map[string]any, err error)
 
 // VerifyToken returns the user and the groups of an OAuth token, and for how long the token is valid.
-func (l *Logins) VerifyToken(token Secret) (user string, groups access.Groups, holdsMs int64, err error) {
+func (l *Logins) VerifyToken(token Secret) (user string, groups access.Groups, lifetimeMs int64, err error) {
 	var claims map[string]any
 	switch {
 	case l.VerifyClaims != nil:
-		user, holdsMs, claims, err = l.VerifyClaims(token)
+		user, lifetimeMs, claims, err = l.VerifyClaims(token)
 	case l.Verify != nil:
-		user, holdsMs, err = l.Verify(token)
+		user, lifetimeMs, err = l.Verify(token)
 	default:
 		err = errors.New("OAuth token validation is not configured on this listener")
 	}
 	if err == nil {
 		groups, err = l.Groups.FromClaims(user, claims)
 	}
-	return user, groups, holdsMs, err
+	return user, groups, lifetimeMs, err
 }
 
-// groupNotes reports sources of groups that have no effect.
+// groupNotes returns warnings about group settings that have no effect because authorization is disabled.
 func groupNotes(n *config.Node) (out []Note) {
 	const why = "the node reads no groups until you set authorizer.class.name=" + config.StandardAuthorizer
 	if !n.Authorizer && n.GroupSources.Claim != "" {

@@ -14,16 +14,18 @@ const serviceNameKey = "sasl.kerberos.service.name"
 
 // Kerberos is the Kerberos identity of a client or a listener.
 type Kerberos struct {
-	ServiceName string // the first component of the brokers' principals; "": kafka, or that of a listener's principal
-	Principal   string // "": the one in the ticket cache
-	Keytab      string // a path; "": use the ticket cache
-	TicketCache string // a path; "": the default one
+	// The first component of the brokers' principals; if empty, "kafka" or that of the listener's principal.
+	ServiceName string
+	Principal   string // if empty, the principal in the ticket cache is used
+	Keytab      string // the path of the keytab; if empty, the ticket cache is used
+	TicketCache string // the path of the ticket cache; if empty, the default cache is used
 
-	Rules      KerberosRules // of a listener
-	OwnAddress string        // an address at which a node reaches itself, and whose service principal is thus Principal
+	Rules KerberosRules // the rules with which a listener maps principals to user names
+	// An address at which a node connects to itself; the service principal for that address is Principal.
+	OwnAddress string
 }
 
-// Acceptance is the broker's side of one exchange. It returns the user's name when the exchange is complete.
+// Acceptance is the broker's side of one Kerberos exchange. It returns the user's name when the exchange is complete.
 type Acceptance func(token []byte) (reply []byte, user string, err error)
 
 // Initiation is the client's side of one exchange. It returns nil when the exchange is complete.
@@ -31,7 +33,7 @@ type Initiation func(token []byte) (reply []byte, err error)
 
 // Tickets provides a client's Kerberos tickets.
 type Tickets interface {
-	// Initiate begins an exchange with the broker at an address. Neither it nor the exchange contacts a KDC.
+	// Initiate begins an exchange with the broker at an address. Neither this call nor the exchange contacts a KDC.
 	Initiate(address string) Initiation
 }
 
@@ -42,7 +44,7 @@ var ErrNoTicket = errors.New("the client has no valid Kerberos ticket")
 func readKerberos(get Lookup, m *Module) (*Kerberos, error) {
 	inModule, inProperty := string(m.Get("serviceName")), get.text(serviceNameKey, "")
 	if inModule != "" && inProperty != "" && inModule != inProperty {
-		return nil, wrong(serviceNameKey, "%s is %q, but the JAAS option serviceName is %q: remove one of them",
+		return nil, keyErr(serviceNameKey, "%s is %q, but the JAAS option serviceName is %q: remove one of them",
 			serviceNameKey, inProperty, inModule)
 	}
 	k := &Kerberos{ServiceName: cmp.Or(inModule, inProperty), TicketCache: string(m.Get("ticketCache")),
@@ -65,11 +67,11 @@ func (l *Listener) readService(get Lookup) (*Kerberos, error) {
 		return nil, err
 	}
 	if _, set := get("sasl.enabled.mechanisms"); m == nil && !set {
-		return nil, wrong("sasl.enabled.mechanisms", "listener %s: sasl.enabled.mechanisms defaults to GSSAPI, but "+
+		return nil, keyErr("sasl.enabled.mechanisms", "listener %s: sasl.enabled.mechanisms defaults to GSSAPI, but "+
 			"Kerberos is not configured: set it to one or more of %s", l.Name, strings.Join(Mechanisms, ", "))
 	}
 	if m == nil || m.Get("keyTab") == "" || m.Get("principal") == "" {
-		return nil, wrong(key, "listener %s enables GSSAPI but has no keytab and principal: set %s to "+
+		return nil, keyErr(key, "listener %s enables GSSAPI but has no keytab and principal: set %s to "+
 			`com.sun.security.auth.module.Krb5LoginModule required keyTab="FILE" principal="kafka/HOST@REALM";`,
 			l.Name, key)
 	}

@@ -10,7 +10,7 @@ import (
 
 const kerberosRulesKey = "sasl.kerberos.principal.to.local.rules"
 
-// KerberosRules map principals to user names. No rules are the same as DEFAULT.
+// KerberosRules map principals to user names. An empty list is equivalent to the rule DEFAULT.
 type KerberosRules []kerberosRule
 
 // kerberosRule is RULE:[components:format](filter)s/pattern/replacement/g/L, or DEFAULT if components is 0.
@@ -29,15 +29,15 @@ func ParseKerberosRules(text string) (rules KerberosRules, err error) {
 	for rest := strings.TrimSpace(text); rest != ""; {
 		parts := syntax.FindStringSubmatch(rest)
 		if parts == nil {
-			return nil, wrong(kerberosRulesKey, "%s: invalid rule %.100q: expected DEFAULT or "+
+			return nil, keyErr(kerberosRulesKey, "%s: invalid rule %.100q: expected DEFAULT or "+
 				"RULE:[n:format](regex)s/pattern/replacement/, separated by commas", kerberosRulesKey, rest)
 		}
 		rule, err := newKerberosRule(parts)
 		if err != nil {
-			return nil, wrong(kerberosRulesKey, "%s: invalid rule %.100q: %w", kerberosRulesKey, parts[0], err)
+			return nil, keyErr(kerberosRulesKey, "%s: invalid rule %.100q: %w", kerberosRulesKey, parts[0], err)
 		}
 		if rules, rest = append(rules, rule), rest[len(parts[0]):]; len(rules) > nameRulesMax {
-			return nil, wrong(kerberosRulesKey, "%s has more than %d rules", kerberosRulesKey, nameRulesMax)
+			return nil, keyErr(kerberosRulesKey, "%s has more than %d rules", kerberosRulesKey, nameRulesMax)
 		}
 	}
 	return rules, nil
@@ -85,7 +85,8 @@ func (rules KerberosRules) User(components []string, realm, defaultRealm string)
 		principal, defaultRealm)
 }
 
-// apply takes the realm, followed by the components.
+// apply returns the user name if the rule matches a principal. params holds the principal's realm, followed by its
+// components.
 func (r *kerberosRule) apply(params []string, defaultRealm string) (user string, ok bool) {
 	if r.components == 0 {
 		return params[1], params[0] == defaultRealm

@@ -22,8 +22,8 @@ type Listener struct {
 	Notes    []Note
 }
 
-// lookup returns the properties of one listener. In get, listener.name.NAME.KEY overrides KEY. In own, only the
-// prefixed keys count.
+// lookup returns two functions that look up the properties of one listener. With get, listener.name.NAME.KEY overrides
+// KEY. With own, only the keys with the listener's prefix are found.
 func lookup(entries []config.Entry, listener string) (get, own Lookup) {
 	find := func(name string) (value string, ok bool) {
 		for _, e := range entries {
@@ -46,7 +46,7 @@ func lookup(entries []config.Entry, listener string) (get, own Lookup) {
 // Read returns the security settings of each listener of a node, including the one that it uses to reach controllers.
 func Read(n *config.Node, entries []config.Entry) ([]*Listener, error) {
 	if _, bad := access.ReadSettings(n.SuperUsers, false); bad != "" {
-		return nil, wrong("super.users", "super.users: invalid principal %q: expected User:NAME, such as User:admin; "+
+		return nil, keyErr("super.users", "super.users: invalid principal %q: expected User:NAME, such as User:admin; "+
 			"separate principals with semicolons, and do not use the wildcard *", bad)
 	}
 	if _, err := n.CheckListenerKeys(entries); err != nil {
@@ -93,7 +93,7 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 		return nil, err
 	}
 	if !l.TLS.Keys.Set() {
-		return nil, wrong("ssl.keystore.location", "listener %s uses %s but has no certificate: set "+
+		return nil, keyErr("ssl.keystore.location", "listener %s uses %s but has no certificate: set "+
 			"ssl.keystore.location to a PEM or PKCS #12 file that contains the private key and the certificate", name,
 			l.Protocol)
 	}
@@ -109,10 +109,10 @@ func (l *Listener) readSASL(n *config.Node, get Lookup) error {
 		mechanism = strings.ToUpper(strings.TrimSpace(mechanism))
 		switch {
 		case !slices.Contains(Mechanisms, mechanism):
-			return wrong(enabled, "listener %s: %s contains the unsupported mechanism %q: use one or more of %s",
+			return keyErr(enabled, "listener %s: %s contains the unsupported mechanism %q: use one or more of %s",
 				l.Name, enabled, mechanism, strings.Join(Mechanisms, ", "))
 		case controllers && scramOf(mechanism) != nil:
-			return wrong(enabled, "listener %s is a controller listener, so %s cannot include %s: SCRAM credentials "+
+			return keyErr(enabled, "listener %s is a controller listener, so %s cannot include %s: SCRAM credentials "+
 				"are stored in the metadata log, which is unavailable until the controllers have connected. Use "+
 				"PLAIN, OAUTHBEARER or GSSAPI, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
 		}
@@ -126,7 +126,7 @@ func (l *Listener) readSASL(n *config.Node, get Lookup) error {
 	const largest = "sasl.server.max.receive.size"
 	most, err := strconv.Atoi(get.text(largest, "524288"))
 	if err != nil {
-		return wrong(largest, "listener %s: %s must be a number of bytes, not %q", l.Name, largest,
+		return keyErr(largest, "listener %s: %s must be a number of bytes, not %q", l.Name, largest,
 			get.text(largest, ""))
 	}
 	l.Logins.MessageMax = max(most, minMessageLimit)
@@ -143,7 +143,7 @@ func (l *Listener) readSASL(n *config.Node, get Lookup) error {
 			return err
 		}
 	}
-	return l.readOwn(n, get, controllers)
+	return l.readOwnCredentials(n, get, controllers)
 }
 
 // readUsers reads the users of SASL/PLAIN.
@@ -154,7 +154,7 @@ func (l *Listener) readUsers(get Lookup) error {
 	case err != nil:
 		return err
 	case module == nil && enabled:
-		return wrong(key, "listener %s enables SASL/PLAIN but defines no users: set %s to "+
+		return keyErr(key, "listener %s enables SASL/PLAIN but defines no users: set %s to "+
 			"org.apache.kafka.common.security.plain.PlainLoginModule required user_NAME=\"PASSWORD\";", l.Name, key)
 	case module == nil:
 		return nil
@@ -162,7 +162,7 @@ func (l *Listener) readUsers(get Lookup) error {
 	for _, o := range module.Options {
 		name, isUser := strings.CutPrefix(o.Name, plainUser)
 		if !enabled {
-			if isUser && key != allModules {
+			if isUser && key != jaasConfigKey {
 				l.note(key, o.Name+" cannot authenticate: sasl.enabled.mechanisms of listener "+l.Name+
 					" does not include PLAIN")
 			}
@@ -189,7 +189,7 @@ func (l *Listener) sessionMs(mechanism string, get Lookup) (int64, error) {
 		if text, ok := get(key); ok {
 			ms, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 			if err != nil {
-				return 0, wrong(config.ListenerPrefix(l.Name)+key,
+				return 0, keyErr(config.ListenerPrefix(l.Name)+key,
 					"listener %s: %s must be a number of milliseconds, not %q", l.Name, key, text)
 			}
 			return ms, nil
@@ -201,9 +201,9 @@ func (l *Listener) sessionMs(mechanism string, get Lookup) (int64, error) {
 // minMessageLimit is the lowest allowed size limit of SASL messages. It is enough for PLAIN.
 const minMessageLimit = 1024
 
-// readOwn reads the credentials with which this node authenticates to other nodes, if the listener is used between
-// nodes.
-func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
+// readOwnCredentials reads the credentials with which this node authenticates to other nodes, if the listener is used
+// between nodes.
+func (l *Listener) readOwnCredentials(n *config.Node, get Lookup, controllers bool) error {
 	key := "sasl.mechanism.inter.broker.protocol"
 	if controllers {
 		key = "sasl.mechanism.controller.protocol"
@@ -220,7 +220,7 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 		return nil
 	}
 	if !slices.Contains(l.Logins.Mechanisms, own.Mechanism) {
-		return wrong(key, "listener %s is used between nodes, but %s=%s is not one of its enabled mechanisms (%s)",
+		return keyErr(key, "listener %s is used between nodes, but %s=%s is not one of its enabled mechanisms (%s)",
 			l.Name, key, own.Mechanism, strings.Join(l.Logins.Mechanisms, ", "))
 	}
 	module, jaas, err := l.module(own.Mechanism, get)
@@ -229,18 +229,18 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	}
 	if own.Mechanism == OAuthBearer {
 		l.Own = own
-		if own.Provider, err = ReadProvider(ofOAuth(get), module); err != nil || !own.Missing() {
+		if own.Provider, err = ReadProvider(withOAuthPrefix(get), module); err != nil || !own.Missing() {
 			return err
 		}
 		const secret = oauthKeys + "client.credentials.client.secret"
-		return wrong(secret, "listener %s is used between nodes, so this node needs a client secret: set %s", l.Name,
+		return keyErr(secret, "listener %s is used between nodes, so this node needs a client secret: set %s", l.Name,
 			secret)
 	}
 	if module != nil {
 		own.User, own.Password = string(module.Get("username")), module.Get("password")
 	}
 	if own.User == "" || own.Password == "" {
-		return wrong(jaas,
+		return keyErr(jaas,
 			"listener %s is used between nodes, so %s must include this node's username=\"…\" password=\"…\"", l.Name,
 			jaas)
 	}
@@ -252,24 +252,24 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	return nil
 }
 
-// allModules is the key of login modules for all listeners and mechanisms.
-const allModules = "sasl.jaas.config"
+// jaasConfigKey is the property that defines the login modules for all listeners and mechanisms.
+const jaasConfigKey = "sasl.jaas.config"
 
 // module returns the login module of a mechanism, or nil. It also returns the key that defines the module, or that
 // should define it.
 func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, err error) {
-	key = strings.ToLower(mechanism) + "." + allModules
+	key = strings.ToLower(mechanism) + "." + jaasConfigKey
 	text, ok := get(key)
 	shown := config.ListenerPrefix(l.Name) + key
 	if !ok {
-		if text, ok = get(allModules); !ok {
+		if text, ok = get(jaasConfigKey); !ok {
 			return nil, shown, nil
 		}
-		shown = allModules
+		shown = jaasConfigKey
 	}
 	modules, err := ParseJaas(text)
 	if err != nil {
-		return nil, shown, wrong(shown, "cannot parse %s: %w", shown, err)
+		return nil, shown, keyErr(shown, "cannot parse %s: %w", shown, err)
 	}
 	class := "ScramLoginModule"
 	switch mechanism {
@@ -285,7 +285,7 @@ func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, 
 			continue
 		}
 		if m != nil {
-			return nil, shown, wrong(shown, "%s contains %s twice: merge the options into one login module", shown,
+			return nil, shown, keyErr(shown, "%s contains %s twice: merge the options into one login module", shown,
 				class)
 		}
 		m = &modules[i]

@@ -18,7 +18,7 @@ func ListenerNames(n *config.Node) (names []string) {
 	return names
 }
 
-// ReadListener is Read for one listener, without the checks of the configuration as a whole.
+// ReadListener is like Read for one listener. It skips the checks that apply to the configuration as a whole.
 func ReadListener(n *config.Node, entries []config.Entry, name string) (*Listener, error) {
 	return readListener(n, entries, name)
 }

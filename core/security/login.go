@@ -14,17 +14,17 @@ import (
 
 // Logins holds the SASL settings of one listener.
 type Logins struct {
-	Mechanisms []string            // enabled
+	Mechanisms []string            // the enabled mechanisms
 	users      map[string][32]byte // the password hashes of the PLAIN users
-	sessions   map[string]int64    // by mechanism: connections.max.reauth.ms
+	sessions   map[string]int64    // the value of connections.max.reauth.ms for each mechanism
 	MessageMax int                 // sasl.server.max.receive.size, which applies before authentication
 	Issuer     *Issuer             // nil unless OAUTHBEARER is enabled
 	Verify     Verifier            // verifies OAuth tokens; set by the host
 
 	Kerberos *Kerberos         // nil: GSSAPI is not enabled
-	Accept   func() Acceptance // set by the host that has read the keytab
+	Accept   func() Acceptance // set by the host after it has read the keytab
 
-	Groups       *GroupReader   // of OAuth tokens; may be nil
+	Groups       *GroupReader   // reads the groups in OAuth tokens; may be nil
 	VerifyClaims ClaimsVerifier // set by the host; takes precedence over Verify
 }
 
@@ -45,7 +45,7 @@ type Login struct {
 	HoldsMs   int64  // the remaining lifetime of its token, or 0 without a token
 	scram     *scramServer
 
-	Groups access.Groups // of its OAuth token
+	Groups access.Groups // the groups in the client's OAuth token
 
 	acceptance Acceptance
 }
@@ -60,7 +60,7 @@ func (l *Logins) Begin(mechanism string) *Login {
 
 // Next processes a client message and returns the response. The exchange is complete when done is set. An error fails
 // the authentication. Its text is meant for the broker's log; see Refusal for the client's message.
-func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done bool, err error) {
+func (l *Login) Next(message []byte, nonce string, k Known) (response []byte, done bool, err error) {
 	switch {
 	case l.Mechanism == Plain:
 		return []byte{}, true, l.plain(message)
@@ -70,15 +70,15 @@ func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done
 		return l.kerberos(message)
 	case l.scram == nil:
 		l.scram = &scramServer{scram: scramOf(l.Mechanism)}
-		answer, err = l.scram.begin(message, nonce, k)
+		response, err = l.scram.begin(message, nonce, k)
 		l.User = l.scram.user
-		return answer, false, err
+		return response, false, err
 	default:
-		answer, err = l.scram.end(message)
+		response, err = l.scram.end(message)
 		if t := l.scram.token; t != nil && err == nil {
 			l.User, l.HoldsMs = strings.TrimPrefix(t.Owner, userType), max(int64(Ends(t)-k.Wall), 1)
 		}
-		return answer, true, err
+		return response, true, err
 	}
 }
 
@@ -137,12 +137,13 @@ type Credentials struct {
 	Delegated bool      // User and Password are a delegation token's ID and base64 HMAC
 	Provider  *Provider // the source of OAuth tokens, unless Tokens is set
 	Tokens    Tokens
-	Kerberos  *Kerberos // of GSSAPI
-	Tickets   Tickets   // of GSSAPI; nil: created from Kerberos
+	Kerberos  *Kerberos // the identity for GSSAPI
+	Tickets   Tickets   // the tickets for GSSAPI; if nil, they are obtained with the identity in Kerberos
 
 	salted []salted
 }
 
+// salted is a cached salted password, with the salt and the iteration count that produced it.
 type salted struct {
 	salt       string
 	iterations int
@@ -202,7 +203,7 @@ func (c *Credentials) Begin() *ClientLogin {
 
 // Next processes the broker's message, which is empty on the first call, and returns the client's next message. It
 // returns nil when the exchange is complete.
-func (l *ClientLogin) Next(message []byte, nonce string) (answer []byte, err error) {
+func (l *ClientLogin) Next(message []byte, nonce string) (response []byte, err error) {
 	l.step++
 	switch {
 	case l.initiation != nil:

@@ -30,7 +30,7 @@ func ParseNameRules(text string) (rules NameRules, err error) {
 	rest := strings.TrimSpace(text)
 	for rest != "" {
 		if len(rules) == nameRulesMax {
-			return nil, wrong(namesKey, "the setting %s has more than %d rules", namesKey, nameRulesMax)
+			return nil, keyErr(namesKey, "the setting %s has more than %d rules", namesKey, nameRulesMax)
 		}
 		var rule nameRule
 		switch {
@@ -41,7 +41,7 @@ func ParseNameRules(text string) (rules NameRules, err error) {
 				return nil, err
 			}
 		default:
-			return nil, wrong(namesKey, "%s: invalid rule %q: a rule must start with RULE: or be DEFAULT", namesKey,
+			return nil, keyErr(namesKey, "%s: invalid rule %q: a rule must start with RULE: or be DEFAULT", namesKey,
 				rest)
 		}
 		rules = append(rules, rule)
@@ -49,7 +49,7 @@ func ParseNameRules(text string) (rules NameRules, err error) {
 			break
 		}
 		if rest[0] != ',' {
-			return nil, wrong(namesKey, "%s: a comma is missing before %q", namesKey, rest)
+			return nil, keyErr(namesKey, "%s: a comma is missing before %q", namesKey, rest)
 		}
 		rest = strings.TrimSpace(rest[1:])
 	}
@@ -62,12 +62,12 @@ func parseNameRule(text string) (rule nameRule, rest string, err error) {
 		rule.replacement, rest, ok = cutPart(rest)
 	}
 	if !ok {
-		return rule, "", wrong(namesKey,
+		return rule, "", keyErr(namesKey,
 			"%s: invalid rule %q: expected RULE:pattern/replacement/, optionally followed by L or U", namesKey, "RULE:"+
 				text)
 	}
 	if rule.pattern, err = regexp.Compile(pattern); err != nil {
-		return rule, "", wrong(namesKey,
+		return rule, "", keyErr(namesKey,
 			"%s: invalid pattern %q (Java's lookahead and backreferences are not supported): %w", namesKey, pattern,
 			err)
 	}

@@ -37,7 +37,7 @@ type Endpoint struct {
 
 // Verifier verifies a token and returns its user and remaining lifetime. The text of an error must be safe to send to
 // the client.
-type Verifier func(token Secret) (user string, holdsMs int64, err error)
+type Verifier func(token Secret) (user string, lifetimeMs int64, err error)
 
 // Provider defines where a client gets its tokens: from the client credentials grant or from a file.
 type Provider struct {
@@ -63,7 +63,7 @@ func (l Lookup) numbers(keys []string, into ...*int64) error {
 		if text := l.text(key, ""); text != "" {
 			n, err := strconv.ParseInt(text, 10, 64)
 			if err != nil || n < 0 || n > 1<<40 {
-				return wrong(key, "%s must be a non-negative integer, not %q", key, text)
+				return keyErr(key, "%s must be a non-negative integer, not %q", key, text)
 			}
 			*into[i] = n
 		}
@@ -93,7 +93,7 @@ func (l Lookup) readURL(key, what string) (string, error) {
 	url := strings.Trim(l.text(key, ""), `"'`)
 	scheme, _, _ := strings.Cut(url, ":")
 	if !slices.Contains([]string{"https", "http", "file"}, strings.ToLower(scheme)) {
-		return "", wrong(key, "SASL mechanism %s requires the setting %s: %s (https://… or file:/…)", OAuthBearer,
+		return "", keyErr(key, "SASL mechanism %s requires the setting %s: %s (https://… or file:/…)", OAuthBearer,
 			key, what)
 	}
 	return url, nil
@@ -110,7 +110,7 @@ func (l Lookup) checkHandlers(keys ...string) error {
 		class := l.text(key, "")
 		if class != "" && (!strings.HasPrefix(class, "org.apache.kafka.") ||
 			!slices.Contains(builtinHandlers, class[strings.LastIndexByte(class, '.')+1:])) {
-			return wrong(key, "%s specifies the Java class %s, which Odradek cannot run: remove the key; Odradek "+
+			return keyErr(key, "%s specifies the Java class %s, which Odradek cannot run: remove the key; Odradek "+
 				"obtains tokens with client credentials or from a file, and verifies them with the issuer's "+
 				"public keys", key, config.Legible(class))
 		}
@@ -118,8 +118,8 @@ func (l Lookup) checkHandlers(keys ...string) error {
 	return nil
 }
 
-// ofOAuth returns a Lookup in which a listener's oauthbearer.KEY overrides KEY.
-func ofOAuth(get Lookup) Lookup {
+// withOAuthPrefix returns a Lookup in which a listener's oauthbearer.KEY overrides KEY.
+func withOAuthPrefix(get Lookup) Lookup {
 	return func(key string) (string, bool) {
 		if value, ok := get("oauthbearer." + key); ok {
 			return value, true
@@ -134,7 +134,7 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 	if err != nil {
 		return nil, err
 	}
-	get = ofOAuth(get)
+	get = withOAuthPrefix(get)
 	if err := get.checkHandlers("sasl.server.callback.handler.class", oauthKeys+"jwt.validator.class"); err != nil {
 		return nil, err
 	}
@@ -201,7 +201,7 @@ func ReadProvider(get Lookup, m *Module) (*Provider, error) {
 		return nil, err
 	}
 	if key := oauthKeys + "client.credentials.client.id"; p.ClientID == "" && !p.FromFile() {
-		return nil, wrong(key,
+		return nil, keyErr(key,
 			"%s requires %s and the matching client.secret to request tokens from the identity provider", OAuthBearer,
 			key)
 	}
@@ -217,8 +217,8 @@ func (p *Provider) FromFile() bool { return strings.HasPrefix(strings.ToLower(p.
 //	n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]...^A
 func (l *Login) bearer(message []byte) (err error) {
 	head, rest, _ := strings.Cut(string(message), "\x01")
-	as, header := strings.CutPrefix(head, "n,")
-	as, comma := strings.CutSuffix(as, ",")
+	authzID, header := strings.CutPrefix(head, "n,")
+	authzID, comma := strings.CutSuffix(authzID, ",")
 	pairs, ends := strings.CutSuffix(rest, "\x01\x01")
 	var token string
 	for pair := range strings.SplitSeq(pairs, "\x01") {
@@ -230,7 +230,7 @@ func (l *Login) bearer(message []byte) (err error) {
 		}
 	}
 	switch {
-	case !header || !comma || !ends || token == "" || as != "" && !strings.HasPrefix(as, "a="):
+	case !header || !comma || !ends || token == "" || authzID != "" && !strings.HasPrefix(authzID, "a="):
 		return errors.New("the OAUTHBEARER message is malformed")
 	case len(token) > TokenMax:
 		return errors.New("the token is larger than " + strconv.Itoa(TokenMax) + " bytes")
@@ -238,7 +238,7 @@ func (l *Login) bearer(message []byte) (err error) {
 	if l.User, l.Groups, l.HoldsMs, err = l.by.VerifyToken(Secret(token)); err != nil {
 		return err
 	}
-	if as != "" && unescaped(as[len("a="):]) != l.User {
+	if authzID != "" && unescaped(authzID[len("a="):]) != l.User {
 		return errors.New("the authorization ID differs from the token's user")
 	}
 	return nil

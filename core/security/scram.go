@@ -67,9 +67,9 @@ func ScramName(number int8) string {
 // Stored credentials have Kafka's limits on iterations. A client accepts a higher count from a broker, but not one that
 // would make it hang.
 const (
-	IterationsMin     = 4096
-	IterationsMax     = 16384
-	iterationsAccepts = 1_000_000
+	IterationsMin       = 4096
+	IterationsMax       = 16384
+	clientIterationsMax = 1_000_000
 )
 
 func (s *scram) hmac(key []byte, parts ...string) []byte {
@@ -151,7 +151,7 @@ type scramServer struct {
 	nonce      string // the server's part of the nonce
 
 	token    *image.DelegationTokenRecord // the token that user identifies, or nil
-	password Secret                       // of the token
+	password Secret                       // the password of that token
 }
 
 // findUser looks up the user's credential.
@@ -176,11 +176,11 @@ func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, erro
 			"not supported")
 	}
 	s.bare = parts[2]
-	of, err := attributes(s.bare, "nr")
+	values, err := attributes(s.bare, "nr")
 	if err != nil {
 		return nil, err
 	}
-	s.user = unescaped(of[0])
+	s.user = unescaped(values[0])
 	if authorise, ok := strings.CutPrefix(parts[1], "a="); ok && unescaped(authorise) != s.user || parts[1] != "" && !ok {
 		return nil, errors.New("the authorization ID differs from the user name")
 	}
@@ -193,7 +193,8 @@ func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, erro
 	}
 	credential := s.credential
 	s.nonce = nonce
-	s.first = "r=" + of[1] + nonce + ",s=" + base64.StdEncoding.EncodeToString(credential.Salt) + ",i=" + strconv.Itoa(int(credential.Iterations))
+	s.first = "r=" + values[1] + nonce + ",s=" + base64.StdEncoding.EncodeToString(credential.Salt) + ",i=" +
+		strconv.Itoa(int(credential.Iterations))
 	return []byte(s.first), nil
 }
 
@@ -204,13 +205,14 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	if at < 0 {
 		return nil, errors.New("the SCRAM client-final message has no proof")
 	}
-	of, err := attributes(text[:at], "cr")
+	values, err := attributes(text[:at], "cr")
 	if err != nil {
 		return nil, err
 	}
 	// A suffix check, as in Kafka: librdkafka repeats its own nonce.
-	if channel, err := base64.StdEncoding.DecodeString(of[0]); err != nil || !bytes.HasPrefix(channel, []byte("n,")) &&
-		!bytes.HasPrefix(channel, []byte("y,")) || !strings.HasSuffix(of[1], s.nonce) {
+	if channel, err := base64.StdEncoding.DecodeString(values[0]); err != nil ||
+		!bytes.HasPrefix(channel, []byte("n,")) &&
+			!bytes.HasPrefix(channel, []byte("y,")) || !strings.HasSuffix(values[1], s.nonce) {
 		return nil, errors.New("the SCRAM client-final message does not match the client-first message")
 	}
 	proof, err := base64.StdEncoding.DecodeString(text[at+len(",p="):])
@@ -252,30 +254,30 @@ func (s *scramClient) begin(by *Credentials, nonce string) []byte {
 
 // prove returns the client's proof for the server-first message.
 func (s *scramClient) prove(message []byte, salted func(salt []byte, iterations int) ([]byte, error)) ([]byte, error) {
-	of, err := attributes(string(message), "rsi")
+	values, err := attributes(string(message), "rsi")
 	if err != nil {
 		return nil, err
 	}
-	salt, err := base64.StdEncoding.DecodeString(of[1])
-	iterations, bad := strconv.Atoi(of[2])
-	if err != nil || bad != nil || !strings.HasPrefix(of[0], s.nonce) || len(of[0]) == len(s.nonce) {
+	salt, err := base64.StdEncoding.DecodeString(values[1])
+	iterations, bad := strconv.Atoi(values[2])
+	if err != nil || bad != nil || !strings.HasPrefix(values[0], s.nonce) || len(values[0]) == len(s.nonce) {
 		return nil, errors.New("the SCRAM server-first message is malformed")
 	}
-	if iterations < IterationsMin || iterations > iterationsAccepts {
+	if iterations < IterationsMin || iterations > clientIterationsMax {
 		return nil, fmt.Errorf("the broker requested %d SCRAM iterations, but the client accepts only %d to %d",
-			iterations, IterationsMin, iterationsAccepts)
+			iterations, IterationsMin, clientIterationsMax)
 	}
 	password, err := salted(salt, iterations)
 	if err != nil {
 		return nil, err
 	}
-	without := "c=biws,r=" + of[0]
-	signed := []string{s.bare, ",", string(message), ",", without}
+	withoutProof := "c=biws,r=" + values[0]
+	signed := []string{s.bare, ",", string(message), ",", withoutProof}
 	key := s.hmac(password, "Client Key")
 	proof := make([]byte, s.size)
 	subtle.XORBytes(proof, key, s.hmac(s.hash(key), signed...))
 	s.expected = "v=" + base64.StdEncoding.EncodeToString(s.hmac(s.hmac(password, "Server Key"), signed...))
-	return []byte(without + ",p=" + base64.StdEncoding.EncodeToString(proof)), nil
+	return []byte(withoutProof + ",p=" + base64.StdEncoding.EncodeToString(proof)), nil
 }
 
 // verify checks the server's signature, which proves that the broker has the credential.

@@ -54,15 +54,15 @@ type TLS struct {
 // Lookup returns the raw value of a key, and whether it is set.
 type Lookup func(key string) (value string, ok bool)
 
-func (l Lookup) text(key, without string) string {
+func (l Lookup) text(key, fallback string) string {
 	if value, ok := l(key); ok {
 		return strings.TrimSpace(value)
 	}
-	return without
+	return fallback
 }
 
-// wrong returns a config.KeyError.
-func wrong(key, format string, args ...any) error {
+// keyErr returns a config.KeyError.
+func keyErr(key, format string, args ...any) error {
 	return &config.KeyError{Key: key, Err: fmt.Errorf(format, args...)}
 }
 
@@ -75,7 +75,7 @@ var versions = []string{"TLSv1.2", "TLSv1.3"}
 func ReadTLS(get Lookup) (TLS, error) {
 	for _, key := range unsupportedKeys {
 		if get.text(key, "") != "" {
-			return TLS{}, wrong(key, "%s specifies a Java class, which Odradek cannot run: remove the key", key)
+			return TLS{}, keyErr(key, "%s specifies a Java class, which Odradek cannot run: remove the key", key)
 		}
 	}
 	t := TLS{
@@ -86,11 +86,11 @@ func ReadTLS(get Lookup) (TLS, error) {
 	for _, of := range []struct{ what, location, inline string }{
 		{"ssl.keystore", "ssl.keystore.location", "ssl.keystore.key"}, {"ssl.truststore", "ssl.truststore.location", "ssl.truststore.certificates"}} {
 		if get.text(of.location, "") != "" && get.text(of.inline, "") != "" {
-			return t, wrong(of.inline, "%s and %s are both set: remove one of them", of.location, of.inline)
+			return t, keyErr(of.inline, "%s and %s are both set: remove one of them", of.location, of.inline)
 		}
 	}
 	if (t.Keys.Key == "") != (t.Keys.Certificates == "") {
-		return t, wrong("ssl.keystore.key",
+		return t, keyErr("ssl.keystore.key",
 			"ssl.keystore.key and ssl.keystore.certificate.chain must be set together, but only one of them is set")
 	}
 	if err := t.readVersions(get.text("ssl.enabled.protocols", "")); err != nil {
@@ -101,7 +101,7 @@ func ReadTLS(get Lookup) (TLS, error) {
 			t.CipherSuites = append(t.CipherSuites, strings.TrimSpace(suite))
 		}
 	}
-	if err := t.boundBySuites(); err != nil {
+	if err := t.limitVersionsToSuites(); err != nil {
 		return t, err
 	}
 	switch algorithm := get.text("ssl.endpoint.identification.algorithm", "https"); strings.ToLower(algorithm) {
@@ -109,7 +109,7 @@ func ReadTLS(get Lookup) (TLS, error) {
 	case "", "none": // librdkafka uses "none"
 		t.AnyName = true
 	default:
-		return t, wrong("ssl.endpoint.identification.algorithm",
+		return t, keyErr("ssl.endpoint.identification.algorithm",
 			"ssl.endpoint.identification.algorithm must be https, or empty to disable hostname verification, not %q",
 			algorithm)
 	}
@@ -119,8 +119,8 @@ func ReadTLS(get Lookup) (TLS, error) {
 // latestSuites lists the cipher suites of TLS 1.3.
 var latestSuites = []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
 
-// latest returns the number of configured TLS 1.3 cipher suites.
-func (t *TLS) latest() (n int) {
+// countTLS13Suites returns the number of configured TLS 1.3 cipher suites.
+func (t *TLS) countTLS13Suites() (n int) {
 	for _, suite := range t.CipherSuites {
 		if slices.Contains(latestSuites, suite) {
 			n++
@@ -129,9 +129,9 @@ func (t *TLS) latest() (n int) {
 	return n
 }
 
-// boundBySuites disables a TLS version for which no cipher suite is configured, like Java.
-func (t *TLS) boundBySuites() error {
-	latest := t.latest()
+// limitVersionsToSuites disables a TLS version for which no cipher suite is configured, like Java.
+func (t *TLS) limitVersionsToSuites() error {
+	latest := t.countTLS13Suites()
 	switch {
 	case len(t.CipherSuites) == 0:
 	case latest == 0:
@@ -140,7 +140,7 @@ func (t *TLS) boundBySuites() error {
 		t.Least = versions[1]
 	}
 	if t.Least > t.Most {
-		return wrong("ssl.cipher.suites", "ssl.cipher.suites contains no cipher suite for the versions in "+
+		return keyErr("ssl.cipher.suites", "ssl.cipher.suites contains no cipher suite for the versions in "+
 			"ssl.enabled.protocols: change or remove one of the two keys")
 	}
 	return nil
@@ -153,17 +153,17 @@ func (t *TLS) readVersions(list string) error {
 	if list == "" {
 		return nil
 	}
-	var on []string
+	var enabled []string
 	for version := range strings.SplitSeq(list, ",") {
 		version = strings.TrimSpace(version)
 		if !slices.Contains(versions, version) {
-			return wrong("ssl.enabled.protocols",
+			return keyErr("ssl.enabled.protocols",
 				"ssl.enabled.protocols: unsupported version %q: use one or more of %s", version, strings.Join(versions,
 					", "))
 		}
-		on = append(on, version)
+		enabled = append(enabled, version)
 	}
-	t.Least, t.Most = slices.Min(on), slices.Max(on)
+	t.Least, t.Most = slices.Min(enabled), slices.Max(enabled)
 	return nil
 }
 
@@ -175,10 +175,10 @@ func (t *TLS) readClientAuth(value string) error {
 	case "required":
 		t.ClientAuth = Required
 	default:
-		return wrong("ssl.client.auth", "ssl.client.auth must be required, requested or none, not %q", value)
+		return keyErr("ssl.client.auth", "ssl.client.auth must be required, requested or none, not %q", value)
 	}
 	if t.ClientAuth != NoCertificate && !t.Trusted.Set() {
-		return wrong("ssl.client.auth", "ssl.client.auth=%s requires ssl.truststore.location: without a truststore, "+
+		return keyErr("ssl.client.auth", "ssl.client.auth=%s requires ssl.truststore.location: without a truststore, "+
 			"a certificate from any public CA would be accepted", value)
 	}
 	return nil

@@ -46,7 +46,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 		out = append(out, superUserWarnings(s, listeners)...)
 	}
 	for _, l := range listeners {
-		if says, ok := config.ParseProtocol(l.Name); ok && says != l.Protocol {
+		if namedProtocol, ok := config.ParseProtocol(l.Name); ok && namedProtocol != l.Protocol {
 			out = append(out, Note{"listener.security.protocol.map", "listener " + l.Name + " speaks " +
 				l.Protocol.String()})
 		}
@@ -56,7 +56,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 				l.Name +
 				": set ssl.client.auth=required to require them"})
 		}
-		if some := l.TLS.latest(); some > 0 && some < len(latestSuites) {
+		if some := l.TLS.countTLS13Suites(); some > 0 && some < len(latestSuites) {
 			out = append(out, Note{"ssl.cipher.suites",
 				"all TLS 1.3 cipher suites are enabled, not only the listed ones"})
 		}
@@ -69,18 +69,18 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 		}
 	}
 	out = slices.Concat(out, unusedKeyWarnings(entries, listeners), groupNotes(n))
-	idle, _ := n.CheckListenerKeys(entries) // Read has already reported any error
-	for _, key := range idle {
+	unused, _ := n.CheckListenerKeys(entries) // Read has already reported any error
+	for _, key := range unused {
 		out = append(out, Note{config.Legible(key),
 			"the property name refers to a listener that this node does not have"})
 	}
-	var once []Note // a shared setting causes the same warning on each listener
+	var unique []Note // a shared setting causes the same warning on each listener
 	for _, note := range out {
-		if !slices.Contains(once, note) {
-			once = append(once, note)
+		if !slices.Contains(unique, note) {
+			unique = append(unique, note)
 		}
 	}
-	return once
+	return unique
 }
 
 // isSet reports whether a key is set, globally or for one listener.
@@ -140,25 +140,25 @@ func unusedKeyWarnings(entries []config.Entry, listeners []*Listener) (out []Not
 		}
 		return ""
 	}
-	speaks := func(what func(config.Protocol) bool) bool {
+	anyListenerUses := func(what func(config.Protocol) bool) bool {
 		return slices.ContainsFunc(listeners, func(l *Listener) bool { return what(l.Protocol) })
 	}
 	const where = " (listeners, listener.security.protocol.map)"
 	if key := set("sasl.enabled.mechanisms", "sasl.jaas.config", "connections.max.reauth.ms"); key != "" &&
-		!speaks(config.Protocol.SASL) {
+		!anyListenerUses(config.Protocol.SASL) {
 		out = append(out, Note{key,
 			"clients are not authenticated with SASL: no listener uses SASL_SSL or SASL_PLAINTEXT" + where})
 	}
 	if !slices.ContainsFunc(listeners, func(l *Listener) bool { return slices.Contains(l.mechanisms(), Plain) }) &&
-		strings.Contains(get.text(allModules, ""), plainUser) && speaks(config.Protocol.SASL) {
-		out = append(out, Note{allModules,
+		strings.Contains(get.text(jaasConfigKey, ""), plainUser) && anyListenerUses(config.Protocol.SASL) {
+		out = append(out, Note{jaasConfigKey,
 			"the users that this property defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"})
 	}
 	auth := strings.ToLower(get.text("ssl.client.auth", "none"))
 	switch key := set("ssl.keystore.location", "ssl.keystore.key"); {
-	case auth != "none" && !speaks(config.Protocol.TLS):
+	case auth != "none" && !anyListenerUses(config.Protocol.TLS):
 		out = append(out, Note{"ssl.client.auth", "client certificates are not checked: no listener uses SSL" + where})
-	case auth != "none" && !speaks(func(p config.Protocol) bool { return p == config.SSL }):
+	case auth != "none" && !anyListenerUses(func(p config.Protocol) bool { return p == config.SSL }):
 		out = append(out, Note{"ssl.client.auth",
 			"clients of SASL listeners are not asked for a certificate: to require a certificate in addition to " +
 				"SASL, set " +
@@ -167,7 +167,7 @@ func unusedKeyWarnings(entries []config.Entry, listeners []*Listener) (out []Not
 		!slices.ContainsFunc(listeners, func(l *Listener) bool { return l.TLS.ClientAuth != NoCertificate }):
 		out = append(out, Note{"ssl.principal.mapping.rules",
 			"the rules have no effect, because clients send no certificate: set ssl.client.auth=required"})
-	case key != "" && !speaks(config.Protocol.TLS):
+	case key != "" && !anyListenerUses(config.Protocol.TLS):
 		out = append(out, Note{key, "connections are not encrypted: no listener uses SSL or SASL_SSL" + where})
 	}
 	return out
