@@ -44,7 +44,7 @@ func (v *voters) isolate(i int) {
 	}
 }
 
-// A deposed leader must not reject a producer's sequence number, because the new leader may have the missing batches.
+// A former leader must not reject a producer's sequence number, because the new leader may have the missing batches.
 // The broker detects this risk with Isolated, which must become true before the session expires and stay false between
 // regular heartbeats.
 func TestIsolatedBroker(t *testing.T) {
@@ -95,7 +95,7 @@ func TestBrokerFindsNewControllerBeforeItsFetchTimesOut(t *testing.T) {
 }
 
 // A broker can hold an uncommitted registration of a voter from before that voter's disk was wiped. The voter has
-// abstained and caught up since then, so the record is no evidence of a diverged metadata log.
+// abstained and caught up since then, so the record does not indicate a diverged metadata log.
 func TestRecoveredVoterLeadsDespiteUncommittedRegistration(t *testing.T) {
 	v := newVoters(t, 1)
 	v.run(5000)

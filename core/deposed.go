@@ -2,9 +2,9 @@ package core
 
 import "odradek/core/env"
 
-// leaveDeposed stops waiting for nodes that no longer lead, so that their successors get the
-// pending requests at once.
-func (c *Core) leaveDeposed() {
+// rerouteFromDeposedLeaders cancels the calls to nodes that are no longer leaders, and sends the pending requests to
+// the new leaders immediately.
+func (c *Core) rerouteFromDeposedLeaders() {
 	if c.metadata.Quorum == nil || c.Stop != env.Serving || !c.CancelDeposed(c.metadata.Quorum.LeaderID()) {
 		return
 	}

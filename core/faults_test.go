@@ -16,50 +16,50 @@ import (
 	"odradek/core/record"
 )
 
-// faulty is a coordinator that panics when it accesses the state of one group.
-type faulty struct {
+// panickingMachine is a coordinator that panics when it accesses the state of one group.
+type panickingMachine struct {
 	coordinator.Machine
-	at    string // where it panics: "request", "read", "replay" or "timer"
-	timer string // the group whose timer panics
+	panicsIn   string // where it panics: "request", "read", "replay" or "timer"
+	timerGroup string // the group whose timer panics
 }
 
-func (m *faulty) Request(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) {
+func (m *panickingMachine) Request(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) {
 	m.Machine.Request(in, r, out) // the panic leaves the work half done
 	switch q := r.Body.(type) {
 	case *kmsg.OffsetCommitRequest:
-		if q.Group == "bad" && m.at == "request" {
+		if q.Group == "bad" && m.panicsIn == "request" {
 			var none *kmsg.OffsetCommitRequest
 			none.Group = "bad"
 		}
 	case *kmsg.OffsetFetchRequest:
-		if q.Group == "bad" && m.at == "read" {
+		if q.Group == "bad" && m.panicsIn == "read" {
 			panic("invariant: an offset of nobody")
 		}
 	}
 }
 
-func (m *faulty) Replay(at record.Offset, p coordinator.Producer, key, value []byte) error {
-	if m.at == "replay" && string(coordinator.Owner(key)) == "bad" {
+func (m *panickingMachine) Replay(at record.Offset, p coordinator.Producer, key, value []byte) error {
+	if m.panicsIn == "replay" && string(coordinator.Owner(key)) == "bad" {
 		panic("invariant: a record of nobody")
 	}
 	return m.Machine.Replay(at, p, key, value)
 }
 
-func (m *faulty) Due(in *coordinator.In, _ uint64, _ *coordinator.Out) {
-	if m.at == "timer" {
-		in.Whose = m.timer
+func (m *panickingMachine) Due(in *coordinator.In, _ uint64, _ *coordinator.Out) {
+	if m.panicsIn == "timer" {
+		in.Whose = m.timerGroup
 		panic("invariant: a timer of nobody")
 	}
 }
 
-// groupsOfOne is a node whose groups share one partition, with a coordinator that panics at the given place.
-type groupsOfOne struct {
+// groupFaultFixture is a node whose groups share one partition, with a coordinator that panics at the given place.
+type groupFaultFixture struct {
 	*transactor
 	faults []contract.Note
 }
 
-func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
-	x := &groupsOfOne{transactor: newTransactor(t)}
+func newGroupFaultFixture(t *testing.T, at string) *groupFaultFixture {
+	x := &groupFaultFixture{transactor: newTransactor(t)}
 	previousWatch := x.watch
 	x.watch = func(fx *contract.Effects) {
 		previousWatch(fx)
@@ -73,17 +73,17 @@ func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"good"}
 	x.ask(find)
-	x.injectPanic(&faulty{at: at, timer: "bad"})
+	x.injectPanic(&panickingMachine{panicsIn: at, timerGroup: "bad"})
 	return x
 }
 
 // injectPanic makes the group coordinator panic.
-func (x *groupsOfOne) injectPanic(m *faulty) {
+func (x *groupFaultFixture) injectPanic(m *panickingMachine) {
 	s := x.core.shards.Shards(config.GroupCoordinator)[0]
 	m.Machine, s.Machine = s.Machine, m
 }
 
-func (x *groupsOfOne) commit(group string, at int64) errcode.Code {
+func (x *groupFaultFixture) commit(group string, at int64) errcode.Code {
 	x.t.Helper()
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group = 8, group
@@ -92,7 +92,7 @@ func (x *groupsOfOne) commit(group string, at int64) errcode.Code {
 	return errcode.Code(x.ask(q).(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
 }
 
-func (x *groupsOfOne) fetch(group string) (int64, errcode.Code) {
+func (x *groupFaultFixture) fetch(group string) (int64, errcode.Code) {
 	x.t.Helper()
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.Version, q.Group, q.Topics = 7, group, []kmsg.OffsetFetchRequestTopic{{Topic: "a", Partitions: []int32{0}}}
@@ -103,7 +103,7 @@ func (x *groupsOfOne) fetch(group string) (int64, errcode.Code) {
 	return r.Topics[0].Partitions[0].Offset, errcode.None
 }
 
-func (x *groupsOfOne) wantFault(names ...string) {
+func (x *groupFaultFixture) wantFault(names ...string) {
 	x.t.Helper()
 	if len(x.faults) != 1 {
 		x.t.Fatalf("logged %d faults: %v", len(x.faults), x.faults)
@@ -121,7 +121,7 @@ func (x *groupsOfOne) wantFault(names ...string) {
 
 // A panic in a request disables only the affected group.
 func TestPanicInRequestDisablesOneGroup(t *testing.T) {
-	x := newGroupsOfOne(t, "request")
+	x := newGroupFaultFixture(t, "request")
 	if code := x.commit("good", 3); code != errcode.None {
 		t.Fatal(code)
 	}
@@ -146,7 +146,7 @@ func TestPanicInRequestDisablesOneGroup(t *testing.T) {
 
 // A panic in a read-only request fails only that request.
 func TestPanicInReadFailsOneRequest(t *testing.T) {
-	x := newGroupsOfOne(t, "read")
+	x := newGroupFaultFixture(t, "read")
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
 		t.Errorf("the request that fails got %v", code)
 	}
@@ -158,7 +158,7 @@ func TestPanicInReadFailsOneRequest(t *testing.T) {
 
 // After a panic in a timer, the group that the coordinator was processing is disabled.
 func TestPanicInTimerDisablesOneGroup(t *testing.T) {
-	x := newGroupsOfOne(t, "timer")
+	x := newGroupFaultFixture(t, "timer")
 	if code := x.commit("good", 3); code != errcode.None {
 		t.Fatal(code)
 	}
@@ -171,19 +171,19 @@ func TestPanicInTimerDisablesOneGroup(t *testing.T) {
 
 // A panic while loading one group does not affect the other groups of the partition.
 func TestPanicInReplayDisablesOneGroup(t *testing.T) {
-	x := newGroupsOfOne(t, "")
+	x := newGroupFaultFixture(t, "")
 	for i, group := range []string{"bad", "good", "bad", "worse"} {
 		if code := x.commit(group, int64(i)); code != errcode.None {
 			t.Fatal(code)
 		}
 	}
-	m := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*faulty)
-	m.at, m.timer = "timer", "worse" // forces a reload of the partition
+	m := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*panickingMachine)
+	m.panicsIn, m.timerGroup = "timer", "worse" // forces a reload of the partition
 	previousWatch := x.watch
 	x.watch = func(fx *contract.Effects) { // runs before the new coordinator replays any record
 		previousWatch(fx)
 		if x.core.shards.Shards(config.GroupCoordinator)[0].Machine != coordinator.Machine(m) && len(fx.Jobs) > 0 {
-			x.injectPanic(&faulty{at: "replay"})
+			x.injectPanic(&panickingMachine{panicsIn: "replay"})
 		}
 	}
 	x.command([]string{"timeout", "after-ms=601000"})
@@ -202,7 +202,7 @@ func TestPanicInReplayDisablesOneGroup(t *testing.T) {
 
 // A violated invariant takes only one replica offline.
 func TestInvariantViolationTakesOneReplicaOffline(t *testing.T) {
-	x := newGroupsOfOne(t, "")
+	x := newGroupFaultFixture(t, "")
 	x.command([]string{"create", "topic=b"})
 	rep, code := x.core.replica.ReplicaFor("b", record.UUID{}, 0)
 	if code != errcode.None {
@@ -232,15 +232,15 @@ func TestInvariantViolationTakesOneReplicaOffline(t *testing.T) {
 
 // After a panic, the controller rejects the request and changes nothing.
 func TestPanicInControllerRejectsRequest(t *testing.T) {
-	x := newGroupsOfOne(t, "")
-	was := controller.Operations[api.CreateTopics]
-	t.Cleanup(func() { controller.Operations[api.CreateTopics] = was })
-	fails := was
-	fails.Decide = func(*controller.State, *image.Image, kmsg.Request) ([]image.Record, kmsg.Response) {
+	x := newGroupFaultFixture(t, "")
+	original := controller.Operations[api.CreateTopics]
+	t.Cleanup(func() { controller.Operations[api.CreateTopics] = original })
+	panicking := original
+	panicking.Decide = func(*controller.State, *image.Image, kmsg.Request) ([]image.Record, kmsg.Response) {
 		var topics []int
 		return nil, &kmsg.CreateTopicsResponse{ThrottleMillis: int32(topics[3])}
 	}
-	controller.Operations[api.CreateTopics] = fails
+	controller.Operations[api.CreateTopics] = panicking
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.Topics = 5, []kmsg.CreateTopicsRequestTopic{{Topic: "c", NumPartitions: 1, ReplicationFactor: 1}}
 	if r := x.ask(q).(*kmsg.CreateTopicsResponse); len(r.Topics) != 1 ||
@@ -248,7 +248,7 @@ func TestPanicInControllerRejectsRequest(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 	x.wantFault("request=CreateTopics", "index out of range")
-	controller.Operations[api.CreateTopics] = was
+	controller.Operations[api.CreateTopics] = original
 	if r := x.ask(q).(*kmsg.CreateTopicsResponse); r.Topics[0].ErrorCode != 0 {
 		t.Errorf("the next one got %v", errcode.Code(r.Topics[0].ErrorCode))
 	}

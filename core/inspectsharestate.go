@@ -6,14 +6,14 @@ import (
 	"odradek/core/sharestate"
 )
 
-// ShareCoordinatorState is what operators see of a node's share coordinators.
+// ShareCoordinatorState holds the metrics of the share coordinators on a node.
 type ShareCoordinatorState struct {
-	Shards     []ShardState // by rising partition
+	Shards     []ShardState // in partition order
 	Partitions int64        // share partitions with stored state
 	Writes     int64        // records written since the node started
 }
 
-// InspectShareCoordinators takes constant time for each shard.
+// InspectShareCoordinators returns the metrics of the share coordinators. It takes constant time for each shard.
 func (c *Core) InspectShareCoordinators() (out ShareCoordinatorState) {
 	led := c.shards.Shards(config.ShareCoordinator)
 	c.countShards(led, ShardPlace{}, &out.Shards, func(m coordinator.Machine, _ int) (int, bool) {
@@ -24,5 +24,5 @@ func (c *Core) InspectShareCoordinators() (out ShareCoordinatorState) {
 	return out
 }
 
-// CoordinatesShares is Coordinates for the partitions of __share_group_state.
+// CoordinatesShares is like Coordinates, but returns the coordinators of the __share_group_state partitions.
 func (c *Core) CoordinatesShares() []Coordinated { return c.coordinated(config.ShareCoordinator) }

@@ -47,12 +47,12 @@ func TestMetadataVersionUpgradeOnRunningCluster(t *testing.T) {
 		v.finalize(control, image.EligibleLeaders, 1)
 		img := v.nodes[control].core.Committed
 		v.sound(control, terms)
-		named := 0
+		registered := 0
 		for range img.Controllers() {
-			named++
+			registered++
 		}
-		if named != len(v.nodes) {
-			t.Errorf("seed %d: %d controllers are registered", seed, named)
+		if registered != len(v.nodes) {
+			t.Errorf("seed %d: %d controllers are registered", seed, registered)
 		}
 		for i := range v.nodes {
 			id := record.NodeID(i)
@@ -85,12 +85,13 @@ func TestUnregisteredControllerRegistersAgain(t *testing.T) {
 	v.allReady()
 	v.run(1000)
 	control := v.controller()
-	gone, before, code := v.other(control), v.nodes[control].core.Committed.Offset(), int16(-2)
-	v.ask(v.other(control, gone), &kmsg.UnregisterControllerRequest{ControllerID: int32(gone)},
+	unregistered, before, code := v.other(control), v.nodes[control].core.Committed.Offset(), int16(-2)
+	v.ask(v.other(control, unregistered), &kmsg.UnregisterControllerRequest{ControllerID: int32(unregistered)},
 		func(r *contract.Reply) { code = r.Body.(*kmsg.UnregisterControllerResponse).ErrorCode })
 	v.run(1000)
 	img := v.nodes[control].core.Committed
-	if registered := img.HasController(record.NodeID(gone)); code != 0 || img.Offset() < before+2 || !registered {
+	if registered := img.HasController(record.NodeID(unregistered)); code != 0 || img.Offset() < before+2 ||
+		!registered {
 		t.Errorf("error %d, %d records, registered: %t", code, img.Offset()-before, registered)
 	}
 }
@@ -102,13 +103,14 @@ func TestControllerReclaimsItsRegistration(t *testing.T) {
 	v.allReady()
 	v.run(1000)
 	control := v.controller()
-	lives := v.nodes[v.other(control)].core
+	running := v.nodes[v.other(control)].core
 	for i := range 20 {
-		v.ask(control, controller.ControllerRegistration(lives.Config, record.UUID{1, byte(i)}), func(*contract.Reply) {})
+		v.ask(control, controller.ControllerRegistration(running.Config, record.UUID{1, byte(i)}),
+			func(*contract.Reply) {})
 		v.run(500)
-		back := v.nodes[control].core.Committed.Controller(lives.Self).IncarnationID == lives.Incarnation
-		if i < 3 && !back || i == 19 && back {
-			t.Fatalf("after %d late requests it is registered: %t", i+1, back)
+		reclaimed := v.nodes[control].core.Committed.Controller(running.Self).IncarnationID == running.Incarnation
+		if i < 3 && !reclaimed || i == 19 && reclaimed {
+			t.Fatalf("after %d late requests it is registered: %t", i+1, reclaimed)
 		}
 	}
 }
@@ -119,22 +121,22 @@ func TestRejectedControllerRetriesRegistration(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 	v.allReady()
 	control := v.controller()
-	starts := v.other(control)
-	v.kill(starts)
+	restarted := v.other(control)
+	v.kill(restarted)
 	raise := kmsg.NewPtrUpdateFeaturesRequest()
 	raise.Version, raise.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
 		{Feature: image.MetadataVersion, MaxVersionLevel: image.MetadataVersionControllers, UpgradeType: 1}}
 	v.late = func(to int, body kmsg.Request) int64 {
-		if to != starts || api.Key(body.Key()) != api.ControllerRegistration {
+		if to != restarted || api.Key(body.Key()) != api.ControllerRegistration {
 			return 0
 		}
 		v.late = nil
 		v.after(1, control, func() { v.ask(control, raise, func(*contract.Reply) {}) })
 		return 300
 	}
-	v.start(starts)
+	v.start(restarted)
 	v.run(5000)
-	if img := v.nodes[control].core.Committed; !img.HasController(record.NodeID(starts)) {
-		t.Errorf("controller %d is not registered at level %d", starts, img.Feature(image.MetadataVersion))
+	if img := v.nodes[control].core.Committed; !img.HasController(record.NodeID(restarted)) {
+		t.Errorf("controller %d is not registered at level %d", restarted, img.Feature(image.MetadataVersion))
 	}
 }

@@ -15,7 +15,7 @@ func commitAndCount(c *Core, records ...image.Record) (queued int) {
 	c.onWritten(stream.Metadata, generation, end)
 	c.onDurable(stream.Metadata, generation, end)
 	c.metadata.ApplySlice(math.MaxInt)
-	c.imageMoved()
+	c.applyCommittedBatches()
 	for queued = len(c.replica.LocalChanges); c.assignment.HasWork(); {
 		c.work()
 	}

@@ -12,8 +12,8 @@ import (
 	"odradek/core/request"
 )
 
-// onAlterMirror names a node that lacks the feature before the request is forwarded, because an active controller
-// without it would only close the connection.
+// onAlterMirror rejects the request with the name of a node that does not support mirrors, if there is one. It checks
+// this before forwarding, because an active controller without mirror support would just close the connection.
 func (c *Core) onAlterMirror(r *contract.Request) {
 	req := r.Body.(*mirror.AlterRequest)
 	switch why := c.controller().WhoLacksMirrors(c.Committed); {
@@ -26,8 +26,9 @@ func (c *Core) onAlterMirror(r *contract.Request) {
 	}
 }
 
-// fencesCommit rejects a mirror's OffsetCommit for a topic that has been promoted, and reports whether it did.
-func (c *Core) fencesCommit(r *contract.Request) bool {
+// rejectFencedMirrorCommit rejects a mirror's OffsetCommit for a topic that has been promoted, and reports whether it
+// did.
+func (c *Core) rejectFencedMirrorCommit(r *contract.Request) bool {
 	req, ok := r.Body.(*kmsg.OffsetCommitRequest)
 	if !ok {
 		return false

@@ -8,10 +8,12 @@ import (
 	"odradek/core/stream"
 )
 
-// OutOfSync returns the replicas of a broker that its readiness waits for: those that are not in sync with a leader
-// elsewhere. Waiting does not help a replica without a leader or in an offline log directory, and nothing depends on
-// one that a reassignment is adding. offline is true if the broker has an offline directory. If it has none, a replica
-// in a missing directory is about to be copied again.
+// OutOfSync returns the replicas that keep a broker from being ready: those that are not in sync with a leader on
+// another broker. It omits replicas without a leader or in an offline log directory, because they cannot catch up. It
+// also omits replicas that a reassignment is adding, because nothing depends on them.
+//
+// Set offline if the broker has an offline directory. Otherwise a replica in a missing directory is included, because
+// it is about to be copied again.
 func OutOfSync(img *image.Image, broker record.NodeID, offline bool) (ids []stream.ID) {
 	self, ok := img.Broker(broker)
 	if !ok {

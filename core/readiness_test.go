@@ -24,8 +24,8 @@ func controllerSettings(autoJoin bool) func(int) []contract.KeyValue {
 	}
 }
 
-// A controller serves as soon as it knows the leader, but it only knows whether it is a voter when it has caught up.
-// If /readyz passed in between, a rolling restart could stop the next voter too early.
+// A controller serves requests as soon as it has found the leader, but it cannot determine whether it is a voter until
+// it has caught up. If /readyz passed in between, a rolling restart could stop the next voter too early.
 func TestControllerIsNotReadyBeforeItHasCaughtUp(t *testing.T) {
 	for _, autoJoin := range []bool{false, true} {
 		v := &voters{t: t, rng: prng.FromNumber(1, 3), apart: map[NodePair]bool{}}
@@ -65,7 +65,8 @@ func TestWipedVoterIsNotReadyBeforeItHasRegistered(t *testing.T) {
 		n.disk++
 		clear(n.history)
 		v.stepped = func(i int) {
-			if c := n.core; i == wiped && c.metadata.Quorum != nil && !c.Trouble().NoVote && !c.named() {
+			if c := n.core; i == wiped && c.metadata.Quorum != nil && !c.Trouble().NoVote &&
+				!c.isRegisteredController() {
 				t.Fatalf("seed %d: the wiped voter counts as a voter before it has registered", seed)
 			}
 		}

@@ -38,7 +38,7 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	case env.CallNameController:
 		c.lifecycle.OnNamed(whose.(record.NodeID), resp)
 	case env.CallForward:
-		c.forwarded(c.lifecycle.OnForwarded(whose.(uint64), resp))
+		c.onForwardedResponse(c.lifecycle.OnForwarded(whose.(uint64), resp))
 	case env.CallFetch:
 		c.follower.Fetched(whose.(*fetcher.Fetcher), resp)
 	case env.CallMend:
@@ -79,9 +79,9 @@ func (c *Core) onLoaded(job contract.JobID, loaded *contract.Loaded) {
 	}
 }
 
-// forwarded handles the active controller's response to a forwarded request. A nil f means that the request is still
-// pending.
-func (c *Core) forwarded(f *lifecycle.Forwarded, answer kmsg.Response) {
+// onForwardedResponse handles the active controller's response to a forwarded request. A nil f means that the request
+// is still pending.
+func (c *Core) onForwardedResponse(f *lifecycle.Forwarded, answer kmsg.Response) {
 	if f == nil {
 		return
 	}

@@ -20,8 +20,8 @@ type restoredVoter struct {
 	preVote           *kmsg.VoteRequest // sent by the lagging voter to the restored one
 }
 
-// newRestoredVoter builds that quorum. With partial, the restored voter has since copied the log up to
-// where the lagging voter's ends, including the registration of a process that its backup does not know.
+// newRestoredVoter builds a restoredVoter. If partial is set, the restored voter has since copied the log up to the
+// lagging voter's end offset. That part includes the registration of a process that started after the backup was taken.
 func newRestoredVoter(t *testing.T, partial bool) *restoredVoter {
 	v := newVoters(t, 1)
 	v.run(5000)
@@ -60,7 +60,7 @@ func TestRestoredVoterDeniesVotes(t *testing.T) {
 		name    string
 		partial bool
 		waitMs  int64
-		known   bool // an earlier process has noticed the restore, and the candidate has no proof
+		known   bool // an earlier process detected the restore; the candidate sends no position
 	}{
 		{"while it reads its log", false, 0, false},
 		{"after it has read its log", false, 100, false},
@@ -95,7 +95,8 @@ func TestPartlyCaughtUpVoterStartsNoElection(t *testing.T) {
 	}
 }
 
-// Moving __cluster_metadata-0 into a new metadata.log.dir leaves the list of incarnations behind.
+// Moving __cluster_metadata-0 into a new metadata.log.dir does not move the list of incarnations. The voters must still
+// elect a leader.
 func TestMovedMetadataLogsElectLeader(t *testing.T) {
 	v := newVoters(t, 1)
 	v.run(5000)
@@ -110,7 +111,8 @@ func TestMovedMetadataLogsElectLeader(t *testing.T) {
 	v.leader(-1)
 }
 
-// A broker that has followed a second cluster keeps that cluster's epoch after the operator has discarded it.
+// A broker that has followed a second cluster keeps that cluster's epoch after the operator has discarded that cluster.
+// The quorum must eventually move to a higher epoch.
 func TestLeaderOvertakesEpochOfObserver(t *testing.T) {
 	v := newVoters(t, 1)
 	leader := v.leader(-1)

@@ -8,8 +8,8 @@ import (
 	"odradek/core/config"
 )
 
-// withSchemasDefaults fills in the settings that a request leaves open for the schemas topic. The
-// usual defaults would create a topic that expires schemas. req is not modified.
+// withSchemasDefaults fills in the settings of the schemas topic that a request does not specify. The usual defaults
+// would create a topic whose retention deletes schemas. req is not modified.
 func (c *Core) withSchemasDefaults(req *kmsg.CreateTopicsRequest) *kmsg.CreateTopicsRequest {
 	i := slices.IndexFunc(req.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
 		return c.Config.Registry.Stores(t.Topic)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A voter that has crashed before its first recovery point knows no high watermark. Its metadata records still prove
-// that the start of its log is committed.
+// A voter that has crashed before its first recovery point has no stored high watermark. Its metadata records still
+// prove that the start of its log is committed.
 func TestVoterWithoutHighWatermarkKeepsItsLog(t *testing.T) {
 	v := newVoters(t, 1)
 	v.run(5000)
@@ -31,7 +31,7 @@ func TestVoterWithoutHighWatermarkKeepsItsLog(t *testing.T) {
 		v.create(v.leader(-1), fmt.Sprint("second-", i))
 		v.run(100)
 	}
-	for i := range 2 { // Only the processes that have founded the second cluster would stop.
+	for i := range 2 { // Restart them, because the processes that founded the second cluster would halt.
 		v.kill(i)
 		v.start(i)
 	}

@@ -18,8 +18,8 @@ func (c *Core) onSpace(dir stream.DirID, free int64) {
 	}
 }
 
-// followFullDirs reports changes of this broker's full directories to the controller, and lets
-// partition leaders react to changes of the cluster's.
+// followFullDirs notifies the controller when a directory of this broker becomes full or recovers. It also notifies the
+// partition leaders when the cluster's set of full directories changes.
 func (c *Core) followFullDirs() {
 	if c.logdir.TakeFullChanged() && c.lifecycle.Epoch != 0 {
 		c.lifecycle.Communicate()

@@ -12,8 +12,8 @@ import (
 	"odradek/core/record"
 )
 
-// Every broker learns of a full directory, also from a new controller, and forgets it under a
-// controller that ignores the tagged field.
+// A full directory is reported to every broker, also after a controller failover. The brokers clear that state if the
+// new controller ignores the tagged field.
 func TestFullDirectoriesAreKnownWithoutMetadata(t *testing.T) {
 	v := newVoters(t, 1)
 	v.allReady()

@@ -14,9 +14,9 @@ import (
 	"odradek/core/stream"
 )
 
-// The root connects the parts that detect restored and wiped state. See decision 36.
+// This file connects the components that detect restored or wiped disks. See decision 36.
 
-// historyStage is how far the histories of the log directories are brought up to date.
+// historyStage is this process's progress in updating the histories of the log directories.
 type historyStage uint8
 
 const (
@@ -42,7 +42,8 @@ func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
 			continue
 		}
 		if change.Isr != nil {
-			c.historyDue = c.Committed.Offset() + 1 // after a crash, replicas that left before it are no witnesses
+			// So that earlier ISR members are not used for verification after a crash.
+			c.historyDue = c.Committed.Offset() + 1
 		}
 		if change.RecoveryState == 1 {
 			c.follower.UncleanElection(stream.ID{Topic: topic.ID, Partition: change.PartitionID},
@@ -57,8 +58,9 @@ func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
 	}
 }
 
-// notePredecessor looks at the registration that this process replaces. If an operator has removed it, the controller
-// cannot detect a restore, so the replicas must be compared with their peers even after a clean shutdown.
+// notePredecessor checks the broker registration that this process replaces. If an operator has removed that
+// registration, the controller cannot detect a restore, so the replicas must be compared with their peers even after a
+// clean shutdown.
 func (c *Core) notePredecessor(old *image.Image) {
 	was, known := old.Broker(c.Self)
 	is, registered := c.Committed.Broker(c.Self)
@@ -71,7 +73,7 @@ func (c *Core) notePredecessor(old *image.Image) {
 	}
 }
 
-// reviewEvidence keeps the histories and the reports for the controller up to date.
+// reviewEvidence updates the directory histories, and the replica reports that are sent to the controller.
 func (c *Core) reviewEvidence() {
 	if c.Stop != env.Serving || c.Stage <= env.StageRegistering || len(c.replica.LocalChanges) > 0 {
 		return
@@ -92,15 +94,16 @@ func (c *Core) reviewEvidence() {
 	if c.Config.Broker && !c.assignment.AllVerified() {
 		stage = historyRegistered
 	}
-	if c.Config.Broker && !c.assignment.RecoveryApplied || stage == c.history || !c.Config.Broker && !c.named() {
+	if c.Config.Broker && !c.assignment.RecoveryApplied || stage == c.history ||
+		!c.Config.Broker && !c.isRegisteredController() {
 		return
 	}
 	c.history = stage
-	verified := stage == historyVerified && c.Config.Broker // a node without that role has not looked at its replicas
+	verified := stage == historyVerified && c.Config.Broker // a controller-only node has not verified its replicas
 	c.logdir.UpdateHistories(c.durablyCommitted(), verified)
 }
 
-// updateReports sets what the next heartbeats report about replicas. It returns true if that has changed.
+// updateReports sets the replica reports for the next heartbeats. It returns true if they have changed.
 func (c *Core) updateReports() bool {
 	c.lifecycle.SetStandings(c.assignment.Standings())
 	return c.lifecycle.SetReports(c.assignment.Reports())
@@ -111,13 +114,13 @@ func (c *Core) durablyCommitted() record.Offset {
 	return min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable)
 }
 
-// named reports whether the committed image has this incarnation as a controller.
-func (c *Core) named() bool {
+// isRegisteredController reports whether this incarnation is registered as a controller in the committed image.
+func (c *Core) isRegisteredController() bool {
 	r := c.Committed.Controller(c.Self)
 	return r != nil && r.IncarnationID == c.Incarnation
 }
 
-// noteStale logs the replicas that a decision of the controller has found stale.
+// noteStale logs the stale replicas that the controller has found while handling a request.
 func (c *Core) noteStale(found *controller.StaleReplicas) {
 	if found.Count == 0 {
 		return

@@ -22,7 +22,8 @@ func TestEvidenceWaitsForLocalChanges(t *testing.T) {
 	}
 }
 
-// Only a predecessor that writes histories has kept the roles up to date, or has removed them.
+// The stored roles are trusted only if the previous process wrote history files, because it has then either updated or
+// removed the roles.
 func TestRolesAreNotTrustedAfterARollback(t *testing.T) {
 	ours, history := image.FeatureRange{Name: image.FlushesEach, Max: 1},
 		image.FeatureRange{Name: evidence.Feature, Max: evidence.Verified}

@@ -11,7 +11,7 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// tierCommitted passes on what a committed batch has changed about the object store.
+// tierCommitted notifies the components of the tiered storage and backup changes in a committed batch.
 func (c *Core) tierCommitted(old *image.Image, t *metadata.TailBatch) {
 	if !c.remote.Enabled() || c.Stop != env.Serving {
 		return
@@ -35,14 +35,15 @@ func (c *Core) tierCommitted(old *image.Image, t *metadata.TailBatch) {
 	}
 }
 
-// onTierDone takes the result of a job on the object store.
+// onTierDone handles the result of a job on the object store.
 func (c *Core) onTierDone(job contract.JobID, done *contract.TierDone) {
 	if c.remote.OnDone(job, done) {
 		c.backup.OnDone(job, done)
 	}
 }
 
-// serveTier does the step's work on the object store, and passes the results to the components above.
+// serveTier performs this Step's tiered storage and backup work, and passes the results to the components in higher
+// layers.
 func (c *Core) serveTier(budget int) {
 	if !c.remote.Enabled() {
 		return
@@ -87,20 +88,20 @@ func (c *Core) onManageTier(r *contract.Request) {
 	c.Answer(r, resp)
 }
 
-// TierStats are a broker's figures of tiered storage and backup.
+// TierStats holds a broker's metrics for tiered storage and backup.
 type TierStats struct {
 	Topics     []remote.TopicStats
 	CacheBytes int64
 	Failing    bool     // an operation on the store is failing, or the broker may not write to it
-	Failures   []string // those of remote.Operations that are failing
+	Failures   []string // the failing operations; see remote.Operations
 
 	BackupEnabled  bool
 	Restorable     bool
-	BackupAgeMs    int64 // of the latest complete restore point; without one, the time since the broker became ready
-	LongestPauseMs int64 // for which a restore point has held back this broker's transaction coordinators
+	BackupAgeMs    int64 // the age of the latest complete restore point, or else the time since readiness
+	LongestPauseMs int64 // the longest pause of the transaction coordinators for a restore point
 }
 
-// TierStats returns the figures as of the latest step. It is called between steps.
+// TierStats returns the current metrics. It is called between Steps.
 func (c *Core) TierStats() TierStats {
 	if c.Config == nil || !c.remote.Enabled() {
 		return TierStats{}

@@ -12,8 +12,8 @@ type Trouble struct {
 	Full         bool // a log directory is full and rejects records
 
 	Diverged bool // the active controller lacks metadata that this node has committed
-	NoVote   bool // the operator counts on this controller as a voter, and it cannot vote yet
-	Keeps    bool // a replica declines to truncate committed records
+	NoVote   bool // this controller is expected to be a voter, but cannot vote yet
+	Keeps    bool // a replica has rejected a truncation of committed records
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.

@@ -17,7 +17,7 @@ import (
 	"odradek/core/stream"
 )
 
-// transactor is a node with a topic "a" and a producer for the transactional ID "t".
+// transactor is a test node with a topic "a" and a producer for the transactional ID "t".
 type transactor struct {
 	*testNode
 	replies []contract.Reply
@@ -38,7 +38,7 @@ func newTransactor(t *testing.T) *transactor {
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorType, find.CoordinatorKeys = 4, 1, []string{"t"}
 	x.ask(find)
-	x.pid = x.initialize()
+	x.pid = x.initProducerID()
 	return x
 }
 
@@ -52,7 +52,7 @@ func (x *transactor) ask(body kmsg.Request) kmsg.Response {
 	return x.replies[0].Body
 }
 
-func (x *transactor) initialize() int64 {
+func (x *transactor) initProducerID() int64 {
 	x.t.Helper()
 	id := "t"
 	q := kmsg.NewPtrInitProducerIDRequest()
@@ -64,7 +64,7 @@ func (x *transactor) initialize() int64 {
 	return r.ProducerID
 }
 
-func (x *transactor) add() {
+func (x *transactor) addPartition() {
 	x.t.Helper()
 	r := x.ask(&kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: x.pid,
 		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "a",
@@ -74,7 +74,7 @@ func (x *transactor) add() {
 	}
 }
 
-func (x *transactor) end(commit bool) {
+func (x *transactor) endTransaction(commit bool) {
 	x.t.Helper()
 	if r := x.ask(&kmsg.EndTxnRequest{Version: 4, TransactionalID: "t", ProducerID: x.pid,
 		Commit: commit}).(*kmsg.EndTxnResponse); r.ErrorCode != 0 {
@@ -122,7 +122,7 @@ func TestOnlyFirstBatchIsVerified(t *testing.T) {
 	x.wantResult(errcode.TransactionAbortable, result, responded)
 	result, responded = x.write(0)
 	x.wantResult(errcode.InvalidTxnState, result, responded)
-	x.add()
+	x.addPartition()
 	x.held["verify"] = true
 	if _, responded = x.write(0); responded || len(x.calls) != 1 {
 		t.Fatalf("responded before the verification: %t, with %d calls", responded, len(x.calls))
@@ -143,7 +143,7 @@ func TestOnlyFirstBatchIsVerified(t *testing.T) {
 	if x.wantResult(errcode.None, result, responded); result.BaseOffset != 1 {
 		t.Errorf("a retry is at offset %d", result.BaseOffset)
 	}
-	x.end(true)
+	x.endTransaction(true)
 	if result, responded = x.write(2); result.BaseOffset != 2 || !responded {
 		t.Errorf("a repetition after the end: %t, %+v", responded, result)
 	}
@@ -161,7 +161,7 @@ func TestOnlyFirstBatchIsVerified(t *testing.T) {
 // A verification from an earlier leader epoch does not fail writes of the current epoch.
 func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 	x := newTransactor(t)
-	x.add()
+	x.addPartition()
 	x.held["verify"] = true
 	x.write(0)
 	rep := x.core.replica.Replicas[x.partitionOf("a")]
@@ -181,7 +181,7 @@ func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 // A verification from before the end of a transaction does not admit a batch after it.
 func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
 	x := newTransactor(t)
-	x.add()
+	x.addPartition()
 	x.held["verify"] = true
 	x.write(0)
 	var kept []contract.Event
@@ -199,7 +199,7 @@ func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
 	if len(kept) != 1 || added(kept[0]) != 0 {
 		t.Fatalf("the coordinator returned %+v", kept)
 	}
-	x.end(false)
+	x.endTransaction(false)
 	x.replies = nil
 	x.step(kept[0])
 	result, responded := x.nextResult()
@@ -207,7 +207,7 @@ func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
 	if n, _ := x.core.replica.Replicas[x.partitionOf("a")].OpenTransactions(); n != 0 {
 		t.Error("a hanging transaction was created")
 	}
-	x.add() // starts the next transaction
+	x.addPartition() // starts the next transaction
 	if _, responded = x.write(1); responded {
 		t.Error("the batch was not verified")
 	}
@@ -223,7 +223,7 @@ func TestProduceV12AddsPartitionImplicitly(t *testing.T) {
 	x.wantResult(errcode.OutOfOrderSequenceNumber, result, responded)
 	result, responded = x.write(0, "version=12")
 	x.wantResult(errcode.None, result, responded)
-	x.end(true)
+	x.endTransaction(true)
 	result, responded = x.write(0, "version=12", "epoch=1")
 	x.wantResult(errcode.InvalidProducerEpoch, result, responded)
 }
@@ -231,7 +231,7 @@ func TestProduceV12AddsPartitionImplicitly(t *testing.T) {
 // A batch that exceeds the limit or has no coordinator is rejected, and leaves no state behind.
 func TestVerificationLimits(t *testing.T) {
 	x := newTransactor(t)
-	x.add()
+	x.addPartition()
 	x.held["verify"] = true
 	if _, responded := x.write(0, "timeout=10"); responded {
 		t.Fatal("it got an immediate response")
@@ -322,7 +322,7 @@ func TestTransactionalCommitBeforeAnyGroupLookup(t *testing.T) {
 	if at := committed(); at != -1 {
 		t.Errorf("before the end the group is at offset %d", at)
 	}
-	x.end(true)
+	x.endTransaction(true)
 	if at := committed(); at != 5 {
 		t.Errorf("after the end the group is at offset %d, want 5", at)
 	}
@@ -337,7 +337,7 @@ func TestTransactionalCommitBeforeAnyGroupLookup(t *testing.T) {
 // it.
 func TestLoadedDecisionWaitsForCommit(t *testing.T) {
 	x := newTransactor(t)
-	x.add()
+	x.addPartition()
 	x.held["data"] = true
 	x.request(fields{}, api.EndTxn, 4, func(r *contract.Request) {
 		r.Body = &kmsg.EndTxnRequest{Version: 4, TransactionalID: "t", ProducerID: x.pid, Commit: true}
@@ -422,7 +422,7 @@ func TestFencedProducerCannotCommitOffsets(t *testing.T) {
 // A transactional batch in a request without a transactional ID is rejected, even while its transaction is open.
 func TestBatchWithoutTransactionalIDIsRejected(t *testing.T) {
 	x := newTransactor(t)
-	x.add()
+	x.addPartition()
 	result, responded := x.write(0)
 	x.wantResult(errcode.None, result, responded)
 	result, responded = x.write(1, "txn=")

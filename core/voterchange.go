@@ -23,8 +23,8 @@ func (c *Core) onLeave() {
 	}
 }
 
-// VoterIDs returns the voters that this node knows of. It must be called between Steps, and the caller must not modify
-// the result.
+// VoterIDs returns this node's current voter set. It must be called between Steps, and the caller must not modify the
+// result.
 func (c *Core) VoterIDs() []record.NodeID {
 	if c.metadata.Quorum == nil {
 		return nil

@@ -1,5 +1,6 @@
-// Package backup takes restore points: each broker cuts and packs the partitions that it leads, and the store
-// coordinator starts, writes and expires the points. See design record 72.
+// Package backup takes restore points. Each broker records an end offset (a cut) for every partition that it leads, and
+// uploads the records up to these offsets as one object (a pack). One broker, the store coordinator, starts, writes and
+// expires the restore points. See design record 72.
 package backup
 
 import (
@@ -15,7 +16,7 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// Host is this broker's part in restore points.
+// Host runs the steps of each restore point on this broker.
 type Host struct {
 	*env.Env
 	replica *replica.Logs
@@ -24,24 +25,24 @@ type Host struct {
 
 	point       point
 	chains      map[stream.ID]chain
-	review      uint64 // tier.Store.Review when the chains began
+	review      uint64 // the value of tier.Store.Review when chains was last reset
 	coordinator coordinator
 
 	started   bool
 	changed   bool  // the image has changed, or a timer has fired
-	readyAt   int64 // in milliseconds, like all times here
+	readyAt   int64 // in milliseconds, like the other times in this package
 	blocked   string
-	blockedAt int64 // when that was last logged
+	blockedAt int64 // when the reason in blocked was last logged
 
-	// completeAt is when the latest complete point was taken, by this process's monotonic clock. cutAt is that time for
-	// the point closedPoint.
+	// completeAt is when the latest complete restore point was taken, on this process's monotonic clock. cutAt is when
+	// the restore point closedPoint was taken.
 	completeAt, cutAt int64
 
-	// closed is the image at the time of the point closedPoint.
+	// closed is the metadata image at the time of the restore point with the number closedPoint.
 	closed      *image.Image
 	closedPoint int64
 
-	LongestPauseMs int64 // of the transaction coordinators, since the start
+	LongestPauseMs int64 // the longest pause of the transaction coordinators since startup
 }
 
 // The IDs of TimerBackup.
@@ -54,7 +55,7 @@ const (
 	timerCheck
 )
 
-// New returns a Host on the components below it.
+// New returns a Host that uses the given components.
 func New(env *env.Env, replica *replica.Logs, remote *remote.Host, shards *shards.Host) *Host {
 	return &Host{Env: env, replica: replica, remote: remote, shards: shards}
 }
@@ -62,11 +63,12 @@ func New(env *env.Env, replica *replica.Logs, remote *remote.Host, shards *shard
 // Start is called when the broker is ready.
 func (h *Host) Start() {
 	h.started, h.changed, h.readyAt = h.remote.Enabled(), true, h.NowMs()
-	h.dateComplete()
+	h.updateCompleteTime()
 }
 
-// dateComplete uses the wall clock only for a point that this process has not seen in progress.
-func (h *Host) dateComplete() {
+// updateCompleteTime sets completeAt. It uses the wall clock only for a restore point that this process did not observe
+// in progress.
+func (h *Host) updateCompleteTime() {
 	complete := h.Committed.Backup().Complete
 	if h.completeAt = h.cutAt; complete.Number != h.closedPoint || !h.started {
 		h.completeAt = h.NowMs() - max(int64(h.Now.Wall-complete.Time), 0)
@@ -79,25 +81,26 @@ func (h *Host) Changed() { h.changed = true }
 // BatchCommitted is called for each committed batch that changes the state of the store.
 func (h *Host) BatchCommitted(old *image.Image) {
 	h.changed = true
-	was, is := old.Backup(), h.Committed.Backup()
-	if is.Complete != was.Complete {
-		h.dateComplete()
+	before, after := old.Backup(), h.Committed.Backup()
+	if after.Complete != before.Complete {
+		h.updateCompleteTime()
 	}
-	if is.Newest != was.Newest {
+	if after.Newest != before.Newest {
 		h.remote.Resolve(contract.TierPack)
 		h.remote.Resolve(contract.TierWritePoint)
 	}
-	if is.Fork != was.Fork && is.Fork != 0 && h.started {
-		h.remote.NoteFork(is.Newest.Number, is.Fork)
+	if after.Fork != before.Fork && after.Fork != 0 && h.started {
+		h.remote.NoteFork(after.Newest.Number, after.Fork)
 	}
-	if is.Phase >= tier.Packing && (was.Phase < tier.Packing || was.Number != is.Number) {
-		h.closed, h.closedPoint, h.cutAt = h.Committed, is.Number, h.NowMs()
-	} else if is.Phase < tier.Packing {
+	if after.Phase >= tier.Packing && (before.Phase < tier.Packing || before.Number != after.Number) {
+		h.closed, h.closedPoint, h.cutAt = h.Committed, after.Number, h.NowMs()
+	} else if after.Phase < tier.Packing {
 		h.closed = nil
 	}
 }
 
-// Work does what the image asks for. It takes constant time while no point is in progress.
+// Work performs the next step of the restore point in the committed image. It takes constant time while no restore
+// point is in progress.
 func (h *Host) Work() {
 	if !h.started || h.Stop != env.Serving || !h.changed && len(h.point.uncut) == 0 {
 		return
@@ -113,7 +116,7 @@ func (h *Host) Work() {
 	h.remote.Flush()
 }
 
-// OnDone takes the result of a job.
+// OnDone handles the result of a job.
 func (h *Host) OnDone(job contract.JobID, done *contract.TierDone) {
 	h.changed = true
 	switch job {
@@ -126,14 +129,14 @@ func (h *Host) OnDone(job contract.JobID, done *contract.TierDone) {
 	}
 }
 
-// blockedLogMs is the least time between two warnings about delayed points.
-const blockedLogMs = 10 * 60 * 1000
+// delayWarningIntervalMs is the least time between two warnings about delayed points.
+const delayWarningIntervalMs = 10 * 60 * 1000
 
-// block records why a point is not taken, and logs it once the backup has fallen behind.
-func (h *Host) block(why string) {
+// noteDelay records why a restore point cannot be taken, and logs the reason once the backup has fallen behind.
+func (h *Host) noteDelay(why string) {
 	h.blocked = why
 	if age := h.AgeMs(); age >= 3*h.Config.Tier.BackupIntervalMs &&
-		(h.blockedAt == 0 || h.NowMs()-h.blockedAt >= blockedLogMs) {
+		(h.blockedAt == 0 || h.NowMs()-h.blockedAt >= delayWarningIntervalMs) {
 		h.blockedAt = h.NowMs()
 		h.Note(contract.NoteBackupDelayed, env.Text("reason", why), env.Number("ageSeconds", age/1000))
 	}
@@ -152,21 +155,21 @@ func (h *Host) AgeMs() int64 {
 	return 0
 }
 
-// Restorable reports whether there is a restore point, and nothing is known that would make the newest one fail.
+// Restorable reports whether a restore point exists and no known problem would prevent restoring the newest one.
 func (h *Host) Restorable() bool {
 	_, unusable := h.remote.Blocked()
 	b := h.Committed.Backup()
 	return b.Newest.Number != 0 && !b.NewestIsDamaged() && !unusable
 }
 
-// Manage does the action CreatePoint, and fills in the status of the backup.
+// Manage handles the CreatePoint action and adds the backup status to the response.
 func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierResponse) {
 	c, b := &h.Config.Tier, h.Committed.Backup()
 	resp.BackupEnabled, resp.BackupIntervalMs, resp.BackupAgeMs = c.Backup, c.BackupIntervalMs, h.AgeMs()
 	resp.BackupBlocked, resp.Backup = h.blocked, *b
 	switch {
 	case req.Action == tiermsg.Verify && req.DeleteUnknown:
-		h.giveUpRecords(req)
+		h.acceptRecordLoss(req)
 	case req.Action != tiermsg.CreatePoint:
 	case !c.Backup:
 		resp.ErrorCode = errcode.InvalidConfig

@@ -14,46 +14,47 @@ import (
 )
 
 const (
-	// cuttingMs is how long the coordinator waits for the cuts. Brokers that have paused time out earlier.
+	// cuttingMs is how long the coordinator waits for all brokers to record their cuts. Brokers that have paused their
+	// transaction coordinators time out earlier.
 	cuttingMs = 3 * pauseMs
-	// packingMs is how long it waits for the packs of brokers that are alive.
+	// packingMs is how long the coordinator waits for live brokers to upload their packs.
 	packingMs, throttledPackingMs = 30 * 60 * 1000, 24 * 3600 * 1000
-	// pollMs is the wait for a check of the store's owner.
+	// pollMs is the polling interval while the check of the store's owner is pending.
 	pollMs = 50
-	// retryMs is the first delay after an abandoned point. It doubles up to the interval.
+	// retryMs is the first delay after an aborted restore point. The delay doubles up to the backup interval.
 	retryMs = 500
 )
 
-// coordinator is the state of the store coordinator.
+// coordinator is the state of the store coordinator, the one broker that starts, writes and expires restore points.
 type coordinator struct {
 	leads    bool
-	wanted   int64 // an operator waits for a point of at least this number
-	begun    int64 // the point that it has asked for last
+	wanted   int64 // the lowest restore point number that satisfies an operator's request
+	begun    int64 // the latest restore point that this coordinator has requested
 	begunAt  int64
-	failures int // points in a row that were not stored
+	failures int // consecutive restore points that were not stored
 	retryAt  int64
 
-	number  int64 // of the point in progress
+	number  int64 // the number of the restore point in progress
 	phase   tier.Phase
 	phaseAt int64
-	ended   bool // it has sent Finish or Abandon
+	ended   bool // the coordinator has sent Finish or Abandon
 
 	job      contract.JobID
-	writes   bool  // the job writes a point
+	writes   bool  // the job writes a restore point
 	jobPoint int64 // tier.Backup.Number at the job's start
 	attempts int
 	cursor   string // see contract.TierWritePoint
-	retaken  int64  // the latest point that was stored although it is damaged
+	retaken  int64  // the latest restore point that was stored despite lost offsets
 
 	expiry expiry
 	check  expiryCheck
-	// keylessUpTo is the latest point that may expire although its key is not configured.
+	// keylessUpTo is the latest restore point that may expire although its encryption key is not configured.
 	keylessUpTo int64
 }
 
 func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }
 
-// coordinate does the store coordinator's next step.
+// coordinate performs the store coordinator's next step.
 func (h *Host) coordinate(b *tier.Backup) {
 	c, cfg := &h.coordinator, &h.Config.Tier
 	if !cfg.Backup && b.Oldest == 0 && b.Phase == tier.Idle || h.remote.Coordinator() != h.Self {
@@ -62,7 +63,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 		h.remote.Resolve(contract.TierCheckExpiry)
 		return
 	}
-	if !c.leads { // continue the predecessor's schedule
+	if !c.leads { // continue the previous coordinator's schedule
 		c.leads, c.begunAt = true, h.NowMs()-min(max(int64(h.Now.Wall-b.Newest.Time), 0), cfg.BackupIntervalMs)
 	}
 	if c.number != b.Number || c.phase != b.Phase {
@@ -91,11 +92,12 @@ func (h *Host) phaseChanged(b *tier.Backup) {
 		} else {
 			c.retryAt = h.NowMs() + min(int64(retryMs)<<min(c.failures, 20), h.Config.Tier.BackupIntervalMs)
 			if c.failures++; h.blocked == "" {
-				h.block("the latest point was abandoned: a leader has changed, or another broker could not take part")
+				h.noteDelay("the latest point was abandoned: a leader has changed, or another broker could not " +
+					"take part")
 			}
 		}
 		if b.Newest.Number == b.Number && b.Newest.Partial {
-			h.block("the latest point is partial, because some partitions have no leader")
+			h.noteDelay("the latest point is partial, because some partitions have no leader")
 		}
 	}
 	if !c.phase.Cutting() || !b.Phase.Cutting() || c.number != b.Number {
@@ -110,7 +112,7 @@ func (h *Host) beginIfDue(b *tier.Backup) {
 	if c.failures > 0 || c.wanted > b.Newest.Number || b.NewestIsDamaged() && b.Damaged != c.retaken {
 		at = c.retryAt
 	}
-	if c.begun > b.Number { // the controller has yet to commit it
+	if c.begun > b.Number { // the controller has not committed the Begin step yet
 		at = c.begunAt + cuttingMs
 	}
 	if wait := at - h.NowMs(); wait > 0 {
@@ -136,11 +138,12 @@ func (h *Host) beginIfDue(b *tier.Backup) {
 		h.wake(pollMs)
 		return
 	}
-	h.block(why)
+	h.noteDelay(why)
 	h.wake(min(interval, 2*retryMs))
 }
 
-// nothingToBackUp reports whether a new cluster has no topic yet. Its first point then waits up to an interval.
+// nothingToBackUp reports whether a new cluster has no topic yet. The first restore point is then delayed by up to one
+// interval.
 func (h *Host) nothingToBackUp(b *tier.Backup) bool {
 	for range h.Committed.Topics() {
 		return false
@@ -148,7 +151,7 @@ func (h *Host) nothingToBackUp(b *tier.Backup) bool {
 	return b.Number == 0
 }
 
-// watchBrokers abandons a point whose brokers do not report.
+// watchBrokers aborts the restore point if a broker is fenced or does not report its progress in time.
 func (h *Host) watchBrokers(b *tier.Backup) {
 	limit := int64(cuttingMs)
 	if b.Phase == tier.Packing {
@@ -160,16 +163,16 @@ func (h *Host) watchBrokers(b *tier.Backup) {
 	for _, id := range b.Brokers {
 		broker, ok := h.Committed.Broker(id)
 		if !slices.Contains(b.Reported, id) && (wait <= 0 || !ok || broker.Fenced) {
-			h.giveUp(b, fmt.Sprintf("broker %d has not finished its part of the point", id))
+			h.abortPoint(b, fmt.Sprintf("broker %d has not finished its part of the point", id))
 			return
 		}
 	}
 	h.wake(wait)
 }
 
-func (h *Host) giveUp(b *tier.Backup, why string) {
+func (h *Host) abortPoint(b *tier.Backup, why string) {
 	h.coordinator.ended = true
-	h.block(why)
+	h.noteDelay(why)
 	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Abandon, Number: b.Number})
 }
 
@@ -178,19 +181,19 @@ func (h *Host) writePoint(b *tier.Backup) {
 	switch wait := c.retryAt - h.NowMs(); {
 	case c.job != 0:
 	case h.closed == nil || h.closedPoint != b.Number || c.begun != b.Number:
-		h.giveUp(b, "the store coordinator has changed during the point")
+		h.abortPoint(b, "the store coordinator has changed during the point")
 	case wait > 0:
 		h.wake(wait)
 	default:
 		c.attempts, c.writes, c.jobPoint = c.attempts+1, true, b.Number
 		c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierWritePoint, Backup: b, Image: h.closed,
-			Streams: h.expected(h.closed), All: c.wanted > b.Newest.Number, Cursor: c.cursor,
+			Streams: h.expectedPartitions(h.closed), All: c.wanted > b.Newest.Number, Cursor: c.cursor,
 			Tokens: h.Committed.TierStore().Tokens})
 	}
 }
 
-// expected returns the partitions that a complete point has.
-func (h *Host) expected(img *image.Image) (ids []stream.ID) {
+// expectedPartitions returns the partitions that a complete restore point contains.
+func (h *Host) expectedPartitions(img *image.Image) (ids []stream.ID) {
 	for t := range img.Topics() {
 		cfg, _ := config.StoredTopic(h.NodeConfig(), config.Entries(img, image.ResourceTopic, t.Name))
 		if !h.Config.Tier.BacksUp(t.Name) || cfg.Tiering.CopyDisabled || img.Restoring(t.ID) != nil ||
@@ -220,10 +223,10 @@ func (h *Host) onCoordinatorJob(done *contract.TierDone) {
 		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Finish, Number: b.Number, Partial: done.Stored.Partial})
 	case done.Failure == contract.TierMissing:
 		h.remote.ReportDamage(b.Number, true)
-		h.giveUp(b, "the brokers are repairing the backup: "+done.Reason)
+		h.abortPoint(b, "the brokers are repairing the backup: "+done.Reason)
 	case done.Failure == contract.TierUnavailable && c.attempts < packAttempts:
 		c.retryAt = h.NowMs() + h.Config.Tier.BackoffMs*int64(c.attempts)
 	default:
-		h.giveUp(b, "cannot write the point: "+done.Reason)
+		h.abortPoint(b, "cannot write the point: "+done.Reason)
 	}
 }

@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	// pauseMs is the longest time for which a point holds back the transaction coordinators.
+	// pauseMs is the longest time for which a restore point pauses the transaction coordinators.
 	pauseMs = 1000
-	// packAttempts is how often a broker tries to upload a pack.
+	// packAttempts is the maximum number of attempts to upload a pack.
 	packAttempts = 4
-	// packMs is how long a broker keeps its logs unchanged for a pack that it cannot begin to upload.
+	// packMs is how long a broker suspends retention and compaction while it cannot start to upload its pack.
 	packMs = 60_000
 )
 
 // point is this broker's progress with one restore point.
 type point struct {
 	number int64
-	phase  tier.Phase // that it has begun
-	failed bool       // it has abandoned the point
+	phase  tier.Phase // the latest phase that this broker has started
+	failed bool       // this broker has aborted the restore point
 
 	paused   bool
 	pausedAt int64
-	uncut    []stream.ID // of the phase; the report leaves when there are none
+	uncut    []stream.ID // the partitions to cut before the phase is reported
 	cuts     []contract.Cut
 
 	pack      tier.Pack
@@ -42,12 +42,14 @@ type point struct {
 	packed    bool
 }
 
-// chain is the packs that hold a partition's batches above its tier end. It has only packs of stored points.
+// chain lists the packs that hold a partition's batches above its tier end offset. It includes only the packs of
+// restore points that were stored.
 type chain struct {
 	epoch  record.Epoch
 	pieces []piece // oldest first
 }
 
+// piece is one pack of a chain, with the offset at which the partition's batches in that pack end.
 type piece struct {
 	pack tier.Pack
 	end  record.Offset
@@ -64,7 +66,7 @@ func phaseOf(topic string) tier.Phase {
 	return tier.Data
 }
 
-// followPoint does this broker's part of the point that the image has.
+// followPoint performs this broker's next step of the restore point in progress.
 func (h *Host) followPoint(b *tier.Backup) {
 	p := &h.point
 	if p.number != 0 && (b.Number != p.number || b.Phase == tier.Idle) {
@@ -89,7 +91,7 @@ func (h *Host) followPoint(b *tier.Backup) {
 	case b.Phase.Cutting():
 		h.cut(b.Phase)
 	case b.Phase == tier.Packing:
-		h.resume()
+		h.resumeTransactions()
 		h.uploadPack()
 	}
 }
@@ -98,7 +100,8 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	why := h.remote.Probe()
 	if !h.Config.Tier.Backup {
 		why = fmt.Sprintf("broker %d does not have backup.enable", h.Self)
-	} else if why == "" && h.remote.IsNewOwner() { // its cuts would block compaction and retention meanwhile
+		// Otherwise compaction and retention would be blocked during that check.
+	} else if why == "" && h.remote.IsNewOwner() {
 		why = fmt.Sprintf("broker %d is still checking that no other cluster uses the store", h.Self)
 	}
 	for _, id := range h.replica.SortedReplicas() {
@@ -110,7 +113,7 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	}
 	switch {
 	case slices.Contains(b.Reported, h.Self) && b.Phase == tier.Packing || b.Phase == tier.Writing:
-		h.point.failed = true // an earlier process has done everything
+		h.point.failed = true // this broker finished its steps before it restarted
 		return false
 	case b.Phase != tier.Transactions || slices.Contains(b.Reported, h.Self):
 		why = fmt.Sprintf("broker %d has restarted during the point", h.Self)
@@ -129,7 +132,8 @@ func (h *Host) backsUp(rep *replica.Replica) bool {
 	return rep.Leading() && rep.BackedUp && !rep.Restoring && !h.replica.ReadOnly(rep)
 }
 
-// cut records the cuts of a phase, and reports the phase when it has all of them.
+// cut records the end offsets of the partitions that belong to a phase. When all are recorded, it reports the phase to
+// the controller.
 func (h *Host) cut(phase tier.Phase) {
 	p := &h.point
 	first := p.phase != phase
@@ -148,7 +152,7 @@ func (h *Host) cut(phase tier.Phase) {
 			h.abandon(fmt.Sprintf("broker %d has stopped leading a partition", h.Self))
 			return
 		}
-		// A new leader's high watermark may be below what its predecessor has acknowledged.
+		// A new leader's high watermark may be below the offsets that the previous leader has acknowledged.
 		end := rep.ReadEnd()
 		if phase == tier.Transactions {
 			end = h.shards.PausedAt(rep)
@@ -174,7 +178,7 @@ func (h *Host) cutOf(rep *replica.Replica, end record.Offset) contract.Cut {
 	return c
 }
 
-// piecesOf returns the earlier packs that a cut needs.
+// piecesOf returns the earlier packs that hold batches of a cut.
 func (h *Host) piecesOf(c *contract.Cut) []piece {
 	x, stored := h.chains[c.Stream], max(c.LogStart, c.Pointer.End)
 	if x.epoch != c.Epoch {
@@ -186,7 +190,7 @@ func (h *Host) piecesOf(c *contract.Cut) []piece {
 	return x.pieces
 }
 
-func (h *Host) resume() {
+func (h *Host) resumeTransactions() {
 	if p := &h.point; p.paused {
 		p.paused, p.uncut = false, nil
 		h.LongestPauseMs = max(h.LongestPauseMs, h.NowMs()-p.pausedAt)
@@ -195,8 +199,8 @@ func (h *Host) resume() {
 	}
 }
 
-// release lets retention and compaction change the logs again.
-func (h *Host) release() {
+// releaseLogs lets retention and compaction change the logs again.
+func (h *Host) releaseLogs() {
 	for i := range h.point.cuts {
 		if rep := h.replica.Replicas[h.point.cuts[i].Stream]; rep != nil {
 			rep.Hold(false)
@@ -207,17 +211,17 @@ func (h *Host) release() {
 func (h *Host) abandon(why string) {
 	p := &h.point
 	p.failed, p.uncut = true, nil
-	h.resume()
-	h.release()
-	h.block(why)
+	h.resumeTransactions()
+	h.releaseLogs()
+	h.noteDelay(why)
 	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Abandon, Number: p.number})
 }
 
-// endPoint forgets a point. If it was stored, the next one continues its packs.
+// endPoint discards the state of a restore point. If that point was stored, the next one reuses its packs.
 func (h *Host) endPoint(b *tier.Backup) {
 	p := &h.point
-	h.resume()
-	h.release()
+	h.resumeTransactions()
+	h.releaseLogs()
 	if p.packed && b.Newest.Number == p.number {
 		chains := make(map[stream.ID]chain, len(p.cuts))
 		for i := range p.cuts {
@@ -260,11 +264,11 @@ func (h *Host) onPacked(done *contract.TierDone) {
 	p.job = 0
 	switch {
 	case p.failed:
-	case done.Failure == contract.TierOK && !h.cutsStand():
+	case done.Failure == contract.TierOK && !h.cutsAreValid():
 		h.abandon(fmt.Sprintf("a log of broker %d has changed while it was being packed", h.Self))
 	case done.Failure == contract.TierOK:
 		p.packed = true
-		h.release()
+		h.releaseLogs()
 		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Report, Number: p.number, Phase: tier.Packing, Pack: p.pack})
 	case done.Failure == contract.TierUnavailable && p.attempts < packAttempts:
 		p.retryAt = h.NowMs() + h.Config.Tier.BackoffMs*int64(p.attempts)
@@ -273,9 +277,9 @@ func (h *Host) onPacked(done *contract.TierDone) {
 	}
 }
 
-// cutsStand reports whether the logs still have the records that were cut. A replica that has become a follower may
-// have been truncated after an unclean election, or been removed and created again.
-func (h *Host) cutsStand() bool {
+// cutsAreValid reports whether the logs still contain the records up to their cuts. A replica that has become a
+// follower may have been truncated after an unclean election, or been removed and created again.
+func (h *Host) cutsAreValid() bool {
 	return !slices.ContainsFunc(h.point.cuts, func(c contract.Cut) bool {
 		rep := h.replica.Replicas[c.Stream]
 		return c.From < c.End && (rep == nil || !rep.Held || rep.Cutting() || rep.Ends.Log < c.End ||

@@ -6,21 +6,22 @@ import (
 	"odradek/core/tier"
 )
 
-// The bounds of the time between two ticks. A coordinator that is replaced loses the time since its latest one.
+// These constants bound the interval between two ticks of the expiry clock. If the coordinator is replaced, the time
+// since its latest tick is not counted.
 const minTickMs, maxTickMs = 50, 60_000
 
-// expiry is the coordinator's state of the expiry of points. See tier.Tick.
+// expiry is the coordinator's state for expiring restore points. See tier.Tick.
 type expiry struct {
 	seen          bool
-	clock, seenAt int64 // tier.Backup.Clock, and when it was first seen
-	sentAt        int64 // of a tick that the image does not show yet; 0: there is none
+	clock, seenAt int64 // tier.Backup.Clock, and when that value was first read
+	sentAt        int64 // when an uncommitted tick was sent, or 0
 
-	horizon  int64 // of the latest job
-	nextAt   int64 // before which no job repeats that horizon
+	horizon  int64 // the expiry horizon of the latest job
+	nextAt   int64 // the earliest time of another job with that horizon
 	failures int
 }
 
-// tick advances the clock while some point has been replaced.
+// tick advances the expiry clock while any restore point has been superseded by a newer one.
 func (h *Host) tick(b *tier.Backup) {
 	x, cfg, now := &h.coordinator.expiry, &h.Config.Tier, h.NowMs()
 	if !x.seen || x.clock != b.Clock {
@@ -30,7 +31,7 @@ func (h *Host) tick(b *tier.Backup) {
 		return
 	}
 	period := min(max(min(cfg.BackupIntervalMs, cfg.BackupRetentionMs/4), minTickMs), maxTickMs)
-	// The clock counts whole milliseconds, so one of them may not have passed.
+	// The clock has a resolution of one millisecond, so subtract one to avoid counting time that has not passed.
 	elapsed, at := now-x.seenAt-1, max(x.seenAt, x.sentAt)+period
 	if x.sentAt == 0 && b.NeedsMark(b.Clock+elapsed, cfg.BackupRetentionMs, !cfg.Backup) {
 		at = x.seenAt + 2
@@ -43,7 +44,8 @@ func (h *Host) tick(b *tier.Backup) {
 	h.After(env.Key(env.TimerBackup, timerTick), at-now)
 }
 
-// expirePoints starts the deletion of old points if that is due. It reports whether the next point must wait.
+// expirePoints starts to delete expired restore points if a deletion is due. It reports whether the next restore point
+// must wait.
 func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
 	c := &h.coordinator
 	if c.job != 0 {
@@ -54,7 +56,7 @@ func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
 		h.remote.Resolve(contract.TierExpirePoints)
 		return false
 	}
-	// The timer of the ticks brings the next attempt.
+	// The next attempt happens when the tick timer fires.
 	if (horizon == x.horizon || x.failures > 0) && h.NowMs() < x.nextAt {
 		return false
 	}
@@ -73,7 +75,8 @@ func (h *Host) onExpired(done *contract.TierDone) {
 	if x.failures++; done.Failure != contract.TierOK {
 		wait = min(cfg.BackoffMs<<min(x.failures-1, 20), cfg.BackoffMaxMs)
 	} else if x.failures = 0; done.Point != h.Committed.Backup().Oldest && (done.Point != 0 || !cfg.Backup) {
-		// A stale listing can hide points, and the newest one certainly exists while backup is enabled.
+		// A stale listing can omit restore points. While backup is enabled, the newest one always exists, so an empty
+		// result is ignored.
 		h.remote.SendOldest(done.Point, c.jobPoint)
 	}
 	x.nextAt = h.NowMs() + wait

@@ -10,32 +10,32 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// minBacklog is how many expired points may always wait for checks that read all content.
+// minBacklog is the number of unchecked, expired restore points up to which checks always read whole objects.
 const minBacklog = 8
 
-// expiryCheck is the coordinator's search for expired points that have the last copy of a record. It only reads, so it
-// runs concurrently with new restore points. A new coordinator starts again at the oldest point.
+// expiryCheck is the coordinator's search for expired restore points that hold the last copy of a record. The search
+// only reads, so it runs concurrently with new restore points. A new coordinator starts again at the oldest one.
 type expiryCheck struct {
 	job        contract.JobID
-	point, cut int64 // the next to check. Earlier points may be deleted
+	point, cut int64 // the next position to check; earlier restore points may be deleted
 	failures   int
 	nextAt     int64
 	passed     bool // the latest job has succeeded
-	inherited  bool // point is the first that this coordinator checks
+	inherited  bool // this coordinator has checked no earlier restore point
 
-	kept    stream.ID   // whose unreadable object has stopped the check
-	givenUp []stream.ID // the partitions that the operator does not want to restore from point
-	keyless bool        // point has stopped the check, because its key is not configured
+	kept    stream.ID   // the partition whose unreadable object has stopped the check
+	givenUp []stream.ID // the partitions whose records in point the operator has discarded
+	keyless bool        // the check has stopped because the key of point is not configured
 }
 
-// advanceTo skips the points that have been deleted.
+// advanceTo skips the restore points that have been deleted.
 func (x *expiryCheck) advanceTo(oldest int64) {
 	if x.job == 0 && x.point < oldest {
 		*x = expiryCheck{point: oldest, inherited: x.point == 0}
 	}
 }
 
-// horizon returns the number below which points have expired.
+// horizon returns the number below which restore points have expired.
 func (h *Host) horizon(b *tier.Backup) int64 {
 	return min(b.Horizon(h.Config.Tier.BackupRetentionMs), b.Current(!h.Config.Tier.Backup))
 }
@@ -51,27 +51,29 @@ func (h *Host) checkExpired(b *tier.Backup) {
 		x.kept, x.keyless = stream.ID{}, false
 	case h.NowMs() < x.nextAt:
 		h.After(env.Key(env.TimerBackup, timerCheck), x.nextAt-h.NowMs())
-	case h.Committed.Borrows(): // nothing expires meanwhile
-	case !h.remote.Owns(false): // a store that is not mounted would seem to have no points
+	case h.Committed.Borrows(): // nothing expires while a restore uses borrowed objects
+	case !h.remote.Owns(false): // an unmounted store would seem to have no restore points
 		h.After(env.Key(env.TimerBackup, timerCheck), retryMs/5)
 	default:
 		x.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierCheckExpiry, Backup: b, Image: h.Committed,
-			Point: x.point, Excess: x.cut, Purged: horizon, Streams: h.coordinator.released(),
+			Point: x.point, Excess: x.cut, Purged: horizon, Streams: h.coordinator.skippedPartitions(),
 			All: h.readsContent(horizon)})
 	}
 }
 
-// readsContent reports whether the next check reads whole objects. One broker cannot download all that a large cluster
-// uploads, so it reads only footers while it is behind. But a corrupt object must not pass once it has caused a
-// backlog, so it reads all content after a failure, and in the point at which its predecessor may have stopped.
+// readsContent reports whether the next check reads whole objects. One broker cannot download everything that a large
+// cluster uploads, so the check reads only footers while it has a backlog. However, a corrupt object must not go
+// undetected because of a backlog that it has caused. The check therefore reads whole objects after a failure, and in
+// the restore point at which the previous coordinator may have stopped.
 func (h *Host) readsContent(horizon int64) bool {
 	x, cfg := &h.coordinator.check, &h.Config.Tier
 	keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
 	return keepsUp || !x.passed || x.inherited
 }
 
-// released returns what the next check skips. The zero ID stands for the points whose key is not configured.
-func (c *coordinator) released() []stream.ID {
+// skippedPartitions returns the partitions that the next check skips. The zero ID represents the restore points whose
+// encryption key is not configured.
+func (c *coordinator) skippedPartitions() []stream.ID {
 	if c.check.point <= c.keylessUpTo {
 		return append(slices.Clone(c.check.givenUp), stream.ID{})
 	}
@@ -92,9 +94,10 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	}
 }
 
-// giveUpRecords takes a verification with --delete-unknown. It applies only to the point that has been reported. A
-// missing key is an exception: it concerns all topics and many points, and one consent releases them all.
-func (h *Host) giveUpRecords(req *tiermsg.ManageTierRequest) {
+// acceptRecordLoss handles a verification with --delete-unknown, by which the operator lets a restore point expire
+// although it may hold the last copy of records. The permission applies only to the restore point that was reported. A
+// missing key is an exception: it affects all topics and many restore points, and one request covers them all.
+func (h *Host) acceptRecordLoss(req *tiermsg.ManageTierRequest) {
 	x := &h.coordinator.check
 	if x.keyless && req.AllTopics {
 		h.coordinator.keylessUpTo, x.failures, x.nextAt, h.changed = h.Committed.Backup().Number, 0, 0, true

@@ -19,32 +19,35 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 	id, keyless := parts.New(t).ID, stream.ID{}
 	result := func(done contract.TierDone) step { return func(h *Host) { h.onExpiryChecked(&done) } }
 	consent := func(topics ...string) step {
-		return func(h *Host) { h.giveUpRecords(&tiermsg.ManageTierRequest{Topics: topics, AllTopics: topics == nil}) }
+		return func(h *Host) {
+			h.acceptRecordLoss(&tiermsg.ManageTierRequest{Topics: topics, AllTopics: topics == nil})
+		}
 	}
-	lost := result(contract.TierDone{Failure: contract.TierUnavailable, Stream: id})
-	noKey := result(contract.TierDone{Failure: contract.TierUnavailable, UnknownKey: true})
+	unreadableObject := result(contract.TierDone{Failure: contract.TierUnavailable, Stream: id})
+	missingKey := result(contract.TierDone{Failure: contract.TierUnavailable, UnknownKey: true})
 	outage := result(contract.TierDone{Failure: contract.TierUnavailable})
-	reach := func(point, cut int64) step { return result(contract.TierDone{Point: point, Count: cut}) }
+	advanceTo := func(point, cut int64) step { return result(contract.TierDone{Point: point, Count: cut}) }
 	for _, c := range []struct {
 		name  string
 		steps []step
 		want  []stream.ID
 	}{
 		{"nothing is reported", []step{consent()}, nil},
-		{"the consent precedes the report", []step{consent(), lost}, nil},
+		{"the consent precedes the report", []step{consent(), unreadableObject}, nil},
 		{"the store fails", []step{outage, consent()}, nil},
-		{"another topic", []step{lost, consent("b")}, nil},
-		{"the topic", []step{lost, consent("a")}, []stream.ID{id}},
-		{"all topics, twice", []step{lost, consent(), consent()}, []stream.ID{id}},
-		{"progress within the point", []step{lost, consent(), reach(3, 1)}, []stream.ID{id}},
-		{"an outage after the consent", []step{lost, consent(), outage}, []stream.ID{id}},
-		{"the next point", []step{lost, consent(), reach(4, 0), lost}, nil},
-		{"a repair before the consent", []step{lost, reach(3, 1), consent()}, nil},
-		{"a missing key and one topic", []step{noKey, consent("a")}, nil},
-		{"a missing key", []step{noKey, consent()}, []stream.ID{keyless}},
-		{"a missing key in the next points", []step{noKey, consent(), reach(9, 0)}, []stream.ID{keyless}},
-		{"a missing key in a point after the consent", []step{noKey, consent(), reach(10, 0), noKey}, nil},
-		{"the key is added before the consent", []step{noKey, reach(4, 0), consent()}, nil},
+		{"another topic", []step{unreadableObject, consent("b")}, nil},
+		{"the topic", []step{unreadableObject, consent("a")}, []stream.ID{id}},
+		{"all topics, twice", []step{unreadableObject, consent(), consent()}, []stream.ID{id}},
+		{"progress within the point", []step{unreadableObject, consent(), advanceTo(3, 1)}, []stream.ID{id}},
+		{"an outage after the consent", []step{unreadableObject, consent(), outage}, []stream.ID{id}},
+		{"the next point", []step{unreadableObject, consent(), advanceTo(4, 0), unreadableObject}, nil},
+		{"a repair before the consent", []step{unreadableObject, advanceTo(3, 1), consent()}, nil},
+		{"a missing key and one topic", []step{missingKey, consent("a")}, nil},
+		{"a missing key", []step{missingKey, consent()}, []stream.ID{keyless}},
+		{"a missing key in the next points", []step{missingKey, consent(), advanceTo(9, 0)}, []stream.ID{keyless}},
+		{"a missing key in a point after the consent", []step{missingKey, consent(), advanceTo(10, 0), missingKey},
+			nil},
+		{"the key is added before the consent", []step{missingKey, advanceTo(4, 0), consent()}, nil},
 	} {
 		h := New(parts.New(t).Env, nil, nil, nil)
 		withNewestPoint(t, h, 9)
@@ -52,7 +55,7 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 		for _, step := range c.steps {
 			step(h)
 		}
-		if got := h.coordinator.released(); !slices.Equal(got, c.want) {
+		if got := h.coordinator.skippedPartitions(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: the next check skips %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -53,7 +53,7 @@ type Versions [Kinds]uint64
 type file struct {
 	stale    bool   // the contents are outdated and can be rewritten lazily
 	wanted   bool   // a build starts as soon as none is in progress
-	version  uint64 // of the last build, or 0 if this process has not written the file
+	version  uint64 // the version of the last build, or 0 before the first build
 	first    uint64 // the first version without stray entries, or 0 during recovery
 	stored   uint64 // the last version that is known to be on disk
 	building bool
@@ -141,32 +141,32 @@ func (s *Files) Removed(dir stream.DirID, topic string, listed Set) {
 		return
 	}
 	d := &s.dirs[dir]
-	needs := d.cleared[topic]
+	required := d.cleared[topic]
 	for k := range Kinds {
 		if listed.Has(k) {
-			needs[k] = d.files[k].version + 1
+			required[k] = d.files[k].version + 1
 			d.files[k].stale = true
 		}
 	}
 	if d.cleared == nil {
 		d.cleared = map[string]Versions{}
 	}
-	d.cleared[topic] = needs
+	d.cleared[topic] = required
 }
 
 // MayName reports whether a file on disk may still have an entry of an earlier topic with this name. It schedules a
 // write of each such file.
-func (s *Files) MayName(dir stream.DirID, topic string) (may bool) {
+func (s *Files) MayName(dir stream.DirID, topic string) (mayHaveEntry bool) {
 	d := &s.dirs[dir]
-	needs := d.cleared[topic]
+	required := d.cleared[topic]
 	for k := range Kinds {
 		f := &d.files[k]
-		may = may || f.first == 0 || f.stored < max(needs[k], f.first)
-		if needs[k] > f.version {
+		mayHaveEntry = mayHaveEntry || f.first == 0 || f.stored < max(required[k], f.first)
+		if required[k] > f.version {
 			s.Want(dir, k)
 		}
 	}
-	return may
+	return mayHaveEntry
 }
 
 // Defer makes a new partition wait for the checkpoint files of its directory.

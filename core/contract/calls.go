@@ -2,9 +2,8 @@ package contract
 
 import "odradek/core/record"
 
-// LaneHeartbeat carries a broker's heartbeats and nothing else, so that no slow request costs the
-// broker its session. Recordings store lane numbers, and 0 is the free one among the lanes that
-// lead to controllers.
+// LaneHeartbeat carries only a broker's heartbeats, so that a slow request cannot make the broker's session expire.
+// Recordings store lane numbers, and 0 was the only unused number among the lanes to controllers.
 const LaneHeartbeat Lane = 0
 
 // WrongNode is the Reason of an Answered event without a response when a different node listens at the call's address.

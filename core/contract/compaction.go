@@ -21,7 +21,8 @@ type Compaction struct {
 	Segment     int32           // the size up to which adjacent segments are merged
 	Index       stream.IndexLimits
 
-	// If Keeps is set, tombstones and transaction markers from KeepFrom on stay: the backup or a replica may lack them.
+	// If Keeps is set, tombstones and transaction markers at or above KeepFrom are retained, because the backup or a
+	// replica may not have them yet.
 	Keeps    bool
 	KeepFrom record.Offset
 }

@@ -24,7 +24,7 @@ func (l *Loopback) Request(call *Call) Event {
 	r := &Request{Conn: LoopbackConn, Correlation: l.last, Key: api.Key(call.Body.Key()),
 		Version: call.Body.GetVersion(), Body: call.Body}
 	if produce, ok := call.Body.(*kmsg.ProduceRequest); ok {
-		r.Produce, r.Body = ownProduce(produce), nil
+		r.Produce, r.Body = convertLocalProduce(produce), nil
 	}
 	if call.For != nil {
 		r.Subject, r.ClientID, r.Enveloped = call.For.Subject, call.For.ClientID, true
@@ -41,7 +41,7 @@ func (l *Loopback) Answer(reply *Reply) Event {
 	}
 	delete(l.calls, reply.Correlation)
 	if reply.Produce != nil {
-		return Event{Kind: EvAnswered, Call: call.ID, Answer: ownProduced(reply.Produce)}
+		return Event{Kind: EvAnswered, Call: call.ID, Answer: convertLocalProduceResponse(reply.Produce)}
 	}
 	reply.Body.SetVersion(call.Body.GetVersion())
 	return Event{Kind: EvAnswered, Call: call.ID, Answer: reply.Body}

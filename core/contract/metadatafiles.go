@@ -22,15 +22,15 @@ type QuorumStart struct {
 	// Joins is set if controller.quorum.bootstrap.servers lists other nodes, so that this controller does not form a
 	// quorum by itself. Only the host can determine whether an address is local.
 	Joins bool
-	// Founds lets a node with an empty log create a new quorum anyway, unless a bootstrap server knows of an existing
-	// one.
+	// Founds lets a node with an empty log create a new quorum even if Joins is set, unless a bootstrap server reports
+	// an existing quorum.
 	Founds   bool
 	Replaces bool // ReplacesSlot exists
 	Leaves   bool // Leave first removes the node from the voters
 
 	Standalone  bool   // with Founds, each bootstrap server is queried only once
 	Conflict    []byte // the contents of ConflictSlot, or nil
-	AcceptsLoss bool   // the operator lets the node vote, lead and truncate although that can lose data
+	AcceptsLoss bool   // the operator lets the node vote, lead and truncate despite possible data loss
 }
 
 // These are the log events of the quorum.

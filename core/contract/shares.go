@@ -25,31 +25,31 @@ const (
 	NoteDeadLettersBlocked NoteKind = "dead-letters-blocked"
 )
 
-// DeadLetters asks for one record batch with the dead letters of a partition's records.
+// DeadLetters is a job that builds one record batch for a dead-letter topic from records of a partition.
 type DeadLetters struct {
 	Group, Topic string
 	Ranges       []DeadLetterRange // ascending
 	LogStart     record.Offset     // records below it are deleted, even if a segment still has them
 	Copy         bool              // copy each record's key, value and headers
-	MaxBytes     int32             // of the batch, and of a source batch after decompression
+	MaxBytes     int32             // limits the batch, and each source batch after decompression
 	Timestamp    record.UnixMillis
 }
 
-// DeadLetterRange is the offsets from First up to, but not including, Next.
+// DeadLetterRange is the range of offsets from First up to, but not including, Next.
 type DeadLetterRange struct {
 	First, Next record.Offset
 	Count       int16
 	Message     string
 }
 
-// DeadLetterBatch completes a JobDeadLetters. The core must not decide anything by the content of
-// Data, which recordings omit.
+// DeadLetterBatch is the result of a JobDeadLetters. The core must not base decisions on the content of Data, because
+// recordings omit it.
 type DeadLetterBatch struct {
 	Err      errcode.Code  // KAFKA_STORAGE_ERROR, or MESSAGE_TOO_LARGE if not even the headers fit
 	Next     record.Offset // the batch covers the requested offsets below Next
-	Records  int32         // control records get no dead letter, so this can be 0
-	Uncopied int32         // dead letters whose source was deleted, corrupt or too large
-	Keyless  bool          // some dead letter has no key
+	Records  int32         // can be 0, because control records are skipped
+	Uncopied int32         // the records whose source was deleted, corrupt or too large
+	Keyless  bool          // at least one record in the batch has no key
 	Data     []byte
 }
 
@@ -80,9 +80,9 @@ func (d *Located) printShare(l *line) {
 	}
 }
 
-// ownProduce converts a Produce request that the node sends to itself. The node has built the only
-// batch for the topic's configuration, so the batch is not validated again.
-func ownProduce(req *kmsg.ProduceRequest) *api.ProduceRequest {
+// convertLocalProduce converts a Produce request that the node sends to itself. The node has built the request's only
+// batch according to the topic's configuration, so the batch is not validated again.
+func convertLocalProduce(req *kmsg.ProduceRequest) *api.ProduceRequest {
 	topic := &req.Topics[0]
 	data := bytes.Clone(topic.Partitions[0].Records) // the disk writes the base offset into it
 	b, err := record.ParseHeader(data)
@@ -94,8 +94,8 @@ func ownProduce(req *kmsg.ProduceRequest) *api.ProduceRequest {
 		{Topic: topic.Topic, TopicID: topic.TopicID, Partition: topic.Partitions[0].Partition, Batch: b}}}
 }
 
-// ownProduced converts the response to ownProduce's request.
-func ownProduced(resp *api.ProduceResponse) kmsg.Response {
+// convertLocalProduceResponse converts the response to a Produce request that the node has sent to itself.
+func convertLocalProduceResponse(resp *api.ProduceResponse) kmsg.Response {
 	p := &resp.Partitions[0]
 	return &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Topic: p.Topic,
 		Partitions: []kmsg.ProduceResponseTopicPartition{

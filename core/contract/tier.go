@@ -7,19 +7,25 @@ import (
 	"odradek/core/tier"
 )
 
-// TierKind determines which fields of a TierJob and its TierDone apply. The comments name the job's fields, then the
-// result's. Store always applies. A job that names a Pointer also names its Stream.
+// TierKind determines which fields of a TierJob and of its TierDone apply. The comment of each kind lists the input
+// fields and then, after "Result:", the output fields. Every job sets Store. A job that sets Pointer also sets Stream.
 type TierKind uint8
 
-// The jobs that use the object store or the read cache. Recordings store these numbers: a new kind comes last.
+// These are the jobs that use the object store or the read cache. Recordings store the numbers, so add new kinds at the
+// end.
 //
 // A job that returns a Pointer has written a manifest, and the result is the job's Pointer with the next Sequence. Such
-// a job also takes Epoch and Random, from which it names its objects, and drops the objects that lie wholly below
-// Pointer.LogStart. The new manifest lists what it supersedes, including the previous manifest, as pending deletions.
-// The core runs at most one job that writes or deletes for each partition, and none while a proposal is unresolved.
+// a job derives the names of its objects from Epoch and Random, and drops the objects that are entirely below
+// Pointer.LogStart. The new manifest lists the objects that it supersedes, including the previous manifest, as pending
+// deletions. For each partition, the core runs at most one job that writes or deletes, and none while a proposed
+// pointer is uncommitted.
+//
+// In these comments, a point is a restore point, and a borrowed object belongs to the backup that a topic was restored
+// from.
 const (
-	// TierCheck reads the owner and conflict objects: Token (zero if there is no owner object), Conflict, and Keys, the
-	// configured ones. With All, it also returns Point, the highest point number in the store from the job's Point on.
+	// TierCheck reads the owner object and the conflict object. Result: Token (zero if there is no owner object),
+	// Conflict, and Keys (the configured encryption keys). If All is set, it also returns Point, the highest point
+	// number in the store that is not below the job's Point.
 	TierCheck TierKind = iota + 1
 	// TierOwn writes Token to the owner object. With All, it then removes the conflict object.
 	TierOwn
@@ -30,8 +36,8 @@ const (
 	// they have no timestamps. With All, they replace all earlier objects, and the first range begins the log. Offsets
 	// between Pointer.End and the first range count as damaged. Result: Pointer, Bytes.
 	TierUpload
-	// TierExpire drops objects from the first on, while one is older than Before, or while their sizes add up to at
-	// most Excess. The log start moves to the end of the last dropped object. With All, it drops all of them.
+	// TierExpire drops the first object repeatedly, as long as it is older than Before or the dropped sizes add up to
+	// at most Excess. The log start moves to the end of the last dropped object. If All is set, it drops all objects.
 	// Result: Pointer.
 	TierExpire
 	// TierPurge deletes the pending deletions of a manifest and of all its predecessors, oldest first. That manifest is
@@ -63,15 +69,16 @@ const (
 
 	// TierPack uploads the pack Pack with Cuts. Result: Bytes.
 	TierPack
-	// TierWritePoint writes the object of the point Backup.Number, and the catalog of Image if that has changed. Each
-	// of Streams that no pack has keeps its cut of the point Backup.Newest, which makes the point partial. It fails
-	// with TierMissing if an object that the point would name does not exist. It checks all packs, and the segment
-	// objects of some partitions from Cursor on or, with All, of all. The owner object must have one of Tokens.
-	// Result: Stored; Cursor, for the next point; Count, the offsets that audits have found to be lost.
+	// TierWritePoint writes the object of the point Backup.Number, and the catalog of Image if the catalog has changed.
+	// A partition of Streams that is in no pack keeps its cut from the point Backup.Newest, which makes the new point
+	// partial. The job fails with TierMissing if the point would refer to an object that does not exist. It checks all
+	// packs, and the segment objects of some partitions starting at Cursor (of all partitions if All is set). The owner
+	// object must contain one of Tokens. Result: Stored; Cursor, for the next point; Count, the number of offsets that
+	// audits have found to be lost.
 	TierWritePoint
 	// TierExpirePoints deletes the points whose number is below Point. It then deletes the packs and catalogs that
-	// neither the remaining points nor points from Backup.Number on can need.
-	// Result: Point, the oldest remaining one, or 0.
+	// cannot be referenced by a remaining point or by a point numbered Backup.Number or higher. Result: Point, the
+	// oldest remaining point, or 0.
 	TierExpirePoints
 	// TierAdopt writes a manifest that borrows the objects which Restore.Source has for the partition. Result: Pointer.
 	TierAdopt
@@ -84,13 +91,15 @@ const (
 	// this cluster; Point, the highest point number from the job's Point on; Streams; Keys, as for TierCheck; and
 	// UnknownKey, if the owner object cannot be decrypted.
 	TierSurvey
-	// TierSweep deletes the objects of Epoch and earlier epochs that no manifest names, where it has evidence that they
-	// do not hold the last copy of a record: Pointer's objects or the local log (Ranges) have the same batches, or the
-	// log start has passed them and they are not below Pointer.Fence. With All, it needs no evidence. It deletes
-	// nothing that the restore points from Point on may need. Result: Audit, and Count, the number of deleted objects.
+	// TierSweep deletes unreferenced objects of Epoch and earlier epochs, if it can prove that they do not hold the
+	// last copy of a record. An object qualifies if Pointer's objects or the local log (Ranges) contain the same
+	// batches, or if it is below the log start and its epoch is not below Pointer.Fence. If All is set, no proof is
+	// required. The job deletes nothing that Point or a later restore point may refer to. Result: Audit, and Count, the
+	// number of deleted objects.
 	TierSweep
-	// TierConfirm checks that the store has Pointer's objects for Ranges[0]. Result: Offset, below which it has them.
-	// With All, it instead uploads the damaged offsets within Ranges[0], for the leader's audit to find.
+	// TierConfirm checks that Pointer's objects for Ranges[0] exist in the store. Result: Offset, below which all of
+	// them exist. If All is set, the job instead uploads the damaged offsets within Ranges[0], so that the leader's
+	// audit finds them.
 	TierConfirm
 	// TierScrub reads and verifies some of Pointer's objects from Offset on. Result: Offset, where to continue; Bytes.
 	TierScrub
@@ -117,8 +126,8 @@ var tierKindNames = [...]string{"?", "check", "own", "conflict", "upload", "expi
 // String returns the kind's name.
 func (k TierKind) String() string { return tierKindNames[k] }
 
-// TierJob is the work of a JobTier. It completes with exactly one EvTier event. The job never retries a request that
-// has failed: the core decides when to try again. The job must not modify what it refers to.
+// TierJob describes a JobTier. It completes with exactly one EvTier event. The job never retries a failed request,
+// because the core decides when to retry. The job must not modify the data that its fields point to.
 type TierJob struct {
 	Kind    TierKind
 	Store   record.UUID // tier.Store.ID
@@ -145,32 +154,32 @@ type TierJob struct {
 	Pack    tier.Pack
 	Cuts    []Cut
 	Backup  *tier.Backup
-	Image   *image.Image // as of the point's time
+	Image   *image.Image // the metadata at the time of the restore point
 	Streams []stream.ID  // the partitions that the point should have
 	Restore *tier.Restore
 }
 
-// Review makes an audit look for objects that were stored after the metadata's state.
+// Review makes an audit look for objects that are newer than the metadata.
 type Review struct {
 	Scope  tier.Scope
 	DryRun bool // change nothing in the store
 	// The local log has the offsets from Start up to End. Those below Stable are committed and decided.
 	Start, Stable, End record.Offset
-	RetentionBytes     int64 // the job's Before is the topic's other limit
+	RetentionBytes     int64 // the size limit; the job's Before is the time limit
 }
 
-// Audit is what an audit or a sweep has found.
+// Audit holds the findings of an audit or a sweep.
 type Audit struct {
 	Adopted  OffsetRange
 	Expiring record.Offset // the topic's retention would delete the adopted offsets below it at once
-	Repaired bool          // an object that restore points may name was lost
+	Repaired bool          // an object that restore points may refer to was lost
 
-	Unknown     int64         // segment objects that no manifest names
-	UnknownFrom record.Offset // the lowest base offset among them
-	Fence       record.Epoch  // above their leader epochs
+	Unknown     int64         // the number of segment objects that no manifest lists
+	UnknownFrom record.Offset // the lowest base offset of these objects
+	Fence       record.Epoch  // an epoch above the leader epochs of these objects
 	FenceFrom   record.Offset // see tier.Evidence; set only by a review with tier.Behind
-	Leftovers   bool          // they, or manifests and pages that nothing names, exist
-	Deferred    bool          // restore points may need them, so the sweep has not looked at them
+	Leftovers   bool          // unreferenced segment objects, manifests or pages exist
+	Deferred    bool          // the sweep skipped objects that restore points may refer to
 }
 
 // KeyUse counts the objects of an encryption key.
@@ -211,7 +220,7 @@ const (
 	TierLocalError
 )
 
-// TierDone is the result of a TierJob. If the job has failed, only Reason, Stream, Lost and UnknownKey count.
+// TierDone is the result of a TierJob. If the job has failed, only Reason, Stream, Lost and UnknownKey are valid.
 type TierDone struct {
 	Failure TierFailure
 	Reason  string // for operators: the request, the object and the cause. It contains no secrets

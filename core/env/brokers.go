@@ -5,7 +5,7 @@ import (
 	"odradek/core/record"
 )
 
-// ReachableLeader returns the leader of a partition, if this node knows both the leader and its address.
+// ReachableLeader returns the leader of a partition, if the committed image has both a leader and its address.
 func (e *Env) ReachableLeader(topic string, partition int32) (record.NodeID, bool) {
 	t, ok := e.Committed.Topic(topic)
 	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
@@ -48,5 +48,5 @@ func (e *Env) BrokerEpochOf(id record.NodeID) int64 {
 	return NoBroker
 }
 
-// NoBroker differs from every broker epoch, and from the -1 that a follower sends if it does not know its epoch.
+// NoBroker differs from every broker epoch, and from the -1 that a follower sends before it has an epoch.
 const NoBroker = -2

@@ -38,7 +38,7 @@ type Bundled[T any] struct {
 	Pack     func([]T) (kmsg.Request, int)
 	Done     func([]T, kmsg.Response) // handles the response, which is nil if the call failed
 	Together func(a, b T) bool        // reports whether two items may share a local request
-	// Recipient returns the broker that an item must go to now; false if there is none.
+	// Recipient returns the broker that an item must now be sent to, or false if there is none.
 	Recipient func(T) (record.NodeID, bool)
 }
 
@@ -54,50 +54,50 @@ func (b *Bundles[T]) Add(to record.NodeID, item T) {
 }
 
 // SendBundles sends the items of this Step, except to brokers that already have a request in flight.
-func SendBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
+func SendBundles[T any](e *Env, b *Bundles[T], bundling *Bundled[T]) {
 	for i := 0; i < len(b.Called); i++ { // a call that fails at once may append to Called
 		switch to := b.Called[i]; {
 		case to == e.Self:
-			sendLocal(e, b, how)
+			sendLocal(e, b, bundling)
 		case !b.busy[to]:
-			sendBundle(e, b, to, how)
+			sendBundle(e, b, to, bundling)
 		}
 	}
 	b.Called = b.Called[:0]
 }
 
 // sendBundle sends the queued items to another broker. Items that do not fit are sent after the response.
-func sendBundle[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T]) {
+func sendBundle[T any](e *Env, b *Bundles[T], to record.NodeID, bundling *Bundled[T]) {
 	items := b.waiting[to]
 	if len(items) == 0 {
 		delete(b.waiting, to)
 		delete(b.busy, to)
 		return
 	}
-	body, n := how.Pack(items[:min(len(items), e.Config.Limits.Of(bundleMax))])
+	body, n := bundling.Pack(items[:min(len(items), e.Config.Limits.Of(bundleMax))])
 	sent := items[:n:n]
 	b.waiting[to], b.busy[to] = items[n:], true
-	send(e, b, to, how, sent, body)
+	send(e, b, to, bundling, sent, body)
 }
 
 // sendLocal sends items to this node itself. Local requests share no connection and do not block each other, so only
 // related items are batched.
-func sendLocal[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
+func sendLocal[T any](e *Env, b *Bundles[T], bundling *Bundled[T]) {
 	items := b.waiting[e.Self]
 	delete(b.waiting, e.Self)
 	for len(items) > 0 {
 		together := 1
-		for together < min(len(items), bundleMax) && how.Together(items[0], items[together]) {
+		for together < min(len(items), bundleMax) && bundling.Together(items[0], items[together]) {
 			together++
 		}
-		body, n := how.Pack(items[:together])
+		body, n := bundling.Pack(items[:together])
 		sent := items[:n:n]
 		items = items[n:]
-		send(e, b, e.Self, how, sent, body)
+		send(e, b, e.Self, bundling, sent, body)
 	}
 }
 
-func send[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T], items []T, body kmsg.Request) {
+func send[T any](e *Env, b *Bundles[T], to record.NodeID, bundling *Bundled[T], items []T, body kmsg.Request) {
 	if b.sent == nil {
 		b.sent = map[uint64]bundle[T]{}
 	}
@@ -105,22 +105,22 @@ func send[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T], items
 	b.sent[b.last] = bundle[T]{to, items}
 	addr, ok := e.BrokerAddress(to)
 	if !ok { // the broker was removed after it was chosen
-		EndBundle(e, b, how, b.last, nil)
+		EndBundle(e, b, bundling, b.last, nil)
 		return
 	}
-	e.Call(to, addr, how.Lane, body, Continuation{how.Kind, b.last})
+	e.Call(to, addr, bundling.Lane, body, Continuation{bundling.Kind, b.last})
 }
 
 // EndBundle handles the response to a bundle, which is nil if the call failed. It then sends the next items for that
 // broker. During shutdown it does neither, because nothing can be appended.
-func EndBundle[T any](e *Env, b *Bundles[T], how *Bundled[T], number uint64, resp kmsg.Response) {
+func EndBundle[T any](e *Env, b *Bundles[T], bundling *Bundled[T], number uint64, resp kmsg.Response) {
 	ended := b.sent[number]
 	delete(b.sent, number)
 	if e.Stop != Serving {
 		return
 	}
-	how.Done(ended.items, resp)
+	bundling.Done(ended.items, resp)
 	if ended.to != e.Self {
-		sendBundle(e, b, ended.to, how)
+		sendBundle(e, b, ended.to, bundling)
 	}
 }

@@ -42,10 +42,10 @@ const (
 
 // These continuations handle disk reads.
 const (
-	LoadMetadata  ContinuationKind = iota + 100 // of the metadata log
-	LoadSnapshot                                // of the snapshot that is being loaded
-	LoadForOthers                               // of a snapshot, for a *snapshotReply
-	LoadShard                                   // of a coordinator's log, for a *shards.Shard
+	LoadMetadata  ContinuationKind = iota + 100 // a read of the metadata log
+	LoadSnapshot                                // a read of the snapshot that is being loaded
+	LoadForOthers                               // a snapshot read for another node, for a *snapshotReply
+	LoadShard                                   // a read of a coordinator's log, for a *shards.Shard
 )
 
 // These continuations handle requests that were forwarded to the active controller for a client.
@@ -55,10 +55,10 @@ const (
 	ForwardAutoCreate                    // creates the topics of a Metadata request
 	ForwardCoordinators                  // creates an internal topic for FindCoordinator
 	ForwardGroupsTopic                   // creates __consumer_offsets for AddOffsetsToTxn
-	ForwardShareTopic                    // __share_group_state is created for a group coordinator
+	ForwardShareTopic                    // creates __share_group_state for a group coordinator
 
-	ForwardDeadLetterTopic // the dead-letter topic of a share group, by group ID
-	ForwardGroupCall       // the internal topics of a streams group, as for CallOfGroup
+	ForwardDeadLetterTopic // creates the dead-letter topic of a share group, by group ID
+	ForwardGroupCall       // creates the internal topics of a streams group
 )
 
 // Call is a request to another node, or to this one.

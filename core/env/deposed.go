@@ -9,16 +9,15 @@ import (
 	"odradek/core/record"
 )
 
-// leadership identifies the leaders that this node knows.
+// leadership identifies the active controller, and the image offset that determines the partition leaders.
 type leadership struct {
 	controller record.NodeID
 	image      record.Offset
 }
 
-// CancelDeposed cancels the calls to nodes that no longer have the role in which they were called.
-// Such a node may be frozen, and its successor gets the request only after the call has ended.
-// controller is the quorum's leader. The result is false if no leader can have changed since the
-// last time.
+// CancelDeposed cancels the calls to nodes that no longer have the role in which they were called. Such a node may be
+// unresponsive, and the request can be sent to the new leader only after the call has ended. The argument controller is
+// the quorum's leader. The result is false if no leader can have changed since the previous check.
 func (e *Env) CancelDeposed(controller record.NodeID) bool {
 	now := leadership{controller, e.Committed.Offset()}
 	if now == e.leadership {
@@ -35,7 +34,7 @@ func (e *Env) deposed(c *Call, controller record.NodeID) bool {
 	case contract.LaneHeartbeat, contract.LaneControl, contract.LaneForward:
 		return c.To != controller && c.Then.Kind != CallWhose
 	case contract.LaneQuorum:
-		// While no leader is known, the former one may only be slow, and its response still counts.
+		// While no leader is known, the former leader may only be slow, and its response is still valid.
 		_, fetch := c.Body.(*kmsg.FetchRequest)
 		return (fetch || c.Then.Kind == CallSnapshot) && c.To >= 0 && controller != record.NoNode && c.To != controller
 	}

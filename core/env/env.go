@@ -31,7 +31,7 @@ type Env struct {
 	Effects *contract.Effects
 	Frame   record.FrameID // the buffer of the response that the Step handles
 	Sound   bool           // the CRCs in that response are already verified
-	// WrongNode reports whether the call that ended last reached another node than the intended one.
+	// WrongNode reports whether the last completed call reached a node other than the intended one.
 	WrongNode bool
 
 	// Committed is the metadata that request handlers read. It follows the high watermark of the metadata log, but
@@ -45,7 +45,7 @@ type Env struct {
 	Timers      timer.Queue[TimerKey]
 	lastID      uint64 // the last ID of a timer, call, job or pending request
 	calls       map[contract.CallID]*Call
-	leadership  leadership // for which the calls were last checked
+	leadership  leadership // the leaders at the last call of CancelDeposed
 	loads       map[contract.JobID]Continuation
 	faultsNoted map[string]contract.Instant // when each internal error was last logged
 }

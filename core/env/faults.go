@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	faultsEvery = 60_000_000_000 // nanoseconds
-	faultsMax   = 1000           // the number of errors that are remembered
+	faultLogInterval = 60_000_000_000 // nanoseconds
+	maxLoggedFaults  = 1000           // the number of errors that are remembered
 )
 
 // NoteFault logs an internal error. It logs the same error at most once per minute, because a client may trigger it in
@@ -19,10 +19,10 @@ func (e *Env) NoteFault(f *fault.Fault, meaning string, fields ...contract.KeyVa
 		e.faultsNoted = map[string]contract.Instant{}
 	}
 	key := f.Where + fmt.Sprint(fields)
-	if at, ok := e.faultsNoted[key]; ok && e.Now.Mono-at < faultsEvery {
+	if at, ok := e.faultsNoted[key]; ok && e.Now.Mono-at < faultLogInterval {
 		return
 	}
-	if len(e.faultsNoted) >= faultsMax {
+	if len(e.faultsNoted) >= maxLoggedFaults {
 		clear(e.faultsNoted)
 	}
 	e.faultsNoted[key] = e.Now.Mono

@@ -7,14 +7,14 @@ import (
 	"odradek/core/record"
 )
 
-// RerouteBundles moves the items whose recipient has changed to the new recipient, whether they are waiting or were
-// sent. An item that has no recipient now ends without a response. A request that no item waits for any more is
-// canceled; other requests continue, so that nothing is sent twice to the same broker.
-func RerouteBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
+// RerouteBundles moves each queued or in-flight item whose recipient has changed to the new recipient. An item that no
+// longer has a recipient completes without a response. A request is canceled if all of its items have moved. Other
+// requests continue, so that no item is sent twice to the same broker.
+func RerouteBundles[T any](e *Env, b *Bundles[T], bundling *Bundled[T]) {
 	var moved []T
 	keep := func(to record.NodeID, items []T) []T {
 		return slices.DeleteFunc(items, func(item T) bool {
-			if now, ok := how.Recipient(item); ok && now == to {
+			if now, ok := bundling.Recipient(item); ok && now == to {
 				return false
 			}
 			moved = append(moved, item)
@@ -23,27 +23,27 @@ func RerouteBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
 	}
 	for _, number := range sortedKeys(b.sent) {
 		sent := b.sent[number]
-		if sent.to == e.Self { // this node responds by itself when it stops leading
+		if sent.to == e.Self { // a local request completes when this node loses leadership
 			continue
 		}
 		sent.items = keep(sent.to, sent.items)
 		if b.sent[number] = sent; len(sent.items) == 0 {
-			e.cancelCalls(func(c *Call) bool { return c.Then == Continuation{how.Kind, number} })
+			e.cancelCalls(func(c *Call) bool { return c.Then == Continuation{bundling.Kind, number} })
 		}
 	}
 	for _, to := range sortedKeys(b.waiting) {
 		b.waiting[to] = keep(to, b.waiting[to])
 	}
-	var lost []T
+	var unroutable []T
 	for _, item := range moved {
-		if to, ok := how.Recipient(item); ok {
+		if to, ok := bundling.Recipient(item); ok {
 			b.Add(to, item)
 		} else {
-			lost = append(lost, item)
+			unroutable = append(unroutable, item)
 		}
 	}
-	if len(lost) > 0 {
-		how.Done(lost, nil)
+	if len(unroutable) > 0 {
+		bundling.Done(unroutable, nil)
 	}
 }
 

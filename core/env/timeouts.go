@@ -11,11 +11,11 @@ import (
 	"odradek/core/record"
 )
 
-// LaneTimeout returns how long the node at the other end of a lane may be silent.
+// LaneTimeout returns how long a call on a lane waits for data from the other node.
 func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 	t := &cfg.Timeouts
 	switch lane {
-	case contract.LaneHeartbeat: // two lost heartbeats in a row must not cost the session
+	case contract.LaneHeartbeat: // the session must survive two consecutive lost heartbeats
 		ms := min(int32(cfg.Replication.SessionMs/3), t.Controller.MaxMs)
 		return config.Timeout{FirstMs: ms, MaxMs: ms}
 	case contract.LaneQuorum:
@@ -23,8 +23,8 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 	case contract.LaneControl:
 		return t.Controller
 	case contract.LaneForward:
-		// The controller is silent until the change is committed, and a second attempt would find
-		// that the topic exists. The quorum detects a dead controller, and the call is canceled.
+		// The controller does not respond until the change is committed, and a retry would fail because the topic
+		// already exists. If the controller dies, the quorum detects that, and the call is canceled.
 		return config.Timeout{FirstMs: t.Controller.MaxMs, MaxMs: t.Controller.MaxMs}
 	case contract.LaneVerify, contract.LaneMarkers, contract.LaneShare, contract.LaneDeadLetters:
 		return t.Broker
@@ -32,8 +32,8 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 	return t.Replica
 }
 
-// LaneTimeoutMaxMs returns up to where a lane doubles the timeouts of its calls. It is 0 for
-// forwarded requests, whose timeouts are never longer than the client's.
+// LaneTimeoutMaxMs returns the limit up to which a lane doubles the timeouts of its calls. It is 0 for forwarded
+// requests, whose timeouts are never longer than the client's.
 func LaneTimeoutMaxMs(cfg *config.Node, lane contract.Lane) int64 {
 	if lane == contract.LaneForward {
 		return 0
@@ -41,8 +41,8 @@ func LaneTimeoutMaxMs(cfg *config.Node, lane contract.Lane) int64 {
 	return int64(LaneTimeout(cfg, lane).MaxMs)
 }
 
-// HeartbeatLane returns the lane for heartbeats to a controller. Calls to this node itself use no
-// connection, so they need no lane of their own.
+// HeartbeatLane returns the lane for heartbeats to a controller. Local calls use no connection, so they do not need a
+// separate lane.
 func (e *Env) HeartbeatLane(controller record.NodeID) contract.Lane {
 	if controller == e.Self {
 		return contract.LaneControl
@@ -50,8 +50,8 @@ func (e *Env) HeartbeatLane(controller record.NodeID) contract.Lane {
 	return contract.LaneHeartbeat
 }
 
-// CommitWaitMs returns how long the active controller lets a response wait for its commit. A node
-// gets as much time as it is configured to wait.
+// CommitWaitMs returns how long the active controller delays a response until its records are committed. For a request
+// from another node, the delay is at least the configured timeout of calls to the controller.
 func (e *Env) CommitWaitMs(o *controller.Operation, body kmsg.Request) int32 {
 	if o.Forwarded {
 		return o.TimeoutMs(body)

@@ -15,7 +15,7 @@ const (
 	TimerFetch                            // the maximum wait of a delayed fetch
 	TimerReply                            // a reply that waits for the metadata log
 	TimerRetention                        // the next retention check
-	TimerFlush                            // flush.ms of a relaxed partition
+	TimerFlush                            // flush.ms of a partition that acknowledges without fsync
 	TimerSnapshot                         // the next periodic metadata snapshot
 	TimerPoints                           // the next checkpoint pass
 	TimerMarks                            // the next check for changed high watermarks
@@ -45,13 +45,13 @@ const (
 	TimerScrub                            // the next read or scan of the scrubber
 	TimerMend                             // the backoff of a segment repair
 
-	TimerShareRequest   // a ShareFetch or ShareAcknowledge has waited long enough
+	TimerShareRequest   // the maximum wait of a ShareFetch or ShareAcknowledge
 	TimerSharePartition // a lock, delay or retry of a share partition
 
 	TimerTier   // work on the object store
 	TimerBackup // a restore point
 
-	TimerMirrorAppend // a MirrorAppend has waited for its commit
+	TimerMirrorAppend // the timeout of a MirrorAppend that waits for its commit
 )
 
 // OfOne reports whether a timer belongs to a single request, log or client. The other timers are periodic.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// Tag is the tagged field that carries evidence, in each message that has any.
+// Tag is the number of the tagged field that carries this package's data in each request and response.
 const Tag = 10_002
 
 // tagged returns the value of Tag, or nil.
@@ -60,7 +60,7 @@ func (r *reader) int() int64 {
 	return v
 }
 
-// count reads the length of a list. Each element takes a byte at least.
+// count reads the length of a list. Each element takes at least one byte.
 func (r *reader) count() int {
 	n := r.int()
 	if n < 0 || n > int64(len(r.rest)) {

@@ -6,7 +6,7 @@ import "strings"
 // the cluster. Its first line is a Conflict; the rest explains it to the operator.
 const ConflictFile = "odradek-metadata-conflict"
 
-// Conflict is how a node's metadata log relates to the cluster's.
+// Conflict describes how a node's metadata log differs from the cluster's.
 type Conflict string
 
 // The conflicts.
@@ -14,15 +14,15 @@ const (
 	NoConflict Conflict = ""
 	// Behind: the directory was restored or wiped. The node does not vote until it has caught up.
 	Behind Conflict = "behind"
-	// Forked: the node started from older metadata and built on it. It does not start again.
+	// Forked: the node started from older metadata and appended records to it. The node can no longer start.
 	Forked Conflict = "forked"
-	// Diverged: the quorum's leader lacks what this node has committed. The node does not follow it.
+	// Diverged: the quorum's leader lacks records that this node has committed. The node does not follow that leader.
 	Diverged Conflict = "diverged"
-	// Discarded: the operator has set the log aside, and the node has not copied the cluster's yet.
+	// Discarded: the operator has discarded the log, and the node has not copied the cluster's log yet.
 	Discarded Conflict = "discarded"
 )
 
-// ParseConflict reads a conflict file. It takes an unknown first line for Behind.
+// ParseConflict reads a conflict file. It treats an unknown first line as Behind.
 func ParseConflict(text []byte) (c Conflict, explanation string) {
 	first, rest, _ := strings.Cut(string(text), "\n")
 	switch c = Conflict(strings.TrimSpace(first)); {

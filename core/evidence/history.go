@@ -1,8 +1,6 @@
-// Package evidence defines what nodes store and send to each other so that they can detect state
-// that is older than the cluster believes: a restored backup, a disk snapshot or a wiped disk.
-//
-// Everything that crosses the network is a tagged field or a feature name, which Apache Kafka and
-// earlier releases ignore. Decision 36 explains the design.
+// Package evidence defines the data that nodes store and exchange to detect outdated state, such as a restored backup,
+// a disk snapshot or a wiped disk. On the network, this data uses only tagged fields and feature names, which Apache
+// Kafka and earlier releases ignore. Decision 36 explains the design.
 package evidence
 
 import (
@@ -18,18 +16,18 @@ import (
 // HistoryFile is in the root of each log directory. It holds a History as text.
 const HistoryFile = "odradek-incarnations"
 
-// historyKept is how many incarnations a history keeps when its node has registered. As many more
-// fit for starts that end before they register.
+// historyKept is the number of incarnations that a history keeps after a registration. The history has space for the
+// same number of processes that exit before they register.
 const historyKept = 32
 
-// History lists the processes that have used a log directory. A process adds its incarnation id
-// before it registers. So a directory that lacks the registered incarnation is an earlier copy.
+// History lists the processes that have used a log directory. A process adds its incarnation ID before it registers, so
+// a directory that lacks the registered incarnation is an outdated copy.
 type History struct {
 	Incarnations []record.UUID // oldest first
 	// MetadataEnd is an offset up to which the node's metadata log was committed and durable.
 	MetadataEnd record.Offset
-	// Unverified is set from a start after a crash until the replicas were compared with their
-	// peers. The directory is known to be at least as recent as the metadata offset Since.
+	// Unverified is set at the first start after a crash, and stays set until the replicas have been compared with
+	// their peers. The directory is known to be at least as recent as the metadata offset Since.
 	Unverified bool
 	Since      record.Offset
 	// LastEpochs describes the logs at the last clean shutdown. Until the next start has confirmed that no other
@@ -99,7 +97,7 @@ func (h *History) Append(dst []byte) []byte {
 	return dst
 }
 
-// Add appends an incarnation. A crash loop never evicts the last one that registered.
+// Add appends an incarnation. Repeated crashes never evict the last incarnation that registered.
 func (h *History) Add(id record.UUID) {
 	if len(h.Incarnations) == 2*historyKept {
 		h.Incarnations = slices.Delete(h.Incarnations, historyKept, historyKept+1)

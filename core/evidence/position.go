@@ -24,8 +24,8 @@ func (p Point) After(other Point) bool {
 // request.
 type Position struct {
 	Committed, Last Point
-	// Receiver is the incarnation under which the log last registered the receiving controller, and
-	// Directory the Fingerprint in that registration. Both are zero if the sender knows none.
+	// Receiver is the incarnation of the receiving controller's latest registration in the sender's log. Directory is
+	// the Fingerprint in that registration. Both are zero if the log has no such registration.
 	Receiver  record.UUID
 	Directory int16
 	Abstains  bool // the sender does not vote, although it may be in the voter set

@@ -11,17 +11,15 @@ import (
 	"odradek/core/record"
 )
 
-// Feature is in the registration of a node whose directories have a History. Controllers store
-// features that they do not know, so it reaches the metadata log through any controller.
-//
-// The highest level of a broker is Verified or Unverified. That of a controller is the
-// Fingerprint of its metadata directory.
+// Feature is listed in the registration of a node whose directories have a History. Controllers store unknown features,
+// so any controller writes this one to the metadata log. For a broker, the feature's maximum level is Verified or
+// Unverified. For a controller, it is the Fingerprint of the metadata directory.
 const Feature = "odradek.history"
 
 // The levels of Feature in a broker's registration.
 const (
 	Verified   = 1 // the broker started after a clean shutdown
-	Unverified = 2 // it did not: a crash looks the same as a restored disk snapshot
+	Unverified = 2 // after a crash, which looks the same as a restored disk snapshot
 )
 
 // MetadataLost is a feature in the registration of a broker whose logs may be newer than the

@@ -13,28 +13,28 @@ import (
 // ReportedEpochs is how many of a log's latest leader epochs a Report carries.
 const ReportedEpochs = 4
 
-// Report describes a replica to the controller. A broker's heartbeat has one for each replica that
-// is unverified, and for each replica of a partition that has no leader.
+// Report describes a replica to the controller. A broker's heartbeat contains a Report for each unverified replica, and
+// for each replica of a partition that has no leader.
 type Report struct {
 	ID stream.ID
-	// LeaderEpoch is the epoch in which the partition has no leader and the log is at rest.
-	// With NoEpoch, the log may still change.
+	// LeaderEpoch is the epoch in which the partition has no leader, so that the log cannot change. If it is NoEpoch,
+	// the log may still change.
 	LeaderEpoch               record.Epoch
 	Start, HighWatermark, End record.Offset
 	Epochs                    []stream.EpochStart
 
-	// Unverified is true if the replica must be compared with its Witnesses before it leads. They are the replicas that
-	// were in sync when its state ended, or later.
+	// Unverified is true if the replica must be compared with its Witnesses before it becomes the leader. Witnesses
+	// lists the replicas that were in sync at the time of this replica's last known state, or later.
 	Unverified bool
 	Witnesses  []record.NodeID
-	Stale      bool // the broker knows that the replica lacks records that it had
+	Stale      bool // the replica is known to have lost records
 	Gone       bool // the directory of the replica was wiped or removed
 	Damaged    bool // the log has corrupt ranges
 	Relaxed    bool // the broker acknowledges without fsync, so a power loss may shorten the log
 	Shortened  bool // the records at the end of the log are missing, and its Epochs may not cover them
 
-	LostFrom record.Offset // if the log is Shortened: the first of the missing offsets
-	Standing Standing      // travels in a tagged field of its own
+	LostFrom record.Offset // the first missing offset, if Shortened is set
+	Standing Standing      // sent in a separate tagged field
 }
 
 // LastEpoch returns the log's latest leader epoch, or NoEpoch.
@@ -45,7 +45,8 @@ func (r *Report) LastEpoch() record.Epoch {
 	return r.Epochs[len(r.Epochs)-1].Epoch
 }
 
-// Ahead reports whether the log has a later last epoch than another one, or more of the same epoch.
+// Ahead reports whether the log has a later last epoch than the other log, or the same last epoch and a higher end
+// offset.
 func (r *Report) Ahead(other *Report) bool {
 	return cmp.Or(cmp.Compare(r.LastEpoch(), other.LastEpoch()), cmp.Compare(r.End, other.End)) > 0
 }
@@ -63,8 +64,9 @@ func (r *Report) MoreComplete(other *Report) bool {
 		cmp.Compare(r.End, other.End)) > 0
 }
 
-// Outranks chooses between two logs that both extend a third one. If they have diverged, the log that knows its
-// side to be committed wins. Without that proof the later epoch wins, whose leader had all committed records.
+// Outranks chooses between two logs that both extend a third log. If the two have diverged, it prefers the log whose
+// high watermark proves that its diverging records are committed. Without that proof it prefers the later epoch,
+// because the leader of that epoch had all committed records.
 func (r *Report) Outranks(other *Report) bool {
 	if ours, theirs := other.lacksCommitted(r), r.lacksCommitted(other); ours != theirs {
 		return ours
@@ -82,8 +84,8 @@ func (r *Report) lacksCommitted(other *Report) bool {
 	return a != b && a != record.NoEpoch && b != record.NoEpoch
 }
 
-// Replaces reports whether the log has all records of another one, and more of them. Being Ahead is not
-// enough: a leader commits records of earlier epochs without writing any of its own.
+// Replaces reports whether the log contains all records of the other log, followed by further records. Ahead does not
+// imply this, because a leader can commit records of earlier epochs without writing any in its own epoch.
 func (r *Report) Replaces(other *Report) bool {
 	switch {
 	case r.Start < other.Start:
@@ -126,8 +128,7 @@ func (r EncodedReports) AddTo(req *kmsg.BrokerHeartbeatRequest) {
 	}
 }
 
-// Reports returns the reports of a heartbeat by rising partition. It returns false if they are
-// malformed.
+// Reports returns the reports of a heartbeat, sorted by partition. It returns false if they are malformed.
 func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
 	r := reader{rest: tagged(&req.UnknownTags)}
 	for r.more() {

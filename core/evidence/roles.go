@@ -14,21 +14,22 @@ import (
 // RolesTag is the tagged field of a heartbeat that has the Standing of each reported replica.
 const RolesTag = 10_005
 
-// Role is what a log directory records about a replica's part in leader epochs. A leader commits records of earlier
-// epochs without writing one of its own, so the log alone does not show that part. See design record 77.
+// Role records the leader epochs in which a replica has taken part. It is stored in the log directory. The log itself
+// does not show these epochs, because a leader can commit records of earlier epochs without writing any in its own
+// epoch. See design record 77.
 type Role struct {
-	// Epoch is the latest leader epoch in which the replica may have confirmed or committed records. It does neither
-	// before the Role is durable.
+	// Epoch is the latest leader epoch in which the replica may have acknowledged or committed records. The replica
+	// does so only after the Role is durable.
 	Epoch record.Epoch
-	// Matched is the latest epoch in which the log is known to have matched its leader's, or NoEpoch. The log then
-	// ended at End, with a record of the epoch Tail.
+	// Matched is the latest epoch in which the log is known to have matched its leader's log, or NoEpoch. At that time
+	// the log ended at the offset End, and its last record had the epoch Tail.
 	Matched record.Epoch
 	End     record.Offset
 	Tail    record.Epoch
 }
 
-// Roles has the Role of each replica in a log directory. A replica without one has confirmed records only in the
-// epochs that its log has.
+// Roles holds the Role of each replica in a log directory. A replica without a Role has acknowledged records only in
+// the epochs that appear in its log.
 type Roles map[stream.ID]Role
 
 const roleFormat = "%v %d %d %d %d %d"
@@ -43,8 +44,8 @@ func (roles Roles) Sorted() []stream.ID {
 	return ids
 }
 
-// append formats the roles, followed by their checksum: a lost line would make a replica look older than it is, and
-// another log could then replace committed records.
+// append formats the roles, followed by their checksum. The checksum is needed because a lost line would make a replica
+// look older than it is, and another log could then replace committed records.
 func (roles Roles) append(dst []byte) []byte {
 	begin := len(dst)
 	for _, id := range roles.Sorted() {
@@ -54,7 +55,7 @@ func (roles Roles) append(dst []byte) []byte {
 	return fmt.Appendf(dst, "roles.crc=%d\n", crc32.ChecksumIEEE(dst[begin:]))
 }
 
-// parse adds the role of one line. The checksum reveals a line that it cannot read.
+// parse adds the role in one line. It skips a malformed line, which the checksum then detects.
 func (roles Roles) parse(value string) {
 	var topic string
 	var id stream.ID
@@ -68,9 +69,9 @@ func (roles Roles) parse(value string) {
 	}
 }
 
-// Standing is a replica's Role as the controller uses it. The zero value carries no information.
+// Standing summarizes a replica's Role for the controller. The zero value carries no information.
 type Standing struct {
-	// Bounded is true if the replica has confirmed and committed nothing after the epoch Latest.
+	// Bounded is true if the replica has neither acknowledged nor committed any record after the epoch Latest.
 	Bounded bool
 	Latest  record.Epoch
 	// The records below MatchedEnd were in the log of the leader of the epoch Matched.
@@ -94,7 +95,8 @@ func (s EncodedStandings) AddTo(req *kmsg.BrokerHeartbeatRequest) {
 	}
 }
 
-// addStandings completes the reports of a heartbeat, which are sorted. It returns false if the field is malformed.
+// addStandings adds the standings of a heartbeat to its reports, which must be sorted. It returns false if the tagged
+// field is malformed.
 func addStandings(reports []Report, tags *kmsg.Tags) bool {
 	r := reader{rest: taggedAs(tags, RolesTag)}
 	for r.more() {
@@ -111,9 +113,10 @@ func addStandings(reports []Report, tags *kmsg.Tags) bool {
 	return !r.bad
 }
 
-// Supersedes reports whether the log has every record that another replica can have helped to commit, although it may
-// lack some of that log. A leader had this log in an epoch after which the other replica has confirmed nothing. If
-// that replica has only crashed, either log can lead. If it is an earlier snapshot, only this one can.
+// Supersedes reports whether this log contains every committed record that the other replica may have acknowledged,
+// even if it lacks other records of that replica. This is the case if a leader had this log in an epoch after which the
+// other replica acknowledged nothing. If the other replica has only crashed, either one can become the leader. If the
+// other replica was restored from an earlier snapshot, only this one can.
 func (r *Report) Supersedes(other *Report) bool {
 	if !other.Standing.Bounded || other.Damaged || r.Start < other.Start {
 		return false
@@ -123,7 +126,8 @@ func (r *Report) Supersedes(other *Report) bool {
 	return epoch > latest || epoch == latest && epoch > other.epochAgainst(r)
 }
 
-// epochAgainst returns the latest epoch whose leader is known to have had this log where it differs from another one.
+// epochAgainst returns the latest epoch whose leader is known to have had this log's records at the offsets where the
+// two logs differ.
 func (r *Report) epochAgainst(other *Report) record.Epoch {
 	ours, theirs := stream.NewEpochs(r.Epochs), stream.NewEpochs(other.Epochs)
 	at := min(r.Standing.MatchedEnd, other.End) - 1

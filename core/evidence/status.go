@@ -2,14 +2,14 @@ package evidence
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// Inability is why a member of the voter set cannot vote.
+// Inability is the reason why a member of the voter set cannot vote.
 type Inability uint8
 
 // The inabilities. DescribeQuorum reports one for each voter.
 const (
 	CanVote      Inability = iota
 	Disconnected           // its connection to the leader is closed
-	Abstaining             // it has not caught up after a lost or restored disk, or is no controller
+	Abstaining             // it is catching up after a disk loss or restore, or is not a controller
 )
 
 // SetInability adds an inability to the description of a voter.
@@ -27,15 +27,15 @@ func InabilityOf(voter *kmsg.DescribeQuorumResponseTopicPartitionReplicaState) I
 	return CanVote
 }
 
-// Truncations summarizes the cases, since a broker started, in which a leader lacked records that
-// the broker knew to be committed.
+// Truncations summarizes the cases since a broker's startup in which a leader lacked records that were committed on
+// that broker.
 type Truncations struct {
 	Done    int64  // how often the broker truncated committed records
 	Offsets int64  // how many offsets it removed that way
 	Latest  string // the partition of the latest truncation
 	AgoMs   int64  // the time since then
 
-	Refused int64  // replicas that keep such records now, and so cannot follow their leader
+	Refused int64  // the replicas that keep such records and cannot follow their leader
 	Example string // one of these partitions
 }
 
@@ -57,5 +57,5 @@ func TruncationsIn(resp *kmsg.DescribeLogDirsResponse) Truncations {
 	return t
 }
 
-// ElectCommand gives offline partitions a leader that may lack acknowledged records.
+// ElectCommand is the command that elects leaders for offline partitions, even if they lack acknowledged records.
 const ElectCommand = "odradek cluster elect --accept-data-loss"

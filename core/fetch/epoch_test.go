@@ -9,22 +9,22 @@ import (
 	"odradek/core/stream"
 )
 
-// A Kafka follower starts to fetch before it knows its broker epoch. The first fetch with the epoch covers every
+// A Kafka follower starts to fetch before it has received its broker epoch. The first fetch with the epoch covers every
 // partition of the session, and later ones are incremental again.
 func TestFollowerLearnsItsEpoch(t *testing.T) {
 	c := NewSessions(10)
 	full := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: -1, Partitions: []api.FetchPartition{{Topic: "a"}, {Topic: "a", Partition: 1, Offset: 5}}}
 	s := c.Add(full, nil, 0, func(uint64) uint64 { return 6 })
 	for i, x := range []struct {
-		epoch  int64
-		named  int
-		forget []api.FetchForgotten
+		epoch          int64
+		wantPartitions int
+		forget         []api.FetchForgotten
 	}{{-1, 0, nil}, {9, 2, nil}, {9, 0, nil}, {10, 1, []api.FetchForgotten{{Topic: "a"}}}} {
 		req := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: x.epoch, SessionID: s.ID, SessionEpoch: s.Epoch,
 			Forgotten: x.forget}
-		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != x.named {
+		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != x.wantPartitions {
 			t.Errorf("fetch %d: %v, %+v", i, code, req.Partitions)
-		} else if x.named > 0 && req.Partitions[x.named-1].Offset != 5 {
+		} else if x.wantPartitions > 0 && req.Partitions[x.wantPartitions-1].Offset != 5 {
 			t.Errorf("fetch %d claims %+v", i, req.Partitions)
 		}
 	}
@@ -37,12 +37,12 @@ func TestSessionReportsAllOffsetsAfterDelayedFetch(t *testing.T) {
 	s := c.Add(full, nil, 0, func(uint64) uint64 { return 6 })
 	var id stream.ID
 	c.Register(s.parts[partKey{topic: "a"}], id)
-	for i, named := range []int{0, 1, 0} {
-		if named > 0 {
+	for i, wantPartitions := range []int{0, 1, 0} {
+		if wantPartitions > 0 {
 			c.Doubt(id)
 		}
 		req := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, SessionID: s.ID, SessionEpoch: s.Epoch}
-		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != named {
+		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != wantPartitions {
 			t.Errorf("fetch %d: %v, %+v", i, code, req.Partitions)
 		}
 	}

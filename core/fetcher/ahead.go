@@ -33,7 +33,7 @@ type answers struct {
 	perOffset  int64                           // the bytes per offset in the last response
 }
 
-func (a *answers) enter(at Position, committed record.Offset, bytes int64) {
+func (a *answers) recordResponse(at Position, committed record.Offset, bytes int64) {
 	if a.generation != at.Generation {
 		*a = answers{generation: at.Generation}
 	}
@@ -52,7 +52,7 @@ func (s *Fetchers) SyncsNow(at Position, bytes int64) bool {
 		return true
 	}
 	a := &p.answers
-	if a.bytes += bytes; a.bytes < syncStep && p.acknowledgesNothing(at) {
+	if a.bytes += bytes; a.bytes < syncStep && p.cannotAffectCommits(at) {
 		return false
 	}
 	copy(a.syncs[1:], a.syncs[:])
@@ -64,11 +64,11 @@ func (s *Fetchers) SyncsNow(at Position, bytes int64) bool {
 // fetchesAhead reports whether a partition may be fetched before all of its log is durable.
 func (p *partition) fetchesAhead(at Position) bool {
 	a := &p.answers
-	return p.acknowledgesNothing(at) && at.Written >= a.ends[maxUnwritten] && at.Counted >= a.syncs[maxUnsynced]
+	return p.cannotAffectCommits(at) && at.Written >= a.ends[maxUnwritten] && at.Counted >= a.syncs[maxUnsynced]
 }
 
-// acknowledgesNothing reports whether a fetch from the log end can affect neither the ISR nor the high watermark.
-func (p *partition) acknowledgesNothing(at Position) bool {
+// cannotAffectCommits reports whether a fetch from the log end can affect neither the ISR nor the high watermark.
+func (p *partition) cannotAffectCommits(at Position) bool {
 	a := &p.answers
 	return p.by.CatchingUp && !at.InSync && a.generation == at.Generation && at.End < a.committed
 }

@@ -15,23 +15,23 @@ func (n *node) deliver(id stream.ID, committed record.Offset) {
 
 // deliverBytes is like deliver for a response of any size, and reports whether it triggered a sync.
 func (n *node) deliverBytes(id stream.ID, committed record.Offset, bytes int64) bool {
-	n.alter(id, func(at *Position) { at.End += 10 })
-	n.Advance(n.at[id])
-	n.Progress(n.at[id], committed, 1)
-	return n.SyncsNow(n.at[id], bytes)
+	n.updatePosition(id, func(at *Position) { at.End += 10 })
+	n.Advance(n.positions[id])
+	n.Progress(n.positions[id], committed, 1)
+	return n.SyncsNow(n.positions[id], bytes)
 }
 
-func (n *node) alter(id stream.ID, how func(*Position)) {
-	at := n.at[id]
-	how(&at)
+func (n *node) updatePosition(id stream.ID, update func(*Position)) {
+	at := n.positions[id]
+	update(&at)
 	at.Pending = at.Counted < at.End
-	n.at[id] = at
+	n.positions[id] = at
 	n.Count(at)
 }
 
 func (n *node) mayFetch(id stream.ID) bool { return n.partitions[id].by.mayFetch() }
 
-func written(at *Position) { at.Written = at.End }
+func markWritten(at *Position) { at.Written = at.End }
 
 func TestCatchUpFetchesAheadOfSync(t *testing.T) {
 	n := newNode()
@@ -40,16 +40,16 @@ func TestCatchUpFetchesAheadOfSync(t *testing.T) {
 		if n.deliver(id, 1000); !n.mayFetch(id) {
 			t.Fatalf("the fetcher waits for response %d to be written", response)
 		}
-		n.alter(id, written)
+		n.updatePosition(id, markWritten)
 	}
 	n.deliver(id, 1000)
-	if n.alter(id, written); n.mayFetch(id) {
+	if n.updatePosition(id, markWritten); n.mayFetch(id) {
 		t.Fatalf("the fetcher fetches while %d responses are not synced", maxUnsynced+1)
 	}
-	if n.alter(id, func(at *Position) { at.Counted = 10 }); !n.mayFetch(id) {
+	if n.updatePosition(id, func(at *Position) { at.Counted = 10 }); !n.mayFetch(id) {
 		t.Fatal("the fetcher waits though the oldest of them is synced")
 	}
-	n.alter(id, func(at *Position) { at.Counted = at.End })
+	n.updatePosition(id, func(at *Position) { at.Counted = at.End })
 	for range maxUnwritten + 1 {
 		n.deliver(id, 1000)
 	}
@@ -66,11 +66,11 @@ func TestSmallResponsesShareASync(t *testing.T) {
 		if syncs := n.deliverBytes(id, 1000, syncStep/shares); syncs != (response%shares == 0) {
 			t.Fatalf("a sync with response %d: %t", response, syncs)
 		}
-		if n.alter(id, written); !n.mayFetch(id) {
+		if n.updatePosition(id, markWritten); !n.mayFetch(id) {
 			t.Fatalf("the fetcher waits after response %d", response)
 		}
 	}
-	if !n.deliverBytes(id, n.at[id].End+10, 1) {
+	if !n.deliverBytes(id, n.positions[id].End+10, 1) {
 		t.Error("no sync of the response that reaches the high watermark")
 	}
 }
@@ -81,18 +81,18 @@ func TestFetchWaitsForSyncWhenItAcknowledges(t *testing.T) {
 		committed record.Offset
 		then      func(*Position)
 	}{
-		"at the high watermark":    {10, written},
-		"above the high watermark": {5, written},
+		"at the high watermark":    {10, markWritten},
+		"above the high watermark": {5, markWritten},
 		"in another leader epoch":  {1000, func(at *Position) { at.Generation++ }},
 		"in the ISR":               {1000, func(at *Position) { at.InSync = true }},
 	} {
 		n := newNode()
 		id := n.addReassigned(1)[0]
 		n.deliver(id, x.committed)
-		if n.alter(id, x.then); n.mayFetch(id) {
+		if n.updatePosition(id, x.then); n.mayFetch(id) {
 			t.Errorf("%s: the fetcher fetches from an offset that is not durable", name)
 		}
-		if n.alter(id, func(at *Position) { at.Counted = at.End }); !n.mayFetch(id) {
+		if n.updatePosition(id, func(at *Position) { at.Counted = at.End }); !n.mayFetch(id) {
 			t.Errorf("%s: the fetcher waits though all is durable", name)
 		}
 	}

@@ -23,8 +23,8 @@ const (
 	maxCatchUpPartitions = 10
 	// catchUpWaitMs limits the wait of a catch-up fetch, because other partitions may be added in the meantime.
 	catchUpWaitMs = 100
-	// unknownRest is the lag of a partition that has received no response yet.
-	unknownRest record.Offset = -1
+	// unknownLag is the lag of a partition that has received no response yet.
+	unknownLag record.Offset = -1
 )
 
 // Throttle is the current fetch allowance of the throttled replicas.
@@ -44,7 +44,7 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 	p.rest, p.refusals = max(committed-at.End, 0), 0
 	p.stuck, p.answeredAt = bytes > 0 && at.End == p.answeredAt, at.End
 	if p.by.CatchingUp {
-		p.answers.enter(at, committed, bytes)
+		p.answers.recordResponse(at, committed, bytes)
 		s.Count(at)
 		return
 	}
@@ -90,7 +90,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 		}
 	}
 	if chosen = s.nextToCopy(chosen, throttle); len(chosen) > 0 || !held {
-		s.leaveLine(f)
+		s.leaveQueue(f)
 	}
 	if len(chosen) == 0 {
 		return nil, held
@@ -98,14 +98,14 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 	f.fetching, f.Granted = true, 0
 	req = by.request()
 	req.SessionEpoch, req.MaxWaitMillis = api.FinalSessionEpoch, min(req.MaxWaitMillis, catchUpWaitMs)
-	share := int64(min(len(chosen), maxCatchUpPartitions))
+	partitionCount := int64(min(len(chosen), maxCatchUpPartitions))
 	for _, id := range chosen {
-		most := max(int64(by.Config.MaxBytes), int64(req.MaxBytes)/share)
+		maxBytes := max(int64(by.Config.MaxBytes), int64(req.MaxBytes)/partitionCount)
 		if throttle.holds(id) {
-			most = min(most, max(throttle.Bytes/int64(len(chosen)), 1))
-			f.Granted += most
+			maxBytes = min(maxBytes, max(throttle.Bytes/int64(len(chosen)), 1))
+			f.Granted += maxBytes
 		}
-		s.addPartition(req, position(id), int32(most))
+		s.addPartition(req, position(id), int32(maxBytes))
 	}
 	f.dropWithdrawn()
 	f.changed = slices.DeleteFunc(f.changed, func(id stream.ID) bool { return !s.partitions[id].changed })
@@ -118,34 +118,34 @@ func (t *Throttle) holds(id stream.ID) bool { return t.Holds != nil && t.Holds(i
 // many throttled partitions as the allowance needs. Each additional partition is another file to write and sync, which
 // affects producers more than the bytes do.
 func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
-	byRest := func(a, b stream.ID) int {
+	byLag := func(a, b stream.ID) int {
 		return cmp.Or(cmp.Compare(s.partitions[a].rest, s.partitions[b].rest), a.Compare(b))
 	}
-	slices.SortFunc(ids, byRest)
-	// A partition that makes no progress goes last, or it would get every portion of the throttle.
+	slices.SortFunc(ids, byLag)
+	// A partition that makes no progress is sorted last. Otherwise it would use up the throttle's whole allowance.
 	stuck := func(id stream.ID) bool { return s.partitions[id].stuck && throttle.holds(id) }
 	last := slices.DeleteFunc(slices.Clone(ids), func(id stream.ID) bool { return !stuck(id) })
 	ids = append(slices.DeleteFunc(ids, stuck), last...)
-	left := throttle.Bytes
+	allowance := throttle.Bytes
 	ids = slices.DeleteFunc(ids, func(id stream.ID) bool {
 		if !throttle.holds(id) {
 			return false
 		}
-		if left <= 0 {
+		if allowance <= 0 {
 			return true
 		}
-		left -= s.partitions[id].restBytes()
+		allowance -= s.partitions[id].remainingBytes()
 		return false
 	})
-	slices.SortFunc(ids, byRest)
+	slices.SortFunc(ids, byLag)
 	unknown := 0
-	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownRest {
+	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownLag {
 		unknown++
 	}
 	return ids[:min(len(ids), unknown+maxCatchUpPartitions, partitionsPerFetch)]
 }
 
-// restBytes estimates the bytes that remain to be copied. It returns 0 if the last response was empty.
-func (p *partition) restBytes() int64 {
+// remainingBytes estimates the bytes that remain to be copied. It returns 0 if the last response was empty.
+func (p *partition) remainingBytes() int64 {
 	return min(max(int64(p.rest), 0), math.MaxInt32) * p.answers.perOffset
 }

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	inSync     = Key{Leader: 2}
+	regularKey = Key{Leader: 2}
 	catchUpKey = Key{Leader: 2, CatchingUp: true}
 )
 
@@ -20,7 +20,7 @@ var (
 func (n *node) addReassigned(count int32) (ids []stream.ID) {
 	for i := range count {
 		id := stream.ID{Topic: record.UUID{1}, Partition: i}
-		n.at[id] = Position{ID: id, Adding: true}
+		n.positions[id] = Position{ID: id, Adding: true}
 		ids = append(ids, n.add(i, 2))
 	}
 	return ids
@@ -29,7 +29,7 @@ func (n *node) addReassigned(count int32) (ids []stream.ID) {
 // catchUpOnce runs one catch-up fetch with the given high watermarks, and returns the requested partitions.
 func (n *node) catchUpOnce(
 	throttle Throttle, committed func(partition int32) record.Offset,
-) (asked []int32, bytes int32) {
+) (requested []int32, bytes int32) {
 	f := n.fetchers[catchUpKey]
 	by := Broker{Config: &config.Replication{WaitMs: 500, MaxBytes: 100, ResponseMaxBytes: 10_000}}
 	req, _ := n.CatchUp(f, &by, n.position, throttle)
@@ -38,31 +38,32 @@ func (n *node) catchUpOnce(
 	}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			asked, bytes = append(asked, p.Partition), bytes+p.PartitionMaxBytes
-			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition),
+			requested, bytes = append(requested, p.Partition), bytes+p.PartitionMaxBytes
+			n.Progress(n.positions[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition),
 				n.responseBytes)
 		}
 	}
 	n.respond(f, kmsg.NewPtrFetchResponse())
-	return asked, bytes
+	return requested, bytes
 }
 
 func TestCatchUpIsLimitedToTenPartitions(t *testing.T) {
 	n := newNode()
 	ids := n.addReassigned(13)
 	committed := func(partition int32) record.Offset { return 100 - record.Offset(partition) }
-	if asked, _ := n.catchUpOnce(Throttle{}, committed); len(asked) != 13 {
-		t.Fatalf("while the lags are unknown: %v", asked)
+	if requested, _ := n.catchUpOnce(Throttle{}, committed); len(requested) != 13 {
+		t.Fatalf("while the lags are unknown: %v", requested)
 	}
-	if asked, bytes := n.catchUpOnce(Throttle{}, committed); !slices.Equal(asked,
+	if requested, bytes := n.catchUpOnce(Throttle{}, committed); !slices.Equal(requested,
 		[]int32{12, 11, 10, 9, 8, 7, 6, 5, 4, 3}) ||
 		bytes != 10_000 {
-		t.Fatalf("%v were requested, %d bytes; want the ten smallest, and a whole response", asked, bytes)
+		t.Fatalf("%v were requested, %d bytes; want the ten smallest, and a whole response", requested, bytes)
 	}
-	n.at[ids[12]] = Position{ID: ids[12], Adding: true, End: 88}
+	n.positions[ids[12]] = Position{ID: ids[12], Adding: true, End: 88}
 	n.catchUpOnce(Throttle{}, committed)
-	if asked, _ := n.catchUpOnce(Throttle{}, committed); asked[9] != 2 || n.partitions[ids[12]].by.Key != inSync {
-		t.Fatalf("when one has caught up: %v, and it is with %+v", asked, n.partitions[ids[12]].by.Key)
+	if requested, _ := n.catchUpOnce(Throttle{}, committed); requested[9] != 2 ||
+		n.partitions[ids[12]].by.Key != regularKey {
+		t.Fatalf("when one has caught up: %v, and it is with %+v", requested, n.partitions[ids[12]].by.Key)
 	}
 }
 
@@ -71,12 +72,12 @@ func TestOnlyThrottledReplicasWait(t *testing.T) {
 	n.addReassigned(3)
 	throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition > 0 }}
 	behind := func(int32) record.Offset { return 100 }
-	if asked, _ := n.catchUpOnce(throttle, behind); !slices.Equal(asked, []int32{0}) {
-		t.Errorf("while the throttle is exhausted: %v", asked)
+	if requested, _ := n.catchUpOnce(throttle, behind); !slices.Equal(requested, []int32{0}) {
+		t.Errorf("while the throttle is exhausted: %v", requested)
 	}
 	throttle = Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 60}
-	if asked, bytes := n.catchUpOnce(throttle, behind); len(asked) != 3 || bytes != 60 {
-		t.Errorf("when it has 60 bytes: %v, %d bytes", asked, bytes)
+	if requested, bytes := n.catchUpOnce(throttle, behind); len(requested) != 3 || bytes != 60 {
+		t.Errorf("when it has 60 bytes: %v, %d bytes", requested, bytes)
 	}
 }
 
@@ -95,15 +96,15 @@ func TestThrottledFetchRequestsOnlyEnoughPartitions(t *testing.T) {
 		{7000, []int32{0, 1, 2, 3, 5}},
 	} {
 		throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition < 5 }, Bytes: c.portion}
-		if asked, _ := n.catchUpOnce(throttle, committed); !slices.Equal(asked, c.want) {
-			t.Errorf("a portion of %d bytes: %v were requested, want %v", c.portion, asked, c.want)
+		if requested, _ := n.catchUpOnce(throttle, committed); !slices.Equal(requested, c.want) {
+			t.Errorf("a portion of %d bytes: %v were requested, want %v", c.portion, requested, c.want)
 		}
 	}
 	n.responseBytes = 0
 	throttle := Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 1000}
 	n.catchUpOnce(throttle, committed)
-	if asked, _ := n.catchUpOnce(throttle, committed); !slices.Equal(asked, []int32{0, 1}) {
-		t.Errorf("after an empty response: %v", asked)
+	if requested, _ := n.catchUpOnce(throttle, committed); !slices.Equal(requested, []int32{0, 1}) {
+		t.Errorf("after an empty response: %v", requested)
 	}
 }
 
@@ -113,8 +114,8 @@ func TestLaggingReplicaMovesToCatchUpFetcher(t *testing.T) {
 	n := newNode()
 	id := n.add(0, 2)
 	responses := func() (count int) {
-		for ; n.partitions[id].by.Key == inSync && count < 50; count++ {
-			n.Progress(n.at[id], 100, 1)
+		for ; n.partitions[id].by.Key == regularKey && count < 50; count++ {
+			n.Progress(n.positions[id], 100, 1)
 		}
 		return count
 	}
@@ -125,7 +126,7 @@ func TestLaggingReplicaMovesToCatchUpFetcher(t *testing.T) {
 		n.catchUpOnce(Throttle{}, func(int32) record.Offset { return 0 })
 		n.catchUpOnce(Throttle{}, nil)
 	}
-	n.at[id] = Position{ID: id, InSync: true}
+	n.positions[id] = Position{ID: id, InSync: true}
 	if got := responses(); got != 50 {
 		t.Fatalf("a member of the ISR leaves after %d responses", got)
 	}

@@ -13,7 +13,7 @@ func (s *Fetchers) Hold(f *Fetcher) (timer uint64) {
 		s.line = append(s.line, f)
 	}
 	f.delayed = true
-	s.time(f)
+	s.ensureTimer(f)
 	return f.timer
 }
 
@@ -25,6 +25,6 @@ func (s *Fetchers) Before(f *Fetcher) int {
 	return len(s.line)
 }
 
-func (s *Fetchers) leaveLine(f *Fetcher) {
+func (s *Fetchers) leaveQueue(f *Fetcher) {
 	s.line = slices.DeleteFunc(s.line, func(other *Fetcher) bool { return other == f })
 }

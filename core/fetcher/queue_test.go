@@ -16,7 +16,7 @@ func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 				Throttle{Holds: func(stream.ID) bool { return true }, Bytes: bytes})
 		}
 	}
-	for name, becomes := range map[string]func(n *node, f *Fetcher, id stream.ID, timer uint64){
+	for name, scenario := range map[string]func(n *node, f *Fetcher, id stream.ID, timer uint64){
 		"it fetches": func(n *node, _ *Fetcher, _ stream.ID, timer uint64) {
 			n.TimerDue(timer, n.position)
 			catchUp(n, 100)
@@ -27,7 +27,7 @@ func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 			n.Due()
 		},
 		"its partition is in sync": func(n *node, _ *Fetcher, id stream.ID, timer uint64) {
-			n.at[id] = Position{ID: id, InSync: true}
+			n.positions[id] = Position{ID: id, InSync: true}
 			n.TimerDue(timer, n.position)
 			catchUp(n, 0)
 		},
@@ -44,7 +44,7 @@ func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 		var ids [2]stream.ID
 		for i := range ids {
 			ids[i] = stream.ID{Topic: record.UUID{1}, Partition: int32(i)}
-			n.at[ids[i]] = Position{ID: ids[i], Adding: true}
+			n.positions[ids[i]] = Position{ID: ids[i], Adding: true}
 			n.add(int32(i), record.NodeID(i+2))
 		}
 		due := n.Due()
@@ -53,7 +53,7 @@ func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 		if n.Hold(due[0]); n.Before(due[0]) != 0 || n.Before(due[1]) != 1 {
 			t.Fatalf("the queue is %v", n.line)
 		}
-		if becomes(n, due[0], ids[0], timer); n.Before(due[1]) != 0 || n.Before(due[0]) != 1 {
+		if scenario(n, due[0], ids[0], timer); n.Before(due[1]) != 0 || n.Before(due[0]) != 1 {
 			t.Errorf("%s: the fetcher is still first in the queue", name)
 		}
 	}

@@ -22,12 +22,13 @@ type Broker struct {
 	Limits    limit.Scale
 }
 
-func (by *Broker) request() *kmsg.FetchRequest {
+func (broker *Broker) request() *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version = 17
-	req.ClusterID = &by.ClusterID
-	req.ReplicaState.ID, req.ReplicaState.Epoch = int32(by.ID), by.Epoch
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = by.Config.WaitMs, by.Config.MinBytes, by.Config.ResponseMaxBytes
+	req.ClusterID = &broker.ClusterID
+	req.ReplicaState.ID, req.ReplicaState.Epoch = int32(broker.ID), broker.Epoch
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = broker.Config.WaitMs, broker.Config.MinBytes,
+		broker.Config.ResponseMaxBytes
 	return req
 }
 
@@ -35,15 +36,15 @@ func (by *Broker) request() *kmsg.FetchRequest {
 const partitionsPerFetch = 1000
 
 // Fetch starts a fetch and returns its request, which lists the partitions that changed since the last one.
-func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Position) *kmsg.FetchRequest {
+func (s *Fetchers) Fetch(f *Fetcher, broker *Broker, position func(stream.ID) Position) *kmsg.FetchRequest {
 	f.dropWithdrawn()
 	f.fetching = true
-	req := by.request()
+	req := broker.request()
 	req.SessionID, req.SessionEpoch = f.session, f.epoch
-	n := min(len(f.changed), by.Limits.Of(partitionsPerFetch))
+	n := min(len(f.changed), broker.Limits.Of(partitionsPerFetch))
 	slices.SortFunc(f.changed[:n], stream.ID.Compare)
 	for _, id := range f.changed[:n] {
-		s.addPartition(req, position(id), by.Config.MaxBytes)
+		s.addPartition(req, position(id), broker.Config.MaxBytes)
 	}
 	f.changed = slices.Delete(f.changed, 0, n)
 	if len(f.changed) > 0 {
@@ -68,12 +69,12 @@ func (s *Fetchers) addPartition(req *kmsg.FetchRequest, at Position, maxBytes in
 		t.TopicID = at.ID.Topic
 		req.Topics = append(req.Topics, t)
 	}
-	asked := kmsg.NewFetchRequestTopicPartition()
-	asked.Partition, asked.PartitionMaxBytes = at.ID.Partition, maxBytes
-	asked.CurrentLeaderEpoch, asked.LastFetchedEpoch = int32(at.LeaderEpoch), int32(at.LastEpoch)
-	asked.FetchOffset, asked.LogStartOffset = int64(at.End), int64(at.Start)
+	requested := kmsg.NewFetchRequestTopicPartition()
+	requested.Partition, requested.PartitionMaxBytes = at.ID.Partition, maxBytes
+	requested.CurrentLeaderEpoch, requested.LastFetchedEpoch = int32(at.LeaderEpoch), int32(at.LastEpoch)
+	requested.FetchOffset, requested.LogStartOffset = int64(at.End), int64(at.Start)
 	t := &req.Topics[len(req.Topics)-1]
-	t.Partitions = append(t.Partitions, asked)
+	t.Partitions = append(t.Partitions, requested)
 }
 
 // forget returns the partitions to remove from the session, except those that have been added again.

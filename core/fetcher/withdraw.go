@@ -6,8 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// withdraw takes a partition out of the next fetch. A leader change withdraws thousands of partitions
-// in a row, so their entries stay in changed until dropWithdrawn removes all of them in one pass.
+// withdraw removes a partition from the next fetch. A leader change withdraws thousands of partitions at once, so their
+// entries stay in f.changed until dropWithdrawn removes all of them in one pass.
 func (f *Fetcher) withdraw(id stream.ID) {
 	if f.withdrawn == nil {
 		f.withdrawn = map[stream.ID]int{}
@@ -15,7 +15,8 @@ func (f *Fetcher) withdraw(id stream.ID) {
 	f.withdrawn[id]++
 }
 
-// dropWithdrawn must precede every read of changed. If a partition has returned, its last entry remains.
+// dropWithdrawn removes the withdrawn entries from f.changed, and must be called before every read of that list. If a
+// partition was added again, its last entry remains.
 func (f *Fetcher) dropWithdrawn() {
 	if f.withdrawn == nil {
 		return

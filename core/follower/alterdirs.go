@@ -18,22 +18,22 @@ import (
 // for the copies. If a partition is listed twice, the last directory wins.
 func (f *Follower) OnAlterReplicaLogDirs(r *contract.Request) {
 	req := r.Body.(*kmsg.AlterReplicaLogDirsRequest)
-	var asked []relocate.Partition
+	var requested []relocate.Partition
 	paths := map[relocate.Partition]string{}
 	for i := range req.Dirs {
 		for _, t := range req.Dirs[i].Topics {
 			for _, number := range t.Partitions {
 				p := relocate.Partition{Topic: t.Topic, Number: number}
-				if _, again := paths[p]; !again {
-					asked = append(asked, p)
+				if _, duplicate := paths[p]; !duplicate {
+					requested = append(requested, p)
 				}
 				paths[p] = req.Dirs[i].Dir
 			}
 		}
 	}
-	slices.SortStableFunc(asked, func(a, b relocate.Partition) int { return strings.Compare(a.Topic, b.Topic) })
+	slices.SortStableFunc(requested, func(a, b relocate.Partition) int { return strings.Compare(a.Topic, b.Topic) })
 	response := req.ResponseKind().(*kmsg.AlterReplicaLogDirsResponse)
-	for _, p := range asked {
+	for _, p := range requested {
 		if n := len(response.Topics); n == 0 || response.Topics[n-1].Topic != p.Topic {
 			response.Topics = append(response.Topics, kmsg.AlterReplicaLogDirsResponseTopic{Topic: p.Topic})
 		}

@@ -21,8 +21,8 @@ import (
 // committed tracks the truncation of committed records.
 type committed struct {
 	acceptsLoss bool
-	skipped     bool                       // a snapshot may have hidden unclean elections
-	unclean     map[stream.ID]record.Epoch // the leader epoch by the latest unclean election
+	skipped     bool                       // loading a snapshot may have skipped unclean elections
+	unclean     map[stream.ID]record.Epoch // the leader epoch after the latest unclean election
 	refused     map[stream.ID]record.Epoch // the leader epoch in which a replica rejects truncation
 	done        evidence.Truncations
 	doneAt      int64 // monotonic time of the latest truncation, in ms
@@ -49,7 +49,7 @@ func (f *Follower) lossExpected(rep *replica.Replica) bool {
 		return true
 	}
 	if f.Committed.Feature(image.EligibleLeaders) == 0 {
-		return true // the last member of an ISR leads again without a mark, whatever it has lost
+		return true // without ELR, the last ISR member is reelected even after data loss
 	}
 	if epoch, ok := c.unclean[rep.ID]; ok && epoch > rep.Epochs.At(rep.HighWatermark()-1) {
 		return true
@@ -63,7 +63,8 @@ func (f *Follower) lossExpected(rep *replica.Replica) bool {
 // counts the committed records that the truncation removes.
 func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	committed := rep.HighWatermark()
-	if cut, missed := f.replica.MissedCut(rep); missed { // it was being repaired when a rejoin removed these records
+	// A mirror rejoin removed these records during the replica's repair.
+	if cut, missed := f.replica.MissedCut(rep); missed {
 		committed = min(committed, cut)
 	}
 	c, lost := &f.committed, committed-max(to, rep.Start)
@@ -115,8 +116,8 @@ func partitionName(rep *replica.Replica) string {
 	return fmt.Sprintf("%s-%d", rep.Topic, rep.ID.Partition)
 }
 
-// refuses reports whether a replica has rejected a truncation by its current leader.
-func (f *Follower) refuses(id stream.ID) bool {
+// rejectedTruncation reports whether a replica has rejected a truncation by its current leader.
+func (f *Follower) rejectedTruncation(id stream.ID) bool {
 	rep := f.replica.Replicas[id]
 	return rep != nil && rep.Following() && rep.Assigned().LeaderEpoch == f.committed.refused[id]
 }
@@ -124,7 +125,7 @@ func (f *Follower) refuses(id stream.ID) bool {
 // KeepsCommitted reports whether any replica has rejected a truncation of committed records.
 func (f *Follower) KeepsCommitted() bool {
 	for id := range f.committed.refused { // any order: one is enough
-		if f.refuses(id) {
+		if f.rejectedTruncation(id) {
 			return true
 		}
 	}
@@ -137,7 +138,7 @@ func (f *Follower) Truncations() evidence.Truncations {
 	t := c.done
 	t.AgoMs = f.NowMs() - c.doneAt
 	for _, id := range replica.SortedIDs(c.refused) {
-		if f.refuses(id) {
+		if f.rejectedTruncation(id) {
 			t.Refused, t.Example = t.Refused+1, partitionName(f.replica.Replicas[id])
 		}
 	}

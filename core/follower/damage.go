@@ -13,9 +13,9 @@ import (
 	"odradek/core/replica"
 )
 
-// readTries is the number of consecutive failed reads at one offset after which the log counts as corrupt. A single
-// failure may be transient.
-const readTries = 3
+// maxReadAttempts is the number of consecutive failed reads at one offset after which the log counts as corrupt. A
+// single failure may be transient.
+const maxReadAttempts = 3
 
 // FoundDamaged handles corruption that a read found at runtime, in the same way as corruption found by recovery. If
 // another replica is complete, it becomes the leader and this log is repaired.
@@ -24,10 +24,10 @@ func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	if s.unread != at {
 		s.unread, s.tries = at, 0
 	}
-	if s.tries++; s.tries < readTries || rep.IsLost(at) {
+	if s.tries++; s.tries < maxReadAttempts || rep.IsLost(at) {
 		return
 	}
-	why := fmt.Sprintf("the record batch could not be read in %d attempts", readTries)
+	why := fmt.Sprintf("the record batch could not be read in %d attempts", maxReadAttempts)
 	f.Damaged(rep, contract.OffsetRange{From: at, To: at + 1, Why: why})
 }
 
@@ -43,10 +43,11 @@ func (f *Follower) Damaged(rep *replica.Replica, lost contract.OffsetRange) {
 	}
 }
 
-// reportsAsLost reports whether to assign a replica to the lost directory, because it is corrupt and a complete replica
-// can lead. The controller then does not elect or rely on it until it has been repaired. If no other replica is
-// eligible, it keeps serving its intact records, like a single replica. That can also happen after it was reported: in
-// a relaxed topic, the other replicas leave the ELR after an unclean shutdown.
+// reportsAsLost reports whether to assign a replica to the lost directory, because the replica is corrupt and a
+// complete replica can become the leader. The controller then neither elects the corrupt replica nor relies on it until
+// it has been repaired. If no other replica is eligible, the corrupt replica keeps serving its intact records. That can
+// also happen after it was reported as lost: if a topic acknowledges without fsync, the other replicas leave the ELR
+// after an unclean shutdown.
 func (f *Follower) reportsAsLost(rep *replica.Replica, p *image.Partition) bool {
 	broken := len(rep.Lost) > 0 || rep.Failed() != errcode.None && !f.logdir.Dirs[rep.Dir].Failed
 	other := func(id record.NodeID) bool { return id != f.Self }
@@ -68,8 +69,8 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 		}
 		return
 	}
-	_, unsure := f.directoryToReport(rep.ID)
-	recorded := !f.recordsDirectories() || p.DirectoryOf(f.Self) == image.DirLost && !unsure
+	_, unconfirmed := f.directoryToReport(rep.ID)
+	recorded := !f.recordsDirectories() || p.DirectoryOf(f.Self) == image.DirLost && !unconfirmed
 	switch {
 	case !recorded || rep.Cutting() || !f.replica.Fetchers.Copies(rep.ID) || !f.replica.Replaceable(p):
 		f.ReportDirectory(rep.ID)

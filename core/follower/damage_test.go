@@ -36,28 +36,29 @@ func TestCorruptReplicaDoesNotFetch(t *testing.T) {
 // remain.
 func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 	c, rep, _ := copier(t)
-	home, other := c.logdir.Dirs[rep.Dir].ID, c.Self+1
+	actualDir, other := c.logdir.Dirs[rep.Dir].ID, c.Self+1
 	for _, x := range []struct {
 		leader              record.NodeID
 		isr, elr, lastKnown []record.NodeID
 		dir, want           record.UUID
-		whole               bool
+		intact              bool
 	}{
-		{leader: c.Self, isr: []record.NodeID{c.Self}, dir: home, want: home},
-		{leader: c.Self, isr: []record.NodeID{c.Self}, elr: []record.NodeID{other}, dir: home, want: image.DirLost},
+		{leader: c.Self, isr: []record.NodeID{c.Self}, dir: actualDir, want: actualDir},
+		{leader: c.Self, isr: []record.NodeID{c.Self}, elr: []record.NodeID{other}, dir: actualDir,
+			want: image.DirLost},
 		{leader: record.NoNode, elr: []record.NodeID{other}, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost,
 			want: image.DirLost},
-		{leader: record.NoNode, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost, want: home},
+		{leader: record.NoNode, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost, want: actualDir},
 		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
-		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: home, whole: true},
+		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: actualDir, intact: true},
 	} {
 		c, rep, _ = copier(t)
 		p := c.replica.CommittedPartition(rep)
 		p.Replicas = []record.NodeID{c.Self, other}
 		p.Leader, p.Isr, p.Elr, p.LastKnownElr, p.Directories = x.leader, x.isr, x.elr, x.lastKnown,
-			[]record.UUID{x.dir, home}
-		if rep.Lost = nil; !x.whole {
+			[]record.UUID{x.dir, actualDir}
+		if rep.Lost = nil; !x.intact {
 			rep.Lost = []contract.OffsetRange{{From: 0, To: 1, Why: "its CRC"}}
 		}
 		if got, differs := c.follower.directoryToReport(rep.ID); got != x.want || differs != (x.dir != x.want) {

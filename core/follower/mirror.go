@@ -6,11 +6,12 @@ import (
 	"odradek/core/replica"
 )
 
-// CanCut reports whether a replica can carry out a missed truncation now. A corrupt log must be repaired first.
+// CanCut reports whether a replica can now apply a truncation that it has missed. A corrupt log must be repaired first.
 func CanCut(rep *replica.Replica) bool { return rep.Failed() == errcode.None && len(rep.Lost) == 0 }
 
-// CutDiverged carries out the truncation of a rejoin. The replica must neither lead nor fetch, and takes its role
-// afterwards. The rejoin has saved the committed records, so their removal raises no alarm.
+// CutDiverged truncates the diverged records when a topic rejoins its mirror source. The replica must be neither
+// leading nor fetching, and is assigned its role afterwards. The rejoin has saved a copy of the committed records, so
+// their removal is not reported as data loss.
 func (f *Follower) CutDiverged(rep *replica.Replica) {
 	to, missed := f.replica.MissedCut(rep)
 	if !missed || !CanCut(rep) || rep.Cutting() {
@@ -18,7 +19,7 @@ func (f *Follower) CutDiverged(rep *replica.Replica) {
 	}
 	f.ReapplyAfterTruncation(rep.ID)
 	removed := contract.OffsetRange{From: max(to, rep.Start), To: rep.Ends.Log}
-	if to < rep.Start { // its retention was ahead of the leader's
+	if to < rep.Start { // retention has deleted more records here than on the leader
 		f.truncate(rep, truncation{all: true, base: to, copy: removed})
 	} else {
 		f.truncate(rep, truncation{to: to, copy: removed})

@@ -23,9 +23,9 @@ import (
 // startRequestedMove starts to move a replica to the requested directory. During a swap, the request waits.
 func (f *Follower) startRequestedMove(rep *replica.Replica) {
 	moves := &f.replica.Moves
-	dir, wished := moves.Wished(rep.Name())
+	dir, requested := moves.Wished(rep.Name())
 	m := moves.Of(rep.ID)
-	if !wished || m.Swaps() {
+	if !requested || m.Swaps() {
 		return
 	}
 	if moves.Forget(rep.Name()); m != nil && m.Dir == dir {
@@ -81,8 +81,8 @@ func (f *Follower) MoveSlice() {
 	bytes, wait := f.Config.Limits.Bytes(relocate.StepBytes), int64(relocate.PauseMs)
 	if rate := f.NodeConfig().AlterLogDirsRate; rate > 0 {
 		bytes = min(bytes, quota.Share(rate))
-		if debt := f.movePace.Wait(f.NowMs(), rate); debt > 0 {
-			bytes, wait = 0, debt
+		if throttleMs := f.movePace.Wait(f.NowMs(), rate); throttleMs > 0 {
+			bytes, wait = 0, throttleMs
 		}
 	}
 	if step := logs.Moves.Next(f.NowMs(), bytes, f.Stop != env.Serving, f.logState); step != nil {
@@ -151,10 +151,10 @@ func (f *Follower) logState(m *relocate.Move) relocate.Log {
 	if p == nil {
 		return log
 	}
-	_, unsure := f.directoryToReport(rep.ID)
+	_, unconfirmed := f.directoryToReport(rep.ID)
 	recorded := p.DirectoryOf(f.Self) == f.logdir.Dirs[m.Dir].ID
-	log.Named = unsure || recorded && rep.Dir != m.Dir
-	log.Ready = m.Stage == relocate.Announced && !unsure && (recorded || !f.recordsDirectories()) &&
+	log.Named = unconfirmed || recorded && rep.Dir != m.Dir
+	log.Ready = m.Stage == relocate.Announced && !unconfirmed && (recorded || !f.recordsDirectories()) &&
 		rep.Steady() && !f.mends.Of(rep.ID) && f.Stop == env.Serving && !f.logdir.Dirs[m.Dir].Failed &&
 		!files.MayName(m.Dir, m.Topic) && files.IsStored(m.Dir, checkpoint.LogStarts, m.Starts)
 	return log
@@ -175,7 +175,7 @@ func (f *Follower) OnMoved(done *contract.Moved) {
 	case relocate.Swap:
 		f.Disk(contract.DiskOp{Kind: contract.DiskMove, Stream: m.Stream, Move: logs.Moves.Swap(m, log)})
 	case relocate.Swapped:
-		f.arrived(m, rep)
+		f.switchDirectory(m, rep)
 	case relocate.Damaged:
 		if done.Lost.To <= rep.Start {
 			f.abortMove(m, done.Why+
@@ -194,8 +194,9 @@ func (f *Follower) OnMoved(done *contract.Moved) {
 	}
 }
 
-// arrived switches a replica to its new directory. The argument rep is nil if the replica was deleted in the meantime.
-func (f *Follower) arrived(m *relocate.Move, rep *replica.Replica) {
+// switchDirectory switches a replica to its new directory. The argument rep is nil if the replica was deleted in the
+// meantime.
+func (f *Follower) switchDirectory(m *relocate.Move, rep *replica.Replica) {
 	if rep == nil {
 		return
 	}

@@ -26,8 +26,8 @@ func TestFollowerBehindLeaderLogStartRestarts(t *testing.T) {
 	}
 }
 
-// A follower of a relaxed topic whose log starts after the leader's log end restarts from that end, and lowers its
-// checkpointed log start.
+// If a topic acknowledges without fsync, a follower's log can start after the leader's log end. The follower then
+// restarts from that end offset, and lowers its checkpointed log start.
 func TestFollowerStartingAfterLeaderLogEndRestarts(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Start = rep.Ends.Log
@@ -94,7 +94,7 @@ func TestDivergenceInDeletedRecordsRestartsLog(t *testing.T) {
 // An empty follower has no epoch with which to detect divergence. If it is ahead of the leader, it gets
 // OFFSET_OUT_OF_RANGE and restarts at the leader's log start, or waits if it is already there.
 func TestEmptyFollowerAheadOfLeaderRestarts(t *testing.T) {
-	for start, begins := range map[record.Offset]bool{0: true, record.NoOffset: false,
+	for start, restarts := range map[record.Offset]bool{0: true, record.NoOffset: false,
 		3: false} { // any order: independent cases
 		c, rep, _ := copier(t)
 		rep.Start = rep.Ends.Log
@@ -104,13 +104,13 @@ func TestEmptyFollowerAheadOfLeaderRestarts(t *testing.T) {
 				&kmsg.FetchResponseTopicPartition{ErrorCode: int16(errcode.OffsetOutOfRange),
 					LogStartOffset: int64(start)})
 		})
-		if _, checkpointed := c.replica.LogStartCheckpoints[rep.ID]; rep.Cutting() != begins ||
-			checkpointed == begins ||
-			delayed == begins {
+		if _, checkpointed := c.replica.LogStartCheckpoints[rep.ID]; rep.Cutting() != restarts ||
+			checkpointed == restarts ||
+			delayed == restarts {
 			t.Errorf("leader log start %d: truncating: %t, log start checkpointed: %t, delayed: %t",
 				start, rep.Cutting(), checkpointed, delayed)
 		}
-		if x := c.follower.delayed(rep.ID); begins && (x == nil || !x.all || x.base != start) {
+		if x := c.follower.delayed(rep.ID); restarts && (x == nil || !x.all || x.base != start) {
 			t.Errorf("unexpected truncation: %+v", x)
 		}
 	}

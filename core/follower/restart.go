@@ -6,7 +6,7 @@ import (
 	"odradek/core/replica"
 )
 
-// Restart discards a replica's log, and starts it again after the records that the object store has.
+// Restart discards a replica's log and starts a new one after the records that are in the object store.
 func (f *Follower) Restart(r remote.Restart) {
 	rep := f.replica.Replicas[r.Stream]
 	if rep == nil || rep.Cutting() || rep.Leading() || rep.Failed() != errcode.None {
@@ -17,10 +17,10 @@ func (f *Follower) Restart(r remote.Restart) {
 	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State})
 }
 
-// emptyTiered adjusts a truncation that empties a tiered log. A log that begins within the stored offsets must have
-// the producers of the records before it. So without them, it begins at the log start, and then restarts from the
-// store.
-func (f *Follower) emptyTiered(rep *replica.Replica, x *truncation) {
+// adjustTieredTruncation adjusts a truncation that empties a tiered log. A log that begins within the uploaded offsets
+// needs the producer state of all earlier records. If that state is not available, the log begins at the log start
+// offset instead, and is later restarted from the object store.
+func (f *Follower) adjustTieredTruncation(rep *replica.Replica, x *truncation) {
 	if !x.all || !rep.Pointer.Tiered {
 		return
 	}

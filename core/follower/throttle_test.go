@@ -53,20 +53,21 @@ type inFlightFetch struct {
 
 // completeFetch responds to a fetch with the requested bytes, or at least one batch, and makes them durable.
 func (c *node) completeFetch(t *testing.T, call *contract.Call, batch int64) (bytes int64) {
-	asked := &call.Body.(*kmsg.FetchRequest).Topics[0]
-	rep := c.replica.Replicas[stream.ID{Topic: asked.TopicID, Partition: asked.Partitions[0].Partition}]
-	p := leaderResponse(t, rep, max(int64(asked.Partitions[0].PartitionMaxBytes), batch), 1<<30)
+	requested := &call.Body.(*kmsg.FetchRequest).Topics[0]
+	rep := c.replica.Replicas[stream.ID{Topic: requested.TopicID, Partition: requested.Partitions[0].Partition}]
+	p := leaderResponse(t, rep, max(int64(requested.Partitions[0].PartitionMaxBytes), batch), 1<<30)
 	ended, resp := c.EndCall(&contract.Event{Call: call.ID, Answer: &kmsg.FetchResponse{
-		Topics: []kmsg.FetchResponseTopic{{TopicID: asked.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{p}}}}})
+		Topics: []kmsg.FetchResponseTopic{{TopicID: requested.TopicID,
+			Partitions: []kmsg.FetchResponseTopicPartition{p}}}}})
 	c.follower.Fetched(ended.Then.Whose.(*fetcher.Fetcher), resp)
 	rep.Ends.Written, rep.Ends.Durable, c.Effects.Disk = rep.Ends.Log, rep.Ends.Log, nil
 	c.replica.Fetchers.Settled(rep.ID)
 	return int64(len(p.RecordBatches))
 }
 
-// copyFor advances the clock, with a round-trip time of tripMs. It returns the bytes from each leader, and the peak
-// number of fetches per millisecond after the first second.
-func (c *node) copyFor(t *testing.T, ms, tripMs, batch int64) (sent map[record.NodeID]int64, atOnce int) {
+// copyFor advances the clock, with a round-trip time of roundTripMs. It returns the bytes from each leader, and the
+// peak number of fetches per millisecond after the first second.
+func (c *node) copyFor(t *testing.T, ms, roundTripMs, batch int64) (sent map[record.NodeID]int64, peakFetches int) {
 	sent = map[record.NodeID]int64{}
 	var calls []inFlightFetch
 	for now := range ms {
@@ -81,21 +82,21 @@ func (c *node) copyFor(t *testing.T, ms, tripMs, batch int64) (sent map[record.N
 		}
 		c.Effects.Calls = nil
 		if c.follower.FetchSlice(); now > 1000 {
-			atOnce = max(atOnce, len(c.Effects.Calls))
+			peakFetches = max(peakFetches, len(c.Effects.Calls))
 		}
 		for _, call := range c.Effects.Calls {
-			calls = append(calls, inFlightFetch{call, now + tripMs})
+			calls = append(calls, inFlightFetch{call, now + roundTripMs})
 		}
 	}
-	return sent, atOnce
+	return sent, peakFetches
 }
 
 func TestThrottleIsSharedFairlyAmongLeaders(t *testing.T) {
 	const ms = 60_000
 	for name, c := range map[string]struct {
-		leaders       int
-		tripMs, batch int64
-		least         float64 // the minimum throughput, as a fraction of the throttle rate
+		leaders            int
+		roundTripMs, batch int64
+		minFraction        float64 // the minimum throughput, as a fraction of the throttle rate
 	}{
 		"one leader":                       {1, 1, 1000, 0.98},
 		"small batches":                    {3, 1, 1000, 0.98},
@@ -104,9 +105,9 @@ func TestThrottleIsSharedFairlyAmongLeaders(t *testing.T) {
 		"further than can be saved up for": {3, 150, 1000, 0.85},
 		"many leaders":                     {40, 1, 1000, 0.98},
 	} {
-		sent, atOnce := throttledCopies(t, c.leaders).copyFor(t, ms, c.tripMs, c.batch)
-		if atOnce != 1 || len(sent) != c.leaders {
-			t.Errorf("%s: %d fetches at once, and %d leaders were asked", name, atOnce, len(sent))
+		sent, peakFetches := throttledCopies(t, c.leaders).copyFor(t, ms, c.roundTripMs, c.batch)
+		if peakFetches != 1 || len(sent) != c.leaders {
+			t.Errorf("%s: %d fetches at once, and %d leaders were asked", name, peakFetches, len(sent))
 		}
 		all := int64(0)
 		for leader, bytes := range sent {
@@ -114,7 +115,7 @@ func TestThrottleIsSharedFairlyAmongLeaders(t *testing.T) {
 				t.Errorf("%s: leader %d has sent %d bytes, less than half its part", name, leader, bytes)
 			}
 		}
-		if got := float64(all) / (ms * throttleRate); got < c.least || got > 1.01 {
+		if got := float64(all) / (ms * throttleRate); got < c.minFraction || got > 1.01 {
 			t.Errorf("%s: %.3f times the rate", name, got)
 		}
 	}

@@ -30,7 +30,7 @@ type truncation struct {
 // watermark as corruption. The checkpoint files must therefore be lowered before any record is removed.
 func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	f.replica.Fetchers.Leave(rep.ID)
-	f.emptyTiered(rep, &x)
+	f.adjustTieredTruncation(rep, &x)
 	to := x.to
 	if x.all {
 		to = 0
@@ -38,20 +38,21 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	if x.all && x.base < rep.Start && x.first == nil && f.replica.ForgetLogStart(rep.ID) {
 		x.needs[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
 	}
-	sure := min(to, rep.SegmentBefore(to)) // the batch that contains to is removed entirely
-	below := rep.Point > sure || rep.Floor > sure || min(rep.HighWatermark(), rep.Ends.Durable) > sure ||
+	safeOffset := min(to, rep.SegmentBefore(to)) // the batch that contains to is removed entirely
+	lowersCheckpoints := rep.Point > safeOffset || rep.Floor > safeOffset ||
+		min(rep.HighWatermark(), rep.Ends.Durable) > safeOffset ||
 		len(rep.Lost) > 0 // the stored recovery point may still be above the corruption
 	rep.Cut(max(to, rep.Start))
 	f.replica.Fetchers.Count(rep.Position())
 	f.replica.VoidCleaning(rep.ID)
-	if rep.LowerPoints(sure) {
+	if rep.LowerPoints(safeOffset) {
 		// New records at these offsets are dirty. Otherwise the cleaner could remove a tombstone and leave an older
 		// value.
 		x.needs[checkpoint.Cleaned] = f.logdir.Files.Want(rep.Dir, checkpoint.Cleaned)
 	}
 	f.state(rep.ID).waits = &x
 	f.replica.WantLogStartOfCopy(rep.ID)
-	if below || x.needs != (checkpoint.Versions{}) || f.replica.Moves.Of(rep.ID).Swaps() {
+	if lowersCheckpoints || x.needs != (checkpoint.Versions{}) || f.replica.Moves.Of(rep.ID).Swaps() {
 		x.needs[checkpoint.RecoveryPoints] = f.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
 		x.needs[checkpoint.HighWatermarks] = f.logdir.Files.Want(rep.Dir, checkpoint.HighWatermarks)
 		f.delayedTruncations = append(f.delayedTruncations, rep.ID)

@@ -12,19 +12,19 @@ import (
 
 // A follower resumes fetching after a truncation, even if an unrelated metadata change happened in the meantime.
 func TestFetchResumesAfterTruncationAndMetadataChange(t *testing.T) {
-	for _, overtaken := range []bool{false, true} {
+	for _, metadataChanged := range []bool{false, true} {
 		c, rep, _ := copier(t)
 		id := rep.ID
 		c.replica.Fetchers.Leave(id)
 		rep.Cut(rep.Ends.Log)
-		if overtaken {
+		if metadataChanged {
 			c.follower.ReapplyAfterTruncation(id)
 		}
 		c.follower.OnTruncated(id, rep.Generation, &contract.Opened{LogEnd: rep.Ends.Log, Durable: rep.Ends.Log,
 			Segments: rep.Segments(), Epochs: rep.Epochs.Entries()})
 		c.replica.LocalChanges = nil
 		if ids, _ := c.named(); !slices.Contains(ids, id) {
-			t.Errorf("metadata changed: %t; the fetch after the truncation omits the partition", overtaken)
+			t.Errorf("metadata changed: %t; the fetch after the truncation omits the partition", metadataChanged)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func TestTruncationWithinABatch(t *testing.T) {
 		t.Fatalf("the log may end at 0, and its recovery point is %d, its stored high watermark %d", rep.Point,
 			rep.Floor)
 	}
-	carryOut := func() *contract.DiskOp {
+	issueTruncation := func() *contract.DiskOp {
 		c.Effects.Disk = nil
 		c.settleCuts()
 		if len(c.Effects.Disk) != 1 || c.Effects.Disk[0].Kind != contract.DiskTruncate {
@@ -123,12 +123,12 @@ func TestTruncationWithinABatch(t *testing.T) {
 		}
 		return &c.Effects.Disk[0]
 	}
-	if op := carryOut(); op.All || op.To != 2 {
+	if op := issueTruncation(); op.All || op.To != 2 {
 		t.Fatalf("%+v", op)
 	}
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogEnd: 1, Durable: 1,
 		Segments: rep.Segments()[:1]})
-	if op := carryOut(); !op.All || op.Base != 2 {
+	if op := issueTruncation(); !op.All || op.Base != 2 {
 		t.Fatalf("the log start is 2, but the log was truncated to 1: %+v", op)
 	}
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogStart: 2, LogEnd: 2, Durable: 2,

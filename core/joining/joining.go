@@ -28,9 +28,9 @@ type Joining struct {
 	told   map[string]bool
 	asking bool              // a DescribeCluster request is in flight
 	last   map[string]string // the last result from each controller
-	taken  int64             // since when another process has used this broker's ID, in ms, or 0
+	taken  int64             // when a conflict over this broker's ID was first seen, in ms, or 0
 
-	misdirected *quorum.Call // the call that reached the wrong node, while that node is being asked
+	misdirected *quorum.Call // the call that reached the wrong node, until that node is identified
 }
 
 // New returns a Joining.
@@ -128,25 +128,26 @@ func (j *Joining) NotAdded(why string) {
 
 // errorAndLeader returns the top-level or partition error of a quorum response, and the leader that it reports.
 func errorAndLeader(resp kmsg.Response) (errcode.Code, record.NodeID) {
-	whole, part, leader := int16(0), int16(0), int32(record.NoNode)
+	topLevelCode, partitionCode, leader := int16(0), int16(0), int32(record.NoNode)
 	switch r := resp.(type) {
 	case *kmsg.VoteResponse:
-		if whole = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			part, leader = r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].LeaderID
+		if topLevelCode = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+			partitionCode, leader = r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].LeaderID
 		}
 	case *kmsg.BeginQuorumEpochResponse:
-		if whole = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			part, leader = r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].LeaderID
+		if topLevelCode = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+			partitionCode, leader = r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].LeaderID
 		}
 	case *kmsg.FetchResponse:
-		if whole = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			part, leader = r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].CurrentLeader.LeaderID
+		if topLevelCode = r.ErrorCode; len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+			partitionCode, leader = r.Topics[0].Partitions[0].ErrorCode,
+				r.Topics[0].Partitions[0].CurrentLeader.LeaderID
 		}
 	}
-	if whole != 0 {
-		return errcode.Code(whole), record.NoNode
+	if topLevelCode != 0 {
+		return errcode.Code(topLevelCode), record.NoNode
 	}
-	return errcode.Code(part), record.NodeID(leader)
+	return errcode.Code(partitionCode), record.NodeID(leader)
 }
 
 // describeCluster requests the cluster ID and the voters of a controller that rejected this node, so that the log can
@@ -166,8 +167,8 @@ func (j *Joining) describeCluster(call quorum.Call) {
 		Whose: describeTarget(call)})
 }
 
-// OnWhose compares a controller's cluster ID and voters with this node's.
-func (j *Joining) OnWhose(who string, resp kmsg.Response) {
+// OnWhose handles the response to describeCluster. It compares the controller's cluster ID and voters with this node's.
+func (j *Joining) OnWhose(target string, resp kmsg.Response) {
 	j.asking = false
 	r, ok := resp.(*kmsg.DescribeClusterResponse)
 	if !ok || r.ErrorCode != 0 {
@@ -176,9 +177,9 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 	if r.ClusterID != j.ClusterID {
 		j.cannotJoin("cluster",
 			fmt.Sprintf("controller %s belongs to cluster %s, but this node's log directories belong to cluster %s",
-				who, r.ClusterID, j.ClusterID),
+				target, r.ClusterID, j.ClusterID),
 			"to join that cluster, start this node with empty log directories and CLUSTER_ID="+r.ClusterID+
-				"; to stay in the current cluster, correct "+j.key())
+				"; to stay in the current cluster, correct "+j.quorumKey())
 		return
 	}
 	if j.misdirected != nil {
@@ -194,7 +195,7 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 	if slices.Sort(theirs); j.Config.Quorum.Static && !slices.Equal(theirs, j.Config.Voters()) {
 		j.cannotJoin("voters",
 			fmt.Sprintf("controller.quorum.voters lists the nodes %v on this node, but %v on controller %s",
-				j.Config.Voters(), theirs, strings.Replace(who, " at ", ", ", 1)),
+				j.Config.Voters(), theirs, strings.Replace(target, " at ", ", ", 1)),
 			"set controller.quorum.voters to the same value on all nodes")
 	}
 }
@@ -248,28 +249,29 @@ func (j *Joining) Due(leader record.NodeID) {
 		j.cannotJoin("unregistered",
 			fmt.Sprintf("controller %d is the active controller, but this broker cannot register with it at %s", leader,
 				address(at)),
-			"check that "+j.key()+" lists each controller with the port of a listener in that controller's "+
+			"check that "+j.quorumKey()+" lists each controller with the port of a listener in that controller's "+
 				"controller.listener.names")
 		return
 	}
-	var said []string
-	for who, outcome := range j.last { // any order: sorted below
-		said = append(said, who+": "+outcome)
+	var outcomes []string
+	for target, outcome := range j.last { // any order: sorted below
+		outcomes = append(outcomes, target+": "+outcome)
 	}
-	slices.Sort(said)
-	j.cannotJoin("quorum", "this node cannot find an active controller: "+strings.Join(said, ", "), j.majority())
+	slices.Sort(outcomes)
+	j.cannotJoin("quorum", "this node cannot find an active controller: "+strings.Join(outcomes, ", "),
+		j.majorityRemedy())
 }
 
-// key returns the property that this node uses to find the controllers.
-func (j *Joining) key() string {
+// quorumKey returns the property that this node uses to find the controllers.
+func (j *Joining) quorumKey() string {
 	if j.Config.Quorum.Static {
 		return "controller.quorum.voters"
 	}
 	return "controller.quorum.bootstrap.servers"
 }
 
-// majority returns a remedy that states which controllers must run to elect a leader.
-func (j *Joining) majority() string {
+// majorityRemedy returns a remedy that states which controllers must run to elect a leader.
+func (j *Joining) majorityRemedy() string {
 	q := j.quorum
 	voters := q.Voters()
 	if len(voters) == 0 {

@@ -26,29 +26,30 @@ func (j *Joining) levelsRemedy(kraft int16) string {
 			"cluster features downgrade " + mirror.Feature + "=0"
 	}
 	offered := controller.BrokerRegistration(j.Config, j.ClusterID, record.UUID{}, nil, -1).Features
-	var lacks, has []string
-	look := func(name string, level int16) {
+	var unsupported, supported []string
+	classify := func(name string, level int16) {
 		i := slices.IndexFunc(offered, func(f kmsg.BrokerRegistrationRequestFeature) bool { return f.Name == name })
 		switch {
 		case i >= 0 && level >= offered[i].MinSupportedVersion && level <= offered[i].MaxSupportedVersion:
-			has = append(has, fmt.Sprintf("%s %d", name, level))
+			supported = append(supported, fmt.Sprintf("%s %d", name, level))
 		case i >= 0:
-			lacks = append(lacks, fmt.Sprintf("%s %d (this release supports %d to %d)", name, level,
+			unsupported = append(unsupported, fmt.Sprintf("%s %d (this release supports %d to %d)", name, level,
 				offered[i].MinSupportedVersion, offered[i].MaxSupportedVersion))
 		default:
-			lacks = append(lacks, fmt.Sprintf("%s %d (this release does not support the feature)", name, level))
+			unsupported = append(unsupported,
+				fmt.Sprintf("%s %d (this release does not support the feature)", name, level))
 		}
 	}
 	for name, level := range j.Committed.Features() {
-		look(name, level)
+		classify(name, level)
 	}
 	if kraft > 0 {
-		look(image.KRaftFeature, kraft)
+		classify(image.KRaftFeature, kraft)
 	}
-	if len(lacks) == 0 {
+	if len(unsupported) == 0 {
 		return fmt.Sprintf("this release supports all of the cluster's finalized feature levels (%s): see the log of "+
-			"the active controller for details", strings.Join(has, ", "))
+			"the active controller for details", strings.Join(supported, ", "))
 	}
 	return fmt.Sprintf("the cluster has finalized %s: run a release that supports that level, or lower the level "+
-		"with kafka-features.sh downgrade if Kafka permits the downgrade", strings.Join(lacks, ", "))
+		"with kafka-features.sh downgrade if Kafka permits the downgrade", strings.Join(unsupported, ", "))
 }

@@ -50,9 +50,10 @@ func (l *Leader) parkedFetch(id uint64) (w *fetch.Waiter, ok bool) {
 	return w, ok
 }
 
-// copyable wakes the follower fetches of a partition that has new records. The argument moved means that the high
-// watermark has advanced. Followers learn that with their next records, or immediately if consumers may read from them.
-func (l *Leader) copyable(rep *replica.Replica, moved bool, ready []*fetch.Waiter) []*fetch.Waiter {
+// wakeFollowerFetches collects the follower fetches that can complete because a partition has new records. The argument
+// moved means that the high watermark has advanced. Followers receive the new high watermark with their next records,
+// or immediately if consumers may read from them.
+func (l *Leader) wakeFollowerFetches(rep *replica.Replica, moved bool, ready []*fetch.Waiter) []*fetch.Waiter {
 	if len(rep.Assigned().Replicas) < 2 {
 		return ready
 	}

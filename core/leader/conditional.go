@@ -24,8 +24,8 @@ func checkCondition(rep *replica.Replica, p *api.ProducePartition, acks int16) (
 	return errcode.None, ""
 }
 
-// schemasEndInDoubt reports whether another broker may lead the schemas topic by now. The registry
+// schemasEndMayBeStale reports whether another broker may have become the leader of the schemas topic. The registry
 // uses the latest offset as a read barrier, so an outdated one would hide acknowledged schemas.
-func (l *Leader) schemasEndInDoubt(topic string, rep *replica.Replica) bool {
+func (l *Leader) schemasEndMayBeStale(topic string, rep *replica.Replica) bool {
 	return topic == l.Config.Registry.Topic && len(rep.Assigned().Replicas) > 1 && l.lifecycle.Isolated()
 }

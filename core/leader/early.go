@@ -9,10 +9,10 @@ import (
 	"odradek/core/errcode"
 )
 
-// A follower may learn of a new leader shortly before the leader does. If the leader rejected its fetch, an Apache
-// Kafka follower would back off for replica.fetch.backoff.ms, one second by default, and all producers would wait. The
-// fetch is therefore delayed until this node's metadata has caught up. Odradek followers retry within milliseconds and
-// do not need this.
+// A follower may receive the metadata of a leader change shortly before the new leader does. If the leader rejected its
+// fetch, an Apache Kafka follower would back off for replica.fetch.backoff.ms, one second by default, and all producers
+// would wait. The fetch is therefore delayed until this node's metadata has caught up. Odradek followers retry within
+// milliseconds and do not need this.
 
 // earlyMs is the maximum delay of an early fetch.
 const earlyMs = 200
@@ -23,7 +23,7 @@ type earlyFetch struct {
 	request contract.Request
 }
 
-// isEarly reports whether a fetch has a leader epoch that this node does not know yet.
+// isEarly reports whether a fetch has a leader epoch that is newer than the one in this node's metadata.
 func (l *Leader) isEarly(req *api.FetchRequest) bool {
 	for i := range req.Partitions {
 		p := &req.Partitions[i]

@@ -45,7 +45,8 @@ func (l *Leader) failAcked() {
 	}
 }
 
-// guardFetch is guardRead for any stage of a Fetch. After an error, the client starts a new fetch session.
+// guardFetch runs any stage of a Fetch and recovers from a panic, like guardRead. After an error, the client starts a
+// new fetch session.
 func (l *Leader) guardFetch(a *fetching, answer func()) {
 	if f := fault.Catch(answer); f != nil {
 		l.NoteFault(f, "the broker rejected the fetch request that caused the error; no data is lost")

@@ -15,7 +15,7 @@ func (l *Leader) followerFull(rep *replica.Replica, id record.NodeID) bool {
 	return p != nil && full.Contains(id, p.DirectoryOf(id))
 }
 
-// inSyncWithSpace counts the ISR without its full followers.
+// inSyncWithSpace counts the ISR members, except for followers whose log directory is full.
 func (l *Leader) inSyncWithSpace(rep *replica.Replica) (n int) {
 	for _, id := range rep.Assigned().ISR {
 		if !l.followerFull(rep, id) {
@@ -25,8 +25,8 @@ func (l *Leader) inSyncWithSpace(rep *replica.Replica) (n int) {
 	return n
 }
 
-// needsFullFollower reports whether an acks=all write could only be committed with a full follower.
-// Such a write is rejected: it would time out, and block the transaction markers behind it.
+// needsFullFollower reports whether an acks=all write could be committed only with the acknowledgement of a follower
+// whose disk is full. Such a write is rejected, because it would time out and block the transaction markers behind it.
 func (l *Leader) needsFullFollower(rep *replica.Replica) bool {
 	return len(l.lifecycle.FullDirs()) > 0 && l.inSyncWithSpace(rep) < rep.MinISR()
 }

@@ -10,17 +10,17 @@ import (
 	"odradek/core/replica"
 )
 
-// A fetch with a broker epoch that the leader does not know yet must not advance the high watermark. The controller may
-// already have removed that follower from the ISR, so acknowledged records could be lost.
+// A fetch with a broker epoch that is not in the leader's metadata yet must not advance the high watermark. The
+// controller may already have removed that follower from the ISR, so acknowledged records could be lost.
 func TestFetchWithUnknownBrokerEpochIsIgnored(t *testing.T) {
-	c, rep, claim := leaderWithLaggingFollower(t)
+	c, rep, fetchWithEpoch := leaderWithLaggingFollower(t)
 	c.registerBroker(t, 2, 7)
 	before := rep.HighWatermark()
 	for _, x := range []struct {
 		epoch int64
 		moves bool
 	}{{-1, false}, {9, false}, {7, true}} {
-		c.leader.updateFollowerFetchState(claim(x.epoch))
+		c.leader.updateFollowerFetchState(fetchWithEpoch(x.epoch))
 		if moved := rep.HighWatermark() > before; moved != x.moves {
 			t.Errorf("a fetch with broker epoch %d, and 7 is known: the high watermark moves from %d to %d", x.epoch,
 				before, rep.HighWatermark())
@@ -28,11 +28,11 @@ func TestFetchWithUnknownBrokerEpochIsIgnored(t *testing.T) {
 	}
 }
 
-// A fetch with an unknown broker epoch counts as soon as the leader sees the registration, because a caught-up follower
-// does not repeat the partition in its session.
+// A fetch with an unknown broker epoch takes effect as soon as the leader applies the registration, because a caught-up
+// follower does not repeat the partition in its session.
 func TestDeferredFetchCountsAfterRegistration(t *testing.T) {
-	c, rep, claim := leaderWithLaggingFollower(t)
-	c.leader.updateFollowerFetchState(claim(9))
+	c, rep, fetchWithEpoch := leaderWithLaggingFollower(t)
+	c.leader.updateFollowerFetchState(fetchWithEpoch(9))
 	for epoch := int64(7); epoch <= 9; epoch++ {
 		want := rep.Ends.Log - 1
 		if epoch == 9 {
@@ -48,10 +48,10 @@ func TestDeferredFetchCountsAfterRegistration(t *testing.T) {
 
 // The fetch also waits for pending local changes, because the ISR may predate the registration.
 func TestDeferredFetchWaitsForLocalChanges(t *testing.T) {
-	c, rep, claim := leaderWithLaggingFollower(t)
+	c, rep, fetchWithEpoch := leaderWithLaggingFollower(t)
 	c.registerBroker(t, 2, 9)
 	c.replica.LocalChanges = append(c.replica.LocalChanges, rep.ID)
-	c.leader.updateFollowerFetchState(claim(9))
+	c.leader.updateFollowerFetchState(fetchWithEpoch(9))
 	for _, want := range []record.Offset{rep.Ends.Log - 1, rep.Ends.Log} {
 		if c.leader.RetryFollowerStates(); rep.HighWatermark() != want {
 			t.Errorf("%d pending local changes: the high watermark is %d, want %d", len(c.replica.LocalChanges),
@@ -65,7 +65,7 @@ func TestDeferredFetchWaitsForLocalChanges(t *testing.T) {
 // acknowledged. The returned function builds a fetch from that broker.
 func leaderWithLaggingFollower(
 	t *testing.T,
-) (c *node, rep *replica.Replica, claim func(brokerEpoch int64) *api.FetchRequest) {
+) (c *node, rep *replica.Replica, fetchWithEpoch func(brokerEpoch int64) *api.FetchRequest) {
 	c, rep = newNode(t)
 	a := *rep.Assigned()
 	a.LeaderEpoch, a.PartitionEpoch, a.Replicas, a.ISR = a.LeaderEpoch+1, a.PartitionEpoch+

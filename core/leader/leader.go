@@ -36,7 +36,7 @@ type Leader struct {
 	timeLookups     map[uint64]timeLookup           // waiting for the object store
 
 	alterPartition altering
-	newLeaderUntil map[record.NodeID]contract.Instant // followers whose fetches wait briefly, until then
+	newLeaderUntil map[record.NodeID]contract.Instant // until when each follower's fetches use a short wait
 	facts          partition.Facts                    // scratch space for onWritten and onDurable
 
 	throttled quota.Replicas

@@ -107,7 +107,7 @@ func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersReque
 	index int32) (code errcode.Code, waits bool) {
 	l.Seal(rep)
 	if l.ignoresMarker(rep, record.ProducerID(m.ProducerID)) {
-		// In a held topic, the marker may be a repetition of one that is not committed yet.
+		// If a mirror rejoin holds the topic, this may be a retry of a marker that is not committed yet.
 		t := l.Committed.Mirrored(rep.ID.Topic)
 		return errcode.None, t != nil && t.Held && rep.Park(-1, rep.Ends.Log, id, index)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// gapsPerAppend bounds the empty batches of one partition and request. Each covers up to 2³¹ offsets.
+	// gapsPerAppend limits the empty batches that one request appends to a partition. Each covers up to 2³¹ offsets.
 	gapsPerAppend = 64
 	// mirrorWaitMs bounds AppendRequest.TimeoutMs.
 	mirrorWaitMs = 30_000
@@ -30,7 +30,7 @@ type delayedMirrorAppend struct {
 	left        int
 }
 
-// OnMirrorAppend appends a source's batches at their own offsets.
+// OnMirrorAppend appends batches from a mirror's source cluster at their original offsets.
 func (l *Leader) OnMirrorAppend(r *contract.Request) {
 	req := r.Body.(*mirror.AppendRequest)
 	n, id := len(req.Partitions), l.NewID()
@@ -41,14 +41,15 @@ func (l *Leader) OnMirrorAppend(r *contract.Request) {
 		p, out := &req.Partitions[i], &d.response.Partitions[i]
 		d.streams[i] = stream.ID{Topic: p.TopicID, Partition: p.Partition}
 		rep := l.replica.Replicas[d.streams[i]]
-		if out.ErrorCode = l.mirrorable(rep, p); out.ErrorCode != errcode.None {
+		if out.ErrorCode = l.checkMirrorState(rep, p); out.ErrorCode != errcode.None {
 			continue
 		}
 		if !l.Guard(rep, func() { out.ErrorCode = l.appendMirrored(rep, p, out) }) {
 			out.ErrorCode = errcode.KafkaStorageError
 		}
 	}
-	// An append can acknowledge earlier ones of its partition, so nothing is parked before all are done.
+	// An append can acknowledge earlier appends to its partition, so the request starts to wait only after all appends
+	// are done.
 	for i := range req.Partitions {
 		rep := l.replica.Replicas[d.streams[i]]
 		if d.response.Partitions[i].ErrorCode == errcode.None && req.Partitions[i].End != record.NoOffset &&
@@ -68,8 +69,8 @@ func (l *Leader) OnMirrorAppend(r *contract.Request) {
 	l.After(env.Key(env.TimerMirrorAppend, id), int64(min(max(req.TimeoutMs, 0), mirrorWaitMs)))
 }
 
-// mirrorable checks that the copier and the leader agree on the partition's state.
-func (l *Leader) mirrorable(rep *replica.Replica, p *mirror.Append) errcode.Code {
+// checkMirrorState checks that the mirror's copier and this leader agree on the partition's state.
+func (l *Leader) checkMirrorState(rep *replica.Replica, p *mirror.Append) errcode.Code {
 	if rep == nil || !rep.Leading() || rep.Extending {
 		return errcode.NotLeaderOrFollower
 	}
@@ -95,9 +96,9 @@ func (l *Leader) appendMirrored(rep *replica.Replica, p *mirror.Append, out *mir
 		return errcode.OutOfOrderSequenceNumber
 	}
 	if p.End != record.NoOffset {
-		l.followSourceStart(rep, p.SourceStart) // even on a full disk, which this relieves
+		l.followSourceStart(rep, p.SourceStart) // also on a full disk, because it frees space
 	}
-	if code := l.takesMirrored(rep, p); code != errcode.None || p.End == record.NoOffset {
+	if code := l.checkMirrorAppend(rep, p); code != errcode.None || p.End == record.NoOffset {
 		return code
 	}
 	rep.Mirroring().Checked(p.Generation, p.SourceEpoch)
@@ -109,17 +110,17 @@ func (l *Leader) appendMirrored(rep *replica.Replica, p *mirror.Append, out *mir
 	}
 	if first > rep.Ends.Log && p.SourceStart > rep.Ends.Log {
 		if rep.LogStart() < rep.Ends.Log {
-			return errcode.OffsetNotAvailable // the earlier records must be gone before their transactions are
+			return errcode.OffsetNotAvailable // delete the earlier records before aborting their transactions
 		}
 		out.Skipped = l.skipDeleted(rep, min(first, p.SourceStart))
 	}
 	gaps := gapsPerAppend
 	if !l.appendGaps(rep, first, &gaps) {
-		return errcode.None // the copier continues at the log end
+		return errcode.None // the copier resumes at the new log end offset
 	}
 	for i := range p.Batches {
 		b := record.Batch(p.Batches[i])
-		if b.BaseOffset < rep.Ends.Log { // the connection has checked the order
+		if b.BaseOffset < rep.Ends.Log { // the network layer has already checked their order
 			return errcode.InvalidRecord
 		}
 		if gaps++; !l.appendGaps(rep, b.BaseOffset, &gaps) {
@@ -130,8 +131,8 @@ func (l *Leader) appendMirrored(rep *replica.Replica, p *mirror.Append, out *mir
 	return errcode.None
 }
 
-// takesMirrored applies the conditions of a produce request with acks=all.
-func (l *Leader) takesMirrored(rep *replica.Replica, p *mirror.Append) errcode.Code {
+// checkMirrorAppend applies the same checks as for a produce request with acks=all.
+func (l *Leader) checkMirrorAppend(rep *replica.Replica, p *mirror.Append) errcode.Code {
 	size := int64(0)
 	for i := range p.Batches {
 		size += int64(p.Batches[i].Size) + record.HeaderSize
@@ -147,7 +148,7 @@ func (l *Leader) takesMirrored(rep *replica.Replica, p *mirror.Append) errcode.C
 	return errcode.None
 }
 
-// appendGaps fills the log with empty batches up to an offset, and reports whether its budget was enough.
+// appendGaps fills the log with empty batches up to an offset. It returns false if the budget ran out first.
 func (l *Leader) appendGaps(rep *replica.Replica, next record.Offset, budget *int) bool {
 	for ; rep.Ends.Log < next && *budget > 0; *budget-- {
 		gap := record.Gap(rep.Ends.Log, next, rep.Assigned().LeaderEpoch)
@@ -170,8 +171,9 @@ func (l *Leader) followSourceStart(rep *replica.Replica, start record.Offset) {
 	}
 }
 
-// skipDeleted begins a gap of offsets that the source has deleted, and returns its size. The gap may have held the
-// marker of any open transaction, or a reset marker, so it begins with markers that end all producers.
+// skipDeleted starts a gap for offsets that the source has deleted, and returns the size of the gap. The deleted
+// offsets may have held the marker of any open transaction, or a reset marker. The gap therefore begins with markers
+// that abort the open transactions and clear the producer state.
 func (l *Leader) skipDeleted(rep *replica.Replica, next record.Offset) int64 {
 	from, t := rep.Ends.Log, l.Committed.Mirrored(rep.ID.Topic)
 	if from == 0 && t.RecoveryPoint(l.Committed.Mirror(t.Mirror)) == 0 {
@@ -185,7 +187,8 @@ func (l *Leader) skipDeleted(rep *replica.Replica, next record.Offset) int64 {
 	return int64(next - from)
 }
 
-// mirrorAcked ends the wait of one partition, and reports whether the acknowledgement was that of a MirrorAppend.
+// mirrorAcked records the result of one partition of a MirrorAppend. It returns false if the ID does not belong to a
+// pending MirrorAppend.
 func (l *Leader) mirrorAcked(id uint64, index int32, code errcode.Code) bool {
 	d, ok := l.delayedMirrors[id]
 	if !ok || !d.waiting[index] {

@@ -12,7 +12,8 @@ import (
 	"odradek/core/stream"
 )
 
-// OnDescribeMirrors responds with the committed state of mirrors, and the logs that this broker leads.
+// OnDescribeMirrors responds with the committed state of the mirrors, and with the offsets of the mirrored partitions
+// that this broker leads.
 func (l *Leader) OnDescribeMirrors(r *contract.Request) {
 	req := r.Body.(*mirror.DescribeRequest)
 	response := req.ResponseKind().(*mirror.DescribeResponse)
@@ -33,7 +34,7 @@ func (l *Leader) OnDescribeMirrors(r *contract.Request) {
 
 func (l *Leader) describeMirrored(t *image.Topic, state *mirror.Topic) mirror.TopicDescription {
 	d := mirror.TopicDescription{Topic: *state, Name: t.Name, ID: t.ID}
-	if state.State != mirror.Copying { // only a rejoin needs it, and rounds ask often
+	if state.State != mirror.Copying { // only a rejoin needs the config, and this request is frequent
 		cfg, _ := config.StoredTopic(l.NodeConfig(), config.Entries(l.Committed, image.ResourceTopic, t.Name))
 		d.Compacted = cfg.Compacted
 	}

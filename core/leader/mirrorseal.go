@@ -20,8 +20,8 @@ func (l *Leader) rejectReadOnly(rep *replica.Replica) (errcode.Code, string) {
 		"source, or run odradek mirror promote", t.Mirror)
 }
 
-// ignoresMarker reports whether a local coordinator's marker must stay out of a log. The producer IDs of a read-only
-// topic are the source's, unless a rejoin is waiting for the topic's local transactions to end.
+// ignoresMarker reports whether a marker from a local transaction coordinator must not be appended. The producer IDs in
+// a read-only topic belong to the source cluster, unless a rejoin is waiting for the topic's local transactions to end.
 func (l *Leader) ignoresMarker(rep *replica.Replica, id record.ProducerID) bool {
 	t := l.Committed.Mirrored(rep.ID.Topic)
 	if !t.ReadOnly() {
@@ -31,26 +31,26 @@ func (l *Leader) ignoresMarker(rep *replica.Replica, id record.ProducerID) bool 
 	return !t.Held || !known || !e.Open
 }
 
-// Seal ends the source's transactions and producers in a promoted partition, unless the log has a reset marker for
-// that. It is called before anything else is appended. After an unclean election or a power loss, a leader may have to
-// repeat it long after the promotion.
+// Seal aborts the source cluster's open transactions in a promoted partition and clears its producer state, unless the
+// log already has a reset marker for that. Seal is called before anything else is appended. After an unclean election
+// or a power loss, a leader may have to repeat it long after the promotion.
 func (l *Leader) Seal(rep *replica.Replica) {
 	t := l.Committed.Mirrored(rep.ID.Topic)
 	if t == nil || !rep.Leading() || rep.Extending || rep.Mirroring().SealEnd > 0 {
 		return
 	}
 	p := t.Partition(rep.ID.Partition)
-	owed := t.State == mirror.Promoting
+	needsSeal := t.State == mirror.Promoting
 	if p.Seal != (mirror.Seal{}) {
-		owed = rep.Ends.Log < p.Seal.End && rep.Epochs.At(rep.Ends.Log-1) <= p.Seal.Epoch
+		needsSeal = rep.Ends.Log < p.Seal.End && rep.Epochs.At(rep.Ends.Log-1) <= p.Seal.Epoch
 	}
-	if owed && rep.Assigned().LeaderEpoch >= p.Fence {
+	if needsSeal && rep.Assigned().LeaderEpoch >= p.Fence {
 		l.resetProducers(rep, math.MaxInt64)
 		rep.Mirroring().Sealed(rep.Ends.Log)
 	}
 }
 
-// resetProducers aborts up to a number of open transactions, and appends a reset marker.
+// resetProducers aborts at most the given number of open transactions, and appends a reset marker.
 func (l *Leader) resetProducers(rep *replica.Replica, aborts int64) {
 	for _, e := range rep.Producers.Entries() {
 		if e.Open && aborts > 0 {
@@ -63,14 +63,15 @@ func (l *Leader) resetProducers(rep *replica.Replica, aborts int64) {
 	l.replica.AppendTo(rep, &reset)
 }
 
-// committedSeal returns what the leader of a promoting partition reports, or zero if it must wait.
+// committedSeal returns the seal that the leader reports while its topic is being promoted. It returns the zero value
+// until the reset marker is committed.
 func (l *Leader) committedSeal(rep *replica.Replica) mirror.Seal {
 	l.Seal(rep)
 	end := rep.Mirroring().SealEnd
 	if end == 0 || rep.HighWatermark() < end {
 		return mirror.Seal{}
 	}
-	// An earlier leader may have appended markers too. All of them are in the epochs from the fence on.
+	// An earlier leader may have appended markers too. All of them have the fence epoch or a later one.
 	_, copied := rep.EpochEnd(l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition).Fence - 1)
 	return mirror.Seal{Copied: copied, End: end, Epoch: rep.Assigned().LeaderEpoch}
 }

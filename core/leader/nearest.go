@@ -15,8 +15,8 @@ import (
 // selector. In any doubtful case, it sends the consumer back to the leader. Only the leader reports that an offset is
 // out of range or that logs have diverged.
 
-// byRack reports whether a fetch comes from a consumer that specifies its rack.
-func byRack(req *api.FetchRequest) bool { return req.ReplicaID < 0 && req.Rack != "" }
+// specifiesRack reports whether a fetch comes from a consumer that specifies its rack.
+func specifiesRack(req *api.FetchRequest) bool { return req.ReplicaID < 0 && req.Rack != "" }
 
 // debuggingReplica is the replica ID with which a tool reads from any replica.
 const debuggingReplica = -2
@@ -24,16 +24,16 @@ const debuggingReplica = -2
 // anyReplica reports whether a follower may serve a fetch. As in Kafka, it serves every consumer
 // whose request version has a rack field, whether the consumer has set a rack or not.
 func anyReplica(req *api.FetchRequest, version int16) bool {
-	return byRack(req) || req.ReplicaID == record.NoNode && version >= 11 || req.ReplicaID == debuggingReplica
+	return specifiesRack(req) || req.ReplicaID == record.NoNode && version >= 11 || req.ReplicaID == debuggingReplica
 }
 
 // preferredReplica returns the follower from which a consumer should read. A leader that has lost contact with the
-// controller returns none. It would not learn of a follower's failure, and equally isolated followers send their
-// consumers back.
+// controller returns none, because it would not be notified if a follower failed, and followers that have also lost
+// contact send their consumers back.
 func (l *Leader) preferredReplica(
 	req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition,
 ) (record.NodeID, bool) {
-	if !byRack(req) || !l.Config.Replication.NearestReplica || req.Rack == l.Config.Rack || !rep.Leading() ||
+	if !specifiesRack(req) || !l.Config.Replication.NearestReplica || req.Rack == l.Config.Rack || !rep.Leading() ||
 		l.lifecycle.Isolated() {
 		return record.NoNode, false
 	}
@@ -48,8 +48,9 @@ func (l *Leader) preferredReplica(
 	})
 }
 
-// followerServes reports whether consumers may read from a follower. A follower that is out of sync, or is isolated and
-// would not notice, rejects them. They would otherwise stall for minutes.
+// followerServes reports whether consumers may read from a follower. A follower rejects consumers if it is out of sync,
+// or if it has lost contact with the controller and cannot detect that it is out of sync. The consumers would otherwise
+// stall for minutes.
 func (l *Leader) followerServes(rep *replica.Replica) bool {
 	return rep.Following() && !rep.Cutting() && rep.InSync() && !rep.Shortened() && !l.lifecycle.Isolated()
 }
@@ -59,7 +60,7 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 	epoch := rep.Assigned().LeaderEpoch
 	otherEpoch := p.CurrentEpoch >= 0 && p.CurrentEpoch != epoch
 	switch {
-	case !req.AnyReplica || !l.followerServes(rep) || otherEpoch && byRack(req):
+	case !req.AnyReplica || !l.followerServes(rep) || otherEpoch && specifiesRack(req):
 		return errcode.NotLeaderOrFollower
 	case otherEpoch && p.CurrentEpoch < epoch:
 		return errcode.FencedLeaderEpoch
@@ -76,7 +77,7 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 // replica. After a plain error, franz-go and old versions of librdkafka see an unchanged leader in the metadata and
 // retry the same follower for minutes.
 func (l *Leader) redirectsToLeader(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
-	return rep != nil && byRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
+	return rep != nil && specifiesRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
 		(p.CurrentEpoch < 0 || p.CurrentEpoch == rep.Assigned().LeaderEpoch)
 }
 

@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// A follower that receives no error assumes that the leader knows its position.
+// A follower that receives no error assumes that the leader has recorded its fetch offset.
 func TestPositionCountsIfEpochArrivesBeforeResponse(t *testing.T) {
 	n, rep := newNode(t)
 	n.assign(rep, n.Self, n.Self)

@@ -14,12 +14,12 @@ import (
 
 // These versions of Produce introduced transaction features.
 const (
-	produceAbortable = 11                    // TRANSACTION_ABORTABLE
-	produceAdds      = api.ProduceBefore + 1 // a write implicitly adds the partition to the transaction
+	produceAbortable     = 11                    // TRANSACTION_ABORTABLE
+	produceAddsPartition = api.ProduceBefore + 1 // a write implicitly adds the partition to the transaction
 )
 
-// lowestMax limits the number of producers whose rejected sequence is remembered.
-const lowestMax = 1 << 14
+// maxRejectedSequences limits the number of producers whose rejected sequence is remembered.
+const maxRejectedSequences = 1 << 14
 
 // rejectInvalidTransactions rejects transactional batches that cannot be verified. Without a transactional ID, the
 // whole request fails, because authorization depends on that ID. Batches from several producers also fail, because a
@@ -48,7 +48,7 @@ func rejectInvalidTransactions(req *api.ProduceRequest) {
 // Duplicates and batches of fenced producers need no verification.
 func (l *Leader) needsVerification(rep *replica.Replica, pending *delayedProduce, b *record.Batch) bool {
 	if b.Attributes&record.AttrTransactional == 0 ||
-		!l.NodeConfig().VerifiesTransactions && pending.version < produceAdds ||
+		!l.NodeConfig().VerifiesTransactions && pending.version < produceAddsPartition ||
 		rep.Producers.Continues(b.ProducerID, b.ProducerEpoch) {
 		return false
 	}
@@ -66,7 +66,7 @@ func (l *Leader) holdBatch(rep *replica.Replica, pending *delayedProduce, b *rec
 	held := *b
 	held.Data, held.Frame = bytes.Clone(b.Data), record.NoFrame // the request buffer is released after this Step
 	by := coordinator.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}
-	code := l.verify(rep, pending.transaction, by, pending.version >= produceAdds, int64(len(b.Data)),
+	code := l.verify(rep, pending.transaction, by, pending.version >= produceAddsPartition, int64(len(b.Data)),
 		verified{batch: &held, produce: id, index: index})
 	if code != errcode.None {
 		return code, "too many batches are waiting for verification by transaction coordinators"
@@ -89,15 +89,15 @@ func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errco
 		code = errcode.InvalidProducerEpoch
 	case code == errcode.TransactionAbortable && pending.version < produceAbortable:
 		code = errcode.InvalidTxnState
-	case code == errcode.ConcurrentTransactions && pending.version < produceAdds:
+	case code == errcode.ConcurrentTransactions && pending.version < produceAddsPartition:
 		code = errcode.NotEnoughReplicas
 	case code == errcode.None && !known && b.BaseSequence != 0 &&
-		(pending.version >= produceAdds || refused && b.BaseSequence > lowest):
+		(pending.version >= produceAddsPartition || refused && b.BaseSequence > lowest):
 		code, result.Message = errcode.OutOfOrderSequenceNumber,
 			"the partition has no state for this producer, and the batch does not start at sequence 0"
 	}
 	if code != errcode.None {
-		if !known && (!refused || b.BaseSequence < lowest) && len(l.verifying.lowest) < lowestMax {
+		if !known && (!refused || b.BaseSequence < lowest) && len(l.verifying.lowest) < maxRejectedSequences {
 			l.verifying.lowest[key] = b.BaseSequence
 		}
 		l.refuseProduce(rep, code, false, result)

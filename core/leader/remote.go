@@ -17,10 +17,10 @@ import (
 	"odradek/core/tier/chunks"
 )
 
-// The leader serves the offsets below its local log from the read cache. A fetch waits for a download for up to
-// remote.fetch.max.wait.ms, and not at all if its other partitions have enough.
+// The leader serves the offsets below the start of its local log from the read cache. A fetch waits up to
+// remote.fetch.max.wait.ms for a download. It does not wait if its other partitions already have enough data.
 
-// remoteCode returns the error for a fetch of an offset that only the store has.
+// remoteCode returns the error code for a fetch of an offset that exists only in the object store.
 func (l *Leader) remoteCode(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) errcode.Code {
 	if diverges(req, rep, p) {
 		return errcode.None
@@ -41,7 +41,7 @@ func (l *Leader) chunkFor(rep *replica.Replica, p *api.FetchPartition) (c *chunk
 	return c, c != nil
 }
 
-// wakeIfReady is wake, but leaves a fetch parked that still has nothing except a download to wait for.
+// wakeIfReady completes a delayed fetch, unless the fetch still lacks data and is waiting for a download.
 func (l *Leader) wakeIfReady(w *fetch.Waiter) {
 	if _, parked := l.replica.Audience(w.Request).Waiters.Get(w.ID); parked && w.Remote {
 		a := fetching{FetchRequest: w.Request, session: w.Session, epoch: w.Epoch}
@@ -56,7 +56,7 @@ func (l *Leader) wakeIfReady(w *fetch.Waiter) {
 	l.wake(w)
 }
 
-// RemoteReadable lets the fetches that wait for a partition's downloads try again.
+// RemoteReadable retries the fetches that wait for a partition's downloads.
 func (l *Leader) RemoteReadable(id stream.ID) {
 	for _, w := range l.replica.Committers.All(id, l.replica.Consumers.All(id, nil)) {
 		if w.Remote {
@@ -74,8 +74,8 @@ func (l *Leader) TierStartMoved(id stream.ID) {
 	l.TryCompleteDeletes()
 }
 
-// names reports whether the file of an extent still exists.
-func (l *Leader) names(rep *replica.Replica, x stream.Extent) bool {
+// extentExists reports whether the file of an extent still exists.
+func (l *Leader) extentExists(rep *replica.Replica, x stream.Extent) bool {
 	if x.Cached() {
 		return l.remote.Names(x)
 	}
@@ -97,7 +97,8 @@ type timeLookup struct {
 	index int // in the request's Locate job
 }
 
-// findRemoteTime starts the lookup of the last partition of a ListOffsets job, if the store may have the result.
+// findRemoteTime starts a timestamp lookup in the object store for the partition that was last added to a ListOffsets
+// job, if the store may contain the result.
 func (l *Leader) findRemoteTime(read *pendingRead, rep *replica.Replica, req *kmsg.ListOffsetsRequest,
 	time record.UnixMillis) {
 	list := read.list
@@ -116,7 +117,7 @@ func (l *Leader) findRemoteTime(read *pendingRead, rep *replica.Replica, req *km
 	list.lookups++
 }
 
-// OnTimeFound takes the result of a lookup in the store.
+// OnTimeFound handles the result of a timestamp lookup in the object store.
 func (l *Leader) OnTimeFound(found *remote.Found) {
 	x, ok := l.timeLookups[found.ID]
 	if !ok {
@@ -138,8 +139,8 @@ type remoteTime struct {
 	found contract.LocatedPartition
 }
 
-// timeResult returns the result for one partition of a ListOffsets job. ok is false if the local log has lost its
-// beginning to local retention in the meantime, so that neither search has covered those records.
+// timeResult returns the result for one partition of a ListOffsets job. ok is false if local retention has deleted
+// segments in the meantime, so that neither search has covered their records.
 func (list *listOffsets) timeResult(k int, rep *replica.Replica) (found *contract.LocatedPartition, ok bool) {
 	if i := slices.IndexFunc(list.remote, func(x remoteTime) bool { return x.index == k }); i >= 0 {
 		return &list.remote[i].found, true
@@ -157,7 +158,7 @@ func tieredOffset(rep *replica.Replica, timestamp int64, out *kmsg.ListOffsetsRe
 	case timestamp == latestTiered && pointer.Tiered && !pointer.Empty():
 		offset = pointer.End - 1
 	case timestamp == latestTiered && pointer.Tiered && pointer.Manifest != tier.Name{}:
-		out.Offset = int64(pointer.End - 1) // as in Kafka, the offset outlasts its record, but its epoch does not
+		out.Offset = int64(pointer.End - 1) // as in Kafka, a deleted record's offset is returned without an epoch
 	case timestamp == pendingUpload:
 		offset = max(rep.Tier.End, rep.LogStart())
 	}

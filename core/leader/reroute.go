@@ -9,7 +9,7 @@ import (
 
 // RerouteVerifications sends pending verifications to the transactions' current coordinators.
 func (l *Leader) RerouteVerifications() {
-	env.RerouteBundles(l.Env, &l.verifying.out, l.howToVerify())
+	env.RerouteBundles(l.Env, &l.verifying.out, l.verificationBundling())
 }
 
 // coordinatorOf returns the broker that coordinates a verification's transaction.

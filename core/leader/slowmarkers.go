@@ -8,20 +8,20 @@ import (
 	"odradek/core/stream"
 )
 
-// A coordinator repeats a marker that was not committed within markersWaitMs. If replication always
-// takes longer, as on a slow link, no repetition is committed in time either. The leader therefore
-// remembers where the first attempt ended, and acknowledges a repetition once that is committed.
+// A coordinator retries a marker that was not committed within markersWaitMs. If replication always takes longer, as on
+// a slow link, no retry is committed in time either. The leader therefore records the end offset of the first attempt,
+// and acknowledges a retry once that offset is committed.
 
-// slowMarkersMax bounds the markers that are remembered and never repeated.
+// slowMarkersMax limits the recorded end offsets, because some markers are never retried.
 const slowMarkersMax = 10_000
 
 // slowMarkers holds the end offsets of markers that have not been acknowledged.
 type slowMarkers struct {
-	ends    map[markerKey]record.Offset // of the first attempt
+	ends    map[markerKey]record.Offset // the end offset of each marker's first attempt
 	pending map[uint64][]parkedMarker   // by request
 }
 
-// markerKey is the same for a marker and its repetitions within one leadership.
+// markerKey identifies a marker and its retries within one leader epoch.
 type markerKey struct {
 	partition        stream.ID
 	leaderEpoch      record.Epoch
@@ -36,8 +36,8 @@ type parkedMarker struct {
 	index int32 // in the request
 }
 
-// parkMarker reports whether the acknowledgement of a marker must wait until the log is committed
-// up to end. closes is set if the marker has ended an open transaction, and so is no repetition.
+// parkMarker reports whether the acknowledgement of a marker must wait until the log is committed up to end. closes is
+// set if the marker has ended an open transaction, which means that it is not a retry.
 func (l *Leader) parkMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersRequestMarker, closes bool,
 	end record.Offset, request uint64, index int32) bool {
 	s := &l.slowMarkers

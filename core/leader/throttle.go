@@ -35,8 +35,10 @@ func (l *Leader) maxBytes(req *api.FetchRequest, rep *replica.Replica, p *api.Fe
 	return p.MaxBytes
 }
 
-// sent charges the returned bytes to the throttle.
-func (l *Leader) sent(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition, result *api.FetchResult) {
+// chargeThrottle charges the returned bytes to the throttle.
+func (l *Leader) chargeThrottle(
+	req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition, result *api.FetchResult,
+) {
 	if rate := l.throttleOf(req, rep, p); rate > 0 {
 		l.pace.Spend(l.NowMs(), rate, result.Size())
 	}

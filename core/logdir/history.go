@@ -9,21 +9,21 @@ import (
 	"odradek/core/stream"
 )
 
-// history is the evidence.History of one directory, with the state of its file.
+// history is the evidence.History of one directory, with the write state of its file.
 type history struct {
 	evidence.History
 	missed  bool   // the directory was not in use during the previous incarnation
-	version uint64 // of the latest Store
-	stored  uint64 // the latest version that is on the disk; 0: the file lacks this incarnation
+	version uint64 // the version of the latest write
+	stored  uint64 // the latest durable version, or 0 if the file lacks this incarnation
 
-	rolesDue bool // a role has changed that a replica needs on the disk
+	rolesDue bool // a changed role must be written to disk
 
-	lastEpochs map[stream.ID]record.Epoch // LastEpochs at the start
-	superseded []evidence.LastEpoch       // those that the log does not reach
+	lastEpochs map[stream.ID]record.Epoch // the LastEpochs that were read at startup
+	superseded []evidence.LastEpoch       // the entries whose log now ends in an earlier epoch
 }
 
-// BootHistories adds this incarnation to the history of each directory. metadataEnd is where the
-// node's metadata log ends. It returns how far the histories know that log to be committed.
+// BootHistories adds this incarnation to the history of each directory. metadataEnd is the end offset of the node's
+// metadata log. The result is the highest committed metadata offset that any history records.
 func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (committed record.Offset) {
 	for i := range dirs {
 		h := evidence.ParseHistory(dirs[i].History)
@@ -46,12 +46,12 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 			h.Doubt(h.MetadataEnd) // it may be an earlier snapshot than the metadata directory
 		}
 		h.Add(l.Incarnation)
-		h.takeLastEpochs(&dirs[i])
+		h.loadLastEpochs(&dirs[i])
 	}
 	return committed
 }
 
-// StoreHistories writes the history of each working directory.
+// StoreHistories writes the history of each online directory.
 func (l *Dirs) StoreHistories() {
 	for i := range l.histories {
 		if !l.Dirs[i].Failed {
@@ -68,8 +68,9 @@ func (l *Dirs) storeHistory(dir stream.DirID) {
 		Slot: contract.Slot{Dir: dir, Name: evidence.HistoryFile}, Version: h.version, Bytes: h.Append(nil)})
 }
 
-// AdvanceHistories records in each directory without a metadata log that it was in use at metadataEnd, which must be
-// committed and durable. It returns false if a directory is still writing its history: call it again later.
+// AdvanceHistories records that each directory other than the metadata directory was in use at the offset metadataEnd,
+// which must be committed and durable. It returns false if a directory is still writing its history, in which case the
+// caller must retry later.
 func (l *Dirs) AdvanceHistories(metadataEnd record.Offset) (done bool) {
 	done = true
 	for i := range l.histories {
@@ -88,8 +89,8 @@ func (l *Dirs) AdvanceHistories(metadataEnd record.Offset) (done bool) {
 // HistoryStored is called when the history of a directory is on the disk.
 func (l *Dirs) HistoryStored(dir stream.DirID, version uint64) { l.histories[dir].stored = version }
 
-// HistoriesStored reports whether each working directory has this incarnation on the disk. The node
-// must not register earlier.
+// HistoriesStored reports whether this incarnation is durably recorded in each online directory. The node must not
+// register before that.
 func (l *Dirs) HistoriesStored() bool {
 	for i := range l.histories {
 		if l.histories[i].stored == 0 && !l.Dirs[i].Failed {
@@ -120,11 +121,11 @@ func (l *Dirs) RanAs(incarnation record.UUID) bool {
 	return len(l.histories) > 0 && slices.Contains(l.histories[contract.MetadataDir].Incarnations, incarnation)
 }
 
-// Missed reports whether a directory comes back after an incarnation that ran without it.
+// Missed reports whether the previous process of this node ran without the directory.
 func (l *Dirs) Missed(dir stream.DirID) bool { return l.histories[dir].missed }
 
-// Unverified reports whether the replicas of a directory may be older than the cluster believes.
-// They are at least as recent as the metadata offset since.
+// Unverified reports whether the replicas of a directory may be older than the cluster's metadata indicates. They are
+// at least as recent as the returned metadata offset.
 func (l *Dirs) Unverified(dir stream.DirID) (since record.Offset, unverified bool) {
 	if int(dir) >= len(l.histories) {
 		return 0, false
@@ -145,7 +146,8 @@ func (l *Dirs) UpdateHistories(metadataEnd record.Offset, verified bool) {
 		h.Registered(metadataEnd)
 		h.Unverified = h.Unverified && !verified
 		if verified && !h.Stopped {
-			h.LastEpochs, h.lastEpochs = h.superseded, nil // a crash before the repair must not hide these
+			// Keep these entries in case the node crashes before the repair.
+			h.LastEpochs, h.lastEpochs = h.superseded, nil
 		}
 	}
 	l.StoreHistories()

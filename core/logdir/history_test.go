@@ -10,8 +10,8 @@ import (
 	"odradek/core/stream"
 )
 
-// start boots two directories with the given history files after a crash.
-func start(incarnation byte, files [2][]byte, metadataEnd record.Offset) *Dirs {
+// bootAfterCrash boots two directories with the given history files after a crash.
+func bootAfterCrash(incarnation byte, files [2][]byte, metadataEnd record.Offset) *Dirs {
 	l := New(&env.Env{Incarnation: record.UUID{incarnation}, Effects: &contract.Effects{}})
 	l.Dirs = make([]DirState, len(files))
 	l.BootHistories([]contract.Dir{{History: files[0]}, {History: files[1]}}, metadataEnd)
@@ -31,7 +31,7 @@ func flush(l *Dirs, files *[2][]byte) int {
 
 func TestEachDirectoryTracksItsOwnMetadataOffset(t *testing.T) {
 	var files [2][]byte
-	l := start(1, files, 0)
+	l := bootAfterCrash(1, files, 0)
 	l.UpdateHistories(10, true)
 	flush(l, &files)
 	snapshot := files[1]
@@ -43,7 +43,7 @@ func TestEachDirectoryTracksItsOwnMetadataOffset(t *testing.T) {
 		file  []byte
 		since record.Offset
 	}{{"crash", files[1], 40}, {"snapshot of the same run", snapshot, 10}, {"earlier release", nil, 50}} {
-		l := start(2, [2][]byte{files[0], c.file}, 50)
+		l := bootAfterCrash(2, [2][]byte{files[0], c.file}, 50)
 		for dir, want := range []record.Offset{50, c.since} {
 			if since, unverified := l.Unverified(stream.DirID(dir)); !unverified || since != want {
 				t.Errorf("%s: directory %d: unverified %t since %d, want since %d",
@@ -55,7 +55,7 @@ func TestEachDirectoryTracksItsOwnMetadataOffset(t *testing.T) {
 
 func TestHistoryHasOneWriteInFlight(t *testing.T) {
 	var files [2][]byte
-	l := start(1, files, 0)
+	l := bootAfterCrash(1, files, 0)
 	if !l.AdvanceHistories(5) || l.AdvanceHistories(6) || l.AdvanceHistories(7) || flush(l, &files) != 1 {
 		t.Fatal("a directory must finish one write before it starts the next")
 	}

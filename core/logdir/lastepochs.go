@@ -7,10 +7,11 @@ import (
 	"odradek/core/stream"
 )
 
-// takeLastEpochs discards the last epochs if another process has shut down cleanly since they were written, for
-// example an earlier release, which may have truncated the logs. Without a clean shutdown marker they still count: the
-// first start after a restore removes the marker, and may crash before it has recorded its findings.
-func (h *history) takeLastEpochs(dir *contract.Dir) {
+// loadLastEpochs indexes the stored last epochs. It discards them if another process has shut down cleanly since they
+// were written, because that process, such as an earlier release, may have truncated the logs. They stay valid if the
+// clean shutdown marker is missing, because the first start after a restore removes the marker and may crash before it
+// has recorded its findings.
+func (h *history) loadLastEpochs(dir *contract.Dir) {
 	if h.Stopped && dir.Clean && dir.Epoch != h.StoppedIn {
 		h.LastEpochs = nil
 	}
@@ -20,17 +21,18 @@ func (h *history) takeLastEpochs(dir *contract.Dir) {
 	}
 }
 
-// Superseded reports whether a log that ends in epoch last had a record of a later epoch at the last clean shutdown.
+// Superseded reports whether a log that now ends in the given epoch contained a record of a later epoch at the last
+// clean shutdown.
 func (l *Dirs) Superseded(dir stream.DirID, id stream.ID, last record.Epoch) bool {
 	if int(dir) >= len(l.histories) {
 		return false
 	}
 	h := &l.histories[dir]
-	had, known := h.lastEpochs[id]
-	if !known || had <= last {
+	epochAtShutdown, known := h.lastEpochs[id]
+	if !known || epochAtShutdown <= last {
 		return false
 	}
-	h.superseded = append(h.superseded, evidence.LastEpoch{ID: id, Epoch: had})
+	h.superseded = append(h.superseded, evidence.LastEpoch{ID: id, Epoch: epochAtShutdown})
 	return true
 }
 
@@ -42,7 +44,7 @@ func (l *Dirs) StoreLastEpochs(dir stream.DirID, brokerEpoch int64, epochs []evi
 	}
 }
 
-// LastEpochsStored reports whether all that StoreLastEpochs has written is on the disks that work.
+// LastEpochsStored reports whether the writes of StoreLastEpochs are durable in all online directories.
 func (l *Dirs) LastEpochsStored() bool {
 	for i := range l.histories {
 		if h := &l.histories[i]; h.Stopped && h.stored < h.version && !l.Dirs[i].Failed {

@@ -26,7 +26,7 @@ func TestSupersededCopy(t *testing.T) {
 		{"an earlier copy, and the first start has crashed", contract.Dir{}, lastEpoch - 1, true},
 	} {
 		var files [2][]byte
-		l := start(1, files, 0)
+		l := bootAfterCrash(1, files, 0)
 		l.StoreLastEpochs(0, stoppedIn, []evidence.LastEpoch{{ID: id, Epoch: lastEpoch}})
 		if l.LastEpochsStored() || flush(l, &files) != 1 || !l.LastEpochsStored() {
 			t.Fatalf("%s: the shutdown must wait for exactly one file", c.name)
@@ -43,7 +43,7 @@ func TestSupersededCopy(t *testing.T) {
 		// The result survives a crash. The entries of other logs are dropped, because those may be truncated.
 		l.UpdateHistories(10, true)
 		flush(l, &files)
-		if got := start(3, files, 10).Superseded(0, id, 0); got != c.want {
+		if got := bootAfterCrash(3, files, 10).Superseded(0, id, 0); got != c.want {
 			t.Errorf("%s: after a crash, superseded %t, want %t", c.name, got, c.want)
 		}
 	}

@@ -22,7 +22,7 @@ type Dirs struct {
 	Files  checkpoint.Files
 
 	fullChanged bool      // see TakeFullChanged
-	histories   []history // of Dirs
+	histories   []history // parallel to Dirs
 	ranKafka    bool      // see SetRanKafka
 }
 

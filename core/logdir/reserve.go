@@ -1,10 +1,10 @@
 package logdir
 
-// Each kind of write stops at its own amount of free space, so that the writes that keep a cluster
-// manageable are the last ones to stop (decision 39). Producers stop first, at DiskReserve. Only
-// the metadata log and checkpoint files may use what is below ControlCopyFloor.
+// Each kind of write is rejected below its own threshold of free space, called a floor, so that the writes that keep a
+// cluster manageable are rejected last (decision 39). Producers are rejected first, at DiskReserve. Only the metadata
+// log and checkpoint files may use the space below ControlCopyFloor.
 const (
-	// CopyFloor applies to a follower that copies producers' records for which acks=all waits.
+	// CopyFloor applies to a follower that replicates records for which an acks=all producer is waiting.
 	CopyFloor = 6 << 20
 	// CreateFloor applies to new partitions of topics that are not internal.
 	CreateFloor = 4 << 20

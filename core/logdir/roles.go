@@ -6,9 +6,10 @@ import (
 	"odradek/core/stream"
 )
 
-// The history of each directory has the roles of its replicas. See design record 77.
+// The history file of each directory stores the roles of its replicas (see evidence.Role and design record 77).
 
-// RoleOf returns the latest role of a replica. After a move, that may still be in the directory that it has left.
+// RoleOf returns the latest role of a replica. After a move between directories, that role may still be stored in the
+// old directory.
 func (l *Dirs) RoleOf(dir stream.DirID, id stream.ID) (role evidence.Role, ok bool) {
 	for i := range l.histories {
 		r, has := l.histories[i].Roles[id]
@@ -19,9 +20,9 @@ func (l *Dirs) RoleOf(dir stream.DirID, id stream.ID) (role evidence.Role, ok bo
 	return role, ok
 }
 
-// ContradictsRole reports whether a log with this end and last epoch is an earlier copy of the log that its role
-// describes. A log that has matched its leader's is truncated only after a later epoch is on the disk. Until then, a
-// crash can shorten the log, but cannot put records of an earlier epoch in place of its end.
+// ContradictsRole reports whether a log with the given end offset and last epoch is an outdated copy of the log that
+// its role describes. A log that has matched its leader's log is truncated only after a later epoch is recorded on
+// disk. Until then, a crash can shorten the log, but cannot replace its last records with records of an earlier epoch.
 func (l *Dirs) ContradictsRole(dir stream.DirID, id stream.ID, end record.Offset, last record.Epoch) bool {
 	role, ok := l.RoleOf(dir, id)
 	return ok && l.TracksRoles(dir) && role.Matched == role.Epoch && end >= role.End && last < role.Tail
@@ -39,7 +40,7 @@ func (l *Dirs) SetRole(dir stream.DirID, id stream.ID, role evidence.Role) {
 	h.Roles[id] = role
 }
 
-// WantRoles makes StoreRoles write the history of a directory, and returns the version that will have its roles.
+// WantRoles schedules a write of a directory's history, and returns the version that will contain the current roles.
 func (l *Dirs) WantRoles(dir stream.DirID) (version uint64) {
 	if int(dir) >= len(l.histories) {
 		return 0
@@ -48,7 +49,7 @@ func (l *Dirs) WantRoles(dir stream.DirID) (version uint64) {
 	return l.histories[dir].version + 1
 }
 
-// StoreRoles writes the histories that WantRoles has asked for, with at most one write of each in flight.
+// StoreRoles starts the writes that WantRoles has scheduled. Each directory has at most one write in flight.
 func (l *Dirs) StoreRoles() {
 	for i := range l.histories {
 		if h := &l.histories[i]; h.rolesDue && h.stored == h.version && !l.Dirs[i].Failed {
@@ -73,8 +74,8 @@ func (l *Dirs) TracksRoles(dir stream.DirID) bool {
 // place without updating them.
 func (l *Dirs) SetRanKafka(ran bool) { l.ranKafka = ran }
 
-// TrackRoles is called when every recovered replica has a role that is not too early. It keeps the roles of the
-// partitions that are still assigned to this node.
+// TrackRoles marks the roles as complete. It is called when the role of every recovered replica covers all epochs in
+// which the replica may have taken part. It removes the roles of partitions that are no longer assigned to this node.
 func (l *Dirs) TrackRoles(assigned func(stream.ID) bool) {
 	for i := range l.histories {
 		h := &l.histories[i]

@@ -24,11 +24,11 @@ func (l *Dirs) Fits(d *DirState, size int32) bool {
 	if d.Free-int64(size) >= DiskReserve {
 		return true
 	}
-	l.isFull(d)
+	l.markFull(d)
 	return false
 }
 
-func (l *Dirs) isFull(d *DirState) {
+func (l *Dirs) markFull(d *DirState) {
 	if d.Full {
 		return
 	}
@@ -44,7 +44,7 @@ func (l *Dirs) OnSpace(d *DirState, free int64) {
 	d.Free = free
 	switch {
 	case free < DiskReserve:
-		l.isFull(d)
+		l.markFull(d)
 	case d.Full && free >= 2*DiskReserve:
 		d.Full, l.fullChanged = false, true
 		l.Note(contract.NoteDiskRoom, env.Text("path", d.Path), env.Number("free", free))

@@ -7,9 +7,9 @@ import (
 	"odradek/core/stream"
 )
 
-// Compaction leaves empty batches, which preserve offsets and producer sequence numbers. A follower of a durable topic
-// must sync them like any other batch, because its fetcher sends no further fetch, for any partition, until all fetched
-// data is durable.
+// Compaction leaves empty batches, which preserve offsets and producer sequence numbers. If the topic uses fsync before
+// acknowledgement, a follower must sync them like any other batch, because its fetcher sends no further fetch, for any
+// partition, until all fetched data is durable.
 func TestEmptyBatchIsSynced(t *testing.T) {
 	p := New(2, "t", stream.NewLog(stream.ID{}, 0, 0, 0, 0, nil, nil), 0, Settings{FlushMessages: 1, MinInsync: 1, Roll: stream.RollLimits{Bytes: 1 << 20}})
 	both := []record.NodeID{1, 2}

@@ -154,7 +154,7 @@ func (p *Partition) Propose(now, lagMs int64, eligible Eligible) []Member {
 		return nil
 	}
 	confirms := p.Confirms()
-	list, changed := []Member{}, len(p.doubted) > 0 || confirms || p.owesRemoval()
+	list, changed := []Member{}, len(p.doubted) > 0 || confirms || p.needsProposalForRemoval()
 	for _, id := range p.assigned.Replicas {
 		member := slices.Contains(p.assigned.ISR, id)
 		epoch, ok := eligible(id)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/record"
 )
 
-// An election after a crash waits until the replicas have settled. If the topic becomes durable in the meantime, the
-// replica must sync, or the partition would stay offline forever.
+// An election after a crash waits until the replicas have no pending writes or syncs. If the topic is changed to
+// require fsync in the meantime, the replica must sync, or the partition would stay offline forever.
 func TestOfflineReplicaSyncsWhenTopicBecomesDurable(t *testing.T) {
 	p := leader(t, 1000)
 	end := add(p, 3)

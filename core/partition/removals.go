@@ -1,13 +1,13 @@
 package partition
 
-// The controller removes a replica only when a leader that stays has proposed an ISR since the removal became due. That
-// proves that its broker still runs. See design record 77.
+// The controller removes a replica only after the remaining leader has proposed an ISR since the removal became due.
+// The proposal proves that the leader's broker is still running. See design record 77.
 
-// owesRemoval reports whether the controller waits for such a proposal.
-func (p *Partition) owesRemoval() bool {
+// needsProposalForRemoval reports whether the controller is waiting for an ISR proposal before it removes a replica.
+func (p *Partition) needsProposalForRemoval() bool {
 	return p.assigned.Removes && p.answeredIn != p.assigned.PartitionEpoch
 }
 
-// ProposalAccepted records the partition epoch with which the controller has responded to a proposal. A removal that
-// is still pending in that epoch waits for something else.
+// ProposalAccepted records the partition epoch in the controller's response to a proposal. If a removal is still
+// pending in that epoch, it is blocked for another reason, so no further proposal is needed.
 func (p *Partition) ProposalAccepted(partitionEpoch int32) { p.answeredIn = partitionEpoch }

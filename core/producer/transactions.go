@@ -54,10 +54,10 @@ func (t *Transactions) Change(c TxnChange) {
 	}
 }
 
-// Open returns the first offset of the oldest open transaction, or otherwise.
-func (t *Transactions) Open(otherwise record.Offset) record.Offset {
+// Open returns the first offset of the oldest open transaction, or the given fallback if none is open.
+func (t *Transactions) Open(fallback record.Offset) record.Offset {
 	if len(t.open) == 0 {
-		return otherwise
+		return fallback
 	}
 	return t.open[0]
 }

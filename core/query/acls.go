@@ -49,8 +49,8 @@ func DeleteACLs(req *kmsg.DeleteACLsRequest) *kmsg.DeleteACLsResponse {
 func describeACLs(v *View, req *kmsg.DescribeACLsRequest, response *kmsg.DescribeACLsResponse) {
 	f := access.Choice{Type: req.ResourceType, Pattern: req.ResourcePatternType, Name: req.ResourceName, Principal: req.Principal, Host: req.Host, Operation: req.Operation,
 		Permission: req.PermissionType}
-	if half := f.Unknown(); half != "" {
-		message := "Unknown " + half + "."
+	if unknownField := f.Unknown(); unknownField != "" {
+		message := "Unknown " + unknownField + "."
 		response.ErrorCode, response.ErrorMessage = int16(errcode.InvalidRequest), &message
 		return
 	}
@@ -59,16 +59,16 @@ func describeACLs(v *View, req *kmsg.DescribeACLsRequest, response *kmsg.Describ
 		name    string
 		pattern int8
 	}
-	places := map[resource]int{}
+	indexes := map[resource]int{}
 	for a := range v.Image.ACLs() {
 		if !f.Matches(a) {
 			continue
 		}
 		of := resource{a.ResourceType, a.ResourceName, a.PatternType}
-		at, ok := places[of]
+		at, ok := indexes[of]
 		if !ok {
 			at = len(response.Resources)
-			places[of] = at
+			indexes[of] = at
 			r := kmsg.NewDescribeACLsResponseResource()
 			r.ResourceType, r.ResourceName, r.ResourcePatternType = kmsg.ACLResourceType(of.kind), of.name, kmsg.ACLResourcePatternType(of.pattern)
 			response.Resources = append(response.Resources, r)

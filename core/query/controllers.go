@@ -8,8 +8,8 @@ import (
 	"odradek/core/image"
 )
 
-// OnListener returns the addresses that the voters have registered for a controller listener. The
-// quorum knows only those of the first listener, whose security protocol can be another.
+// OnListener returns the addresses that the voters have registered for a controller listener. The quorum state has only
+// the addresses of the first listener, which may use a different security protocol.
 func OnListener(v *View, voters []config.Voter, listener string) []config.Voter {
 	if listener == v.Config.ControllersListener() {
 		return voters

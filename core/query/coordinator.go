@@ -26,7 +26,7 @@ func topicOf(kind int8) string {
 // MissingCoordinators returns the internal topic that must be created for a request, or "" if none is needed.
 func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 	topic := topicOf(req.CoordinatorType)
-	if _, made := v.Image.Topic(topic); made {
+	if _, exists := v.Image.Topic(topic); exists {
 		return ""
 	}
 	if req.CoordinatorType == config.ShareKeyType && (req.Version < firstShareVersion ||
@@ -41,8 +41,9 @@ func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 func FindCoordinator(v *View, req *kmsg.FindCoordinatorRequest, at api.Reached) *kmsg.FindCoordinatorResponse {
 	response := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	if req.Version < 4 {
-		told := v.coordinator(req, req.CoordinatorKey, at)
-		response.ErrorCode, response.ErrorMessage, response.NodeID, response.Host, response.Port = told.ErrorCode, told.ErrorMessage, told.NodeID, told.Host, told.Port
+		result := v.coordinator(req, req.CoordinatorKey, at)
+		response.ErrorCode, response.ErrorMessage, response.NodeID, response.Host, response.Port = result.ErrorCode,
+			result.ErrorMessage, result.NodeID, result.Host, result.Port
 		return response
 	}
 	for _, key := range req.CoordinatorKeys {
@@ -53,33 +54,34 @@ func FindCoordinator(v *View, req *kmsg.FindCoordinatorRequest, at api.Reached) 
 
 func (v *View) coordinator(req *kmsg.FindCoordinatorRequest, key string,
 	at api.Reached) kmsg.FindCoordinatorResponseCoordinator {
-	told := kmsg.NewFindCoordinatorResponseCoordinator()
-	told.Key, told.NodeID, told.Port = key, -1, -1
+	result := kmsg.NewFindCoordinatorResponseCoordinator()
+	result.Key, result.NodeID, result.Port = key, -1, -1
 	kind := req.CoordinatorType
 	topic := topicOf(kind)
 	if topic == "" {
 		message := fmt.Sprintf("unknown coordinator type %d: use 0 for a group, 1 for a transactional ID or "+
 			"2 for a share partition", kind)
-		told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
-		return told
+		result.ErrorCode, result.ErrorMessage = int16(errcode.InvalidRequest), &message
+		return result
 	}
 	if kind == config.ShareKeyType {
 		group, id, partition, ok := coordinator.ParseShareKey(key)
 		if !ok || req.Version < firstShareVersion {
 			message := "finding a share coordinator needs version 6 and a key of the form GROUP:TOPIC_ID:PARTITION"
-			told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
-			return told
+			result.ErrorCode, result.ErrorMessage = int16(errcode.InvalidRequest), &message
+			return result
 		}
 		key = coordinator.ShareKey(group, id, partition)
 	}
-	told.ErrorCode = int16(errcode.CoordinatorNotAvailable)
+	result.ErrorCode = int16(errcode.CoordinatorNotAvailable)
 	t, ok := v.Image.Topic(topic)
 	if !ok || len(t.Partitions) == 0 {
-		return told
+		return result
 	}
 	leader := t.Partitions[coordinator.PartitionFor(key, int32(len(t.Partitions)))].Leader
 	if node, ok := v.Node(leader, at); ok {
-		told.ErrorCode, told.NodeID, told.Host, told.Port = int16(errcode.None), int32(leader), node.Host, node.Port
+		result.ErrorCode, result.NodeID, result.Host, result.Port = int16(errcode.None), int32(leader), node.Host,
+			node.Port
 	}
-	return told
+	return result
 }

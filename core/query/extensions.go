@@ -7,9 +7,9 @@ import (
 	"odradek/core/group/progress"
 )
 
-// ImplyExtensions adds the tag with which a client requests Odradek's tagged fields to the requests
-// of Odradek's own commands. In releases up to cc21c4b2, these commands expect the fields without
-// asking, and only their default client IDs identify them.
+// ImplyExtensions adds the tag that requests Odradek's tagged fields to a request from Odradek's own commands. In
+// releases up to cc21c4b2, these commands expect the fields without sending the tag, and can be identified only by
+// their default client IDs.
 func ImplyExtensions(body kmsg.Request, clientID string) {
 	if clientID != "odradek" && clientID != "odradek-console" {
 		return

@@ -11,9 +11,9 @@ import (
 // ownSoftware is the client software name of Odradek's commands and Go client.
 const ownSoftware = "odradek"
 
-// OmitOwnKeys removes the properties that Kafka does not have from a DescribeConfigs response, because tools look up
-// each listed name in Kafka's definitions. It keeps those that the request names or that are set dynamically, and
-// all of them for Odradek's own clients. The response has the resources in the order of the request.
+// OmitOwnKeys removes the Odradek-specific properties from a DescribeConfigs response, because tools look up each
+// listed name in Kafka's definitions. It keeps the properties that the request names or that are set dynamically. For
+// Odradek's own clients, it keeps all properties. The response must list the resources in the order of the request.
 func OmitOwnKeys(req *kmsg.DescribeConfigsRequest, resp *kmsg.DescribeConfigsResponse, software string) {
 	if software == ownSoftware {
 		return

@@ -29,23 +29,27 @@ func (f *Filter) Raw(b *Batch) ([]byte, error) {
 	return raw, err
 }
 
-// Append appends a batch to dst with only the records for which stays returns true, and returns their number. If none
+// Append appends a batch to dst with only the records for which keep returns true, and returns their number. If none
 // remain, dst is unchanged. If a tombstone remains and the batch has no delete horizon, it gets the given one.
-func (f *Filter) Append(dst []byte, b *Batch, horizon UnixMillis, stays func(*KeyIter) bool) (out []byte, left int32, err error) {
+func (f *Filter) Append(
+	dst []byte, b *Batch, horizon UnixMillis, keep func(*KeyIter) bool,
+) (out []byte, left int32, err error) {
 	raw, err := f.Raw(b)
 	if err != nil {
 		return dst, 0, err
 	}
-	return f.AppendRaw(dst, b, raw, horizon, stays)
+	return f.AppendRaw(dst, b, raw, horizon, keep)
 }
 
 // AppendRaw is like Append for a caller that has already called Raw.
-func (f *Filter) AppendRaw(dst []byte, b *Batch, raw []byte, horizon UnixMillis, stays func(*KeyIter) bool) (out []byte, left int32, err error) {
+func (f *Filter) AppendRaw(
+	dst []byte, b *Batch, raw []byte, horizon UnixMillis, keep func(*KeyIter) bool,
+) (out []byte, left int32, err error) {
 	f.kept = f.kept[:0]
 	from, tombstones, highest := 0, false, NoTimestamp // raw[from:] has not been copied to kept yet
 	it := Keys(raw, b.Count)
 	for it.Next() {
-		if !stays(&it) {
+		if !keep(&it) {
 			f.kept = append(f.kept, raw[from:it.Start]...)
 			from = it.End
 			continue
@@ -58,8 +62,8 @@ func (f *Filter) AppendRaw(dst []byte, b *Batch, raw []byte, horizon UnixMillis,
 		return dst, 0, err
 	}
 	_, has := b.Horizon()
-	sets := tombstones && !has
-	if left == b.Count && !sets {
+	setsHorizon := tombstones && !has
+	if left == b.Count && !setsHorizon {
 		return append(dst, b.Data...), left, nil
 	}
 	records := raw
@@ -72,7 +76,7 @@ func (f *Filter) AppendRaw(dst []byte, b *Batch, raw []byte, horizon UnixMillis,
 	if b.Attributes&AttrLogAppendTime == 0 {
 		n.MaxTimestamp = highest
 	}
-	if sets {
+	if setsHorizon {
 		records = n.setHorizon(records, horizon)
 	}
 	out, err = n.appendTo(dst, records, f.Codec)

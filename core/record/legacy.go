@@ -14,7 +14,7 @@ import (
 // The key and the value each begin with a length of 4 bytes, where -1 is null. A compressed message
 // is a wrapper whose value holds other messages, and whose offset is that of the last one.
 const (
-	// MinLegacySize is the size of the smallest legacy message, and so of anything in a log.
+	// MinLegacySize is the size of the smallest legacy message, which is also the smallest possible entry of a log.
 	MinLegacySize = 26
 	// LegacyCRCFrom is the position from which the CRC of a legacy message is computed.
 	LegacyCRCFrom = posMagic
@@ -24,8 +24,8 @@ const (
 	posLegacyTimestamp  = 18
 )
 
-// StartsLegacy reports whether data has the magic byte and the length of a legacy message. The
-// magic byte alone proves nothing, because zeros have it too.
+// StartsLegacy reports whether data has the magic byte and a plausible length of a legacy message. Checking only the
+// magic byte is not enough, because zero-filled data has magic 0 too.
 func StartsLegacy(data []byte) bool {
 	if len(data) <= posMagic || data[posMagic] >= Magic {
 		return false
@@ -37,11 +37,9 @@ func StartsLegacy(data []byte) bool {
 // LegacyKeyAt returns the position of the key's length in a legacy message of a format.
 func LegacyKeyAt(magic byte) int { return posLegacyTimestamp + 8*int(magic) }
 
-// ParseStored is ParseHeader for the data of a partition's log, which can contain legacy messages.
-//
-// It returns a legacy message as a batch of one record without a producer or a leader epoch. For a
-// wrapper, only the last offset is right. The records before it appear to be a gap until Resolve
-// has counted them.
+// ParseStored is like ParseHeader, but also accepts the legacy messages that a partition's log can contain. It returns
+// a legacy message as a batch of one record without a producer or a leader epoch. For a wrapper, only the last offset
+// is correct. The earlier records appear as an offset gap until Resolve has counted them.
 func ParseStored(data []byte) (Batch, error) {
 	if !StartsLegacy(data) {
 		return ParseHeader(data)
@@ -66,7 +64,7 @@ func ParseStored(data []byte) (Batch, error) {
 	return b, nil
 }
 
-// StoredBatches is Batches for the data of a partition's log. It uses ParseStored.
+// StoredBatches is like Batches, but uses ParseStored, so it also accepts legacy messages.
 func StoredBatches(data []byte) BatchIter { return BatchIter{rest: data, stored: true} }
 
 // legacyLengthsFit checks the lengths of the key and the value, as far as head contains them.
@@ -110,7 +108,7 @@ func (b *Batch) MinSize() int32 {
 	return HeaderSize
 }
 
-// ExtendBack makes a legacy message span the offsets from base, the end of the log before it. Those
+// ExtendBack extends the offset range of a legacy message down to base, the offset after the previous batch. The added
 // offsets are either inside a wrapper or were removed by compaction. Other batches do not change.
 func (b *Batch) ExtendBack(base Offset) {
 	if last := b.LastOffset(); b.Legacy && base <= last && last-base < math.MaxInt32 {

@@ -26,12 +26,12 @@ func (b *Batch) Resolve(codec Codec) error {
 	}
 	records, err := b.legacyRecords(decompressor(codec))
 	if err == nil {
-		b.span(records)
+		b.setRangeFrom(records)
 	}
 	return err
 }
 
-func (b *Batch) span(records []legacyRecord) {
+func (b *Batch) setRangeFrom(records []legacyRecord) {
 	b.ExtendBack(records[0].offset)
 	b.Count, b.BaseTimestamp = int32(len(records)), records[0].timestamp
 }
@@ -57,14 +57,14 @@ func (b *Batch) appendLegacy(dst []byte, records []legacyRecord) []byte {
 	return dst
 }
 
-// upgraded returns a legacy message as an uncompressed batch of format 2.
-func (b *Batch) upgraded(decompress Decompress) ([]byte, error) {
+// toFormat2 returns a legacy message as an uncompressed batch of format 2.
+func (b *Batch) toFormat2(decompress Decompress) ([]byte, error) {
 	records, err := b.legacyRecords(decompress)
 	if err != nil {
 		return nil, err
 	}
 	n := *b
-	n.span(records)
+	n.setRangeFrom(records)
 	n.Attributes &= AttrLogAppendTime
 	return n.appendTo(nil, n.appendLegacy(nil, records), nil)
 }

@@ -6,7 +6,7 @@ import "bytes"
 // uncompressed batch unchanged.
 func Plain(b *Batch, decompress func(dst, src []byte, id CodecID, max int) ([]byte, error)) ([]byte, error) {
 	if b.Legacy { // converted to format 2, compressed or not
-		return b.upgraded(decompress)
+		return b.toFormat2(decompress)
 	}
 	id := b.Attributes.Codec()
 	if id == CodecNone {

@@ -66,14 +66,14 @@ type schemaWalk struct {
 	key, value schemaSide
 }
 
-// schemaSide is the state for either keys or values. Most batches use a single schema, so
-// remembering the last accepted ID leaves one call of the checker per batch.
+// schemaSide is the validation state for either keys or values. Most batches use a single schema, so caching the last
+// accepted ID usually means that the checker is called only once per batch.
 type schemaSide struct {
 	validated  bool
 	lastPrefix uint64
 	lastHeader []byte
 
-	data, header []byte // of the record that skim read last
+	data, header []byte // the field and schema header of the record that skim read last
 }
 
 // noPrefix differs from every prefix.
@@ -96,7 +96,7 @@ func (s *schemaSide) needsCheck(raw []byte, pos int, length uint32) bool {
 		binary.LittleEndian.Uint64(raw[pos:pos+8:pos+8])%noPrefix != s.lastPrefix) && s.validated
 }
 
-// noteHeader remembers a schema ID header. As in the deserializers, the last one counts.
+// noteHeader records a schema ID header. As in the deserializers, the last such header takes effect.
 func (w *schemaWalk) noteHeader(key, value []byte) {
 	switch string(key) {
 	case keySchemaHeader:

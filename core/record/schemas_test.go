@@ -30,7 +30,8 @@ func (c *parityChecker) CheckSchema(p SchemaPolicy, f SchemaField) SchemaVerdict
 	return SchemaVerdict{ByID: !p.Payload}
 }
 
-// The shortcut for repeated IDs must reject exactly the records that checking each one rejects.
+// Validation skips the checker for repeated schema IDs. It must still reject the same records as a check of every
+// record.
 func TestSchemaShortcutAgreesWithCheckingEachRecord(t *testing.T) {
 	field := rapid.SampledFrom([][]byte{nil, {}, {0, 0, 0, 0}, {0, 0, 0, 0, 0}, {0, 0, 0, 0, 1}, {1, 0, 0, 0, 1},
 		[]byte("\x00\x00\x00\x00\x01bad"), []byte("\x00\x00\x00\x00\x02good"), {0, 0, 0, 0, 3}})

@@ -34,8 +34,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// pack appends the recorded form of data batches. If sound is true, their CRCs are already verified.
-func pack(dst, data []byte, sound bool) []byte {
+// pack appends the recorded form of data batches. If verified is true, their CRCs are already verified.
+func pack(dst, data []byte, verified bool) []byte {
 	it := record.StoredBatches(data)
 	for it.Next() {
 		b, crc := &it.Batch, it.Batch.CRC
@@ -43,7 +43,7 @@ func pack(dst, data []byte, sound bool) []byte {
 			dst = packLegacy(dst, b)
 			continue
 		}
-		if !sound {
+		if !verified {
 			crc = crc32.Checksum(b.Data[crcFrom:], castagnoli)
 		}
 		switch {
@@ -57,12 +57,12 @@ func pack(dst, data []byte, sound bool) []byte {
 		}
 	}
 	rest := data[len(data)-it.Rest():]
-	return append(binary.AppendUvarint(append(dst, packedRest), uint64(len(rest))), beginning(rest)...)
+	return append(binary.AppendUvarint(append(dst, packedRest), uint64(len(rest))), incompleteBatchPrefix(rest)...)
 }
 
-// beginning returns the part of an incomplete batch that is recorded. It keeps the length and the magic byte, which are
-// what makes a parser stop.
-func beginning(rest []byte) []byte {
+// incompleteBatchPrefix returns the part of an incomplete batch that is recorded. It keeps the length and the magic
+// byte, because they determine where a parser stops.
+func incompleteBatchPrefix(rest []byte) []byte {
 	kept := bytes.Clone(rest[:min(len(rest), crcAt)])
 	clear(kept[:min(len(kept), 8)])
 	clear(kept[min(len(kept), record.LogOverhead):min(len(kept), crcAt-1)])
@@ -101,7 +101,7 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 			fallthrough
 		default:
 			copy(out[at:], in[:record.HeaderSize])
-			forge(out[at:], b.CRC)
+			forceBatchCRC(out[at:], b.CRC)
 		}
 	}
 	rest, size := binary.Uvarint(packed[min(len(packed), 1):])
@@ -115,9 +115,9 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 	return out, nil
 }
 
-// forge sets the last four bytes of a batch so that it has the given CRC. It does so by running the CRC's shift
+// forceBatchCRC sets the last four bytes of a batch so that it has the given CRC. It does so by running the CRC's shift
 // register backwards.
-func forge(batch []byte, want uint32) {
+func forceBatchCRC(batch []byte, want uint32) {
 	if len(batch) < record.HeaderSize+minBodyBytes {
 		return
 	}
@@ -153,10 +153,10 @@ func maskRecords(data []byte, each func(key, value []byte)) []byte {
 			continue
 		}
 		clear(b.Data[record.HeaderSize:])
-		forge(b.Data, crc)
+		forceBatchCRC(b.Data, crc)
 	}
 	rest := data[len(data)-it.Rest():]
-	kept := beginning(rest)
+	kept := incompleteBatchPrefix(rest)
 	clear(rest)
 	copy(rest, kept)
 	return data

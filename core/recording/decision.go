@@ -134,8 +134,8 @@ type Comparer struct {
 	one, other Decision
 }
 
-// blank returns a decision as it would be read back from a recording.
-func (c *Comparer) blank(d *Decision, users bool) *Decision {
+// blankMasked returns a decision as it would be read back from a recording.
+func (c *Comparer) blankMasked(d *Decision, users bool) *Decision {
 	i := slices.Index([]bool{true, false}, users)
 	if c.encoders[i] == nil {
 		m := mask.New([32]byte{}, users)
@@ -164,7 +164,7 @@ func (c *Comparer) Effects(done, replayed *contract.Effects) *values.Difference 
 	if c.form.Differ(&c.one, &c.other, ignoreNothing) == nil {
 		return nil
 	}
-	return c.form.Differ(c.blank(&c.one, false), c.blank(&c.other, false), ignoreNothing)
+	return c.form.Differ(c.blankMasked(&c.one, false), c.blankMasked(&c.other, false), ignoreNothing)
 }
 
 // isWording reports whether a field holds the text of an error, which a release may reword.
@@ -184,5 +184,5 @@ func (c *Comparer) Recorded(r *Reader, recorded *Decision, replayed *contract.Ef
 	if c.form.Differ(recorded, &c.other, ignored) == nil {
 		return nil
 	}
-	return c.form.Differ(recorded, c.blank(&c.other, r.Head.Users), ignored)
+	return c.form.Differ(recorded, c.blankMasked(&c.other, r.Head.Users), ignored)
 }

@@ -26,7 +26,7 @@ func TestReplayIgnoresErrorWording(t *testing.T) {
 			return &contract.Effects{Replies: []contract.Reply{{Produce: produce}}}
 		},
 	} { // any order: independent cases
-		r, err := NewReader(written(&contract.Event{Kind: contract.EvDurable}, effects("old text", 1)))
+		r, err := NewReader(recordEvent(&contract.Event{Kind: contract.EvDurable}, effects("old text", 1)))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,8 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// packLegacy appends a message of format 0 or 1 without its key and value: the fields before them,
-// and the CRC that its bytes had.
+// packLegacy appends the recorded form of a message of format 0 or 1. That form consists of the fields before the key,
+// followed by the CRC of the original bytes. The key and the value are omitted.
 func packLegacy(dst []byte, b *record.Batch) []byte {
 	head := record.LegacyKeyAt(b.Data[record.LegacyCRCFrom])
 	if len(b.Data) < head+legacyLengths+minBodyBytes {

@@ -25,9 +25,9 @@ func TestMirrorRequestsAreMasked(t *testing.T) {
 		&mirror.AppendRequest{Partitions: []mirror.Append{{Batches: []mirror.Batch{mirror.Batch(batch)}}}},
 		&mirror.AlterRequest{Spec: spec}, &mirror.DescribeRequest{Spec: spec},
 	} {
-		piece, _ := pieceOf(&contract.Event{Kind: contract.EvRequest,
+		piece, _ := recordEvents(&contract.Event{Kind: contract.EvRequest,
 			Request: &contract.Request{Key: api.Key(req.Key()), Body: req}})
-		if _, err := lastOf(piece); err != nil || bytes.Contains(piece, []byte("alice")) ||
+		if _, err := readLastStep(piece); err != nil || bytes.Contains(piece, []byte("alice")) ||
 			bytes.Contains(piece, []byte("secret")) {
 			t.Errorf("the recording of %T has a user name or a value: %q, %v", req, piece, err)
 		}

@@ -8,7 +8,7 @@ import (
 	"odradek/core/recording/values"
 )
 
-// Housekeeping reports whether a disk operation leaves the records of its log as they are.
+// Housekeeping reports whether a disk operation leaves the records of its log unchanged.
 func Housekeeping(op contract.DiskOp) bool {
 	return op.Kind == contract.DiskCheckpoint || op.Kind == contract.DiskSync || op.Kind == contract.DiskForget ||
 		op.Kind == contract.DiskPurge
@@ -48,5 +48,5 @@ func (c *Comparer) Observable(r *Reader, recorded *Decision, replayed *contract.
 	if c.form.Differ(one, other, ignored) == nil {
 		return nil
 	}
-	return c.form.Differ(one, c.blank(other, r.Head.Users), ignored)
+	return c.form.Differ(one, c.blankMasked(other, r.Head.Users), ignored)
 }

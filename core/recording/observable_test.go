@@ -20,7 +20,7 @@ func TestOnlyObservableEffectsAreCompared(t *testing.T) {
 	body := func(fx effects) *kmsg.BrokerRegistrationRequest {
 		return fx.Calls[0].Body.(*kmsg.BrokerRegistrationRequest)
 	}
-	r, err := NewReader(written(&contract.Event{Kind: contract.EvDurable}, recorded()))
+	r, err := NewReader(recordEvent(&contract.Event{Kind: contract.EvDurable}, recorded()))
 	if err != nil {
 		t.Fatal(err)
 	}

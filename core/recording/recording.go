@@ -50,7 +50,7 @@ const (
 
 // Head identifies the process that wrote a piece.
 type Head struct {
-	Release     string // of the program
+	Release     string // the release of the program
 	Revision    string
 	Go          string
 	Cluster     string

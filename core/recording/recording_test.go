@@ -21,8 +21,8 @@ import (
 
 const marked = "MARKED"
 
-// written returns a recording with one event and its outcome.
-func written(ev *contract.Event, fx *contract.Effects) []byte {
+// recordEvent returns a recording with one event and its outcome.
+func recordEvent(ev *contract.Event, fx *contract.Effects) []byte {
 	w := NewWriter(mask.New([32]byte{1}, false))
 	piece := w.Begin(Head{}, nil)
 	b, _ := w.Event(contract.Now{}, ev)
@@ -59,8 +59,8 @@ func markField(v reflect.Value, name string, which *int) (found string) {
 	return found
 }
 
-// private reports, from its name and type, whether a protocol field is sensitive and must not be recorded.
-func private(field string) bool {
+// isSensitive reports, from its name and type, whether a protocol field is sensitive and must not be recorded.
+func isSensitive(field string) bool {
 	typ, name, _ := strings.Cut(field, ".")
 	switch {
 	case strings.HasPrefix(typ, "Describe") && !strings.HasPrefix(typ, "DescribeGroups"):
@@ -97,10 +97,10 @@ func TestNoFieldOfTheProtocolLeaks(t *testing.T) {
 			default:
 				continue
 			}
-			if !private(field) {
+			if !isSensitive(field) {
 				continue
 			}
-			if checked++; bytes.Contains(written(ev, fx), []byte(marked)) {
+			if checked++; bytes.Contains(recordEvent(ev, fx), []byte(marked)) {
 				t.Errorf("%s is recorded", field)
 			}
 		}
@@ -140,7 +140,7 @@ func TestReplayedBatchesValidateLikeOriginals(t *testing.T) {
 		if !sound {
 			data[rapid.IntRange(0, len(data)-1).Draw(t, "damaged")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
 		}
-		piece := written(&contract.Event{Kind: contract.EvAnswered, Sound: sound, Answer: &kmsg.FetchResponse{
+		piece := recordEvent(&contract.Event{Kind: contract.EvAnswered, Sound: sound, Answer: &kmsg.FetchResponse{
 			Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{{RecordBatches: data}}}}}},
 			&contract.Effects{})
 		r, err := NewReader(piece)

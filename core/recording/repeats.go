@@ -59,7 +59,7 @@ func headerOf(b *record.Batch) header {
 		int64(b.ProducerEpoch), int64(b.BaseSequence), int64(b.Size)}
 }
 
-func steady(r *contract.Request) contract.Request {
+func withoutVaryingFields(r *contract.Request) contract.Request {
 	s := *r
 	s.Correlation, s.Sent, s.Frame, s.Produce = 0, 0, 0, nil
 	return s
@@ -68,25 +68,25 @@ func steady(r *contract.Request) contract.Request {
 // learn updates the delta state from an event that is recorded in full.
 func (rs *repeats) learn(ev *contract.Event) {
 	if ev.Kind == contract.EvWritten || ev.Kind == contract.EvDurable {
-		rs.enter(ev.Stream)
+		rs.ensureLog(ev.Stream)
 	}
 	if ev.Kind != contract.EvRequest || ev.Request.Produce == nil {
 		return
 	}
 	r := ev.Request
-	s := &sender{ev.Conn, steady(r), *r.Produce, r.Correlation, r.Sent}
+	s := &sender{ev.Conn, withoutVaryingFields(r), *r.Produce, r.Correlation, r.Sent}
 	s.produce.Partitions, rs.senders[r.Conn%senderSlots] = nil, s
 	for i := range r.Produce.Partitions {
 		if p := &r.Produce.Partitions[i]; p.Err == 0 {
-			if l := rs.enter(stream.ID{Topic: p.TopicID, Partition: p.Partition}); l != nil {
+			if l := rs.ensureLog(stream.ID{Topic: p.TopicID, Partition: p.Partition}); l != nil {
 				l.topic = p.Topic
 			}
 		}
 	}
 }
 
-// enter returns the entry of a log and creates it if necessary. It returns nil if the table is full.
-func (rs *repeats) enter(id stream.ID) *knownLog {
+// ensureLog returns the entry of a log and creates it if necessary. It returns nil if the table is full.
+func (rs *repeats) ensureLog(id stream.ID) *knownLog {
 	l := rs.find(id)
 	if l == nil && len(rs.logs) < maxLogs {
 		if l = (&knownLog{id: id, number: len(rs.logs)}); rs.numbers == nil {
@@ -143,7 +143,7 @@ func appendNumbers(dst []byte, numbers ...int64) []byte {
 
 func (rs *repeats) appendEnd(dst []byte, now contract.Now, ev *contract.Event) []byte {
 	l := rs.find(ev.Stream)
-	if l == nil || ev.Conn != 0 || ev.Request != nil || hasMore(ev) {
+	if l == nil || ev.Conn != 0 || ev.Request != nil || hasOtherFields(ev) {
 		return nil
 	}
 	return appendNumbers(dst, delta(&rs.now.Mono, now.Mono), delta(&rs.now.Wall, now.Wall), int64(l.number),
@@ -165,9 +165,9 @@ func appendSparse(dst []byte, numbers ...int64) []byte {
 	return dst
 }
 
-// hasMore reports whether an event sets a field that a repeat cannot encode. Listing the fields is faster than
+// hasOtherFields reports whether an event sets a field that a repeat cannot encode. Listing the fields is faster than
 // comparing the struct, and a test checks that the list is complete.
-func hasMore(ev *contract.Event) bool {
+func hasOtherFields(ev *contract.Event) bool {
 	return ev.Slot.Dir != 0 || ev.Slot.Name != "" || ev.Version != 0 || ev.Job != 0 || ev.Dir != 0 || ev.Free != 0 ||
 		ev.Reason != "" || ev.Boot != nil || ev.Opened != nil || ev.Located != nil || ev.Loaded != nil ||
 		ev.Compacted != nil || ev.Swapped != nil || ev.Moved != nil || ev.Scrubbed != nil || ev.Mended != nil ||
@@ -178,7 +178,7 @@ func hasMore(ev *contract.Event) bool {
 func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	r := ev.Request
 	s, q := rs.senders[r.Conn%senderSlots], r.Produce
-	if s == nil || q == nil || len(q.Partitions) == 0 || !s.isRepeat(r) || ev.Conn != s.conn || hasMore(ev) ||
+	if s == nil || q == nil || len(q.Partitions) == 0 || !s.isRepeat(r) || ev.Conn != s.conn || hasOtherFields(ev) ||
 		ev.Stream != (stream.ID{}) || ev.Generation != 0 || ev.UpTo != 0 {
 		return nil
 	}

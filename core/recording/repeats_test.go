@@ -15,7 +15,7 @@ import (
 	"odradek/core/stream"
 )
 
-func busyEvents() []*contract.Event {
+func produceCycleEvents() []*contract.Event {
 	id := stream.ID{Topic: record.UUID{9}}
 	request := &contract.Request{Key: api.Produce, Produce: &api.ProduceRequest{Partitions: []api.ProducePartition{
 		{Topic: "orders", TopicID: id.Topic, Batch: record.Batch{Size: 3, Data: []byte("abc")}}}}}
@@ -65,7 +65,7 @@ func changeField(v reflect.Value, name string, which *int) (found string) {
 	return name
 }
 
-func pieceOf(events ...*contract.Event) (piece []byte, lastTag byte) {
+func recordEvents(events ...*contract.Event) (piece []byte, lastTag byte) {
 	w := NewWriter(mask.New([32]byte{1}, false))
 	piece = w.Begin(Head{}, nil)
 	for i, ev := range events {
@@ -75,7 +75,7 @@ func pieceOf(events ...*contract.Event) (piece []byte, lastTag byte) {
 	return piece, lastTag
 }
 
-func lastOf(piece []byte) (last Step, err error) {
+func readLastStep(piece []byte) (last Step, err error) {
 	r, err := NewReader(piece)
 	for more := true; more && err == nil; {
 		more, err = r.Next(&last)
@@ -87,18 +87,18 @@ func lastOf(piece []byte) (last Step, err error) {
 // events. Reflection also covers fields that are added later.
 func TestRepeatsLoseNoField(t *testing.T) {
 	repeated := 0
-	for kind := range busyEvents() {
+	for kind := range produceCycleEvents() {
 		for which := 0; ; which++ {
-			ev, left := busyEvents()[kind], which
+			ev, left := produceCycleEvents()[kind], which
 			field := changeField(reflect.ValueOf(ev), "", &left)
 			if field == "" {
 				break
 			}
-			alone, _ := pieceOf(ev)
-			want, _ := lastOf(alone)
-			for _, last := range [][]*contract.Event{{ev}, {ev, busyEvents()[kind], ev}} {
-				piece, tag := pieceOf(append(append(busyEvents(), busyEvents()...), last...)...)
-				if got, err := lastOf(piece); err != nil || !reflect.DeepEqual(got, want) {
+			alone, _ := recordEvents(ev)
+			want, _ := readLastStep(alone)
+			for _, last := range [][]*contract.Event{{ev}, {ev, produceCycleEvents()[kind], ev}} {
+				piece, tag := recordEvents(append(append(produceCycleEvents(), produceCycleEvents()...), last...)...)
+				if got, err := readLastStep(piece); err != nil || !reflect.DeepEqual(got, want) {
 					t.Errorf("%s: %v: read %s, want %s", field, err, got.Append(nil), want.Append(nil))
 				}
 				if tag != tagEvent {
@@ -113,52 +113,52 @@ func TestRepeatsLoseNoField(t *testing.T) {
 }
 
 func TestCorruptRepeatsAreRejected(t *testing.T) {
-	whole, _ := pieceOf(busyEvents()[0])
-	piece, tag := pieceOf(busyEvents()[0], busyEvents()[0])
+	whole, _ := recordEvents(produceCycleEvents()[0])
+	piece, tag := recordEvents(produceCycleEvents()[0], produceCycleEvents()[0])
 	if tag != tagProduce {
 		t.Fatalf("the second request has the tag %d", tag)
 	}
 	for end := len(whole) + 1; end < len(piece); end++ {
-		if _, err := lastOf(piece[:end]); err == nil {
+		if _, err := readLastStep(piece[:end]); err == nil {
 			t.Errorf("a piece that ends after %d of %d bytes is read", end, len(piece))
 		}
 	}
-	head, _ := pieceOf()
+	head, _ := recordEvents()
 	for _, tag := range []byte{tagWritten, tagDurable, tagProduce, tagProduce2} {
-		if _, err := lastOf(append(append(head, tag), piece[len(whole)+1:]...)); err == nil {
+		if _, err := readLastStep(append(append(head, tag), piece[len(whole)+1:]...)); err == nil {
 			t.Errorf("tag %d: a repeat without a previous event was accepted", tag)
 		}
 	}
 }
 
 func TestFirstFormatIsRead(t *testing.T) {
-	piece, _ := pieceOf(busyEvents()[0])
+	piece, _ := recordEvents(produceCycleEvents()[0])
 	piece[len(Magic)-2] = '1'
-	if step, err := lastOf(piece); err != nil || step.Event.Request.Produce.Partitions[0].Topic != "orders" {
+	if step, err := readLastStep(piece); err != nil || step.Event.Request.Produce.Partitions[0].Topic != "orders" {
 		t.Errorf("%v: read %+v", err, step)
 	}
 }
 
 func TestSamplesAreRateLimited(t *testing.T) {
-	const steps = 100 * sampled
-	for apart, want := range map[contract.Instant]int{samplePause: 100, samplePause / sampled / 9: 10} {
-		w, ev, got := NewWriter(mask.New([32]byte{1}, false)), busyEvents()[1], 0
+	const steps = 100 * sampleInterval
+	for intervalNs, want := range map[contract.Instant]int{samplePause: 100, samplePause / sampleInterval / 9: 10} {
+		w, ev, got := NewWriter(mask.New([32]byte{1}, false)), produceCycleEvents()[1], 0
 		w.Begin(Head{}, nil)
 		for i := range contract.Instant(steps) {
-			w.Event(contract.Now{Mono: i * apart}, ev)
+			w.Event(contract.Now{Mono: i * intervalNs}, ev)
 			if w.Outcome(ev, &contract.Effects{}, Mark{})[0] == tagDecision {
 				got++
 			}
 		}
 		if got != want {
-			t.Errorf("%d of %d Steps that are %d ns apart are written whole, want %d", got, steps, apart, want)
+			t.Errorf("%d of %d Steps that are %d ns apart are written whole, want %d", got, steps, intervalNs, want)
 		}
 	}
 }
 
-// changedEvents returns busyEvents with different field values.
+// changedEvents returns produceCycleEvents with different field values.
 func changedEvents() []*contract.Event {
-	events := busyEvents()
+	events := produceCycleEvents()
 	r := events[0].Request
 	r.Correlation, r.Sent, r.Frame = 2, 300, 7<<32|3
 	r.Produce.Partitions[0].Batch = record.Batch{BaseOffset: 1, LeaderEpoch: -1, LastOffsetDelta: 3, Count: 4,
@@ -168,15 +168,15 @@ func changedEvents() []*contract.Event {
 	return events
 }
 
-// The file contains busyEvents and changedEvents, as the last release with format 2 wrote them.
+// The file contains produceCycleEvents and changedEvents, as the last release with format 2 wrote them.
 func TestSecondFormatIsRead(t *testing.T) {
 	old, err := os.ReadFile("testdata/format-2.piece")
 	if err != nil {
 		t.Fatal(err)
 	}
-	today, _ := pieceOf(append(busyEvents(), changedEvents()...)...)
+	current, _ := recordEvents(append(produceCycleEvents(), changedEvents()...)...)
 	var read [2][]string
-	for i, piece := range [][]byte{old, today} {
+	for i, piece := range [][]byte{old, current} {
 		var step Step
 		r, err := NewReader(piece)
 		for more := true; more && err == nil; {

@@ -30,7 +30,7 @@ func Rules(m *mask.Masks) []mask.Rule {
 				}
 			}),
 			mask.Keep[kmsg.Tags](),
-			// Their bytes are evidence of restores: ids and offsets, no payload.
+			// The byte slices of these types hold only the IDs and offsets that detect restored disks, and no payload.
 			mask.Keep[contract.Dir](), mask.Keep[contract.QuorumStart](), mask.Keep[api.FetchRequest](),
 			mask.Keep[evidence.EncodedReports](), mask.Keep[evidence.EncodedStandings](),
 		})

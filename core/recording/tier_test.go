@@ -17,12 +17,12 @@ func TestRestoredSettingsAreMasked(t *testing.T) {
 		&image.AccessControlEntryRecord{Principal: "User:" + user},
 		&image.ClientQuotaRecord{Entity: []image.QuotaEntity{{Type: "user", Name: &user}}},
 	}}
-	piece, _ := pieceOf(&contract.Event{Kind: contract.EvRequest,
+	piece, _ := recordEvents(&contract.Event{Kind: contract.EvRequest,
 		Request: &contract.Request{Key: api.RestoreBackup, Body: req}})
 	if bytes.Contains(piece, []byte(user)) || bytes.Contains(piece, []byte("secret")) {
 		t.Errorf("the recording has a user name or a key: %q", piece)
 	}
-	step, err := lastOf(piece)
+	step, err := readLastStep(piece)
 	if err != nil {
 		t.Fatal(err)
 	}

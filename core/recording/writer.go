@@ -14,7 +14,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Writer encodes the pieces of one process. The bytes that a method returns are valid only until the next call.
+// Writer encodes the recording of one process, which is split into independently readable pieces. The bytes that a
+// method returns are valid only until the next call.
 type Writer struct {
 	// The fields that every Step uses are adjacent, for cache locality.
 	summed   [1]byte // the buffer for an outcome that is only a checksum
@@ -32,7 +33,7 @@ type Writer struct {
 
 	// These fields are derived from earlier effects, and are needed to mask later events.
 	image   *image.Image
-	loads   map[contract.JobID]stream.ID // of coordinators' logs
+	loads   map[contract.JobID]stream.ID // the pending reads of coordinators' logs
 	wrapped map[contract.CallID]int16    // the version of each CreateDelegationToken request in an Envelope
 	tokens  tokens
 
@@ -45,11 +46,11 @@ type Writer struct {
 }
 
 const (
-	// The effects of one in every sampled Steps are recorded in full, in addition to the rare ones. The number is odd,
-	// so that sampling does not align with a request and its completions. A sample costs as much as many repeats, so
-	// samples are at least samplePause apart.
-	sampled     = 31
-	samplePause = 100_000_000
+	// The effects of one in every sampleInterval Steps are recorded in full, in addition to the rare effects. The
+	// number is odd, so that sampling does not align with a request and its completions. A sample costs as much as many
+	// repeated events, so samples are at least samplePause apart.
+	sampleInterval = 31
+	samplePause    = 100_000_000
 	// maxLoadedBytes limits the recorded data from coordinator logs, until none has been read for loadPause. Those logs
 	// can have hundreds of megabytes, and would evict everything else from the ring buffer.
 	maxLoadedBytes = 32 << 20
@@ -60,7 +61,7 @@ const (
 func NewWriter(m *mask.Masks) *Writer {
 	w := &Writer{masks: m, forms: newForms(), image: image.Empty(), loads: map[contract.JobID]stream.ID{},
 		wrapped: map[contract.CallID]int16{}}
-	m.Tokens = func(hmac []byte) []byte { return w.tokens.replayed(w.image, hmac) }
+	m.Tokens = func(hmac []byte) []byte { return w.tokens.maskedPassword(w.image, hmac) }
 	w.rules = append(decisionRules(m),
 		mask.Keep[contract.Boot](), // the quorum's state
 		mask.Of(func(l *contract.Loaded) { l.Bytes = w.maskLoaded(l.Bytes) }),
@@ -148,8 +149,8 @@ func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
 
 // Outcome encodes the result of a Step, which consists of the effects that follow a mark.
 func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
-	w.follow(ev, fx, from)
-	if !w.samples() && !isRare(fx, from) {
+	w.trackEffects(ev, fx, from)
+	if !w.shouldSample() && !isRare(fx, from) {
 		w.summed[0] = tagSum | sum(fx, from)
 		return w.summed[:]
 	}
@@ -163,17 +164,17 @@ func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []
 	return e.Bytes
 }
 
-// samples counts a Step and reports whether to sample it.
-func (w *Writer) samples() bool {
-	if w.steps++; w.steps%sampled != 0 || w.now < w.sampleAt {
+// shouldSample counts a Step and reports whether to sample it.
+func (w *Writer) shouldSample() bool {
+	if w.steps++; w.steps%sampleInterval != 0 || w.now < w.sampleAt {
 		return false
 	}
 	w.sampleAt = w.now + samplePause
 	return true
 }
 
-// follow tracks the effects of a Step that are needed to mask later events.
-func (w *Writer) follow(ev *contract.Event, fx *contract.Effects, from Mark) {
+// trackEffects records the effects of a Step that are needed to mask later events.
+func (w *Writer) trackEffects(ev *contract.Event, fx *contract.Effects, from Mark) {
 	switch {
 	case ev.Kind == contract.EvLoaded:
 		delete(w.loads, ev.Job)
@@ -259,13 +260,13 @@ type tokens struct {
 	has map[string]bool    // by ID
 }
 
-// replayed returns the password that a token has under the masked key.
-func (t *tokens) replayed(img *image.Image, hmac []byte) []byte {
+// maskedPassword returns the password that a token has under the masked key.
+func (t *tokens) maskedPassword(img *image.Image, hmac []byte) []byte {
 	if t.key == nil {
 		return nil
 	}
 	if _, known := t.ids[string(hmac)]; !known && t.of != img {
-		t.learn(img)
+		t.indexTokens(img)
 	}
 	if id, known := t.ids[string(hmac)]; known {
 		return t.key.Masked().HMAC(id)
@@ -273,7 +274,7 @@ func (t *tokens) replayed(img *image.Image, hmac []byte) []byte {
 	return nil
 }
 
-func (t *tokens) learn(img *image.Image) {
+func (t *tokens) indexTokens(img *image.Image) {
 	alive := 0
 	for range img.Tokens() {
 		alive++

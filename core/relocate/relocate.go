@@ -193,7 +193,7 @@ func (s *Moves) begin(i int, step contract.MoveStep, log Log, bytes int64) *cont
 		Keeps: m.unsure}
 }
 
-// Outcome tells the caller what to do after a step.
+// Outcome specifies what the caller must do after a step.
 type Outcome uint8
 
 // The outcomes.

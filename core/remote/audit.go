@@ -12,36 +12,39 @@ import (
 )
 
 const (
-	// auditMs is the time between two audits of a partition.
+	// auditMs is the interval between two audits of a partition. An audit compares the partition's objects in the store
+	// with its manifest.
 	auditMs = 24 * 3600 * 1000
-	// damagedAuditMs is the longest such time while objects are lost. A follower or the operator may supply them.
+	// damagedAuditMs is the longest interval while objects are lost, because a follower or the operator may restore
+	// them.
 	damagedAuditMs = 3600 * 1000
 )
 
-// auditing is a leader's state of audits and sweeps.
+// auditing is a leader's state for audits, and for sweeps, which delete unreferenced objects.
 type auditing struct {
 	auditAt    int64 // in milliseconds
-	audit      bool  // wanted now
+	audit      bool  // an audit is due now
 	suspect    record.Offset
 	missing    []contract.OffsetRange
 	auditRetry backoff
 	repeats    int  // audits in a row that have found damage
-	repaired   bool // the proposal is the result of an audit, or of a sweep without evidence
+	repaired   bool // the proposed pointer results from an audit or a forced sweep
 
 	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
-	// behind is set if the local log has passed offsets that the pointer lacks, so the metadata may be old.
+	// behind is set if the local log starts above the pointer's end offset, which suggests that the metadata is
+	// outdated.
 	behind     bool
 	behindSeen bool
 
-	compare      *contract.Review // a dry run that is wanted
-	compared     contract.Audit   // the result of the latest one
+	compare      *contract.Review // the requested dry run, or nil
+	compared     contract.Audit   // the result of the latest dry run
 	comparedLost []contract.OffsetRange
 
 	sweep      bool
 	sweepAfter int64 // tier.Backup.Oldest when restore points last deferred the sweep
 	consent    bool  // the operator has asked to delete all unknown objects
-	// lastSweep delays the second of the two sweeps with which a partition leaves the store. No audit follows them, and
-	// an upload that has timed out may still create its object.
+	// lastSweep delays the second of the two sweeps that run when a partition stops using the store. The delay is
+	// needed because no audit follows them, and an upload that has timed out may still create its object.
 	lastSweep backoff
 }
 
@@ -54,7 +57,7 @@ func (h *Host) needsReview(p *part) bool {
 	return p.lead.behind || review != 0 && review != pointer.Review && review != p.lead.reviewed
 }
 
-// noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not have.
+// noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not cover.
 func (h *Host) noteGap(p *part) {
 	if rep, lead := p.rep, &p.lead; rep.Pointer.Tiered && rep.Start > rep.Pointer.End && !lead.behindSeen {
 		lead.behind, lead.behindSeen = true, true
@@ -136,7 +139,7 @@ func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// noteFindings schedules the next audit, and reports what is new.
+// noteFindings schedules the next audit and logs any new findings.
 func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
 	lead, found := &p.lead, &done.Audit
 	topic, partition := env.Text("topic", p.rep.Topic), env.Number("partition", p.rep.ID.Partition)
@@ -169,20 +172,21 @@ func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// suspect makes the leader audit a partition in which a job has missed an object.
-func (h *Host) suspect(p *part, lost []contract.OffsetRange) {
+// requestAudit makes the leader audit a partition for which a job could not find an object.
+func (h *Host) requestAudit(p *part, lost []contract.OffsetRange) {
 	if p.lead.audit = true; len(lost) > 0 {
 		p.lead.suspect = lost[0].From
 	}
 	h.queue(p)
 }
 
-// sweepJob deletes the objects that an audit has found no use for, where there is evidence that they are not needed.
+// sweepJob returns a job that deletes the unreferenced objects that an audit has found, if they are provably not
+// needed.
 func (h *Host) sweepJob(p *part) *contract.TierJob {
 	rep, lead := p.rep, &p.lead
 	job := &contract.TierJob{Kind: contract.TierSweep, Pointer: rep.Pointer, Ranges: intactRanges(p)}
-	if rep.Pointer.Leftovers { // the operator has ended the partition's use of the store, and its points have expired
-		if job.All = !rep.Pointer.Keeps(); !rep.Stored() && !h.due(p, &lead.lastSweep) {
+	if rep.Pointer.Leftovers { // the partition has stopped using the store, and its restore points have expired
+		if job.All = !rep.Pointer.Keeps(); !rep.Stored() && !h.backoffElapsed(p, &lead.lastSweep) {
 			return nil
 		}
 		return job
@@ -193,10 +197,10 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 		return nil
 	}
 	if !rep.Pointer.Tiered { // only an upload commits the log start of a backup, and an idle partition has none
-		job.Pointer = h.current(rep)
+		job.Pointer = h.pointerForNextManifest(rep)
 	}
-	// A compacted log is not tiered, so an object that no restore point needs is only an expired backup. But the topic
-	// may have had another policy in another history.
+	// A compacted log is not tiered, so an object that no restore point refers to is only an expired backup. The
+	// exception is an object from before a metadata restore, when the topic may have had another cleanup policy.
 	expired := rep.Compaction.On && (!rep.Pointer.Keeps() || config.InternalTopic(rep.Topic))
 	if job.All = lead.consent || expired; !lead.sweep || lead.audit {
 		return nil
@@ -217,7 +221,7 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 	} else if r.leftovers {
 		next.Leftovers, lead.lastSweep = false, backoff{}
 	}
-	// An empty listing alone does not lift the fence: the objects may only be out of sight.
+	// An empty listing is not enough to clear the fence, because a listing can omit objects that exist.
 	if next.Unknown = done.Audit.Unknown; next.Unknown == 0 && done.Count > 0 {
 		next.Fence, next.FenceFrom = 0, 0
 	}
@@ -227,8 +231,8 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// verifying reports whether the result of a Verify, Claim or Compare is still to come. These skip a partition that is
-// being restored, whose audits wait for the end of the restore.
+// verifying reports whether the result of a Verify, Claim or Compare action is still pending. These actions skip a
+// partition that is being restored, because its audits wait for the end of the restore.
 func (h *Host) verifying(p *part) bool {
 	if p.rep.Restoring {
 		return false

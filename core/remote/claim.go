@@ -11,14 +11,14 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// claimStage is how far a claim has come.
+// claimStage is the progress of a claim, by which an operator makes this cluster the owner of the store.
 type claimStage uint8
 
 const (
-	unclaimed  claimStage = iota // none is in progress
+	unclaimed  claimStage = iota // no claim is in progress
 	surveying                    // the store is being compared with the metadata
-	committing                   // the token is on its way to the image, and then to the store
-	confirming                   // another cluster that still runs would now write the conflict object again
+	committing                   // the new token is being committed and written to the store
+	confirming                   // waiting for any other running cluster to write the conflict object
 )
 
 // surveyAttempts is how often a claim tries to read the store.
@@ -66,7 +66,8 @@ func (h *Host) onSurveyed(done *contract.TierDone) {
 		return
 	}
 	c.stage, c.survey = unclaimed, tiermsg.Survey{Empty: !failed && done.Count == 0 && store.Claimed}
-	// A directory that does not exist yet looks like one that is not mounted. Only the operator knows which it is.
+	// A directory that does not exist yet cannot be distinguished from one that is not mounted, so the operator must
+	// decide.
 	if failed && !c.options.AllowEmpty {
 		c.survey.Error = done.Reason
 		return
@@ -79,7 +80,7 @@ func (h *Host) onSurveyed(done *contract.TierDone) {
 		return
 	}
 	c.stage, c.token, c.survey.Empty = committing, h.NewUUID(), false
-	req, scope := h.change(), scopeOf(c.options)
+	req, scope := h.nextRequest(), scopeOf(c.options)
 	req.Token, req.After, req.Claim, req.Ahead = c.token, record.UUID{}, true, done.Point
 	req.Fresh, req.SetKeys, req.Keys = done.Count == 0, !failed, keyIDs(done.Keys)
 	if done.UnknownKey || !failed && h.dropsKey(req.Keys) {
@@ -108,10 +109,10 @@ func scopeOf(o tiermsg.Options) tier.Scope {
 	return tier.ByClaim | tier.Behind | tier.Extends
 }
 
-// startReview has all partitions audited before they use the store again. If it replaces a review that has not
-// finished, it takes over that one's scope, except that only the operator decides whether logs are extended.
+// startReview requests an audit of every partition before it uses the store again. If it replaces an unfinished review,
+// it inherits the scope of that review, except that only the operator decides whether logs are extended.
 func (h *Host) startReview(scope tier.Scope) {
-	req, store := h.change(), h.Committed.TierStore()
+	req, store := h.nextRequest(), h.Committed.TierStore()
 	if h.reviewIsPending() && scope&tier.ByClaim != 0 {
 		scope |= store.Scope &^ tier.Extends
 	} else if h.reviewIsPending() {
@@ -131,9 +132,10 @@ func (h *Host) reviewIsPending() bool {
 	return false
 }
 
-// ReportDamage records that a restore point lacks an object. With review, it is not known which partition has lost it.
+// ReportDamage records that an object of a restore point is missing. Set review if the affected partition is unknown,
+// so that all partitions are audited.
 func (h *Host) ReportDamage(point int64, review bool) {
-	req := h.change()
+	req := h.nextRequest()
 	if req.Damaged = max(req.Damaged, point); review {
 		h.startReview(0)
 	}

@@ -8,19 +8,19 @@ import (
 	"odradek/core/stream"
 )
 
-// deletions is the removal of the objects of deleted topics.
+// deletions tracks the removal of the objects of deleted topics.
 type deletions struct {
 	changed bool
 	busy    bool
 	retry   backoff
-	// topics has the tombstones that this broker works on as the store coordinator.
+	// topics holds the topic tombstones that this broker processes as the store coordinator.
 	topics map[record.UUID]*deletion
-	// late are deleted topics without a tombstone, of which one of this broker's jobs may have written objects.
+	// late lists deleted topics that have no tombstone, but for which a job of this broker may have written objects.
 	late []record.UUID
 }
 
-// deletion is the progress of one tombstone. It stays until a second pass, one grace period after the first, finds
-// nothing: a former leader may still be uploading, and a listing may be stale.
+// deletion is the progress of one topic tombstone. The tombstone is kept until a second pass, one grace period after
+// the first, finds no objects. A former leader may still be uploading, and a listing may be stale.
 type deletion struct {
 	passed bool
 	nextAt int64
@@ -28,7 +28,7 @@ type deletion struct {
 
 func (h *Host) graceMs() int64 { return 2 * h.Config.Tier.TimeoutMs }
 
-func (h *Host) tendDeletions() {
+func (h *Host) runDeletions() {
 	d := &h.deletions
 	if !d.changed || d.busy {
 		return
@@ -42,7 +42,7 @@ func (h *Host) tendDeletions() {
 	if wait := max(at, d.retry.until) - h.NowMs(); wait > 0 {
 		h.after(timerDeletions, wait)
 	} else if d.busy = h.Owns(true); d.busy {
-		h.start(&contract.TierJob{Kind: contract.TierDropTopic, Stream: stream.ID{Topic: topic}}, &running{})
+		h.startJob(&contract.TierJob{Kind: contract.TierDropTopic, Stream: stream.ID{Topic: topic}}, &running{})
 	}
 }
 
@@ -52,7 +52,8 @@ func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	if len(d.late) > 0 {
 		return d.late[0], 0, true
 	}
-	// A restored topic may borrow the objects of a deleted one, and the points of another history may have it.
+	// A restored topic may still use the objects of a deleted topic. Restore points that are newer than the metadata
+	// may also contain that topic.
 	if h.Coordinator() != h.Self || b.Forked() || b.Number > 0 && h.Committed.Borrows() {
 		d.topics = nil
 		return topic, 0, false
@@ -77,20 +78,20 @@ func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 func (h *Host) onDropped(r *running, done *contract.TierDone) {
 	d, topic := &h.deletions, r.stream.Topic
 	if d.busy, d.changed = false, true; done.Failure != contract.TierOK {
-		h.fail(&d.retry)
+		h.increaseBackoff(&d.retry)
 		return
 	}
 	d.retry = backoff{}
 	d.late = slices.DeleteFunc(d.late, func(t record.UUID) bool { return t == topic })
 	if x := d.topics[topic]; x != nil {
 		if x.passed && done.Count == 0 {
-			h.change().Dropped = append(h.outbox.next.Dropped, topic)
+			h.nextRequest().Dropped = append(h.outbox.next.Dropped, topic)
 		}
 		x.passed, x.nextAt = true, h.NowMs()+h.graceMs()
 	}
 }
 
-// afterRemoval cleans up after a job that has outlasted both its topic and the topic's tombstone.
+// afterRemoval cleans up after a job that completed when both its topic and the topic's tombstone had been removed.
 func (h *Host) afterRemoval(r *running) {
 	d, topic := &h.deletions, r.stream.Topic
 	if _, exists := h.Committed.TopicByID(topic); exists || slices.Contains(d.late, topic) {

@@ -11,8 +11,8 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// A store can fail for one kind of request or for one partition only, so the success of another job does not clear a
-// failure. A failure stays until the same job succeeds, or is no longer needed.
+// A store can fail for only one kind of request or only one partition, so the success of another job does not clear a
+// failure. A failure is kept until the same job succeeds or is no longer needed.
 
 // failingLogMs is how long an operation fails before the broker logs it. Single failures are normal.
 const failingLogMs = 10_000
@@ -48,17 +48,17 @@ func operationOf(kind contract.TierKind) string {
 	return ""
 }
 
-func deletes(kind contract.TierKind) bool { return operationOf(kind) == "delete" }
+func isDeletion(kind contract.TierKind) bool { return operationOf(kind) == "delete" }
 
 // failure is a job whose latest attempt has failed because of the store.
 type failure struct {
 	kind   contract.TierKind
 	reason string
 	since  int64
-	offset record.Offset // of a download
+	offset record.Offset // the offset of a failed download
 }
 
-// failures are those of one partition, or of the broker's other jobs.
+// failures lists the failed jobs of one partition, or the broker's failed jobs that belong to no partition.
 type failures []failure
 
 func (f failures) of(kind contract.TierKind) *failure {
@@ -68,11 +68,11 @@ func (f failures) of(kind contract.TierKind) *failure {
 	return nil
 }
 
-// troubles has all failures of a broker.
+// troubles holds all store failures of a broker.
 type troubles struct {
 	own    failures
 	counts map[string]int   // by operation
-	logged map[string]int64 // the operations that were logged as failing, and since when they fail
+	logged map[string]int64 // the start of each operation's logged failure
 	parts  map[stream.ID]*part
 }
 
@@ -87,7 +87,7 @@ func (h *Host) noteOutcome(p *part, r *running, done *contract.TierDone) {
 	case operation == "" || p != nil && p.gone || r.dryRun:
 		return
 	case done.Failure != contract.TierUnavailable:
-		if r.kind != contract.TierFindTime { // it may have made no request
+		if r.kind != contract.TierFindTime { // a lookup can succeed without any request
 			h.resolve(p, kind)
 		}
 		return
@@ -122,7 +122,7 @@ func consequence(operation string) string {
 // Resolve is called when a job that belongs to no partition is no longer needed.
 func (h *Host) Resolve(kind contract.TierKind) { h.resolve(nil, kind) }
 
-func (h *Host) fails(kind contract.TierKind) bool { return h.troubles.own.of(kind) != nil }
+func (h *Host) isFailing(kind contract.TierKind) bool { return h.troubles.own.of(kind) != nil }
 
 func (h *Host) resolve(p *part, kind contract.TierKind) {
 	t, list := &h.troubles, &h.troubles.own
@@ -177,7 +177,7 @@ func (h *Host) retryDownload(p *part) {
 	offset := max(f.offset, rep.LogStart())
 	if !rep.Leading() || offset >= min(rep.Start, rep.Pointer.End) {
 		h.resolve(p, contract.TierRead)
-	} else if h.due(p, &p.reading.retry) {
+	} else if h.backoffElapsed(p, &p.reading.retry) {
 		h.download(p, offset)
 	}
 }

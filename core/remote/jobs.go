@@ -10,18 +10,18 @@ import (
 	"odradek/core/tier"
 )
 
-// maxWriters bounds the jobs of partitions that run at the same time. Reads have their own limit.
+// maxWriters limits the number of concurrent partition jobs. Reads have a separate limit.
 const maxWriters = 4
 
-// running is a job whose result has not arrived.
+// running describes a job that is in progress. Most fields are copied from its contract.TierJob.
 type running struct {
 	kind    contract.TierKind
-	part    *part // nil for the jobs of the whole broker
+	part    *part // nil if the job belongs to no partition
 	stream  stream.ID
-	foreign bool // another component takes the result
+	foreign bool // another component handles the result
 
 	epoch    record.Epoch
-	sequence int64 // of the job's pointer
+	sequence int64 // the Sequence of the job's pointer
 	manifest tier.Name
 	all      bool
 	point    int64
@@ -30,25 +30,25 @@ type running struct {
 	ranges   int64
 	purged   int64
 
-	scrub     bool // a job of the scrub
-	leftovers bool // of the job's pointer
+	scrub     bool // the scrubber started the job
+	leftovers bool // the Leftovers flag of the job's pointer
 	review    *contract.Review
-	reviewID  uint64 // tier.Store.Review at the start
+	reviewID  uint64 // tier.Store.Review when the job started
 	dryRun    bool
 
 	download *download
 	lookup   *lookup
 }
 
-// gate limits the jobs of partitions, and slows them down while the store fails.
+// gate limits the number of concurrent partition jobs, and delays them while the store is failing.
 type gate struct {
 	writers int
-	waiting []*part // for a free slot
-	unowned []*part // for a check of the owner object
+	waiting []*part // the partitions that wait for a free slot
+	unowned []*part // the partitions that wait for a check of the owner object
 	retry   backoff
 	pace    quota.Pace
 
-	failure string // of the latest job; empty if it has succeeded. Operators see troubles instead
+	failure string // the latest job's error, or empty; Host.troubles is reported to operators
 }
 
 func (g *gate) enqueue(p *part) {
@@ -57,14 +57,14 @@ func (g *gate) enqueue(p *part) {
 	}
 }
 
-// backoff delays the next attempt after a failure. Times are in milliseconds.
+// backoff delays the next attempt after a failure. The field until is the time of that attempt, in milliseconds.
 type backoff struct {
 	failures int
 	until    int64
 }
 
-// fail doubles the delay, with a jitter of 20%, and returns it.
-func (h *Host) fail(b *backoff) int64 {
+// increaseBackoff doubles the delay, with a jitter of 20%, and returns it.
+func (h *Host) increaseBackoff(b *backoff) int64 {
 	c := &h.Config.Tier
 	wait := min(min(c.BackoffMs, 1<<40)<<min(b.failures, 20), max(c.BackoffMaxMs, 1), 1<<40)
 	wait = max(wait-int64(h.Random.N(uint64(wait/5+1))), 1)
@@ -72,29 +72,30 @@ func (h *Host) fail(b *backoff) int64 {
 	return wait
 }
 
-// retryDue reports whether a partition may start a job now. Otherwise its timer is set.
-func (h *Host) retryDue(p *part) bool { return h.due(p, &p.retry) }
+// retryDue reports whether a partition may start a job now. If not, it sets the partition's timer.
+func (h *Host) retryDue(p *part) bool { return h.backoffElapsed(p, &p.retry) }
 
-// due is retryDue for any of a partition's delays.
-func (h *Host) due(p *part, b *backoff) bool {
+// backoffElapsed reports whether one of a partition's backoffs has elapsed. If not, it sets the partition's timer.
+func (h *Host) backoffElapsed(p *part, b *backoff) bool {
 	wait := b.until - h.NowMs()
 	if wait > 0 {
-		h.wake(p, wait)
+		h.wakePartition(p, wait)
 	}
 	return wait <= 0
 }
 
-// wake makes a partition's timer fire within ms.
-func (h *Host) wake(p *part, ms int64) {
+// wakePartition sets a partition's timer to fire within ms milliseconds, unless it already fires earlier.
+func (h *Host) wakePartition(p *part, ms int64) {
 	if at := h.NowMs() + ms; p.wakeAt <= h.NowMs() || at < p.wakeAt {
 		p.wakeAt = at
 		h.after(p.number, ms)
 	}
 }
 
-// mayUse reports whether this broker may write or delete for a partition. Otherwise the next check queues it again.
-func (h *Host) mayUse(p *part, deletes bool) bool {
-	if h.Owns(deletes) {
+// mayModifyStore reports whether this broker may write or delete objects of a partition. If not, the partition is
+// queued again after the next successful check of the store's owner.
+func (h *Host) mayModifyStore(p *part, forDeletion bool) bool {
+	if h.Owns(forDeletion) {
 		return true
 	}
 	if !p.unowned {
@@ -103,34 +104,35 @@ func (h *Host) mayUse(p *part, deletes bool) bool {
 	return false
 }
 
-// gateOpen reports whether another job may start. While the store fails, one job at a time probes it.
-func (h *Host) gateOpen() bool {
+// canStartJob reports whether another job may start. While the store is failing, only one job runs at a time.
+func (h *Host) canStartJob() bool {
 	g := &h.gate
 	return g.writers == 0 && h.NowMs() >= g.retry.until || g.writers < maxWriters && g.retry.failures == 0
 }
 
-// startFor starts a partition's job, or queues the partition until it may.
-func (h *Host) startFor(p *part, job *contract.TierJob) {
+// startPartitionJob starts a partition's job. If the job cannot start now, the partition is queued for later.
+func (h *Host) startPartitionJob(p *part, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
-	reads := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
-	copies := kind == contract.TierCopy // the host limits all traffic that passes through the broker
+	readOnly := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
+	// All other transfers pass through the broker and are throttled by the host.
+	isServerSideCopy := kind == contract.TierCopy
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
-	case !reads && !h.mayUse(p, deletes(kind)):
-	case !h.gateOpen():
+	case !readOnly && !h.mayModifyStore(p, isDeletion(kind)):
+	case !h.canStartJob():
 		g.enqueue(p)
-	case copies && wait > 0:
-		h.wake(p, wait)
+	case isServerSideCopy && wait > 0:
+		h.wakePartition(p, wait)
 	default:
 		if job.Stream, job.Epoch = p.rep.ID, p.epoch; kind == contract.TierConfirm {
 			job.Epoch, job.Epochs, job.Now = p.rep.Assigned().LeaderEpoch, p.rep.Epochs.Entries(), h.Now.Wall
 		}
 		g.writers++
-		p.job = h.start(job, &running{part: p})
+		p.job = h.startJob(job, &running{part: p})
 		p.rep.SetUploading(kind == contract.TierUpload)
 	}
 }
 
-func (h *Host) start(job *contract.TierJob, r *running) contract.JobID {
+func (h *Host) startJob(job *contract.TierJob, r *running) contract.JobID {
 	id := contract.JobID(h.NewID())
 	job.Store, job.Random = h.Committed.TierStore().ID, h.Random.Uint64()
 	r.kind, r.stream, r.epoch, r.all, r.point = job.Kind, job.Stream, job.Epoch, job.All, job.Point
@@ -142,22 +144,22 @@ func (h *Host) start(job *contract.TierJob, r *running) contract.JobID {
 	return id
 }
 
-// StartForeign starts a job of another component, for which OnDone returns true.
+// StartForeign starts a job on behalf of another component. OnDone returns true for such a job.
 func (h *Host) StartForeign(job *contract.TierJob) contract.JobID {
-	return h.start(job, &running{foreign: true})
+	return h.startJob(job, &running{foreign: true})
 }
 
-// OnDone takes the result of a job. It returns true if another component has started the job.
+// OnDone handles the result of a job. It returns true if another component started the job and must handle the result.
 func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool) {
 	r := h.jobs[id]
 	if delete(h.jobs, id); r == nil || r.kind == contract.TierEvict || !h.active() {
 		return false
 	}
-	h.noteStore(r, done)
+	h.updateStoreHealth(r, done)
 	h.noteOutcome(r.part, r, done)
-	h.count(r, done)
+	h.updateCounters(r, done)
 	if done.Failure == contract.TierLocalDamage && len(done.Lost) > 0 {
-		h.localDamage(r, done)
+		h.reportLocalCorruption(r, done)
 	}
 	switch {
 	case r.foreign:
@@ -178,8 +180,9 @@ func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool)
 	return false
 }
 
-// localDamage reports corruption in a log that still leads. A truncation may have taken the bytes from under the job.
-func (h *Host) localDamage(r *running, done *contract.TierDone) {
+// reportLocalCorruption reports corruption in a local log, but only if this broker is still its leader. Otherwise a
+// truncation may have removed the data while the job was reading it.
+func (h *Host) reportLocalCorruption(r *running, done *contract.TierDone) {
 	id := done.Stream
 	if r.part != nil {
 		id = r.stream
@@ -189,6 +192,7 @@ func (h *Host) localDamage(r *running, done *contract.TierDone) {
 	}
 }
 
+// endPartitionJob releases the slot of a partition's job, updates the backoffs and dispatches the result.
 func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	p, g := r.part, &h.gate
 	g.writers--
@@ -198,7 +202,7 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 		g.pace.Spend(h.NowMs(), h.NodeConfig().Tier.CopyRate, done.Bytes)
 	}
 	if storeIsDown(r, done) {
-		h.after(timerGate, h.fail(&g.retry))
+		h.after(timerGate, h.increaseBackoff(&g.retry))
 	} else if done.Failure != contract.TierUnavailable {
 		g.retry = backoff{}
 	}
@@ -218,22 +222,23 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 		h.onLeaderFailure(p, r, done)
 	default:
 		p.retry, p.problem = backoff{}, ""
-		if b := p.lead.ownDelay(r.kind, r.review); b != nil {
+		if b := p.lead.separateBackoff(r.kind, r.review); b != nil {
 			*b = backoff{}
 		}
 		h.onPartitionJob(p, r, done)
 	}
 }
 
+// onLeaderFailure delays the retry of a leader's failed job. It requests an audit if an object is missing.
 func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
-	if !deletes(r.kind) || p.lead.consent {
+	if !isDeletion(r.kind) || p.lead.consent {
 		p.problem = done.Reason
 	}
-	if h.fail(cmp.Or(p.lead.ownDelay(r.kind, r.review), &p.retry)); p.rep.Restoring {
+	if h.increaseBackoff(cmp.Or(p.lead.separateBackoff(r.kind, r.review), &p.retry)); p.rep.Restoring {
 		return
 	}
 	if done.Failure == contract.TierMissing && r.kind != contract.TierPurge {
-		h.suspect(p, done.Lost)
+		h.requestAudit(p, done.Lost)
 	}
 	if b := h.Committed.Backup(); done.UnknownKey {
 		if p.problem = done.Reason + lostKeyAdvice; p.rep.BackedUp && b.Damaged < b.Newest.Number {
@@ -242,28 +247,29 @@ func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// storeIsDown reports whether a failure suggests that other jobs would fail too. A bucket may deny only deletions, and
-// a point that must not expire is a failure even if the store works.
+// storeIsDown reports whether a failure suggests that other jobs would fail too. Deletions are excluded, because a
+// bucket may deny only those. Expiry checks are excluded, because they also fail if a restore point must be kept.
 func storeIsDown(r *running, done *contract.TierDone) bool {
-	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !deletes(r.kind) &&
+	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !isDeletion(r.kind) &&
 		r.kind != contract.TierCheckExpiry
 }
 
-// noteStore tracks whether the store works.
-func (h *Host) noteStore(r *running, done *contract.TierDone) {
+// updateStoreHealth records whether the store is available, based on the result of a job.
+func (h *Host) updateStoreHealth(r *running, done *contract.TierDone) {
 	switch g := &h.gate; {
 	case storeIsDown(r, done):
 		g.failure = done.Reason
 	case done.Failure != contract.TierOK:
-	case deletes(r.kind) || r.kind == contract.TierFindTime: // these may make no request
-	case r.kind == contract.TierCheckExpiry: // it succeeds if a request fails after some progress
+	case isDeletion(r.kind) || r.kind == contract.TierFindTime: // these jobs can succeed without any request
+	case r.kind == contract.TierCheckExpiry: // this job can succeed although a request failed
 	case r.kind == contract.TierCheck && g.retry.failures > 0: // the store may reject only writes
 	default:
 		g.failure = ""
 	}
 }
 
-// Probe is Failing. While the store fails and no partition tries it, Probe also checks whether it works again.
+// Probe returns the same result as Failing. If the store is failing and no partition job is testing it, Probe also
+// starts a check of whether the store has recovered.
 func (h *Host) Probe() string {
 	if g := &h.gate; g.failure != "" && g.writers == 0 && h.NowMs() >= g.retry.until && len(g.waiting) == 0 {
 		g.retry, h.owner.wanted, h.owner.changed = backoff{}, true, true
@@ -271,7 +277,8 @@ func (h *Host) Probe() string {
 	return h.Failing()
 }
 
-// Failing returns why the latest request to the store has failed, or why this broker may not write to it.
+// Failing returns why the latest request to the store failed, or why this broker may not write to the store. It returns
+// "" if there is no problem.
 func (h *Host) Failing() string {
 	if h.gate.failure != "" {
 		return h.gate.failure

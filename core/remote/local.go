@@ -8,18 +8,19 @@ import (
 	"odradek/core/tier"
 )
 
-// The metadata only records that a segment was uploaded. Its object may have been lost since, or tier.url may name
-// another place now. Each replica therefore finds the objects in the store before it deletes its own copy.
+// The metadata only records that a segment was uploaded. The object may have been lost since then, or tier.url may now
+// point to another location. Each replica therefore confirms that the objects exist before it deletes its local copy.
 
-// confirmation is a replica's progress with that.
+// confirmation is a replica's progress in confirming that its uploaded segments exist in the store.
 type confirmation struct {
-	upTo    record.Offset // the objects below it were found a moment ago
+	upTo    record.Offset // the objects below this offset were recently confirmed
 	retry   backoff
 	donated tier.Name // the latest manifest whose damaged offsets this replica has uploaded
 }
 
-// releaseLocal deletes the local segments that are due and confirmed, and starts the confirmation of the others.
-func (h *Host) releaseLocal(p *part) {
+// deleteConfirmedSegments deletes the local segments that are due for deletion and confirmed to be in the store. It
+// starts to confirm the other segments that are due.
+func (h *Host) deleteConfirmedSegments(p *part) {
 	rep, c := p.rep, &p.confirmation
 	pointer := &rep.Pointer
 	unconfirmed := h.replica.DeleteStoredSegments(rep, c.upTo)
@@ -37,8 +38,8 @@ func (h *Host) releaseLocal(p *part) {
 		}
 		return
 	}
-	if p.job == 0 && h.due(p, &c.retry) {
-		h.startFor(p, job)
+	if p.job == 0 && h.backoffElapsed(p, &c.retry) {
+		h.startPartitionJob(p, job)
 	}
 }
 
@@ -47,12 +48,12 @@ func (h *Host) onConfirmed(p *part, r *running, done *contract.TierDone) {
 	switch {
 	case done.Failure != contract.TierOK:
 		c.upTo = 0
-		h.fail(&c.retry)
+		h.increaseBackoff(&c.retry)
 		known := len(done.Lost) > 0 && slices.ContainsFunc(p.lead.missing, func(m contract.OffsetRange) bool {
 			return m.From <= done.Lost[0].From && done.Lost[0].To <= m.To
 		})
 		if done.Failure == contract.TierMissing && p.rep.Leading() && !known && r.manifest == p.rep.Pointer.Manifest {
-			h.suspect(p, done.Lost)
+			h.requestAudit(p, done.Lost)
 		}
 	case r.all:
 		c.donated, c.retry = r.manifest, backoff{}

@@ -9,13 +9,13 @@ import (
 	"odradek/core/replica"
 )
 
-// Found is the result of FindTime. Its Offset is NoOffset if only the local log can have the record.
+// Found is the result of FindTime. Its Offset is NoOffset if the record can only be in the local log.
 type Found struct {
 	ID uint64
 	contract.LocatedPartition
 }
 
-// lookup is a search by timestamp below the local log.
+// lookup is a search by timestamp in the offsets below the start of the local log.
 type lookup struct {
 	id       uint64
 	part     *part
@@ -36,11 +36,11 @@ func MayHaveTime(rep *replica.Replica, time record.UnixMillis) bool {
 func (h *Host) FindTime(rep *replica.Replica, time record.UnixMillis, timeoutMs int64) (id uint64) {
 	l := &lookup{id: h.NewID(), part: h.parts[rep.ID], time: time, deadline: h.NowMs() + timeoutMs}
 	h.reads.lookups = append(h.reads.lookups, l)
-	h.tendLookups()
+	h.runLookups()
 	return l.id
 }
 
-func (h *Host) tendLookups() {
+func (h *Host) runLookups() {
 	r, now := &h.reads, h.NowMs()
 	for _, l := range r.lookups {
 		rep := l.part.rep
@@ -60,7 +60,7 @@ func (h *Host) tendLookups() {
 		case r.active < h.NodeConfig().Tier.Readers && h.active():
 			l.running = true
 			r.active++
-			h.start(&contract.TierJob{Kind: contract.TierFindTime, Stream: rep.ID, Pointer: rep.Pointer,
+			h.startJob(&contract.TierJob{Kind: contract.TierFindTime, Stream: rep.ID, Pointer: rep.Pointer,
 				Offset: rep.Start, Before: l.time}, &running{part: l.part, lookup: l})
 		}
 		if h.wakeReads(l.deadline - now); l.retry.until > now {
@@ -90,8 +90,8 @@ func (h *Host) onLookedUp(r *running, done *contract.TierDone) {
 		h.endLookup(l, errcode.CorruptMessage)
 	default:
 		h.queue(p) // see retryDownload
-		if h.fail(&l.retry); missing && p.rep.Leading() {
-			h.suspect(p, done.Lost)
+		if h.increaseBackoff(&l.retry); missing && p.rep.Leading() {
+			h.requestAudit(p, done.Lost)
 		}
 	}
 	h.readsDue()

@@ -21,49 +21,48 @@ const (
 	resendMaxMs = 2000
 )
 
-// outbox holds what the controller has yet to accept. One request is in flight at a time.
-//
-// A leader never abandons a pointer within its leader epoch, because an earlier request may still arrive. It sends the
-// same pointer until the image shows that sequence.
+// outbox holds the changes that the controller has not accepted yet. One request is in flight at a time. A leader never
+// withdraws a proposed pointer within its leader epoch, because an earlier request may still arrive. It resends the
+// same pointer until the image contains that sequence number.
 type outbox struct {
 	parts []*part
-	next  tiermsg.AlterTierRequest // everything but pointers
+	next  tiermsg.AlterTierRequest // all changes other than pointers
 	dirty bool                     // next is not empty
 	sent  *tiermsg.AlterTierRequest
 	retry backoff
 	// refusal is why the controller has rejected the latest request.
 	refusal string
-	since   int64 // when the oldest request left that the controller has not committed; 0: there is none
+	since   int64 // when the oldest uncommitted request was sent, or 0
 }
 
 func (h *Host) propose(p *part, next tier.Pointer) {
 	p.lead.proposal, p.lead.accepted = &next, false
-	markStartOwner(p)
+	updateStartInTier(p)
 	h.outbox.parts = append(h.outbox.parts, p)
 }
 
-// change returns the request that is sent next, for the caller to modify.
-func (h *Host) change() *tiermsg.AlterTierRequest {
+// nextRequest returns the request that is sent next, for the caller to modify.
+func (h *Host) nextRequest() *tiermsg.AlterTierRequest {
 	h.outbox.dirty = true
 	return &h.outbox.next
 }
 
 // SendStep sends a step of a restore point. It replaces a step that has not been sent yet.
-func (h *Host) SendStep(step tiermsg.Step) { h.change().Step = step }
+func (h *Host) SendStep(step tiermsg.Step) { h.nextRequest().Step = step }
 
 // SendOldest reports the oldest restore point to the controller.
 func (h *Host) SendOldest(oldest, at int64) {
-	r := h.change()
+	r := h.nextRequest()
 	r.SetOldest, r.Oldest, r.OldestAt = true, oldest, at
 }
 
 // SendTick advances the clock by which restore points expire. A tick that is lost is not repeated.
-func (h *Host) SendTick(t tier.Tick) { h.change().Tick = t }
+func (h *Host) SendTick(t tier.Tick) { h.nextRequest().Tick = t }
 
-// Flush sends what other components have added after Work.
+// Flush sends the changes that other components have added since Work was called.
 func (h *Host) Flush() {
 	if h.active() {
-		h.tendOwner()
+		h.checkOwnership()
 		h.sendOutbox()
 	}
 }
@@ -98,7 +97,7 @@ func (h *Host) sendOutbox() {
 	}
 }
 
-// OnAltered takes the controller's response, or nil if none came.
+// OnAltered handles the controller's response, which is nil if the call failed.
 func (h *Host) OnAltered(resp kmsg.Response) {
 	o := &h.outbox
 	sent := o.sent
@@ -138,33 +137,33 @@ func (h *Host) OnAltered(resp kmsg.Response) {
 	h.after(timerOutbox, wait)
 }
 
-// restoreUnsent puts the changes of a failed request back, unless later ones have replaced them.
+// restoreUnsent queues the changes of a failed request again, unless later changes have replaced them.
 func (h *Host) restoreUnsent(sent *tiermsg.AlterTierRequest) {
 	next := &h.outbox.next
 	if !sent.Token.IsZero() && (next.Token.IsZero() || sent.Claim && !next.Claim) {
-		h.change()
+		h.nextRequest()
 		next.Token, next.After, next.Claim, next.Fresh = sent.Token, sent.After, sent.Claim, sent.Fresh
 	}
 	if sent.Review != 0 {
-		h.change()
+		h.nextRequest()
 		next.Review, next.Scope = cmp.Or(next.Review, sent.Review), next.Scope|sent.Scope
 	}
 	if sent.SetKeys && !next.SetKeys {
-		h.change()
+		h.nextRequest()
 		next.SetKeys, next.Keys = true, sent.Keys
 	}
 	if sent.Ahead != 0 || sent.Damaged != 0 {
-		h.change()
+		h.nextRequest()
 		next.Ahead, next.Damaged = max(next.Ahead, sent.Ahead), max(next.Damaged, sent.Damaged)
 	}
 	if sent.Claimed {
-		h.change().Claimed = true
+		h.nextRequest().Claimed = true
 	}
 	if sent.Verify {
-		h.change().Verify = true
+		h.nextRequest().Verify = true
 	}
 	if len(sent.Dropped) > 0 {
-		h.change().Dropped = slices.Concat(sent.Dropped, h.outbox.next.Dropped)
+		h.nextRequest().Dropped = slices.Concat(sent.Dropped, h.outbox.next.Dropped)
 	}
 	if sent.Step.Kind != tiermsg.NoStep && h.outbox.next.Step.Kind == tiermsg.NoStep {
 		h.SendStep(sent.Step)
@@ -174,7 +173,7 @@ func (h *Host) restoreUnsent(sent *tiermsg.AlterTierRequest) {
 	}
 }
 
-// stalledMs is how long a change may take before an operator's command counts it as an obstacle.
+// stalledMs is how long a change may stay uncommitted before the status reports it as stalled.
 const stalledMs = 2000
 
 // stalled returns why this broker's changes are not committed, or "".

@@ -30,38 +30,41 @@ const (
 	lostKeyAdvice = ". If the key is lost, start a new backup with: odradek tier claim"
 )
 
-// owner is what this broker knows about the ownership of the store.
+// owner is this broker's state for checking which cluster owns the store.
 type owner struct {
-	changed bool // tendOwner should look
+	changed bool // checkOwnership must run again
 	wanted  bool // a job waits for a check
 	busy    bool // a job is running, or the controller is verifying a token
 	retry   backoff
 
-	tried     bool // a check has ended, whatever its result
+	tried     bool // at least one check has completed or failed
 	checked   bool // the latest check has found this cluster to be the owner
 	startedAt int64
 	checkedAt int64
 	claimed   bool        // tier.Store.Claimed when that check began
-	seen      record.UUID // the token that it has read
-	absent    bool        // it has found no owner object, and none was ever written
+	seen      record.UUID // the token that the latest check has read
+	absent    bool        // no owner object exists, and none was ever written
 	conflict  bool
 	foreign   bool // the conflict object is to be written
 	problem   string
 
-	proposedAfter *record.UUID // the newest token when this broker proposed one that is not in the image yet
-	rotatedAt     int64        // 0: not since this broker became the coordinator
+	proposedAfter *record.UUID // the newest token at the time of this broker's uncommitted proposal
+	rotatedAt     int64        // when this coordinator last proposed a token, or 0
 	keysSent      bool
 
 	tenure tenure
 	claim  claim
 }
 
-// Owns reports whether this broker may write to the store, or delete from it. If that is unknown, it starts a check.
-func (h *Host) Owns(deletes bool) bool { return h.recentlyChecked(deletes) && h.settled(deletes) }
+// Owns reports whether this broker may write to the store or, if forDeletion is set, delete from it. If the latest
+// ownership check is too old, Owns starts a new one.
+func (h *Host) Owns(forDeletion bool) bool {
+	return h.recentlyChecked(forDeletion) && h.ownershipWaitIsOver(forDeletion)
+}
 
-func (h *Host) recentlyChecked(deletes bool) bool {
+func (h *Host) recentlyChecked(forDeletion bool) bool {
 	o, valid := &h.owner, int64(tokenMs)
-	if h.followClaim(); deletes {
+	if h.followClaim(); forDeletion {
 		valid = min(max(h.Config.Tier.IntervalMs, minCheckMs), tokenMs)
 	}
 	if o.checked && h.NowMs()-o.checkedAt <= valid {
@@ -71,7 +74,7 @@ func (h *Host) recentlyChecked(deletes bool) bool {
 	return false
 }
 
-func (h *Host) tendOwner() {
+func (h *Host) checkOwnership() {
 	o := &h.owner
 	if !o.changed || o.busy {
 		return
@@ -102,7 +105,7 @@ func (h *Host) tendOwner() {
 	}
 	if job != nil {
 		o.busy = true
-		h.start(job, &running{})
+		h.startJob(job, &running{})
 	}
 }
 
@@ -114,7 +117,7 @@ func (h *Host) checkDue() bool {
 		return false
 	case o.wanted || o.problem != "":
 		return true
-	case h.Coordinator() != h.Self && h.settled(true) && !h.fails(contract.TierCheck):
+	case h.Coordinator() != h.Self && h.ownershipWaitIsOver(true) && !h.isFailing(contract.TierCheck):
 		return false
 	case !o.tenure.first && o.tenure.since == 0:
 		period = min(period, minCheckMs)
@@ -126,8 +129,8 @@ func (h *Host) checkDue() bool {
 	return wait <= 0 || !o.tried
 }
 
-// rotateToken proposes a token when one is due, but only after the store has the previous one. The coordinator
-// overwrites the owner object only after it has checked it.
+// rotateToken proposes a new token when one is due, but only after the previous token was written to the store. The
+// coordinator always checks the owner object before it overwrites it.
 func (h *Host) rotateToken() *contract.TierJob {
 	o, store := &h.owner, h.Committed.TierStore()
 	newest, leads := store.Newest(), h.Coordinator() == h.Self
@@ -146,12 +149,12 @@ func (h *Host) rotateToken() *contract.TierJob {
 	case o.proposedAfter != nil:
 	case leads && newest.IsZero(), written && due:
 		o.proposedAfter, o.rotatedAt = &newest, h.NowMs()+1
-		req := h.change()
+		req := h.nextRequest()
 		req.Token, req.After = h.NewUUID(), newest
 	case !leads:
 	case written:
 		if !store.Claimed {
-			h.change().Claimed = true
+			h.nextRequest().Claimed = true
 		}
 	case o.absent || h.recentlyChecked(true):
 		return &contract.TierJob{Kind: contract.TierOwn, Token: newest}
@@ -167,9 +170,9 @@ func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 	case r.kind == contract.TierSurvey:
 		h.onSurveyed(done)
 	case done.Failure == contract.TierMissing && r.kind == contract.TierCheck:
-		h.disown("the owner object is corrupt. Uploads and deletions have stopped: run odradek tier claim")
+		h.blockStore("the owner object is corrupt. Uploads and deletions have stopped: run odradek tier claim")
 	case done.UnknownKey:
-		h.disown(done.Reason + lostKeyAdvice)
+		h.blockStore(done.Reason + lostKeyAdvice)
 	case done.Failure != contract.TierOK:
 		h.retryOwner()
 	case r.kind == contract.TierOwn:
@@ -177,9 +180,9 @@ func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 			o.claim.stage = confirming
 		}
 		o.seen, o.foreign, o.startedAt = r.token, false, h.NowMs()
-		h.own()
+		h.confirmOwnership()
 		if !h.Committed.TierStore().Claimed {
-			h.change().Claimed = true
+			h.nextRequest().Claimed = true
 		}
 	case r.kind == contract.TierConflict:
 		o.foreign = false
@@ -194,42 +197,43 @@ func (h *Host) onChecked(r *running, done *contract.TierDone) {
 	switch {
 	case done.Conflict:
 		o.conflict = true
-		h.disown(conflictProblem)
+		h.blockStore(conflictProblem)
 	case done.Token.IsZero() && o.claimed:
-		h.disown(ownerlessProblem)
+		h.blockStore(ownerlessProblem)
 	case done.Token.IsZero():
 		o.absent, o.checked = true, false
 	case h.Committed.TierStore().Has(done.Token):
 		o.seen = done.Token
 		h.observe(r, done)
 		h.reportKeys(done.Keys)
-		h.own()
-	default: // this broker's metadata may only be late
+		h.confirmOwnership()
+	default: // the token is unknown, but this broker's metadata may be lagging
 		o.seen, o.busy, o.checked = done.Token, true, false
-		h.change().Verify = true
+		h.nextRequest().Verify = true
 	}
 }
 
-// onVerified takes the tokens that the cluster had committed after this broker read the owner object.
+// onVerified handles the controller's list of the tokens that were committed when it received the verification request,
+// which was sent after this broker read the owner object.
 func (h *Host) onVerified(tokens []record.UUID) {
 	o := &h.owner
 	if o.busy, o.changed = false, true; slices.Contains(tokens, o.seen) {
-		o.wanted = true // it may be a claim's token, so the image must have it first
+		o.wanted = true // the token may belong to a claim, so wait until the image has it
 		h.retryOwner()
 		return
 	}
 	o.conflict, o.foreign = true, o.claim.stage != surveying && o.claim.stage != committing
-	h.disown(conflictProblem)
+	h.blockStore(conflictProblem)
 	o.retry = backoff{}
 }
 
-func (h *Host) own() {
+func (h *Host) confirmOwnership() {
 	o, g := &h.owner, &h.gate
 	o.checked, o.checkedAt, o.wanted, o.absent, o.conflict, o.problem = true, h.NowMs(), false, false, false, ""
 	if t := &o.tenure; t.since == 0 && h.isFresh(o.seen) {
 		t.since = h.NowMs() + 1
 	}
-	if o.claim.stage == confirming && h.settled(false) {
+	if o.claim.stage == confirming && h.ownershipWaitIsOver(false) {
 		o.claim.stage = unclaimed
 	}
 	o.retry, h.deletions.changed, h.scrubs.changed = backoff{}, true, true
@@ -240,7 +244,7 @@ func (h *Host) own() {
 	g.unowned = nil
 }
 
-func (h *Host) disown(problem string) {
+func (h *Host) blockStore(problem string) {
 	o := &h.owner
 	if o.checked = false; o.problem != problem {
 		o.problem = problem
@@ -252,14 +256,16 @@ func (h *Host) disown(problem string) {
 	h.retryOwner()
 }
 
-// retryOwner never waits longer than a new owner expects this cluster to need.
+// retryOwner schedules another ownership check. The delay is at most watchMs, because a new owner assumes that this
+// cluster detects it within that time.
 func (h *Host) retryOwner() {
 	retry := &h.owner.retry
-	h.fail(retry)
+	h.increaseBackoff(retry)
 	retry.until = min(retry.until, h.NowMs()+h.watchMs())
 }
 
-// reportKeys records the coordinator's encryption keys in the metadata. If one has gone, all objects are checked.
+// reportKeys records the IDs of the coordinator's encryption keys in the metadata. If a key was removed, it starts a
+// review of all objects.
 func (h *Host) reportKeys(keys []contract.KeyUse) {
 	o, ids := &h.owner, keyIDs(keys)
 	if h.scrubs.configured = ids; o.keysSent || h.Coordinator() != h.Self {
@@ -268,7 +274,7 @@ func (h *Host) reportKeys(keys []contract.KeyUse) {
 	if o.keysSent = true; slices.Equal(ids, h.Committed.TierStore().Keys) {
 		return
 	}
-	req := h.change()
+	req := h.nextRequest()
 	if req.SetKeys, req.Keys = true, ids; h.dropsKey(ids) {
 		h.startReview(tier.Rekeyed)
 	}

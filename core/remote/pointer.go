@@ -11,8 +11,8 @@ import (
 	"odradek/core/tier"
 )
 
-// Follow gives a replica the pointer and the restore that the committed image has for it. It is called before the
-// replica takes a role.
+// Follow copies a partition's tier pointer and restore state from the committed image to its replica. It is called
+// before the replica is assigned its role.
 func (h *Host) Follow(rep *replica.Replica) {
 	if !h.Enabled() {
 		return
@@ -33,7 +33,7 @@ func (h *Host) Follow(rep *replica.Replica) {
 	if pointer.Damaged == 0 && !p.lead.audit && p.job == 0 && p.lead.proposal == nil {
 		p.lead.missing = nil
 	}
-	markStartOwner(p)
+	updateStartInTier(p)
 	h.queue(p)
 }
 
@@ -53,14 +53,15 @@ func (h *Host) Assigned(rep *replica.Replica) {
 		rep.SetExtending(false)
 		h.resolveAll(p)
 		p.lead.diverged = rep.Leading() && !rep.Pointer.Tiered && !rep.HasTierEnd()
-		markStartOwner(p)
+		updateStartInTier(p)
 	}
 	if rep.Leading() && h.replica.FollowTierStart(rep) {
 		h.results.Started = append(h.results.Started, rep.ID)
 	}
 }
 
-// newLeadership spreads the periodic work of the partitions over its intervals.
+// newLeadership returns the initial state of a leader. It randomizes the first due times, so that the periodic jobs of
+// different partitions do not run at the same time.
 func (h *Host) newLeadership(rep *replica.Replica) leadership {
 	within := func(ms int64) int64 { return h.NowMs() + int64(h.Random.N(uint64(ms))) }
 	return leadership{expires: true,
@@ -92,9 +93,10 @@ func (h *Host) PointerChanged(id stream.ID) bool {
 	return true
 }
 
-// markStartOwner decides whether only a pointer may move the log start. A proposal counts too: if it makes a backup
-// readable, it would bring back the records that were deleted locally in the meantime.
-func markStartOwner(p *part) {
+// updateStartInTier decides whether the log start offset may advance only through a committed tier pointer. A proposed
+// pointer is considered too: if it makes a backup readable, it would bring back the records that were deleted locally
+// in the meantime.
+func updateStartInTier(p *part) {
 	next := p.lead.proposal
 	p.rep.SetStartInTier(p.rep.Pointer.Tiered || next != nil && next.Tiered && !next.Empty())
 }
@@ -107,8 +109,8 @@ func (h *Host) DeleteBelow(rep *replica.Replica, start record.Offset) {
 	}
 }
 
-// startingAt returns a pointer with a higher log start. If that leaves nothing in the store, it keeps the epoch before
-// the start, by which a later leader sees whether its log agrees.
+// startingAt returns a pointer with a higher log start offset. If no records remain in the store, the pointer keeps the
+// leader epoch of the preceding offset, so that a later leader can check whether its log matches.
 func startingAt(rep *replica.Replica, pointer tier.Pointer, start record.Offset) tier.Pointer {
 	moved := pointer.StartingAt(start)
 	if moved.End != pointer.End {
@@ -122,16 +124,16 @@ func (h *Host) localStart(rep *replica.Replica) record.Offset {
 	return max(rep.Start, min(h.replica.LogStartCheckpoints[rep.ID], rep.Ends.Log))
 }
 
-// current returns the committed pointer with the log start that the next manifest should have.
-func (h *Host) current(rep *replica.Replica) tier.Pointer {
+// pointerForNextManifest returns the committed pointer with the log start offset that the next manifest should have.
+func (h *Host) pointerForNextManifest(rep *replica.Replica) tier.Pointer {
 	if rep.Pointer.Tiered && !rep.Pointer.Empty() {
 		return rep.Pointer
 	}
 	return startingAt(rep, rep.Pointer, h.localStart(rep))
 }
 
-// wantsTier reports whether a topic's records are to be read from the store. It looks at the stored property as well,
-// because a broker that ignores it for its own configuration must not discard the topic's history.
+// wantsTier reports whether a topic's records should be read from the store. It also checks the stored topic property,
+// because a broker whose own configuration disables that property must not discard the topic's uploaded records.
 func (h *Host) wantsTier(rep *replica.Replica) bool {
 	if rep.Tiering.On || !rep.Pointer.Tiered {
 		return rep.Tiering.On

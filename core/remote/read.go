@@ -28,7 +28,7 @@ type reads struct {
 	cache    chunks.Cache
 	lastFile uint32
 	active   int         // downloads and lookups
-	starved  []stream.ID // their readers wait for a free slot
+	starved  []stream.ID // the partitions whose readers wait for a free slot
 	lookups  []*lookup
 }
 
@@ -37,7 +37,7 @@ type reading struct {
 	downloads []*download
 	span      record.Offset // offsets in the latest chunk
 	retry     backoff
-	failed    []contract.OffsetRange // that the store lacked at the latest attempt
+	failed    []contract.OffsetRange // the ranges that were missing at the latest attempt
 	starved   bool
 }
 
@@ -48,8 +48,9 @@ type download struct {
 	wanted bool // a client waits for it
 }
 
-// Chunk returns the cache file that has an offset below the local log. If there is none, it starts a download, and the
-// partition appears in Results.Readable when it is worth asking again. The error is CORRUPT_MESSAGE or None.
+// Chunk returns the cache file that contains an offset below the start of the local log. If there is none, it starts a
+// download, and adds the partition to Results.Readable when the caller should retry. The error is CORRUPT_MESSAGE or
+// None.
 func (h *Host) Chunk(rep *replica.Replica, offset record.Offset) (*chunks.Chunk, errcode.Code) {
 	if c := h.reads.cache.Find(rep.ID, offset); c != nil {
 		return c, errcode.None
@@ -58,7 +59,8 @@ func (h *Host) Chunk(rep *replica.Replica, offset record.Offset) (*chunks.Chunk,
 	if p == nil || !h.active() {
 		return nil, errcode.None
 	}
-	// Only a committed audit confirms a loss: a deposed leader also misses what its successor has deleted.
+	// Only a committed audit confirms a loss, because a former leader also fails to find the objects that the new
+	// leader has deleted.
 	within := func(r contract.OffsetRange) bool { return r.From <= offset && offset < r.To }
 	if rep.Pointer.Damaged > 0 && (slices.ContainsFunc(p.lead.missing, within) ||
 		!p.lead.audit && slices.ContainsFunc(p.reading.failed, within)) {
@@ -72,7 +74,7 @@ func (h *Host) Chunk(rep *replica.Replica, offset record.Offset) (*chunks.Chunk,
 	return nil, errcode.None
 }
 
-// download returns the download that is likely to bring an offset, and starts one if it may.
+// download returns the download that probably contains an offset. If there is none, it starts one if the limits allow.
 func (h *Host) download(p *part, offset record.Offset) *download {
 	r, x := &h.reads, &p.reading
 	for _, d := range x.downloads {
@@ -95,7 +97,7 @@ func (h *Host) download(p *part, offset record.Offset) *download {
 	r.lastFile++
 	d := &download{offset: offset, file: r.lastFile | stream.CachedFile}
 	x.downloads = append(x.downloads, d)
-	h.start(&contract.TierJob{Kind: contract.TierRead, Stream: p.rep.ID, Pointer: p.rep.Pointer, Offset: offset,
+	h.startJob(&contract.TierJob{Kind: contract.TierRead, Stream: p.rep.ID, Pointer: p.rep.Pointer, Offset: offset,
 		File: d.file}, &running{part: p, download: d})
 	return d
 }
@@ -112,7 +114,7 @@ func (h *Host) wakeReads(ms int64) {
 func (h *Host) readsDue() {
 	r := &h.reads
 	h.Trim()
-	h.tendLookups()
+	h.runLookups()
 	for _, id := range r.starved {
 		if p := h.parts[id]; p != nil {
 			p.reading.starved = false
@@ -127,7 +129,7 @@ func (h *Host) onDownloaded(r *running, done *contract.TierDone) {
 	x := &p.reading
 	h.reads.active--
 	x.downloads = slices.DeleteFunc(x.downloads, func(other *download) bool { return other == d })
-	h.readsDue() // those who have waited longer come first
+	h.readsDue() // earlier readers get the free slot first
 	h.results.Readable = append(h.results.Readable, p.rep.ID)
 	if done.Failure != contract.TierOK {
 		h.readFailed(p, r, done)
@@ -153,13 +155,13 @@ func (h *Host) readFailed(p *part, r *running, done *contract.TierDone) {
 	if done.Failure == contract.TierMissing && r.manifest != p.rep.Pointer.Manifest {
 		return
 	}
-	h.fail(&p.reading.retry)
+	h.increaseBackoff(&p.reading.retry)
 	h.queue(p) // see retryDownload
 	if done.Failure != contract.TierMissing || p.gone || !p.rep.Leading() {
 		return
 	}
 	p.reading.failed = append(p.reading.failed[max(len(p.reading.failed)-15, 0):], done.Lost...)
-	h.suspect(p, done.Lost)
+	h.requestAudit(p, done.Lost)
 }
 
 // Keep protects a chunk from eviction for a few seconds.
@@ -178,7 +180,7 @@ func (h *Host) BeginRead(c *chunks.Chunk, offset record.Offset) {
 	}
 }
 
-// EndRead is called after the response that names the chunk's file. If the job has failed, the file is unusable.
+// EndRead is called after the response that refers to the chunk's file. If the job has failed, the file is discarded.
 func (h *Host) EndRead(c *chunks.Chunk, failed bool) {
 	c.Readers, c.KeepUntil = c.Readers-1, 0
 	if failed {
@@ -198,7 +200,7 @@ func (h *Host) Discard(id stream.ID, file uint32) {
 	}
 }
 
-// downloadAhead starts the first missing download among the n chunks after one.
+// downloadAhead starts to download the first missing chunk among the n chunks that follow c.
 func (h *Host) downloadAhead(p *part, c *chunks.Chunk, n int) {
 	if h.cacheLimit() < 2*(readAhead+1)*max(c.Bytes, h.Config.Limits.Bytes(chunkBytes)) || !h.active() {
 		return
@@ -216,7 +218,7 @@ func (h *Host) downloadAhead(p *part, c *chunks.Chunk, n int) {
 	}
 }
 
-// Names reports whether the cache still has the file of an extent.
+// Names reports whether the cache still contains the file of an extent.
 func (h *Host) Names(x stream.Extent) bool { return h.reads.cache.Names(x) }
 
 // cacheDir returns the log directory that holds the cache.
@@ -229,8 +231,8 @@ func (h *Host) cacheDir() stream.DirID {
 
 // cacheLimit returns tier.cache.bytes, or less if the disk is getting full.
 func (h *Host) cacheLimit() int64 {
-	room := h.reads.cache.Bytes() + h.logdir.Dirs[h.cacheDir()].Free - logdir.ScarceSpace
-	return max(min(h.Config.Tier.CacheBytes, room), 0)
+	available := h.reads.cache.Bytes() + h.logdir.Dirs[h.cacheDir()].Free - logdir.ScarceSpace
+	return max(min(h.Config.Tier.CacheBytes, available), 0)
 }
 
 // Trim evicts chunks until the cache is within its limit.
@@ -257,5 +259,5 @@ func (h *Host) dropChunks(id stream.ID) {
 }
 
 func (h *Host) evict(file uint32) {
-	h.start(&contract.TierJob{Kind: contract.TierEvict, File: file}, &running{})
+	h.startJob(&contract.TierJob{Kind: contract.TierEvict, File: file}, &running{})
 }

@@ -1,5 +1,6 @@
-// Package remote connects a broker's logs to the object store. It decides what to upload, expire, download and retry,
-// and commits the tier pointers. See design record 71.
+// Package remote connects a broker's logs to the object store. It decides what to upload, expire, download and retry.
+// It also commits each partition's tier pointer, the metadata record that identifies the partition's current manifest
+// in the store. See design record 71.
 package remote
 
 import (
@@ -13,7 +14,7 @@ import (
 	"odradek/core/tier"
 )
 
-// Host is this broker's use of the object store.
+// Host manages all of this broker's access to the object store.
 type Host struct {
 	*env.Env
 	logdir    *logdir.Dirs
@@ -55,60 +56,60 @@ type Damage struct {
 	Lost   contract.OffsetRange
 }
 
-// part is the state of one replica that uses the store.
+// part is the tiered storage and backup state of one replica.
 type part struct {
 	rep    *replica.Replica
 	number uint64
 	gone   bool // the replica was removed
 
-	queued, waiting bool           // in Host.queued; in gate.waiting
+	queued, waiting bool           // whether it is in Host.queued and in gate.waiting
 	unowned         bool           // in gate.unowned
-	job             contract.JobID // the job that is running, apart from reads; 0: none
+	job             contract.JobID // the running job other than a read, or 0
 	retry           backoff
 	wakeAt          int64  // when its timer fires
-	problem         string // for operators
+	problem         string // the latest error, for status output
 	failures        failures
 
-	epoch   record.Epoch // the leadership that lead belongs to; NoEpoch: the replica does not lead
+	epoch   record.Epoch // the leader epoch of lead, or NoEpoch if the replica is not the leader
 	lead    leadership
 	restart restarting
 	reading reading
 
 	confirmation confirmation
-	// found is what the latest audits on this broker have found, and foundIn is the claim that they followed. They
-	// outlast the leader epoch, which a review may end.
+	// found holds the findings of the latest audits on this broker, and foundIn is the claim that preceded these
+	// audits. Both are kept across leader epochs, because a review can cause a new epoch.
 	found   contract.Audit
 	foundIn record.UUID
 }
 
-// leadership is what a leader knows only within one leader epoch.
+// leadership is the state of a partition's leader. It is reset in each leader epoch.
 type leadership struct {
-	proposal  *tier.Pointer // not committed yet; nil: there is none
+	proposal  *tier.Pointer // the proposed, uncommitted pointer, or nil
 	accepted  bool          // the controller has committed it, and the image will show it
-	wantStart record.Offset // of DeleteRecords
+	wantStart record.Offset // the log start that DeleteRecords has requested
 
 	diverged     bool // the backup has records that this log lacks
 	epochsLoaded bool
 	expires      bool // retention has yet to be applied to the manifest in this interval
-	purges       bool // likewise for pending deletions
+	purges       bool // pending deletions have yet to be purged in this interval
 	purged       int64
 	purgedPoint  int64 // tier.Backup.Oldest at that purge
-	unusedSince  int64 // one above tier.Backup.Number when the partition stopped using the store; 0: it uses it
+	unusedSince  int64 // tier.Backup.Number+1 when the partition stopped using the store, or 0
 	deleting     backoff
-	stamped      [2]bool // it has proposed to clear, and to set, tier.Pointer.Excluded
+	stamped      [2]bool // whether clearing and setting tier.Pointer.Excluded were proposed
 
 	auditing
 	tidying
 	scrub   pass
 	moved   int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
-	movedIn tier.Name // since the partition got this manifest
+	movedIn tier.Name // the manifest for which moved is counted
 
-	activeBase  record.Offset // of the active segment
-	activeSince int64         // when it was first seen with records; 0: not yet
+	activeBase  record.Offset // the base offset of the active segment
+	activeSince int64         // when that segment was first seen with records, or 0
 	restored    record.Offset // the log end before the latest piece of a restore
 }
 
-// The IDs of TimerTier. Those of partitions follow.
+// These are the IDs of TimerTier. The IDs of partition timers start at timerPartitions.
 const (
 	timerInterval uint64 = iota
 	timerGate
@@ -120,7 +121,7 @@ const (
 	timerPartitions
 )
 
-// New returns a Host on the components below it.
+// New returns a Host that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Host {
 	return &Host{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica, parts: map[stream.ID]*part{},
 		byNumber: map[uint64]*part{}, jobs: map[contract.JobID]*running{}, counters: map[record.UUID]*Counters{},
@@ -149,7 +150,7 @@ func (h *Host) Due(timer uint64) {
 	case timerInterval:
 		h.intervalDue()
 	case timerGate, timerOwner, timerOutbox, timerDeletions, timerScrub:
-		h.MetadataChanged() // Work compares the times
+		h.MetadataChanged() // Work checks which deadlines have passed
 	case timerReads:
 		h.readsDue()
 	default:
@@ -166,7 +167,7 @@ func (h *Host) intervalDue() {
 		p.lead.expires, p.lead.purges = true, true
 		h.queue(p)
 	}
-	for topic := range h.counters { // any order: each by itself
+	for topic := range h.counters { // any order: the entries are independent
 		if _, ok := h.Committed.TopicByID(topic); !ok {
 			delete(h.counters, topic)
 		}
@@ -196,10 +197,10 @@ func (h *Host) queue(p *part) {
 // HasWork reports whether partitions are left to review.
 func (h *Host) HasWork() bool {
 	return h.active() && (len(h.queued) > 0 || h.replica.HasStoredChanges() || h.results.any() ||
-		len(h.gate.waiting) > 0 && h.gateOpen())
+		len(h.gate.waiting) > 0 && h.canStartJob())
 }
 
-// Work reviews up to n partitions, and starts what is due.
+// Work reviews up to n partitions and starts the jobs that are due.
 func (h *Host) Work(n int) {
 	changed := h.replica.TakeStoredChanges()
 	if !h.active() {
@@ -210,7 +211,7 @@ func (h *Host) Work(n int) {
 			h.queue(p)
 		}
 	}
-	for ; n > 0 && len(h.gate.waiting) > 0 && h.gateOpen(); n-- {
+	for ; n > 0 && len(h.gate.waiting) > 0 && h.canStartJob(); n-- {
 		p := h.gate.waiting[0]
 		h.gate.waiting, p.waiting = h.gate.waiting[1:], false
 		h.review(p)
@@ -220,13 +221,13 @@ func (h *Host) Work(n int) {
 		h.queued, p.queued = h.queued[1:], false
 		h.review(p)
 	}
-	h.tendDeletions()
-	h.tendScrubs()
-	h.tendOwner()
+	h.runDeletions()
+	h.runScrubs()
+	h.checkOwnership()
 	h.sendOutbox()
 }
 
-// TakeResults returns what has happened since the last call, or false if that is nothing.
+// TakeResults returns the results since the last call, or false if there are none.
 func (h *Host) TakeResults() (r Results, ok bool) {
 	if ok = h.results.any(); ok {
 		r, h.results = h.results, Results{}

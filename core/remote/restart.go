@@ -19,18 +19,18 @@ type Restart struct {
 // restarting is the state of a replica that waits for its leader epochs and producers from the store.
 type restarting struct {
 	wanted bool
-	// moved is the leader's first local offset, after it has responded with OFFSET_MOVED_TO_TIERED_STORAGE.
+	// moved is the leader's first local offset, from its OFFSET_MOVED_TO_TIERED_STORAGE response.
 	moved record.Offset
 	leads bool // the replica is the elected leader
-	// copies is set while a follower tries the leader instead of the store: objects are missing, or the store is down
-	// and the partition has too few in-sync replicas.
+	// copies is set while a follower fetches from the leader instead of restarting from the store. That happens if
+	// objects are missing, or if the store is down and the partition has too few in-sync replicas.
 	copies bool
 }
 
-// MustRestart reports whether a replica must restart from the store before it takes its role, and begins with that.
-//
-// A leader must if its log does not reach the tier end or disagrees with it, after an unclean election or a power loss.
-// A follower must if it is empty, or if the leader no longer has its next offset.
+// MustRestart reports whether a replica must restart its log from the store before it takes its role, and if so, queues
+// the restart. A leader must restart if its log does not reach the tier end or differs from the stored records, which
+// can happen after an unclean election or a power loss. A follower must restart if its log is empty, or if its next
+// offset is no longer in the leader's local log.
 func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	p := h.parts[rep.ID]
 	if p == nil {
@@ -58,7 +58,7 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	return r.wanted
 }
 
-// Moved takes OFFSET_MOVED_TO_TIERED_STORAGE. localStart is the leader's first local offset.
+// Moved handles an OFFSET_MOVED_TO_TIERED_STORAGE response. localStart is the leader's first local offset.
 func (h *Host) Moved(rep *replica.Replica, localStart record.Offset) {
 	if p := h.parts[rep.ID]; p != nil {
 		p.restart.moved = min(max(localStart, rep.Ends.Log+1), rep.Pointer.End)
@@ -80,7 +80,7 @@ func (h *Host) loadRestart(p *part) {
 		p.retry.failures == 0 {
 		end = moved
 	}
-	h.startFor(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})
+	h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})
 }
 
 func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
@@ -90,12 +90,12 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 	case done.Failure == contract.TierOK:
 		p.retry, p.problem = backoff{}, ""
 		h.restartAt(p, done.Offset, done.State)
-	case done.Failure == contract.TierMissing && h.lostForGood(p, r, done):
+	case done.Failure == contract.TierMissing && h.isPermanentlyLost(p, r, done):
 		// The replica starts without producers, as after DeleteRecords.
 		h.restartAt(p, rep.Pointer.End, &contract.LogState{
 			Epochs: []stream.EpochStart{{Epoch: max(rep.Pointer.LastEpoch, 0), Start: rep.Pointer.End - 1}}})
 	default:
-		h.fail(&p.retry)
+		h.increaseBackoff(&p.retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
 		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
 			p.restart.copies, p.restart.moved = true, 0
@@ -104,11 +104,11 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// lostForGood reports whether an object that a restarting replica could not find will never be repaired. Only a leader
-// can repair it, so a follower waits until the leader's audit has confirmed the loss.
-func (h *Host) lostForGood(p *part, r *running, done *contract.TierDone) bool {
+// isPermanentlyLost reports whether an object that a restarting replica could not find will never be repaired. Only a
+// leader can repair it, so a follower waits until the leader's audit has confirmed the loss.
+func (h *Host) isPermanentlyLost(p *part, r *running, done *contract.TierDone) bool {
 	pointer := &p.rep.Pointer
-	if r.manifest != pointer.Manifest || !h.Owns(false) { // the object may be in the real store
+	if r.manifest != pointer.Manifest || !h.Owns(false) { // tier.url may point to the wrong store
 		return false
 	}
 	if p.restart.leads {
@@ -117,11 +117,11 @@ func (h *Host) lostForGood(p *part, r *running, done *contract.TierDone) bool {
 	return pointer.Damaged > 0 && len(done.Lost) > 0 && done.Lost[0].To >= pointer.End
 }
 
-// missesBeforeAudit is how often a replica fails to restart from one manifest before that counts as a lost object.
+// missesBeforeAudit is the number of failed restarts from one manifest after which an object is considered lost.
 const missesBeforeAudit = 3
 
-// SentMoved is called when a leader responds with OFFSET_MOVED_TO_TIERED_STORAGE. A follower that keeps coming back
-// has missed an object, which an audit can repair.
+// SentMoved is called when a leader responds with OFFSET_MOVED_TO_TIERED_STORAGE. If a follower repeatedly gets this
+// error, it cannot find an object, so SentMoved requests an audit.
 func (h *Host) SentMoved(rep *replica.Replica) {
 	p := h.parts[rep.ID]
 	if p == nil {
@@ -131,9 +131,9 @@ func (h *Host) SentMoved(rep *replica.Replica) {
 	if lead.movedIn != rep.Pointer.Manifest {
 		lead.movedIn, lead.moved = rep.Pointer.Manifest, 0
 	}
-	// An audit lists the whole partition, so repeated ones become rarer.
+	// An audit lists all objects of the partition, so the interval between audits doubles.
 	if lead.moved++; lead.moved > missesBeforeAudit && lead.moved&(lead.moved-1) == 0 {
-		h.suspect(p, []contract.OffsetRange{{From: rep.Pointer.End - 1}})
+		h.requestAudit(p, []contract.OffsetRange{{From: rep.Pointer.End - 1}})
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"odradek/core/tier"
 )
 
-// restorePlan returns what a partition restores, or nil.
+// restorePlan returns the restore in progress and its entry for a partition, or nil.
 func (h *Host) restorePlan(rep *replica.Replica) (*tier.Restore, *tier.RestoredPartition) {
 	r := h.Committed.Restoring(rep.ID.Topic)
 	if r == nil || int(rep.ID.Partition) >= len(r.Partitions) {
@@ -18,8 +18,9 @@ func (h *Host) restorePlan(rep *replica.Replica) (*tier.Restore, *tier.RestoredP
 	return r, &r.Partitions[rep.ID.Partition]
 }
 
-// restore does a leader's next step. It first commits a pointer to the borrowed objects, if there are any, after which
-// all replicas restart at the tier end. It then appends the rest, one piece ahead of the high watermark.
+// restore performs a leader's next step in restoring a partition. If the restore uses objects of the source backup, the
+// leader first commits a pointer to them, after which all replicas restart at the tier end. The leader then appends the
+// remaining records in chunks, and stays at most one chunk ahead of the high watermark.
 func (h *Host) restore(p *part) {
 	rep := p.rep
 	r, plan := h.restorePlan(rep)
@@ -28,16 +29,17 @@ func (h *Host) restore(p *part) {
 	}
 	switch {
 	case plan.Start > plan.LogStart && rep.Pointer.Sequence == 0:
-		h.startFor(p, &contract.TierJob{Kind: contract.TierAdopt, Restore: r})
+		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierAdopt, Restore: r})
 	case rep.Ends.Log < plan.End && rep.HighWatermark() < p.lead.restored:
 		rep.AwaitStable(p.lead.restored)
 	case rep.Ends.Log < plan.End && plan.Start == plan.End:
-		if h.fits(p, 0) {
+		if h.hasSpaceFor(p, 0) {
 			h.appendGap(rep, plan.End)
 		}
 		h.queue(p)
 	case rep.Ends.Log < plan.End:
-		h.startFor(p, &contract.TierJob{Kind: contract.TierRestore, Restore: r, Offset: max(rep.Ends.Log, plan.Start)})
+		h.startPartitionJob(p,
+			&contract.TierJob{Kind: contract.TierRestore, Restore: r, Offset: max(rep.Ends.Log, plan.Start)})
 	case rep.HighWatermark() < plan.End:
 		rep.AwaitStable(plan.End)
 	case rep.LogStart() < plan.LogStart:
@@ -60,12 +62,12 @@ func (h *Host) appendGap(rep *replica.Replica, next record.Offset) {
 	}
 }
 
-// fits reports whether the log directory has space for an append. Otherwise it delays the restore.
-func (h *Host) fits(p *part, bytes int) bool {
+// hasSpaceFor reports whether the log directory has space for an append. If not, it delays the restore.
+func (h *Host) hasSpaceFor(p *part, bytes int) bool {
 	if h.logdir.Fits(&h.logdir.Dirs[p.rep.Dir], int32(min(bytes, 1<<31-1))) {
 		return true
 	}
-	h.fail(&p.retry)
+	h.increaseBackoff(&p.retry)
 	p.problem = "the log directory is nearly full: delete topics or add space"
 	return false
 }
@@ -73,7 +75,7 @@ func (h *Host) fits(p *part, bytes int) bool {
 func (h *Host) appendRestored(p *part, r *running, done *contract.TierDone) {
 	rep := p.rep
 	_, plan := h.restorePlan(rep)
-	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) || !h.fits(p, len(done.Batches)) {
+	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) || !h.hasSpaceFor(p, len(done.Batches)) {
 		return
 	}
 	p.lead.restored = rep.Ends.Log
@@ -86,7 +88,7 @@ func (h *Host) appendRestored(p *part, r *running, done *contract.TierDone) {
 		h.replica.AppendTo(rep, &b)
 	}
 	if rep.Ends.Log == p.lead.restored {
-		h.fail(&p.retry)
+		h.increaseBackoff(&p.retry)
 		p.problem = fmt.Sprintf("the restore point has no batch that begins at offset %d", r.offset)
 	}
 }

@@ -17,11 +17,12 @@ func (h *Host) cutoff(p *part) record.UnixMillis {
 	return math.MinInt64
 }
 
-// expiredLocally returns the log start that retention leaves, if the local segments alone show that everything in the
-// store has expired. Otherwise it returns 0. Retention thus frees the disk during an outage of the store.
+// expiredLocally returns the log start offset after retention, if the local segments are enough to prove that all
+// records in the store have expired. Otherwise it returns 0. This lets retention free disk space during an outage of
+// the store.
 func (h *Host) expiredLocally(p *part) record.Offset {
 	rep, pointer := p.rep, &p.rep.Pointer
-	// Metadata that was restored may have a shorter retention than the objects were stored for.
+	// Restored metadata may specify a shorter retention than the one that applied when the objects were stored.
 	if o := &h.owner; rep.Held || o.conflict || !o.tried && !o.tenure.first {
 		return 0
 	}
@@ -38,7 +39,7 @@ func (h *Host) expiredLocally(p *part) record.Offset {
 // expireJob drops the objects that retention or DeleteRecords has removed.
 func (h *Host) expireJob(p *part) *contract.TierJob {
 	rep := p.rep
-	job := &contract.TierJob{Kind: contract.TierExpire, Pointer: h.current(rep), Before: math.MinInt64}
+	job := &contract.TierJob{Kind: contract.TierExpire, Pointer: h.pointerForNextManifest(rep), Before: math.MinInt64}
 	pointer, oldest := &job.Pointer, rep.Pointer.Oldest
 	switch {
 	case p.lead.diverged:
@@ -64,8 +65,8 @@ func (h *Host) expireJob(p *part) *contract.TierJob {
 	return job
 }
 
-// bytesAboveTier returns the size of the segments that begin at or above the tier end. It omits a segment that the
-// store has in part, so retention may keep too much until the next upload, but never too little.
+// bytesAboveTier returns the size of the segments that begin at or above the tier end. It omits a partially uploaded
+// segment, so retention may keep too much until the next upload, but never too little.
 func bytesAboveTier(rep *replica.Replica) (bytes int64) {
 	segments := rep.Segments()
 	for i := len(segments) - 1; i >= 0 && segments[i].Base >= rep.Pointer.End; i-- {
@@ -74,8 +75,8 @@ func bytesAboveTier(rep *replica.Replica) (bytes int64) {
 	return bytes
 }
 
-// oldestPointOf returns the oldest restore point that may need objects of a partition, or 0. ok is false while it is
-// not known what the points need.
+// oldestPointOf returns the oldest restore point that may refer to objects of a partition, or 0. ok is false while that
+// cannot be determined.
 func (h *Host) oldestPointOf(p *part) (point int64, ok bool) {
 	b, excluded := h.Committed.Backup(), p.rep.Pointer.Excluded
 	switch {
@@ -98,9 +99,9 @@ func (h *Host) purgeJob(p *part) *contract.TierJob {
 	return &contract.TierJob{Kind: contract.TierPurge, Pointer: *pointer, Point: point, Purged: lead.purged}
 }
 
-// stampExclusion returns a pointer that records a change of whether the partition is backed up. A leader proposes each
-// once, because a controller of format version 2 drops the field.
-func (h *Host) stampExclusion(p *part) (next tier.Pointer, ok bool) {
+// nextExclusionPointer returns a new pointer if the partition was added to or excluded from the backup. A leader
+// proposes each change only once, because a controller of format version 2 drops the field.
+func (h *Host) nextExclusionPointer(p *part) (next tier.Pointer, ok bool) {
 	rep, stamped, b := p.rep, &p.lead.stamped, h.Committed.Backup()
 	switch next = rep.Pointer.Next(); {
 	case rep.BackedUp && next.Excluded != 0 && !stamped[0]:

@@ -7,7 +7,7 @@ import (
 	"odradek/core/tier"
 )
 
-// review does the next thing that a partition needs. Whatever it waits for queues the partition again.
+// review starts the next step for a partition. If the step must wait, the partition is queued again when the wait ends.
 func (h *Host) review(p *part) {
 	rep := p.rep
 	if p.gone || rep.Failed() != errcode.None || rep.Cutting() {
@@ -18,7 +18,7 @@ func (h *Host) review(p *part) {
 		return
 	}
 	if !rep.Restoring {
-		h.releaseLocal(p)
+		h.deleteConfirmedSegments(p)
 	}
 	if h.retryDownload(p); !rep.Leading() || p.epoch != rep.Assigned().LeaderEpoch || rep.Extending {
 		h.resolve(p, contract.TierLoadState)
@@ -34,7 +34,7 @@ func (h *Host) review(p *part) {
 	if h.withdrawUnwanted(p); p.lead.proposal != nil {
 		return
 	}
-	// These need no request, so they do not wait for a job that may hang. See onPartitionJob.
+	// These changes need no request to the store, so they do not wait for a job that may hang. See onPartitionJob.
 	if next, ok := h.nextWithoutStore(p); ok {
 		h.propose(p, next)
 		return
@@ -51,10 +51,10 @@ func (h *Host) withdrawUnwanted(p *part) {
 	}
 }
 
-// nextWithoutStore returns the next pointer if that keeps the manifest, or drops it.
+// nextWithoutStore returns the next pointer if it can be proposed without writing a new manifest.
 func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 	rep, pointer := p.rep, p.rep.Pointer
-	if next, ok = h.stampExclusion(p); ok {
+	if next, ok = h.nextExclusionPointer(p); ok {
 		return next, true
 	}
 	tiered := h.wantsTier(rep)
@@ -82,7 +82,7 @@ func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 	}
 	return tier.Pointer{Sequence: pointer.Sequence + 1, Leftovers: true, LastEpoch: record.NoEpoch,
 			MaxTimestamp: record.NoTimestamp, Evidence: pointer.Evidence},
-		pointsAreLater(b, p.lead.unusedSince-1) && !pointer.Keeps() && !h.needsReview(p) && h.mayUse(p, false)
+		pointsAreLater(b, p.lead.unusedSince-1) && !pointer.Keeps() && !h.needsReview(p) && h.mayModifyStore(p, false)
 }
 
 // emptyPointer returns the pointer with which a partition begins to use the store.
@@ -93,8 +93,8 @@ func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
 	if p.lead.diverged = false; next.Sequence > 1 {
 		return next
 	}
-	// If the metadata was restored, the store may have the records that the local log has passed, or those of a
-	// partition that had this number.
+	// If the metadata was restored, the store may contain records below the local log start, or records of an earlier
+	// partition with the same number.
 	store := h.Committed.TierStore()
 	next.Review = store.Review
 	p.lead.behind = start > 0 || store.Scope&tier.Behind != 0 || !store.Claim.IsZero()
@@ -104,7 +104,8 @@ func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
 	return next
 }
 
-// pointsAreLater reports whether no restore point up to a number exists or is being taken.
+// pointsAreLater reports whether all restore points, including the one in progress, have a higher number than the given
+// one.
 func pointsAreLater(b *tier.Backup, number int64) bool {
 	return (b.Oldest == 0 || b.Oldest > number) && (b.Phase == tier.Idle || b.Number > number)
 }
@@ -120,11 +121,11 @@ var leaderJobs = [...]struct {
 	{contract.TierCopy, (*Host).copyJob}, {contract.TierTrim, (*Host).trimJob},
 }
 
-// ownDelay returns the delay of a job that no other job has to wait for, or nil. A bucket may deny deletions or
-// listings for a long time.
-func (lead *leadership) ownDelay(kind contract.TierKind, review *contract.Review) *backoff {
+// separateBackoff returns the backoff of a job whose failures must not delay other jobs, or nil. A bucket may deny
+// deletions or listings for a long time.
+func (lead *leadership) separateBackoff(kind contract.TierKind, review *contract.Review) *backoff {
 	switch {
-	case deletes(kind):
+	case isDeletion(kind):
 		return &lead.deleting
 	case kind == contract.TierAudit && review == nil:
 		return &lead.auditRetry
@@ -149,8 +150,9 @@ func (h *Host) startNextJob(p *part) {
 		job := x.next(h, p)
 		if job == nil {
 			h.resolve(p, x.kind)
-		} else if b := lead.ownDelay(x.kind, job.Review); b == nil || h.due(p, b) && h.mayUse(p, deletes(x.kind)) {
-			h.startFor(p, job)
+		} else if b := lead.separateBackoff(x.kind, job.Review); b == nil ||
+			h.backoffElapsed(p, b) && h.mayModifyStore(p, isDeletion(x.kind)) {
+			h.startPartitionJob(p, job)
 			return
 		}
 		waits = waits || job != nil
@@ -160,7 +162,7 @@ func (h *Host) startNextJob(p *part) {
 	}
 }
 
-// epochsJob loads the leader epochs below the local log, if the replica has lost them or never had them.
+// epochsJob returns a job that loads the leader epochs below the start of the local log, if the replica lacks them.
 func (h *Host) epochsJob(p *part) *contract.TierJob {
 	rep := p.rep
 	if p.lead.epochsLoaded || p.lead.audit || p.lead.compare != nil || h.needsReview(p) ||
@@ -178,7 +180,7 @@ func (h *Host) copyJob(p *part) *contract.TierJob {
 	return &contract.TierJob{Kind: contract.TierCopy, Pointer: p.rep.Pointer}
 }
 
-// onPartitionJob takes the result of a leader's job that has succeeded.
+// onPartitionJob handles the result of a leader's successful job.
 func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 	rep, lead, next := p.rep, &p.lead, done.Pointer
 	switch r.kind {
@@ -220,8 +222,8 @@ func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// rebase returns the pointer to propose for one that a job has returned. If ok is false, the job's objects are left for
-// a sweep.
+// rebase adapts the pointer that a job has returned to the current committed pointer. If ok is false, the pointer
+// cannot be proposed, and a later sweep deletes the job's objects.
 func (h *Host) rebase(p *part, r *running, next tier.Pointer) (_ tier.Pointer, ok bool) {
 	now := &p.rep.Pointer
 	if p.lead.proposal != nil || r.sequence == now.Sequence {

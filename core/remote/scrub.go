@@ -9,31 +9,32 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// The scrub reads what is in the store, one job at a time: each leader its segment objects, and the coordinator the
-// packs of the newest point and the key IDs of all objects. Only work that an operator has asked for exceeds its rate.
+// The scrubber reads and verifies the objects in the store, one job at a time. Each leader reads its segment objects.
+// The coordinator reads the packs of the newest restore point and the key IDs of all objects. Only work that an
+// operator has requested may exceed the scrub rate.
 
 // scrubs is the state of a broker's scrub.
 type scrubs struct {
 	changed, busy bool
 	retry         backoff
-	nextAt        int64   // of the next job that is not urgent
-	parts         []*part // whose pass has begun
+	nextAt        int64   // the earliest time of the next job that is not urgent
+	parts         []*part // the partitions that are being scrubbed
 
-	leads   bool // as the coordinator
+	leads   bool // this broker is the store coordinator
 	point   pointScrub
 	pointAt int64 // when to read the packs next
 
 	configured []uint64 // this broker's keys
 	counting   bool
 	cursor     string
-	counts     []contract.KeyUse // so far
-	keys       []contract.KeyUse // of the latest complete count
+	counts     []contract.KeyUse // the object counts by key, in the running count
+	keys       []contract.KeyUse // the result of the latest complete count
 	countedAt  int64
-	countAt    int64 // 0: never
+	countAt    int64 // when the next count is due, or 0
 }
 
-// pass is a leader's progress through its objects. It begins at a random offset and wraps around, so that frequent
-// leader changes do not keep it from the end of a long log.
+// pass is a leader's progress in scrubbing its objects. A pass begins at a random offset and wraps around, so that the
+// end of a long log is scrubbed even if the leader changes often.
 type pass struct {
 	dueAt          int64
 	active, urgent bool
@@ -41,7 +42,7 @@ type pass struct {
 	then           record.Offset // where to stop after wrapping around
 }
 
-// pointScrub is a check of the newest point.
+// pointScrub is the state of a check of the newest restore point.
 type pointScrub struct {
 	wanted, reads, urgent bool
 	from                  int64
@@ -54,7 +55,7 @@ func (h *Host) beginPass(p *part, urgent bool) {
 	if pointer.Empty() || pointer.Bytes == 0 {
 		return
 	}
-	p.lead.audit = true // it reads the manifest and the pages
+	p.lead.audit = true // the audit reads the manifest and its pages
 	x.active, x.urgent, x.at, x.stop = true, urgent, pointer.LogStart, pointer.End
 	if !urgent {
 		x.at += record.Offset(h.Random.N(uint64(x.stop - x.at)))
@@ -65,7 +66,7 @@ func (h *Host) beginPass(p *part, urgent bool) {
 	}
 }
 
-// scrubIfDue is called for a leader at least once in each interval.
+// scrubIfDue starts or continues the scrub of a partition. It is called for each leader at least once in each interval.
 func (h *Host) scrubIfDue(p *part) {
 	if x, c := &p.lead.scrub, &h.Config.Tier; c.ScrubRate > 0 && !x.active && h.NowMs() >= x.dueAt {
 		h.beginPass(p, false)
@@ -81,7 +82,7 @@ func (h *Host) verifyPoint(reads bool) {
 	s.countAt = h.NowMs() + 1
 }
 
-func (h *Host) tendScrubs() {
+func (h *Host) runScrubs() {
 	s := &h.scrubs
 	if !s.changed || s.busy || h.Committed.TierStore().ID.IsZero() {
 		return
@@ -99,7 +100,7 @@ func (h *Host) tendScrubs() {
 	if wait := at - h.NowMs(); wait > 0 {
 		h.after(timerScrub, wait)
 	} else if s.busy = h.Owns(false); s.busy {
-		h.start(job, &running{part: p, scrub: true})
+		h.startJob(job, &running{part: p, scrub: true})
 	}
 }
 
@@ -121,7 +122,7 @@ func (h *Host) scheduleCoordinator() {
 		s.point = pointScrub{}
 		h.Resolve(contract.TierCheckPoint)
 	}
-	if h.Committed.Borrows() { // the count would miss the objects in the source
+	if h.Committed.Borrows() { // the count would miss the objects in the source backup
 		s.counting, s.keys, s.countAt = false, nil, now+1
 		h.Resolve(contract.TierCountKeys)
 	} else if s.leads && !s.counting && s.countAt != 0 && now+1 >= s.countAt && len(s.configured) > 0 {
@@ -163,7 +164,7 @@ func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
 		return
 	}
 	if done.Failure != contract.TierOK && !lost {
-		if h.fail(&s.retry); p != nil {
+		if h.increaseBackoff(&s.retry); p != nil {
 			p.problem = done.Reason
 		}
 		return
@@ -176,7 +177,7 @@ func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
 	case lost && r.point == h.Committed.Backup().Newest.Number:
 		h.ReportDamage(r.point, true)
 		s.point.wanted = s.point.urgent // until the image shows the damage
-		h.fail(&s.retry)
+		h.increaseBackoff(&s.retry)
 	case lost || r.all != s.point.reads || r.purged != s.point.from: // the point or the request has changed
 	case done.Purged == 0:
 		s.point = pointScrub{}
@@ -195,10 +196,10 @@ func (h *Host) advancePass(p *part, r *running, done *contract.TierDone) {
 	case r.manifest != p.rep.Pointer.Manifest:
 		return
 	default:
-		if h.suspect(p, done.Lost); len(done.Lost) > 0 {
+		if h.requestAudit(p, done.Lost); len(done.Lost) > 0 {
 			x.at = done.Lost[0].To
 		} else {
-			h.fail(&h.scrubs.retry)
+			h.increaseBackoff(&h.scrubs.retry)
 		}
 	}
 	if x.at >= min(x.stop, p.rep.Pointer.End) {
@@ -208,7 +209,8 @@ func (h *Host) advancePass(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// onCounted repeats the count while several keys are in use, at about one request per second on average.
+// onCounted adds a job's result to the object counts by key. While several keys are in use, it schedules the next count
+// so that counting averages about one request per second.
 func (h *Host) onCounted(done *contract.TierDone) {
 	s := &h.scrubs
 	if !s.counting {
@@ -234,7 +236,7 @@ func (h *Host) onCounted(done *contract.TierDone) {
 	}
 }
 
-// keyUses returns the configured keys in their order, and then the others that objects need.
+// keyUses returns the configured keys in order, followed by any other keys that objects are encrypted with.
 func (h *Host) keyUses() (list []tiermsg.KeyUse) {
 	s := &h.scrubs
 	if s.keys == nil {

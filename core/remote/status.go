@@ -11,15 +11,15 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// Counters are a topic's jobs since the broker started. A request is one segment, chunk or job.
+// Counters counts a topic's jobs since the broker started. One request is one segment, chunk or job.
 type Counters struct {
 	CopyBytes, CopyRequests, CopyErrors    int64
 	FetchBytes, FetchRequests, FetchErrors int64
 	DeleteRequests, DeleteErrors           int64
-	BuildStateRequests, BuildStateErrors   int64 // of replicas that restart at the tier end
+	BuildStateRequests, BuildStateErrors   int64 // for replicas that restart at the tier end
 }
 
-// TopicStats are the figures of one topic on this broker. The gauges cover the partitions that it leads.
+// TopicStats holds the metrics of one topic on this broker. The gauges cover the partitions that the broker leads.
 type TopicStats struct {
 	Topic string
 	Counters
@@ -28,7 +28,7 @@ type TopicStats struct {
 	DamagedOffsets                int64
 }
 
-func (h *Host) count(r *running, done *contract.TierDone) {
+func (h *Host) updateCounters(r *running, done *contract.TierDone) {
 	if r.part == nil {
 		return
 	}
@@ -54,7 +54,7 @@ func (h *Host) count(r *running, done *contract.TierDone) {
 	}
 }
 
-// Topics returns the figures of the topics that use the store, by name.
+// Topics returns the metrics of the topics that use the store, sorted by name.
 func (h *Host) Topics() (list []TopicStats) {
 	var last record.UUID
 	for _, id := range replica.SortedIDs(h.parts) {
@@ -66,7 +66,7 @@ func (h *Host) Topics() (list []TopicStats) {
 			}
 		}
 		if t := &list[len(list)-1]; rep.Leading() {
-			if closed, _, segments := unstored(rep); uploads(rep) {
+			if closed, _, segments := pendingUploadBytes(rep); uploadsEnabled(rep) {
 				t.CopyLagBytes, t.CopyLagSegments = t.CopyLagBytes+closed, t.CopyLagSegments+int64(segments)
 			}
 			t.StoredBytes, t.BorrowedBytes = t.StoredBytes+rep.Pointer.Bytes, t.BorrowedBytes+rep.Pointer.Borrowed
@@ -80,7 +80,7 @@ func (h *Host) Topics() (list []TopicStats) {
 // CacheBytes returns the size of the read cache.
 func (h *Host) CacheBytes() int64 { return h.reads.cache.Bytes() }
 
-// Manage does the action of a request, apart from CreatePoint, and fills in the status.
+// Manage performs the action of a request, except CreatePoint, and adds the status to the response.
 func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierResponse) {
 	o, leads := &h.owner, h.Coordinator() == h.Self
 	switch {
@@ -152,8 +152,8 @@ func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
 		LocalBytes: rep.Bytes(), StoredBytes: pointer.Bytes, BorrowedBytes: pointer.Borrowed, CopyBytes: rep.Bytes(),
 		Auditing:       h.verifying(p) || rep.Extending,
 		DamagedOffsets: pointer.Damaged, Error: p.problem, Restoring: rep.Restoring, Restored: h.restored(rep)}
-	closed, all, _ := unstored(rep)
-	if uploads(rep) {
+	closed, all, _ := pendingUploadBytes(rep)
+	if uploadsEnabled(rep) {
 		s.PendingBytes = closed
 	}
 	if pointer.Tiered && h.NodeConfig().Tier.FollowFromTierEnd {

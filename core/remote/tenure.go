@@ -8,9 +8,9 @@ import (
 	"odradek/core/record"
 )
 
-// A broker that has just started cannot tell whether it is a copy, whose original still runs and accepts the same
-// tokens. It therefore waits until the store has a token that was committed after its start, and then until the
-// original would have noticed that token and written the conflict object. A claim starts the same wait.
+// A broker that has just started may belong to a clone of a cluster that is still running and accepts the same tokens.
+// The broker therefore waits until the store contains a token that was committed after its start. It then waits long
+// enough for the original cluster to detect that token and write the conflict object. A claim starts the same wait.
 
 const (
 	// The coordinator reads the owner object at an interval within these bounds.
@@ -19,13 +19,13 @@ const (
 	maxReactionMs = 10_000
 )
 
-// tenure is this broker's evidence that no other cluster uses the store.
+// tenure tracks the wait that proves that no other cluster uses the store.
 type tenure struct {
 	first     bool          // this process has seen the cluster's first use of the store, so there is no previous owner
 	claim     record.UUID   // tier.Store.Claim
-	inherited []record.UUID // the tokens that a previous owner may know
-	since     int64         // when the store was first seen with another token; 0: not yet
-	observed  int64         // for how long after that no conflict has appeared
+	inherited []record.UUID // the tokens that a previous owner may also accept
+	since     int64         // when a newer token was first read from the store, or 0
+	observed  int64         // how long no conflict has appeared since then
 	surveyed  bool          // the store has no restore point that is later than the metadata
 }
 
@@ -34,7 +34,7 @@ func (h *Host) beginTenure() {
 	h.owner.tenure = tenure{first: len(store.Tokens) == 0, claim: store.Claim, inherited: store.Tokens}
 }
 
-// followClaim begins a new tenure when the image has a new claim.
+// followClaim restarts the wait when the image contains a new claim.
 func (h *Host) followClaim() {
 	o, store := &h.owner, h.Committed.TierStore()
 	if store.Claim.IsZero() || store.Claim == o.tenure.claim {
@@ -50,11 +50,11 @@ func (h *Host) isFresh(token record.UUID) bool {
 
 func (h *Host) watchMs() int64 { return min(max(h.Config.Tier.IntervalMs, minWatchMs), maxWatchMs) }
 
-// settled reports whether the wait is over. Writes destroy nothing, so they wait only for a previous owner that is
-// healthy.
-func (h *Host) settled(deletes bool) bool {
+// ownershipWaitIsOver reports whether the wait for a previous owner has ended. Writes destroy no data, so their wait is
+// only long enough for a healthy previous owner to react.
+func (h *Host) ownershipWaitIsOver(forDeletion bool) bool {
 	t, wait := &h.owner.tenure, 2*h.watchMs()
-	if c := &h.Config.Tier; deletes {
+	if c := &h.Config.Tier; forDeletion {
 		wait = max(wait, 2*min(c.IntervalMs, tokenMs)) + min(c.TimeoutMs, maxReactionMs)
 	}
 	return t.first || t.surveyed && t.observed >= wait
@@ -63,23 +63,23 @@ func (h *Host) settled(deletes bool) bool {
 // IsNewOwner reports whether this broker must still wait before its first write.
 func (h *Host) IsNewOwner() bool {
 	h.followClaim()
-	return !h.settled(false)
+	return !h.ownershipWaitIsOver(false)
 }
 
-// needsSurvey reports whether the next check also looks for later restore points. That must follow the new token, after
-// which a previous owner writes no point.
+// needsSurvey reports whether the next check also looks for restore points that are newer than the metadata. This
+// search must happen after the new token is written, because a previous owner then writes no more restore points.
 func (h *Host) needsSurvey() bool {
 	t := &h.owner.tenure
 	return !t.first && t.since != 0 && !t.surveyed
 }
 
-// observe takes a check that has found one of this cluster's tokens and no conflict.
+// observe handles a check that has found one of this cluster's tokens and no conflict.
 func (h *Host) observe(r *running, done *contract.TierDone) {
 	o, t := &h.owner, &h.owner.tenure
 	if t.since == 0 {
 		return
 	}
-	if !h.isFresh(done.Token) && !h.settled(true) { // a delayed write has put an earlier token back
+	if !h.isFresh(done.Token) && !h.ownershipWaitIsOver(true) { // a delayed write has put an earlier token back
 		t.since, t.observed = 0, 0
 		return
 	}
@@ -88,7 +88,7 @@ func (h *Host) observe(r *running, done *contract.TierDone) {
 		return
 	}
 	if t.surveyed = done.Point <= h.Committed.Backup().Number; !t.surveyed {
-		h.change().Ahead = done.Point // the controller ignores it if this broker's image is only late
+		h.nextRequest().Ahead = done.Point // the controller ignores it if this broker's image is only lagging
 	}
 }
 

@@ -11,13 +11,13 @@ import (
 // intervals, so that the removed records leave the store soon after the last restore point that has them.
 
 const (
-	// tidiesPerRetention is how many of these intervals backup.retention.ms has.
+	// tidiesPerRetention is the number of these intervals within backup.retention.ms.
 	tidiesPerRetention = 4
-	// The interval is at least this many points, or this long, whichever is less.
+	// The interval is at least minTidyPoints backup intervals or minTidyMs, whichever is shorter.
 	minTidyPoints, minTidyMs = 8, 8000
 )
 
-// tidying is a leader's state of these replacements.
+// tidying is a leader's state for replacing objects that contain removed records.
 type tidying struct {
 	tidyAt  int64
 	tidies  int
@@ -38,7 +38,7 @@ func (h *Host) tidyIfDue(p *part) {
 		return
 	}
 	lead.tidyAt, lead.tidies = h.NowMs()+h.tidyMs(), lead.tidies+1
-	lead.trims = h.current(rep).LogStart > lead.trimmed
+	lead.trims = h.pointerForNextManifest(rep).LogStart > lead.trimmed
 	// A large log is uploaded again only once in each retention period.
 	small := rep.Bytes() <= segmentsPerUpload*int64(h.Config.Tier.SegmentBytes)
 	if rep.Compaction.On && (small || lead.tidies%tidiesPerRetention == 0) {
@@ -46,7 +46,7 @@ func (h *Host) tidyIfDue(p *part) {
 	}
 }
 
-// surplusOf returns by how much the objects of a pointer are larger than the local segments below its end.
+// surplusOf returns the size of a pointer's objects minus the size of the local segments below the pointer's end.
 func surplusOf(rep *replica.Replica, pointer *tier.Pointer) int64 {
 	surplus := pointer.Bytes
 	for _, s := range rep.Segments() {
@@ -58,7 +58,7 @@ func surplusOf(rep *replica.Replica, pointer *tier.Pointer) int64 {
 }
 
 func (h *Host) trimJob(p *part) *contract.TierJob {
-	pointer := h.current(p.rep)
+	pointer := h.pointerForNextManifest(p.rep)
 	if !p.lead.trims || p.lead.diverged || pointer.Oldest.End <= pointer.LogStart || pointer.Borrowed > 0 {
 		return nil
 	}

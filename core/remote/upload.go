@@ -9,20 +9,22 @@ import (
 	"odradek/core/stream"
 )
 
-// segmentsPerUpload bounds the objects of one job. More would save manifests, and fewer lose less at a failure.
+// segmentsPerUpload limits the objects of one job. A higher limit would write fewer manifests, but more work would be
+// repeated after a failure.
 const segmentsPerUpload = 8
 
 // rollIfDue closes the active segment of an idle partition, so that it can be uploaded.
 func (h *Host) rollIfDue(p *part) {
 	rep, lead := p.rep, &p.lead
 	segments := rep.Segments()
-	if !uploads(rep) || len(segments) == 0 || segments[len(segments)-1].Size == 0 {
+	if !uploadsEnabled(rep) || len(segments) == 0 || segments[len(segments)-1].Size == 0 {
 		return
 	}
 	if base := segments[len(segments)-1].Base; lead.activeSince == 0 || base != lead.activeBase {
 		lead.activeBase, lead.activeSince = base, h.NowMs()+1
 	}
-	// Until then the segment's batches are in packs, which also have records that other partitions have deleted.
+	// Until the segment is uploaded, its batches are stored in packs. These packs also retain records that other
+	// partitions have deleted.
 	age := h.NowMs() - lead.activeSince
 	old := age >= h.Config.Tier.SegmentMs || rep.BackedUp && age >= h.tidyMs()
 	if old || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
@@ -31,19 +33,21 @@ func (h *Host) rollIfDue(p *part) {
 	}
 }
 
-func uploads(rep *replica.Replica) bool { return rep.Stored() && !rep.Tiering.CopyDisabled }
+func uploadsEnabled(rep *replica.Replica) bool { return rep.Stored() && !rep.Tiering.CopyDisabled }
 
-// uploadJob returns the upload of the next closed segments. Each ends at or below the decided offset, so the
-// outcome of all its transactions is final.
+// uploadJob returns a job that uploads the next closed segments. A segment is uploaded only if the outcome of all its
+// transactions is final.
 func (h *Host) uploadJob(p *part) *contract.TierJob {
 	rep := p.rep
-	if !uploads(rep) || p.lead.diverged || rep.Compacting() {
+	if !uploadsEnabled(rep) || p.lead.diverged || rep.Compacting() {
 		return nil
 	}
-	job := &contract.TierJob{Kind: contract.TierUpload, Pointer: h.current(rep), Epochs: rep.Epochs.Entries(),
-		Now: h.Now.Wall}
-	if start := h.localStart(rep); replaces(p) {
-		// The objects must reach the old tier end: other replicas have removed tombstones up to there.
+	job := &contract.TierJob{Kind: contract.TierUpload, Pointer: h.pointerForNextManifest(rep),
+		Epochs: rep.Epochs.Entries(),
+		Now:    h.Now.Wall}
+	if start := h.localStart(rep); needsFullUpload(p) {
+		// The new objects must reach the old tier end, because other replicas have removed tombstones up to that
+		// offset.
 		ranges := h.closedRanges(rep, start, len(rep.Segments()))
 		if len(ranges) > 0 && ranges[len(ranges)-1].To >= job.Pointer.End {
 			job.All, job.Ranges = true, ranges
@@ -57,9 +61,9 @@ func (h *Host) uploadJob(p *part) *contract.TierJob {
 	return job
 }
 
-// replaces reports whether a backup should be uploaded again: compaction has changed the log, or some of its objects
-// are lost.
-func replaces(p *part) bool {
+// needsFullUpload reports whether a partition's backup should be uploaded again, because compaction has changed the log
+// or some of its objects are lost.
+func needsFullUpload(p *part) bool {
 	rep, pointer := p.rep, &p.rep.Pointer
 	return !pointer.Tiered &&
 		(pointer.Damaged > 0 || rep.Compaction.On && (p.lead.refresh || pointer.Bytes > 2*rep.Bytes()))
@@ -105,11 +109,11 @@ func (h *Host) closedRanges(rep *replica.Replica, from record.Offset, n int) (ra
 	return ranges
 }
 
-// repairable reports whether another replica may still supply what a leader has lost.
+// repairable reports whether another replica may still supply the records that are corrupt on the leader.
 func repairable(rep *replica.Replica) bool { return len(rep.Assigned().Replicas) > 1 }
 
-// firstIntact returns the first intact offsets of a segment. The manifest records those before them as damaged, so a
-// corrupt batch in the only replica does not stop the partition's uploads for good.
+// firstIntact returns the first intact offset range of a segment. The manifest records the preceding offsets as
+// damaged, so that a corrupt batch in the only replica does not block the partition's uploads permanently.
 func firstIntact(rep *replica.Replica, from, end record.Offset) contract.OffsetRange {
 	for _, lost := range rep.Lost {
 		if lost.From <= from && from < lost.To {
@@ -119,8 +123,9 @@ func firstIntact(rep *replica.Replica, from, end record.Offset) contract.OffsetR
 	return contract.OffsetRange{From: from, To: rep.Whole(from, end)}
 }
 
-// unstored returns the size of the segments that have offsets from the tier end on: of the closed ones, and of all.
-func unstored(rep *replica.Replica) (closed, all int64, count int) {
+// pendingUploadBytes measures the segments that contain offsets at or above the tier end. It returns the size of the
+// closed segments, the size of all of them, and the number of closed segments.
+func pendingUploadBytes(rep *replica.Replica) (closed, all int64, count int) {
 	segments := rep.Segments()
 	for i := len(segments) - 1; i >= 0; i-- {
 		if segmentEnd(segments, i, rep.Ends.Log) <= rep.Pointer.End {
@@ -152,7 +157,7 @@ func (h *Host) BehindWithUploads(rep *replica.Replica) string {
 	if h.needsReview(p) || p.lead.repaired || h.replacesDamaged(p) || rep.Pointer.Excluded != 0 {
 		return strings.TrimSuffix("its objects are being checked: "+p.problem, ": ")
 	}
-	if closed, _, _ := unstored(rep); closed > segmentsPerUpload*int64(h.Config.Tier.SegmentBytes) &&
+	if closed, _, _ := pendingUploadBytes(rep); closed > segmentsPerUpload*int64(h.Config.Tier.SegmentBytes) &&
 		len(h.closedRanges(rep, max(rep.Pointer.End, rep.Start), 1)) > 0 {
 		return "its closed segments are still being uploaded"
 	}

@@ -50,7 +50,7 @@ func TestTakeValidatesRepairResponse(t *testing.T) {
 	corrupt := at(10)
 	corrupt.Data[len(corrupt.Data)-2] ^= 1
 	var producers producer.State
-	for i := range producer.Window { // producer 7 has filled its window since, and producer 8 has only one later batch
+	for i := range producer.Window { // producer 7 has since filled its sequence window; producer 8 has one later batch
 		b := batchAt(t, record.Offset(20+2*i), of(7, 0))
 		producers.Appended(&b, 1)
 	}
@@ -58,43 +58,44 @@ func TestTakeValidatesRepairResponse(t *testing.T) {
 	producers.Appended(&later, 1)
 	epochs := stream.NewEpochs([]stream.EpochStart{{Epoch: 3, Start: 0}})
 	for name, x := range map[string]struct {
-		resp        kmsg.Response
-		cleaned     record.Offset
-		incomplete  bool
-		wantBatches int    // the number of accepted batches
-		waits       error  // the error that causes a retry
-		why         string // part of the error if the range cannot be repaired
+		resp         kmsg.Response
+		cleaned      record.Offset
+		incomplete   bool
+		wantBatches  int    // the number of accepted batches
+		wantRetryErr error  // the error that causes a retry
+		wantErrText  string // part of the error if the range cannot be repaired
 	}{
 		"the range, and no more": {resp: fetchResponse(0, 99, at(10), at(12), at(14)), wantBatches: 2},
 		"above compaction":       {resp: fetchResponse(0, 14, at(10)), cleaned: 10, wantBatches: 1},
 		"its beginning":          {resp: fetchResponse(0, 14, at(10)), wantBatches: 1},
-		"no answer":              {waits: ErrNoAnswer},
-		"damaged there, too":     {resp: fetchResponse(errcode.CorruptMessage, -1), waits: ErrNoAnswer},
-		"a bad CRC":              {resp: fetchResponse(0, 99, corrupt, at(12)), waits: ErrNoAnswer},
-		"not committed":          {resp: fetchResponse(0, 13, at(10), at(12)), waits: ErrNotCommitted},
-		"deleted there":          {resp: fetchResponse(errcode.OffsetOutOfRange, -1), why: "does not contain"},
-		"no right":               {resp: fetchResponse(errcode.TopicAuthorizationFailed, -1), why: "super.users"},
-		"another beginning":      {resp: fetchResponse(0, 99, at(9)), why: "within"},
-		"compacted here":         {resp: fetchResponse(0, 99, at(10)), cleaned: 11, why: "compacted"},
-		"compacted there":        {resp: fetchResponse(0, 99, at(12)), why: "compacted"},
-		"emptied there":          {resp: fetchResponse(0, 99, record.Gap(10, 14, 3)), why: "compacted"},
+		"no answer":              {wantRetryErr: ErrNoAnswer},
+		"damaged there, too":     {resp: fetchResponse(errcode.CorruptMessage, -1), wantRetryErr: ErrNoAnswer},
+		"a bad CRC":              {resp: fetchResponse(0, 99, corrupt, at(12)), wantRetryErr: ErrNoAnswer},
+		"not committed":          {resp: fetchResponse(0, 13, at(10), at(12)), wantRetryErr: ErrNotCommitted},
+		"deleted there":          {resp: fetchResponse(errcode.OffsetOutOfRange, -1), wantErrText: "does not contain"},
+		"no right": {resp: fetchResponse(errcode.TopicAuthorizationFailed, -1),
+			wantErrText: "super.users"},
+		"another beginning": {resp: fetchResponse(0, 99, at(9)), wantErrText: "within"},
+		"compacted here":    {resp: fetchResponse(0, 99, at(10)), cleaned: 11, wantErrText: "compacted"},
+		"compacted there":   {resp: fetchResponse(0, 99, at(12)), wantErrText: "compacted"},
+		"emptied there":     {resp: fetchResponse(0, 99, record.Gap(10, 14, 3)), wantErrText: "compacted"},
 		"another epoch": {resp: fetchResponse(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
-			why: "epoch 4"},
+			wantErrText: "epoch 4"},
 		"a transaction": {resp: fetchResponse(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), wantBatches: 1},
 		"a transaction that a start has not seen": {
 			resp:       fetchResponse(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
-			incomplete: true, why: "at startup"},
+			incomplete: true, wantErrText: "at startup"},
 		"forgotten anyway": {resp: fetchResponse(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, wantBatches: 1},
 		"not to be forgotten": {resp: fetchResponse(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true,
-			why: "at startup"},
+			wantErrText: "at startup"},
 		"of nobody known": {resp: fetchResponse(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true,
-			why: "at startup"},
+			wantErrText: "at startup"},
 	} {
 		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
 		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})
 		switch {
-		case x.waits != nil && !errors.Is(err, x.waits),
-			x.why != "" && (err == nil || !strings.Contains(err.Error(), x.why)):
+		case x.wantRetryErr != nil && !errors.Is(err, x.wantRetryErr),
+			x.wantErrText != "" && (err == nil || !strings.Contains(err.Error(), x.wantErrText)):
 			t.Errorf("%s: %v", name, err)
 		case x.wantBatches > 0 && (err != nil || len(got) != x.wantBatches*int(corrupt.Size) ||
 			!bytes.HasPrefix(x.resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches, got)):
@@ -113,7 +114,7 @@ func TestEverySegmentIsScrubbed(t *testing.T) {
 	}
 	for _, restarts := range []bool{false, true} {
 		var s Scrubber
-		read, ofDay := map[record.Offset]int{}, map[int64]int{}
+		read, perDay := map[record.Offset]int{}, map[int64]int{}
 		const begin = 1_800_000_000_000
 		s.BeginLook(begin, period)
 		for passed := int64(hour); passed <= period; passed += hour {
@@ -125,7 +126,7 @@ func TestEverySegmentIsScrubbed(t *testing.T) {
 			s.Offer(stream.ID{Partition: 3}, segments, period)
 			for due, ok := s.First(); ok; due, ok = s.First() {
 				read[due.Base]++
-				ofDay[(passed-1)/(24*hour)]++
+				perDay[(passed-1)/(24*hour)]++
 				s.Skip()
 			}
 		}
@@ -137,7 +138,7 @@ func TestEverySegmentIsScrubbed(t *testing.T) {
 		if len(read) < 1390 { // the node is down during the last hour
 			t.Errorf("restarts: %t; %d segments are read", restarts, len(read))
 		}
-		for day, n := range ofDay {
+		for day, n := range perDay {
 			if !restarts && (n < 60 || n > 140) {
 				t.Errorf("%d of 1400 segments are read on day %d", n, day)
 			}

@@ -16,12 +16,12 @@ import (
 const (
 	minScansPerPeriod = 64
 	maxScanIntervalMs = 600_000
-	// After a restart, the scrubber goes back by 1/backPart of the period. This covers the downtime and the previous
-	// process's backlog.
-	backPart = 64
+	// After a restart, the scrubber goes back by 1/lookbackDivisor of the period. This covers the downtime and the
+	// previous process's backlog.
+	lookbackDivisor = 64
 
-	pieceBytes = 1 << 20 // of one read
-	minRate    = 1 << 20 // bytes per second
+	readBytes = 1 << 20 // of one read
+	minRate   = 1 << 20 // bytes per second
 	// idleFactor is the speedup when the disk has no other reads.
 	idleFactor = 8
 )
@@ -49,7 +49,7 @@ func LookMs(periodMs int64) int64 { return max(min(periodMs/minScansPerPeriod, m
 // each log.
 func (s *Scrubber) BeginLook(now record.UnixMillis, periodMs int64) {
 	if s.to == 0 {
-		s.to = now - record.UnixMillis(LookMs(periodMs)+periodMs/backPart)
+		s.to = now - record.UnixMillis(LookMs(periodMs)+periodMs/lookbackDivisor)
 	}
 	s.from, s.to, s.bytes = min(s.to, now), now, 0
 }
@@ -81,7 +81,7 @@ func (s *Scrubber) First() (Sealed, bool) {
 // replaced.
 func (s *Scrubber) Read(segment *stream.Segment, g stream.Generation) *contract.Scrub {
 	if s.place.Pos == 0 || s.place.File != segment.File || s.Generation != g {
-		s.place = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: pieceBytes}
+		s.place = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: readBytes}
 	}
 	s.Generation = g
 	piece := s.place

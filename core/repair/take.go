@@ -72,7 +72,7 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 	size, next := 0, wants.From
 	it := record.StoredBatches(p.RecordBatches)
 	for next < wants.To && it.Next() && it.Batch.CheckCRC() == nil {
-		if err := l.fits(&it.Batch, next, wants.To); err != nil {
+		if err := l.checkReplacement(&it.Batch, next, wants.To); err != nil {
 			return nil, fmt.Errorf("the leader's batch at offset %d %w", it.Batch.BaseOffset, err)
 		}
 		size, next = size+int(it.Batch.Size), it.Batch.NextOffset()
@@ -83,10 +83,10 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 	return bytes.Clone(p.RecordBatches[:size]), nil
 }
 
-// fits checks that a batch is the one that was lost at offset at, within a range that ends at to. Compacted ranges
-// cannot be combined, because replicas compact independently. One replica may have already removed the tombstone for a
-// value that the other still has.
-func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
+// checkReplacement checks that a batch is the one that was lost at the given offset, and that it ends within the
+// corrupt range. Compacted ranges cannot be combined, because replicas compact independently. One replica may have
+// already removed the tombstone for a value that the other still has.
+func (l *Log) checkReplacement(b *record.Batch, at, to record.Offset) error {
 	_, horizon := b.Horizon()
 	switch {
 	case at < l.Cleaned || horizon || b.Count != b.LastOffsetDelta+1 || b.BaseOffset > at:
@@ -96,14 +96,14 @@ func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
 	case b.LeaderEpoch != l.Epochs.At(at):
 		return fmt.Errorf("has leader epoch %d, but this replica has epoch %d at that offset", b.LeaderEpoch,
 			l.Epochs.At(at))
-	case l.Incomplete && !l.knowsWithout(b):
+	case l.Incomplete && !l.leavesStateUnchanged(b):
 		return errors.New("contains producer state that this replica could not recover at startup")
 	}
 	return nil
 }
 
-// knowsWithout reports whether the producer and transaction state is the same with and without a batch.
-func (l *Log) knowsWithout(b *record.Batch) bool {
+// leavesStateUnchanged reports whether the producer and transaction state is the same with and without a batch.
+func (l *Log) leavesStateUnchanged(b *record.Batch) bool {
 	if b.Attributes&record.AttrTransactional != 0 || b.Control() {
 		return false
 	}

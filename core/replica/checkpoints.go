@@ -52,7 +52,7 @@ func (l *Logs) leaveDir(rep *Replica) {
 // durable here: others may have committed it, and a power loss would leave the folder beside an
 // empty metadata log; or its directory lacks the space. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
-	if l.collides(id, t) {
+	if l.collidesByCase(id, t) {
 		l.logdir.Files.Defer(dir, id)
 		return true
 	}

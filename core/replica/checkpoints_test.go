@@ -11,11 +11,11 @@ import (
 // A checkpoint file that is written before a recovered log is opened keeps that log's previous entry, unless recovery
 // has found the entry to be too high.
 func TestCheckpointsKeepEntriesOfUnopenedLogs(t *testing.T) {
-	whole := contract.Opened{LogStart: 3, LogEnd: 20, HighWatermark: 18, RecoveryPoint: 15, Cleaned: 9}
-	cut, torn, gap := whole, whole, whole
-	cut.LogEnd = 12
-	torn.Damage = "its folder cannot be read"
-	torn.LogEnd = 0
+	intact := contract.Opened{LogStart: 3, LogEnd: 20, HighWatermark: 18, RecoveryPoint: 15, Cleaned: 9}
+	shortened, unreadable, gap := intact, intact, intact
+	shortened.LogEnd = 12
+	unreadable.Damage = "its folder cannot be read"
+	unreadable.LogEnd = 0
 	gap.Lost = []contract.OffsetRange{{From: 7, To: 8}}
 	for _, c := range []struct {
 		name string
@@ -23,11 +23,11 @@ func TestCheckpointsKeepEntriesOfUnopenedLogs(t *testing.T) {
 		kind checkpoint.Kind
 		want record.Offset
 	}{
-		{"log start", whole, checkpoint.LogStarts, 3}, {"high watermark", whole, checkpoint.HighWatermarks, 18},
-		{"cleaned", whole, checkpoint.Cleaned, 9},
-		{"recovery point", whole, checkpoint.RecoveryPoints, 15},
-		{"recovery point of a shorter log", cut, checkpoint.RecoveryPoints, 12},
-		{"recovery point of one that cannot be read", torn, checkpoint.RecoveryPoints, 15},
+		{"log start", intact, checkpoint.LogStarts, 3}, {"high watermark", intact, checkpoint.HighWatermarks, 18},
+		{"cleaned", intact, checkpoint.Cleaned, 9},
+		{"recovery point", intact, checkpoint.RecoveryPoints, 15},
+		{"recovery point of a shorter log", shortened, checkpoint.RecoveryPoints, 12},
+		{"recovery point of one that cannot be read", unreadable, checkpoint.RecoveryPoints, 15},
 		{"recovery point below damage", gap, checkpoint.RecoveryPoints, 7},
 	} {
 		if got, ok := recovered(&c.log, c.kind); !ok || got != c.want {

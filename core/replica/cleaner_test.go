@@ -13,14 +13,14 @@ import (
 	"odradek/internal/parts"
 )
 
-// compacted returns a compacted log with one closed and one active segment.
-func compacted(t *testing.T) (*Logs, *Replica) {
+// newCompactedLog returns a compacted log with one closed and one active segment.
+func newCompactedLog(t *testing.T) (*Logs, *Replica) {
 	p := parts.New(t)
 	l := New(p.Env, p.Dirs, p.Metadata)
-	return l, open(l, p, 0)
+	return l, openCompactedReplica(l, p, 0)
 }
 
-func open(l *Logs, p *parts.Parts, partitionID int32) *Replica {
+func openCompactedReplica(l *Logs, p *parts.Parts, partitionID int32) *Replica {
 	id, log := p.ID, *p.Log
 	id.Partition = partitionID
 	log.Segments = []stream.Segment{{Size: 100}, {Base: 2, Size: 100}}
@@ -30,10 +30,10 @@ func open(l *Logs, p *parts.Parts, partitionID int32) *Replica {
 	return rep
 }
 
-// file returns the cleaner's result for one output file, and done returns its final result.
-func file() *contract.Compacted { return &contract.Compacted{File: 0} }
+// fileResult returns the cleaner's result for one output file.
+func fileResult() *contract.Compacted { return &contract.Compacted{File: 0} }
 
-func done() *contract.Compacted {
+func finalResult() *contract.Compacted {
 	return &contract.Compacted{File: record.NoOffset, Done: true, End: 2}
 }
 
@@ -41,7 +41,7 @@ func done() *contract.Compacted {
 // meantime, it is retried instead.
 func TestFailedCompaction(t *testing.T) {
 	for _, truncated := range []bool{false, true} {
-		l, rep := compacted(t)
+		l, rep := newCompactedLog(t)
 		l.clean(rep, &stream.Dirty{To: 2})
 		if truncated {
 			l.VoidCleaning(rep.ID)
@@ -60,34 +60,34 @@ func TestFailedCompaction(t *testing.T) {
 // The cleaner's output is held until the log is committed up to the end that the cleaner saw. It is discarded if the
 // log is truncated, or the source segments are deleted, in the meantime.
 func TestHeldFilesAreDiscarded(t *testing.T) {
-	for name, ends := range map[string]func(*Logs, *Replica){ // any order: independent cases
+	for name, invalidate := range map[string]func(*Logs, *Replica){ // any order: independent cases
 		"truncated while one is held": func(l *Logs, rep *Replica) {
-			if l.OnCompacted(l.cleaning.job, file()); len(rep.run.held) != 1 {
+			if l.OnCompacted(l.cleaning.job, fileResult()); len(rep.run.held) != 1 {
 				t.Fatalf("held: %v", rep.run.held)
 			}
 			l.VoidCleaning(rep.ID)
 		},
 		"truncated before one is made": func(l *Logs, rep *Replica) {
 			l.VoidCleaning(rep.ID)
-			l.OnCompacted(l.cleaning.job, file())
+			l.OnCompacted(l.cleaning.job, fileResult())
 		},
 		"deleted while one is held": func(l *Logs, rep *Replica) {
-			l.OnCompacted(l.cleaning.job, file())
+			l.OnCompacted(l.cleaning.job, fileResult())
 			rep.DeleteBelow(rep.Segments()[1].Base)
 			rep.run.upTo = rep.HighWatermark()
 			l.SwapHeld(rep)
 		},
 	} {
-		l, rep := compacted(t)
+		l, rep := newCompactedLog(t)
 		l.clean(rep, &stream.Dirty{To: 2})
 		x := rep.run
 		x.upTo = rep.Ends.Log + 1 // not committed yet
-		ends(l, rep)
+		invalidate(l, rep)
 		if ops := l.Effects.Disk; len(ops) != 1 || ops[0].Kind != contract.DiskSwap || !ops[0].All || len(x.held) > 0 ||
 			!x.void {
 			t.Errorf("%s: %+v, held: %v", name, ops, x.held)
 		}
-		if l.OnCompacted(l.cleaning.job, done()); rep.Cleaned != 0 {
+		if l.OnCompacted(l.cleaning.job, finalResult()); rep.Cleaned != 0 {
 			t.Errorf("%s: clean up to %d", name, rep.Cleaned)
 		}
 	}
@@ -98,17 +98,17 @@ func TestHeldFilesAreDiscarded(t *testing.T) {
 func TestHeldFilesDoNotBlockOtherLogs(t *testing.T) {
 	p := parts.New(t)
 	l := New(p.Env, p.Dirs, p.Metadata)
-	first, second := open(l, p, 0), open(l, p, 1)
+	first, second := openCompactedReplica(l, p, 0), openCompactedReplica(l, p, 1)
 	l.clean(first, &stream.Dirty{To: 2})
 	first.run.upTo = first.Ends.Log + 1
-	l.OnCompacted(l.cleaning.job, file())
-	l.OnCompacted(l.cleaning.job, done())
+	l.OnCompacted(l.cleaning.job, fileResult())
+	l.OnCompacted(l.cleaning.job, finalResult())
 	l.Effects.Jobs = nil
 	l.CleanSlice(env.WorkPerStep)
 	if jobs := l.Effects.Jobs; len(jobs) != 1 || jobs[0].Stream != second.ID || first.run == nil {
 		t.Fatalf("%+v is compacted next, and the first log waits: %t", jobs, first.run != nil)
 	}
-	l.OnCompacted(l.cleaning.job, done())
+	l.OnCompacted(l.cleaning.job, finalResult())
 	for range 40 {
 		l.Now.Mono += 15_000_000_000
 		l.CleaningDue()
@@ -127,7 +127,7 @@ func TestHeldFilesDoNotBlockOtherLogs(t *testing.T) {
 
 // The free space that the cleaner needs depends on what it writes, not on the maximum segment size.
 func TestCleanerSpaceRequirement(t *testing.T) {
-	l, rep := compacted(t)
+	l, rep := newCompactedLog(t)
 	rep.Roll.Bytes = 1 << 30
 	for _, c := range []struct {
 		free           int64
@@ -163,7 +163,7 @@ func TestTombstonesWaitForReplicas(t *testing.T) {
 		{2, []record.NodeID{1, 2}, nil, true},
 		{1, []record.NodeID{1, 2}, []record.NodeID{3}, true},
 	} {
-		l, rep := compacted(t)
+		l, rep := newCompactedLog(t)
 		rep.Assign(partition.Assignment{Leader: c.leader, LeaderEpoch: 9, Replicas: []record.NodeID{1, 2, 3},
 			ISR: c.isr, Adding: c.adding}, 0, &partition.Facts{})
 		l.clean(rep, &stream.Dirty{To: 2})

@@ -49,7 +49,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	})
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
-	if sound := rep.sound(rep.Point); sound < rep.Point { // so that the next recovery also finds it
+	if sound := rep.limitToIntact(rep.Point); sound < rep.Point { // so that the next recovery also finds it
 		rep.Point = sound
 		l.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
 	}
@@ -109,9 +109,9 @@ func (r *Replica) Whole(from, end record.Offset) record.Offset {
 	return end
 }
 
-// sound limits a recovery point to the start of the first corrupt range, so that every recovery checks that range
-// again.
-func (r *Replica) sound(point record.Offset) record.Offset {
+// limitToIntact limits a recovery point to the start of the first corrupt range, so that every recovery checks that
+// range again.
+func (r *Replica) limitToIntact(point record.Offset) record.Offset {
 	for i := range r.Lost {
 		if !r.Lost[i].Gap { // recovery detects gaps without reading
 			return min(point, r.Lost[i].From)

@@ -2,8 +2,9 @@ package replica
 
 import "odradek/core/record"
 
-// Decided returns the offset below which every transaction has a marker that is durable on this replica and on all
-// replicas that may lead. Compaction and uploads must stay below it. It is normally the last stable offset.
+// Decided returns the offset below which the outcome of every transaction is final: its marker is durable on this
+// replica and on all replicas that can become the leader. Compaction and uploads must stay below this offset. It is
+// normally the last stable offset.
 func (l *Logs) Decided(rep *Replica) record.Offset {
 	if !rep.HasMarkers() {
 		return rep.LastStable()

@@ -37,7 +37,7 @@ func TestCompactionWaitsForDurableMarkers(t *testing.T) {
 		p.Committed, p.Log.Durable = img, c.durable
 		p.Log.Producers = []producer.Entry{{ID: 7, Marked: c.marked}}
 		l := New(p.Env, p.Dirs, p.Metadata)
-		rep := open(l, p, 0)
+		rep := openCompactedReplica(l, p, 0)
 		if _, compacts := l.dirty(rep); compacts != c.compacts {
 			t.Errorf("%s: compaction starts: %t, want %t", c.name, compacts, c.compacts)
 		}
@@ -48,7 +48,8 @@ func TestCompactionWaitsForDurableMarkers(t *testing.T) {
 	}
 }
 
-// A follower confirms its log end with its next fetch, which it sends only when it has settled.
+// A follower acknowledges its log end offset with its next fetch, which it sends only after all required syncs have
+// completed.
 func TestFollowerConfirmsOnlyDurableMarkers(t *testing.T) {
 	for _, syncsMarkers := range []bool{false, true} {
 		p := parts.New(t)

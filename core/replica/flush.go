@@ -16,7 +16,7 @@ type delayedFlush struct {
 	ofCopy bool // set by syncCopyLater, as opposed to flush.ms
 }
 
-// FlushLater starts the flush.ms timer of a relaxed partition that has unsynced records.
+// FlushLater starts the flush.ms timer of a partition that acknowledges without fsync and has unsynced records.
 func (l *Logs) FlushLater(rep *Replica) {
 	if rep.flushing || !rep.Unsynced() || rep.FlushMs >= env.Forever {
 		return

@@ -6,8 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// StoreLastEpochs records, during a clean shutdown, the epoch in which each replicated log ends. It leaves out logs
-// that cannot have an earlier copy with a lower epoch, and damaged logs.
+// StoreLastEpochs records the last leader epoch of each replicated log during a clean shutdown. It omits corrupt logs,
+// and logs for which no older copy with a lower epoch can exist.
 func (l *Logs) StoreLastEpochs(brokerEpoch int64) {
 	epochs := make([][]evidence.LastEpoch, len(l.logdir.Dirs))
 	for _, id := range l.SortedReplicas() {
@@ -24,9 +24,9 @@ func (l *Logs) StoreLastEpochs(brokerEpoch int64) {
 	}
 }
 
-// superseded reports whether a log that has all its offsets ends in an earlier epoch than it did at the shutdown, or
-// when its role was recorded. A copy that lacks offsets is handled as a damaged log.
-func (l *Logs) superseded(id stream.ID, o *contract.Opened) bool {
+// isOutdatedCopy reports whether a log that has all its offsets ends in an earlier epoch than it did at the shutdown,
+// or when its role was recorded. A copy that lacks offsets is handled as a corrupt log instead.
+func (l *Logs) isOutdatedCopy(id stream.ID, o *contract.Opened) bool {
 	if o.Damage != "" || len(o.Lost) > 0 || o.LogEnd <= o.LogStart || len(o.Epochs) == 0 {
 		return false
 	}

@@ -9,10 +9,10 @@ import (
 	"odradek/core/stream"
 )
 
-// collides reports whether a new replica would share its directory with another one because the
-// disk ignores letter case, and marks it as offline. A controller on such a disk rejects the topic,
-// but one on another machine does not know this broker's disk.
-func (l *Logs) collides(id stream.ID, t *image.Topic) bool {
+// collidesByCase reports whether a new replica would share its directory with another one because the disk ignores
+// letter case. If so, it marks the replica as offline. A controller on such a disk rejects the topic, but a controller
+// on another machine cannot detect the problem.
+func (l *Logs) collidesByCase(id stream.ID, t *image.Topic) bool {
 	if !l.Config.IgnoreCase {
 		return false
 	}
@@ -22,10 +22,10 @@ func (l *Logs) collides(id stream.ID, t *image.Topic) bool {
 			other = max(other, topic)
 		}
 	}
-	for of, rep := range l.Replicas { // any order: the greatest name counts
+	for of, rep := range l.Replicas { // any order: the greatest name is reported
 		consider(of, rep.Topic)
 	}
-	for of, o := range l.Opened { // any order: the greatest name counts
+	for of, o := range l.Opened { // any order: the greatest name is reported
 		consider(of, o.Topic)
 	}
 	if other != "" && !l.offline[id] {

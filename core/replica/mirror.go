@@ -5,13 +5,14 @@ import (
 	"odradek/core/record"
 )
 
-// Mirroring is what a leader remembers about a mirrored partition. It is valid for one leader epoch.
+// Mirroring is the leader's state for a mirrored partition. It is valid for one leader epoch.
 type Mirroring struct {
 	Epoch record.Epoch
-	// The copier has compared the log with the source's in this generation of the topic and this epoch of the source.
+	// CheckedIn is the topic generation, and SourceEpoch the source's leader epoch, in which the mirror's copier last
+	// compared this log with the source's log.
 	CheckedIn   record.Offset
 	SourceEpoch record.Epoch
-	SealEnd     record.Offset // the offset after this leader's reset marker; 0: it has appended none
+	SealEnd     record.Offset // the offset after this leader's reset marker, or 0
 }
 
 // Mirroring returns the state of the current leader epoch.
@@ -22,26 +23,27 @@ func (r *Replica) Mirroring() *Mirroring {
 	return r.mirroring
 }
 
-// Checked notes that the copier has compared the log with the source's.
+// Checked records that the copier has compared the log with the source's log.
 func (m *Mirroring) Checked(generation record.Offset, source record.Epoch) {
 	m.CheckedIn, m.SourceEpoch = generation, source
 }
 
-// Sealed notes the end of this leader's reset marker.
+// Sealed records the offset after this leader's reset marker.
 func (m *Mirroring) Sealed(end record.Offset) { m.SealEnd = end }
 
 // ReadOnly reports whether a mirror owns the replica's topic, as of the committed image.
 func (l *Logs) ReadOnly(rep *Replica) bool { return l.Committed.Mirrored(rep.ID.Topic).ReadOnly() }
 
-// MissedCut returns the offset to which a rejoin has truncated the partition, if this replica has not done so yet. A
-// record of the truncation's leader epoch or a later one proves that it has, so no further state is needed.
+// MissedCut returns the offset to which a mirror rejoin has truncated the partition, if this replica has not applied
+// that truncation yet. A record with the truncation's leader epoch or a later one proves that it was applied, so no
+// further state is needed.
 func (l *Logs) MissedCut(rep *Replica) (to record.Offset, missed bool) {
 	cuts := l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition).Cuts
 	if len(cuts) == 0 {
 		return 0, false
 	}
 	last := rep.Epochs.At(rep.Ends.Log - 1)
-	// A log that was emptied to continue at its leader's start, or at the tier end, may not know that epoch.
+	// A log that was emptied to continue at its leader's log start, or at the tier end, may lack its last epoch.
 	if rep.Start == rep.Ends.Log && (last == record.NoEpoch || rep.Pointer.Tiered) {
 		return 0, false
 	}

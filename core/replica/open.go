@@ -24,7 +24,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	var inStore stored
 	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)
-	committed, superseded := o.HighWatermark, found && l.superseded(id, o)
+	committed, superseded := o.HighWatermark, found && l.isOutdatedCopy(id, o)
 	if superseded {
 		committed = o.LogStart // the checkpoint describes the log that this copy has replaced
 	}
@@ -44,7 +44,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep.RestoreTransactions(o.Producers)
 	rep.UpdateReadable()
 	l.TakeLost(rep, o, cfg.Compacted)
-	rep.Floor, rep.Point = rep.HighWatermark(), rep.sound(min(o.RecoveryPoint, o.LogEnd))
+	rep.Floor, rep.Point = rep.HighWatermark(), rep.limitToIntact(min(o.RecoveryPoint, o.LogEnd))
 	if startNeedsCheckpoint(o) {
 		l.CheckpointLogStart(id, o.LogStart)
 	}

@@ -26,8 +26,8 @@ func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 	}
 }
 
-// mayBeDeleting reports whether a crash could bring deleted segments back. The disk confirms no deletion, but it
-// completes one before any later append.
+// mayBeDeleting reports whether deleted segments could reappear after a crash. The disk layer does not confirm
+// deletions, but it completes each one before any later append.
 func (r *Replica) mayBeDeleting() bool { return r.deletedAt > 0 && r.Ends.Durable <= r.deletedAt }
 
 // PurgeDue removes the files of deleted segments, unless they were already removed with the partition.

@@ -45,8 +45,8 @@ func (l *Logs) BeginPass(d *logdir.DirState, closing bool) {
 	}
 }
 
-// debit accounts for bytes that are appended to a directory.
-func (l *Logs) debit(dir stream.DirID, bytes int64) {
+// countAppendedBytes accounts for bytes that are appended to a directory.
+func (l *Logs) countAppendedBytes(dir stream.DirID, bytes int64) {
 	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= l.Config.Limits.Bytes(checkpointBytes) {
 		l.BeginPass(d, false)
 	}
@@ -77,7 +77,8 @@ func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 	p := &l.logdir.Dirs[dir].Pass
 	id, _ := p.Next()
 	rep, ok := l.Replicas[id]
-	if !ok || !p.Closing && !rep.pointMoves() || !rep.isOnline() || rep.Dir != dir || l.Moves.Of(id).Swaps() {
+	if !ok || !p.Closing && !rep.checkpointWouldAdvance() || !rep.isOnline() || rep.Dir != dir ||
+		l.Moves.Of(id).Swaps() {
 		return 0
 	}
 	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),
@@ -97,7 +98,7 @@ func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Off
 	}
 	rep.checkpointing = false
 	d := &l.logdir.Dirs[rep.Dir]
-	if point := rep.sound(upTo); g == rep.Generation && !rep.Cutting() && point > rep.Point {
+	if point := rep.limitToIntact(upTo); g == rep.Generation && !rep.Cutting() && point > rep.Point {
 		rep.Point = point
 		l.logdir.Files.Outdated(rep.Dir, checkpoint.RecoveryPoints)
 	}

@@ -6,10 +6,11 @@ import (
 	"odradek/core/stream"
 )
 
-// A replica records each leader epoch on its disk before it confirms or commits anything in it. After a crash, the
-// controller can then tell whether a log's uncertain end can have been committed. See design record 77.
+// A replica records each leader epoch on disk before it acknowledges or commits any record in that epoch. After a
+// crash, the controller can then determine whether the last records of a log may have been committed. See design record
+// 77.
 
-// roleWait is the write of a history for which a replica waits.
+// roleWait identifies the write of a directory's history that a replica is waiting for.
 type roleWait struct {
 	dir     stream.DirID
 	version uint64
@@ -22,8 +23,9 @@ func (l *Logs) roleOf(rep *Replica) (role evidence.Role, ok bool) {
 	return role, ok
 }
 
-// RecordRole is called before a replica takes an assignment. If the assignment has a leader in an epoch that the
-// replica has not recorded, the replica waits for that. Epoch 0 has no earlier records that it could commit.
+// RecordRole is called before a replica applies an assignment. If the assignment has a leader in an epoch that the
+// replica has not recorded, the replica waits until that epoch is on disk. Epoch 0 needs no record, because no earlier
+// records exist that could be committed in it.
 func (l *Logs) RecordRole(rep *Replica, leader record.NodeID, epoch record.Epoch, replicas int) {
 	role, has := l.roleOf(rep)
 	needed := has || replicas > 1 && rep.Durable()
@@ -35,7 +37,7 @@ func (l *Logs) RecordRole(rep *Replica, leader record.NodeID, epoch record.Epoch
 	}
 	role.Epoch, rep.roleIn = epoch, epoch
 	if leader == l.Self {
-		role = matched(role, rep)
+		role = withMatchedLog(role, rep)
 	}
 	l.logdir.SetRole(rep.Dir, rep.ID, role)
 	rep.AwaitRole()
@@ -49,29 +51,30 @@ func (l *Logs) awaitRole(rep *Replica) {
 	l.roleWaits[rep.ID] = roleWait{rep.Dir, l.logdir.WantRoles(rep.Dir)}
 }
 
-// matched returns a role with the log as it is now.
-func matched(role evidence.Role, rep *Replica) evidence.Role {
+// withMatchedLog returns the role, updated to record that the current log matches the leader's log.
+func withMatchedLog(role evidence.Role, rep *Replica) evidence.Role {
 	role.Matched, role.End, role.Tail = role.Epoch, rep.Ends.Log, rep.Epochs.At(rep.Ends.Log-1)
 	return role
 }
 
-// MatchesLeader is called when the leader has accepted a follower's log. A record of the leader's epoch proves that by
-// itself. Otherwise the role does, and is written at once if the follower has records that may be uncommitted.
+// MatchesLeader is called when the leader has accepted a follower's log. If the log has a record of the leader's epoch,
+// that record already proves the match. Otherwise the match is stored in the role, which is written immediately if the
+// follower has records that may be uncommitted.
 func (l *Logs) MatchesLeader(rep *Replica) {
 	if rep.Epochs.Latest() >= rep.Assigned().LeaderEpoch {
 		return
 	}
 	role, ok := l.roleOf(rep)
-	if !ok || role.Epoch != rep.Assigned().LeaderEpoch || role == matched(role, rep) {
+	if !ok || role.Epoch != rep.Assigned().LeaderEpoch || role == withMatchedLog(role, rep) {
 		return
 	}
-	l.logdir.SetRole(rep.Dir, rep.ID, matched(role, rep))
+	l.logdir.SetRole(rep.Dir, rep.ID, withMatchedLog(role, rep))
 	if rep.HighWatermark() < rep.Ends.Log {
 		l.logdir.WantRoles(rep.Dir)
 	}
 }
 
-// moveRole copies the role of a replica to the directory in which it has arrived.
+// moveRole copies the role of a moved replica to its new directory.
 func (l *Logs) moveRole(rep *Replica) {
 	if role, ok := l.roleOf(rep); ok {
 		l.logdir.SetRole(rep.Dir, rep.ID, role)
@@ -90,8 +93,8 @@ func (l *Logs) TakeRecorded(dir stream.DirID, version uint64) (recorded []*Repli
 	return recorded
 }
 
-// AdoptRoles is called at the end of recovery. A replica whose directory has not tracked roles may have taken part in
-// any epoch so far.
+// AdoptRoles is called at the end of recovery. If a directory has not tracked roles, its replicas may have taken part
+// in any epoch so far, so they get a role with the current leader epoch.
 func (l *Logs) AdoptRoles(assigned func(stream.ID) bool) {
 	for _, id := range l.SortedReplicas() {
 		rep := l.Replicas[id]
@@ -103,7 +106,7 @@ func (l *Logs) AdoptRoles(assigned func(stream.ID) bool) {
 	l.logdir.TrackRoles(assigned)
 }
 
-// Standing returns what the controller needs of a replica's role.
+// Standing returns the summary of a replica's role that is reported to the controller.
 func (l *Logs) Standing(rep *Replica) evidence.Standing {
 	role, _ := l.roleOf(rep)
 	s := evidence.Standing{Bounded: rep.Durable(), Latest: role.Epoch}

@@ -9,7 +9,8 @@ import (
 	"odradek/internal/parts"
 )
 
-// The log has three uncommitted records of epoch 0, and the replica gets a role in epoch 2.
+// The log has three uncommitted records of epoch 0, and the replica is assigned in epoch 2. It must not acknowledge or
+// commit these records until that epoch is recorded on disk.
 func TestReplicaWaitsForItsRole(t *testing.T) {
 	for _, leader := range []record.NodeID{1, 2} {
 		p := parts.New(t)
@@ -42,7 +43,8 @@ func TestReplicaWaitsForItsRole(t *testing.T) {
 	}
 }
 
-// The broker has crashed, so only the role describes the log. The directory has offsets 0 to 2, all of epoch 0.
+// The broker has crashed, so the role is the only stored description of the log. The directory has offsets 0 to 2, all
+// of epoch 0.
 func TestRoleDetectsRestoredLog(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -19,7 +19,7 @@ type scrubbing struct {
 	repair.Scrubber
 	left       []stream.ID // the logs that the current scan has not visited
 	othersRead bool        // the disk had other reads since the last chunk
-	told       Findings    // the counters at the last report
+	told       Findings    // the counters at the last log message
 	toldAt     int64
 }
 

@@ -24,9 +24,9 @@ func (l *Logs) hasSpaceToCreate(topic string, dir stream.DirID) bool {
 	return ok
 }
 
-// SpaceMeasured retries the partitions that could not be created. If the directory is full, it also
-// deletes the files that are only kept for later: deleted segments that wait for
-// file.delete.delay.ms, and compacted segments that wait for the end of their log to be committed.
+// SpaceMeasured retries the partitions that could not be created. If the directory is full, it also deletes two kinds
+// of files early: deleted segments that wait for file.delete.delay.ms, and compacted segments that wait for the end of
+// their log to be committed.
 func (l *Logs) SpaceMeasured(dir stream.DirID) {
 	if l.Stop != env.Serving {
 		return

@@ -11,7 +11,7 @@ import (
 )
 
 func TestNewPartitionsLeaveSpaceForCoordinators(t *testing.T) {
-	l, rep := compacted(t)
+	l, rep := newCompactedLog(t)
 	l.logdir.Dirs[0].Free = logdir.CreateFloor
 	if l.hasSpaceToCreate("a", 0) || !l.hasSpaceToCreate(config.GroupsTopic, 0) {
 		t.Error("only partitions of internal topics may be created")
@@ -23,12 +23,12 @@ func TestNewPartitionsLeaveSpaceForCoordinators(t *testing.T) {
 }
 
 func TestFullDiskDeletesDeferredFiles(t *testing.T) {
-	l, rep := compacted(t)
+	l, rep := newCompactedLog(t)
 	rep.DeleteDelayMs = 60_000
 	l.DeleteFiles(rep, 0)
 	l.clean(rep, &stream.Dirty{To: 2})
 	rep.run.upTo++ // not committed
-	l.OnCompacted(l.cleaning.job, file())
+	l.OnCompacted(l.cleaning.job, fileResult())
 	measure := func(free int64) (kinds []contract.DiskKind) {
 		l.Effects.Disk = nil
 		l.logdir.OnSpace(&l.logdir.Dirs[0], free)

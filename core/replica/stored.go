@@ -9,24 +9,24 @@ import (
 	"odradek/core/tier"
 )
 
-// stored is a replica's relation to the object store. core/remote and core/backup maintain it.
+// stored is a replica's tiered storage and backup state. The packages core/remote and core/backup maintain it.
 type stored struct {
 	Tiering  config.Tiering
 	BackedUp bool
 	Pointer  tier.Pointer // as committed
 
-	StartInTier bool // only a pointer moves the log start offset
+	StartInTier bool // the log start offset advances only through a committed pointer
 	Restoring   bool // the partition serves no clients yet
 	Uploading   bool // a job is reading closed segments, so no compaction starts
-	Held        bool // a restore point needs the local log as it is: no compaction starts and no segment expires
-	// Extending is set while a pointer that ends beyond the log may be committed. The replica would then discard
-	// anything that it had appended.
+	Held        bool // a restore point suspends compaction and retention
+	// Extending is set while a proposed pointer ends beyond the local log. If that pointer is committed, the replica
+	// discards anything that it has appended.
 	Extending bool
 
-	awaited record.Offset // see AwaitStable; 0: nothing
+	awaited record.Offset // the offset passed to AwaitStable, or 0
 }
 
-// Stored reports whether the configuration asks for the partition to be in the object store.
+// Stored reports whether the partition is configured for tiered storage or backup.
 func (s *stored) Stored() bool { return s.Tiering.On || s.BackedUp }
 
 // SetStartInTier sets StartInTier.
@@ -46,7 +46,7 @@ func (s *stored) LocalRetention() stream.Retention {
 	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes, Local: true}
 }
 
-// configureStored takes over a topic's configuration, and limits the size of segments that will be uploaded.
+// configureStored applies a topic's configuration, and limits the size of segments that will be uploaded.
 func (s *stored) configureStored(node *config.Node, topic string, cfg *config.Topic) {
 	s.Tiering, s.BackedUp = cfg.Tiering, node.Tier.BacksUp(topic) && !cfg.Tiering.CopyDisabled
 	if s.Stored() {
@@ -85,10 +85,10 @@ func (r *Replica) PrependEpochs(earlier []stream.EpochStart) {
 	r.Epochs = all
 }
 
-// AwaitStable makes TakeStoredChanges report the replica when its decided offset has reached an offset.
+// AwaitStable makes TakeStoredChanges report the replica once Logs.Decided reaches the given offset.
 func (r *Replica) AwaitStable(offset record.Offset) { r.awaited = offset }
 
-// StableMoved is called with a leader's last stable offset when that or its decided offset may have changed.
+// StableMoved is called when a leader's last stable offset, or the result of Logs.Decided, may have changed.
 func (l *Logs) StableMoved(rep *Replica, stable record.Offset) {
 	if rep.awaited != 0 && stable >= rep.awaited && l.Decided(rep) >= rep.awaited {
 		rep.awaited = 0
@@ -134,8 +134,9 @@ func (l *Logs) MoveStart(rep *Replica, start record.Offset) {
 	}
 }
 
-// DeleteStoredSegments deletes the local segments that the store has and that are past local retention, or corrupt.
-// It keeps those from confirmed on, and returns the offset up to which their objects have yet to be confirmed, or 0.
+// DeleteStoredSegments deletes the local segments that have been uploaded and are either past local retention or
+// corrupt. It deletes only below confirmed, the offset up to which the objects are known to exist. It returns the
+// offset up to which more objects must be confirmed, or 0.
 func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unconfirmed record.Offset) {
 	if !rep.Pointer.Tiered || rep.Held || !rep.HasTierEnd() {
 		return 0
@@ -182,7 +183,7 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 	return unconfirmed
 }
 
-// deleteLocally moves the local start. An active segment that goes is first replaced by an empty one.
+// deleteLocally advances the start of the local log. If that deletes the active segment, it first rolls an empty one.
 func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
 	if segments := rep.Segments(); start == rep.Ends.Log && len(segments) > 0 && segments[len(segments)-1].Size > 0 {
 		rep.Rest(l.Now.Wall, rep.Roll.Index)
@@ -198,7 +199,7 @@ func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
 }
 
 // keepFrom returns the offset from which compaction must keep tombstones and markers, because the store or a replica
-// outside the ISR may not have them yet. An older value or an aborted record would otherwise reappear from there.
+// outside the ISR may not have them yet. Otherwise an older value or an aborted record could reappear from that copy.
 func (r *Replica) keepFrom() (offset record.Offset, ok bool) {
 	if p := r.Assigned(); !r.HasTierEnd() || len(p.ISR) < len(p.Replicas) {
 		return 0, true

@@ -16,10 +16,10 @@ type groupCall struct {
 	call uint64
 }
 
-// createAgainMs is the least time between two attempts to create __share_group_state.
-const createAgainMs = 2000
+// createRetryMs is the least time between two attempts to create __share_group_state.
+const createRetryMs = 2000
 
-// sendGroupCall sends a call to the leader of its partition. Without a leader there is no response, and the machine
+// sendGroupCall sends a call to the leader of its partition. If there is no leader, the call fails and the coordinator
 // retries.
 func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
 	if call.For != nil {
@@ -57,8 +57,8 @@ func (h *Host) createShareTopic() {
 	}
 }
 
-// OnShareTopicMade takes the controller's response to the creation of __share_group_state.
+// OnShareTopicMade handles the controller's response to the creation of __share_group_state.
 func (h *Host) OnShareTopicMade(answer kmsg.Response) {
-	h.groups.creating, h.groups.createAtMs = false, h.NowMs()+createAgainMs
+	h.groups.creating, h.groups.createAtMs = false, h.NowMs()+createRetryMs
 	h.CoordinatorsMade(config.ShareStateTopic, answer)
 }

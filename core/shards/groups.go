@@ -38,14 +38,14 @@ var groupKind = coordinatorKind{
 	masks:         group.Masks,
 }
 
-// groupState is what the host keeps for all group shards together.
+// groupState is the state that all group coordinators on this node share.
 type groupState struct {
-	ended group.Totals // of the shards that this node no longer leads
+	ended group.Totals // the counters of the shards that this node no longer leads
 
-	creating   bool  // __share_group_state
+	creating   bool  // __share_group_state is being created
 	createAtMs int64 // the earliest time for the next attempt
 
-	streamsShards int // that store a streams group
+	streamsShards int // the number of shards that store a streams group
 }
 
 func (h *Host) groupConfig() group.Config {
@@ -86,7 +86,7 @@ func (h *Host) interceptGroupRequest(r *contract.Request) bool {
 		return true
 	}
 	if request.RouteOf(r.Key).Protocol == request.StreamsProtocol {
-		if refusal := h.refuseStreamsRequest(r); refusal != nil {
+		if refusal := h.rejectStreamsRequest(r); refusal != nil {
 			h.Answer(r, refusal)
 			return true
 		}
@@ -98,7 +98,8 @@ func (h *Host) interceptGroupRequest(r *contract.Request) bool {
 	return true
 }
 
-// onTxnOffsetCommit has a group commit offsets within a transaction.
+// onTxnOffsetCommit handles an offset commit within a transaction. If necessary, it first verifies that the transaction
+// is open.
 func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	q := r.Body.(*kmsg.TxnOffsetCommitRequest)
 	t, ok := h.Committed.Topic(config.GroupsTopic)
@@ -108,9 +109,9 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	}
 	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	s := h.byKind[config.GroupCoordinator].shard(coordinator.PartitionFor(q.Group, int32(len(t.Partitions))))
-	if !h.NodeConfig().VerifiesTransactions && r.Version < offsetsAdd {
+	if !h.NodeConfig().VerifiesTransactions && r.Version < txnOffsetCommitAddsPartition {
 		if s != nil && s.Serves {
-			// The coordinator was replaced, and no other code checks for that.
+			// Reject a fenced producer here, because no other check does so while verification is disabled.
 			if e, known := s.Rep.Producers.Lookup(by.ID); known && by.Epoch < e.Epoch {
 				h.Answer(r, request.CoordinatorError(q, errcode.InvalidProducerEpoch))
 				return
@@ -123,7 +124,8 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 		h.routeRequest(r)
 		return
 	}
-	code := h.leader.VerifyCommit(s.Rep, q.TransactionalID, by, r.Version >= offsetsAdd, offsetCommitBytes, r)
+	code := h.leader.VerifyCommit(s.Rep, q.TransactionalID, by, r.Version >= txnOffsetCommitAddsPartition,
+		offsetCommitBytes, r)
 	if code != errcode.None {
 		h.OnCommitVerified(r, code)
 	}
@@ -138,7 +140,7 @@ func (h *Host) OnCommitVerified(r *contract.Request, code errcode.Code) {
 	case code == errcode.NotLeaderOrFollower:
 		code = errcode.NotCoordinator
 	case code == errcode.NotEnoughReplicas, code == errcode.ConcurrentTransactions:
-		code = errcode.CoordinatorLoadInProgress // clients wait, and ask again
+		code = errcode.CoordinatorLoadInProgress // clients back off and retry
 	case code == errcode.ProducerFenced:
 		code = errcode.InvalidProducerEpoch
 	case code == errcode.TransactionAbortable && r.Version < 4:
@@ -148,7 +150,8 @@ func (h *Host) OnCommitVerified(r *contract.Request, code errcode.Code) {
 }
 
 const (
-	// The first version of TxnOffsetCommit that adds the group's partition to the transaction.
-	offsetsAdd        = 5
-	offsetCommitBytes = 4 << 10 // what a commit of offsets that waits counts for
+	// txnOffsetCommitAddsPartition is the first version of TxnOffsetCommit that implicitly adds the group's partition
+	// to the transaction.
+	txnOffsetCommitAddsPartition = 5
+	offsetCommitBytes            = 4 << 10 // the size that a commit is charged while it awaits verification
 )

@@ -11,23 +11,23 @@ import (
 	"odradek/core/request"
 )
 
-// kinds has the behavior of each kind of coordinator. config.Coordinators has its topic.
+// kinds defines the behavior of each kind of coordinator. config.Coordinators defines the internal topics.
 var kinds = [len(config.Coordinators)]*coordinatorKind{
 	config.GroupCoordinator:       &groupKind,
 	config.TransactionCoordinator: &transactionKind,
 	config.ShareCoordinator:       &shareKind,
 }
 
-// coordinatorKind holds everything in which the host treats kinds of coordinators differently.
+// coordinatorKind holds the settings and hooks that differ between the kinds of coordinators.
 type coordinatorKind struct {
 	newMachine func(*Host) coordinator.Machine
 	example    coordinator.Machine // a zero machine, so that a recorded state can be restored
 	diskFloor  int64               // free bytes below which a shard stops appending
 
-	whose   string // log key for the owner of a piece of state
+	whose   string // the log key for a group ID or transactional ID
 	waiting string // describes pending requests in Waits
 
-	// The events that the host logs, each followed by its consequence.
+	// Each pair of fields holds a log event and the text that describes its consequence.
 	damaged    contract.NoteKind // part of the log is lost
 	lost       string
 	unreadable contract.NoteKind // the log cannot be replayed
@@ -44,7 +44,8 @@ type coordinatorKind struct {
 	intercept func(*Host, *contract.Request) bool
 	// precheck returns a response that does not depend on any shard, or nil.
 	precheck func(*Host, kmsg.Request) kmsg.Response
-	// disabled reports whether a request that reaches no shard is switched off on this cluster.
+	// disabled reports whether a request's protocol is disabled on this cluster. It is called only for a request that
+	// reaches no shard.
 	disabled func(*Host, *request.Route) bool
 	// nextProducerID returns the value of In.NextID.
 	nextProducerID func(*Host, *Shard) record.ProducerID
@@ -55,7 +56,7 @@ type coordinatorKind struct {
 	onEnd func(*Host, *Shard)
 	// commitMs returns how long a response waits for its commit. The default is offsets.commit.timeout.ms.
 	commitMs func(*config.Node) int64
-	// owner converts the name by which a request is routed to coordinator.Owner of its records, if they differ.
+	// owner converts a request's routing key to the coordinator.Owner of its records, if the two differ.
 	owner func(name string) string
 	// masks returns the rules that keep the machine's secrets out of a recorded state.
 	masks func(*mask.Masks) []mask.Rule

@@ -53,7 +53,7 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 		if !s.complete { // the read may have overtaken the creation of the partition's directory
 			return s.Rep.Ends.Written >= s.from
 		}
-		h.breakShard(s, loaded.Err.String())
+		h.markBroken(s, loaded.Err.String())
 		return false
 	}
 	if len(loaded.Bytes) == 0 {
@@ -65,34 +65,34 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 	}
 	it := record.Batches(loaded.Bytes)
 	for it.Next() && s.loadedTo < s.from {
-		var whose []byte
+		var owner []byte
 		var err error
-		if f := fault.Catch(func() { err = replayBatch(s, &it.Batch, &whose) }); f != nil {
-			h.faultOf(s, string(whose), f)
+		if f := fault.Catch(func() { err = replayBatch(s, &it.Batch, &owner) }); f != nil {
+			h.handlePanic(s, string(owner), f)
 			return false
 		}
 		if err != nil {
-			h.breakShard(s, err.Error())
+			h.markBroken(s, err.Error())
 			return false
 		}
 		s.loadedTo = it.Batch.NextOffset()
 	}
 	if err := it.Err(); err != nil {
-		h.breakShard(s, err.Error())
+		h.markBroken(s, err.Error())
 		return false
 	}
 	return true
 }
 
-// breakShard keeps a partition out of service, because its coordinator has only part of the state.
-func (h *Host) breakShard(s *Shard, why string) {
+// markBroken keeps a partition out of service, because its coordinator has only part of the state.
+func (h *Host) markBroken(s *Shard, why string) {
 	s.Broken = true
 	h.Note(s.of.unreadable, env.Number("partition", s.Rep.ID.Partition), env.Number("offset", s.loadedTo),
 		env.Text("reason", why), env.Text("meaning", s.of.unserved))
 }
 
-// replayBatch replays one batch. It sets *whose to the owner of the current record, to attribute a panic.
-func replayBatch(s *Shard, b *record.Batch, whose *[]byte) error {
+// replayBatch replays one batch. It sets *owner to the owner of the current record, to attribute a panic.
+func replayBatch(s *Shard, b *record.Batch, owner *[]byte) error {
 	if err := b.CheckCRC(); err != nil {
 		return err
 	}
@@ -108,14 +108,14 @@ func replayBatch(s *Shard, b *record.Batch, whose *[]byte) error {
 			if err != nil {
 				return err
 			}
-			*whose = nil
+			*owner = nil
 			if kind == record.ControlCommit || kind == record.ControlAbort {
 				s.Machine.Mark(at, by, kind == record.ControlCommit)
 			}
 			continue
 		}
-		*whose = coordinator.Owner(r.Key)
-		if _, givenUp := s.of.givenUp[string(*whose)]; givenUp {
+		*owner = coordinator.Owner(r.Key)
+		if _, givenUp := s.of.givenUp[string(*owner)]; givenUp {
 			s.partial = true
 			continue
 		}

@@ -23,18 +23,18 @@ func (h *Host) DeliverShardEvents(n int) {
 		h.events = nil
 	}
 	for ; n > 0 && len(h.events) > 0; n-- {
-		news := h.events[0]
+		event := h.events[0]
 		if h.events = h.events[1:]; len(h.events) == 0 {
 			h.events = nil
 		}
-		if news.of.ended {
+		if event.of.ended {
 			continue
 		}
-		h.callShard(news.of, func(in *coordinator.In, out *coordinator.Out) {
-			if news.committed != 0 {
-				news.of.Machine.Committed(in, news.committed, out)
+		h.callShard(event.of, func(in *coordinator.In, out *coordinator.Out) {
+			if event.committed != 0 {
+				event.of.Machine.Committed(in, event.committed, out)
 			} else {
-				news.of.Machine.Answered(in, news.call, news.answer, out)
+				event.of.Machine.Answered(in, event.call, event.answer, out)
 			}
 		})
 	}
@@ -64,17 +64,17 @@ func (h *Host) SendMarkers() {
 	if len(h.markersOut.Called) == 0 {
 		return // the common case, which must not allocate
 	}
-	env.SendBundles(h.Env, &h.markersOut, h.howToMark())
+	env.SendBundles(h.Env, &h.markersOut, h.markerBundling())
 }
 
-func (h *Host) howToMark() *env.Bundled[*markerOut] {
+func (h *Host) markerBundling() *env.Bundled[*markerOut] {
 	return &env.Bundled[*markerOut]{Kind: env.CallMarkers, Lane: contract.LaneMarkers, Pack: packMarkers,
 		Done: h.markersSent, Recipient: h.markerRecipient,
 		Together: func(a, b *markerOut) bool { return a.marker.ProducerID == b.marker.ProducerID }}
 }
 
 // RerouteMarkers sends pending markers to their partitions' current leaders.
-func (h *Host) RerouteMarkers() { env.RerouteBundles(h.Env, &h.markersOut, h.howToMark()) }
+func (h *Host) RerouteMarkers() { env.RerouteBundles(h.Env, &h.markersOut, h.markerBundling()) }
 
 // markerRecipient returns the leader of a marker's partition. A marker has no recipient once this
 // node has stopped coordinating its transaction: the next coordinator sends its own.
@@ -86,7 +86,7 @@ func (h *Host) markerRecipient(m *markerOut) (record.NodeID, bool) {
 
 // OnMarkersSent handles a leader's response to a bundle of markers.
 func (h *Host) OnMarkersSent(bundle uint64, resp kmsg.Response) {
-	env.EndBundle(h.Env, &h.markersOut, h.howToMark(), bundle, resp)
+	env.EndBundle(h.Env, &h.markersOut, h.markerBundling(), bundle, resp)
 }
 
 func packMarkers(items []*markerOut) (kmsg.Request, int) {
@@ -111,12 +111,12 @@ func (h *Host) markersSent(items []*markerOut, resp kmsg.Response) {
 		}
 	}
 	for _, m := range items {
-		news := shardEvent{of: m.of, call: m.call}
+		event := shardEvent{of: m.of, call: m.call}
 		at := &m.marker.Topics[0]
 		if answer := answers[markedPlace{m.marker.ProducerID, at.Topic, at.Partitions[0]}]; answer != nil {
-			news.answer = answer
+			event.answer = answer
 		}
-		h.events = append(h.events, news)
+		h.events = append(h.events, event)
 	}
 }
 

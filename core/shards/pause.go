@@ -8,8 +8,9 @@ import (
 	"odradek/core/replica"
 )
 
-// A restore point pauses the transaction coordinators. They keep appending, but nothing that they append from then on
-// counts as committed: no response reveals it, and no marker is sent for it. Earlier decisions still get their markers.
+// A restore point pauses the transaction coordinators. They continue to append, but the new records are treated as
+// uncommitted: no response reflects them, and no markers are sent for them. Markers are still sent for earlier
+// decisions.
 
 // unpaused is the limit of a shard that is not paused.
 const unpaused record.Offset = math.MaxInt64
@@ -17,7 +18,7 @@ const unpaused record.Offset = math.MaxInt64
 // committed returns the offset below which a shard's records may take effect.
 func (s *Shard) committed() record.Offset { return min(s.Rep.HighWatermark(), s.limit) }
 
-// PauseTransactions pauses the transaction coordinators at their present log ends.
+// PauseTransactions pauses the transaction coordinators at their current log end offsets.
 func (h *Host) PauseTransactions() {
 	for _, s := range h.Shards(config.TransactionCoordinator) {
 		s.limit = s.Rep.Ends.Log
@@ -29,13 +30,13 @@ func (h *Host) PausedAt(rep *replica.Replica) record.Offset {
 	if s, _ := rep.Listener.(*Shard); s != nil && s.limit != unpaused {
 		return s.limit
 	}
-	return unpaused // the coordinator was loaded again, so the point never gets this cut
+	return unpaused // the coordinator was reloaded, so the restore point cannot complete
 }
 
 // ResumeTransactions ends the pause.
 func (h *Host) ResumeTransactions() {
 	for _, s := range h.Shards(config.TransactionCoordinator) {
 		s.limit = unpaused
-		h.shardCommitted(s)
+		h.releaseCommitted(s)
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"odradek/core/record"
 )
 
-// obsolete is a prefix of a shard's log that later records replace.
+// obsolete describes a prefix of a shard's log whose records have all been superseded by later ones.
 type obsolete struct {
 	below      record.Offset
-	replacedAt record.Offset // the log end when the machine reported the prefix
+	replacedAt record.Offset // the log end offset when the coordinator reported the prefix
 }
 
-// prune handles Out.Obsolete. If the prefix cannot be deleted yet, the machine's next report deletes it.
+// prune handles Out.Obsolete. If the prefix cannot be deleted yet, it is deleted after the coordinator's next report.
 func (h *Host) prune(s *Shard, below record.Offset) {
 	if s.partial || s.Rep.Failed() != errcode.None {
 		return
@@ -22,8 +22,9 @@ func (h *Host) prune(s *Shard, below record.Offset) {
 	}
 }
 
-// deleteObsolete deletes the prefix once its replacement survives both a failover and a power loss. It reports whether
-// the prefix is gone. As with retention, a crash can bring part of it back, which does not change the replayed state.
+// deleteObsolete deletes the prefix once the records that supersede it are committed and durable. It reports whether
+// the prefix is deleted. As with retention, part of the prefix can reappear after a crash, which does not change the
+// replayed state.
 func (h *Host) deleteObsolete(s *Shard) bool {
 	rep, o := s.Rep, s.obsolete
 	switch {
@@ -38,7 +39,7 @@ func (h *Host) deleteObsolete(s *Shard) bool {
 	if rep.Retain(o.below) {
 		h.replica.DeleteFiles(rep, o.below)
 	}
-	if !rep.BeginsDurably(o.below) { // or recovery would distrust the trimmed leader epochs and scan the whole log
+	if !rep.BeginsDurably(o.below) { // otherwise recovery would have to rebuild the leader epochs from the log
 		h.replica.CheckpointLogStart(rep.ID, o.below)
 		h.replica.WantLogStart(rep)
 	}

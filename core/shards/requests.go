@@ -39,7 +39,7 @@ func (h *Host) routeRequest(r *contract.Request) {
 	all := &splitRequest{request: r}
 	parts := h.partsOf(of, all)
 	if len(parts) == 0 {
-		h.Answer(r, h.unrouted(of, r))
+		h.Answer(r, h.unroutedResponse(of, r))
 		return
 	}
 	if of.requests == nil {
@@ -49,7 +49,7 @@ func (h *Host) routeRequest(r *contract.Request) {
 	for _, p := range parts {
 		token := h.NewID()
 		of.requests[token] = p
-		h.sendToShard(of, &p, coordinator.Request{Token: token, Patient: patient(r), ClientID: r.ClientID,
+		h.sendToShard(of, &p, coordinator.Request{Token: token, Patient: mayBeDelayed(r), ClientID: r.ClientID,
 			Subject: r.Subject, Body: p.Request})
 	}
 }
@@ -75,7 +75,7 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 			parts = append(parts, askedPart{of: all, Part: p})
 			continue
 		}
-		for _, q := range request.Split(p.Request, of.served) {
+		for _, q := range request.Split(p.Request, of.placeByAvailability) {
 			parts = append(parts, askedPart{all, coordinator.Part{Partition: p.Partition, Request: q.Request},
 				q.Partition != 0})
 		}
@@ -83,31 +83,31 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 	return parts
 }
 
-// served is a coordinator.Place that separates the names that were disabled after a panic.
-func (of *coordinators) served(name string) int32 {
+// placeByAvailability is a coordinator.Place that separates the names that were disabled after a panic from all others.
+func (of *coordinators) placeByAvailability(name string) int32 {
 	if _, givenUp := of.givenUp[of.ownerOf(name)]; givenUp {
 		return 1
 	}
 	return 0
 }
 
-// patient reports whether a request may be delayed without blocking others. A connection from another broker carries
-// the requests of many clients.
-func patient(r *contract.Request) bool {
+// mayBeDelayed reports whether a request may be delayed without blocking others. A connection from another broker
+// carries the requests of many clients.
+func mayBeDelayed(r *contract.Request) bool {
 	_, fromBroker := request.Sender(r.Body)
 	return !fromBroker || r.Conn == contract.LoopbackConn
 }
 
-// unrouted returns the response to a request that has no parts, because it is empty or the internal topic does not
-// exist.
-func (h *Host) unrouted(of *coordinators, r *contract.Request) kmsg.Response {
+// unroutedResponse returns the response to a request that has no parts, because it is empty or the internal topic does
+// not exist.
+func (h *Host) unroutedResponse(of *coordinators, r *contract.Request) kmsg.Response {
 	if of.disabled != nil && of.disabled(h, request.RouteOf(r.Key)) {
 		return request.CoordinatorError(r.Body, errcode.UnsupportedVersion)
 	}
 	if answer := h.precheck(of, r.Body); answer != nil {
 		return answer
 	}
-	if len(named(r.Body)) == 0 {
+	if len(namesInRequest(r.Body)) == 0 {
 		return r.Body.ResponseKind()
 	}
 	return request.CoordinatorError(r.Body, errcode.NotCoordinator)
@@ -120,8 +120,8 @@ func (h *Host) precheck(of *coordinators, body kmsg.Request) kmsg.Response {
 	return of.precheck(h, body)
 }
 
-// named returns the groups or transactional IDs that a request names.
-func named(body kmsg.Request) (names []string) {
+// namesInRequest returns the group IDs or transactional IDs in a request.
+func namesInRequest(body kmsg.Request) (names []string) {
 	request.Split(body, func(name string) int32 {
 		names = append(names, name)
 		return 0
@@ -200,7 +200,7 @@ func (h *Host) Owns(key env.TimerKey) bool {
 	if key.Kind != env.TimerShard {
 		return false
 	}
-	_, ok := h.timer(key.ID)
+	_, ok := h.findTimer(key.ID)
 	return ok
 }
 

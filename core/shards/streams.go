@@ -14,8 +14,8 @@ import (
 	"odradek/core/request"
 )
 
-// refuseStreamsRequest returns the response to a request of streams groups that no shard serves, or nil.
-func (h *Host) refuseStreamsRequest(r *contract.Request) kmsg.Response {
+// rejectStreamsRequest returns the error response to a streams group request that is disabled or unsupported, or nil.
+func (h *Host) rejectStreamsRequest(r *contract.Request) kmsg.Response {
 	if !h.Config.Streams.Enabled || h.Committed.Feature(image.StreamsVersion) == 0 {
 		return request.CoordinatorError(r.Body, errcode.UnsupportedVersion)
 	}
@@ -37,8 +37,8 @@ func (h *Host) createForClient(s *Shard, call *coordinator.Call) {
 	}
 }
 
-// countStreamsShards keeps track of the shards that store streams groups. The broker reports them to the controller,
-// which then rejects brokers that cannot coordinate such groups.
+// countStreamsShards updates the number of shards that store streams groups. The broker reports whether it has any to
+// the controller, which then rejects brokers that cannot coordinate such groups.
 func (h *Host) countStreamsShards(s *Shard) {
 	m, ok := s.Machine.(*group.Shard)
 	has := ok && !s.ended && m.HasStreamsGroups()

@@ -19,8 +19,8 @@ func (b *BatchInfo) Extent(id ID) Extent {
 	return Extent{Stream: id, Base: b.Segment, File: b.File, Pos: b.Pos, Len: b.Size}
 }
 
-// BatchAt describes the batch or gap that holds an offset, or returns false if the ring does not
-// cover the offset. The ring does not know which batches are aborted.
+// BatchAt describes the batch or gap that contains an offset, or returns false if the ring does not cover the offset.
+// It never sets Aborted, because the ring does not track transactions.
 func (r *Ring) BatchAt(offset record.Offset) (BatchInfo, bool) {
 	i, ok := r.index(offset)
 	if !ok || i == len(r.entries) {

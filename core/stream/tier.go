@@ -2,15 +2,15 @@ package stream
 
 import "odradek/core/record"
 
-// CachedFile is set in the File of an Extent that names a file of the tiered storage read cache instead of a segment.
-// Such a number identifies the file by itself.
+// CachedFile is a bit in Extent.File. It is set if the extent refers to a file of the tiered storage read cache instead
+// of a segment. The file number is then enough to identify the file.
 const CachedFile uint32 = 1 << 31
 
-// Cached reports whether an extent names a file of the read cache.
+// Cached reports whether an extent refers to a file of the read cache.
 func (x Extent) Cached() bool { return x.File&CachedFile != 0 }
 
-// Tier is the range of offsets that a tiered log has in the object store, by the committed metadata. It is zero for a
-// log that is not tiered.
+// Tier is the range of offsets that a tiered log has in the object store, according to the committed metadata. It is
+// zero for a log that is not tiered.
 type Tier struct{ Start, End record.Offset }
 
 // LogStart returns the first offset that clients can read. Ends.Start is the first one that is on the local disk.

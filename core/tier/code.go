@@ -2,7 +2,8 @@ package tier
 
 import "odradek/core/coder"
 
-// The layouts that metadata records and requests share. Each ends with tagged fields, for later additions.
+// This file defines the encodings that metadata records and requests share. Each ends with tagged fields, for later
+// additions.
 
 // Sizes in bytes, without the tagged fields.
 const (
@@ -38,8 +39,8 @@ func CodePointer(c *coder.Coder, p *Pointer) {
 	})
 }
 
-// Tagged ends a struct with one tagged field, which has the fields that format version 2 lacks. Nodes that know only
-// that version skip it.
+// Tagged ends a struct with one tagged field, which contains the fields that format version 2 lacks. Nodes that support
+// only that version skip it.
 func Tagged(c *coder.Coder, omit bool, fields func()) {
 	c.Tags(1, func(uint32) bool {
 		fields()

@@ -3,28 +3,29 @@ package tier
 import "slices"
 
 // A restore point expires when a later one has existed for backup.retention.ms. That time is measured by Backup.Clock,
-// which the store coordinator advances by its monotonic clock. A wrong wall clock therefore expires nothing, and
-// neither does the time for which the cluster is down.
+// which the store coordinator advances using its monotonic clock. An incorrect wall clock therefore cannot expire a
+// restore point, and cluster downtime is not counted.
 
 const (
-	// marksPerRetention spaces the marks. A point expires late by at most this fraction of the retention.
+	// marksPerRetention is the maximum number of marks that are added in one retention period. A restore point expires
+	// late by at most this fraction of the period.
 	marksPerRetention = 64
-	// maxMarks bounds the marks after the retention was raised.
+	// maxMarks limits the number of marks, which can grow after the retention is raised.
 	maxMarks = 2 * marksPerRetention
 )
 
-// Mark records that all points below Point had been replaced when Backup.Clock was At.
+// Mark records that all restore points below Point had been superseded when Backup.Clock had the value At.
 type Mark struct{ Point, At int64 }
 
 // Tick advances Backup.Clock. The zero value does nothing.
 type Tick struct {
-	From        int64 // the Clock that the coordinator has seen
-	ElapsedMs   int64 // since it has seen that
+	From        int64 // the value of Backup.Clock that the coordinator has read
+	ElapsedMs   int64 // the time since the coordinator read that value
 	RetentionMs int64
 	Disabled    bool // backup is disabled, so the newest point expires too
 }
 
-// Current returns the earliest point that no later one has replaced.
+// Current returns the earliest restore point that has not been superseded by a later one.
 func (b *Backup) Current(disabled bool) int64 {
 	switch {
 	case disabled:
@@ -35,7 +36,7 @@ func (b *Backup) Current(disabled bool) int64 {
 	return b.Newest.Number
 }
 
-// Horizon returns the number below which all points have expired.
+// Horizon returns the number below which all restore points have expired.
 func (b *Backup) Horizon(retentionMs int64) (point int64) {
 	for _, m := range b.Marks {
 		if b.Clock-m.At >= retentionMs {
@@ -54,7 +55,8 @@ func (b *Backup) NeedsMark(clock, retentionMs int64, disabled bool) bool {
 	return b.Oldest != 0 && current > b.Oldest
 }
 
-// Advance applies a tick, unless another one has come first, and reports whether it did. It replaces b.Marks.
+// Advance applies a tick and reports whether it did. It ignores the tick if another one has changed the clock first. It
+// replaces b.Marks with a new slice.
 func (b *Backup) Advance(t Tick) bool {
 	if t.ElapsedMs <= 0 || t.From != b.Clock || b.Clock+t.ElapsedMs < 0 {
 		return false

@@ -9,13 +9,14 @@ import (
 	"odradek/core/record"
 )
 
-// LostRange is the offsets of a partition from From up to, but not including, To.
+// LostRange is a partition's range of offsets from From up to, but not including, To.
 type LostRange struct {
 	Partition int32
 	From, To  record.Offset
 }
 
-// MergeLost returns the union of some lists, by partition and offset. Its ranges are not empty, and do not touch.
+// MergeLost returns the union of several lists, sorted by partition and offset. The resulting ranges are neither empty
+// nor adjacent.
 func MergeLost(lists ...[]LostRange) (merged []LostRange) {
 	all := slices.Concat(lists...)
 	slices.SortFunc(all, func(a, b LostRange) int {

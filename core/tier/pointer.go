@@ -7,10 +7,11 @@ import "odradek/core/record"
 // Feature is the name of the feature that the controller finalizes when a cluster first uses its object store.
 const Feature = "odradek.tier.version"
 
-// Name identifies a manifest within its partition. The zero value names none.
+// Name identifies a manifest, the object that lists a partition's uploaded segments. The zero value means that there is
+// no manifest.
 type Name struct {
-	Epoch    record.Epoch // of the leader that wrote it
-	Sequence int64        // of the pointer that first named it
+	Epoch    record.Epoch // the epoch of the leader that wrote the manifest
+	Sequence int64        // the sequence of the first pointer to the manifest
 	Random   uint64
 }
 
@@ -24,48 +25,50 @@ type Pointer struct {
 	Manifest Name
 
 	// Tiered is set if clients read from the objects and replicas may delete their local copies. LogStart is then the
-	// partition's log start offset. Otherwise the objects are only a backup, and the local log has the last word.
+	// partition's log start offset. Otherwise the objects are only a backup, and the local log is authoritative.
 	Tiered    bool
 	LogStart  record.Offset
 	End       record.Offset // the tier end: the first offset that is not stored
-	LastEpoch record.Epoch  // of the batch before End; NoEpoch if that is unknown
+	LastEpoch record.Epoch  // the epoch of the batch before End, or NoEpoch if unknown
 
-	Bytes        int64             // of the batches in the manifest's objects
-	Borrowed     int64             // of Bytes, those in objects of the source of a restore
-	Damaged      int64             // offsets whose objects are missing or corrupt
+	Bytes        int64             // the size of the batches in the manifest's objects
+	Borrowed     int64             // the part of Bytes that is stored in a restore's source backup
+	Damaged      int64             // the number of offsets whose objects are missing or corrupt
 	MaxTimestamp record.UnixMillis // the largest record timestamp; NoTimestamp if there is none
 	Oldest       Oldest            // zero if the manifest lists no object
 
-	// Leftovers is set while the partition has no manifest any more, but its prefix may still hold objects.
+	// Leftovers is set if the partition no longer has a manifest, but objects may remain under its prefix.
 	Leftovers bool
 
 	Evidence
 }
 
-// Evidence is what a partition must remember to delete objects safely. It outlasts manifests, and is not stored in
-// restore points.
+// Evidence is the state that a partition needs to delete objects safely. It is kept when the manifest is replaced, and
+// is not stored in restore points.
 type Evidence struct {
 	Review uint64 // the Store.Review of the latest review
-	// Unknown counts the segment objects that the latest audit or sweep has found, and that no manifest names.
+	// Unknown is the number of segment objects that the latest audit or sweep has found and that no manifest lists.
 	Unknown int64
-	// Fence is above the leader epochs of the unknown objects that a review has found. They may belong to another
-	// history of the log, to which this history's log start offset does not apply.
-	// The controller raises the partition's leader epoch to it, so that later objects are never taken for them.
+	// Fence is an epoch above the leader epochs of the unknown objects that a review has found. These objects may come
+	// from a diverged version of the log, to which the current log start offset does not apply. The controller raises
+	// the partition's leader epoch to Fence, so that later objects are never mistaken for them.
 	Fence record.Epoch
-	// FenceFrom is the lowest offset within the log at which these objects begin. They repair nothing above it.
+	// FenceFrom is the lowest offset within the log at which these objects begin. They are not used to repair higher
+	// offsets.
 	FenceFrom record.Offset
-	// Excluded is 0 while the partition is backed up. Otherwise no point from this number on has the partition.
+	// Excluded is 0 while the partition is backed up. Otherwise it is the first restore point that omits the partition.
 	Excluded int64
 }
 
-// Keeps reports whether the store has objects of another history, which only the operator can discard.
+// Keeps reports whether the store has objects from a diverged version of the log, which only the operator can delete.
 func (e Evidence) Keeps() bool { return e.Unknown > 0 && e.Fence > 0 }
 
-// Oldest describes the first object of a manifest, so that retention needs no request to find that nothing expires.
+// Oldest describes the first object of a manifest, so that retention can check for expired data without a request to
+// the store.
 type Oldest struct {
 	End   record.Offset
 	Bytes int64
-	Time  record.UnixMillis // from which its age counts: its largest timestamp, or else the time of its upload
+	Time  record.UnixMillis // its largest timestamp, or else the time of its upload
 }
 
 // Empty reports whether no readable offset is stored.
@@ -74,7 +77,7 @@ func (p *Pointer) Empty() bool { return p.LogStart >= p.End }
 // InUse reports whether the store may hold objects of the partition, or the partition's log start depends on p.
 func (p *Pointer) InUse() bool { return p.Tiered || p.Manifest != Name{} || p.Leftovers }
 
-// Next returns the pointer that follows p and changes nothing else.
+// Next returns a copy of p with the next sequence number.
 func (p Pointer) Next() Pointer {
 	p.Sequence++
 	return p

@@ -6,7 +6,8 @@ import (
 	"odradek/core/record"
 )
 
-// MaxTokens is how many owner tokens the metadata keeps. A delayed write may put an earlier one back into the store.
+// MaxTokens is the number of owner tokens that the metadata keeps. It keeps several because a delayed write may put an
+// earlier token back into the store.
 const MaxTokens = 16
 
 // Store describes the cluster's part of the object store in the metadata log. The zero value means that the cluster has
@@ -17,10 +18,10 @@ type Store struct {
 	Claimed bool          // the owner object has been written, so its absence is an error
 
 	Claim record.UUID // the token of the latest odradek tier claim
-	// Review changes whenever the store may differ from the metadata. Each partition is then audited before it uses
-	// the store again, and no restore point builds on an earlier pack.
+	// Review is a random ID that changes whenever the store may differ from the metadata. Each partition is then
+	// audited before it uses the store again, and new restore points do not reuse earlier packs.
 	Review uint64
-	Scope  Scope    // of that review
+	Scope  Scope    // the scope of that review
 	Keys   []uint64 // the IDs of the store coordinator's encryption keys
 }
 
@@ -29,20 +30,22 @@ type Scope uint8
 
 // The flags of a Scope.
 const (
-	// ByClaim: the operator has asked for the review, so objects whose key is not configured count as lost.
+	// ByClaim means that the operator has requested the review, so objects whose key is not configured are treated as
+	// lost.
 	ByClaim Scope = 1 << iota
-	// Extends: objects that continue a log beyond its local end become part of it.
+	// Extends means that objects that continue a log beyond its local end offset are added to the log.
 	Extends
-	// Rekeyed: an encryption key was removed, so the audit checks that it can decrypt each object.
+	// Rekeyed means that an encryption key was removed, so the audit checks that it can decrypt each object.
 	Rekeyed
-	// Behind: the metadata may be older than the store, so unknown objects may belong to another history.
+	// Behind means that the metadata may be older than the store, so unknown objects may come from a diverged version
+	// of the log.
 	Behind
 )
 
-// Tombstone stands for a deleted topic until the store has none of its objects.
+// Tombstone records a deleted topic until all of its objects are deleted from the store.
 type Tombstone struct {
 	Topic record.UUID
-	Point int64 // Backup.Number at the deletion: this point and earlier ones may need the objects
+	Point int64 // the last restore point that may refer to the topic's objects
 }
 
 // Newest returns the newest owner token, which is zero if there is none.

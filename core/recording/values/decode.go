@@ -26,7 +26,7 @@ type Decoder struct {
 	graph     *graphReader // nil when decoding trees
 }
 
-// written describes a type as the writer defined it.
+// written describes a type as the encoder defined it in the stream.
 type written struct {
 	form  form
 	count int
@@ -35,7 +35,7 @@ type written struct {
 	of    *described
 }
 
-// described describes a struct as the writer defined it.
+// described holds the name and the fields of a struct, as the encoder defined them in the stream.
 type described struct {
 	name   string
 	known  bool
@@ -50,6 +50,7 @@ type recalled struct {
 	lacks bool // the local type has fields that the writer's type lacked
 }
 
+// recalledField holds the previous value of one struct field.
 type recalledField struct {
 	to    *field // nil if the field is skipped
 	n     int64
@@ -77,7 +78,7 @@ func NewDecoder(types *Types) *Decoder {
 		contexts: map[uint64]map[*described]*recalled{}}
 }
 
-func caught(err *error, kind error) {
+func recoverFailure(err *error, kind error) {
 	switch cause := recover().(type) {
 	case nil:
 	case failure:
@@ -90,17 +91,17 @@ func caught(err *error, kind error) {
 // Read decodes the next value into v, which must be zero. Byte slices of zeros in the result are shared and must not be
 // modified. After an error, the Decoder is unusable.
 func (f Form[T]) Read(d *Decoder, v *T) (err error) {
-	defer caught(&err, ErrMalformed)
-	context := d.number()
+	defer recoverFailure(&err, ErrMalformed)
+	context := d.readUvarint()
 	if d.recalls = d.contexts[context]; d.recalls == nil {
 		d.recalls = map[*described]*recalled{}
 		d.contexts[context] = d.recalls
 	}
 	d.depth, d.allowance = 0, min(int64(len(d.Bytes))*maxGrowth, maxZeros)
 	if d.tops[f.plan] == nil {
-		d.tops[f.plan] = d.form()
+		d.tops[f.plan] = d.readType()
 	}
-	d.value(d.tops[f.plan], f.plan, unsafe.Pointer(v))
+	d.readValue(d.tops[f.plan], f.plan, unsafe.Pointer(v))
 	return nil
 }
 
@@ -118,7 +119,7 @@ func (d *Decoder) Lacks(typ, name string) bool {
 	return true
 }
 
-func (d *Decoder) number() uint64 {
+func (d *Decoder) readUvarint() uint64 {
 	n, size := binary.Uvarint(d.Bytes)
 	if size <= 0 {
 		panic(failure{"the data ends in the middle of a number"})
@@ -127,8 +128,8 @@ func (d *Decoder) number() uint64 {
 	return n
 }
 
-func (d *Decoder) signed() int64 {
-	n := d.number()
+func (d *Decoder) readVarint() int64 {
+	n := d.readUvarint()
 	return int64(n>>1) ^ -int64(n&1)
 }
 
@@ -141,17 +142,17 @@ func (d *Decoder) take(n uint64) []byte {
 	return b
 }
 
-// count reads the number of following elements, each of which takes at least one byte.
-func (d *Decoder) count() int {
-	n := d.number()
+// readCount reads the number of following elements, each of which takes at least one byte.
+func (d *Decoder) readCount() int {
+	n := d.readUvarint()
 	if n > uint64(len(d.Bytes)) {
 		panic(failure{"a list length exceeds the remaining data"})
 	}
 	return int(n)
 }
 
-// spend charges an allocation to the allowance.
-func (d *Decoder) spend(size uintptr, n int) {
+// chargeAllocation subtracts an allocation from the remaining allowance.
+func (d *Decoder) chargeAllocation(size uintptr, n int) {
 	if d.allowance -= int64(size) * int64(n); d.allowance < 0 {
 		panic(failure{"a value exceeds the maximum size"})
 	}
@@ -163,8 +164,8 @@ func (d *Decoder) enter() {
 	}
 }
 
-func (d *Decoder) text() string {
-	n := d.number()
+func (d *Decoder) readString() string {
+	n := d.readUvarint()
 	if n&1 == 1 {
 		if n>>1 >= uint64(len(d.texts)) {
 			panic(failure{"reference to an undefined string"})
@@ -178,8 +179,8 @@ func (d *Decoder) text() string {
 	return s
 }
 
-func (d *Decoder) id() [16]byte {
-	n := d.number()
+func (d *Decoder) readID() [16]byte {
+	n := d.readUvarint()
 	if n > uint64(len(d.ids)) {
 		panic(failure{"reference to an undefined ID"})
 	}
@@ -193,15 +194,15 @@ func (d *Decoder) id() [16]byte {
 	return id
 }
 
-func (d *Decoder) bytes() []byte {
-	n := d.number()
+func (d *Decoder) readBytes() []byte {
+	n := d.readUvarint()
 	switch size := n >> 1; {
 	case n&1 == 1:
 		return append([]byte{}, d.take(size)...)
 	case size > maxZeros:
 		panic(failure{"a byte string exceeds the maximum length"})
 	case d.graph != nil || size == 0: // the core writes to its buffers
-		d.spend(1, int(size))
+		d.chargeAllocation(1, int(size))
 		return make([]byte, size)
 	}
 	return d.Zeros(n >> 1)
@@ -219,22 +220,22 @@ func (d *Decoder) Zeros(size uint64) []byte {
 	return d.zeros[:size:size]
 }
 
-func (d *Decoder) form() *written {
+func (d *Decoder) readType() *written {
 	d.enter()
 	w := &written{form: form(d.take(1)[0])}
 	switch w.form {
 	case formStruct:
-		name := d.text()
+		name := d.readString()
 		if w.of = d.structs[name]; w.of == nil {
 			w.of = &described{name: name}
 			d.structs[name] = w.of
 		}
 	case formArray:
-		w.count, w.elem = int(min(d.number(), maxZeros)), d.form()
+		w.count, w.elem = int(min(d.readUvarint(), maxZeros)), d.readType()
 	case formMap:
-		w.key, w.elem = d.form(), d.form()
+		w.key, w.elem = d.readType(), d.readType()
 	case formPointer, formList:
-		w.elem = d.form()
+		w.elem = d.readType()
 	}
 	d.depth--
 	return w
@@ -246,21 +247,21 @@ func (w *written) fits(p *plan) bool {
 		(w.elem == nil || w.elem.fits(p.elem))
 }
 
-// recall creates the delta state of a struct. If the struct is skipped, p is nil.
-func (d *Decoder) recall(s *described, p *plan) *recalled {
+// newDeltaState creates the delta state of a struct. If the struct is skipped, p is nil.
+func (d *Decoder) newDeltaState(s *described, p *plan) *recalled {
 	if !s.known {
 		s.known = true
-		for range d.count() {
-			s.names, s.fields = append(s.names, d.text()), append(s.fields, d.form())
+		for range d.readCount() {
+			s.names, s.fields = append(s.names, d.readString()), append(s.fields, d.readType())
 		}
 	}
-	d.spend(unsafe.Sizeof(recalledField{}), len(s.fields))
+	d.chargeAllocation(unsafe.Sizeof(recalledField{}), len(s.fields))
 	r := &recalled{last: make([]recalledField, len(s.fields))}
-	d.match(r, s, p)
+	d.matchFields(r, s, p)
 	return r
 }
 
-func (d *Decoder) match(r *recalled, s *described, p *plan) {
+func (d *Decoder) matchFields(r *recalled, s *described, p *plan) {
 	r.plan = p
 	found := 0
 	for i, name := range s.names {
@@ -279,47 +280,47 @@ func (d *Decoder) match(r *recalled, s *described, p *plan) {
 	}
 }
 
-// value decodes a non-nil value into at. It skips the value if p is nil.
-func (d *Decoder) value(w *written, p *plan, at unsafe.Pointer) {
+// readValue decodes a non-nil value and stores it at addr. It skips the value if p is nil.
+func (d *Decoder) readValue(w *written, p *plan, addr unsafe.Pointer) {
 	if p != nil && p.form != w.form {
 		panic(failure{"a " + p.name + " was recorded as a different type"})
 	}
 	d.enter()
 	switch w.form {
 	case formNumber:
-		if n := d.signed(); p != nil {
-			p.store(at, n)
+		if n := d.readVarint(); p != nil {
+			p.store(addr, n)
 		}
 	case formText:
-		set(p, at, d.text())
+		set(p, addr, d.readString())
 	case formID:
-		set(p, at, d.id())
+		set(p, addr, d.readID())
 	case formBytes:
-		set(p, at, d.bytes())
+		set(p, addr, d.readBytes())
 	case formStruct:
 		if d.recalls[w.of] == nil {
-			d.recalls[w.of] = d.recall(w.of, p)
+			d.recalls[w.of] = d.newDeltaState(w.of, p)
 		}
-		d.fields(w.of, d.recalls[w.of], p, at, true)
+		d.readStruct(w.of, d.recalls[w.of], p, addr, true)
 	case formArray:
-		d.elements(w.elem, p.inner(), at, w.count)
+		d.readElements(w.elem, p.inner(), addr, w.count)
 	case formPointer:
-		d.pointer(w, p, at)
+		d.readPointer(w, p, addr)
 	case formList:
-		d.list(w, p, at)
+		d.readList(w, p, addr)
 	case formMap:
-		d.entries(w, p, at)
+		d.readMap(w, p, addr)
 	case formAny:
-		d.boxed(p, at)
+		d.readInterface(p, addr)
 	default:
 		panic(failure{"a value has an unknown encoding"})
 	}
 	d.depth--
 }
 
-func set[T any](p *plan, at unsafe.Pointer, v T) {
+func set[T any](p *plan, addr unsafe.Pointer, v T) {
 	if p != nil {
-		*(*T)(at) = v
+		*(*T)(addr) = v
 	}
 }
 
@@ -335,144 +336,144 @@ func (d *Decoder) allocate(p *plan, n int) unsafe.Pointer {
 	if p == nil {
 		return nil
 	}
-	if d.spend(p.size, n); n == 1 {
+	if d.chargeAllocation(p.size, n); n == 1 {
 		return reflect.New(p.typ).UnsafePointer()
 	}
 	return reflect.MakeSlice(reflect.SliceOf(p.typ), n, n).UnsafePointer()
 }
 
-func (d *Decoder) pointer(w *written, p *plan, at unsafe.Pointer) {
-	to, refers := d.graph.referred(d, p.inner(), pointed)
+func (d *Decoder) readPointer(w *written, p *plan, addr unsafe.Pointer) {
+	to, refers := d.graph.readReference(d, p.inner(), pointerTarget)
 	if !refers {
 		to = d.allocate(p.inner(), 1)
-		d.element(w.elem, p.inner(), to)
+		d.readElement(w.elem, p.inner(), to)
 	}
-	set(p, at, to)
+	set(p, addr, to)
 }
 
-func (d *Decoder) list(w *written, p *plan, at unsafe.Pointer) {
-	n := int(min(d.number(), maxZeros))
-	data, refers := d.graph.referred(d, p.inner(), n)
+func (d *Decoder) readList(w *written, p *plan, addr unsafe.Pointer) {
+	n := int(min(d.readUvarint(), maxZeros))
+	data, refers := d.graph.readReference(d, p.inner(), n)
 	if !refers {
 		data = d.allocate(p.inner(), n)
-		d.elements(w.elem, p.inner(), data, n)
+		d.readElements(w.elem, p.inner(), data, n)
 	}
-	set(p, at, slice{data, n, n})
+	set(p, addr, slice{data, n, n})
 }
 
-func (d *Decoder) element(w *written, p *plan, at unsafe.Pointer) {
+func (d *Decoder) readElement(w *written, p *plan, addr unsafe.Pointer) {
 	if !w.form.nilable() || d.take(1)[0] != 0 {
-		d.value(w, p, at)
+		d.readValue(w, p, addr)
 	}
 }
 
-func (d *Decoder) elements(w *written, p *plan, at unsafe.Pointer, n int) {
-	d.spend(1, n) // also bounds skipped elements that take no input
+func (d *Decoder) readElements(w *written, p *plan, addr unsafe.Pointer, n int) {
+	d.chargeAllocation(1, n) // also bounds skipped elements that take no input
 	for i := range n {
 		if p == nil {
-			d.element(w, nil, nil)
+			d.readElement(w, nil, nil)
 		} else {
-			d.element(w, p, unsafe.Add(at, uintptr(i)*p.size))
+			d.readElement(w, p, unsafe.Add(addr, uintptr(i)*p.size))
 		}
 	}
 }
 
-func (d *Decoder) entries(w *written, p *plan, at unsafe.Pointer) {
-	if d.graph.known(d, p, at) {
+func (d *Decoder) readMap(w *written, p *plan, addr unsafe.Pointer) {
+	if d.graph.readMapReference(d, p, addr) {
 		return
 	}
-	n := d.count()
+	n := d.readCount()
 	if p == nil {
 		for range n {
-			d.element(w.key, nil, nil)
-			d.element(w.elem, nil, nil)
+			d.readElement(w.key, nil, nil)
+			d.readElement(w.elem, nil, nil)
 		}
 		return
 	}
 	m := reflect.MakeMap(p.typ)
-	p.at(at).Set(m)
-	d.graph.made(m)
+	p.at(addr).Set(m)
+	d.graph.addMap(m)
 	for range n {
 		key, value := d.allocate(p.key, 1), d.allocate(p.elem, 1)
-		d.element(w.key, p.key, key)
-		d.element(w.elem, p.elem, value)
+		d.readElement(w.key, p.key, key)
+		d.readElement(w.elem, p.elem, value)
 		m.SetMapIndex(p.key.at(key), p.elem.at(value))
 	}
 }
 
-// boxed decodes an interface value. It leaves the interface nil if this program lacks the type.
-func (d *Decoder) boxed(p *plan, at unsafe.Pointer) {
-	name, w := d.text(), d.form()
-	held := d.types.find(name)
-	if held != nil && (p == nil || !w.fits(held) || !held.typ.AssignableTo(p.typ)) {
-		held = nil
+// readInterface decodes an interface value. It leaves the interface nil if this program lacks the type.
+func (d *Decoder) readInterface(p *plan, addr unsafe.Pointer) {
+	name, w := d.readString(), d.readType()
+	concrete := d.types.find(name)
+	if concrete != nil && (p == nil || !w.fits(concrete) || !concrete.typ.AssignableTo(p.typ)) {
+		concrete = nil
 	}
-	if held == nil && d.graph != nil {
+	if concrete == nil && d.graph != nil {
 		d.graph.other = name
 		panic(failure{"unknown type " + name})
 	}
-	address := d.allocate(held, 1)
-	if d.element(w, held, address); held != nil {
-		p.at(at).Set(held.at(address))
+	address := d.allocate(concrete, 1)
+	if d.readElement(w, concrete, address); concrete != nil {
+		p.at(addr).Set(concrete.at(address))
 	}
 }
 
-// fields decodes a struct. If there is false, the struct repeats its previous value.
-func (d *Decoder) fields(s *described, r *recalled, p *plan, at unsafe.Pointer, there bool) {
+// readStruct decodes a struct. If changed is false, the struct repeats its previous value.
+func (d *Decoder) readStruct(s *described, r *recalled, p *plan, addr unsafe.Pointer, changed bool) {
 	if r.plan != p {
-		d.match(r, s, p)
+		d.matchFields(r, s, p)
 	}
 	d.enter()
-	d.spend(1, len(r.last))
+	d.chargeAllocation(1, len(r.last))
 	if r.lacks { // protocol messages have defaults for missing fields
-		if v, ok := reflect.NewAt(p.typ, at).Interface().(interface{ Default() }); ok {
+		if v, ok := reflect.NewAt(p.typ, addr).Interface().(interface{ Default() }); ok {
 			v.Default()
 		}
 	}
 	var bitmap []byte
-	if there {
+	if changed {
 		bitmap = d.take(uint64(len(r.last)+7) / 8)
 	}
 	for i := range r.last {
-		d.field(s.fields[i], &r.last[i], at, there && bitmap[i/8]&(1<<(i%8)) != 0)
+		d.readField(s.fields[i], &r.last[i], addr, changed && bitmap[i/8]&(1<<(i%8)) != 0)
 	}
-	d.graph.read(p, at)
+	d.graph.noteRestorer(p, addr)
 	d.depth--
 }
 
-func (d *Decoder) field(w *written, last *recalledField, at unsafe.Pointer, there bool) {
+func (d *Decoder) readField(w *written, last *recalledField, addr unsafe.Pointer, changed bool) {
 	var p *plan
 	if last.to != nil {
-		p, at = last.to.plan, unsafe.Add(at, last.to.offset)
+		p, addr = last.to.plan, unsafe.Add(addr, last.to.offset)
 	}
 	switch w.form {
 	case formNumber:
-		if there {
-			last.n += d.signed()
+		if changed {
+			last.n += d.readVarint()
 		}
 		if p != nil {
-			p.store(at, last.n)
+			p.store(addr, last.n)
 		}
 	case formText:
-		if there {
-			last.text = d.text()
+		if changed {
+			last.text = d.readString()
 		}
-		set(p, at, last.text)
+		set(p, addr, last.text)
 	case formID:
-		if there {
-			last.id = d.id()
+		if changed {
+			last.id = d.readID()
 		}
-		set(p, at, last.id)
+		set(p, addr, last.id)
 	case formStruct:
-		if there && last.inner == nil {
-			last.inner = d.recall(w.of, p)
+		if changed && last.inner == nil {
+			last.inner = d.newDeltaState(w.of, p)
 		}
 		if last.inner != nil {
-			d.fields(w.of, last.inner, p, at, there)
+			d.readStruct(w.of, last.inner, p, addr, changed)
 		}
 	default:
-		if there {
-			d.value(w, p, at)
+		if changed {
+			d.readValue(w, p, addr)
 		}
 	}
 }

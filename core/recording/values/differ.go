@@ -36,21 +36,21 @@ func differ(p *plan, a, b unsafe.Pointer, ignored func(typ, field string) bool) 
 	case formList:
 		one, other := (*slice)(a), (*slice)(b)
 		if one.len != other.len {
-			return &Difference{One: listed(p.at(a)), Other: listed(p.at(b))}
+			return &Difference{One: summarizeList(p.at(a)), Other: summarizeList(p.at(b))}
 		}
 		return differEach(p.elem, one.data, other.data, one.len, ignored)
 	case formPointer:
-		if same = absent(a) == absent(b); same && !absent(a) {
+		if same = isNil(a) == isNil(b); same && !isNil(a) {
 			return differ(p.elem, *(*unsafe.Pointer)(a), *(*unsafe.Pointer)(b), ignored)
 		}
 	case formAny:
-		if same = absent(a) == absent(b); !same || absent(a) {
+		if same = isNil(a) == isNil(b); !same || isNil(a) {
 			break
 		}
-		held, one := unbox(p, a)
-		otherHeld, other := unbox(p, b)
-		if same = held == otherHeld; same {
-			return differ(held, one, other, ignored).within("(" + summarize(p.at(a)) + ")")
+		concrete, one := unbox(p, a)
+		otherConcrete, other := unbox(p, b)
+		if same = concrete == otherConcrete; same {
+			return differ(concrete, one, other, ignored).within("(" + summarize(p.at(a)) + ")")
 		}
 	case formBytes:
 		same = bytes.Equal(*(*[]byte)(a), *(*[]byte)(b))
@@ -85,7 +85,7 @@ func (d *Difference) within(step string) *Difference {
 // maxListed limits the elements of a slice that are printed.
 const maxListed = 12
 
-func listed(v reflect.Value) string {
+func summarizeList(v reflect.Value) string {
 	var words []string
 	for i := range min(v.Len(), maxListed) {
 		words = append(words, summarize(v.Index(i)))
@@ -104,8 +104,8 @@ func summarize(v reflect.Value) string {
 		if v.IsNil() {
 			return "none"
 		}
-		if held := reflect.Indirect(v.Elem()); v.Kind() == reflect.Interface && held.IsValid() {
-			return held.Type().Name()
+		if concrete := reflect.Indirect(v.Elem()); v.Kind() == reflect.Interface && concrete.IsValid() {
+			return concrete.Type().Name()
 		}
 		return summarize(v.Elem())
 	case reflect.Struct:

@@ -12,20 +12,22 @@ import (
 	"odradek/core/mask"
 )
 
-// Encoder writes one stream.
+// Encoder serializes a sequence of values into one byte stream. It writes each struct as a delta from the previous
+// value of its type, and describes each type before its first use.
 type Encoder struct {
 	Bytes []byte // the output; the caller may consume and truncate it
 
 	rules     map[reflect.Type]mask.Rule
 	described map[*plan]bool
-	formed    map[*plan]bool // the top-level and object types whose form has been written
+	formed    map[*plan]bool // the top-level and graph object types that are already described
 	contexts  []*[]*memory
-	memories  *[]*memory // of the current context, by plan
+	memories  *[]*memory // the delta state of the current context, indexed by plan ID
 	texts     map[string]numbered
 	ids       map[[16]byte]uint64
 	graph     *graphWriter // nil when encoding trees
 }
 
+// numbered is an entry of the string table: a string and the index by which later values refer to it.
 type numbered struct {
 	n    uint64
 	text string
@@ -34,17 +36,18 @@ type numbered struct {
 // memory holds the previous value of a struct, for delta encoding.
 type memory struct {
 	last    []remembered
-	keeps   bool // the struct has a rule, so its byte slices are recorded
+	keeps   bool // the struct has a masking rule, so its byte slices are recorded
 	apply   func(any)
-	copy    any // points to scratch space for the rule
+	copy    any // points to a scratch copy, which the masking rule modifies
 	address unsafe.Pointer
 }
 
+// remembered holds the previous value of one struct field.
 type remembered struct {
 	n     int64
 	text  string
 	id    [16]byte
-	inner *memory // for a nested struct; each field has its own
+	inner *memory // the delta state of a nested struct
 }
 
 // NewEncoder returns an Encoder for a new stream.
@@ -57,16 +60,16 @@ func NewEncoder(rules []mask.Rule) *Encoder {
 	return e
 }
 
-// Form is the cached description of a struct type.
+// Form is the cached reflection data of a struct type. Its methods write, read and compare values of that type.
 type Form[T any] struct{ plan *plan }
 
 // FormOf returns the Form of T.
 func FormOf[T any]() Form[T] { return Form[T]{planOf(reflect.TypeFor[T]())} }
 
-// Write appends a value as a delta from the previous value of the same context. A context is a small number whose
-// values all have the same type and are usually similar.
+// Write appends a value, encoded as a delta from the previous value in the same context. A context is a small integer
+// that the caller chooses to group values that have the same type and are usually similar.
 func (f Form[T]) Write(e *Encoder, context int, v *T) {
-	e.number(uint64(context))
+	e.writeUvarint(uint64(context))
 	if context >= len(e.contexts) {
 		e.contexts = append(e.contexts, make([]*[]*memory, context+1-len(e.contexts))...)
 	}
@@ -74,27 +77,28 @@ func (f Form[T]) Write(e *Encoder, context int, v *T) {
 		e.memories = new([]*memory)
 		if e.contexts[context] = e.memories; !e.formed[f.plan] {
 			e.formed[f.plan] = true
-			e.form(f.plan)
+			e.writeType(f.plan)
 		}
 	}
-	e.value(f.plan, unsafe.Pointer(v), false)
+	e.writeValue(f.plan, unsafe.Pointer(v), false)
 }
 
-func (e *Encoder) number(n uint64) { e.Bytes = binary.AppendUvarint(e.Bytes, n) }
+func (e *Encoder) writeUvarint(n uint64) { e.Bytes = binary.AppendUvarint(e.Bytes, n) }
 
-// These constants limit the strings and IDs that are written only once.
+// These constants limit the tables of strings and IDs. A value in a table is written once, and afterwards referred to
+// by its index.
 const (
 	maxSharedLength = 256
 	maxShared       = 1 << 16
 )
 
-// text writes a string and returns a copy that is safe to retain, because s may alias a buffer.
-func (e *Encoder) text(s string) string {
+// writeString writes a string and returns a copy that is safe to retain, because s may alias a buffer.
+func (e *Encoder) writeString(s string) string {
 	if known, ok := e.texts[s]; ok {
-		e.number(known.n<<1 | 1)
+		e.writeUvarint(known.n<<1 | 1)
 		return known.text
 	}
-	e.number(uint64(len(s)) << 1)
+	e.writeUvarint(uint64(len(s)) << 1)
 	e.Bytes = append(e.Bytes, s...)
 	if s = strings.Clone(s); len(s) <= maxSharedLength && len(e.texts) < maxShared {
 		e.texts[s] = numbered{uint64(len(e.texts)), s}
@@ -102,9 +106,9 @@ func (e *Encoder) text(s string) string {
 	return s
 }
 
-func (e *Encoder) id(id *[16]byte) {
+func (e *Encoder) writeID(id *[16]byte) {
 	if n, ok := e.ids[*id]; ok {
-		e.number(n + 1)
+		e.writeUvarint(n + 1)
 		return
 	}
 	e.Bytes = append(append(e.Bytes, 0), id[:]...)
@@ -113,131 +117,135 @@ func (e *Encoder) id(id *[16]byte) {
 	}
 }
 
-// bytes writes the length of b. It writes the contents only if keeps is set and they are not all zeros.
-func (e *Encoder) bytes(b []byte, keeps bool) {
-	if keeps && bytes.Count(b, []byte{0}) < len(b) {
-		e.number(uint64(len(b))<<1 | 1)
+// writeBytes writes the length of b. It writes the contents only if keepBytes is set and they are not all zeros.
+func (e *Encoder) writeBytes(b []byte, keepBytes bool) {
+	if keepBytes && bytes.Count(b, []byte{0}) < len(b) {
+		e.writeUvarint(uint64(len(b))<<1 | 1)
 		e.Bytes = append(e.Bytes, b...)
 		return
 	}
-	e.number(uint64(len(b)) << 1)
+	e.writeUvarint(uint64(len(b)) << 1)
 }
 
-// form describes a type down to its structs. Each struct is described separately before its first value.
-func (e *Encoder) form(p *plan) {
+// writeType writes the description of a type. For a struct it writes only the name, because the fields are described
+// before the struct's first value.
+func (e *Encoder) writeType(p *plan) {
 	e.Bytes = append(e.Bytes, byte(p.form))
 	switch p.form {
 	case formStruct:
-		e.text(p.name)
+		e.writeString(p.name)
 	case formArray:
-		e.number(uint64(p.count))
-		e.form(p.elem)
+		e.writeUvarint(uint64(p.count))
+		e.writeType(p.elem)
 	case formMap:
-		e.form(p.key)
-		e.form(p.elem)
+		e.writeType(p.key)
+		e.writeType(p.elem)
 	case formPointer, formList:
-		e.form(p.elem)
+		e.writeType(p.elem)
 	}
 }
 
-// remember creates the delta state of a struct, and describes the struct on first use.
-func (e *Encoder) remember(p *plan) *memory {
+// newDeltaState creates the delta state of a struct. On the first use of the struct, it also writes the names and types
+// of the fields.
+func (e *Encoder) newDeltaState(p *plan) *memory {
 	if !e.described[p] {
 		e.described[p] = true
-		e.number(uint64(len(p.fields)))
+		e.writeUvarint(uint64(len(p.fields)))
 		for i := range p.fields {
-			e.text(p.fields[i].name)
-			e.form(p.fields[i].plan)
+			e.writeString(p.fields[i].name)
+			e.writeType(p.fields[i].plan)
 		}
 	}
 	m := &memory{last: make([]remembered, len(p.fields))}
 	var r mask.Rule
 	if r, m.keeps = e.rules[p.typ]; r.Apply != nil {
-		room := reflect.New(p.typ)
-		m.apply, m.copy, m.address = r.Apply, room.Interface(), room.UnsafePointer()
+		scratch := reflect.New(p.typ)
+		m.apply, m.copy, m.address = r.Apply, scratch.Interface(), scratch.UnsafePointer()
 	}
 	return m
 }
 
-// value writes a non-nil value. If keeps is set, its byte slices are recorded instead of zeroed.
-func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
+// writeValue writes a non-nil value. If keepBytes is set, the contents of its byte slices are recorded. Otherwise only
+// their lengths are.
+func (e *Encoder) writeValue(p *plan, addr unsafe.Pointer, keepBytes bool) {
 	switch p.form {
 	case formNumber:
-		e.Bytes = binary.AppendVarint(e.Bytes, p.load(at))
+		e.Bytes = binary.AppendVarint(e.Bytes, p.load(addr))
 	case formText:
-		e.text(*(*string)(at))
+		e.writeString(*(*string)(addr))
 	case formID:
-		e.id((*[16]byte)(at))
+		e.writeID((*[16]byte)(addr))
 	case formBytes:
-		e.bytes(*(*[]byte)(at), keeps)
+		e.writeBytes(*(*[]byte)(addr), keepBytes)
 	case formStruct:
 		if p.id >= len(*e.memories) {
 			*e.memories = append(*e.memories, make([]*memory, p.id+1-len(*e.memories))...)
 		}
 		if (*e.memories)[p.id] == nil {
-			(*e.memories)[p.id] = e.remember(p)
+			(*e.memories)[p.id] = e.newDeltaState(p)
 		}
-		e.fields(p, (*e.memories)[p.id], at)
+		e.writeStruct(p, (*e.memories)[p.id], addr)
 	case formArray:
-		e.elements(p.elem, at, p.count, keeps)
+		e.writeElements(p.elem, addr, p.count, keepBytes)
 	case formPointer:
-		if to := *(*unsafe.Pointer)(at); !e.graph.refers(e, p.elem, to, pointed) {
-			e.element(p.elem, to, keeps)
+		if to := *(*unsafe.Pointer)(addr); !e.graph.writeReference(e, p.elem, to, pointerTarget) {
+			e.writeElement(p.elem, to, keepBytes)
 		}
 	case formList:
-		s := (*slice)(at)
-		if e.number(uint64(s.len)); !e.graph.refers(e, p.elem, s.data, s.len) {
-			e.elements(p.elem, s.data, s.len, keeps)
+		s := (*slice)(addr)
+		if e.writeUvarint(uint64(s.len)); !e.graph.writeReference(e, p.elem, s.data, s.len) {
+			e.writeElements(p.elem, s.data, s.len, keepBytes)
 		}
 	case formMap:
-		e.entries(p, at, keeps)
+		e.writeMap(p, addr, keepBytes)
 	case formAny:
-		held, address := unbox(p, at)
-		e.text(held.name)
-		e.form(held)
-		e.element(held, address, false)
+		concrete, address := unbox(p, addr)
+		e.writeString(concrete.name)
+		e.writeType(concrete)
+		e.writeElement(concrete, address, false)
 	default:
 		panic(failure{"a " + p.name + " cannot be encoded"})
 	}
 }
 
-// element writes a value that may be nil.
-func (e *Encoder) element(p *plan, at unsafe.Pointer, keeps bool) {
+// writeElement writes a value that may be nil.
+func (e *Encoder) writeElement(p *plan, addr unsafe.Pointer, keepBytes bool) {
 	if p.form.nilable() {
-		if absent(at) {
+		if isNil(addr) {
 			e.Bytes = append(e.Bytes, 0)
 			return
 		}
 		e.Bytes = append(e.Bytes, 1)
 	}
-	e.value(p, at, keeps)
+	e.writeValue(p, addr, keepBytes)
 }
 
 func (f form) nilable() bool { return f == formBytes || f >= formPointer && f != formArray }
 
-func (e *Encoder) elements(p *plan, at unsafe.Pointer, n int, keeps bool) {
+func (e *Encoder) writeElements(p *plan, addr unsafe.Pointer, n int, keepBytes bool) {
 	for i := range n {
-		e.element(p, unsafe.Add(at, uintptr(i)*p.size), keeps)
+		e.writeElement(p, unsafe.Add(addr, uintptr(i)*p.size), keepBytes)
 	}
 }
 
-// entries writes a map. In a tree, the keys are numbers and are sorted, so that the encoding is deterministic.
-func (e *Encoder) entries(p *plan, at unsafe.Pointer, keeps bool) {
-	if e.graph.knows(e, at) {
+// writeMap writes a map. Unless the encoder writes a graph, the keys must be numbers and are sorted, so that the
+// encoding is deterministic.
+func (e *Encoder) writeMap(p *plan, addr unsafe.Pointer, keepBytes bool) {
+	if e.graph.writeMapReference(e, addr) {
 		return
 	}
-	m := p.at(at)
-	e.number(uint64(m.Len()))
+	m := p.at(addr)
+	e.writeUvarint(uint64(m.Len()))
 	key, value := reflect.New(p.key.typ), reflect.New(p.elem.typ)
 	write := func() {
-		e.element(p.key, key.UnsafePointer(), keeps)
-		e.element(p.elem, value.UnsafePointer(), keeps)
+		e.writeElement(p.key, key.UnsafePointer(), keepBytes)
+		e.writeElement(p.elem, value.UnsafePointer(), keepBytes)
 	}
 	if e.graph != nil {
 		for it := m.MapRange(); it.Next(); write() {
 			key.Elem().SetIterKey(it)
 			value.Elem().SetIterValue(it)
-			e.graph.bound(e)
+			e.graph.checkOutputSize(e)
 		}
 		return
 	}
@@ -250,12 +258,12 @@ func (e *Encoder) entries(p *plan, at unsafe.Pointer, keeps bool) {
 	}
 }
 
-// fields writes a struct, and reports whether it wrote any field. Unchanged numbers and strings are omitted.
-func (e *Encoder) fields(p *plan, m *memory, at unsafe.Pointer) (differs bool) {
+// writeStruct writes a struct, and reports whether it wrote any field. Unchanged numbers and strings are omitted.
+func (e *Encoder) writeStruct(p *plan, m *memory, addr unsafe.Pointer) (wroteField bool) {
 	if m.apply != nil {
-		p.at(m.address).Set(p.at(at))
+		p.at(m.address).Set(p.at(addr))
 		m.apply(m.copy)
-		at = m.address
+		addr = m.address
 	}
 	bitmap := len(e.Bytes)
 	for range (len(p.fields) + 7) / 8 {
@@ -263,42 +271,42 @@ func (e *Encoder) fields(p *plan, m *memory, at unsafe.Pointer) (differs bool) {
 	}
 	for i := range p.fields {
 		f, last := &p.fields[i], &m.last[i]
-		q := unsafe.Add(at, f.offset)
+		fieldAddr := unsafe.Add(addr, f.offset)
 		switch f.form {
 		case formNumber:
-			n := f.load(q)
+			n := f.load(fieldAddr)
 			if n == last.n {
 				continue
 			}
 			e.Bytes, last.n = binary.AppendVarint(e.Bytes, n-last.n), n
 		case formText:
-			if *(*string)(q) == last.text {
+			if *(*string)(fieldAddr) == last.text {
 				continue
 			}
-			last.text = e.text(*(*string)(q))
+			last.text = e.writeString(*(*string)(fieldAddr))
 		case formID:
-			if *(*[16]byte)(q) == last.id {
+			if *(*[16]byte)(fieldAddr) == last.id {
 				continue
 			}
-			last.id = *(*[16]byte)(q)
-			e.id(&last.id)
+			last.id = *(*[16]byte)(fieldAddr)
+			e.writeID(&last.id)
 		case formStruct:
-			from, first := len(e.Bytes), last.inner == nil
-			if first {
-				last.inner = e.remember(f.plan)
+			start, isFirst := len(e.Bytes), last.inner == nil
+			if isFirst {
+				last.inner = e.newDeltaState(f.plan)
 			}
-			if !e.fields(f.plan, last.inner, q) && !first {
-				e.Bytes = e.Bytes[:from]
+			if !e.writeStruct(f.plan, last.inner, fieldAddr) && !isFirst {
+				e.Bytes = e.Bytes[:start]
 				continue
 			}
 		default:
-			if f.form != formArray && absent(q) {
+			if f.form != formArray && isNil(fieldAddr) {
 				continue
 			}
-			e.value(f.plan, q, m.keeps)
+			e.writeValue(f.plan, fieldAddr, m.keeps)
 		}
 		e.Bytes[bitmap+i/8] |= 1 << (i % 8)
-		differs = true
+		wroteField = true
 	}
-	return differs
+	return wroteField
 }

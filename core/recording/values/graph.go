@@ -47,12 +47,13 @@ type object struct {
 func (o *object) start() uintptr { return uintptr(o.at) }
 func (o *object) end() uintptr   { return uintptr(o.at) + uintptr(o.n)*o.plan.size }
 
-// pointed is the count that denotes the single target of a pointer.
-const pointed = -1
+// pointerTarget is the count that denotes the single target of a pointer.
+const pointerTarget = -1
 
-// shared reports whether n values belong to an object, as opposed to being copied. It also returns their actual count.
-func shared(p *plan, n int) (int, bool) {
-	if n == pointed { // a pending request may point to the number that receives its result
+// isSharedObject reports whether n values belong to an object, as opposed to being copied. It also returns their actual
+// count.
+func isSharedObject(p *plan, n int) (int, bool) {
+	if n == pointerTarget { // a pending request may point to the number that receives its result
 		return 1, p.size > 0 && (p.form > formBytes || p.form == formNumber)
 	}
 	return n, n > 0 && p.size > 0 && p.form > formBytes
@@ -90,7 +91,7 @@ func fixedObjects(fixed []any) (objects []*object) {
 }
 
 type graphWriter struct {
-	objects []*object // by address
+	objects []*object // sorted by address after merge
 	found   map[object]bool
 	maps    map[unsafe.Pointer]int
 	queue   []*object
@@ -105,17 +106,17 @@ const tooLarge = "the data exceeds the size limit"
 // memoryPerByte estimates the bytes of memory for each encoded byte.
 const memoryPerByte = 8
 
-// Append encodes everything that is reachable from root. It returns ErrTooLarge if that needs more than most bytes. The
+// Append encodes everything that is reachable from root. It returns ErrTooLarge if that needs more than maxBytes. The
 // limit also bounds its running time.
-func (g *Graph[T]) Append(dst []byte, root *T, rules []mask.Rule, most int) (out []byte, err error) {
+func (g *Graph[T]) Append(dst []byte, root *T, rules []mask.Rule, maxBytes int) (out []byte, err error) {
 	w := &graphWriter{objects: fixedObjects(g.Fixed), found: map[object]bool{}, maps: map[unsafe.Pointer]int{},
-		named: len(g.Fixed), left: int64(most) * memoryPerByte, most: len(dst) + most}
+		named: len(g.Fixed), left: int64(maxBytes) * memoryPerByte, most: len(dst) + maxBytes}
 	defer func() {
 		if err != nil && w.left < 0 {
 			err = ErrTooLarge
 		}
 	}()
-	defer caught(&err, errUnwritable)
+	defer recoverFailure(&err, errUnwritable)
 	top := planOf(reflect.TypeFor[T]())
 	for w.find(top, unsafe.Pointer(root), 1); len(w.queue) > 0; {
 		o := w.queue[len(w.queue)-1]
@@ -126,34 +127,34 @@ func (g *Graph[T]) Append(dst []byte, root *T, rules []mask.Rule, most int) (out
 	clear(w.maps)
 	e := NewEncoder(rules)
 	e.Bytes, e.graph, e.memories = dst, w, new([]*memory)
-	w.refers(e, top, unsafe.Pointer(root), 1)
+	w.writeReference(e, top, unsafe.Pointer(root), 1)
 	for i := 0; i < len(w.queue); i++ {
-		e.elements(w.queue[i].plan, w.queue[i].at, w.queue[i].n, false)
-		w.bound(e)
+		e.writeElements(w.queue[i].plan, w.queue[i].at, w.queue[i].n, false)
+		w.checkOutputSize(e)
 	}
 	return e.Bytes, nil
 }
 
-func (w *graphWriter) bound(e *Encoder) {
+func (w *graphWriter) checkOutputSize(e *Encoder) {
 	if len(e.Bytes) > w.most {
 		w.left = -1
 		panic(failure{tooLarge})
 	}
 }
 
-func (w *graphWriter) spend(bytes int64) {
+func (w *graphWriter) chargeMemory(bytes int64) {
 	if w.left -= bytes; w.left < 0 {
 		panic(failure{tooLarge})
 	}
 }
 
 func (w *graphWriter) find(p *plan, at unsafe.Pointer, n int) {
-	n, is := shared(p, n)
+	n, isShared := isSharedObject(p, n)
 	o := object{plan: p, at: at, n: n}
-	if !is || w.found[o] {
+	if !isShared || w.found[o] {
 		return
 	}
-	w.spend(int64(p.size)*int64(n) + int64(unsafe.Sizeof(o)))
+	w.chargeMemory(int64(p.size)*int64(n) + int64(unsafe.Sizeof(o)))
 	w.found[o] = true
 	if w.objects = append(w.objects, &o); p.points {
 		w.queue = append(w.queue, &o)
@@ -164,7 +165,7 @@ func (w *graphWriter) find(p *plan, at unsafe.Pointer, n int) {
 func (w *graphWriter) walk(p *plan, first unsafe.Pointer, n int) {
 	for i := 0; i < n && p.points; i++ {
 		at := unsafe.Add(first, uintptr(i)*p.size)
-		if p.form.nilable() && absent(at) {
+		if p.form.nilable() && isNil(at) {
 			continue
 		}
 		switch p.form {
@@ -177,14 +178,14 @@ func (w *graphWriter) walk(p *plan, first unsafe.Pointer, n int) {
 		case formArray:
 			w.walk(p.elem, at, p.count)
 		case formPointer:
-			w.find(p.elem, *(*unsafe.Pointer)(at), pointed)
+			w.find(p.elem, *(*unsafe.Pointer)(at), pointerTarget)
 		case formList:
 			w.find(p.elem, (*slice)(at).data, (*slice)(at).len)
 		case formMap:
 			w.walkMap(p, at)
 		case formAny:
-			held, address := unbox(p, at)
-			w.walk(held, address, 1)
+			concrete, address := unbox(p, at)
+			w.walk(concrete, address, 1)
 		}
 	}
 }
@@ -195,7 +196,7 @@ func (w *graphWriter) walkMap(p *plan, at unsafe.Pointer) {
 	}
 	w.maps[*(*unsafe.Pointer)(at)] = 1
 	m := p.at(at)
-	if w.spend(int64(m.Len()) * int64(p.key.size+p.elem.size)); !p.key.points && !p.elem.points {
+	if w.chargeMemory(int64(m.Len()) * int64(p.key.size+p.elem.size)); !p.key.points && !p.elem.points {
 		return
 	}
 	key, value := reflect.New(p.key.typ), reflect.New(p.elem.typ)
@@ -237,12 +238,12 @@ func (w *graphWriter) merge() {
 	w.objects = outer
 }
 
-// refers writes a reference to n values. It returns false if the caller must write them inline.
-func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool {
+// writeReference writes a reference to n values. It returns false if the caller must write them inline.
+func (w *graphWriter) writeReference(e *Encoder, p *plan, at unsafe.Pointer, n int) bool {
 	if w == nil {
 		return false
 	}
-	if _, is := shared(p, n); !is {
+	if _, isShared := isSharedObject(p, n); !isShared {
 		return false
 	}
 	i, found := slices.BinarySearchFunc(w.objects, uintptr(at), func(o *object, at uintptr) int {
@@ -255,27 +256,28 @@ func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool
 		panic(failure{"a masking rule allocated a new " + p.name})
 	}
 	o := w.objects[i]
-	if e.number(uint64(o.number)); o.number == 0 {
+	if e.writeUvarint(uint64(o.number)); o.number == 0 {
 		w.named++
 		o.number, w.queue = w.named, append(w.queue, o)
-		e.text(o.plan.name)
-		if e.number(uint64(o.n)); !e.formed[o.plan] {
+		e.writeString(o.plan.name)
+		if e.writeUvarint(uint64(o.n)); !e.formed[o.plan] {
 			e.formed[o.plan] = true
-			e.form(o.plan)
+			e.writeType(o.plan)
 		}
 	}
-	e.number(uint64(uintptr(at) - o.start()))
+	e.writeUvarint(uint64(uintptr(at) - o.start()))
 	return true
 }
 
-// knows writes the number of a map that was already written. It returns false if the caller must write the map inline.
-func (w *graphWriter) knows(e *Encoder, at unsafe.Pointer) bool {
+// writeMapReference writes the number of a map that was already written. It returns false if the caller must write the
+// map inline.
+func (w *graphWriter) writeMapReference(e *Encoder, at unsafe.Pointer) bool {
 	if w == nil {
 		return false
 	}
 	m := *(*unsafe.Pointer)(at)
 	number := w.maps[m]
-	if e.number(uint64(number)); number == 0 {
+	if e.writeUvarint(uint64(number)); number == 0 {
 		w.maps[m] = len(w.maps) + 1
 	}
 	return number != 0
@@ -297,13 +299,13 @@ func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 			root, err = nil, fmt.Errorf("%w: %s", ErrOtherProgram, r.other)
 		}
 	}()
-	defer caught(&err, ErrMalformed)
+	defer recoverFailure(&err, ErrMalformed)
 	d := NewDecoder(g.Types)
 	d.Bytes, d.graph, d.recalls, d.allowance = b, r, map[*described]*recalled{}, maxZeros
-	top, _ := r.referred(d, planOf(reflect.TypeFor[T]()), 1)
+	top, _ := r.readReference(d, planOf(reflect.TypeFor[T]()), 1)
 	for i := len(g.Fixed); i < len(r.objects); i++ {
 		o := r.objects[i]
-		d.elements(d.tops[o.plan], o.plan, o.at, o.n)
+		d.readElements(d.tops[o.plan], o.plan, o.at, o.n)
 	}
 	for _, v := range r.restore {
 		v.Restored()
@@ -311,21 +313,21 @@ func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 	return (*T)(top), nil
 }
 
-// referred reads a reference to n values. It returns false if they follow inline.
-func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool) {
+// readReference reads a reference to n values. It returns false if the values follow inline.
+func (r *graphReader) readReference(d *Decoder, p *plan, n int) (unsafe.Pointer, bool) {
 	if r == nil {
 		return nil, false
 	}
-	n, is := shared(p, n)
-	if !is {
+	n, isShared := isSharedObject(p, n)
+	if !isShared {
 		return nil, false
 	}
-	number := d.number()
+	number := d.readUvarint()
 	if number == 0 {
-		name := d.text()
-		o := &object{plan: d.types.find(name), n: int(min(d.number(), maxZeros))}
+		name := d.readString()
+		o := &object{plan: d.types.find(name), n: int(min(d.readUvarint(), maxZeros))}
 		if o.plan != nil && d.tops[o.plan] == nil {
-			d.tops[o.plan] = d.form()
+			d.tops[o.plan] = d.readType()
 		}
 		if o.plan == nil || !d.tops[o.plan].fits(o.plan) {
 			r.other = name
@@ -334,19 +336,19 @@ func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool
 		o.at, r.objects = d.allocate(o.plan, o.n), append(r.objects, o)
 		number = uint64(len(r.objects))
 	}
-	offset := uintptr(d.number())
+	offset := uintptr(d.readUvarint())
 	if number > uint64(len(r.objects)) || !r.objects[number-1].plan.holds(r.objects[number-1].n, offset, p, n) {
 		panic(failure{"no " + p.name + " exists at the referenced location"})
 	}
 	return unsafe.Add(r.objects[number-1].at, offset), true
 }
 
-// known reads a reference to a map. It returns false if the map follows inline.
-func (r *graphReader) known(d *Decoder, p *plan, at unsafe.Pointer) bool {
+// readMapReference reads a reference to a map. It returns false if the map follows inline.
+func (r *graphReader) readMapReference(d *Decoder, p *plan, at unsafe.Pointer) bool {
 	if r == nil {
 		return false
 	}
-	number := d.number()
+	number := d.readUvarint()
 	if number == 0 {
 		return false
 	}
@@ -357,23 +359,23 @@ func (r *graphReader) known(d *Decoder, p *plan, at unsafe.Pointer) bool {
 	return true
 }
 
-func (r *graphReader) made(m reflect.Value) {
+func (r *graphReader) addMap(m reflect.Value) {
 	if r != nil {
 		r.maps = append(r.maps, m)
 	}
 }
 
-// read remembers a decoded struct if it implements Restorer.
-func (r *graphReader) read(p *plan, at unsafe.Pointer) {
+// noteRestorer records a decoded struct if it implements Restorer.
+func (r *graphReader) noteRestorer(p *plan, at unsafe.Pointer) {
 	if r == nil {
 		return
 	}
-	is, known := r.restorer[p]
+	isShared, known := r.restorer[p]
 	if !known {
-		is = reflect.PointerTo(p.typ).Implements(reflect.TypeFor[Restorer]())
-		r.restorer[p] = is
+		isShared = reflect.PointerTo(p.typ).Implements(reflect.TypeFor[Restorer]())
+		r.restorer[p] = isShared
 	}
-	if is {
+	if isShared {
 		r.restore = append(r.restore, reflect.NewAt(p.typ, at).Interface().(Restorer))
 	}
 }

@@ -17,11 +17,11 @@ import (
 	"unsafe"
 )
 
-// form is the encoding of a value. The constants are stored in files and must not change.
+// form is the kind of encoding that a type uses. The constants are stored in files and must not change.
 type form uint8
 
 const (
-	formNumber form = iota + 1 // and bool
+	formNumber form = iota + 1 // integers, floats and booleans
 	formText
 	formID // 16 bytes
 	formBytes
@@ -42,7 +42,7 @@ type plan struct {
 	form   form
 	size   uintptr
 	signed bool
-	count  int // of an array
+	count  int // the length of an array
 	key    *plan
 	elem   *plan
 	fields []field
@@ -96,8 +96,9 @@ func makePlan(t reflect.Type) *plan {
 		points := false
 		for i := range t.NumField() {
 			f := t.Field(i)
-			of := makePlan(f.Type)
-			p.fields, points = append(p.fields, field{f.Name, f.Offset, of.form, of}), points || of.points
+			fieldPlan := makePlan(f.Type)
+			p.fields, points = append(p.fields, field{f.Name, f.Offset, fieldPlan.form, fieldPlan}), points ||
+				fieldPlan.points
 		}
 		p.points = points
 	}
@@ -174,16 +175,16 @@ type slice struct {
 	len, cap int
 }
 
-// absent reports whether a pointer, slice, map, interface or function is nil. In each case, the first word is then
+// isNil reports whether a pointer, slice, map, interface or function is nil. In each case, the first word is then
 // zero.
-func absent(address unsafe.Pointer) bool { return *(*unsafe.Pointer)(address) == nil }
+func isNil(address unsafe.Pointer) bool { return *(*unsafe.Pointer)(address) == nil }
 
 // unbox returns the plan and a copy of the value in an interface.
 func unbox(p *plan, address unsafe.Pointer) (*plan, unsafe.Pointer) {
 	v := p.at(address).Elem()
-	own := reflect.New(v.Type())
-	own.Elem().Set(v)
-	return planOf(v.Type()), own.UnsafePointer()
+	copied := reflect.New(v.Type())
+	copied.Elem().Set(v)
+	return planOf(v.Type()), copied.UnsafePointer()
 }
 
 // Types is the set of types that a decoder may create for interfaces and graph objects.

@@ -72,15 +72,15 @@ func TestBytesWithoutARuleAreZeros(t *testing.T) {
 	}
 }
 
-// later is the type sample as a later release might define it.
-type later struct {
+// sampleV2 is the type sample as a later release might define it.
+type sampleV2 struct {
 	New   int
 	List  []struct{ Text string }
 	Large string // an integer in sample
 	Name  string
 }
 
-func (l *later) Default() { l.New = -1 }
+func (l *sampleV2) Default() { l.New = -1 }
 
 func TestDecodeIntoChangedStruct(t *testing.T) {
 	e, d := NewEncoder(keepAll), NewDecoder(nil)
@@ -90,9 +90,9 @@ func TestDecodeIntoChangedStruct(t *testing.T) {
 	}
 	d.Bytes = e.Bytes
 	for _, name := range []string{"one", "one", "other"} {
-		var got later
-		want := later{New: -1, List: []struct{ Text string }{{name}}, Name: name}
-		if err := FormOf[later]().Read(d, &got); err != nil || !reflect.DeepEqual(got, want) {
+		var got sampleV2
+		want := sampleV2{New: -1, List: []struct{ Text string }{{name}}, Name: name}
+		if err := FormOf[sampleV2]().Read(d, &got); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("%v: read %+v", err, got)
 		}
 	}
@@ -113,62 +113,63 @@ func TestDiffer(t *testing.T) {
 	}
 }
 
-// web contains every kind of shared reference that occurs in the core's state.
-type web struct {
-	self   *web
-	own    inner
-	into   *inner // points to own
-	all    []inner
-	tail   []inner // a subslice of all
-	second *inner  // points to an element of all
-	byName map[string]*inner
-	same   map[string]*inner // the same map as byName
-	whose  any
-	result *int32 // points to a field of an element of all
-	table  []inner
-	secret []byte
-	do     func()
-	sorted bool
+// testGraph contains every kind of shared reference that occurs in the core's state.
+type testGraph struct {
+	self       *testGraph
+	own        inner
+	ownPointer *inner // points to own
+	all        []inner
+	tail       []inner // a subslice of all
+	second     *inner  // points to an element of all
+	byName     map[string]*inner
+	aliasedMap map[string]*inner // the same map as byName
+	boxed      any
+	result     *int32 // points to a field of an element of all
+	table      []inner
+	secret     []byte
+	callback   func()
+	restored   bool
 }
 
-func (w *web) Restored() { w.sorted = true }
+func (w *testGraph) Restored() { w.restored = true }
 
 var table = []inner{{1, "fixed"}, {2, "fixed"}}
 
-func webGraph() *Graph[web] {
-	return &Graph[web]{Fixed: []any{table}, Types: &Types{Examples: func() []any { return []any{&web{}} }}}
+func newGraphCodec() *Graph[testGraph] {
+	return &Graph[testGraph]{Fixed: []any{table}, Types: &Types{Examples: func() []any { return []any{&testGraph{}} }}}
 }
 
-func newWeb() *web {
-	w := &web{own: inner{7, "own"}, all: []inner{{1, "a"}, {2, "b"}, {3, "c"}}, table: table[1:], secret: []byte("hidden")}
-	w.self, w.into, w.tail, w.second = w, &w.own, w.all[1:], &w.all[1]
+func newTestGraph() *testGraph {
+	w := &testGraph{own: inner{7, "own"}, all: []inner{{1, "a"}, {2, "b"}, {3, "c"}}, table: table[1:],
+		secret: []byte("hidden")}
+	w.self, w.ownPointer, w.tail, w.second = w, &w.own, w.all[1:], &w.all[1]
 	w.all = w.all[:2] // all overlaps tail, but neither contains the other
 	w.byName = map[string]*inner{"b": w.second}
-	w.same, w.whose, w.result = w.byName, w.into, &w.all[1].N
+	w.aliasedMap, w.boxed, w.result = w.byName, w.ownPointer, &w.all[1].N
 	return w
 }
 
 func TestGraphPreservesSharedReferences(t *testing.T) {
-	b, err := webGraph().Append(nil, newWeb(), nil, 1<<20)
+	b, err := newGraphCodec().Append(nil, newTestGraph(), nil, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := webGraph().Read(b)
+	w, err := newGraphCodec().Read(b)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.same["new"] = nil
+	w.aliasedMap["new"] = nil
 	for what, holds := range map[string]bool{
 		"a pointer to the root":    w.self == w,
-		"a pointer into a struct":  w.into == &w.own && w.own == inner{7, "own"},
+		"a pointer into a struct":  w.ownPointer == &w.own && w.own == inner{7, "own"},
 		"lists that overlap":       &w.all[1] == &w.tail[0] && len(w.all) == 2 && w.tail[1].Text == "c",
 		"a pointer into a list":    w.second == &w.all[1] && w.byName["b"] == w.second,
 		"a pointer to a number":    w.result == &w.all[1].N,
 		"one map":                  len(w.byName) == 2,
-		"an interface":             w.whose == any(w.into),
+		"an interface":             w.boxed == any(w.ownPointer),
 		"a table of the program":   &w.table[0] == &table[1],
 		"bytes are zeros":          len(w.secret) == 6 && !strings.Contains(string(b), "hidden"),
-		"it is put in order again": w.sorted,
+		"it is put in order again": w.restored,
 	} {
 		if !holds {
 			t.Errorf("not kept: %s", what)
@@ -177,26 +178,26 @@ func TestGraphPreservesSharedReferences(t *testing.T) {
 }
 
 func TestGraphRejectsUnsupportedValues(t *testing.T) {
-	w := newWeb()
+	w := newTestGraph()
 	w.all = make([]inner, 100_000)
-	if _, err := webGraph().Append(nil, w, nil, 10_000); !errors.Is(err, ErrTooLarge) {
+	if _, err := newGraphCodec().Append(nil, w, nil, 10_000); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("an oversized graph: %v", err)
 	}
-	w = newWeb()
-	w.do = func() {}
-	if _, err := webGraph().Append(nil, w, nil, 10_000); err == nil || errors.Is(err, ErrTooLarge) {
+	w = newTestGraph()
+	w.callback = func() {}
+	if _, err := newGraphCodec().Append(nil, w, nil, 10_000); err == nil || errors.Is(err, ErrTooLarge) {
 		t.Errorf("a graph with a function: %v", err)
 	}
-	b, _ := webGraph().Append(nil, newWeb(), nil, 10_000)
+	b, _ := newGraphCodec().Append(nil, newTestGraph(), nil, 10_000)
 	renamed := strings.Replace(string(b), "second", "minute", 1)
-	if _, err := webGraph().Read([]byte(renamed)); !errors.Is(err, ErrOtherProgram) {
+	if _, err := newGraphCodec().Read([]byte(renamed)); !errors.Is(err, ErrOtherProgram) {
 		t.Errorf("a graph with another field: %v", err)
 	}
 }
 
 // FuzzRead checks that no input makes a reader panic.
 func FuzzRead(f *testing.F) {
-	graph, _ := webGraph().Append(nil, newWeb(), nil, 1<<20)
+	graph, _ := newGraphCodec().Append(nil, newTestGraph(), nil, 1<<20)
 	e, text := NewEncoder(keepAll), "text"
 	FormOf[sample]().Write(e, 0, &sample{Maybe: &text, List: []inner{{1, "a"}}, Tags: map[uint32][]byte{1: {2}}})
 	f.Add(graph)
@@ -205,8 +206,8 @@ func FuzzRead(f *testing.F) {
 		b = slices.Clone(b)
 		for i := range min(len(b), 1000) {
 			b[i] ^= 1 << (i % 7)
-			_, _ = webGraph().Read(b)
-			d := NewDecoder(webGraph().Types)
+			_, _ = newGraphCodec().Read(b)
+			d := NewDecoder(newGraphCodec().Types)
 			d.Bytes = b
 			_ = FormOf[sample]().Read(d, new(sample))
 			b[i] ^= 1 << (i % 7)

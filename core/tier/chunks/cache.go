@@ -61,8 +61,8 @@ func (c *Cache) Names(x stream.Extent) bool {
 	return slices.ContainsFunc(c.byStream[x.Stream], func(chunk *Chunk) bool { return chunk.File == x.File })
 }
 
-// Add enters a chunk that was downloaded for an offset. It returns false if the cache serves that offset already. If
-// the chunk overlaps others, because an object was uploaded again, it serves only the offsets between them.
+// Add adds a chunk that was downloaded for an offset. It returns false if the cache already serves that offset. If the
+// chunk overlaps others, because an object was uploaded again, it serves only the offsets between them.
 func (c *Cache) Add(chunk *Chunk, offset record.Offset) bool {
 	list := c.byStream[chunk.Stream]
 	i := search(list, offset)
@@ -90,7 +90,7 @@ func (c *Cache) Use(chunk *Chunk) {
 	chunk.used = c.uses
 }
 
-// Remove takes a chunk out, and reports whether it was there.
+// Remove removes a chunk, and reports whether it was in the cache.
 func (c *Cache) Remove(chunk *Chunk) bool {
 	at := slices.Index(c.all, chunk)
 	if at < 0 {
@@ -107,8 +107,8 @@ func (c *Cache) Remove(chunk *Chunk) bool {
 // Of returns a copy of the list of a partition's chunks.
 func (c *Cache) Of(id stream.ID) []*Chunk { return slices.Clone(c.byStream[id]) }
 
-// Victim returns the chunk to evict so that the cache gets within its limits, or nil. That is the least recently used
-// chunk that is no longer needed.
+// Victim returns the chunk to evict, or nil if the cache is within its limits. It chooses the least recently used chunk
+// that is no longer needed.
 func (c *Cache) Victim(maxBytes int64, maxFiles int, now int64) (victim *Chunk) {
 	if c.bytes <= maxBytes && len(c.all) <= maxFiles {
 		return nil

@@ -9,8 +9,8 @@ import (
 )
 
 // AlterTierRequest asks the active controller to change the metadata of tiered storage and backup. Only brokers send
-// it. Every part is optional and idempotent, and the response leaves once the changes are committed. The first request
-// of a cluster finalizes tier.Feature and generates the store ID.
+// it. Every part is optional and idempotent, and the controller responds once the changes are committed. The first
+// request of a cluster finalizes tier.Feature and generates the store ID.
 type AlterTierRequest struct {
 	Version     int16
 	BrokerID    record.NodeID
@@ -26,23 +26,25 @@ type AlterTierRequest struct {
 	Dropped []record.UUID // topics whose tombstones are to be removed
 
 	Step Step
-	// Oldest, if SetOldest, becomes tier.Backup.Oldest. The controller ignores it unless Backup.Number is OldestAt and
-	// Backup.Phase is not Writing, because a point that was started later may exist by now.
+	// If SetOldest is true, Oldest becomes tier.Backup.Oldest. The controller ignores it unless Backup.Number equals
+	// OldestAt and Backup.Phase is not Writing, because a restore point that was started later may exist by now.
 	SetOldest        bool
 	Oldest, OldestAt int64
 
-	// After, unless it is zero, makes the controller ignore Token if the newest token is another one.
+	// If After is not zero, the controller accepts Token only if After is still the newest token.
 	After record.UUID
-	// Claim makes Token the store's Claim. With Fresh, the store is empty, and all earlier tokens become invalid.
+	// Claim stores Token in tier.Store.Claim. Fresh means that the store is empty, which invalidates all earlier
+	// tokens.
 	Claim, Fresh bool
-	// Review, unless it is zero, starts a review with Scope.
+	// If Review is not zero, the controller starts a review with that ID and with Scope.
 	Review uint64
 	Scope  tier.Scope
-	// Keys, if SetKeys, become tier.Store.Keys.
+	// If SetKeys is true, Keys becomes tier.Store.Keys.
 	SetKeys bool
 	Keys    []uint64
 
-	// Ahead is the highest point number in the store. If the metadata has not reached it, the histories have forked.
+	// Ahead is the highest restore point number in the store. If it is above the number in the metadata, the metadata
+	// was restored from an earlier state.
 	Ahead   int64
 	Damaged int64 // raises tier.Backup.Damaged
 	Tick    tier.Tick
@@ -61,16 +63,16 @@ type Proposal struct {
 // StepKind specifies what a Step does to a restore point.
 type StepKind uint8
 
-// The kinds of Step. The controller ignores a step that does not fit the point's number and phase.
+// These are the kinds of Step. The controller ignores a step that does not match the restore point's number and phase.
 const (
 	NoStep StepKind = iota
-	// Begin starts the point Number, which is one above the last, and replaces any point in progress.
+	// Begin starts the restore point Number, which must follow the last one. It replaces any restore point in progress.
 	Begin
 	// Report indicates that the broker has finished Phase. For tier.Packing, Pack is what it has uploaded.
 	Report
-	// Finish indicates, in the phase tier.Writing, that the point is stored.
+	// Finish indicates that the restore point is stored. It is valid only in the phase tier.Writing.
 	Finish
-	// Abandon ends the point in any phase.
+	// Abandon aborts the restore point in any phase.
 	Abandon
 )
 
@@ -78,9 +80,9 @@ const (
 type Step struct {
 	Kind    StepKind
 	Number  int64
-	Phase   tier.Phase // Report
-	Pack    tier.Pack  // Report
-	Partial bool       // Finish
+	Phase   tier.Phase // only for Report
+	Pack    tier.Pack  // only for Report
+	Partial bool       // only for Finish
 }
 
 // AlterTierResponse is the response to an AlterTierRequest.

@@ -17,7 +17,7 @@ var ErrMalformed = errors.New("malformed message")
 // allocates.
 var format = coder.Format{Malformed: ErrMalformed, Unsupported: ErrMalformed, Lenient: true}
 
-// message states its layout once, for reading and writing.
+// message is a request or response with a single method that defines its encoding, for both reading and writing.
 type message interface{ code(*coder.Coder) }
 
 func write(dst []byte, m message) []byte {
@@ -167,7 +167,7 @@ func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
 	})
 }
 
-// codeWith takes the settings as encoded metadata records.
+// codeWith reads or writes the request. The settings are passed separately, as encoded metadata records.
 func (m *RestoreBackupRequest) codeWith(c *coder.Coder, settings *[][]byte) {
 	tier.CodeEnum(c, &m.Action)
 	c.Bool(&m.ValidateOnly)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/tier"
 )
 
-// Action is what a ManageTierRequest does. Every action returns the status at once: a client polls for the end of the
-// work that it has started.
+// Action is the operation that a ManageTierRequest performs. Every action returns the status immediately, and the
+// client polls until the work is complete.
 type Action uint8
 
 // The actions. Status needs Describe on the cluster, and the others need Alter.
@@ -32,7 +32,7 @@ type ManageTierRequest struct {
 	Version   int16
 	Action    Action
 	AllTopics bool
-	Topics    []string // unless AllTopics
+	Topics    []string // ignored if AllTopics is set
 	Options
 }
 
@@ -40,9 +40,9 @@ type ManageTierRequest struct {
 type Options struct {
 	ReadData      bool // Verify: download and check all content
 	DeleteUnknown bool // Verify: delete unknown objects and expired points, whatever they contain
-	AllowEmpty    bool // Claim: accept a store that has nothing of this cluster
+	AllowEmpty    bool // Claim: accept a store that has no objects of this cluster
 	KeepLogEnd    bool // Claim and Compare: do not extend logs beyond their local ends
-	Compared      bool // Status: describe the partitions as the latest Compare has found them
+	Compared      bool // Status: return the findings of the latest Compare
 }
 
 // ManageTierResponse is the response to a ManageTierRequest.
@@ -55,23 +55,24 @@ type ManageTierResponse struct {
 	Store       record.UUID
 	Coordinator record.NodeID
 	StoreError  string // why the broker may not write to the store, or else the reason of the oldest of Failures
-	FailingMs   int64  // for how long that has been so
+	FailingMs   int64  // how long that failure has lasted
 	Conflict    bool   // another cluster uses the same store ID
 	Claiming    bool
 
 	BackupEnabled    bool
 	BackupIntervalMs int64
-	BackupAgeMs      int64  // of the latest complete point, or since the broker became ready if there is none
-	BackupBlocked    string // on the coordinator: why no point can start, or why the last one was abandoned
+	BackupAgeMs      int64  // the age of the latest complete restore point, or else the time since readiness
+	BackupBlocked    string // why no restore point can start, or why the last one was aborted
 	Backup           tier.Backup
 
-	Partitions []PartitionStatus // those that the broker leads and that use the store, sorted by topic and number
+	Partitions []PartitionStatus // the led partitions that use the store, sorted by topic and number
 
-	// Reviews is set by the brokers that know these fields, Options and Compare. The others delete unknown objects.
+	// Reviews is set by brokers that support the following fields, Options and Compare. Older brokers delete unknown
+	// objects.
 	Reviews  bool
 	Stalled  string    // why the controller has not committed this broker's changes for some time
 	Failures []Failure // oldest first
-	Survey   Survey    // of the latest Claim or Compare on this broker
+	Survey   Survey    // the result of the latest Claim or Compare on this broker
 	Checking bool      // on the coordinator: a Verify of the newest restore point has not finished
 	Keys     []KeyUse  // on the coordinator: the result of the latest complete count
 	KeysMs   int64     // the age of that count
@@ -83,18 +84,19 @@ type Failure struct {
 	Ms                int64 // for how long it has been failing
 }
 
-// Survey is how the store as a whole differs from the metadata.
+// Survey describes the cluster-wide differences between the store and the metadata.
 type Survey struct {
 	Error       string // why the store could not be compared, or was not claimed
-	Empty       bool   // it has nothing of this cluster
-	LaterPoints Points // that the metadata does not know
-	// UnknownTopics have objects in the store, but neither exist nor were deleted according to the metadata.
+	Empty       bool   // the store has no objects of this cluster
+	LaterPoints Points // the restore points that are newer than the metadata
+	// UnknownTopics lists the topics that have objects in the store, but that the metadata has neither as existing nor
+	// as deleted.
 	UnknownTopics []record.UUID
-	// UnknownPartitions, as TOPIC-N, have objects too, but do not exist or do not use the store.
+	// UnknownPartitions lists, as TOPIC-N, the partitions that have objects but do not exist or do not use the store.
 	UnknownPartitions []string
 }
 
-// Points is the restore points from First to Last. The zero value has none.
+// Points is the range of restore points from First to Last. The zero value is empty.
 type Points struct{ First, Last int64 }
 
 // KeyUse counts the objects that an encryption key has encrypted.
@@ -116,7 +118,7 @@ type PartitionStatus struct {
 	StoredBytes   int64
 	PendingBytes  int64 // in closed segments that are not stored yet
 	BorrowedBytes int64
-	// CopyBytes is what a new replica would copy from the leader.
+	// CopyBytes is the amount of data that a new replica would copy from the leader.
 	CopyBytes int64
 
 	Auditing       bool
@@ -127,12 +129,12 @@ type PartitionStatus struct {
 	Restoring bool // the topic is being restored
 	Restored  bool // with Restoring: all of the partition's offsets are committed
 
-	Adopted     Range         // the offsets that this leader's latest review has taken from the store
-	Expiring    record.Offset // the topic's retention deletes those below it at once
-	Unknown     int64         // segment objects that no manifest names
-	UnknownFrom record.Offset // the lowest base offset among those that this leader has seen
-	Kept        bool          // they may belong to another history of the log
+	Adopted     Range         // the offsets that the latest review has recovered from the store
+	Expiring    record.Offset // retention deletes the adopted offsets below this one immediately
+	Unknown     int64         // the number of segment objects that no manifest lists
+	UnknownFrom record.Offset // the lowest base offset of these objects
+	Kept        bool          // these objects may come from a diverged version of the log
 }
 
-// Range is the offsets from From up to, but not including, To.
+// Range is the range of offsets from From up to, but not including, To.
 type Range struct{ From, To record.Offset }

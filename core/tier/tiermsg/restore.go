@@ -7,7 +7,7 @@ import (
 	"odradek/core/tier"
 )
 
-// RestoreAction is what a RestoreBackupRequest does.
+// RestoreAction is the operation that a RestoreBackupRequest performs.
 type RestoreAction uint8
 
 // The actions. All need Alter on the cluster.
@@ -23,10 +23,10 @@ const (
 
 // Limits of one request.
 const (
-	// MaxRestoreWeight bounds the sum of the Weight of all Topics and the number of Settings, so that the request's
-	// records fit into one batch of the metadata log.
+	// MaxRestoreWeight limits the total Weight of all Topics plus the number of Settings, so that the request's records
+	// fit into one batch of the metadata log.
 	MaxRestoreWeight = 9_990
-	// MaxFinish bounds Finish.
+	// MaxFinish limits the number of topics in RestoreBackupRequest.Finish.
 	MaxFinish = 50_000
 )
 
@@ -41,8 +41,8 @@ type RestoreBackupRequest struct {
 	// Settings are SCRAM credentials, ACLs, quotas, group configs and cluster-wide broker configs. Those that already
 	// exist keep their values.
 	Settings []image.Record
-	// NextProducerID is that of the source. The controller moves its own far beyond it, because the source's producers
-	// may still be running.
+	// NextProducerID is the next producer ID of the source cluster. The controller advances its own next ID far beyond
+	// it, because the source's producers may still be running.
 	NextProducerID record.ProducerID
 
 	Finish []record.UUID
@@ -52,12 +52,12 @@ type RestoreBackupRequest struct {
 type RestoreTopic struct {
 	Name              string
 	ReplicationFactor int16
-	LeaderEpoch       record.Epoch // of all new partitions
+	LeaderEpoch       record.Epoch // the initial leader epoch of all partitions
 	Configs           []image.ConfigEntry
 	Restore           tier.Restore
 }
 
-// Weight is about the number of metadata records that the topic needs. Long values count as several.
+// Weight estimates the number of metadata records that the topic needs. A long value counts as several records.
 func (t *RestoreTopic) Weight() int {
 	n := 2 + len(t.Restore.Partitions) + len(t.Restore.Committed)/16 + len(t.Restore.Source.Prefix)/128 +
 		len(t.Restore.Lost)/6
@@ -78,7 +78,7 @@ type RestoreBackupResponse struct {
 	Topics   []RestoreResult
 	Settings []SettingResult // one for each setting of the request
 
-	// Lost has, for RestoreDescribe, the topics whose restores skip offsets.
+	// Lost is set for RestoreDescribe, and lists the topics whose restores skip offsets.
 	Lost []TopicLoss
 }
 
@@ -104,9 +104,9 @@ type SettingOutcome uint8
 // The outcomes.
 const (
 	SettingAdded     SettingOutcome = iota
-	SettingPresent                  // it exists with the same value
-	SettingDifferent                // it exists with another value, which stays
-	SettingInvalid                  // this cluster cannot have it
+	SettingPresent                  // the setting exists with the same value
+	SettingDifferent                // the setting exists with another value, which is kept
+	SettingInvalid                  // the setting is not valid on this cluster
 )
 
 // SettingResult is the outcome for one setting.
