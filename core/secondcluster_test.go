@@ -3,8 +3,63 @@ package core
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
+
+	"odradek/core/contract"
 )
+
+// A wiped voter that has started a second cluster must stop when the original quorum reaches it, whichever process
+// founded that cluster and whichever log has the later records.
+func TestSecondClusterStopsWhenItMeetsTheQuorum(t *testing.T) {
+	for _, c := range []struct{ restarts, quorumCommits bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			v := newVoters(t, 1)
+			v.run(5000)
+			leader := v.leader(-1)
+			v.create(leader, "original")
+			v.run(500)
+			wiped := (leader + 1) % 3
+			v.foundSecondCluster(wiped)
+			if c.restarts {
+				v.kill(wiped)
+				v.start(wiped)
+			}
+			if v.run(5000); c.quorumCommits {
+				v.create(leader, "later")
+				v.run(500)
+			}
+			want := v.nodes[leader].bytes()
+			clear(v.apart)
+			if v.run(20_000); !strings.Contains(v.nodes[wiped].halted, "started with outdated metadata") {
+				t.Errorf("the second cluster has halted with %q, want a metadata conflict", v.nodes[wiped].halted)
+			}
+			if !bytes.HasPrefix(v.nodes[leader].bytes(), want) {
+				t.Error("the original leader has lost metadata")
+			}
+		})
+	}
+}
+
+// foundSecondCluster isolates a voter, and restarts it with an empty disk as the only voter of a new quorum.
+func (v *voters) foundSecondCluster(i int) {
+	v.kill(i)
+	v.isolate(i)
+	n := v.nodes[i]
+	n.log, n.synced, n.state, n.exists, n.refuse = nil, 0, nil, false, true
+	n.disk++
+	clear(n.history)
+	v.settings = func(int) []contract.KeyValue {
+		return []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(i)},
+			{Key: "controller.quorum.voters", Value: fmt.Sprintf("%d@h%d:9093", i, i)},
+			{Key: "listeners", Value: "PLAINTEXT://h:9092,CONTROLLER://h:9093"},
+			{Key: "controller.listener.names", Value: "CONTROLLER"}}
+	}
+	v.start(i)
+	if v.run(5000); !n.core.metadata.Quorum.Ready() {
+		v.t.Fatal("the wiped voter has not started a second cluster")
+	}
+}
 
 // A voter that has crashed before its first recovery point has no stored high watermark. Its metadata records still
 // prove that the start of its log is committed.

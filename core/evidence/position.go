@@ -29,6 +29,8 @@ type Position struct {
 	Receiver  record.UUID
 	Directory int16
 	Abstains  bool // the sender does not vote, although it may be in the voter set
+	// OtherVoters is set if the sender's voter set has a voter other than the receiver.
+	OtherVoters bool
 }
 
 // Append encodes the position.
@@ -36,7 +38,7 @@ func (p *Position) Append(dst []byte) []byte {
 	for _, at := range []Point{p.Committed, p.Last} {
 		dst = appendInts(dst, int64(at.End), int64(at.Epoch), int64(at.Time))
 	}
-	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory), flags(p.Abstains))
+	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory), flags(p.Abstains, p.OtherVoters))
 }
 
 // ParsePosition decodes a position. It returns false if data is empty or malformed.
@@ -46,7 +48,7 @@ func ParsePosition(data []byte) (p Position, ok bool) {
 		*at = Point{record.Offset(r.int()), record.Epoch(r.int()), record.UnixMillis(r.int())}
 	}
 	p.Receiver, p.Directory = r.uuid(), int16(r.int())
-	r.flags(&p.Abstains)
+	r.flags(&p.Abstains, &p.OtherVoters)
 	return p, !r.bad
 }
 

@@ -180,8 +180,16 @@ func (l *Log) foundedAfter(p *evidence.Position) bool {
 		theirs = p.Last
 	}
 	return l.Quorum.Alone() && len(s.times) > 0 && s.times[0].from == 0 &&
-		l.lacks(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first &&
-		!p.Receiver.IsZero() && !l.logdir.RanAs(p.Receiver) && !slices.Contains(s.registered, p.Receiver)
+		l.lacks(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first && l.namesUnknownIncarnation(p)
+}
+
+// splitFromQuorum reports whether this node is the only voter of its log, although a peer's log has other voters and
+// committed records that this log lacks, and last registered this node with another directory. This node has then
+// started a second cluster on an empty disk. The check needs no timestamps and no state of the founding process, so it
+// also holds after a restart from a snapshot, and while the original quorum keeps committing records.
+func (l *Log) splitFromQuorum(p *evidence.Position) bool {
+	return l.Quorum.Alone() && p.OtherVoters && l.lacks(p.Committed) && p.Directory != l.fingerprint() &&
+		l.namesUnknownIncarnation(p)
 }
 
 // removesCommitted reports whether a truncation would remove a committed record. After a crash, a node may not know any
@@ -225,7 +233,7 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 	q, s := l.Quorum, &l.stale
 	switch {
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
-	case !s.keepsOwn && l.foundedAfter(p):
+	case !s.keepsOwn && (l.foundedAfter(p) || l.splitFromQuorum(p)):
 		l.stopForked(peer, p.Last)
 		return true
 	case !l.lacks(p.Committed):

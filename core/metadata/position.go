@@ -69,7 +69,8 @@ func (l *Log) addPosition(call *quorum.Call) {
 	}
 	q := l.Quorum
 	p := evidence.Position{Committed: l.pointAt(l.committedEnd()), Last: l.pointAt(q.Ends.Log),
-		Abstains: !l.Config.Controller || q.Distrusted() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged()}
+		Abstains:    !l.Config.Controller || q.Distrusted() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged(),
+		OtherVoters: slices.ContainsFunc(q.VoterIDs(), func(id record.NodeID) bool { return id != call.To })}
 	if r := l.registration(call.To); r != nil && evidence.Level(r.Features) > 0 {
 		p.Receiver, p.Directory = r.IncarnationID, evidence.Level(r.Features)
 	}
@@ -89,8 +90,13 @@ func (l *Log) noteRegistration(r image.Record) {
 // begun the log. named is true if the peer addresses this voter by its directory: the quorum is dynamic, even if this
 // node's log does not show that yet.
 func (l *Log) forgotten(p *evidence.Position, named bool) bool {
-	return !p.Receiver.IsZero() && l.standsFor(p.Directory, named) &&
-		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
+	return l.namesUnknownIncarnation(p) && l.standsFor(p.Directory, named)
+}
+
+// namesUnknownIncarnation reports whether a peer's log has registered an incarnation of this controller that neither
+// this node's directory nor its log lists.
+func (l *Log) namesUnknownIncarnation(p *evidence.Position) bool {
+	return !p.Receiver.IsZero() && !l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
 }
 
 // standsFor reports whether the quorum takes this node's disk for the directory with a fingerprint.

@@ -171,8 +171,6 @@ func (n *Node) carryOut() {
 		case contract.NoteStopped:
 			n.finishStop(fx.Notes[i].Fields[0].Value == "true")
 			return
-		case contract.NoteMetadataConflict:
-			stopIfForkedEarlier(n)
 		case contract.NoteFault:
 			n.W.Fail(Crash, "panic", fmt.Sprint(fx.Notes[i].Fields))
 		case contract.NoteBadSnapshot:

@@ -69,7 +69,6 @@ type Node struct {
 	ForkHalted    bool                // it has noticed that and halted
 	emptyLog      bool                // while it may fork: its metadata log was empty after its last step
 	forkCommitted bool                // that cluster has committed a record
-	forkedIn      uint32              // the Life in which it started that cluster
 	outdatedBy    int                 // how many Incarnations there were at the last restore
 	lostDirUntil  int64               // the last event at which an earlier process had an offline log directory
 

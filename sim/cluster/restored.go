@@ -105,19 +105,8 @@ func detectSecondCluster(n *Node) {
 		return
 	}
 	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
-		n.forkedIn, n.W.Quorum.Forked = n.Life, n.Self()
+		n.W.Quorum.Forked = n.Self()
 		n.W.Reach(mark.SecondCluster)
-	}
-}
-
-// stopIfForkedEarlier simulates the operator's response to a metadata-conflict event, which is to stop the node. Only
-// the process that started the second cluster must halt by itself, because a later process cannot determine which
-// history is outdated.
-func stopIfForkedEarlier(n *Node) {
-	if n.Forked && n.Life != n.forkedIn && !n.ForkHalted {
-		n.W.Note(n.Name, "operator: the node is stopped because of the metadata conflict")
-		n.ForkHalted = true
-		n.beginStop()
 	}
 }
 
