@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/internal/input/quantity"
+	"odradek/internal/mirroring/host"
 )
 
 // hangingAfter is how long a transaction must be idle to count as hanging: the default of transaction.max.timeout.ms
@@ -57,6 +58,7 @@ func txnFindHanging() *cobra.Command {
 			return err
 		}
 		hanging, err := s.admin().HangingTransactions(ctx, after, parts...)
+		hanging = s.withoutMirrored(ctx, hanging)
 		list, lines := []hangingJSON{}, [][]string(nil)
 		for _, p := range hanging {
 			idle := time.Since(time.UnixMilli(p.LastTimestamp))
@@ -74,6 +76,22 @@ func txnFindHanging() *cobra.Command {
 		"same as --older-than, but in minutes; provided for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("max-transaction-timeout")
 	return cmd
+}
+
+// withoutMirrored removes the transactions of read-only mirrored topics, whose coordinators are in the source cluster.
+// It removes nothing if the cluster has no mirrors, or if the user may not describe them.
+func (s *session) withoutMirrored(ctx context.Context, all []clientlib.ActiveProducer) []clientlib.ActiveProducer {
+	if len(all) == 0 {
+		return all
+	}
+	mirrors, _ := host.Describe(ctx, s.client, "", 0)
+	readOnly := map[string]bool{}
+	for _, m := range mirrors {
+		for _, t := range m.Topics {
+			readOnly[t.Name] = t.ReadOnly
+		}
+	}
+	return slices.DeleteFunc(all, func(p clientlib.ActiveProducer) bool { return readOnly[p.Topic] })
 }
 
 func txnAbort() *cobra.Command {

@@ -33,7 +33,7 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 		// A failover sets its config overrides while the topic is stopped.
 		case ok && t.state.State == mirror.Stopped && !t.state.Held:
 			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
-		case change.Generation != 0 || m.Closed || !m.Spec.Selects(change.Name):
+		case change.Generation != 0 || !m.Accepts(change.Name):
 		case t.Topic != nil:
 			topicRecords = s.markConflict(t)
 		case names[normalizedName]:

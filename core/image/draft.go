@@ -205,7 +205,7 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	d.img.configs.remove(&d.own.configs, resourceKey{ResourceTopic, t.Name})
 	delete(d.fresh, t.ID)
 	d.removeFromTier(t)
-	d.img.mirror.topics.remove(&d.own.mirrored, uuidKey(t.ID))
+	d.removeMirrored(t)
 	d.abandonRestorePoint()
 	return nil
 }

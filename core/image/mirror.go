@@ -2,6 +2,7 @@ package image
 
 import (
 	"iter"
+	"slices"
 
 	"odradek/core/coder"
 	"odradek/core/mirror"
@@ -162,6 +163,21 @@ func (d *Draft) setMirrored(id uuidKey, t *mirror.Topic) {
 		d.img.mirror.topics.remove(&d.own.mirrored, id)
 	} else {
 		d.img.mirror.topics.put(&d.own.mirrored, id, t)
+	}
+}
+
+// removeMirrored removes the mirror state of a deleted topic. If the topic was promoted, the mirror retires its name.
+// Otherwise the next round would create the topic again as a read-only copy of the source's outdated records.
+func (d *Draft) removeMirrored(t *Topic) {
+	state := d.img.Mirrored(t.ID)
+	d.img.mirror.topics.remove(&d.own.mirrored, uuidKey(t.ID))
+	if state == nil || state.State != mirror.Promoted {
+		return
+	}
+	if m := *d.img.Mirror(state.Mirror); !m.Closed {
+		at, _ := slices.BinarySearch(m.Retired, t.Name)
+		m.Retired = slices.Concat(m.Retired[:at], []string{t.Name}, m.Retired[at:])
+		d.img.mirror.mirrors.put(&d.own.mirrors, nameKey(m.Name), &m)
 	}
 }
 

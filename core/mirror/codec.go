@@ -76,6 +76,7 @@ func CodeMirror(c *coder.Coder, m *Mirror) {
 	c.Bool(&m.Paused)
 	c.Bool(&m.Closed)
 	CodePoint(c, &m.Point)
+	c.Strings(&m.Retired)
 	c.End()
 }
 
@@ -225,6 +226,7 @@ func (m *DescribeResponse) code(c *coder.Coder) {
 		coder.Array(c, &d.Topics, 60, codeTopicDescription)
 		c.String(&d.Error)
 		c.String(&d.Waiting)
+		coder.Int64(c, &d.SourceChecked)
 		c.End()
 	})
 	c.Bool(&m.Probed)

@@ -4,6 +4,8 @@
 package mirror
 
 import (
+	"slices"
+
 	"odradek/core/record"
 )
 
@@ -36,6 +38,14 @@ type Mirror struct {
 	Paused     bool
 	Closed     bool // all topics were promoted, so the mirror no longer copies new topics or ACLs
 	Point      Point
+	// Retired lists the topics that were promoted and then deleted, sorted by name. The mirror does not copy them again.
+	Retired []string
+}
+
+// Accepts reports whether the mirror may start to copy a topic of the source.
+func (m *Mirror) Accepts(topic string) bool {
+	_, retired := slices.BinarySearch(m.Retired, topic)
+	return !m.Closed && !retired && m.Spec.Selects(topic)
 }
 
 // Point is a recovery point: a time up to which the mirror has copied everything that the source had committed.

@@ -199,6 +199,8 @@ type Description struct {
 	Topics  []TopicDescription // sorted by name
 	Error   string             // the error of this broker's copier or sync rounds, if any
 	Waiting string             // describes what the current sync round is waiting for
+	// SourceChecked is when this broker last read the source's end offsets of all promoted topics, or 0.
+	SourceChecked record.UnixMillis
 }
 
 // TopicDescription is one topic of a Description.

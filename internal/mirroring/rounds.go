@@ -52,7 +52,7 @@ func (r *Rounds) Step(now Now, results []Result) []Call {
 
 // Report returns the current status and errors.
 func (r *Rounds) Report() *Report {
-	report := &Report{Waiting: r.waiting, SourceEnds: r.ends.SourceEnds}
+	report := &Report{Waiting: r.waiting, SourceEnds: r.ends.SourceEnds, SourceChecked: r.ends.SourceChecked}
 	if r.err != nil && isTemporary(r.err) && r.failures < 2 { // such as a leader election
 		report.Waiting = r.err.Error()
 	} else if err := cmp.Or(r.err, r.aclErr, r.warning); err != nil {
@@ -61,7 +61,8 @@ func (r *Rounds) Report() *Report {
 	return report
 }
 
-// active returns the mirror if this broker is responsible for running its rounds, or nil.
+// active returns the mirror if this broker is responsible for running its rounds, or nil. A paused mirror has
+// rounds only if it has promoted topics, whose source must still be checked for late writes.
 func (r *Rounds) active() *mirror.Mirror {
 	img := r.cfg.Image()
 	m, lowest := img.Mirror(r.cfg.Name), record.NoNode
@@ -70,7 +71,7 @@ func (r *Rounds) active() *mirror.Mirror {
 			lowest = b.ID
 		}
 	}
-	if m == nil || m.Paused || lowest != r.cfg.Node.NodeID {
+	if m == nil || m.Paused && !hasTopicsIn(img, m, mirror.Promoted) || lowest != r.cfg.Node.NodeID {
 		return nil
 	}
 	return m
@@ -85,7 +86,11 @@ func (r *Rounds) roundLoop(s *Session) {
 			s.sleep(r.cfg.Poll)
 			continue
 		}
-		if r.err = r.round(s, m); r.err == nil {
+		round := r.round
+		if m.Paused {
+			round = r.pausedRound
+		}
+		if r.err = round(s, m); r.err == nil {
 			r.failures = 0
 		} else {
 			r.failures++
@@ -111,7 +116,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	if err != nil {
 		return err
 	}
-	copies := !m.Closed || hasCopyingTopics(r.cfg.Image(), m)
+	copies := !m.Closed || hasTopicsIn(r.cfg.Image(), m, mirror.Copying)
 	var offsets groupOffsets
 	var offsetsErr error
 	if copies {
@@ -136,18 +141,15 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
 }
 
-func hasCopyingTopics(img *image.Image, m *mirror.Mirror) bool {
-	for _, state := range img.MirroredTopics(m.Name) {
-		if state.State == mirror.Copying {
-			return true
-		}
-	}
-	return false
+// pausedRound copies nothing, and only checks whether a producer still writes to the source.
+func (r *Rounds) pausedRound(s *Session, m *mirror.Mirror) error {
+	r.syncs, r.missingSince, r.aclErr = 0, nil, nil
+	_, _, err := r.inspect(s, m)
+	return err
 }
 
-// syncTopics creates and updates local topics to match the source. If it succeeds, the returned view has all selected
-// topics and partitions of the returned source metadata.
-func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
+// inspect returns the state of the mirror and the metadata of its source, and updates the source's end offsets.
+func (r *Rounds) inspect(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
 	source, err := s.sourceMetadata(m, nil)
 	if err != nil {
 		return nil, nil, err
@@ -157,6 +159,25 @@ func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*mirrorView, *cluster
 		return nil, nil, err
 	}
 	r.readUncopiedEnds(s, v, source)
+	return v, source, nil
+}
+
+func hasTopicsIn(img *image.Image, m *mirror.Mirror, wanted mirror.State) bool {
+	for _, state := range img.MirroredTopics(m.Name) {
+		if state.State == wanted {
+			return true
+		}
+	}
+	return false
+}
+
+// syncTopics creates and updates local topics to match the source. If it succeeds, the returned view has all selected
+// topics and partitions of the returned source metadata.
+func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
+	v, source, err := r.inspect(s, m)
+	if err != nil {
+		return nil, nil, err
+	}
 	full := r.syncs%roundsPerFullSync == 0 || !r.spec.Equal(&v.Spec)
 	r.syncs, r.spec = r.syncs+1, v.Spec
 	if v.Closed {
@@ -211,7 +232,11 @@ func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
 			list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
 		}
 	}
-	ends, report := s.listOffsets(source, list, highWatermark), Report{}
+	report := Report{SourceChecked: r.now.Wall}
+	ends := s.listOffsets(source, list, highWatermark)
+	if ends.err != nil {
+		report.SourceChecked = r.ends.SourceChecked
+	}
 	for _, p := range list {
 		id := v.topic(p.topic).ID
 		if end, ok := ends.byPartition[p]; ok {
@@ -318,7 +343,8 @@ func (r *Rounds) awaitTargets(
 			break
 		}
 		r.waiting, r.err = v.whyBehind(pending[0], targets[pending[0]]), nil
-		if s.sleep(backoff(n, min(second, r.cfg.interval()))); r.active() == nil {
+		s.sleep(backoff(n, min(second, r.cfg.interval())))
+		if current := r.active(); current == nil || current.Paused {
 			return nil, nil
 		}
 		var err error

@@ -3,6 +3,7 @@ package mirroring
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -54,6 +55,16 @@ func (t *TopicStatus) Lag() (lag int64) {
 		}
 	}
 	return lag
+}
+
+// LagKnown reports whether both end offsets of every partition are known. Otherwise, Lag is only a lower bound.
+func (t *TopicStatus) LagKnown() bool {
+	return !slices.ContainsFunc(t.Partitions, func(p PartitionStatus) bool { return p.End < 0 || p.SourceEnd < 0 })
+}
+
+// LagKnown reports whether the lag of every read-only topic is known.
+func (s *Status) LagKnown() bool {
+	return !slices.ContainsFunc(s.Topics, func(t TopicStatus) bool { return t.ReadOnly && !t.LagKnown() })
 }
 
 // Lag returns the lag of all read-only topics.
@@ -177,7 +188,8 @@ func Describe(s *Session, name string) (all []*Status, err error) {
 	return all, nil
 }
 
-// AwaitRecoveryPoint waits until a mirror has a recovery point that is later than this call, by the broker's clock. It
+// AwaitRecoveryPoint waits until a mirror has a recovery point that is later than this call, by the broker's clock. A
+// promoted mirror stores no recovery points, so the function then waits for a new check of the source's end offsets. It
 // returns the latest status even after an error, if there is one.
 func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status, err error) {
 	var start record.UnixMillis
@@ -187,8 +199,13 @@ func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status,
 			return "", err
 		}
 		switch start, status = cmp.Or(start, v.now), v.status(); {
-		case v.Point.Time > start || !status.Active():
+		case v.Point.Time > start:
 			return "", nil
+		case !status.Active():
+			if v.SourceChecked > start || v.Error != "" || !slices.ContainsFunc(v.Topics, isPromoted) {
+				return "", nil
+			}
+			return "the source has not been checked for new records", nil
 		case v.Paused:
 			return "the mirror is paused", nil
 		}
@@ -197,16 +214,20 @@ func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status,
 	return status, err
 }
 
+func isPromoted(t mirror.TopicDescription) bool { return t.State == mirror.Promoted }
+
 // Report is the part of a mirror's status that only the Copier or Rounds knows.
 type Report struct {
 	Error, Waiting      string
 	SourceEnds          map[record.UUID][]record.Offset // by local topic ID
+	SourceChecked       record.UnixMillis
 	Lag, Bytes, Skipped int64
 }
 
 // Annotate adds the report to a mirror description that the broker's core has built.
 func (r *Report) Annotate(d *mirror.Description) {
 	d.Error, d.Waiting = cmp.Or(d.Error, r.Error), cmp.Or(d.Waiting, r.Waiting)
+	d.SourceChecked = max(d.SourceChecked, r.SourceChecked)
 	for i := range d.Topics {
 		d.Topics[i].SourceEnds = maxOffsets(d.Topics[i].SourceEnds, r.SourceEnds[d.Topics[i].ID])
 	}

@@ -52,7 +52,7 @@ func tombstonesOverride(spec *mirror.Spec, topicMs int64) int64 {
 // newTopics returns the source topics that match the mirror's patterns but are not mirrored yet.
 func (v *mirrorView) newTopics(source *cluster) (names []string) {
 	for _, name := range sortedKeys(source.topics) {
-		if !v.Closed && v.Spec.Selects(name) && v.topic(name) == nil {
+		if v.Accepts(name) && v.topic(name) == nil {
 			names = append(names, name)
 		}
 	}

@@ -21,16 +21,17 @@ type Comparison struct {
 	FirstDifference *record.Offset `json:"firstDifference"`
 }
 
-// Verify compares every record of the matching topics that exist in both clusters. It works without a mirror.
-func Verify(s *Session, patterns []string) (all []Comparison, err error) {
+// Verify compares every record of the matching topics that exist in both clusters. It works without a mirror. It also
+// returns the matching topics of the source that the local cluster lacks.
+func Verify(s *Session, patterns []string) (all []Comparison, missing []string, err error) {
 	var clusters [2]*cluster
 	for side := range clusters {
 		if err := s.retry(func() error { clusters[side], err = s.metadata(Side(side), nil); return err }); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	if a, b := clusters[Local], clusters[Source]; a.id == b.id && slices.Equal(a.addresses, b.addresses) {
-		return nil, errorf(Failed, "the source is this cluster, so the comparison would prove nothing: check "+
+		return nil, nil, errorf(Failed, "the source is this cluster, so the comparison would prove nothing: check "+
 			"bootstrap.servers in the source's client file")
 	}
 	names := slices.DeleteFunc(sortedKeys(clusters[Local].topics), func(name string) bool {
@@ -38,9 +39,12 @@ func Verify(s *Session, patterns []string) (all []Comparison, err error) {
 	})
 	for _, p := range patterns {
 		if !slices.ContainsFunc(names, func(name string) bool { return mirror.MatchesTopic([]string{p}, name) }) {
-			return nil, errorf(NotFound, "the two clusters have no common topic that matches %s", p)
+			return nil, nil, errorf(NotFound, "the two clusters have no common topic that matches %s", p)
 		}
 	}
+	missing = slices.DeleteFunc(sortedKeys(clusters[Source].topics), func(name string) bool {
+		return clusters[Local].topics[name] != nil || !mirror.MatchesTopic(patterns, name)
+	})
 	for _, name := range names {
 		s.Progress("comparing " + name)
 		compared, err := s.verifyTopic(name)
@@ -48,10 +52,10 @@ func Verify(s *Session, patterns []string) (all []Comparison, err error) {
 			compared, err = s.verifyTopic(name) // retry, because retention advanced a log start offset
 		}
 		if all = append(all, compared...); err != nil {
-			return all, err
+			return all, missing, err
 		}
 	}
-	return all, nil
+	return all, missing, nil
 }
 
 // tombstoneRetention returns delete.retention.ms of a topic, or -1 if it is not compacted.

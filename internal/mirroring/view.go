@@ -105,6 +105,7 @@ func (s *Session) describeAll(name string) ([]*mirrorView, error) {
 // and only if that broker has the topic's current generation.
 func (v *mirrorView) merge(d *mirror.Description) {
 	v.Error, v.Waiting = cmp.Or(v.Error, d.Error), cmp.Or(v.Waiting, d.Waiting)
+	v.SourceChecked = max(v.SourceChecked, d.SourceChecked)
 	for i := range d.Topics {
 		reported := &d.Topics[i]
 		t := v.topic(reported.Name)

@@ -23,7 +23,8 @@ func status() subcommand.Command {
 		Example:     "  odradek mirror status\n  odradek mirror status east --wait --timeout 1h",
 		Args:        cobra.MaximumNArgs(1),
 		Annotations: map[string]string{Waits: "time limit for --wait"}}
-	wait := cmd.Flags().Bool("wait", false, "wait for a recovery point that is later than the start of the command")
+	wait := cmd.Flags().Bool("wait", false, "wait for a new recovery point or, after the promotion, a new check of "+
+		"the source")
 	action := func(ctx context.Context, s *subcommand.Session, args []string) error {
 		name := strings.Join(args, "")
 		all, err := host.Describe(ctx, s.Client, name, 0)
@@ -74,10 +75,17 @@ func timestamp(t *record.UnixMillis) string {
 	return subcommand.Timestamp(int64(*t))
 }
 
+func lagText(lag int64, known bool) string {
+	if !known {
+		return "unknown"
+	}
+	return fmt.Sprint(lag)
+}
+
 func showAll(s *subcommand.Session, all []*mirroring.Status) error {
 	var lines [][]string
 	for _, m := range all {
-		lines = append(lines, []string{m.Name, m.State(), fmt.Sprint(len(m.Topics)), fmt.Sprint(m.Lag()),
+		lines = append(lines, []string{m.Name, m.State(), fmt.Sprint(len(m.Topics)), lagText(m.Lag(), m.LagKnown()),
 			timestamp(m.RecoveryPoint)})
 	}
 	if len(all) == 0 {
@@ -90,7 +98,7 @@ func showOne(s *subcommand.Session, m *mirroring.Status) error {
 	var lines [][]string
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		lines = append(lines, []string{t.Name, t.State, fmt.Sprint(len(t.Partitions)), fmt.Sprint(t.Lag()),
+		lines = append(lines, []string{t.Name, t.State, fmt.Sprint(len(t.Partitions)), lagText(t.Lag(), t.LagKnown()),
 			timestamp(t.RecoveryPoint)})
 	}
 	if m.Paused {
@@ -125,23 +133,36 @@ func verify(read ReadSource) subcommand.Command {
 			patterns = []string{"*"}
 		}
 		var all []mirroring.Comparison
+		var missing []string
 		err = run(ctx, s, source, func(m *mirroring.Session) (err error) {
-			all, err = mirroring.Verify(m, patterns)
+			all, missing, err = mirroring.Verify(m, patterns)
 			return err
 		})
+		if len(missing) > 0 {
+			s.Log("not compared: this cluster lacks %s of the source, such as %s", plural(len(missing), "topic"),
+				missing[0])
+		}
 		var lines [][]string
 		for _, c := range all {
-			result := "equal"
 			if c.FirstDifference != nil {
-				result = fmt.Sprintf("differs at %d", *c.FirstDifference)
 				err = cmp.Or(err,
 					unmetConditionError("the clusters differ at offset %d of %s-%d", *c.FirstDifference, c.Topic,
 						c.Partition))
 			}
 			lines = append(lines, []string{c.Topic, fmt.Sprint(c.Partition), fmt.Sprint(c.From), fmt.Sprint(c.To),
-				result})
+				resultText(c)})
 		}
 		return s.Show(all, []string{"TOPIC", "PARTITION", "FROM", "TO", "RESULT"}, lines, err)
 	}
 	return subcommand.Command{Command: cmd, Arguments: "no arguments", Action: action}
+}
+
+func resultText(c mirroring.Comparison) string {
+	switch {
+	case c.FirstDifference != nil:
+		return fmt.Sprintf("differs at %d", *c.FirstDifference)
+	case c.From == c.To:
+		return "no common offsets"
+	}
+	return "equal"
 }
