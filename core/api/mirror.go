@@ -9,6 +9,10 @@ const (
 
 // TagMirrorCommit marks an OffsetCommit that copies a source's offsets. A broker accepts it only for topics that are
 // being copied, so that a delayed commit cannot move a group after a promotion.
+//
+// Each partition of such a request has the tag too. Its value is the offset that the sender has read from the group, or
+// -1, as a varint. The coordinator rejects the request if the group has another offset by now, so that a delayed commit
+// cannot replace a newer one.
 const TagMirrorCommit uint32 = 10_005
 
 // MirrorServed lists the requests that broker listeners serve in addition to Served, with mirror.sources.dir.

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -118,12 +117,12 @@ func (s *Session) allOffsets(c *cluster, patterns []string, stable map[partition
 	return all, err
 }
 
-// localOffsets returns the local offsets of groups.
-func (s *Session) localOffsets(groups []string) (groupOffsets, error) {
+// offsetsOf returns the offsets that the named groups have in one cluster.
+func (s *Session) offsetsOf(side Side, groups []string) (groupOffsets, error) {
 	var calls []call
 	for _, group := range groups {
-		calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), version: offsetFetchVersion,
-			req: &kmsg.OffsetFetchRequest{Group: group}, retryCode: offsetFetchCode})
+		calls = append(calls, call{side: side, to: proto.Coordinator(proto.GroupCoordinator, group),
+			version: offsetFetchVersion, req: &kmsg.OffsetFetchRequest{Group: group}, retryCode: offsetFetchCode})
 	}
 	return s.fetchOffsets(calls, nil)
 }
@@ -158,75 +157,4 @@ func (s *Session) fetchOffsets(calls []call, stable map[partition]bool) (groupOf
 		}
 	}
 	return all, nil
-}
-
-// commit commits offsets in the local cluster, and returns the groups that rejected the commit because they have active
-// members. If copied is set, the brokers accept the offsets only for topics that are still being mirrored.
-func (s *Session) commit(offsets groupOffsets, copied bool) (active []string, first error) {
-	var calls []call
-	offsets.each(func(group string, p partition, c committedOffset) {
-		if n := len(calls); n == 0 || calls[n-1].req.(*kmsg.OffsetCommitRequest).Group != group {
-			req := kmsg.NewPtrOffsetCommitRequest()
-			if req.Group = group; copied {
-				req.UnknownTags.Set(api.TagMirrorCommit, nil)
-			}
-			calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), req: req,
-				version: offsetCommitVersion, retryCode: commitCode})
-		}
-		req := calls[len(calls)-1].req.(*kmsg.OffsetCommitRequest)
-		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.topic {
-			req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: p.topic})
-		}
-		q := kmsg.NewOffsetCommitRequestTopicPartition()
-		q.Partition, q.Offset, q.LeaderEpoch, q.Metadata = p.index, int64(c.offset), int32(c.epoch), &c.metadata
-		t := &req.Topics[len(req.Topics)-1]
-		t.Partitions = append(t.Partitions, q)
-	})
-	for i, r := range s.sendAll(calls) {
-		if first = cmp.Or(first, r.Err); r.Err != nil {
-			continue
-		}
-		switch group, code := calls[i].req.(*kmsg.OffsetCommitRequest).Group, commitCode(r.Response); code {
-		case errcode.UnknownMemberID, errcode.IllegalGeneration, errcode.RebalanceInProgress, errcode.StaleMemberEpoch:
-			active = append(active, group)
-		default:
-			first = cmp.Or(first, errorForCode(Local, "OffsetCommit "+group, noPartition, code, ""))
-		}
-	}
-	return active, first
-}
-
-func commitCode(r kmsg.Response) errcode.Code {
-	for _, t := range r.(*kmsg.OffsetCommitResponse).Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode != 0 {
-				return errcode.Code(p.ErrorCode)
-			}
-		}
-	}
-	return errcode.None
-}
-
-// copyOffsets commits the wanted offsets that differ from the local ones. It returns the groups that are behind but
-// could not be updated because they have active members. It lowers an offset only if rewinds returns true, because a
-// consumer may already have migrated to this cluster.
-func (s *Session) copyOffsets(wanted groupOffsets,
-	rewinds func(group string, p partition, local committedOffset) bool) (behind []string, err error) {
-	local, err := s.localOffsets(sortedKeys(wanted))
-	if err != nil {
-		return nil, err
-	}
-	changes, forward := groupOffsets{}, map[string]bool{}
-	wanted.each(func(group string, p partition, c committedOffset) {
-		switch current, ok := local[group][p]; {
-		case !ok || current.offset < c.offset:
-			forward[group] = true
-		case current.offset == c.offset && current.metadata == c.metadata, current.offset > c.offset &&
-			!rewinds(group, p, current):
-			return
-		}
-		changes.set(group, p, c)
-	})
-	active, err := s.commit(changes, true)
-	return slices.DeleteFunc(active, func(group string) bool { return !forward[group] }), err
 }

@@ -41,7 +41,7 @@ func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offse
 			changes.set(group, p, c)
 		}
 	})
-	active, err := s.commit(changes, false)
+	active, err := s.commit(changes, nil)
 	if len(active) > 0 {
 		return activeMembersError(active[0])
 	}

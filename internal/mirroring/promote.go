@@ -157,9 +157,8 @@ func (s *Session) finalSync(v *mirrorView, source *cluster, state *sourceState, 
 	}
 	// A higher local offset without a leader epoch may have been copied before the group was reset on the source, so it
 	// may be lowered.
-	behind, err := s.copyOffsets(state.offsets, func(_ string, _ partition, local committedOffset) bool {
-		return local.epoch == record.NoEpoch
-	})
+	rewinds := func(_ string, _ partition, local committedOffset) bool { return local.epoch == record.NoEpoch }
+	behind, err := s.copyOffsets(offsetCopy{wanted: state.offsets, rewinds: rewinds})
 	if len(behind) > 0 {
 		waitsFor = fmt.Sprintf("the group %s has members in this cluster, so it rejects the source's offsets: stop "+
 			"its consumers", behind[0])

@@ -383,12 +383,13 @@ func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
 			return maps.Equal(of, r.previous[group])
 		})
 	}
-	active, err := s.copyOffsets(changed, func(group string, p partition, local committedOffset) bool {
+	rewinds := func(group string, p partition, local committedOffset) bool {
 		if before, known := r.previous[group][p]; known {
 			return offsets[group][p].offset < before.offset
 		}
 		return local.epoch == record.NoEpoch
-	})
+	}
+	active, err := s.copyOffsets(offsetCopy{wanted: changed, rewinds: rewinds, confirm: true})
 	if err == nil {
 		for _, group := range active {
 			delete(offsets, group) // the next round tries again

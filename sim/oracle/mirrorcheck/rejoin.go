@@ -15,8 +15,7 @@ import (
 
 // rejoinState holds the records that the operator's rejoin commands have durably saved to files.
 type rejoinState struct {
-	saved   map[*Log][]Record
-	sources []*Log // the source's logs when the latest command began; the source may delete a topic later
+	saved map[*Log][]Record
 }
 
 // BeginRejoin is called before each rejoin command of the operator. Only a rejoin may remove records from a mirrored
@@ -25,7 +24,6 @@ func (c *Cluster) BeginRejoin() {
 	if c.rejoin == nil {
 		c.rejoin = &rejoinState{saved: map[*Log][]Record{}}
 	}
-	c.rejoin.sources = c.other.Logs(c.topics...)
 }
 
 // Saved records the content of a file that a rejoin has made durable.
@@ -92,10 +90,11 @@ func (c *Cluster) checkSaved(l *Log) {
 	if l.Compacted {
 		localRecords = lastValues(localRecords)
 	}
+	// The rejoin names the topic that it has compared with. The source may have deleted that topic since.
 	var sourceRecords []Record
-	for _, source := range slices.Concat(c.other.Logs(l.Topic), c.rejoin.sources) {
-		if source.Topic == l.Topic && source.ID.Partition == l.ID.Partition {
-			sourceRecords = append(sourceRecords, source.everVisible()...)
+	if t, ok := c.Image.Topic(l.Topic); ok {
+		if source := c.sourceIn(c.Image.Mirrored(t.ID), l); source != nil {
+			sourceRecords = source.everVisible()
 		}
 	}
 	for _, r := range localRecords {

@@ -1,0 +1,43 @@
+package mirrorcmd_test
+
+import (
+	"encoding/binary"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/api"
+	"odradek/core/errcode"
+)
+
+func TestCopiedCommitNeedsTheCurrentOffset(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t")
+	b.mirror(a, "--topic t")
+	b.sync()
+	for _, c := range []struct {
+		expected, offset, want int64
+		code                   errcode.Code
+	}{
+		{expected: 0, offset: 3, want: -1, code: errcode.FencedStateEpoch},
+		{expected: -1, offset: 10, want: 10},
+		{expected: -1, offset: 3, want: 10, code: errcode.FencedStateEpoch},
+		{expected: 3, offset: 12, want: 10, code: errcode.FencedStateEpoch},
+		{expected: 10, offset: 3, want: 3},
+	} {
+		p := kmsg.OffsetCommitRequestTopicPartition{Offset: c.offset}
+		p.UnknownTags.Set(api.TagMirrorCommit, binary.AppendVarint(nil, c.expected))
+		req := kmsg.NewPtrOffsetCommitRequest()
+		req.Group, req.Topics = "g", []kmsg.OffsetCommitRequestTopic{{Topic: "t",
+			Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
+		req.UnknownTags.Set(api.TagMirrorCommit, nil)
+		b.offset("g", "t") // waits until the coordinator has loaded
+		resp, err := b.client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), MaxVersion: 8, Request: req})
+		b.check(err)
+		equal(t, "error", errcode.Code(resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode), c.code)
+		equal(t, "offset", b.offset("g", "t").Offset, c.want)
+	}
+}
