@@ -71,7 +71,7 @@ var (
 	codeSpan  = regexp.MustCompile("`([^`]+)`")
 	tableRow  = regexp.MustCompile(`(?m)^\| (.+?) \| (.+) \|$`)
 	codeBlock = regexp.MustCompile("(?ms)^ *```.*?^ *```")
-	// A step either runs a tool in a code block, or tells the reader to run it.
+	// A step either runs a tool in a code block, or instructs the reader to run it.
 	toolInBlock = regexp.MustCompile(`(?m)^[ $]*(\S*/)?kafka-[a-z-]+(\.sh)? .*`)
 	toolInStep  = regexp.MustCompile("(?m)^ *\\d+\\. .*\\b([Rr]un|with|[Uu]se) `kafka-[a-z-]+(\\.sh)?[ `].*")
 )

@@ -55,7 +55,7 @@ type Share struct {
 	// The client's mu guards these fields.
 	machine *proto.Share
 	closing bool
-	seen    uint64        // the machine's change counter
+	seen    uint64        // the state machine's change counter
 	changed chan struct{} // closed at the next change; nil while no goroutine waits
 }
 

@@ -34,7 +34,7 @@ func TestWriteWaitsForPreviousTransaction(t *testing.T) {
 	}
 }
 
-// Local calls of different transactions do not wait for each other, and those of one transaction are batched.
+// Local requests of different transactions do not wait for each other, and those of one transaction are batched.
 func TestLocalMarkersAreBatchedByTransaction(t *testing.T) {
 	x := newTransactor(t)
 	x.command([]string{"create", "topic=b", "partitions=2"})

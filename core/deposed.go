@@ -2,7 +2,7 @@ package core
 
 import "odradek/core/env"
 
-// rerouteFromDeposedLeaders cancels the calls to nodes that are no longer leaders, and sends the pending requests to
+// rerouteFromDeposedLeaders cancels the requests to nodes that are no longer leaders, and sends the pending requests to
 // the new leaders immediately.
 func (c *Core) rerouteFromDeposedLeaders() {
 	if c.metadata.Quorum == nil || c.Stop != env.Serving || !c.CancelDeposed(c.metadata.Quorum.LeaderID()) {

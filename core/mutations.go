@@ -15,7 +15,7 @@ import (
 type mutations struct {
 	meter quota.Meter
 	table *quota.Table
-	of    *image.Image // the image from which table was built
+	of    *image.Image // the metadata image from which table was built
 }
 
 // rejectsSince holds the first request versions that support THROTTLING_QUOTA_EXCEEDED. Older requests are executed,

@@ -114,7 +114,7 @@ func (c *Core) durablyCommitted() record.Offset {
 	return min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable)
 }
 
-// isRegisteredController reports whether this incarnation is registered as a controller in the committed image.
+// isRegisteredController reports whether this incarnation is registered as a controller in the committed metadata.
 func (c *Core) isRegisteredController() bool {
 	r := c.Committed.Controller(c.Self)
 	return r != nil && r.IncarnationID == c.Incarnation

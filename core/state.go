@@ -36,7 +36,7 @@ func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) 
 	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m), sharing.Masks(),
 		metadata.Masks(func(b []byte) []byte { return recording.MaskMetadata(m, b) }), []mask.Rule{
 			mask.Of(func(w *quota.Who) { w.User = m.User(w.User) }),
-			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // rebuilt from the image
+			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // rebuilt from the metadata image
 			mask.Of(func(o *coordinator.Out) { *o = coordinator.Out{} }),             // scratch space
 			mask.Of(func(b *record.Builder) { *b = record.Builder{} }),               // scratch space
 			mask.Of(func(b *record.Batch) {

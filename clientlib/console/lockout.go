@@ -12,7 +12,7 @@ import (
 	"odradek/core/access"
 )
 
-// principal returns the session's principal, derived from its login name. The result is wrong if the session uses a
+// principal returns the session's principal, derived from its user name. The result is wrong if the session uses a
 // client certificate, or if the brokers map names to other principals.
 func (s *session) principal() access.Principal {
 	if s.login() == "" {

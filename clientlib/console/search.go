@@ -68,7 +68,7 @@ func (s *session) reader(bytes int32, committed bool) (*reader, error) {
 	return &reader{client, k}, nil
 }
 
-// readAction tells a reader whether to continue after a callback has seen a record.
+// readAction specifies whether a reader continues after a callback has seen a record.
 type readAction uint8
 
 const (

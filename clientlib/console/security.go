@@ -31,7 +31,7 @@ func checkName(what, name string) error {
 	return nil
 }
 
-// editing tells the templates of the security pages whether to offer changes.
+// editing specifies whether the templates of the security pages offer changes.
 type editing struct {
 	Editable bool
 	Lacks    string // the permission on the cluster that the user would need; empty in read-only mode

@@ -133,8 +133,8 @@ func TestGroupLimits(t *testing.T) {
 	}
 }
 
-// tenThousandACLs returns an image in which each of 5,000 groups has two ACLs: one on a prefix of the topic "orders",
-// and one on the topic itself.
+// tenThousandACLs returns a metadata image in which each of 5,000 groups has two ACLs: one on a prefix of the topic
+// "orders", and one on the topic itself.
 func tenThousandACLs(t testing.TB) *image.Image {
 	var lines []string
 	for _, group := range groupNames(5000) {

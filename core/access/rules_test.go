@@ -11,7 +11,8 @@ import (
 	"odradek/core/record"
 )
 
-// acls builds an image from lines of the form "allow|deny PRINCIPAL OPERATION TYPE NAME [prefixed] [from HOST]".
+// acls builds a metadata image from lines of the form
+// "allow|deny PRINCIPAL OPERATION TYPE NAME [prefixed] [from HOST]".
 func acls(t testing.TB, lines ...string) *image.Image {
 	t.Helper()
 	d := image.Empty().Draft()

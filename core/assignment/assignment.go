@@ -62,7 +62,7 @@ func (a *Assigner) TopicChanged(old *image.Image, id record.UUID) {
 // ReviewTopic queues all of this node's replicas of a topic, whether or not their partitions changed.
 func (a *Assigner) ReviewTopic(old *image.Image, id record.UUID) { a.queueTopic(old, id, true) }
 
-// queueTopic queues the partitions that old or the committed image assigns to this node. The node has
+// queueTopic queues the partitions that old or the committed metadata image assigns to this node. The node has
 // no state for any other partition, so its work does not grow with the size of the cluster.
 func (a *Assigner) queueTopic(old *image.Image, id record.UUID, evenUnchanged bool) {
 	if a.Stop != env.Serving {
@@ -109,7 +109,7 @@ func (a *Assigner) markMovedAway(old *image.Image, id stream.ID) {
 	}
 }
 
-// partitionOf returns the metadata of a partition, or nil if the image does not contain it.
+// partitionOf returns the metadata of a partition, or nil if the metadata image does not contain it.
 func partitionOf(img *image.Image, id stream.ID) *image.Partition {
 	if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
 		return t.Partitions[id.Partition]
@@ -123,7 +123,8 @@ func (a *Assigner) HasWork() bool {
 	return len(a.replica.LocalChanges) > 0 && a.Stage >= env.StageRegistered && a.replica.Unopened == 0
 }
 
-// ApplyLocalChanges reconciles up to n partitions with the committed image. It reports whether this emptied the queue.
+// ApplyLocalChanges reconciles up to n partitions with the committed metadata image. It reports whether this emptied
+// the queue.
 func (a *Assigner) ApplyLocalChanges(n int) bool {
 	if !a.HasWork() {
 		return false
@@ -136,7 +137,8 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 	return a.replica.ChangesApplied(n)
 }
 
-// applyChange reconciles one partition with the committed image. It creates or drops the replica and sets its role.
+// applyChange reconciles one partition with the committed metadata image. It creates or drops the replica and sets its
+// role.
 func (a *Assigner) applyChange(id stream.ID) {
 	left := a.left[id]
 	delete(a.left, id)
@@ -290,7 +292,7 @@ func (a *Assigner) ForgetRemoved() {
 	}
 }
 
-// dropStrays removes the recovered logs that the committed image does not assign to this node.
+// dropStrays removes the recovered logs that the committed metadata image does not assign to this node.
 func (a *Assigner) dropStrays() {
 	for _, id := range replica.SortedIDs(a.replica.Opened) {
 		o, _ := a.replica.TakeOpened(id)

@@ -35,7 +35,7 @@ type doubt struct {
 }
 
 // MetadataReplayed is called for each committed batch of the metadata log until the broker has registered. The
-// parameter old is the image before the batch, and local is true if the batch was already on disk at startup.
+// parameter old is the metadata image before the batch, and local is true if the batch was already on disk at startup.
 func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*image.PartitionChangeRecord) {
 	v := &a.verification
 	if v.known == nil {

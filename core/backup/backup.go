@@ -29,7 +29,7 @@ type Host struct {
 	coordinator coordinator
 
 	started   bool
-	changed   bool  // the image has changed, or a timer has fired
+	changed   bool  // the metadata image has changed, or a timer has fired
 	readyAt   int64 // in milliseconds, like the other times in this package
 	blocked   string
 	blockedAt int64 // when the reason in blocked was last logged
@@ -75,7 +75,7 @@ func (h *Host) updateCompleteTime() {
 	}
 }
 
-// Changed is called when a timer has fired, or the image has changed.
+// Changed is called when a timer has fired, or the metadata image has changed.
 func (h *Host) Changed() { h.changed = true }
 
 // BatchCommitted is called for each committed batch that changes the state of the store.
@@ -99,8 +99,8 @@ func (h *Host) BatchCommitted(old *image.Image) {
 	}
 }
 
-// Work performs the next step of the restore point in the committed image. It takes constant time while no restore
-// point is in progress.
+// Work performs the next step of the restore point in the committed metadata image. It takes constant time while no
+// restore point is in progress.
 func (h *Host) Work() {
 	if !h.started || h.Stop != env.Serving || !h.changed && len(h.point.uncut) == 0 {
 		return

@@ -10,7 +10,7 @@ import (
 // CoordinatorKind identifies a kind of coordinator. It is an index into Coordinators.
 type CoordinatorKind int
 
-// These are the kinds of coordinators. The host iterates over them in this order, so add new kinds only at the end.
+// These are the kinds of coordinators. Package shards iterates over them in this order, so add new kinds last.
 const (
 	GroupCoordinator CoordinatorKind = iota
 	TransactionCoordinator

@@ -37,7 +37,7 @@ var javaTLSKeys = []string{
 }
 
 // IsListenerKey reports whether a dynamic property configures listeners. Such a property belongs to one broker, and
-// the host applies it, because it needs files and sockets.
+// the runtime applies it, because it needs files and sockets.
 func IsListenerKey(name string) bool {
 	base := baseKey(name)
 	switch {

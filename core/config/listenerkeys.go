@@ -117,7 +117,7 @@ func Variable(key string) string {
 }
 
 // isListenerOrProviderKey reports whether a key configures listeners, which validate its value when they open. It also
-// returns true for the keys of config providers, because only the host reads them.
+// returns true for the keys of config providers, because only the runtime reads them.
 func isListenerOrProviderKey(name string) bool {
 	_, ok := mechanismKey(name)
 	return ok || strings.HasPrefix(name, listenerPrefix) || isProviderKey(name)

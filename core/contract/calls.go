@@ -3,15 +3,16 @@ package contract
 import "odradek/core/record"
 
 // LaneHeartbeat carries only a broker's heartbeats, so that a slow request cannot make the broker's session expire.
-// Recordings store lane numbers, and 0 was the only unused number among the lanes to controllers.
+// Recordings store Lane values, and 0 was the only unused value for connections to controllers.
 const LaneHeartbeat Lane = 0
 
-// WrongNode is the Reason of an Answered event without a response when a different node listens at the call's address.
+// WrongNode is the Reason of an Answered event without a response when a different node listens at the request's
+// address.
 const WrongNode = "wrong node"
 
-// Cancel asks the host to stop waiting for a call to another node. The call still ends with exactly one Answered event,
-// which has no response unless one had already arrived. The other node may or may not have carried out the request. The
-// host handles a Step's Cancels after its Calls.
+// Cancel asks the runtime to stop waiting for a request to another node. The request still ends with exactly one
+// Answered event, which has no response unless one had already arrived. The other node may or may not have carried out
+// the request. The runtime handles a Step's Cancels after its Calls.
 type Cancel struct {
 	ID   CallID
 	Node record.NodeID

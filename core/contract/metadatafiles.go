@@ -20,7 +20,7 @@ var ReplacesSlot = Slot{Dir: MetadataDir, Name: stream.MetadataName + "-0/replac
 // QuorumStart holds the startup options for the quorum that are not part of the node's configuration.
 type QuorumStart struct {
 	// Joins is set if controller.quorum.bootstrap.servers lists other nodes, so that this controller does not form a
-	// quorum by itself. Only the host can determine whether an address is local.
+	// quorum by itself. Only the runtime can determine whether an address is local.
 	Joins bool
 	// Founds lets a node with an empty log create a new quorum even if Joins is set, unless a bootstrap server reports
 	// an existing quorum.

@@ -10,13 +10,13 @@ import (
 	"odradek/core/record"
 )
 
-// The lanes of share partition leaders. Recordings store lane numbers, so these come last.
+// The connections of share partition leaders. Recordings store Lane values, so these come last.
 const (
 	LaneDeadLetters Lane = 254 // Produce requests to dead-letter topics
 	LaneShare       Lane = 255 // requests to share coordinators
 )
 
-// Fetches reports whether followers fetch records on the lane.
+// Fetches reports whether followers fetch records on this connection.
 func (l Lane) Fetches() bool { return l >= LaneFetch && l < LaneDeadLetters }
 
 // The log events of dead-letter topics.

@@ -20,7 +20,7 @@ import (
 var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, image.ShareVersion,
 	image.StreamsVersion, image.TransactionVersion}
 
-// kraftVersion is the feature that versions the quorum protocol. The quorum stores its level, not the image.
+// kraftVersion is the feature that versions the quorum protocol. The quorum stores its level, not the metadata image.
 const kraftVersion = image.KRaftFeature
 
 // These are the upgrade types of UpdateFeatures.

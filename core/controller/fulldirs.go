@@ -76,7 +76,7 @@ func (v *Sessions) FullDirs() FullDirs {
 
 // applyFullDirs processes the full directories in a heartbeat, and lists the full directories of all brokers in the
 // response. If the broker's list has changed, it returns the records that move leadership and shrink ISRs, and the
-// image with these records applied.
+// metadata image with these records applied.
 func (s *State) applyFullDirs(img *image.Image, req *kmsg.BrokerHeartbeatRequest,
 	response *kmsg.BrokerHeartbeatResponse) ([]image.Record, *image.Image) {
 	id := record.NodeID(req.BrokerID)

@@ -14,7 +14,7 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// servedElsewhere lists the API keys that the broker, the quorum or the committed image serves instead of the
+// servedElsewhere lists the API keys that the broker, the quorum or the committed metadata image serves instead of the
 // controller.
 var servedElsewhere = []api.Key{api.Produce, api.Fetch, api.ListOffsets, api.Metadata, api.FindCoordinator,
 	api.ApiVersions, api.DeleteRecords, api.InitProducerID, api.OffsetForLeaderEpoch,

@@ -9,8 +9,8 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// The functions in this file modify a copy of an image's tier.Backup. The copy shares its slices with the image, so
-// they replace a slice instead of modifying it.
+// The functions in this file modify a copy of a metadata image's tier.Backup. The copy shares its slices with the
+// original, so they replace a slice instead of modifying it.
 
 // applyRestorePointStep applies a broker's request to begin, advance, finish or abandon a restore point. It reports
 // whether the state changed.

@@ -20,15 +20,15 @@ const (
 // hardeningKeys are the topic properties that can raise a syncLevel.
 var hardeningKeys = []string{"flush.messages", "cleanup.policy", config.RemoteStorageKey}
 
-// syncLevels compares the sync levels of topics in two images.
+// syncLevels compares the sync levels of topics in two metadata images.
 type syncLevels struct {
 	before, after *image.Image
 	// The node configuration before and after the change, for each flush default that brokers use.
 	defaults [][2]*config.Node
 }
 
-// syncLevels prepares the comparison of two images. It uses the defaults of flush.messages that the brokers have
-// registered, because a dedicated controller may be configured with a different default.
+// syncLevels prepares the comparison of two metadata images. It uses the defaults of flush.messages that the brokers
+// have registered, because a dedicated controller may be configured with a different default.
 func (s *State) syncLevels(before, after *image.Image) syncLevels {
 	var flushDefaults []bool
 	for b := range before.Brokers() {

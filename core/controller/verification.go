@@ -299,7 +299,7 @@ func (e *election) findStaleReplica(d *draft, from record.NodeID, r *evidence.Re
 	return record.NoNode
 }
 
-// partition looks up a reported partition. It returns nil if the image has none.
+// partition looks up a reported partition. It returns nil if the metadata image has none.
 func (e *election) partition(id stream.ID) (*image.Topic, *image.Partition) {
 	t, ok := e.img.TopicByID(id.Topic)
 	if !ok || id.Partition < 0 || int(id.Partition) >= len(t.Partitions) {

@@ -33,12 +33,12 @@ type Machine interface {
 	Request(in *In, r *Request, out *Out)
 	// Committed is called when a Write with this Notify value is committed.
 	Committed(in *In, notify uint64, out *Out)
-	// Answered delivers the response to a Call, or nil if the call failed.
+	// Answered delivers the response to a Call, or nil if the request failed.
 	Answered(in *In, call uint64, resp kmsg.Response, out *Out)
 	// Due is called when a timer fires. The timer is no longer set afterwards.
 	Due(in *In, timer uint64, out *Out)
 	// TopicChanged is called when a topic was created, expanded or deleted. It takes the name because a deleted topic
-	// is no longer in the image.
+	// is no longer in the metadata image.
 	TopicChanged(in *In, id record.UUID, name string, out *Out)
 	// Resigned responds to all pending requests. It is the last call to the Machine.
 	Resigned(out *Out)
@@ -47,7 +47,7 @@ type Machine interface {
 // Request is a client request. Its version is set in Body.
 type Request struct {
 	Token    uint64 // identifies the request in the Reply
-	Patient  bool   // true if no other request is queued behind this one, so the response may be delayed
+	Patient  bool   // true if no other request is queued behind this one, so the response may wait
 	ClientID string
 	access.Subject
 	Body kmsg.Request

@@ -50,11 +50,11 @@ const (
 	AllScopes uint64 = 1<<64 - 1
 )
 
-// Lane separates calls that would block each other on a shared connection.
+// Lane separates requests that would block each other on a shared connection.
 type Lane uint8
 
-// WriteTxnMarkers calls have their own lane, because their response waits until the marker is committed. Transaction
-// verification calls must not queue behind them.
+// WriteTxnMarkers requests have their own connection, because their response waits until the marker is committed.
+// Transaction verification requests must not queue behind them.
 const (
 	LaneVerify Lane = iota
 	LaneMarkers

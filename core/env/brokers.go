@@ -5,7 +5,7 @@ import (
 	"odradek/core/record"
 )
 
-// ReachableLeader returns the leader of a partition, if the committed image has both a leader and its address.
+// ReachableLeader returns the leader of a partition, if the committed metadata image has both a leader and its address.
 func (e *Env) ReachableLeader(topic string, partition int32) (record.NodeID, bool) {
 	t, ok := e.Committed.Topic(topic)
 	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
@@ -32,7 +32,7 @@ func (e *Env) BrokerAddress(id record.NodeID) (string, bool) {
 	return "", false
 }
 
-// BrokerEpoch returns this broker's epoch in the committed image, or -1 if this process is not registered.
+// BrokerEpoch returns this broker's epoch in the committed metadata image, or -1 if this process is not registered.
 func (e *Env) BrokerEpoch() int64 {
 	if b, ok := e.Committed.Broker(e.Self); ok && b.Incarnation == e.Incarnation {
 		return b.Epoch
@@ -40,7 +40,7 @@ func (e *Env) BrokerEpoch() int64 {
 	return -1
 }
 
-// BrokerEpochOf returns a broker's epoch in the committed image, or NoBroker if it is not registered.
+// BrokerEpochOf returns a broker's epoch in the committed metadata image, or NoBroker if it is not registered.
 func (e *Env) BrokerEpochOf(id record.NodeID) int64 {
 	if b, ok := e.Committed.Broker(id); ok {
 		return b.Epoch

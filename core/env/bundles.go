@@ -36,7 +36,7 @@ type Bundled[T any] struct {
 	Lane contract.Lane
 	// Pack builds a request from the longest compatible prefix of the items, and returns the length of that prefix.
 	Pack     func([]T) (kmsg.Request, int)
-	Done     func([]T, kmsg.Response) // handles the response, which is nil if the call failed
+	Done     func([]T, kmsg.Response) // handles the response, which is nil if the request failed
 	Together func(a, b T) bool        // reports whether two items may share a local request
 	// Recipient returns the broker that an item must now be sent to, or false if there is none.
 	Recipient func(T) (record.NodeID, bool)
@@ -55,7 +55,7 @@ func (b *Bundles[T]) Add(to record.NodeID, item T) {
 
 // SendBundles sends the items of this Step, except to brokers that already have a request in flight.
 func SendBundles[T any](e *Env, b *Bundles[T], bundling *Bundled[T]) {
-	for i := 0; i < len(b.Called); i++ { // a call that fails at once may append to Called
+	for i := 0; i < len(b.Called); i++ { // a request that fails at once may append to Called
 		switch to := b.Called[i]; {
 		case to == e.Self:
 			sendLocal(e, b, bundling)
@@ -111,7 +111,7 @@ func send[T any](e *Env, b *Bundles[T], to record.NodeID, bundling *Bundled[T], 
 	e.Call(to, addr, bundling.Lane, body, Continuation{bundling.Kind, b.last})
 }
 
-// EndBundle handles the response to a bundle, which is nil if the call failed. It then sends the next items for that
+// EndBundle handles the response to a bundle, which is nil if the request failed. It then sends the next items for that
 // broker. During shutdown it does neither, because nothing can be appended.
 func EndBundle[T any](e *Env, b *Bundles[T], bundling *Bundled[T], number uint64, resp kmsg.Response) {
 	ended := b.sent[number]

@@ -17,7 +17,7 @@ type Continuation struct {
 // ContinuationKind identifies a handler.
 type ContinuationKind uint8
 
-// These continuations handle responses to calls.
+// These continuations handle responses from other nodes.
 const (
 	CallVoter          ContinuationKind = iota + 1 // a request of the quorum state machine
 	CallSnapshot                                   // a chunk of a snapshot, for a *snapshotFetch
@@ -68,7 +68,7 @@ type Call struct {
 	Body kmsg.Request
 
 	lane        contract.Lane
-	brokerEpoch int64 // the epoch of To when the call was made
+	brokerEpoch int64 // the epoch of To when the request was sent
 	canceled    bool
 }
 
@@ -89,11 +89,11 @@ func (e *Env) CallWithin(node record.NodeID, addr string, lane contract.Lane, ti
 		TimeoutMs: timeoutMs, Body: body})
 }
 
-// PendingCall returns a call that has not ended, or nil.
+// PendingCall returns a request that has not ended, or nil.
 func (e *Env) PendingCall(id contract.CallID) *Call { return e.calls[id] }
 
-// EndCall returns the call that an event completes and its response, which is nil if the call failed. An unknown call
-// belongs to an earlier process.
+// EndCall returns the request that an event completes and its response, which is nil if the request failed. An unknown
+// request belongs to an earlier process.
 func (e *Env) EndCall(ev *contract.Event) (call *Call, answer kmsg.Response) {
 	if call = e.calls[ev.Call]; call == nil {
 		return nil, nil

@@ -9,15 +9,15 @@ import (
 	"odradek/core/record"
 )
 
-// leadership identifies the active controller, and the image offset that determines the partition leaders.
+// leadership identifies the active controller, and the metadata offset that determines the partition leaders.
 type leadership struct {
 	controller record.NodeID
 	image      record.Offset
 }
 
-// CancelDeposed cancels the calls to nodes that no longer have the role in which they were called. Such a node may be
-// unresponsive, and the request can be sent to the new leader only after the call has ended. The argument controller is
-// the quorum's leader. The result is false if no leader can have changed since the previous check.
+// CancelDeposed cancels the requests to nodes that no longer have the role in which they were called. Such a node may
+// be unresponsive, and the request can be sent to the new leader only after the first attempt has ended. The argument
+// controller is the quorum's leader. The result is false if no leader can have changed since the previous check.
 func (e *Env) CancelDeposed(controller record.NodeID) bool {
 	now := leadership{controller, e.Committed.Offset()}
 	if now == e.leadership {
@@ -28,7 +28,7 @@ func (e *Env) CancelDeposed(controller record.NodeID) bool {
 	return true
 }
 
-// deposed reports whether a call waits for a node that has lost its role.
+// deposed reports whether a request waits for a node that has lost its role.
 func (e *Env) deposed(c *Call, controller record.NodeID) bool {
 	switch c.lane {
 	case contract.LaneHeartbeat, contract.LaneControl, contract.LaneForward:
@@ -51,7 +51,7 @@ func (e *Env) leadsFetched(id record.NodeID, req *kmsg.FetchRequest) bool {
 	return ok && partition < len(t.Partitions) && t.Partitions[partition].Leader == id
 }
 
-// cancelCalls cancels the matching calls to other nodes, oldest first.
+// cancelCalls cancels the matching requests to other nodes, oldest first.
 func (e *Env) cancelCalls(match func(*Call) bool) {
 	var ids []contract.CallID
 	for id, c := range e.calls { // any order: sorted below

@@ -15,7 +15,7 @@ import (
 
 var topicID = record.UUID{1}
 
-// commit applies records to the committed image.
+// commit applies records to the committed metadata image.
 func commit(t *testing.T, e *Env, records ...image.Record) {
 	t.Helper()
 	img, err := e.Committed.Replay(records, image.At{Offset: e.Committed.Offset() + 10})

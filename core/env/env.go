@@ -14,8 +14,8 @@ import (
 	"odradek/core/timer"
 )
 
-// Env is embedded in every component. It provides the current Step, timers, calls to other nodes, the configuration and
-// the committed image.
+// Env is embedded in every component. It provides the current Step, timers, requests to other nodes, the configuration
+// and the committed metadata image.
 type Env struct {
 	Config      *config.Node // the static configuration
 	Node        *config.Node // includes dynamic configs; NodeConfig keeps it up to date
@@ -31,7 +31,7 @@ type Env struct {
 	Effects *contract.Effects
 	Frame   record.FrameID // the buffer of the response that the Step handles
 	Sound   bool           // the CRCs in that response are already verified
-	// WrongNode reports whether the last completed call reached a node other than the intended one.
+	// WrongNode reports whether the last completed request reached a node other than the intended one.
 	WrongNode bool
 
 	// Committed is the metadata that request handlers read. It follows the high watermark of the metadata log, but
@@ -43,7 +43,7 @@ type Env struct {
 	Halted    bool
 
 	Timers      timer.Queue[TimerKey]
-	lastID      uint64 // the last ID of a timer, call, job or pending request
+	lastID      uint64 // the last ID of a timer, outgoing request, job or pending request
 	calls       map[contract.CallID]*Call
 	leadership  leadership // the leaders at the last call of CancelDeposed
 	loads       map[contract.JobID]Continuation
@@ -90,7 +90,7 @@ func (e *Env) Answer(r *contract.Request, body kmsg.Response) {
 // Disk issues a disk operation.
 func (e *Env) Disk(op contract.DiskOp) { e.Effects.Disk = append(e.Effects.Disk, op) }
 
-// QueryView returns the inputs for requests that are served from the committed image.
+// QueryView returns the inputs for requests that are served from the committed metadata image.
 func (e *Env) QueryView() *query.View {
 	return &query.View{Image: e.Committed, Self: e.Self, ClusterID: e.ClusterID, Config: e.NodeConfig()}
 }
@@ -107,7 +107,7 @@ func (e *Env) NewUUID() record.UUID {
 	}
 }
 
-// NodeConfig returns the node's configuration, including the dynamic configs in the committed image.
+// NodeConfig returns the node's configuration, including the dynamic configs in the committed metadata image.
 func (e *Env) NodeConfig() *config.Node {
 	e.Node = e.Node.At(e.Committed)
 	return e.Node

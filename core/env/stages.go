@@ -1,6 +1,6 @@
 package env
 
-// stage is the startup progress of this process. Each stage ends when the committed image shows its result.
+// stage is the startup progress of this process. Each stage ends when the committed metadata image shows its result.
 type stage uint8
 
 const (

@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// LaneTimeout returns how long a call on a lane waits for data from the other node.
+// LaneTimeout returns how long a request on a connection waits for data from the other node.
 func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 	t := &cfg.Timeouts
 	switch lane {
@@ -24,7 +24,7 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 		return t.Controller
 	case contract.LaneForward:
 		// The controller does not respond until the change is committed, and a retry would fail because the topic
-		// already exists. If the controller dies, the quorum detects that, and the call is canceled.
+		// already exists. If the controller dies, the quorum detects that, and the request is canceled.
 		return config.Timeout{FirstMs: t.Controller.MaxMs, MaxMs: t.Controller.MaxMs}
 	case contract.LaneVerify, contract.LaneMarkers, contract.LaneShare, contract.LaneDeadLetters:
 		return t.Broker
@@ -32,8 +32,8 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 	return t.Replica
 }
 
-// LaneTimeoutMaxMs returns the limit up to which a lane doubles the timeouts of its calls. It is 0 for forwarded
-// requests, whose timeouts are never longer than the client's.
+// LaneTimeoutMaxMs returns the limit up to which a connection doubles the timeouts of its requests. It is 0 for
+// forwarded requests, whose timeouts are never longer than the client's.
 func LaneTimeoutMaxMs(cfg *config.Node, lane contract.Lane) int64 {
 	if lane == contract.LaneForward {
 		return 0
@@ -41,8 +41,8 @@ func LaneTimeoutMaxMs(cfg *config.Node, lane contract.Lane) int64 {
 	return int64(LaneTimeout(cfg, lane).MaxMs)
 }
 
-// HeartbeatLane returns the lane for heartbeats to a controller. Local calls use no connection, so they do not need a
-// separate lane.
+// HeartbeatLane returns the Lane for heartbeats to a controller. Local requests use no connection, so they do not need
+// a separate one.
 func (e *Env) HeartbeatLane(controller record.NodeID) contract.Lane {
 	if controller == e.Self {
 		return contract.LaneControl
@@ -51,7 +51,7 @@ func (e *Env) HeartbeatLane(controller record.NodeID) contract.Lane {
 }
 
 // CommitWaitMs returns how long the active controller delays a response until its records are committed. For a request
-// from another node, the delay is at least the configured timeout of calls to the controller.
+// from another node, the delay is at least the configured timeout of requests to the controller.
 func (e *Env) CommitWaitMs(o *controller.Operation, body kmsg.Request) int32 {
 	if o.Forwarded {
 		return o.TimeoutMs(body)

@@ -12,7 +12,7 @@ type TimerKind uint8
 
 const (
 	TimerProduce     TimerKind = iota + 1 // the timeout of a Produce request
-	TimerFetch                            // the maximum wait of a delayed fetch
+	TimerFetch                            // the maximum wait of a fetch
 	TimerReply                            // a reply that waits for the metadata log
 	TimerRetention                        // the next retention check
 	TimerFlush                            // flush.ms of a partition that acknowledges without fsync
@@ -20,7 +20,7 @@ const (
 	TimerPoints                           // the next checkpoint pass
 	TimerMarks                            // the next check for changed high watermarks
 	TimerQuorum                           // the next deadline of the metadata quorum
-	TimerFollow                           // a delayed fetch of the metadata log
+	TimerFollow                           // a waiting fetch of the metadata log
 	TimerLife                             // the next registration or heartbeat
 	TimerDirectories                      // a retry of the report of the replicas' directories
 	TimerLeave                            // the timeout of a controlled shutdown

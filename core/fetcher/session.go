@@ -95,9 +95,9 @@ func (s *Fetchers) forget(f *Fetcher) (topics []kmsg.FetchRequestForgottenTopic)
 	return topics
 }
 
-// Answered completes a fetch. The argument resp is nil if the call failed. If Answered returns a response, the caller
-// must check each partition with Counts and then call Continue. The list inDir holds the partitions of the fetcher's
-// directory, in the order in which a new session adds them.
+// Answered completes a fetch. The argument resp is nil if the request failed. If Answered returns a response, the
+// caller must check each partition with Counts and then call Continue. The list inDir holds the partitions of the
+// fetcher's directory, in the order in which a new session adds them.
 func (s *Fetchers) Answered(f *Fetcher, resp kmsg.Response, inDir []stream.ID) (r *kmsg.FetchResponse, timer uint64) {
 	f.fetching = false
 	r, ok := resp.(*kmsg.FetchResponse)

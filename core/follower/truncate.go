@@ -137,7 +137,7 @@ func (f *Follower) beginWithin(rep *replica.Replica, start record.Offset) {
 	f.replica.StartMoved(rep)
 }
 
-// ReapplyAfterTruncation applies the committed image to a replica again once its truncation completes.
+// ReapplyAfterTruncation applies the committed metadata image to a replica again once its truncation completes.
 func (f *Follower) ReapplyAfterTruncation(id stream.ID) { f.state(id).reapply = true }
 
 // OnTruncated reopens a replica's log after a truncation.
@@ -178,7 +178,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 		s.reapply = false
 		f.replica.QueueChanges(id) // before the next fetch is sent
 	}
-	if f.replica.Fetchers.Copies(id) { // even if the image has not changed
+	if f.replica.Fetchers.Copies(id) { // even if the metadata image has not changed
 		f.replica.Fetchers.Advance(rep.Position())
 	}
 }

@@ -59,7 +59,7 @@ func (b *broker) MayDescribe(_ *access.Subject, topic string) bool { return topi
 // MayCreate allows all topics except hiddenTopic.
 func (b *broker) MayCreate(_ *access.Subject, topic string) bool { return topic != b.hiddenTopic }
 
-// topics returns an image with topics of four partitions each.
+// topics returns a metadata image with topics of four partitions each.
 func topics(t testing.TB, names ...string) *image.Image {
 	records := []image.Record{&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1}}
 	for _, name := range names {
@@ -162,7 +162,7 @@ func (b *broker) setClock(mono int64) {
 	b.in.Mono = mono
 }
 
-// load returns a shard that has replayed the log.
+// load returns a coordinator that has replayed the log.
 func (b *broker) load() *Shard {
 	b.t.Helper()
 	s := New(b.config)

@@ -148,7 +148,7 @@ func TestOffsetsSurviveTopicChangeUntilDeletion(t *testing.T) {
 	}
 }
 
-// recreated returns an image in which alpha has a new topic ID and beta is unchanged.
+// recreated returns a metadata image in which alpha has a new topic ID and beta is unchanged.
 func recreated(t *testing.T) *image.Image {
 	img := topics(t, "beta")
 	next, err := img.Replay([]image.Record{&image.TopicRecord{Name: "alpha", ID: topicID("alpha again")},

@@ -50,7 +50,7 @@ func (f *logModel) apply(l logged, at int) {
 	}
 }
 
-// compare encodes the shard's state as records, and returns an error if they differ from the model.
+// compare encodes the coordinator's state as records, and returns an error if they differ from the model.
 func (f *logModel) compare(s *Shard) error {
 	stored := 0
 	check := func(key, value []byte) error {
@@ -147,7 +147,7 @@ func assignedOnce(l logged) error {
 	return nil
 }
 
-// pendingRequests returns the number of JoinGroup and SyncGroup requests that a shard is holding.
+// pendingRequests returns the number of JoinGroup and SyncGroup requests that a coordinator is holding.
 func pendingRequests(s *Shard) (n int) {
 	for _, g := range s.order {
 		if g.members == nil {

@@ -63,7 +63,7 @@ type protocol struct {
 	metadata []byte
 }
 
-// waiting is a request whose response is delayed. The field on is false if there is no such request.
+// waiting is a request whose response is pending. The field on is false if there is no such request.
 type waiting struct {
 	token   uint64
 	version int16

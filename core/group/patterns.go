@@ -16,7 +16,7 @@ import (
 type pattern struct {
 	expression string
 	topics     []string // sorted
-	version    int64    // offset of the image that was searched
+	version    int64    // offset of the metadata image that was searched
 	at         int64    // the wall-clock time of that search
 
 	lookedAt int64 // when this coordinator last resolved it, or 0

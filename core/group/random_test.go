@@ -113,7 +113,7 @@ func (w *randomRun) commit(c *consumer) {
 	}
 }
 
-// check compares the shard with its log after each call.
+// check compares the coordinator with its log after each call.
 func (w *randomRun) check() {
 	for _, r := range w.b.out.Replies {
 		if j, ok := r.Body.(*kmsg.JoinGroupResponse); ok && j.ErrorCode == 0 {

@@ -20,7 +20,7 @@ type shareGroup struct {
 	members            []*shareMember // sorted by ID
 	sharePartitions
 	// unreadable is set if a record has an unknown format, such as that of Kafka 4.0's preview. The group can then
-	// only be deleted, and the other groups of the shard are not affected.
+	// only be deleted, and the other groups of the coordinator are not affected.
 	unreadable bool
 
 	// The remaining fields are not stored.

@@ -62,7 +62,7 @@ func (r *shareRig) serve(q kmsg.Request) kmsg.Response {
 	return out.Replies[0].Body
 }
 
-// run advances the clock by ms milliseconds, and delivers commits and calls meanwhile.
+// run advances the clock by ms milliseconds, and delivers commits and requests meanwhile.
 func (r *shareRig) run(ms int) {
 	for range ms / 50 {
 		for ; len(r.commits) > 0; r.commits = r.commits[1:] {
@@ -201,7 +201,7 @@ func TestUnreadableShareGroupCanBeDeleted(t *testing.T) {
 	r.beat("a", 0, "alpha")
 }
 
-// With lost, late and repeated calls and with failovers, every initialized partition has state, every request gets a
+// With lost, late and repeated requests and with failovers, every initialized partition has state, every request gets a
 // response, and the group finally assigns all partitions.
 func TestRandomShareHistories(t *testing.T) {
 	for seed := range uint64(40) {

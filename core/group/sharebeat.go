@@ -43,7 +43,7 @@ func (s *Shard) shareHeartbeat(in *coordinator.In, r *coordinator.Request, q *km
 	reply(out, r.Token, coordinator.ScopeOf(q.GroupID), resp)
 }
 
-// fields returns the error code and message for a response. A nil refusal means success.
+// fields returns the error code and message for a response. A nil receiver means success.
 func (r *refusal) fields() (int16, *string) {
 	if r == nil {
 		return 0, nil

@@ -29,7 +29,7 @@ type shareCall struct {
 	tasks []*shareTask
 }
 
-// send calls the brokers that serve the pending tasks.
+// send issues requests to the brokers that serve the pending tasks.
 func (op *shareOperation) send(img *image.Image, out *coordinator.Out) {
 	var calls []*shareCall
 	byLeader := map[record.NodeID]*shareCall{}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxShareOperations    = 1000   // the limit on concurrent operations of one shard
+	maxShareOperations    = 1000   // the limit on concurrent operations of one coordinator
 	shareRequestTimeoutMs = 10_000 // how long an operation retries for a client's request
 	sharePartialMs        = 3_000  // how long initialized partitions wait for the remaining ones
 	minShareBackoffMs     = 20
@@ -22,15 +22,15 @@ const (
 )
 
 // shareOperation sends one kind of request about partitions of a group to other brokers. It works in rounds: each
-// round calls the brokers for the unfinished tasks and waits for all responses.
+// round sends requests to the brokers for the unfinished tasks and waits for all responses.
 type shareOperation struct {
-	id     uint64 // identifies the operation's timer, calls and commit notification
+	id     uint64 // identifies the operation's timer, requests and commit notification
 	group  string
 	step   shareStep
 	tasks  []shareTask  // sorted by place
 	client *shareClient // nil for the initialization of subscribed partitions
 	began  int64
-	calls  int // the number of calls that have no response yet
+	calls  int // the number of requests that have no response yet
 
 	// Only operations that change state have these fields.
 	uncommitted bool // the record of the intended change is not committed yet
@@ -132,8 +132,8 @@ func (s *Shard) Committed(in *coordinator.In, id uint64, out *coordinator.Out) {
 	}
 }
 
-// startShareRound sends the calls for the unfinished tasks of an operation. It ends the operation instead if no task is
-// left, or if the records from changeShareState were not committed in time.
+// startShareRound sends the requests for the unfinished tasks of an operation. It ends the operation instead if no task
+// is left, or if the records from changeShareState were not committed in time.
 func (s *Shard) startShareRound(in *coordinator.In, op *shareOperation, out *coordinator.Out) {
 	in.Whose = op.group
 	if !op.uncommitted {

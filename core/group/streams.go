@@ -25,7 +25,7 @@ type streamsGroup struct {
 	// two owners, because the record in which the first one released it may be gone.
 	holders map[streams.Task][]*streamsMember
 	// unreadable is set if a record has an unknown format. The group then counts as empty, and can only be deleted
-	// or become a classic group. The other groups of the shard are not affected.
+	// or become a classic group. The other groups of the coordinator are not affected.
 	unreadable bool
 
 	// The remaining fields are not stored.
@@ -107,7 +107,7 @@ func (s *Shard) findStreams(id string) (*group, *refusal) {
 	return g, nil
 }
 
-// HasStreamsGroups reports whether the shard stores a streams group.
+// HasStreamsGroups reports whether the coordinator stores a streams group.
 func (s *Shard) HasStreamsGroups() bool { return s.streamsGroups > 0 }
 
 // replayStreams applies a record of a streams group. It accepts the records in any order, because any of them can come

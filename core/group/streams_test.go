@@ -29,7 +29,7 @@ func newStreamsBroker(t testing.TB, more ...config.Entry) *broker {
 	return b
 }
 
-// applyMetadata applies metadata records to the broker's image.
+// applyMetadata applies metadata records to the broker's image.Image.
 func (b *broker) applyMetadata(records ...image.Record) {
 	img, err := b.in.Image.Replay(records, image.At{Offset: b.in.Image.Offset() + 10, Epoch: 1})
 	if err != nil {

@@ -65,7 +65,7 @@ func hasSourcePattern(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bo
 	return len(s.SourceTopicRegex) > 0
 }
 
-// admitStreamsGroup returns the group of a heartbeat. A new group is not yet part of the shard.
+// admitStreamsGroup returns the group of a heartbeat. A new group is not yet part of the coordinator.
 func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartbeatRequest) (*streamsGroup, *refusal) {
 	g := s.groups[q.Group]
 	isUnused := g == nil || g.shareOrStreamsType() == "" && g.consumer == nil && g.state() == Empty

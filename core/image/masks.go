@@ -61,7 +61,7 @@ func recordRules(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 	}
 }
 
-// Masks returns the rules that mask metadata records and images in a recording.
+// Masks returns the rules that mask metadata records and metadata images in a recording.
 func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 	return append(recordRules(m, secret),
 		mask.Of(func(e *ConfigEntry) {
@@ -74,8 +74,8 @@ func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 		mask.Of(func(p *pair[nameKey, *Quota]) { p.key = "" }))
 }
 
-// Restored is called after an image was decoded from a recording. It rebuilds the tables that are keyed by user name,
-// using the masked names.
+// Restored is called after a metadata image was decoded from a recording. It rebuilds the tables that are keyed by user
+// name, using the masked names.
 func (img *Image) Restored() {
 	credentials, quotas := img.credentials.sorted(), img.quotas.sorted()
 	img.credentials, img.quotas = table[credentialKey, *UserScramCredentialRecord]{}, table[nameKey, *Quota]{}

@@ -70,8 +70,8 @@ func (r *MirrorTopicRecord) code(c *coder.Coder, _ int16) {
 	c.End()
 }
 
-// mirrorState is the part of an image that describes mirrors. It is the zero value in a cluster that has never had a
-// mirror.
+// mirrorState is the part of a metadata image that describes mirrors. It is the zero value in a cluster that has never
+// had a mirror.
 type mirrorState struct {
 	mirrors table[nameKey, *mirror.Mirror]
 	topics  table[uuidKey, *mirror.Topic]

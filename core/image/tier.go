@@ -15,7 +15,7 @@ const (
 	BackupMarker  = "odradek.backup.enable"      // the broker has backup.enable
 )
 
-// tierState is the part of an image that describes the object store. It is zero in a cluster that uses none.
+// tierState is the part of a metadata image that describes the object store. It is zero in a cluster that uses none.
 type tierState struct {
 	store      *tier.Store
 	backup     *tier.Backup
@@ -35,7 +35,7 @@ func (k partitionKey) compare(o partitionKey) int {
 	return cmp.Or(k.topic.compare(o.topic), cmp.Compare(k.partition, o.partition))
 }
 
-// These empty values are returned for an image without an object store or without restore points.
+// These empty values are returned for a metadata image without an object store or without restore points.
 var (
 	noStore  = tier.Store{}
 	noBackup = tier.Backup{}
@@ -62,8 +62,8 @@ func (img *Image) HasTombstone(topic record.UUID) bool {
 	return ok
 }
 
-// Backup returns the state of the restore points. The caller must not modify it. Two images return the same pointer if
-// the state has not changed between them.
+// Backup returns the state of the restore points. The caller must not modify it. Two metadata images return the same
+// pointer if the state has not changed between them.
 func (img *Image) Backup() *tier.Backup { return cmp.Or(img.tier.backup, &noBackup) }
 
 // Restoring returns the state of a topic's restore, or nil if the topic is not being restored. The caller must not
@@ -88,7 +88,7 @@ func (img *Image) Restores() iter.Seq2[*Topic, *tier.Restore] {
 // progress, or a partition still reads objects of that restore point.
 func (img *Image) Borrows() bool { return img.tier.restores.n > 0 || img.tier.borrowers > 0 }
 
-// SameTier reports whether two images share all state of the object store, apart from the pointers.
+// SameTier reports whether two metadata images share all state of the object store, apart from the pointers.
 func (img *Image) SameTier(other *Image) bool {
 	a, b := &img.tier, &other.tier
 	return a.store == b.store && a.backup == b.backup && a.tombstones.same(&b.tombstones) &&

@@ -30,7 +30,7 @@ type Joining struct {
 	last   map[string]string // the last result from each controller
 	taken  int64             // when a conflict over this broker's ID was first seen, in ms, or 0
 
-	misdirected *quorum.Call // the call that reached the wrong node, until that node is identified
+	misdirected *quorum.Call // the request that reached the wrong node, until that node is identified
 }
 
 // New returns a Joining.
@@ -99,7 +99,8 @@ func (j *Joining) wrongAddress(call quorum.Call) {
 
 func address(at quorum.Address) string { return config.Address(at.Host, int32(at.Port)) }
 
-// describeTarget describes the recipient of a call for log messages. For a bootstrap server, only the address is known.
+// describeTarget describes the recipient of a request for log messages. For a bootstrap server, only the address is
+// known.
 func describeTarget(call quorum.Call) string {
 	if call.To < 0 {
 		return "at " + address(call.At)

@@ -32,7 +32,7 @@ func consumerEnd(isolation api.Isolation, rep *replica.Replica) record.Offset {
 	return rep.ReadEnd()
 }
 
-// FetchDue completes a delayed fetch whose maximum wait has elapsed.
+// FetchDue completes a waiting fetch whose maximum wait has elapsed.
 func (l *Leader) FetchDue(id uint64) {
 	if w, ok := l.parkedFetch(id); ok {
 		l.wake(w)

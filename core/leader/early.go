@@ -11,13 +11,13 @@ import (
 
 // A follower may receive the metadata of a leader change shortly before the new leader does. If the leader rejected its
 // fetch, an Apache Kafka follower would back off for replica.fetch.backoff.ms, one second by default, and all producers
-// would wait. The fetch is therefore delayed until this node's metadata has caught up. Odradek followers retry within
+// would wait. The fetch therefore waits until this node's metadata has caught up. Odradek followers retry within
 // milliseconds and do not need this.
 
 // earlyMs is the maximum delay of an early fetch.
 const earlyMs = 200
 
-// earlyFetch is a delayed fetch that has not been processed at all.
+// earlyFetch is a waiting fetch that has not been processed at all.
 type earlyFetch struct {
 	timer   uint64
 	request contract.Request
@@ -45,7 +45,7 @@ func (l *Leader) delayEarly(r *contract.Request) bool {
 	return true
 }
 
-// ServeEarly serves the delayed fetches whose leader epochs are now known.
+// ServeEarly serves the waiting fetches whose leader epochs are now known.
 func (l *Leader) ServeEarly() {
 	for i := len(l.early) - 1; i >= 0 && len(l.replica.LocalChanges) == 0; i-- {
 		if e := &l.early[i]; !l.isEarly(e.request.Fetch) {

@@ -80,7 +80,7 @@ func leaderWithLaggingFollower(
 	}
 }
 
-// registerBroker adds a broker to the committed image.
+// registerBroker adds a broker to the committed metadata image.
 func (c *node) registerBroker(t *testing.T, id record.NodeID, epoch int64) {
 	t.Helper()
 	at := c.Committed.At()

@@ -24,7 +24,7 @@ type Leader struct {
 	replica   *replica.Logs
 	remote    *remote.Host
 
-	// These fields hold the delayed requests.
+	// These fields hold the waiting requests.
 	delayedProduces map[uint64]*delayedProduce
 	delayedMarkers  map[uint64]*pendingMarkers
 	delayedMirrors  map[uint64]*delayedMirrorAppend

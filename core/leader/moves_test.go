@@ -14,7 +14,7 @@ import (
 	"odradek/core/replica"
 )
 
-// commit applies records to the committed image.
+// commit applies records to the committed metadata image.
 func (n *node) commit(t *testing.T, records ...image.Record) {
 	t.Helper()
 	img, err := n.Committed.Replay(records, n.Committed.At())

@@ -41,7 +41,7 @@ func (l *Leader) chunkFor(rep *replica.Replica, p *api.FetchPartition) (c *chunk
 	return c, c != nil
 }
 
-// wakeIfReady completes a delayed fetch, unless the fetch still lacks data and is waiting for a download.
+// wakeIfReady completes a pending fetch, unless the fetch still lacks data and is waiting for a download.
 func (l *Leader) wakeIfReady(w *fetch.Waiter) {
 	if _, parked := l.replica.Audience(w.Request).Waiters.Get(w.ID); parked && w.Remote {
 		a := fetching{FetchRequest: w.Request, session: w.Session, epoch: w.Epoch}
@@ -74,7 +74,7 @@ func (l *Leader) TierStartMoved(id stream.ID) {
 	l.TryCompleteDeletes()
 }
 
-// extentExists reports whether the file of an extent still exists.
+// extentExists reports whether the file of an Extent still exists.
 func (l *Leader) extentExists(rep *replica.Replica, x stream.Extent) bool {
 	if x.Cached() {
 		return l.remote.Names(x)

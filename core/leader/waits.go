@@ -6,7 +6,7 @@ import (
 	"odradek/core/env"
 )
 
-// Waits counts the delayed requests of clients and followers.
+// Waits counts the waiting requests of clients and followers.
 func (l *Leader) Waits() []env.Waiting {
 	return []env.Waiting{
 		{Count: len(l.delayedProduces), What: "produces"},

@@ -16,7 +16,7 @@ func (l *Lifecycle) awaitACLs(r *contract.Request, response kmsg.Response, remai
 	l.After(env.Key(env.TimerAutoCreated, id), min(max(remainingMs, 0), visibilityTimeoutMs))
 }
 
-// aclChangePending reports whether a response confirms an ACL change that is not in the image yet.
+// aclChangePending reports whether a response confirms an ACL change that is not in the metadata image yet.
 func aclChangePending(img *image.Image, req kmsg.Request, response kmsg.Response) bool {
 	var acls []image.AccessControlEntryRecord
 	created, isCreation := response.(*kmsg.CreateACLsResponse)

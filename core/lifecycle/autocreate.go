@@ -17,7 +17,7 @@ const AutoCreateTimeoutMs = 30000
 const visibilityTimeoutMs = 500
 
 // awaited is a request whose response waits until new topics or changed ACLs are visible on this node. The client then
-// receives answer, which is the controller's response. If answer is nil, the response is built from the image.
+// receives answer, which is the controller's response. If answer is nil, the response is built from the metadata image.
 type awaited struct {
 	id      uint64
 	request *contract.Request
@@ -49,7 +49,7 @@ func (l *Lifecycle) respondWhenVisible(r *contract.Request, answer *kmsg.CreateT
 	l.AnswerAutoCreated()
 }
 
-// AnswerAutoCreated responds to the requests whose topics are now in the committed image.
+// AnswerAutoCreated responds to the requests whose topics are now in the committed metadata image.
 func (l *Lifecycle) AnswerAutoCreated() {
 	for i := 0; i < len(l.awaits); {
 		w := l.awaits[i]

@@ -148,8 +148,8 @@ func (l *Lifecycle) ConfigsChanged() {
 	}
 }
 
-// OnRegistered handles the response to a registration. The broker counts as registered only once the committed image
-// shows it, which guarantees that it has all earlier metadata.
+// OnRegistered handles the response to a registration. The broker counts as registered only once the committed metadata
+// image shows it, which guarantees that it has all earlier metadata.
 func (l *Lifecycle) OnRegistered(sequence uint64, resp kmsg.Response) {
 	if sequence != l.communication {
 		return
@@ -244,8 +244,8 @@ func (l *Lifecycle) OnNamed(target record.NodeID, resp kmsg.Response) {
 		code = errcode.Code(r.ErrorCode)
 	}
 	l.named = code != errcode.NotController && code != errcode.RequestTimedOut && code != errcode.StaleBrokerEpoch
-	// The controller rejected the request because metadata.version was too low. If this node's image also has such a
-	// version, the node registers again when it applies the upgrade. Otherwise it retries after a backoff.
+	// The controller rejected the request because metadata.version was too low. If this node's metadata image also has
+	// such a version, the node registers again when it applies the upgrade. Otherwise it retries after a backoff.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {
 		l.named = level > 0 && level < image.MetadataVersionControllers
 	}
@@ -254,7 +254,8 @@ func (l *Lifecycle) OnNamed(target record.NodeID, resp kmsg.Response) {
 	}
 }
 
-// RegisteredAs sets the broker epoch from the committed image. Zero means that the broker is no longer registered.
+// RegisteredAs sets the broker epoch from the committed metadata image. Zero means that the broker is no longer
+// registered.
 func (l *Lifecycle) RegisteredAs(epoch int64) { l.Epoch = epoch }
 
 // maxReregistrations limits how often a controller reclaims its registration. Two live controllers with the same ID

@@ -12,7 +12,7 @@ import (
 )
 
 // A controller whose registration is rejected with UNSUPPORTED_VERSION retries, unless it can wait for metadata.version
-// to rise in its own image.
+// to rise in its own metadata image.
 func TestRejectedControllerRetries(t *testing.T) {
 	for level, again := range map[int16]bool{0: true, 14: false, 15: true} { // any order: independent cases
 		draft := image.Empty().Draft()

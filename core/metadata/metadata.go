@@ -1,5 +1,5 @@
-// Package metadata manages the metadata log. It drives the quorum state machine, replays records into images, and
-// writes and loads snapshots. Start with Log and Log.Boot.
+// Package metadata manages the metadata log. It drives the quorum state machine, replays records into metadata images,
+// and writes and loads snapshots. Start with Log and Log.Boot.
 package metadata
 
 import (
@@ -28,7 +28,7 @@ type Log struct {
 	Point    record.Offset  // the recovery point, which is always committed
 	Asked    bool           // a Checkpoint of the log is in progress
 	builder  record.Builder
-	Lead     bool // this node was elected, and appends LeaderChange once the tail is applied
+	Lead     bool // this node was elected, and appends LeaderChange once Tail is applied
 	ended    bool // leadership has ended, and the controller has not been notified yet
 	Replayer *image.Replayer
 
@@ -37,9 +37,9 @@ type Log struct {
 
 	// Tail holds the batches above the high watermark, in log order.
 	Tail      []TailBatch
-	Applied   int        // the number of tail batches in the working image
-	within    int        // the number of records of Tail[Applied] in the working image
-	committed int        // the tail batches in the committed image, during notification
+	Applied   int        // the number of batches of Tail in the working metadata image
+	within    int        // the number of records of Tail[Applied] in the working metadata image
+	committed int        // the batches of Tail in the committed metadata image, during notification
 	open      []replayed // committed records of an unfinished metadata transaction
 
 	// These fields track the loading of the log at startup, or of a fetched snapshot.
@@ -107,7 +107,7 @@ func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	}
 }
 
-// decode adds a batch that was read from disk to the tail.
+// decode adds a batch that was read from disk to Tail.
 func (l *Log) decode(b *record.Batch) error {
 	from := l.loadedTo // a snapshot may end within a batch
 	if b.BaseOffset > from || b.NextOffset() <= from {
@@ -140,7 +140,7 @@ func checkLevel(r image.Record) error {
 }
 
 // ReplaySlice replays up to n records of the snapshot or log that is being loaded, and then reads more. It returns true
-// when loading is complete. For a fetched snapshot, it also returns the previous image.
+// when loading is complete. For a fetched snapshot, it also returns the previous metadata image.
 func (l *Log) ReplaySlice(n int) (old *image.Image, done bool) {
 	if !l.reading {
 		return nil, false

@@ -7,7 +7,7 @@ import (
 	"odradek/core/quorum"
 )
 
-// OnReceiving handles the report that more bytes of the response to a call have arrived.
+// OnReceiving handles the report that more bytes of the response to a request have arrived.
 func (l *Log) OnReceiving(id contract.CallID) {
 	call := l.PendingCall(id)
 	if call == nil {

@@ -82,7 +82,7 @@ func (s State) String() string {
 	return [...]string{"released", "copying", "stopped", "promoting", "promoted", "conflict"}[s]
 }
 
-// Topic is the mirror state of a local topic. Images share it, so it must not be modified.
+// Topic is the mirror state of a local topic. Metadata images share it, so it must not be modified.
 type Topic struct {
 	Mirror string // empty if the topic is Released
 	State  State

@@ -18,7 +18,7 @@ func (q *Quorum) discover(now int64, nodes []Call, f *Facts) {
 	}
 }
 
-// endProbe removes a completed call from the requests that discover has in flight.
+// endProbe removes a completed request from those that discover has in flight.
 func (q *Quorum) endProbe(call Call) {
 	q.probes = slices.DeleteFunc(q.probes, func(c Call) bool { return c.Body == call.Body })
 }

@@ -65,7 +65,7 @@ func bootQuorum(t *testing.T, cfg Config, log stream.Log, state []byte) *testQuo
 
 func emptyLog() stream.Log { return stream.NewLog(stream.Metadata, 0, 0, 0, 0, nil, nil) }
 
-// do runs an action, completes the disk operations that it requests, and returns the resulting facts.
+// do runs an action, completes the disk operations that it requests, and returns the resulting Facts.
 func (d *testQuorum) do(action func(*Facts)) *Facts {
 	f := new(Facts)
 	if action(f); f.Write != nil {
@@ -160,7 +160,7 @@ func (d *testQuorum) wantVoters(ids ...record.NodeID) {
 	}
 }
 
-// sent returns the first call with a request of type R.
+// sent returns the first outgoing request of type R.
 func sent[R kmsg.Request](f *Facts) (Call, bool) {
 	i := slices.IndexFunc(f.Calls, func(c Call) bool { _, is := c.Body.(R); return is })
 	if i < 0 {

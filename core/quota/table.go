@@ -68,8 +68,8 @@ type Table struct {
 	burstMs  int64 // the longest idle time that earns credit for a Mutation quota
 }
 
-// NewTable returns the quotas of an image, or nil if there are none. An idle client earns credit for up to windowMs, or
-// up to burstMs for mutations.
+// NewTable returns the quotas of a metadata image, or nil if there are none. An idle client earns credit for up to
+// windowMs, or up to burstMs for mutations.
 func NewTable(img *image.Image, windowMs, burstMs int64) (t *Table) {
 	for q := range img.Quotas() {
 		if t == nil {

@@ -14,7 +14,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Decision holds the effects of one Step that a replay must reproduce.
+// Decision holds the outputs of one Step that a replay must reproduce.
 type Decision struct {
 	Metadata []image.Record // the appended metadata records
 	Calls    []contract.Call
@@ -26,15 +26,15 @@ type Decision struct {
 	Jobs     []contract.Job
 }
 
-// Mark holds the number of effects of each kind before a Step.
+// Mark holds the number of outputs of each kind before a Step.
 type Mark struct{ disk, stores, jobs, replies, calls, notes, halts int }
 
-// MarkOf returns the Mark for the current effects.
+// MarkOf returns the Mark for the current outputs.
 func MarkOf(fx *contract.Effects) Mark {
 	return Mark{len(fx.Disk), len(fx.Stores), len(fx.Jobs), len(fx.Replies), len(fx.Calls), len(fx.Notes), len(fx.Halts)}
 }
 
-// take sets d to the effects that follow a mark. All fields except Disk and Metadata alias fx.
+// take sets d to the outputs that follow a mark. All fields except Disk and Metadata alias fx.
 func (d *Decision) take(fx *contract.Effects, from Mark) {
 	clear(d.Disk)
 	*d = Decision{Calls: fx.Calls[from.calls:], Replies: fx.Replies[from.replies:], Notes: fx.Notes[from.notes:],
@@ -59,7 +59,7 @@ func AppendRecords(dst []image.Record, b *record.Batch) []image.Record {
 	return dst
 }
 
-// sum returns a seven-bit checksum of the effects of a Step. It runs for every Step, so it covers only a few fields. It
+// sum returns a seven-bit checksum of the outputs of a Step. It runs for every Step, so it covers only a few fields. It
 // must not change, because releases compare their checksums.
 func sum(fx *contract.Effects, from Mark) byte {
 	h := uint64(0)
@@ -84,10 +84,10 @@ func sum(fx *contract.Effects, from Mark) byte {
 	return byte(h >> 57)
 }
 
-// Sum returns the checksum of the effects of one Step.
+// Sum returns the checksum of the outputs of one Step.
 func Sum(fx *contract.Effects) byte { return sum(fx, Mark{}) }
 
-// isRare reports whether a Step had uncommon effects. Those are recorded in full, because they provide a timeline
+// isRare reports whether a Step had uncommon outputs. Those are recorded in full, because they provide a timeline
 // without a replay and are where releases most often differ.
 func isRare(fx *contract.Effects, from Mark) bool {
 	if len(fx.Notes) > from.notes || len(fx.Halts) > from.halts {
@@ -114,7 +114,7 @@ func setsSecret(list string) bool {
 	})
 }
 
-// decisionRules returns Rules, plus the rules for types that occur only in effects.
+// decisionRules returns Rules, plus the rules for types that occur only in outputs.
 func decisionRules(m *mask.Masks) []mask.Rule {
 	return append(Rules(m), mask.Of(func(kv *contract.KeyValue) {
 		if m.Blank && kv.Key == "set" && setsSecret(kv.Value) {
@@ -154,7 +154,7 @@ func (c *Comparer) blankMasked(d *Decision, users bool) *Decision {
 
 func ignoreNothing(string, string) bool { return false }
 
-// Effects returns the first difference between the effects of a core and those of its replay, or nil.
+// Effects returns the first difference between the outputs of a core and those of its replay, or nil.
 func (c *Comparer) Effects(done, replayed *contract.Effects) *values.Difference {
 	if c.form == (values.Form[Decision]{}) {
 		c.form = values.FormOf[Decision]()
@@ -173,7 +173,7 @@ func isWording(typ, field string) bool {
 		field == "Reason" && typ == "contract.Halt"
 }
 
-// Recorded returns the first difference between a recorded decision and the effects of its replay, or nil. It ignores
+// Recorded returns the first difference between a recorded decision and the outputs of its replay, or nil. It ignores
 // log events, error messages and fields that the recording release did not have.
 func (c *Comparer) Recorded(r *Reader, recorded *Decision, replayed *contract.Effects) *values.Difference {
 	c.form = r.forms.decision

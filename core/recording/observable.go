@@ -15,7 +15,7 @@ func Housekeeping(op contract.DiskOp) bool {
 }
 
 // observable returns the part of a decision that clients and other nodes can observe. They do not see the order of
-// the effects on different connections.
+// the outputs on different connections.
 func (d *Decision) observable() *Decision {
 	out := &Decision{Metadata: d.Metadata, Halts: d.Halts, Calls: slices.Clone(d.Calls),
 		Replies: slices.Clone(d.Replies), Disk: slices.DeleteFunc(slices.Clone(d.Disk), Housekeeping)}

@@ -30,8 +30,8 @@ type Step struct {
 	Event    *contract.Event
 	Gap      bool      // only the kind of the event was recorded
 	Ended    bool      // the Step completed, and Sum is valid
-	Sum      byte      // of its effects
-	Decision *Decision // nil if the effects were not recorded
+	Sum      byte      // of its outputs
+	Decision *Decision // nil if the outputs were not recorded
 }
 
 // A Reader returns these errors and values.ErrMalformed.

@@ -30,7 +30,7 @@ const (
 	tagState    = 2 // a length, followed by the output of Core.AppendState
 	tagEvent    = 3
 	tagGap      = 4 // an event of which only the kind was written
-	tagDecision = 5 // the effects of the Step; a sum follows
+	tagDecision = 5 // the outputs of the Step; a sum follows
 	tagWritten  = 6 // this and the next three tags are repeats
 	tagDurable  = 7
 	tagProduce2 = 8 // from format 2, which stores every number
@@ -79,7 +79,7 @@ func newForms() forms {
 	return forms{values.FormOf[Head](), values.FormOf[told](), values.FormOf[Decision]()}
 }
 
-// Examples returns a value of each type that an interface in an event or an effect may hold.
+// Examples returns a value of each type that an interface in an event or an output may hold.
 func Examples() []any {
 	all := image.Examples()
 	for key := range int16(kmsg.MaxKey + 1) {

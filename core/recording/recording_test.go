@@ -27,7 +27,7 @@ func recordEvent(ev *contract.Event, fx *contract.Effects) []byte {
 	piece := w.Begin(Head{}, nil)
 	b, _ := w.Event(contract.Now{}, ev)
 	piece = append(piece, b...)
-	fx.Notes = append(fx.Notes, contract.Note{}) // forces the effects to be recorded
+	fx.Notes = append(fx.Notes, contract.Note{}) // forces the outputs to be recorded
 	return append(piece, w.Outcome(ev, fx, Mark{})...)
 }
 

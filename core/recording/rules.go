@@ -17,7 +17,7 @@ import (
 	"odradek/core/record"
 )
 
-// Rules returns the rules that mask secrets in events, effects and the core's state. Byte slices of a type without a
+// Rules returns the rules that mask secrets in events, outputs and the core's state. Byte slices of a type without a
 // rule are recorded as zeros, so new fields are masked by default.
 func Rules(m *mask.Masks) []mask.Rule {
 	return slices.Concat(image.Masks(m, config.Secret), config.Masks(m), memberRules(m), userRules(m),

@@ -31,7 +31,7 @@ type Writer struct {
 	told    told
 	decided Decision
 
-	// These fields are derived from earlier effects, and are needed to mask later events.
+	// These fields are derived from earlier outputs, and are needed to mask later events.
 	image   *image.Image
 	loads   map[contract.JobID]stream.ID // the pending reads of coordinators' logs
 	wrapped map[contract.CallID]int16    // the version of each CreateDelegationToken request in an Envelope
@@ -46,7 +46,7 @@ type Writer struct {
 }
 
 const (
-	// The effects of one in every sampleInterval Steps are recorded in full, in addition to the rare effects. The
+	// The outputs of one in every sampleInterval Steps are recorded in full, in addition to the rare outputs. The
 	// number is odd, so that sampling does not align with a request and its completions. A sample costs as much as many
 	// repeated events, so samples are at least samplePause apart.
 	sampleInterval = 31
@@ -147,7 +147,7 @@ func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
 	return w.loaded <= maxLoadedBytes
 }
 
-// Outcome encodes the result of a Step, which consists of the effects that follow a mark.
+// Outcome encodes the result of a Step, which consists of the outputs that follow a mark.
 func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
 	w.trackEffects(ev, fx, from)
 	if !w.shouldSample() && !isRare(fx, from) {
@@ -173,7 +173,7 @@ func (w *Writer) shouldSample() bool {
 	return true
 }
 
-// trackEffects records the effects of a Step that are needed to mask later events.
+// trackEffects records the outputs of a Step that are needed to mask later events.
 func (w *Writer) trackEffects(ev *contract.Event, fx *contract.Effects, from Mark) {
 	switch {
 	case ev.Kind == contract.EvLoaded:
@@ -255,7 +255,7 @@ func (w *Writer) maskWrapped(data []byte) []byte {
 // tokens finds delegation tokens by their passwords.
 type tokens struct {
 	key *config.Delegation // nil if tokens are disabled
-	of  *image.Image       // the image that was last indexed
+	of  *image.Image       // the metadata image that was last indexed
 	ids map[string]string  // by password
 	has map[string]bool    // by ID
 }

@@ -114,7 +114,7 @@ func (h *Host) canStartJob() bool {
 func (h *Host) startPartitionJob(p *part, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
 	readOnly := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
-	// All other transfers pass through the broker and are throttled by the host.
+	// All other transfers pass through the broker and are throttled by the runtime.
 	isServerSideCopy := kind == contract.TierCopy
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
 	case !readOnly && !h.mayModifyStore(p, isDeletion(kind)):

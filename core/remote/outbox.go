@@ -23,7 +23,7 @@ const (
 
 // outbox holds the changes that the controller has not accepted yet. One request is in flight at a time. A leader never
 // withdraws a proposed pointer within its leader epoch, because an earlier request may still arrive. It resends the
-// same pointer until the image contains that sequence number.
+// same pointer until the metadata image contains that sequence number.
 type outbox struct {
 	parts []*part
 	next  tiermsg.AlterTierRequest // all changes other than pointers
@@ -90,14 +90,14 @@ func (h *Host) sendOutbox() {
 		return
 	}
 	o.since = cmp.Or(o.since, h.NowMs()+1)
-	body := req // the call owns its body
+	body := req // the request owns its body
 	o.sent, o.next, o.dirty = &req, tiermsg.AlterTierRequest{}, false
 	if req.BrokerEpoch == 0 || !h.lifecycle.AskController(&body, env.Continuation{Kind: env.CallAlterTier}) {
 		h.OnAltered(nil)
 	}
 }
 
-// OnAltered handles the controller's response, which is nil if the call failed.
+// OnAltered handles the controller's response, which is nil if the request failed.
 func (h *Host) OnAltered(resp kmsg.Response) {
 	o := &h.outbox
 	sent := o.sent

@@ -218,7 +218,7 @@ func (h *Host) onChecked(r *running, done *contract.TierDone) {
 func (h *Host) onVerified(tokens []record.UUID) {
 	o := &h.owner
 	if o.busy, o.changed = false, true; slices.Contains(tokens, o.seen) {
-		o.wanted = true // the token may belong to a claim, so wait until the image has it
+		o.wanted = true // the token may belong to a claim, so wait until the metadata image has it
 		h.retryOwner()
 		return
 	}

@@ -11,8 +11,8 @@ import (
 	"odradek/core/tier"
 )
 
-// Follow copies a partition's tier pointer and restore state from the committed image to its replica. It is called
-// before the replica is assigned its role.
+// Follow copies a partition's tier pointer and restore state from the committed metadata image to its replica. It is
+// called before the replica is assigned its role.
 func (h *Host) Follow(rep *replica.Replica) {
 	if !h.Enabled() {
 		return

@@ -218,7 +218,7 @@ func (h *Host) downloadAhead(p *part, c *chunks.Chunk, n int) {
 	}
 }
 
-// Names reports whether the cache still contains the file of an extent.
+// Names reports whether the cache still contains the file of an Extent.
 func (h *Host) Names(x stream.Extent) bool { return h.reads.cache.Names(x) }
 
 // cacheDir returns the log directory that holds the cache.

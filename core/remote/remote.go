@@ -85,7 +85,7 @@ type part struct {
 // leadership is the state of a partition's leader. It is reset in each leader epoch.
 type leadership struct {
 	proposal  *tier.Pointer // the proposed, uncommitted pointer, or nil
-	accepted  bool          // the controller has committed it, and the image will show it
+	accepted  bool          // the controller has committed it, and the metadata image will show it
 	wantStart record.Offset // the log start that DeleteRecords has requested
 
 	diverged     bool // the backup has records that this log lacks

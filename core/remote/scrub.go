@@ -176,7 +176,7 @@ func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
 		h.advancePass(p, r, done)
 	case lost && r.point == h.Committed.Backup().Newest.Number:
 		h.ReportDamage(r.point, true)
-		s.point.wanted = s.point.urgent // until the image shows the damage
+		s.point.wanted = s.point.urgent // until the metadata image shows the damage
 		h.increaseBackoff(&s.retry)
 	case lost || r.all != s.point.reads || r.purged != s.point.from: // the point or the request has changed
 	case done.Purged == 0:

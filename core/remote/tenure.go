@@ -34,7 +34,7 @@ func (h *Host) beginTenure() {
 	h.owner.tenure = tenure{first: len(store.Tokens) == 0, claim: store.Claim, inherited: store.Tokens}
 }
 
-// followClaim restarts the wait when the image contains a new claim.
+// followClaim restarts the wait when the metadata image contains a new claim.
 func (h *Host) followClaim() {
 	o, store := &h.owner, h.Committed.TierStore()
 	if store.Claim.IsZero() || store.Claim == o.tenure.claim {
@@ -88,7 +88,7 @@ func (h *Host) observe(r *running, done *contract.TierDone) {
 		return
 	}
 	if t.surveyed = done.Point <= h.Committed.Backup().Number; !t.surveyed {
-		h.nextRequest().Ahead = done.Point // the controller ignores it if this broker's image is only lagging
+		h.nextRequest().Ahead = done.Point // the controller ignores it if this broker's metadata image is only lagging
 	}
 }
 

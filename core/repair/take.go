@@ -51,7 +51,7 @@ var (
 )
 
 // Take returns a copy of the batches in the leader's response that start the corrupt range. The argument resp is nil if
-// the call failed.
+// the request failed.
 func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, error) {
 	r, ok := resp.(*kmsg.FetchResponse)
 	if !ok || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {

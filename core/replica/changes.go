@@ -7,13 +7,13 @@ import (
 	"odradek/core/stream"
 )
 
-// A local change is a partition whose replica may no longer match the committed image. The queue of local changes is
-// processed incrementally.
+// A local change is a partition whose replica may no longer match the committed metadata image. The queue of local
+// changes is processed incrementally.
 
 // QueueChanges queues partitions for reconciliation.
 func (l *Logs) QueueChanges(ids ...stream.ID) { l.LocalChanges = append(l.LocalChanges, ids...) }
 
-// QueueAll replaces the queue with all partitions of an image.
+// QueueAll replaces the queue with all partitions of a metadata image.
 func (l *Logs) QueueAll(img *image.Image) {
 	l.LocalChanges = l.LocalChanges[:0]
 	for t := range img.Topics() {
@@ -32,7 +32,7 @@ func (l *Logs) ChangesApplied(n int) bool {
 	return true
 }
 
-// OnOpened holds a recovered log until the committed image assigns it.
+// OnOpened holds a recovered log until the committed metadata image assigns it.
 func (l *Logs) OnOpened(id stream.ID, o *contract.Opened) {
 	l.Opened[id] = o
 	l.Unopened--

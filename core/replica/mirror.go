@@ -31,7 +31,7 @@ func (m *Mirroring) Checked(generation record.Offset, source record.Epoch) {
 // Sealed records the offset after this leader's reset marker.
 func (m *Mirroring) Sealed(end record.Offset) { m.SealEnd = end }
 
-// ReadOnly reports whether a mirror owns the replica's topic, as of the committed image.
+// ReadOnly reports whether a mirror owns the replica's topic, as of the committed metadata image.
 func (l *Logs) ReadOnly(rep *Replica) bool { return l.Committed.Mirrored(rep.ID.Topic).ReadOnly() }
 
 // MissedCut returns the offset to which a mirror rejoin has truncated the partition, if this replica has not applied

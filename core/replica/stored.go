@@ -54,7 +54,7 @@ func (s *stored) configureStored(node *config.Node, topic string, cfg *config.To
 	}
 }
 
-// SetPointer applies the object store state from the committed image.
+// SetPointer applies the object store state from the committed metadata image.
 func (r *Replica) SetPointer(p tier.Pointer, restoring bool) {
 	was := r.Pointer.Tiered
 	r.Pointer, r.Restoring, r.Tier = p, restoring, stream.Tier{}

@@ -11,20 +11,20 @@ import (
 	"odradek/core/errcode"
 )
 
-// Route describes how a request reaches the shards of a coordinator. A shard serves one partition
+// Route describes how a request reaches the coordinators of one kind. Each serves one partition
 // of the coordinator's internal topic.
 type Route struct {
 	Kind config.CoordinatorKind
-	// AllShards sends the unchanged request to every shard on the node. Set either this or Split.
+	// AllShards sends the unchanged request to every coordinator on the node. Set either this or Split.
 	AllShards bool
-	// Split divides the request into one part per shard. It calls place to find the shard of each group or ID in the
-	// request.
+	// Split divides the request into one part per coordinator. It calls place to find the coordinator of each group or
+	// ID in the request.
 	Split Splitter
 	// Merge adds the response of one part to the others. It is nil if there is always one part.
 	Merge func(all, part kmsg.Response)
 	// Order sorts the merged response. Optional.
 	Order func(kmsg.Request, kmsg.Response)
-	// ReadOnly requests change no state, so a panic in the handler does not reload the shard.
+	// ReadOnly requests change no state, so a panic in the handler does not reload the coordinator.
 	ReadOnly bool
 	// Protocol names the optional group protocol that the request belongs to, if any.
 	Protocol string
@@ -35,7 +35,7 @@ type Route struct {
 	AdjustError func(kmsg.Request, kmsg.Response)
 }
 
-// Splitter divides a request into the parts that single shards serve.
+// Splitter divides a request into the parts that single coordinators serve.
 type Splitter func(req kmsg.Request, place coordinator.Place) []coordinator.Part
 
 // ConsumerProtocol is the Route.Protocol of the KIP-848 requests.
@@ -49,7 +49,8 @@ func RouteOf(key api.Key) *Route {
 	return nil
 }
 
-// Split divides a coordinator request into one part per shard. It returns nil for a request that goes to all shards.
+// Split divides a coordinator request into one part per coordinator. It returns nil for a request that goes to all
+// coordinators.
 func Split(req kmsg.Request, place coordinator.Place) []coordinator.Part {
 	route := RouteOf(api.Key(req.Key()))
 	if route.AllShards {
@@ -58,7 +59,7 @@ func Split(req kmsg.Request, place coordinator.Place) []coordinator.Part {
 	return route.Split(req, place)
 }
 
-// Merge adds the response of one shard to the responses of the others.
+// Merge adds the response of one coordinator to the responses of the others.
 func Merge(all, part kmsg.Response) {
 	route := RouteOf(api.Key(all.Key()))
 	if route.Merge == nil {
@@ -68,7 +69,7 @@ func Merge(all, part kmsg.Response) {
 }
 
 // CoordinatorError returns the error response of a coordinator, for example when another node leads
-// the shard or the shard is still loading.
+// its partition or it is still loading.
 func CoordinatorError(req kmsg.Request, code errcode.Code) kmsg.Response {
 	s := Lookup(api.Key(req.Key()))
 	resp := s.Errors.response(req, code, nil)

@@ -53,7 +53,7 @@ func missing(s *Spec) string {
 	return ""
 }
 
-// hasSeveralParts reports whether some random request is served by more than one shard.
+// hasSeveralParts reports whether some random request is served by more than one coordinator.
 func hasSeveralParts(s *Spec) bool {
 	if s.Route.AllShards {
 		return true

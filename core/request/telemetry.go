@@ -6,7 +6,7 @@ import (
 	"odradek/core/api"
 )
 
-// telemetrySpecs are the requests with which clients report their metrics. The host serves them, not the core.
+// telemetrySpecs are the requests with which clients report their metrics. The runtime serves them, not the core.
 var telemetrySpecs = []*Spec{{
 	Key:    api.GetTelemetrySubscriptions,
 	Shape:  Shape{Fixed(16)},

@@ -36,7 +36,7 @@ var initProducerIDSpec = Spec{
 	},
 	Route: &Route{
 		Kind: config.TransactionCoordinator,
-		// Only a request with a transactional ID reaches a shard.
+		// Only a request with a transactional ID reaches a coordinator.
 		Split: byName(func(q *kmsg.InitProducerIDRequest) string { return *q.TransactionalID }),
 	},
 }

@@ -19,13 +19,13 @@ type Logins struct {
 	sessions   map[string]int64    // the value of connections.max.reauth.ms for each mechanism
 	MessageMax int                 // sasl.server.max.receive.size, which applies before authentication
 	Issuer     *Issuer             // nil unless OAUTHBEARER is enabled
-	Verify     Verifier            // verifies OAuth tokens; set by the host
+	Verify     Verifier            // verifies OAuth tokens; set by the runtime
 
 	Kerberos *Kerberos         // nil: GSSAPI is not enabled
-	Accept   func() Acceptance // set by the host after it has read the keytab
+	Accept   func() Acceptance // set by the runtime after it has read the keytab
 
 	Groups       *GroupReader   // reads the groups in OAuth tokens; may be nil
-	VerifyClaims ClaimsVerifier // set by the host; takes precedence over Verify
+	VerifyClaims ClaimsVerifier // set by the runtime; takes precedence over Verify
 }
 
 // SessionMs returns the time after which a client of a mechanism must re-authenticate, or 0 for never.

@@ -19,8 +19,8 @@ type groupCall struct {
 // createRetryMs is the least time between two attempts to create __share_group_state.
 const createRetryMs = 2000
 
-// sendGroupCall sends a call to the leader of its partition. If there is no leader, the call fails and the coordinator
-// retries.
+// sendGroupCall sends a request to the leader of its partition. If there is no leader, the request fails and the
+// coordinator retries.
 func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
 	if call.For != nil {
 		h.createForClient(s, call)
@@ -39,7 +39,7 @@ func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
 		env.Continuation{Kind: env.CallOfGroup, Whose: &groupCall{s, call.ID}})
 }
 
-// OnGroupCallAnswered passes a response, or nil, to the shard that made the call.
+// OnGroupCallAnswered passes a response, or nil, to the coordinator that sent the request.
 func (h *Host) OnGroupCallAnswered(whose any, resp kmsg.Response) {
 	c := whose.(*groupCall)
 	h.events = append(h.events, shardEvent{of: c.of, call: c.call, answer: resp})

@@ -40,12 +40,12 @@ var groupKind = coordinatorKind{
 
 // groupState is the state that all group coordinators on this node share.
 type groupState struct {
-	ended group.Totals // the counters of the shards that this node no longer leads
+	ended group.Totals // the counters of the coordinators that this node no longer leads
 
 	creating   bool  // __share_group_state is being created
 	createAtMs int64 // the earliest time for the next attempt
 
-	streamsShards int // the number of shards that store a streams group
+	streamsShards int // the number of coordinators that store a streams group
 }
 
 func (h *Host) groupConfig() group.Config {
@@ -59,7 +59,7 @@ func (h *Host) groupConfig() group.Config {
 		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly, Limits: h.Config.Limits}
 }
 
-// GroupTotals returns the counters of all group shards since the node started.
+// GroupTotals returns the counters of all group coordinators since the node started.
 func (h *Host) GroupTotals() group.Totals {
 	totals := h.groups.ended
 	for _, s := range h.Shards(config.GroupCoordinator) {

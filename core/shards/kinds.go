@@ -21,8 +21,8 @@ var kinds = [len(config.Coordinators)]*coordinatorKind{
 // coordinatorKind holds the settings and hooks that differ between the kinds of coordinators.
 type coordinatorKind struct {
 	newMachine func(*Host) coordinator.Machine
-	example    coordinator.Machine // a zero machine, so that a recorded state can be restored
-	diskFloor  int64               // free bytes below which a shard stops appending
+	example    coordinator.Machine // a zero state machine, so that a recorded state can be restored
+	diskFloor  int64               // free bytes below which a coordinator stops appending
 
 	whose   string // the log key for a group ID or transactional ID
 	waiting string // describes pending requests in Waits
@@ -37,28 +37,28 @@ type coordinatorKind struct {
 
 	// The remaining fields are optional.
 
-	// watchesTopics makes the host report deleted topics to Machine.TopicChanged.
+	// watchesTopics makes the Host report deleted topics to Machine.TopicChanged.
 	watchesTopics bool
 	// intercept may take over a request before it is routed, and reports whether it did. It then responds to the
 	// request or passes it to routeRequest, now or later.
 	intercept func(*Host, *contract.Request) bool
-	// precheck returns a response that does not depend on any shard, or nil.
+	// precheck returns a response that does not depend on any coordinator, or nil.
 	precheck func(*Host, kmsg.Request) kmsg.Response
 	// disabled reports whether a request's protocol is disabled on this cluster. It is called only for a request that
-	// reaches no shard.
+	// reaches no coordinator.
 	disabled func(*Host, *request.Route) bool
 	// nextProducerID returns the value of In.NextID.
 	nextProducerID func(*Host, *Shard) record.ProducerID
 	// send delivers a Call, and later queues a shardEvent with its response. It is required if the
-	// machine makes calls.
+	// state machine sends requests.
 	send func(*Host, *Shard, *coordinator.Call)
-	// onEnd runs when the node stops leading a shard or reloads it.
+	// onEnd runs when the node stops leading a coordinator or reloads it.
 	onEnd func(*Host, *Shard)
 	// commitMs returns how long a response waits for its commit. The default is offsets.commit.timeout.ms.
 	commitMs func(*config.Node) int64
 	// owner converts a request's routing key to the coordinator.Owner of its records, if the two differ.
 	owner func(name string) string
-	// masks returns the rules that keep the machine's secrets out of a recorded state.
+	// masks returns the rules that keep the state machine's secrets out of a recorded state.
 	masks func(*mask.Masks) []mask.Rule
 }
 

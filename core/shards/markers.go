@@ -9,11 +9,11 @@ import (
 	"odradek/core/record"
 )
 
-// shardEvent notifies a coordinator of a committed write or a completed call. Events are queued and delivered later in
-// the Step, because any code may advance a high watermark.
+// shardEvent notifies a coordinator of a committed write or a completed request. Events are queued and delivered later
+// in the Step, because any code may advance a high watermark.
 type shardEvent struct {
 	of        *Shard
-	committed uint64 // the value of Write.Notify, or 0 for a completed call
+	committed uint64 // the value of Write.Notify, or 0 for a completed request
 	call      uint64
 	answer    kmsg.Response
 }
@@ -47,8 +47,8 @@ type markerOut struct {
 	marker kmsg.WriteTxnMarkersRequestMarker
 }
 
-// sendMarker queues a marker for the leader of its partition. If there is no leader, the call fails and the coordinator
-// retries.
+// sendMarker queues a marker for the leader of its partition. If there is no leader, the request fails and the
+// coordinator retries.
 func (h *Host) sendMarker(s *Shard, call *coordinator.Call) {
 	leader, ok := h.ReachableLeader(call.Topic, call.Partition)
 	if !ok {

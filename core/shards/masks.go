@@ -10,7 +10,7 @@ func Masks(m *mask.Masks) []mask.Rule {
 			rules = append(rules, kind.masks(m)...)
 		}
 	}
-	return append(rules, mask.Of(func(r *aclRules) { *r = aclRules{} })) // rebuilt from the image
+	return append(rules, mask.Of(func(r *aclRules) { *r = aclRules{} })) // rebuilt from the metadata image
 }
 
 // Tables returns the static tables that a Host points to.
@@ -21,7 +21,7 @@ func Tables() (tables []any) {
 	return tables
 }
 
-// Examples returns a value of each coordinator type, and of the continuation of their calls.
+// Examples returns a value of each coordinator type, and of the continuation of their requests.
 func Examples() (machines []any) {
 	for _, kind := range kinds {
 		machines = append(machines, kind.example)

@@ -12,10 +12,10 @@ import (
 // uncommitted: no response reflects them, and no markers are sent for them. Markers are still sent for earlier
 // decisions.
 
-// unpaused is the limit of a shard that is not paused.
+// unpaused is the limit of a coordinator that is not paused.
 const unpaused record.Offset = math.MaxInt64
 
-// committed returns the offset below which a shard's records may take effect.
+// committed returns the offset below which a coordinator's records may take effect.
 func (s *Shard) committed() record.Offset { return min(s.Rep.HighWatermark(), s.limit) }
 
 // PauseTransactions pauses the transaction coordinators at their current log end offsets.

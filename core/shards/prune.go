@@ -5,7 +5,7 @@ import (
 	"odradek/core/record"
 )
 
-// obsolete describes a prefix of a shard's log whose records have all been superseded by later ones.
+// obsolete describes a prefix of a coordinator's log whose records have all been superseded by later ones.
 type obsolete struct {
 	below      record.Offset
 	replacedAt record.Offset // the log end offset when the coordinator reported the prefix

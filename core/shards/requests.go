@@ -91,7 +91,7 @@ func (of *coordinators) placeByAvailability(name string) int32 {
 	return 0
 }
 
-// mayBeDelayed reports whether a request may be delayed without blocking others. A connection from another broker
+// mayBeDelayed reports whether a request may wait without blocking others. A connection from another broker
 // carries the requests of many clients.
 func mayBeDelayed(r *contract.Request) bool {
 	_, fromBroker := request.Sender(r.Body)

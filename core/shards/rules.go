@@ -10,7 +10,7 @@ import (
 // coordinatorRules authorizes the topic lookups and creations that coordinators perform for clients.
 type coordinatorRules Host
 
-// aclRules caches the ACLs of an image. They are rarely needed, so they are built on first use.
+// aclRules caches the ACLs of a metadata image. They are rarely needed, so they are built on first use.
 type aclRules struct {
 	rules *access.Rules
 	of    *image.Image

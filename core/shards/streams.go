@@ -27,7 +27,7 @@ func (h *Host) rejectStreamsRequest(r *contract.Request) kmsg.Response {
 		ErrorMessage: kmsg.StringPtr("The broker has no streams group topology description plugin configured.")}
 }
 
-// createForClient sends a CreateTopics call to the active controller, where it counts toward the client's quota.
+// createForClient sends a CreateTopics request to the active controller, where it counts toward the client's quota.
 func (h *Host) createForClient(s *Shard, call *coordinator.Call) {
 	asker := &contract.Request{Subject: call.For.Subject, ClientID: call.For.ID, Key: api.CreateTopics,
 		Version: call.Body.GetVersion(), Body: call.Body}
@@ -37,8 +37,8 @@ func (h *Host) createForClient(s *Shard, call *coordinator.Call) {
 	}
 }
 
-// countStreamsShards updates the number of shards that store streams groups. The broker reports whether it has any to
-// the controller, which then rejects brokers that cannot coordinate such groups.
+// countStreamsShards updates the number of coordinators that store streams groups. The broker reports whether it has
+// any to the controller, which then rejects brokers that cannot coordinate such groups.
 func (h *Host) countStreamsShards(s *Shard) {
 	m, ok := s.Machine.(*group.Shard)
 	has := ok && !s.ended && m.HasStreamsGroups()

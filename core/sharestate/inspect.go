@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// Totals holds the counters of a shard since it was created.
+// Totals holds the counters of a coordinator since it was created.
 type Totals struct {
 	Writes int64 // the number of records written
 }
 
-// Totals returns the shard's counters.
+// Totals returns the coordinator's counters.
 func (s *Shard) Totals() Totals { return s.totals }
 
 // Len returns the number of share partitions.

@@ -65,8 +65,8 @@ func (s *Shard) pruneEntry(in *coordinator.In, e *entry, out *coordinator.Out) {
 	s.pass.oldest = min(s.pass.oldest, e.base)
 }
 
-// blocksPruning reports whether an entry's snapshot is old and is followed by more records than the shard has entries.
-// The second condition prevents an idle shard from rewriting its snapshots forever.
+// blocksPruning reports whether an entry's snapshot is old and is followed by more records than the coordinator has
+// entries. The second condition prevents an idle coordinator from rewriting its snapshots forever.
 func (s *Shard) blocksPruning(in *coordinator.In, e *entry, end record.Offset) bool {
 	age := int64(in.Wall - e.Written)
 	return max(age, -age) >= s.config.ColdSnapshotMs && int64(end-e.base) > int64(len(s.order))

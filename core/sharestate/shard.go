@@ -42,7 +42,7 @@ type entry struct {
 
 var _ coordinator.Machine = (*Shard)(nil)
 
-// New returns an empty shard.
+// New returns an empty coordinator.
 func New(config Config) *Shard { return &Shard{config: config, entries: map[Key]*entry{}} }
 
 // Replay applies a record. Like Kafka, it skips unknown record types.
@@ -91,8 +91,8 @@ func (s *Shard) Mark(record.Offset, coordinator.Producer, bool) []uint64 { retur
 // Committed does nothing: no write asks for a notification.
 func (s *Shard) Committed(*coordinator.In, uint64, *coordinator.Out) {}
 
-// Answered does nothing: the shard makes no calls.
+// Answered does nothing: the coordinator sends no requests.
 func (s *Shard) Answered(*coordinator.In, uint64, kmsg.Response, *coordinator.Out) {}
 
-// Resigned does nothing: the shard holds no requests.
+// Resigned does nothing: the coordinator holds no requests.
 func (s *Shard) Resigned(*coordinator.Out) {}

@@ -22,7 +22,7 @@ func fenceAt(offset record.Offset) coordinator.Fence {
 	return coordinator.Fence{Topic: record.UUID{2}, Offset: offset}
 }
 
-// testShard runs a shard. The writes in out form its log, and those below out.Obsolete count as deleted.
+// testShard runs a coordinator. The writes in out form its log, and those below out.Obsolete count as deleted.
 type testShard struct {
 	*Shard
 	t   *testing.T
@@ -77,7 +77,7 @@ func (h *testShard) runIdlePasses(steps int) {
 	}
 }
 
-// The state matches a model and the replay of the pruned log, and an idle shard shrinks to one record per key.
+// The state matches a model and the replay of the pruned log, and an idle coordinator shrinks to one record per key.
 func TestRandomHistories(t *testing.T) {
 	for seed := range uint64(30) {
 		h, rng := newTestShard(t), rand.New(rand.NewPCG(seed, 0))

@@ -218,7 +218,7 @@ func buildProduceRequest(queues []*queue) (kmsg.Request, int) {
 				{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
 }
 
-// OnProduced handles the Produce response for a batch of dead letters. The response is nil if the call failed.
+// OnProduced handles the Produce response for a batch of dead letters. The response is nil if the request failed.
 func (h *Host) OnProduced(bundle uint64, resp kmsg.Response) {
 	env.EndBundle(h.Env, &h.letterCalls, h.deadLetterCallOptions(), bundle, resp)
 }

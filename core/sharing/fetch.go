@@ -42,7 +42,7 @@ type attempt struct {
 	results  []fetched
 }
 
-// fetch responds to a ShareFetch, or parks it. A parked fetch waits until records are available or its deadline passes.
+// fetch responds to a ShareFetch, or makes it wait until records are available or its deadline passes.
 func (h *Host) fetch(r *request) {
 	h.configure(r.group)
 	body, parts := r.Body.(*kmsg.ShareFetchRequest), r.session.Parts
@@ -144,7 +144,7 @@ func (h *Host) fetchFrom(q *queue, part *share.Part, member string, a *attempt) 
 	}
 }
 
-// acquire locks records batch by batch, and collects the extents of those batches.
+// acquire locks records batch by batch, and collects the file ranges of those batches.
 func (h *Host) acquire(q *queue, t *share.Take, a *attempt, f *fetched) errcode.Code {
 	rules, end := &q.group.rules, q.end()
 	if start := q.records.Start(); start < q.rep.LogStart() {
@@ -212,7 +212,7 @@ func (r *request) park(queues []*queue) {
 	}
 }
 
-// serveParked advances a queue, and offers its records to the parked fetches in order of arrival.
+// serveParked advances a queue, and offers its records to the waiting fetches in order of arrival.
 func (h *Host) serveParked(q *queue) {
 	if !h.checkLeadership(q) {
 		return
@@ -231,10 +231,10 @@ func (h *Host) serveParked(q *queue) {
 	}
 }
 
-// retryParked makes all parked fetches of a queue try again, even if it has no records.
+// retryParked makes all waiting fetches of a queue try again, even if it has no records.
 func (h *Host) retryParked(q *queue) { h.ready = append(h.ready, q.parked...) }
 
-// failParked reports a partition's error to its parked fetches.
+// failParked reports a partition's error to its waiting fetches.
 func (h *Host) failParked(q *queue, code errcode.Code) {
 	for _, r := range q.parked {
 		if r.failed == nil {

@@ -66,13 +66,13 @@ func (h *Host) ReplicaChanged(id stream.ID) {
 	}
 }
 
-// Work serves the requests that can proceed, and sends the calls that the Step has prepared.
+// Work serves the client requests that can proceed, and sends the requests that the Step has prepared.
 func (h *Host) Work() {
 	if h.Stop == env.Serving {
 		h.admitWaitingFetches()
 	}
 	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.letterCalls.Called) > 0 && h.Stop == env.Serving {
-		// Parked fetches are served first, so that a busy member cannot starve an idle one.
+		// Waiting fetches are served first, so that a busy member cannot starve an idle one.
 		for i := 0; i < len(h.woken); i++ {
 			q := h.woken[i]
 			h.woken[i], q.woken = nil, false
@@ -94,7 +94,7 @@ func (h *Host) Work() {
 	}
 }
 
-// Reroute sends pending calls to the current leaders of their partitions.
+// Reroute sends pending requests to the current leaders of their partitions.
 func (h *Host) Reroute() {
 	if len(h.queues) > 0 {
 		env.RerouteBundles(h.Env, &h.stateCalls, h.stateCallOptions())

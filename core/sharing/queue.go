@@ -167,7 +167,7 @@ func without[T comparable](list []T, x T) []T {
 	return list
 }
 
-// wake schedules a queue, so that Work advances it and serves its parked fetches.
+// wake schedules a queue, so that Work advances it and serves its waiting fetches.
 func (h *Host) wake(q *queue) {
 	if !q.woken {
 		q.woken, h.woken = true, append(h.woken, q)
@@ -191,7 +191,7 @@ func (h *Host) expire(q *queue) {
 	}
 }
 
-// advance starts the calls and jobs that a queue needs, and sets its timer.
+// advance starts the requests and jobs that a queue needs, and sets its timer.
 func (h *Host) advance(q *queue) {
 	due := min(h.advanceDeadLetters(q), h.advanceStorage(q))
 	if q.records != nil {

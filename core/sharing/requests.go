@@ -41,7 +41,7 @@ type request struct {
 	deadline int64          // the end of MaxWaitMs
 	refusal  errcode.Code   // if set, the error to return at the deadline
 	parkedAt []*queue
-	failed   map[stream.ID]errcode.Code // partitions that failed while the fetch was parked
+	failed   map[stream.ID]errcode.Code // partitions that failed while the fetch was waiting
 }
 
 // OnShareFetch handles a ShareFetch request.

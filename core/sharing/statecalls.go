@@ -30,7 +30,7 @@ func (h *Host) stateCallOptions() *env.Bundled[*queue] {
 		Done: h.stateCallDone, Recipient: h.coordinatorOf, Together: canShareRequest}
 }
 
-// OnStateAnswered handles a share coordinator's response. The response is nil if the call failed.
+// OnStateAnswered handles a share coordinator's response. The response is nil if the request failed.
 func (h *Host) OnStateAnswered(bundle uint64, resp kmsg.Response) {
 	env.EndBundle(h.Env, &h.stateCalls, h.stateCallOptions(), bundle, resp)
 }
@@ -126,7 +126,7 @@ func (h *Host) stateCallDone(queues []*queue, resp kmsg.Response) {
 				h.onRead(q, code, state)
 				return
 			}
-			q.beginWrite() // the call may have ended before it was sent
+			q.beginWrite() // the request may have ended before it was sent
 			h.onWritten(q, writeResult(resp, q.id))
 		})
 	}

@@ -42,7 +42,7 @@ type storage struct {
 	unstarted  bool          // the resolved start offset is not stored yet
 
 	calling bool // a read or write is waiting to be sent, or for its response
-	reading bool // the pending call is a read
+	reading bool // the pending request is a read
 	retry   backoff
 
 	write      *share.Write // the write in progress, or nil
@@ -93,7 +93,7 @@ func (h *Host) advanceStorage(q *queue) (due int64) {
 }
 
 // beginWrite returns the write to send. It is called as late as possible, so that one write
-// carries all acknowledgements that arrived while the previous call was in flight.
+// carries all acknowledgements that arrived while the previous request was in flight.
 func (q *queue) beginWrite() *share.Write {
 	s := &q.store
 	if s.write == nil {
@@ -104,7 +104,7 @@ func (q *queue) beginWrite() *share.Write {
 }
 
 // finalError returns the error for clients if a coordinator's error means that the queue is
-// obsolete, and None if the call may be retried.
+// obsolete, and None if the request may be retried.
 func finalError(code errcode.Code) errcode.Code {
 	switch code {
 	case errcode.FencedLeaderEpoch, errcode.FencedStateEpoch:

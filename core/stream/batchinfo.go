@@ -34,7 +34,7 @@ func (r *Ring) BatchAt(offset record.Offset) (BatchInfo, bool) {
 		Size: t.size}, true
 }
 
-// SizeOf returns the total length of extents.
+// SizeOf returns the total length of the file ranges.
 func SizeOf(extents []Extent) (n int64) {
 	for i := range extents {
 		n += int64(extents[i].Len)

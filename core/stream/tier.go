@@ -2,11 +2,11 @@ package stream
 
 import "odradek/core/record"
 
-// CachedFile is a bit in Extent.File. It is set if the extent refers to a file of the tiered storage read cache instead
+// CachedFile is a bit in Extent.File. It is set if the Extent refers to a file of the tiered storage read cache instead
 // of a segment. The file number is then enough to identify the file.
 const CachedFile uint32 = 1 << 31
 
-// Cached reports whether an extent refers to a file of the read cache.
+// Cached reports whether an Extent refers to a file of the read cache.
 func (x Extent) Cached() bool { return x.File&CachedFile != 0 }
 
 // Tier is the range of offsets that a tiered log has in the object store, according to the committed metadata. It is

@@ -14,7 +14,7 @@ import (
 	"odradek/core/timer"
 )
 
-// broker drives a coordinator as the core does. It keeps the log, responses, timers and calls, and can simulate a
+// broker drives a coordinator as the core does. It keeps the log, responses, timers and requests, and can simulate a
 // failover.
 type broker struct {
 	t         fataler
@@ -115,7 +115,7 @@ func (b *broker) ask(q kmsg.Request) kmsg.Response {
 	return b.responses[b.token]
 }
 
-// commit notifies the shard that all of its writes are committed.
+// commit notifies the coordinator that all of its writes are committed.
 func (b *broker) commit() {
 	for len(b.notifies) > 0 {
 		n := b.notifies[0]
@@ -124,7 +124,7 @@ func (b *broker) commit() {
 	}
 }
 
-// reply responds to the oldest call. UnknownServerError simulates a lost response.
+// reply responds to the oldest request. UnknownServerError simulates a lost response.
 func (b *broker) reply(code errcode.Code) {
 	c := b.calls[0]
 	b.calls = b.calls[1:]

@@ -137,7 +137,7 @@ func (w *randomRun) step() {
 	}
 }
 
-// check validates the new log records, and compares the shard and its markers with the log.
+// check validates the new log records, and compares the coordinator and its markers with the log.
 func (w *randomRun) check() {
 	for ; w.read < len(w.b.log); w.read++ {
 		var k kmsg.TxnMetadataKey

@@ -61,7 +61,7 @@ func (*PartFooter) code(*coder) {}
 // Pack is the index of the batches that one broker has uploaded for one restore point.
 type Pack struct {
 	Parts []Part
-	Cuts  []PackedCut // by stream
+	Cuts  []PackedCut // by stream.ID
 }
 
 func (*Pack) kind() Kind { return KindPack }
@@ -135,7 +135,7 @@ type PointInfo struct {
 type Point struct {
 	PointInfo
 	Catalog [32]byte    // the hash of the catalog
-	Cuts    []PointCut  // by stream
+	Cuts    []PointCut  // by stream.ID
 	Earlier []PointInfo // some of the preceding restore points, oldest first
 }
 

@@ -54,7 +54,7 @@ func FindChunk(chunks []Chunk, offset record.Offset) int {
 
 // Footer describes a segment object.
 type Footer struct {
-	Stream    stream.ID // the stream that uploaded the object; a copy keeps the ID of the original
+	Stream    stream.ID // the log from which the object was uploaded; a copy keeps the ID of the original
 	Sequence  int64     // sequence number of the pointer for which it was uploaded
 	Uploaded  record.UnixMillis
 	Base, End record.Offset

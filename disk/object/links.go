@@ -81,7 +81,7 @@ type Head struct {
 	Oldest record.UnixMillis // the smallest MaxTimestamp of the chain's chunks; NoTimestamp if none has one
 }
 
-// Directory lists the partitions whose cuts depend on packs, sorted by stream ID.
+// Directory lists the partitions whose cuts depend on packs, sorted by stream.ID.
 type Directory struct{ Heads []Head }
 
 func (*Directory) kind() Kind { return KindPack }

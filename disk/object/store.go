@@ -29,8 +29,8 @@ type Store interface {
 	// the end.
 	Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error)
 	// List returns, in ascending order, up to 1,000 objects whose keys begin with prefix and sort after the given key.
-	// more is set if others follow. With folders, it returns the next level only: a key that ends with a slash stands
-	// for all objects below it. The result may be stale.
+	// more is set if others follow. With folders set, it returns the next level only: a key that ends with a slash
+	// stands for all objects below it. The result may be stale.
 	List(ctx context.Context, prefix, after string, dirs bool) (page []Info, more bool, err error)
 	// Delete removes an object. It is no error if there is none.
 	Delete(ctx context.Context, key string) error

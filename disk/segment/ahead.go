@@ -11,19 +11,19 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Creating or deleting a partition durably takes several syncs, which would block writers of other streams. Part of
+// Creating or deleting a partition durably takes several syncs, which would block writers of other logs. Part of
 // that work can therefore run before the Create or Delete operation, concurrently with other use of the Dir.
 
 // Ahead is the preparatory work for a list of disk operations. It runs without exclusive access to the Dir, and has
 // three parts:
 //
-//   - It creates the partition directories for Create operations, and adds them to the stream list.
-//   - It removes the streams of Delete operations from the stream list, with one sync.
+//   - It creates the partition directories for Create operations, and adds them to StreamsFile.
+//   - It removes the logs of Delete operations from StreamsFile, with one sync.
 //   - It writes the batches of replicas that are catching up in advance (see catchup.go).
 //
-// If a crash interrupts a Delete after this work, recovery finds a stream that is not in the metadata.
+// If a crash interrupts a Delete after this work, recovery finds a log that is not in the metadata.
 type Ahead struct {
-	dir      *Dir // only its stream list and file system are used
+	dir      *Dir // only its StreamsFile and file system are used
 	dirs     []preparedDir
 	deletes  []contract.DiskOp
 	catchUps []catchUpWrite
@@ -110,7 +110,7 @@ func (a *Ahead) syncParentDir() {
 	}
 }
 
-// addToStreamList adds the streams whose directories are durable to the stream list, with one sync. Otherwise each
+// addToStreamList adds the logs whose directories are durable to StreamsFile, with one sync. Otherwise each
 // Create would sync the list while it blocks all writes to the log directory.
 func (a *Ahead) addToStreamList() {
 	l := a.dir.list
@@ -156,7 +156,7 @@ func (a *Ahead) createDir(f *preparedDir) {
 }
 
 // Take records the results of a in the Dir, so that the operations can use them. It takes the log directory offline if
-// the stream list could not be synced or batches could not be written.
+// StreamsFile could not be synced or batches could not be written.
 func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	if d.ahead == nil {
 		d.ahead = map[stream.ID]preparedDir{}
@@ -198,7 +198,7 @@ func (d *Dir) finishPreparedCreate(op *contract.DiskOp) (bool, error) {
 	return true, d.listNew(l)
 }
 
-// removeFromStreamList removes the streams of the Deletes from the stream list.
+// removeFromStreamList removes the logs of the Deletes from StreamsFile.
 func (a *Ahead) removeFromStreamList() {
 	l := a.dir.list
 	l.mu.Lock()
@@ -221,11 +221,11 @@ func (a *Ahead) removeFromStreamList() {
 	}
 }
 
-// RemoveLater defers the removal of deleted streams' directories until Remove is called. By then the directories have
+// RemoveLater defers the removal of deleted logs' directories until Remove is called. By then the directories have
 // been renamed, so recovery recognizes them as deleted.
 func (d *Dir) RemoveLater() { d.later = true }
 
-// Doomed returns the directories of deleted streams that have not been removed yet, and clears that list.
+// Doomed returns the directories of deleted logs that have not been removed yet, and clears that list.
 func (d *Dir) Doomed() []string {
 	names := d.doomed
 	d.doomed = nil

@@ -39,7 +39,7 @@ func (l *Log) beginsLog(op *contract.DiskOp) bool {
 	return op.Kind == contract.DiskRoll && op.State == nil && l.last() == nil && !l.missing && op.Base >= l.next
 }
 
-// catchUpWrites collects the Appends of catching-up replicas that no other operation on the same stream precedes in
+// catchUpWrites collects the Appends of catching-up replicas that no other operation on the same log precedes in
 // ops.
 func (d *Dir) catchUpWrites(ops []contract.DiskOp) (found []catchUpWrite) {
 	const ended = -1

@@ -95,7 +95,7 @@ type cleanedFile struct {
 	aborted   []stream.AbortedTxn
 }
 
-// Clean starts a compaction of the segments in a view of a stream. The view may be released once Clean returns.
+// Clean starts a compaction of the segments in a view of a log. The view may be released once Clean returns.
 func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cleaning, error) {
 	c := &Cleaning{id: v.id, folder: v.folder, dir: d, plan: plan, filter: record.Filter{Codec: codec}, mapping: true, producers: map[record.ProducerID]producer.Last{}, epoch: record.NoEpoch,
 		result: contract.Compacted{File: record.NoOffset}}
@@ -129,7 +129,7 @@ func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cl
 	return c, nil
 }
 
-// ID returns the stream that is being compacted.
+// ID identifies the log that is being compacted.
 func (c *Cleaning) ID() stream.ID { return c.id }
 
 // Step does a small amount of work and returns the number of bytes read and written. If notify is true, the caller must

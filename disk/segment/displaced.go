@@ -23,7 +23,7 @@ func displaced(file vfs.File, size int64) bool {
 	return ok && tracked.Displaced(size)
 }
 
-// AppendStreams appends the ids of all streams in no particular order.
+// AppendStreams appends the ids of all logs in no particular order.
 func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 	for id := range d.logs { // any order: the checks are independent
 		ids = append(ids, id)
@@ -31,8 +31,8 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 	return ids
 }
 
-// CheckSegments takes the log directory offline if the active segment of one of the streams is displaced. It skips
-// streams that are not in this log directory.
+// CheckSegments takes the log directory offline if the active segment of one of the logs is displaced. It skips
+// logs that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
 		if l := d.logs[id]; l != nil && d.fenced == nil {

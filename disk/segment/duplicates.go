@@ -10,7 +10,7 @@ import (
 )
 
 // A replica can leave a broker while its log directory is offline, and later return into another log directory. A
-// startup with both directories then finds the stream twice. To resolve this, a directory that is created later than
+// startup with both directories then finds the log twice. To resolve this, a directory that is created later than
 // its partition contains an empty marker file, whose name holds the partition epoch at creation. The newer directory
 // wins.
 
@@ -63,7 +63,7 @@ func (t *duplicate) read() error {
 	return err
 }
 
-// dropDuplicates marks the older of two directories of one stream for deletion. If their age is unknown, as after a
+// dropDuplicates marks the older of two directories of one log for deletion. If their age is unknown, as after a
 // manual copy, both remain and the startup reports the conflict.
 func dropDuplicates(dirs []*Dir, all [][]Folder) error {
 	first := map[string][]*duplicate{}

@@ -9,7 +9,7 @@ import (
 
 // These names of the subpackages are also part of this package's API.
 
-// The list of streams in a log directory.
+// The list of logs in a log directory.
 const (
 	StreamsFile   = formats.StreamsFile
 	FormatVersion = formats.FormatVersion

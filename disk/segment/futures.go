@@ -46,7 +46,7 @@ func (d *Dir) listMoveDirs(suffix string) (list []contract.Future, err error) {
 	return list, nil
 }
 
-// streamIn returns the stream that a directory's partition.metadata names. The topic ID is zero if that file is missing
+// streamIn identifies the log that a directory's partition.metadata names. The topic ID is zero if that file is missing
 // or invalid, or if the path is not a directory.
 func (d *Dir) streamIn(dir string, partition int32) (stream.ID, error) {
 	id := stream.ID{Partition: partition}
@@ -109,7 +109,7 @@ func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 //
 // If no log directory contains or lists the original log of a copy, the copy is the only evidence that the log existed.
 // The metadata may already assign the partition to the copy's log directory, where it would be recreated as an empty
-// in-sync replica. That log directory therefore treats the stream as one whose directory is lost.
+// in-sync replica. That log directory therefore treats the log as one whose directory is lost.
 func Futures(dirs []*Dir) (all []contract.Future, err error) {
 	for _, d := range dirs {
 		list, err := d.listMoveDirs(futureSuffix)

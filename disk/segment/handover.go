@@ -15,12 +15,12 @@ import (
 )
 
 // A handover replaces a log with its copy in another log directory. It has three steps, so that a power loss at any
-// point leaves exactly one authoritative directory. No operation runs on the stream during the handover.
+// point leaves exactly one authoritative directory. No operation runs on the log during the handover.
 //
 //   - Step 1: The rest of the log is copied and made durable.
 //   - Step 2: The log's directory is renamed to <…>.<32 hex>-moved, with the ID of the copy, and the rename is synced.
 //     From here on, recovery completes the move (futures.go).
-//   - Step 3: The copy is renamed to the partition's name and added to the stream list. The old directory is removed
+//   - Step 3: The copy is renamed to the partition's name and added to StreamsFile. The old directory is removed
 //     later.
 //
 // The log's entries in the old journal are invalidated beforehand. Otherwise recovery would replay them into the new
@@ -38,7 +38,7 @@ type Handover struct {
 }
 
 // HandOver starts the handover of a DiskMove that Write has reported as done. The caller must hold back later
-// operations on the stream until the last Step.
+// operations on the log until the last Step.
 func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 	h := &Handover{plan: *op.Move, from: d}
 	if d.fenced == nil {
@@ -82,7 +82,7 @@ func (h *Handover) Step(u *Upkeep) bool {
 	return h.out.Err == errcode.None
 }
 
-// End returns the stream, the log directory that holds it after the last Step, and the events for the core.
+// End returns the log's ID, the log directory that holds it after the last Step, and the events for the core.
 func (h *Handover) End() (stream.ID, stream.DirID, []contract.Event) {
 	in := h.from.id
 	if h.out.Swapped {

@@ -77,7 +77,7 @@ func (d *Dir) removeJournal(hasLink bool) error {
 }
 
 // warnIfJournalLost is called if journalSentinel still exists after the replay, which means that both the journal and
-// its link were removed. It ignores a non-empty file, which is the stream list's temporary file of the same name.
+// its link were removed. It ignores a non-empty file, which is StreamsFile's temporary file of the same name.
 func (d *Dir) warnIfJournalLost() {
 	if text, err := readSmall(d.fs, journalSentinel, false); err == nil && len(text) == 0 {
 		d.warn(Warning{Message: "the journal was removed while the node was down", Path: journalLink,

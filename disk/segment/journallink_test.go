@@ -61,7 +61,7 @@ func (d *realDir) sh(command string) {
 	}
 }
 
-// losePower simulates a power loss. It cuts log a back to the data that its own syncs have covered, and appends more.
+// losePower simulates a power loss. It truncates log a to the data that its own syncs have covered, and appends more.
 func (d *realDir) losePower(more ...byte) {
 	first := stamped(spec{n: 1, pid: -1})
 	check(d.t, os.WriteFile(filepath.Join(d.root, "a-0", formats.LogName(0)), append(first, more...), 0o644))

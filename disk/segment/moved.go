@@ -12,7 +12,7 @@ import (
 )
 
 // As with Kafka, an operator may move a partition directory to another log directory while the node is stopped.
-// Recovery then finds the partition in the new log directory, while the stream list and checkpoints of the old one
+// Recovery then finds the partition in the new log directory, while the StreamsFile and checkpoints of the old one
 // still name it.
 
 // AllFolders lists the partition directories of each log directory. It first transfers the log start offset of each
@@ -57,7 +57,7 @@ type DirError struct {
 func (e *DirError) Error() string { return e.Err.Error() }
 func (e *DirError) Unwrap() error { return e.Err }
 
-// inheritLogStart copies a partition's log start offset from the log directory that still lists the same stream.
+// inheritLogStart copies a partition's log start offset from the log directory that still lists the same log.
 func (d *Dir) inheritLogStart(dirs []*Dir, f *Folder) error {
 	for _, from := range dirs {
 		start := from.marks.starts[f.Name]
@@ -95,7 +95,7 @@ func (d *Dir) checkpointLogStart(f *Folder, start record.Offset) error {
 	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: contract.LogStartCheckpoint}, Bytes: contract.FormatCheckpoint(entries)})
 }
 
-// Moved removes from each stream list the streams that are now in another log directory. Call it after the last Add and
+// Moved removes from each StreamsFile the logs that are now in another log directory. Call it after the last Add and
 // before the first Enlist.
 func Moved(dirs []*Dir) {
 	for _, from := range dirs {

@@ -234,7 +234,7 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 }
 
 // openJournaled opens the segment file of an entry. It returns nil if the file no longer exists or its directory
-// belongs to another topic. Either the stream list or partition.metadata is enough to identify the topic, because that
+// belongs to another topic. Either StreamsFile or partition.metadata is enough to identify the topic, because that
 // file may be corrupt and restored later.
 //
 // It also returns nil for any segment but the last. Such a segment was synced when the log rolled, and may have been

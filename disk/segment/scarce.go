@@ -24,7 +24,7 @@ func (d *Dir) SetScarce(scarce bool) {
 
 // Reclaim frees the journal and the preallocated space. Call it repeatedly while disk space is low, and begin a group
 // commit after each call, because the journal can be removed only after a group commit has synced the logs that depend
-// on it. Reclaim skips the streams for which busy returns true, which may be written concurrently (see Ahead).
+// on it. Reclaim skips the logs for which busy returns true, which may be written concurrently (see Ahead).
 func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []contract.Event {
 	if !d.scarce || d.fenced != nil || d.closes {
 		return events

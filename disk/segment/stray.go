@@ -28,7 +28,7 @@ func (d *Dir) leave(name, why string) {
 	d.left.list = append(d.left.list, Left{name, why})
 }
 
-// LeftAlone returns the entries to report to the operator, sorted by name. They belong to no stream, and were either
+// LeftAlone returns the entries to report to the operator, sorted by name. They belong to no log, and were either
 // left untouched or renamed.
 func (d *Dir) LeftAlone() []Left {
 	d.left.mu.Lock()
@@ -58,7 +58,7 @@ func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
 	return errors.Join(d.fs.Rename(dir, name), d.fs.SyncDir(""))
 }
 
-// markStray removes a stream but keeps its complete directory. It gives the directory Kafka's name for stray
+// markStray removes a log but keeps its complete directory. It gives the directory Kafka's name for stray
 // directories, which recovery does not open.
 func (d *Dir) markStray(l *Log) error {
 	name, err := d.strayName(l.topic, l.id)

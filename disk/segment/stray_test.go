@@ -12,7 +12,7 @@ import (
 )
 
 // A stray directory keeps all its data, under a name that recovery does not open. If it is copied back, it is the same
-// stream again. If it becomes a stray a second time, it gets a different name.
+// log again. If it becomes a stray a second time, it gets a different name.
 func TestStrayIsKept(t *testing.T) {
 	disk := memory.New()
 	d := openDir(disk.Mount())

@@ -10,7 +10,7 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Several goroutines append to the stream list. After a failed write, no further line may be appended: it would make
+// Several goroutines append to StreamsFile. After a failed write, no further line may be appended: it would make
 // the list corrupt, and the next startup would reject the log directory.
 func TestStreamListEndsAtAFailure(t *testing.T) {
 	for name, fail := range map[string]func(*memory.Disk){

@@ -172,7 +172,7 @@ func (d *Dir) EndSwap(s *Swap, events []contract.Event) []contract.Event {
 	return append(events, contract.Event{Kind: contract.EvSwapped, Stream: l.id, Generation: l.gen, Swapped: &contract.Swapped{Segment: x, Last: s.file.last}})
 }
 
-// ID returns the stream whose segments are being replaced.
+// ID identifies the log whose segments are being replaced.
 func (s *Swap) ID() stream.ID { return s.log.id }
 
 // renameAll changes the suffix of the files and syncs the directory. The .log file is renamed last, because the step

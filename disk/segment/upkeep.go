@@ -17,7 +17,7 @@ type Host interface {
 	View(id stream.ID) (v View, done func(), ok bool)
 	// Dir returns a log directory. The caller may use only the parts that are safe during a concurrent Write.
 	Dir(id stream.DirID) *Dir
-	// With calls do with exclusive access to a log directory, and then picks up the changes to the stream's files.
+	// With calls do with exclusive access to a log directory, and then picks up the changes to the log's files.
 	With(dir stream.DirID, id stream.ID, do func(*Dir))
 }
 
@@ -31,7 +31,7 @@ type Upkeep struct {
 	moveBuf, scrubBuf, repairBuf []byte
 }
 
-// NewUpkeep returns an Upkeep for the host's log directories.
+// NewUpkeep returns an Upkeep for the Host's log directories.
 func NewUpkeep(host Host) *Upkeep { return &Upkeep{host: host, futures: map[record.UUID]*future{}} }
 
 // IsUpkeep reports whether Upkeep.Do handles the job.

@@ -284,7 +284,7 @@ func TestJournalSkipsSuccessorLog(t *testing.T) {
 	}
 }
 
-// TestNewerDuplicateWins checks that the newer of two directories of one stream survives in either log directory, and
+// TestNewerDuplicateWins checks that the newer of two directories of one log survives in either log directory, and
 // that a move preserves its creation epoch.
 func TestNewerDuplicateWins(t *testing.T) {
 	for later := range stream.DirID(2) {

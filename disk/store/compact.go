@@ -58,7 +58,7 @@ func (s *Store) compact(job *contract.Job) {
 	}
 }
 
-// startCleaning starts a compaction of the stream's current segments.
+// startCleaning starts a compaction of the log's current segments.
 func (s *Store) startCleaning(job *contract.Job) (*lane, *segment.Cleaning, error) {
 	of, v, ok := s.view(job.Stream)
 	if !ok {

@@ -12,13 +12,13 @@ import (
 const maxDirsPerBatch = 16
 
 // dirQueue holds the operations that create and remove partition directories, and all later operations on the same
-// streams. They run in their own stage because each takes several syncs, which writers of other partitions must not
-// wait for. Operations are ordered only within a stream. Appends of catching-up replicas use this queue too, because
+// logs. They run in their own stage because each takes several syncs, which writers of other partitions must not
+// wait for. Operations are ordered only within a log. Appends of catching-up replicas use this queue too, because
 // they are large and no client waits for them.
 type dirQueue struct {
 	ops             []contract.DiskOp
 	head            int               // index of the first operation that has not been taken
-	pendingByStream map[stream.ID]int // per stream, the operations not yet executed and reported
+	pendingByStream map[stream.ID]int // per log, the operations not yet executed and reported
 	// waits is true while the directory stage waits for the other stages.
 	waits bool
 	// blocked is true while the directory stage waits for the group commit in flight. When that commit ends, the
@@ -68,7 +68,7 @@ func (q *dirQueue) take(ops []contract.DiskOp) []contract.DiskOp {
 	return ops
 }
 
-// done forgets executed operations. Later operations on their streams may use the other queue again.
+// done forgets executed operations. Later operations on their logs may use the other queue again.
 func (q *dirQueue) done(ops []contract.DiskOp) {
 	for i := range ops {
 		if q.pendingByStream[ops[i].Stream]--; q.pendingByStream[ops[i].Stream] == 0 {
@@ -77,7 +77,7 @@ func (q *dirQueue) done(ops []contract.DiskOp) {
 	}
 }
 
-// dirStage creates and removes partition directories until the lane closes. No other stage does so.
+// dirStage creates and removes partition directories until the log directory's queue closes. No other stage does so.
 func (l *lane) dirStage() {
 	defer l.store.lanesWG.Done()
 	var ops []contract.DiskOp
@@ -118,7 +118,7 @@ func (l *lane) await(ready func() bool) {
 	l.folders.waits = false
 }
 
-// earlierOpsDone reports whether all earlier operations on the streams of ops have been executed. The caller holds
+// earlierOpsDone reports whether all earlier operations on the logs of ops have been executed. The caller holds
 // queueMu.
 func (l *lane) earlierOpsDone(ops []contract.DiskOp) bool {
 	for i := range ops {
@@ -154,7 +154,7 @@ func parallel(n int, do func(i int)) {
 	wg.Wait()
 }
 
-// removeDeletedDirs removes the directories of deleted streams without blocking other writers.
+// removeDeletedDirs removes the directories of deleted logs without blocking other writers.
 func (l *lane) removeDeletedDirs(id stream.ID) {
 	l.dirMu.Lock()
 	names := l.dir.Doomed()

@@ -13,7 +13,7 @@ import (
 //
 // Several stages sync the root concurrently, each for its own directory entries. A failed sync may drop the entries of
 // all stages, but only its caller gets the error. Without the guard, the directory stage would add a partition to the
-// stream list, and its records would be acknowledged, although a power loss would remove the partition's directory.
+// StreamsFile, and its records would be acknowledged, although a power loss would remove the partition's directory.
 func GuardRoot(fs vfs.FS) vfs.FS { return &rootGuard{FS: fs, running: map[chan struct{}]bool{}} }
 
 type rootGuard struct {

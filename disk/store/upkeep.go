@@ -28,7 +28,7 @@ func (h host) With(dir stream.DirID, id stream.ID, do func(*segment.Dir)) {
 // Futures returns the unfinished copies of moves between log directories that Open found.
 func (s *Store) Futures() []contract.Future { return s.futures }
 
-// laneOf returns the queue of the log directory that holds an operation's stream, or nil if the operation is held back.
+// laneOf returns the queue of the log directory that holds an operation's log, or nil if the operation is held back.
 // The caller holds routeMu.
 func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	dir, ok := s.router.Route(op)
@@ -44,7 +44,7 @@ func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	return s.dirs[dir]
 }
 
-// resumeHeldStreams resumes the streams whose later operations were held back by one of the executed ops. For a move,
+// resumeHeldStreams resumes the logs whose later operations were held back by one of the executed ops. For a move,
 // it first starts the handover. The caller holds dirMu.
 func (l *lane) resumeHeldStreams(ops []contract.DiskOp) {
 	for i := range ops {
@@ -71,7 +71,7 @@ func (s *Store) handOver(h *segment.Handover) {
 	s.complete(events)
 }
 
-// resume queues the operations of a stream that were held back.
+// resume queues the operations of a log that were held back.
 func (s *Store) resume(id stream.ID) {
 	s.routeMu.Lock()
 	defer s.routeMu.Unlock()

@@ -76,7 +76,7 @@ func TestMoveThereAndBackUnderAppends(t *testing.T) {
 	}
 }
 
-// TestStreamRecreatedInOtherDir checks that a stream that is deleted and immediately recreated in another log directory
+// TestStreamRecreatedInOtherDir checks that a log that is deleted and immediately recreated in another log directory
 // is created only after its old directory is gone.
 func TestStreamRecreatedInOtherDir(t *testing.T) {
 	paths, k, id := [2]string{t.TempDir(), t.TempDir()}, newSink(t), sid(0)

@@ -35,7 +35,7 @@ func (s *Store) watch() {
 	}
 }
 
-// watch checks the journal and the first streams in due. It returns the streams that remain to be checked.
+// watch checks the journal and the first logs in due. It returns the logs that remain to be checked.
 func (l *lane) watch(due []stream.ID) []stream.ID {
 	l.dirMu.Lock()
 	if len(due) == 0 {

@@ -9,7 +9,7 @@ import (
 	"odradek/disk/segment/prewrite"
 )
 
-// writer is one goroutine of a lane's write stage. All operations of a stream go to the same writer, which keeps
+// writer is one goroutine of a log directory's write stage. All operations of a log go to the same writer, which keeps
 // them in order.
 type writer struct {
 	*lane
@@ -40,7 +40,7 @@ func (l *lane) wakeWriters() {
 	}
 }
 
-// run executes queued operations until the lane closes. The last writer to exit syncs all logs.
+// run executes queued operations until the log directory's queue closes. The last writer to exit syncs all logs.
 func (w *writer) run() {
 	var ops []contract.DiskOp
 	for {

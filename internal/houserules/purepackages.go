@@ -23,7 +23,7 @@ var purePackages = []pureGroup{
 	{"core/fault", "path runtime"}, // records the call stack of an error
 	{"disk/vfs/memory", "io"},
 	{"core disk/vfs net/wire clientlib/proto clientlib/balance clientlib/internal/retention", ""},
-	// Needs sync, because two Dir values share a list of streams, and a segment swap and a write round report failures
+	// Needs sync, because two Dir values share a list of logs, and a segment swap and a group commit report failures
 	// to each other.
 	{"disk/segment", "io path sync sync/atomic"},
 	{"disk/object", "io path context sync crypto/aes crypto/cipher crypto/hkdf"},

@@ -12,7 +12,7 @@ import (
 
 const e2eModule = "internal/e2e"
 
-// tooling holds the facts about a source tree that CheckTooling needs.
+// tooling holds the information about a source tree that CheckTooling needs.
 type tooling struct {
 	nodeDirs []string        // the packages under node
 	imported map[string]bool // the packages that production code imports

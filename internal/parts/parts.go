@@ -26,7 +26,7 @@ type Parts struct {
 	Metadata  *metadata.Log
 	Lifecycle *lifecycle.Lifecycle
 	Topic     *image.Topic
-	ID        stream.ID        // the partition's stream
+	ID        stream.ID        // the partition's log
 	Log       *contract.Opened // the result of log recovery
 	Assigned  partition.Assignment
 }

@@ -55,7 +55,7 @@ func TestWaitingFetchGetsFreedSession(t *testing.T) {
 	r.equal(b.formatFetch(), "0-2#2")
 }
 
-// KAFKA-19567: a parked fetch must not outlive the leadership.
+// KAFKA-19567: a waiting fetch must not outlive the leadership.
 func TestParkedFetchEndsWithLeadership(t *testing.T) {
 	r := newFixture(t, 3)
 	a := r.member("a")

@@ -18,7 +18,7 @@ func TestCorruptBatchIsNotDelivered(t *testing.T) {
 	for name, position := range map[string]int64{"base offset": 7, "record": record.HeaderSize + 10} {
 		t.Run(name, func(t *testing.T) {
 			r := newFixture(t, 1)
-			r.produceBatches(100, 2, 0) // more than the in-memory cache of the log's tail holds
+			r.produceBatches(100, 2, 0) // more than the in-memory cache of the newest batches holds
 			path := r.dir + "/data/jobs-0/00000000000000000000.log"
 			log, err := os.ReadFile(path)
 			r.must(err)

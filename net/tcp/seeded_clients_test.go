@@ -214,11 +214,11 @@ func (c *seededClient) checkComplete(shutdown string) {
 	}
 }
 
-// runLane sends inter-node calls to the server while it injects connection resets and cancellations. Each call must
-// complete exactly once, and never with the response to another call.
+// runLane sends inter-node requests to the server while it injects connection resets and cancellations. Each request
+// must complete exactly once, and never with the response to another request.
 func (w *serverHarness) runLane() {
 	rng, began := w.Rand("lane"), time.Now()
-	ended := make([]chan bool, 1+rng.IntN(30)) // by call: whether it was answered
+	ended := make([]chan bool, 1+rng.IntN(30)) // by request: whether it got a response
 	for i := range ended {
 		ended[i] = make(chan bool, 1)
 	}

@@ -23,7 +23,7 @@ const (
 	seededFile    = 400 << 10
 )
 
-// TestSeeded runs a server with well-behaved and misbehaving clients and an inter-node lane, and
+// TestSeeded runs a server with well-behaved and misbehaving clients and an inter-node connection, and
 // shuts it down at a random moment (design record 51).
 func TestSeeded(t *testing.T) {
 	secured := overTLS(t).Security

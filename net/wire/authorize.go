@@ -14,9 +14,9 @@ import (
 	"odradek/core/request"
 )
 
-// Authorize loads the ACLs of the image into env. Nil settings disable authorization. It reuses the rules of the
-// previous Env if the ACLs have not changed. Until loaded is true, the node may lack some ACLs, so only super users are
-// allowed.
+// Authorize loads the ACLs of the metadata image into env. Nil settings disable authorization. It reuses the rules of
+// the previous Env if the ACLs have not changed. Until loaded is true, the node may lack some ACLs, so only super users
+// are allowed.
 func (env *Env) Authorize(settings *access.Settings, before *Env, loaded bool) {
 	switch {
 	case settings == nil:

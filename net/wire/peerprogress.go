@@ -22,8 +22,8 @@ func (p *Peer) Progress(at contract.Instant) {
 	}
 }
 
-// Reading is like Progress, for bytes that are arriving now. If a response takes a long time to arrive and its call has
-// progress reports enabled, Reading adds such a report to fx.
+// Reading is like Progress, for bytes that are arriving now. If a response takes a long time to arrive and its request
+// has progress reports enabled, Reading adds such a report to fx.
 func (p *Peer) Reading(now contract.Instant, fx *PeerEffects) {
 	p.Progress(now)
 	switch {
@@ -36,8 +36,8 @@ func (p *Peer) Reading(now contract.Instant, fx *PeerEffects) {
 	}
 }
 
-// Cancel ends a call without a response, unless it has already ended. If the call was already sent, Cancel closes the
-// connection. That does not count as a failure of the other node.
+// Cancel ends a request without a response, unless it has already ended. If the request was already sent, Cancel closes
+// the connection. That does not count as a failure of the other node.
 func (p *Peer) Cancel(now contract.Instant, id contract.CallID, fx *PeerEffects) {
 	if p.sent && p.queue[0].id == id {
 		p.end(nil, fx)
@@ -47,7 +47,7 @@ func (p *Peer) Cancel(now contract.Instant, id contract.CallID, fx *PeerEffects)
 	p.settle(now, fx)
 }
 
-// deadlineOf returns the time at which a call times out unless the connection makes progress.
+// deadlineOf returns the time at which a request times out unless the connection makes progress.
 func (p *Peer) deadlineOf(c *peerCall) contract.Instant {
 	return after(max(c.began, p.moved), exponentialTimeout(c.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
 }

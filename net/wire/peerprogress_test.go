@@ -28,7 +28,7 @@ func (s *byHand) respond(resp kmsg.Response) PeerEffects {
 	return s.receive(AppendResponse(nil, s.peer.number, resp))
 }
 
-// send makes a call, and first completes the connection setup if necessary.
+// send issues a request, and first completes the connection setup if necessary.
 func (s *byHand) send(call contract.Call) {
 	call.Addr = "a:1"
 	s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Call(now, &call, fx) })
@@ -50,7 +50,7 @@ func (s *byHand) awaitTimeout() int64 {
 	}
 }
 
-// While bytes keep arriving, neither the handshake, the response nor a queued call times out. Only the quorum
+// While bytes keep arriving, neither the handshake, the response nor a queued request times out. Only the quorum
 // connection reports this progress to the core.
 func TestPeerProgress(t *testing.T) {
 	for _, lane := range []contract.Lane{contract.LaneQuorum, contract.LaneFetch} {
@@ -110,7 +110,7 @@ func TestPeerTimeoutsDouble(t *testing.T) {
 	}
 }
 
-// A canceled call completes exactly once. The next call reconnects immediately, because a cancellation is not a
+// A canceled request completes exactly once. The next request reconnects immediately, because a cancellation is not a
 // failure.
 func TestPeerCancel(t *testing.T) {
 	s := &byHand{peer: NewPeer("n", peerLimits, nil)}

@@ -18,7 +18,8 @@ type Meter interface {
 	Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32)
 }
 
-// Limit loads the quotas of the image into env. It reuses the table of the previous Env if the quotas have not changed.
+// Limit loads the quotas of the metadata image into env. It reuses the table of the previous Env if the quotas have not
+// changed.
 func (env *Env) Limit(cfg *config.Node, meter Meter, before *Env) {
 	if env.Meter = meter; before != nil && before.Meter != nil && before.Image.SameQuotas(env.Image) {
 		env.Quotas = before.Quotas

@@ -24,7 +24,7 @@ type login struct {
 	mechanism       string                           // empty until the client has authenticated
 	authenticatedAt int64                            // the time of the last authentication
 	expiresAt       int64                            // the deadline for re-authentication, or 0
-	checkedImage    *image.Image                     // the image in which the credential was last checked
+	checkedImage    *image.Image                     // the metadata image in which the credential was last checked
 	scramCredential *image.UserScramCredentialRecord // the SCRAM credential of the user, or nil
 	token           *image.DelegationTokenRecord     // the delegation token that was used, or nil
 }

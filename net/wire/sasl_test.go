@@ -25,7 +25,7 @@ type saslConn struct {
 	last   int32
 }
 
-// users returns an image in which alice has credentials for both SCRAM mechanisms.
+// users returns a metadata image in which alice has credentials for both SCRAM mechanisms.
 func users(t *testing.T) *image.Image {
 	t.Helper()
 	d := image.Empty().Draft()

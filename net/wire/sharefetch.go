@@ -12,7 +12,7 @@ import (
 func (c *Conn) ShareFetching() bool { return c.InFlight() > 0 && c.slots[c.head].key == api.ShareFetch }
 
 // appendShareFetchResponse writes the body of a ShareFetch response, versions 1 and 2, without the
-// records. Like appendFetchResponse, it returns where the extents belong and their total size.
+// records. Like appendFetchResponse, it returns where the file ranges belong and their total size.
 func appendShareFetchResponse(dst []byte, cuts []cut, r *contract.Reply) ([]byte, []cut, int64) {
 	resp, records := r.Body.(*kmsg.ShareFetchResponse), r.Records
 	dst = appendI16(appendI32(dst, r.ThrottleMs), resp.ErrorCode)

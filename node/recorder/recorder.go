@@ -149,7 +149,7 @@ func (r *Recorder) appendRepeatedEvent(now contract.Now, ev *contract.Event) (ad
 	return true
 }
 
-// Outcome records the effects that the event produced. These are the entries of fx after the position from.
+// Outcome records the outputs that the event produced. These are the entries of fx after the position from.
 func (r *Recorder) Outcome(ev *contract.Event, fx *contract.Effects, from recording.Mark) {
 	if r == nil || r.broken {
 		return

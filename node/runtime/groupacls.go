@@ -15,9 +15,9 @@ import (
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.
 func (n *Node) GroupReader() *security.GroupReader { return n.guard.groups }
 
-// logGroupDeny inspects the core's latest effects, and logs the warnings about DENY ACLs for user groups.
+// logGroupDeny inspects the core's latest outputs, and logs the warnings about DENY ACLs for user groups.
 func (n *Node) logGroupDeny() {
-	if n.fx.Publish != nil && n.served { // before the node serves, the image may be an old one
+	if n.fx.Publish != nil && n.served { // before the node serves, the metadata image may be an old one
 		n.guard.watchGroupDeny(n.fx.Publish)
 	}
 	for i := range n.fx.Replies {

@@ -30,7 +30,7 @@ type tierHost struct {
 	runner *jobs.Runner // nil until the log directories are open
 
 	throttle          *objects.Throttle
-	node              *config.Node // with the dynamic properties of the latest image
+	node              *config.Node // with the dynamic properties of the latest metadata image
 	restoreCacheTimer *time.Timer  // frees the cached state of restore sources; nil before the first restore
 
 	ctx     context.Context
@@ -163,7 +163,7 @@ func (n *Node) closeStorage(ctx context.Context) error {
 	return err
 }
 
-// pinExtent holds the segment or the cache file that an extent names.
+// pinExtent holds the segment or the cache file that an Extent names.
 func (n *Node) pinExtent(x stream.Extent) (tcp.Pin, error) {
 	if x.Cached() {
 		file, release, err := n.tier.runner.Pin(x)
@@ -173,7 +173,7 @@ func (n *Node) pinExtent(x stream.Extent) (tcp.Pin, error) {
 	return storePin{pin}, err
 }
 
-// cachePin is an extent of a file in the read cache.
+// cachePin is a byte range of a file in the read cache.
 type cachePin struct {
 	file        vfs.File
 	off, length int64

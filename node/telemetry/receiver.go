@@ -48,7 +48,7 @@ func New(cfg config.Telemetry, log *slog.Logger) *Receiver {
 		forwarder: forwarder{endpoint: cfg.Endpoint, log: log}}
 }
 
-// Serve implements wire.Local for the telemetry requests, with the subscriptions of an image.
+// Serve implements wire.Local for the telemetry requests, with the subscriptions of a metadata image.
 func (r *Receiver) Serve(img *image.Image, req *contract.Request, from wire.Client) (kmsg.Response, request.After) {
 	if !r.config.Enabled {
 		return nil, nil

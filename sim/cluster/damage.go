@@ -175,7 +175,7 @@ func (l *ledger) Named(topic string, partition int32) *partLedger {
 	return nil
 }
 
-// ledgerOf returns the oracle state of a stream's partition, or nil if it is not a partition of a client's topic.
+// ledgerOf returns the oracle state of a log's partition, or nil if it is not a partition of a client's topic.
 func (n *Node) ledgerOf(id stream.ID) *partLedger {
 	if n.P.View.Image == nil {
 		return nil

@@ -20,7 +20,7 @@ type FaultHooks interface {
 	RestoreJournals(n *Node)
 	// Intercepts reports whether the injector ended the process instead of letting it see the event.
 	Intercepts(n *Node, ev *contract.Event) bool
-	// AfterStep is called after each step of a core, before the oracles see its effects.
+	// AfterStep is called after each step of a core, before the oracles see its outputs.
 	AfterStep(n *Node)
 	// AfterGroupStep is called after the group oracle has seen a step, in runs that have groups.
 	AfterGroupStep(n *Node, ev *contract.Event)

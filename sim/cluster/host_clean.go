@@ -22,7 +22,7 @@ type cleaner struct {
 	check *cleancheck.Pass
 }
 
-// compact starts a compaction of the stream's current segments.
+// compact starts a compaction of the log's current segments.
 func (n *Node) compact(job *contract.Job) {
 	d := n.P.Where[job.Stream]
 	v, ok := n.view(job.Stream)

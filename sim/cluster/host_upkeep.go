@@ -22,7 +22,7 @@ func (h upkeepHost) Dir(id stream.DirID) *segment.Dir { return h.n.P.Dirs[id].Di
 
 func (h upkeepHost) With(dir stream.DirID, _ stream.ID, do func(*segment.Dir)) { do(h.Dir(dir)) }
 
-// routeOp queues an operation in the log directory of its stream, unless it must be held back.
+// routeOp queues an operation in the log directory that holds its log, unless it must be held back.
 func (n *Node) routeOp(op *contract.DiskOp) {
 	p := n.P
 	dir, ok := p.router.Route(op)
@@ -35,7 +35,7 @@ func (n *Node) routeOp(op *contract.DiskOp) {
 	p.Dirs[dir].queue = append(p.Dirs[dir].queue, *op)
 }
 
-// releaseHeldOps resumes the streams whose later operations were waiting for one of the executed operations in ops.
+// releaseHeldOps resumes the logs whose later operations were waiting for one of the executed operations in ops.
 func (d *LogDir) releaseHeldOps(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
@@ -48,12 +48,12 @@ func (d *LogDir) releaseHeldOps(ops []contract.DiskOp) {
 	}
 }
 
-// hasHeldOps reports whether the stream of op has pending operations that its queue does not show.
+// hasHeldOps reports whether the log of op has pending operations that its queue does not show.
 func (n *Node) hasHeldOps(op contract.DiskOp) bool {
 	return segment.Holds(&op) || n.P.router.Holding(op.Stream)
 }
 
-// resumeStream queues the operations of a stream that were held back.
+// resumeStream queues the operations of a log that were held back.
 func (n *Node) resumeStream(id stream.ID) {
 	ops := n.P.router.Release(id)
 	for i := range ops {

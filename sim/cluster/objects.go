@@ -16,14 +16,14 @@ type Objects interface {
 	Resume(n *Node, id contract.JobID)
 	// Answer executes a job that reads the cache.
 	Answer(n *Node, job *contract.Job) contract.Event
-	// Pin returns the cache file that holds an extent, and a function that releases it.
+	// Pin returns the cache file that holds an Extent, and a function that releases it.
 	Pin(n *Node, x stream.Extent) (file vfs.File, release func(), err error)
 }
 
 // Views returns access to the logs of a node's running process.
 func Views(n *Node) segment.Views { return n.viewed }
 
-// LastStep returns the latest event of a node's core, with its effects.
+// LastStep returns the latest event of a node's core, with its outputs.
 func LastStep(n *Node) *oracle.Step { return n.lastStep() }
 
 // Complete delivers the result of a job to a node's core.
@@ -31,7 +31,7 @@ func Complete(n *Node, ev contract.Event) {
 	n.W.After(n.W.Opt.Core.Draw(&n.RNG), Event{Kind: EvCore, Who: n.ID, Life: n.Life, Core: n.W.eventOf(ev)})
 }
 
-// readCached returns the bytes of an extent of the read cache.
+// readCached returns the bytes of an Extent of the read cache.
 func readCached(n *Node, x stream.Extent) []byte {
 	file, release, err := n.W.Objects.Pin(n, x)
 	b := make([]byte, x.Len)

@@ -15,7 +15,7 @@ import (
 	"odradek/sim/oracle/local"
 )
 
-// This file passes every event of the core, its effects, and the results of every recovery to the oracles of
+// This file passes every event of the core, its outputs, and the results of every recovery to the oracles of
 // sim/oracle.
 
 // CoreView is the oracles' view of a core.
@@ -44,7 +44,7 @@ func (v CoreView) Coordinates() (list []stream.ID) {
 // lastStep returns the node's most recent step, in the form that oracles see.
 func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 
-// observe passes an event of the core and its effects to the oracles.
+// observe passes an event of the core and its outputs to the oracles.
 func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},

@@ -23,7 +23,7 @@ func (w *World) newReadinessTarget() readinessTarget {
 	return readinessTarget{metadata: w.Newest.Offset(), committed: w.Replicas.CommittedEnds()}
 }
 
-// Readyz reports whether /readyz would succeed. The production host ignores a missing controller and
+// Readyz reports whether /readyz would succeed. The production runtime ignores a missing controller and
 // stalled metadata for some seconds, so they are ignored here.
 func Readyz(n *Node) bool {
 	if !n.Serving() || n.P.Ends() {

@@ -42,7 +42,7 @@ func (r *Refusal) recordHalt(why string) bool {
 }
 
 // LacksName reports whether the node may be unable to identify a partition's directory. That is the case if its
-// partition.metadata is corrupt, or if the corrupt line of the stream list may be the one that recorded the deletion of
+// partition.metadata is corrupt, or if the corrupt line of StreamsFile may be the one that recorded the deletion of
 // an earlier topic of that name.
 func (r *Refusal) LacksName(topic string, partition int32) bool {
 	return slices.ContainsFunc(r.Spoiled, func(file string) bool {

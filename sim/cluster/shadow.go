@@ -90,7 +90,7 @@ func (n *Node) beginChunk(now contract.Now, ev *contract.Event) {
 	}
 }
 
-// replay runs the latest step on the second core and compares the effects.
+// replay runs the latest step on the second core and compares the outputs.
 func (n *Node) replay(ev *contract.Event) {
 	s := n.P.shadow
 	if s.disabled {

@@ -30,7 +30,7 @@ func freeSpaceIn(n *Node, dir int) int64 {
 	return ampleSpace
 }
 
-// MeasureSpace reports the free space to the core and the log directories, as the production host does
+// MeasureSpace reports the free space to the core and the log directories, as the production runtime does
 // periodically.
 func MeasureSpace(n *Node) {
 	if n.P == nil || n.P.Stopping {

@@ -12,7 +12,7 @@ import (
 	"odradek/sim/cluster"
 )
 
-// watchEffects passes the effects of every healthy node to findProblem while an action runs. The first problem that it
+// watchEffects passes the outputs of every healthy node to findProblem while an action runs. The first problem that it
 // reports fails the run as wasted work.
 func (d *Drill) watchEffects(findProblem func(*cluster.Node, *contract.Effects) string, action func()) {
 	problem := ""

@@ -30,7 +30,7 @@ type lane struct {
 	timeout alarm
 }
 
-// connection is the server side of a lane's connection.
+// connection is the server side of a link between two nodes.
 type connection struct {
 	lane   *lane
 	server *process

@@ -29,7 +29,7 @@ type process struct {
 	core     *core.Core
 	fx       contract.Effects
 	loopback contract.Loopback
-	wireEnv  *wire.Env // nil if it must be rebuilt from the committed image
+	wireEnv  *wire.Env // nil if it must be rebuilt from the committed metadata image
 	lanes    map[laneKey]*lane
 	conns    []*connection // inbound; the index is the connection ID minus 1
 	wake     alarm
@@ -132,7 +132,7 @@ func (p *process) deliver(delay contract.Instant, ev contract.Event) {
 	p.after(delay, func() { p.step(ev) })
 }
 
-// step passes an event to the core and executes the effects. It never steps the core again itself.
+// step passes an event to the core and executes the outputs. It never steps the core again itself.
 func (p *process) step(ev contract.Event) {
 	c := p.cluster
 	now := contract.Now{Mono: c.now, Wall: contract.UnixMillis(c.now / millisecond)}

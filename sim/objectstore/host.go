@@ -55,7 +55,7 @@ func Keys(o *scenario.TierOptions) object.Keyring {
 	return object.Keyring{{1}, {2}}
 }
 
-// hostOf returns the host of a node's running process.
+// hostOf returns the job runner of a node's running process.
 func (s *Store) hostOf(n *cluster.Node) *host {
 	if h := s.hosts[n.ID]; h != nil && h.life == n.Life {
 		return h

@@ -13,7 +13,7 @@ import (
 	"odradek/sim/mark"
 )
 
-// Directory is the host's view of a log directory.
+// Directory is the runtime's view of a log directory.
 type Directory struct {
 	ID     stream.DirID
 	Root   string // its path on the disk
@@ -31,7 +31,7 @@ type Files interface {
 }
 
 // CheckGivenUp verifies that the core takes a log directory offline in the same step in which it learns of a failed
-// write or fsync. Until then the host keeps writing there, and that data cannot be trusted.
+// write or fsync. Until then the runtime keeps writing there, and that data cannot be trusted.
 func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	if !d.Lost && !slices.ContainsFunc(s.Effects.Halts, func(h contract.Halt) bool {
 		return h.Scope == contract.HaltDir && h.Dir == d.ID
@@ -41,7 +41,8 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	}
 }
 
-// CheckPassedOver verifies that the host never ignores a failed write or fsync. It must take the log directory offline.
+// CheckPassedOver verifies that the runtime never ignores a failed write or fsync. It must take the log directory
+// offline.
 func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	if d.Files.Err() == nil {
 		l.broken("passed over",

@@ -8,7 +8,7 @@ import (
 )
 
 // epochSettings lists the metadata records that change a topic property which can start a new leader epoch. The oracle
-// needs the records, because comparing two images does not reveal a change that was reverted between them.
+// needs the records, because comparing two metadata images does not reveal a change that was reverted between them.
 type epochSettings []epochSetting
 
 type epochSetting struct {

@@ -159,7 +159,7 @@ func (l *Groups) Observe(s *Step, newest *image.Image) {
 	}
 }
 
-// part returns the state of a stream, or nil if the stream is not a partition of __consumer_offsets.
+// part returns the state of a log, or nil if the log is not a partition of __consumer_offsets.
 func (l *Groups) part(s *Step, id stream.ID) *groupLog {
 	if id == stream.Metadata || int(id.Partition) >= len(l.parts) {
 		return nil

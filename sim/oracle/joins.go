@@ -35,7 +35,7 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 	}
 }
 
-// partitionEpoch returns the epoch of a partition in an image, or -1.
+// partitionEpoch returns the epoch of a partition in a metadata image, or -1.
 func partitionEpoch(img *image.Image, id stream.ID) int32 {
 	if img != nil {
 		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {

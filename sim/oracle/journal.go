@@ -64,7 +64,7 @@ func (d *Disk) DurableLog(path string) []byte {
 	return data
 }
 
-// hasTopic reports whether partition.metadata or the stream list durably names the topic.
+// hasTopic reports whether partition.metadata or StreamsFile durably names the topic.
 func (d *Disk) hasTopic(root, dir string, topic record.UUID) bool {
 	metadata, _ := d.DurableData(root + dir + "/partition.metadata")
 	if bytes.Contains(metadata, []byte(topic.String())) {

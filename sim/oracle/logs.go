@@ -40,7 +40,7 @@ type log struct {
 
 	// These fields describe the current process.
 	hw, start          record.Offset
-	durable            record.Offset // offset that the host reported as durable, or recovery as committed
+	durable            record.Offset // offset that the runtime reported as durable, or recovery as committed
 	laggingSince       clock.Time    // when it began to serve less than was acknowledged, or 0
 	producers          map[record.ProducerID]sequence
 	appended           map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
@@ -159,7 +159,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 	}
 }
 
-// observeEvent processes an event in which the host reports on a log to the core.
+// observeEvent processes an event in which the runtime reports on a log to the core.
 func (l *Logs) observeEvent(s *Step) {
 	ev := s.Event
 	if !slices.Contains([]contract.EventKind{contract.EvDurable, contract.EvCheckpointed, contract.EvTruncated,

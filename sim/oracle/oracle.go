@@ -58,7 +58,7 @@ type Node struct {
 	Disk  *Disk
 }
 
-// Step is an event that a node has just handled, and its effects.
+// Step is an event that a node has just handled, and its outputs.
 type Step struct {
 	Node    record.NodeID
 	Life    uint32            // identifies the node's current process

@@ -36,8 +36,8 @@ func (a *Answers) checkPlacement(c *Conn, m *Moment, h *request, r *kmsg.CreateT
 	}
 }
 
-// placeableBrokers counts the brokers that could receive partitions throughout the time between two images. These are
-// all except those in controlled shutdown.
+// placeableBrokers counts the brokers that could receive partitions throughout the time between two metadata images.
+// These are all except those in controlled shutdown.
 func placeableBrokers(was, is *image.Image) (n int) {
 	for b := range was.Brokers() {
 		if now, ok := is.Broker(b.ID); ok && now.Epoch == b.Epoch &&

@@ -27,7 +27,7 @@ type Quorum struct {
 	images           map[record.Offset]imageSeen
 	controlBatches   map[Batch]bool // control batches, which only record a leader or the start of a snapshot
 	barriers         map[Batch]bool // batches that a leader appended while it had a request in quorumNode.verifying
-	latest           record.Offset  // highest offset in images
+	latest           record.Offset  // highest offset in metadata images
 	hasher           imagesum.Hasher
 	oldReleaseEpochs map[record.Epoch]bool // epochs whose leader runs an earlier release
 	// The metadata offset that a restored voter must reach before it votes.
@@ -57,7 +57,7 @@ type quorumNode struct {
 	}
 }
 
-// imageSeen holds the hash of the image at an offset, and the node that published it first.
+// imageSeen holds the hash of the metadata image at an offset, and the node that published it first.
 type imageSeen struct {
 	sum uint64
 	by  string
@@ -323,8 +323,8 @@ func (q *Quorum) Replaces(voter, lost record.NodeID) bool {
 		(len(other.batches) == 0 || v.isDurable(other.batches[len(other.batches)-1]))
 }
 
-// Published verifies that all nodes have the same image at the same offset (oracle Q4). It reports whether this is the
-// first image at its offset.
+// Published verifies that all nodes have the same metadata image at the same offset (oracle Q4). It reports whether
+// this is the first metadata image at its offset.
 func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.hasher.Sum(img)
 	if was, seen := q.images[img.Offset()]; seen {

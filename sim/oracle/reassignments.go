@@ -74,7 +74,7 @@ func fulfils(p *image.Partition, target []record.NodeID) bool {
 	return slices.Equal(without(p.Replicas, p.Removing), target)
 }
 
-// Published checks each metadata image that is newer than all earlier ones. Call it after Replicas has seen the image.
+// Published checks each metadata image that is newer than all earlier ones. Call it after Replicas has seen it.
 func (m *Moves) Published(img *image.Image) {
 	was := m.newest
 	m.newest = img
@@ -233,7 +233,7 @@ func (m *Moves) Leftovers() (text string) {
 	return text
 }
 
-// partitionIn returns a partition's state in an image, or nil.
+// partitionIn returns a partition's state in a metadata image, or nil.
 func partitionIn(img *image.Image, id stream.ID) *image.Partition {
 	if img == nil {
 		return nil

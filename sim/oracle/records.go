@@ -40,7 +40,7 @@ type Client struct {
 	InFlight   int
 }
 
-// Cluster provides the facts about the run that Records needs.
+// Cluster provides the information about the run that Records needs.
 type Cluster interface {
 	Ledger
 	// LeaderEpoch returns the highest leader epoch of a partition that any node has published.

@@ -24,7 +24,7 @@ type Replicas struct {
 	damage Damage
 	nodes  []*replicaNode // indexed by node ID minus one
 	parts  map[stream.ID]*partition
-	newest *image.Image // the newest image that any node has published
+	newest *image.Image // the newest metadata image that any node has published
 
 	settings epochSettings
 }
@@ -88,7 +88,7 @@ type replica struct {
 	leads          bool
 
 	part       *partition   // nil until it is known
-	lookedUpIn *image.Image // the image in which part was last looked up
+	lookedUpIn *image.Image // the metadata image in which part was last looked up
 }
 
 // partition is the oracle's state of a partition, across all nodes and restarts.
@@ -378,7 +378,8 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	}
 }
 
-// image returns the metadata that the node used in the step. A newly published image takes effect within the step.
+// image returns the metadata that the node used in the step. A newly published metadata image takes effect within the
+// step.
 func (s *Step) image() *image.Image {
 	if s.Effects.Publish != nil {
 		return s.Effects.Publish
@@ -386,7 +387,7 @@ func (s *Step) image() *image.Image {
 	return s.Image
 }
 
-// leaderEpoch returns a partition's leader epoch and ISR in an image.
+// leaderEpoch returns a partition's leader epoch and ISR in a metadata image.
 func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID) {
 	if img != nil {
 		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {

@@ -241,8 +241,8 @@ func (a *Answers) checkErrorCode(c *Conn, m *Moment, h *request, topic string, p
 		}
 	case errcode.UnknownTopicOrPartition:
 		if !a.singleNode {
-			// The connection checked an earlier image. In a cluster, a node can learn of a topic later than its
-			// clients.
+			// The connection checked an earlier metadata image. In a cluster, a node can learn of a topic later than
+			// its clients.
 			return
 		}
 	case errcode.KafkaStorageError:

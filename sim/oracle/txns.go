@@ -100,7 +100,7 @@ func (l *Txns) Observe(s *Step) {
 	}
 }
 
-// log returns the state of a stream, or nil if its topic takes no part in transactions.
+// log returns the state of a partition's log, or nil if its topic takes no part in transactions.
 func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 	if id == stream.Metadata {
 		return nil

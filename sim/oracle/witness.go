@@ -12,7 +12,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Witness checks flight recordings of real nodes. It sees events and effects but no disk contents, may start at any
+// Witness checks flight recordings of real nodes. It sees events and outputs but no disk contents, may start at any
 // step, and processes the nodes one after another. Its checks are therefore weaker than those of the other oracles,
 // although they use the same names. In particular, it trusts a disk's report of a sync.
 type Witness struct {

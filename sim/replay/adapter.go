@@ -29,7 +29,7 @@ type adapter struct {
 	calls   callMatcher
 	slots   []contract.Slot // the slots of the pending stores, oldest first
 
-	stores, disk, called int // numbers of the current step's effects that have been processed
+	stores, disk, called int // numbers of the current step's outputs that have been processed
 }
 
 // writeTarget is the destination of a write: either a state file or the checkpoint of a log.
@@ -79,7 +79,7 @@ func (a *adapter) translate(recorded *contract.Event) *contract.Event {
 }
 
 // step runs a recorded step, and completes the writes for which the recording has no completion. same reports whether
-// the effects equal the recorded ones.
+// the outputs equal the recorded ones.
 func (a *adapter) step(c *core.Core, s *recording.Step, fx *contract.Effects, same func() bool) (exact bool) {
 	a.ahead.step++
 	if features := initialFeatures(s.Decision); features != nil {
@@ -95,7 +95,7 @@ func (a *adapter) step(c *core.Core, s *recording.Step, fx *contract.Effects, sa
 	return exact
 }
 
-// processEffects registers the new effects in fx, and completes the writes for which the recording has no completion.
+// processEffects registers the new outputs in fx, and completes the writes for which the recording has no completion.
 func (a *adapter) processEffects(c *core.Core, now contract.Now, fx *contract.Effects, exact bool) {
 	for a.stores < len(fx.Stores) || a.disk < len(fx.Disk) {
 		var done contract.Event
@@ -172,7 +172,7 @@ func initialFeatures(d *recording.Decision) (features []image.Record) {
 const maxPostponedStores = 4
 
 // explainsChecksum reports whether different state file and checkpoint writes alone can explain the recorded checksum
-// of a step. It is used for steps whose effects were not recorded.
+// of a step. It is used for steps whose outputs were not recorded.
 func (a *adapter) explainsChecksum(sum byte, replayed *contract.Effects) bool {
 	if a.stopped {
 		return true

@@ -9,7 +9,7 @@ import (
 )
 
 // callMatcher assigns recorded responses to the replayed fetches. Two releases may start their fetches from several
-// leaders in a different order, so the same fetch can have a different call ID in the replay.
+// leaders in a different order, so the same fetch can have a different request ID in the replay.
 type callMatcher struct {
 	fetches []openFetch
 }

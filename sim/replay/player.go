@@ -1,5 +1,5 @@
 // Package replay replays flight recordings. It feeds the recorded events to a new core, and compares that core's
-// effects with the recorded ones. Start reading at Player.
+// outputs with the recorded ones. Start reading at Player.
 package replay
 
 import (
@@ -19,7 +19,7 @@ type Player struct {
 	// boot.
 	Core    *core.Core
 	Step    recording.Step   // the latest step
-	Effects contract.Effects // its effects: replayed if possible, and otherwise those that were recorded
+	Effects contract.Effects // its outputs: replayed if possible, and otherwise those that were recorded
 	Ran     bool             // the step was replayed
 	Stop    *Stop            // why the replay stopped at this step or chunk, or nil
 
@@ -104,7 +104,7 @@ func (p *Player) Run() {
 			return
 		}
 		if p.Core = nil; p.Stop.Kind == Differs {
-			return // Keep the effects, so that the caller can see what this binary would have done.
+			return // Keep the outputs, so that the caller can see what this binary would have done.
 		}
 		p.Effects.Reset()
 	}
@@ -149,7 +149,7 @@ func (p *Player) runTolerantly() *Stop {
 	return stop
 }
 
-// compare returns how the effects differ from the recorded ones, or nil.
+// compare returns how the outputs differ from the recorded ones, or nil.
 func (p *Player) compare() *Stop {
 	s := &p.Step
 	if s.Decision != nil {

@@ -27,7 +27,7 @@ type MirrorOptions struct {
 	Recreates    bool // the topic that may have unclean elections is deleted and recreated
 	Deletes      bool // retention and DeleteRecords advance log start offsets
 	Throttle     int64
-	LinkFaults   bool // the link between the clusters is slow or cut at times, and old requests arrive again
+	LinkFaults   bool // the link between the clusters is slow or partitioned at times, and old requests arrive again
 }
 
 func generateMirror(seed uint64, p Profile) Options {

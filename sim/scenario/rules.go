@@ -6,7 +6,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Rules returns the facts about the scenario and its topics that the oracles need.
+// Rules returns the information about the scenario and its topics that the oracles need.
 func (o *Options) Rules() oracle.Rules {
 	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill,
 		Moves: o.Moves.Every > 0 || o.Tier.Moves}

@@ -27,7 +27,7 @@ type history struct {
 
 type state struct {
 	*image.Partition
-	offset record.Offset // offset of the first image that had this state
+	offset record.Offset // offset of the first metadata image that had this state
 	seen   []sighting    // when nodes that were up to date published it
 }
 
@@ -50,7 +50,7 @@ func (p partitions) of(id stream.ID) *history {
 	return p[id]
 }
 
-// published records the partition changes in an image. live is false while the node is reading old metadata.
+// published records the partition changes in a metadata image. live is false while the node is reading old metadata.
 func (r *reader) published(img *image.Image, live bool) {
 	for t := range img.Topics() {
 		before, was := r.image.TopicByID(t.ID)

@@ -241,7 +241,7 @@ const (
 	maxLineLength = 400
 )
 
-// stepLines returns the current event and its effects as text.
+// stepLines returns the current event and its outputs as text.
 func (r *reader) stepLines() []string {
 	if r.lines == nil && r.player.Step.Event != nil {
 		r.lines = Lines(&r.player, r.image, maxStepLines)
@@ -249,7 +249,7 @@ func (r *reader) stepLines() []string {
 	return r.lines[:len(r.lines):len(r.lines)]
 }
 
-// Lines formats a player's last step, with ">" before the event and "<" before each effect. It replaces topic IDs with
+// Lines formats a player's last step, with ">" before the event and "<" before each output. It replaces topic IDs with
 // names.
 func Lines(p *replay.Player, img *image.Image, limit int) []string {
 	lines := []string{"> " + string(p.Step.Append(nil))}

@@ -153,7 +153,7 @@ func (x *Session) image() *image.Image {
 	return x.story.Shape.Image
 }
 
-// maxPrintedEffects is the number of a step's effects that are printed.
+// maxPrintedEffects is the number of a step's outputs that are printed.
 const maxPrintedEffects = 60
 
 func (x *Session) print() {

@@ -73,7 +73,7 @@ type Happening struct {
 	Count      int      // number of occurrences from At to Until
 	Quiet      bool     // a minor event, shown only as a cause
 	Place      Place    // the step that caused it
-	Lines      []string // the input event, its effects, and the resulting state
+	Lines      []string // the input event, its outputs, and the resulting state
 
 	run     *Run
 	cause   *Happening // set if the step itself reveals the cause

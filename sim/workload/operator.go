@@ -64,7 +64,7 @@ func (o *operator) delayFollower() {
 	w, wait := o.c.W, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
 	controller := w.QuorumLeader()
 	if controller == nil || w.Newest == nil || w.Opt.Nodes[controller.ID].Broker {
-		return // The controller could also lead the partition, and would then be cut off from its followers.
+		return // The controller could also lead the partition, and would then be isolated from its followers.
 	}
 	t, ok := w.Newest.Topic(o.c.topic.Name)
 	if !ok {

@@ -130,7 +130,7 @@ func (p *program) deliver(handle func()) {
 	p.poke()
 }
 
-// applyEffects executes the effects of the client state machine.
+// applyEffects executes the outputs of the client state machine.
 func (p *program) applyEffects() {
 	for p.w.Failure == nil && !p.ended {
 		fx := p.m.Take()

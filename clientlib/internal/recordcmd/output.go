@@ -131,7 +131,7 @@ func (o *output) publish() error {
 	return nil
 }
 
-// abandon cleans up an incomplete output. It returns a message that tells the user what remains.
+// abandon cleans up an incomplete output. It returns a message that describes what remains.
 func (o *output) abandon() string {
 	if !o.temporary {
 		_ = o.buffer.Flush() // ends the last line, unless the output itself has failed

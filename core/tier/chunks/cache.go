@@ -56,7 +56,7 @@ func (c *Cache) Find(id stream.ID, offset record.Offset) *Chunk {
 	return nil
 }
 
-// Names reports whether the file of an extent is still in the cache.
+// Names reports whether the file of an Extent is still in the cache.
 func (c *Cache) Names(x stream.Extent) bool {
 	return slices.ContainsFunc(c.byStream[x.Stream], func(chunk *Chunk) bool { return chunk.File == x.File })
 }

@@ -115,7 +115,7 @@ func (c *fileCache) release(f *cacheFile) {
 	}
 }
 
-// Pin returns the open cache file that an extent names. The file stays readable until release is called.
+// Pin returns the open cache file that an Extent names. The file stays readable until release is called.
 func (r *Runner) Pin(x stream.Extent) (file vfs.File, release func(), err error) {
 	f := r.files.acquire(x.File, x.Stream)
 	if f == nil {

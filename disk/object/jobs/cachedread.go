@@ -167,7 +167,7 @@ func (f *cacheFile) Load(from record.Offset, maxBytes int64) contract.Loaded {
 	return contract.Loaded{Bytes: data}
 }
 
-// File returns the file of an extent that Locate has returned.
+// File returns the file of an Extent that Locate has returned.
 func (f *cacheFile) File(stream.Extent) (vfs.File, bool) { return f.file, true }
 
 // Next returns the offset that follows the file.

@@ -15,7 +15,7 @@ import (
 type salvage struct {
 	*edit
 	source object.Partition
-	id     stream.ID      // the stream's ID in the source
+	id     stream.ID      // the log's ID in the source
 	lost   []object.Range // offset ranges whose loss the operator has accepted
 	next   record.Offset  // the first offset that the entries do not cover yet
 	// oldest is the timestamp for the empty objects that cover lost offsets. Without it, retention would advance the

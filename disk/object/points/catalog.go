@@ -44,7 +44,7 @@ func replay(catalog *object.Catalog) (*image.Image, error) {
 	return draft.Freeze(image.Empty().At())
 }
 
-// NewCatalog returns the catalog of an image, with the topics of the given partitions. It omits everything that
+// NewCatalog returns the catalog of a metadata image, with the topics of the given partitions. It omits everything that
 // changes with leaders and brokers.
 func NewCatalog(img *image.Image, streams []stream.ID) (*object.Catalog, error) {
 	included := map[record.UUID]bool{}

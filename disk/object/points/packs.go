@@ -117,7 +117,7 @@ func (p *Point) head(ctx context.Context, name tier.Pack, id stream.ID, point in
 // memory.
 type index struct {
 	files   []file
-	entries []indexEntry // by stream
+	entries []indexEntry // by stream.ID
 	links   []byte
 }
 

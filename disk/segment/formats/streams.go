@@ -20,16 +20,16 @@ func CompareIDs(a, b stream.ID) int {
 	return int(a.Partition) - int(b.Partition)
 }
 
-// StreamsFile lists the streams of a log directory, and is in its root. The first line has the version of the
-// directory's format; a binary rejects a version that is newer than its own. Each further line records that a stream
+// StreamsFile lists the logs of a log directory, and is in its root. The first line has the version of the
+// directory's format; a binary rejects a version that is newer than its own. Each further line records that a log
 // was created (+) or deleted (-), and ends with the CRC-32C of the rest of the line:
 //
 //	odradek 1
 //	+ <topic id> <partition> <topic> <crc>
 //	- <topic id> <partition> <topic> <crc>
 //
-// Invariant: a stream's + line is durable before Create returns, and its - line is durable before its directory is
-// removed. A listed stream without a directory has therefore lost its data.
+// Invariant: a log's + line is durable before Create returns, and its - line is durable before its directory is
+// removed. A listed log without a directory has therefore lost its data.
 const StreamsFile = "odradek-streams"
 
 // FormatVersion is the log directory format that this code writes, and the newest that it reads.
@@ -43,7 +43,7 @@ type ListedStream struct {
 	Topic string
 }
 
-// ParseStreams parses StreamsFile. It returns the existing streams in sorted order, the number of valid entry lines,
+// ParseStreams parses StreamsFile. It returns the existing logs in sorted order, the number of valid entry lines,
 // and the length of the valid prefix of the file. A crash can leave an invalid last line whose append was never synced.
 // An error includes instructions for the operator.
 func ParseStreams(text []byte) (list []ListedStream, lines int, validBytes int64, err error) {

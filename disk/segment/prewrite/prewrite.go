@@ -5,7 +5,7 @@
 //	              with the lock               with the lock
 //
 // Dir.Write then finds the batches in the file, and only updates the log's state and indexes. The caller must not pass
-// another operation of the same streams to the Dir in between. After a power loss, recovery treats prewritten batches
+// another operation of the same logs to the Dir in between. After a power loss, recovery treats prewritten batches
 // like any append that was not yet reported.
 package prewrite
 
@@ -17,7 +17,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Run is a sequence of consecutive batches of one stream.
+// Run is a sequence of consecutive batches of one log.
 type Run struct {
 	Stream stream.ID
 	Bufs   [][]byte
@@ -61,10 +61,10 @@ type Set struct {
 	open map[stream.ID]int // index in Runs, or closed
 }
 
-// closed marks a stream that has had an operation other than an append, which may move the end of its log.
+// closed marks a log that has had an operation other than an append, which may move its end.
 const closed = -1
 
-// Gather replaces the set's runs with the appends in ops. For each stream, it stops at the first operation that is not
+// Gather replaces the set's runs with the appends in ops. For each log, it stops at the first operation that is not
 // an append.
 func (s *Set) Gather(ops []contract.DiskOp) {
 	s.Reset()

@@ -6,18 +6,18 @@ import (
 	"odradek/core/stream"
 )
 
-// Router finds the log directory of each operation. To keep a stream's operations in order, it holds them back whenever
-// the stream may change directories: after a DiskMove, and after the Delete of a stream that will be recreated. The
+// Router finds the log directory of each operation. To keep a log's operations in order, it holds them back whenever
+// the log may change directories: after a DiskMove, and after the Delete of a log that will be recreated. The
 // zero value is ready to use.
 type Router struct {
 	where map[stream.ID]stream.DirID
 	held  map[stream.ID][]contract.DiskOp
 }
 
-// Holds reports whether the stream's operations after op are held back until Release.
+// Holds reports whether the log's operations after op are held back until Release.
 func Holds(op *contract.DiskOp) bool { return op.Kind == contract.DiskMove || op.Returns }
 
-// Found records the log directory of a stream.
+// Found records which log directory holds a log.
 func (r *Router) Found(id stream.ID, dir stream.DirID) {
 	if r.where == nil {
 		r.where, r.held = map[stream.ID]stream.DirID{}, map[stream.ID][]contract.DiskOp{}
@@ -45,10 +45,10 @@ func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 	return dir, true
 }
 
-// Holding reports whether any operations of a stream are being held back.
+// Holding reports whether any operations of a log are being held back.
 func (r *Router) Holding(id stream.ID) bool { return len(r.held[id]) > 0 }
 
-// Release returns the held operations of a stream, which the caller must route again before any newer ones. Call it
+// Release returns the held operations of a log, which the caller must route again before any newer ones. Call it
 // once the Delete has been executed, or once the Handover has ended and Found has recorded the new location.
 func (r *Router) Release(id stream.ID) []contract.DiskOp {
 	ops := r.held[id]

@@ -19,7 +19,7 @@ const (
 	Manual  Tier = "manual"  // runs only when you select it by name
 )
 
-// Load tells the scheduler what may run at the same time as a row.
+// Load specifies what may run at the same time as a row.
 type Load int
 
 // The kinds of load.

@@ -255,7 +255,7 @@ func TestOutdatedPartitionDirectory(t *testing.T) {
 }
 
 // startUndetectedRestore restores brokers 1 and 2 from snapshots while broker 3 is down, so the cluster cannot detect
-// the restore. It returns after broker 3 has restarted and has refused to truncate its committed records.
+// the restore. It returns after broker 3 has restarted and has rejected the truncation of its committed records.
 func startUndetectedRestore(t *testing.T) *cluster {
 	c := startCluster(t, separateRoles("min.insync.replicas=2"))
 	c.createTopic("orders", 1, 2, 3)
@@ -263,7 +263,7 @@ func startUndetectedRestore(t *testing.T) *cluster {
 	first, second := c.nodes[1].snapshot(c.nodes[1].Data), c.nodes[2].snapshot(c.nodes[2].Data)
 	c.nodes[3].awaitISR("orders", 1, 2, 3)
 	c.produce("orders", lateValues...)
-	c.produce("orders", "e") // this tells broker 3 that the earlier records are committed
+	c.produce("orders", "e") // this notifies broker 3 that the earlier records are committed
 	c.stop(3)
 	c.kill(2, 1)
 	c.nodes[1].restore(first)

@@ -21,7 +21,7 @@ var leaderChanged = sync.OnceValue(func() *regexp.Regexp {
 		`(?m)^Note leader-changed topic="([^"]*)" partitions="([^"]*)" from="([^"]*)" to="([^"]*)"`)
 })
 
-// recordLeaderChanges extracts the leader-changed log events from the effects of one step. Every node logs each change,
+// recordLeaderChanges extracts the leader-changed log events from the outputs of one step. Every node logs each change,
 // and only the first report is kept.
 func (t *Story) recordLeaderChanges(at sim.Time, effects string) {
 	for _, m := range leaderChanged().FindAllStringSubmatch(effects, -1) {

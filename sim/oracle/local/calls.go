@@ -11,7 +11,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// timeoutKeys names the property that sets the timeout of the requests on a lane.
+// timeoutKeys names the property that sets the timeout of the requests on each kind of connection.
 var timeoutKeys = [contract.LaneFetch + 1]string{
 	contract.LaneQuorum:  "controller.quorum.request.timeout.ms",
 	contract.LaneControl: "controller.socket.timeout.ms",

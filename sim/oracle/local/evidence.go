@@ -62,7 +62,7 @@ func (c *Checker) checkEvidence(s *oracle.Step) {
 		}
 	}
 	if changed {
-		return // the effects do not show whether a request was built before or after the change
+		return // the outputs do not show whether a request was built before or after the change
 	}
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneQuorum {

@@ -1,4 +1,4 @@
-// Package local has the oracles that need only the events, effects and files of one process. They check protections
+// Package local has the oracles that need only the events, outputs and files of one process. They check protections
 // directly, because the faults that would turn a missing protection into data loss are rare. Start reading at
 // Checker.Observe.
 package local

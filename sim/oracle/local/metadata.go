@@ -8,7 +8,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkImage checks the rules that Kafka's nodes rely on, between one published image and the next.
+// checkImage checks the rules that Kafka's nodes rely on, between one published metadata image and the next.
 func (c *Checker) checkImage(before, after *image.Image) {
 	_, agreed := after.ConfigValue(image.ResourceBroker, "", "min.insync.replicas")
 	if after.Feature(image.EligibleLeaders) > 0 && !agreed {

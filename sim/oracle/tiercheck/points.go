@@ -70,7 +70,7 @@ func (p *Points) Open(number int64) (*points.Point, error) {
 	return points.New(p.store, p.prefix, p.bucket.Keys).Open(context.Background(), p.Root().Store, number)
 }
 
-// Published is called when new metadata has been committed. before is the previous image.
+// Published is called when new metadata has been committed. before is the previous metadata image.
 func (p *Points) Published(before *image.Image, now record.UnixMillis) {
 	was, is := before.Backup(), p.Image.Backup()
 	if is.Newest != was.Newest && is.Newest.Number > 0 {

@@ -34,7 +34,7 @@ type process struct {
 	env      *oldwire.Env
 }
 
-// Step overwrites fx, because the simulator executes the effects of each step separately.
+// Step overwrites fx, because the simulator executes the outputs of each step separately.
 func (p *process) Step(now contract.Now, ev *contract.Event, fx *contract.Effects) {
 	old := translate.To[oldcontract.Event](p.types, ev)
 	if old.Kind == oldcontract.EvBoot {

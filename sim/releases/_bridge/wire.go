@@ -55,7 +55,7 @@ func (p *process) NewPeer(clientID string, limits wire.PeerLimits, frames wire.P
 	return peer{oldwire.NewPeer(clientID, translate.To[oldwire.PeerLimits](p.types, &limits), old), p.types}
 }
 
-// do overwrites fx, because the simulator executes the effects of each call separately.
+// do overwrites fx, because the simulator executes the outputs of each call separately.
 func (l peer) do(fx *wire.PeerEffects, call func(*oldwire.PeerEffects)) {
 	var old oldwire.PeerEffects
 	call(&old)

@@ -125,8 +125,8 @@ func (n *node) start(ctx context.Context) error {
 	return n.startRegistry(r, validator)
 }
 
-// kill stops the node if it is running. It cuts off the network and the disk first, so that the shutdown has no visible
-// effect.
+// kill stops the node if it is running. It disconnects the network and the disk first, so that the shutdown has no
+// visible effect.
 func (n *node) kill(keepUnsynced bool) {
 	r := n.running.Swap(nil)
 	n.c.network.setConnected(n.id, false)

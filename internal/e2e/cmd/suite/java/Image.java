@@ -34,7 +34,7 @@ final class Image {
         return node.metric("/metrics", APPLIED).orElse(-1L);
     }
 
-    /** For a node that is down, this returns the image from the last call. */
+    /** For a node that is down, this returns the metadata image from the last call. */
     synchronized MetadataImage read() throws IOException {
         long applied = applied();
         if (applied <= image.offset()) {
