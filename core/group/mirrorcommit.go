@@ -19,9 +19,7 @@ func (s *Shard) checkMirrorCommit(q *kmsg.OffsetCommitRequest, topics []*image.T
 	for i, t := range topics {
 		for j := 0; t != nil && j < len(q.Topics[i].Partitions); j++ {
 			p, current := &q.Topics[i].Partitions[j], int64(-1)
-			// OffsetFetch hides the offsets of a deleted topic of the same name, so they count as absent here too.
-			if o := s.groups[q.Group].offset(t.Name, p.Partition); o != nil && o.committed &&
-				(o.offset.topicID.IsZero() || o.offset.topicID == t.ID) {
+			if o := s.groups[q.Group].offset(t.Name, p.Partition); o != nil && o.isCommitted(t.ID) {
 				current = max(o.offset.offset, -1)
 			}
 			value, _ := api.Tagged(&p.UnknownTags, api.TagMirrorCommit)
