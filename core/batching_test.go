@@ -9,7 +9,7 @@ import (
 )
 
 // commitAndBumpEpoch commits the transaction of the ID "t" and bumps its producer epoch.
-func (x *transactor) commitAndBumpEpoch(epoch int16) {
+func (x *txnProducer) commitAndBumpEpoch(epoch int16) {
 	x.t.Helper()
 	if r := x.ask(&kmsg.EndTxnRequest{Version: 5, TransactionalID: "t", ProducerID: x.pid, ProducerEpoch: epoch,
 		Commit: true}).(*kmsg.EndTxnResponse); r.ErrorCode != 0 || r.ProducerEpoch != epoch+1 {
@@ -19,7 +19,7 @@ func (x *transactor) commitAndBumpEpoch(epoch int16) {
 
 // A write that arrives while the previous transaction is completing waits for it, without a backoff.
 func TestWriteWaitsForPreviousTransaction(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	result, responded := x.write(0, "version=12")
 	x.wantResult(errcode.None, result, responded)
 	x.held["markers"] = true
@@ -36,7 +36,7 @@ func TestWriteWaitsForPreviousTransaction(t *testing.T) {
 
 // Local requests of different transactions do not wait for each other, and those of one transaction are batched.
 func TestLocalMarkersAreBatchedByTransaction(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.command([]string{"create", "topic=b", "partitions=2"})
 	both := []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "b", Partitions: []int32{0, 1}}}
 	producers := map[string]int64{"t": x.pid}

@@ -54,12 +54,12 @@ func (m *panickingMachine) Due(in *coordinator.In, _ uint64, _ *coordinator.Out)
 
 // groupFaultFixture is a node whose groups share one partition, with a coordinator that panics at the given place.
 type groupFaultFixture struct {
-	*transactor
+	*txnProducer
 	faults []contract.Note
 }
 
 func newGroupFaultFixture(t *testing.T, at string) *groupFaultFixture {
-	x := &groupFaultFixture{transactor: newTransactor(t)}
+	x := &groupFaultFixture{txnProducer: newTxnProducer(t)}
 	previousWatch := x.watch
 	x.watch = func(fx *contract.Effects) {
 		previousWatch(fx)

@@ -16,7 +16,7 @@ import (
 // this before forwarding, because an active controller without mirror support would just close the connection.
 func (c *Core) onAlterMirror(r *contract.Request) {
 	req := r.Body.(*mirror.AlterRequest)
-	switch why := c.controller().WhoLacksMirrors(c.Committed); {
+	switch why := c.controller().MissingMirrorSupport(c.Committed); {
 	case why == "" || !c.lifecycle.FromClient(r):
 		c.onControl(r)
 	case req.Action == mirror.Create:

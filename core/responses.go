@@ -27,7 +27,7 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	case env.CallSnapshot:
 		c.metadata.OnSnapshotPiece(whose, resp)
 	case env.CallWhose:
-		c.joining.OnWhose(whose.(string), resp)
+		c.joining.OnClusterDescribed(whose.(string), resp)
 	case env.CallRegister:
 		c.lifecycle.OnRegistered(whose.(uint64), resp)
 	case env.CallHeartbeat:
@@ -36,13 +36,13 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		}
 		c.lifecycle.OnHeartbeat(whose.(uint64), resp)
 	case env.CallNameController:
-		c.lifecycle.OnNamed(whose.(record.NodeID), resp)
+		c.lifecycle.OnControllerRegistered(whose.(record.NodeID), resp)
 	case env.CallForward:
 		c.onForwardedResponse(c.lifecycle.OnForwarded(whose.(uint64), resp))
 	case env.CallFetch:
 		c.follower.Fetched(whose.(*fetcher.Fetcher), resp)
 	case env.CallMend:
-		c.follower.OnMendFetched(resp)
+		c.follower.OnRepairFetched(resp)
 	case env.CallDirectories:
 		c.follower.OnReported(resp)
 	case env.CallAlterPartition:

@@ -20,7 +20,7 @@ func TestSecondClusterStopsWhenItMeetsTheQuorum(t *testing.T) {
 			v.create(leader, "original")
 			v.run(500)
 			wiped := (leader + 1) % 3
-			v.foundSecondCluster(wiped)
+			v.createSecondCluster(wiped)
 			if c.restarts {
 				v.kill(wiped)
 				v.start(wiped)
@@ -41,8 +41,8 @@ func TestSecondClusterStopsWhenItMeetsTheQuorum(t *testing.T) {
 	}
 }
 
-// foundSecondCluster isolates a voter, and restarts it with an empty disk as the only voter of a new quorum.
-func (v *voters) foundSecondCluster(i int) {
+// createSecondCluster isolates a voter, and restarts it with an empty disk as the only voter of a new quorum.
+func (v *voters) createSecondCluster(i int) {
 	v.kill(i)
 	v.isolate(i)
 	n := v.nodes[i]

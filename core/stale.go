@@ -69,7 +69,7 @@ func (c *Core) notePredecessor(old *image.Image) {
 		// Like Kafka, a release without histories leaves the roles in place without updating them.
 		c.logdir.SetRanKafka(evidence.Level(was.Features) == 0)
 	case !known && registered && is.Incarnation == c.Incarnation:
-		c.logdir.DoubtAll()
+		c.logdir.MarkAllUnverified()
 	}
 }
 
@@ -105,7 +105,7 @@ func (c *Core) reviewEvidence() {
 
 // updateReports sets the replica reports for the next heartbeats. It returns true if they have changed.
 func (c *Core) updateReports() bool {
-	c.lifecycle.SetStandings(c.assignment.Standings())
+	c.lifecycle.SetRoleSummaries(c.assignment.RoleSummaries())
 	return c.lifecycle.SetReports(c.assignment.Reports())
 }
 

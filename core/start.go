@@ -44,7 +44,7 @@ func (c *Core) advanceStage() {
 		c.Stage = env.StageRegistered
 		c.lifecycle.RegisteredAs(b.Epoch)
 		if evidence.Level(b.Features) == evidence.Unverified && !c.logdir.AnyUnverified() {
-			c.logdir.DoubtAll() // the controller knew this broker with other disks
+			c.logdir.MarkAllUnverified() // the controller knew this broker with other disks
 		}
 		c.replica.QueueAll(c.Committed)
 		c.maybeUnfence()
@@ -75,7 +75,7 @@ func (c *Core) ready() {
 		c.joining.ComparePartitions()
 	}
 	c.replica.StartCheckpoints()
-	c.metadata.TellVoters()
+	c.metadata.LogVoters()
 	c.metadata.ArmSnapshot()
 	c.metadata.DeleteOld()
 	c.metadata.MaybeSnapshot(false)

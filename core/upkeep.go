@@ -22,7 +22,7 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 			c.follower.Damaged(rep, ev.Scrubbed.Lost)
 		}
 	case contract.EvMended:
-		c.follower.OnMended(ev.Mended)
+		c.follower.OnRepairStepDone(ev.Mended)
 	}
 }
 

@@ -17,15 +17,15 @@ import (
 	"odradek/core/stream"
 )
 
-// transactor is a test node with a topic "a" and a producer for the transactional ID "t".
-type transactor struct {
+// txnProducer is a test node with a topic "a" and a producer for the transactional ID "t".
+type txnProducer struct {
 	*testNode
 	replies []contract.Reply
 	pid     int64
 }
 
-func newTransactor(t *testing.T) *transactor {
-	x := &transactor{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}}
+func newTxnProducer(t *testing.T) *txnProducer {
+	x := &txnProducer{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}}
 	x.watch = func(fx *contract.Effects) {
 		for _, r := range fx.Replies {
 			if r.Conn != contract.LoopbackConn {
@@ -42,7 +42,7 @@ func newTransactor(t *testing.T) *transactor {
 	return x
 }
 
-func (x *transactor) ask(body kmsg.Request) kmsg.Response {
+func (x *txnProducer) ask(body kmsg.Request) kmsg.Response {
 	x.t.Helper()
 	x.replies = nil
 	x.request(fields{}, api.Key(body.Key()), body.GetVersion(), func(r *contract.Request) { r.Body = body })
@@ -52,7 +52,7 @@ func (x *transactor) ask(body kmsg.Request) kmsg.Response {
 	return x.replies[0].Body
 }
 
-func (x *transactor) initProducerID() int64 {
+func (x *txnProducer) initProducerID() int64 {
 	x.t.Helper()
 	id := "t"
 	q := kmsg.NewPtrInitProducerIDRequest()
@@ -64,7 +64,7 @@ func (x *transactor) initProducerID() int64 {
 	return r.ProducerID
 }
 
-func (x *transactor) addPartition() {
+func (x *txnProducer) addPartition() {
 	x.t.Helper()
 	r := x.ask(&kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: x.pid,
 		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "a",
@@ -74,7 +74,7 @@ func (x *transactor) addPartition() {
 	}
 }
 
-func (x *transactor) endTransaction(commit bool) {
+func (x *txnProducer) endTransaction(commit bool) {
 	x.t.Helper()
 	if r := x.ask(&kmsg.EndTxnRequest{Version: 4, TransactionalID: "t", ProducerID: x.pid,
 		Commit: commit}).(*kmsg.EndTxnResponse); r.ErrorCode != 0 {
@@ -83,14 +83,14 @@ func (x *transactor) endTransaction(commit bool) {
 }
 
 // write sends a batch and returns its error code. The result ok is false while the batch is waiting.
-func (x *transactor) write(sequence int, more ...string) (result api.ProduceResult, ok bool) {
+func (x *txnProducer) write(sequence int, more ...string) (result api.ProduceResult, ok bool) {
 	x.replies = nil
 	x.command(append([]string{"produce", "topic=a", "txn=t", fmt.Sprint("pid=", x.pid), fmt.Sprint("seq=", sequence)},
 		more...))
 	return x.nextResult()
 }
 
-func (x *transactor) nextResult() (result api.ProduceResult, ok bool) {
+func (x *txnProducer) nextResult() (result api.ProduceResult, ok bool) {
 	if len(x.replies) == 0 {
 		return result, false
 	}
@@ -99,7 +99,7 @@ func (x *transactor) nextResult() (result api.ProduceResult, ok bool) {
 	return r.Produce.Partitions[0], true
 }
 
-func (x *transactor) wantResult(code errcode.Code, result api.ProduceResult, responded bool) {
+func (x *txnProducer) wantResult(code errcode.Code, result api.ProduceResult, responded bool) {
 	x.t.Helper()
 	if !responded || result.Err != code {
 		x.t.Errorf("responded: %t with %v, want %v", responded, result.Err, code)
@@ -107,7 +107,7 @@ func (x *transactor) wantResult(code errcode.Code, result api.ProduceResult, res
 }
 
 // releaseCalls delivers the held requests and their responses.
-func (x *transactor) releaseCalls() {
+func (x *txnProducer) releaseCalls() {
 	calls := x.calls
 	x.calls = nil
 	for i := range calls {
@@ -117,7 +117,7 @@ func (x *transactor) releaseCalls() {
 
 // A batch is appended only if its open transaction includes the partition. Only the first batch needs verification.
 func TestOnlyFirstBatchIsVerified(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	result, responded := x.write(0, "version=11")
 	x.wantResult(errcode.TransactionAbortable, result, responded)
 	result, responded = x.write(0)
@@ -160,7 +160,7 @@ func TestOnlyFirstBatchIsVerified(t *testing.T) {
 
 // A verification from an earlier leader epoch does not fail writes of the current epoch.
 func TestVerificationOfAnEarlierLeadership(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.addPartition()
 	x.held["verify"] = true
 	x.write(0)
@@ -180,7 +180,7 @@ func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 
 // A verification from before the end of a transaction does not admit a batch after it.
 func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.addPartition()
 	x.held["verify"] = true
 	x.write(0)
@@ -218,7 +218,7 @@ func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
 
 // From Produce v12 on, a client adds a partition to its transaction by writing to it, and must start at sequence 0.
 func TestProduceV12AddsPartitionImplicitly(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	result, responded := x.write(5, "version=12")
 	x.wantResult(errcode.OutOfOrderSequenceNumber, result, responded)
 	result, responded = x.write(0, "version=12")
@@ -230,7 +230,7 @@ func TestProduceV12AddsPartitionImplicitly(t *testing.T) {
 
 // A batch that exceeds the limit or has no coordinator is rejected, and leaves no state behind.
 func TestVerificationLimits(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.addPartition()
 	x.held["verify"] = true
 	if _, responded := x.write(0, "timeout=10"); responded {
@@ -258,7 +258,7 @@ func TestVerificationLimits(t *testing.T) {
 	x.wantResult(errcode.TxnIDAuthorizationFailed, result, responded)
 }
 
-func (x *transactor) partitionOf(topic string) (id stream.ID) {
+func (x *txnProducer) partitionOf(topic string) (id stream.ID) {
 	for id, rep := range x.core.replica.Replicas {
 		if rep.Topic == topic {
 			return id
@@ -270,7 +270,7 @@ func (x *transactor) partitionOf(topic string) (id stream.ID) {
 
 // A hanging transaction is logged once, and is reported until it ends.
 func TestHangingTransaction(t *testing.T) {
-	x := &transactor{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}, pid: 7}
+	x := &txnProducer{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}, pid: 7}
 	var notes []contract.NoteKind
 	x.watch = func(fx *contract.Effects) {
 		for _, n := range fx.Notes {
@@ -302,7 +302,7 @@ func TestHangingTransaction(t *testing.T) {
 
 // A transaction can commit offsets before any client has looked up a group coordinator.
 func TestTransactionalCommitBeforeAnyGroupLookup(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: x.pid, Group: "g"}
 	if r := x.ask(add).(*kmsg.AddOffsetsToTxnResponse); r.ErrorCode != 0 {
 		t.Fatalf("AddOffsetsToTxn: %v", errcode.Code(r.ErrorCode))
@@ -336,7 +336,7 @@ func TestTransactionalCommitBeforeAnyGroupLookup(t *testing.T) {
 // A coordinator sends no marker for a loaded decision until that is committed, because the next coordinator might lack
 // it.
 func TestLoadedDecisionWaitsForCommit(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.addPartition()
 	x.held["data"] = true
 	x.request(fields{}, api.EndTxn, 4, func(r *contract.Request) {
@@ -370,7 +370,7 @@ func TestLoadedDecisionWaitsForCommit(t *testing.T) {
 
 // An unknown topic is reported even by a broker that is not the coordinator.
 func TestUnknownTopicBeforeCoordinator(t *testing.T) {
-	x := &transactor{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}}
+	x := &txnProducer{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}}
 	x.watch = func(fx *contract.Effects) {
 		for _, r := range fx.Replies {
 			if r.Conn != contract.LoopbackConn {
@@ -398,7 +398,7 @@ func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 
 // Without verification, the group's partition still fences a producer with an older epoch.
 func TestFencedProducerCannotCommitOffsets(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.ask(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{
 			Name: "transaction.partition.verification.enable", Value: new("false")}}}}})
@@ -421,7 +421,7 @@ func TestFencedProducerCannotCommitOffsets(t *testing.T) {
 
 // A transactional batch in a request without a transactional ID is rejected, even while its transaction is open.
 func TestBatchWithoutTransactionalIDIsRejected(t *testing.T) {
-	x := newTransactor(t)
+	x := newTxnProducer(t)
 	x.addPartition()
 	result, responded := x.write(0)
 	x.wantResult(errcode.None, result, responded)

@@ -28,11 +28,12 @@ type Assigner struct {
 	follower *follower.Follower
 	remote   *remote.Host
 
-	placed  map[stream.ID]stream.DirID // the log directories of partitions that are not created yet
-	removed map[record.UUID]bool       // deleted topics whose partitions are not removed yet
+	plannedDirs   map[stream.ID]stream.DirID // the log directories of partitions that are not created yet
+	deletedTopics map[record.UUID]bool       // deleted topics whose partitions are not removed yet
 	// Replicas that a reassignment removed from this node and that are not deleted yet.
-	left    map[stream.ID]bool
-	dropped stream.Generation // the highest generation among the deleted replicas that may be recreated here
+	movedAwayReplicas map[stream.ID]bool
+	// The highest generation among the deleted replicas that may be recreated here.
+	maxDroppedGeneration stream.Generation
 
 	withheld     map[stream.ID]*contract.Opened // recovered copies that may be outdated
 	verification verification
@@ -102,10 +103,10 @@ func (a *Assigner) markMovedAway(old *image.Image, id stream.ID) {
 	}
 	if !slices.Contains(is.Replicas, a.Self) ||
 		is.DirectoryOf(a.Self) == image.DirUnassigned && was.DirectoryOf(a.Self) != image.DirUnassigned {
-		if a.left == nil {
-			a.left = map[stream.ID]bool{}
+		if a.movedAwayReplicas == nil {
+			a.movedAwayReplicas = map[stream.ID]bool{}
 		}
-		a.left[id] = true
+		a.movedAwayReplicas[id] = true
 	}
 }
 
@@ -140,8 +141,8 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 // applyChange reconciles one partition with the committed metadata image. It creates or drops the replica and sets its
 // role.
 func (a *Assigner) applyChange(id stream.ID) {
-	left := a.left[id]
-	delete(a.left, id)
+	left := a.movedAwayReplicas[id]
+	delete(a.movedAwayReplicas, id)
 	t, ok := a.Committed.TopicByID(id.Topic)
 	if !ok || int(id.Partition) >= len(t.Partitions) {
 		a.dropReplica(id, errcode.UnknownTopicOrPartition)
@@ -178,8 +179,8 @@ func (a *Assigner) applyChange(id stream.ID) {
 // from the object store, or while it must first apply a truncation that it missed.
 func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 	id, leader := rep.ID, p.Leader
-	_, mustTruncate := a.replica.MissedCut(rep)
-	if mustTruncate && (leader == a.Self || follower.CanCut(rep)) {
+	_, mustTruncate := a.replica.MissedTruncation(rep)
+	if mustTruncate && (leader == a.Self || follower.CanTruncateDiverged(rep)) {
 		leader = record.NoNode
 	}
 	mustRestart := a.remote.MustRestart(rep, leader)
@@ -215,7 +216,7 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		a.replica.Fetchers.Count(rep.Position())
 	}
 	if a.follower.Repair(rep, p); mustTruncate && leader == record.NoNode {
-		a.follower.CutDiverged(rep)
+		a.follower.TruncateDiverged(rep)
 	}
 }
 
@@ -248,7 +249,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 		return
 	}
 	a.replica.Fetchers.Remove(id)
-	a.replica.VoidCleaning(id)
+	a.replica.DiscardCleaning(id)
 	var facts partition.Facts
 	rep.Fail(why, &facts)
 	a.leader.CompleteDelayed(rep, &facts)
@@ -257,7 +258,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.follower.Forget(id)
 	a.remote.Forget(id)
 	if _, known := a.Committed.TopicByID(id.Topic); known { // the partition is recreated here or elsewhere
-		a.dropped = max(a.dropped, rep.Generation)
+		a.maxDroppedGeneration = max(a.maxDroppedGeneration, rep.Generation)
 		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true, Returns: true})
 	} else {
 		a.dropDirectory(id, rep.Topic, rep.Dir)
@@ -279,16 +280,16 @@ func (a *Assigner) FinishRecovery() {
 // TopicRemoved remembers a deleted topic until its partitions are removed. The logs of all other unknown topics are
 // kept.
 func (a *Assigner) TopicRemoved(id record.UUID) {
-	if a.removed == nil {
-		a.removed = map[record.UUID]bool{}
+	if a.deletedTopics == nil {
+		a.deletedTopics = map[record.UUID]bool{}
 	}
-	a.removed[id] = true
+	a.deletedTopics[id] = true
 }
 
 // ForgetRemoved is called when the partitions of all deleted topics have been removed.
 func (a *Assigner) ForgetRemoved() {
 	if a.RecoveryApplied {
-		clear(a.removed)
+		clear(a.deletedTopics)
 	}
 }
 
@@ -302,7 +303,7 @@ func (a *Assigner) dropStrays() {
 			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
 			continue
 		}
-		if a.removed[id.Topic] {
+		if a.deletedTopics[id.Topic] {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()))
 		}
 		a.dropDirectory(id, o.Topic, o.Dir)
@@ -322,7 +323,7 @@ func (a *Assigner) movedAway(id stream.ID, o *contract.Opened) bool {
 // metadata may be wrong, for example because it was restored from an older backup or recreated. The directory is then
 // renamed, so that recovery ignores it.
 func (a *Assigner) dropDirectory(id stream.ID, topic string, dir stream.DirID) {
-	stray := !a.removed[id.Topic]
+	stray := !a.deletedTopics[id.Topic]
 	if stray {
 		a.Note(contract.NoteStrayKept, env.Text("topic", topic), env.Number("partition", id.Partition),
 			env.Text("id", id.Topic.String()), env.Text("directory", a.logdir.Dirs[dir].Path),

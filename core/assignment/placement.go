@@ -37,26 +37,26 @@ func (a *Assigner) Place(img *image.Image, records []image.Record) {
 				continue
 			}
 		}
-		if a.placed == nil {
-			a.placed = map[stream.ID]stream.DirID{}
+		if a.plannedDirs == nil {
+			a.plannedDirs = map[stream.ID]stream.DirID{}
 		}
-		a.placed[stream.ID{Topic: p.TopicID, Partition: p.PartitionID}] = dir
+		a.plannedDirs[stream.ID{Topic: p.TopicID, Partition: p.PartitionID}] = dir
 		a.logdir.Dirs[dir].Expect()
 	}
 }
 
 // clearPlacement clears the pending placement of a partition that was created or deleted.
 func (a *Assigner) clearPlacement(id stream.ID) {
-	if dir, ok := a.placed[id]; ok {
-		delete(a.placed, id)
-		a.logdir.Dirs[dir].Expected()
+	if dir, ok := a.plannedDirs[id]; ok {
+		delete(a.plannedDirs, id)
+		a.logdir.Dirs[dir].CancelExpect()
 	}
 }
 
 // ForgetPlaced clears all pending placements, when it is no longer known whether the partitions will be created.
 func (a *Assigner) ForgetPlaced() {
-	clear(a.placed)
-	a.logdir.ExpectNone()
+	clear(a.plannedDirs)
+	a.logdir.CancelAllExpects()
 }
 
 // nextLogDir returns the first online directory with the fewest partitions. It chooses a full directory only if all are
@@ -97,7 +97,7 @@ func (a *Assigner) directoryOf(p *image.Partition) (stream.DirID, bool) {
 			return stream.DirID(i), !a.logdir.Dirs[i].Failed
 		}
 	}
-	return a.nextLogDir(), len(a.logdir.Absent) == 0 && a.logdir.AllStand() && a.replica.Replaceable(p)
+	return a.nextLogDir(), len(a.logdir.Absent) == 0 && a.logdir.AllOnline() && a.replica.Replaceable(p)
 }
 
 // getOrCreate returns the replica of a partition and creates it if necessary. It returns nil if the replica is offline
@@ -114,7 +114,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	found := o != nil
 	if !found {
 		dir, online := a.directoryOf(p)
-		if requested, ok := a.replica.WishedDir(t.Name, id.Partition); ok &&
+		if requested, ok := a.replica.RequestedDir(t.Name, id.Partition); ok &&
 			p.DirectoryOf(a.Self) == image.DirUnassigned {
 			dir = requested
 		}
@@ -132,7 +132,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	a.replica.SetOffline(id, false)
 	a.clearPlacement(id)
 	rep := a.replica.Open(id, t, o, found)
-	rep.Succeed(a.dropped)
+	rep.Succeed(a.maxDroppedGeneration)
 	a.follower.ReportDirectory(id)
 	return rep
 }
@@ -151,7 +151,7 @@ func (a *Assigner) GiveUpDirectory(dir stream.DirID, id stream.ID, reason string
 		}
 	}
 	a.replica.QueueChanges(a.logdir.Files.TakeDeferred(dir)...) // so that they are marked offline
-	a.logdir.Files.GiveUp(dir)
+	a.logdir.Files.FailDirectory(dir)
 	a.logdir.Dirs[dir].AbandonPass()
 	a.leader.TryCompleteDeletes()
 }

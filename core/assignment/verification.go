@@ -20,16 +20,17 @@ import (
 
 // verification tracks the unverified replicas of this broker and the reports that it sends about them.
 type verification struct {
-	known      *image.Image                  // the metadata at the offset where the possibly outdated disk state ends
-	joined     map[stream.ID][]record.NodeID // the replicas that were in an ISR after that offset
-	unverified map[stream.ID]doubt
-	reported   map[stream.ID]bool // the partitions for which heartbeats include a report
-	outdated   bool               // the encoded reports must be rebuilt
+	// The metadata at the offset where the possibly outdated disk state ends.
+	metadataAtDiskState *image.Image
+	joinedISR           map[stream.ID][]record.NodeID // the replicas that were in an ISR after that offset
+	unverified          map[stream.ID]unverifiedReplica
+	reported            map[stream.ID]bool // the partitions for which heartbeats include a report
+	reportsOutdated     bool               // the encoded reports must be rebuilt
 }
 
-// doubt describes why a replica is unverified and must not lead yet. Its witnesses are the other replicas that may have
-// committed records which this replica has lost.
-type doubt struct {
+// unverifiedReplica describes why a replica is unverified and must not lead yet. Its witnesses are the other replicas
+// that may have committed records which this replica has lost.
+type unverifiedReplica struct {
 	witnesses []record.NodeID
 	stale     bool // the replica is outdated: its directory was offline, or a newer copy has superseded it
 }
@@ -38,20 +39,20 @@ type doubt struct {
 // parameter old is the metadata image before the batch, and local is true if the batch was already on disk at startup.
 func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*image.PartitionChangeRecord) {
 	v := &a.verification
-	if v.known == nil {
+	if v.metadataAtDiskState == nil {
 		since := a.unverifiedSince()
 		if local && a.Committed.Offset() < since {
 			return
 		}
-		if v.known, v.joined = old, map[stream.ID][]record.NodeID{}; old.Offset() >= since {
-			v.known = image.Empty() // a snapshot has replaced that part of the log
+		if v.metadataAtDiskState, v.joinedISR = old, map[stream.ID][]record.NodeID{}; old.Offset() >= since {
+			v.metadataAtDiskState = image.Empty() // a snapshot has replaced that part of the log
 		}
 	}
 	for _, c := range changes {
 		id := stream.ID{Topic: c.TopicID, Partition: c.PartitionID}
 		for _, member := range c.Isr {
-			if !slices.Contains(v.joined[id], member) {
-				v.joined[id] = append(v.joined[id], member)
+			if !slices.Contains(v.joinedISR[id], member) {
+				v.joinedISR[id] = append(v.joinedISR[id], member)
 			}
 		}
 	}
@@ -59,7 +60,7 @@ func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*ima
 
 // MetadataSkipped is called when the leader's snapshot replaces metadata records that this node never received.
 func (a *Assigner) MetadataSkipped() {
-	a.verification.known, a.verification.joined = image.Empty(), map[stream.ID][]record.NodeID{}
+	a.verification.metadataAtDiskState, a.verification.joinedISR = image.Empty(), map[stream.ID][]record.NodeID{}
 }
 
 // unverifiedSince returns the earliest metadata offset at which the state of an unverified log directory may end. It
@@ -76,13 +77,13 @@ func (a *Assigner) unverifiedSince() (earliest record.Offset) {
 // witnesses returns the replicas that may have committed records which this one has lost.
 func (a *Assigner) witnesses(id stream.ID, p *image.Partition, since record.Offset) []record.NodeID {
 	var previous *image.Partition
-	if v := &a.verification; since > 0 && v.known != nil {
-		previous = partitionOf(v.known, id)
+	if v := &a.verification; since > 0 && v.metadataAtDiskState != nil {
+		previous = partitionOf(v.metadataAtDiskState, id)
 	}
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(other record.NodeID) bool {
 		return other == a.Self ||
 			previous != nil && !slices.Contains(previous.Isr, other) &&
-				!slices.Contains(a.verification.joined[id], other)
+				!slices.Contains(a.verification.joinedISR[id], other)
 	})
 }
 
@@ -110,10 +111,10 @@ func (a *Assigner) updateReporting(id stream.ID) {
 		if v.reported == nil {
 			v.reported = map[stream.ID]bool{}
 		}
-		v.reported[id], v.outdated = true, true
+		v.reported[id], v.reportsOutdated = true, true
 	} else if v.reported[id] {
 		delete(v.reported, id)
-		v.outdated = true
+		v.reportsOutdated = true
 	}
 }
 
@@ -130,11 +131,12 @@ func (a *Assigner) markUnverified(id stream.ID, p *image.Partition) {
 	} else if !unverified {
 		return
 	}
-	d := doubt{witnesses: a.witnesses(id, p, since), stale: a.logdir.Missed(dir) && a.recordedElsewhere(p, dir)}
+	d := unverifiedReplica{witnesses: a.witnesses(id, p, since), stale: a.logdir.Missed(dir) &&
+		a.recordedElsewhere(p, dir)}
 	d.stale = d.stale || superseded
 	if len(d.witnesses) > 0 || d.stale || rep != nil && rep.Epochs.Latest() > p.LeaderEpoch {
 		if a.verification.unverified == nil {
-			a.verification.unverified = map[stream.ID]doubt{}
+			a.verification.unverified = map[stream.ID]unverifiedReplica{}
 		}
 		a.verification.unverified[id] = d
 	}
@@ -150,7 +152,7 @@ func (a *Assigner) isLogMissing(rep *replica.Replica) bool {
 // isDirectoryLost reports whether the replica was in a directory that the operator has wiped or removed.
 func (a *Assigner) isDirectoryLost(id stream.ID, p *image.Partition) bool {
 	return a.replica.Replicas[id] == nil && a.withheld[id] == nil && len(a.logdir.Absent) == 0 &&
-		a.logdir.AllStand() && !image.DirOnline(p.DirectoryOf(a.Self), a.logdir.Standing())
+		a.logdir.AllOnline() && !image.DirOnline(p.DirectoryOf(a.Self), a.logdir.OnlineIDs())
 }
 
 // AllVerified reports whether recovery has finished and no replica is unverified.
@@ -159,11 +161,11 @@ func (a *Assigner) AllVerified() bool {
 }
 
 // ReportsOutdated reports whether a partition has changed since Reports was last called.
-func (a *Assigner) ReportsOutdated() bool { return a.verification.outdated }
+func (a *Assigner) ReportsOutdated() bool { return a.verification.reportsOutdated }
 
 // Reports returns the encoded reports for the next heartbeat.
 func (a *Assigner) Reports() (encoded []byte) {
-	a.verification.outdated = false
+	a.verification.reportsOutdated = false
 	for _, id := range replica.SortedIDs(a.verification.reported) {
 		if p := partitionOf(a.Committed, id); p != nil {
 			r := a.report(id, p)
@@ -173,12 +175,12 @@ func (a *Assigner) Reports() (encoded []byte) {
 	return encoded
 }
 
-// Standings returns an encoded evidence.Standing for each replica that Reports describes. A Standing summarizes the
+// RoleSummaries returns an encoded evidence.Standing for each replica that Reports describes. A Standing summarizes the
 // replica's latest role for the controller.
-func (a *Assigner) Standings() (encoded []byte) {
+func (a *Assigner) RoleSummaries() (encoded []byte) {
 	for _, id := range replica.SortedIDs(a.verification.reported) {
 		if rep := a.replica.Replicas[id]; rep != nil && a.RecoveryApplied {
-			encoded = evidence.AppendStanding(encoded, id, a.replica.Standing(rep))
+			encoded = evidence.AppendRoleSummary(encoded, id, a.replica.RoleSummary(rep))
 		}
 	}
 	return encoded
@@ -202,7 +204,7 @@ func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 		r.Epochs = epochs[max(len(epochs)-evidence.ReportedEpochs, 0):]
 		r.Start, r.HighWatermark, r.End = rep.Start, rep.HighWatermark(), rep.Ends.Log
 		// The records that are still to be truncated are not reported.
-		if to, missed := a.replica.MissedCut(rep); missed {
+		if to, missed := a.replica.MissedTruncation(rep); missed {
 			r.Start, r.HighWatermark, r.End = min(r.Start, to), min(r.HighWatermark, to), to
 		}
 		r.Damaged, r.Relaxed = len(rep.Lost) > 0 || rep.Failed() != errcode.None, !rep.Durable()

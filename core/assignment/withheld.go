@@ -20,7 +20,7 @@ import (
 func (a *Assigner) recordedElsewhere(p *image.Partition, dir stream.DirID) bool {
 	recorded := p.DirectoryOf(a.Self)
 	return recorded != image.DirLost && recorded != a.logdir.Dirs[dir].ID &&
-		!image.DirOnline(recorded, a.logdir.Standing())
+		!image.DirOnline(recorded, a.logdir.OnlineIDs())
 }
 
 // takeRecoveredLog returns the log that recovery found for a partition, or nil. If the log must be withheld, usable is

@@ -23,24 +23,24 @@ type Host struct {
 	remote  *remote.Host
 	shards  *shards.Host
 
-	point       point
-	chains      map[stream.ID]chain
+	point       pointProgress
+	chains      map[stream.ID]packChain
 	review      uint64 // the value of tier.Store.Review when chains was last reset
 	coordinator coordinator
 
-	started   bool
-	changed   bool  // the metadata image has changed, or a timer has fired
-	readyAt   int64 // in milliseconds, like the other times in this package
-	blocked   string
-	blockedAt int64 // when the reason in blocked was last logged
+	started         bool
+	changed         bool  // the metadata image has changed, or a timer has fired
+	readyAt         int64 // in milliseconds, like the other times in this package
+	blockedReason   string
+	blockedLoggedAt int64 // when the blockedReason was last logged
 
-	// completeAt is when the latest complete restore point was taken, on this process's monotonic clock. cutAt is when
-	// the restore point closedPoint was taken.
-	completeAt, cutAt int64
+	// completeAt is when the latest complete restore point was taken, on this process's monotonic clock. pointTakenAt
+	// is when the restore point pointImageNumber was taken.
+	completeAt, pointTakenAt int64
 
-	// closed is the metadata image at the time of the restore point with the number closedPoint.
-	closed      *image.Image
-	closedPoint int64
+	// pointImage is the metadata image at the time of the restore point pointImageNumber.
+	pointImage       *image.Image
+	pointImageNumber int64
 
 	LongestPauseMs int64 // the longest pause of the transaction coordinators since startup
 }
@@ -70,7 +70,7 @@ func (h *Host) Start() {
 // in progress.
 func (h *Host) updateCompleteTime() {
 	complete := h.Committed.Backup().Complete
-	if h.completeAt = h.cutAt; complete.Number != h.closedPoint || !h.started {
+	if h.completeAt = h.pointTakenAt; complete.Number != h.pointImageNumber || !h.started {
 		h.completeAt = h.NowMs() - max(int64(h.Now.Wall-complete.Time), 0)
 	}
 }
@@ -93,16 +93,16 @@ func (h *Host) BatchCommitted(old *image.Image) {
 		h.remote.NoteFork(after.Newest.Number, after.Fork)
 	}
 	if after.Phase >= tier.Packing && (before.Phase < tier.Packing || before.Number != after.Number) {
-		h.closed, h.closedPoint, h.cutAt = h.Committed, after.Number, h.NowMs()
+		h.pointImage, h.pointImageNumber, h.pointTakenAt = h.Committed, after.Number, h.NowMs()
 	} else if after.Phase < tier.Packing {
-		h.closed = nil
+		h.pointImage = nil
 	}
 }
 
 // Work performs the next step of the restore point in the committed metadata image. It takes constant time while no
 // restore point is in progress.
 func (h *Host) Work() {
-	if !h.started || h.Stop != env.Serving || !h.changed && len(h.point.uncut) == 0 {
+	if !h.started || h.Stop != env.Serving || !h.changed && len(h.point.partitionsToCut) == 0 {
 		return
 	}
 	if len(h.replica.LocalChanges) > 0 && !h.point.paused {
@@ -134,10 +134,10 @@ const delayWarningIntervalMs = 10 * 60 * 1000
 
 // noteDelay records why a restore point cannot be taken, and logs the reason once the backup has fallen behind.
 func (h *Host) noteDelay(why string) {
-	h.blocked = why
+	h.blockedReason = why
 	if age := h.AgeMs(); age >= 3*h.Config.Tier.BackupIntervalMs &&
-		(h.blockedAt == 0 || h.NowMs()-h.blockedAt >= delayWarningIntervalMs) {
-		h.blockedAt = h.NowMs()
+		(h.blockedLoggedAt == 0 || h.NowMs()-h.blockedLoggedAt >= delayWarningIntervalMs) {
+		h.blockedLoggedAt = h.NowMs()
 		h.Note(contract.NoteBackupDelayed, env.Text("reason", why), env.Number("ageSeconds", age/1000))
 	}
 }
@@ -166,7 +166,7 @@ func (h *Host) Restorable() bool {
 func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierResponse) {
 	c, b := &h.Config.Tier, h.Committed.Backup()
 	resp.BackupEnabled, resp.BackupIntervalMs, resp.BackupAgeMs = c.Backup, c.BackupIntervalMs, h.AgeMs()
-	resp.BackupBlocked, resp.Backup = h.blocked, *b
+	resp.BackupBlocked, resp.Backup = h.blockedReason, *b
 	switch {
 	case req.Action == tiermsg.Verify && req.DeleteUnknown:
 		h.acceptRecordLoss(req)
@@ -177,6 +177,6 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 	case resp.Coordinator != h.Self:
 		resp.ErrorCode = errcode.NotCoordinator
 	default:
-		h.coordinator.wanted, h.coordinator.failures, h.changed = b.Number+1, 0, true
+		h.coordinator.minRequestedPoint, h.coordinator.failures, h.changed = b.Number+1, 0, true
 	}
 }

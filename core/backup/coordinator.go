@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// cuttingMs is how long the coordinator waits for all brokers to record their cuts. Brokers that have paused their
-	// transaction coordinators time out earlier.
-	cuttingMs = 3 * pauseMs
-	// packingMs is how long the coordinator waits for live brokers to upload their packs.
-	packingMs, throttledPackingMs = 30 * 60 * 1000, 24 * 3600 * 1000
+	// cutTimeoutMs is how long the coordinator waits for all brokers to record their cuts. Brokers that have paused
+	// their transaction coordinators time out earlier.
+	cutTimeoutMs = 3 * maxPauseMs
+	// packTimeoutMs is how long the coordinator waits for live brokers to upload their packs.
+	packTimeoutMs, throttledPackTimeoutMs = 30 * 60 * 1000, 24 * 3600 * 1000
 	// pollMs is the polling interval while the check of the store's owner is pending.
 	pollMs = 50
 	// retryMs is the first delay after an aborted restore point. The delay doubles up to the backup interval.
@@ -27,29 +27,29 @@ const (
 
 // coordinator is the state of the store coordinator, the one broker that starts, writes and expires restore points.
 type coordinator struct {
-	leads    bool
-	wanted   int64 // the lowest restore point number that satisfies an operator's request
-	begun    int64 // the latest restore point that this coordinator has requested
-	begunAt  int64
-	failures int // consecutive restore points that were not stored
-	retryAt  int64
+	isCoordinator     bool
+	minRequestedPoint int64 // the lowest restore point number that satisfies an operator's request
+	lastBegunPoint    int64 // the latest restore point that this coordinator has requested
+	lastBegunAt       int64
+	failures          int // consecutive restore points that were not stored
+	retryAt           int64
 
 	number  int64 // the number of the restore point in progress
 	phase   tier.Phase
 	phaseAt int64
-	ended   bool // the coordinator has sent Finish or Abandon
+	endSent bool // the coordinator has sent Finish or Abandon
 
-	job      contract.JobID
-	writes   bool  // the job writes a restore point
-	jobPoint int64 // tier.Backup.Number at the job's start
-	attempts int
-	cursor   string // see contract.TierWritePoint
-	retaken  int64  // the latest restore point that was stored despite lost offsets
+	job               contract.JobID
+	jobWritesPoint    bool  // the job writes a restore point
+	jobPoint          int64 // tier.Backup.Number at the job's start
+	attempts          int
+	cursor            string // see contract.TierWritePoint
+	lastPointWithLoss int64  // the latest restore point that was stored despite lost offsets
 
 	expiry expiry
 	check  expiryCheck
-	// keylessUpTo is the latest restore point that may expire although its encryption key is not configured.
-	keylessUpTo int64
+	// expireWithoutKeyUpTo is the latest restore point that may expire although its encryption key is not configured.
+	expireWithoutKeyUpTo int64
 }
 
 func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }
@@ -58,13 +58,14 @@ func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinato
 func (h *Host) coordinate(b *tier.Backup) {
 	c, cfg := &h.coordinator, &h.Config.Tier
 	if !cfg.Backup && b.Oldest == 0 && b.Phase == tier.Idle || h.remote.Coordinator() != h.Self {
-		*c = coordinator{job: c.job, writes: c.writes}
+		*c = coordinator{job: c.job, jobWritesPoint: c.jobWritesPoint}
 		h.remote.Resolve(contract.TierExpirePoints)
 		h.remote.Resolve(contract.TierCheckExpiry)
 		return
 	}
-	if !c.leads { // continue the previous coordinator's schedule
-		c.leads, c.begunAt = true, h.NowMs()-min(max(int64(h.Now.Wall-b.Newest.Time), 0), cfg.BackupIntervalMs)
+	if !c.isCoordinator { // continue the previous coordinator's schedule
+		c.isCoordinator, c.lastBegunAt = true,
+			h.NowMs()-min(max(int64(h.Now.Wall-b.Newest.Time), 0), cfg.BackupIntervalMs)
 	}
 	if c.number != b.Number || c.phase != b.Phase {
 		h.phaseChanged(b)
@@ -76,7 +77,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 		if !h.expirePoints(b) && cfg.Backup {
 			h.beginIfDue(b)
 		}
-	case c.ended:
+	case c.endSent:
 	case b.Phase == tier.Writing:
 		h.writePoint(b)
 	default:
@@ -86,12 +87,12 @@ func (h *Host) coordinate(b *tier.Backup) {
 
 func (h *Host) phaseChanged(b *tier.Backup) {
 	c := &h.coordinator
-	if b.Phase == tier.Idle && b.Number > 0 && (c.phase != tier.Idle || c.begun == b.Number) {
+	if b.Phase == tier.Idle && b.Number > 0 && (c.phase != tier.Idle || c.lastBegunPoint == b.Number) {
 		if b.Newest.Number == b.Number {
-			c.failures, c.retryAt, h.blocked = 0, 0, ""
+			c.failures, c.retryAt, h.blockedReason = 0, 0, ""
 		} else {
 			c.retryAt = h.NowMs() + min(int64(retryMs)<<min(c.failures, 20), h.Config.Tier.BackupIntervalMs)
-			if c.failures++; h.blocked == "" {
+			if c.failures++; h.blockedReason == "" {
 				h.noteDelay("the latest point was abandoned: a leader has changed, or another broker could not " +
 					"take part")
 			}
@@ -103,17 +104,18 @@ func (h *Host) phaseChanged(b *tier.Backup) {
 	if !c.phase.Cutting() || !b.Phase.Cutting() || c.number != b.Number {
 		c.phaseAt = h.NowMs()
 	}
-	c.number, c.phase, c.ended, c.attempts = b.Number, b.Phase, false, 0
+	c.number, c.phase, c.endSent, c.attempts = b.Number, b.Phase, false, 0
 }
 
 func (h *Host) beginIfDue(b *tier.Backup) {
 	c, interval := &h.coordinator, h.Config.Tier.BackupIntervalMs
-	at := c.begunAt + interval
-	if c.failures > 0 || c.wanted > b.Newest.Number || b.NewestIsDamaged() && b.Damaged != c.retaken {
+	at := c.lastBegunAt + interval
+	if c.failures > 0 || c.minRequestedPoint > b.Newest.Number ||
+		b.NewestIsDamaged() && b.Damaged != c.lastPointWithLoss {
 		at = c.retryAt
 	}
-	if c.begun > b.Number { // the controller has not committed the Begin step yet
-		at = c.begunAt + cuttingMs
+	if c.lastBegunPoint > b.Number { // the controller has not committed the Begin step yet
+		at = c.lastBegunAt + cutTimeoutMs
 	}
 	if wait := at - h.NowMs(); wait > 0 {
 		h.wake(wait)
@@ -125,13 +127,13 @@ func (h *Host) beginIfDue(b *tier.Backup) {
 	} else if h.Committed.TierStore().ID.IsZero() {
 		h.remote.SendStep(tiermsg.Step{}) // the first request enables the feature
 	} else if why = h.remote.Probe(); why == "" && h.remote.Owns(false) {
-		if wait := h.readyAt + interval - h.NowMs(); wait > 0 && c.wanted == 0 && h.nothingToBackUp(b) {
+		if wait := h.readyAt + interval - h.NowMs(); wait > 0 && c.minRequestedPoint == 0 && h.nothingToBackUp(b) {
 			h.wake(wait)
 			return
 		}
-		c.begun, c.begunAt, h.blocked = b.Number+1, h.NowMs(), ""
-		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Begin, Number: c.begun})
-		h.wake(cuttingMs)
+		c.lastBegunPoint, c.lastBegunAt, h.blockedReason = b.Number+1, h.NowMs(), ""
+		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Begin, Number: c.lastBegunPoint})
+		h.wake(cutTimeoutMs)
 		return
 	}
 	if why == "" {
@@ -153,10 +155,10 @@ func (h *Host) nothingToBackUp(b *tier.Backup) bool {
 
 // watchBrokers aborts the restore point if a broker is fenced or does not report its progress in time.
 func (h *Host) watchBrokers(b *tier.Backup) {
-	limit := int64(cuttingMs)
+	limit := int64(cutTimeoutMs)
 	if b.Phase == tier.Packing {
-		if limit = packingMs; h.NodeConfig().Tier.CopyRate != 0 {
-			limit = throttledPackingMs
+		if limit = packTimeoutMs; h.NodeConfig().Tier.CopyRate != 0 {
+			limit = throttledPackTimeoutMs
 		}
 	}
 	wait := h.coordinator.phaseAt + limit - h.NowMs()
@@ -171,7 +173,7 @@ func (h *Host) watchBrokers(b *tier.Backup) {
 }
 
 func (h *Host) abortPoint(b *tier.Backup, why string) {
-	h.coordinator.ended = true
+	h.coordinator.endSent = true
 	h.noteDelay(why)
 	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Abandon, Number: b.Number})
 }
@@ -180,14 +182,14 @@ func (h *Host) writePoint(b *tier.Backup) {
 	c := &h.coordinator
 	switch wait := c.retryAt - h.NowMs(); {
 	case c.job != 0:
-	case h.closed == nil || h.closedPoint != b.Number || c.begun != b.Number:
+	case h.pointImage == nil || h.pointImageNumber != b.Number || c.lastBegunPoint != b.Number:
 		h.abortPoint(b, "the store coordinator has changed during the point")
 	case wait > 0:
 		h.wake(wait)
 	default:
-		c.attempts, c.writes, c.jobPoint = c.attempts+1, true, b.Number
-		c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierWritePoint, Backup: b, Image: h.closed,
-			Streams: h.expectedPartitions(h.closed), All: c.wanted > b.Newest.Number, Cursor: c.cursor,
+		c.attempts, c.jobWritesPoint, c.jobPoint = c.attempts+1, true, b.Number
+		c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierWritePoint, Backup: b, Image: h.pointImage,
+			Streams: h.expectedPartitions(h.pointImage), All: c.minRequestedPoint > b.Newest.Number, Cursor: c.cursor,
 			Tokens: h.Committed.TierStore().Tokens})
 	}
 }
@@ -211,13 +213,13 @@ func (h *Host) onCoordinatorJob(done *contract.TierDone) {
 	c, b := &h.coordinator, h.Committed.Backup()
 	c.job = 0
 	switch ok := done.Failure == contract.TierOK; {
-	case !c.leads:
-	case !c.writes:
+	case !c.isCoordinator:
+	case !c.jobWritesPoint:
 		h.onExpired(done)
 	case b.Number != c.jobPoint || b.Phase != tier.Writing:
 	case ok:
-		if c.ended, c.cursor = true, done.Cursor; done.Count > 0 {
-			c.retaken = b.Number
+		if c.endSent, c.cursor = true, done.Cursor; done.Count > 0 {
+			c.lastPointWithLoss = b.Number
 			h.remote.ReportDamage(b.Number, false)
 		}
 		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Finish, Number: b.Number, Partial: done.Stored.Partial})

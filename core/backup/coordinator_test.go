@@ -14,10 +14,10 @@ func TestNextRestorePointIsScheduled(t *testing.T) {
 		state  coordinator
 		wantMs int64
 	}{
-		{"the last point is complete", coordinator{begun: 4}, interval},
-		{"the controller has not committed the last request", coordinator{begun: 5}, cuttingMs},
-		{"the last point failed", coordinator{begun: 4, failures: 1, retryAt: 700}, 700},
-		{"an operator waits", coordinator{begun: 4, wanted: 5, retryAt: 9}, 9},
+		{"the last point is complete", coordinator{lastBegunPoint: 4}, interval},
+		{"the controller has not committed the last request", coordinator{lastBegunPoint: 5}, cutTimeoutMs},
+		{"the last point failed", coordinator{lastBegunPoint: 4, failures: 1, retryAt: 700}, 700},
+		{"an operator waits", coordinator{lastBegunPoint: 4, minRequestedPoint: 5, retryAt: 9}, 9},
 	} {
 		h := New(parts.New(t).Env, nil, nil, nil)
 		for _, ok := h.Timers.Pop(1 << 62); ok; _, ok = h.Timers.Pop(1 << 62) {

@@ -15,24 +15,24 @@ import (
 )
 
 const (
-	// pauseMs is the longest time for which a restore point pauses the transaction coordinators.
-	pauseMs = 1000
+	// maxPauseMs is the longest time for which a restore point pauses the transaction coordinators.
+	maxPauseMs = 1000
 	// packAttempts is the maximum number of attempts to upload a pack.
 	packAttempts = 4
-	// packMs is how long a broker suspends retention and compaction while it cannot start to upload its pack.
-	packMs = 60_000
+	// maxPackWaitMs is how long a broker suspends retention and compaction while it cannot start to upload its pack.
+	maxPackWaitMs = 60_000
 )
 
-// point is this broker's progress with one restore point.
-type point struct {
+// pointProgress is this broker's progress with one restore point.
+type pointProgress struct {
 	number int64
 	phase  tier.Phase // the latest phase that this broker has started
 	failed bool       // this broker has aborted the restore point
 
-	paused   bool
-	pausedAt int64
-	uncut    []stream.ID // the partitions to cut before the phase is reported
-	cuts     []contract.Cut
+	paused          bool
+	pausedAt        int64
+	partitionsToCut []stream.ID // the partitions to cut before the phase is reported
+	cuts            []contract.Cut
 
 	pack      tier.Pack
 	packingAt int64
@@ -42,15 +42,15 @@ type point struct {
 	packed    bool
 }
 
-// chain lists the packs that hold a partition's batches above its tier end offset. It includes only the packs of
+// packChain lists the packs that hold a partition's batches above its tier end offset. It includes only the packs of
 // restore points that were stored.
-type chain struct {
-	epoch  record.Epoch
-	pieces []piece // oldest first
+type packChain struct {
+	epoch record.Epoch
+	packs []packRef // oldest first
 }
 
-// piece is one pack of a chain, with the offset at which the partition's batches in that pack end.
-type piece struct {
+// packRef is one pack of a chain, with the offset at which the partition's batches in that pack end.
+type packRef struct {
 	pack tier.Pack
 	end  record.Offset
 }
@@ -75,7 +75,7 @@ func (h *Host) followPoint(b *tier.Backup) {
 	if review := h.Committed.TierStore().Review; review != h.review { // the store may have lost the packs
 		h.chains, h.review = nil, review
 	}
-	if p.paused && b.Phase.Cutting() && h.NowMs()-p.pausedAt >= pauseMs {
+	if p.paused && b.Phase.Cutting() && h.NowMs()-p.pausedAt >= maxPauseMs {
 		h.abandon("taking the cuts has lasted longer than one second: a broker or the controller is slow or down")
 	}
 	if b.Phase == tier.Idle || p.failed || !slices.Contains(b.Brokers, h.Self) ||
@@ -122,9 +122,9 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 		h.abandon(why)
 		return false
 	}
-	h.blocked, h.point.paused, h.point.pausedAt = "", true, h.NowMs()
+	h.blockedReason, h.point.paused, h.point.pausedAt = "", true, h.NowMs()
 	h.shards.PauseTransactions()
-	h.After(env.Key(env.TimerBackup, timerPause), pauseMs)
+	h.After(env.Key(env.TimerBackup, timerPause), maxPauseMs)
 	return true
 }
 
@@ -138,16 +138,16 @@ func (h *Host) cut(phase tier.Phase) {
 	p := &h.point
 	first := p.phase != phase
 	if first {
-		p.phase, p.uncut = phase, slices.DeleteFunc(h.replica.SortedReplicas(), func(id stream.ID) bool {
+		p.phase, p.partitionsToCut = phase, slices.DeleteFunc(h.replica.SortedReplicas(), func(id stream.ID) bool {
 			rep := h.replica.Replicas[id]
 			return !h.backsUp(rep) || phaseOf(rep.Topic) != phase
 		})
 	}
-	if len(p.uncut) == 0 && !first {
+	if len(p.partitionsToCut) == 0 && !first {
 		return
 	}
-	for ; len(p.uncut) > 0; p.uncut = p.uncut[1:] {
-		rep := h.replica.Replicas[p.uncut[0]]
+	for ; len(p.partitionsToCut) > 0; p.partitionsToCut = p.partitionsToCut[1:] {
+		rep := h.replica.Replicas[p.partitionsToCut[0]]
 		if rep == nil || !rep.Leading() {
 			h.abandon(fmt.Sprintf("broker %d has stopped leading a partition", h.Self))
 			return
@@ -171,28 +171,28 @@ func (h *Host) cutOf(rep *replica.Replica, end record.Offset) contract.Cut {
 		LogStart: min(max(rep.LogStart(), rep.Pointer.LogStart), end), End: end, Since: h.point.number}
 	c.Pointer.Evidence = tier.Evidence{}
 	c.From = min(max(c.LogStart, rep.Pointer.End), end)
-	if earlier := h.piecesOf(&c); len(earlier) > 0 {
+	if earlier := h.earlierPacksOf(&c); len(earlier) > 0 {
 		last := earlier[len(earlier)-1]
 		c.From, c.Previous, c.Since = last.end, last.pack, earlier[0].pack.Point
 	}
 	return c
 }
 
-// piecesOf returns the earlier packs that hold batches of a cut.
-func (h *Host) piecesOf(c *contract.Cut) []piece {
+// earlierPacksOf returns the earlier packs that hold batches of a cut.
+func (h *Host) earlierPacksOf(c *contract.Cut) []packRef {
 	x, stored := h.chains[c.Stream], max(c.LogStart, c.Pointer.End)
 	if x.epoch != c.Epoch {
 		return nil
 	}
-	for len(x.pieces) > 0 && x.pieces[0].end <= stored {
-		x.pieces = x.pieces[1:]
+	for len(x.packs) > 0 && x.packs[0].end <= stored {
+		x.packs = x.packs[1:]
 	}
-	return x.pieces
+	return x.packs
 }
 
 func (h *Host) resumeTransactions() {
 	if p := &h.point; p.paused {
-		p.paused, p.uncut = false, nil
+		p.paused, p.partitionsToCut = false, nil
 		h.LongestPauseMs = max(h.LongestPauseMs, h.NowMs()-p.pausedAt)
 		h.Timers.Cancel(env.Key(env.TimerBackup, timerPause))
 		h.shards.ResumeTransactions()
@@ -210,7 +210,7 @@ func (h *Host) releaseLogs() {
 
 func (h *Host) abandon(why string) {
 	p := &h.point
-	p.failed, p.uncut = true, nil
+	p.failed, p.partitionsToCut = true, nil
 	h.resumeTransactions()
 	h.releaseLogs()
 	h.noteDelay(why)
@@ -223,20 +223,20 @@ func (h *Host) endPoint(b *tier.Backup) {
 	h.resumeTransactions()
 	h.releaseLogs()
 	if p.packed && b.Newest.Number == p.number {
-		chains := make(map[stream.ID]chain, len(p.cuts))
+		chains := make(map[stream.ID]packChain, len(p.cuts))
 		for i := range p.cuts {
 			c := &p.cuts[i]
-			pieces := h.piecesOf(c)
+			pieces := h.earlierPacksOf(c)
 			if c.From < c.End {
-				pieces = append(pieces, piece{p.pack, c.End})
+				pieces = append(pieces, packRef{p.pack, c.End})
 			}
 			if len(pieces) > 0 {
-				chains[c.Stream] = chain{c.Epoch, pieces}
+				chains[c.Stream] = packChain{c.Epoch, pieces}
 			}
 		}
 		h.chains = chains
 	}
-	*p = point{}
+	*p = pointProgress{}
 }
 
 func (h *Host) uploadPack() {
@@ -252,7 +252,7 @@ func (h *Host) uploadPack() {
 		p.pack = tier.Pack{Point: p.number, Broker: h.Self, Random: h.Random.Uint64()}
 		p.attempts++
 		p.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierPack, Pack: p.pack, Cuts: p.cuts})
-	case h.remote.Failing() != "" || h.NowMs()-p.packingAt >= packMs:
+	case h.remote.Failing() != "" || h.NowMs()-p.packingAt >= maxPackWaitMs:
 		h.abandon("the broker cannot check the owner of the store: " + h.remote.Failing())
 	default:
 		h.After(env.Key(env.TimerBackup, timerPack), pollMs)

@@ -64,7 +64,7 @@ func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
 		h.After(env.Key(env.TimerBackup, timerExpiry), retryMs/5)
 		return false
 	}
-	c.writes, c.jobPoint, x.horizon = false, b.Number, horizon
+	c.jobWritesPoint, c.jobPoint, x.horizon = false, b.Number, horizon
 	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: horizon})
 	return true
 }

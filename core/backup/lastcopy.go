@@ -16,22 +16,22 @@ const minBacklog = 8
 // expiryCheck is the coordinator's search for expired restore points that hold the last copy of a record. The search
 // only reads, so it runs concurrently with new restore points. A new coordinator starts again at the oldest one.
 type expiryCheck struct {
-	job        contract.JobID
-	point, cut int64 // the next position to check; earlier restore points may be deleted
-	failures   int
-	nextAt     int64
-	passed     bool // the latest job has succeeded
-	inherited  bool // this coordinator has checked no earlier restore point
+	job              contract.JobID
+	point, cut       int64 // the next position to check; earlier restore points may be deleted
+	failures         int
+	nextAt           int64
+	lastJobSucceeded bool // the latest job has succeeded
+	isFirstPoint     bool // this coordinator has checked no earlier restore point
 
-	kept    stream.ID   // the partition whose unreadable object has stopped the check
-	givenUp []stream.ID // the partitions whose records in point the operator has discarded
-	keyless bool        // the check has stopped because the key of point is not configured
+	blockedBy  stream.ID   // the partition whose unreadable object has stopped the check
+	discarded  []stream.ID // the partitions whose records in point the operator has discarded
+	keyMissing bool        // the check has stopped because the key of point is not configured
 }
 
 // advanceTo skips the restore points that have been deleted.
 func (x *expiryCheck) advanceTo(oldest int64) {
 	if x.job == 0 && x.point < oldest {
-		*x = expiryCheck{point: oldest, inherited: x.point == 0}
+		*x = expiryCheck{point: oldest, isFirstPoint: x.point == 0}
 	}
 }
 
@@ -48,7 +48,7 @@ func (h *Host) checkExpired(b *tier.Backup) {
 	case x.job != 0:
 	case b.Oldest == 0 || x.point >= horizon:
 		h.remote.Resolve(contract.TierCheckExpiry)
-		x.kept, x.keyless = stream.ID{}, false
+		x.blockedBy, x.keyMissing = stream.ID{}, false
 	case h.NowMs() < x.nextAt:
 		h.After(env.Key(env.TimerBackup, timerCheck), x.nextAt-h.NowMs())
 	case h.Committed.Borrows(): // nothing expires while a restore uses borrowed objects
@@ -68,16 +68,16 @@ func (h *Host) checkExpired(b *tier.Backup) {
 func (h *Host) readsContent(horizon int64) bool {
 	x, cfg := &h.coordinator.check, &h.Config.Tier
 	keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
-	return keepsUp || !x.passed || x.inherited
+	return keepsUp || !x.lastJobSucceeded || x.isFirstPoint
 }
 
 // skippedPartitions returns the partitions that the next check skips. The zero ID represents the restore points whose
 // encryption key is not configured.
 func (c *coordinator) skippedPartitions() []stream.ID {
-	if c.check.point <= c.keylessUpTo {
-		return append(slices.Clone(c.check.givenUp), stream.ID{})
+	if c.check.point <= c.expireWithoutKeyUpTo {
+		return append(slices.Clone(c.check.discarded), stream.ID{})
 	}
-	return c.check.givenUp
+	return c.check.discarded
 }
 
 func (h *Host) onExpiryChecked(done *contract.TierDone) {
@@ -85,12 +85,13 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	switch {
 	case done.Failure != contract.TierOK:
 		x.nextAt = h.NowMs() + min(cfg.BackoffMs<<min(x.failures, 20), cfg.BackoffMaxMs)
-		x.job, x.kept, x.failures, x.passed = 0, done.Stream, x.failures+1, false
-		x.keyless = done.UnknownKey && done.Stream == stream.ID{}
+		x.job, x.blockedBy, x.failures, x.lastJobSucceeded = 0, done.Stream, x.failures+1, false
+		x.keyMissing = done.UnknownKey && done.Stream == stream.ID{}
 	case done.Point == x.point:
-		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp, passed: true, inherited: x.inherited}
+		*x = expiryCheck{point: x.point, cut: done.Count, discarded: x.discarded, lastJobSucceeded: true,
+			isFirstPoint: x.isFirstPoint}
 	default:
-		*x = expiryCheck{point: done.Point, cut: done.Count, passed: true}
+		*x = expiryCheck{point: done.Point, cut: done.Count, lastJobSucceeded: true}
 	}
 }
 
@@ -99,22 +100,22 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 // missing key is an exception: it affects all topics and many restore points, and one request covers them all.
 func (h *Host) acceptRecordLoss(req *tiermsg.ManageTierRequest) {
 	x := &h.coordinator.check
-	if x.keyless && req.AllTopics {
-		h.coordinator.keylessUpTo, x.failures, x.nextAt, h.changed = h.Committed.Backup().Number, 0, 0, true
+	if x.keyMissing && req.AllTopics {
+		h.coordinator.expireWithoutKeyUpTo, x.failures, x.nextAt, h.changed = h.Committed.Backup().Number, 0, 0, true
 	}
-	if x.kept == (stream.ID{}) {
+	if x.blockedBy == (stream.ID{}) {
 		return
 	}
-	x.givenUp, x.failures, x.nextAt, h.changed = slices.Clone(x.givenUp), 0, 0, true
+	x.discarded, x.failures, x.nextAt, h.changed = slices.Clone(x.discarded), 0, 0, true
 	for t := range h.Committed.Topics() {
 		if !req.AllTopics && !slices.Contains(req.Topics, t.Name) {
 			continue
 		}
 		for i := range t.Partitions {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			lost := id == x.kept || h.Committed.TierPointer(t.ID, id.Partition).Damaged > 0
-			if lost && !slices.Contains(x.givenUp, id) {
-				x.givenUp = append(x.givenUp, id)
+			lost := id == x.blockedBy || h.Committed.TierPointer(t.ID, id.Partition).Damaged > 0
+			if lost && !slices.Contains(x.discarded, id) {
+				x.discarded = append(x.discarded, id)
 			}
 		}
 	}

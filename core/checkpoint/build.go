@@ -38,8 +38,8 @@ func (s *Files) Builds(yield func(*Build) bool) {
 			if d.failed {
 				continue
 			}
-			if f.wanted && f.stored == f.version {
-				f.wanted, f.stale, f.building = false, false, true
+			if f.writeScheduled && f.stored == f.version {
+				f.writeScheduled, f.stale, f.building = false, false, true
 				f.version++
 				f.build = Build{Dir: stream.DirID(i), Kind: k}
 			}
@@ -70,10 +70,10 @@ func (s *Files) Stored(slot contract.Slot, version uint64) Kind {
 	d := &s.dirs[slot.Dir]
 	k := Kind(slices.Index(names[:], slot.Name))
 	d.files[k].stored = version
-	s.due = s.due || d.files[k].wanted
-	for topic, needs := range d.cleared { // any order: the entries are independent
+	s.due = s.due || d.files[k].writeScheduled
+	for topic, needs := range d.versionsWithoutTopic { // any order: the entries are independent
 		if s.AreStored(slot.Dir, needs) {
-			delete(d.cleared, topic)
+			delete(d.versionsWithoutTopic, topic)
 		}
 	}
 	return k

@@ -6,8 +6,8 @@
 //
 // As in Kafka, the files identify partitions by topic name and number. An entry could therefore outlive its topic and
 // be applied to a later topic of the same name. To prevent this, a new partition waits until every file of its
-// directory has been stored without the old entry (see MayName). Recovered logs keep their entries until they are
-// assigned or removed as strays, so no partition is created before then (see WantFirst).
+// directory has been stored without the old entry (see MayHaveOldEntry). Recovered logs keep their entries until they
+// are assigned or removed as strays, so no partition is created before then (see WantFirst).
 package checkpoint
 
 import (
@@ -51,20 +51,20 @@ type Versions [Kinds]uint64
 // Invariant: stored <= version, and stored < version while a build or write is in progress. A file is only guaranteed
 // to contain the state at the start of its build, so a later change needs version+1.
 type file struct {
-	stale    bool   // the contents are outdated and can be rewritten lazily
-	wanted   bool   // a build starts as soon as none is in progress
-	version  uint64 // the version of the last build, or 0 before the first build
-	first    uint64 // the first version without stray entries, or 0 during recovery
-	stored   uint64 // the last version that is known to be on disk
-	building bool
-	build    Build
+	stale             bool   // the contents are outdated and can be rewritten lazily
+	writeScheduled    bool   // a build starts as soon as none is in progress
+	version           uint64 // the version of the last build, or 0 before the first build
+	firstCleanVersion uint64 // the first version without stray entries, or 0 during recovery
+	stored            uint64 // the last version that is known to be on disk
+	building          bool
+	build             Build
 }
 
 type directory struct {
-	failed   bool
-	files    [Kinds]file
-	cleared  map[string]Versions // for each deleted topic, the versions without its entries
-	deferred []stream.ID         // new partitions that wait for a file
+	failed               bool
+	files                [Kinds]file
+	versionsWithoutTopic map[string]Versions // for each deleted topic, the versions without its entries
+	deferred             []stream.ID         // new partitions that wait for a file
 }
 
 // Files tracks the checkpoint files of all log directories.
@@ -89,7 +89,7 @@ func (s *Files) WantOutdated(dir stream.DirID, k Kind) {
 // Want schedules a write of a file, and returns the version that will contain the current state.
 func (s *Files) Want(dir stream.DirID, k Kind) uint64 {
 	f := &s.dirs[dir].files[k]
-	f.wanted, s.due = true, true
+	f.writeScheduled, s.due = true, true
 	return f.version + 1
 }
 
@@ -107,7 +107,7 @@ func (s *Files) WantAll() {
 func (s *Files) WantFirst() {
 	for i := range s.dirs {
 		for k := range Kinds {
-			s.dirs[i].files[k].first = s.Want(stream.DirID(i), k)
+			s.dirs[i].files[k].firstCleanVersion = s.Want(stream.DirID(i), k)
 		}
 	}
 }
@@ -130,7 +130,8 @@ func (s *Files) AreStored(dir stream.DirID, versions Versions) bool {
 // AllStored reports whether all scheduled writes in the online directories have completed.
 func (s *Files) AllStored() bool {
 	return !slices.ContainsFunc(s.dirs, func(d directory) bool {
-		return !d.failed && slices.ContainsFunc(d.files[:], func(f file) bool { return f.wanted || f.stored < f.version })
+		return !d.failed &&
+			slices.ContainsFunc(d.files[:], func(f file) bool { return f.writeScheduled || f.stored < f.version })
 	})
 }
 
@@ -141,27 +142,27 @@ func (s *Files) Removed(dir stream.DirID, topic string, listed Set) {
 		return
 	}
 	d := &s.dirs[dir]
-	required := d.cleared[topic]
+	required := d.versionsWithoutTopic[topic]
 	for k := range Kinds {
 		if listed.Has(k) {
 			required[k] = d.files[k].version + 1
 			d.files[k].stale = true
 		}
 	}
-	if d.cleared == nil {
-		d.cleared = map[string]Versions{}
+	if d.versionsWithoutTopic == nil {
+		d.versionsWithoutTopic = map[string]Versions{}
 	}
-	d.cleared[topic] = required
+	d.versionsWithoutTopic[topic] = required
 }
 
-// MayName reports whether a file on disk may still have an entry of an earlier topic with this name. It schedules a
-// write of each such file.
-func (s *Files) MayName(dir stream.DirID, topic string) (mayHaveEntry bool) {
+// MayHaveOldEntry reports whether a file on disk may still have an entry of an earlier topic with this name. It
+// schedules a write of each such file.
+func (s *Files) MayHaveOldEntry(dir stream.DirID, topic string) (mayHaveEntry bool) {
 	d := &s.dirs[dir]
-	required := d.cleared[topic]
+	required := d.versionsWithoutTopic[topic]
 	for k := range Kinds {
 		f := &d.files[k]
-		mayHaveEntry = mayHaveEntry || f.first == 0 || f.stored < max(required[k], f.first)
+		mayHaveEntry = mayHaveEntry || f.firstCleanVersion == 0 || f.stored < max(required[k], f.firstCleanVersion)
 		if required[k] > f.version {
 			s.Want(dir, k)
 		}
@@ -183,5 +184,5 @@ func (s *Files) TakeDeferred(dir stream.DirID) []stream.ID {
 	return ids
 }
 
-// GiveUp discards the pending writes of a failed directory.
-func (s *Files) GiveUp(dir stream.DirID) { s.dirs[dir] = directory{failed: true} }
+// FailDirectory discards the pending writes of a failed directory.
+func (s *Files) FailDirectory(dir stream.DirID) { s.dirs[dir] = directory{failed: true} }

@@ -56,7 +56,7 @@ func TestPartitionIsCreatedOnlyAfterStaleEntriesAreCleared(t *testing.T) {
 		for range rapid.IntRange(1, 80).Draw(t, "steps") {
 			switch rapid.IntRange(0, 4).Draw(t, "what") {
 			case 0:
-				if !d.hasPartition && !d.MayName(0, "t") {
+				if !d.hasPartition && !d.MayHaveOldEntry(0, "t") {
 					d.createPartition(t)
 				}
 			case 1:
@@ -73,11 +73,11 @@ func TestPartitionIsCreatedOnlyAfterStaleEntriesAreCleared(t *testing.T) {
 			}
 		}
 		for range 9 {
-			d.MayName(0, "t")
+			d.MayHaveOldEntry(0, "t")
 			d.build(t, true)
 			d.store()
 		}
-		if !d.AllStored() || d.Due() || !d.hasPartition && d.MayName(0, "t") {
+		if !d.AllStored() || d.Due() || !d.hasPartition && d.MayHaveOldEntry(0, "t") {
 			t.Fatalf("stored: %t, due: %t", d.AllStored(), d.Due())
 		}
 	})
@@ -105,7 +105,7 @@ func TestFailedDirectoryIsSkipped(t *testing.T) {
 	if ids := s.TakeDeferred(1); len(ids) != 1 || len(s.TakeDeferred(1)) != 0 {
 		t.Errorf("%v waited", ids)
 	}
-	s.GiveUp(1)
+	s.FailDirectory(1)
 	s.WantAll()
 	for b := range s.Builds {
 		if b.Dir == 1 {

@@ -148,7 +148,7 @@ func (n *Node) setting(k *Key) Setting {
 
 // IdleSettings lists the properties that Kafka changes dynamically, that have no effect here, and that are not set.
 func IdleSettings(node *Node) (out []Setting) {
-	for _, name := range idleKeys {
+	for _, name := range ineffectiveKeys {
 		_, given := lookup(node.given, name)
 		internal := strings.HasSuffix(name, ".assignor.offload.enable") // Kafka does not list these
 		if k, acts := Known(name); k != nil && !acts && !given && !internal && !node.dynamic.names(name) {

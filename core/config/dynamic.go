@@ -59,7 +59,7 @@ func (d *dynamic) ofBroker(k *Key) (string, bool) {
 // defaults, those that are read anew while it runs, those of listeners, and what Kafka changes so
 // and has no effect here.
 func (k *Key) Dynamic() bool {
-	return k.Fixed == "" && (slices.Contains(liveKeys[:], k.Name) || slices.Contains(idleKeys[:], k.Name) ||
+	return k.Fixed == "" && (slices.Contains(liveKeys[:], k.Name) || slices.Contains(ineffectiveKeys[:], k.Name) ||
 		isTopics(k.Name) || IsListenerKey(k.Name))
 }
 

@@ -24,8 +24,8 @@ func KafkaText(err error) string {
 	return err.Error()
 }
 
-// invalid adds Kafka's text to an error about a value.
-func (k *Key) invalid(value, reason string, err error) error {
+// withKafkaText adds Kafka's text to an error about a value.
+func (k *Key) withKafkaText(value, reason string, err error) error {
 	return &worded{err, fmt.Sprintf("Invalid value %s for configuration %s: %s", value, k.Name, reason)}
 }
 

@@ -26,8 +26,8 @@ const (
 	consumerAssignKey = "group.consumer.assignment.interval.ms"
 )
 
-// idleKeys lists Kafka's dynamic properties that have no effect here. None of them is security-related.
-var idleKeys = [...]string{
+// ineffectiveKeys lists Kafka's dynamic properties that have no effect here. None of them is security-related.
+var ineffectiveKeys = [...]string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir",
 	"num.replica.fetchers", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads",
 	"group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes",

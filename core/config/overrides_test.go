@@ -33,7 +33,7 @@ func overridesOf(t *testing.T, given Entry, d dynamic) []Override {
 // An override is reported for every dynamic key, at the broker and the cluster level, unless it equals the static
 // value. The controller must accept the value in the suggested command.
 func TestEveryOverrideIsReported(t *testing.T) {
-	names := slices.Concat(liveKeys[:], idleKeys[:])
+	names := slices.Concat(liveKeys[:], ineffectiveKeys[:])
 	for _, s := range topicSynonyms {
 		names = append(names, s[1])
 	}

@@ -61,7 +61,7 @@ func (k *Key) Check(value string) error {
 		return k.checkDecimal(value)
 	case Bool:
 		if value != "true" && value != "false" {
-			return k.invalid(value, "Expected value to be either true or false",
+			return k.withKafkaText(value, "Expected value to be either true or false",
 				fmt.Errorf("%s must be true or false, not %q", k.Name, value))
 		}
 	case Int, Long, Short:
@@ -98,7 +98,7 @@ func (k *Key) checkInteger(value string) error {
 		return fmt.Errorf("%s must be -1 or between 1 and %d, not 0", k.Name, k.Max)
 	}
 	if n < k.Min || n > k.Max {
-		return k.invalid(value, boundText(n < k.Min, k.Min, k.Max),
+		return k.withKafkaText(value, boundText(n < k.Min, k.Min, k.Max),
 			fmt.Errorf("%s must be between %d and %d, not %d", k.Name, k.Min, k.Max, n))
 	}
 	return nil
@@ -107,10 +107,11 @@ func (k *Key) checkInteger(value string) error {
 func (k *Key) checkDecimal(value string) error {
 	n, ok := parseDecimal(value)
 	if !ok {
-		return k.invalid(value, "Not a number of type DOUBLE", fmt.Errorf("%s must be a number, not %q", k.Name, value))
+		return k.withKafkaText(value, "Not a number of type DOUBLE",
+			fmt.Errorf("%s must be a number, not %q", k.Name, value))
 	}
 	if k.Type == Double && !n.fraction() {
-		return k.invalid(value, boundText(strings.HasPrefix(value, "-"), 0, 1),
+		return k.withKafkaText(value, boundText(strings.HasPrefix(value, "-"), 0, 1),
 			fmt.Errorf("%s must be a number from 0 to 1, not %q", k.Name, value))
 	}
 	return nil
@@ -135,6 +136,6 @@ func (k *Key) oneOf(value string) error {
 	if k.Valid == nil || slices.Contains(k.Valid, value) || k.AnyCase && slices.Contains(k.Valid, strings.ToLower(value)) {
 		return nil
 	}
-	return k.invalid(value, k.choicesText(), fmt.Errorf("%s must be one of %s, not %q", k.Name,
+	return k.withKafkaText(value, k.choicesText(), fmt.Errorf("%s must be one of %s, not %q", k.Name,
 		strings.TrimPrefix(strings.Join(k.Valid, ", "), ", "), value))
 }

@@ -41,9 +41,9 @@ func creationOf(acls []aclRecord) *kmsg.CreateACLsRequest {
 	return req
 }
 
-// groupWorld returns a cluster with an authorizer, voter 1, and brokers 2 and 3. It stores the given ACLs without
-// validating them.
-func groupWorld(t *testing.T, stored ...aclRecord) *world {
+// newGroupACLCluster returns a cluster with an authorizer, voter 1, and brokers 2 and 3. It stores the given ACLs
+// without validating them.
+func newGroupACLCluster(t *testing.T, stored ...aclRecord) *world {
 	w := newWorld(t, false)
 	w.s.Config.Authorizer = true
 	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1, Features: access.Features(w.s.Config)}})
@@ -122,7 +122,7 @@ func TestGroupDenyRequiresSupportOnEveryNode(t *testing.T) {
 	} {
 		for why, change := range clusters {
 			for name, enter := range aclCreationPaths {
-				w := groupWorld(t, c.stored...)
+				w := newGroupACLCluster(t, c.stored...)
 				change(w)
 				got := enter(w, c.added)
 				if (got != "") != (c.unsafe && why != "") || got != "" && !strings.Contains(got, why) {
@@ -145,7 +145,7 @@ func TestGroupDenyRejectsBrokersWithoutSupport(t *testing.T) {
 		{[]aclRecord{groupDeny}, "groups", errcode.UnsupportedVersion},
 	} {
 		for _, id := range []record.NodeID{3, 4} { // a rolled-back broker and a new broker
-			w := groupWorld(t, c.stored...)
+			w := newGroupACLCluster(t, c.stored...)
 			w.s.Config.GroupSources.Claim = c.claim
 			w.restartWith(w.s.Config.Tier, 2)
 			if got := w.registerWithoutGroups(id); got != c.want {
@@ -153,7 +153,7 @@ func TestGroupDenyRejectsBrokersWithoutSupport(t *testing.T) {
 			}
 		}
 	}
-	w := groupWorld(t, groupDeny)
+	w := newGroupACLCluster(t, groupDeny)
 	w.registerWithoutGroups(3)
 	w.s.Config.GroupSources.Claim = "groups"
 	w.restartWith(w.s.Config.Tier, 2)
@@ -169,7 +169,7 @@ func TestInvalidMemberships(t *testing.T) {
 	}
 	fromHost := access.MembershipRecord("bob", "g")
 	fromHost.Host = "10.0.0.1"
-	w := groupWorld(t, full...)
+	w := newGroupACLCluster(t, full...)
 	for name, enter := range aclCreationPaths {
 		for want, a := range map[string]aclRecord{"limit is 1000": membership, "LITERAL entry": fromHost,
 			"wildcard": access.MembershipRecord("*", "g"), "space": access.MembershipRecord("bob", "g "),

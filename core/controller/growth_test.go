@@ -9,7 +9,7 @@ import (
 	"odradek/core/config"
 )
 
-func worldWithTopics(t *testing.T, topics int) *world {
+func clusterWithTopics(t *testing.T, topics int) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3)
 	for i := range topics {
@@ -19,7 +19,7 @@ func worldWithTopics(t *testing.T, topics int) *world {
 }
 
 func TestElectionParsesEqualConfigsOnce(t *testing.T) {
-	w := worldWithTopics(t, 100)
+	w := clusterWithTopics(t, 100)
 	w.topic("topic-50-strict", on(1, 2, 3), set("min.insync.replicas", "3"))
 	e := w.s.newElection(w.img)
 	for topic := range w.img.Topics() {
@@ -43,7 +43,7 @@ func TestElectionParsesEqualConfigsOnce(t *testing.T) {
 func TestHeartbeatsDoNotScanPartitions(t *testing.T) {
 	leave := func(r *kmsg.BrokerHeartbeatRequest) { r.WantShutdown = true }
 	allocations := func(topics int) float64 {
-		w := worldWithTopics(t, topics)
+		w := clusterWithTopics(t, topics)
 		w.heartbeat(1, leave) // broker 3 never reads the new leaders
 		return testing.AllocsPerRun(20, func() {
 			if w.heartbeat(2, nil); w.heartbeat(1, leave).ShouldShutdown {

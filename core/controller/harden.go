@@ -20,7 +20,7 @@ func (s *State) harden(img *image.Image, records []image.Record) []image.Record 
 			node = true // some broker's default: whose, and what it was, does not matter
 		case ok && c.ResourceType == image.ResourceBroker && c.Name == "log.cleanup.policy":
 			policy = true
-		case ok && c.ResourceType == image.ResourceTopic && slices.Contains(hardeningKeys, c.Name):
+		case ok && c.ResourceType == image.ResourceTopic && slices.Contains(syncLevelKeys, c.Name):
 			topics[c.ResourceName] = true
 		}
 	}

@@ -79,7 +79,7 @@ func (s *State) createMirror(img *image.Image, req *mirror.AlterRequest) ([]imag
 		return nil, problem(errcode.TopicAlreadyExists, "the mirror %s already exists with another source, other "+
 			"settings or promoted topics: use odradek mirror alter, or delete the mirror", req.Name)
 	}
-	switch why := s.WhoLacksMirrors(img); {
+	switch why := s.MissingMirrorSupport(img); {
 	case why != "":
 		return nil, problem(errcode.UnsupportedVersion, "%s", why)
 	case img.MirrorCount() >= mirror.MaxMirrors:

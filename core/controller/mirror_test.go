@@ -13,8 +13,8 @@ import (
 var createMirror = mirror.AlterRequest{Action: mirror.Create, Name: "m", Source: "source",
 	Spec: mirror.Spec{Topics: []string{"*"}}}
 
-// mirrorWorld returns a cluster with brokers 1 and 2, which both support mirrors.
-func mirrorWorld(t *testing.T) *world {
+// newMirrorCluster returns a cluster with brokers 1 and 2, which both support mirrors.
+func newMirrorCluster(t *testing.T) *world {
 	w := newWorld(t, false)
 	w.s.Config.Mirror.Dir = "sources"
 	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1,
@@ -43,7 +43,7 @@ func (w *world) changeMirrored(action mirror.Action, change mirror.TopicChange) 
 
 // An older release or an Apache Kafka node would accept writes to a read-only topic.
 func TestMirrorsNeedAllNodes(t *testing.T) {
-	w := mirrorWorld(t)
+	w := newMirrorCluster(t)
 	rejected := func(want string) {
 		t.Helper()
 		if resp, n := w.alterMirror(createMirror); n > 0 || !strings.Contains(resp.Message, want) {
@@ -69,7 +69,7 @@ func TestMirrorsNeedAllNodes(t *testing.T) {
 }
 
 func TestDelayedMirrorRequestsChangeNothing(t *testing.T) {
-	w := mirrorWorld(t)
+	w := newMirrorCluster(t)
 	w.alterMirror(createMirror)
 	copying := w.changeMirrored(mirror.Sync, mirror.TopicChange{Partitions: 1, Replicas: 2})
 	stopped := w.changeMirrored(mirror.Stop, mirror.TopicChange{Generation: copying.Generation})
@@ -95,7 +95,7 @@ func TestDelayedMirrorRequestsChangeNothing(t *testing.T) {
 }
 
 func TestRecoveryPointIsOneRecord(t *testing.T) {
-	w := mirrorWorld(t)
+	w := newMirrorCluster(t)
 	w.alterMirror(createMirror)
 	point := mirror.AlterRequest{Action: mirror.SetPoint, Point: mirror.Point{Time: 5, Sequence: 1}}
 	for _, want := range []int{1, 0} {

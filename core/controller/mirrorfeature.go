@@ -18,9 +18,9 @@ func mirrorFeatures(cfg *config.Node) []image.FeatureRange {
 	return []image.FeatureRange{{Name: mirror.Feature, Max: 1}}
 }
 
-// WhoLacksMirrors returns an error message that names a node without support for mirrors. It returns "" if mirrors can
-// be created.
-func (s *State) WhoLacksMirrors(img *image.Image) string {
+// MissingMirrorSupport returns an error message that names a node without support for mirrors. It returns "" if mirrors
+// can be created.
+func (s *State) MissingMirrorSupport(img *image.Image) string {
 	if img.Feature(mirror.Feature) > 0 {
 		return ""
 	}

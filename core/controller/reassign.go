@@ -17,7 +17,7 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 	response := req.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
 	// For a request without topics, Kafka returns the default of every field.
 	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange || len(req.Topics) == 0
-	w := reassigner{election: s.newElection(img), anyFactor: response.AllowReplicationFactorChange,
+	w := reassigner{election: s.newElection(img), allowFactorChange: response.AllowReplicationFactorChange,
 		seen: map[place]bool{}}
 	for i := range req.Topics {
 		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
@@ -38,9 +38,9 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 // reassigner processes the partitions of one request.
 type reassigner struct {
 	*election
-	anyFactor bool // the replication factor may change
-	seen      map[place]bool
-	records   []image.Record
+	allowFactorChange bool // the replication factor may change
+	seen              map[place]bool
+	records           []image.Record
 }
 
 // reassign processes one partition, with the same checks and order as Kafka. A nil replicas cancels the reassignment.
@@ -94,7 +94,7 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 			return nil, allCordoned(id)
 		}
 	}
-	if now := len(p.Target()); !w.anyFactor && now != len(replicas) {
+	if now := len(p.Target()); !w.allowFactorChange && now != len(replicas) {
 		return nil, problem(errcode.InvalidReplicationFactor, "The replication factor is changed from %d to %d",
 			now, len(replicas))
 	}

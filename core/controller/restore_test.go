@@ -34,7 +34,7 @@ func (w *world) restore(req *tiermsg.RestoreBackupRequest) (*tiermsg.RestoreBack
 }
 
 func TestRestoreContinuesAndFinishes(t *testing.T) {
-	w, req := tierWorld(t, withStore), restoreOf("a", "b")
+	w, req := newTierCluster(t, withStore), restoreOf("a", "b")
 	req.ValidateOnly = true
 	if resp, n := w.restore(req); resp.ErrorCode != errcode.None || n > 0 {
 		t.Fatalf("validation: %+v, %d records", resp, n)
@@ -78,7 +78,7 @@ func TestRestoreContinuesAndFinishes(t *testing.T) {
 }
 
 func TestRestoreRejects(t *testing.T) {
-	w := tierWorld(t, config.Tier{URL: "file:///t"})
+	w := newTierCluster(t, config.Tier{URL: "file:///t"})
 	for want, change := range map[string]func(*tiermsg.RestoreTopic){
 		"internal topic":       func(t *tiermsg.RestoreTopic) { t.Name = config.GroupsTopic },
 		"Duplicate topic name": func(t *tiermsg.RestoreTopic) { t.Name = "a" },
@@ -108,7 +108,7 @@ func TestRestoreRejects(t *testing.T) {
 }
 
 func TestRestoreNeverOverwritesSettings(t *testing.T) {
-	w := tierWorld(t, withStore)
+	w := newTierCluster(t, withStore)
 	settings := func(n byte) []image.Record {
 		value, user := "100"+string('0'+n), "alice"
 		return []image.Record{
@@ -144,7 +144,7 @@ func TestRestoreNeverOverwritesSettings(t *testing.T) {
 }
 
 func TestRestoreAcceptsFurtherLosses(t *testing.T) {
-	w := tierWorld(t, withStore)
+	w := newTierCluster(t, withStore)
 	losing := func(lost ...tier.LostRange) (errcode.Code, int) {
 		req := restoreOf("a")
 		req.Topics[0].Restore.Salvage, req.Topics[0].Restore.Lost = true, lost

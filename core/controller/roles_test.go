@@ -52,7 +52,7 @@ func TestDivergedLogsAfterACrash(t *testing.T) {
 				r.ID, r.LeaderEpoch = stream.ID{Topic: topic.ID}, w.partition("t").LeaderEpoch
 				w.heartbeat(record.NodeID(i+1), func(req *kmsg.BrokerHeartbeatRequest) {
 					evidence.EncodedReports{Bytes: evidence.AppendReport(nil, &r)}.AddTo(req)
-					evidence.EncodedStandings{Bytes: evidence.AppendStanding(nil, r.ID, r.Standing)}.AddTo(req)
+					evidence.EncodedStandings{Bytes: evidence.AppendRoleSummary(nil, r.ID, r.Standing)}.AddTo(req)
 				})
 			}
 			if got := w.partition("t").Leader; got != c.leader {

@@ -15,7 +15,7 @@ type Sessions struct {
 	leaves map[record.NodeID]record.Offset
 	full   FullDirs
 
-	reports map[record.NodeID]reports
+	reports map[record.NodeID]brokerReports
 	// histories holds the directory histories of the registrations that this controller has accepted.
 	histories map[record.NodeID][]evidence.Directory
 
@@ -30,7 +30,7 @@ type session struct {
 // Begin gives every broker a whole session: a new controller knows of none since when it is silent, and one that is fenced may be starting.
 func (v *Sessions) Begin(img *image.Image, now int64) {
 	*v = Sessions{heard: map[record.NodeID]session{}, leaves: map[record.NodeID]record.Offset{},
-		reports: map[record.NodeID]reports{}, histories: map[record.NodeID][]evidence.Directory{}}
+		reports: map[record.NodeID]brokerReports{}, histories: map[record.NodeID][]evidence.Directory{}}
 	for b := range img.Brokers() {
 		v.touch(b.ID, now, record.NoOffset)
 	}

@@ -17,8 +17,8 @@ const (
 	syncsAll
 )
 
-// hardeningKeys are the topic properties that can raise a syncLevel.
-var hardeningKeys = []string{"flush.messages", "cleanup.policy", config.RemoteStorageKey}
+// syncLevelKeys are the topic properties that can raise a syncLevel.
+var syncLevelKeys = []string{"flush.messages", "cleanup.policy", config.RemoteStorageKey}
 
 // syncLevels compares the sync levels of topics in two metadata images.
 type syncLevels struct {

@@ -22,8 +22,8 @@ var (
 	tiered     = set(config.RemoteStorageKey, "true")
 )
 
-// tierWorld returns a cluster with brokers 1 and 2, and a controller that has no object store configured.
-func tierWorld(t *testing.T, brokers config.Tier) *world {
+// newTierCluster returns a cluster with brokers 1 and 2, and a controller that has no object store configured.
+func newTierCluster(t *testing.T, brokers config.Tier) *world {
 	w := newWorld(t, false)
 	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1,
 		Features: append(image.Supported(), tierSupport)}})
@@ -64,7 +64,7 @@ func (w *world) step(by record.NodeID, step tiermsg.Step) *tier.Backup {
 }
 
 func TestTierFeatureNeedsAllNodes(t *testing.T) {
-	w := tierWorld(t, withStore)
+	w := newTierCluster(t, withStore)
 	rejected := func(name, want string) {
 		t.Helper()
 		records, resp := w.s.CreateTopics(w.img, create(topic(name, tiered)))
@@ -100,7 +100,7 @@ func TestTierFeatureNeedsAllNodes(t *testing.T) {
 }
 
 func TestLoweringTheTierFeature(t *testing.T) {
-	w := tierWorld(t, withBackup)
+	w := newTierCluster(t, withBackup)
 	blocked := func(want string) {
 		t.Helper()
 		if _, why := w.update(safeDowngrade, tier.Feature, 0); !strings.Contains(why, want) {
@@ -133,7 +133,7 @@ func TestLoweringTheTierFeature(t *testing.T) {
 }
 
 func TestPointerProposals(t *testing.T) {
-	w := tierWorld(t, withStore)
+	w := newTierCluster(t, withStore)
 	w.topic("a", on(1, 2), tiered)
 	first, second := tier.Pointer{Sequence: 1, End: 5}, tier.Pointer{Sequence: 2, End: 9}
 	want := func(got, want errcode.Code, sequence int64) {
@@ -158,7 +158,7 @@ func TestPointerProposals(t *testing.T) {
 }
 
 func TestOwnerTokens(t *testing.T) {
-	w := tierWorld(t, withBackup)
+	w := newTierCluster(t, withBackup)
 	var resp *tiermsg.AlterTierResponse
 	for i := range byte(tier.MaxTokens + 2) {
 		resp, _ = w.alterTier(1, tiermsg.AlterTierRequest{Token: record.UUID{i + 1}, Claimed: i == 1})
@@ -174,7 +174,7 @@ func TestOwnerTokens(t *testing.T) {
 }
 
 func TestPointPhases(t *testing.T) {
-	w := tierWorld(t, withBackup)
+	w := newTierCluster(t, withBackup)
 	w.s.Wall = 50
 	if b := w.step(1, tiermsg.Step{Kind: tiermsg.Begin, Number: 1}); b.Phase != tier.Writing || b.Oldest != 1 {
 		t.Fatalf("without partitions: %+v", b)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestPointNumbersContinueAfterAFork(t *testing.T) {
-	w := tierWorld(t, withBackup)
+	w := newTierCluster(t, withBackup)
 	w.topic("a", on(1))
 	w.step(1, tiermsg.Step{Kind: tiermsg.Begin, Number: 1})
 	if _, n := w.alterTier(1, tiermsg.AlterTierRequest{Ahead: 1}); n > 0 {
@@ -35,7 +35,7 @@ func TestPointNumbersContinueAfterAFork(t *testing.T) {
 // The owner token that is stored in the object store must remain in the list of recent tokens, regardless of how many
 // brokers start at the same time.
 func TestOnlyOneTokenFollowsAnother(t *testing.T) {
-	w := tierWorld(t, withBackup)
+	w := newTierCluster(t, withBackup)
 	first := record.UUID{1}
 	w.alterTier(1, tiermsg.AlterTierRequest{Token: first})
 	for i := range byte(2 * tier.MaxTokens) {
@@ -51,7 +51,7 @@ func TestOnlyOneTokenFollowsAnother(t *testing.T) {
 }
 
 func TestFenceRaisesTheLeaderEpoch(t *testing.T) {
-	w := tierWorld(t, withStore)
+	w := newTierCluster(t, withStore)
 	w.topic("a", on(1, 2), tiered)
 	w.propose(1, "a", 0, tier.Pointer{Sequence: 1, Evidence: tier.Evidence{Fence: 4}})
 	w.propose(1, "a", 4, tier.Pointer{Sequence: 2, Evidence: tier.Evidence{Fence: 4}})
@@ -62,7 +62,7 @@ func TestFenceRaisesTheLeaderEpoch(t *testing.T) {
 
 func TestExtendingALogStartsAHigherLeaderEpoch(t *testing.T) {
 	for last, want := range map[record.Epoch]record.Epoch{record.NoEpoch: 1, 0: 1, 9: 10, MaxRecords + 1: 0} {
-		w := tierWorld(t, withStore)
+		w := newTierCluster(t, withStore)
 		w.topic("a", on(1, 2), tiered)
 		a, _ := w.img.Topic("a")
 		req := tiermsg.AlterTierRequest{Pointers: []tiermsg.Proposal{{Stream: stream.ID{Topic: a.ID}, Extends: true,

@@ -21,16 +21,16 @@ import (
 // reported. A node that does not return from a power loss must not keep partitions offline.
 const witnessWaitMs = 10_000
 
-// heardReport is the latest report about one replica that the controller has received from a broker.
-type heardReport struct {
+// receivedReport is the latest report about one replica that the controller has received from a broker.
+type receivedReport struct {
 	evidence.Report
 	since int64 // monotonic time of the first report in this leader epoch
 }
 
-// reports holds the replica reports from the latest heartbeat of one broker process.
-type reports struct {
+// brokerReports holds the replica reports from the latest heartbeat of one broker process.
+type brokerReports struct {
 	epoch int64 // broker epoch
-	of    map[stream.ID]*heardReport
+	of    map[stream.ID]*receivedReport
 }
 
 // storeReports stores the replica reports of a heartbeat and returns them. It ignores the reports of a broker that asks
@@ -42,9 +42,9 @@ func (s *State) storeReports(img *image.Image, b *image.Broker, req *kmsg.Broker
 		delete(v.reports, b.ID)
 		return nil
 	}
-	before, now := v.reports[b.ID], reports{epoch: b.Epoch}
+	before, now := v.reports[b.ID], brokerReports{epoch: b.Epoch}
 	if len(list) > 0 {
-		now.of = make(map[stream.ID]*heardReport, len(list))
+		now.of = make(map[stream.ID]*receivedReport, len(list))
 	}
 	for _, r := range list {
 		// A replica of a tiered partition reports the offset at which its local segments begin. Earlier records may
@@ -53,7 +53,7 @@ func (s *State) storeReports(img *image.Image, b *image.Broker, req *kmsg.Broker
 		if pointer := img.TierPointer(r.ID.Topic, r.ID.Partition); pointer.Tiered {
 			r.Start = pointer.LogStart
 		}
-		received := &heardReport{r, s.Now}
+		received := &receivedReport{r, s.Now}
 		if old := before.of[r.ID]; old != nil && before.epoch == b.Epoch && old.LeaderEpoch == r.LeaderEpoch {
 			received.since = old.since
 		}
@@ -65,7 +65,7 @@ func (s *State) storeReports(img *image.Image, b *image.Broker, req *kmsg.Broker
 
 // reportOf returns a broker's report about its replica of a partition, or nil. The result received is false if this
 // controller has not received any reports from the broker's current process.
-func (e *election) reportOf(d *draft, id record.NodeID) (r *heardReport, received bool) {
+func (e *election) reportOf(d *draft, id record.NodeID) (r *receivedReport, received bool) {
 	b, ok := e.img.Broker(id)
 	if !ok || e.sessions == nil {
 		return nil, false
@@ -78,7 +78,7 @@ func (e *election) reportOf(d *draft, id record.NodeID) (r *heardReport, receive
 
 // offlineLogReport returns the report about a replica if the replica's log cannot change: the partition has no leader,
 // and the report is from the current leader epoch. Otherwise, or if the broker is not active, it returns nil.
-func (e *election) offlineLogReport(d *draft, id record.NodeID) *heardReport {
+func (e *election) offlineLogReport(d *draft, id record.NodeID) *receivedReport {
 	r, _ := e.reportOf(d, id)
 	if r == nil || r.LeaderEpoch != d.p.LeaderEpoch || d.p.Leader != record.NoNode {
 		return nil
@@ -111,7 +111,7 @@ func (e *election) needsVerification(d *draft, id record.NodeID) bool {
 // enoughWitnessesReported reports whether the election of an unverified replica can proceed. It can if all witnesses
 // have reported their logs, or if a majority reported at least witnessWaitMs ago. If unclean elections are enabled, the
 // election proceeds after that delay even without a majority.
-func (e *election) enoughWitnessesReported(d *draft, r *heardReport, unclean bool) bool {
+func (e *election) enoughWitnessesReported(d *draft, r *receivedReport, unclean bool) bool {
 	present, missing, since := 1, 0, r.since
 	for _, id := range common(r.Witnesses, d.replicas) {
 		b, registered := e.img.Broker(id)

@@ -25,7 +25,8 @@ func TestHistoryKeepsRegisteredIncarnation(t *testing.T) {
 			}
 			h.Doubt(record.Offset(i + 7))
 			read := ParseHistory(h.Append(nil))
-			if !reflect.DeepEqual(read, h) || h.Last() != id || h.Since != 7 || len(h.Incarnations) > 2*historyKept ||
+			if !reflect.DeepEqual(read, h) || h.Last() != id || h.Since != 7 ||
+				len(h.Incarnations) > 2*keptIncarnations ||
 				!registered.IsZero() && !slices.Contains(h.Incarnations, registered) {
 				t.Fatalf("after start %d: %+v, read back as %+v", i, h, read)
 			}

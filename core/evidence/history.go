@@ -16,9 +16,9 @@ import (
 // HistoryFile is in the root of each log directory. It holds a History as text.
 const HistoryFile = "odradek-incarnations"
 
-// historyKept is the number of incarnations that a history keeps after a registration. The history has space for the
-// same number of processes that exit before they register.
-const historyKept = 32
+// keptIncarnations is the number of incarnations that a history keeps after a registration. The history has space for
+// the same number of processes that exit before they register.
+const keptIncarnations = 32
 
 // History lists the processes that have used a log directory. A process adds its incarnation ID before it registers, so
 // a directory that lacks the registered incarnation is an outdated copy.
@@ -99,15 +99,15 @@ func (h *History) Append(dst []byte) []byte {
 
 // Add appends an incarnation. Repeated crashes never evict the last incarnation that registered.
 func (h *History) Add(id record.UUID) {
-	if len(h.Incarnations) == 2*historyKept {
-		h.Incarnations = slices.Delete(h.Incarnations, historyKept, historyKept+1)
+	if len(h.Incarnations) == 2*keptIncarnations {
+		h.Incarnations = slices.Delete(h.Incarnations, keptIncarnations, keptIncarnations+1)
 	}
 	h.Incarnations = append(h.Incarnations, id)
 }
 
 // Registered records that the cluster has registered the last incarnation.
 func (h *History) Registered(metadataEnd record.Offset) {
-	h.Incarnations = h.Incarnations[max(len(h.Incarnations)-historyKept, 0):]
+	h.Incarnations = h.Incarnations[max(len(h.Incarnations)-keptIncarnations, 0):]
 	h.MetadataEnd = metadataEnd
 }
 

@@ -151,7 +151,7 @@ func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
 	}
 	slices.SortFunc(reports, func(a, b Report) int { return a.ID.Compare(b.ID) })
 	reports = slices.CompactFunc(reports, func(a, b Report) bool { return a.ID == b.ID })
-	if !addStandings(reports, &req.UnknownTags) {
+	if !addRoleSummaries(reports, &req.UnknownTags) {
 		return nil, false
 	}
 	return reports, true

@@ -79,25 +79,25 @@ type Standing struct {
 	MatchedEnd record.Offset
 }
 
-// AppendStanding encodes the standing of a reported replica.
-func AppendStanding(dst []byte, id stream.ID, s Standing) []byte {
+// AppendRoleSummary encodes the role summary of a reported replica.
+func AppendRoleSummary(dst []byte, id stream.ID, s Standing) []byte {
 	return appendInts(append(dst, id.Topic[:]...), int64(id.Partition), flags(s.Bounded), int64(s.Latest),
 		int64(s.Matched), int64(s.MatchedEnd))
 }
 
-// EncodedStandings holds standings as AppendStanding has encoded them.
+// EncodedStandings holds role summaries that AppendRoleSummary has encoded.
 type EncodedStandings struct{ Bytes []byte }
 
-// AddTo adds the standings to a heartbeat.
+// AddTo adds the role summaries to a heartbeat.
 func (s EncodedStandings) AddTo(req *kmsg.BrokerHeartbeatRequest) {
 	if len(s.Bytes) > 0 {
 		req.UnknownTags.Set(RolesTag, s.Bytes)
 	}
 }
 
-// addStandings adds the standings of a heartbeat to its reports, which must be sorted. It returns false if the tagged
-// field is malformed.
-func addStandings(reports []Report, tags *kmsg.Tags) bool {
+// addRoleSummaries adds the role summaries of a heartbeat to its reports, which must be sorted. It returns false if the
+// tagged field is malformed.
+func addRoleSummaries(reports []Report, tags *kmsg.Tags) bool {
 	r := reader{rest: taggedAs(tags, RolesTag)}
 	for r.more() {
 		id := stream.ID{Topic: r.uuid(), Partition: int32(r.int())}

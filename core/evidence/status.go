@@ -5,21 +5,21 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // Inability is the reason why a member of the voter set cannot vote.
 type Inability uint8
 
-// The inabilities. DescribeQuorum reports one for each voter.
+// These are the reasons. DescribeQuorum reports one for each voter.
 const (
 	CanVote      Inability = iota
 	Disconnected           // its connection to the leader is closed
 	Abstaining             // it is catching up after a disk loss or restore, or is not a controller
 )
 
-// SetInability adds an inability to the description of a voter.
+// SetInability adds the reason why a voter cannot vote to the voter's description.
 func SetInability(voter *kmsg.DescribeQuorumResponseTopicPartitionReplicaState, why Inability) {
 	if why != CanVote {
 		voter.UnknownTags.Set(Tag, []byte{byte(why)})
 	}
 }
 
-// InabilityOf returns the inability in the description of a voter.
+// InabilityOf returns the reason why a voter cannot vote, from the voter's description.
 func InabilityOf(voter *kmsg.DescribeQuorumResponseTopicPartitionReplicaState) Inability {
 	if data := tagged(&voter.UnknownTags); len(data) > 0 {
 		return Inability(data[0])

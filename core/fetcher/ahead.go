@@ -23,8 +23,8 @@ const (
 	maxUnsynced = 4
 )
 
-// answers tracks the recent fetch responses of a partition.
-type answers struct {
+// recentResponses tracks the recent fetch responses of a partition.
+type recentResponses struct {
 	generation stream.Generation // another generation may have another leader
 	committed  record.Offset
 	ends       [maxUnwritten + 1]record.Offset // the log end after each response, newest first
@@ -33,9 +33,9 @@ type answers struct {
 	perOffset  int64                           // the bytes per offset in the last response
 }
 
-func (a *answers) recordResponse(at Position, committed record.Offset, bytes int64) {
+func (a *recentResponses) recordResponse(at Position, committed record.Offset, bytes int64) {
 	if a.generation != at.Generation {
-		*a = answers{generation: at.Generation}
+		*a = recentResponses{generation: at.Generation}
 	}
 	offsets := max(int64(at.End-a.ends[0]), 1) // an overestimate for the first response, which is harmless
 	a.perOffset = (bytes + offsets - 1) / offsets
@@ -70,5 +70,5 @@ func (p *partition) fetchesAhead(at Position) bool {
 // cannotAffectCommits reports whether a fetch from the log end can affect neither the ISR nor the high watermark.
 func (p *partition) cannotAffectCommits(at Position) bool {
 	a := &p.answers
-	return p.by.CatchingUp && !at.InSync && a.generation == at.Generation && at.End < a.committed
+	return p.fetcher.CatchingUp && !at.InSync && a.generation == at.Generation && at.End < a.committed
 }

@@ -29,7 +29,7 @@ func (n *node) updatePosition(id stream.ID, update func(*Position)) {
 	n.Count(at)
 }
 
-func (n *node) mayFetch(id stream.ID) bool { return n.partitions[id].by.mayFetch() }
+func (n *node) mayFetch(id stream.ID) bool { return n.partitions[id].fetcher.mayFetch() }
 
 func markWritten(at *Position) { at.Written = at.End }
 

@@ -41,17 +41,17 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 	if p == nil {
 		return
 	}
-	p.rest, p.refusals = max(committed-at.End, 0), 0
-	p.stuck, p.answeredAt = bytes > 0 && at.End == p.answeredAt, at.End
-	if p.by.CatchingUp {
+	p.lag, p.lagErrors = max(committed-at.End, 0), 0
+	p.noProgress, p.endAfterResponse = bytes > 0 && at.End == p.endAfterResponse, at.End
+	if p.fetcher.CatchingUp {
 		p.answers.recordResponse(at, committed, bytes)
 		s.Count(at)
 		return
 	}
-	if at.InSync || p.rest == 0 || bytes == 0 {
+	if at.InSync || p.lag == 0 || bytes == 0 {
 		return
 	}
-	if p.behind++; p.behind > p.grace {
+	if p.laggingResponses++; p.laggingResponses > p.maxLaggingResponses {
 		s.transfer(at, true)
 	}
 }
@@ -59,16 +59,16 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 // CatchesUp reports whether a partition uses a catch-up fetcher.
 func (s *Fetchers) CatchesUp(id stream.ID) bool {
 	p := s.partitions[id]
-	return p != nil && p.by.CatchingUp
+	return p != nil && p.fetcher.CatchingUp
 }
 
 // transfer switches a partition between the regular and the catch-up fetcher of its leader and directory.
 func (s *Fetchers) transfer(at Position, catchingUp bool) {
 	old := s.partitions[at.ID]
-	p := s.join(Key{old.by.Leader, old.by.Dir, catchingUp}, at.ID)
-	p.rest, p.grace = old.rest, old.grace
+	p := s.join(Key{old.fetcher.Leader, old.fetcher.Dir, catchingUp}, at.ID)
+	p.lag, p.maxLaggingResponses = old.lag, old.maxLaggingResponses
 	if !catchingUp {
-		p.grace = min(2*p.grace+4, 1<<20)
+		p.maxLaggingResponses = min(2*p.maxLaggingResponses+4, 1<<20)
 	}
 	s.Advance(at)
 }
@@ -81,7 +81,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 	f.dropWithdrawn()
 	for _, id := range slices.Clone(f.changed) {
 		switch at := position(id); {
-		case at.InSync || s.partitions[id].rest == 0:
+		case at.InSync || s.partitions[id].lag == 0:
 			s.transfer(at, false)
 		case throttle.Bytes == 0 && throttle.holds(id):
 			held = true
@@ -89,7 +89,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 			chosen = append(chosen, id)
 		}
 	}
-	if chosen = s.nextToCopy(chosen, throttle); len(chosen) > 0 || !held {
+	if chosen = s.nextToCatchUp(chosen, throttle); len(chosen) > 0 || !held {
 		s.leaveQueue(f)
 	}
 	if len(chosen) == 0 {
@@ -114,16 +114,16 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 
 func (t *Throttle) holds(id stream.ID) bool { return t.Holds != nil && t.Holds(id) }
 
-// nextToCopy selects the partitions whose lag is unknown, followed by those with the smallest lag. It selects only as
-// many throttled partitions as the allowance needs. Each additional partition is another file to write and sync, which
-// affects producers more than the bytes do.
-func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
+// nextToCatchUp selects the partitions whose lag is unknown, followed by those with the smallest lag. It selects only
+// as many throttled partitions as the allowance needs. Each additional partition is another file to write and sync,
+// which affects producers more than the bytes do.
+func (s *Fetchers) nextToCatchUp(ids []stream.ID, throttle Throttle) []stream.ID {
 	byLag := func(a, b stream.ID) int {
-		return cmp.Or(cmp.Compare(s.partitions[a].rest, s.partitions[b].rest), a.Compare(b))
+		return cmp.Or(cmp.Compare(s.partitions[a].lag, s.partitions[b].lag), a.Compare(b))
 	}
 	slices.SortFunc(ids, byLag)
 	// A partition that makes no progress is sorted last. Otherwise it would use up the throttle's whole allowance.
-	stuck := func(id stream.ID) bool { return s.partitions[id].stuck && throttle.holds(id) }
+	stuck := func(id stream.ID) bool { return s.partitions[id].noProgress && throttle.holds(id) }
 	last := slices.DeleteFunc(slices.Clone(ids), func(id stream.ID) bool { return !stuck(id) })
 	ids = append(slices.DeleteFunc(ids, stuck), last...)
 	allowance := throttle.Bytes
@@ -139,7 +139,7 @@ func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 	})
 	slices.SortFunc(ids, byLag)
 	unknown := 0
-	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownLag {
+	for unknown < len(ids) && s.partitions[ids[unknown]].lag == unknownLag {
 		unknown++
 	}
 	return ids[:min(len(ids), unknown+maxCatchUpPartitions, partitionsPerFetch)]
@@ -147,5 +147,5 @@ func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 
 // remainingBytes estimates the bytes that remain to be copied. It returns 0 if the last response was empty.
 func (p *partition) remainingBytes() int64 {
-	return min(max(int64(p.rest), 0), math.MaxInt32) * p.answers.perOffset
+	return min(max(int64(p.lag), 0), math.MaxInt32) * p.answers.perOffset
 }

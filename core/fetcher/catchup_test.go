@@ -62,8 +62,8 @@ func TestCatchUpIsLimitedToTenPartitions(t *testing.T) {
 	n.positions[ids[12]] = Position{ID: ids[12], Adding: true, End: 88}
 	n.catchUpOnce(Throttle{}, committed)
 	if requested, _ := n.catchUpOnce(Throttle{}, committed); requested[9] != 2 ||
-		n.partitions[ids[12]].by.Key != regularKey {
-		t.Fatalf("when one has caught up: %v, and it is with %+v", requested, n.partitions[ids[12]].by.Key)
+		n.partitions[ids[12]].fetcher.Key != regularKey {
+		t.Fatalf("when one has caught up: %v, and it is with %+v", requested, n.partitions[ids[12]].fetcher.Key)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestLaggingReplicaMovesToCatchUpFetcher(t *testing.T) {
 	n := newNode()
 	id := n.add(0, 2)
 	responses := func() (count int) {
-		for ; n.partitions[id].by.Key == regularKey && count < 50; count++ {
+		for ; n.partitions[id].fetcher.Key == regularKey && count < 50; count++ {
 			n.Progress(n.positions[id], 100, 1)
 		}
 		return count

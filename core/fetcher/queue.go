@@ -9,8 +9,8 @@ import "slices"
 
 // Hold queues a fetcher and suspends it until its timer fires. The caller sets the timer.
 func (s *Fetchers) Hold(f *Fetcher) (timer uint64) {
-	if !slices.Contains(s.line, f) {
-		s.line = append(s.line, f)
+	if !slices.Contains(s.throttleQueue, f) {
+		s.throttleQueue = append(s.throttleQueue, f)
 	}
 	f.delayed = true
 	s.ensureTimer(f)
@@ -19,12 +19,12 @@ func (s *Fetchers) Hold(f *Fetcher) (timer uint64) {
 
 // Before returns the number of fetchers that are ahead of f in the queue.
 func (s *Fetchers) Before(f *Fetcher) int {
-	if i := slices.Index(s.line, f); i >= 0 {
+	if i := slices.Index(s.throttleQueue, f); i >= 0 {
 		return i
 	}
-	return len(s.line)
+	return len(s.throttleQueue)
 }
 
 func (s *Fetchers) leaveQueue(f *Fetcher) {
-	s.line = slices.DeleteFunc(s.line, func(other *Fetcher) bool { return other == f })
+	s.throttleQueue = slices.DeleteFunc(s.throttleQueue, func(other *Fetcher) bool { return other == f })
 }

@@ -51,7 +51,7 @@ func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 		timer := n.Hold(due[0])
 		n.Hold(due[1])
 		if n.Hold(due[0]); n.Before(due[0]) != 0 || n.Before(due[1]) != 1 {
-			t.Fatalf("the queue is %v", n.line)
+			t.Fatalf("the queue is %v", n.throttleQueue)
 		}
 		if scenario(n, due[0], ids[0], timer); n.Before(due[1]) != 0 || n.Before(due[0]) != 1 {
 			t.Errorf("%s: the fetcher is still first in the queue", name)

@@ -60,10 +60,10 @@ func (s *Fetchers) Fetch(f *Fetcher, broker *Broker, position func(stream.ID) Po
 // addPartition adds a partition to a request, with its log end as the fetch offset.
 func (s *Fetchers) addPartition(req *kmsg.FetchRequest, at Position, maxBytes int32) {
 	p := s.partitions[at.ID]
-	if !p.named {
-		p.by.named++
+	if !p.inSession {
+		p.fetcher.sessionSize++
 	}
-	p.changed, p.named, p.offset, p.generation = false, true, at.End, at.Generation
+	p.changed, p.inSession, p.offset, p.generation = false, true, at.End, at.Generation
 	if last := len(req.Topics) - 1; last < 0 || req.Topics[last].TopicID != at.ID.Topic {
 		t := kmsg.NewFetchRequestTopic()
 		t.TopicID = at.ID.Topic
@@ -81,7 +81,7 @@ func (s *Fetchers) addPartition(req *kmsg.FetchRequest, at Position, maxBytes in
 func (s *Fetchers) forget(f *Fetcher) (topics []kmsg.FetchRequestForgottenTopic) {
 	slices.SortFunc(f.forgotten, stream.ID.Compare)
 	for _, id := range slices.Compact(f.forgotten) {
-		if p := s.partitions[id]; p != nil && p.by == f && p.named {
+		if p := s.partitions[id]; p != nil && p.fetcher == f && p.inSession {
 			continue
 		}
 		if last := len(topics) - 1; last < 0 || topics[last].TopicID != id.Topic {
@@ -115,7 +115,7 @@ func (s *Fetchers) Answered(f *Fetcher, resp kmsg.Response, inDir []stream.ID) (
 // Counts reports whether a response is still valid for a partition, because its log has not changed since the request.
 func (s *Fetchers) Counts(f *Fetcher, at Position) bool {
 	p := s.partitions[at.ID]
-	return p != nil && p.by == f && p.named && !p.changed &&
+	return p != nil && p.fetcher == f && p.inSession && !p.changed &&
 		p.generation == at.Generation && p.offset == at.End && !at.Truncating
 }
 
@@ -139,11 +139,11 @@ func (s *Fetchers) resetSession(f *Fetcher, inDir []stream.ID) {
 	f.session, f.epoch, f.forgotten = 0, 0, f.forgotten[:0]
 	for _, id := range inDir {
 		p := s.partitions[id]
-		if p == nil || p.by != f || !p.named {
+		if p == nil || p.fetcher != f || !p.inSession {
 			continue
 		}
-		p.named = false
-		f.named--
+		p.inSession = false
+		f.sessionSize--
 		if !p.changed {
 			p.changed = true
 			f.changed = append(f.changed, id)

@@ -65,7 +65,7 @@ func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
 	if f.logdir.Dirs[dir].Full && (rep == nil || rep.Dir != stream.DirID(dir)) {
 		return errcode.KafkaStorageError
 	}
-	f.replica.Moves.Wish(p, stream.DirID(dir))
+	f.replica.Moves.RequestDir(p, stream.DirID(dir))
 	switch code {
 	case errcode.None:
 		f.startRequestedMove(rep)

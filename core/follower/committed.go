@@ -18,40 +18,40 @@ import (
 // below its high watermark, then it runs on a restored disk that nothing has detected. The follower
 // may have the only copy of these records, so it keeps them until the operator decides.
 
-// committed tracks the truncation of committed records.
-type committed struct {
-	acceptsLoss bool
-	skipped     bool                       // loading a snapshot may have skipped unclean elections
-	unclean     map[stream.ID]record.Epoch // the leader epoch after the latest unclean election
-	refused     map[stream.ID]record.Epoch // the leader epoch in which a replica rejects truncation
-	done        evidence.Truncations
-	doneAt      int64 // monotonic time of the latest truncation, in ms
+// committedTruncations tracks the truncation of committed records.
+type committedTruncations struct {
+	acceptsLoss     bool
+	metadataSkipped bool                       // loading a snapshot may have skipped unclean elections
+	uncleanEpochs   map[stream.ID]record.Epoch // the leader epoch after the latest unclean election
+	rejectedEpochs  map[stream.ID]record.Epoch // the leader epoch in which a replica rejects truncation
+	summary         evidence.Truncations
+	lastTruncatedAt int64 // monotonic time of the latest truncation, in ms
 }
 
 // AcceptLoss lets followers truncate committed records.
 func (f *Follower) AcceptLoss() { f.committed.acceptsLoss = true }
 
 // MetadataSkipped is called when the leader's snapshot replaces metadata that this node never saw.
-func (f *Follower) MetadataSkipped() { f.committed.skipped = true }
+func (f *Follower) MetadataSkipped() { f.committed.metadataSkipped = true }
 
 // UncleanElection records that a partition has a leader that may lack committed records.
 func (f *Follower) UncleanElection(id stream.ID, epoch record.Epoch) {
-	if f.committed.unclean == nil {
-		f.committed.unclean = map[stream.ID]record.Epoch{}
+	if f.committed.uncleanEpochs == nil {
+		f.committed.uncleanEpochs = map[stream.ID]record.Epoch{}
 	}
-	f.committed.unclean[id] = epoch
+	f.committed.uncleanEpochs[id] = epoch
 }
 
 // lossExpected reports whether the settings or the operator allow a leader to lack committed records.
 func (f *Follower) lossExpected(rep *replica.Replica) bool {
 	c, p := &f.committed, f.replica.CommittedPartition(rep)
-	if c.acceptsLoss || c.skipped || p == nil || !rep.Durable() || p.RecoveryState != 0 {
+	if c.acceptsLoss || c.metadataSkipped || p == nil || !rep.Durable() || p.RecoveryState != 0 {
 		return true
 	}
 	if f.Committed.Feature(image.EligibleLeaders) == 0 {
 		return true // without ELR, the last ISR member is reelected even after data loss
 	}
-	if epoch, ok := c.unclean[rep.ID]; ok && epoch > rep.Epochs.At(rep.HighWatermark()-1) {
+	if epoch, ok := c.uncleanEpochs[rep.ID]; ok && epoch > rep.Epochs.At(rep.HighWatermark()-1) {
 		return true
 	}
 	cfg, _ := config.StoredTopic(f.NodeConfig(), config.Entries(f.Committed, image.ResourceTopic, rep.Topic))
@@ -64,7 +64,7 @@ func (f *Follower) lossExpected(rep *replica.Replica) bool {
 func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	committed := rep.HighWatermark()
 	// A mirror rejoin removed these records during the replica's repair.
-	if cut, missed := f.replica.MissedCut(rep); missed {
+	if cut, missed := f.replica.MissedTruncation(rep); missed {
 		committed = min(committed, cut)
 	}
 	c, lost := &f.committed, committed-max(to, rep.Start)
@@ -74,18 +74,18 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	fields := []contract.KeyValue{env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", to), env.Number("offsets", lost), env.Number("leader", rep.Assigned().Leader)}
 	if f.lossExpected(rep) {
-		delete(c.refused, rep.ID)
-		c.done.Done, c.done.Offsets = c.done.Done+1, c.done.Offsets+int64(lost)
-		c.done.Latest, c.doneAt = partitionName(rep), f.NowMs()
+		delete(c.rejectedEpochs, rep.ID)
+		c.summary.Done, c.summary.Offsets = c.summary.Done+1, c.summary.Offsets+int64(lost)
+		c.summary.Latest, c.lastTruncatedAt = partitionName(rep), f.NowMs()
 		f.Note(contract.NoteCommittedCut, append(fields, env.Text("description",
 			"the leader lacks committed records, and this replica has truncated them: acknowledged data is lost"))...)
 		return false
 	}
-	if epoch, again := c.refused[rep.ID]; !again || epoch != rep.Assigned().LeaderEpoch {
-		if c.refused == nil {
-			c.refused = map[stream.ID]record.Epoch{}
+	if epoch, again := c.rejectedEpochs[rep.ID]; !again || epoch != rep.Assigned().LeaderEpoch {
+		if c.rejectedEpochs == nil {
+			c.rejectedEpochs = map[stream.ID]record.Epoch{}
 		}
-		c.refused[rep.ID] = rep.Assigned().LeaderEpoch
+		c.rejectedEpochs[rep.ID] = rep.Assigned().LeaderEpoch
 		f.Note(contract.NoteTruncationRefused, append(fields, env.Text("description",
 			"the leader lacks committed records, which indicates that its disk was restored; this replica keeps the "+
 				"records and does not follow that leader"),
@@ -119,12 +119,12 @@ func partitionName(rep *replica.Replica) string {
 // rejectedTruncation reports whether a replica has rejected a truncation by its current leader.
 func (f *Follower) rejectedTruncation(id stream.ID) bool {
 	rep := f.replica.Replicas[id]
-	return rep != nil && rep.Following() && rep.Assigned().LeaderEpoch == f.committed.refused[id]
+	return rep != nil && rep.Following() && rep.Assigned().LeaderEpoch == f.committed.rejectedEpochs[id]
 }
 
 // KeepsCommitted reports whether any replica has rejected a truncation of committed records.
 func (f *Follower) KeepsCommitted() bool {
-	for id := range f.committed.refused { // any order: one is enough
+	for id := range f.committed.rejectedEpochs { // any order: one is enough
 		if f.rejectedTruncation(id) {
 			return true
 		}
@@ -135,9 +135,9 @@ func (f *Follower) KeepsCommitted() bool {
 // Truncations summarizes the committed records that this broker has truncated, or has kept by rejecting a truncation.
 func (f *Follower) Truncations() evidence.Truncations {
 	c := &f.committed
-	t := c.done
-	t.AgoMs = f.NowMs() - c.doneAt
-	for _, id := range replica.SortedIDs(c.refused) {
+	t := c.summary
+	t.AgoMs = f.NowMs() - c.lastTruncatedAt
+	for _, id := range replica.SortedIDs(c.rejectedEpochs) {
 		if f.rejectedTruncation(id) {
 			t.Refused, t.Example = t.Refused+1, partitionName(f.replica.Replicas[id])
 		}

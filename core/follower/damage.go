@@ -21,10 +21,10 @@ const maxReadAttempts = 3
 // another replica is complete, it becomes the leader and this log is repaired.
 func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	s := f.state(rep.ID)
-	if s.unread != at {
-		s.unread, s.tries = at, 0
+	if s.failedReadOffset != at {
+		s.failedReadOffset, s.readFailures = at, 0
 	}
-	if s.tries++; s.tries < maxReadAttempts || rep.IsLost(at) {
+	if s.readFailures++; s.readFailures < maxReadAttempts || rep.IsLost(at) {
 		return
 	}
 	why := fmt.Sprintf("the record batch could not be read in %d attempts", maxReadAttempts)
@@ -33,7 +33,7 @@ func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 
 // Damaged records a corrupt range that a read, a scrub or a move between directories has found.
 func (f *Follower) Damaged(rep *replica.Replica, lost contract.OffsetRange) {
-	if !rep.IsNews(lost) || f.Stop != env.Serving {
+	if !rep.IsNewCorruption(lost) || f.Stop != env.Serving {
 		return
 	}
 	f.replica.AddLost(rep, lost)
@@ -74,8 +74,8 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 	switch {
 	case !recorded || rep.Cutting() || !f.replica.Fetchers.Copies(rep.ID) || !f.replica.Replaceable(p):
 		f.ReportDirectory(rep.ID)
-	case f.state(rep.ID).unmendable == "":
-		f.mends.Add(rep.ID)
+	case f.state(rep.ID).unrepairableReason == "":
+		f.repairQueue.Add(rep.ID)
 	default:
 		f.recopy(rep)
 	}
@@ -86,13 +86,14 @@ func (f *Follower) recopy(rep *replica.Replica) {
 	x := truncation{all: true, base: rep.Start}
 	meaning := "the broker deletes the corrupt segments, because the new copy of the partition needs their disk space"
 	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
-		x.aside, meaning = rep.Lost, "the corrupt segments are kept in the partition directory as *.log.damaged"
+		x.preservedRanges, meaning = rep.Lost,
+			"the corrupt segments are kept in the partition directory as *.log.damaged"
 	}
 	s := f.state(rep.ID)
 	f.Repairs.CopiedAnew++
 	f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unmendable), env.Text("meaning", meaning))
-	s.unmendable = ""
+		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unrepairableReason), env.Text("meaning", meaning))
+	s.unrepairableReason = ""
 	f.cancelRepair(rep.ID)
 	f.truncate(rep, x)
 }

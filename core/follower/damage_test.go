@@ -80,7 +80,7 @@ func TestCorruptSegmentsAreKeptIfSpaceAllows(t *testing.T) {
 		p.Replicas, p.Leader, p.Isr, p.Directories = []record.NodeID{c.Self, other}, other, []record.NodeID{other},
 			[]record.UUID{image.DirLost, c.logdir.Dirs[rep.Dir].ID}
 		rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
-		c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unmendable = x.free, "it is compacted"
+		c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unrepairableReason = x.free, "it is compacted"
 		if c.follower.Repair(rep, p); c.follower.delayed(rep.ID) == nil || len(c.Effects.Disk) > 0 {
 			t.Fatalf("truncated before the checkpoint files were updated: %+v", c.Effects.Disk)
 		}

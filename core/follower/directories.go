@@ -16,20 +16,20 @@ import (
 
 // BeginReports begins to report: recovery is over.
 func (f *Follower) BeginReports() {
-	f.reports = true
+	f.reportingEnabled = true
 	f.ReportAllDirectories()
 }
 
 // ReportAllDirectories looks at all partitions.
 func (f *Follower) ReportAllDirectories() {
-	if f.reports {
+	if f.reportingEnabled {
 		f.ReportDirectory(f.replica.SortedReplicas()...)
 	}
 }
 
 // ReportDirectory looks at partitions that may lie elsewhere than the committed image says.
 func (f *Follower) ReportDirectory(ids ...stream.ID) {
-	if !f.reports {
+	if !f.reportingEnabled {
 		return
 	}
 	for _, id := range ids {
@@ -53,12 +53,12 @@ func (f *Follower) recordsDirectories() bool {
 // replica was moved away and back unnoticed. While it was away, a report of it was refused.
 func (f *Follower) directoryRecorded(id stream.ID, p *image.Partition) {
 	s := f.states[id]
-	if s == nil || p == nil || s.unsure || s.toldIn == p.PartitionEpoch {
+	if s == nil || p == nil || s.reportUnconfirmed || s.reportedInEpoch == p.PartitionEpoch {
 		return
 	}
 	accepted, recorded := s.reported != record.UUID{}, p.DirectoryOf(f.Self)
 	if accepted && s.reported != recorded || !accepted && recorded == image.DirUnassigned {
-		s.unsure = accepted // without such a report the image alone says what differs
+		s.reportUnconfirmed = accepted // without such a report the image alone says what differs
 		f.ReportDirectory(id)
 	}
 }
@@ -83,7 +83,7 @@ func (f *Follower) directoryToReport(id stream.ID) (dir record.UUID, differs boo
 		dir = f.logdir.Dirs[rep.Dir].ID
 	}
 	switch s := f.states[id]; {
-	case s != nil && s.unsure:
+	case s != nil && s.reportUnconfirmed:
 		return dir, true
 	case s != nil && s.reported != record.UUID{}:
 		return dir, s.reported != dir
@@ -102,7 +102,7 @@ func (f *Follower) directoriesReported(sent map[stream.ID]record.UUID, r *kmsg.A
 					continue
 				}
 				s := f.state(id)
-				if s.unsure = false; p.ErrorCode == 0 {
+				if s.reportUnconfirmed = false; p.ErrorCode == 0 {
 					s.reported = sent[id]
 				}
 				if p.ErrorCode == 0 && sent[id] == image.DirLost && f.Stop == env.Serving {
@@ -128,8 +128,8 @@ func (f *Follower) SendReports() {
 	for _, id := range f.unreported[:n] {
 		if dir, ok := f.directoryToReport(id); ok && sent[id] == (record.UUID{}) {
 			s := f.state(id)
-			sent[id], s.unsure = dir, true
-			s.toldIn = f.replica.CommittedPartition(f.replica.Replicas[id]).PartitionEpoch
+			sent[id], s.reportUnconfirmed = dir, true
+			s.reportedInEpoch = f.replica.CommittedPartition(f.replica.Replicas[id]).PartitionEpoch
 			addAssignment(req, dir, id)
 		}
 	}
@@ -156,7 +156,7 @@ func (f *Follower) OnReported(resp kmsg.Response) {
 	f.report = nil
 	r, ok := resp.(*kmsg.AssignReplicasToDirsResponse)
 	if !ok || r.ErrorCode != 0 {
-		f.After(env.Key(env.TimerDirectories, 0), lifecycle.RetryLifeMs)
+		f.After(env.Key(env.TimerDirectories, 0), lifecycle.RetryBackoffMs)
 		return
 	}
 	f.directoriesReported(sent.dirs, r)

@@ -6,15 +6,18 @@ import (
 	"odradek/core/replica"
 )
 
-// CanCut reports whether a replica can now apply a truncation that it has missed. A corrupt log must be repaired first.
-func CanCut(rep *replica.Replica) bool { return rep.Failed() == errcode.None && len(rep.Lost) == 0 }
+// CanTruncateDiverged reports whether a replica can now apply a truncation that it has missed. A corrupt log must be
+// repaired first.
+func CanTruncateDiverged(rep *replica.Replica) bool {
+	return rep.Failed() == errcode.None && len(rep.Lost) == 0
+}
 
-// CutDiverged truncates the diverged records when a topic rejoins its mirror source. The replica must be neither
+// TruncateDiverged truncates the diverged records when a topic rejoins its mirror source. The replica must be neither
 // leading nor fetching, and is assigned its role afterwards. The rejoin has saved a copy of the committed records, so
 // their removal is not reported as data loss.
-func (f *Follower) CutDiverged(rep *replica.Replica) {
-	to, missed := f.replica.MissedCut(rep)
-	if !missed || !CanCut(rep) || rep.Cutting() {
+func (f *Follower) TruncateDiverged(rep *replica.Replica) {
+	to, missed := f.replica.MissedTruncation(rep)
+	if !missed || !CanTruncateDiverged(rep) || rep.Cutting() {
 		return
 	}
 	f.ReapplyAfterTruncation(rep.ID)

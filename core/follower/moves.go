@@ -23,7 +23,7 @@ import (
 // startRequestedMove starts to move a replica to the requested directory. During a swap, the request waits.
 func (f *Follower) startRequestedMove(rep *replica.Replica) {
 	moves := &f.replica.Moves
-	dir, requested := moves.Wished(rep.Name())
+	dir, requested := moves.RequestedDir(rep.Name())
 	m := moves.Of(rep.ID)
 	if !requested || m.Swaps() {
 		return
@@ -41,7 +41,7 @@ func (f *Follower) startRequestedMove(rep *replica.Replica) {
 }
 
 func (f *Follower) moveBegun(m *relocate.Move) {
-	f.replica.VoidCleaning(m.Stream)
+	f.replica.DiscardCleaning(m.Stream)
 	f.noteMove(contract.NoteMoveBegun, m, env.Number("bytes", f.replica.Replicas[m.Stream].Bytes()))
 }
 
@@ -60,7 +60,7 @@ func (f *Follower) abortMove(m *relocate.Move, why string) {
 // DirectoryFailed cancels any repair in a failed directory, and reports the location of all moving replicas to the
 // controller again.
 func (f *Follower) DirectoryFailed(dir stream.DirID) {
-	if m := f.mends.Now; m != nil && !m.Void && f.replica.Replicas[m.Stream].Dir == dir {
+	if m := f.repairQueue.Now; m != nil && !m.Void && f.replica.Replicas[m.Stream].Dir == dir {
 		f.cancelRepair(m.Stream)
 	}
 	for _, m := range f.replica.Moves.All() {
@@ -111,7 +111,7 @@ func (f *Follower) reviewMoves() {
 			}
 		}
 	}
-	for _, id := range logs.TakeWished() {
+	for _, id := range logs.TakeWithRequestedDir() {
 		if rep := logs.Replicas[id]; rep != nil {
 			f.startRequestedMove(rep)
 		}
@@ -155,8 +155,8 @@ func (f *Follower) logState(m *relocate.Move) relocate.Log {
 	recorded := p.DirectoryOf(f.Self) == f.logdir.Dirs[m.Dir].ID
 	log.Named = unconfirmed || recorded && rep.Dir != m.Dir
 	log.Ready = m.Stage == relocate.Announced && !unconfirmed && (recorded || !f.recordsDirectories()) &&
-		rep.Steady() && !f.mends.Of(rep.ID) && f.Stop == env.Serving && !f.logdir.Dirs[m.Dir].Failed &&
-		!files.MayName(m.Dir, m.Topic) && files.IsStored(m.Dir, checkpoint.LogStarts, m.Starts)
+		rep.Steady() && !f.repairQueue.Of(rep.ID) && f.Stop == env.Serving && !f.logdir.Dirs[m.Dir].Failed &&
+		!files.MayHaveOldEntry(m.Dir, m.Topic) && files.IsStored(m.Dir, checkpoint.LogStarts, m.Starts)
 	return log
 }
 

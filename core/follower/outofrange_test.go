@@ -34,7 +34,7 @@ func TestFollowerStartingAfterLeaderLogEndRestarts(t *testing.T) {
 	c.replica.CheckpointLogStart(rep.ID, rep.Start)
 	c.follower.truncateToDivergence(rep, rep.Epochs.Latest(), 0, 0)
 	if x := c.follower.delayed(rep.ID); !rep.Cutting() || x == nil || !x.all || x.base != 0 ||
-		x.needs[checkpoint.LogStarts] == 0 {
+		x.requiredVersions[checkpoint.LogStarts] == 0 {
 		t.Fatalf("truncating: %t, %+v", rep.Cutting(), x)
 	}
 	if _, ok := c.replica.LogStartCheckpoints[rep.ID]; ok {

@@ -32,32 +32,32 @@ func (f *Follower) repairable(rep *replica.Replica) bool {
 		return false
 	}
 	p := f.replica.CommittedPartition(rep)
-	return p != nil && f.replica.Replaceable(p) && f.state(rep.ID).unmendable == ""
+	return p != nil && f.replica.Replaceable(p) && f.state(rep.ID).unrepairableReason == ""
 }
 
 // Swapping reports whether a file or directory is being swapped in. A shutdown waits for that.
 func (f *Follower) Swapping() bool {
-	return f.replica.Moves.Busy() || f.mends.Now != nil && f.mends.Now.Stage == repair.Swapping
+	return f.replica.Moves.Busy() || f.repairQueue.Now != nil && f.repairQueue.Now.Stage == repair.Swapping
 }
 
-// MendDue resumes a repair after its backoff.
-func (f *Follower) MendDue() {
-	if m := f.mends.Now; m != nil && m.Stage == repair.Pausing {
+// RepairDue resumes a repair after its backoff.
+func (f *Follower) RepairDue() {
+	if m := f.repairQueue.Now; m != nil && m.Stage == repair.Pausing {
 		m.Stage = repair.Idle
 	}
 }
 
-// MendSlice starts the next step of a repair that is not waiting for anything.
-func (f *Follower) MendSlice() {
+// RepairSlice starts the next step of a repair that is not waiting for anything.
+func (f *Follower) RepairSlice() {
 	if f.Stop != env.Serving {
 		return
 	}
-	for id, ok := f.mends.Next(); ok; id, ok = f.mends.Next() {
+	for id, ok := f.repairQueue.Next(); ok; id, ok = f.repairQueue.Next() {
 		if rep := f.replica.Replicas[id]; f.repairable(rep) {
 			f.beginRepair(rep)
 		}
 	}
-	m := f.mends.Now
+	m := f.repairQueue.Now
 	if m == nil || m.Stage != repair.Idle {
 		return
 	}
@@ -89,8 +89,8 @@ func (f *Follower) beginRepair(rep *replica.Replica) {
 	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
 		f.abandonRepair(rep, "the log directory has too little free space to rewrite the corrupt segment")
 	default:
-		f.mends.Now = &repair.Mend{Stream: rep.ID, Segment: segments[i]}
-		f.replica.VoidCleaning(rep.ID)
+		f.repairQueue.Now = &repair.Mend{Stream: rep.ID, Segment: segments[i]}
+		f.replica.DiscardCleaning(rep.ID)
 		if i == len(segments)-1 {
 			rep.Rest(f.Now.Wall, rep.Roll.Index)
 			f.replica.Roll(rep, rep.Ends.Log)
@@ -100,7 +100,7 @@ func (f *Follower) beginRepair(rep *replica.Replica) {
 
 // abandonRepair falls back to copying the whole replica.
 func (f *Follower) abandonRepair(rep *replica.Replica, why string) {
-	f.state(rep.ID).unmendable = why
+	f.state(rep.ID).unrepairableReason = why
 	f.replica.QueueChanges(rep.ID)
 }
 
@@ -115,15 +115,15 @@ func (f *Follower) repairStep(m *repair.Mend, stage repair.Stage, step *contract
 		Stream: m.Stream, Mend: step})
 }
 
-// OnMended handles the result of a repair step on disk.
-func (f *Follower) OnMended(done *contract.Mended) {
-	m := f.mends.Now
+// OnRepairStepDone handles the result of a repair step on disk.
+func (f *Follower) OnRepairStepDone(done *contract.Mended) {
+	m := f.repairQueue.Now
 	stage := m.Stage
 	m.Stage, m.Wants, m.Written = repair.Idle, done.Wants, done.Done
 	switch {
 	case stage == repair.Dropping:
-		f.mends.Now = nil
-		f.mends.Add(m.Stream)
+		f.repairQueue.Now = nil
+		f.repairQueue.Add(m.Stream)
 	case m.Void || done.Err == errcode.None:
 	case done.Err == errcode.OffsetNotAvailable && m.Taken == 0 && m.Refused < 10*maxRepairRetries:
 		m.Refused++
@@ -145,9 +145,9 @@ func (f *Follower) fetchFromLeader(m *repair.Mend, rep *replica.Replica) {
 		env.Continuation{Kind: env.CallMend})
 }
 
-// OnMendFetched handles the leader's response to a repair fetch.
-func (f *Follower) OnMendFetched(resp kmsg.Response) {
-	m := f.mends.Now
+// OnRepairFetched handles the leader's response to a repair fetch.
+func (f *Follower) OnRepairFetched(resp kmsg.Response) {
+	m := f.repairQueue.Now
 	if m.Stage = repair.Idle; m.Void {
 		return
 	}
@@ -161,7 +161,7 @@ func (f *Follower) OnMendFetched(resp kmsg.Response) {
 	m.Refused++
 	waits := m.Refused < maxRepairRetries
 	switch {
-	case errors.Is(err, repair.ErrNoAnswer) && !waits && f.mends.Waiting() > 0:
+	case errors.Is(err, repair.ErrNoAnswer) && !waits && f.repairQueue.Waiting() > 0:
 		m.Void = true
 	case errors.Is(err, repair.ErrNoAnswer), errors.Is(err, repair.ErrNotCommitted) && waits:
 		f.pauseRepair(m)
@@ -172,19 +172,19 @@ func (f *Follower) OnMendFetched(resp kmsg.Response) {
 
 // OnSwapped completes a repair whose file has replaced the corrupt segment.
 func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
-	m := f.mends.Now
-	if !f.mends.Of(id) || m.Stage != repair.Swapping {
+	m := f.repairQueue.Now
+	if !f.repairQueue.Of(id) || m.Stage != repair.Swapping {
 		return
 	}
-	f.mends.Now = nil
+	f.repairQueue.Now = nil
 	rep := f.replica.Replicas[id]
-	f.replica.Mended(rep, s)
+	f.replica.SwapInRepaired(rep, s)
 	f.Repairs.MendedSegments++
 	f.Repairs.MendedBytes += m.Taken
 	f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),
 		env.Number("segment", s.Segment.Base), env.Number("leader", rep.Assigned().Leader),
 		env.Number("bytesFetched", m.Taken), env.Number("rangesLeft", len(rep.Lost)))
-	f.mends.Add(id)
+	f.repairQueue.Add(id)
 	f.ReportDirectory(id)
 	if f.replica.Fetchers.Copies(id) {
 		f.replica.Fetchers.Advance(rep.Position())
@@ -194,10 +194,10 @@ func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 // cancelRepair discards the partial repair of a replica. A file that is already being swapped in belongs to the log and
 // is deleted with it.
 func (f *Follower) cancelRepair(id stream.ID) {
-	switch m := f.mends.Now; {
-	case !f.mends.Of(id):
+	switch m := f.repairQueue.Now; {
+	case !f.repairQueue.Of(id):
 	case m.Stage == repair.Swapping:
-		f.mends.Now = nil
+		f.repairQueue.Now = nil
 	default:
 		m.Void = true
 	}

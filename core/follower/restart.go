@@ -13,7 +13,7 @@ func (f *Follower) Restart(r remote.Restart) {
 		return
 	}
 	f.cancelRepair(rep.ID)
-	f.state(rep.ID).unmendable = ""
+	f.state(rep.ID).unrepairableReason = ""
 	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State})
 }
 
@@ -25,7 +25,7 @@ func (f *Follower) adjustTieredTruncation(rep *replica.Replica, x *truncation) {
 		return
 	}
 	f.ReapplyAfterTruncation(rep.ID)
-	if x.state == nil && x.first == nil && x.base <= rep.Pointer.End {
+	if x.state == nil && x.firstBatch == nil && x.base <= rep.Pointer.End {
 		x.base = min(x.base, rep.Pointer.LogStart)
 	}
 }

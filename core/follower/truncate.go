@@ -16,14 +16,14 @@ import (
 // truncation describes how to truncate a log. It removes the offsets from to on. If all is set, it removes everything
 // and restarts the log at base.
 type truncation struct {
-	to    record.Offset
-	all   bool
-	base  record.Offset
-	aside []contract.OffsetRange // corrupt ranges whose segment files are kept
-	first *record.Batch          // the new first batch, which begins below the log start
-	state *contract.LogState     // of the records below base, from the object store
-	copy  contract.OffsetRange   // removed records that may have been acknowledged
-	needs checkpoint.Versions    // the checkpoint versions that cover only the remaining records
+	to               record.Offset
+	all              bool
+	base             record.Offset
+	preservedRanges  []contract.OffsetRange // corrupt ranges whose segment files are kept
+	firstBatch       *record.Batch          // the new first batch, which begins below the log start
+	state            *contract.LogState     // of the records below base, from the object store
+	copy             contract.OffsetRange   // removed records that may have been acknowledged
+	requiredVersions checkpoint.Versions    // the checkpoint versions that cover only the remaining records
 }
 
 // truncate truncates a replica's log. Recovery treats missing records below the recovery point or the stored high
@@ -35,8 +35,8 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	if x.all {
 		to = 0
 	}
-	if x.all && x.base < rep.Start && x.first == nil && f.replica.ForgetLogStart(rep.ID) {
-		x.needs[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
+	if x.all && x.base < rep.Start && x.firstBatch == nil && f.replica.ForgetLogStart(rep.ID) {
+		x.requiredVersions[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
 	}
 	safeOffset := min(to, rep.SegmentBefore(to)) // the batch that contains to is removed entirely
 	lowersCheckpoints := rep.Point > safeOffset || rep.Floor > safeOffset ||
@@ -44,17 +44,17 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 		len(rep.Lost) > 0 // the stored recovery point may still be above the corruption
 	rep.Cut(max(to, rep.Start))
 	f.replica.Fetchers.Count(rep.Position())
-	f.replica.VoidCleaning(rep.ID)
+	f.replica.DiscardCleaning(rep.ID)
 	if rep.LowerPoints(safeOffset) {
 		// New records at these offsets are dirty. Otherwise the cleaner could remove a tombstone and leave an older
 		// value.
-		x.needs[checkpoint.Cleaned] = f.logdir.Files.Want(rep.Dir, checkpoint.Cleaned)
+		x.requiredVersions[checkpoint.Cleaned] = f.logdir.Files.Want(rep.Dir, checkpoint.Cleaned)
 	}
-	f.state(rep.ID).waits = &x
+	f.state(rep.ID).delayedTruncation = &x
 	f.replica.WantLogStartOfCopy(rep.ID)
-	if lowersCheckpoints || x.needs != (checkpoint.Versions{}) || f.replica.Moves.Of(rep.ID).Swaps() {
-		x.needs[checkpoint.RecoveryPoints] = f.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
-		x.needs[checkpoint.HighWatermarks] = f.logdir.Files.Want(rep.Dir, checkpoint.HighWatermarks)
+	if lowersCheckpoints || x.requiredVersions != (checkpoint.Versions{}) || f.replica.Moves.Of(rep.ID).Swaps() {
+		x.requiredVersions[checkpoint.RecoveryPoints] = f.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
+		x.requiredVersions[checkpoint.HighWatermarks] = f.logdir.Files.Want(rep.Dir, checkpoint.HighWatermarks)
 		f.delayedTruncations = append(f.delayedTruncations, rep.ID)
 		return
 	}
@@ -70,7 +70,7 @@ func (f *Follower) ResumeTruncations() {
 			continue
 		}
 		rep := f.replica.Replicas[id]
-		if !f.logdir.Files.AreStored(rep.Dir, x.needs) || f.replica.Moves.Of(id).Swaps() {
+		if !f.logdir.Files.AreStored(rep.Dir, x.requiredVersions) || f.replica.Moves.Of(id).Swaps() {
 			left = append(left, id)
 			continue
 		}
@@ -84,7 +84,7 @@ func (f *Follower) ResumeTruncations() {
 func (f *Follower) truncateAfterSwap(rep *replica.Replica) {
 	if x := f.delayed(rep.ID); x != nil {
 		for k := range checkpoint.Kinds {
-			x.needs[k] = f.logdir.Files.Want(rep.Dir, k)
+			x.requiredVersions[k] = f.logdir.Files.Want(rep.Dir, k)
 		}
 	}
 }
@@ -92,41 +92,41 @@ func (f *Follower) truncateAfterSwap(rep *replica.Replica) {
 // delayed returns the truncation of a log that is waiting for checkpoint files, or nil.
 func (f *Follower) delayed(id stream.ID) *truncation {
 	if s := f.states[id]; s != nil {
-		return s.waits
+		return s.delayedTruncation
 	}
 	return nil
 }
 
 func (f *Follower) issueTruncate(rep *replica.Replica) {
 	s := f.state(rep.ID)
-	x := s.waits
-	s.waits, s.first, s.all = nil, x.first, x.all
+	x := s.delayedTruncation
+	s.delayedTruncation, s.firstBatch, s.all = nil, x.firstBatch, x.all
 	if s.epochs = nil; x.state != nil {
 		s.epochs = slices.Clone(x.state.Epochs)
 	}
 	f.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: rep.ID,
-		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.aside, State: x.state,
+		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.preservedRanges, State: x.state,
 		CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})
 }
 
-// truncateWithin restarts an empty log with a batch that contains the log start offset, which happens after
+// restartAtBatch restarts an empty log with a batch that contains the log start offset, which happens after
 // DeleteRecords on the leader. A segment is named after its first batch, so the existing segment is deleted. The
 // checkpoint file preserves the start offset, so a log that is empty after a crash continues from there. Kafka's
 // truncateFullyAndStartAt does the same.
-func (f *Follower) truncateWithin(rep *replica.Replica, first *record.Batch) {
+func (f *Follower) restartAtBatch(rep *replica.Replica, first *record.Batch) {
 	first.Data, first.Frame = bytes.Clone(first.Data), record.NoFrame // the truncation outlives this Step
 	f.replica.CheckpointLogStart(rep.ID, rep.Start)
-	x := truncation{all: true, base: first.BaseOffset, first: first}
-	x.needs[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
+	x := truncation{all: true, base: first.BaseOffset, firstBatch: first}
+	x.requiredVersions[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
 	f.truncate(rep, x)
 }
 
-// beginWithin appends the batch for which the log was truncated. It does so unconditionally, because the log would
+// appendFirstBatch appends the batch for which the log was truncated. It does so unconditionally, because the log would
 // otherwise end below its start offset.
-func (f *Follower) beginWithin(rep *replica.Replica, start record.Offset) {
+func (f *Follower) appendFirstBatch(rep *replica.Replica, start record.Offset) {
 	s := f.state(rep.ID)
-	first := s.first
-	if s.first = nil; first == nil {
+	first := s.firstBatch
+	if s.firstBatch = nil; first == nil {
 		return
 	}
 	if err := f.copyBatch(rep, first); err != nil {
@@ -147,7 +147,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 		return
 	}
 	if len(o.Lost) > 0 {
-		f.notTruncated(rep, o)
+		f.onTruncationFailed(rep, o)
 		return
 	}
 	epochs := rep.Epochs
@@ -161,7 +161,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	rep.Reopened(log)
 	rep.Producers.Restore(o.Producers, f.Now.Wall)
 	rep.RestoreTransactions(o.Producers)
-	f.beginWithin(rep, start)
+	f.appendFirstBatch(rep, start)
 	s := f.state(id)
 	if o.LogEnd < start && !s.all {
 		// The batch that contained the log start was removed entirely. The log is now empty, and its start offset must
@@ -169,7 +169,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 		f.truncate(rep, truncation{all: true, base: start})
 		return
 	}
-	rep.LostAbove(o.LogEnd)
+	rep.ForgetLostAbove(o.LogEnd)
 	f.ReportDirectory(id) // it may have been reported as corrupt
 	rep.UpdateReadable()
 	rep.UpdateCopyable()
@@ -183,9 +183,9 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	}
 }
 
-// notTruncated handles a truncation that failed because the log is corrupt below the target offset. The log is
+// onTruncationFailed handles a truncation that failed because the log is corrupt below the target offset. The log is
 // unchanged. It is repaired or copied again once the controller has recorded the corruption.
-func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
+func (f *Follower) onTruncationFailed(rep *replica.Replica, o *contract.Opened) {
 	rep.NotCut()
 	// Corruption below the log start would be forgotten, and would then fail every retry.
 	lost := o.Lost[0]

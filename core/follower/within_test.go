@@ -45,7 +45,8 @@ func TestLeaderBeginsWithinABatch(t *testing.T) {
 	c.follower.copyBatches(rep, batch.Data)
 	c.Frame = record.NoFrame
 	clear(batch.Data) // the answer's buffer is somebody else's behind the Step
-	if x := c.follower.delayed(rep.ID); x == nil || !x.all || x.base != end || x.needs[checkpoint.LogStarts] == 0 ||
+	if x := c.follower.delayed(rep.ID); x == nil || !x.all || x.base != end ||
+		x.requiredVersions[checkpoint.LogStarts] == 0 ||
 		c.replica.LogStartCheckpoints[rep.ID] != end+1 {
 		t.Fatalf("it is cut: %+v, and is promised to begin at %d", x, c.replica.LogStartCheckpoints[rep.ID])
 	}

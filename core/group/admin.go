@@ -110,7 +110,7 @@ func (g *group) describe() kmsg.DescribeGroupsResponseGroup {
 	if stable {
 		d.Protocol = g.members.protocol
 	}
-	for _, m := range g.members.order {
+	for _, m := range g.members.joinOrder {
 		o := kmsg.DescribeGroupsResponseGroupMember{MemberID: m.id, InstanceID: m.instanceID, ClientID: m.clientID,
 			ClientHost: m.clientHost, MemberAssignment: m.assignment}
 		if stable {
@@ -161,7 +161,7 @@ func (g *group) tombstones() (pairs []coordinator.Pair) {
 			pairs = append(pairs, coordinator.Pair{Key: offsetKey(g.id, t.topic.name, o.partition)})
 		}
 	}
-	if g.metadata.known {
+	if g.metadata.exists {
 		pairs = append(pairs, coordinator.Pair{Key: groupKey(g.id)})
 	}
 	if g.consumer != nil {

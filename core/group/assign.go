@@ -7,23 +7,24 @@ import (
 	"odradek/core/record"
 )
 
-// reader is a group member as the assignor sees it. The assignor stores the member's new target assignment in gets.
-type reader struct {
-	id, instance string
-	topics       []int   // the indexes of its subscribed topics, in ascending order
-	had          []place // its previous target assignment
-	gets         []place
+// assignorMember is a group member as the assignor sees it. The assignor stores the member's new target assignment in
+// newTarget.
+type assignorMember struct {
+	id, instance   string
+	topics         []int         // the indexes of its subscribed topics, in ascending order
+	previousTarget []partitionID // its previous target assignment
+	newTarget      []partitionID
 }
 
-// readTopic is a subscribed topic.
-type readTopic struct {
-	id         record.UUID
-	partitions int32
-	readers    int // the number of subscribers; if 0, the topic is not assigned
+// assignorTopic is a subscribed topic.
+type assignorTopic struct {
+	id          record.UUID
+	partitions  int32
+	subscribers int // the number of subscribers; if 0, the topic is not assigned
 }
 
 // runAssignor assigns partitions to the members. The topics must be sorted by ID.
-func runAssignor(assignor string, readers []*reader, topics []readTopic) {
+func runAssignor(assignor string, readers []*assignorMember, topics []assignorTopic) {
 	if assignor == "range" {
 		assignRange(readers, topics)
 		return
@@ -33,9 +34,9 @@ func runAssignor(assignor string, readers []*reader, topics []readTopic) {
 
 // assignRange gives each subscriber a contiguous range of each topic, so that topics of equal size are co-partitioned.
 // It is not sticky.
-func assignRange(readers []*reader, topics []readTopic) {
+func assignRange(readers []*assignorMember, topics []assignorTopic) {
 	order := slices.Clone(readers)
-	slices.SortFunc(order, func(a, b *reader) int {
+	slices.SortFunc(order, func(a, b *assignorMember) int {
 		if (a.instance == "") != (b.instance == "") {
 			return cmp.Compare(b.instance, a.instance) // static members come first
 		}
@@ -43,44 +44,44 @@ func assignRange(readers []*reader, topics []readTopic) {
 	})
 	next, extra := make([]int32, len(topics)), make([]int32, len(topics))
 	for i, t := range topics {
-		if t.readers > 0 {
-			extra[i] = t.partitions % int32(t.readers)
+		if t.subscribers > 0 {
+			extra[i] = t.partitions % int32(t.subscribers)
 		}
 	}
 	for _, r := range order {
 		for _, i := range r.topics {
 			t := &topics[i]
-			n := t.partitions / int32(t.readers)
+			n := t.partitions / int32(t.subscribers)
 			if extra[i] > 0 {
 				extra[i]--
 				n++
 			}
 			for range n {
-				r.gets = append(r.gets, place{t.id, next[i]})
+				r.newTarget = append(r.newTarget, partitionID{t.id, next[i]})
 				next[i]++
 			}
 		}
 	}
 	for _, r := range order {
-		r.gets = sortedPlaces(r.gets)
+		r.newTarget = sortedPartitions(r.newTarget)
 	}
 }
 
 // assignUniform balances the partition counts as far as the subscriptions allow. Within that constraint, members keep
 // their previous partitions.
-func assignUniform(readers []*reader, topics []readTopic) {
+func assignUniform(readers []*assignorMember, topics []assignorTopic) {
 	total := int32(0)
 	same := true
 	for _, t := range topics {
 		total += t.partitions
-		same = same && t.readers == len(readers)
+		same = same && t.subscribers == len(readers)
 	}
 	if len(readers) == 0 {
 		return
 	}
-	u := uniform{readers: readers, topics: topics}
+	u := uniformAssignor{members: readers, topics: topics}
 	if same {
-		u.least, u.extra = int(total)/len(readers), int(total)%len(readers)
+		u.minPerMember, u.extra = int(total)/len(readers), int(total)%len(readers)
 		u.keepQuota()
 		u.assignRemaining()
 	} else {
@@ -89,119 +90,119 @@ func assignUniform(readers []*reader, topics []readTopic) {
 		u.balance()
 	}
 	for _, r := range readers {
-		r.gets = sortedPlaces(r.gets)
+		r.newTarget = sortedPartitions(r.newTarget)
 	}
 }
 
-// uniform holds the state of one run of the uniform assignor.
-type uniform struct {
-	readers      []*reader
-	topics       []readTopic
-	taken        map[place]bool
-	least, extra int // the minimum per member, and the number of members that get one more
+// uniformAssignor holds the state of one run of the uniform assignor.
+type uniformAssignor struct {
+	members             []*assignorMember
+	topics              []assignorTopic
+	taken               map[partitionID]bool
+	minPerMember, extra int // the minimum per member, and the number of members that get one more
 }
 
 // exists reports whether a partition exists and belongs to a subscribed topic.
-func (u *uniform) exists(p place) (topic int, ok bool) {
-	i, found := slices.BinarySearchFunc(u.topics, p.topic, func(t readTopic, id record.UUID) int {
-		return comparePlaces(place{topic: t.id}, place{topic: id})
+func (u *uniformAssignor) exists(p partitionID) (topic int, ok bool) {
+	i, found := slices.BinarySearchFunc(u.topics, p.topic, func(t assignorTopic, id record.UUID) int {
+		return comparePartitions(partitionID{topic: t.id}, partitionID{topic: id})
 	})
 	return i, found && p.partition < u.topics[i].partitions
 }
 
 // keepQuota lets each member keep its previous partitions up to its quota. A member may keep one more while extra
 // partitions remain.
-func (u *uniform) keepQuota() {
-	u.taken = map[place]bool{}
-	for _, r := range u.readers {
-		for _, p := range r.had {
+func (u *uniformAssignor) keepQuota() {
+	u.taken = map[partitionID]bool{}
+	for _, r := range u.members {
+		for _, p := range r.previousTarget {
 			if _, ok := u.exists(p); !ok || u.taken[p] {
 				continue
 			}
-			if len(r.gets) == u.least {
+			if len(r.newTarget) == u.minPerMember {
 				if u.extra == 0 {
 					break
 				}
 				u.extra--
-			} else if len(r.gets) > u.least {
+			} else if len(r.newTarget) > u.minPerMember {
 				break
 			}
 			u.taken[p] = true
-			r.gets = append(r.gets, p)
+			r.newTarget = append(r.newTarget, p)
 		}
 	}
 }
 
 // assignRemaining assigns the remaining partitions to members that are below their quota.
-func (u *uniform) assignRemaining() {
+func (u *uniformAssignor) assignRemaining() {
 	at := 0
 	for _, t := range u.topics {
 		for n := range t.partitions {
-			p := place{t.id, n}
+			p := partitionID{t.id, n}
 			if u.taken[p] {
 				continue
 			}
 			for ; ; at++ {
-				r := u.readers[at]
-				if len(r.gets) < u.least {
+				r := u.members[at]
+				if len(r.newTarget) < u.minPerMember {
 					break
 				}
-				if len(r.gets) == u.least && u.extra > 0 {
+				if len(r.newTarget) == u.minPerMember && u.extra > 0 {
 					u.extra--
 					break
 				}
 			}
-			u.readers[at].gets = append(u.readers[at].gets, p)
+			u.members[at].newTarget = append(u.members[at].newTarget, p)
 		}
 	}
 }
 
 // keepAll lets each member keep all previous partitions of topics to which it still subscribes.
-func (u *uniform) keepAll() {
-	u.taken = map[place]bool{}
-	for _, r := range u.readers {
-		for _, p := range r.had {
+func (u *uniformAssignor) keepAll() {
+	u.taken = map[partitionID]bool{}
+	for _, r := range u.members {
+		for _, p := range r.previousTarget {
 			if i, ok := u.exists(p); ok && !u.taken[p] && r.subscribesTo(i) {
 				u.taken[p] = true
-				r.gets = append(r.gets, p)
+				r.newTarget = append(r.newTarget, p)
 			}
 		}
 	}
 }
 
-func (r *reader) subscribesTo(topic int) bool {
+func (r *assignorMember) subscribesTo(topic int) bool {
 	_, found := slices.BinarySearch(r.topics, topic)
 	return found
 }
 
 // assignToLeastLoaded assigns each remaining partition to the least loaded subscriber. It starts with the topics that
 // have the most partitions per subscriber.
-func (u *uniform) assignToLeastLoaded() {
+func (u *uniformAssignor) assignToLeastLoaded() {
 	order := make([]int, len(u.topics))
 	for i := range order {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
 		x, y := &u.topics[a], &u.topics[b]
-		return cmp.Compare(int64(y.partitions)*int64(x.readers), int64(x.partitions)*int64(y.readers))
+		return cmp.Compare(int64(y.partitions)*int64(x.subscribers), int64(x.partitions)*int64(y.subscribers))
 	})
 	for _, i := range order {
-		if u.topics[i].readers == 0 {
+		if u.topics[i].subscribers == 0 {
 			continue
 		}
 		for n := range u.topics[i].partitions {
-			if p := (place{u.topics[i].id, n}); !u.taken[p] {
+			if p := (partitionID{u.topics[i].id, n}); !u.taken[p] {
 				r := u.leastLoaded(i)
-				r.gets = append(r.gets, p)
+				r.newTarget = append(r.newTarget, p)
 			}
 		}
 	}
 }
 
 // leastLoaded returns the first subscriber of a topic with the fewest partitions.
-func (u *uniform) leastLoaded(topic int) (lightest *reader) {
-	for _, r := range u.readers {
-		if r.subscribesTo(topic) && (lightest == nil || len(r.gets) < len(lightest.gets)) {
+func (u *uniformAssignor) leastLoaded(topic int) (lightest *assignorMember) {
+	for _, r := range u.members {
+		if r.subscribesTo(topic) && (lightest == nil || len(r.newTarget) < len(lightest.newTarget)) {
 			lightest = r
 		}
 	}
@@ -212,16 +213,16 @@ func (u *uniform) leastLoaded(topic int) (lightest *reader) {
 const balanceRounds = 16
 
 // balance moves partitions to subscribers that have at least two fewer than the current owner.
-func (u *uniform) balance() {
+func (u *uniformAssignor) balance() {
 	moved := true
 	for round := 0; moved && round < balanceRounds; round++ {
 		moved = false
-		for _, r := range u.readers {
-			for i := len(r.gets) - 1; i >= 0; i-- {
-				topic, _ := u.exists(r.gets[i])
-				if to := u.leastLoaded(topic); len(to.gets)+1 < len(r.gets) {
-					to.gets = append(to.gets, r.gets[i])
-					r.gets = slices.Delete(r.gets, i, i+1)
+		for _, r := range u.members {
+			for i := len(r.newTarget) - 1; i >= 0; i-- {
+				topic, _ := u.exists(r.newTarget[i])
+				if to := u.leastLoaded(topic); len(to.newTarget)+1 < len(r.newTarget) {
+					to.newTarget = append(to.newTarget, r.newTarget[i])
+					r.newTarget = slices.Delete(r.newTarget, i, i+1)
 					moved = true
 				}
 			}

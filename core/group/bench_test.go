@@ -16,7 +16,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	broker.failover()
 	requests := make([]coordinator.Request, 0, 10_000)
 	for _, g := range broker.shard.order {
-		q := heartbeat(g.id, g.members.order[5].id, 1)
+		q := heartbeat(g.id, g.members.joinOrder[5].id, 1)
 		requests = append(requests, coordinator.Request{Token: 1, Body: q})
 	}
 	b.ReportAllocs()

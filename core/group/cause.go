@@ -55,17 +55,17 @@ func (g *group) progress(in *coordinator.In) *progress.Progress {
 // addAwaitedMembers adds to p the members that the group is waiting for, with their deadlines.
 func (ms *membership) addAwaitedMembers(in *coordinator.In, p *progress.Progress) {
 	wall := func(mono int64) int64 { return int64(in.Wall) + (mono-in.Mono)/millisecond }
-	end := max(ms.joinAt, ms.syncAt)
+	end := max(ms.joinDeadline, ms.syncDeadline)
 	wait := func(step progress.Step, who progress.Client, until int64) {
 		p.Awaited = append(p.Awaited, progress.Wait{For: step, Until: wall(min(until, end)), Who: who})
 	}
 	switch ms.state {
 	case PreparingRebalance:
-		if p.Gathering = ms.first; ms.first {
-			end += ms.rest
+		if p.Gathering = ms.isInitialRebalance; ms.isInitialRebalance {
+			end += ms.remainingDelay
 		}
-		for _, m := range ms.order {
-			if !m.join.on {
+		for _, m := range ms.joinOrder {
+			if !m.join.active {
 				wait(progress.Join, m.client(), m.deadline)
 			}
 		}
@@ -76,8 +76,8 @@ func (ms *membership) addAwaitedMembers(in *coordinator.In, p *progress.Progress
 	case CompletingRebalance:
 		wait(progress.Assign, ms.leader.client(), ms.leader.deadline)
 	case Stable: // a member that has not synced is idle and will time out
-		for _, m := range ms.order {
-			if !m.synced && ms.syncAt != 0 {
+		for _, m := range ms.joinOrder {
+			if !m.synced && ms.syncDeadline != 0 {
 				wait(progress.Fetch, m.client(), m.deadline)
 			}
 		}

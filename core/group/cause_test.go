@@ -169,7 +169,7 @@ func TestRebalanceReportsAwaitedMembers(t *testing.T) {
 			t.Fatalf("%s: %+v, want until %d %+v", when, p, until, awaited)
 		}
 	}
-	left := 60_000 - (b.in.Mono-b.shard.groups["g"].members.syncAt+60_000*millisecond)/millisecond
+	left := 60_000 - (b.in.Mono-b.shard.groups["g"].members.syncDeadline+60_000*millisecond)/millisecond
 	want("the leader has to assign", in(left), progress.Wait{For: progress.Assign, Until: in(left - 50_000), Who: who(one)})
 	b.send(sync("g", one, 1, one))
 	want("it is stable", 0)

@@ -45,7 +45,7 @@ func (s *Shard) queueCleanup(in *coordinator.In, name string, before record.Offs
 	if t == nil {
 		return
 	}
-	s.cleanup = append(s.cleanup, cleanup{t.name, before, len(t.users)})
+	s.cleanup = append(s.cleanup, cleanup{t.name, before, len(t.groupOffsets)})
 	if len(s.cleanup) == 1 {
 		s.setTimer(timerCleanup, in.Mono+soon, out)
 	}
@@ -64,14 +64,14 @@ func (s *Shard) cleanupDue(in *coordinator.In, out *coordinator.Out) {
 		c := &s.cleanup[0]
 		t := s.topics[c.topic]
 		if t != nil {
-			c.left = min(c.left, len(t.users))
+			c.left = min(c.left, len(t.groupOffsets))
 		}
 		if t == nil || c.left == 0 {
 			s.cleanup = s.cleanup[1:]
 			continue
 		}
 		c.left-- // backwards, as in Sweep
-		c.remove(in, t.users[c.left], out)
+		c.remove(in, t.groupOffsets[c.left], out)
 	}
 	s.setTimer(timerCleanup, in.Mono+soon, out)
 }

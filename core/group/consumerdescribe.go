@@ -14,12 +14,12 @@ import (
 // stateName returns Kafka's name for the state of the group.
 func (cg *consumerGroup) stateName() string {
 	switch {
-	case len(cg.order) == 0:
+	case len(cg.members) == 0:
 		return "Empty"
 	case cg.epoch > cg.targetEpoch:
 		return "Assigning"
 	}
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		if m.state != memberStable || m.epoch != cg.targetEpoch {
 			return "Reconciling"
 		}
@@ -61,13 +61,13 @@ func newGroupDescription(id string, code errcode.Code) kmsg.ConsumerGroupDescrib
 func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup) kmsg.ConsumerGroupDescribeResponseGroup {
 	d := newGroupDescription(id, errcode.None)
 	d.State, d.Epoch, d.AssignmentEpoch, d.AssignorName = cg.stateName(), cg.epoch, cg.targetEpoch, s.assignor(cg)
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		o := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		o.MemberID, o.InstanceID, o.RackID, o.MemberEpoch = m.id, m.instanceID, m.rack, m.epoch
 		o.ClientID, o.ClientHost = m.clientID, m.clientHost
 		o.SubscribedTopics, o.SubscribedTopicRegex = m.topics, kmsg.StringPtr(m.pattern)
 		// A member owns the partitions that it is revoking until the revocation is complete.
-		owned := sortedPlaces(slices.Concat(m.assigned.places, m.revoking.places))
+		owned := sortedPartitions(slices.Concat(m.assigned.partitions, m.revoking.partitions))
 		o.Assignment, o.TargetAssignment = toDescribedAssignment(img, owned), toDescribedAssignment(img, m.target)
 		if o.MemberType = 1; m.classic != nil {
 			o.MemberType = 0
@@ -78,7 +78,7 @@ func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup)
 }
 
 // toDescribedAssignment converts partitions to the format of the response. It omits deleted topics.
-func toDescribedAssignment(img *image.Image, list []place) (a kmsg.Assignment) {
+func toDescribedAssignment(img *image.Image, list []partitionID) (a kmsg.Assignment) {
 	for _, t := range byTopic(list) {
 		if there, ok := img.TopicByID(t.id); ok {
 			a.TopicPartitions = append(a.TopicPartitions, kmsg.AssignmentTopicPartition{TopicID: t.id, Topic: there.Name,

@@ -19,14 +19,14 @@ import (
 // Members of a consumer group send only heartbeats. A heartbeat joins or leaves the group and reports the subscription
 // and the owned partitions. Its response carries the assignment.
 
-// refusal is an error code with a message, which clients log.
-type refusal struct {
+// rejection is an error code with a message, which clients log.
+type rejection struct {
 	code errcode.Code
 	why  string
 }
 
-func reject(code errcode.Code, format string, args ...any) *refusal {
-	return &refusal{code, fmt.Sprintf(format, args...)}
+func reject(code errcode.Code, format string, args ...any) *rejection {
+	return &rejection{code, fmt.Sprintf(format, args...)}
 }
 
 func (s *Shard) consumerHeartbeat(in *coordinator.In, r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest,
@@ -48,8 +48,8 @@ func (s *Shard) consumerHeartbeat(in *coordinator.In, r *coordinator.Request, q 
 }
 
 // validateHeartbeat performs the checks that do not depend on the state of the group.
-func (s *Shard) validateHeartbeat(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest) *refusal {
-	invalid := func(why string) *refusal { return reject(errcode.InvalidRequest, "%s", why) }
+func (s *Shard) validateHeartbeat(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest) *rejection {
+	invalid := func(why string) *rejection { return reject(errcode.InvalidRequest, "%s", why) }
 	switch {
 	case s.config.ClassicOnly:
 		return reject(errcode.UnsupportedVersion,
@@ -86,7 +86,7 @@ func (s *Shard) validateHeartbeat(in *coordinator.In, q *kmsg.ConsumerGroupHeart
 // handleHeartbeat updates the member's metadata, computes a new target assignment if one is due, and advances the
 // member's reconciliation.
 func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest,
-	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *refusal {
+	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *rejection {
 	if q.MemberID == "" {
 		var id record.UUID
 		in.Random.Bytes(id[:])
@@ -112,7 +112,7 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	now := cg.member(q.MemberID)
 	subscribes := !slices.Equal(next.topics, m.topics) || next.pattern != m.pattern
 	now.setSubject(&r.Subject)
-	before := now.assigned.places
+	before := now.assigned.partitions
 	if in.Refused == errcode.None {
 		s.checkTopicChanges(in, g, out)
 		s.updateTargetAssignment(in, g, out)
@@ -123,11 +123,11 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	resp.MemberID, resp.MemberEpoch, resp.HeartbeatIntervalMillis = &now.id, now.epoch, s.heartbeatInterval(in, g, now)
 	isFullRequest := q.RebalanceTimeoutMillis != -1 &&
 		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil) && q.Topics != nil
-	assignmentChanged := !slices.Equal(before, now.assigned.places)
+	assignmentChanged := !slices.Equal(before, now.assigned.partitions)
 	if resend := now.needsResend(in.Mono, assignmentChanged, q); q.MemberEpoch == 0 || isFullRequest ||
 		assignmentChanged || resend {
 		resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{Topics: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{}}
-		for _, t := range byTopic(now.assigned.places) {
+		for _, t := range byTopic(now.assigned.partitions) {
 			resp.Assignment.Topics = append(resp.Assignment.Topics,
 				kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{TopicID: t.id, Partitions: t.partitions})
 		}
@@ -135,7 +135,7 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 	return nil
 }
 
-// assignmentConfirmed is the value of consumerMember.toldAt after the member has confirmed its assignment.
+// assignmentConfirmed is the value of consumerMember.assignmentSentAt after the member has confirmed its assignment.
 const assignmentConfirmed = -1
 
 // needsResend reports whether to send the member its assignment again. Kafka sends an assignment only once, but that
@@ -143,17 +143,17 @@ const assignmentConfirmed = -1
 // has abandoned. The assigned partitions would then never be consumed. The coordinator therefore repeats the assignment
 // until the member confirms it, at most once per shortHeartbeatMs. A new coordinator also repeats the assignment once.
 func (m *consumerMember) needsResend(now int64, assignmentChanged bool, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
-	sentAt := m.toldAt
+	sentAt := m.assignmentSentAt
 	switch {
-	case q.Topics != nil && slices.Equal(reportedPartitions(q.Topics), m.assigned.places):
-		m.toldAt = assignmentConfirmed
+	case q.Topics != nil && slices.Equal(reportedPartitions(q.Topics), m.assigned.partitions):
+		m.assignmentSentAt = assignmentConfirmed
 	case assignmentChanged:
-		m.toldAt = now
+		m.assignmentSentAt = now
 	case sentAt == 0:
-		m.toldAt = assignmentConfirmed
+		m.assignmentSentAt = assignmentConfirmed
 		return true
 	case sentAt != assignmentConfirmed && now >= sentAt+shortHeartbeatMs*millisecond:
-		m.toldAt = now
+		m.assignmentSentAt = now
 		return true
 	}
 	return false
@@ -167,7 +167,7 @@ const shortHeartbeatMs = 500
 func (s *Shard) heartbeatInterval(in *coordinator.In, g *group, m *consumerMember) int32 {
 	usual := config.OfGroup(in.Image, g.id, config.GroupHeartbeat, s.config.ConsumerBeatMs)
 	if cg := g.consumer; m.state == memberUnreleased || cg.epoch > cg.targetEpoch {
-		return min(usual, max(shortHeartbeatMs, int32(len(cg.order)/2)))
+		return min(usual, max(shortHeartbeatMs, int32(len(cg.members)/2)))
 	}
 	return usual
 }
@@ -180,8 +180,8 @@ func (s *Shard) sessionTimeoutMs(in *coordinator.In, g *group) int32 {
 // scheduleMemberTimer makes the group's timer fire no later than the member's next deadline.
 func (s *Shard) scheduleMemberTimer(g *group, m *consumerMember, out *coordinator.Out) {
 	s.scheduleTimer(g, m.deadline, out)
-	if m.revokeUntil != 0 {
-		s.scheduleTimer(g, m.revokeUntil, out)
+	if m.revokeDeadline != 0 {
+		s.scheduleTimer(g, m.revokeDeadline, out)
 	}
 	if m.pattern == "" {
 		return
@@ -193,16 +193,18 @@ func (s *Shard) scheduleMemberTimer(g *group, m *consumerMember, out *coordinato
 	}
 }
 
-// candidate is the state of a member before a heartbeat is applied. For a new member, fresh is true and only the ID is
-// set.
-type candidate struct {
+// admittedMember is the state of a member before a heartbeat is applied. For a new member, isNew is true and only the
+// ID is set.
+type admittedMember struct {
 	consumerMember
-	fresh    bool
+	isNew    bool
 	replaces *consumerMember // the static member whose instance ID and partitions this member takes over
 }
 
 // admitConsumer finds the member that sent a heartbeat, or checks that a new member may join.
-func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest, out *coordinator.Out) (c *candidate, why *refusal) {
+func (s *Shard) admitConsumer(
+	in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest, out *coordinator.Out,
+) (c *admittedMember, why *rejection) {
 	isJoining := q.MemberEpoch == 0
 	g := s.groups[q.Group]
 	if g.shareOrStreamsType() != "" {
@@ -223,11 +225,11 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 		if !isJoining {
 			return nil, reject(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
 		}
-		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
+		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	}
 	cg := g.consumer
 	m := cg.member(q.MemberID)
-	if m == nil && len(cg.order) >= s.config.ConsumerMaxSize {
+	if m == nil && len(cg.members) >= s.config.ConsumerMaxSize {
 		return nil, s.groupFullError()
 	}
 	if q.InstanceID != nil {
@@ -237,12 +239,12 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	case m == nil && !isJoining:
 		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m == nil:
-		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
+		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	}
-	return &candidate{consumerMember: *m}, m.checkEpoch(q)
+	return &admittedMember{consumerMember: *m}, m.checkEpoch(q)
 }
 
-func (s *Shard) groupFullError() *refusal {
+func (s *Shard) groupFullError() *rejection {
 	return reject(groupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.",
 		s.config.ConsumerMaxSize)
 }
@@ -255,31 +257,31 @@ func newConsumerMember(q *kmsg.ConsumerGroupHeartbeatRequest) consumerMember {
 // ID if that member has left temporarily or uses the classic protocol.
 func (cg *consumerGroup) admitStaticMember(
 	q *kmsg.ConsumerGroupHeartbeatRequest, isJoining bool,
-) (*candidate, *refusal) {
+) (*admittedMember, *rejection) {
 	existing := cg.byInstance[*q.InstanceID]
 	switch {
 	case existing == nil && isJoining:
-		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
+		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	case existing == nil:
 		return nil, reject(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
 	case !isJoining && existing.id != q.MemberID:
 		return nil, reject(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.",
 			q.MemberID, *q.InstanceID, existing.id)
 	case !isJoining:
-		return &candidate{consumerMember: *existing}, existing.checkEpoch(q)
+		return &admittedMember{consumerMember: *existing}, existing.checkEpoch(q)
 	case existing.epoch != epochStaticLeave && existing.classic == nil:
 		return nil, reject(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group "+
 			"because the instance id is owned by %s member.",
 			q.MemberID, *q.InstanceID, existing.id)
 	}
-	c := &candidate{consumerMember: *existing, replaces: existing}
-	c.id, c.epoch, c.previous = strings.Clone(q.MemberID), 0, 0
+	c := &admittedMember{consumerMember: *existing, replaces: existing}
+	c.id, c.epoch, c.previousEpoch = strings.Clone(q.MemberID), 0, 0
 	return c, nil
 }
 
 // checkEpoch fences a member with the wrong epoch. A member that missed its last epoch bump may continue if it owns
 // only partitions that are still assigned to it.
-func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refusal {
+func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *rejection {
 	const abandon = "The member must abandon all its partitions and rejoin."
 	switch {
 	case q.MemberEpoch == 0 || q.MemberEpoch == m.epoch:
@@ -288,8 +290,8 @@ func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refu
 		return reject(fencedMemberEpoch, "The consumer group member has a greater member epoch (%d) "+
 			"than the one known by the group coordinator (%d). %s",
 			q.MemberEpoch, m.epoch, abandon)
-	case q.MemberEpoch == m.previous && q.Topics != nil:
-		if _, unassigned := splitPlaces(reportedPartitions(q.Topics), m.assigned.places); len(unassigned) == 0 {
+	case q.MemberEpoch == m.previousEpoch && q.Topics != nil:
+		if _, unassigned := splitPartitions(reportedPartitions(q.Topics), m.assigned.partitions); len(unassigned) == 0 {
 			return nil
 		}
 	}
@@ -298,19 +300,19 @@ func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refu
 		q.MemberEpoch, m.epoch, abandon)
 }
 
-func reportedPartitions(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []place) {
+func reportedPartitions(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []partitionID) {
 	for i := range topics {
 		for _, p := range topics[i].Partitions {
-			list = append(list, place{topics[i].TopicID, p})
+			list = append(list, partitionID{topics[i].TopicID, p})
 		}
 	}
-	return sortedPlaces(list)
+	return sortedPartitions(list)
 }
 
 // applyHeartbeatFields returns a copy of the member with the heartbeat's fields applied. Fields that the heartbeat
 // omits are unchanged.
 func (s *Shard) applyHeartbeatFields(
-	r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest, c *candidate,
+	r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest, c *admittedMember,
 ) (next consumerMember, changed bool) {
 	next = c.consumerMember
 	update := func(to **string, value *string) {
@@ -343,7 +345,7 @@ func (s *Shard) applyHeartbeatFields(
 	if next.classic != nil {
 		next.classic, changed = nil, true
 	}
-	return next, changed || c.fresh
+	return next, changed || c.isNew
 }
 
 // firstEpoch is the epoch of a group without members. As in Kafka, the first member raises it to 2.
@@ -352,14 +354,14 @@ const firstEpoch = 1
 // storeMember writes the changes of a member as one batch. The batch also creates the group if it is new, and bumps the
 // group epoch if a new assignment is needed.
 func (s *Shard) storeMember(
-	in *coordinator.In, id string, previous *candidate, next consumerMember, out *coordinator.Out,
-) *refusal {
+	in *coordinator.In, id string, previous *admittedMember, next consumerMember, out *coordinator.Out,
+) *rejection {
 	g := s.groups[id]
 	var pairs []coordinator.Pair
 	cg := &consumerGroup{epoch: firstEpoch}
 	if g != nil && g.consumer != nil {
 		cg = g.consumer
-	} else if g != nil && g.metadata.known {
+	} else if g != nil && g.metadata.exists {
 		pairs = append(pairs, coordinator.Pair{Key: groupKey(id)}) // an empty classic group changes its protocol
 	}
 	if old := previous.replaces; old != nil {
@@ -367,14 +369,14 @@ func (s *Shard) storeMember(
 	}
 	pairs = append(pairs, next.pair(id))
 	if previous.replaces != nil {
-		pairs = append(pairs, targetPair(id, next.id, next.target), currentPair(id, next.id, &next.current))
+		pairs = append(pairs, targetPair(id, next.id, next.target), currentPair(id, next.id, &next.currentAssignment))
 	}
 	if next.pattern != previous.pattern && len(cg.patterns) > 0 {
 		used := cg.usedPatterns([]*consumerMember{previous.replaces, cg.member(next.id)})
 		used[next.pattern] = true
 		pairs = append(pairs, cg.unusedPatterns(id, used)...)
 	}
-	if !slices.Equal(next.topics, previous.topics) || next.pattern != previous.pattern || previous.fresh ||
+	if !slices.Equal(next.topics, previous.topics) || next.pattern != previous.pattern || previous.isNew ||
 		s.changesAssignor(cg, previous, &next) {
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}
@@ -392,14 +394,14 @@ func (s *Shard) storeMember(
 func (s *Shard) checkTopicChanges(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
 	// Deleted topics count, or they would hide new ones.
-	if topicsCreated := in.Image.TopicCount() + s.deleted; cg.made != topicsCreated {
-		cg.made = topicsCreated
+	if topicsCreated := in.Image.TopicCount() + s.deleted; cg.topicsCreated != topicsCreated {
+		cg.topicsCreated = topicsCreated
 		cg.scheduleRefresh(in.Mono)
 	}
-	if cg.looked == in.Image.Offset() && cg.epoch == cg.targetEpoch {
+	if cg.hashCheckedAt == in.Image.Offset() && cg.epoch == cg.targetEpoch {
 		return
 	}
-	cg.looked = in.Image.Offset()
+	cg.hashCheckedAt = in.Image.Offset()
 	hash := cg.topicsHash(in.Image)
 	if hash == cg.hash {
 		return
@@ -432,7 +434,7 @@ func (cg *consumerGroup) topicsHash(img *image.Image) int64 {
 // subscribed returns the sorted names of all subscribed topics.
 func (cg *consumerGroup) subscribed() (names []string) {
 	var last []string
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		if !slices.Equal(m.topics, last) {
 			names, last = append(names, m.topics...), m.topics
 		}
@@ -454,7 +456,7 @@ func (s *Shard) updateTargetAssignment(in *coordinator.In, g *group, out *coordi
 	if in.Config != nil { // prefer the dynamic value
 		assignMs = in.Config.Groups.ConsumerAssignMs
 	}
-	if cg.epoch <= cg.targetEpoch || len(cg.order) > s.config.LargeAbove && cg.assignedAt != 0 &&
+	if cg.epoch <= cg.targetEpoch || len(cg.members) > s.config.LargeAbove && cg.assignedAt != 0 &&
 		in.Mono < cg.assignedAt+int64(config.OfGroup(in.Image, g.id, config.GroupAssigns, assignMs))*millisecond {
 		return
 	}
@@ -462,9 +464,9 @@ func (s *Shard) updateTargetAssignment(in *coordinator.In, g *group, out *coordi
 	readers, topics := cg.assignorInput(in.Image)
 	runAssignor(s.assignor(cg), readers, topics)
 	var pairs []coordinator.Pair
-	for i, m := range cg.order {
-		if !slices.Equal(readers[i].gets, m.target) {
-			pairs = append(pairs, targetPair(g.id, m.id, readers[i].gets))
+	for i, m := range cg.members {
+		if !slices.Equal(readers[i].newTarget, m.target) {
+			pairs = append(pairs, targetPair(g.id, m.id, readers[i].newTarget))
 		}
 	}
 	// The epoch is written last. If a failover loses part of these records, the next coordinator computes the
@@ -473,25 +475,25 @@ func (s *Shard) updateTargetAssignment(in *coordinator.In, g *group, out *coordi
 }
 
 // assignorInput returns the members and their subscribed topics as input for an assignor.
-func (cg *consumerGroup) assignorInput(img *image.Image) (readers []*reader, topics []readTopic) {
+func (cg *consumerGroup) assignorInput(img *image.Image) (readers []*assignorMember, topics []assignorTopic) {
 	place := map[string]int{}
 	for _, name := range cg.subscribed() {
 		if t, ok := img.Topic(name); ok {
-			topics = append(topics, readTopic{id: t.ID, partitions: int32(len(t.Partitions))})
+			topics = append(topics, assignorTopic{id: t.ID, partitions: int32(len(t.Partitions))})
 		}
 	}
-	slices.SortFunc(topics, func(a, b readTopic) int { return strings.Compare(string(a.id[:]), string(b.id[:])) })
+	slices.SortFunc(topics, func(a, b assignorTopic) int { return strings.Compare(string(a.id[:]), string(b.id[:])) })
 	for i := range topics {
 		if t, ok := img.TopicByID(topics[i].id); ok {
 			place[t.Name] = i
 		}
 	}
-	for _, m := range cg.order {
-		r := &reader{id: m.id, instance: text(m.instanceID), had: m.target}
+	for _, m := range cg.members {
+		r := &assignorMember{id: m.id, instance: text(m.instanceID), previousTarget: m.target}
 		for _, name := range cg.topicsOfMember(m) {
 			if i, ok := place[name]; ok {
 				r.topics = append(r.topics, i)
-				topics[i].readers++
+				topics[i].subscribers++
 			}
 		}
 		slices.Sort(r.topics)
@@ -512,14 +514,14 @@ func (cg *consumerGroup) topicsOfMember(m *consumerMember) []string {
 }
 
 // assignor returns the assignor that most members request. The configured order breaks ties.
-func (s *Shard) assignor(cg *consumerGroup) string { return s.preferredAssignor(cg.order) }
+func (s *Shard) assignor(cg *consumerGroup) string { return s.preferredAssignor(cg.members) }
 
 // changesAssignor reports whether the update of a member changes the group's assignor.
-func (s *Shard) changesAssignor(cg *consumerGroup, previous *candidate, next *consumerMember) bool {
+func (s *Shard) changesAssignor(cg *consumerGroup, previous *admittedMember, next *consumerMember) bool {
 	if text(next.assignor) == text(previous.assignor) {
 		return false
 	}
-	others := slices.DeleteFunc(slices.Clone(cg.order), func(m *consumerMember) bool {
+	others := slices.DeleteFunc(slices.Clone(cg.members), func(m *consumerMember) bool {
 		return m.id == next.id || m == previous.replaces
 	})
 	return s.preferredAssignor(append(others, next)) != s.assignor(cg)
@@ -548,20 +550,22 @@ func (cg *consumerGroup) reconcile(in *coordinator.In, g *group, m *consumerMemb
 		return
 	}
 	names := cg.topicsOfMember(m)
-	r := reconciliation{member: m, owners: cg.owners, targetEpoch: cg.targetEpoch, target: m.target, changed: changed,
-		told: q.Topics != nil, has: reportedPartitions(q.Topics), subscribed: func(id record.UUID) bool {
+	r := reconciliation{member: m, owners: cg.owners, targetEpoch: cg.targetEpoch, target: m.target,
+		subscriptionChanged: changed,
+		reportsOwned:        q.Topics != nil, owned: reportedPartitions(q.Topics),
+		subscribed: func(id record.UUID) bool {
 			t, ok := in.Image.TopicByID(id)
 			_, subscribes := slices.BinarySearch(names, nameOf(t, ok))
 			return ok && subscribes
 		}}
 	next := r.next()
-	if next.equal(&m.current) {
+	if next.equal(&m.currentAssignment) {
 		return
 	}
-	next.inheritEpochs(&m.current)
+	next.inheritEpochs(&m.currentAssignment)
 	cg.write(g, out, currentPair(g.id, m.id, &next))
-	if m.revokeUntil = 0; m.state == memberUnrevoked {
-		m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
+	if m.revokeDeadline = 0; m.state == memberUnrevoked {
+		m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
 	}
 }
 
@@ -572,21 +576,22 @@ func nameOf(t *image.Topic, ok bool) string {
 	return t.Name
 }
 
-func (c *current) equal(o *current) bool {
-	return c.epoch == o.epoch && c.previous == o.previous && c.state == o.state && slices.Equal(c.assigned.places, o.assigned.places) &&
-		slices.Equal(c.revoking.places, o.revoking.places)
+func (c *currentAssignment) equal(o *currentAssignment) bool {
+	return c.epoch == o.epoch && c.previousEpoch == o.previousEpoch && c.state == o.state &&
+		slices.Equal(c.assigned.partitions, o.assigned.partitions) &&
+		slices.Equal(c.revoking.partitions, o.revoking.partitions)
 }
 
-// topicPlaces lists the partitions of one topic.
-type topicPlaces struct {
+// topicPartitions lists the partitions of one topic.
+type topicPartitions struct {
 	id         record.UUID
 	partitions []int32
 }
 
-func byTopic(list []place) (out []topicPlaces) {
+func byTopic(list []partitionID) (out []topicPartitions) {
 	for _, p := range list {
 		if n := len(out); n == 0 || out[n-1].id != p.topic {
-			out = append(out, topicPlaces{id: p.topic})
+			out = append(out, topicPartitions{id: p.topic})
 		}
 		t := &out[len(out)-1]
 		t.partitions = append(t.partitions, p.partition)

@@ -13,7 +13,7 @@ import (
 // leaveConsumer removes a member. A static member may leave temporarily. It then keeps its partitions until its session
 // expires, except for those that it was revoking.
 func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest,
-	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *refusal {
+	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *rejection {
 	g := s.groups[q.Group]
 	if g == nil || g.consumer == nil {
 		return reject(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
@@ -35,13 +35,13 @@ func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	resp.MemberID, resp.MemberEpoch = &m.id, q.MemberEpoch
 	if q.MemberEpoch == epochStaticLeave {
 		// The member that replaces this one owns the partitions from epoch 0.
-		departed := current{epoch: epochStaticLeave, previous: m.epoch, state: m.state,
-			assigned: heldSince(m.assigned.places, 0)}
+		departed := currentAssignment{epoch: epochStaticLeave, previousEpoch: m.epoch, state: m.state,
+			assigned: ownedFromEpoch(m.assigned.partitions, 0)}
 		if departed.state == memberUnrevoked {
 			departed.state = memberStable
 		}
 		cg.write(g, out, currentPair(g.id, m.id, &departed))
-		m.revokeUntil = 0 // only the session timeout applies now
+		m.revokeDeadline = 0 // only the session timeout applies now
 		return nil
 	}
 	if code := s.fenceMembers(in, g, []*consumerMember{m}, out); code != errcode.None {
@@ -87,21 +87,21 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 	session := int64(s.config.ConsumerSessionMs) * millisecond // the timeouts of individual members are similar
 	// The node was paused, and heartbeats may still be unread.
 	if late > session/2 {
-		for _, m := range cg.order {
+		for _, m := range cg.members {
 			m.deadline = max(m.deadline, in.Mono+session)
-			if m.revokeUntil != 0 {
-				m.revokeUntil = max(m.revokeUntil, in.Mono+session)
+			if m.revokeDeadline != 0 {
+				m.revokeDeadline = max(m.revokeDeadline, in.Mono+session)
 			}
 		}
 	}
 	var removed []*consumerMember
-	for _, m := range cg.order {
-		if m.deadline <= in.Mono || m.revokeUntil != 0 && m.revokeUntil <= in.Mono {
+	for _, m := range cg.members {
+		if m.deadline <= in.Mono || m.revokeDeadline != 0 && m.revokeDeadline <= in.Mono {
 			removed = append(removed, m)
 		}
 	}
 	if in.Refused != errcode.None {
-		if len(cg.order) > 0 {
+		if len(cg.members) > 0 {
 			s.scheduleTimer(g, in.Mono+retryMs*millisecond, out)
 		}
 		return
@@ -121,7 +121,7 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 		return // the group was downgraded
 	}
 	s.resolvePatterns(in, g, out)
-	if len(cg.order) > 0 {
+	if len(cg.members) > 0 {
 		s.scheduleTimer(g, cg.nextDeadline(), out)
 	}
 }
@@ -161,11 +161,11 @@ func (s *Shard) removeClassicMembers(in *coordinator.In, g *group, removed []*co
 
 // nextDeadline returns the earliest deadline in the group.
 func (cg *consumerGroup) nextDeadline() int64 {
-	at := cg.order[0].deadline
-	for _, m := range cg.order {
+	at := cg.members[0].deadline
+	for _, m := range cg.members {
 		at = min(at, m.deadline)
-		if m.revokeUntil != 0 {
-			at = min(at, m.revokeUntil)
+		if m.revokeDeadline != 0 {
+			at = min(at, m.revokeDeadline)
 		}
 	}
 	for _, p := range cg.patterns {
@@ -182,14 +182,14 @@ func (cg *consumerGroup) nextDeadline() int64 {
 // restoreConsumer starts a session for each member that was loaded.
 func (s *Shard) restoreConsumer(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		m.deadline = in.Mono + int64(m.sessionMs(s.sessionTimeoutMs(in, g)))*millisecond
 		if m.state == memberUnrevoked {
-			m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
+			m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
 		}
 	}
 	cg.scheduleRefresh(in.Mono)
-	if len(cg.order) > 0 {
+	if len(cg.members) > 0 {
 		s.scheduleTimer(g, cg.nextDeadline(), out)
 	}
 }

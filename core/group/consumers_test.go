@@ -24,8 +24,8 @@ type consumerClient struct {
 	pattern  *string
 	assignor *string
 	epoch    int32
-	assigned []place // the last assignment that the client received
-	owned    []place
+	assigned []partitionID // the last assignment that the client received
+	owned    []partitionID
 	reported bool // the client has reported its owned partitions
 	joined   bool // the client has sent its subscription
 	slow     bool // the client does not revoke partitions
@@ -75,13 +75,13 @@ func (c *consumerClient) sendHeartbeat() (changed bool) {
 		c.assigned = nil
 		for _, t := range r.Assignment.Topics {
 			for _, p := range t.Partitions {
-				c.assigned = append(c.assigned, place{t.TopicID, p})
+				c.assigned = append(c.assigned, partitionID{t.TopicID, p})
 			}
 		}
 	}
-	list := sortedPlaces(slices.Clone(c.assigned))
+	list := sortedPartitions(slices.Clone(c.assigned))
 	if c.slow {
-		list = joinPlaces(c.owned, list)
+		list = unionPartitions(c.owned, list)
 	}
 	if !slices.Equal(list, c.owned) {
 		c.owned, c.reported, changed = list, false, true
@@ -98,7 +98,7 @@ func (c *consumerClient) leave(epoch int32) *kmsg.ConsumerGroupHeartbeatResponse
 
 // checkExclusive fails if two members own the same partition, and returns the number of owned partitions.
 func checkExclusive(t interface{ Fatalf(string, ...any) }, all ...*consumerClient) (taken int) {
-	owner := map[place]string{}
+	owner := map[partitionID]string{}
 	for _, c := range all {
 		for _, p := range c.owned {
 			if other, twice := owner[p]; twice {
@@ -153,7 +153,7 @@ func TestConsumerAssignmentIsBalancedAndSticky(t *testing.T) {
 	if got := sizes(one, two); !slices.Equal(got, []int{4, 4}) {
 		t.Fatalf("two members have %v partitions", got)
 	}
-	if _, gone := splitPlaces(before, two.owned); len(gone) > 0 {
+	if _, gone := splitPartitions(before, two.owned); len(gone) > 0 {
 		t.Errorf("a member lost %v though it was to get more", gone)
 	}
 	b.failover()
@@ -378,11 +378,11 @@ func TestCommitsOfEarlierEpochs(t *testing.T) {
 	settle(t, one)
 	alone, all := one.epoch, one.owned
 	settle(t, one, two)
-	kept, lost := splitPlaces(all, one.owned)
+	kept, lost := splitPartitions(all, one.owned)
 	if one.epoch <= alone || len(kept) == 0 || len(lost) == 0 {
 		t.Fatalf("in epoch %d it has %v, in %d had %v", one.epoch, one.owned, alone, all)
 	}
-	send := func(epoch int32, offset int64, partitions ...place) errcode.Code {
+	send := func(epoch int32, offset int64, partitions ...partitionID) errcode.Code {
 		q := commit("g", "one", epoch, "alpha", 0, offset)
 		of := &q.Topics[0].Partitions
 		for *of = (*of)[:0]; len(partitions) > 0; partitions = partitions[1:] {

@@ -47,14 +47,14 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 		}
 		if g.shareOrStreamsType() == shareType {
 			t.ShareStates[g.state()]++
-			t.ShareMembers += int64(len(g.shared.members))
+			t.ShareMembers += int64(len(g.share.members))
 		}
 		if g.members != nil {
-			t.Members += int64(len(g.members.order))
+			t.Members += int64(len(g.members.joinOrder))
 		}
 		if g.consumer != nil {
 			t.Consumers++
-			t.Members += int64(len(g.consumer.order))
+			t.Members += int64(len(g.consumer.members))
 		}
 		for _, o := range g.topics {
 			t.Offsets += int64(len(o.partitions))

@@ -24,7 +24,7 @@ func TestCountGroupsByState(t *testing.T) {
 	want := Tally{States: [Dead]int64{Empty: 4, PreparingRebalance: 1, CompletingRebalance: 1, Stable: 1}, Offsets: 6}
 	for _, g := range b.shard.order {
 		if g.members != nil {
-			want.Members += int64(len(g.members.order))
+			want.Members += int64(len(g.members.joinOrder))
 		}
 	}
 	for _, step := range []int{100, 7, 3} {

@@ -158,7 +158,7 @@ func TestBulkLeaveContinuesAfterDowngrade(t *testing.T) {
 		}
 	}
 	g := b.shard.groups["g"]
-	if g.consumer != nil || len(g.members.order) != 1 || g.members.order[0].id != stays {
-		t.Errorf("%d members are left", len(g.members.order))
+	if g.consumer != nil || len(g.members.joinOrder) != 1 || g.members.joinOrder[0].id != stays {
+		t.Errorf("%d members are left", len(g.members.joinOrder))
 	}
 }

@@ -57,7 +57,7 @@ func TestOffsetExpiry(t *testing.T) {
 				b.advance(ms)
 				return
 			}
-			m := b.shard.groups["g"].members.order[0]
+			m := b.shard.groups["g"].members.joinOrder[0]
 			m.sessionMs = 1<<31 - 1 // avoids simulating a week of heartbeats
 			b.send(heartbeat("g", m.id, 1))
 			b.advance(ms)

@@ -44,20 +44,20 @@ func (s *Shard) Explain(in *coordinator.In, id string) (lines []string) {
 	case g == nil:
 		return nil
 	case g.shareOrStreamsType() == shareType:
-		return g.shared.explain()
+		return g.share.explain()
 	case g.shareOrStreamsType() == streamsType:
 		return g.streams.explain()
 	case g.consumer != nil:
 		lines = append(lines, fmt.Sprintf("consumer protocol, epoch %d", g.consumer.epoch))
-		for _, m := range g.consumer.order {
+		for _, m := range g.consumer.members {
 			lines = append(lines, fmt.Sprintf("member %q (%s): epoch %d, %d partitions assigned, %d to revoke",
-				m.clientID, m.id, m.epoch, len(m.assigned.places), len(m.revoking.places)))
+				m.clientID, m.id, m.epoch, len(m.assigned.partitions), len(m.revoking.partitions)))
 		}
 	case g.members == nil:
 		lines = append(lines, "no members")
 	default:
 		lines = append(lines, fmt.Sprintf("%v, last stored generation %d", g.members.state, g.metadata.generation))
-		for _, m := range g.members.order {
+		for _, m := range g.members.joinOrder {
 			lines = append(lines, fmt.Sprintf("member %q (%s), session timeout %d ms", m.clientID, m.id, m.sessionMs))
 		}
 	}

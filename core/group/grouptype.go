@@ -6,8 +6,8 @@ import "odradek/core/errcode"
 // consumer groups.
 func (g *group) shareOrStreamsType() string {
 	switch {
-	case g == nil || g.consumer != nil || g.metadata.known:
-	case g.shared != nil:
+	case g == nil || g.consumer != nil || g.metadata.exists:
+	case g.share != nil:
 		return shareType
 	case g.streams != nil:
 		return streamsType
@@ -15,7 +15,7 @@ func (g *group) shareOrStreamsType() string {
 	return ""
 }
 
-func (g *group) notConsumerGroupError() *refusal {
+func (g *group) notConsumerGroupError() *rejection {
 	return reject(groupIDNotFound, "Group %s is not a consumer group.", g.id)
 }
 

@@ -26,7 +26,7 @@ func (s *Shard) AppendStored(dst []byte) []byte {
 	groups := slices.Clone(s.order)
 	slices.SortFunc(groups, func(a, b *group) int { return strings.Compare(a.id, b.id) })
 	for _, g := range groups {
-		if d := &g.metadata; d.known {
+		if d := &g.metadata; d.exists {
 			dst = fmt.Appendf(dst, "group %q generation %d type %q protocol %q leader %q since %d\n", g.id,
 				d.generation, d.protocolType, d.protocol, d.leader, d.since)
 			for i := range d.members {
@@ -39,8 +39,8 @@ func (s *Shard) AppendStored(dst []byte) []byte {
 		if g.consumer != nil {
 			dst = g.consumer.appendStored(dst, g.id)
 		}
-		if g.shared != nil {
-			dst = g.shared.appendStored(dst, g.id)
+		if g.share != nil {
+			dst = g.share.appendStored(dst, g.id)
 		}
 		if g.streams != nil {
 			dst = g.streams.appendStored(dst, g.id)
@@ -77,23 +77,24 @@ func (cg *consumerGroup) appendStored(dst []byte, id string) []byte {
 	for _, p := range cg.patterns {
 		dst = fmt.Appendf(dst, "pattern %q of %q: %q by %d at %d\n", p.expression, id, p.topics, p.version, p.at)
 	}
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		dst = fmt.Appendf(dst, "consumer %q of %q instance %q rack %q client %q host %q topics %q pattern %q rebalance %d assignor %q ", m.id, id,
 			text(m.instanceID), text(m.rack), m.clientID, m.clientHost, m.topics, m.pattern, m.rebalanceMs, text(m.assignor))
-		dst = fmt.Appendf(dst, "epoch %d before %d state %d assigned %s revoking %s target %s\n", m.epoch, m.previous, m.state,
-			describeHeld(m.assigned), describeHeld(m.revoking), describePlaces(m.target))
+		dst = fmt.Appendf(dst, "epoch %d before %d state %d assigned %s revoking %s target %s\n", m.epoch,
+			m.previousEpoch, m.state,
+			describeOwned(m.assigned), describeOwned(m.revoking), describePartitions(m.target))
 	}
 	return dst
 }
 
-func describeHeld(h held) string {
-	if len(h.places) == 0 {
+func describeOwned(h ownedPartitions) string {
+	if len(h.partitions) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s since %v", describePlaces(h.places), h.since)
+	return fmt.Sprintf("%s since %v", describePartitions(h.partitions), h.epochs)
 }
 
-func describePlaces(list []place) (text string) {
+func describePartitions(list []partitionID) (text string) {
 	for _, t := range byTopic(list) {
 		text += fmt.Sprintf("%s%v", t.id, t.partitions)
 	}

@@ -252,7 +252,7 @@ func TestChangedProtocolRebalances(t *testing.T) {
 func TestJoinGroupV0UsesSessionTimeoutForRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(with(join("g", ""), func(q *joinRequest) { q.Version, q.RebalanceTimeoutMillis = 0, -1 }))
-	if got := b.shard.groups["g"].members.order[0].rebalanceMs; got != 10_000 {
+	if got := b.shard.groups["g"].members.joinOrder[0].rebalanceMs; got != 10_000 {
 		t.Fatalf("its rebalance timeout is %d", got)
 	}
 }

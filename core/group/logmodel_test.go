@@ -62,7 +62,7 @@ func (f *logModel) compare(s *Shard) error {
 	}
 	held := 0
 	for _, g := range s.order {
-		if g.metadata.known {
+		if g.metadata.exists {
 			p := g.metadata.pair(g.id)
 			if err := check(p.Key, p.Value); err != nil {
 				return err
@@ -153,11 +153,11 @@ func pendingRequests(s *Shard) (n int) {
 		if g.members == nil {
 			continue
 		}
-		for _, m := range g.members.order {
-			if m.join.on {
+		for _, m := range g.members.joinOrder {
+			if m.join.active {
 				n++
 			}
-			if m.sync.on {
+			if m.sync.active {
 				n++
 			}
 		}

@@ -27,23 +27,23 @@ func (s State) String() string { return stateNames[s] }
 // membership holds the current members of a classic group and the progress of its rebalance. It is not persisted. In
 // the state Stable, it matches the group's stored metadata.
 type membership struct {
-	state        State
-	since        record.UnixMillis // when the group entered the state
-	generation   int32
-	protocolType string
-	protocol     string // the selected protocol
-	leader       *member
-	order        []*member // in the order of joining
-	byID         map[string]*member
-	byInstance   map[string]*member
-	support      map[string]int       // the number of members that support each protocol
-	joining      int                  // the number of members with a pending JoinGroup
-	pending      map[string]pendingID // member IDs that were issued but not used yet
+	state           State
+	since           record.UnixMillis // when the group entered the state
+	generation      int32
+	protocolType    string
+	protocol        string // the selected protocol
+	leader          *member
+	joinOrder       []*member // in the order of joining
+	byID            map[string]*member
+	byInstance      map[string]*member
+	protocolSupport map[string]int       // the number of members that support each protocol
+	joining         int                  // the number of members with a pending JoinGroup
+	pending         map[string]pendingID // member IDs that were issued but not used yet
 
-	joinAt, syncAt int64 // the deadline of each phase, or 0 outside that phase
-	first          bool  // the rebalance began in Empty, so the initial delay applies
-	extend         bool  // a member has joined since joinAt was set
-	delay, rest    int64 // the current initial delay, and the time by which it may still be extended
+	joinDeadline, syncDeadline int64 // the deadline of each phase, or 0 outside that phase
+	isInitialRebalance         bool  // the rebalance began in Empty, so the initial delay applies
+	extendDelay                bool  // a member has joined since joinDeadline was set
+	delay, remainingDelay      int64 // the current initial delay, and the time by which it may still be extended
 }
 
 type member struct {
@@ -53,7 +53,7 @@ type member struct {
 	protocols                []protocol // in order of preference
 	assignment               []byte     // valid in Stable
 	deadline                 int64      // the session deadline, suspended while a join or sync is pending
-	join, sync               waiting
+	join, sync               pendingRequest
 	isNew                    bool // the client has not received its member ID yet
 	synced                   bool // it has sent SyncGroup in this generation
 }
@@ -63,20 +63,20 @@ type protocol struct {
 	metadata []byte
 }
 
-// waiting is a request whose response is pending. The field on is false if there is no such request.
-type waiting struct {
+// pendingRequest is a request whose response is pending. The field active is false if there is no such request.
+type pendingRequest struct {
 	token   uint64
 	version int16
-	on      bool
+	active  bool
 }
 
 // state returns the state of the group, which may have no members.
 func (g *group) state() State {
-	if g.shareOrStreamsType() == shareType && len(g.shared.members) > 0 ||
+	if g.shareOrStreamsType() == shareType && len(g.share.members) > 0 ||
 		g.shareOrStreamsType() == streamsType && !g.streams.empty() {
 		return Stable
 	}
-	if g.consumer != nil && len(g.consumer.order) > 0 {
+	if g.consumer != nil && len(g.consumer.members) > 0 {
 		return Stable // the equivalent state of a classic group
 	}
 	if g.members == nil {
@@ -89,17 +89,17 @@ func (g *group) state() State {
 func (g *group) ensureMembers() *membership {
 	if g.members == nil {
 		g.members = &membership{since: g.metadata.since, generation: g.metadata.generation,
-			protocolType: g.metadata.protocolType, byID: map[string]*member{}, support: map[string]int{}}
+			protocolType: g.metadata.protocolType, byID: map[string]*member{}, protocolSupport: map[string]int{}}
 	}
 	return g.members
 }
 
 // add adds a member. The first member sets the protocol type and becomes the leader.
 func (ms *membership) add(m *member, protocolType string) {
-	if len(ms.order) == 0 {
+	if len(ms.joinOrder) == 0 {
 		ms.protocolType, ms.leader = protocolType, m
 	}
-	ms.order = append(ms.order, m)
+	ms.joinOrder = append(ms.joinOrder, m)
 	ms.byID[m.id] = m
 	if m.instanceID != nil {
 		if ms.byInstance == nil {
@@ -113,8 +113,8 @@ func (ms *membership) add(m *member, protocolType string) {
 
 // remove removes a member that has no pending requests. If it was the leader, the oldest remaining member takes over.
 func (ms *membership) remove(m *member) {
-	i := slices.Index(ms.order, m)
-	ms.order = slices.Delete(ms.order, i, i+1)
+	i := slices.Index(ms.joinOrder, m)
+	ms.joinOrder = slices.Delete(ms.joinOrder, i, i+1)
 	delete(ms.byID, m.id)
 	if m.instanceID != nil {
 		delete(ms.byInstance, *m.instanceID)
@@ -122,8 +122,8 @@ func (ms *membership) remove(m *member) {
 	ms.countProtocols(m, -1)
 	if ms.leader == m {
 		ms.leader = nil
-		if len(ms.order) > 0 {
-			ms.leader = ms.order[0]
+		if len(ms.joinOrder) > 0 {
+			ms.leader = ms.joinOrder[0]
 		}
 	}
 }
@@ -137,8 +137,8 @@ func (ms *membership) rename(m *member, id string) {
 
 func (ms *membership) countProtocols(m *member, by int) {
 	for _, p := range m.protocols {
-		if ms.support[p.name] += by; ms.support[p.name] == 0 {
-			delete(ms.support, p.name)
+		if ms.protocolSupport[p.name] += by; ms.protocolSupport[p.name] == 0 {
+			delete(ms.protocolSupport, p.name)
 		}
 	}
 }
@@ -147,9 +147,9 @@ func (ms *membership) countProtocols(m *member, by int) {
 // that all members support. The leader's preference breaks ties.
 func (ms *membership) selectProtocol() string {
 	votes := map[string]int{}
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		for _, p := range m.protocols {
-			if ms.support[p.name] == len(ms.order) {
+			if ms.protocolSupport[p.name] == len(ms.joinOrder) {
 				votes[p.name]++
 				break
 			}
@@ -167,7 +167,7 @@ func (ms *membership) selectProtocol() string {
 // rebalanceTimeout returns the longest rebalance timeout of all members, in nanoseconds.
 func (ms *membership) rebalanceTimeout() int64 {
 	longest := int32(0)
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		longest = max(longest, m.rebalanceMs)
 	}
 	return int64(longest) * millisecond
@@ -181,7 +181,9 @@ func (ms *membership) isPending(memberID string) bool {
 	return ok
 }
 
-func (ms *membership) allJoined() bool { return ms.joining == len(ms.order) && len(ms.pending) == 0 }
+func (ms *membership) allJoined() bool {
+	return ms.joining == len(ms.joinOrder) && len(ms.pending) == 0
+}
 
 func (m *member) metadata(name string) []byte {
 	for _, p := range m.protocols {
@@ -213,9 +215,9 @@ func (ms *membership) check(memberID string, instanceID *string) (*member, errco
 }
 
 func (g *group) respondSync(m *member, code errcode.Code, out *coordinator.Out) {
-	if m.sync.on {
+	if m.sync.active {
 		reply(out, m.sync.token, g.scope, g.assignment(m, m.sync.version, code))
-		m.sync = waiting{}
+		m.sync = pendingRequest{}
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 
 // upgrade converts a classic group to a consumer group when a consumer-protocol member joins. The existing members keep
 // their assignments and continue to use the classic protocol.
-func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coordinator.Out) *refusal {
+func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coordinator.Out) *rejection {
 	ms := g.members
-	cannotUpgrade := func(why string) *refusal {
+	cannotUpgrade := func(why string) *rejection {
 		return reject(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
 	}
 	switch {
@@ -26,14 +26,14 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 		return cannotUpgrade("online upgrade is disabled")
 	case ms.protocolType != consumerType:
 		return cannotUpgrade("the group does not use the consumer embedded protocol")
-	case len(ms.order) > s.config.ConsumerMaxSize:
+	case len(ms.joinOrder) > s.config.ConsumerMaxSize:
 		return cannotUpgrade("the group size exceeds the consumer group maximum size")
-	case len(ms.order) == s.config.ConsumerMaxSize && ms.byID[joiningID] == nil:
+	case len(ms.joinOrder) == s.config.ConsumerMaxSize && ms.byID[joiningID] == nil:
 		return s.groupFullError()
 	}
 	pairs, last := []coordinator.Pair{{Key: groupKey(g.id)}}, []coordinator.Pair(nil)
-	taken := map[place]bool{}
-	for _, m := range ms.order {
+	taken := map[partitionID]bool{}
+	for _, m := range ms.joinOrder {
 		next, ok := toConsumerMember(in.Image, m, ms)
 		switch a := kmsg.NewConsumerMemberAssignment(); {
 		case ok:
@@ -50,21 +50,21 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 			taken[p] = true
 		}
 		pairs = append(pairs, next.pair(g.id))
-		last = append(last, targetPair(g.id, next.id, next.target), currentPair(g.id, next.id, &next.current))
+		last = append(last, targetPair(g.id, next.id, next.target), currentPair(g.id, next.id, &next.currentAssignment))
 	}
 	pairs = append(pairs, (&consumerGroup{}).epochPair(g.id, ms.generation, 0))
 	pairs = append(append(pairs, last...), targetEpochPair(g.id, ms.generation))
 	if code := in.Refusal(pairs...); code != errcode.None {
 		return reject(code, "The coordinator cannot update the group at the moment.")
 	}
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		g.respondJoin(m, joinError(m.join.version, m.id, rebalanceInProgress), out)
 		g.respondSync(m, rebalanceInProgress, out)
 	}
 	g.members = nil
 	out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: pairs})
 	g = s.groups[g.id] // the tombstone may have removed the old group object
-	for _, m := range g.consumer.order {
+	for _, m := range g.consumer.members {
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
 		s.scheduleTimer(g, m.deadline, out)
 	}
@@ -80,7 +80,7 @@ func toConsumerMember(img *image.Image, m *member, ms *membership) (next consume
 	topics, ok := subscribedTopics(metadata)
 	next = consumerMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID, topics: topics,
 		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, m.protocols}}
-	next.epoch, next.previous = ms.generation, ms.generation
+	next.epoch, next.previousEpoch = ms.generation, ms.generation
 	if len(m.assignment) == 0 {
 		return next, ok
 	}
@@ -92,12 +92,12 @@ func toConsumerMember(img *image.Image, m *member, ms *membership) (next consume
 		there, known := img.Topic(t.Topic)
 		for _, p := range t.Partitions {
 			if known && int(p) < len(there.Partitions) {
-				next.target = append(next.target, place{there.ID, p})
+				next.target = append(next.target, partitionID{there.ID, p})
 			}
 		}
 	}
-	next.target = sortedPlaces(next.target)
-	next.assigned = heldSince(next.target, ms.generation)
+	next.target = sortedPartitions(next.target)
+	next.assigned = ownedFromEpoch(next.target, ms.generation)
 	return next, ok
 }
 
@@ -108,7 +108,7 @@ func (s *Shard) canDowngrade(cg *consumerGroup, gone []*consumerMember) bool {
 		return false
 	}
 	left := 0
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		if slices.Contains(gone, m) {
 			continue
 		}
@@ -125,8 +125,8 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 	out *coordinator.Out) errcode.Code {
 	cg := g.consumer
 	ms := &membership{state: Stable, since: in.Wall, generation: cg.epoch, byID: map[string]*member{},
-		support: map[string]int{}}
-	for _, m := range cg.order {
+		protocolSupport: map[string]int{}}
+	for _, m := range cg.members {
 		if slices.Contains(gone, m) {
 			continue
 		}
@@ -134,7 +134,8 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 			rebalanceMs: m.rebalanceMs, sessionMs: m.classic.sessionMs,
 			protocols: m.classic.protocols, synced: true,
 			// The member may not have received the revocation yet.
-			assignment: classicAssignment(in.Image, m, joinPlaces(m.assigned.places, m.revoking.places))}, consumerType)
+			assignment: classicAssignment(in.Image, m, unionPartitions(m.assigned.partitions, m.revoking.partitions))},
+			consumerType)
 	}
 	ms.protocol = ms.selectProtocol()
 	pairs := append(cg.tombstones(g.id), new(ms.stored()).pair(g.id))
@@ -145,11 +146,11 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 	now := s.groups[g.id] // the tombstones may have removed the old group object
 	now.members = ms
 	now.deduplicateMemberData()
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		s.renewSession(in, now, m, out)
 	}
 	now.recordCause(in, why)
-	if rebalance || len(ms.order) > s.config.MaxSize {
+	if rebalance || len(ms.joinOrder) > s.config.MaxSize {
 		s.rebalance(in, now, why, out)
 	}
 	return errcode.None
@@ -166,7 +167,7 @@ func (c *classicMember) supports(name string) bool {
 
 // classicAssignment encodes a member's partitions for the classic protocol, in the same version as the member's
 // subscription.
-func classicAssignment(img *image.Image, m *consumerMember, partitions []place) []byte {
+func classicAssignment(img *image.Image, m *consumerMember, partitions []partitionID) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
 	if p := m.classic.protocols; len(p) > 0 && len(p[0].metadata) >= 2 {
 		a.Version = min(int16(p[0].metadata[1]), 3)

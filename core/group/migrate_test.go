@@ -18,7 +18,7 @@ type classicClient struct {
 	id           string
 	instance     *string
 	generation   int32
-	has          []place
+	has          []partitionID
 	plan         []kmsg.SyncGroupRequestGroupAssignment
 	state        string // join, joining, sync, syncing, stable
 	token        uint64
@@ -145,7 +145,7 @@ func (m *classicClient) synced(r *kmsg.SyncGroupResponse) {
 		m.handleError(errcode.Code(r.ErrorCode))
 		return
 	}
-	var list []place
+	var list []partitionID
 	a := kmsg.NewConsumerMemberAssignment()
 	if len(r.MemberAssignment) > 0 {
 		if err := a.ReadFrom(r.MemberAssignment); err != nil {
@@ -154,11 +154,11 @@ func (m *classicClient) synced(r *kmsg.SyncGroupResponse) {
 	}
 	for _, t := range a.Topics {
 		for _, p := range t.Partitions {
-			list = append(list, place{topicID(t.Topic), p})
+			list = append(list, partitionID{topicID(t.Topic), p})
 		}
 	}
-	list = sortedPlaces(list)
-	_, gone := splitPlaces(m.has, list)
+	list = sortedPartitions(list)
+	_, gone := splitPartitions(m.has, list)
 	if m.has, m.state = list, "stable"; m.cooperative && len(gone) > 0 {
 		m.state = "join"
 	}
@@ -190,7 +190,8 @@ func generationOf(b *broker, id string) int32 {
 		if m := g.consumer.member(id); m != nil {
 			return m.epoch
 		}
-	case g != nil && g.members != nil && slices.ContainsFunc(g.members.order, func(m *member) bool { return m.id == id }):
+	case g != nil && g.members != nil &&
+		slices.ContainsFunc(g.members.joinOrder, func(m *member) bool { return m.id == id }):
 		return g.members.generation
 	}
 	return -1

@@ -35,7 +35,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 		return nil, inconsistentGroupProtocol
 	}
 	m := cg.member(q.MemberID)
-	if m == nil && len(cg.order) >= s.config.ConsumerMaxSize {
+	if m == nil && len(cg.members) >= s.config.ConsumerMaxSize {
 		return nil, groupMaxSizeReached
 	}
 	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !hasValidMetadata(q) || !cg.hasCommonProtocol(q) {
@@ -72,7 +72,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 	cg.reconcile(in, g, now, ownedPartitionsHeartbeat(in, &subscription), !slices.Equal(next.topics, previous.topics),
 		out)
 	now.deadline = in.Mono + int64(now.classic.sessionMs)*millisecond
-	now.revokeUntil = in.Mono + int64(now.rebalanceMs)*millisecond // the deadline for its SyncGroup request
+	now.revokeDeadline = in.Mono + int64(now.rebalanceMs)*millisecond // the deadline for its SyncGroup request
 	s.scheduleMemberTimer(g, now, out)
 	kind, name := consumerType, now.classic.protocols[0].name
 	return &kmsg.JoinGroupResponse{Version: q.Version, Generation: now.epoch, ProtocolType: &kind, Protocol: &name, MemberID: now.id}, errcode.None
@@ -80,12 +80,13 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 
 // admitClassic finds the member that sent a JoinGroup request, or checks that a new member may join.
 func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request,
-	q *kmsg.JoinGroupRequest) (*candidate, errcode.Code) {
-	previous := &candidate{consumerMember: consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}, fresh: true}
+	q *kmsg.JoinGroupRequest) (*admittedMember, errcode.Code) {
+	previous := &admittedMember{consumerMember: consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1},
+		isNew: true}
 	if q.InstanceID == nil {
 		switch m := cg.member(q.MemberID); {
 		case m != nil:
-			return &candidate{consumerMember: *m}, errcode.None
+			return &admittedMember{consumerMember: *m}, errcode.None
 		case q.MemberID == "" && q.Version >= 4:
 			return nil, memberIDRequired
 		case q.MemberID == "":
@@ -100,10 +101,10 @@ func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request
 	case q.MemberID != "" && existing.id != q.MemberID:
 		return nil, fencedInstanceID
 	case q.MemberID != "":
-		return &candidate{consumerMember: *existing}, errcode.None
+		return &admittedMember{consumerMember: *existing}, errcode.None
 	case existing != nil: // the static member has restarted
-		previous = &candidate{consumerMember: *existing, replaces: existing}
-		previous.epoch, previous.previous = 0, 0
+		previous = &admittedMember{consumerMember: *existing, replaces: existing}
+		previous.epoch, previous.previousEpoch = 0, 0
 	}
 	previous.id = newMemberID(*q.InstanceID, in.Random)
 	return previous, errcode.None
@@ -115,8 +116,8 @@ func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request
 func (s *Shard) downgradeOnRejoin(in *coordinator.In, q *kmsg.JoinGroupRequest, g *group, m *consumerMember,
 	out *coordinator.Out) *kmsg.JoinGroupResponse {
 	cg := g.consumer
-	settled := cg.epoch == cg.targetEpoch && slices.Equal(m.assigned.places, m.target) &&
-		!slices.ContainsFunc(cg.order, func(o *consumerMember) bool {
+	settled := cg.epoch == cg.targetEpoch && slices.Equal(m.assigned.partitions, m.target) &&
+		!slices.ContainsFunc(cg.members, func(o *consumerMember) bool {
 			return o != m && (o.state != memberStable || o.epoch != cg.targetEpoch)
 		})
 	id := m.id
@@ -134,7 +135,7 @@ func (s *Shard) downgradeOnRejoin(in *coordinator.In, q *kmsg.JoinGroupRequest, 
 // requires a common protocol.
 func (cg *consumerGroup) hasCommonProtocol(q *kmsg.JoinGroupRequest) bool {
 	return slices.ContainsFunc(q.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
-		return !slices.ContainsFunc(cg.order, func(m *consumerMember) bool {
+		return !slices.ContainsFunc(cg.members, func(m *consumerMember) bool {
 			return m.classic != nil && m.id != q.MemberID && !m.classic.supports(p.Name)
 		})
 	})
@@ -170,8 +171,9 @@ func (s *Shard) syncMixed(in *coordinator.In, q *kmsg.SyncGroupRequest, g *group
 		code = rebalanceInProgress
 	default:
 		kind, name := consumerType, m.classic.protocols[0].name
-		resp.ProtocolType, resp.Protocol, resp.MemberAssignment = &kind, &name, classicAssignment(in.Image, m, m.assigned.places)
-		m.revokeUntil = 0
+		resp.ProtocolType, resp.Protocol, resp.MemberAssignment = &kind, &name,
+			classicAssignment(in.Image, m, m.assigned.partitions)
+		m.revokeDeadline = 0
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
 	}
 	resp.ErrorCode = int16(code)
@@ -197,8 +199,8 @@ func (s *Shard) heartbeatMixed(
 		!(m.state == memberUnreleased && cg.isTargetReleased(m)) {
 		return errcode.None
 	}
-	if m.revokeUntil == 0 { // the deadline for its JoinGroup request
-		m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
+	if m.revokeDeadline == 0 { // the deadline for its JoinGroup request
+		m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
 		s.scheduleMemberTimer(g, m, out)
 	}
 	return rebalanceInProgress
@@ -206,7 +208,7 @@ func (s *Shard) heartbeatMixed(
 
 // isTargetReleased reports whether other members have released all partitions of a member's target assignment.
 func (cg *consumerGroup) isTargetReleased(m *consumerMember) bool {
-	return !slices.ContainsFunc(m.target, func(p place) bool { return cg.owners[p] != nil && cg.owners[p] != m })
+	return !slices.ContainsFunc(m.target, func(p partitionID) bool { return cg.owners[p] != nil && cg.owners[p] != m })
 }
 
 // leaveMixed removes members of either protocol, on their own or an administrator's request. It returns an error code

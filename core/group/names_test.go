@@ -75,7 +75,7 @@ func TestManyMembersWithLongIDsExpire(t *testing.T) {
 		newConsumer(b, "g", strings.Repeat(string(rune('A'+i)), 30_000), "alpha").sendHeartbeat()
 	}
 	b.advance(2 * int64(b.config.ConsumerSessionMs))
-	if n := len(b.shard.groups["g"].consumer.order); n != 0 {
+	if n := len(b.shard.groups["g"].consumer.members); n != 0 {
 		t.Errorf("%d members are still there", n)
 	}
 }

@@ -14,15 +14,15 @@ import (
 
 // topic indexes the groups that have committed offsets in one topic.
 type topic struct {
-	name  string
-	users []*topicOffsets // one for each group, in an order that depends only on the log
+	name         string
+	groupOffsets []*topicOffsets // one for each group, in an order that depends only on the log
 }
 
 // topicOffsets holds the offsets of one group in one topic.
 type topicOffsets struct {
 	group      *group
 	topic      *topic
-	index      int // the index of this entry in topic.users
+	index      int // the index of this entry in topic.groupOffsets
 	partitions []*partitionOffset
 }
 
@@ -89,8 +89,8 @@ func (s *Shard) offsets(g *group, name string) *topicOffsets {
 		t = &topic{name: strings.Clone(name)}
 		s.topics[t.name] = t
 	}
-	to := &topicOffsets{group: g, topic: t, index: len(t.users)}
-	t.users = append(t.users, to)
+	to := &topicOffsets{group: g, topic: t, index: len(t.groupOffsets)}
+	t.groupOffsets = append(t.groupOffsets, to)
 	g.topics = slices.Insert(g.topics, i, to)
 	return to
 }
@@ -148,12 +148,12 @@ func (s *Shard) removeOffset(id, topic string, partition int32) {
 		return
 	}
 	g.topics = slices.Delete(g.topics, i, i+1)
-	users := to.topic.users
+	users := to.topic.groupOffsets
 	last := users[len(users)-1]
 	users[to.index], last.index = last, to.index
 	users[len(users)-1] = nil
-	to.topic.users = users[:len(users)-1]
-	if len(to.topic.users) == 0 {
+	to.topic.groupOffsets = users[:len(users)-1]
+	if len(to.topic.groupOffsets) == 0 {
 		delete(s.topics, to.topic.name)
 	}
 	s.removeIfUnused(g)

@@ -19,8 +19,8 @@ type pattern struct {
 	version    int64    // offset of the metadata image that was searched
 	at         int64    // the wall-clock time of that search
 
-	lookedAt int64 // when this coordinator last resolved it, or 0
-	due      int64 // when to resolve it next, or 0 if it is unused
+	resolvedAt int64 // when this coordinator last resolved it, or 0
+	due        int64 // when to resolve it next, or 0 if it is unused
 }
 
 const minPatternRefreshMs = 10_000 // the minimum time between refreshes after topic creations
@@ -37,7 +37,7 @@ func (cg *consumerGroup) pattern(expression string) *pattern {
 }
 
 // checkPattern rejects an expression that is not valid RE2 or is too complex.
-func checkPattern(expression string) *refusal {
+func checkPattern(expression string) *rejection {
 	re, err := syntax.Parse(expression, syntax.Perl)
 	if err != nil {
 		return reject(invalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %v.",
@@ -94,7 +94,7 @@ func (cg *consumerGroup) usedPatterns(gone []*consumerMember) map[string]bool {
 	if len(cg.patterns) == 0 {
 		return used
 	}
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		if m.pattern != "" && !slices.Contains(gone, m) {
 			used[m.pattern] = true
 		}
@@ -123,7 +123,7 @@ func (s *Shard) resolvePatterns(in *coordinator.In, g *group, out *coordinator.O
 	if unused := cg.unusedPatterns(g.id, cg.usedPatterns(nil)); len(unused) > 0 { // an earlier release left them behind
 		writeInParts(in, g.scope, unused, out)
 	}
-	for _, m := range cg.order {
+	for _, m := range cg.members {
 		if m.subject == nil {
 			continue
 		}
@@ -143,7 +143,7 @@ func (s *Shard) resolvePatterns(in *coordinator.In, g *group, out *coordinator.O
 		}
 		cg.write(g, out, pairs...)
 		p = cg.pattern(m.pattern)
-		p.lookedAt, p.due = in.Mono, in.Mono+s.config.RegexRefreshMs*millisecond
+		p.resolvedAt, p.due = in.Mono, in.Mono+s.config.RegexRefreshMs*millisecond
 	}
 	for _, p := range cg.patterns {
 		if p.due != 0 && p.due <= in.Mono { // no subscriber has sent a heartbeat to this coordinator
@@ -164,7 +164,7 @@ func (m *consumerMember) setSubject(subject *access.Subject) {
 
 // unresolved reports whether a member's pattern has not been resolved yet.
 func (cg *consumerGroup) unresolved() bool {
-	return slices.ContainsFunc(cg.order, func(m *consumerMember) bool {
+	return slices.ContainsFunc(cg.members, func(m *consumerMember) bool {
 		return m.pattern != "" && cg.pattern(m.pattern) == nil
 	})
 }
@@ -172,7 +172,8 @@ func (cg *consumerGroup) unresolved() bool {
 // resolvable reports whether an unresolved pattern can be resolved now. That needs the member's principal, which is
 // known after its first heartbeat to this coordinator.
 func (cg *consumerGroup) resolvable() bool {
-	return slices.ContainsFunc(cg.order, func(m *consumerMember) bool { return m.subject != nil && cg.pattern(m.pattern) == nil })
+	return slices.ContainsFunc(cg.members,
+		func(m *consumerMember) bool { return m.subject != nil && cg.pattern(m.pattern) == nil })
 }
 
 // scheduleRefresh schedules all patterns to be resolved again, but no sooner than minPatternRefreshMs after the last
@@ -180,8 +181,8 @@ func (cg *consumerGroup) resolvable() bool {
 func (cg *consumerGroup) scheduleRefresh(now int64) {
 	for _, p := range cg.patterns {
 		at := now + soon
-		if p.lookedAt != 0 {
-			at = max(at, p.lookedAt+minPatternRefreshMs*millisecond)
+		if p.resolvedAt != 0 {
+			at = max(at, p.resolvedAt+minPatternRefreshMs*millisecond)
 		}
 		if p.due == 0 || p.due > at {
 			p.due = at

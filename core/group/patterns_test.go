@@ -102,11 +102,12 @@ func TestOrphanedPatternIsRemovedAfterLoad(t *testing.T) {
 // A topic without subscribers is not assigned and does not affect the balance.
 func TestTopicWithoutSubscribersIsNotAssigned(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
-		topics := []readTopic{{id: record.UUID{1}, partitions: 3}, {id: record.UUID{2}, partitions: 3, readers: 1}}
-		r := &reader{id: "one", topics: []int{1}, had: []place{{record.UUID{1}, 0}}}
-		runAssignor(assignor, []*reader{r, {id: "two"}}, topics)
-		if len(r.gets) != 3 || r.gets[0].topic != topics[1].id {
-			t.Errorf("%s gives %v", assignor, r.gets)
+		topics := []assignorTopic{{id: record.UUID{1}, partitions: 3},
+			{id: record.UUID{2}, partitions: 3, subscribers: 1}}
+		r := &assignorMember{id: "one", topics: []int{1}, previousTarget: []partitionID{{record.UUID{1}, 0}}}
+		runAssignor(assignor, []*assignorMember{r, {id: "two"}}, topics)
+		if len(r.newTarget) != 3 || r.newTarget[0].topic != topics[1].id {
+			t.Errorf("%s gives %v", assignor, r.newTarget)
 		}
 	}
 }

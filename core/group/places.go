@@ -9,36 +9,36 @@ import (
 	"odradek/core/record"
 )
 
-// place identifies a topic partition by topic ID and partition number. A set of partitions is a sorted slice of places
-// without duplicates.
-type place struct {
+// partitionID identifies a topic partition by topic ID and partition number. A set of partitions is a sorted slice of
+// partitionID values without duplicates.
+type partitionID struct {
 	topic     record.UUID
 	partition int32
 }
 
-func comparePlaces(a, b place) int {
+func comparePartitions(a, b partitionID) int {
 	if c := bytes.Compare(a.topic[:], b.topic[:]); c != 0 {
 		return c
 	}
 	return cmp.Compare(a.partition, b.partition)
 }
 
-func sortedPlaces(list []place) []place {
-	if !slices.IsSortedFunc(list, comparePlaces) {
-		slices.SortFunc(list, comparePlaces)
+func sortedPartitions(list []partitionID) []partitionID {
+	if !slices.IsSortedFunc(list, comparePartitions) {
+		slices.SortFunc(list, comparePartitions)
 	}
 	return slices.Compact(list)
 }
 
-func hasPlace(set []place, p place) bool {
-	_, found := slices.BinarySearchFunc(set, p, comparePlaces)
+func containsPartition(set []partitionID, p partitionID) bool {
+	_, found := slices.BinarySearchFunc(set, p, comparePartitions)
 	return found
 }
 
-// splitPlaces splits a set into the partitions that are in other and those that are not.
-func splitPlaces(set, other []place) (in, out []place) {
+// splitPartitions splits a set into the partitions that are in other and those that are not.
+func splitPartitions(set, other []partitionID) (in, out []partitionID) {
 	for _, p := range set {
-		for len(other) > 0 && comparePlaces(other[0], p) < 0 {
+		for len(other) > 0 && comparePartitions(other[0], p) < 0 {
 			other = other[1:]
 		}
 		if len(other) > 0 && other[0] == p {
@@ -50,25 +50,25 @@ func splitPlaces(set, other []place) (in, out []place) {
 	return in, out
 }
 
-func joinPlaces(a, b []place) []place {
+func unionPartitions(a, b []partitionID) []partitionID {
 	if len(b) == 0 {
 		return a
 	}
-	return sortedPlaces(append(slices.Clone(a), b...))
+	return sortedPartitions(append(slices.Clone(a), b...))
 }
 
-// storedPlaces converts stored partitions to a set.
-func storedPlaces(topics []records.TopicPartitions) (list []place) {
+// partitionsFromStored converts stored partitions to a set.
+func partitionsFromStored(topics []records.TopicPartitions) (list []partitionID) {
 	for _, t := range topics {
 		for _, partition := range t.Partitions {
-			list = append(list, place{t.TopicID, partition})
+			list = append(list, partitionID{t.TopicID, partition})
 		}
 	}
-	return sortedPlaces(list)
+	return sortedPartitions(list)
 }
 
-// storedTopics groups a set by topic for storing. epochs is nil or has one entry for each place.
-func storedTopics(list []place, epochs []int32) (topics []records.TopicPartitions) {
+// storedTopics groups a set by topic for storing. epochs is nil or has one entry for each partition.
+func storedTopics(list []partitionID, epochs []int32) (topics []records.TopicPartitions) {
 	for _, t := range byTopic(list) {
 		stored := records.TopicPartitions{TopicID: t.id, Partitions: t.partitions}
 		if n := len(t.partitions); epochs != nil {

@@ -9,7 +9,7 @@ import (
 
 // maybeCompleteJoin ends the join phase if all members have joined.
 func (s *Shard) maybeCompleteJoin(in *coordinator.In, g *group, out *coordinator.Out) {
-	if ms := g.members; !ms.first && ms.allJoined() {
+	if ms := g.members; !ms.isInitialRebalance && ms.allJoined() {
 		s.completeJoin(in, g, out)
 	}
 }
@@ -23,20 +23,20 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 	}
 	g.recordCause(in, why)
 	g.history.rebalances++
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		g.respondSync(m, rebalanceInProgress, out)
 		if ms.state == CompletingRebalance {
 			m.assignment = nil // the old assignment is obsolete, and this generation has none
 		}
 	}
-	ms.syncAt = 0
-	ms.first = ms.state == Empty
+	ms.syncDeadline = 0
+	ms.isInitialRebalance = ms.state == Empty
 	ms.enter(PreparingRebalance, in.Wall)
-	if ms.first {
+	if ms.isInitialRebalance {
 		// Members usually start at about the same time, and each rebalance pauses all of them. The first rebalance
 		// therefore waits for more members.
-		ms.extend, ms.delay = false, int64(s.config.InitialDelayMs)*millisecond
-		ms.rest = max(ms.rebalanceTimeout()-ms.delay, 0)
+		ms.extendDelay, ms.delay = false, int64(s.config.InitialDelayMs)*millisecond
+		ms.remainingDelay = max(ms.rebalanceTimeout()-ms.delay, 0)
 		s.setJoinDeadline(g, in.Mono+ms.delay, out)
 	} else if ms.allJoined() {
 		s.completeJoin(in, g, out)
@@ -46,7 +46,7 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 }
 
 func (s *Shard) setJoinDeadline(g *group, at int64, out *coordinator.Out) {
-	g.members.joinAt = max(at, soon) // 0 means no deadline, but is a valid time on a fake clock
+	g.members.joinDeadline = max(at, soon) // 0 means no deadline, but is a valid time on a fake clock
 	s.scheduleTimer(g, at, out)
 }
 
@@ -56,9 +56,9 @@ func (ms *membership) enter(state State, now record.UnixMillis) { ms.state, ms.s
 // to the rebalance timeout.
 func (s *Shard) joinDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
-	if ms.first && ms.extend && ms.rest > 0 {
-		delay := min(int64(s.config.InitialDelayMs)*millisecond, ms.rest)
-		ms.extend, ms.rest, ms.delay = false, max(ms.rest-ms.delay, 0), delay
+	if ms.isInitialRebalance && ms.extendDelay && ms.remainingDelay > 0 {
+		delay := min(int64(s.config.InitialDelayMs)*millisecond, ms.remainingDelay)
+		ms.extendDelay, ms.remainingDelay, ms.delay = false, max(ms.remainingDelay-ms.delay, 0), delay
 		s.setJoinDeadline(g, in.Mono+delay, out)
 		return
 	}
@@ -68,18 +68,18 @@ func (s *Shard) joinDue(in *coordinator.In, g *group, out *coordinator.Out) {
 // completeJoin starts the next generation. It includes the members that have joined and all static members.
 func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
-	ms.joinAt = 0
-	for i := len(ms.order) - 1; i >= 0; i-- {
-		if m := ms.order[i]; !m.join.on && m.instanceID == nil {
+	ms.joinDeadline = 0
+	for i := len(ms.joinOrder) - 1; i >= 0; i-- {
+		if m := ms.joinOrder[i]; !m.join.active && m.instanceID == nil {
 			g.explainRemoval(in, m.id, missedJoin, m.rebalanceMs)
 			g.removeMember(m, out)
 		}
 	}
-	if len(ms.order) == 0 {
+	if len(ms.joinOrder) == 0 {
 		s.becomeEmpty(in, g, out)
 		return
 	}
-	if !ms.leader.join.on && !ms.electJoinedLeader() {
+	if !ms.leader.join.active && !ms.electJoinedLeader() {
 		// Only static members remain, and none has rejoined.
 		s.setJoinDeadline(g, in.Mono+max(ms.rebalanceTimeout(), retryMs*millisecond), out)
 		return
@@ -87,21 +87,21 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 	ms.generation++
 	ms.protocol = ms.selectProtocol()
 	ms.enter(CompletingRebalance, in.Wall)
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		m.isNew, m.synced = false, false
-		if m.join.on {
+		if m.join.active {
 			g.respondJoin(m, ms.joinResponse(m, m.join.version), out)
 		}
 		s.renewSession(in, g, m, out)
 	}
-	ms.syncAt = in.Mono + ms.rebalanceTimeout()
-	s.scheduleTimer(g, ms.syncAt, out)
+	ms.syncDeadline = in.Mono + ms.rebalanceTimeout()
+	s.scheduleTimer(g, ms.syncDeadline, out)
 }
 
 // electJoinedLeader makes the first member that has joined the leader.
 func (ms *membership) electJoinedLeader() bool {
-	for _, m := range ms.order {
-		if m.join.on {
+	for _, m := range ms.joinOrder {
+		if m.join.active {
 			ms.leader = m
 			return true
 		}
@@ -145,8 +145,8 @@ func (g *group) store(in *coordinator.In, d metadata, out *coordinator.Out) errc
 // stored returns the metadata to persist for the current generation.
 func (ms *membership) stored() metadata {
 	d := metadata{generation: ms.generation, protocolType: ms.protocolType, protocol: ms.protocol,
-		leader: ms.leader.id, since: ms.since, members: make([]storedMember, len(ms.order))}
-	for i, m := range ms.order {
+		leader: ms.leader.id, since: ms.since, members: make([]storedMember, len(ms.joinOrder))}
+	for i, m := range ms.joinOrder {
 		d.members[i] = storedMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID,
 			rebalanceMs: m.rebalanceMs, sessionMs: m.sessionMs, subscription: m.metadata(ms.protocol),
 			assignment: m.assignment}
@@ -158,7 +158,7 @@ func (ms *membership) stored() metadata {
 // lists are in the order of joining.
 func (g *group) deduplicateMemberData() {
 	for i := range g.metadata.members {
-		m, d := g.members.order[i], &g.metadata.members[i]
+		m, d := g.members.joinOrder[i], &g.metadata.members[i]
 		d.id, d.clientID, d.clientHost, d.instanceID = m.id, m.clientID, m.clientHost, m.instanceID
 		d.subscription, m.assignment = m.metadata(g.metadata.protocol), d.assignment
 	}
@@ -188,7 +188,7 @@ func (s *Shard) restore(in *coordinator.In, g *group, out *coordinator.Out) {
 		ms.leader = leader
 	}
 	g.recordCause(in, progress.Cause{Kind: progress.Loaded})
-	if len(ms.order) > s.config.MaxSize {
+	if len(ms.joinOrder) > s.config.MaxSize {
 		s.rebalance(in, g, progress.Cause{Kind: progress.TooMany}, out)
 	}
 }

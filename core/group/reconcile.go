@@ -3,21 +3,21 @@ package group
 import "odradek/core/record"
 
 // reconciliation advances a member by one step toward its target assignment. A target partition is withheld until its
-// previous owner has revoked it, so two members never own the same partition. The field has holds the partitions that
+// previous owner has revoked it, so two members never own the same partition. The field owned holds the partitions that
 // the member reports as owned.
 type reconciliation struct {
-	member      *consumerMember
-	owners      map[place]*consumerMember
-	targetEpoch int32
-	target      []place
-	subscribed  func(record.UUID) bool
-	changed     bool // the subscription has changed
-	told        bool // the heartbeat lists the owned partitions
-	has         []place
+	member              *consumerMember
+	owners              map[partitionID]*consumerMember
+	targetEpoch         int32
+	target              []partitionID
+	subscribed          func(record.UUID) bool
+	subscriptionChanged bool // the subscription has changed
+	reportsOwned        bool // the heartbeat lists the owned partitions
+	owned               []partitionID
 }
 
 // next returns the member's new state. The caller adds the assignment epochs with inheritEpochs.
-func (r *reconciliation) next() current {
+func (r *reconciliation) next() currentAssignment {
 	m := r.member
 	switch m.state {
 	case memberStable:
@@ -25,26 +25,26 @@ func (r *reconciliation) next() current {
 			return r.moveTowardTarget()
 		}
 	case memberUnrevoked:
-		if !r.stillOwnsAny(m.revoking.places) {
+		if !r.stillOwnsAny(m.revoking.partitions) {
 			return r.moveTowardTarget()
 		}
 	default: // includes states that a newer broker has stored
 		return r.moveTowardTarget()
 	}
-	if r.changed {
+	if r.subscriptionChanged {
 		return r.revokeUnsubscribed()
 	}
-	return m.current
+	return m.currentAssignment
 }
 
 // stillOwnsAny reports whether the member still owns any of the partitions. It returns true if the heartbeat does not
 // list the owned partitions.
-func (r *reconciliation) stillOwnsAny(list []place) bool {
-	if !r.told {
+func (r *reconciliation) stillOwnsAny(list []partitionID) bool {
+	if !r.reportsOwned {
 		return true
 	}
-	for _, p := range r.has {
-		if hasPlace(list, p) {
+	for _, p := range r.owned {
+		if containsPartition(list, p) {
 			return true
 		}
 	}
@@ -52,22 +52,23 @@ func (r *reconciliation) stillOwnsAny(list []place) bool {
 }
 
 // moveTowardTarget moves the member toward its target assignment. It assigns only partitions that no other member owns.
-func (r *reconciliation) moveTowardTarget() current {
+func (r *reconciliation) moveTowardTarget() currentAssignment {
 	m := r.member
-	var target []place
+	var target []partitionID
 	for _, p := range r.target {
 		if r.subscribed(p.topic) {
 			target = append(target, p)
 		}
 	}
-	keep, revoke := splitPlaces(m.assigned.places, target)
-	_, take := splitPlaces(target, keep)
+	keep, revoke := splitPartitions(m.assigned.partitions, target)
+	_, take := splitPartitions(target, keep)
 	if len(revoke) > 0 && r.stillOwnsAny(revoke) {
-		return current{epoch: m.epoch, previous: m.epoch, state: memberUnrevoked, assigned: held{places: keep},
-			revoking: held{places: revoke}}
+		return currentAssignment{epoch: m.epoch, previousEpoch: m.epoch, state: memberUnrevoked,
+			assigned: ownedPartitions{partitions: keep},
+			revoking: ownedPartitions{partitions: revoke}}
 	}
-	next := current{epoch: r.targetEpoch, previous: m.epoch, state: memberStable}
-	var free []place
+	next := currentAssignment{epoch: r.targetEpoch, previousEpoch: m.epoch, state: memberStable}
+	var free []partitionID
 	for _, p := range take {
 		if owner := r.owners[p]; owner != nil && owner != m {
 			next.state = memberUnreleased
@@ -75,15 +76,15 @@ func (r *reconciliation) moveTowardTarget() current {
 		}
 		free = append(free, p)
 	}
-	next.assigned.places = joinPlaces(keep, free)
+	next.assigned.partitions = unionPartitions(keep, free)
 	return next
 }
 
 // revokeUnsubscribed revokes the partitions of topics to which the member no longer subscribes.
-func (r *reconciliation) revokeUnsubscribed() current {
+func (r *reconciliation) revokeUnsubscribed() currentAssignment {
 	m := r.member
-	var keep, revoke []place
-	for _, p := range m.assigned.places {
+	var keep, revoke []partitionID
+	for _, p := range m.assigned.partitions {
 		if r.subscribed(p.topic) {
 			keep = append(keep, p)
 		} else {
@@ -91,12 +92,12 @@ func (r *reconciliation) revokeUnsubscribed() current {
 		}
 	}
 	if len(revoke) == 0 {
-		return m.current
+		return m.currentAssignment
 	}
-	next := m.current
-	next.assigned.places, next.previous = keep, m.epoch
-	if revoking := joinPlaces(m.revoking.places, revoke); r.stillOwnsAny(revoking) {
-		next.state, next.revoking.places = memberUnrevoked, revoking
+	next := m.currentAssignment
+	next.assigned.partitions, next.previousEpoch = keep, m.epoch
+	if revoking := unionPartitions(m.revoking.partitions, revoke); r.stillOwnsAny(revoking) {
+		next.state, next.revoking.partitions = memberUnrevoked, revoking
 	}
 	return next
 }

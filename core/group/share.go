@@ -38,7 +38,7 @@ type shareMember struct {
 	records.ShareMember // its topics are sorted
 	id                  string
 	epoch, previous     int32
-	assigned, target    []place
+	assigned, target    []partitionID
 	deadline            int64 // the session deadline, which is not persisted
 }
 
@@ -66,13 +66,13 @@ func (sg *shareGroup) getOrCreateMember(id string) *shareMember {
 }
 
 // findShare returns the share group with an ID.
-func (s *Shard) findShare(id string) (*group, *refusal) {
+func (s *Shard) findShare(id string) (*group, *rejection) {
 	switch g := s.groups[id]; {
 	case g == nil:
 		return nil, reject(groupIDNotFound, "Group %s not found.", id)
 	case g.shareOrStreamsType() != shareType:
 		return nil, reject(groupIDNotFound, "Group %s is not a share group.", id)
-	case g.shared.unreadable:
+	case g.share.unreadable:
 		return nil, reject(errcode.UnknownServerError, "Share group %s is stored in a format that this release "+
 			"cannot read. Run the release that wrote it, or delete the group.", id)
 	default:
@@ -86,20 +86,20 @@ func (s *Shard) replayShare(recordType int16, key, value []byte) {
 		return // a coordinator never writes such a key
 	}
 	if value == nil {
-		if g := s.groups[id]; g != nil && g.shared != nil {
-			if g.shared.replayTombstone(recordType, member); recordType == records.TypeShareGroup {
-				g.shared = nil
+		if g := s.groups[id]; g != nil && g.share != nil {
+			if g.share.replayTombstone(recordType, member); recordType == records.TypeShareGroup {
+				g.share = nil
 				s.removeIfUnused(g)
 			}
 		}
 		return
 	}
 	g := s.getOrCreateGroup(id)
-	if g.shared == nil {
-		g.shared = &shareGroup{epoch: firstShareEpoch, targetEpoch: firstShareEpoch}
+	if g.share == nil {
+		g.share = &shareGroup{epoch: firstShareEpoch, targetEpoch: firstShareEpoch}
 	}
-	if g.shared.replay(recordType, member, value) != nil || binary.BigEndian.Uint16(value) != records.Version {
-		g.shared.unreadable = true
+	if g.share.replay(recordType, member, value) != nil || binary.BigEndian.Uint16(value) != records.Version {
+		g.share.unreadable = true
 	}
 }
 
@@ -119,10 +119,10 @@ func (sg *shareGroup) replay(recordType int16, member string, value []byte) erro
 		sg.view = nil
 		return apply(value, func(r *records.ShareMember) { m.ShareMember, m.Topics = *r, sortedNames(r.Topics) })
 	case records.TypeShareTarget:
-		return apply(value, func(r *records.TargetAssignment) { m.target = storedPlaces(r.Topics) })
+		return apply(value, func(r *records.TargetAssignment) { m.target = partitionsFromStored(r.Topics) })
 	}
 	return apply(value, func(r *records.ShareAssignment) {
-		m.epoch, m.previous, m.assigned = r.Epoch, r.PreviousEpoch, storedPlaces(r.Assigned)
+		m.epoch, m.previous, m.assigned = r.Epoch, r.PreviousEpoch, partitionsFromStored(r.Assigned)
 	})
 }
 
@@ -172,7 +172,7 @@ func shareTombstones(id string) []coordinator.Pair {
 }
 
 // writeBatch appends one batch for a group, unless the log rejects it.
-func writeBatch(in *coordinator.In, id string, out *coordinator.Out, pairs ...coordinator.Pair) *refusal {
+func writeBatch(in *coordinator.In, id string, out *coordinator.Out, pairs ...coordinator.Pair) *rejection {
 	switch code := in.Refusal(pairs...); code {
 	case errcode.None:
 	case errcode.UnknownServerError:
@@ -186,13 +186,13 @@ func writeBatch(in *coordinator.In, id string, out *coordinator.Out, pairs ...co
 
 func (sg *shareGroup) appendStored(dst []byte, id string) []byte {
 	dst = fmt.Appendf(dst, "share group %q epoch %d hash %d assigned in %d ", id, sg.epoch, sg.hash, sg.targetEpoch)
-	dst = fmt.Appendf(dst, "initializing %s initialized %s deleting %v\n", describePlaces(sg.initializing),
-		describePlaces(sg.initialized), sg.deleting)
+	dst = fmt.Appendf(dst, "initializing %s initialized %s deleting %v\n", describePartitions(sg.initializing),
+		describePartitions(sg.initialized), sg.deleting)
 	for _, m := range sg.members {
 		dst = fmt.Appendf(dst, "share member %q of %q rack %q client %q host %q topics %q ", m.id, id, text(m.RackID),
 			m.ClientID, m.ClientHost, m.Topics)
 		dst = fmt.Appendf(dst, "epoch %d before %d assigned %s target %s\n", m.epoch, m.previous,
-			describePlaces(m.assigned), describePlaces(m.target))
+			describePartitions(m.assigned), describePartitions(m.target))
 	}
 	return dst
 }

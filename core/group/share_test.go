@@ -18,8 +18,8 @@ import (
 	"odradek/core/sharestate"
 )
 
-// shareRig connects a group coordinator to a share coordinator, and to leaders whose logs end at offset 100.
-type shareRig struct {
+// shareFixture connects a group coordinator to a share coordinator, and to leaders whose logs end at offset 100.
+type shareFixture struct {
 	*broker
 	state   *sharestate.Shard
 	commits []uint64
@@ -28,8 +28,8 @@ type shareRig struct {
 	lose    func() bool // decides whether to drop each request and each response
 }
 
-func newShareRig(t *testing.T) *shareRig {
-	r := &shareRig{broker: newBroker(t, Defaults()), state: sharestate.New(sharestate.Config{}), lose: never}
+func newShareFixture(t *testing.T) *shareFixture {
+	r := &shareFixture{broker: newBroker(t, Defaults()), state: sharestate.New(sharestate.Config{}), lose: never}
 	r.in.Image = topics(t, "alpha", "beta", config.GroupsTopic, config.ShareStateTopic)
 	r.in.Config, _ = config.ParseNode([]config.Entry{{Key: "group.share.max.size", Value: "6"}})
 	r.after = func() {
@@ -46,7 +46,7 @@ func newShareRig(t *testing.T) *shareRig {
 func never() bool  { return false }
 func always() bool { return true }
 
-func (r *shareRig) serve(q kmsg.Request) kmsg.Response {
+func (r *shareFixture) serve(q kmsg.Request) kmsg.Response {
 	if list, ok := q.(*kmsg.ListOffsetsRequest); ok {
 		resp := &kmsg.ListOffsetsResponse{}
 		for _, t := range list.Topics {
@@ -63,7 +63,7 @@ func (r *shareRig) serve(q kmsg.Request) kmsg.Response {
 }
 
 // run advances the clock by ms milliseconds, and delivers commits and requests meanwhile.
-func (r *shareRig) run(ms int) {
+func (r *shareFixture) run(ms int) {
 	for range ms / 50 {
 		for ; len(r.commits) > 0; r.commits = r.commits[1:] {
 			r.do(func() { r.shard.Committed(&r.in, r.commits[0], r.out) })
@@ -81,7 +81,7 @@ func (r *shareRig) run(ms int) {
 	}
 }
 
-func shareBeat(member string, epoch int32, topics ...string) *kmsg.ShareGroupHeartbeatRequest {
+func sendShareHeartbeat(member string, epoch int32, topics ...string) *kmsg.ShareGroupHeartbeatRequest {
 	return &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "g", MemberID: member, MemberEpoch: epoch,
 		SubscribedTopicNames: topics}
 }
@@ -100,7 +100,7 @@ var (
 )
 
 // expect waits for the response to a request and checks its error codes.
-func (r *shareRig) expect(q kmsg.Request, want errcode.Code) kmsg.Response {
+func (r *shareFixture) expect(q kmsg.Request, want errcode.Code) kmsg.Response {
 	r.t.Helper()
 	token := r.send(q)
 	for i := 0; r.isPending(token) && i < 300; i++ {
@@ -115,13 +115,13 @@ func (r *shareRig) expect(q kmsg.Request, want errcode.Code) kmsg.Response {
 	return resp
 }
 
-func (r *shareRig) beat(member string, epoch int32, topics ...string) *kmsg.ShareGroupHeartbeatResponse {
+func (r *shareFixture) beat(member string, epoch int32, topics ...string) *kmsg.ShareGroupHeartbeatResponse {
 	r.t.Helper()
-	return r.expect(shareBeat(member, epoch, topics...), errcode.None).(*kmsg.ShareGroupHeartbeatResponse)
+	return r.expect(sendShareHeartbeat(member, epoch, topics...), errcode.None).(*kmsg.ShareGroupHeartbeatResponse)
 }
 
 func TestShareMembership(t *testing.T) {
-	r := newShareRig(t)
+	r := newShareFixture(t)
 	first := r.beat("a", 0, "alpha")
 	if len(first.Assignment.TopicPartitions) != 0 || first.HeartbeatIntervalMillis != shareWaitMs || len(r.calls) > 0 {
 		t.Fatalf("before the commit: %+v, %d calls", first, len(r.calls))
@@ -136,16 +136,16 @@ func TestShareMembership(t *testing.T) {
 	if got := r.beat("a", 3); got.Assignment != nil || got.HeartbeatIntervalMillis != 5000 || len(r.log) != written {
 		t.Fatalf("in a stable group: %+v, %d records", got, len(r.log)-written)
 	}
-	r.expect(shareBeat("a", 1), fencedMemberEpoch)
-	r.expect(shareBeat("a", 4), fencedMemberEpoch)
-	r.expect(shareBeat("b", 3), unknownMemberID)
-	r.expect(shareBeat("b", 0), errcode.InvalidRequest)
-	r.expect(shareBeat(strings.Repeat("b", 37), 0, "alpha"), errcode.InvalidRequest)
-	r.expect(shareBeat("b", 0, make([]string, maxShareTopics+1)...), errcode.InvalidRequest)
+	r.expect(sendShareHeartbeat("a", 1), fencedMemberEpoch)
+	r.expect(sendShareHeartbeat("a", 4), fencedMemberEpoch)
+	r.expect(sendShareHeartbeat("b", 3), unknownMemberID)
+	r.expect(sendShareHeartbeat("b", 0), errcode.InvalidRequest)
+	r.expect(sendShareHeartbeat(strings.Repeat("b", 37), 0, "alpha"), errcode.InvalidRequest)
+	r.expect(sendShareHeartbeat("b", 0, make([]string, maxShareTopics+1)...), errcode.InvalidRequest)
 	for _, id := range "bcdef" {
 		r.beat(string(id), 0, "alpha")
 	}
-	r.expect(shareBeat("z", 0, "alpha"), groupMaxSizeReached)
+	r.expect(sendShareHeartbeat("z", 0, "alpha"), groupMaxSizeReached)
 	for _, q := range []kmsg.Request{alterShare(0), deleteAlpha, deleteShareGroup} {
 		r.expect(q, nonEmptyGroup)
 	}
@@ -155,18 +155,18 @@ func TestShareMembership(t *testing.T) {
 	r.beat("a", 3)
 	r.advance(5000)
 	r.in.Refused = errcode.None
-	if r.advance(1000); len(r.shard.groups["g"].shared.members) != 1 {
+	if r.advance(1000); len(r.shard.groups["g"].share.members) != 1 {
 		t.Fatalf("only member a has kept its session:\n%s", r.shard.AppendStored(nil))
 	}
 	r.in.Image = topics(t, "beta")
 	r.advance(2 * r.config.RetentionMs)
-	if r.wantState("g", Empty); len(r.shard.groups["g"].shared.initialized) > 0 {
+	if r.wantState("g", Empty); len(r.shard.groups["g"].share.initialized) > 0 {
 		t.Error("the group still lists a deleted topic")
 	}
 }
 
 func TestShareOffsets(t *testing.T) {
-	r := newShareRig(t)
+	r := newShareFixture(t)
 	r.expect(deleteAlpha, groupIDNotFound)
 	for i, start := range []int64{30, 10} {
 		r.expect(alterShare(start), errcode.None)
@@ -179,7 +179,7 @@ func TestShareOffsets(t *testing.T) {
 	}
 	r.lose = always
 	token := r.send(deleteAlpha)
-	r.expect(shareBeat("a", 0, "alpha"), errcode.CoordinatorLoadInProgress)
+	r.expect(sendShareHeartbeat("a", 0, "alpha"), errcode.CoordinatorLoadInProgress)
 	r.run(12_000)
 	if responseTo[*kmsg.DeleteShareGroupOffsetsResponse](r.broker, token).ErrorCode == 0 {
 		t.Fatal("the deletion succeeded without the share coordinator")
@@ -193,10 +193,10 @@ func TestShareOffsets(t *testing.T) {
 }
 
 func TestUnreadableShareGroupCanBeDeleted(t *testing.T) {
-	r := newShareRig(t)
+	r := newShareFixture(t)
 	r.log = kafkaShareAndStreamsRecords("g", "t")
 	r.failover()
-	r.expect(shareBeat("a", 0, "alpha"), errcode.UnknownServerError)
+	r.expect(sendShareHeartbeat("a", 0, "alpha"), errcode.UnknownServerError)
 	r.expect(deleteShareGroup, errcode.None)
 	r.beat("a", 0, "alpha")
 }
@@ -205,12 +205,12 @@ func TestUnreadableShareGroupCanBeDeleted(t *testing.T) {
 // response, and the group finally assigns all partitions.
 func TestRandomShareHistories(t *testing.T) {
 	for seed := range uint64(40) {
-		r, rng := newShareRig(t), rand.New(rand.NewPCG(seed, 1))
+		r, rng := newShareFixture(t), rand.New(rand.NewPCG(seed, 1))
 		r.lose = func() bool { return rng.IntN(4) == 0 }
 		for range 150 {
 			r.randomStep(rng)
 			for _, g := range r.shard.order {
-				for _, p := range g.shared.initialized {
+				for _, p := range g.share.initialized {
 					if _, ok := r.state.State(sharestate.Key{Group: "g", Topic: p.topic, Partition: p.partition}); !ok {
 						t.Fatalf("seed %d: %v has no state", seed, p)
 					}
@@ -223,23 +223,24 @@ func TestRandomShareHistories(t *testing.T) {
 			r.beat("a", 0, "alpha", "beta")
 			r.beat("b", 0, "beta")
 		}
-		members := r.shard.groups["g"].shared.members
-		all := allPlaces(r.in.Image, []record.UUID{topicID("alpha"), topicID("beta")})
+		members := r.shard.groups["g"].share.members
+		all := allPartitions(r.in.Image, []record.UUID{topicID("alpha"), topicID("beta")})
 		stored := r.shard.AppendStored(nil)
-		if !slices.Equal(joinPlaces(members[0].assigned, members[1].assigned), all) || len(members[1].assigned) != 2 ||
+		if !slices.Equal(unionPartitions(members[0].assigned, members[1].assigned), all) ||
+			len(members[1].assigned) != 2 ||
 			len(r.responses) != int(r.token) || !bytes.Equal(stored, r.load().AppendStored(nil)) {
 			t.Fatalf("seed %d: %d of %d responses\n%s", seed, len(r.responses), r.token, stored)
 		}
 	}
 }
 
-func (r *shareRig) randomStep(rng *rand.Rand) {
+func (r *shareFixture) randomStep(rng *rand.Rand) {
 	member := []string{"a", "b"}[rng.IntN(2)]
 	switch draw := rng.IntN(20); {
 	case draw < 2:
-		r.send(shareBeat(member, 0, []string{"alpha", "beta"}[rng.IntN(2):]...))
+		r.send(sendShareHeartbeat(member, 0, []string{"alpha", "beta"}[rng.IntN(2):]...))
 	case draw < 6:
-		r.send(shareBeat(member, -1))
+		r.send(sendShareHeartbeat(member, -1))
 	case draw < 10:
 		r.send([]kmsg.Request{alterShare(5), deleteAlpha, deleteShareGroup, describeShare}[draw-6])
 	case draw == 10:
@@ -266,10 +267,11 @@ func FuzzShareGroupRecord(f *testing.F) {
 		f.Add(uint8(i), records.Encode(v))
 	}
 	f.Fuzz(func(t *testing.T, recordType uint8, value []byte) {
-		r := newShareRig(t)
+		r := newShareFixture(t)
 		r.log = []logged{{key: records.Key(records.TypeShareMember+int16(recordType%6), "g", "a"), value: value}}
 		r.failover()
-		for _, q := range []kmsg.Request{shareBeat("a", 0, "alpha"), describeShare, shareBeat("a", -1)} {
+		for _, q := range []kmsg.Request{sendShareHeartbeat("a", 0, "alpha"), describeShare,
+			sendShareHeartbeat("a", -1)} {
 			r.send(q)
 			r.run(200)
 		}

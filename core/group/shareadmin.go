@@ -12,16 +12,16 @@ import (
 )
 
 // Kafka's tools print the messages of these two errors.
-func unknownShareTopic() *refusal {
+func unknownShareTopic() *rejection {
 	return reject(errcode.UnknownTopicOrPartition, "This server does not host this topic-partition.")
 }
 
-func noShareOffsets() *refusal {
+func noShareOffsets() *rejection {
 	return reject(errcode.UnknownTopicOrPartition, "There is no offset information to delete.")
 }
 
 // failure returns the client's error for a task, or nil.
-func (op *shareOperation) failure(t *shareTask) *refusal {
+func (op *shareOperation) failure(t *shareTask) *rejection {
 	switch {
 	case t.code == errcode.None:
 		return nil
@@ -34,7 +34,7 @@ func (op *shareOperation) failure(t *shareTask) *refusal {
 	return reject(t.code, "The share coordinator rejected the request: %v.", t.code)
 }
 
-func (op *shareOperation) firstFailure() *refusal {
+func (op *shareOperation) firstFailure() *rejection {
 	for i := range op.tasks {
 		if why := op.failure(&op.tasks[i]); why != nil {
 			return why
@@ -45,18 +45,18 @@ func (op *shareOperation) firstFailure() *refusal {
 
 // findIdleShareGroup returns a share group if its offsets can be changed now: it has no members and no operation in
 // progress.
-func (s *Shard) findIdleShareGroup(id string) (*shareGroup, *refusal) {
+func (s *Shard) findIdleShareGroup(id string) (*shareGroup, *rejection) {
 	switch g, why := s.findShare(id); {
 	case id == "":
 		return nil, reject(invalidGroupID, "The group id is invalid.")
 	case why != nil:
 		return nil, why
-	case len(g.shared.members) > 0:
+	case len(g.share.members) > 0:
 		return nil, reject(nonEmptyGroup, "The group is not empty.")
-	case g.shared.operation != nil:
+	case g.share.operation != nil:
 		return nil, shareBusy()
 	default:
-		return g.shared, nil
+		return g.share, nil
 	}
 }
 
@@ -71,7 +71,7 @@ func (s *Shard) alterShareOffsets(in *coordinator.In, token uint64, q *kmsg.Alte
 	if why = cmp.Or(why, checkShareBrokers(in)); why == nil && len(set) > 0 {
 		op := newShareOperation(q.GroupID, initializeState, set, newShareClient(in, token, q, resp))
 		for i := range op.tasks {
-			op.tasks[i].start = starts[op.tasks[i].place]
+			op.tasks[i].start = starts[op.tasks[i].partitionID]
 		}
 		epoch := sg.epoch
 		if epoch != sg.unusedEpoch { // only a higher state epoch fences leaders that still have the old state
@@ -90,8 +90,8 @@ func (s *Shard) alterShareOffsets(in *coordinator.In, token uint64, q *kmsg.Alte
 
 // resolveShareOffsets lists the request's partitions in the response, and returns those that exist.
 func resolveShareOffsets(in *coordinator.In, q *kmsg.AlterShareGroupOffsetsRequest,
-	resp *kmsg.AlterShareGroupOffsetsResponse) (set []place, starts map[place]int64) {
-	starts = map[place]int64{}
+	resp *kmsg.AlterShareGroupOffsetsResponse) (set []partitionID, starts map[partitionID]int64) {
+	starts = map[partitionID]int64{}
 	unknown := unknownShareTopic()
 	for _, requested := range q.Topics {
 		a := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: requested.Topic}
@@ -101,7 +101,7 @@ func resolveShareOffsets(in *coordinator.In, q *kmsg.AlterShareGroupOffsetsReque
 		}
 		for _, p := range requested.Partitions {
 			result := kmsg.AlterShareGroupOffsetsResponseTopicPartition{Partition: p.Partition}
-			if at := (place{a.TopicID, p.Partition}); hasPartition(t, p.Partition) {
+			if at := (partitionID{a.TopicID, p.Partition}); hasPartition(t, p.Partition) {
 				set, starts[at] = append(set, at), max(p.StartOffset, -1)
 			} else {
 				result.ErrorCode, result.ErrorMessage = unknown.fields()
@@ -110,7 +110,7 @@ func resolveShareOffsets(in *coordinator.In, q *kmsg.AlterShareGroupOffsetsReque
 		}
 		resp.Topics = append(resp.Topics, a)
 	}
-	return sortedPlaces(set), starts
+	return sortedPartitions(set), starts
 }
 
 // shareOffsetsAltered sends the AlterShareGroupOffsets response. It fails the whole request if any partition has
@@ -130,13 +130,13 @@ func (s *Shard) deleteShareOffsets(in *coordinator.In, token uint64, q *kmsg.Del
 	sg, why := s.findIdleShareGroup(q.GroupID)
 	var ids []record.UUID
 	if why == nil {
-		stored := allPlaces(in.Image, sg.topics())
+		stored := allPartitions(in.Image, sg.topics())
 		for _, requested := range q.Topics {
 			a := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: requested.Topic}
 			switch t, exists := in.Image.Topic(requested.Topic); {
 			case !exists:
 				a.ErrorCode, a.ErrorMessage = unknownShareTopic().fields()
-			case len(placesOfTopic(stored, t.ID)) == 0:
+			case len(partitionsOfTopic(stored, t.ID)) == 0:
 				a.ErrorCode, a.ErrorMessage = noShareOffsets().fields()
 			default:
 				a.TopicID, ids = t.ID, append(ids, t.ID)
@@ -155,9 +155,9 @@ func (s *Shard) deleteShareOffsets(in *coordinator.In, token uint64, q *kmsg.Del
 }
 
 func (s *Shard) deleteShareState(in *coordinator.In, id string, topics []record.UUID, c *shareClient,
-	out *coordinator.Out) *refusal {
-	set := allPlaces(in.Image, topics)
-	intent := s.groups[id].shared.beginDeleting(set).pair(in.Image, id)
+	out *coordinator.Out) *rejection {
+	set := allPartitions(in.Image, topics)
+	intent := s.groups[id].share.beginDeleting(set).pair(in.Image, id)
 	return s.changeShareState(in, newShareOperation(id, deleteState, set, c), out, intent)
 }
 
@@ -165,11 +165,11 @@ func (s *Shard) shareOffsetsDeleted(in *coordinator.In, op *shareOperation, resp
 	out *coordinator.Out) {
 	why := op.firstFailure()
 	if why == nil {
-		set := make([]place, len(op.tasks))
+		set := make([]partitionID, len(op.tasks))
 		for i, t := range op.tasks {
-			set[i] = t.place
+			set[i] = t.partitionID
 		}
-		why = writeBatch(in, op.group, out, s.groups[op.group].shared.endDeleting(set).pair(in.Image, op.group))
+		why = writeBatch(in, op.group, out, s.groups[op.group].share.endDeleting(set).pair(in.Image, op.group))
 	}
 	if resp.ErrorCode, resp.ErrorMessage = why.fields(); why != nil {
 		resp.Topics = nil
@@ -190,9 +190,9 @@ func (s *Shard) deleteNextShareGroup(in *coordinator.In, c *shareClient, out *co
 		}
 		in.Whose = a.Group
 		sg, why := s.findIdleShareGroup(a.Group)
-		if g := s.groups[a.Group]; g.shareOrStreamsType() == shareType && g.shared.unreadable &&
-			g.shared.operation == nil {
-			sg, why = g.shared, removeShareMembers(in, g, slices.Clone(g.shared.members), out)
+		if g := s.groups[a.Group]; g.shareOrStreamsType() == shareType && g.share.unreadable &&
+			g.share.operation == nil {
+			sg, why = g.share, removeShareMembers(in, g, slices.Clone(g.share.members), out)
 		}
 		if why == nil && len(sg.topics()) == 0 {
 			why = writeBatch(in, a.Group, out, shareTombstones(a.Group)...)

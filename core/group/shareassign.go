@@ -13,12 +13,12 @@ const shareAssignor = "simple"
 
 // sharePool is a set of partitions that have the same subscribers.
 type sharePool struct {
-	members []int // indexes into the group's members
-	places  []place
+	members    []int // indexes into the group's members
+	partitions []partitionID
 }
 
 // assignShares returns the target assignment of each member for a set of subscribed partitions.
-func assignShares(img *image.Image, members []*shareMember, places []place) [][]place {
+func assignShares(img *image.Image, members []*shareMember, places []partitionID) [][]partitionID {
 	subscribers := map[record.UUID][]int{}
 	for i, m := range members {
 		for _, name := range m.Topics {
@@ -39,34 +39,34 @@ func assignShares(img *image.Image, members []*shareMember, places []place) [][]
 			pool = &sharePool{members: subscribers[t.id]}
 			byMembers[string(key)], pools = pool, append(pools, pool)
 		}
-		pool.places = append(pool.places, placesOfTopic(places, t.id)...)
+		pool.partitions = append(pool.partitions, partitionsOfTopic(places, t.id)...)
 	}
-	targets := make([][]place, len(members))
+	targets := make([][]partitionID, len(members))
 	for _, pool := range pools {
 		pool.assign(members, targets)
 	}
 	for i := range targets {
-		targets[i] = sortedPlaces(targets[i])
+		targets[i] = sortedPartitions(targets[i])
 	}
 	return targets
 }
 
 // assign adds the pool's partitions to the targets. Members that have few partitions so far get the remainder.
-func (pool *sharePool) assign(members []*shareMember, targets [][]place) {
+func (pool *sharePool) assign(members []*shareMember, targets [][]partitionID) {
 	slices.SortStableFunc(pool.members, func(a, b int) int { return len(targets[a]) - len(targets[b]) })
-	previous, topics := make([][]int, len(pool.members)), byTopic(pool.places)
+	previous, topics := make([][]int, len(pool.members)), byTopic(pool.partitions)
 	for i, m := range pool.members {
 		for _, t := range topics {
-			for _, p := range placesOfTopic(members[m].target, t.id) {
-				if at, found := slices.BinarySearchFunc(pool.places, p, comparePlaces); found {
+			for _, p := range partitionsOfTopic(members[m].target, t.id) {
+				if at, found := slices.BinarySearchFunc(pool.partitions, p, comparePartitions); found {
 					previous[i] = append(previous[i], at)
 				}
 			}
 		}
 	}
-	for i, partitions := range spreadShares(len(pool.places), previous) {
+	for i, partitions := range spreadShares(len(pool.partitions), previous) {
 		for _, at := range partitions {
-			targets[pool.members[i]] = append(targets[pool.members[i]], pool.places[at])
+			targets[pool.members[i]] = append(targets[pool.members[i]], pool.partitions[at])
 		}
 	}
 }

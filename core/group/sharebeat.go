@@ -44,14 +44,14 @@ func (s *Shard) shareHeartbeat(in *coordinator.In, r *coordinator.Request, q *km
 }
 
 // fields returns the error code and message for a response. A nil receiver means success.
-func (r *refusal) fields() (int16, *string) {
+func (r *rejection) fields() (int16, *string) {
 	if r == nil {
 		return 0, nil
 	}
 	return int16(r.code), &r.why
 }
 
-func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *refusal {
+func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *rejection {
 	blank := func(s string) bool { return strings.TrimSpace(s) == "" }
 	switch {
 	case blank(q.MemberID) || utf8.RuneCountInString(q.MemberID) > maxShareMemberID:
@@ -71,7 +71,7 @@ func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *refusal {
 }
 
 // admitShareMember returns the sender of a heartbeat. A new member is not yet part of the group.
-func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeatRequest) (*shareMember, *refusal) {
+func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeatRequest) (*shareMember, *rejection) {
 	isJoining := q.MemberEpoch == 0
 	if why := checkShareBrokers(in); why != nil && isJoining {
 		return nil, why
@@ -83,7 +83,7 @@ func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeat
 	if why != nil {
 		return nil, why
 	}
-	sg := g.shared
+	sg := g.share
 	switch m := sg.member(q.MemberID); {
 	case m != nil && q.MemberEpoch > 0 && q.MemberEpoch != m.epoch && q.MemberEpoch != m.previous:
 		return nil, reject(fencedMemberEpoch, "The member sent epoch %d, but its epoch is %d. It must rejoin the "+
@@ -102,7 +102,7 @@ func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeat
 }
 
 // checkShareBrokers rejects the cluster's first use of share groups while a broker does not implement them.
-func checkShareBrokers(in *coordinator.In) *refusal {
+func checkShareBrokers(in *coordinator.In) *rejection {
 	if _, exists := in.Image.Topic(config.ShareStateTopic); exists {
 		return nil
 	}
@@ -115,13 +115,13 @@ func checkShareBrokers(in *coordinator.In) *refusal {
 // handleShareHeartbeat updates a member and advances its assignment. It renews the member's session even while the log
 // rejects writes.
 func (s *Shard) handleShareHeartbeat(in *coordinator.In, r *coordinator.Request, m *shareMember,
-	resp *kmsg.ShareGroupHeartbeatResponse, out *coordinator.Out) *refusal {
+	resp *kmsg.ShareGroupHeartbeatResponse, out *coordinator.Out) *rejection {
 	q := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
 	if why := s.storeShareMember(in, r, m, out); why != nil {
 		return why
 	}
 	g := s.groups[q.GroupID]
-	sg, settings := g.shared, config.ShareGroupOf(in.Config, in.Image, g.id)
+	sg, settings := g.share, config.ShareGroupOf(in.Config, in.Image, g.id)
 	m = sg.member(q.MemberID)
 	// A member that sends its previous epoch has missed the response that contained its assignment.
 	before, missed := m.assigned, q.MemberEpoch != m.epoch
@@ -147,7 +147,7 @@ func (s *Shard) handleShareHeartbeat(in *coordinator.In, r *coordinator.Request,
 
 // storeShareMember writes a member's metadata if it has changed. A new subscription starts a new group epoch.
 func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *shareMember,
-	out *coordinator.Out) *refusal {
+	out *coordinator.Out) *rejection {
 	q, next := r.Body.(*kmsg.ShareGroupHeartbeatRequest), m.ShareMember
 	next.ClientID, next.ClientHost = r.ClientID, r.ClientHost()
 	if q.RackID != nil {
@@ -165,7 +165,7 @@ func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *
 	if !sameTopics {
 		epoch, members := int32(firstShareEpoch), []*shareMember{{ShareMember: next}}
 		if g := s.groups[q.GroupID]; g != nil {
-			epoch, members = g.shared.epoch, append(members, g.shared.membersExcept(m)...)
+			epoch, members = g.share.epoch, append(members, g.share.membersExcept(m)...)
 		}
 		_, hash := subscribedShareTopics(in.Image, members)
 		pairs = append(pairs, shareEpochPair(q.GroupID, epoch+1, hash))
@@ -182,12 +182,12 @@ func (sg *shareGroup) membersExcept(removed ...*shareMember) []*shareMember {
 // topics.
 func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.Out) {
 	next := records.ShareAssignment{Epoch: m.epoch, PreviousEpoch: m.previous}
-	if m.epoch != g.shared.targetEpoch {
-		next.Epoch, next.PreviousEpoch = g.shared.targetEpoch, m.epoch
-	} else if g.shared.epoch <= g.shared.targetEpoch {
+	if m.epoch != g.share.targetEpoch {
+		next.Epoch, next.PreviousEpoch = g.share.targetEpoch, m.epoch
+	} else if g.share.epoch <= g.share.targetEpoch {
 		return
 	}
-	assigned := slices.DeleteFunc(slices.Clone(m.target), func(p place) bool {
+	assigned := slices.DeleteFunc(slices.Clone(m.target), func(p partitionID) bool {
 		t, ok := in.Image.TopicByID(p.topic)
 		return !ok || !containsTopic(m.Topics, t.Name)
 	})
@@ -211,8 +211,8 @@ func (sg *shareGroup) heartbeatInterval(in *coordinator.In, usual int32) int32 {
 
 // removeShareMembers writes one batch for each removed member. Each batch includes a new group epoch, so the state
 // stays consistent if a failover loses the later batches.
-func removeShareMembers(in *coordinator.In, g *group, removed []*shareMember, out *coordinator.Out) *refusal {
-	sg := g.shared
+func removeShareMembers(in *coordinator.In, g *group, removed []*shareMember, out *coordinator.Out) *rejection {
+	sg := g.share
 	_, hash := subscribedShareTopics(in.Image, sg.membersExcept(removed...))
 	for _, m := range removed {
 		pairs := append(shareMemberTombstones(g.id, m.id), shareEpochPair(g.id, sg.epoch+1, hash))
@@ -231,12 +231,12 @@ func removeShareMembers(in *coordinator.In, g *group, removed []*shareMember, ou
 // shareDue removes the members whose sessions have expired. It starts a full session for members that were just
 // loaded, and for all members if the timer is so late that the node must have been paused.
 func (s *Shard) shareDue(in *coordinator.In, g *group, late int64, out *coordinator.Out) {
-	if g.shared.unreadable {
+	if g.share.unreadable {
 		return
 	}
 	sessionMs := config.ShareGroupOf(in.Config, in.Image, g.id).SessionMs
 	var removed []*shareMember
-	for _, m := range g.shared.members {
+	for _, m := range g.share.members {
 		if session := int64(sessionMs) * millisecond; m.deadline == 0 || late > session/2 {
 			m.deadline = in.Mono + session
 		}

@@ -34,8 +34,8 @@ func (s *Shard) describeShareGroups(in *coordinator.In, token uint64, q *kmsg.Sh
 			d.ErrorCode, d.ErrorMessage = why.fields()
 		default:
 			d.GroupState, d.Assignor = g.state().String(), shareAssignor
-			d.GroupEpoch, d.AssignmentEpoch = g.shared.epoch, g.shared.targetEpoch
-			for _, m := range g.shared.members {
+			d.GroupEpoch, d.AssignmentEpoch = g.share.epoch, g.share.targetEpoch
+			for _, m := range g.share.members {
 				d.Members = append(d.Members, m.describe(in.Image))
 			}
 			if q.IncludeAuthorizedOperations {
@@ -83,7 +83,7 @@ func (s *Shard) describeShareOffsets(in *coordinator.In, token uint64, q *kmsg.D
 			add(t.Topic, t.Partitions)
 		}
 		if g, why := s.findShare(requested.GroupID); why == nil && requested.Topics == nil {
-			for _, initialized := range byTopic(g.shared.initialized) {
+			for _, initialized := range byTopic(g.share.initialized) {
 				if t, ok := in.Image.TopicByID(initialized.id); ok {
 					add(t.Name, initialized.partitions)
 				}
@@ -98,12 +98,12 @@ func (s *Shard) readNextShareOffsets(in *coordinator.In, c *shareClient, out *co
 	resp := c.response.(*kmsg.DescribeShareGroupOffsetsResponse)
 	for ; c.at < len(resp.Groups); c.at++ {
 		d := &resp.Groups[c.at]
-		var set []place
+		var set []partitionID
 		for _, a := range d.Topics {
 			t, _ := in.Image.TopicByID(a.TopicID)
 			for _, p := range a.Partitions {
 				if hasPartition(t, p.Partition) {
-					set = append(set, place{t.ID, p.Partition})
+					set = append(set, partitionID{t.ID, p.Partition})
 				}
 			}
 		}
@@ -113,7 +113,7 @@ func (s *Shard) readNextShareOffsets(in *coordinator.In, c *shareClient, out *co
 			d.Topics = nil
 			d.ErrorCode, d.ErrorMessage = shareBusy().fields()
 		default:
-			op := newShareOperation(d.GroupID, readSummaries, sortedPlaces(set), c)
+			op := newShareOperation(d.GroupID, readSummaries, sortedPartitions(set), c)
 			s.addShareOperation(in, op)
 			s.setTimer(op.id, in.Mono+soon, out)
 			return

@@ -27,7 +27,7 @@ type shareOperation struct {
 	id     uint64 // identifies the operation's timer, requests and commit notification
 	group  string
 	step   shareStep
-	tasks  []shareTask  // sorted by place
+	tasks  []shareTask  // sorted by partition
 	client *shareClient // nil for the initialization of subscribed partitions
 	began  int64
 	calls  int // the number of requests that have no response yet
@@ -40,7 +40,7 @@ type shareOperation struct {
 
 // shareTask holds the progress and the result of a shareOperation for one partition.
 type shareTask struct {
-	place
+	partitionID
 	code        errcode.Code // the result of the last attempt
 	start, end  int64
 	completed   int32
@@ -60,17 +60,17 @@ func newShareClient(in *coordinator.In, token uint64, q kmsg.Request, resp kmsg.
 	return &shareClient{token: token, request: q, response: resp, deadline: in.Mono + shareRequestTimeoutMs*millisecond}
 }
 
-func newShareOperation(group string, step shareStep, set []place, client *shareClient) *shareOperation {
+func newShareOperation(group string, step shareStep, set []partitionID, client *shareClient) *shareOperation {
 	op := &shareOperation{group: group, step: step, client: client, tasks: make([]shareTask, len(set))}
 	for i, p := range set {
-		op.tasks[i] = shareTask{place: p, code: errcode.CoordinatorNotAvailable, start: -1, end: -1}
+		op.tasks[i] = shareTask{partitionID: p, code: errcode.CoordinatorNotAvailable, start: -1, end: -1}
 	}
 	return op
 }
 
 func (op *shareOperation) task(topic record.UUID, partition int32) *shareTask {
-	i, found := slices.BinarySearchFunc(op.tasks, place{topic, partition}, func(t shareTask, p place) int {
-		return comparePlaces(t.place, p)
+	i, found := slices.BinarySearchFunc(op.tasks, partitionID{topic, partition}, func(t shareTask, p partitionID) int {
+		return comparePartitions(t.partitionID, p)
 	})
 	if !found {
 		return nil
@@ -91,7 +91,7 @@ func (t shareTask) pending() bool {
 }
 
 // shareBusy returns an error that makes clients retry at the same coordinator.
-func shareBusy() *refusal {
+func shareBusy() *rejection {
 	return reject(errcode.CoordinatorLoadInProgress, "The coordinator is waiting for share coordinators. Retry.")
 }
 
@@ -104,7 +104,7 @@ func (s *Shard) addShareOperation(in *coordinator.In, op *shareOperation) {
 // changeShareState writes the records that describe the change that an operation is going to make. The operation starts
 // when those records are committed.
 func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *coordinator.Out,
-	intent ...coordinator.Pair) *refusal {
+	intent ...coordinator.Pair) *rejection {
 	if len(s.operations) >= maxShareOperations {
 		return shareBusy()
 	}
@@ -113,7 +113,7 @@ func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *co
 	}
 	s.addShareOperation(in, op)
 	out.Writes[len(out.Writes)-1].Notify = op.id
-	sg := s.groups[op.group].shared
+	sg := s.groups[op.group].share
 	sg.operation, sg.unusedEpoch, op.stateEpoch = op, 0, sg.epoch
 	if t, ok := in.Image.Topic(config.GroupsTopic); ok {
 		op.fence = coordinator.Fence{Topic: t.ID, Epoch: in.Epoch, Offset: out.Next()}
@@ -169,14 +169,14 @@ func (s *Shard) hasTimedOut(in *coordinator.In, op *shareOperation) bool {
 		return in.Mono >= op.client.deadline
 	}
 	ms := (in.Mono - op.began) / millisecond
-	return len(s.groups[op.group].shared.members) == 0 || ms >= in.Config.Shares.InitializeRetryMs ||
+	return len(s.groups[op.group].share.members) == 0 || ms >= in.Config.Shares.InitializeRetryMs ||
 		ms >= sharePartialMs && slices.ContainsFunc(op.tasks, func(t shareTask) bool { return t.code == errcode.None })
 }
 
 func (s *Shard) endShareOperation(in *coordinator.In, op *shareOperation, out *coordinator.Out) {
 	delete(s.operations, op.id)
 	if op.step == initializeState || op.step == deleteState {
-		s.groups[op.group].shared.operation = nil
+		s.groups[op.group].share.operation = nil
 	}
 	if op.client == nil {
 		s.shareInitialized(in, op, out)

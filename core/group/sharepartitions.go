@@ -13,19 +13,19 @@ import (
 // records each initialization or deletion here before it sends the request, so that a failover cannot leave untracked
 // state behind. The methods return modified copies.
 type sharePartitions struct {
-	initializing []place
-	initialized  []place // only these partitions are assigned to members
+	initializing []partitionID
+	initialized  []partitionID // only these partitions are assigned to members
 	deleting     []record.UUID
 }
 
 func storedSharePartitions(r *records.SharePartitions) sharePartitions {
-	places := func(topics []records.ShareTopic) (list []place) {
+	places := func(topics []records.ShareTopic) (list []partitionID) {
 		for _, t := range topics {
 			for _, partition := range t.Partitions {
-				list = append(list, place{t.ID, partition})
+				list = append(list, partitionID{t.ID, partition})
 			}
 		}
-		return sortedPlaces(list)
+		return sortedPartitions(list)
 	}
 	p := sharePartitions{initializing: places(r.Initializing), initialized: places(r.Initialized)}
 	for _, t := range r.Deleting {
@@ -58,7 +58,7 @@ func (p sharePartitions) pair(img *image.Image, group string) coordinator.Pair {
 // topics returns the topics of all three lists. The result can contain duplicates.
 func (p sharePartitions) topics() []record.UUID {
 	ids := slices.Clone(p.deleting)
-	for _, t := range byTopic(joinPlaces(p.initialized, p.initializing)) {
+	for _, t := range byTopic(unionPartitions(p.initialized, p.initializing)) {
 		ids = append(ids, t.id)
 	}
 	return ids
@@ -70,10 +70,10 @@ func (p sharePartitions) topics() []record.UUID {
 //
 // Callers do not put added partitions in the initializing list, so that a retry after a failover can distinguish the
 // two sets. A deletion still finds their state, because their topic is already listed.
-func (p sharePartitions) splitAdded(missing []place) (first, added []place) {
+func (p sharePartitions) splitAdded(missing []partitionID) (first, added []partitionID) {
 	for _, at := range missing {
-		known := len(placesOfTopic(p.initialized, at.topic))+len(placesOfTopic(p.initializing, at.topic)) > 0
-		if _, begun := slices.BinarySearchFunc(p.initializing, at, comparePlaces); known && !begun {
+		known := len(partitionsOfTopic(p.initialized, at.topic))+len(partitionsOfTopic(p.initializing, at.topic)) > 0
+		if _, begun := slices.BinarySearchFunc(p.initializing, at, comparePartitions); known && !begun {
 			added = append(added, at)
 		} else {
 			first = append(first, at)
@@ -82,21 +82,21 @@ func (p sharePartitions) splitAdded(missing []place) (first, added []place) {
 	return first, added
 }
 
-func (p sharePartitions) beginInitializing(set []place) sharePartitions {
-	_, p.initializing = splitPlaces(joinPlaces(p.initializing, set), p.initialized)
+func (p sharePartitions) beginInitializing(set []partitionID) sharePartitions {
+	_, p.initializing = splitPartitions(unionPartitions(p.initializing, set), p.initialized)
 	return p.endDeleting(set) // the initialization overwrites any state left by an unfinished deletion
 }
 
-func (p sharePartitions) endInitializing(set []place) sharePartitions {
-	p.initialized = joinPlaces(p.initialized, set)
-	_, p.initializing = splitPlaces(p.initializing, set)
+func (p sharePartitions) endInitializing(set []partitionID) sharePartitions {
+	p.initialized = unionPartitions(p.initialized, set)
+	_, p.initializing = splitPartitions(p.initializing, set)
 	return p
 }
 
 // beginDeleting moves topics to the deleting list. The set must contain all partitions of those topics.
-func (p sharePartitions) beginDeleting(set []place) sharePartitions {
-	_, p.initializing = splitPlaces(p.initializing, set)
-	_, p.initialized = splitPlaces(p.initialized, set)
+func (p sharePartitions) beginDeleting(set []partitionID) sharePartitions {
+	_, p.initializing = splitPartitions(p.initializing, set)
+	_, p.initialized = splitPartitions(p.initialized, set)
 	p = p.endDeleting(set)
 	for _, t := range byTopic(set) {
 		p.deleting = append(p.deleting, t.id)
@@ -104,40 +104,40 @@ func (p sharePartitions) beginDeleting(set []place) sharePartitions {
 	return p
 }
 
-func (p sharePartitions) endDeleting(set []place) sharePartitions {
+func (p sharePartitions) endDeleting(set []partitionID) sharePartitions {
 	p.deleting = slices.DeleteFunc(slices.Clone(p.deleting), func(id record.UUID) bool {
-		return len(placesOfTopic(set, id)) > 0
+		return len(partitionsOfTopic(set, id)) > 0
 	})
 	return p
 }
 
-// placesOfTopic returns the part of a set that belongs to a topic.
-func placesOfTopic(set []place, id record.UUID) []place {
-	from, _ := slices.BinarySearchFunc(set, place{id, 0}, comparePlaces)
-	to, _ := slices.BinarySearchFunc(set, place{id, 1<<31 - 1}, comparePlaces)
+// partitionsOfTopic returns the part of a set that belongs to a topic.
+func partitionsOfTopic(set []partitionID, id record.UUID) []partitionID {
+	from, _ := slices.BinarySearchFunc(set, partitionID{id, 0}, comparePartitions)
+	to, _ := slices.BinarySearchFunc(set, partitionID{id, 1<<31 - 1}, comparePartitions)
 	return set[from:to]
 }
 
-// allPlaces returns all partitions of the given topics. It skips topics that do not exist.
-func allPlaces(img *image.Image, ids []record.UUID) (set []place) {
+// allPartitions returns all partitions of the given topics. It skips topics that do not exist.
+func allPartitions(img *image.Image, ids []record.UUID) (set []partitionID) {
 	seen := map[record.UUID]bool{}
 	for _, id := range ids {
 		if t, ok := img.TopicByID(id); ok && !seen[id] {
 			seen[id] = true
 			for i := range t.Partitions {
-				set = append(set, place{id, int32(i)})
+				set = append(set, partitionID{id, int32(i)})
 			}
 		}
 	}
-	return sortedPlaces(set)
+	return sortedPartitions(set)
 }
 
 // dropDeletedTopics rewrites a share group's partition lists if they contain a deleted topic. This is only a cleanup,
 // because the code that uses the lists skips such topics.
 func dropDeletedTopics(in *coordinator.In, g *group, out *coordinator.Out) {
-	for _, id := range g.shared.topics() {
-		if _, exists := in.Image.TopicByID(id); !exists && !g.shared.unreadable {
-			writeBatch(in, g.id, out, g.shared.pair(in.Image, g.id))
+	for _, id := range g.share.topics() {
+		if _, exists := in.Image.TopicByID(id); !exists && !g.share.unreadable {
+			writeBatch(in, g.id, out, g.share.pair(in.Image, g.id))
 			return
 		}
 	}

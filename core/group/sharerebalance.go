@@ -18,9 +18,10 @@ import (
 type shareView struct {
 	image          record.Offset
 	hash           int64
-	ready, missing []place // subscribed partitions that are initialized, and those that are not
-	covered        bool    // the targets consist of exactly the ready partitions
-	idle           bool    // a ready partition is unassigned, or a member has no partitions although some are ready
+	ready, missing []partitionID // subscribed partitions that are initialized, and those that are not
+	covered        bool          // the targets consist of exactly the ready partitions
+	// A ready partition is unassigned, or a member has no partitions although some are ready.
+	idle bool
 }
 
 // subscribedShareTopics returns the existing topics to which the members subscribe, and a hash of their IDs and
@@ -48,14 +49,14 @@ func (sg *shareGroup) viewAt(img *image.Image) *shareView {
 	ids, hash := subscribedShareTopics(img, sg.members)
 	if sg.view == nil || sg.view.hash != hash {
 		v := &shareView{hash: hash}
-		v.ready, v.missing = splitPlaces(allPlaces(img, ids), sg.initialized)
-		var targets []place
+		v.ready, v.missing = splitPartitions(allPartitions(img, ids), sg.initialized)
+		var targets []partitionID
 		for _, m := range sg.members {
 			targets = append(targets, m.target...)
 			v.idle = v.idle || len(m.target) == 0 && len(v.ready) > 0
 		}
-		targets = sortedPlaces(targets)
-		_, unassigned := splitPlaces(v.ready, targets)
+		targets = sortedPartitions(targets)
+		_, unassigned := splitPartitions(v.ready, targets)
 		v.covered, v.idle, sg.view = slices.Equal(targets, v.ready), v.idle || len(unassigned) > 0, v
 	}
 	sg.view.image = img.Offset()
@@ -66,7 +67,7 @@ func (sg *shareGroup) viewAt(img *image.Image) *shareView {
 // of the current epoch. A small group does not wait for the assignment interval if a partition is unassigned or a
 // member is idle. If a write fails, the next heartbeat retries it.
 func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, out *coordinator.Out) {
-	sg := g.shared
+	sg := g.share
 	v := sg.viewAt(in.Image)
 	if v.hash != sg.hash || !v.covered && sg.targetEpoch >= sg.epoch {
 		writeBatch(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
@@ -99,7 +100,7 @@ func (sg *shareGroup) shouldDelayAssignment(now int64, intervalMs int32) bool {
 
 // initializeShare asks the share coordinators to create the state of newly subscribed partitions.
 func (s *Shard) initializeShare(in *coordinator.In, g *group, out *coordinator.Out) {
-	sg := g.shared
+	sg := g.share
 	missing := sg.viewAt(in.Image).missing
 	if len(missing) == 0 {
 		sg.waitingSince = 0
@@ -119,13 +120,13 @@ func (s *Shard) initializeShare(in *coordinator.In, g *group, out *coordinator.O
 }
 
 // shareInitialized stores the outcome of an initialization. The next heartbeat assigns the partitions.
-func (s *Shard) shareInitialized(in *coordinator.In, op *shareOperation, out *coordinator.Out) *refusal {
-	sg := s.groups[op.group].shared
-	var done []place
+func (s *Shard) shareInitialized(in *coordinator.In, op *shareOperation, out *coordinator.Out) *rejection {
+	sg := s.groups[op.group].share
+	var done []partitionID
 	fenced := false
 	for _, t := range op.tasks {
 		if fenced = fenced || t.code == errcode.FencedStateEpoch; t.code == errcode.None {
-			done = append(done, t.place)
+			done = append(done, t.partitionID)
 		}
 	}
 	if fenced { // a Kafka broker stores a higher state epoch from an earlier group with this ID

@@ -10,7 +10,7 @@ import (
 )
 
 // growAlpha adds a fifth partition to the topic alpha.
-func (r *shareRig) growAlpha() {
+func (r *shareFixture) growAlpha() {
 	added := &image.PartitionRecord{PartitionID: 4, TopicID: topicID("alpha"), Replicas: nodes(1), Isr: nodes(1),
 		Leader: 1}
 	img, err := r.in.Image.Replay([]image.Record{added}, image.At{Offset: r.in.Image.Offset() + 1, Epoch: 1})
@@ -20,13 +20,13 @@ func (r *shareRig) growAlpha() {
 	r.in.Image = img
 }
 
-func (r *shareRig) joinAlpha() {
+func (r *shareFixture) joinAlpha() {
 	r.beat("a", 0, "alpha")
 	r.run(1000)
 }
 
 // joinAlphaAndFailOver leaves an initialization unfinished.
-func (r *shareRig) joinAlphaAndFailOver() {
+func (r *shareFixture) joinAlphaAndFailOver() {
 	r.lose = always
 	r.joinAlpha()
 	r.commits, r.calls, r.lose = nil, nil, never
@@ -35,11 +35,12 @@ func (r *shareRig) joinAlphaAndFailOver() {
 }
 
 func TestShareStartOffsets(t *testing.T) {
-	type step = func(*shareRig)
-	join, interrupted, grow := (*shareRig).joinAlpha, (*shareRig).joinAlphaAndFailOver, (*shareRig).growAlpha
-	leave := func(r *shareRig) { r.beat("a", -1) }
-	reset := func(r *shareRig) { r.expect(alterShare(30), errcode.None) }
-	deleteOffsets := func(r *shareRig) { r.expect(deleteAlpha, errcode.None) }
+	type step = func(*shareFixture)
+	join, interrupted, grow := (*shareFixture).joinAlpha, (*shareFixture).joinAlphaAndFailOver,
+		(*shareFixture).growAlpha
+	leave := func(r *shareFixture) { r.beat("a", -1) }
+	reset := func(r *shareFixture) { r.expect(alterShare(30), errcode.None) }
+	deleteOffsets := func(r *shareFixture) { r.expect(deleteAlpha, errcode.None) }
 	for _, c := range []struct {
 		name  string
 		steps []step
@@ -54,7 +55,7 @@ func TestShareStartOffsets(t *testing.T) {
 		{"added, then deleted", []step{join, grow, interrupted, leave, deleteOffsets}, []int64{-1, -1, -1, -1, -1}},
 		{"omitted from a reset", []step{reset}, []int64{30, 0, 0, 0}},
 	} {
-		r := newShareRig(t)
+		r := newShareFixture(t)
 		for _, do := range append(c.steps, join) {
 			do(r)
 		}

@@ -15,14 +15,14 @@ import (
 
 // metadata holds a GroupMetadata record, which is a generation with its assignment.
 type metadata struct {
-	known        bool // the record exists
-	generation   int32
-	protocolType string
-	protocol     string
-	leader       string
-	since        record.UnixMillis // when the group entered the stored state; NoTimestamp in old records
-	members      []storedMember
-	handedBack   bool // the group was just downgraded and still has its consumer-protocol assignments
+	exists         bool // the record exists
+	generation     int32
+	protocolType   string
+	protocol       string
+	leader         string
+	since          record.UnixMillis // when the group entered the stored state; NoTimestamp in old records
+	members        []storedMember
+	justDowngraded bool // the group was just downgraded and still has its consumer-protocol assignments
 }
 
 type storedMember struct {
@@ -51,8 +51,8 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 		return nil
 	}
 	kind := int16(binary.BigEndian.Uint16(key))
-	ended := s.ended
-	s.ended = ""
+	ended := s.justDeleted
+	s.justDeleted = ""
 	if records.IsConsumer(kind) {
 		return s.replayConsumer(kind, key, value)
 	}
@@ -103,9 +103,10 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 		since = record.NoTimestamp
 	}
 	g := s.getOrCreateGroup(k.Group)
-	g.metadata = metadata{known: true, generation: v.Generation, protocolType: strings.Clone(v.ProtocolType),
+	g.metadata = metadata{exists: true, generation: v.Generation, protocolType: strings.Clone(v.ProtocolType),
 		protocol: strings.Clone(text(v.Protocol)),
-		leader:   strings.Clone(text(v.Leader)), since: since, members: storedMembers(v.Members, g.members), handedBack: ended == k.Group}
+		leader:   strings.Clone(text(v.Leader)), since: since, members: storedMembers(v.Members, g.members),
+		justDowngraded: ended == k.Group}
 	return nil
 }
 

@@ -67,9 +67,10 @@ func TestRecordEncodingMatchesKafka(t *testing.T) {
 		classic: &classicMember{sessionMs: 10_000, protocols: []protocol{{"range", []byte{9, 8, 7}}}}}
 	ours["consumer"], ours["consumer-bare"], ours["consumer-classic"] = one.pair("g"), two.pair("g"), three.pair("g")
 	ours["epoch"], ours["target-epoch"] = (&consumerGroup{}).epochPair("g", 6, 77), targetEpochPair("g", 6)
-	ours["target"] = targetPair("g", "one", []place{{id, 1}, {id, 2}})
-	ours["current"] = currentPair("g", "one", &current{epoch: 5, previous: 4, state: memberUnrevoked, assigned: heldSince([]place{{id, 1}}, 3),
-		revoking: heldSince([]place{{id, 2}}, 4)})
+	ours["target"] = targetPair("g", "one", []partitionID{{id, 1}, {id, 2}})
+	ours["current"] = currentPair("g", "one", &currentAssignment{epoch: 5, previousEpoch: 4, state: memberUnrevoked,
+		assigned: ownedFromEpoch([]partitionID{{id, 1}}, 3),
+		revoking: ownedFromEpoch([]partitionID{{id, 2}}, 4)})
 	ours["pattern"] = patternPair("g", &pattern{expression: "a.*", topics: []string{"alpha"}, version: 12, at: now})
 	ours["epoch-tombstone"] = coordinator.Pair{Key: records.Key(records.TypeGroupMetadata, "g")}
 	if len(kafkas) != len(ours) {

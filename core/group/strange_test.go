@@ -102,7 +102,7 @@ type knownMember struct {
 	group, id string
 	instance  *string
 	epoch     int32
-	owned     []place
+	owned     []partitionID
 }
 
 // fatal turns a fatal test failure into a panic, so that it ends only the current run.
@@ -239,8 +239,8 @@ func (w *fuzzRun) check() {
 
 // checkSingleOwner panics if two members share a partition in the current or the target assignment.
 func checkSingleOwner(g *group) {
-	now, target := map[place]string{}, map[place]string{}
-	take := func(owners map[place]string, m *consumerMember, list []place) {
+	now, target := map[partitionID]string{}, map[partitionID]string{}
+	take := func(owners map[partitionID]string, m *consumerMember, list []partitionID) {
 		for _, p := range list {
 			if owners[p] != "" {
 				panic(fmt.Sprintf("in one epoch a partition is of two members: %s-%d of %s and %s", p.topic,
@@ -249,9 +249,9 @@ func checkSingleOwner(g *group) {
 			owners[p] = m.id
 		}
 	}
-	for _, m := range g.consumer.order {
-		take(now, m, m.assigned.places)
-		take(now, m, m.revoking.places)
+	for _, m := range g.consumer.members {
+		take(now, m, m.assigned.partitions)
+		take(now, m, m.revoking.partitions)
 		take(target, m, m.target)
 	}
 	if len(now) != len(g.consumer.owners) {
@@ -321,8 +321,8 @@ func wholeState(s *Shard) string {
 		if g.consumer == nil {
 			continue
 		}
-		for _, m := range g.consumer.order {
-			text = fmt.Appendf(text, "%s of %s: stored %t, leads its instance %t\n", m.id, g.id, m.stored,
+		for _, m := range g.consumer.members {
+			text = fmt.Appendf(text, "%s of %s: stored %t, leads its instance %t\n", m.id, g.id, m.hasMetadataRecord,
 				g.consumer.byInstance[stringOrDash(m.instanceID)] == m)
 			if m.classic != nil {
 				text = fmt.Appendf(text, "%s of %s: session %d protocols %q\n", m.id, g.id, m.classic.sessionMs,

@@ -72,7 +72,7 @@ func (w *fuzzRun) currentMember(group string) knownMember {
 	}
 	var all []knownMember
 	if g.members != nil {
-		for _, m := range g.members.order {
+		for _, m := range g.members.joinOrder {
 			all = append(all, knownMember{group: group, id: m.id, instance: m.instanceID, epoch: g.members.generation})
 		}
 		for _, id := range slices.Sorted(maps.Keys(g.members.pending)) {
@@ -80,9 +80,9 @@ func (w *fuzzRun) currentMember(group string) knownMember {
 		}
 	}
 	if g.consumer != nil {
-		for _, m := range g.consumer.order {
+		for _, m := range g.consumer.members {
 			all = append(all, knownMember{group: group, id: m.id, instance: m.instanceID, epoch: m.epoch,
-				owned: m.assigned.places})
+				owned: m.assigned.partitions})
 		}
 	}
 	if len(all) == 0 {
@@ -131,15 +131,15 @@ func (w *fuzzRun) names() []string {
 }
 
 // partitions returns the partitions that a member reports as owned, which may be wrong.
-func (w *fuzzRun) partitions(m knownMember) []place {
+func (w *fuzzRun) partitions(m knownMember) []partitionID {
 	switch w.rng.IntN(8) {
 	case 0:
 		return nil
 	case 1:
-		list := []place{{topicID("nobody's"), 0}}
+		list := []partitionID{{topicID("nobody's"), 0}}
 		for range w.rng.IntN(6) {
 			if t, ok := w.b.in.Image.Topic(w.topicName()); ok {
-				list = append(list, place{t.ID, pickFrom[int32](w, 0, 1, 2, 3, -1, 1000, math.MaxInt32)})
+				list = append(list, partitionID{t.ID, pickFrom[int32](w, 0, 1, 2, 3, -1, 1000, math.MaxInt32)})
 			}
 		}
 		return list
@@ -300,12 +300,12 @@ func (w *fuzzRun) formClassicGroup() {
 // assignments returns a leader's assignments, which may overlap or be malformed.
 func (w *fuzzRun) assignments(g *group) (list []kmsg.SyncGroupRequestGroupAssignment) {
 	overlap := w.rng.IntN(10) == 0
-	for i, m := range g.members.order {
+	for i, m := range g.members.joinOrder {
 		a := kmsg.NewConsumerMemberAssignment()
 		for _, name := range []string{"alpha", "beta", "missing"} {
 			t := kmsg.ConsumerMemberAssignmentTopic{Topic: name}
 			for p := range int32(5) {
-				if overlap || int(p)%len(g.members.order) == i {
+				if overlap || int(p)%len(g.members.joinOrder) == i {
 					t.Partitions = append(t.Partitions, p)
 				}
 			}
@@ -471,7 +471,7 @@ func (w *fuzzRun) recordResponse(token uint64, sender knownMember) {
 			sender.owned = nil
 			for _, t := range r.Assignment.Topics {
 				for _, p := range t.Partitions {
-					sender.owned = append(sender.owned, place{t.TopicID, p})
+					sender.owned = append(sender.owned, partitionID{t.TopicID, p})
 				}
 			}
 		}

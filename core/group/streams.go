@@ -17,10 +17,10 @@ const streamsType = "streams"
 // streamsGroup is the membership of a streams group (KIP-1071).
 type streamsGroup struct {
 	records.StreamsGroup
-	targetEpoch int32
-	topology    *streams.Topology
-	readers     map[string]string // maps each input topic to the subtopology that reads it
-	members     []*streamsMember  // sorted by ID
+	targetEpoch        int32
+	topology           *streams.Topology
+	subtopologyByTopic map[string]string // maps each input topic to the subtopology that reads it
+	members            []*streamsMember  // sorted by ID
 	// holders lists the members that hold each task in any role. While a compacted log is replayed, a task can have
 	// two owners, because the record in which the first one released it may be gone.
 	holders map[streams.Task][]*streamsMember
@@ -45,7 +45,7 @@ type streamsMember struct {
 
 	// The remaining fields are not stored.
 	deadline            int64 // the session deadline
-	revokeUntil         int64 // the revocation deadline, or 0 if there is nothing to revoke
+	revokeDeadline      int64 // the revocation deadline, or 0 if there is nothing to revoke
 	confirmed           bool  // the member has reported that it runs its assigned tasks
 	offsets, endOffsets []streams.Offset
 }
@@ -92,7 +92,7 @@ func (sg *streamsGroup) stateName() string {
 }
 
 // findStreams returns the streams group with an ID.
-func (s *Shard) findStreams(id string) (*group, *refusal) {
+func (s *Shard) findStreams(id string) (*group, *rejection) {
 	g := s.groups[id]
 	if g == nil {
 		return nil, reject(groupIDNotFound, "Group %s not found.", id)
@@ -145,7 +145,7 @@ func (sg *streamsGroup) replay(recordType int16, member string, value []byte) er
 		return apply(value, func(r *records.TargetMetadata) { sg.targetEpoch = r.Epoch })
 	case records.TypeStreamsTopology:
 		return apply(value, func(r *records.StreamsTopology) {
-			sg.topology, sg.readers, sg.view = &r.Topology, r.Readers(), nil
+			sg.topology, sg.subtopologyByTopic, sg.view = &r.Topology, r.Readers(), nil
 		})
 	}
 	i, found := sg.search(member)
@@ -167,7 +167,7 @@ func (sg *streamsGroup) replayTombstone(recordType int16, member string) {
 	i, found := sg.search(member)
 	switch {
 	case recordType == records.TypeStreamsTopology:
-		sg.topology, sg.readers, sg.view = nil, nil, nil
+		sg.topology, sg.subtopologyByTopic, sg.view = nil, nil, nil
 	case recordType == records.TypeStreamsTargetMetadata:
 		sg.targetEpoch = firstEpoch
 	case !found:

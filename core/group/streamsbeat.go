@@ -15,8 +15,9 @@ import (
 	"odradek/core/streams"
 )
 
-// streamsBeat holds one StreamsGroupHeartbeat request, with the group, member and settings that apply to it.
-type streamsBeat struct {
+// streamsHeartbeatContext holds one StreamsGroupHeartbeat request, with the group, member and settings that apply to
+// it.
+type streamsHeartbeatContext struct {
 	*kmsg.StreamsGroupHeartbeatRequest
 	from     *coordinator.Request
 	reported *streams.Assignment // nil if the heartbeat has no task lists
@@ -46,11 +47,11 @@ func (s *Shard) streamsHeartbeat(in *coordinator.In, r *coordinator.Request, q *
 
 // admitStreamsHeartbeat validates a heartbeat and finds its group and member. It writes no records.
 func (s *Shard) admitStreamsHeartbeat(in *coordinator.In, r *coordinator.Request,
-	q *kmsg.StreamsGroupHeartbeatRequest) (b *streamsBeat, why *refusal) {
+	q *kmsg.StreamsGroupHeartbeatRequest) (b *streamsHeartbeatContext, why *rejection) {
 	if why = checkStreamsHeartbeat(q); why != nil {
 		return nil, why
 	}
-	b = &streamsBeat{StreamsGroupHeartbeatRequest: q, from: r,
+	b = &streamsHeartbeatContext{StreamsGroupHeartbeatRequest: q, from: r,
 		settings: config.StreamsGroupOf(in.Config, in.Image, q.Group)}
 	if q.ActiveTasks != nil {
 		b.reported = &streams.Assignment{Active: streams.TasksOf(q.ActiveTasks),
@@ -71,8 +72,9 @@ func (s *Shard) admitStreamsHeartbeat(in *coordinator.In, r *coordinator.Request
 
 // handleStreamsHeartbeat updates a member and advances its assignment. It renews the member's session even while the
 // log rejects writes.
-func (s *Shard) handleStreamsHeartbeat(in *coordinator.In, b *streamsBeat, resp *kmsg.StreamsGroupHeartbeatResponse,
-	out *coordinator.Out) *refusal {
+func (s *Shard) handleStreamsHeartbeat(in *coordinator.In, b *streamsHeartbeatContext,
+	resp *kmsg.StreamsGroupHeartbeatResponse,
+	out *coordinator.Out) *rejection {
 	first := b.group.empty()
 	if why := s.storeStreamsMember(in, b, out); why != nil {
 		return why
@@ -131,7 +133,7 @@ func taskOffsets(reported []kmsg.TaskOffset, last []streams.Offset) (list []stre
 }
 
 // metadata returns the member's metadata after the heartbeat. A null field is unchanged.
-func (b *streamsBeat) metadata(m records.StreamsMember) *records.StreamsMember {
+func (b *streamsHeartbeatContext) metadata(m records.StreamsMember) *records.StreamsMember {
 	m.ClientID, m.ClientHost = b.from.ClientID, b.from.ClientHost()
 	m.InstanceID, m.RackID = cmp.Or(b.InstanceID, m.InstanceID), cmp.Or(b.RackID, m.RackID)
 	m.ProcessID = *cmp.Or(b.ProcessID, &m.ProcessID)
@@ -157,7 +159,7 @@ func (b *streamsBeat) metadata(m records.StreamsMember) *records.StreamsMember {
 // storeStreamsMember writes the member changes that a heartbeat causes, and also the group's records if the group is
 // new. It writes one batch, because Kafka cannot load a member without an assignment record or a group without a
 // topology.
-func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsBeat, out *coordinator.Out) *refusal {
+func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsHeartbeatContext, out *coordinator.Out) *rejection {
 	sg, previous := b.group, b.sender
 	if previous == nil {
 		previous = newStreamsMember(b.MemberID)

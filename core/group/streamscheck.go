@@ -18,7 +18,7 @@ import (
 const maxClientTags = 100
 
 // checkStreamsHeartbeat performs the checks that do not depend on the state of the group.
-func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
+func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *rejection {
 	if q.Topology != nil {
 		if why := request.ForbiddenTopics(streams.TopologyOf(q.Topology).Topics()); why != "" {
 			return reject(errcode.StreamsInvalidTopology, "%s", why)
@@ -66,7 +66,9 @@ func hasSourcePattern(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bo
 }
 
 // admitStreamsGroup returns the group of a heartbeat. A new group is not yet part of the coordinator.
-func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartbeatRequest) (*streamsGroup, *refusal) {
+func (s *Shard) admitStreamsGroup(
+	in *coordinator.In, q *kmsg.StreamsGroupHeartbeatRequest,
+) (*streamsGroup, *rejection) {
 	g := s.groups[q.Group]
 	isUnused := g == nil || g.shareOrStreamsType() == "" && g.consumer == nil && g.state() == Empty
 	if q.MemberEpoch == 0 && isUnused {
@@ -92,7 +94,7 @@ func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartb
 
 // admit returns the member that sent a heartbeat. It returns nil for a new member. For a static member that rejoins, it
 // returns the previous owner of the instance ID.
-func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int) (*streamsMember, *refusal) {
+func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int) (*streamsMember, *rejection) {
 	m, isJoining := sg.member(q.MemberID), q.MemberEpoch == 0
 	if q.InstanceID != nil && (m == nil || text(m.InstanceID) != *q.InstanceID) {
 		i := slices.IndexFunc(sg.members, func(m *streamsMember) bool { return text(m.InstanceID) == *q.InstanceID })
@@ -122,7 +124,7 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 
 // checkEpoch fences a member with the wrong epoch. A member that has only missed the response with its latest epoch may
 // continue, unless it runs a task that is no longer assigned to it.
-func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *refusal {
+func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *rejection {
 	missed := epoch < m.Epoch && epoch == m.PreviousEpoch
 	if epoch == m.Epoch || missed && reported != nil && reported.Within(m.Assigned) {
 		return nil
@@ -136,7 +138,7 @@ func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *r
 }
 
 // checkTasks rejects a topology that cannot run, and reported tasks that the topology does not have.
-func checkTasks(l *streams.Layout, reported *streams.Assignment) *refusal {
+func checkTasks(l *streams.Layout, reported *streams.Assignment) *rejection {
 	if l.Invalid != "" {
 		return reject(errcode.StreamsInvalidTopology, "%s", l.Invalid)
 	}

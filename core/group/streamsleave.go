@@ -14,7 +14,7 @@ const missedTaskRevoke = "the member did not revoke its tasks within max.poll.in
 
 // leave removes the member that sent the heartbeat. A static member that leaves temporarily stays in the group and
 // keeps its assigned tasks until its session expires.
-func (b *streamsBeat) leave(in *coordinator.In, out *coordinator.Out) (why *refusal) {
+func (b *streamsHeartbeatContext) leave(in *coordinator.In, out *coordinator.Out) (why *rejection) {
 	sg, m := b.group, b.sender
 	if b.MemberEpoch == epochStaticLeave {
 		// The assignment epochs become 0, because the member rejoins with epoch 0.
@@ -27,13 +27,13 @@ func (b *streamsBeat) leave(in *coordinator.In, out *coordinator.Out) (why *refu
 	if why != nil {
 		return why
 	}
-	if m.revokeUntil = 0; b.ShutdownApplication {
+	if m.revokeDeadline = 0; b.ShutdownApplication {
 		sg.shutdownBy = cmp.Or(sg.shutdownBy, m.id)
 	}
 	return nil
 }
 
-func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, out *coordinator.Out) *refusal {
+func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, out *coordinator.Out) *rejection {
 	r := sg.nextEpoch()
 	pairs := append(streamsMemberTombstones(id, m.id), recordPair(records.TypeStreamsGroup, r, id))
 	if len(sg.members) == 1 {
@@ -44,13 +44,13 @@ func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, 
 
 // startRevocation sets the time by which the member must have released its revoked tasks, if it has any.
 func (m *streamsMember) startRevocation(now int64) {
-	if m.revokeUntil = 0; m.State == streams.Unrevoked {
-		m.revokeUntil = now + int64(max(m.RebalanceTimeoutMs, 1))*millisecond
+	if m.revokeDeadline = 0; m.State == streams.Unrevoked {
+		m.revokeDeadline = now + int64(max(m.RebalanceTimeoutMs, 1))*millisecond
 	}
 }
 
 func (m *streamsMember) nextDeadline() int64 {
-	return min(m.deadline, cmp.Or(m.revokeUntil, m.deadline))
+	return min(m.deadline, cmp.Or(m.revokeDeadline, m.deadline))
 }
 
 // streamsDue removes the members that have missed a deadline. It restarts the deadlines of members that were just

@@ -42,7 +42,7 @@ func (sg *streamsGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction boo
 // and has rejoined can have the same epoch as before. This coordinator therefore also requires that no other member
 // owns the task.
 func (sg *streamsGroup) mayCommit(m *streamsMember, epoch int32, topic string, partition int32) bool {
-	subtopology, isInput := sg.readers[topic]
+	subtopology, isInput := sg.subtopologyByTopic[topic]
 	t := streams.Task{Subtopology: subtopology, Partition: partition}
 	if epoch == m.Epoch {
 		return !isInput || !sg.activeElsewhere(t, m)
@@ -65,7 +65,7 @@ func (sg *streamsGroup) subscribed() (topics []string) {
 	if sg.empty() {
 		return nil
 	}
-	for name := range sg.readers { // any order: they are sorted below
+	for name := range sg.subtopologyByTopic { // any order: they are sorted below
 		topics = append(topics, name)
 	}
 	slices.Sort(topics)

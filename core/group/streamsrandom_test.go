@@ -26,9 +26,9 @@ func TestRandomStreamsRequests(t *testing.T) {
 		}
 		for step := range 200 {
 			if m := threads[rng.IntN(len(threads))]; rng.IntN(6) > 0 {
-				responses[randomStreamsBeat(rng, m)]++
+				responses[randomStreamsHeartbeat(rng, m)]++
 			} else {
-				disturbStreams(rng, b, step)
+				injectStreamsFault(rng, b, step)
 			}
 			state := b.shard.AppendStored(nil)
 			if why := heldTwice(b.shard.groups["app"]); why != "" {
@@ -48,7 +48,7 @@ func TestRandomStreamsRequests(t *testing.T) {
 	}
 }
 
-func randomStreamsBeat(rng *rand.Rand, m *streamThread) errcode.Code {
+func randomStreamsHeartbeat(rng *rand.Rand, m *streamThread) errcode.Code {
 	before := *m
 	r := m.sendHeartbeat(func(q *streamsRequest) {
 		switch rng.IntN(25) {
@@ -74,7 +74,7 @@ func randomStreamsBeat(rng *rand.Rand, m *streamThread) errcode.Code {
 	return errcode.Code(r.ErrorCode)
 }
 
-func disturbStreams(rng *rand.Rand, b *broker, step int) {
+func injectStreamsFault(rng *rand.Rand, b *broker, step int) {
 	switch b.in.Refused = errcode.None; rng.IntN(8) {
 	case 0:
 		b.failover()

@@ -40,7 +40,7 @@ func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupReq
 		return
 	}
 	g.respondSync(m, rebalanceInProgress, out) // fails any older request, which the client has abandoned
-	m.sync, m.synced = waiting{token, q.Version, true}, true
+	m.sync, m.synced = pendingRequest{token, q.Version, true}, true
 }
 
 func checkSync(g *group, q *kmsg.SyncGroupRequest) (*member, errcode.Code) {
@@ -94,9 +94,9 @@ func (s *Shard) assign(in *coordinator.In, token uint64, q *kmsg.SyncGroupReques
 	s.totals.Rebalances++
 	ms.enter(Stable, in.Wall)
 	g.respondSync(leader, rebalanceInProgress, out)
-	leader.sync, leader.synced = waiting{token, q.Version, true}, true
-	for _, m := range ms.order {
-		if m.sync.on {
+	leader.sync, leader.synced = pendingRequest{token, q.Version, true}, true
+	for _, m := range ms.joinOrder {
+		if m.sync.active {
 			g.respondSync(m, errcode.None, out)
 			s.renewSession(in, g, m, out)
 		}
@@ -111,7 +111,7 @@ func (s *Shard) rejectAssignment(in *coordinator.In, token uint64, q *kmsg.SyncG
 	if code != errcode.UnknownServerError {
 		return
 	}
-	for _, m := range g.members.order {
+	for _, m := range g.members.joinOrder {
 		g.respondSync(m, code, out)
 	}
 	s.rebalance(in, g, causedBy(progress.TooLarge, g.members.leader.client(), nil), out)

@@ -28,10 +28,10 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	if removed, client := s.expireMembers(in, g, out); removed {
 		s.rebalance(in, g, causedBy(progress.SessionExpired, client, nil), out)
 	}
-	if ms := g.members; ms != nil && ms.joinAt != 0 && ms.joinAt <= in.Mono {
+	if ms := g.members; ms != nil && ms.joinDeadline != 0 && ms.joinDeadline <= in.Mono {
 		s.joinDue(in, g, out)
 	}
-	if ms := g.members; ms != nil && ms.syncAt != 0 && ms.syncAt <= in.Mono {
+	if ms := g.members; ms != nil && ms.syncDeadline != 0 && ms.syncDeadline <= in.Mono {
 		s.syncDue(in, g, out)
 	}
 	g.releaseIfEmpty()
@@ -46,7 +46,7 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 // heartbeats may still be unread.
 func (ms *membership) extendAfterPause(now, late int64) {
 	grace := int64(0)
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		session := int64(m.sessionMs) * millisecond
 		if late > session/2 {
 			m.deadline = max(m.deadline, now+session)
@@ -60,11 +60,11 @@ func (ms *membership) extendAfterPause(now, late int64) {
 		o.until = max(o.until, now+grace)
 		ms.pending[id] = o
 	}
-	if ms.joinAt != 0 {
-		ms.joinAt = max(ms.joinAt, now+grace)
+	if ms.joinDeadline != 0 {
+		ms.joinDeadline = max(ms.joinDeadline, now+grace)
 	}
-	if ms.syncAt != 0 {
-		ms.syncAt = max(ms.syncAt, now+grace)
+	if ms.syncDeadline != 0 {
+		ms.syncDeadline = max(ms.syncDeadline, now+grace)
 	}
 }
 
@@ -80,8 +80,8 @@ func (s *Shard) expireMembers(
 			removed = ms.state == PreparingRebalance
 		}
 	}
-	for i := len(ms.order) - 1; i >= 0; i-- {
-		if m := ms.order[i]; m.deadline <= in.Mono && !m.sessionSuspended() {
+	for i := len(ms.joinOrder) - 1; i >= 0; i-- {
+		if m := ms.joinOrder[i]; m.deadline <= in.Mono && !m.sessionSuspended() {
 			removed, first = true, m.client()
 			g.explainRemoval(in, m.id, missedSession, m.sessionMs)
 			g.removeMember(m, out)
@@ -93,21 +93,21 @@ func (s *Shard) expireMembers(
 // sessionSuspended reports whether the member's session timeout is suspended because the member has a pending JoinGroup
 // or SyncGroup request. This excludes new members, which receive their ID only with the response and may already have
 // disconnected.
-func (m *member) sessionSuspended() bool { return !m.isNew && (m.join.on || m.sync.on) }
+func (m *member) sessionSuspended() bool { return !m.isNew && (m.join.active || m.sync.active) }
 
 // syncDue removes the members that joined but did not send SyncGroup in time.
 func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
-	ms.syncAt = 0
-	before, first := len(ms.order), progress.Client{}
+	ms.syncDeadline = 0
+	before, first := len(ms.joinOrder), progress.Client{}
 	for i := before - 1; i >= 0; i-- {
-		if m := ms.order[i]; !m.synced {
+		if m := ms.joinOrder[i]; !m.synced {
 			first = m.client()
 			g.explainRemoval(in, m.id, missedSync, m.rebalanceMs)
 			g.removeMember(m, out)
 		}
 	}
-	if len(ms.order) < before {
+	if len(ms.joinOrder) < before {
 		s.rebalance(in, g, causedBy(progress.SyncMissed, first, nil), out)
 	}
 }
@@ -120,12 +120,12 @@ func (ms *membership) nextDeadline() int64 {
 			at = t
 		}
 	}
-	sooner(ms.joinAt)
-	sooner(ms.syncAt)
+	sooner(ms.joinDeadline)
+	sooner(ms.syncDeadline)
 	for _, o := range ms.pending { // any order: only the minimum is used
 		sooner(o.until)
 	}
-	for _, m := range ms.order {
+	for _, m := range ms.joinOrder {
 		if !m.sessionSuspended() {
 			sooner(m.deadline)
 		}

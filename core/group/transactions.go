@@ -16,8 +16,8 @@ type pendingOffset struct {
 	offset   committedOffset
 }
 
-// pendingPlace locates a pending offset of a producer. A tombstone may have removed the offset since.
-type pendingPlace struct {
+// pendingOffsetRef locates a pending offset of a producer. A tombstone may have removed the offset since.
+type pendingOffsetRef struct {
 	group, topic string
 	partition    int32
 }
@@ -33,7 +33,7 @@ func (s *Shard) addPendingOffset(
 	o.pending = append(o.pending, pendingOffset{producer, c})
 	g := s.groups[k.Group]
 	i, _ := g.findTopic(k.Topic)
-	s.open[producer] = append(s.open[producer], pendingPlace{g.id, g.topics[i].topic.name, k.Partition})
+	s.open[producer] = append(s.open[producer], pendingOffsetRef{g.id, g.topics[i].topic.name, k.Partition})
 }
 
 func (o *partitionOffset) pendingOf(producer record.ProducerID) int {

@@ -58,7 +58,7 @@ func (w world) draw(t *rapid.T) []Record {
 	name := rapid.SampledFrom([]string{"a", "b", "c", "dd"})
 	switch rapid.IntRange(0, 19).Draw(t, "what") {
 	case 14, 15, 16, 17, 18, 19:
-		return []Record{w.drawTier(t)}
+		return []Record{w.randomTier(t)}
 	case 0, 1:
 		return w.drawTopic(t, name)
 	case 2, 3, 4:

@@ -6,12 +6,12 @@ import "slices"
 // them. A broker that does implement such a feature also registers a marker feature with the same range. Markers are
 // never finalized, so every controller stores them and ignores them.
 
-// marked lists the features that have a marker.
-var marked = []string{ShareVersion, StreamsVersion}
+// featuresWithMarker lists the features that have a marker.
+var featuresWithMarker = []string{ShareVersion, StreamsVersion}
 
 // HasMarker reports whether a feature has a marker, without which an Odradek broker is not considered to implement the
 // feature.
-func HasMarker(feature string) bool { return slices.Contains(marked, feature) }
+func HasMarker(feature string) bool { return slices.Contains(featuresWithMarker, feature) }
 
 func markerOf(feature string) string { return "odradek.serves." + feature }
 

@@ -100,7 +100,7 @@ func tierLines(img *Image) []string {
 	return out
 }
 
-func (w world) drawTier(t *rapid.T) Record {
+func (w world) randomTier(t *rapid.T) Record {
 	id, small := w.topicID(t), func() int64 { return rapid.Int64Range(0, 2).Draw(t, "small") }
 	switch rapid.IntRange(0, 11).Draw(t, "tier record") {
 	case 0:

@@ -1,5 +1,5 @@
 // Package joining diagnoses why a node cannot join its cluster, and logs the cause with a remedy. Start with
-// Joining.AskedVoter and Joining.Due.
+// Joining.OnVoterResponse and Joining.Due.
 package joining
 
 import (
@@ -24,11 +24,11 @@ import (
 type Joining struct {
 	*env.Env
 
-	quorum *quorum.Quorum // read-only
-	told   map[string]bool
-	asking bool              // a DescribeCluster request is in flight
-	last   map[string]string // the last result from each controller
-	taken  int64             // when a conflict over this broker's ID was first seen, in ms, or 0
+	quorum           *quorum.Quorum // read-only
+	logged           map[string]bool
+	describeInFlight bool              // a DescribeCluster request is in flight
+	lastResults      map[string]string // the last result from each controller
+	idConflictSince  int64             // when a conflict over this broker's ID was first seen, in ms, or 0
 
 	misdirected *quorum.Call // the request that reached the wrong node, until that node is identified
 }
@@ -39,24 +39,24 @@ func New(env *env.Env) *Joining { return &Joining{Env: env} }
 // Watch sets the quorum that this node is trying to join.
 func (j *Joining) Watch(q *quorum.Quorum) { j.quorum = q }
 
-// JoinPatienceMs is how long startup may wait for other nodes before a warning is logged. It exceeds the default broker
-// session timeout, including Kafka's.
-const JoinPatienceMs = 10_000
+// JoinWarningDelayMs is how long startup may wait for other nodes before a warning is logged. It exceeds the default
+// broker session timeout, including Kafka's.
+const JoinWarningDelayMs = 10_000
 
 // cannotJoin logs why this node cannot join and how to fix it, once for each cause.
 func (j *Joining) cannotJoin(cause, reason, remedy string) {
-	if j.told[cause] {
+	if j.logged[cause] {
 		return
 	}
-	if j.told == nil {
-		j.told = map[string]bool{}
+	if j.logged == nil {
+		j.logged = map[string]bool{}
 	}
-	j.told[cause] = true
+	j.logged[cause] = true
 	j.Note(contract.NoteCannotJoin, env.Text("reason", reason), env.Text("remedy", remedy))
 }
 
-// AskedVoter checks a controller's response to a quorum request for signs of misconfiguration.
-func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
+// OnVoterResponse checks a controller's response to a quorum request for signs of misconfiguration.
+func (j *Joining) OnVoterResponse(call quorum.Call, resp kmsg.Response) {
 	if key := api.Key(call.Body.Key()); key != api.Vote && key != api.BeginQuorumEpoch && key != api.Fetch {
 		return
 	}
@@ -70,10 +70,10 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 	q := j.quorum
 	static := j.Config.Quorum.Static && q.KRaftVersion() == 0
 	if j.Stage < env.StageReady {
-		if j.last == nil {
-			j.last = map[string]string{}
+		if j.lastResults == nil {
+			j.lastResults = map[string]string{}
 		}
-		j.last[describeTarget(call)] = outcome
+		j.lastResults[describeTarget(call)] = outcome
 	}
 	switch {
 	case code == errcode.InconsistentClusterID || code == errcode.InconsistentVoterSet || j.WrongNode:
@@ -154,10 +154,10 @@ func errorAndLeader(resp kmsg.Response) (errcode.Code, record.NodeID) {
 // describeCluster requests the cluster ID and the voters of a controller that rejected this node, so that the log can
 // show both sides of the mismatch.
 func (j *Joining) describeCluster(call quorum.Call) {
-	if j.asking || j.told["cluster"] && j.told["voters"] {
+	if j.describeInFlight || j.logged["cluster"] && j.logged["voters"] {
 		return
 	}
-	j.asking, j.misdirected = true, nil
+	j.describeInFlight, j.misdirected = true, nil
 	to := call.To
 	if j.WrongNode { // that node accepts only connections without a target ID
 		to, j.misdirected = record.NoNode, &quorum.Call{To: call.To, At: call.At}
@@ -168,9 +168,10 @@ func (j *Joining) describeCluster(call quorum.Call) {
 		Whose: describeTarget(call)})
 }
 
-// OnWhose handles the response to describeCluster. It compares the controller's cluster ID and voters with this node's.
-func (j *Joining) OnWhose(target string, resp kmsg.Response) {
-	j.asking = false
+// OnClusterDescribed handles the response to describeCluster. It compares the controller's cluster ID and voters with
+// this node's.
+func (j *Joining) OnClusterDescribed(target string, resp kmsg.Response) {
+	j.describeInFlight = false
 	r, ok := resp.(*kmsg.DescribeClusterResponse)
 	if !ok || r.ErrorCode != 0 {
 		return
@@ -201,17 +202,17 @@ func (j *Joining) OnWhose(target string, resp kmsg.Response) {
 	}
 }
 
-// NumberFree is called when the controller accepts this broker's registration.
-func (j *Joining) NumberFree() { j.taken = 0 }
+// BrokerIDAccepted is called when the controller accepts this broker's registration.
+func (j *Joining) BrokerIDAccepted() { j.idConflictSince = 0 }
 
-// NumberTaken is called whenever the controller rejects the registration because another process uses the broker ID.
+// BrokerIDInUse is called whenever the controller rejects the registration because another process uses the broker ID.
 // After a crash, that is the previous process, whose session soon expires, so the warning is delayed.
-func (j *Joining) NumberTaken() {
+func (j *Joining) BrokerIDInUse() {
 	now := j.NowMs()
-	if j.taken == 0 {
-		j.taken = max(now, 1)
+	if j.idConflictSince == 0 {
+		j.idConflictSince = max(now, 1)
 	}
-	if now-j.taken < max(JoinPatienceMs, 2*j.Config.Replication.SessionMs) {
+	if now-j.idConflictSince < max(JoinWarningDelayMs, 2*j.Config.Replication.SessionMs) {
 		return
 	}
 	at := ""
@@ -234,7 +235,7 @@ func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 			remedy = "the cluster has DENY ACLs for groups, which this broker would ignore: set authorizer.class.name"
 		}
 	}
-	if cause := "registration " + code.String(); !j.told[cause] {
+	if cause := "registration " + code.String(); !j.logged[cause] {
 		j.Note(contract.NoteRegistrationRefused, env.Text("reason", code.String()))
 		j.cannotJoin(cause, fmt.Sprintf("the active controller rejected the registration of broker %d: %v", j.Self,
 			code), remedy)
@@ -243,7 +244,7 @@ func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 
 // Due logs a warning if startup is still waiting for the controllers.
 func (j *Joining) Due(leader record.NodeID) {
-	if j.Stage != env.StageRegistering || len(j.told) > 0 || j.taken != 0 {
+	if j.Stage != env.StageRegistering || len(j.logged) > 0 || j.idConflictSince != 0 {
 		return
 	}
 	if at, _ := j.quorum.Address(leader); leader != record.NoNode {
@@ -255,7 +256,7 @@ func (j *Joining) Due(leader record.NodeID) {
 		return
 	}
 	var outcomes []string
-	for target, outcome := range j.last { // any order: sorted below
+	for target, outcome := range j.lastResults { // any order: sorted below
 		outcomes = append(outcomes, target+": "+outcome)
 	}
 	slices.Sort(outcomes)

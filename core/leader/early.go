@@ -14,8 +14,8 @@ import (
 // would wait. The fetch therefore waits until this node's metadata has caught up. Odradek followers retry within
 // milliseconds and do not need this.
 
-// earlyMs is the maximum delay of an early fetch.
-const earlyMs = 200
+// maxEarlyFetchDelayMs is the maximum delay of an early fetch.
+const maxEarlyFetchDelayMs = 200
 
 // earlyFetch is a waiting fetch that has not been processed at all.
 type earlyFetch struct {
@@ -40,15 +40,15 @@ func (l *Leader) delayEarly(r *contract.Request) bool {
 		return false
 	}
 	e := earlyFetch{l.NewID(), *r}
-	l.early = append(l.early, e)
-	l.After(env.Key(env.TimerFetch, e.timer), min(earlyMs, int64(r.Fetch.MaxWaitMs)))
+	l.earlyFetches = append(l.earlyFetches, e)
+	l.After(env.Key(env.TimerFetch, e.timer), min(maxEarlyFetchDelayMs, int64(r.Fetch.MaxWaitMs)))
 	return true
 }
 
 // ServeEarly serves the waiting fetches whose leader epochs are now known.
 func (l *Leader) ServeEarly() {
-	for i := len(l.early) - 1; i >= 0 && len(l.replica.LocalChanges) == 0; i-- {
-		if e := &l.early[i]; !l.isEarly(e.request.Fetch) {
+	for i := len(l.earlyFetches) - 1; i >= 0 && len(l.replica.LocalChanges) == 0; i-- {
+		if e := &l.earlyFetches[i]; !l.isEarly(e.request.Fetch) {
 			l.Timers.Cancel(env.Key(env.TimerFetch, e.timer))
 			l.earlyDue(e.timer)
 		}
@@ -58,12 +58,12 @@ func (l *Leader) ServeEarly() {
 // earlyDue serves the early fetch that owns the timer, if there is one.
 func (l *Leader) earlyDue(timer uint64) {
 	if i := l.earlyAt(timer); i >= 0 {
-		r := l.early[i].request
-		l.early = slices.Delete(l.early, i, i+1)
+		r := l.earlyFetches[i].request
+		l.earlyFetches = slices.Delete(l.earlyFetches, i, i+1)
 		l.serveFetch(&r)
 	}
 }
 
 func (l *Leader) earlyAt(timer uint64) int {
-	return slices.IndexFunc(l.early, func(e earlyFetch) bool { return e.timer == timer })
+	return slices.IndexFunc(l.earlyFetches, func(e earlyFetch) bool { return e.timer == timer })
 }

@@ -26,8 +26,8 @@ func (l *Leader) Guard(rep *replica.Replica, do func()) (sound bool) {
 	rep.Fail(errcode.KafkaStorageError, &facts)
 	l.CompleteDelayed(rep, &facts)
 	l.replica.RoleChanged(rep)
-	l.replica.VoidCleaning(rep.ID)
-	l.givenUp = append(l.givenUp, rep.ID)
+	l.replica.DiscardCleaning(rep.ID)
+	l.failedReplicas = append(l.failedReplicas, rep.ID)
 	return false
 }
 

@@ -32,7 +32,7 @@ type Leader struct {
 	delayedDeletes  []*delayedDelete
 	reads           map[contract.JobID]*pendingRead // waiting for the disk
 	verifying       verifications                   // waiting for transaction coordinators
-	early           []earlyFetch                    // waiting for metadata
+	earlyFetches    []earlyFetch                    // waiting for metadata
 	timeLookups     map[uint64]timeLookup           // waiting for the object store
 
 	alterPartition altering
@@ -43,8 +43,8 @@ type Leader struct {
 	pace      quota.Pace // the throttle of those replicas
 
 	// The root package collects these results.
-	unreadable []Damage    // corruption that reads have found
-	givenUp    []stream.ID // replicas that went offline after a panic
+	unreadable     []Damage    // corruption that reads have found
+	failedReplicas []stream.ID // replicas that went offline after a panic
 }
 
 // New returns a Leader that uses the given components.
@@ -64,11 +64,11 @@ func (l *Leader) TakeUnreadable() []Damage {
 	return found
 }
 
-// TakeGivenUp returns the replicas that went offline after a panic since the last call.
-func (l *Leader) TakeGivenUp() []stream.ID {
-	lost := l.givenUp
+// TakeFailedReplicas returns the replicas that went offline after a panic since the last call.
+func (l *Leader) TakeFailedReplicas() []stream.ID {
+	lost := l.failedReplicas
 	if lost != nil { // avoids a write, because this runs after every event
-		l.givenUp = nil
+		l.failedReplicas = nil
 	}
 	return lost
 }

@@ -142,7 +142,7 @@ func TestFetchOfKafkasFollowerWaitsForItsEpoch(t *testing.T) {
 		t.Fatalf("when this node leads: %+v, and the high watermark is %d", r, rep.HighWatermark())
 	}
 	early()
-	n.leader.FetchDue(n.leader.early[0].timer)
+	n.leader.FetchDue(n.leader.earlyFetches[0].timer)
 	if r := n.Effects.Replies; len(r) != 1 || r[0].Fetch.Partitions[0].Err != errcode.UnknownLeaderEpoch {
 		t.Fatalf("after the timeout: %+v", r)
 	}

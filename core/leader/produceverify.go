@@ -67,7 +67,7 @@ func (l *Leader) holdBatch(rep *replica.Replica, pending *delayedProduce, b *rec
 	held.Data, held.Frame = bytes.Clone(b.Data), record.NoFrame // the request buffer is released after this Step
 	by := coordinator.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}
 	code := l.verify(rep, pending.transaction, by, pending.version >= produceAddsPartition, int64(len(b.Data)),
-		verified{batch: &held, produce: id, index: index})
+		pendingWrite{batch: &held, produce: id, index: index})
 	if code != errcode.None {
 		return code, "too many batches are waiting for verification by transaction coordinators"
 	}
@@ -83,7 +83,7 @@ func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errco
 	result := &pending.response.Partitions[index]
 	key := verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}
 	_, known := rep.Producers.Lookup(b.ProducerID)
-	lowest, refused := l.verifying.lowest[key]
+	lowest, refused := l.verifying.firstRejectedSequences[key]
 	switch {
 	case code == errcode.ProducerFenced:
 		code = errcode.InvalidProducerEpoch
@@ -97,12 +97,13 @@ func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errco
 			"the partition has no state for this producer, and the batch does not start at sequence 0"
 	}
 	if code != errcode.None {
-		if !known && (!refused || b.BaseSequence < lowest) && len(l.verifying.lowest) < maxRejectedSequences {
-			l.verifying.lowest[key] = b.BaseSequence
+		if !known && (!refused || b.BaseSequence < lowest) &&
+			len(l.verifying.firstRejectedSequences) < maxRejectedSequences {
+			l.verifying.firstRejectedSequences[key] = b.BaseSequence
 		}
 		l.refuseProduce(rep, code, false, result)
 	} else {
-		delete(l.verifying.lowest, key)
+		delete(l.verifying.firstRejectedSequences, key)
 		if l.appendBatch(rep, pending, b, id, index) {
 			return
 		}

@@ -11,10 +11,10 @@ import (
 func TestPendingVerificationBytesAreLimited(t *testing.T) {
 	n, rep := newNode(t)
 	by := coordinator.Producer{ID: 7}
-	if code := n.leader.verify(rep, "t", by, false, verifyBytesMax, verified{}); code != errcode.None {
+	if code := n.leader.verify(rep, "t", by, false, verifyBytesMax, pendingWrite{}); code != errcode.None {
 		t.Fatal(code)
 	}
-	if code := n.leader.verify(rep, "t", by, false, 1, verified{}); code != errcode.NotEnoughReplicas {
+	if code := n.leader.verify(rep, "t", by, false, 1, pendingWrite{}); code != errcode.NotEnoughReplicas {
 		t.Errorf("a batch above the limit got %v", code)
 	}
 	for _, v := range n.leader.verifying.open { // any order: there is one

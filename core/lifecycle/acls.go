@@ -12,7 +12,7 @@ import (
 // visibilityTimeoutMs. The client's next request would otherwise be authorized by the old ACLs.
 func (l *Lifecycle) awaitACLs(r *contract.Request, response kmsg.Response, remainingMs int64) {
 	id := l.NewID()
-	l.awaits = append(l.awaits, awaited{id: id, request: r, answer: response})
+	l.delayedResponses = append(l.delayedResponses, delayedResponse{id: id, request: r, response: response})
 	l.After(env.Key(env.TimerAutoCreated, id), min(max(remainingMs, 0), visibilityTimeoutMs))
 }
 

@@ -16,20 +16,21 @@ const AutoCreateTimeoutMs = 30000
 // metadata.
 const visibilityTimeoutMs = 500
 
-// awaited is a request whose response waits until new topics or changed ACLs are visible on this node. The client then
-// receives answer, which is the controller's response. If answer is nil, the response is built from the metadata image.
-type awaited struct {
-	id      uint64
-	request *contract.Request
-	topics  []string
-	answer  kmsg.Response
+// delayedResponse is a request whose response waits until new topics or changed ACLs are visible on this node. The
+// client then receives the controller's response. If the field response is nil, the response is built from the metadata
+// image.
+type delayedResponse struct {
+	id       uint64
+	request  *contract.Request
+	topics   []string
+	response kmsg.Response
 }
 
 // AwaitTopics responds to a request when the topics are visible on this node, or after visibilityTimeoutMs. The client
 // retries for topics that are still missing, including those that the controller rejected.
 func (l *Lifecycle) AwaitTopics(r *contract.Request, topics []string) {
 	id := l.NewID()
-	l.awaits = append(l.awaits, awaited{id: id, request: r, topics: topics})
+	l.delayedResponses = append(l.delayedResponses, delayedResponse{id: id, request: r, topics: topics})
 	l.After(env.Key(env.TimerAutoCreated, id), visibilityTimeoutMs)
 	l.AnswerAutoCreated()
 }
@@ -44,17 +45,17 @@ func (l *Lifecycle) respondWhenVisible(r *contract.Request, answer *kmsg.CreateT
 		}
 	}
 	id := l.NewID()
-	l.awaits = append(l.awaits, awaited{id, r, created, answer})
+	l.delayedResponses = append(l.delayedResponses, delayedResponse{id, r, created, answer})
 	l.After(env.Key(env.TimerAutoCreated, id), min(max(remainingMs, 0), visibilityTimeoutMs))
 	l.AnswerAutoCreated()
 }
 
 // AnswerAutoCreated responds to the requests whose topics are now in the committed metadata image.
 func (l *Lifecycle) AnswerAutoCreated() {
-	for i := 0; i < len(l.awaits); {
-		w := l.awaits[i]
+	for i := 0; i < len(l.delayedResponses); {
+		w := l.delayedResponses[i]
 		if slices.ContainsFunc(w.topics, func(name string) bool { _, ok := l.Committed.Topic(name); return !ok }) ||
-			aclChangePending(l.Committed, w.request.Body, w.answer) {
+			aclChangePending(l.Committed, w.request.Body, w.response) {
 			i++
 			continue
 		}
@@ -65,12 +66,12 @@ func (l *Lifecycle) AnswerAutoCreated() {
 
 // AutoCreatedDue responds to one waiting request, whether or not its topics are visible.
 func (l *Lifecycle) AutoCreatedDue(id uint64) {
-	i := slices.IndexFunc(l.awaits, func(w awaited) bool { return w.id == id })
+	i := slices.IndexFunc(l.delayedResponses, func(w delayedResponse) bool { return w.id == id })
 	if i < 0 {
 		return
 	}
-	r, answer := l.awaits[i].request, l.awaits[i].answer
-	l.awaits = slices.Delete(l.awaits, i, i+1)
+	r, answer := l.delayedResponses[i].request, l.delayedResponses[i].response
+	l.delayedResponses = slices.Delete(l.delayedResponses, i, i+1)
 	if answer != nil {
 		l.Answer(r, answer)
 		return

@@ -13,7 +13,7 @@ import (
 // brokerRegistration builds the broker's registration request. The request lists the processes that have used each log
 // directory, so that the controller can detect a restored disk.
 func (l *Lifecycle) brokerRegistration() kmsg.Request {
-	req := controller.BrokerRegistration(l.Config, l.ClusterID, l.Incarnation, l.logdir.Standing(),
+	req := controller.BrokerRegistration(l.Config, l.ClusterID, l.Incarnation, l.logdir.OnlineIDs(),
 		l.logdir.CleanEpoch())
 	level := int16(evidence.Verified)
 	if l.logdir.AnyUnverified() {
@@ -43,9 +43,9 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	return req
 }
 
-// SetStandings sets the encoded evidence.Standing of each reported replica, which describes the leader epochs in which
-// the replica took part. Heartbeats send these values with the replica reports.
-func (l *Lifecycle) SetStandings(standings []byte) { l.standings.Bytes = standings }
+// SetRoleSummaries sets the encoded evidence.Standing of each reported replica, which describes the leader epochs in
+// which the replica took part. Heartbeats send these values with the replica reports.
+func (l *Lifecycle) SetRoleSummaries(standings []byte) { l.roleSummaries.Bytes = standings }
 
 // SetReports sets the encoded replica reports that heartbeats send to the controller. It returns true if the reports
 // have changed.

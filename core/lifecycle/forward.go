@@ -181,7 +181,7 @@ func Again(code errcode.Code) bool {
 // Waits counts the pending client requests.
 func (l *Lifecycle) Waits() []env.Waiting {
 	return []env.Waiting{{Count: len(l.forwards), What: "requests forwarded to the active controller"},
-		{Count: len(l.awaits), What: "requests waiting for topic creation"}}
+		{Count: len(l.delayedResponses), What: "requests waiting for topic creation"}}
 }
 
 // Owns reports whether a timer belongs to a request that is pending here.
@@ -190,7 +190,7 @@ func (l *Lifecycle) Owns(key env.TimerKey) (ok bool) {
 	case env.TimerForward:
 		_, ok = l.forwards[key.ID]
 	case env.TimerAutoCreated:
-		ok = slices.ContainsFunc(l.awaits, func(a awaited) bool { return a.id == key.ID })
+		ok = slices.ContainsFunc(l.delayedResponses, func(a delayedResponse) bool { return a.id == key.ID })
 	}
 	return ok
 }

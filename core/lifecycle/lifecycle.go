@@ -26,24 +26,24 @@ type Lifecycle struct {
 	joining  *joining.Joining
 	metadata *metadata.Log
 
-	forwards         map[uint64]*Forwarded
-	awaits           []awaited // requests that wait for created topics to become visible
-	Epoch            int64     // the committed broker epoch of this process, or 0
-	controller       record.NodeID
-	communication    uint64 // the sequence number of the current request; older responses are ignored
-	inFlight         bool   // a registration or heartbeat is in flight
-	communicateAgain bool   // the broker's state has changed since the request in flight was sent
-	named            bool   // the controller registration is complete or not supported
-	naming           bool   // the controller registration is in flight
-	displaced        int    // how often another process has replaced this controller's registration
-	shuttingDown     bool   // a controlled shutdown is in progress
-	shutdownBy       int64  // the deadline of the controlled shutdown, in milliseconds
-	lastHeartbeat    int64  // the time of the last heartbeat response
-	ShutdownGranted  bool   // the controlled shutdown has completed or timed out
-	full             fullDirs
+	forwards              map[uint64]*Forwarded
+	delayedResponses      []delayedResponse // requests that wait for created topics to become visible
+	Epoch                 int64             // the committed broker epoch of this process, or 0
+	controller            record.NodeID
+	requestSequence       uint64 // the sequence number of the current request; older responses are ignored
+	inFlight              bool   // a registration or heartbeat is in flight
+	communicateAgain      bool   // the broker's state has changed since the request in flight was sent
+	controllerRegistered  bool   // the controller registration is complete or not supported
+	controllerRegistering bool   // the controller registration is in flight
+	displacedCount        int    // how often another process has replaced this controller's registration
+	shuttingDown          bool   // a controlled shutdown is in progress
+	shutdownDeadline      int64  // the deadline of the controlled shutdown, in milliseconds
+	lastHeartbeat         int64  // the time of the last heartbeat response
+	ShutdownGranted       bool   // the controlled shutdown has completed or timed out
+	full                  fullDirs
 
-	reports   evidence.EncodedReports // the replica reports that heartbeats send
-	standings evidence.EncodedStandings
+	reports       evidence.EncodedReports // the replica reports that heartbeats send
+	roleSummaries evidence.EncodedStandings
 
 	hasStreamsGroups bool // this broker coordinates at least one streams group
 }
@@ -53,16 +53,16 @@ func New(env *env.Env, logdir *logdir.Dirs, joining *joining.Joining, metadata *
 	return &Lifecycle{Env: env, logdir: logdir, joining: joining, metadata: metadata, controller: record.NoNode}
 }
 
-// RetryLifeMs is the backoff in milliseconds after a failed registration or heartbeat.
-const RetryLifeMs = 50
+// RetryBackoffMs is the backoff in milliseconds after a failed registration or heartbeat.
+const RetryBackoffMs = 50
 
 // LeaderChanged is called when the quorum may have a new leader. It abandons the requests to the previous leader, which
 // may never respond.
 func (l *Lifecycle) LeaderChanged() {
 	if id := l.metadata.Quorum.LeaderID(); id != l.controller {
 		l.controller = id
-		l.inFlight, l.naming, l.named = false, false, false
-		l.communication++
+		l.inFlight, l.controllerRegistering, l.controllerRegistered = false, false, false
+		l.requestSequence++
 		l.Communicate()
 	}
 }
@@ -84,8 +84,8 @@ func (l *Lifecycle) Communicate() {
 	}
 	l.inFlight, l.communicateAgain = true, false
 	l.Timers.Cancel(env.Key(env.TimerLife, 0))
-	l.communication++
-	sequence := l.communication
+	l.requestSequence++
+	sequence := l.requestSequence
 	if b, ok := l.Committed.Broker(l.Self); l.Epoch == 0 ||
 		ok && b.LacksDirectories(l.Committed.Feature(image.MetadataVersion)) {
 		if !l.AskController(l.brokerRegistration(), env.Continuation{Kind: env.CallRegister, Whose: sequence}) {
@@ -109,7 +109,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	l.reports.AddTo(req)
-	l.standings.AddTo(req)
+	l.roleSummaries.AddTo(req)
 	if l.hasStreamsGroups {
 		controller.ReportStreamsGroups(req)
 	}
@@ -151,14 +151,14 @@ func (l *Lifecycle) ConfigsChanged() {
 // OnRegistered handles the response to a registration. The broker counts as registered only once the committed metadata
 // image shows it, which guarantees that it has all earlier metadata.
 func (l *Lifecycle) OnRegistered(sequence uint64, resp kmsg.Response) {
-	if sequence != l.communication {
+	if sequence != l.requestSequence {
 		return
 	}
-	wait := int64(RetryLifeMs)
+	wait := int64(RetryBackoffMs)
 	if r, ok := resp.(*kmsg.BrokerRegistrationResponse); ok {
 		switch code := errcode.Code(r.ErrorCode); code {
 		case errcode.None:
-			l.joining.NumberFree()
+			l.joining.BrokerIDAccepted()
 			wait = l.Config.Replication.HeartbeatMs
 		case errcode.InconsistentClusterID:
 			l.Halt(fmt.Sprintf("the controllers do not belong to cluster %s, which is the cluster ID in this node's "+
@@ -166,7 +166,7 @@ func (l *Lifecycle) OnRegistered(sequence uint64, resp kmsg.Response) {
 			return
 		case errcode.NotController, errcode.RequestTimedOut:
 		case errcode.DuplicateBrokerRegistration: // the session of the previous process has not expired yet
-			l.joining.NumberTaken()
+			l.joining.BrokerIDInUse()
 		default:
 			l.joining.RegistrationRefused(code, l.metadata.Quorum.KRaftVersion())
 			wait = l.Config.Replication.HeartbeatMs
@@ -177,16 +177,16 @@ func (l *Lifecycle) OnRegistered(sequence uint64, resp kmsg.Response) {
 
 // OnHeartbeat handles the response to a heartbeat.
 func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
-	if sequence != l.communication {
+	if sequence != l.requestSequence {
 		return
 	}
-	wait := int64(RetryLifeMs)
+	wait := int64(RetryBackoffMs)
 	if r, ok := resp.(*kmsg.BrokerHeartbeatResponse); ok && errcode.Code(r.ErrorCode) != errcode.NotController &&
 		errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
 		l.lastHeartbeat = l.NowMs()
 		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
 		if wait = l.Config.Replication.HeartbeatMs; l.shuttingDown {
-			wait = RetryLifeMs
+			wait = RetryBackoffMs
 		}
 		if r.ShouldShutdown && l.shuttingDown {
 			l.controlledShutdownDone()
@@ -222,35 +222,36 @@ func (l *Lifecycle) scheduleNextCommunication(ms int64) {
 
 // registerController registers this process as a controller.
 func (l *Lifecycle) registerController() {
-	if !l.Config.Controller || l.named || l.naming {
+	if !l.Config.Controller || l.controllerRegistered || l.controllerRegistering {
 		return
 	}
-	l.naming = true
+	l.controllerRegistering = true
 	if !l.callController(contract.LaneForward, l.Config.Timeouts.Controller.FirstMs,
 		l.controllerRegistration(),
 		env.Continuation{Kind: env.CallNameController, Whose: l.controller}) {
-		l.OnNamed(l.controller, nil)
+		l.OnControllerRegistered(l.controller, nil)
 	}
 }
 
-// OnNamed handles the response to a controller registration.
-func (l *Lifecycle) OnNamed(target record.NodeID, resp kmsg.Response) {
+// OnControllerRegistered handles the response to a controller registration.
+func (l *Lifecycle) OnControllerRegistered(target record.NodeID, resp kmsg.Response) {
 	if target != l.controller {
 		return
 	}
-	l.naming = false
+	l.controllerRegistering = false
 	code := errcode.NotController
 	if r, ok := resp.(*kmsg.ControllerRegistrationResponse); ok {
 		code = errcode.Code(r.ErrorCode)
 	}
-	l.named = code != errcode.NotController && code != errcode.RequestTimedOut && code != errcode.StaleBrokerEpoch
+	l.controllerRegistered = code != errcode.NotController && code != errcode.RequestTimedOut &&
+		code != errcode.StaleBrokerEpoch
 	// The controller rejected the request because metadata.version was too low. If this node's metadata image also has
 	// such a version, the node registers again when it applies the upgrade. Otherwise it retries after a backoff.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {
-		l.named = level > 0 && level < image.MetadataVersionControllers
+		l.controllerRegistered = level > 0 && level < image.MetadataVersionControllers
 	}
-	if !l.named && !l.Config.Broker {
-		l.After(env.Key(env.TimerLife, 0), RetryLifeMs)
+	if !l.controllerRegistered && !l.Config.Broker {
+		l.After(env.Key(env.TimerLife, 0), RetryBackoffMs)
 	}
 }
 
@@ -265,10 +266,10 @@ const maxReregistrations = 16
 // Displaced records that another process has replaced this controller's registration, and reports whether to register
 // again.
 func (l *Lifecycle) Displaced() bool {
-	l.displaced++
-	l.naming = false // the response in flight may be stale
-	return l.displaced <= maxReregistrations
+	l.displacedCount++
+	l.controllerRegistering = false // the response in flight may be stale
+	return l.displacedCount <= maxReregistrations
 }
 
-// NameAgain makes this node repeat its controller registration.
-func (l *Lifecycle) NameAgain() { l.named = false }
+// ReregisterController makes this node repeat its controller registration.
+func (l *Lifecycle) ReregisterController() { l.controllerRegistered = false }

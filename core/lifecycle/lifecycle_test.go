@@ -28,9 +28,10 @@ func TestRejectedControllerRetries(t *testing.T) {
 			img = image.Empty()
 		}
 		l := New(&env.Env{Committed: img, Config: &config.Node{Broker: true, Controller: true}}, nil, nil, nil)
-		l.OnNamed(l.controller, &kmsg.ControllerRegistrationResponse{ErrorCode: int16(errcode.UnsupportedVersion)})
-		if l.named == again {
-			t.Errorf("at level %d the controller retries: %t", level, !l.named)
+		l.OnControllerRegistered(l.controller,
+			&kmsg.ControllerRegistrationResponse{ErrorCode: int16(errcode.UnsupportedVersion)})
+		if l.controllerRegistered == again {
+			t.Errorf("at level %d the controller retries: %t", level, !l.controllerRegistered)
 		}
 	}
 }

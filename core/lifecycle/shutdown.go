@@ -38,7 +38,7 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 		!l.Config.Broker || !others || !ok || b.Fenced {
 		return false
 	}
-	l.shuttingDown, l.shutdownBy = true, l.NowMs()+shutdownTimeoutMs
+	l.shuttingDown, l.shutdownDeadline = true, l.NowMs()+shutdownTimeoutMs
 	l.After(env.Key(env.TimerLeave, 0), controllerSilenceMs)
 	l.Communicate()
 	return true
@@ -46,7 +46,7 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 
 // ControlledShutdownDue ends the controlled shutdown if it has timed out or the controller is unresponsive.
 func (l *Lifecycle) ControlledShutdownDue() {
-	if until := min(l.shutdownBy, l.lastHeartbeat+controllerSilenceMs); l.NowMs() < until {
+	if until := min(l.shutdownDeadline, l.lastHeartbeat+controllerSilenceMs); l.NowMs() < until {
 		l.After(env.Key(env.TimerLeave, 0), until-l.NowMs())
 		return
 	}

@@ -153,8 +153,8 @@ func (l *Dirs) UpdateHistories(metadataEnd record.Offset, verified bool) {
 	l.StoreHistories()
 }
 
-// DoubtAll marks all directories as unverified and of unknown age.
-func (l *Dirs) DoubtAll() {
+// MarkAllUnverified marks all directories as unverified and of unknown age.
+func (l *Dirs) MarkAllUnverified() {
 	for i := range l.histories {
 		l.histories[i].Doubt(0)
 	}

@@ -31,27 +31,27 @@ func New(env *env.Env) *Dirs { return &Dirs{Env: env} }
 
 // DirState is one log directory.
 type DirState struct {
-	ID     record.UUID
-	Path   string
-	Total  int64 // the size of the file system in bytes
-	Free   int64 // an estimate in bytes, which each Space event corrects
-	Full   bool  // set below DiskReserve, and cleared at twice that amount
-	Failed bool
-	marked bool  // the clean shutdown marker is stored; nothing may be written now
-	clean  bool  // the last shutdown was clean
-	left   int64 // the broker epoch at that shutdown
+	ID                  record.UUID
+	Path                string
+	Total               int64 // the size of the file system in bytes
+	Free                int64 // an estimate in bytes, which each Space event corrects
+	Full                bool  // set below DiskReserve, and cleared at twice that amount
+	Failed              bool
+	markerStored        bool  // the clean shutdown marker is stored; nothing may be written now
+	clean               bool  // the last shutdown was clean
+	shutdownBrokerEpoch int64 // the broker epoch at that shutdown
 
-	Replicas []stream.ID // each replica stores its index in this list
-	coming   int         // partitions that are placed here but not created yet
-	Pass     Pass
-	appended int64 // bytes since the last checkpoint pass began
+	Replicas          []stream.ID // each replica stores its index in this list
+	pendingPartitions int         // partitions that are placed here but not created yet
+	Pass              Pass
+	appended          int64 // bytes since the last checkpoint pass began
 }
 
 // Boot initializes the directories from the results of recovery.
 func (l *Dirs) Boot(dirs []contract.Dir, absent []string) {
 	for _, d := range dirs {
 		l.Dirs = append(l.Dirs, DirState{ID: d.ID, Path: d.Path, Total: d.Total, Free: d.Free,
-			clean: d.Clean, left: d.Epoch})
+			clean: d.Clean, shutdownBrokerEpoch: d.Epoch})
 		l.OnSpace(&l.Dirs[len(l.Dirs)-1], d.Free) // so that the first heartbeat reports a full one
 	}
 	l.Absent, l.Files = absent, checkpoint.New(len(l.Dirs))
@@ -77,26 +77,26 @@ func (l *Dirs) StoreMarks(epoch int64) {
 }
 
 // MarkStored is called when the marker of a directory is on disk.
-func (l *Dirs) MarkStored(dir stream.DirID) { l.Dirs[dir].marked = true }
+func (l *Dirs) MarkStored(dir stream.DirID) { l.Dirs[dir].markerStored = true }
 
 // AllMarked reports whether every online directory has its marker.
 func (l *Dirs) AllMarked() bool {
-	return !slices.ContainsFunc(l.Dirs, func(d DirState) bool { return !d.Failed && !d.marked })
+	return !slices.ContainsFunc(l.Dirs, func(d DirState) bool { return !d.Failed && !d.markerStored })
 }
 
 // CleanEpoch returns the broker epoch of the last clean shutdown, or -1 unless all directories have a marker with the
 // same epoch.
 func (l *Dirs) CleanEpoch() int64 {
 	dirs := l.ForPartitions() // Kafka writes the marker only to these
-	differs := func(d DirState) bool { return !d.clean || d.left != dirs[0].left }
+	differs := func(d DirState) bool { return !d.clean || d.shutdownBrokerEpoch != dirs[0].shutdownBrokerEpoch }
 	if len(dirs) == 0 || slices.ContainsFunc(dirs, differs) {
 		return -1
 	}
-	return dirs[0].left
+	return dirs[0].shutdownBrokerEpoch
 }
 
-// Standing returns the IDs of the online directories in log.dirs.
-func (l *Dirs) Standing() (ids []record.UUID) {
+// OnlineIDs returns the IDs of the online directories in log.dirs.
+func (l *Dirs) OnlineIDs() (ids []record.UUID) {
 	for i := range l.Dirs {
 		if !l.Dirs[i].Failed && !l.MetadataOnly(stream.DirID(i)) {
 			ids = append(ids, l.Dirs[i].ID)
@@ -106,18 +106,18 @@ func (l *Dirs) Standing() (ids []record.UUID) {
 }
 
 // Load returns the number of partitions in a directory, including those about to be created.
-func (d *DirState) Load() int { return len(d.Replicas) + d.coming }
+func (d *DirState) Load() int { return len(d.Replicas) + d.pendingPartitions }
 
 // Expect counts a partition that is about to be created in the directory.
-func (d *DirState) Expect() { d.coming++ }
+func (d *DirState) Expect() { d.pendingPartitions++ }
 
-// Expected reverts Expect, once the partition is created or canceled.
-func (d *DirState) Expected() { d.coming-- }
+// CancelExpect reverts Expect, once the partition is created or canceled.
+func (d *DirState) CancelExpect() { d.pendingPartitions-- }
 
-// ExpectNone reverts all calls of Expect.
-func (l *Dirs) ExpectNone() {
+// CancelAllExpects reverts all calls of Expect.
+func (l *Dirs) CancelAllExpects() {
 	for i := range l.Dirs {
-		l.Dirs[i].coming = 0
+		l.Dirs[i].pendingPartitions = 0
 	}
 }
 
@@ -136,8 +136,8 @@ func (d *DirState) Remove(place int) (moved stream.ID, ok bool) {
 	return moved, place < last
 }
 
-// AllStand reports whether all directories are online.
-func (l *Dirs) AllStand() bool {
+// AllOnline reports whether all directories are online.
+func (l *Dirs) AllOnline() bool {
 	return !slices.ContainsFunc(l.Dirs, func(d DirState) bool { return d.Failed })
 }
 

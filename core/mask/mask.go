@@ -19,18 +19,18 @@ type Masks struct {
 	// Tokens returns the password that a delegation token has in a replay, or nil for an unknown token.
 	Tokens func(hmac []byte) []byte
 
-	key   [32]byte
-	users bool
-	words map[string]string // the replacement of each word of a name
-	taken map[string]bool
-	last  [2]string // caches the last name and its replacement
-	zeros []byte
+	key              [32]byte
+	users            bool
+	words            map[string]string // the replacement of each word of a name
+	usedReplacements map[string]bool
+	last             [2]string // caches the last name and its replacement
+	zeros            []byte
 }
 
 // New returns a Masks. The key is never recorded, so a reader cannot test guesses against a replacement. If users is
 // true, user names are not masked.
 func New(key [32]byte, users bool) *Masks {
-	return &Masks{key: key, users: users, words: map[string]string{}, taken: map[string]bool{}}
+	return &Masks{key: key, users: users, words: map[string]string{}, usedReplacements: map[string]bool{}}
 }
 
 // Rule modifies a shallow copy of each value of one type before it is recorded. It may replace strings, byte slices and
@@ -149,7 +149,7 @@ func (m *Masks) word(word string) string {
 		return known
 	}
 	var other string
-	for try := 0; try == 0 || m.taken[other] && try < maxTries; try++ {
+	for try := 0; try == 0 || m.usedReplacements[other] && try < maxTries; try++ {
 		b := []byte(word + " " + strconv.Itoa(try))
 		m.scramble(b)
 		for i := range b {
@@ -158,7 +158,7 @@ func (m *Masks) word(word string) string {
 		other = string(b[:len(word)])
 	}
 	if len(m.words) < maxWords && len(word) < 16 { // longer words do not collide by chance
-		m.words[strings.Clone(word)], m.taken[other] = other, true
+		m.words[strings.Clone(word)], m.usedReplacements[other] = other, true
 	}
 	return other
 }

@@ -15,7 +15,7 @@ func (l *Log) Boot(b *contract.Boot) (reads bool) {
 	}
 	o := &b.Metadata
 	log := recoveredLog(o, o.Durable)
-	l.users, l.leaves = b.Users, b.Quorum.Leaves
+	l.users, l.leavesOnShutdown = b.Users, b.Quorum.Leaves
 	l.Replayer = image.NewReplayer(l.Committed)
 	l.loadedTo, l.Point = log.Start, min(o.RecoveryPoint, o.LogEnd)
 	var f quorum.Facts
@@ -35,7 +35,7 @@ func (l *Log) Boot(b *contract.Boot) (reads bool) {
 	case o.Durable < o.LogEnd: // a fetch offset is an acknowledgement, so it must be durable
 		l.Effects.Disk = append(l.Effects.Disk, sync)
 	}
-	l.created = o.Exists
+	l.dirCreated = o.Exists
 	l.applyQuorumFacts(&f)
 	if l.reading = o.LogEnd > 0 || len(b.Snapshots) > 0 || b.Bootstrap; l.reading {
 		l.bootSources(b)

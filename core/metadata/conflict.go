@@ -16,34 +16,34 @@ import (
 // commit a second history. This file decides what a node does when it meets the other one: the node
 // that started from older state stops, and every other node keeps its log. See decision 36.
 
-// stale is what a node knows about the age of its own metadata.
-type stale struct {
-	acceptsLoss bool
-	keepsOwn    bool              // the operator has chosen this node's metadata over newer metadata
-	conflict    evidence.Conflict // as in its file
-	version     uint64            // of the latest Store of that file
-	stopping    string            // why the node stops once that file is stored
+// staleness holds the evidence that shows whether this node's metadata is outdated.
+type staleness struct {
+	acceptsLoss      bool
+	keepsOwnMetadata bool              // the operator has chosen this node's metadata over newer metadata
+	conflict         evidence.Conflict // the contents of the conflict file
+	version          uint64            // of the latest Store of that file
+	stopReason       string            // why the node stops once that file is stored
 
-	booted         record.UnixMillis
-	bootEnd        evidence.Point // of the log that the disk had at the start
-	caughtUp       bool           // since the start it has led, or had all that its leader had committed
-	recovered      bool           // it was found to be behind, and has caught up since
-	committed      record.Offset  // of that log, by its recovery point and the histories
-	founded        bool           // this process has written the first record of the log
-	hadPeers       bool           // its voter set has had another voter
-	older          bool           // another log directory shows that the log once went further
-	noHistory      bool           // the metadata directory listed no incarnations at the start
-	registered     []record.UUID  // incarnations of this controller that its log has registered
-	times          epochTimes
-	voterCommitted evidence.Point // by the latest request of a candidate or leader
-	suspicion      *suspicion
-	laterEpoch     laterEpoch
-	reported       []record.NodeID // peers whose conflict this leader has logged
+	bootTime          record.UnixMillis
+	bootEnd           evidence.Point // the end of the log at startup
+	caughtUp          bool           // since startup, this node has led or has had all committed records
+	recovered         bool           // it was found to be behind, and has caught up since
+	committed         record.Offset  // the committed end of the log at startup
+	wroteFirstRecord  bool           // this process has written the first record of the log
+	hadPeers          bool           // its voter set has had another voter
+	logWasLonger      bool           // another log directory shows that the log once went further
+	noHistory         bool           // the metadata directory listed no incarnations at the start
+	registered        []record.UUID  // incarnations of this controller that its log has registered
+	times             epochTimes
+	voterCommitted    evidence.Point // by the latest request of a candidate or leader
+	suspectedConflict *suspectedConflict
+	laterEpoch        laterEpoch
+	reported          []record.NodeID // peers whose conflict this leader has logged
 }
 
-// suspicion is a peer in a later epoch that has committed records which this leader lacks. That is
+// suspectedConflict describes a peer in a later epoch that has committed records which this leader lacks. That is
 // normal for a deposed leader. It is a conflict if this leader can still commit a record.
-type suspicion struct {
+type suspectedConflict struct {
 	peer      record.NodeID
 	epoch     record.Epoch
 	committed evidence.Point
@@ -62,7 +62,7 @@ const (
 		"once with --accept-data-loss"
 )
 
-// bootConflict takes over the conflict file. It returns false if the node must not start.
+// bootConflict loads the conflict file. It returns false if the node must not start.
 func (l *Log) bootConflict(b *contract.Boot) bool {
 	end := b.Metadata.LogEnd
 	for _, s := range b.Snapshots {
@@ -70,11 +70,11 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	}
 	s := &l.stale
 	conflict, explanation := evidence.ParseConflict(b.Quorum.Conflict)
-	s.acceptsLoss, s.booted, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
-	s.keepsOwn = s.acceptsLoss && conflict != evidence.Discarded
+	s.acceptsLoss, s.bootTime, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
+	s.keepsOwnMetadata = s.acceptsLoss && conflict != evidence.Discarded
 	s.noHistory = len(b.Dirs[contract.MetadataDir].History) == 0
 	s.committed = l.logdir.BootHistories(b.Dirs, end)
-	if s.older = s.committed > end; s.older {
+	if s.logWasLonger = s.committed > end; s.logWasLonger {
 		s.committed = 0
 	}
 	s.committed = max(s.committed, b.Metadata.Committed)
@@ -95,21 +95,21 @@ func (l *Log) Loaded() {
 	case alone && s.conflict == evidence.Discarded && s.bootEnd.End == 0:
 		l.Halt("this node's metadata was discarded, and there is no other controller to copy it from. Rename the " +
 			"directory __cluster_metadata-0.*-stray back and remove " + evidence.ConflictFile + ", or restore a backup")
-	case s.acceptsLoss || !s.older || !l.Config.Controller:
+	case s.acceptsLoss || !s.logWasLonger || !l.Config.Controller:
 	case alone:
 		l.Halt("the metadata log is older than this node's log directories, because only the metadata directory was " +
 			"restored. Start the node with its newest metadata directory. To continue with the older metadata, start " +
 			"it once with " +
 			"--accept-data-loss")
 	default:
-		l.behind(l.Self)
+		l.abstainUntilCaughtUp(l.Self)
 	}
 	if l.Halted {
 		return
 	}
 	l.logdir.StoreHistories()
 	if !s.acceptsLoss && l.Config.Controller && (s.conflict == evidence.Behind || s.conflict == evidence.Discarded) {
-		l.behind(l.Self)
+		l.abstainUntilCaughtUp(l.Self)
 	}
 }
 
@@ -125,20 +125,22 @@ func (l *Log) setConflict(c evidence.Conflict, explanation string) {
 
 // ConflictStored is called when a version of the conflict file is on the disk.
 func (l *Log) ConflictStored(version uint64) {
-	if s := &l.stale; s.stopping != "" && version == s.version {
-		l.Halt(s.stopping)
+	if s := &l.stale; s.stopReason != "" && version == s.version {
+		l.Halt(s.stopReason)
 	}
 }
 
 // Lost reports whether this node's log directories were written under newer metadata than it started with.
-func (l *Log) Lost() bool { return l.stale.older }
+func (l *Log) Lost() bool { return l.stale.logWasLonger }
 
 // Diverged reports whether this node must not talk to the active controller: their logs conflict.
-func (l *Log) Diverged() bool { return l.stale.conflict == evidence.Diverged || l.stale.stopping != "" }
+func (l *Log) Diverged() bool {
+	return l.stale.conflict == evidence.Diverged || l.stale.stopReason != ""
+}
 
-// behind makes this controller abstain until it has caught up. from is the node that had the proof.
-func (l *Log) behind(from record.NodeID) {
-	if l.stale.acceptsLoss || l.Quorum.Distrusted() {
+// abstainUntilCaughtUp makes this controller abstain until it has caught up. from is the node that had the proof.
+func (l *Log) abstainUntilCaughtUp(from record.NodeID) {
+	if l.stale.acceptsLoss || l.Quorum.DiskOutdated() {
 		return
 	}
 	const description = "this controller's disk was restored or wiped, so it does not vote until it has caught up"
@@ -147,20 +149,21 @@ func (l *Log) behind(from record.NodeID) {
 	if l.stale.conflict == evidence.NoConflict {
 		l.setConflict(evidence.Behind, description)
 	}
-	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Distrust(now, f) })
+	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.MarkDiskOutdated(now, f) })
 }
 
 // startedBefore reports whether this process started from a disk that lacked a peer's record although
 // that record had been written already. Clocks decide only which side of a proven conflict is stale.
 func (l *Log) startedBefore(p evidence.Point) bool {
 	s := &l.stale
-	return !s.keepsOwn && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time && p.Time < s.booted
+	return !s.keepsOwnMetadata && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time &&
+		p.Time < s.bootTime
 }
 
 // mayHaveForked reports whether this process may have built on a log that lacked a peer's uncommitted record. After
 // it has abstained and caught up, it has all committed records, and the others were rightly replaced.
 func (l *Log) mayHaveForked(uncommitted evidence.Point) bool {
-	return l.stale.founded || !l.stale.recovered && l.startedBefore(uncommitted)
+	return l.stale.wroteFirstRecord || !l.stale.recovered && l.startedBefore(uncommitted)
 }
 
 // leadsOwnCluster reports whether this process has founded a quorum, has committed records in it, and has always been
@@ -168,7 +171,7 @@ func (l *Log) mayHaveForked(uncommitted evidence.Point) bool {
 func (l *Log) leadsOwnCluster() bool {
 	s := &l.stale
 	s.hadPeers = s.hadPeers || len(l.Quorum.VoterIDs()) > 1
-	return s.founded && !s.hadPeers && l.Quorum.Alone() && l.committedEnd() > 0
+	return s.wroteFirstRecord && !s.hadPeers && l.Quorum.Alone() && l.committedEnd() > 0
 }
 
 // foundedAfter reports whether this node is the only voter of a log that began after a peer's batch, although that
@@ -180,7 +183,7 @@ func (l *Log) foundedAfter(p *evidence.Position) bool {
 		theirs = p.Last
 	}
 	return l.Quorum.Alone() && len(s.times) > 0 && s.times[0].from == 0 &&
-		l.lacks(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first && l.namesUnknownIncarnation(p)
+		l.lacksPoint(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first && l.namesUnknownIncarnation(p)
 }
 
 // splitFromQuorum reports whether this node is the only voter of its log, although a peer's log has other voters and
@@ -188,7 +191,7 @@ func (l *Log) foundedAfter(p *evidence.Position) bool {
 // started a second cluster on an empty disk. The check needs no timestamps and no state of the founding process, so it
 // also holds after a restart from a snapshot, and while the original quorum keeps committing records.
 func (l *Log) splitFromQuorum(p *evidence.Position) bool {
-	return l.Quorum.Alone() && p.OtherVoters && l.lacks(p.Committed) && p.Directory != l.fingerprint() &&
+	return l.Quorum.Alone() && p.OtherVoters && l.lacksPoint(p.Committed) && p.Directory != l.fingerprint() &&
 		l.namesUnknownIncarnation(p)
 }
 
@@ -205,58 +208,60 @@ func (l *Log) joinsOtherCluster(f *quorum.Facts) bool {
 	return l.leadsOwnCluster() && f.Records != nil || f.Empty != nil && l.Quorum.Alone() && l.committedEnd() > 0
 }
 
-// stopForked stops this node for good: it has built on metadata that was out of date.
+// stopForked stops this node permanently, because it has appended records to outdated metadata.
 func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
-	if s := &l.stale; s.stopping == "" {
-		s.stopping = fmt.Sprintf("this controller started with outdated metadata, from a backup or an empty disk: its "+
-			"log ended at offset %d, and node %d has the cluster's log up to offset %d. %s", s.bootEnd.End, peer, p.End,
-			remedyForked)
-		l.setConflict(evidence.Forked, s.stopping)
-		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Distrust(now, f) })
+	if s := &l.stale; s.stopReason == "" {
+		s.stopReason = fmt.Sprintf("this controller started with outdated metadata, from a backup or an empty disk: "+
+			"its log ended at offset %d, and node %d has the cluster's log up to offset %d. %s", s.bootEnd.End, peer,
+			p.End, remedyForked)
+		l.setConflict(evidence.Forked, s.stopReason)
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.MarkDiskOutdated(now, f) })
 	}
 }
 
-// lacks reports whether this leader's log does not have a point of another log.
-func (l *Log) lacks(p evidence.Point) bool {
+// lacksPoint reports whether this leader's log does not contain a position of another log.
+func (l *Log) lacksPoint(p evidence.Point) bool {
 	return p.End > 0 && (!l.Quorum.Holds(p.End, p.Epoch) || l.stale.times.excludes(p))
 }
 
-// reuses reports whether a point of another log proves that two leaders have written in one epoch.
-func (l *Log) reuses(p evidence.Point) bool {
+// provesEpochReuse reports whether a point of another log proves that two leaders have written in one epoch.
+func (l *Log) provesEpochReuse(p evidence.Point) bool {
 	q := l.Quorum
-	return l.lacks(p) && (p.Epoch == q.Epoch() || p.End > q.Start && q.Holds(p.End, p.Epoch))
+	return l.lacksPoint(p) && (p.Epoch == q.Epoch() || p.End > q.Start && q.Holds(p.End, p.Epoch))
 }
 
-// contradicts reports whether a peer in some epoch has committed records that this leader lacks, and
+// checkPeerConflict reports whether a peer in some epoch has committed records that this leader lacks, and
 // acts on that.
-func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Position) bool {
+func (l *Log) checkPeerConflict(peer record.NodeID, epoch record.Epoch, p *evidence.Position) bool {
 	q, s := l.Quorum, &l.stale
 	switch {
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
-	case !s.keepsOwn && (l.foundedAfter(p) || l.splitFromQuorum(p)):
+	case !s.keepsOwnMetadata && (l.foundedAfter(p) || l.splitFromQuorum(p)):
 		l.stopForked(peer, p.Last)
 		return true
-	case !l.lacks(p.Committed):
+	case !l.lacksPoint(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
-		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p, false) && l.mayHaveForked(p.Last) {
+		if l.provesEpochReuse(p.Last) ||
+			l.lacksPoint(p.Last) && l.peerKnowsLostIncarnation(p, false) && l.mayHaveForked(p.Last) {
 			l.onConflict(peer, p.Last)
 			return true
 		}
 		l.noteEpoch(epoch)
-	case !s.keepsOwn && l.leadsOwnCluster() && l.forgotten(p, false):
+	case !s.keepsOwnMetadata && l.leadsOwnCluster() && l.peerKnowsLostIncarnation(p, false):
 		// The peer's cluster has known this node before its empty disk, however late its records were written.
 		l.stopForked(peer, p.Committed)
 		return true
 	case epoch <= q.Epoch():
 		l.onConflict(peer, p.Committed)
 		return true
-	case s.suspicion == nil && l.Active:
-		s.suspicion = &suspicion{peer, epoch, p.Committed, l.Append([]image.Record{&image.NoOpRecord{}})}
+	case s.suspectedConflict == nil && l.Active:
+		s.suspectedConflict = &suspectedConflict{peer, epoch, p.Committed,
+			l.Append([]image.Record{&image.NoOpRecord{}})}
 	}
 	return false
 }
 
-// laterEpoch is since when a leader has had requests from a later epoch than its own.
+// laterEpoch records when a leader began to receive requests from a later epoch than its own.
 type laterEpoch struct {
 	own   record.Epoch
 	since contract.Instant
@@ -275,7 +280,7 @@ func (l *Log) noteEpoch(epoch record.Epoch) {
 	case seen.own != own:
 		*seen = laterEpoch{own, l.Now.Mono}
 	case l.Now.Mono-seen.since >= laterEpochWait:
-		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, epoch, f) })
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.StepDownToEpoch(now, epoch, f) })
 	}
 }
 
@@ -284,7 +289,7 @@ func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 	s := &l.stale
 	if l.startedBefore(committed) {
 		l.stopForked(peer, committed)
-	} else if !slices.Contains(s.reported, peer) && len(s.reported) < conflictsReported {
+	} else if !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
 			env.Text("description", "the other node has committed metadata that this quorum leader lacks, so the "+
@@ -293,14 +298,14 @@ func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 	}
 }
 
-// conflictsReported bounds for how many peers a leader logs a conflict.
-const conflictsReported = 1000
+// maxReportedConflicts limits the number of peers for which a leader logs a conflict.
+const maxReportedConflicts = 1000
 
-// refuseCut keeps committed records that the leader lacks. The logs diverge at the offset at.
-func (l *Log) refuseCut(at record.Offset) {
+// rejectTruncation keeps committed records that the leader lacks. The logs diverge at the offset at.
+func (l *Log) rejectTruncation(at record.Offset) {
 	q, s := l.Quorum, &l.stale
-	q.RefuseCut(int64(l.Now.Mono))
-	if !q.Observer() && l.startedBefore(s.voterCommitted) && l.pointAt(l.committedEnd()).Time >= s.booted {
+	q.RejectTruncation(int64(l.Now.Mono))
+	if !q.Observer() && l.startedBefore(s.voterCommitted) && l.pointAt(l.committedEnd()).Time >= s.bootTime {
 		l.stopForked(q.LeaderID(), s.voterCommitted)
 		return
 	}
@@ -316,15 +321,15 @@ func (l *Log) refuseCut(at record.Offset) {
 	}
 }
 
-// reviewConflict ends a conflict that is over, and acts on a suspicion that is proven.
+// reviewConflict clears a resolved conflict, and handles a suspected conflict that is now proven.
 func (l *Log) reviewConflict(f *quorum.Facts) {
 	q, s := l.Quorum, &l.stale
-	if x := s.suspicion; x != nil && q.Role() != quorum.Leader {
-		s.suspicion = nil
+	if x := s.suspectedConflict; x != nil && q.Role() != quorum.Leader {
+		s.suspectedConflict = nil
 	} else if x != nil && q.HighWatermark() >= x.provenAt {
-		s.suspicion = nil
-		if l.onConflict(x.peer, x.committed); s.stopping == "" {
-			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, x.epoch, f) })
+		s.suspectedConflict = nil
+		if l.onConflict(x.peer, x.committed); s.stopReason == "" {
+			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.StepDownToEpoch(now, x.epoch, f) })
 		}
 	}
 	if q.Role() == quorum.Prospective {
@@ -333,7 +338,7 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 	if !q.CaughtUp() && !q.Ready() {
 		return
 	}
-	if s.caughtUp = true; s.conflict != evidence.NoConflict && s.stopping == "" {
+	if s.caughtUp = true; s.conflict != evidence.NoConflict && s.stopReason == "" {
 		if s.conflict == evidence.Behind && !f.Replaced {
 			l.Note(contract.NoteVotesAgain, env.Number("committed", q.HighWatermark()))
 		}

@@ -22,30 +22,30 @@ type Log struct {
 	logdir  *logdir.Dirs
 	joining *joining.Joining
 
-	Quorum   *quorum.Quorum
-	created  bool           // the log's directory exists
-	state    contract.Store // a quorum-state write that waits for the directory
-	Point    record.Offset  // the recovery point, which is always committed
-	Asked    bool           // a Checkpoint of the log is in progress
-	builder  record.Builder
-	Lead     bool // this node was elected, and appends LeaderChange once Tail is applied
-	ended    bool // leadership has ended, and the controller has not been notified yet
-	Replayer *image.Replayer
+	Quorum         *quorum.Quorum
+	dirCreated     bool           // the log's directory exists
+	deferredState  contract.Store // a quorum-state write that waits for the directory
+	Point          record.Offset  // the recovery point, which is always committed
+	Asked          bool           // a Checkpoint of the log is in progress
+	builder        record.Builder
+	Lead           bool // this node was elected, and appends LeaderChange once Tail is applied
+	leadershipLost bool // leadership has ended, and the controller has not been notified yet
+	Replayer       *image.Replayer
 
-	leaves, left bool         // Leave removes this node from the voters; the result for HasLeft
-	toldVoters   *image.Voter // the first element of the voter list that was logged last
+	leavesOnShutdown, hasLeft bool         // Leave removes this node from the voters; the result for HasLeft
+	loggedVoters              *image.Voter // the first element of the voter list that was logged last
 
 	// Tail holds the batches above the high watermark, in log order.
-	Tail      []TailBatch
-	Applied   int        // the number of batches of Tail in the working metadata image
-	within    int        // the number of records of Tail[Applied] in the working metadata image
-	committed int        // the batches of Tail in the committed metadata image, during notification
-	open      []replayed // committed records of an unfinished metadata transaction
+	Tail            []TailBatch
+	Applied         int                // the number of batches of Tail in the working metadata image
+	appliedRecords  int                // the number of records of Tail[Applied] in the working metadata image
+	committed       int                // the batches of Tail in the committed metadata image, during notification
+	openTransaction []positionedRecord // committed records of an unfinished metadata transaction
 
 	// These fields track the loading of the log at startup, or of a fetched snapshot.
 	reading  bool
-	replay   []replayed     // records of a snapshot, not yet replayed
-	loading  contract.JobID // the Load in flight, 0 for none
+	replay   []positionedRecord // records of a snapshot, not yet replayed
+	loading  contract.JobID     // the Load in flight, 0 for none
 	loadedTo record.Offset
 
 	// bootstrap holds the initial records from bootstrap.checkpoint, or nil to use the defaults. The users are added in
@@ -53,8 +53,8 @@ type Log struct {
 	bootstrap []image.Record
 	users     []*image.UserScramCredentialRecord
 
-	stale stale
-	links map[record.NodeID]voterLink // used by the leader
+	stale staleness
+	links map[record.NodeID]lastFetch // used by the leader
 
 	snaps           snapshots
 	deferredReplies []deferredReply              // wait for a commit
@@ -68,8 +68,8 @@ func New(env *env.Env, logdir *logdir.Dirs, joining *joining.Joining) *Log {
 	return &Log{Env: env, logdir: logdir, joining: joining}
 }
 
-// replayed is a record with its position in the log.
-type replayed struct {
+// positionedRecord is a record with its position in the log.
+type positionedRecord struct {
 	at     image.At
 	Record image.Record
 }

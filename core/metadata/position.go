@@ -17,8 +17,8 @@ import (
 // Each Fetch, Vote and BeginQuorumEpoch request reports the end of the sender's metadata log. From that a controller
 // learns that its own disk is older than the cluster believes, and the leader learns which voters cannot vote.
 
-// voterLink is what the leader knows of the latest fetch of a node.
-type voterLink struct {
+// lastFetch is the leader's record of a node's latest fetch.
+type lastFetch struct {
 	conn      contract.ConnID
 	directory record.UUID
 	why       evidence.Inability
@@ -69,7 +69,7 @@ func (l *Log) addPosition(call *quorum.Call) {
 	}
 	q := l.Quorum
 	p := evidence.Position{Committed: l.pointAt(l.committedEnd()), Last: l.pointAt(q.Ends.Log),
-		Abstains:    !l.Config.Controller || q.Distrusted() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged(),
+		Abstains:    !l.Config.Controller || q.DiskOutdated() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged(),
 		OtherVoters: slices.ContainsFunc(q.VoterIDs(), func(id record.NodeID) bool { return id != call.To })}
 	if r := l.registration(call.To); r != nil && evidence.Level(r.Features) > 0 {
 		p.Receiver, p.Directory = r.IncarnationID, evidence.Level(r.Features)
@@ -85,12 +85,12 @@ func (l *Log) noteRegistration(r image.Record) {
 	}
 }
 
-// forgotten reports whether a peer knows an incarnation of this controller that has left no trace on its disk. A
-// dynamic quorum distinguishes disks, so there only an incarnation on this directory counts, unless this process has
-// begun the log. named is true if the peer addresses this voter by its directory: the quorum is dynamic, even if this
-// node's log does not show that yet.
-func (l *Log) forgotten(p *evidence.Position, named bool) bool {
-	return l.namesUnknownIncarnation(p) && l.standsFor(p.Directory, named)
+// peerKnowsLostIncarnation reports whether a peer knows an incarnation of this controller that has left no trace on its
+// disk. A dynamic quorum distinguishes disks, so there only an incarnation on this directory counts, unless this
+// process has begun the log. named is true if the peer addresses this voter by its directory: the quorum is dynamic,
+// even if this node's log does not show that yet.
+func (l *Log) peerKnowsLostIncarnation(p *evidence.Position, named bool) bool {
+	return l.namesUnknownIncarnation(p) && l.matchesFingerprint(p.Directory, named)
 }
 
 // namesUnknownIncarnation reports whether a peer's log has registered an incarnation of this controller that neither
@@ -99,9 +99,10 @@ func (l *Log) namesUnknownIncarnation(p *evidence.Position) bool {
 	return !p.Receiver.IsZero() && !l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
 }
 
-// standsFor reports whether the quorum takes this node's disk for the directory with a fingerprint.
-func (l *Log) standsFor(directory int16, named bool) bool {
-	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0 && !named
+// matchesFingerprint reports whether the quorum identifies this node's disk as the directory with the given
+// fingerprint.
+func (l *Log) matchesFingerprint(directory int16, named bool) bool {
+	anyDisk := l.stale.wroteFirstRecord || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0 && !named
 	return anyDisk || directory == l.fingerprint()
 }
 
@@ -118,7 +119,8 @@ func (l *Log) mayBeRestored(req *kmsg.VoteRequest) bool {
 		return true
 	}
 	p, ok := evidence.PositionIn(&req.UnknownTags)
-	return l.reading && ok && !p.Receiver.IsZero() && l.standsFor(p.Directory, false) && !l.logdir.RanAs(p.Receiver)
+	return l.reading && ok && !p.Receiver.IsZero() && l.matchesFingerprint(p.Directory, false) &&
+		!l.logdir.RanAs(p.Receiver)
 }
 
 // checkOwnRegistration makes this controller abstain if its log last registered it with an incarnation
@@ -135,12 +137,12 @@ func (l *Log) checkOwnRegistration() {
 	directory := evidence.Level(r.Features)
 	// An operator has moved the log into a new metadata.log.dir, which has no history yet.
 	moved := l.stale.noHistory && l.stale.bootEnd.End > 0 && directory != l.fingerprint()
-	if !moved && l.standsFor(directory, false) {
-		l.behind(l.Self)
+	if !moved && l.matchesFingerprint(directory, false) {
+		l.abstainUntilCaughtUp(l.Self)
 	}
 }
 
-// onPeerPosition looks at the position in the request of a candidate or a new leader of this cluster.
+// onPeerPosition checks the log position in the request of a candidate or a new leader of this cluster.
 func (l *Log) onPeerPosition(body kmsg.Request) {
 	ours := func(cluster *string) bool { return cluster != nil && *cluster == l.ClusterID }
 	switch req := body.(type) {
@@ -167,40 +169,41 @@ func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, directory 
 		return
 	}
 	l.stale.voterCommitted = p.Committed
-	if l.stale.founded && !l.Quorum.Active() && l.forgotten(&p, false) && l.startedBefore(p.Last) {
+	if l.stale.wroteFirstRecord && !l.Quorum.Active() && l.peerKnowsLostIncarnation(&p, false) &&
+		l.startedBefore(p.Last) {
 		// The first batch of its second cluster has the offset and epoch of the real first batch, so
 		// following the real leader would not replace it.
 		l.stopForked(from, p.Last)
 	} else if l.Quorum.Role() == quorum.Leader {
-		l.contradicts(from, epoch, &p)
-	} else if l.forgotten(&p, !directory.IsZero()) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
-		l.behind(from)
+		l.checkPeerConflict(from, epoch, &p)
+	} else if l.peerKnowsLostIncarnation(&p, !directory.IsZero()) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
+		l.abstainUntilCaughtUp(from)
 	}
 }
 
-// onFetchPosition looks at the position in a fetch. It returns true if the fetcher has committed
-// records that this leader lacks.
+// onFetchPosition checks the log position in a fetch. It returns true if the fetcher has committed records that this
+// leader lacks.
 func (l *Log) onFetchPosition(r *contract.Request, asked quorum.Asked) (conflict bool) {
 	if l.Quorum.Role() != quorum.Leader {
 		return false
 	}
 	p, ok := evidence.ParsePosition(r.Fetch.Position)
 	if slices.Contains(l.Quorum.VoterIDs(), asked.Replica) {
-		link := voterLink{conn: r.Conn, directory: asked.Directory}
+		link := lastFetch{conn: r.Conn, directory: asked.Directory}
 		if ok && p.Abstains {
 			link.why = evidence.Abstaining
 		}
 		if l.links == nil {
-			l.links = map[record.NodeID]voterLink{}
+			l.links = map[record.NodeID]lastFetch{}
 		}
 		l.links[asked.Replica] = link
 	}
-	return ok && l.contradicts(asked.Replica, asked.Epoch, &p)
+	return ok && l.checkPeerConflict(asked.Replica, asked.Epoch, &p)
 }
 
 // ConnectionClosed records that a voter which fetched on a connection is gone.
 func (l *Log) ConnectionClosed(conn contract.ConnID) {
-	for id, link := range l.links { // any order: each is looked at by itself
+	for id, link := range l.links { // any order: the entries are independent
 		if link.conn == conn {
 			link.why = evidence.Disconnected
 			l.links[id] = link

@@ -34,7 +34,7 @@ func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
 	if _, adds := resp.(*kmsg.ApiVersionsResponse); adds && l.Stop != env.Serving {
 		return // a sole voter does not resign at shutdown, and its log may be closed
 	}
-	l.joining.AskedVoter(call, resp)
+	l.joining.OnVoterResponse(call, resp)
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Answered(now, call, resp, f) })
 }
 
@@ -54,7 +54,7 @@ func (l *Log) applyQuorumFacts(f *quorum.Facts) {
 		l.leadershipEnded()
 	}
 	if f.Cut && (l.removesCommitted(f.To) || f.Conflict) {
-		l.refuseCut(f.To)
+		l.rejectTruncation(f.To)
 	} else if f.Cut {
 		l.truncate(f.To)
 	}
@@ -100,8 +100,8 @@ func (l *Log) armQuorum() {
 
 // storeQuorumState persists the vote and the epoch. The write is deferred until the log's directory exists.
 func (l *Log) storeQuorumState(s contract.Store) {
-	if !l.created {
-		l.state = s
+	if !l.dirCreated {
+		l.deferredState = s
 		return
 	}
 	l.Effects.Stores = append(l.Effects.Stores, s)
@@ -110,9 +110,9 @@ func (l *Log) storeQuorumState(s contract.Store) {
 // OnDurable handles a completed sync of the metadata log. For a new log, the first completion confirms that its
 // directory exists.
 func (l *Log) OnDurable(g stream.Generation, upTo record.Offset) {
-	if !l.created {
-		l.created = true
-		l.storeQuorumState(l.state)
+	if !l.dirCreated {
+		l.dirCreated = true
+		l.storeQuorumState(l.deferredState)
 		return
 	}
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.OnDurable(now, g, upTo, f) })
@@ -122,7 +122,7 @@ func (l *Log) OnDurable(g stream.Generation, upTo record.Offset) {
 // leadershipEnded discards the leader's state and fails the deferred replies, whose records may never be committed.
 func (l *Log) leadershipEnded() {
 	l.dropWorking()
-	l.ended, l.links = true, nil
+	l.leadershipLost, l.links = true, nil
 	for len(l.deferredReplies) > 0 {
 		p := l.deferredReplies[0]
 		l.deferredReplies = l.deferredReplies[1:]
@@ -156,7 +156,7 @@ func (l *Log) acceptMetadata(bytes []byte) {
 		}
 		l.storeMetadata(&b, rolled)
 		l.Tail = append(l.Tail, t)
-		l.take(&t)
+		l.applyVoterChanges(&t)
 	}
 }
 
@@ -166,11 +166,12 @@ func (l *Log) truncate(to record.Offset) {
 	for n > 0 && l.Tail[n-1].end > to {
 		n--
 	}
-	if n < l.Applied || n == l.Applied && l.within > 0 {
+	if n < l.Applied || n == l.Applied && l.appliedRecords > 0 {
 		panic(fmt.Sprintf("invariant: metadata log truncated to offset %d, but later records are already applied", to))
 	}
 	l.Tail = l.Tail[:n]
-	l.stale.founded = l.stale.founded && to > 0 // otherwise, nothing is left of the log that this process began
+	// Otherwise, nothing is left of the log that this process began.
+	l.stale.wroteFirstRecord = l.stale.wroteFirstRecord && to > 0
 	g := l.Quorum.NewGeneration()
 	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to})
 }
@@ -228,9 +229,9 @@ func (l *Log) OnPeerRequest(r *contract.Request) {
 		case *kmsg.EndQuorumEpochRequest:
 			q.EndEpoch(now, token, req, f)
 		case *kmsg.AddRaftVoterRequest:
-			q.AddVoter(now, token, req, l.lacking(), f)
+			q.AddVoter(now, token, req, l.brokerWithoutDynamicVoters(), f)
 		case *kmsg.RemoveRaftVoterRequest:
-			q.RemoveVoter(now, token, req, l.lacking(), f)
+			q.RemoveVoter(now, token, req, l.brokerWithoutDynamicVoters(), f)
 		case *kmsg.UpdateRaftVoterRequest:
 			q.UpdateVoter(token, req, f)
 		}

@@ -64,7 +64,7 @@ var errSnapshotEnd = errors.New("the snapshot has no footer")
 func (l *Log) bootSources(b *contract.Boot) bool {
 	s, log := &l.snaps, &l.Quorum.Log
 	s.since = l.Now.Mono
-	alone := l.Config.Alone() && l.Quorum.LedLast()
+	alone := l.Config.Alone() && l.Quorum.WasNotFollower()
 	var newer *contract.Snapshot
 	for i, snapshot := range b.Snapshots {
 		switch {
@@ -229,7 +229,7 @@ func (r *snapshotReader) data(l *Log, value []byte) error {
 		r.records = append(r.records, decoded)
 	default:
 		l.noteRegistration(decoded)
-		l.replay = append(l.replay, replayed{r.at(), decoded})
+		l.replay = append(l.replay, positionedRecord{r.at(), decoded})
 	}
 	return nil
 }

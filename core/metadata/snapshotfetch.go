@@ -155,7 +155,7 @@ func (l *Log) fetchedSnapshotStored(w *snapshotFetch) {
 	w.stored, w.bytes = true, nil
 	l.dropWorking()
 	l.Tail, l.stale.times = nil, nil
-	l.stale.founded = false // nothing is left of the log that this process began
+	l.stale.wroteFirstRecord = false // nothing is left of the log that this process began
 	l.emptyMetadata(w.snapshot.End)
 }
 
@@ -181,7 +181,7 @@ func (l *Log) readFetchedSnapshot(w *snapshotFetch, log stream.Log) {
 		}
 	}
 	l.snaps.kept = []contract.Snapshot{w.snapshot}
-	l.reading, l.open = true, nil
+	l.reading, l.openTransaction = true, nil
 	l.readNewest()
 }
 

@@ -34,7 +34,7 @@ const (
 func (l *Log) MaybeSnapshot(timeUp bool) {
 	s, at := &l.snaps, l.Committed.At()
 	if l.Stage != env.StageReady || l.Stop != env.Serving || s.writing != nil || s.fetching != nil ||
-		!timeUp && s.bytes < l.Config.Metadata.SnapshotBytes && !s.owesSnapshot() {
+		!timeUp && s.bytes < l.Config.Metadata.SnapshotBytes && !s.needsTierExitSnapshot() {
 		return
 	}
 	end := at.Offset + 1
@@ -146,7 +146,7 @@ func (l *Log) SnapshotStored(slot contract.Slot) {
 	}
 	s.bad = nil
 	l.DeleteOld()
-	if s.owesSnapshot() {
+	if s.needsTierExitSnapshot() {
 		l.MaybeSnapshot(false)
 	}
 }

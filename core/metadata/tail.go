@@ -21,8 +21,8 @@ type ConfigResource struct {
 // AppendAll appends records that need not be one atomic batch, and returns the offset whose commit
 // commits the last.
 func (l *Log) AppendAll(records []image.Record) (end record.Offset) {
-	if slices.ContainsFunc(records, raises) {
-		end, records = l.appendControls(l.Quorum.Raise()), slices.DeleteFunc(slices.Clone(records), raises)
+	if slices.ContainsFunc(records, raisesKRaftVersion) {
+		end, records = l.appendControls(l.Quorum.Raise()), slices.DeleteFunc(slices.Clone(records), raisesKRaftVersion)
 	}
 	for len(records) > 0 {
 		n := min(len(records), controller.MaxRecords)
@@ -63,8 +63,8 @@ func (tail *TailBatch) configured(topics *topicSet) {
 // leadership ends.
 type TailBatch struct {
 	end     record.Offset
-	at      image.At   // of its last record
-	Records []replayed // none of a control batch
+	at      image.At           // of its last record
+	Records []positionedRecord // none of a control batch
 	bytes   int64
 	Back    bool         // read back at a start: nobody hears what it changes
 	img     *image.Image // after it, once it is applied
@@ -116,7 +116,7 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 			return t, err
 		}
 		l.noteRegistration(decoded)
-		t.Records = append(t.Records, replayed{at, decoded})
+		t.Records = append(t.Records, positionedRecord{at, decoded})
 	}
 	return t, records.Err()
 }
@@ -176,22 +176,22 @@ func (l *Log) canApply() bool {
 func (l *Log) ApplySlice(n int) bool {
 	for n > 0 && l.canApply() {
 		t := &l.Tail[l.Applied]
-		k := min(n, len(t.Records)-l.within)
-		for i := range t.Records[l.within : l.within+k] {
-			r := &t.Records[l.within+i]
+		k := min(n, len(t.Records)-l.appliedRecords)
+		for i := range t.Records[l.appliedRecords : l.appliedRecords+k] {
+			r := &t.Records[l.appliedRecords+i]
 			if err := l.Replayer.Apply(r.Record, r.at); err != nil {
 				l.Halt("metadata log: " + err.Error())
 				return false
 			}
 		}
 		n -= max(k, 1)
-		if l.within += k; l.within == len(t.Records) {
+		if l.appliedRecords += k; l.appliedRecords == len(t.Records) {
 			if len(t.Records) == 0 {
 				l.Replayer.Controls(t.controls)
 				l.Replayer.Skip(t.at)
 			}
 			t.holds(l.Working())
-			l.Applied, l.within = l.Applied+1, 0
+			l.Applied, l.appliedRecords = l.Applied+1, 0
 		}
 	}
 	return l.Applied > 0
@@ -199,8 +199,8 @@ func (l *Log) ApplySlice(n int) bool {
 
 // LeadershipEnded reports whether this node has ceased to lead since that was asked last.
 func (l *Log) LeadershipEnded() bool {
-	ended := l.ended
-	l.ended = false
+	ended := l.leadershipLost
+	l.leadershipLost = false
 	return ended
 }
 
@@ -250,12 +250,12 @@ func (l *Log) noteOpen(t *TailBatch) {
 	for _, r := range t.Records {
 		switch r.Record.(type) {
 		case *image.BeginTransactionRecord:
-			l.open = append(l.open[:0], r)
+			l.openTransaction = append(l.openTransaction[:0], r)
 		case *image.EndTransactionRecord, *image.AbortTransactionRecord:
-			l.open = nil
+			l.openTransaction = nil
 		default:
-			if len(l.open) > 0 {
-				l.open = append(l.open, r)
+			if len(l.openTransaction) > 0 {
+				l.openTransaction = append(l.openTransaction, r)
 			}
 		}
 	}
@@ -264,7 +264,7 @@ func (l *Log) noteOpen(t *TailBatch) {
 // dropWorking goes back to the committed image.
 func (l *Log) dropWorking() {
 	l.Replayer = image.NewReplayer(l.Committed)
-	for _, r := range l.open {
+	for _, r := range l.openTransaction {
 		if err := l.Replayer.Apply(r.Record, r.at); err != nil {
 			panic("invariant: cannot reapply committed metadata records: " + err.Error())
 		}
@@ -272,7 +272,7 @@ func (l *Log) dropWorking() {
 	for i := range l.Tail[:l.Applied] {
 		l.Tail[i].img = nil
 	}
-	l.Applied, l.within, l.Lead = 0, 0, false
+	l.Applied, l.appliedRecords, l.Lead = 0, 0, false
 }
 
 // MaybeLead begins a leadership when the working image holds all of the log.
@@ -286,7 +286,7 @@ func (l *Log) MaybeLead() {
 // commit commits everything before it.
 func (l *Log) lead() {
 	l.Lead = false
-	l.stale.founded = l.stale.founded || l.Quorum.Ends.Log == 0
+	l.stale.wroteFirstRecord = l.stale.wroteFirstRecord || l.Quorum.Ends.Log == 0
 	l.appendControls(l.Quorum.FirstControls())
 }
 
@@ -330,7 +330,7 @@ func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 			panic("invariant: cannot apply a metadata record that this controller generated: " + err.Error())
 		}
 		l.noteRegistration(r)
-		t.Records = append(t.Records, replayed{at, r})
+		t.Records = append(t.Records, positionedRecord{at, r})
 	}
 	t.holds(l.Working())
 	l.Tail = append(l.Tail, t)

@@ -13,11 +13,11 @@ import (
 // commit, and then all earlier snapshots and segments are deleted. The same applies to mirror.Feature.
 
 func (t *TailBatch) endsTier() bool {
-	return slices.ContainsFunc(t.Records, func(r replayed) bool { return image.EndsOwnRecords(r.Record) })
+	return slices.ContainsFunc(t.Records, func(r positionedRecord) bool { return image.EndsOwnRecords(r.Record) })
 }
 
-// owesSnapshot reports whether no snapshot covers the end of tiered storage yet.
-func (s *snapshots) owesSnapshot() bool {
+// needsTierExitSnapshot reports whether no snapshot covers the end of tiered storage yet.
+func (s *snapshots) needsTierExitSnapshot() bool {
 	return s.tierEnd > 0 && (len(s.kept) == 0 || s.kept[len(s.kept)-1].End < s.tierEnd)
 }
 

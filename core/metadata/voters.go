@@ -46,9 +46,9 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	switch cfg.Copies = l.stale.conflict == evidence.Discarded; {
 	case cfg.Copies || given.Static || len(cfg.Endpoints) == 0: // without a listener, no other voter could connect
 	case !b.Quorum.Joins:
-		cfg.Founds = quorum.FoundsAtOnce
+		cfg.Founds = quorum.CreateImmediately
 	case b.Quorum.Founds:
-		cfg.Founds, cfg.AsksOnce = quorum.FoundsIfUnknown, b.Quorum.Standalone
+		cfg.Founds, cfg.AsksOnce = quorum.CreateIfNoneFound, b.Quorum.Standalone
 	}
 	return cfg
 }
@@ -59,8 +59,8 @@ func (l *Log) Address(id record.NodeID) (addr string, ok bool) {
 	return config.Address(at.Host, int32(at.Port)), ok
 }
 
-// take applies any voter changes in a newly appended batch.
-func (l *Log) take(t *TailBatch) {
+// applyVoterChanges applies any voter changes in a newly appended batch.
+func (l *Log) applyVoterChanges(t *TailBatch) {
 	if l.Quorum.Take(t.at.Offset, t.controls) {
 		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Settle(now, f) })
 	}
@@ -80,18 +80,18 @@ func (l *Log) appendControls(controls []image.Control) record.Offset {
 	end := l.appendMetadataBatch(nil)
 	t := &l.Tail[len(l.Tail)-1]
 	t.controls = controls
-	l.take(t)
+	l.applyVoterChanges(t)
 	return end
 }
 
-// raises reports whether a record raises kraft.version. That change is written as control records instead.
-func raises(r image.Record) bool {
+// raisesKRaftVersion reports whether a record raises kraft.version. That change is written as control records instead.
+func raisesKRaftVersion(r image.Record) bool {
 	f, ok := r.(*image.FeatureLevelRecord)
 	return ok && f.Name == image.KRaftFeature
 }
 
-// lacking names a broker that does not support dynamic voters, or returns "" if all do.
-func (l *Log) lacking() string {
+// brokerWithoutDynamicVoters names a broker that does not support dynamic voters, or returns "" if all do.
+func (l *Log) brokerWithoutDynamicVoters() string {
 	knows := func(f image.FeatureRange) bool { return f.Name == image.KRaftFeature && f.Max > 0 }
 	for b := range l.Committed.Brokers() {
 		if !slices.ContainsFunc(b.Features, knows) {
@@ -104,7 +104,7 @@ func (l *Log) lacking() string {
 // Leave starts to remove this node from the voters, if it was started with that option. It reports whether the shutdown
 // must wait for HasLeft.
 func (l *Log) Leave() bool {
-	if !l.leaves || l.Stop != env.Serving {
+	if !l.leavesOnShutdown || l.Stop != env.Serving {
 		return false
 	}
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Leave(now, f) })
@@ -113,8 +113,8 @@ func (l *Log) Leave() bool {
 
 // HasLeft reports whether Leave has finished since the last call.
 func (l *Log) HasLeft() bool {
-	left := l.left
-	l.left = false
+	left := l.hasLeft
+	l.hasLeft = false
 	return left
 }
 
@@ -129,21 +129,21 @@ func (l *Log) applyMembershipFacts(f *quorum.Facts) {
 	if f.NotJoined != "" {
 		l.joining.NotAdded(f.NotJoined)
 	}
-	if l.left = l.left || f.Left; f.Left && f.Stays == "" {
+	if l.hasLeft = l.hasLeft || f.Left; f.Left && f.Stays == "" {
 		l.Note(contract.NoteLeftQuorum)
 	} else if f.Left {
 		l.Note(contract.NoteStaysVoter, env.Text("reason", f.Stays))
 	}
-	l.TellVoters()
+	l.LogVoters()
 }
 
-// TellVoters logs the voters of a dynamic quorum if they have changed. It uses the format of --initial-controllers.
-func (l *Log) TellVoters() {
+// LogVoters logs the voters of a dynamic quorum if they have changed. It uses the format of --initial-controllers.
+func (l *Log) LogVoters() {
 	voters := l.Quorum.Voters()
-	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.toldVoters == &voters[0] {
+	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.loggedVoters == &voters[0] {
 		return
 	}
-	l.toldVoters = &voters[0]
+	l.loggedVoters = &voters[0]
 	var list []string
 	for _, v := range voters {
 		at := l.Quorum.Reach(v.Endpoints)

@@ -159,9 +159,9 @@ func WithCut(cuts []Cut, next Cut) []Cut {
 	return append(kept, next)
 }
 
-// MissedCut reports whether a log has missed one of the truncations, and returns the offset to truncate it to. end is
-// the log end offset, and last is the epoch of the last record.
-func MissedCut(cuts []Cut, end record.Offset, last record.Epoch) (to record.Offset, missed bool) {
+// MissedTruncation reports whether a log has missed one of the truncations, and returns the offset to truncate it to.
+// end is the log end offset, and last is the epoch of the last record.
+func MissedTruncation(cuts []Cut, end record.Offset, last record.Epoch) (to record.Offset, missed bool) {
 	for _, c := range cuts {
 		if last < c.Epoch && end > c.Offset {
 			return c.Offset, true

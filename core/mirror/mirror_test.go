@@ -44,7 +44,7 @@ func TestLateReplicaAppliesTheLowestMissedCut(t *testing.T) {
 		last record.Epoch
 		want record.Offset // 0: no truncation
 	}{{100, 1, 10}, {100, 3, 10}, {10, 3, 0}, {100, 4, 30}, {30, 5, 0}, {100, 6, 0}} {
-		if to, missed := MissedCut(cuts, c.end, c.last); to != c.want || missed != (c.want > 0) {
+		if to, missed := MissedTruncation(cuts, c.end, c.last); to != c.want || missed != (c.want > 0) {
 			t.Errorf("%+v: got %d, %t", c, to, missed)
 		}
 	}

@@ -7,9 +7,9 @@ import "odradek/core/record"
 // records as soon as they are written. The high watermark then passes a marker only when every in-sync replica has
 // synced it.
 
-// markers is the offset range that may hold transaction markers that are not durable. All markers below first are
-// durable, and there is no marker at or above end.
-type markers struct{ first, end record.Offset }
+// unsyncedMarkers is the offset range that may hold transaction markers that are not durable. All markers below first
+// are durable, and there is no marker at or above end.
+type unsyncedMarkers struct{ first, end record.Offset }
 
 // MarkerAppended records that the last batch of the log is a transaction marker.
 func (p *Partition) MarkerAppended(base record.Offset) {

@@ -25,7 +25,7 @@ func TestDistrustKeepsTheLeader(t *testing.T) {
 	for role, want := range map[Role]Role{Follower: Follower, Prospective: Unattached, Candidate: Unattached} {
 		q := machine(t, 1, follows)
 		q.role = role
-		if q.Distrust(1, &Facts{}); q.role != want {
+		if q.MarkDiskOutdated(1, &Facts{}); q.role != want {
 			t.Errorf("a %v became %v, want %v", role, q.role, want)
 		}
 	}

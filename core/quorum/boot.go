@@ -11,14 +11,14 @@ import (
 	"odradek/core/stream"
 )
 
-// Founding determines whether a node with an empty log creates a new dynamic quorum.
+// Founding is the policy that determines whether a node with an empty log creates a new dynamic quorum.
 type Founding uint8
 
 // These are the values of Founding.
 const (
-	FoundsNot       Founding = iota // never create a quorum
-	FoundsAtOnce                    // create the quorum immediately, because no other node is configured
-	FoundsIfUnknown                 // create the quorum unless a bootstrap server reports an epoch
+	CreateNever       Founding = iota // never create a quorum
+	CreateImmediately                 // create the quorum immediately, because no other node is configured
+	CreateIfNoneFound                 // create the quorum unless a bootstrap server reports an epoch
 )
 
 // discoveryTimeouts is the minimum number of fetch timeouts for which a node queries the bootstrap servers before it
@@ -34,7 +34,7 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 	f *Facts) (*Quorum, error) {
 	q := &Quorum{Log: log, cfg: cfg, random: random, hw: log.Start, leader: record.NoNode, voted: record.NoNode,
 		due: never, below: snapshot, abstains: cfg.Replaces, booted: now}
-	wasAlone, err := q.restoreState(state)
+	wasSoleVoter, err := q.restoreState(state)
 	if err != nil {
 		return nil, err
 	}
@@ -47,13 +47,13 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 		return nil, fmt.Errorf("the quorum epoch has reached its maximum of %d: no further leader can be elected for "+
 			"the metadata log", q.epoch)
 	}
-	if q.empty() && (cfg.Founds == FoundsAtOnce || cfg.Founds == FoundsIfUnknown && q.leader == cfg.Self) {
+	if q.empty() && (cfg.Founds == CreateImmediately || cfg.Founds == CreateIfNoneFound && q.leader == cfg.Self) {
 		q.createQuorum()
 	}
 	switch {
-	// The only voter leads immediately if it was also alone before, or if its log is empty. In any other case, the node
-	// must first read the log, which shows whether voters were added.
-	case q.Alone() && q.mayBeCandidate() && (wasAlone || q.empty()):
+	// The only voter becomes the leader immediately if it was also the only voter before the restart, or if its log is
+	// empty. Otherwise the node must first read the log, which shows whether voters were added.
+	case q.Alone() && q.mayBeCandidate() && (wasSoleVoter || q.empty()):
 		q.epoch++
 		q.role, q.leader, q.voted = Leader, cfg.Self, record.NoNode
 		q.peers = map[Key]*peer{}
@@ -73,7 +73,7 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 
 // restoreState loads the quorum-state file. It reports whether this node was the only voter of a static quorum. If so,
 // it still is, because the file is updated before another voter is added.
-func (q *Quorum) restoreState(state []byte) (wasAlone bool, err error) {
+func (q *Quorum) restoreState(state []byte) (wasSoleVoter bool, err error) {
 	if state == nil {
 		return false, nil
 	}
@@ -81,23 +81,24 @@ func (q *Quorum) restoreState(state []byte) (wasAlone bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	wasAlone = slices.Equal(s.Voters, []record.NodeID{q.cfg.Self})
+	wasSoleVoter = slices.Equal(s.Voters, []record.NodeID{q.cfg.Self})
 	switch {
-	case len(q.cfg.Voters) == 0 && wasAlone && !q.cfg.BrokerOnly: // regardless of the current bootstrap servers
+	case len(q.cfg.Voters) == 0 && wasSoleVoter && !q.cfg.BrokerOnly: // regardless of the current bootstrap servers
 		q.cfg.Voters = s.Voters
 	case len(q.cfg.Voters) > 0 && len(s.Voters) > 0 && !slices.Equal(s.Voters, q.cfg.Voters):
 		return false, fmt.Errorf("the metadata quorum has the voters %v, but controller.quorum.voters lists %v: the "+
 			"two must match", s.Voters, q.cfg.Voters)
 	}
 	q.epoch, q.schema, q.leader, q.voted, q.votedFor = s.Epoch, s.Version, s.Leader, s.Voted, s.VotedDirectory
-	return wasAlone, nil
+	return wasSoleVoter, nil
 }
 
 // empty reports whether this node has neither records nor a snapshot.
 func (q *Quorum) empty() bool { return q.Ends.Log == 0 && q.below == record.NoEpoch }
 
-// LedLast reports whether the previous process was not a follower. If so, it cannot have been fetching a snapshot.
-func (q *Quorum) LedLast() bool { return q.ledLast }
+// WasNotFollower reports whether the previous process was not a follower. If so, it cannot have been fetching a
+// snapshot.
+func (q *Quorum) WasNotFollower() bool { return q.ledLast }
 
 // createQuorum makes this node the only voter of a new dynamic quorum. The node's first batch stores that voter set.
 func (q *Quorum) createQuorum() {
@@ -109,7 +110,7 @@ func (q *Quorum) createQuorum() {
 // maybeCreateQuorum creates a quorum once each bootstrap server has been queried twice, enough time has passed, and no
 // server has reported an epoch.
 func (q *Quorum) maybeCreateQuorum(now int64, f *Facts) {
-	if q.cfg.Founds != FoundsIfUnknown || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
+	if q.cfg.Founds != CreateIfNoneFound || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
 		q.foreign {
 		return
 	}

@@ -16,36 +16,36 @@ import (
 // The leader adds or removes one voter at a time (KIP-853), so that every majority of the old set overlaps every
 // majority of the new set.
 
-// change is an addition or removal of a voter that is in progress.
-type change struct {
-	token    uint64
-	request  kmsg.Request
-	voter    image.Voter
-	asked    kmsg.Request // the pending ApiVersions request to the new voter, or nil
-	until    int64
-	atAppend bool // the response does not wait for the commit
+// voterChange is an addition or removal of a voter that is in progress.
+type voterChange struct {
+	token           uint64
+	request         kmsg.Request
+	voter           image.Voter
+	versionsRequest kmsg.Request // the pending ApiVersions request to the new voter, or nil
+	until           int64
+	respondOnAppend bool // the response does not wait for the commit
 }
 
 const (
-	votersMax    = 32
-	endpointsMax = 16
-	nameMax      = 255    // of a host name or a listener name
-	changeMs     = 30_000 // the maximum wait for a response
+	votersMax       = 32
+	endpointsMax    = 16
+	nameMax         = 255    // of a host name or a listener name
+	changeTimeoutMs = 30_000 // the maximum wait for a response
 	// caughtUpTimeouts is the number of fetch timeouts for which a replica still counts as caught up.
 	caughtUpTimeouts = 5
 )
 
-// refusal is the reason why a request is rejected. The zero value means success.
-type refusal struct {
+// rejection is the reason why a request is rejected. The zero value means success.
+type rejection struct {
 	code errcode.Code
 	why  string
 }
 
-func reject(code errcode.Code, format string, args ...any) refusal {
-	return refusal{code, fmt.Sprintf(format, args...)}
+func reject(code errcode.Code, format string, args ...any) rejection {
+	return rejection{code, fmt.Sprintf(format, args...)}
 }
 
-func (q *Quorum) respond(f *Facts, token uint64, req kmsg.Request, r refusal) {
+func (q *Quorum) respond(f *Facts, token uint64, req kmsg.Request, r rejection) {
 	var message *string
 	if r.why != "" {
 		message = &r.why
@@ -69,21 +69,22 @@ func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest
 	// Earlier versions omit the feature.
 	versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 4, "odradek", "1"
 	waitMs := int64(req.TimeoutMillis)
-	if waitMs <= 0 || waitMs > changeMs {
-		waitMs = changeMs
+	if waitMs <= 0 || waitMs > changeTimeoutMs {
+		waitMs = changeTimeoutMs
 	}
-	q.change = &change{token: token, request: req, voter: v, asked: versions, until: now + waitMs*1_000_000,
-		atAppend: req.Version >= 1 && !req.AckWhenCommitted}
+	q.change = &voterChange{token: token, request: req, voter: v, versionsRequest: versions,
+		until:           now + waitMs*1_000_000,
+		respondOnAppend: req.Version >= 1 && !req.AckWhenCommitted}
 	q.send(f, Call{To: v.ID, At: q.Reach(v.Endpoints), Body: versions})
 }
 
 // checkAddition validates a new voter, in the same order as Kafka.
-func (q *Quorum) checkAddition(cluster *string, v *image.Voter, unsupportedNode string) refusal {
+func (q *Quorum) checkAddition(cluster *string, v *image.Voter, unsupportedNode string) rejection {
 	if r := q.checkChangeRequest(cluster, keyOf(v)); r.code != errcode.None {
 		return r
 	}
 	if why := q.checkEndpoints(v.Endpoints); why != "" {
-		return refusal{errcode.InvalidRequest, why}
+		return rejection{errcode.InvalidRequest, why}
 	}
 	if r := q.checkVotersCanChange(unsupportedNode); r.code != errcode.None {
 		return r
@@ -101,20 +102,20 @@ func (q *Quorum) checkAddition(cluster *string, v *image.Voter, unsupportedNode 
 			"Controller %d has no listener that other voters can reach: add one to controller.listener.names.",
 			q.cfg.Self)
 	}
-	return refusal{}
+	return rejection{}
 }
 
-func (q *Quorum) checkChangeRequest(cluster *string, k Key) refusal {
+func (q *Quorum) checkChangeRequest(cluster *string, k Key) rejection {
 	switch {
 	case cluster != nil && *cluster != q.cfg.ClusterID:
 		return reject(errcode.InconsistentClusterID,
 			"The cluster ID in the request does not match this cluster's ID %s.", q.cfg.ClusterID)
 	case !q.Active():
-		return refusal{code: errcode.NotLeaderOrFollower}
+		return rejection{code: errcode.NotLeaderOrFollower}
 	case k.ID < 0 || k.Directory.IsZero():
 		return reject(errcode.InvalidRequest, "A voter must be identified by a valid node ID and directory ID.")
 	}
-	return refusal{}
+	return rejection{}
 }
 
 // checkEndpoints returns the problem with a voter's endpoints, or "" if they are valid.
@@ -148,26 +149,26 @@ func (q *Quorum) whyVotersCannotChange() string {
 	return ""
 }
 
-func (q *Quorum) checkVotersCanChange(unsupportedNode string) refusal {
+func (q *Quorum) checkVotersCanChange(unsupportedNode string) rejection {
 	switch why := q.whyVotersCannotChange(); {
 	case why != "":
-		return refusal{errcode.RequestTimedOut, why}
+		return rejection{errcode.RequestTimedOut, why}
 	case q.set().level == 0:
 		return reject(errcode.UnsupportedVersion,
 			"The quorum has static voters, because kraft.version is 0: upgrade kraft.version to 1 first.")
 	case unsupportedNode != "":
 		return reject(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", unsupportedNode)
 	}
-	return refusal{}
+	return rejection{}
 }
 
 // onVersions continues an addition when the new voter has reported its supported versions.
 func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f *Facts) {
 	c := q.change
-	if c == nil || c.asked != asked {
+	if c == nil || c.versionsRequest != asked {
 		return
 	}
-	c.asked = nil
+	c.versionsRequest = nil
 	r, ok := resp.(*kmsg.ApiVersionsResponse)
 	if !ok || r.ErrorCode != 0 {
 		at := q.Reach(c.voter.Endpoints)
@@ -189,8 +190,8 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 			"Node %d with directory ID %v has not caught up with the leader's log.", c.voter.ID, c.voter.DirectoryID))
 	default:
 		f.Write = []image.Control{&image.Voters{Voters: append(slices.Clone(q.set().voters), c.voter)}}
-		if c.atAppend {
-			q.endChange(f, refusal{})
+		if c.respondOnAppend {
+			q.endChange(f, rejection{})
 		}
 	}
 }
@@ -211,7 +212,7 @@ func (q *Quorum) RemoveVoter(
 	case len(q.set().ids) == 1:
 		r = reject(errcode.InvalidRequest, "Node %d is the last voter: add another voter first.", k.ID)
 	default:
-		q.change = &change{token: token, request: req, until: now + changeMs*1_000_000}
+		q.change = &voterChange{token: token, request: req, until: now + changeTimeoutMs*1_000_000}
 		f.Write = []image.Control{&image.Voters{Voters: q.set().without(k.ID)}}
 		return
 	}
@@ -220,14 +221,14 @@ func (q *Quorum) RemoveVoter(
 
 // changeCommitted responds to the pending change once the newest voter set is committed.
 func (q *Quorum) changeCommitted(f *Facts) {
-	if q.change != nil && q.change.asked == nil && q.hw > q.set().at {
-		q.endChange(f, refusal{})
+	if q.change != nil && q.change.versionsRequest == nil && q.hw > q.set().at {
+		q.endChange(f, rejection{})
 	}
 }
 
 // endChange responds to the pending change, if there is one. An appended record stays in the log and may still be
 // committed.
-func (q *Quorum) endChange(f *Facts, r refusal) {
+func (q *Quorum) endChange(f *Facts, r rejection) {
 	if c := q.change; c != nil {
 		q.change = nil
 		q.respond(f, c.token, c.request, r)

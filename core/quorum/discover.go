@@ -23,10 +23,10 @@ func (q *Quorum) endProbe(call Call) {
 	q.probes = slices.DeleteFunc(q.probes, func(c Call) bool { return c.Body == call.Body })
 }
 
-// doubtLeader makes an observer ask the other voters for a newer leader until its own leader responds again. Voters
+// suspectLeader makes an observer ask the other voters for a newer leader until its own leader responds again. Voters
 // notify each other of an election, but they do not notify observers. If a broker waited for its fetch timeout instead,
 // its session on the new controller could expire, and the broker would be fenced.
-func (q *Quorum) doubtLeader(now int64) {
+func (q *Quorum) suspectLeader(now int64) {
 	if q.role == Follower && !q.mayBeCandidate() && q.pull.askOthersAt == 0 {
 		q.pull.askOthersAt = now + discoverMs*1_000_000
 	}
@@ -34,9 +34,9 @@ func (q *Quorum) doubtLeader(now int64) {
 
 // DoubtLeader is called when the leader has not responded to a request outside the quorum protocol. It makes an
 // observer look for a newer leader.
-func (q *Quorum) DoubtLeader(now int64, _ *Facts) { q.doubtLeader(now) }
+func (q *Quorum) DoubtLeader(now int64, _ *Facts) { q.suspectLeader(now) }
 
-// maybeQueryOtherVoters asks the next voter for a newer leader, if doubtLeader has scheduled such a request and it is
+// maybeQueryOtherVoters asks the next voter for a newer leader, if suspectLeader has scheduled such a request and it is
 // due.
 func (q *Quorum) maybeQueryOtherVoters(now int64, f *Facts) {
 	if q.pull.askOthersAt == 0 || now < q.pull.askOthersAt {
@@ -46,7 +46,7 @@ func (q *Quorum) maybeQueryOtherVoters(now int64, f *Facts) {
 		return
 	}
 	if q.Ends.Durable < q.Ends.Log { // the offset in a fetch must be durable
-		q.doubtLeader(now)
+		q.suspectLeader(now)
 		return
 	}
 	voters, _ := q.discoveryTargets()

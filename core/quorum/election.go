@@ -58,7 +58,7 @@ func (q *Quorum) turn(role Role, epoch record.Epoch, leader, voted record.NodeID
 	if changed {
 		q.save(f)
 	}
-	q.endChange(f, refusal{code: errcode.NotLeaderOrFollower})
+	q.endChange(f, rejection{code: errcode.NotLeaderOrFollower})
 }
 
 // forgetLeader has this node look for a leader anew. Its disk may go on naming the last one.
@@ -314,7 +314,7 @@ func (q *Quorum) observe(now int64, epoch record.Epoch, leader record.NodeID, at
 		return true
 	case epoch == q.epoch && known && q.role != Follower && q.role != Leader && (q.leader == record.NoNode || q.leader == leader):
 		q.becomeFollower(now, epoch, leader, f)
-		q.doubtLeader(now) // the voter that names it may be about to elect another one
+		q.suspectLeader(now) // the voter that names it may be about to elect another one
 	default:
 		return false
 	}

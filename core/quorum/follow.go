@@ -111,7 +111,7 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		q.backOff(now)
 		return
 	}
-	q.pull.heard, q.pull.failed, q.pull.askOthersAt, q.restart.over = true, false, 0, true
+	q.pull.heard, q.pull.failed, q.pull.askOthersAt, q.restart.hadLeader = true, false, 0, true
 	q.wait(now, q.fetchTime())
 	switch {
 	case p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0:
@@ -164,7 +164,7 @@ func (q *Quorum) Learn(f *Facts) {
 
 func (q *Quorum) backOff(now int64) {
 	q.pull.retry, q.pull.failed = now+max(q.cfg.RetryMs, 1)*1_000_000, true
-	q.doubtLeader(now)
+	q.suspectLeader(now)
 }
 
 // diverged has the log cut where it parts from the leader's: at the end of the leader's epoch, or of this log's epochs up to that one if they end before. Below the high

@@ -80,7 +80,7 @@ func (q *Quorum) maybeBegin(now int64, f *Facts) {
 	if q.role != Leader || q.leading || !q.loaded || q.stored < q.version || q.failed {
 		return
 	}
-	q.leading, q.restart.over = true, true
+	q.leading, q.restart.hadLeader = true, true
 	q.start = q.Ends.Log
 	q.checked = now
 	q.NewGeneration() // completions of what was appended as a follower must not count for this leadership before the Sync that follows

@@ -11,20 +11,21 @@ import (
 // membership tracks a controller's requests about itself: to update its endpoints, to become a voter, or to leave the
 // voters. At most one request is in flight.
 type membership struct {
-	busy    bool
-	due     int64        // the earliest time of the next request
-	told    record.Epoch // the last epoch in which this static voter reported its directory and endpoints to the leader
-	served  bool         // this process has been a voter, so it must not rejoin after a removal
-	leaveBy int64        // the deadline for leaving the quorum, or 0 if it is not leaving
-	rival   rival
+	busy bool
+	due  int64 // the earliest time of the next request
+	// The last epoch in which this static voter reported its directory and endpoints to the leader.
+	reportedInEpoch record.Epoch
+	wasVoter        bool  // this process has been a voter, so it must not rejoin after a removal
+	leaveDeadline   int64 // the deadline for leaving the quorum, or 0 if it is not leaving
+	duplicateVoter  duplicateVoter
 }
 
-// rival describes a voter that has this node's ID but another directory ID, for example this node before its disk was
-// replaced.
-type rival struct {
-	directory record.UUID
-	fetched   int64 // the time of its last fetch, on the leader's clock
-	since     int64 // the local time at which this node last saw fetched change
+// duplicateVoter describes a voter that has this node's ID but another directory ID, for example this node before its
+// disk was replaced.
+type duplicateVoter struct {
+	directory   record.UUID
+	lastFetchAt int64 // the time of its last fetch, on the leader's clock
+	since       int64 // the local time at which this node last saw lastFetchAt change
 }
 
 const (
@@ -37,11 +38,11 @@ const (
 	fetchJitterMs = 100
 )
 
-// wish is the kind of membership request that a controller needs to send to the leader next.
-type wish uint8
+// membershipAction is the kind of membership request that a controller needs to send to the leader next.
+type membershipAction uint8
 
 const (
-	needNothing wish = iota
+	needNothing membershipAction = iota
 	needUpdate
 	needJoin
 	needDescribe // the voters must be checked before a removal
@@ -52,16 +53,16 @@ func (q *Quorum) Current() bool {
 	return q.role == Follower && q.pull.heard && q.pull.known > 0 && q.hw >= q.pull.known
 }
 
-func (q *Quorum) nextRequest() wish {
+func (q *Quorum) nextRequest() membershipAction {
 	m := &q.member
 	switch {
 	case m.busy || q.stopping || q.failed || len(q.cfg.Endpoints) == 0 || !q.Current() && !q.Ready():
-	case m.leaveBy > 0:
+	case m.leaveDeadline > 0:
 		return needDescribe
 	case q.role == Leader:
-	case q.ownEntryOutdated() || q.voter && q.set().level == 0 && m.told != q.epoch && !q.abstains:
+	case q.ownEntryOutdated() || q.voter && q.set().level == 0 && m.reportedInEpoch != q.epoch && !q.abstains:
 		return needUpdate
-	case q.voter || !q.cfg.AutoJoin || m.served || q.set().level == 0:
+	case q.voter || !q.cfg.AutoJoin || m.wasVoter || q.set().level == 0:
 	case q.set().find(q.cfg.Self) != nil:
 		return needDescribe
 	default:
@@ -72,8 +73,8 @@ func (q *Quorum) nextRequest() wish {
 
 func (q *Quorum) memberDue() int64 {
 	at := int64(never)
-	if q.member.leaveBy > 0 {
-		at = q.member.leaveBy
+	if q.member.leaveDeadline > 0 {
+		at = q.member.leaveDeadline
 	}
 	if q.nextRequest() != needNothing {
 		at = min(at, q.member.due)
@@ -84,14 +85,14 @@ func (q *Quorum) memberDue() int64 {
 // noteCommittedVoter records whether this node is in the committed voter set. It is called when the high watermark may
 // have moved.
 func (q *Quorum) noteCommittedVoter() {
-	if !q.member.served && (q.Current() || q.Ready()) {
+	if !q.member.wasVoter && (q.Current() || q.Ready()) {
 		s := &q.sets[q.setIndexAt(q.hw)]
-		q.member.served = s.level > 0 && s.has(q.self())
+		q.member.wasVoter = s.level > 0 && s.has(q.self())
 	}
 }
 
 func (q *Quorum) memberTimeout(now int64, f *Facts) {
-	if m := &q.member; m.leaveBy > 0 && now >= m.leaveBy {
+	if m := &q.member; m.leaveDeadline > 0 && now >= m.leaveDeadline {
 		q.endLeave(f, "the quorum leader did not remove this voter in time, or the remaining voters cannot form a "+
 			"majority")
 	}
@@ -132,7 +133,7 @@ func (q *Quorum) updateRequest() kmsg.Request {
 
 func (q *Quorum) joinRequest() kmsg.Request {
 	req := kmsg.NewPtrAddRaftVoterRequest()
-	req.ClusterID, req.TimeoutMillis = &q.cfg.ClusterID, changeMs
+	req.ClusterID, req.TimeoutMillis = &q.cfg.ClusterID, changeTimeoutMs
 	req.VoterID, req.VoterDirectoryID = int32(q.cfg.Self), q.cfg.Directory
 	for _, e := range q.cfg.Endpoints {
 		req.Listeners = append(req.Listeners,
@@ -151,13 +152,13 @@ func (q *Quorum) removeRequest(k Key) kmsg.Request {
 func (q *Quorum) onMemberResponse(now int64, body kmsg.Request, resp kmsg.Response, f *Facts) {
 	m := &q.member
 	m.busy, m.due = false, now+max(q.cfg.FetchMs/2, 1)*1_000_000
-	if m.leaveBy > 0 { // other voters may be leaving too, one at a time
+	if m.leaveDeadline > 0 { // other voters may be leaving too, one at a time
 		m.due = now + max(q.cfg.FetchMs/10, 1)*1_000_000
 	}
 	switch r := resp.(type) {
 	case *kmsg.UpdateRaftVoterResponse:
 		if code := errcode.Code(r.ErrorCode); code != errcode.RequestTimedOut && code != errcode.NotLeaderOrFollower {
-			m.told = record.Epoch(body.(*kmsg.UpdateRaftVoterRequest).CurrentLeaderEpoch)
+			m.reportedInEpoch = record.Epoch(body.(*kmsg.UpdateRaftVoterRequest).CurrentLeaderEpoch)
 		}
 	case *kmsg.AddRaftVoterResponse:
 		if errcode.Code(r.ErrorCode) == errcode.InvalidRequest && r.ErrorMessage != nil {
@@ -172,7 +173,7 @@ func (q *Quorum) onMemberResponse(now int64, body kmsg.Request, resp kmsg.Respon
 			q.nextRequest() != needDescribe {
 			return
 		}
-		if p := &r.Topics[0].Partitions[0]; p.ErrorCode == 0 && m.leaveBy > 0 {
+		if p := &r.Topics[0].Partitions[0]; p.ErrorCode == 0 && m.leaveDeadline > 0 {
 			q.leaveIfMajorityRemains(p, f)
 		} else if p.ErrorCode == 0 {
 			q.removeDuplicateVoter(now, p, f)
@@ -187,11 +188,11 @@ func (q *Quorum) removeDuplicateVoter(now int64, p *kmsg.DescribeQuorumResponseT
 		if record.NodeID(v.ReplicaID) != q.cfg.Self || v.ReplicaDirectoryID == q.cfg.Directory {
 			continue
 		}
-		r := &q.member.rival
-		drift := max(v.LastFetchTimestamp-r.fetched, r.fetched-v.LastFetchTimestamp)
+		r := &q.member.duplicateVoter
+		drift := max(v.LastFetchTimestamp-r.lastFetchAt, r.lastFetchAt-v.LastFetchTimestamp)
 		switch {
 		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && drift > fetchJitterMs:
-			*r = rival{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
+			*r = duplicateVoter{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
 		case now-r.since >= duplicateVoterTimeoutMs*1_000_000:
 			q.sendToLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))
 		}
@@ -201,10 +202,10 @@ func (q *Quorum) removeDuplicateVoter(now int64, p *kmsg.DescribeQuorumResponseT
 // Leave starts to remove this node from the voters before a shutdown. Facts.Left reports the completion.
 func (q *Quorum) Leave(now int64, f *Facts) {
 	m := &q.member
-	if m.leaveBy > 0 {
+	if m.leaveDeadline > 0 {
 		return
 	}
-	m.served, m.leaveBy, m.due = true, now+leaveTimeoutMs*1_000_000, now
+	m.wasVoter, m.leaveDeadline, m.due = true, now+leaveTimeoutMs*1_000_000, now
 	switch {
 	case q.set().level == 0 && q.voter:
 		q.endLeave(f, "the quorum is static (kraft.version is 0)")
@@ -239,7 +240,7 @@ func (q *Quorum) leaveIfMajorityRemains(p *kmsg.DescribeQuorumResponseTopicParti
 }
 
 func (q *Quorum) endLeave(f *Facts, failure string) {
-	if q.member.leaveBy > 0 {
-		q.member.leaveBy, f.Left, f.Stays = 0, true, failure
+	if q.member.leaveDeadline > 0 {
+		q.member.leaveDeadline, f.Left, f.Stays = 0, true, failure
 	}
 }

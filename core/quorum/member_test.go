@@ -142,7 +142,7 @@ func TestReplacedDiskAbstains(t *testing.T) {
 // The first node of a quorum that has since grown must not elect itself, although its configuration lists only itself.
 func TestVoterSetInLogOverridesConfiguration(t *testing.T) {
 	cfg := configOf(1)
-	cfg.Voters, cfg.Founds = []record.NodeID{1}, FoundsAtOnce
+	cfg.Voters, cfg.Founds = []record.NodeID{1}, CreateImmediately
 	if d := dynamicQuorum(t, cfg, 1, 2, 3); d.Role() == Leader || d.Epoch() != 4 {
 		t.Errorf("of three it is %v in epoch %d", d.Role(), d.Epoch())
 	}
@@ -156,7 +156,7 @@ func TestVoterSetInLogOverridesConfiguration(t *testing.T) {
 func TestQuorumCreationChecksBootstrapServers(t *testing.T) {
 	for _, known := range []int32{0, 3} {
 		cfg := configOf(1)
-		cfg.Founds, cfg.Bootstrap = FoundsIfUnknown, []Address{{"h1", 9093}, {"h2", 9093}}
+		cfg.Founds, cfg.Bootstrap = CreateIfNoneFound, []Address{{"h1", 9093}, {"h2", 9093}}
 		d := bootQuorum(t, cfg, emptyLog(), nil)
 		p := kmsg.NewFetchResponseTopicPartition()
 		p.ErrorCode, p.CurrentLeader.LeaderEpoch = 6, known

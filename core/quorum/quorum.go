@@ -34,7 +34,7 @@ type Config struct {
 	Listener   string                    // by which controllers are reached; "": their first
 	Endpoints  []image.VoterEndpoint     // of this node's controller
 	Founds     Founding
-	AsksOnce   bool // FoundsIfUnknown asks each bootstrap server once, and does not wait for it
+	AsksOnce   bool // CreateIfNoneFound asks each bootstrap server once, and does not wait for it
 	AutoJoin   bool // controller.quorum.auto.join.enable
 	Replaces   bool // the disk stands in for a lost one, and has never caught up
 	Copies     bool // its log was discarded: it must not lead while the log is empty
@@ -101,12 +101,12 @@ type Quorum struct {
 	booted   int64
 	member   membership
 
-	restart    restart
+	restart    restartDelay
 	foreign    bool // a bootstrap server belongs to a cluster with another id
-	distrusted bool // it abstains in a dynamic quorum, too: see Distrust
+	distrusted bool // it abstains in a dynamic quorum, too: see MarkDiskOutdated
 
 	peers   map[Key]*peer // of a leader: voters and observers
-	change  *change       // of a leader; nil: none is under way
+	change  *voterChange  // of a leader; nil: none is under way
 	checked int64         // of a leader: when a majority was last known to fetch
 	pull    pull
 	asked   int          // how many nodes it has asked who leads

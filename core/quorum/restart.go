@@ -7,11 +7,11 @@ import "odradek/core/record"
 // all pre-vote responses. If another voter rejects its pre-vote, it delays its candidacy, so that the other voter can
 // win.
 
-// restart holds the state of that delay after a start.
-type restart struct {
-	over    bool  // this process has already been a follower or a leader, so the delay no longer applies
-	pending int   // the number of pre-vote requests in this round that have no response yet
-	until   int64 // the end of the delay, or 0 if this node has not had a majority of pre-votes yet
+// restartDelay holds the state of that delay after a start.
+type restartDelay struct {
+	hadLeader bool  // this process has already been a follower or a leader, so the delay no longer applies
+	pending   int   // the number of pre-vote requests in this round that have no response yet
+	until     int64 // the end of the delay, or 0 if this node has not had a majority of pre-votes yet
 }
 
 // inRestartDelay reports whether a node with a majority of pre-votes must still give the other voters time to win the
@@ -21,7 +21,7 @@ func (q *Quorum) inRestartDelay(now int64) bool {
 	if r.until == 0 {
 		r.until = now + q.cfg.ElectionMs*5/2*1_000_000
 	}
-	return !r.over && now < r.until
+	return !r.hadLeader && now < r.until
 }
 
 // mustDelayCandidacy reports whether a prospective voter with a majority of pre-votes must not become a candidate yet.
@@ -42,16 +42,16 @@ func (q *Quorum) preVoteEnded(now int64, f *Facts) {
 	}
 }
 
-// Distrust is called when this node's disk lacks data that an earlier process of this node acknowledged. The node steps
-// down, and does not vote until it has caught up.
-func (q *Quorum) Distrust(now int64, f *Facts) {
+// MarkDiskOutdated is called when this node's disk lacks data that an earlier process of this node acknowledged. The
+// node steps down, and does not vote until it has caught up.
+func (q *Quorum) MarkDiskOutdated(now int64, f *Facts) {
 	if q.distrusted = true; q.role == Prospective || q.role == Candidate || q.role == Leader {
 		q.becomeUnattached(now, q.epoch, f)
 	}
 }
 
-// Distrusted reports whether this node does not vote because its disk was found to be outdated.
-func (q *Quorum) Distrusted() bool { return q.distrusted }
+// DiskOutdated reports whether this node does not vote because its disk was found to be outdated.
+func (q *Quorum) DiskOutdated() bool { return q.distrusted }
 
 // CaughtUp reports whether this node has, on its disk, all records up to its leader's high watermark.
 func (q *Quorum) CaughtUp() bool { return q.Current() && q.Ends.Durable >= q.pull.known }
@@ -64,7 +64,7 @@ func (q *Quorum) Votes() bool {
 // ShouldVote reports whether this node is meant to be a voter: its ID is in the voter set, or it is about to join
 // automatically.
 func (q *Quorum) ShouldVote() bool {
-	joins := q.cfg.AutoJoin && q.set().level > 0 && !q.member.served
+	joins := q.cfg.AutoJoin && q.set().level > 0 && !q.member.wasVoter
 	return !q.cfg.BrokerOnly && (q.set().find(q.cfg.Self) != nil || joins)
 }
 
@@ -82,17 +82,17 @@ func (q *Quorum) Holds(end record.Offset, epoch record.Epoch) bool {
 	return epoch <= first || first == record.NoEpoch
 }
 
-// Overtake makes this leader step down and move to the given epoch if that epoch is higher than its own. The epoch
-// comes from a node that cannot follow this leader. That node would ignore a leader with a lower epoch, and so would
-// never detect that their logs conflict.
-func (q *Quorum) Overtake(now int64, epoch record.Epoch, f *Facts) {
+// StepDownToEpoch makes this leader step down and move to the given epoch if that epoch is higher than its own. The
+// epoch comes from a node that cannot follow this leader. That node would ignore a leader with a lower epoch, and so
+// would never detect that their logs conflict.
+func (q *Quorum) StepDownToEpoch(now int64, epoch record.Epoch, f *Facts) {
 	if epoch > q.epoch {
 		q.becomeUnattached(now, epoch, f)
 	}
 }
 
-// RefuseCut cancels a truncation that would remove committed records. The log is left unchanged.
-func (q *Quorum) RefuseCut(now int64) {
+// RejectTruncation cancels a truncation that would remove committed records. The log is left unchanged.
+func (q *Quorum) RejectTruncation(now int64) {
 	q.cutting, q.refused = false, true
 	q.pull.known, q.pull.retry = 0, now+int64(q.fetchWait())*1_000_000
 }

@@ -32,7 +32,8 @@ func TestRestartedVoterWaitsForAllPreVotes(t *testing.T) {
 		{"rejects", func(q *Quorum) { response(q, 2, 3, false); q.Timeout(2*second, &Facts{}) }, Prospective},
 		{"rejects and does not win", func(q *Quorum) { response(q, 2, 3, false); q.Timeout(3*second, &Facts{}) },
 			Candidate},
-		{"proves a restore", func(q *Quorum) { q.Distrust(2, &Facts{}); q.Timeout(9*second, &Facts{}) }, Unattached},
+		{"proves a restore", func(q *Quorum) { q.MarkDiskOutdated(2, &Facts{}); q.Timeout(9*second, &Facts{}) },
+			Unattached},
 	} {
 		q := &Quorum{cfg: Config{Self: 1, Voters: []record.NodeID{1, 2, 3}, ElectionMs: 1000}, epoch: 4, loaded: true,
 			leader: record.NoNode, voted: record.NoNode, random: prng.FromNumber(1, 1)}

@@ -185,7 +185,7 @@ func TestVoteWhileTheLogIsCut(t *testing.T) {
 	for _, cutting := range []bool{true, false} {
 		q := &Quorum{cfg: Config{Self: 1, Voters: []record.NodeID{1, 2, 3}}, voter: true, epoch: 4, leader: record.NoNode, voted: record.NoNode, cutting: cutting, random: prng.FromNumber(1, 1)}
 		q.Restore(0, nil)
-		q.loaded, q.restart.over = true, true
+		q.loaded, q.restart.hadLeader = true, true
 		q.becomeProspective(0, record.NoNode, &Facts{})
 		req, resp := q.voteRequest(2, 4, true).(*kmsg.VoteRequest), kmsg.NewPtrVoteResponse()
 		p := kmsg.NewVoteResponseTopicPartition()

@@ -21,7 +21,7 @@ const (
 	packedRest   = iota // the length and the first bytes of the trailing data
 	packedWhole         // a marker, or a batch without records
 	packedHeader        // the header of a batch with a valid CRC
-	packedWrong         // a header, and the actual CRC of the corrupt batch
+	packedBadCRC        // a header, and the actual CRC of the corrupt batch
 	packedLegacy        // see packLegacy
 )
 
@@ -52,7 +52,7 @@ func pack(dst, data []byte, verified bool) []byte {
 		case crc == b.CRC:
 			dst = append(append(dst, packedHeader), b.Data[:record.HeaderSize]...)
 		default:
-			dst = append(append(dst, packedWrong), b.Data[:record.HeaderSize]...)
+			dst = append(append(dst, packedBadCRC), b.Data[:record.HeaderSize]...)
 			dst = binary.BigEndian.AppendUint32(dst, crc)
 		}
 	}
@@ -87,8 +87,9 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 			continue
 		}
 		b, err := record.ParseStored(in)
-		taken := [...]int{packedWhole: int(b.Size), packedHeader: record.HeaderSize, packedWrong: record.HeaderSize + 4}
-		if *left -= int(b.Size); err != nil || kind > packedWrong || taken[kind] > len(in) || *left < 0 {
+		taken := [...]int{packedWhole: int(b.Size), packedHeader: record.HeaderSize,
+			packedBadCRC: record.HeaderSize + 4}
+		if *left -= int(b.Size); err != nil || kind > packedBadCRC || taken[kind] > len(in) || *left < 0 {
 			return nil, errPacked
 		}
 		at := len(out)
@@ -96,7 +97,7 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 		switch kind {
 		case packedWhole:
 			copy(out[at:], in)
-		case packedWrong:
+		case packedBadCRC:
 			b.CRC = binary.BigEndian.Uint32(in[record.HeaderSize:])
 			fallthrough
 		default:

@@ -50,13 +50,13 @@ type Move struct {
 	// Starts is the version of the new directory's checkpoint that contains the log start offset.
 	Starts uint64
 
-	told     bool // the metadata may refer to the copy's directory
-	made     bool // the copy's directory exists
-	gone     bool // the log was deleted during Swapping
-	unsure   bool // the new directory failed during the swap
-	failures int
-	due      int64 // the earliest time of the next step
-	began    Log   // the state of the log when the current step began
+	announced      bool // the metadata may refer to the copy's directory
+	dirCreated     bool // the copy's directory exists
+	logDeleted     bool // the log was deleted during Swapping
+	swapUncertain  bool // the new directory failed during the swap
+	failures       int
+	due            int64 // the earliest time of the next step
+	logAtStepStart Log   // the state of the log when the current step began
 }
 
 // Log is the state of the replica that is being moved. The zero value means that it does not exist.
@@ -74,12 +74,12 @@ type Log struct {
 
 // Moves holds the moves of a broker. The zero value is ready to use.
 type Moves struct {
-	list     []*Move             // in round-robin order
-	live     map[stream.ID]*Move // in Copying, Announced or Swapping; at most one per log
-	stepping *Move
-	step     contract.MoveStep
-	due      bool // something has changed since the last review
-	wishes   map[Partition]stream.DirID
+	list          []*Move             // in round-robin order
+	live          map[stream.ID]*Move // in Copying, Announced or Swapping; at most one per log
+	stepping      *Move
+	step          contract.MoveStep
+	due           bool // something has changed since the last review
+	requestedDirs map[Partition]stream.DirID
 }
 
 // All returns the moves, in whichever stage. The caller must not change the list.
@@ -118,7 +118,7 @@ func (s *Moves) Busy() bool { return s.stepping != nil || slices.ContainsFunc(s.
 func (s *Moves) Boot(found []contract.Future) {
 	s.due = len(found) > 0
 	for _, f := range found {
-		s.list = append(s.list, &Move{Future: f, Stage: Found, told: true})
+		s.list = append(s.list, &Move{Future: f, Stage: Found, announced: true})
 	}
 }
 
@@ -144,7 +144,7 @@ func (s *Moves) Withdraw(m *Move) {
 	if s.due = true; s.live[m.Stream] == m {
 		delete(s.live, m.Stream)
 	}
-	if m.gone = m.Stage == Swapping; !m.gone {
+	if m.logDeleted = m.Stage == Swapping; !m.logDeleted {
 		m.Stage, m.due = Withdrawn, 0
 	}
 }
@@ -166,10 +166,10 @@ func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *con
 		if m.Stage == Withdrawn {
 			// While the metadata refers to the copy's directory, the copy must stay. It shows recovery that the log is
 			// stored in another directory.
-			if log := look(m); !m.told || !log.Named && !log.Failed {
+			if log := look(m); !m.announced || !log.Named && !log.Failed {
 				return s.begin(i, contract.MoveDrop, log, 0)
 			}
-		} else if m.Stage == Copying && !m.made && m.due <= now {
+		} else if m.Stage == Copying && !m.dirCreated && m.due <= now {
 			return s.begin(i, contract.MoveCopy, look(m), 0)
 		}
 	}
@@ -188,9 +188,9 @@ func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *con
 func (s *Moves) begin(i int, step contract.MoveStep, log Log, bytes int64) *contract.Move {
 	m := s.list[i]
 	s.list = append(slices.Delete(s.list, i, i+1), m)
-	s.stepping, s.step, m.began = m, step, log
+	s.stepping, s.step, m.logAtStepStart = m, step, log
 	return &contract.Move{Future: m.Future, Step: step, From: m.From, Bytes: bytes, Index: log.Index,
-		Keeps: m.unsure}
+		Keeps: m.swapUncertain}
 }
 
 // Outcome specifies what the caller must do after a step.
@@ -220,9 +220,9 @@ func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 		return Ended
 	case done.Swapped:
 		delete(s.live, m.Stream) // no replacement was created in the meantime; see Renames
-		m.Stage, m.unsure = Arrived, done.Err != errcode.None
+		m.Stage, m.swapUncertain = Arrived, done.Err != errcode.None
 		return Swapped
-	case m.gone:
+	case m.logDeleted:
 		m.Stage = Withdrawn
 	case m.Stage == Swapping:
 		m.Stage = Announced
@@ -234,14 +234,15 @@ func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 		m.due = now + PauseMs
 		return m.failed(done, &log)
 	}
-	m.made, m.Size, m.End = true, done.Size, done.End
+	m.dirCreated, m.Size, m.End = true, done.Size, done.End
 	switch {
 	case done.Behind || log.Failed || log.Damaged:
 		return GoesOn
 	case m.Stage == Copying:
-		m.Stage, m.told = Announced, true
+		m.Stage, m.announced = Announced, true
 		return CaughtUp
-	case m.began.Ready && log.Ready && m.began.Generation == log.Generation && log.Bytes-m.Size <= maxLagBytes:
+	case m.logAtStepStart.Ready && log.Ready && m.logAtStepStart.Generation == log.Generation &&
+		log.Bytes-m.Size <= maxLagBytes:
 		return Swap
 	case log.Bytes-m.Size <= maxLagBytes:
 		m.due = now + PauseMs
@@ -252,11 +253,11 @@ func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 func (m *Move) failed(done *contract.Moved, log *Log) Outcome {
 	m.failures++
 	switch {
-	case log.Failed && m.told:
+	case log.Failed && m.announced:
 		return GoesOn // the swap may have happened; recovery decides
 	case done.Err == errcode.KafkaStorageError || m.failures >= maxFailures:
 		return Failed
-	case done.Err == errcode.CorruptMessage && m.began.Generation == log.Generation:
+	case done.Err == errcode.CorruptMessage && m.logAtStepStart.Generation == log.Generation:
 		return Damaged // otherwise a truncation may have caused the read error
 	}
 	return GoesOn

@@ -16,22 +16,22 @@ type Partition struct {
 // exists, and it then moves like any other.
 const maxRequests = 100_000
 
-// Wish remembers the requested directory of a replica that cannot start to move yet.
-func (s *Moves) Wish(p Partition, dir stream.DirID) {
-	if s.wishes == nil || len(s.wishes) >= maxRequests {
-		s.wishes = map[Partition]stream.DirID{}
+// RequestDir remembers the requested directory of a replica that cannot start to move yet.
+func (s *Moves) RequestDir(p Partition, dir stream.DirID) {
+	if s.requestedDirs == nil || len(s.requestedDirs) >= maxRequests {
+		s.requestedDirs = map[Partition]stream.DirID{}
 	}
-	s.wishes[p] = dir
+	s.requestedDirs[p] = dir
 }
 
-// Wished returns the requested directory of a replica.
-func (s *Moves) Wished(p Partition) (stream.DirID, bool) {
-	dir, ok := s.wishes[p]
+// RequestedDir returns the requested directory of a replica.
+func (s *Moves) RequestedDir(p Partition) (stream.DirID, bool) {
+	dir, ok := s.requestedDirs[p]
 	return dir, ok
 }
 
 // Forget removes the request for a replica.
-func (s *Moves) Forget(p Partition) { delete(s.wishes, p) }
+func (s *Moves) Forget(p Partition) { delete(s.requestedDirs, p) }
 
 // Fits reports whether the directory name of a copy, <topic>-<number>.<32 hex>-future, fits in 255 bytes.
 func (p Partition) Fits() bool {

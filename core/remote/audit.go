@@ -20,15 +20,15 @@ const (
 	damagedAuditMs = 3600 * 1000
 )
 
-// auditing is a leader's state for audits, and for sweeps, which delete unreferenced objects.
-type auditing struct {
-	auditAt    int64 // in milliseconds
-	audit      bool  // an audit is due now
-	suspect    record.Offset
-	missing    []contract.OffsetRange
-	auditRetry backoff
-	repeats    int  // audits in a row that have found damage
-	repaired   bool // the proposed pointer results from an audit or a forced sweep
+// auditState is a leader's state for audits, and for sweeps, which delete unreferenced objects.
+type auditState struct {
+	auditAt       int64 // in milliseconds
+	audit         bool  // an audit is due now
+	suspect       record.Offset
+	missing       []contract.OffsetRange
+	auditRetry    backoff
+	damagedAudits int  // audits in a row that have found damage
+	repaired      bool // the proposed pointer results from an audit or a forced sweep
 
 	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
 	// behind is set if the local log starts above the pointer's end offset, which suggests that the metadata is
@@ -36,20 +36,20 @@ type auditing struct {
 	behind     bool
 	behindSeen bool
 
-	compare      *contract.Review // the requested dry run, or nil
-	compared     contract.Audit   // the result of the latest dry run
-	comparedLost []contract.OffsetRange
+	dryRunRequest *contract.Review // the requested dry run, or nil
+	dryRunResult  contract.Audit   // the result of the latest dry run
+	dryRunLost    []contract.OffsetRange
 
-	sweep      bool
-	sweepAfter int64 // tier.Backup.Oldest when restore points last deferred the sweep
-	consent    bool  // the operator has asked to delete all unknown objects
+	sweep         bool
+	sweepAfter    int64 // tier.Backup.Oldest when restore points last deferred the sweep
+	deleteUnknown bool  // the operator has asked to delete all unknown objects
 	// lastSweep delays the second of the two sweeps that run when a partition stops using the store. The delay is
 	// needed because no audit follows them, and an upload that has timed out may still create its object.
 	lastSweep backoff
 }
 
 // needsReview reports whether a partition must be compared with the store before it uses the store again.
-func (h *Host) needsReview(p *part) bool {
+func (h *Host) needsReview(p *partitionState) bool {
 	pointer, review := &p.rep.Pointer, h.Committed.TierStore().Review
 	if pointer.Sequence == 0 || !pointer.InUse() && !p.rep.Stored() || p.rep.Restoring {
 		return false
@@ -58,19 +58,19 @@ func (h *Host) needsReview(p *part) bool {
 }
 
 // noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not cover.
-func (h *Host) noteGap(p *part) {
+func (h *Host) noteGap(p *partitionState) {
 	if rep, lead := p.rep, &p.lead; rep.Pointer.Tiered && rep.Start > rep.Pointer.End && !lead.behindSeen {
 		lead.behind, lead.behindSeen = true, true
 	}
 }
 
-func (h *Host) auditJob(p *part) *contract.TierJob {
+func (h *Host) auditJob(p *partitionState) *contract.TierJob {
 	rep, lead := p.rep, &p.lead
 	job := &contract.TierJob{Kind: contract.TierAudit, Pointer: rep.Pointer, Offset: lead.suspect,
 		Epochs: rep.Epochs.Entries(), Now: h.Now.Wall}
 	switch {
-	case lead.compare != nil:
-		job.Review = lead.compare
+	case lead.dryRunRequest != nil:
+		job.Review = lead.dryRunRequest
 	case h.needsReview(p):
 		job.Review = &contract.Review{}
 		if store := h.Committed.TierStore(); store.Review != rep.Pointer.Review {
@@ -95,18 +95,18 @@ func (h *Host) auditJob(p *part) *contract.TierJob {
 }
 
 // intactRanges returns the committed offsets with which a local log begins, up to its first corruption.
-func intactRanges(p *part) []contract.OffsetRange {
+func intactRanges(p *partitionState) []contract.OffsetRange {
 	rep := p.rep
-	if end := rep.Whole(rep.Start, rep.ReadEnd()); !rep.IsLost(rep.Start) && rep.Start < end {
+	if end := rep.IntactEnd(rep.Start, rep.ReadEnd()); !rep.IsLost(rep.Start) && rep.Start < end {
 		return []contract.OffsetRange{{From: rep.Start, To: end}}
 	}
 	return nil
 }
 
-func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
+func (h *Host) onAudited(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep, lead := p.rep, &p.lead
 	if r.dryRun {
-		lead.compare, lead.compared, lead.comparedLost = nil, done.Audit, done.Lost
+		lead.dryRunRequest, lead.dryRunResult, lead.dryRunLost = nil, done.Audit, done.Lost
 		return
 	}
 	next, ok := rep.Pointer.Next(), lead.proposal == nil
@@ -131,7 +131,7 @@ func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
 			next.Fence = max(next.Fence, found.Fence)
 		}
 	}
-	lead.sweep, lead.consent = done.Audit.Leftovers, lead.consent && done.Audit.Leftovers
+	lead.sweep, lead.deleteUnknown = done.Audit.Leftovers, lead.deleteUnknown && done.Audit.Leftovers
 	if next.Unknown = done.Audit.Unknown; next != rep.Pointer.Next() {
 		rep.SetExtending(extends)
 		h.propose(p, next)
@@ -140,7 +140,7 @@ func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
 }
 
 // noteFindings schedules the next audit and logs any new findings.
-func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
+func (h *Host) noteFindings(p *partitionState, r *runningJob, done *contract.TierDone) {
 	lead, found := &p.lead, &done.Audit
 	topic, partition := env.Text("topic", p.rep.Topic), env.Number("partition", p.rep.ID.Partition)
 	for _, lost := range done.Lost {
@@ -155,16 +155,16 @@ func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
 		h.Note(contract.NoteStoreDiffered, topic, partition, env.Number("from", found.Adopted.From),
 			env.Number("to", found.Adopted.To), env.Number("keptObjects", found.Unknown))
 	}
-	if claim := h.Committed.TierStore().Claim; claim != p.foundIn || found.Adopted.From < found.Adopted.To {
-		p.found.Adopted, p.found.Expiring, p.foundIn = found.Adopted, found.Expiring, claim
+	if claim := h.Committed.TierStore().Claim; claim != p.findingsClaim || found.Adopted.From < found.Adopted.To {
+		p.findings.Adopted, p.findings.Expiring, p.findingsClaim = found.Adopted, found.Expiring, claim
 	}
-	p.found.UnknownFrom, p.reading.failed = found.UnknownFrom, nil
+	p.findings.UnknownFrom, p.reading.failed = found.UnknownFrom, nil
 	h.results.Readable = append(h.results.Readable, p.rep.ID)
 	wait := int64(auditMs)
-	if lead.repeats++; len(done.Lost) == 0 {
-		lead.repeats = 0
+	if lead.damagedAudits++; len(done.Lost) == 0 {
+		lead.damagedAudits = 0
 	} else {
-		wait = min(max(h.Config.Tier.IntervalMs, minCheckMs)<<min(lead.repeats-1, 12), damagedAuditMs)
+		wait = min(max(h.Config.Tier.IntervalMs, minCheckMs)<<min(lead.damagedAudits-1, 12), damagedAuditMs)
 	}
 	lead.audit, lead.auditAt, lead.missing = lead.suspect != r.offset, h.NowMs()+wait, done.Lost
 	if !lead.audit {
@@ -173,7 +173,7 @@ func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
 }
 
 // requestAudit makes the leader audit a partition for which a job could not find an object.
-func (h *Host) requestAudit(p *part, lost []contract.OffsetRange) {
+func (h *Host) requestAudit(p *partitionState, lost []contract.OffsetRange) {
 	if p.lead.audit = true; len(lost) > 0 {
 		p.lead.suspect = lost[0].From
 	}
@@ -182,7 +182,7 @@ func (h *Host) requestAudit(p *part, lost []contract.OffsetRange) {
 
 // sweepJob returns a job that deletes the unreferenced objects that an audit has found, if they are provably not
 // needed.
-func (h *Host) sweepJob(p *part) *contract.TierJob {
+func (h *Host) sweepJob(p *partitionState) *contract.TierJob {
 	rep, lead := p.rep, &p.lead
 	job := &contract.TierJob{Kind: contract.TierSweep, Pointer: rep.Pointer, Ranges: intactRanges(p)}
 	if rep.Pointer.Leftovers { // the partition has stopped using the store, and its restore points have expired
@@ -193,7 +193,7 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 	}
 	var ok bool
 	if job.Point, ok = h.oldestPointOf(p); !ok || job.Point != 0 && job.Point == lead.sweepAfter {
-		lead.consent = lead.consent && !h.Committed.Backup().Forked() && !ok
+		lead.deleteUnknown = lead.deleteUnknown && !h.Committed.Backup().Forked() && !ok
 		return nil
 	}
 	if !rep.Pointer.Tiered { // only an upload commits the log start of a backup, and an idle partition has none
@@ -202,19 +202,19 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 	// A compacted log is not tiered, so an object that no restore point refers to is only an expired backup. The
 	// exception is an object from before a metadata restore, when the topic may have had another cleanup policy.
 	expired := rep.Compaction.On && (!rep.Pointer.Keeps() || config.InternalTopic(rep.Topic))
-	if job.All = lead.consent || expired; !lead.sweep || lead.audit {
+	if job.All = lead.deleteUnknown || expired; !lead.sweep || lead.audit {
 		return nil
 	}
 	return job
 }
 
-func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
+func (h *Host) onSwept(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep, lead := p.rep, &p.lead
-	lead.sweep, lead.consent = done.Audit.Deferred, lead.consent && !r.all
+	lead.sweep, lead.deleteUnknown = done.Audit.Deferred, lead.deleteUnknown && !r.all
 	if done.Audit.Deferred {
 		lead.sweepAfter = r.point
 	}
-	p.found.UnknownFrom = done.Audit.UnknownFrom
+	p.findings.UnknownFrom = done.Audit.UnknownFrom
 	next := rep.Pointer.Next()
 	if r.leftovers && !rep.Stored() && lead.lastSweep.until == 0 {
 		lead.lastSweep.until = h.NowMs() + h.graceMs()
@@ -233,21 +233,21 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 
 // verifying reports whether the result of a Verify, Claim or Compare action is still pending. These actions skip a
 // partition that is being restored, because its audits wait for the end of the restore.
-func (h *Host) verifying(p *part) bool {
+func (h *Host) verifying(p *partitionState) bool {
 	if p.rep.Restoring {
 		return false
 	}
 	lead := &p.lead
-	return lead.audit || lead.repaired || lead.compare != nil || lead.consent || lead.scrub.urgent ||
+	return lead.audit || lead.repaired || lead.dryRunRequest != nil || lead.deleteUnknown || lead.scrub.urgent ||
 		h.needsReview(p) || h.replacesDamaged(p)
 }
 
-// describeFindings reports the latest dry run if compared is set, and otherwise the latest audit.
-func describeFindings(p *part, s *tiermsg.PartitionStatus, compared bool) {
-	f, missing, unknown := &p.found, p.lead.missing, p.rep.Pointer.Unknown
+// describeFindings reports the latest dry run if compared is true, and otherwise the latest audit.
+func describeFindings(p *partitionState, s *tiermsg.PartitionStatus, compared bool) {
+	f, missing, unknown := &p.findings, p.lead.missing, p.rep.Pointer.Unknown
 	if compared {
-		f, missing, unknown = &p.lead.compared, p.lead.comparedLost, p.lead.compared.Unknown
-		s.Auditing = p.lead.compare != nil // a review may wait for the claim
+		f, missing, unknown = &p.lead.dryRunResult, p.lead.dryRunLost, p.lead.dryRunResult.Unknown
+		s.Auditing = p.lead.dryRunRequest != nil // a review may wait for the claim
 	}
 	s.Adopted, s.Expiring = tiermsg.Range{From: f.Adopted.From, To: f.Adopted.To}, f.Expiring
 	s.Unknown, s.UnknownFrom, s.Kept = unknown, f.UnknownFrom, p.rep.Pointer.Keeps()

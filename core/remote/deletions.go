@@ -22,8 +22,8 @@ type deletions struct {
 // deletion is the progress of one topic tombstone. The tombstone is kept until a second pass, one grace period after
 // the first, finds no objects. A former leader may still be uploading, and a listing may be stale.
 type deletion struct {
-	passed bool
-	nextAt int64
+	firstPassDone bool
+	nextAt        int64
 }
 
 func (h *Host) graceMs() int64 { return 2 * h.Config.Tier.TimeoutMs }
@@ -42,7 +42,7 @@ func (h *Host) runDeletions() {
 	if wait := max(at, d.retry.until) - h.NowMs(); wait > 0 {
 		h.after(timerDeletions, wait)
 	} else if d.busy = h.Owns(true); d.busy {
-		h.startJob(&contract.TierJob{Kind: contract.TierDropTopic, Stream: stream.ID{Topic: topic}}, &running{})
+		h.startJob(&contract.TierJob{Kind: contract.TierDropTopic, Stream: stream.ID{Topic: topic}}, &runningJob{})
 	}
 }
 
@@ -75,7 +75,7 @@ func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	return topic, at, ok
 }
 
-func (h *Host) onDropped(r *running, done *contract.TierDone) {
+func (h *Host) onDropped(r *runningJob, done *contract.TierDone) {
 	d, topic := &h.deletions, r.stream.Topic
 	if d.busy, d.changed = false, true; done.Failure != contract.TierOK {
 		h.increaseBackoff(&d.retry)
@@ -84,15 +84,15 @@ func (h *Host) onDropped(r *running, done *contract.TierDone) {
 	d.retry = backoff{}
 	d.late = slices.DeleteFunc(d.late, func(t record.UUID) bool { return t == topic })
 	if x := d.topics[topic]; x != nil {
-		if x.passed && done.Count == 0 {
+		if x.firstPassDone && done.Count == 0 {
 			h.nextRequest().Dropped = append(h.outbox.next.Dropped, topic)
 		}
-		x.passed, x.nextAt = true, h.NowMs()+h.graceMs()
+		x.firstPassDone, x.nextAt = true, h.NowMs()+h.graceMs()
 	}
 }
 
 // afterRemoval cleans up after a job that completed when both its topic and the topic's tombstone had been removed.
-func (h *Host) afterRemoval(r *running) {
+func (h *Host) afterRemoval(r *runningJob) {
 	d, topic := &h.deletions, r.stream.Topic
 	if _, exists := h.Committed.TopicByID(topic); exists || slices.Contains(d.late, topic) {
 		return

@@ -68,16 +68,16 @@ func (f failures) of(kind contract.TierKind) *failure {
 	return nil
 }
 
-// troubles holds all store failures of a broker.
-type troubles struct {
+// storeFailures holds all store failures of a broker.
+type storeFailures struct {
 	own    failures
 	counts map[string]int   // by operation
 	logged map[string]int64 // the start of each operation's logged failure
-	parts  map[stream.ID]*part
+	parts  map[stream.ID]*partitionState
 }
 
 // noteOutcome records the result of a job of a partition or, if p is nil, of the broker.
-func (h *Host) noteOutcome(p *part, r *running, done *contract.TierDone) {
+func (h *Host) noteOutcome(p *partitionState, r *runningJob, done *contract.TierDone) {
 	kind, offset, t := r.kind, r.offset, &h.troubles
 	if kind == contract.TierFindTime { // a failed lookup is retried as a download from the log start
 		kind, offset = contract.TierRead, 0
@@ -124,7 +124,7 @@ func (h *Host) Resolve(kind contract.TierKind) { h.resolve(nil, kind) }
 
 func (h *Host) isFailing(kind contract.TierKind) bool { return h.troubles.own.of(kind) != nil }
 
-func (h *Host) resolve(p *part, kind contract.TierKind) {
+func (h *Host) resolve(p *partitionState, kind contract.TierKind) {
 	t, list := &h.troubles, &h.troubles.own
 	if p != nil {
 		list = &p.failures
@@ -144,7 +144,7 @@ func (h *Host) resolve(p *part, kind contract.TierKind) {
 	}
 }
 
-func (h *Host) resolveAll(p *part) {
+func (h *Host) resolveAll(p *partitionState) {
 	for len(p.failures) > 0 {
 		h.resolve(p, p.failures[0].kind)
 	}
@@ -169,7 +169,7 @@ func (h *Host) Failures() (list []tiermsg.Failure) {
 }
 
 // retryDownload repeats a download that has failed, because its consumer may not fetch again.
-func (h *Host) retryDownload(p *part) {
+func (h *Host) retryDownload(p *partitionState) {
 	f, rep := p.failures.of(contract.TierRead), p.rep
 	if f == nil || len(p.reading.downloads) > 0 {
 		return

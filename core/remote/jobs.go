@@ -13,10 +13,10 @@ import (
 // maxWriters limits the number of concurrent partition jobs. Reads have a separate limit.
 const maxWriters = 4
 
-// running describes a job that is in progress. Most fields are copied from its contract.TierJob.
-type running struct {
+// runningJob describes a job that is in progress. Most fields are copied from its contract.TierJob.
+type runningJob struct {
 	kind    contract.TierKind
-	part    *part // nil if the job belongs to no partition
+	part    *partitionState // nil if the job belongs to no partition
 	stream  stream.ID
 	foreign bool // another component handles the result
 
@@ -40,18 +40,18 @@ type running struct {
 	lookup   *lookup
 }
 
-// gate limits the number of concurrent partition jobs, and delays them while the store is failing.
-type gate struct {
-	writers int
-	waiting []*part // the partitions that wait for a free slot
-	unowned []*part // the partitions that wait for a check of the owner object
-	retry   backoff
-	pace    quota.Pace
+// jobLimiter limits the number of concurrent partition jobs, and delays them while the store is failing.
+type jobLimiter struct {
+	writers            int
+	waiting            []*partitionState // the partitions that wait for a free slot
+	awaitingOwnerCheck []*partitionState // the partitions that wait for a check of the owner object
+	retry              backoff
+	pace               quota.Pace
 
-	failure string // the latest job's error, or empty; Host.troubles is reported to operators
+	failure string // the latest job's error, or empty; Host.storeFailures is reported to operators
 }
 
-func (g *gate) enqueue(p *part) {
+func (g *jobLimiter) enqueue(p *partitionState) {
 	if !p.waiting {
 		p.waiting, g.waiting = true, append(g.waiting, p)
 	}
@@ -73,10 +73,10 @@ func (h *Host) increaseBackoff(b *backoff) int64 {
 }
 
 // retryDue reports whether a partition may start a job now. If not, it sets the partition's timer.
-func (h *Host) retryDue(p *part) bool { return h.backoffElapsed(p, &p.retry) }
+func (h *Host) retryDue(p *partitionState) bool { return h.backoffElapsed(p, &p.retry) }
 
 // backoffElapsed reports whether one of a partition's backoffs has elapsed. If not, it sets the partition's timer.
-func (h *Host) backoffElapsed(p *part, b *backoff) bool {
+func (h *Host) backoffElapsed(p *partitionState, b *backoff) bool {
 	wait := b.until - h.NowMs()
 	if wait > 0 {
 		h.wakePartition(p, wait)
@@ -85,7 +85,7 @@ func (h *Host) backoffElapsed(p *part, b *backoff) bool {
 }
 
 // wakePartition sets a partition's timer to fire within ms milliseconds, unless it already fires earlier.
-func (h *Host) wakePartition(p *part, ms int64) {
+func (h *Host) wakePartition(p *partitionState, ms int64) {
 	if at := h.NowMs() + ms; p.wakeAt <= h.NowMs() || at < p.wakeAt {
 		p.wakeAt = at
 		h.after(p.number, ms)
@@ -94,12 +94,12 @@ func (h *Host) wakePartition(p *part, ms int64) {
 
 // mayModifyStore reports whether this broker may write or delete objects of a partition. If not, the partition is
 // queued again after the next successful check of the store's owner.
-func (h *Host) mayModifyStore(p *part, forDeletion bool) bool {
+func (h *Host) mayModifyStore(p *partitionState, forDeletion bool) bool {
 	if h.Owns(forDeletion) {
 		return true
 	}
-	if !p.unowned {
-		p.unowned, h.gate.unowned = true, append(h.gate.unowned, p)
+	if !p.awaitingOwnerCheck {
+		p.awaitingOwnerCheck, h.gate.awaitingOwnerCheck = true, append(h.gate.awaitingOwnerCheck, p)
 	}
 	return false
 }
@@ -111,7 +111,7 @@ func (h *Host) canStartJob() bool {
 }
 
 // startPartitionJob starts a partition's job. If the job cannot start now, the partition is queued for later.
-func (h *Host) startPartitionJob(p *part, job *contract.TierJob) {
+func (h *Host) startPartitionJob(p *partitionState, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
 	readOnly := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
 	// All other transfers pass through the broker and are throttled by the runtime.
@@ -127,12 +127,12 @@ func (h *Host) startPartitionJob(p *part, job *contract.TierJob) {
 			job.Epoch, job.Epochs, job.Now = p.rep.Assigned().LeaderEpoch, p.rep.Epochs.Entries(), h.Now.Wall
 		}
 		g.writers++
-		p.job = h.startJob(job, &running{part: p})
+		p.job = h.startJob(job, &runningJob{part: p})
 		p.rep.SetUploading(kind == contract.TierUpload)
 	}
 }
 
-func (h *Host) startJob(job *contract.TierJob, r *running) contract.JobID {
+func (h *Host) startJob(job *contract.TierJob, r *runningJob) contract.JobID {
 	id := contract.JobID(h.NewID())
 	job.Store, job.Random = h.Committed.TierStore().ID, h.Random.Uint64()
 	r.kind, r.stream, r.epoch, r.all, r.point = job.Kind, job.Stream, job.Epoch, job.All, job.Point
@@ -146,7 +146,7 @@ func (h *Host) startJob(job *contract.TierJob, r *running) contract.JobID {
 
 // StartForeign starts a job on behalf of another component. OnDone returns true for such a job.
 func (h *Host) StartForeign(job *contract.TierJob) contract.JobID {
-	return h.startJob(job, &running{foreign: true})
+	return h.startJob(job, &runningJob{foreign: true})
 }
 
 // OnDone handles the result of a job. It returns true if another component started the job and must handle the result.
@@ -182,7 +182,7 @@ func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool)
 
 // reportLocalCorruption reports corruption in a local log, but only if this broker is still its leader. Otherwise a
 // truncation may have removed the data while the job was reading it.
-func (h *Host) reportLocalCorruption(r *running, done *contract.TierDone) {
+func (h *Host) reportLocalCorruption(r *runningJob, done *contract.TierDone) {
 	id := done.Stream
 	if r.part != nil {
 		id = r.stream
@@ -193,7 +193,7 @@ func (h *Host) reportLocalCorruption(r *running, done *contract.TierDone) {
 }
 
 // endPartitionJob releases the slot of a partition's job, updates the backoffs and dispatches the result.
-func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
+func (h *Host) endPartitionJob(r *runningJob, done *contract.TierDone) {
 	p, g := r.part, &h.gate
 	g.writers--
 	p.job = 0
@@ -230,8 +230,8 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 }
 
 // onLeaderFailure delays the retry of a leader's failed job. It requests an audit if an object is missing.
-func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
-	if !isDeletion(r.kind) || p.lead.consent {
+func (h *Host) onLeaderFailure(p *partitionState, r *runningJob, done *contract.TierDone) {
+	if !isDeletion(r.kind) || p.lead.deleteUnknown {
 		p.problem = done.Reason
 	}
 	if h.increaseBackoff(cmp.Or(p.lead.separateBackoff(r.kind, r.review), &p.retry)); p.rep.Restoring {
@@ -249,13 +249,13 @@ func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
 
 // storeIsDown reports whether a failure suggests that other jobs would fail too. Deletions are excluded, because a
 // bucket may deny only those. Expiry checks are excluded, because they also fail if a restore point must be kept.
-func storeIsDown(r *running, done *contract.TierDone) bool {
+func storeIsDown(r *runningJob, done *contract.TierDone) bool {
 	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !isDeletion(r.kind) &&
 		r.kind != contract.TierCheckExpiry
 }
 
 // updateStoreHealth records whether the store is available, based on the result of a job.
-func (h *Host) updateStoreHealth(r *running, done *contract.TierDone) {
+func (h *Host) updateStoreHealth(r *runningJob, done *contract.TierDone) {
 	switch g := &h.gate; {
 	case storeIsDown(r, done):
 		g.failure = done.Reason
@@ -272,7 +272,7 @@ func (h *Host) updateStoreHealth(r *running, done *contract.TierDone) {
 // starts a check of whether the store has recovered.
 func (h *Host) Probe() string {
 	if g := &h.gate; g.failure != "" && g.writers == 0 && h.NowMs() >= g.retry.until && len(g.waiting) == 0 {
-		g.retry, h.owner.wanted, h.owner.changed = backoff{}, true, true
+		g.retry, h.owner.jobWaiting, h.owner.changed = backoff{}, true, true
 	}
 	return h.Failing()
 }

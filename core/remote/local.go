@@ -13,21 +13,21 @@ import (
 
 // confirmation is a replica's progress in confirming that its uploaded segments exist in the store.
 type confirmation struct {
-	upTo    record.Offset // the objects below this offset were recently confirmed
-	retry   backoff
-	donated tier.Name // the latest manifest whose damaged offsets this replica has uploaded
+	upTo             record.Offset // the objects below this offset were recently confirmed
+	retry            backoff
+	repairedManifest tier.Name // the latest manifest whose damaged offsets this replica has uploaded
 }
 
 // deleteConfirmedSegments deletes the local segments that are due for deletion and confirmed to be in the store. It
 // starts to confirm the other segments that are due.
-func (h *Host) deleteConfirmedSegments(p *part) {
+func (h *Host) deleteConfirmedSegments(p *partitionState) {
 	rep, c := p.rep, &p.confirmation
 	pointer := &rep.Pointer
 	unconfirmed := h.replica.DeleteStoredSegments(rep, c.upTo)
 	job := &contract.TierJob{Kind: contract.TierConfirm, Pointer: *pointer}
 	from := max(rep.Start, pointer.LogStart)
-	switch end := rep.Whole(from, min(pointer.End, rep.ReadEnd())); {
-	case pointer.Tiered && pointer.Damaged > 0 && c.donated != pointer.Manifest && rep.Following() &&
+	switch end := rep.IntactEnd(from, min(pointer.End, rep.ReadEnd())); {
+	case pointer.Tiered && pointer.Damaged > 0 && c.repairedManifest != pointer.Manifest && rep.Following() &&
 		rep.HasTierEnd() && from < end && !rep.IsLost(from):
 		job.All, job.Ranges = true, []contract.OffsetRange{{From: from, To: end}}
 	case unconfirmed != 0:
@@ -43,7 +43,7 @@ func (h *Host) deleteConfirmedSegments(p *part) {
 	}
 }
 
-func (h *Host) onConfirmed(p *part, r *running, done *contract.TierDone) {
+func (h *Host) onConfirmed(p *partitionState, r *runningJob, done *contract.TierDone) {
 	c := &p.confirmation
 	switch {
 	case done.Failure != contract.TierOK:
@@ -56,7 +56,7 @@ func (h *Host) onConfirmed(p *part, r *running, done *contract.TierDone) {
 			h.requestAudit(p, done.Lost)
 		}
 	case r.all:
-		c.donated, c.retry = r.manifest, backoff{}
+		c.repairedManifest, c.retry = r.manifest, backoff{}
 	default:
 		c.upTo, c.retry = done.Offset, backoff{}
 	}

@@ -18,7 +18,7 @@ type Found struct {
 // lookup is a search by timestamp in the offsets below the start of the local log.
 type lookup struct {
 	id       uint64
-	part     *part
+	part     *partitionState
 	time     record.UnixMillis
 	deadline int64
 	running  bool
@@ -61,7 +61,7 @@ func (h *Host) runLookups() {
 			l.running = true
 			r.active++
 			h.startJob(&contract.TierJob{Kind: contract.TierFindTime, Stream: rep.ID, Pointer: rep.Pointer,
-				Offset: rep.Start, Before: l.time}, &running{part: l.part, lookup: l})
+				Offset: rep.Start, Before: l.time}, &runningJob{part: l.part, lookup: l})
 		}
 		if h.wakeReads(l.deadline - now); l.retry.until > now {
 			h.wakeReads(l.retry.until - now)
@@ -76,7 +76,7 @@ func (h *Host) endLookup(l *lookup, code errcode.Code) {
 		Timestamp: record.NoTimestamp, Epoch: record.NoEpoch}})
 }
 
-func (h *Host) onLookedUp(r *running, done *contract.TierDone) {
+func (h *Host) onLookedUp(r *runningJob, done *contract.TierDone) {
 	l, p := r.lookup, r.part
 	h.reads.active--
 	l.running = false

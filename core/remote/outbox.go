@@ -25,7 +25,7 @@ const (
 // withdraws a proposed pointer within its leader epoch, because an earlier request may still arrive. It resends the
 // same pointer until the metadata image contains that sequence number.
 type outbox struct {
-	parts []*part
+	parts []*partitionState
 	next  tiermsg.AlterTierRequest // all changes other than pointers
 	dirty bool                     // next is not empty
 	sent  *tiermsg.AlterTierRequest
@@ -35,7 +35,7 @@ type outbox struct {
 	since   int64 // when the oldest uncommitted request was sent, or 0
 }
 
-func (h *Host) propose(p *part, next tier.Pointer) {
+func (h *Host) propose(p *partitionState, next tier.Pointer) {
 	p.lead.proposal, p.lead.accepted = &next, false
 	updateStartInTier(p)
 	h.outbox.parts = append(h.outbox.parts, p)

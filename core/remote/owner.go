@@ -30,29 +30,29 @@ const (
 	lostKeyAdvice = ". If the key is lost, start a new backup with: odradek tier claim"
 )
 
-// owner is this broker's state for checking which cluster owns the store.
-type owner struct {
-	changed bool // checkOwnership must run again
-	wanted  bool // a job waits for a check
-	busy    bool // a job is running, or the controller is verifying a token
-	retry   backoff
+// ownerCheck is this broker's state for checking which cluster owns the store.
+type ownerCheck struct {
+	changed    bool // checkOwnership must run again
+	jobWaiting bool // a job waits for a check
+	busy       bool // a job is running, or the controller is verifying a token
+	retry      backoff
 
-	tried     bool // at least one check has completed or failed
-	checked   bool // the latest check has found this cluster to be the owner
-	startedAt int64
-	checkedAt int64
-	claimed   bool        // tier.Store.Claimed when that check began
-	seen      record.UUID // the token that the latest check has read
-	absent    bool        // no owner object exists, and none was ever written
-	conflict  bool
-	foreign   bool // the conflict object is to be written
-	problem   string
+	tried             bool // at least one check has completed or failed
+	checked           bool // the latest check has found this cluster to be the owner
+	startedAt         int64
+	checkedAt         int64
+	claimed           bool        // tier.Store.Claimed when that check began
+	lastReadToken     record.UUID // the token that the latest check has read
+	ownerObjectAbsent bool        // no owner object exists, and none was ever written
+	conflict          bool
+	mustWriteConflict bool // the conflict object is to be written
+	problem           string
 
 	proposedAfter *record.UUID // the newest token at the time of this broker's uncommitted proposal
 	rotatedAt     int64        // when this coordinator last proposed a token, or 0
 	keysSent      bool
 
-	tenure tenure
+	tenure ownershipWait
 	claim  claim
 }
 
@@ -70,7 +70,7 @@ func (h *Host) recentlyChecked(forDeletion bool) bool {
 	if o.checked && h.NowMs()-o.checkedAt <= valid {
 		return true
 	}
-	o.wanted, o.changed = true, true
+	o.jobWaiting, o.changed = true, true
 	return false
 }
 
@@ -82,11 +82,11 @@ func (h *Host) checkOwnership() {
 	o.changed = false
 	store := h.Committed.TierStore()
 	if store.ID.IsZero() {
-		*o = owner{wanted: o.wanted, tenure: tenure{first: true}}
+		*o = ownerCheck{jobWaiting: o.jobWaiting, tenure: ownershipWait{isFirstOwner: true}}
 		return
 	}
-	if h.followClaim(); o.absent && store.Claimed {
-		o.absent, o.retry = false, backoff{}
+	if h.followClaim(); o.ownerObjectAbsent && store.Claimed {
+		o.ownerObjectAbsent, o.retry = false, backoff{}
 	}
 	if wait := o.retry.until - h.NowMs(); wait > 0 {
 		h.after(timerOwner, wait)
@@ -95,7 +95,7 @@ func (h *Host) checkOwnership() {
 	job, exclusive := h.claimJob()
 	switch {
 	case exclusive:
-	case o.foreign:
+	case o.mustWriteConflict:
 		job = &contract.TierJob{Kind: contract.TierConflict}
 	default:
 		if job = h.rotateToken(); job == nil && h.checkDue() {
@@ -105,7 +105,7 @@ func (h *Host) checkOwnership() {
 	}
 	if job != nil {
 		o.busy = true
-		h.startJob(job, &running{})
+		h.startJob(job, &runningJob{})
 	}
 }
 
@@ -113,13 +113,13 @@ func (h *Host) checkOwnership() {
 func (h *Host) checkDue() bool {
 	o, period := &h.owner, h.watchMs()
 	switch {
-	case o.absent:
+	case o.ownerObjectAbsent:
 		return false
-	case o.wanted || o.problem != "":
+	case o.jobWaiting || o.problem != "":
 		return true
 	case h.Coordinator() != h.Self && h.ownershipWaitIsOver(true) && !h.isFailing(contract.TierCheck):
 		return false
-	case !o.tenure.first && o.tenure.since == 0:
+	case !o.tenure.isFirstOwner && o.tenure.newTokenSeenAt == 0:
 		period = min(period, minCheckMs)
 	}
 	wait := o.startedAt + period - h.NowMs()
@@ -137,7 +137,7 @@ func (h *Host) rotateToken() *contract.TierJob {
 	if o.proposedAfter != nil && *o.proposedAfter != newest {
 		o.proposedAfter = nil
 	}
-	written := o.checked && o.seen == newest
+	written := o.checked && o.lastReadToken == newest
 	if h.Resolve(contract.TierConflict); written || !leads {
 		h.Resolve(contract.TierOwn)
 	}
@@ -156,13 +156,13 @@ func (h *Host) rotateToken() *contract.TierJob {
 		if !store.Claimed {
 			h.nextRequest().Claimed = true
 		}
-	case o.absent || h.recentlyChecked(true):
+	case o.ownerObjectAbsent || h.recentlyChecked(true):
 		return &contract.TierJob{Kind: contract.TierOwn, Token: newest}
 	}
 	return nil
 }
 
-func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
+func (h *Host) onOwnerJob(r *runningJob, done *contract.TierDone) {
 	o := &h.owner
 	o.busy, o.changed, o.tried = false, true, true
 	h.followClaim()
@@ -179,20 +179,20 @@ func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 		if r.all && r.token == o.claim.token {
 			o.claim.stage = confirming
 		}
-		o.seen, o.foreign, o.startedAt = r.token, false, h.NowMs()
+		o.lastReadToken, o.mustWriteConflict, o.startedAt = r.token, false, h.NowMs()
 		h.confirmOwnership()
 		if !h.Committed.TierStore().Claimed {
 			h.nextRequest().Claimed = true
 		}
 	case r.kind == contract.TierConflict:
-		o.foreign = false
+		o.mustWriteConflict = false
 		h.retryOwner()
 	default:
 		h.onChecked(r, done)
 	}
 }
 
-func (h *Host) onChecked(r *running, done *contract.TierDone) {
+func (h *Host) onChecked(r *runningJob, done *contract.TierDone) {
 	o := &h.owner
 	switch {
 	case done.Conflict:
@@ -201,14 +201,14 @@ func (h *Host) onChecked(r *running, done *contract.TierDone) {
 	case done.Token.IsZero() && o.claimed:
 		h.blockStore(ownerlessProblem)
 	case done.Token.IsZero():
-		o.absent, o.checked = true, false
+		o.ownerObjectAbsent, o.checked = true, false
 	case h.Committed.TierStore().Has(done.Token):
-		o.seen = done.Token
+		o.lastReadToken = done.Token
 		h.observe(r, done)
 		h.reportKeys(done.Keys)
 		h.confirmOwnership()
 	default: // the token is unknown, but this broker's metadata may be lagging
-		o.seen, o.busy, o.checked = done.Token, true, false
+		o.lastReadToken, o.busy, o.checked = done.Token, true, false
 		h.nextRequest().Verify = true
 	}
 }
@@ -217,31 +217,32 @@ func (h *Host) onChecked(r *running, done *contract.TierDone) {
 // which was sent after this broker read the owner object.
 func (h *Host) onVerified(tokens []record.UUID) {
 	o := &h.owner
-	if o.busy, o.changed = false, true; slices.Contains(tokens, o.seen) {
-		o.wanted = true // the token may belong to a claim, so wait until the metadata image has it
+	if o.busy, o.changed = false, true; slices.Contains(tokens, o.lastReadToken) {
+		o.jobWaiting = true // the token may belong to a claim, so wait until the metadata image has it
 		h.retryOwner()
 		return
 	}
-	o.conflict, o.foreign = true, o.claim.stage != surveying && o.claim.stage != committing
+	o.conflict, o.mustWriteConflict = true, o.claim.stage != surveying && o.claim.stage != committing
 	h.blockStore(conflictProblem)
 	o.retry = backoff{}
 }
 
 func (h *Host) confirmOwnership() {
 	o, g := &h.owner, &h.gate
-	o.checked, o.checkedAt, o.wanted, o.absent, o.conflict, o.problem = true, h.NowMs(), false, false, false, ""
-	if t := &o.tenure; t.since == 0 && h.isFresh(o.seen) {
-		t.since = h.NowMs() + 1
+	o.checked, o.checkedAt, o.jobWaiting, o.ownerObjectAbsent, o.conflict, o.problem = true, h.NowMs(), false, false,
+		false, ""
+	if t := &o.tenure; t.newTokenSeenAt == 0 && h.isFresh(o.lastReadToken) {
+		t.newTokenSeenAt = h.NowMs() + 1
 	}
 	if o.claim.stage == confirming && h.ownershipWaitIsOver(false) {
 		o.claim.stage = unclaimed
 	}
 	o.retry, h.deletions.changed, h.scrubs.changed = backoff{}, true, true
-	for _, p := range g.unowned {
-		p.unowned = false
+	for _, p := range g.awaitingOwnerCheck {
+		p.awaitingOwnerCheck = false
 		g.enqueue(p)
 	}
-	g.unowned = nil
+	g.awaitingOwnerCheck = nil
 }
 
 func (h *Host) blockStore(problem string) {

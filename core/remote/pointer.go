@@ -21,7 +21,7 @@ func (h *Host) Follow(rep *replica.Replica) {
 	rep.SetPointer(pointer, h.Committed.Restoring(rep.ID.Topic) != nil)
 	p := h.parts[rep.ID]
 	if p == nil && (pointer.InUse() || rep.Stored() || rep.Restoring) {
-		p = &part{rep: rep, number: timerPartitions + h.NewID(), epoch: record.NoEpoch}
+		p = &partitionState{rep: rep, number: timerPartitions + h.NewID(), epoch: record.NoEpoch}
 		h.parts[rep.ID], h.byNumber[p.number] = p, p
 	}
 	if p == nil {
@@ -64,12 +64,13 @@ func (h *Host) Assigned(rep *replica.Replica) {
 // different partitions do not run at the same time.
 func (h *Host) newLeadership(rep *replica.Replica) leadership {
 	within := func(ms int64) int64 { return h.NowMs() + int64(h.Random.N(uint64(ms))) }
-	return leadership{expires: true,
+	return leadership{retentionPending: true,
 		// The previous leader may have lacked a copy of the lost objects, or not have finished its sweep.
-		auditing: auditing{suspect: record.NoOffset, auditAt: auditMs/24 + within(auditMs-auditMs/24),
+		auditState: auditState{suspect: record.NoOffset, auditAt: auditMs/24 + within(auditMs-auditMs/24),
 			audit: rep.Leading() && (rep.Pointer.Damaged > 0 || rep.Pointer.Unknown > 0)},
-		tidying: tidying{tidyAt: within(h.tidyMs()), tidies: int(h.Random.N(tidiesPerRetention))},
-		scrub:   pass{dueAt: within(h.Config.Tier.ScrubMs)}}
+		rewriteState: rewriteState{rewriteAt: within(h.rewriteIntervalMs()),
+			intervalCount: int(h.Random.N(rewritesPerRetention))},
+		scrub: scrubPass{dueAt: within(h.Config.Tier.ScrubMs)}}
 }
 
 // PointerChanged is called when a partition's pointer was committed. It returns false if the replica must be assigned
@@ -96,15 +97,15 @@ func (h *Host) PointerChanged(id stream.ID) bool {
 // updateStartInTier decides whether the log start offset may advance only through a committed tier pointer. A proposed
 // pointer is considered too: if it makes a backup readable, it would bring back the records that were deleted locally
 // in the meantime.
-func updateStartInTier(p *part) {
+func updateStartInTier(p *partitionState) {
 	next := p.lead.proposal
 	p.rep.SetStartInTier(p.rep.Pointer.Tiered || next != nil && next.Tiered && !next.Empty())
 }
 
 // DeleteBelow starts to move the log start of a partition for which StartInTier is set.
 func (h *Host) DeleteBelow(rep *replica.Replica, start record.Offset) {
-	if p := h.parts[rep.ID]; p != nil && start > p.lead.wantStart {
-		p.lead.wantStart = start
+	if p := h.parts[rep.ID]; p != nil && start > p.lead.requestedStart {
+		p.lead.requestedStart = start
 		h.queue(p)
 	}
 }

@@ -25,20 +25,20 @@ const (
 
 // reads is the state of all downloads.
 type reads struct {
-	cache    chunks.Cache
-	lastFile uint32
-	active   int         // downloads and lookups
-	starved  []stream.ID // the partitions whose readers wait for a free slot
-	lookups  []*lookup
+	cache          chunks.Cache
+	lastFile       uint32
+	active         int         // downloads and lookups
+	waitingForSlot []stream.ID // the partitions whose readers wait for a free slot
+	lookups        []*lookup
 }
 
-// reading is the state of one partition's downloads.
-type reading struct {
-	downloads []*download
-	span      record.Offset // offsets in the latest chunk
-	retry     backoff
-	failed    []contract.OffsetRange // the ranges that were missing at the latest attempt
-	starved   bool
+// partitionReads is the state of one partition's downloads.
+type partitionReads struct {
+	downloads      []*download
+	span           record.Offset // offsets in the latest chunk
+	retry          backoff
+	failed         []contract.OffsetRange // the ranges that were missing at the latest attempt
+	waitingForSlot bool
 }
 
 type download struct {
@@ -68,14 +68,14 @@ func (h *Host) Chunk(rep *replica.Replica, offset record.Offset) (*chunks.Chunk,
 	}
 	if d := h.download(p, offset); d != nil {
 		d.wanted = true
-	} else if !p.reading.starved {
-		p.reading.starved, h.reads.starved = true, append(h.reads.starved, rep.ID)
+	} else if !p.reading.waitingForSlot {
+		p.reading.waitingForSlot, h.reads.waitingForSlot = true, append(h.reads.waitingForSlot, rep.ID)
 	}
 	return nil, errcode.None
 }
 
 // download returns the download that probably contains an offset. If there is none, it starts one if the limits allow.
-func (h *Host) download(p *part, offset record.Offset) *download {
+func (h *Host) download(p *partitionState, offset record.Offset) *download {
 	r, x := &h.reads, &p.reading
 	for _, d := range x.downloads {
 		if d.offset == offset || d.offset < offset && offset-d.offset < x.span {
@@ -98,7 +98,7 @@ func (h *Host) download(p *part, offset record.Offset) *download {
 	d := &download{offset: offset, file: r.lastFile | stream.CachedFile}
 	x.downloads = append(x.downloads, d)
 	h.startJob(&contract.TierJob{Kind: contract.TierRead, Stream: p.rep.ID, Pointer: p.rep.Pointer, Offset: offset,
-		File: d.file}, &running{part: p, download: d})
+		File: d.file}, &runningJob{part: p, download: d})
 	return d
 }
 
@@ -115,16 +115,16 @@ func (h *Host) readsDue() {
 	r := &h.reads
 	h.Trim()
 	h.runLookups()
-	for _, id := range r.starved {
+	for _, id := range r.waitingForSlot {
 		if p := h.parts[id]; p != nil {
-			p.reading.starved = false
+			p.reading.waitingForSlot = false
 			h.results.Readable = append(h.results.Readable, id)
 		}
 	}
-	r.starved = nil
+	r.waitingForSlot = nil
 }
 
-func (h *Host) onDownloaded(r *running, done *contract.TierDone) {
+func (h *Host) onDownloaded(r *runningJob, done *contract.TierDone) {
 	p, d := r.part, r.download
 	x := &p.reading
 	h.reads.active--
@@ -151,7 +151,7 @@ func (h *Host) onDownloaded(r *running, done *contract.TierDone) {
 }
 
 // readFailed delays the next read, unless the job only had an outdated manifest.
-func (h *Host) readFailed(p *part, r *running, done *contract.TierDone) {
+func (h *Host) readFailed(p *partitionState, r *runningJob, done *contract.TierDone) {
 	if done.Failure == contract.TierMissing && r.manifest != p.rep.Pointer.Manifest {
 		return
 	}
@@ -186,7 +186,7 @@ func (h *Host) EndRead(c *chunks.Chunk, failed bool) {
 	if failed {
 		h.Discard(c.Stream, c.File)
 	}
-	if h.Trim(); len(h.reads.starved) > 0 {
+	if h.Trim(); len(h.reads.waitingForSlot) > 0 {
 		h.wakeReads(0)
 	}
 }
@@ -201,7 +201,7 @@ func (h *Host) Discard(id stream.ID, file uint32) {
 }
 
 // downloadAhead starts to download the first missing chunk among the n chunks that follow c.
-func (h *Host) downloadAhead(p *part, c *chunks.Chunk, n int) {
+func (h *Host) downloadAhead(p *partitionState, c *chunks.Chunk, n int) {
 	if h.cacheLimit() < 2*(readAhead+1)*max(c.Bytes, h.Config.Limits.Bytes(chunkBytes)) || !h.active() {
 		return
 	}
@@ -259,5 +259,5 @@ func (h *Host) dropChunks(id stream.ID) {
 }
 
 func (h *Host) evict(file uint32) {
-	h.startJob(&contract.TierJob{Kind: contract.TierEvict, File: file}, &running{})
+	h.startJob(&contract.TierJob{Kind: contract.TierEvict, File: file}, &runningJob{})
 }

@@ -21,21 +21,21 @@ type Host struct {
 	lifecycle *lifecycle.Lifecycle
 	replica   *replica.Logs
 
-	parts     map[stream.ID]*part
-	byNumber  map[uint64]*part // for timers
-	queued    []*part          // to be reviewed
-	jobs      map[contract.JobID]*running
+	parts     map[stream.ID]*partitionState
+	byNumber  map[uint64]*partitionState // for timers
+	queued    []*partitionState          // to be reviewed
+	jobs      map[contract.JobID]*runningJob
 	started   bool
 	reviewing uint64 // tier.Store.Review
 	readsAt   int64  // when timerReads fires
 
-	gate      gate
-	owner     owner
+	gate      jobLimiter
+	owner     ownerCheck
 	outbox    outbox
 	reads     reads
 	deletions deletions
-	scrubs    scrubs
-	troubles  troubles
+	scrubs    scrubState
+	troubles  storeFailures
 	counters  map[record.UUID]*Counters // by topic
 
 	results Results
@@ -56,53 +56,53 @@ type Damage struct {
 	Lost   contract.OffsetRange
 }
 
-// part is the tiered storage and backup state of one replica.
-type part struct {
+// partitionState is the tiered storage and backup state of one replica.
+type partitionState struct {
 	rep    *replica.Replica
 	number uint64
 	gone   bool // the replica was removed
 
-	queued, waiting bool           // whether it is in Host.queued and in gate.waiting
-	unowned         bool           // in gate.unowned
-	job             contract.JobID // the running job other than a read, or 0
-	retry           backoff
-	wakeAt          int64  // when its timer fires
-	problem         string // the latest error, for status output
-	failures        failures
+	queued, waiting    bool           // whether it is in Host.queued and in jobLimiter.waiting
+	awaitingOwnerCheck bool           // in jobLimiter.awaitingOwnerCheck
+	job                contract.JobID // the running job other than a read, or 0
+	retry              backoff
+	wakeAt             int64  // when its timer fires
+	problem            string // the latest error, for status output
+	failures           failures
 
 	epoch   record.Epoch // the leader epoch of lead, or NoEpoch if the replica is not the leader
 	lead    leadership
-	restart restarting
-	reading reading
+	restart restartState
+	reading partitionReads
 
 	confirmation confirmation
-	// found holds the findings of the latest audits on this broker, and foundIn is the claim that preceded these
-	// audits. Both are kept across leader epochs, because a review can cause a new epoch.
-	found   contract.Audit
-	foundIn record.UUID
+	// findings holds the findings of the latest audits on this broker, and findingsClaim is the claim that preceded
+	// these audits. Both are kept across leader epochs, because a review can cause a new epoch.
+	findings      contract.Audit
+	findingsClaim record.UUID
 }
 
 // leadership is the state of a partition's leader. It is reset in each leader epoch.
 type leadership struct {
-	proposal  *tier.Pointer // the proposed, uncommitted pointer, or nil
-	accepted  bool          // the controller has committed it, and the metadata image will show it
-	wantStart record.Offset // the log start that DeleteRecords has requested
+	proposal       *tier.Pointer // the proposed, uncommitted pointer, or nil
+	accepted       bool          // the controller has committed it, and the metadata image will show it
+	requestedStart record.Offset // the log start that DeleteRecords has requested
 
-	diverged     bool // the backup has records that this log lacks
-	epochsLoaded bool
-	expires      bool // retention has yet to be applied to the manifest in this interval
-	purges       bool // pending deletions have yet to be purged in this interval
-	purged       int64
-	purgedPoint  int64 // tier.Backup.Oldest at that purge
-	unusedSince  int64 // tier.Backup.Number+1 when the partition stopped using the store, or 0
-	deleting     backoff
-	stamped      [2]bool // whether clearing and setting tier.Pointer.Excluded were proposed
+	diverged         bool // the backup has records that this log lacks
+	epochsLoaded     bool
+	retentionPending bool // retention has yet to be applied to the manifest in this interval
+	purgePending     bool // pending deletions have yet to be purged in this interval
+	purged           int64
+	purgedPoint      int64 // tier.Backup.Oldest at that purge
+	unusedSince      int64 // tier.Backup.Number+1 when the partition stopped using the store, or 0
+	deleting         backoff
+	stamped          [2]bool // whether clearing and setting tier.Pointer.Excluded were proposed
 
-	auditing
-	tidying
-	scrub   pass
-	moved   int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
-	movedIn tier.Name // the manifest for which moved is counted
+	auditState
+	rewriteState
+	scrub          scrubPass
+	movedResponses int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
+	movedManifest  tier.Name // the manifest for which movedResponses is counted
 
 	activeBase  record.Offset // the base offset of the active segment
 	activeSince int64         // when that segment was first seen with records, or 0
@@ -123,9 +123,12 @@ const (
 
 // New returns a Host that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Host {
-	return &Host{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica, parts: map[stream.ID]*part{},
-		byNumber: map[uint64]*part{}, jobs: map[contract.JobID]*running{}, counters: map[record.UUID]*Counters{},
-		troubles: troubles{counts: map[string]int{}, logged: map[string]int64{}, parts: map[stream.ID]*part{}}}
+	return &Host{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica,
+		parts:    map[stream.ID]*partitionState{},
+		byNumber: map[uint64]*partitionState{}, jobs: map[contract.JobID]*runningJob{},
+		counters: map[record.UUID]*Counters{},
+		troubles: storeFailures{counts: map[string]int{}, logged: map[string]int64{},
+			parts: map[stream.ID]*partitionState{}}}
 }
 
 // Enabled reports whether this node is a broker with a tier.url.
@@ -139,7 +142,7 @@ func (h *Host) after(timer uint64, ms int64) { h.After(env.Key(env.TimerTier, ti
 func (h *Host) Start() {
 	if h.started = h.Enabled(); h.started {
 		h.after(timerInterval, h.Config.Tier.IntervalMs)
-		h.beginTenure()
+		h.beginOwnershipWait()
 		h.MetadataChanged()
 	}
 }
@@ -164,7 +167,7 @@ func (h *Host) intervalDue() {
 	h.after(timerInterval, h.Config.Tier.IntervalMs)
 	for _, id := range replica.SortedIDs(h.parts) {
 		p := h.parts[id]
-		p.lead.expires, p.lead.purges = true, true
+		p.lead.retentionPending, p.lead.purgePending = true, true
 		h.queue(p)
 	}
 	for topic := range h.counters { // any order: the entries are independent
@@ -188,7 +191,7 @@ func (h *Host) MetadataChanged() {
 	}
 }
 
-func (h *Host) queue(p *part) {
+func (h *Host) queue(p *partitionState) {
 	if !p.queued && !p.gone {
 		p.queued, h.queued = true, append(h.queued, p)
 	}

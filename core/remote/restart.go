@@ -16,15 +16,15 @@ type Restart struct {
 	State  *contract.LogState // nil if the store has nothing below Base
 }
 
-// restarting is the state of a replica that waits for its leader epochs and producers from the store.
-type restarting struct {
+// restartState is the state of a replica that waits for its leader epochs and producers from the store.
+type restartState struct {
 	wanted bool
-	// moved is the leader's first local offset, from its OFFSET_MOVED_TO_TIERED_STORAGE response.
-	moved record.Offset
-	leads bool // the replica is the elected leader
-	// copies is set while a follower fetches from the leader instead of restarting from the store. That happens if
-	// objects are missing, or if the store is down and the partition has too few in-sync replicas.
-	copies bool
+	// leaderLocalStart is the leader's first local offset, from its OFFSET_MOVED_TO_TIERED_STORAGE response.
+	leaderLocalStart record.Offset
+	leads            bool // the replica is the elected leader
+	// copiesFromLeader is set while a follower fetches from the leader instead of restarting from the store. That
+	// happens if objects are missing, or if the store is down and the partition has too few in-sync replicas.
+	copiesFromLeader bool
 }
 
 // MustRestart reports whether a replica must restart its log from the store before it takes its role, and if so, queues
@@ -39,18 +39,18 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	r, pointer := &p.restart, &rep.Pointer
 	behind := pointer.Tiered && rep.Ends.Log < pointer.End
 	if !behind {
-		*r = restarting{}
+		*r = restartState{}
 	}
 	switch r.leads = leader == h.Self; {
 	case !pointer.Tiered || leader == record.NoNode || rep.Failed() != errcode.None:
 		r.wanted = false
 	case r.leads:
-		r.wanted, r.moved = !rep.HasTierEnd(), 0
+		r.wanted, r.leaderLocalStart = !rep.HasTierEnd(), 0
 	case !behind || pointer.Empty():
 		r.wanted = false
 	default:
-		r.wanted = rep.Ends.Log < r.moved && r.moved <= pointer.End ||
-			rep.Start == rep.Ends.Log && h.NodeConfig().Tier.FollowFromTierEnd && !r.copies
+		r.wanted = rep.Ends.Log < r.leaderLocalStart && r.leaderLocalStart <= pointer.End ||
+			rep.Start == rep.Ends.Log && h.NodeConfig().Tier.FollowFromTierEnd && !r.copiesFromLeader
 	}
 	if r.wanted {
 		h.queue(p)
@@ -61,12 +61,12 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 // Moved handles an OFFSET_MOVED_TO_TIERED_STORAGE response. localStart is the leader's first local offset.
 func (h *Host) Moved(rep *replica.Replica, localStart record.Offset) {
 	if p := h.parts[rep.ID]; p != nil {
-		p.restart.moved = min(max(localStart, rep.Ends.Log+1), rep.Pointer.End)
+		p.restart.leaderLocalStart = min(max(localStart, rep.Ends.Log+1), rep.Pointer.End)
 		h.replica.QueueChanges(rep.ID)
 	}
 }
 
-func (h *Host) loadRestart(p *part) {
+func (h *Host) loadRestart(p *partitionState) {
 	pointer := p.rep.Pointer
 	if pointer.Empty() {
 		h.restartAt(p, pointer.End, nil)
@@ -76,14 +76,14 @@ func (h *Host) loadRestart(p *part) {
 		return
 	}
 	end := pointer.End
-	if moved := p.restart.moved; !h.NodeConfig().Tier.FollowFromTierEnd && moved > pointer.LogStart &&
+	if moved := p.restart.leaderLocalStart; !h.NodeConfig().Tier.FollowFromTierEnd && moved > pointer.LogStart &&
 		p.retry.failures == 0 {
 		end = moved
 	}
 	h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})
 }
 
-func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
+func (h *Host) onRestartLoaded(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep := p.rep
 	switch {
 	case !p.restart.wanted || rep.Cutting() || rep.Failed() != errcode.None:
@@ -98,7 +98,7 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 		h.increaseBackoff(&p.retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
 		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
-			p.restart.copies, p.restart.moved = true, 0
+			p.restart.copiesFromLeader, p.restart.leaderLocalStart = true, 0
 			h.replica.QueueChanges(rep.ID)
 		}
 	}
@@ -106,7 +106,7 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 
 // isPermanentlyLost reports whether an object that a restarting replica could not find will never be repaired. Only a
 // leader can repair it, so a follower waits until the leader's audit has confirmed the loss.
-func (h *Host) isPermanentlyLost(p *part, r *running, done *contract.TierDone) bool {
+func (h *Host) isPermanentlyLost(p *partitionState, r *runningJob, done *contract.TierDone) bool {
 	pointer := &p.rep.Pointer
 	if r.manifest != pointer.Manifest || !h.Owns(false) { // tier.url may point to the wrong store
 		return false
@@ -128,18 +128,19 @@ func (h *Host) SentMoved(rep *replica.Replica) {
 		return
 	}
 	lead := &p.lead
-	if lead.movedIn != rep.Pointer.Manifest {
-		lead.movedIn, lead.moved = rep.Pointer.Manifest, 0
+	if lead.movedManifest != rep.Pointer.Manifest {
+		lead.movedManifest, lead.movedResponses = rep.Pointer.Manifest, 0
 	}
 	// An audit lists all objects of the partition, so the interval between audits doubles.
-	if lead.moved++; lead.moved > missesBeforeAudit && lead.moved&(lead.moved-1) == 0 {
+	if lead.movedResponses++; lead.movedResponses > missesBeforeAudit &&
+		lead.movedResponses&(lead.movedResponses-1) == 0 {
 		h.requestAudit(p, []contract.OffsetRange{{From: rep.Pointer.End - 1}})
 	}
 }
 
-func (h *Host) restartAt(p *part, base record.Offset, state *contract.LogState) {
+func (h *Host) restartAt(p *partitionState, base record.Offset, state *contract.LogState) {
 	rep := p.rep
-	p.restart = restarting{}
+	p.restart = restartState{}
 	h.results.Restarts = append(h.results.Restarts, Restart{rep.ID, base, state})
 	if rep.Start < rep.Ends.Log {
 		h.Note(contract.NoteReplicaRestarted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),

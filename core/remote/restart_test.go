@@ -29,11 +29,12 @@ func TestFailedRestartFallsBackToTheLeader(t *testing.T) {
 		rep.Assign(partition.Assignment{Leader: 2, Replicas: []record.NodeID{1, 2, 3}, ISR: c.isr}, 0,
 			&partition.Facts{})
 		rep.MinInsync = 2
-		p := &part{rep: rep, restart: restarting{wanted: true}}
-		New(node.Env, node.Dirs, node.Lifecycle, logs).onRestartLoaded(p, &running{},
+		p := &partitionState{rep: rep, restart: restartState{wanted: true}}
+		New(node.Env, node.Dirs, node.Lifecycle, logs).onRestartLoaded(p, &runningJob{},
 			&contract.TierDone{Failure: c.failure})
-		if p.restart.copies != c.want {
-			t.Errorf("failure %d with the ISR %v: copies from the leader: %t", c.failure, c.isr, p.restart.copies)
+		if p.restart.copiesFromLeader != c.want {
+			t.Errorf("failure %d with the ISR %v: copies from the leader: %t", c.failure, c.isr,
+				p.restart.copiesFromLeader)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func (h *Host) restorePlan(rep *replica.Replica) (*tier.Restore, *tier.RestoredP
 // restore performs a leader's next step in restoring a partition. If the restore uses objects of the source backup, the
 // leader first commits a pointer to them, after which all replicas restart at the tier end. The leader then appends the
 // remaining records in chunks, and stays at most one chunk ahead of the high watermark.
-func (h *Host) restore(p *part) {
+func (h *Host) restore(p *partitionState) {
 	rep := p.rep
 	r, plan := h.restorePlan(rep)
 	if plan == nil || p.job != 0 || p.lead.proposal != nil || !h.retryDue(p) {
@@ -63,7 +63,7 @@ func (h *Host) appendGap(rep *replica.Replica, next record.Offset) {
 }
 
 // hasSpaceFor reports whether the log directory has space for an append. If not, it delays the restore.
-func (h *Host) hasSpaceFor(p *part, bytes int) bool {
+func (h *Host) hasSpaceFor(p *partitionState, bytes int) bool {
 	if h.logdir.Fits(&h.logdir.Dirs[p.rep.Dir], int32(min(bytes, 1<<31-1))) {
 		return true
 	}
@@ -72,7 +72,7 @@ func (h *Host) hasSpaceFor(p *part, bytes int) bool {
 	return false
 }
 
-func (h *Host) appendRestored(p *part, r *running, done *contract.TierDone) {
+func (h *Host) appendRestored(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep := p.rep
 	_, plan := h.restorePlan(rep)
 	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) || !h.hasSpaceFor(p, len(done.Batches)) {

@@ -10,7 +10,7 @@ import (
 )
 
 // cutoff returns the timestamp below which a partition's records have expired.
-func (h *Host) cutoff(p *part) record.UnixMillis {
+func (h *Host) cutoff(p *partitionState) record.UnixMillis {
 	if ms := p.rep.Retention.Ms; ms >= 0 && ms < int64(h.Now.Wall) {
 		return h.Now.Wall - record.UnixMillis(ms)
 	}
@@ -20,10 +20,10 @@ func (h *Host) cutoff(p *part) record.UnixMillis {
 // expiredLocally returns the log start offset after retention, if the local segments are enough to prove that all
 // records in the store have expired. Otherwise it returns 0. This lets retention free disk space during an outage of
 // the store.
-func (h *Host) expiredLocally(p *part) record.Offset {
+func (h *Host) expiredLocally(p *partitionState) record.Offset {
 	rep, pointer := p.rep, &p.rep.Pointer
 	// Restored metadata may specify a shorter retention than the one that applied when the objects were stored.
-	if o := &h.owner; rep.Held || o.conflict || !o.tried && !o.tenure.first {
+	if o := &h.owner; rep.Held || o.conflict || !o.tried && !o.tenure.isFirstOwner {
 		return 0
 	}
 	limits := rep.Retention
@@ -37,7 +37,7 @@ func (h *Host) expiredLocally(p *part) record.Offset {
 }
 
 // expireJob drops the objects that retention or DeleteRecords has removed.
-func (h *Host) expireJob(p *part) *contract.TierJob {
+func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 	rep := p.rep
 	job := &contract.TierJob{Kind: contract.TierExpire, Pointer: h.pointerForNextManifest(rep), Before: math.MinInt64}
 	pointer, oldest := &job.Pointer, rep.Pointer.Oldest
@@ -59,7 +59,7 @@ func (h *Host) expireJob(p *part) *contract.TierJob {
 	}
 	deleted := oldest.End <= pointer.LogStart
 	if !deleted && oldest.Time >= job.Before && oldest.Bytes > job.Excess ||
-		!p.lead.expires && !(deleted && p.lead.wantStart >= oldest.End) {
+		!p.lead.retentionPending && !(deleted && p.lead.requestedStart >= oldest.End) {
 		return nil
 	}
 	return job
@@ -77,7 +77,7 @@ func bytesAboveTier(rep *replica.Replica) (bytes int64) {
 
 // oldestPointOf returns the oldest restore point that may refer to objects of a partition, or 0. ok is false while that
 // cannot be determined.
-func (h *Host) oldestPointOf(p *part) (point int64, ok bool) {
+func (h *Host) oldestPointOf(p *partitionState) (point int64, ok bool) {
 	b, excluded := h.Committed.Backup(), p.rep.Pointer.Excluded
 	switch {
 	case b.Forked():
@@ -89,10 +89,10 @@ func (h *Host) oldestPointOf(p *part) (point int64, ok bool) {
 }
 
 // purgeJob deletes the objects that neither the committed manifest nor a restore point needs.
-func (h *Host) purgeJob(p *part) *contract.TierJob {
+func (h *Host) purgeJob(p *partitionState) *contract.TierJob {
 	pointer, lead := &p.rep.Pointer, &p.lead
 	point, ok := h.oldestPointOf(p)
-	if !ok || !lead.purges || pointer.Manifest == (tier.Name{}) || lead.purged >= pointer.Sequence ||
+	if !ok || !lead.purgePending || pointer.Manifest == (tier.Name{}) || lead.purged >= pointer.Sequence ||
 		point != 0 && point == lead.purgedPoint {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (h *Host) purgeJob(p *part) *contract.TierJob {
 
 // nextExclusionPointer returns a new pointer if the partition was added to or excluded from the backup. A leader
 // proposes each change only once, because a controller of format version 2 drops the field.
-func (h *Host) nextExclusionPointer(p *part) (next tier.Pointer, ok bool) {
+func (h *Host) nextExclusionPointer(p *partitionState) (next tier.Pointer, ok bool) {
 	rep, stamped, b := p.rep, &p.lead.stamped, h.Committed.Backup()
 	switch next = rep.Pointer.Next(); {
 	case rep.BackedUp && next.Excluded != 0 && !stamped[0]:

@@ -8,7 +8,7 @@ import (
 )
 
 // review starts the next step for a partition. If the step must wait, the partition is queued again when the wait ends.
-func (h *Host) review(p *part) {
+func (h *Host) review(p *partitionState) {
 	rep := p.rep
 	if p.gone || rep.Failed() != errcode.None || rep.Cutting() {
 		return
@@ -45,14 +45,14 @@ func (h *Host) review(p *part) {
 }
 
 // withdrawUnwanted abandons a partition's first pointer if its topic no longer uses the store. No object depends on it.
-func (h *Host) withdrawUnwanted(p *part) {
+func (h *Host) withdrawUnwanted(p *partitionState) {
 	if p.lead.proposal != nil && !p.lead.accepted && p.rep.Pointer.Sequence == 0 && !p.rep.Stored() {
 		p.lead.proposal, p.problem = nil, ""
 	}
 }
 
 // nextWithoutStore returns the next pointer if it can be proposed without writing a new manifest.
-func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
+func (h *Host) nextWithoutStore(p *partitionState) (next tier.Pointer, ok bool) {
 	rep, pointer := p.rep, p.rep.Pointer
 	if next, ok = h.nextExclusionPointer(p); ok {
 		return next, true
@@ -64,12 +64,12 @@ func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 	case p.lead.diverged, !pointer.InUse() && (tiered || pointer.Sequence == 0 && rep.Stored()):
 		return h.emptyPointer(p, tiered), true
 	case tiered != pointer.Tiered:
-		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.wantStart))
+		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.requestedStart))
 		// Without a manifest, this is the partition's last use of the store. An upload may have left objects.
 		next.Tiered, next.Leftovers = tiered, !tiered && !rep.Stored() && next.Manifest == tier.Name{}
 		return next, true
 	case tiered:
-		start := max(p.lead.wantStart, h.expiredLocally(p))
+		start := max(p.lead.requestedStart, h.expiredLocally(p))
 		return startingAt(rep, pointer.Next(), start), start > rep.LogStart()
 	case rep.Stored() || !pointer.InUse():
 		p.lead.unusedSince = 0
@@ -86,7 +86,7 @@ func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 }
 
 // emptyPointer returns the pointer with which a partition begins to use the store.
-func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
+func (h *Host) emptyPointer(p *partitionState, tiered bool) tier.Pointer {
 	rep, start := p.rep, h.localStart(p.rep)
 	next := tier.Pointer{Sequence: rep.Pointer.Sequence + 1, Tiered: tiered, LogStart: start, End: start,
 		LastEpoch: rep.Epochs.At(start - 1), MaxTimestamp: record.NoTimestamp, Evidence: rep.Pointer.Evidence}
@@ -113,7 +113,7 @@ func pointsAreLater(b *tier.Backup, number int64) bool {
 // leaderJobs are the jobs of a leader, the most urgent first. Each function returns nil if its job is not needed.
 var leaderJobs = [...]struct {
 	kind contract.TierKind
-	next func(*Host, *part) *contract.TierJob
+	next func(*Host, *partitionState) *contract.TierJob
 }{
 	{contract.TierLoadState, (*Host).epochsJob}, {contract.TierAudit, (*Host).auditJob},
 	{contract.TierExpire, (*Host).expireJob}, {contract.TierPurge, (*Host).purgeJob},
@@ -134,17 +134,17 @@ func (lead *leadership) separateBackoff(kind contract.TierKind, review *contract
 }
 
 // startNextJob starts the most urgent job of a leader.
-func (h *Host) startNextJob(p *part) {
+func (h *Host) startNextJob(p *partitionState) {
 	rep, lead := p.rep, &p.lead
 	if !rep.Pointer.InUse() && !rep.Stored() || rep.Pointer.Sequence == 0 {
-		lead.audit, lead.compare, lead.consent = false, nil, false
+		lead.audit, lead.dryRunRequest, lead.deleteUnknown = false, nil, false
 		h.resolveAll(p)
 		return
 	}
 	h.resolve(p, contract.TierAdopt)
 	h.resolve(p, contract.TierRestore)
 	lead.audit = lead.audit || h.NowMs() >= lead.auditAt
-	h.tidyIfDue(p)
+	h.rewriteIfDue(p)
 	waits := false
 	for _, x := range leaderJobs {
 		job := x.next(h, p)
@@ -163,9 +163,9 @@ func (h *Host) startNextJob(p *part) {
 }
 
 // epochsJob returns a job that loads the leader epochs below the start of the local log, if the replica lacks them.
-func (h *Host) epochsJob(p *part) *contract.TierJob {
+func (h *Host) epochsJob(p *partitionState) *contract.TierJob {
 	rep := p.rep
-	if p.lead.epochsLoaded || p.lead.audit || p.lead.compare != nil || h.needsReview(p) ||
+	if p.lead.epochsLoaded || p.lead.audit || p.lead.dryRunRequest != nil || h.needsReview(p) ||
 		rep.LogStart() >= rep.Start ||
 		rep.Epochs.At(rep.LogStart()) != record.NoEpoch {
 		return nil
@@ -173,7 +173,7 @@ func (h *Host) epochsJob(p *part) *contract.TierJob {
 	return &contract.TierJob{Kind: contract.TierLoadState, Pointer: rep.Pointer, Offset: rep.Pointer.End - 1, All: true}
 }
 
-func (h *Host) copyJob(p *part) *contract.TierJob {
+func (h *Host) copyJob(p *partitionState) *contract.TierJob {
 	if p.rep.Pointer.Borrowed == 0 {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (h *Host) copyJob(p *part) *contract.TierJob {
 }
 
 // onPartitionJob handles the result of a leader's successful job.
-func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
+func (h *Host) onPartitionJob(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep, lead, next := p.rep, &p.lead, done.Pointer
 	switch r.kind {
 	case contract.TierLoadState:
@@ -190,9 +190,9 @@ func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 	case contract.TierRestore:
 		h.appendRestored(p, r, done)
 	case contract.TierPurge:
-		lead.purges, lead.purged, lead.purgedPoint = false, max(lead.purged, done.Purged), r.point
+		lead.purgePending, lead.purged, lead.purgedPoint = false, max(lead.purged, done.Purged), r.point
 	case contract.TierExpire:
-		lead.expires, lead.purges = false, true
+		lead.retentionPending, lead.purgePending = false, true
 		if r.all && next.Sequence == 0 { // the manifest has no objects
 			next = rep.Pointer.Next()
 		}
@@ -206,7 +206,7 @@ func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 	case contract.TierSweep:
 		h.onSwept(p, r, done)
 	case contract.TierTrim:
-		lead.trims, lead.trimmed = false, r.offset
+		lead.trimPending, lead.trimmed = false, r.offset
 	case contract.TierUpload:
 		lead.audit = lead.audit || next.Damaged > rep.Pointer.Damaged // unknown objects may have these offsets
 		if r.all {
@@ -224,7 +224,7 @@ func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 
 // rebase adapts the pointer that a job has returned to the current committed pointer. If ok is false, the pointer
 // cannot be proposed, and a later sweep deletes the job's objects.
-func (h *Host) rebase(p *part, r *running, next tier.Pointer) (_ tier.Pointer, ok bool) {
+func (h *Host) rebase(p *partitionState, r *runningJob, next tier.Pointer) (_ tier.Pointer, ok bool) {
 	now := &p.rep.Pointer
 	if p.lead.proposal != nil || r.sequence == now.Sequence {
 		return next, p.lead.proposal == nil

@@ -13,12 +13,12 @@ import (
 // The coordinator reads the packs of the newest restore point and the key IDs of all objects. Only work that an
 // operator has requested may exceed the scrub rate.
 
-// scrubs is the state of a broker's scrub.
-type scrubs struct {
+// scrubState is the state of a broker's scrub.
+type scrubState struct {
 	changed, busy bool
 	retry         backoff
-	nextAt        int64   // the earliest time of the next job that is not urgent
-	parts         []*part // the partitions that are being scrubbed
+	nextAt        int64             // the earliest time of the next job that is not urgent
+	parts         []*partitionState // the partitions that are being scrubbed
 
 	leads   bool // this broker is the store coordinator
 	point   pointScrub
@@ -33,13 +33,13 @@ type scrubs struct {
 	countAt    int64 // when the next count is due, or 0
 }
 
-// pass is a leader's progress in scrubbing its objects. A pass begins at a random offset and wraps around, so that the
-// end of a long log is scrubbed even if the leader changes often.
-type pass struct {
+// scrubPass is a leader's progress in scrubbing its objects. A pass begins at a random offset and wraps around, so that
+// the end of a long log is scrubbed even if the leader changes often.
+type scrubPass struct {
 	dueAt          int64
 	active, urgent bool
 	at, stop       record.Offset
-	then           record.Offset // where to stop after wrapping around
+	stopAfterWrap  record.Offset // where to stop after wrapping around
 }
 
 // pointScrub is the state of a check of the newest restore point.
@@ -49,9 +49,9 @@ type pointScrub struct {
 }
 
 // beginPass starts to read a partition's objects.
-func (h *Host) beginPass(p *part, urgent bool) {
+func (h *Host) beginPass(p *partitionState, urgent bool) {
 	x, pointer, s := &p.lead.scrub, &p.rep.Pointer, &h.scrubs
-	*x = pass{dueAt: h.NowMs() + h.Config.Tier.ScrubMs}
+	*x = scrubPass{dueAt: h.NowMs() + h.Config.Tier.ScrubMs}
 	if pointer.Empty() || pointer.Bytes == 0 {
 		return
 	}
@@ -59,7 +59,7 @@ func (h *Host) beginPass(p *part, urgent bool) {
 	x.active, x.urgent, x.at, x.stop = true, urgent, pointer.LogStart, pointer.End
 	if !urgent {
 		x.at += record.Offset(h.Random.N(uint64(x.stop - x.at)))
-		x.then = x.at
+		x.stopAfterWrap = x.at
 	}
 	if s.changed = true; !slices.Contains(s.parts, p) {
 		s.parts = append(s.parts, p)
@@ -67,7 +67,7 @@ func (h *Host) beginPass(p *part, urgent bool) {
 }
 
 // scrubIfDue starts or continues the scrub of a partition. It is called for each leader at least once in each interval.
-func (h *Host) scrubIfDue(p *part) {
+func (h *Host) scrubIfDue(p *partitionState) {
 	if x, c := &p.lead.scrub, &h.Config.Tier; c.ScrubRate > 0 && !x.active && h.NowMs() >= x.dueAt {
 		h.beginPass(p, false)
 	} else if x.active {
@@ -100,7 +100,7 @@ func (h *Host) runScrubs() {
 	if wait := at - h.NowMs(); wait > 0 {
 		h.after(timerScrub, wait)
 	} else if s.busy = h.Owns(false); s.busy {
-		h.startJob(job, &running{part: p, scrub: true})
+		h.startJob(job, &runningJob{part: p, scrub: true})
 	}
 }
 
@@ -131,12 +131,12 @@ func (h *Host) scheduleCoordinator() {
 }
 
 // nextScrub returns the most urgent job. p is nil for a job of the coordinator.
-func (h *Host) nextScrub() (job *contract.TierJob, p *part, urgent bool) {
+func (h *Host) nextScrub() (job *contract.TierJob, p *partitionState, urgent bool) {
 	s := &h.scrubs
-	s.parts = slices.DeleteFunc(s.parts, func(p *part) bool { return !p.lead.scrub.active })
+	s.parts = slices.DeleteFunc(s.parts, func(p *partitionState) bool { return !p.lead.scrub.active })
 	// An audit repairs one suspect object at a time.
-	ready := func(p *part) bool { return !p.lead.audit && !p.lead.repaired && !h.needsReview(p) }
-	i := slices.IndexFunc(s.parts, func(p *part) bool { return p.lead.scrub.urgent && ready(p) })
+	ready := func(p *partitionState) bool { return !p.lead.audit && !p.lead.repaired && !h.needsReview(p) }
+	i := slices.IndexFunc(s.parts, func(p *partitionState) bool { return p.lead.scrub.urgent && ready(p) })
 	if urgent = i >= 0; !urgent {
 		i = slices.IndexFunc(s.parts, ready)
 	}
@@ -154,7 +154,7 @@ func (h *Host) nextScrub() (job *contract.TierJob, p *part, urgent bool) {
 		Offset: p.lead.scrub.at}, p, urgent
 }
 
-func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
+func (h *Host) onScrubbed(r *runningJob, done *contract.TierDone) {
 	s, p := &h.scrubs, r.part
 	s.busy, s.changed = false, true
 	s.nextAt = h.NowMs() + done.Bytes*1000/max(h.Config.Tier.ScrubRate, 1)
@@ -186,7 +186,7 @@ func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
 	}
 }
 
-func (h *Host) advancePass(p *part, r *running, done *contract.TierDone) {
+func (h *Host) advancePass(p *partitionState, r *runningJob, done *contract.TierDone) {
 	x := &p.lead.scrub
 	switch {
 	case r.offset != x.at: // another pass has begun
@@ -203,7 +203,7 @@ func (h *Host) advancePass(p *part, r *running, done *contract.TierDone) {
 		}
 	}
 	if x.at >= min(x.stop, p.rep.Pointer.End) {
-		x.at, x.stop, x.then = p.rep.Pointer.LogStart, x.then, 0
+		x.at, x.stop, x.stopAfterWrap = p.rep.Pointer.LogStart, x.stopAfterWrap, 0
 		x.active = x.at < x.stop
 		x.urgent = x.urgent && x.active
 	}

@@ -28,7 +28,7 @@ type TopicStats struct {
 	DamagedOffsets                int64
 }
 
-func (h *Host) updateCounters(r *running, done *contract.TierDone) {
+func (h *Host) updateCounters(r *runningJob, done *contract.TierDone) {
 	if r.part == nil {
 		return
 	}
@@ -120,14 +120,14 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 	resp.Keys, resp.KeysMs = h.keyUses(), h.NowMs()-h.scrubs.countedAt
 }
 
-func (h *Host) managePartition(p *part, req *tiermsg.ManageTierRequest) {
+func (h *Host) managePartition(p *partitionState, req *tiermsg.ManageTierRequest) {
 	switch lead := &p.lead; req.Action {
 	case tiermsg.Verify:
-		if lead.audit, lead.consent = true, req.DeleteUnknown; req.ReadData {
+		if lead.audit, lead.deleteUnknown = true, req.DeleteUnknown; req.ReadData {
 			h.beginPass(p, true)
 		}
 	case tiermsg.Compare:
-		lead.compare = &contract.Review{Scope: scopeOf(req.Options), DryRun: true}
+		lead.dryRunRequest = &contract.Review{Scope: scopeOf(req.Options), DryRun: true}
 	default:
 		return
 	}
@@ -144,7 +144,7 @@ func (h *Host) Blocked() (blocked, unusable bool) {
 	return h.owner.problem != "", h.owner.problem != "" && !h.owner.conflict
 }
 
-func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
+func (h *Host) statusOf(p *partitionState, compared bool) tiermsg.PartitionStatus {
 	rep, pointer := p.rep, &p.rep.Pointer
 	s := tiermsg.PartitionStatus{Topic: rep.Topic, Partition: rep.ID.Partition,
 		Tiered:   pointer.Tiered || rep.Tiering.On,
@@ -162,7 +162,7 @@ func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
 	if f := p.failures.of(contract.TierAudit); f != nil && s.Error == "" {
 		s.Error = f.reason
 	}
-	if !compared && (p.unowned || p.lead.scrub.urgent) {
+	if !compared && (p.awaitingOwnerCheck || p.lead.scrub.urgent) {
 		s.Error = cmp.Or(h.owner.problem, s.Error, h.gate.failure)
 	} else if p.waiting {
 		s.Error = cmp.Or(s.Error, h.gate.failure)

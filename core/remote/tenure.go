@@ -19,19 +19,21 @@ const (
 	maxReactionMs = 10_000
 )
 
-// tenure tracks the wait that proves that no other cluster uses the store.
-type tenure struct {
-	first     bool          // this process has seen the cluster's first use of the store, so there is no previous owner
-	claim     record.UUID   // tier.Store.Claim
-	inherited []record.UUID // the tokens that a previous owner may also accept
-	since     int64         // when a newer token was first read from the store, or 0
-	observed  int64         // how long no conflict has appeared since then
-	surveyed  bool          // the store has no restore point that is later than the metadata
+// ownershipWait tracks the wait that proves that no other cluster uses the store.
+type ownershipWait struct {
+	// This process has seen the cluster's first use of the store, so there is no previous owner.
+	isFirstOwner    bool
+	claim           record.UUID   // tier.Store.Claim
+	inheritedTokens []record.UUID // the tokens that a previous owner may also accept
+	newTokenSeenAt  int64         // when a newer token was first read from the store, or 0
+	conflictFreeMs  int64         // how long no conflict has appeared since then
+	surveyed        bool          // the store has no restore point that is later than the metadata
 }
 
-func (h *Host) beginTenure() {
+func (h *Host) beginOwnershipWait() {
 	store := h.Committed.TierStore()
-	h.owner.tenure = tenure{first: len(store.Tokens) == 0, claim: store.Claim, inherited: store.Tokens}
+	h.owner.tenure = ownershipWait{isFirstOwner: len(store.Tokens) == 0, claim: store.Claim,
+		inheritedTokens: store.Tokens}
 }
 
 // followClaim restarts the wait when the metadata image contains a new claim.
@@ -40,12 +42,13 @@ func (h *Host) followClaim() {
 	if store.Claim.IsZero() || store.Claim == o.tenure.claim {
 		return
 	}
-	o.tenure = tenure{claim: store.Claim, inherited: store.Tokens[:max(slices.Index(store.Tokens, store.Claim), 0)]}
-	o.checked, o.wanted, o.changed = false, true, true
+	o.tenure = ownershipWait{claim: store.Claim,
+		inheritedTokens: store.Tokens[:max(slices.Index(store.Tokens, store.Claim), 0)]}
+	o.checked, o.jobWaiting, o.changed = false, true, true
 }
 
 func (h *Host) isFresh(token record.UUID) bool {
-	return !slices.Contains(h.owner.tenure.inherited, token)
+	return !slices.Contains(h.owner.tenure.inheritedTokens, token)
 }
 
 func (h *Host) watchMs() int64 { return min(max(h.Config.Tier.IntervalMs, minWatchMs), maxWatchMs) }
@@ -57,7 +60,7 @@ func (h *Host) ownershipWaitIsOver(forDeletion bool) bool {
 	if c := &h.Config.Tier; forDeletion {
 		wait = max(wait, 2*min(c.IntervalMs, tokenMs)) + min(c.TimeoutMs, maxReactionMs)
 	}
-	return t.first || t.surveyed && t.observed >= wait
+	return t.isFirstOwner || t.surveyed && t.conflictFreeMs >= wait
 }
 
 // IsNewOwner reports whether this broker must still wait before its first write.
@@ -70,20 +73,20 @@ func (h *Host) IsNewOwner() bool {
 // search must happen after the new token is written, because a previous owner then writes no more restore points.
 func (h *Host) needsSurvey() bool {
 	t := &h.owner.tenure
-	return !t.first && t.since != 0 && !t.surveyed
+	return !t.isFirstOwner && t.newTokenSeenAt != 0 && !t.surveyed
 }
 
 // observe handles a check that has found one of this cluster's tokens and no conflict.
-func (h *Host) observe(r *running, done *contract.TierDone) {
+func (h *Host) observe(r *runningJob, done *contract.TierDone) {
 	o, t := &h.owner, &h.owner.tenure
-	if t.since == 0 {
+	if t.newTokenSeenAt == 0 {
 		return
 	}
 	if !h.isFresh(done.Token) && !h.ownershipWaitIsOver(true) { // a delayed write has put an earlier token back
-		t.since, t.observed = 0, 0
+		t.newTokenSeenAt, t.conflictFreeMs = 0, 0
 		return
 	}
-	t.observed = max(t.observed, o.startedAt-t.since+1)
+	t.conflictFreeMs = max(t.conflictFreeMs, o.startedAt-t.newTokenSeenAt+1)
 	if !r.all {
 		return
 	}

@@ -11,37 +11,37 @@ import (
 // intervals, so that the removed records leave the store soon after the last restore point that has them.
 
 const (
-	// tidiesPerRetention is the number of these intervals within backup.retention.ms.
-	tidiesPerRetention = 4
-	// The interval is at least minTidyPoints backup intervals or minTidyMs, whichever is shorter.
-	minTidyPoints, minTidyMs = 8, 8000
+	// rewritesPerRetention is the number of these intervals within backup.retention.ms.
+	rewritesPerRetention = 4
+	// The interval is at least minRewritePoints backup intervals or minRewriteMs, whichever is shorter.
+	minRewritePoints, minRewriteMs = 8, 8000
 )
 
-// tidying is a leader's state for replacing objects that contain removed records.
-type tidying struct {
-	tidyAt  int64
-	tidies  int
-	trims   bool
-	trimmed record.Offset // the log start at the latest trim
-	refresh bool          // compaction has changed records that the store has
-	surplus int64         // see surplusOf; as of the latest complete upload
+// rewriteState is a leader's state for replacing objects that contain removed records.
+type rewriteState struct {
+	rewriteAt     int64
+	intervalCount int
+	trimPending   bool
+	trimmed       record.Offset // the log start at the latest trim
+	refresh       bool          // compaction has changed records that the store has
+	surplus       int64         // see surplusOf; as of the latest complete upload
 }
 
-func (h *Host) tidyMs() int64 {
+func (h *Host) rewriteIntervalMs() int64 {
 	c := &h.Config.Tier
-	return max(c.BackupRetentionMs/tidiesPerRetention, min(minTidyPoints*c.BackupIntervalMs, minTidyMs))
+	return max(c.BackupRetentionMs/rewritesPerRetention, min(minRewritePoints*c.BackupIntervalMs, minRewriteMs))
 }
 
-func (h *Host) tidyIfDue(p *part) {
+func (h *Host) rewriteIfDue(p *partitionState) {
 	rep, lead := p.rep, &p.lead
-	if h.NowMs() < lead.tidyAt {
+	if h.NowMs() < lead.rewriteAt {
 		return
 	}
-	lead.tidyAt, lead.tidies = h.NowMs()+h.tidyMs(), lead.tidies+1
-	lead.trims = h.pointerForNextManifest(rep).LogStart > lead.trimmed
+	lead.rewriteAt, lead.intervalCount = h.NowMs()+h.rewriteIntervalMs(), lead.intervalCount+1
+	lead.trimPending = h.pointerForNextManifest(rep).LogStart > lead.trimmed
 	// A large log is uploaded again only once in each retention period.
 	small := rep.Bytes() <= segmentsPerUpload*int64(h.Config.Tier.SegmentBytes)
-	if rep.Compaction.On && (small || lead.tidies%tidiesPerRetention == 0) {
+	if rep.Compaction.On && (small || lead.intervalCount%rewritesPerRetention == 0) {
 		lead.refresh = rep.Pointer.Bytes > 0 && surplusOf(rep, &rep.Pointer) != lead.surplus
 	}
 }
@@ -57,9 +57,9 @@ func surplusOf(rep *replica.Replica, pointer *tier.Pointer) int64 {
 	return surplus
 }
 
-func (h *Host) trimJob(p *part) *contract.TierJob {
+func (h *Host) trimJob(p *partitionState) *contract.TierJob {
 	pointer := h.pointerForNextManifest(p.rep)
-	if !p.lead.trims || p.lead.diverged || pointer.Oldest.End <= pointer.LogStart || pointer.Borrowed > 0 {
+	if !p.lead.trimPending || p.lead.diverged || pointer.Oldest.End <= pointer.LogStart || pointer.Borrowed > 0 {
 		return nil
 	}
 	return &contract.TierJob{Kind: contract.TierTrim, Pointer: pointer, Offset: pointer.LogStart}

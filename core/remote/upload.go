@@ -14,7 +14,7 @@ import (
 const segmentsPerUpload = 8
 
 // rollIfDue closes the active segment of an idle partition, so that it can be uploaded.
-func (h *Host) rollIfDue(p *part) {
+func (h *Host) rollIfDue(p *partitionState) {
 	rep, lead := p.rep, &p.lead
 	segments := rep.Segments()
 	if !uploadsEnabled(rep) || len(segments) == 0 || segments[len(segments)-1].Size == 0 {
@@ -26,7 +26,7 @@ func (h *Host) rollIfDue(p *part) {
 	// Until the segment is uploaded, its batches are stored in packs. These packs also retain records that other
 	// partitions have deleted.
 	age := h.NowMs() - lead.activeSince
-	old := age >= h.Config.Tier.SegmentMs || rep.BackedUp && age >= h.tidyMs()
+	old := age >= h.Config.Tier.SegmentMs || rep.BackedUp && age >= h.rewriteIntervalMs()
 	if old || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
 		rep.Rest(h.Now.Wall, rep.Roll.Index)
 		h.replica.Roll(rep, rep.Ends.Log)
@@ -37,7 +37,7 @@ func uploadsEnabled(rep *replica.Replica) bool { return rep.Stored() && !rep.Tie
 
 // uploadJob returns a job that uploads the next closed segments. A segment is uploaded only if the outcome of all its
 // transactions is final.
-func (h *Host) uploadJob(p *part) *contract.TierJob {
+func (h *Host) uploadJob(p *partitionState) *contract.TierJob {
 	rep := p.rep
 	if !uploadsEnabled(rep) || p.lead.diverged || rep.Compacting() {
 		return nil
@@ -63,14 +63,14 @@ func (h *Host) uploadJob(p *part) *contract.TierJob {
 
 // needsFullUpload reports whether a partition's backup should be uploaded again, because compaction has changed the log
 // or some of its objects are lost.
-func needsFullUpload(p *part) bool {
+func needsFullUpload(p *partitionState) bool {
 	rep, pointer := p.rep, &p.rep.Pointer
 	return !pointer.Tiered &&
 		(pointer.Damaged > 0 || rep.Compaction.On && (p.lead.refresh || pointer.Bytes > 2*rep.Bytes()))
 }
 
 // replacesDamaged reports whether an upload is about to replace a backup that has lost objects.
-func (h *Host) replacesDamaged(p *part) bool {
+func (h *Host) replacesDamaged(p *partitionState) bool {
 	rep := p.rep
 	if rep.Pointer.Tiered || rep.Pointer.Damaged == 0 || len(rep.Lost) > 0 {
 		return false
@@ -120,7 +120,7 @@ func firstIntact(rep *replica.Replica, from, end record.Offset) contract.OffsetR
 			from = lost.To
 		}
 	}
-	return contract.OffsetRange{From: from, To: rep.Whole(from, end)}
+	return contract.OffsetRange{From: from, To: rep.IntactEnd(from, end)}
 }
 
 // pendingUploadBytes measures the segments that contain offsets at or above the tier end. It returns the size of the

@@ -116,13 +116,13 @@ func TestEverySegmentIsScrubbed(t *testing.T) {
 		var s Scrubber
 		read, perDay := map[record.Offset]int{}, map[int64]int{}
 		const begin = 1_800_000_000_000
-		s.BeginLook(begin, period)
+		s.BeginScan(begin, period)
 		for passed := int64(hour); passed <= period; passed += hour {
 			if restarts && passed%(7*hour) == 0 {
 				s = Scrubber{}
 				continue
 			}
-			s.BeginLook(record.UnixMillis(begin+passed), period)
+			s.BeginScan(record.UnixMillis(begin+passed), period)
 			s.Offer(stream.ID{Partition: 3}, segments, period)
 			for due, ok := s.First(); ok; due, ok = s.First() {
 				read[due.Base]++
@@ -150,7 +150,7 @@ func TestEverySegmentIsScrubbed(t *testing.T) {
 func TestScrubPace(t *testing.T) {
 	const period = 100_000_000
 	var s Scrubber
-	s.BeginLook(1, period)
+	s.BeginScan(1, period)
 	s.Offer(stream.ID{}, []stream.Segment{{Size: 1_000_000_000_000}, {Base: 1}}, period)
 	piece := &contract.Scrubbed{Read: 1_000_000}
 	if busy, idle := s.Done(piece, period, true), s.Done(piece, period, false); busy != 80 || idle != 10 {

@@ -31,7 +31,7 @@ type Scrubber struct {
 	from, to record.UnixMillis // the time range of the last scan
 	bytes    int64             // the size of all closed segments in that scan
 	queue    []Sealed
-	place    contract.Scrub // the position in the first queued segment
+	position contract.Scrub // the position in the first queued segment
 	// Generation is the log's generation when the scrub of that segment began.
 	Generation stream.Generation
 }
@@ -42,14 +42,16 @@ type Sealed struct {
 	Base   record.Offset
 }
 
-// LookMs returns the interval between scans for due segments.
-func LookMs(periodMs int64) int64 { return max(min(periodMs/minScansPerPeriod, maxScanIntervalMs), 10) }
+// ScanIntervalMs returns the interval between scans for due segments.
+func ScanIntervalMs(periodMs int64) int64 {
+	return max(min(periodMs/minScansPerPeriod, maxScanIntervalMs), 10)
+}
 
-// BeginLook starts a scan for the segments that have become due since the last scan. The caller then calls Offer for
+// BeginScan starts a scan for the segments that have become due since the last scan. The caller then calls Offer for
 // each log.
-func (s *Scrubber) BeginLook(now record.UnixMillis, periodMs int64) {
+func (s *Scrubber) BeginScan(now record.UnixMillis, periodMs int64) {
 	if s.to == 0 {
-		s.to = now - record.UnixMillis(LookMs(periodMs)+periodMs/lookbackDivisor)
+		s.to = now - record.UnixMillis(ScanIntervalMs(periodMs)+periodMs/lookbackDivisor)
 	}
 	s.from, s.to, s.bytes = min(s.to, now), now, 0
 }
@@ -80,21 +82,21 @@ func (s *Scrubber) First() (Sealed, bool) {
 // Read returns the job that reads the next chunk of a segment. It starts over if the log was truncated or the file was
 // replaced.
 func (s *Scrubber) Read(segment *stream.Segment, g stream.Generation) *contract.Scrub {
-	if s.place.Pos == 0 || s.place.File != segment.File || s.Generation != g {
-		s.place = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: readBytes}
+	if s.position.Pos == 0 || s.position.File != segment.File || s.Generation != g {
+		s.position = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: readBytes}
 	}
 	s.Generation = g
-	piece := s.place
+	piece := s.position
 	return &piece
 }
 
 // Skip advances to the next segment.
-func (s *Scrubber) Skip() { s.queue, s.place = s.queue[1:], contract.Scrub{} }
+func (s *Scrubber) Skip() { s.queue, s.position = s.queue[1:], contract.Scrub{} }
 
 // Done handles the result of a read and returns the delay before the next one. If the disk has other reads, the pace
 // covers all data in four fifths of the period. Otherwise it is faster.
 func (s *Scrubber) Done(done *contract.Scrubbed, periodMs int64, othersRead bool) (waitMs int64) {
-	s.place.Pos, s.place.Next = done.Pos, done.Next
+	s.position.Pos, s.position.Next = done.Pos, done.Next
 	if done.Done {
 		s.Skip()
 	}

@@ -7,9 +7,9 @@ import (
 	"odradek/core/stream"
 )
 
-// audience holds the waiting fetches and the sessions of one class of readers. Consumers read up to the high watermark,
-// read_committed consumers up to the last stable offset, and followers up to the written end.
-type audience struct {
+// readerClass holds the waiting fetches and the sessions of one class of readers. Consumers read up to the high
+// watermark, read_committed consumers up to the last stable offset, and followers up to the written end.
+type readerClass struct {
 	Waiters  fetch.Waiters
 	Sessions fetch.Sessions
 }
@@ -17,7 +17,7 @@ type audience struct {
 // followerSessions limits the fetch sessions of followers. Each log directory of each other broker needs one.
 const followerSessions = 1000
 
-func (l *Logs) Audience(req *api.FetchRequest) *audience {
+func (l *Logs) Audience(req *api.FetchRequest) *readerClass {
 	switch {
 	case req.ReplicaID >= 0:
 		return &l.Followers
@@ -28,17 +28,17 @@ func (l *Logs) Audience(req *api.FetchRequest) *audience {
 }
 
 // Audiences returns all classes of readers.
-func (l *Logs) Audiences() [3]*audience {
-	return [3]*audience{&l.Consumers, &l.Committers, &l.Followers}
+func (l *Logs) Audiences() [3]*readerClass {
+	return [3]*readerClass{&l.Consumers, &l.Committers, &l.Followers}
 }
 
 // Moved reports that more bytes of a partition are readable. It appends the fetches that now have enough data to ready.
-func (a *audience) Moved(id stream.ID, bytes int64, ready []*fetch.Waiter) []*fetch.Waiter {
+func (a *readerClass) Moved(id stream.ID, bytes int64, ready []*fetch.Waiter) []*fetch.Waiter {
 	return a.Sessions.Moved(id, bytes, a.Waiters.Moved(id, bytes, ready))
 }
 
 // All reports a change other than new data, and appends all fetches of the partition to ready.
-func (a *audience) All(id stream.ID, ready []*fetch.Waiter) []*fetch.Waiter {
+func (a *readerClass) All(id stream.ID, ready []*fetch.Waiter) []*fetch.Waiter {
 	return a.Sessions.All(id, a.Waiters.All(id, ready))
 }
 
@@ -51,7 +51,7 @@ func (l *Logs) MarkSessions(id stream.ID) {
 
 // Consumable notifies consumers that the readable end of a partition has advanced from from to end. The argument serves
 // reports whether this replica may serve reads, and marked whether the high watermark has advanced.
-func (a *audience) Consumable(rep *Replica, from, end record.Offset, serves, marked bool,
+func (a *readerClass) Consumable(rep *Replica, from, end record.Offset, serves, marked bool,
 	ready []*fetch.Waiter) []*fetch.Waiter {
 	switch {
 	case !serves || end > from && !rep.Ring.Covers(from):

@@ -14,7 +14,7 @@ import (
 // add enters a replica that was opened.
 func (l *Logs) add(rep *Replica) {
 	l.Replicas[rep.ID] = rep
-	rep.place = l.logdir.Dirs[rep.Dir].Add(rep.ID)
+	rep.indexInDir = l.logdir.Dirs[rep.Dir].Add(rep.ID)
 	l.logdir.Files.Outdated(rep.Dir, checkpoint.RecoveryPoints)
 	l.logdir.Files.Outdated(rep.Dir, checkpoint.HighWatermarks)
 }
@@ -37,8 +37,8 @@ func (l *Logs) Remove(rep *Replica) {
 // leaveDir takes a replica out of its directory.
 func (l *Logs) leaveDir(rep *Replica) {
 	d := &l.logdir.Dirs[rep.Dir]
-	if moved, ok := d.Remove(rep.place); ok {
-		l.Replicas[moved].place = rep.place
+	if moved, ok := d.Remove(rep.indexInDir); ok {
+		l.Replicas[moved].indexInDir = rep.indexInDir
 	}
 	l.logdir.Files.Removed(rep.Dir, rep.Topic, rep.listed)
 	if rep.checkpointing {
@@ -56,7 +56,7 @@ func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
 		l.logdir.Files.Defer(dir, id)
 		return true
 	}
-	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
+	wait := l.logdir.Files.MayHaveOldEntry(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
 	if !wait && !l.hasSpaceToCreate(t.Name, dir) {
 		l.SetOffline(id, true) // clients get KAFKA_STORAGE_ERROR, which names the cause
 		wait = true

@@ -44,7 +44,7 @@ func TestFailedCompaction(t *testing.T) {
 		l, rep := newCompactedLog(t)
 		l.clean(rep, &stream.Dirty{To: 2})
 		if truncated {
-			l.VoidCleaning(rep.ID)
+			l.DiscardCleaning(rep.ID)
 		}
 		l.OnCompacted(l.cleaning.job, &contract.Compacted{Err: errcode.CorruptMessage, Why: "rot",
 			File: record.NoOffset})
@@ -65,10 +65,10 @@ func TestHeldFilesAreDiscarded(t *testing.T) {
 			if l.OnCompacted(l.cleaning.job, fileResult()); len(rep.run.held) != 1 {
 				t.Fatalf("held: %v", rep.run.held)
 			}
-			l.VoidCleaning(rep.ID)
+			l.DiscardCleaning(rep.ID)
 		},
 		"truncated before one is made": func(l *Logs, rep *Replica) {
-			l.VoidCleaning(rep.ID)
+			l.DiscardCleaning(rep.ID)
 			l.OnCompacted(l.cleaning.job, fileResult())
 		},
 		"deleted while one is held": func(l *Logs, rep *Replica) {
@@ -84,7 +84,7 @@ func TestHeldFilesAreDiscarded(t *testing.T) {
 		x.upTo = rep.Ends.Log + 1 // not committed yet
 		invalidate(l, rep)
 		if ops := l.Effects.Disk; len(ops) != 1 || ops[0].Kind != contract.DiskSwap || !ops[0].All || len(x.held) > 0 ||
-			!x.void {
+			!x.discarded {
 			t.Errorf("%s: %+v, held: %v", name, ops, x.held)
 		}
 		if l.OnCompacted(l.cleaning.job, finalResult()); rep.Cleaned != 0 {

@@ -28,8 +28,8 @@ func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, compacted bool) {
 	rep.forgetLost()
 }
 
-// IsNews reports whether a corrupt range is within the current log and is not known yet.
-func (r *Replica) IsNews(lost contract.OffsetRange) bool {
+// IsNewCorruption reports whether a corrupt range is within the current log and is not known yet.
+func (r *Replica) IsNewCorruption(lost contract.OffsetRange) bool {
 	return r.isOnline() && !r.Cutting() && lost.To > r.Start && lost.From < r.Ends.Log &&
 		!slices.ContainsFunc(r.Lost, func(x contract.OffsetRange) bool {
 			return x.From <= max(lost.From, r.Start) && lost.To <= x.To
@@ -56,8 +56,8 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	l.noteDamage(rep, lost)
 }
 
-// Mended swaps in a repaired segment and clears its lost ranges.
-func (l *Logs) Mended(rep *Replica, s *contract.Swapped) {
+// SwapInRepaired swaps in a repaired segment and clears its lost ranges.
+func (l *Logs) SwapInRepaired(rep *Replica, s *contract.Swapped) {
 	l.swapIn(rep, s)
 	segments, base := rep.Segments(), s.Segment.Base
 	bound := segments[repair.Holding(segments, base)+1].Base
@@ -95,12 +95,12 @@ func (r *Replica) Shortened() bool { return len(r.Lost) > 0 && r.Lost[len(r.Lost
 
 // LostWithin reports whether any offset in [from, to) is corrupt.
 func (r *Replica) LostWithin(from, to record.Offset) bool {
-	return r.IsLost(from) || r.Whole(from, to) < to
+	return r.IsLost(from) || r.IntactEnd(from, to) < to
 }
 
-// Whole returns the start of the first lost range after from, or end if that is lower. A response must not include any
-// part of a lost range.
-func (r *Replica) Whole(from, end record.Offset) record.Offset {
+// IntactEnd returns the start of the first lost range after from, or end if that is lower. A response must not include
+// any part of a lost range.
+func (r *Replica) IntactEnd(from, end record.Offset) record.Offset {
 	for i := range r.Lost {
 		if r.Lost[i].From > from {
 			return min(end, r.Lost[i].From)
@@ -120,8 +120,8 @@ func (r *Replica) limitToIntact(point record.Offset) record.Offset {
 	return point
 }
 
-// LostAbove clears the lost ranges above the end of a truncated log, because those offsets are fetched again.
-func (r *Replica) LostAbove(end record.Offset) {
+// ForgetLostAbove clears the lost ranges above the end of a truncated log, because those offsets are fetched again.
+func (r *Replica) ForgetLostAbove(end record.Offset) {
 	r.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(x contract.OffsetRange) bool {
 		return x.From >= end || r.Start >= end
 	})

@@ -18,17 +18,17 @@ type delayedFlush struct {
 
 // FlushLater starts the flush.ms timer of a partition that acknowledges without fsync and has unsynced records.
 func (l *Logs) FlushLater(rep *Replica) {
-	if rep.flushing || !rep.Unsynced() || rep.FlushMs >= env.Forever {
+	if rep.flushTimerSet || !rep.Unsynced() || rep.FlushMs >= env.Forever {
 		return
 	}
-	rep.flushing = true
+	rep.flushTimerSet = true
 	l.flushAfter(rep.FlushMs, delayedFlush{id: rep.ID})
 }
 
 // syncCopyLater starts the sync timer of a replica that is catching up.
 func (l *Logs) syncCopyLater(rep *Replica) {
-	if !rep.copying {
-		rep.copying = true
+	if !rep.syncTimerSet {
+		rep.syncTimerSet = true
 		l.flushAfter(copySyncMs, delayedFlush{id: rep.ID, ofCopy: true})
 	}
 }
@@ -48,9 +48,9 @@ func (l *Logs) FlushDue(id uint64) {
 		return
 	}
 	if flush.ofCopy {
-		rep.copying = false
+		rep.syncTimerSet = false
 	} else {
-		rep.flushing = false
+		rep.flushTimerSet = false
 	}
 	if rep.Flush() {
 		l.Sync(rep)

@@ -24,13 +24,13 @@ func (l *Logs) Hanging(rep *Replica) (producer.Entry, bool) {
 func (l *Logs) reportHanging(rep *Replica) {
 	e, hangs := l.Hanging(rep)
 	if !hangs {
-		rep.hangs = record.NoOffset
+		rep.loggedHangingOffset = record.NoOffset
 		return
 	}
-	if rep.hangs == e.TxnFirst {
+	if rep.loggedHangingOffset == e.TxnFirst {
 		return
 	}
-	rep.hangs = e.TxnFirst
+	rep.loggedHangingOffset = e.TxnFirst
 	l.Note(contract.NoteTransactionHangs, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("producer", e.ID), env.Number("offset", e.TxnFirst),
 		env.Text("meaning", "read_committed consumers cannot read past this offset; abort the transaction with "+

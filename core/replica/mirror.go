@@ -34,10 +34,10 @@ func (m *Mirroring) Sealed(end record.Offset) { m.SealEnd = end }
 // ReadOnly reports whether a mirror owns the replica's topic, as of the committed metadata image.
 func (l *Logs) ReadOnly(rep *Replica) bool { return l.Committed.Mirrored(rep.ID.Topic).ReadOnly() }
 
-// MissedCut returns the offset to which a mirror rejoin has truncated the partition, if this replica has not applied
-// that truncation yet. A record with the truncation's leader epoch or a later one proves that it was applied, so no
-// further state is needed.
-func (l *Logs) MissedCut(rep *Replica) (to record.Offset, missed bool) {
+// MissedTruncation returns the offset to which a mirror rejoin has truncated the partition, if this replica has not
+// applied that truncation yet. A record with the truncation's leader epoch or a later one proves that it was applied,
+// so no further state is needed.
+func (l *Logs) MissedTruncation(rep *Replica) (to record.Offset, missed bool) {
 	cuts := l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition).Cuts
 	if len(cuts) == 0 {
 		return 0, false
@@ -47,5 +47,5 @@ func (l *Logs) MissedCut(rep *Replica) (to record.Offset, missed bool) {
 	if rep.Start == rep.Ends.Log && (last == record.NoEpoch || rep.Pointer.Tiered) {
 		return 0, false
 	}
-	return mirror.MissedCut(cuts, rep.Ends.Log, last)
+	return mirror.MissedTruncation(cuts, rep.Ends.Log, last)
 }

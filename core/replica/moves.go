@@ -79,15 +79,15 @@ func (r *Replica) Name() relocate.Partition {
 	return relocate.Partition{Topic: r.Topic, Number: r.ID.Partition}
 }
 
-// WishedDir returns the directory that was requested for a new replica, if it is online and not full.
-func (l *Logs) WishedDir(topic string, partition int32) (stream.DirID, bool) {
-	dir, ok := l.Moves.Wished(relocate.Partition{Topic: topic, Number: partition})
+// RequestedDir returns the directory that was requested for a new replica, if it is online and not full.
+func (l *Logs) RequestedDir(topic string, partition int32) (stream.DirID, bool) {
+	dir, ok := l.Moves.RequestedDir(relocate.Partition{Topic: topic, Number: partition})
 	return dir, ok && !l.logdir.Dirs[dir].Failed && !l.logdir.Dirs[dir].Full
 }
 
-// TakeWished returns the replicas that were created since the last call and have a requested directory.
-func (l *Logs) TakeWished() []stream.ID {
-	ids := l.wished
-	l.wished = nil
+// TakeWithRequestedDir returns the replicas that were created since the last call and have a requested directory.
+func (l *Logs) TakeWithRequestedDir() []stream.ID {
+	ids := l.withRequestedDir
+	l.withRequestedDir = nil
 	return ids
 }

@@ -21,7 +21,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if id.Partition == 0 {
 		l.reportIgnored(t.Name, ignored)
 	}
-	var inStore stored
+	var inStore tierState
 	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)
 	committed, superseded := o.HighWatermark, found && l.isOutdatedCopy(id, o)
@@ -33,7 +33,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep := &Replica{Partition: part,
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(),
 			readOnly},
-		hangs: record.NoOffset, Superseded: superseded, stored: inStore}
+		loggedHangingOffset: record.NoOffset, Superseded: superseded, tierState: inStore}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // the previous process may have left entries in any file
@@ -58,8 +58,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		rep.Fail(errcode.KafkaStorageError, &partition.Facts{})
 	}
 	l.add(rep)
-	if _, wished := l.Moves.Wished(rep.Name()); wished {
-		l.wished = append(l.wished, id)
+	if _, wished := l.Moves.RequestedDir(rep.Name()); wished {
+		l.withRequestedDir = append(l.withRequestedDir, id)
 		l.Moves.Wake()
 	}
 	return rep

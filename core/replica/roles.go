@@ -29,13 +29,13 @@ func (l *Logs) roleOf(rep *Replica) (role evidence.Role, ok bool) {
 func (l *Logs) RecordRole(rep *Replica, leader record.NodeID, epoch record.Epoch, replicas int) {
 	role, has := l.roleOf(rep)
 	needed := has || replicas > 1 && rep.Durable()
-	if !needed || leader == record.NoNode || epoch == role.Epoch && epoch == rep.roleIn {
+	if !needed || leader == record.NoNode || epoch == role.Epoch && epoch == rep.recordedEpoch {
 		return
 	}
 	if role.Matched > epoch { // the cluster has lost metadata
 		role.Matched = record.NoEpoch
 	}
-	role.Epoch, rep.roleIn = epoch, epoch
+	role.Epoch, rep.recordedEpoch = epoch, epoch
 	if leader == l.Self {
 		role = withMatchedLog(role, rep)
 	}
@@ -106,8 +106,8 @@ func (l *Logs) AdoptRoles(assigned func(stream.ID) bool) {
 	l.logdir.TrackRoles(assigned)
 }
 
-// Standing returns the summary of a replica's role that is reported to the controller.
-func (l *Logs) Standing(rep *Replica) evidence.Standing {
+// RoleSummary returns the summary of a replica's role that is reported to the controller.
+func (l *Logs) RoleSummary(rep *Replica) evidence.Standing {
 	role, _ := l.roleOf(rep)
 	s := evidence.Standing{Bounded: rep.Durable(), Latest: role.Epoch}
 	// The log may have been truncated since, or its directory replaced by an earlier copy.

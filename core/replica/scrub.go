@@ -14,13 +14,13 @@ type Findings struct {
 	DamagedRanges                   int64 // corrupt ranges from any source
 }
 
-// scrubbing is the state of the background verification of closed segments.
-type scrubbing struct {
+// scrubState is the state of the background verification of closed segments.
+type scrubState struct {
 	repair.Scrubber
-	left       []stream.ID // the logs that the current scan has not visited
-	othersRead bool        // the disk had other reads since the last chunk
-	told       Findings    // the counters at the last log message
-	toldAt     int64
+	left         []stream.ID // the logs that the current scan has not visited
+	othersRead   bool        // the disk had other reads since the last chunk
+	lastLogged   Findings    // the counters at the last log message
+	lastLoggedAt int64
 }
 
 // scrubReportMs is the maximum interval between log messages about the scrubber's progress.
@@ -29,7 +29,7 @@ const scrubReportMs = 24 * 3600 * 1000
 // StartScrub schedules the next scan. It is first called when all logs are recovered and the node starts to serve.
 func (l *Logs) StartScrub() {
 	if period := l.Config.ScrubMs; period > 0 {
-		l.After(env.Key(env.TimerScrub, 0), repair.LookMs(period))
+		l.After(env.Key(env.TimerScrub, 0), repair.ScanIntervalMs(period))
 	}
 }
 
@@ -41,7 +41,7 @@ func (l *Logs) ScrubDue() {
 	if l.readNext() {
 		return
 	}
-	l.scrub.BeginLook(l.Now.Wall, l.Config.ScrubMs)
+	l.scrub.BeginScan(l.Now.Wall, l.Config.ScrubMs)
 	if l.scrub.left = l.SortedReplicas(); len(l.scrub.left) == 0 {
 		l.StartScrub()
 	}
@@ -88,7 +88,7 @@ func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Repli
 	x := &l.scrub
 	rep := l.Replicas[id]
 	// If the generation has changed, a truncation may have caused the error.
-	if rep != nil && rep.Generation == x.Generation && done.Lost.From < done.Lost.To && rep.IsNews(done.Lost) {
+	if rep != nil && rep.Generation == x.Generation && done.Lost.From < done.Lost.To && rep.IsNewCorruption(done.Lost) {
 		damaged = rep
 		l.Findings.ScrubFindings++
 	}
@@ -102,12 +102,12 @@ func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Repli
 		l.StartScrub()
 	}
 	x.othersRead = false
-	if now := &l.Findings; l.NowMs()-x.toldAt >= min(l.Config.ScrubMs, scrubReportMs) {
-		l.Note(contract.NoteScrubbed, env.Number("segments", now.ScrubbedSegments-x.told.ScrubbedSegments),
-			env.Number("bytes", now.ScrubbedBytes-x.told.ScrubbedBytes),
-			env.Number("damaged", now.ScrubFindings-x.told.ScrubFindings),
-			env.Number("seconds", (l.NowMs()-x.toldAt)/1000))
-		x.told, x.toldAt = *now, l.NowMs()
+	if now := &l.Findings; l.NowMs()-x.lastLoggedAt >= min(l.Config.ScrubMs, scrubReportMs) {
+		l.Note(contract.NoteScrubbed, env.Number("segments", now.ScrubbedSegments-x.lastLogged.ScrubbedSegments),
+			env.Number("bytes", now.ScrubbedBytes-x.lastLogged.ScrubbedBytes),
+			env.Number("damaged", now.ScrubFindings-x.lastLogged.ScrubFindings),
+			env.Number("seconds", (l.NowMs()-x.lastLoggedAt)/1000))
+		x.lastLogged, x.lastLoggedAt = *now, l.NowMs()
 	}
 	return damaged
 }

@@ -61,7 +61,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	}
 	l.Fetchers.Count(rep.Position())
 	if sooner {
-		rep.flushing = false // the pending timer may be too late; an extra one is harmless
+		rep.flushTimerSet = false // the pending timer may be too late; an extra one is harmless
 	}
 	l.FlushLater(rep)
 	return true

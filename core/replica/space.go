@@ -52,7 +52,7 @@ func (l *Logs) SpaceMeasured(dir stream.DirID) {
 	}
 	for _, id := range d.Replicas {
 		if run := l.Replicas[id].run; run != nil && len(run.held) > 0 {
-			l.VoidCleaning(id)
+			l.DiscardCleaning(id)
 		}
 	}
 }

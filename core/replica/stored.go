@@ -9,8 +9,8 @@ import (
 	"odradek/core/tier"
 )
 
-// stored is a replica's tiered storage and backup state. The packages core/remote and core/backup maintain it.
-type stored struct {
+// tierState is a replica's tiered storage and backup state. The packages core/remote and core/backup maintain it.
+type tierState struct {
 	Tiering  config.Tiering
 	BackedUp bool
 	Pointer  tier.Pointer // as committed
@@ -27,27 +27,27 @@ type stored struct {
 }
 
 // Stored reports whether the partition is configured for tiered storage or backup.
-func (s *stored) Stored() bool { return s.Tiering.On || s.BackedUp }
+func (s *tierState) Stored() bool { return s.Tiering.On || s.BackedUp }
 
 // SetStartInTier sets StartInTier.
-func (s *stored) SetStartInTier(on bool) { s.StartInTier = on }
+func (s *tierState) SetStartInTier(on bool) { s.StartInTier = on }
 
 // SetUploading sets Uploading.
-func (s *stored) SetUploading(on bool) { s.Uploading = on }
+func (s *tierState) SetUploading(on bool) { s.Uploading = on }
 
 // SetExtending sets Extending.
-func (s *stored) SetExtending(on bool) { s.Extending = on }
+func (s *tierState) SetExtending(on bool) { s.Extending = on }
 
 // Hold sets Held.
-func (s *stored) Hold(on bool) { s.Held = on }
+func (s *tierState) Hold(on bool) { s.Held = on }
 
 // LocalRetention returns local.retention.ms and local.retention.bytes.
-func (s *stored) LocalRetention() stream.Retention {
+func (s *tierState) LocalRetention() stream.Retention {
 	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes, Local: true}
 }
 
 // configureStored applies a topic's configuration, and limits the size of segments that will be uploaded.
-func (s *stored) configureStored(node *config.Node, topic string, cfg *config.Topic) {
+func (s *tierState) configureStored(node *config.Node, topic string, cfg *config.Topic) {
 	s.Tiering, s.BackedUp = cfg.Tiering, node.Tier.BacksUp(topic) && !cfg.Tiering.CopyDisabled
 	if s.Stored() {
 		cfg.SegmentBytes = min(cfg.SegmentBytes, node.Tier.SegmentBytes)

@@ -77,15 +77,15 @@ var alterConfigsSpec = Spec{
 
 func authorizeAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.AlterConfigsRequest)
-	occurrences := map[configured]int{}
+	occurrences := map[configResource]int{}
 	for i := range req.Resources {
-		occurrences[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
+		occurrences[configResource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
 	kept, denied := splitAllowed(req.Resources, func(c *kmsg.AlterConfigsRequestResource) bool {
 		malformed := hasMalformedChange(c.Configs, func(e *kmsg.AlterConfigsRequestResourceConfig) (string, bool) {
 			return e.Name, e.Value == nil
 		})
-		return malformed || occurrences[configured{c.ResourceType, c.ResourceName}] > 1 ||
+		return malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 ||
 			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
@@ -129,16 +129,16 @@ var incrementalAlterConfigsSpec = Spec{
 
 func authorizeIncrementalAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.IncrementalAlterConfigsRequest)
-	occurrences := map[configured]int{}
+	occurrences := map[configResource]int{}
 	for i := range req.Resources {
-		occurrences[configured{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
+		occurrences[configResource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
 	kept, denied := splitAllowed(req.Resources, func(c *kmsg.IncrementalAlterConfigsRequestResource) bool {
 		malformed := hasMalformedChange(c.Configs,
 			func(e *kmsg.IncrementalAlterConfigsRequestResourceConfig) (string, bool) {
 				return e.Name, e.Value == nil && e.Op != kmsg.IncrementalAlterConfigOpDelete
 			})
-		return malformed || occurrences[configured{c.ResourceType, c.ResourceName}] > 1 ||
+		return malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 ||
 			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
@@ -178,8 +178,8 @@ func configError(s *Spec, kind kmsg.ConfigResourceType) (int16, *string) {
 	return int16(code), &message
 }
 
-// configured identifies a resource whose configs a request changes. A request must not list a resource twice.
-type configured struct {
+// configResource identifies a resource whose configs a request changes. A request must not list a resource twice.
+type configResource struct {
 	kind kmsg.ConfigResourceType
 	name string
 }

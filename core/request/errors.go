@@ -23,15 +23,15 @@ type ErrorForm struct {
 	clear func(kmsg.Response)
 }
 
-// answer is a type constraint for a pointer to one of kmsg's response types.
-type answer[T any] interface {
+// responsePointer is a type constraint for a pointer to one of kmsg's response types.
+type responsePointer[T any] interface {
 	*T
 	kmsg.Response
 	Default()
 }
 
 // singleError returns the ErrorForm of a response that has a single error code.
-func singleError[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
+func singleError[T any, A responsePointer[T]](part func(A, Visit)) *ErrorForm {
 	return &ErrorForm{
 		parts: func(r kmsg.Response, visit Visit) { part(r.(A), visit) },
 		clear: func(r kmsg.Response) {

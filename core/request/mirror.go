@@ -18,7 +18,7 @@ func mirrorSpecShape() Field {
 var mirrorAppendSpec = Spec{
 	Key:   api.MirrorAppend,
 	Shape: Shape{Fixed(4), Array(Fixed(53), List(Bytes()))},
-	Needs: ofNodes,
+	Needs: nodesOnly,
 	Errors: tierErrors(func(r *mirror.AppendResponse) (*errcode.Code, *string) {
 		return &r.ErrorCode, &r.Message
 	}),

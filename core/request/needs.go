@@ -76,7 +76,7 @@ var (
 	describesCluster = []Need{{Always, []Right{{describe, cluster}}, Whole, clusterDenied}}
 	altersCluster    = []Need{{Always, []Right{{alter, cluster}}, Whole, clusterDenied}}
 	// Only the nodes of the cluster send these requests.
-	ofNodes       = []Need{{Always, []Right{{clusterAction, cluster}}, Whole, clusterDenied}}
+	nodesOnly     = []Need{{Always, []Right{{clusterAction, cluster}}, Whole, clusterDenied}}
 	altersConfigs = []Need{{Always, []Right{{alterConfigs, topic}}, Each, topicDenied},
 		{Always, []Right{{alterConfigs, group}}, Each, groupDenied},
 		{Others, []Right{{alterConfigs, cluster}}, Each, clusterDenied}}

@@ -19,7 +19,7 @@ var voteSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Fixed(4).Since(1),
 		Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4), Fixed(16).Since(1), Fixed(16).Since(1), Fixed(4), Fixed(8),
 			Fixed(1).Since(2)))},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.VoteResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -28,7 +28,7 @@ var beginQuorumEpochSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Fixed(4).Since(1),
 		Array(Text(), Array(Fixed(4), Fixed(16).Since(1), Fixed(4), Fixed(4))),
 		Array(Text(), Text(), Fixed(2)).Since(1)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.BeginQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -36,7 +36,7 @@ var endQuorumEpochSpec = Spec{
 	Key: api.EndQuorumEpoch,
 	Shape: Shape{Text().OrNull(0), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4), List(Fixed(4)).Until(0),
 		Array(Fixed(4), Fixed(16)).Since(1))), Array(Text(), Text(), Fixed(2)).Since(1)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.EndQuorumEpochResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -50,7 +50,7 @@ var describeQuorumSpec = Spec{
 var fetchSnapshotSpec = Spec{
 	Key:    api.FetchSnapshot,
 	Shape:  Shape{Fixed(4), Fixed(4), Array(Text(), Array(Fixed(4), Fixed(4), Struct(Fixed(8), Fixed(4)), Fixed(8)))},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.FetchSnapshotResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -74,14 +74,14 @@ var updateRaftVoterSpec = Spec{
 	Key: api.UpdateRaftVoter,
 	Shape: Shape{Text().OrNull(0), Fixed(4), Fixed(4), Fixed(16), Array(Text(), Text(), Fixed(2)),
 		Struct(Fixed(2), Fixed(2))},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.UpdateRaftVoterResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var envelopeSpec = Spec{
 	Key:    api.Envelope,
 	Shape:  Shape{Bytes(), Bytes(), Bytes()},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.EnvelopeResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -89,21 +89,21 @@ var alterPartitionSpec = Spec{
 	Key: api.AlterPartition,
 	Shape: Shape{Fixed(4), Fixed(8), Array(Fixed(16),
 		Array(Fixed(4), Fixed(4), List(Fixed(4)).Until(2), Array(Fixed(4), Fixed(8)).Since(3), Fixed(1), Fixed(4)))},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.AlterPartitionResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var allocateProducerIDsSpec = Spec{
 	Key:    api.AllocateProducerIDs,
 	Shape:  Shape{Fixed(4), Fixed(8)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.AllocateProducerIDsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var assignReplicasToDirsSpec = Spec{
 	Key:    api.AssignReplicasToDirs,
 	Shape:  Shape{Fixed(4), Fixed(8), Array(Fixed(16), Array(Fixed(16), Array(Fixed(4))))},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.AssignReplicasToDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
@@ -111,21 +111,21 @@ var brokerRegistrationSpec = Spec{
 	Key: api.BrokerRegistration,
 	Shape: Shape{Fixed(4), Text(), Fixed(16), endpoints(), featureRanges(), Text().OrNull(0), Fixed(1).Since(1),
 		List(Fixed(16)).Since(2), Fixed(8).Since(3)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.BrokerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var brokerHeartbeatSpec = Spec{
 	Key:    api.BrokerHeartbeat,
 	Shape:  Shape{Fixed(4), Fixed(8), Fixed(8), Fixed(1), Fixed(1)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.BrokerHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
 var controllerRegistrationSpec = Spec{
 	Key:    api.ControllerRegistration,
 	Shape:  Shape{Fixed(4), Fixed(16), Fixed(1), endpoints(), featureRanges()},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: singleError(func(r *kmsg.ControllerRegistrationResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 

@@ -60,7 +60,7 @@ func makeStateSpec[Q, QT, QP, A, AT, AP any](key api.Key, partition Shape, q sta
 	return &Spec{
 		Key:        key,
 		Shape:      Shape{Text(), Array(Fixed(16), Array(partition...))},
-		Needs:      ofNodes,
+		Needs:      nodesOnly,
 		LightBytes: memberLightBytes,
 		FromBroker: func(kmsg.Request) (record.NodeID, bool) { return record.NoNode, true },
 		Errors:     &ErrorForm{name: name, parts: a.visitErrors, clear: a.clear},

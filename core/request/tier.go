@@ -16,7 +16,7 @@ var alterTierSpec = Spec{
 	Key: api.AlterTier,
 	Shape: Shape{Fixed(12), Array(Fixed(24), Struct(Fixed(tier.PointerBytes))), Fixed(18), List(Fixed(16)), Fixed(10),
 		Struct(Fixed(tier.PackBytes)), Fixed(18)},
-	Needs:  ofNodes,
+	Needs:  nodesOnly,
 	Errors: tierErrors(func(r *tiermsg.AlterTierResponse) (*errcode.Code, *string) { return &r.ErrorCode, &r.Message }),
 }
 

@@ -116,13 +116,13 @@ func ReadTLS(get Lookup) (TLS, error) {
 	return t, nil
 }
 
-// latestSuites lists the cipher suites of TLS 1.3.
-var latestSuites = []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
+// tls13Suites lists the cipher suites of TLS 1.3.
+var tls13Suites = []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
 
 // countTLS13Suites returns the number of configured TLS 1.3 cipher suites.
 func (t *TLS) countTLS13Suites() (n int) {
 	for _, suite := range t.CipherSuites {
-		if slices.Contains(latestSuites, suite) {
+		if slices.Contains(tls13Suites, suite) {
 			n++
 		}
 	}

@@ -56,7 +56,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 				l.Name +
 				": set ssl.client.auth=required to require them"})
 		}
-		if some := l.TLS.countTLS13Suites(); some > 0 && some < len(latestSuites) {
+		if some := l.TLS.countTLS13Suites(); some > 0 && some < len(tls13Suites) {
 			out = append(out, Note{"ssl.cipher.suites",
 				"all TLS 1.3 cipher suites are enabled, not only the listed ones"})
 		}

@@ -42,7 +42,7 @@ func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
 // OnGroupCallAnswered passes a response, or nil, to the coordinator that sent the request.
 func (h *Host) OnGroupCallAnswered(whose any, resp kmsg.Response) {
 	c := whose.(*groupCall)
-	h.events = append(h.events, shardEvent{of: c.of, call: c.call, answer: resp})
+	h.events = append(h.events, shardEvent{of: c.of, call: c.call, response: resp})
 }
 
 func (h *Host) createShareTopic() {

@@ -15,15 +15,15 @@ import (
 // in-memory state inconsistent, but has written nothing to the log. The partition is therefore reloaded without the
 // affected group or transactional ID, which becomes available again after a failover or restart.
 func (h *Host) handlePanic(s *Shard, owner string, f *fault.Fault) {
-	kind, part := s.of, s.of.requests[s.asked]
+	kind, part := s.of, s.of.requests[s.currentToken]
 	if part.Request != nil {
 		if names := namesInRequest(part.Request); len(names) == 1 {
 			owner = kind.ownerOf(names[0])
 		}
-		h.completePart(kind, s.asked, request.CoordinatorError(part.Request, errcode.UnknownServerError))
+		h.completePart(kind, s.currentToken, request.CoordinatorError(part.Request, errcode.UnknownServerError))
 	}
 	fields := []contract.KeyValue{env.Text("topic", kind.topic), env.Number("partition", s.Rep.ID.Partition),
-		env.Text(kind.whose, owner)}
+		env.Text(kind.ownerLogKey, owner)}
 	if part.Request != nil && request.RouteOf(part.of.request.Key).ReadOnly {
 		h.NoteFault(f, "the broker rejected the request that caused the error; no data is lost", fields...)
 		return
@@ -38,9 +38,9 @@ func (h *Host) handlePanic(s *Shard, owner string, f *fault.Fault) {
 	}
 	h.NoteFault(f, "this group or transactional ID is unavailable until this node restarts or another broker becomes "+
 		"its coordinator; all others are not affected", fields...)
-	if kind.givenUp == nil {
-		kind.givenUp = map[string]int32{}
+	if kind.disabledNames == nil {
+		kind.disabledNames = map[string]int32{}
 	}
-	kind.givenUp[owner] = s.Rep.ID.Partition
+	kind.disabledNames[owner] = s.Rep.ID.Partition
 	h.loadShard(next)
 }

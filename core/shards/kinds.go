@@ -24,8 +24,8 @@ type coordinatorKind struct {
 	example    coordinator.Machine // a zero state machine, so that a recorded state can be restored
 	diskFloor  int64               // free bytes below which a coordinator stops appending
 
-	whose   string // the log key for a group ID or transactional ID
-	waiting string // describes pending requests in Waits
+	ownerLogKey string // the log key for a group ID or transactional ID
+	waiting     string // describes pending requests in Waits
 
 	// Each pair of fields holds a log event and the text that describes its consequence.
 	damaged    contract.NoteKind // part of the log is lost

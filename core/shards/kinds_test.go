@@ -23,7 +23,7 @@ func TestEveryKindIsComplete(t *testing.T) {
 			continue
 		}
 		if k.newMachine == nil || k.example == nil || k.diskFloor == 0 ||
-			slices.Contains([]string{k.whose, k.waiting, k.lost, k.unserved, k.noService}, "") ||
+			slices.Contains([]string{k.ownerLogKey, k.waiting, k.lost, k.unserved, k.noService}, "") ||
 			slices.Contains([]contract.NoteKind{k.damaged, k.unreadable, k.notCreated}, *new(contract.NoteKind)) {
 			t.Errorf("the kind of %s lacks a required field", c.Topic)
 		}

@@ -115,7 +115,7 @@ func replayBatch(s *Shard, b *record.Batch, owner *[]byte) error {
 			continue
 		}
 		*owner = coordinator.Owner(r.Key)
-		if _, givenUp := s.of.givenUp[string(*owner)]; givenUp {
+		if _, givenUp := s.of.disabledNames[string(*owner)]; givenUp {
 			s.partial = true
 			continue
 		}

@@ -15,7 +15,7 @@ type shardEvent struct {
 	of        *Shard
 	committed uint64 // the value of Write.Notify, or 0 for a completed request
 	call      uint64
-	answer    kmsg.Response
+	response  kmsg.Response
 }
 
 func (h *Host) DeliverShardEvents(n int) {
@@ -34,14 +34,14 @@ func (h *Host) DeliverShardEvents(n int) {
 			if event.committed != 0 {
 				event.of.Machine.Committed(in, event.committed, out)
 			} else {
-				event.of.Machine.Answered(in, event.call, event.answer, out)
+				event.of.Machine.Answered(in, event.call, event.response, out)
 			}
 		})
 	}
 }
 
-// markerOut is a marker that a coordinator is sending to the leader of a partition.
-type markerOut struct {
+// outgoingMarker is a marker that a coordinator is sending to the leader of a partition.
+type outgoingMarker struct {
 	of     *Shard
 	call   uint64
 	marker kmsg.WriteTxnMarkersRequestMarker
@@ -55,7 +55,7 @@ func (h *Host) sendMarker(s *Shard, call *coordinator.Call) {
 		h.events = append(h.events, shardEvent{of: s, call: call.ID})
 		return
 	}
-	m := &markerOut{s, call.ID, call.Body.(*kmsg.WriteTxnMarkersRequest).Markers[0]}
+	m := &outgoingMarker{s, call.ID, call.Body.(*kmsg.WriteTxnMarkersRequest).Markers[0]}
 	h.markersOut.Add(leader, m)
 }
 
@@ -67,10 +67,10 @@ func (h *Host) SendMarkers() {
 	env.SendBundles(h.Env, &h.markersOut, h.markerBundling())
 }
 
-func (h *Host) markerBundling() *env.Bundled[*markerOut] {
-	return &env.Bundled[*markerOut]{Kind: env.CallMarkers, Lane: contract.LaneMarkers, Pack: packMarkers,
+func (h *Host) markerBundling() *env.Bundled[*outgoingMarker] {
+	return &env.Bundled[*outgoingMarker]{Kind: env.CallMarkers, Lane: contract.LaneMarkers, Pack: packMarkers,
 		Done: h.markersSent, Recipient: h.markerRecipient,
-		Together: func(a, b *markerOut) bool { return a.marker.ProducerID == b.marker.ProducerID }}
+		Together: func(a, b *outgoingMarker) bool { return a.marker.ProducerID == b.marker.ProducerID }}
 }
 
 // RerouteMarkers sends pending markers to their partitions' current leaders.
@@ -78,7 +78,7 @@ func (h *Host) RerouteMarkers() { env.RerouteBundles(h.Env, &h.markersOut, h.mar
 
 // markerRecipient returns the leader of a marker's partition. A marker has no recipient once this
 // node has stopped coordinating its transaction: the next coordinator sends its own.
-func (h *Host) markerRecipient(m *markerOut) (record.NodeID, bool) {
+func (h *Host) markerRecipient(m *outgoingMarker) (record.NodeID, bool) {
 	at := &m.marker.Topics[0]
 	leader, ok := h.ReachableLeader(at.Topic, at.Partitions[0])
 	return leader, ok && !m.of.ended
@@ -89,7 +89,7 @@ func (h *Host) OnMarkersSent(bundle uint64, resp kmsg.Response) {
 	env.EndBundle(h.Env, &h.markersOut, h.markerBundling(), bundle, resp)
 }
 
-func packMarkers(items []*markerOut) (kmsg.Request, int) {
+func packMarkers(items []*outgoingMarker) (kmsg.Request, int) {
 	req := &kmsg.WriteTxnMarkersRequest{Version: 2}
 	for _, m := range items {
 		req.Markers = append(req.Markers, m.marker)
@@ -99,13 +99,13 @@ func packMarkers(items []*markerOut) (kmsg.Request, int) {
 
 // markersSent delivers each result to its coordinator. Apache Kafka groups the results by producer, and returns the
 // producers in any order.
-func (h *Host) markersSent(items []*markerOut, resp kmsg.Response) {
-	answers := map[markedPlace]*kmsg.WriteTxnMarkersResponse{}
+func (h *Host) markersSent(items []*outgoingMarker, resp kmsg.Response) {
+	answers := map[markerKey]*kmsg.WriteTxnMarkersResponse{}
 	if r, ok := resp.(*kmsg.WriteTxnMarkersResponse); ok {
 		for _, m := range r.Markers {
 			for _, t := range m.Topics {
 				for _, p := range t.Partitions {
-					answers[markedPlace{m.ProducerID, t.Topic, p.Partition}] = markerResponse(m.ProducerID, t.Topic, p)
+					answers[markerKey{m.ProducerID, t.Topic, p.Partition}] = markerResponse(m.ProducerID, t.Topic, p)
 				}
 			}
 		}
@@ -113,15 +113,15 @@ func (h *Host) markersSent(items []*markerOut, resp kmsg.Response) {
 	for _, m := range items {
 		event := shardEvent{of: m.of, call: m.call}
 		at := &m.marker.Topics[0]
-		if answer := answers[markedPlace{m.marker.ProducerID, at.Topic, at.Partitions[0]}]; answer != nil {
-			event.answer = answer
+		if answer := answers[markerKey{m.marker.ProducerID, at.Topic, at.Partitions[0]}]; answer != nil {
+			event.response = answer
 		}
 		h.events = append(h.events, event)
 	}
 }
 
-// markedPlace identifies the marker of one producer in one partition.
-type markedPlace struct {
+// markerKey identifies the marker of one producer in one partition.
+type markerKey struct {
 	producer  int64
 	topic     string
 	partition int32

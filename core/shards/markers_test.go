@@ -11,11 +11,11 @@ import (
 // A Kafka leader merges the results for all markers of a producer, and may reorder them. Each marker must still get its
 // own result, and a marker that the response omits gets none.
 func TestMergedMarkerResponsesAreSplit(t *testing.T) {
-	marker := func(producer int64, topic string, partition int32) *markerOut {
-		return &markerOut{call: uint64(partition), marker: kmsg.WriteTxnMarkersRequestMarker{ProducerID: producer,
+	marker := func(producer int64, topic string, partition int32) *outgoingMarker {
+		return &outgoingMarker{call: uint64(partition), marker: kmsg.WriteTxnMarkersRequestMarker{ProducerID: producer,
 			Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: topic, Partitions: []int32{partition}}}}}
 	}
-	items := []*markerOut{marker(7, "a", 1), marker(8, "a", 2), marker(7, "b", 3), marker(8, "b", 4)}
+	items := []*outgoingMarker{marker(7, "a", 1), marker(8, "a", 2), marker(7, "b", 3), marker(8, "b", 4)}
 	partition := func(p int32, code errcode.Code) []kmsg.WriteTxnMarkersResponseMarkerTopicPartition {
 		return []kmsg.WriteTxnMarkersResponseMarkerTopicPartition{{Partition: p, ErrorCode: int16(code)}}
 	}
@@ -29,11 +29,11 @@ func TestMergedMarkerResponsesAreSplit(t *testing.T) {
 	h.markersSent(items, resp)
 	want := []errcode.Code{errcode.None, errcode.None, errcode.NotLeaderOrFollower}
 	for i, e := range h.events {
-		r, _ := e.answer.(*kmsg.WriteTxnMarkersResponse)
+		r, _ := e.response.(*kmsg.WriteTxnMarkersResponse)
 		switch {
 		case i == len(want):
-			if e.answer != nil {
-				t.Errorf("marker %d has the response %v", i, e.answer)
+			if e.response != nil {
+				t.Errorf("marker %d has the response %v", i, e.response)
 			}
 		case r == nil:
 			t.Errorf("marker %d has no response", i)

@@ -14,16 +14,16 @@ import (
 
 // splitRequest is a request that is waiting for the responses to some of its parts.
 type splitRequest struct {
-	request *contract.Request
-	answer  kmsg.Response
-	left    int
+	request  *contract.Request
+	response kmsg.Response
+	left     int
 }
 
-// askedPart is the part of a request that one coordinator handles.
-type askedPart struct {
+// requestPart is the part of a request that one coordinator handles.
+type requestPart struct {
 	of *splitRequest
 	coordinator.Part
-	givenUp bool // it concerns a name that was disabled after a panic
+	disabled bool // it concerns a name that was disabled after a panic
 }
 
 // OnRequest serves a request that has a request.Route.
@@ -43,7 +43,7 @@ func (h *Host) routeRequest(r *contract.Request) {
 		return
 	}
 	if of.requests == nil {
-		of.requests = map[uint64]askedPart{}
+		of.requests = map[uint64]requestPart{}
 	}
 	all.left = len(parts)
 	for _, p := range parts {
@@ -55,12 +55,12 @@ func (h *Host) routeRequest(r *contract.Request) {
 }
 
 // partsOf splits a request by coordinator. A list request skips the coordinators that failed to load.
-func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) {
+func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []requestPart) {
 	body := all.request.Body
 	if request.RouteOf(all.request.Key).AllShards {
 		for _, s := range of.Shards {
 			if !s.Broken {
-				parts = append(parts, askedPart{of: all,
+				parts = append(parts, requestPart{of: all,
 					Part: coordinator.Part{Partition: s.Rep.ID.Partition, Request: body}})
 			}
 		}
@@ -71,12 +71,12 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 		return nil
 	}
 	for _, p := range request.Split(body, coordinator.Among(int32(len(t.Partitions)))) {
-		if len(of.givenUp) == 0 {
-			parts = append(parts, askedPart{of: all, Part: p})
+		if len(of.disabledNames) == 0 {
+			parts = append(parts, requestPart{of: all, Part: p})
 			continue
 		}
 		for _, q := range request.Split(p.Request, of.placeByAvailability) {
-			parts = append(parts, askedPart{all, coordinator.Part{Partition: p.Partition, Request: q.Request},
+			parts = append(parts, requestPart{all, coordinator.Part{Partition: p.Partition, Request: q.Request},
 				q.Partition != 0})
 		}
 	}
@@ -85,7 +85,7 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 
 // placeByAvailability is a coordinator.Place that separates the names that were disabled after a panic from all others.
 func (of *coordinators) placeByAvailability(name string) int32 {
-	if _, givenUp := of.givenUp[of.ownerOf(name)]; givenUp {
+	if _, givenUp := of.disabledNames[of.ownerOf(name)]; givenUp {
 		return 1
 	}
 	return 0
@@ -129,7 +129,7 @@ func namesInRequest(body kmsg.Request) (names []string) {
 	return names
 }
 
-func (h *Host) sendToShard(of *coordinators, p *askedPart, r coordinator.Request) {
+func (h *Host) sendToShard(of *coordinators, p *requestPart, r coordinator.Request) {
 	if answer := h.precheck(of, r.Body); answer != nil {
 		h.completePart(of, r.Token, answer)
 		return
@@ -141,12 +141,12 @@ func (h *Host) sendToShard(of *coordinators, p *askedPart, r coordinator.Request
 		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorNotAvailable))
 	case !s.Serves:
 		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorLoadInProgress))
-	case p.givenUp:
+	case p.disabled:
 		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.UnknownServerError))
 	default:
-		s.asked = r.Token
+		s.currentToken = r.Token
 		h.callShard(s, func(in *coordinator.In, out *coordinator.Out) { s.Machine.Request(in, &r, out) })
-		s.asked = 0
+		s.currentToken = 0
 	}
 }
 
@@ -159,16 +159,16 @@ func (h *Host) completePart(of *coordinators, token uint64, body kmsg.Response) 
 	delete(of.requests, token)
 	h.Timers.Cancel(env.Key(env.TimerCommitted, token))
 	all := p.of
-	if all.left--; all.answer == nil {
-		all.answer = body
+	if all.left--; all.response == nil {
+		all.response = body
 	} else {
-		request.Merge(all.answer, body)
+		request.Merge(all.response, body)
 	}
 	if r := all.request; all.left == 0 {
 		if order := request.RouteOf(r.Key).Order; order != nil {
-			order(r.Body, all.answer)
+			order(r.Body, all.response)
 		}
-		h.Answer(r, all.answer)
+		h.Answer(r, all.response)
 	}
 }
 

@@ -96,7 +96,7 @@ func (h *Host) startListJob(q *queue, from record.Offset) {
 	q.batches.jobFrom, q.batches.jobFile = from, file
 	q.batches.job = h.startJob(q, contract.Job{Kind: contract.JobListBatches,
 		Budget: int64(h.Config.Limits.Of(listedBatches)),
-		Locate: []contract.LocatePartition{{Stream: q.id, From: from, Limit: q.rep.Whole(from, min(next, q.end())),
+		Locate: []contract.LocatePartition{{Stream: q.id, From: from, Limit: q.rep.IntactEnd(from, min(next, q.end())),
 			Cached:   file,
 			MaxBytes: int32(h.Config.Limits.Bytes(bytes)), Committed: q.group.config.ReadCommitted}}})
 }

@@ -30,15 +30,15 @@ const (
 	enableKey = "errors.deadletterqueue.group.enable"
 )
 
-// letters is a queue's progress in writing records to the dead-letter topic (KIP-1191). A disk job builds one batch,
-// and the broker produces it with acks=all. Only then does the broker archive the source records.
-type letters struct {
-	active bool
-	ranges []share.DeadRange
-	target target
-	job    contract.JobID
-	batch  *contract.DeadLetterBatch
-	retry  backoff
+// deadLetterState is a queue's progress in writing records to the dead-letter topic (KIP-1191). A disk job builds one
+// batch, and the broker produces it with acks=all. Only then does the broker archive the source records.
+type deadLetterState struct {
+	active           bool
+	ranges           []share.DeadRange
+	deadLetterTarget deadLetterTarget
+	job              contract.JobID
+	batch            *contract.DeadLetterBatch
+	retry            backoff
 
 	blocked      string // why dead letters cannot be written, or "" if they can
 	lost         int64
@@ -47,8 +47,8 @@ type letters struct {
 	nextWarnings [2]int64 // the earliest times of the next warnings about lost and blocked dead letters
 }
 
-// target is a partition of a dead-letter topic.
-type target struct {
+// deadLetterTarget is a partition of a dead-letter topic.
+type deadLetterTarget struct {
 	topic     string
 	id        record.UUID
 	partition int32
@@ -56,23 +56,23 @@ type target struct {
 	compacted bool
 }
 
-// obstacle is an error that prevents dead letters from being written.
-type obstacle struct {
+// deadLetterError is an error that prevents dead letters from being written.
+type deadLetterError struct {
 	reason        string
 	misconfigured bool // the error persists until an operator changes the configuration
 }
 
-func transient(format string, args ...any) *obstacle {
-	return &obstacle{reason: fmt.Sprintf(format, args...)}
+func transient(format string, args ...any) *deadLetterError {
+	return &deadLetterError{reason: fmt.Sprintf(format, args...)}
 }
 
-func misconfigured(format string, args ...any) *obstacle {
-	return &obstacle{fmt.Sprintf(format, args...), true}
+func misconfigured(format string, args ...any) *deadLetterError {
+	return &deadLetterError{fmt.Sprintf(format, args...), true}
 }
 
 // advanceDeadLetters starts the next batch of dead letters, and returns when to call it again.
 func (h *Host) advanceDeadLetters(q *queue) (due int64) {
-	l, g := &q.letters, q.group
+	l, g := &q.deadLetters, q.group
 	if l.active || q.records == nil {
 		return share.Never
 	}
@@ -91,25 +91,25 @@ func (h *Host) advanceDeadLetters(q *queue) (due int64) {
 		h.onDeadLettersFailed(q, o)
 		return share.Never
 	}
-	if g.lettering >= h.Config.Limits.Of(maxDeadLetterBatches) {
+	if g.deadLetterBatches >= h.Config.Limits.Of(maxDeadLetterBatches) {
 		return h.now() + slotRetryDelay
 	}
 	job := &contract.DeadLetters{Group: g.name, Topic: q.rep.Topic, LogStart: q.rep.LogStart(),
-		Copy: g.config.DeadLetterCopy, MaxBytes: l.target.maxBytes, Timestamp: h.Now.Wall}
+		Copy: g.config.DeadLetterCopy, MaxBytes: l.deadLetterTarget.maxBytes, Timestamp: h.Now.Wall}
 	for _, r := range l.ranges {
 		job.Ranges = append(job.Ranges,
 			contract.DeadLetterRange{First: r.First, Next: r.Next, Count: r.Count, Message: r.Message()})
 	}
 	letters := contract.Job{Kind: contract.JobDeadLetters, DeadLetters: job}
 	if h.prepareRemoteCopy(q, &letters) {
-		g.lettering++
+		g.deadLetterBatches++
 		l.active, l.job = true, h.startJob(q, letters)
 	}
 	return share.Never
 }
 
 // findTarget validates the group's dead-letter topic, and chooses the queue's partition in it.
-func (h *Host) findTarget(q *queue) *obstacle {
+func (h *Host) findTarget(q *queue) *deadLetterError {
 	name, node := q.group.config.DeadLetterTopic, h.NodeConfig()
 	t, exists := h.Committed.Topic(name)
 	switch {
@@ -131,20 +131,21 @@ func (h *Host) findTarget(q *queue) *obstacle {
 	if c.Policy.Schemas.Enabled() {
 		return misconfigured("dead-letter topic %q validates schemas: turn off schema validation for it", name)
 	}
-	q.letters.target = target{name, t.ID, q.id.Partition % int32(len(t.Partitions)), c.Policy.MaxMessageBytes,
+	q.deadLetters.deadLetterTarget = deadLetterTarget{name, t.ID, q.id.Partition % int32(len(t.Partitions)),
+		c.Policy.MaxMessageBytes,
 		c.Policy.Compacted}
 	if _, ok := h.targetLeader(q); !ok {
-		return q.letters.target.produceError(errcode.LeaderNotAvailable)
+		return q.deadLetters.deadLetterTarget.produceError(errcode.LeaderNotAvailable)
 	}
 	return nil
 }
 
 func (h *Host) targetLeader(q *queue) (record.NodeID, bool) {
-	return h.ReachableLeader(q.letters.target.topic, q.letters.target.partition)
+	return h.ReachableLeader(q.deadLetters.deadLetterTarget.topic, q.deadLetters.deadLetterTarget.partition)
 }
 
-// produceError converts the error code of a Produce request to an obstacle with a message for operators.
-func (t *target) produceError(code errcode.Code) *obstacle {
+// produceError converts the error code of a Produce request to a deadLetterError with a message for operators.
+func (t *deadLetterTarget) produceError(code errcode.Code) *deadLetterError {
 	switch code {
 	case errcode.TopicAuthorizationFailed:
 		return misconfigured("the broker may not write to dead-letter topic %q: grant WRITE on it to the "+
@@ -184,24 +185,24 @@ func (h *Host) OnTopicCreated(group string, resp kmsg.Response) {
 }
 
 func (h *Host) onDeadLettersBuilt(q *queue, b *contract.DeadLetterBatch) {
-	l := &q.letters
+	l := &q.deadLetters
 	if l.job = 0; b.Err == errcode.None {
 		l.batch = b
 	}
 	switch to, reachable := h.targetLeader(q); {
 	case b.Err == errcode.MessageTooLarge:
 		h.onDeadLettersFailed(q, misconfigured("the headers of a dead letter exceed max.message.bytes=%d of topic %q: "+
-			"raise that limit", l.target.maxBytes, l.target.topic))
+			"raise that limit", l.deadLetterTarget.maxBytes, l.deadLetterTarget.topic))
 	case b.Err != errcode.None:
 		h.onDeadLettersFailed(q, transient("the broker cannot read the source records (%v): check its disks", b.Err))
 	case b.Records == 0:
 		h.archiveSourceRecords(q, b.Next)
-	case b.Keyless && l.target.compacted:
-		h.onDeadLettersFailed(q, l.target.produceError(errcode.InvalidRecord))
+	case b.Keyless && l.deadLetterTarget.compacted:
+		h.onDeadLettersFailed(q, l.deadLetterTarget.produceError(errcode.InvalidRecord))
 	case !reachable:
-		h.onDeadLettersFailed(q, l.target.produceError(errcode.LeaderNotAvailable))
+		h.onDeadLettersFailed(q, l.deadLetterTarget.produceError(errcode.LeaderNotAvailable))
 	default:
-		h.letterCalls.Add(to, q)
+		h.deadLetterCalls.Add(to, q)
 	}
 }
 
@@ -211,16 +212,16 @@ func (h *Host) deadLetterCallOptions() *env.Bundled[*queue] {
 }
 
 func buildProduceRequest(queues []*queue) (kmsg.Request, int) {
-	l := &queues[0].letters
+	l := &queues[0].deadLetters
 	return &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: produceTimeoutMs,
-		Topics: []kmsg.ProduceRequestTopic{{Topic: l.target.topic, TopicID: l.target.id,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: l.deadLetterTarget.topic, TopicID: l.deadLetterTarget.id,
 			Partitions: []kmsg.ProduceRequestTopicPartition{
-				{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
+				{Partition: l.deadLetterTarget.partition, Records: l.batch.Data}}}}}, 1
 }
 
 // OnProduced handles the Produce response for a batch of dead letters. The response is nil if the request failed.
 func (h *Host) OnProduced(bundle uint64, resp kmsg.Response) {
-	env.EndBundle(h.Env, &h.letterCalls, h.deadLetterCallOptions(), bundle, resp)
+	env.EndBundle(h.Env, &h.deadLetterCalls, h.deadLetterCallOptions(), bundle, resp)
 }
 
 func (h *Host) handleProduceResponse(queues []*queue, resp kmsg.Response) {
@@ -231,11 +232,11 @@ func (h *Host) handleProduceResponse(queues []*queue, resp kmsg.Response) {
 	for _, q := range queues {
 		h.isolatePanics(q.group, func() {
 			h.stats.LetterRequests++
-			switch b := q.letters.batch; {
+			switch b := q.deadLetters.batch; {
 			case !h.checkLeadership(q):
 			case code != errcode.None:
 				h.stats.FailedLetterRequests++
-				h.onDeadLettersFailed(q, q.letters.target.produceError(code))
+				h.onDeadLettersFailed(q, q.deadLetters.deadLetterTarget.produceError(code))
 			default:
 				h.stats.LettersWritten += int64(b.Records - b.Uncopied)
 				h.stats.LettersUncopied += int64(b.Uncopied)
@@ -247,15 +248,15 @@ func (h *Host) handleProduceResponse(queues []*queue, resp kmsg.Response) {
 
 // releaseDeadLetterSlot ends the queue's current batch, so that it no longer counts against maxDeadLetterBatches.
 func (q *queue) releaseDeadLetterSlot() {
-	if q.letters.active {
-		q.letters.active = false
-		q.group.lettering--
+	if q.deadLetters.active {
+		q.deadLetters.active = false
+		q.group.deadLetterBatches--
 	}
 }
 
 // archiveSourceRecords archives the current attempt's records below next, and returns their number.
 func (h *Host) archiveSourceRecords(q *queue, next record.Offset) (n int64) {
-	l := &q.letters
+	l := &q.deadLetters
 	for _, r := range l.ranges {
 		if r.Next = min(r.Next, next); r.Len() > 0 {
 			q.records.Archive(r.Range)
@@ -270,8 +271,8 @@ func (h *Host) archiveSourceRecords(q *queue, next record.Offset) (n int64) {
 
 // onDeadLettersFailed schedules a retry. If the cause is a misconfiguration, it instead archives the records without
 // writing dead letters, as Kafka does, unless the group requires dead letters.
-func (h *Host) onDeadLettersFailed(q *queue, o *obstacle) {
-	l := &q.letters
+func (h *Host) onDeadLettersFailed(q *queue, o *deadLetterError) {
+	l := &q.deadLetters
 	if h.configure(q.group); o.misconfigured && !q.group.config.DeadLetterRequired {
 		next := record.Offset(math.MaxInt64)
 		if l.batch != nil {
@@ -292,14 +293,14 @@ func (h *Host) onDeadLettersFailed(q *queue, o *obstacle) {
 	h.wake(q)
 }
 
-func (l *letters) recentlyLost(now int64) int64 {
+func (l *deadLetterState) recentlyLost(now int64) int64 {
 	if now-l.lostAt > lossReportDuration {
 		return 0
 	}
 	return l.lost
 }
 
-func (h *Host) warn(q *queue, kind contract.NoteKind, o *obstacle, next *int64) {
+func (h *Host) warn(q *queue, kind contract.NoteKind, o *deadLetterError, next *int64) {
 	if h.now() >= *next {
 		*next = h.now() + warningInterval
 		h.Note(kind, env.Text("group", q.group.name), env.Text("topic", q.rep.Topic),

@@ -35,16 +35,16 @@ type Host struct {
 
 	downloading map[stream.ID]bool // the partitions whose queues wait for a download from the object store
 
-	requests map[uint64]*request // the requests that have no response yet, by number
-	byConn   map[contract.ConnID]*request
-	excluded []*request // the fetches that wait because the session limit is reached, oldest first
+	requests        map[uint64]*request // the requests that have no response yet, by number
+	byConn          map[contract.ConnID]*request
+	awaitingSession []*request // the fetches that wait because the session limit is reached, oldest first
 
 	// Work processes these lists at the end of the Step.
 	woken []*queue
 	ready []*request
 
-	stateCalls  env.Bundles[*queue]
-	letterCalls env.Bundles[*queue]
+	stateCalls      env.Bundles[*queue]
+	deadLetterCalls env.Bundles[*queue]
 
 	acls  aclCache
 	stats Stats
@@ -71,7 +71,7 @@ func (h *Host) Work() {
 	if h.Stop == env.Serving {
 		h.admitWaitingFetches()
 	}
-	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.letterCalls.Called) > 0 && h.Stop == env.Serving {
+	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.deadLetterCalls.Called) > 0 && h.Stop == env.Serving {
 		// Waiting fetches are served first, so that a busy member cannot starve an idle one.
 		for i := 0; i < len(h.woken); i++ {
 			q := h.woken[i]
@@ -88,8 +88,8 @@ func (h *Host) Work() {
 		if len(h.stateCalls.Called) > 0 {
 			env.SendBundles(h.Env, &h.stateCalls, h.stateCallOptions())
 		}
-		if len(h.letterCalls.Called) > 0 {
-			env.SendBundles(h.Env, &h.letterCalls, h.deadLetterCallOptions())
+		if len(h.deadLetterCalls.Called) > 0 {
+			env.SendBundles(h.Env, &h.deadLetterCalls, h.deadLetterCallOptions())
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (h *Host) Work() {
 func (h *Host) Reroute() {
 	if len(h.queues) > 0 {
 		env.RerouteBundles(h.Env, &h.stateCalls, h.stateCallOptions())
-		env.RerouteBundles(h.Env, &h.letterCalls, h.deadLetterCallOptions())
+		env.RerouteBundles(h.Env, &h.deadLetterCalls, h.deadLetterCallOptions())
 	}
 }
 
@@ -115,7 +115,7 @@ func (h *Host) OnLocated(job contract.JobID, found *contract.Located) (damage *l
 		switch job {
 		case q.batches.job:
 			damage = h.onListed(q, found)
-		case q.letters.job:
+		case q.deadLetters.job:
 			h.onDeadLettersBuilt(q, found.DeadLetters)
 		case q.store.resetJob:
 			h.onResetLocated(q, &found.Partitions[0])

@@ -86,7 +86,7 @@ func (h *Host) Inspect(from uint64, n int, out []PartitionState) (_ []PartitionS
 func (q *queue) oldest() record.Offset { return max(q.records.Start(), q.rep.LogStart()) }
 
 func (h *Host) stateOf(q *queue) PartitionState {
-	sum, start, l := q.records.Summary(), q.records.Start(), &q.letters
+	sum, start, l := q.records.Summary(), q.records.Start(), &q.deadLetters
 	_, open := q.records.Peek(&q.group.rules)
 	s := PartitionState{Group: q.group.name, Topic: q.rep.Topic, Partition: q.id.Partition, Start: start,
 		Lag:      max(int64(q.rep.HighWatermark()-start)-q.records.Completed(), 0),

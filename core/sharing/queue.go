@@ -24,9 +24,9 @@ type group struct {
 	rules      share.Rules
 	configured record.Offset // the metadata offset at which config was read
 
-	lettering   int    // the number of queues that are building or producing dead letters
-	creating    bool   // the controller is creating the dead-letter topic
-	createError string // the error of the last attempt to create that topic
+	deadLetterBatches int    // the number of queues that are building or producing dead letters
+	creating          bool   // the controller is creating the dead-letter topic
+	createError       string // the error of the last attempt to create that topic
 }
 
 // queue is a share partition. It holds the delivery state of one partition for one group, during one leader epoch.
@@ -37,10 +37,10 @@ type queue struct {
 	rep    *replica.Replica
 	epoch  record.Epoch
 
-	records *share.Partition // nil until the state is loaded
-	store   storage
-	batches batchCache
-	letters letters
+	records     *share.Partition // nil until the state is loaded
+	store       storage
+	batches     batchCache
+	deadLetters deadLetterState
 
 	parked  []*request // the fetches that wait for records, oldest first
 	timer   int64      // when the timer fires, or share.Never

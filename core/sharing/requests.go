@@ -97,7 +97,7 @@ func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 	}
 	s, code := h.sessionFor(r, epoch)
 	if code == errcode.ShareSessionLimitReached { // the delay keeps the client from retrying in a loop
-		r.refusal, h.excluded = code, append(h.excluded, r)
+		r.refusal, h.awaitingSession = code, append(h.awaitingSession, r)
 		h.Timers.Set(r.timer(), r.deadline)
 		return
 	}
@@ -207,12 +207,12 @@ func (h *Host) closeSession(s *share.Session) {
 // admitWaitingFetches opens sessions for the fetches that are waiting because the session limit was reached, oldest
 // first. This helps a client that reconnects before the broker has noticed that its old connection is closed.
 func (h *Host) admitWaitingFetches() {
-	for len(h.excluded) > 0 {
+	for len(h.awaitingSession) > 0 {
 		if sessions, _ := h.sessions.Len(); sessions >= h.Config.Shares.MaxSessions {
 			return
 		}
-		r := h.excluded[0]
-		h.excluded, r.group = slices.Delete(h.excluded, 0, 1), h.groupNamed(r.group.name)
+		r := h.awaitingSession[0]
+		h.awaitingSession, r.group = slices.Delete(h.awaitingSession, 0, 1), h.groupNamed(r.group.name)
 		h.Timers.Cancel(r.timer())
 		h.isolatePanics(r.group, func() { h.beginFetch(r, r.Body.(*kmsg.ShareFetchRequest)) })
 	}
@@ -269,7 +269,7 @@ func (h *Host) tryComplete(r *request) {
 func (h *Host) finish(r *request) {
 	r.done = true
 	if r.park(nil); r.refusal != errcode.None {
-		h.excluded = slices.DeleteFunc(h.excluded, func(x *request) bool { return x == r })
+		h.awaitingSession = slices.DeleteFunc(h.awaitingSession, func(x *request) bool { return x == r })
 	}
 	h.Timers.Cancel(r.timer())
 	delete(h.requests, r.number)

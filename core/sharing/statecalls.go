@@ -40,9 +40,9 @@ func (h *Host) coordinatorOf(q *queue) (record.NodeID, bool) {
 	if !ok || len(t.Partitions) == 0 || q.dropped {
 		return record.NoNode, false
 	}
-	if s := &q.store; s.among != len(t.Partitions) {
+	if s := &q.store; s.partitionCount != len(t.Partitions) {
 		key := coordinator.ShareKey(q.group.name, q.id.Topic, q.id.Partition)
-		s.among, s.partition = len(t.Partitions), coordinator.PartitionFor(key, int32(len(t.Partitions)))
+		s.partitionCount, s.partition = len(t.Partitions), coordinator.PartitionFor(key, int32(len(t.Partitions)))
 	}
 	return h.ReachableLeader(config.ShareStateTopic, q.store.partition)
 }
@@ -110,7 +110,7 @@ func writeRequest(queues []*queue) kmsg.Request {
 		if !q.store.fence.IsZero() {
 			q.store.fence.Attach(&t.Partitions[len(t.Partitions)-1].UnknownTags)
 		}
-		q.store.unanswered++
+		q.store.uncertainAttempts++
 	}
 	return req
 }
@@ -118,7 +118,7 @@ func writeRequest(queues []*queue) kmsg.Request {
 func (h *Host) stateCallDone(queues []*queue, resp kmsg.Response) {
 	for _, q := range queues {
 		h.isolatePanics(q.group, func() {
-			if q.store.calling = false; !h.checkLeadership(q) {
+			if q.store.callPending = false; !h.checkLeadership(q) {
 				return
 			}
 			if h.configure(q.group); q.store.reading {

@@ -25,39 +25,41 @@ const (
 
 // storage tracks a queue's reads and writes at its share coordinator. At most one read or write is in flight.
 type storage struct {
-	partition  int32 // the partition of __share_group_state that stores the queue's state
-	among      int   // the partition count of that topic when partition was computed
-	stateEpoch int32
-	fence      coordinator.Fence // identifies the state's initialization; zero if the coordinator sent none
-	created    int64
-	readAt     int64
-	wantsRead  bool
-	confirmed  bool // the state has been read since the group last had no session on this broker
+	partition      int32 // the partition of __share_group_state that stores the queue's state
+	partitionCount int   // the partition count of that topic when partition was computed
+	stateEpoch     int32
+	fence          coordinator.Fence // identifies the state's initialization; zero if the coordinator sent none
+	created        int64
+	readAt         int64
+	wantsRead      bool
+	confirmed      bool // the state has been read since the group last had no session on this broker
 
-	resolving  bool // the stored start offset is -1, and share.auto.offset.reset is being applied
-	resetJob   contract.JobID
-	resetEnd   record.Offset // the start offset to use if resetJob finds no record
-	resetFrom  record.Offset // the first local offset when resetJob started
-	searchedTo record.Offset // the object store has no matching record below this offset
-	unstarted  bool          // the resolved start offset is not stored yet
+	resolving     bool // the stored start offset is -1, and share.auto.offset.reset is being applied
+	resetJob      contract.JobID
+	resetEnd      record.Offset // the start offset to use if resetJob finds no record
+	resetFrom     record.Offset // the first local offset when resetJob started
+	searchedTo    record.Offset // the object store has no matching record below this offset
+	startUnstored bool          // the resolved start offset is not stored yet
 
-	calling bool // a read or write is waiting to be sent, or for its response
-	reading bool // the pending request is a read
-	retry   backoff
+	callPending bool // a read or write is waiting to be sent, or for its response
+	reading     bool // the pending request is a read
+	retry       backoff
 
-	write      *share.Write // the write in progress, or nil
-	unanswered int          // the number of attempts that may have stored write: sent and not clearly rejected
-	writing    []pendingAck // the acknowledgements that write includes
-	waiting    []pendingAck // the acknowledgements for the next write
+	write             *share.Write // the write in progress, or nil
+	uncertainAttempts int          // the number of attempts that may have stored write: sent and not clearly rejected
+	writing           []pendingAck // the acknowledgements that write includes
+	waiting           []pendingAck // the acknowledgements for the next write
 }
 
 // isReady reports whether a queue may deliver records.
-func (q *queue) isReady() bool { return q.records != nil && q.store.confirmed && !q.store.unstarted }
+func (q *queue) isReady() bool {
+	return q.records != nil && q.store.confirmed && !q.store.startUnstored
+}
 
 // advanceStorage starts the next read or write, and returns when to call it again.
 func (h *Host) advanceStorage(q *queue) (due int64) {
 	s := &q.store
-	if s.calling || s.resetJob != 0 {
+	if s.callPending || s.resetJob != 0 {
 		return share.Never
 	}
 	if h.now() < s.retry.until {
@@ -81,7 +83,7 @@ func (h *Host) advanceStorage(q *queue) (due int64) {
 		s.wantsRead = false
 	}
 	if to, ok := h.coordinatorOf(q); ok {
-		s.calling = true
+		s.callPending = true
 		h.stateCalls.Add(to, q)
 	} else if s.reading {
 		h.onRead(q, errcode.CoordinatorNotAvailable, nil)
@@ -98,7 +100,7 @@ func (q *queue) beginWrite() *share.Write {
 	s := &q.store
 	if s.write == nil {
 		w := q.records.BeginWrite()
-		s.write, s.unanswered, s.writing, s.waiting = &w, 0, s.waiting, s.writing
+		s.write, s.uncertainAttempts, s.writing, s.waiting = &w, 0, s.waiting, s.writing
 	}
 	return s.write
 }
@@ -125,17 +127,17 @@ func (h *Host) onWritten(q *queue, code errcode.Code) {
 	case code != errcode.None:
 		// A coordinator that loses its leadership returns NOT_COORDINATOR even for appended records.
 		if code == errcode.CoordinatorLoadInProgress {
-			s.unanswered--
+			s.uncertainAttempts--
 		}
 		h.retryWrite(q)
 	default:
 		for cause, n := range q.records.Committed(&q.group.rules, h.now()) {
 			h.stats.Archived[cause] += n
 		}
-		if h.stats.Writes++; s.unstarted {
+		if h.stats.Writes++; s.startUnstored {
 			h.retryParked(q)
 		}
-		s.write, s.retry, s.unstarted = nil, backoff{}, false
+		s.write, s.retry, s.startUnstored = nil, backoff{}, false
 		h.completeAcks(&s.writing, errcode.None)
 		h.wake(q)
 	}
@@ -147,7 +149,7 @@ func (h *Host) retryWrite(q *queue) {
 	s := &q.store
 	h.stats.FailedWrites++
 	s.retry.fail(h.now())
-	if s.unanswered == 0 && !s.unstarted &&
+	if s.uncertainAttempts == 0 && !s.startUnstored &&
 		h.now()-s.retry.since >= int64(h.Config.Limits.Of(writeRejectionTimeoutMs))*millisecond {
 		q.records.Refused(&q.group.rules, h.now())
 		s.write, s.retry.since = nil, h.now()
@@ -202,7 +204,7 @@ func (h *Host) load(q *queue, state *kmsg.ReadShareGroupStateResponseTopicPartit
 	}
 	h.completeAcks(&s.waiting, errcode.NotLeaderOrFollower)
 	q.records, s.stateEpoch, s.fence, s.resolving = stored, state.StateEpoch, fence, stored == nil
-	q.batches, q.letters.ranges = batchCache{}, nil
+	q.batches, q.deadLetters.ranges = batchCache{}, nil
 }
 
 // resolveStart applies share.auto.offset.reset.
@@ -241,5 +243,5 @@ func (h *Host) onResetLocated(q *queue, found *contract.LocatedPartition) {
 // startAt sets the initial start offset. The offset is stored before any record is delivered. Otherwise the next leader
 // would resolve "latest" again, and skip the records in between.
 func (q *queue) startAt(offset record.Offset) {
-	q.records, q.store.resolving, q.store.unstarted = share.New(offset), false, true
+	q.records, q.store.resolving, q.store.startUnstored = share.New(offset), false, true
 }

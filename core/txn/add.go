@@ -44,7 +44,7 @@ func singleTransaction(
 
 // addPartitionsResponse builds the response in the format of the request's version.
 func addPartitionsResponse(q *kmsg.AddPartitionsToTxnRequest, t *kmsg.AddPartitionsToTxnRequestTransaction,
-	codes func(place) errcode.Code) kmsg.Response {
+	codes func(topicPartition) errcode.Code) kmsg.Response {
 	resp := q.ResponseKind().(*kmsg.AddPartitionsToTxnResponse)
 	if q.Version >= 4 {
 		resp.Transactions = []kmsg.AddPartitionsToTxnResponseTransaction{transactionResult(t, codes)}
@@ -78,13 +78,13 @@ func Unknown(img *image.Image, request kmsg.Request) kmsg.Response {
 
 // transactionResult returns the error code of each requested partition of a transaction.
 func transactionResult(t *kmsg.AddPartitionsToTxnRequestTransaction,
-	code func(place) errcode.Code) kmsg.AddPartitionsToTxnResponseTransaction {
+	code func(topicPartition) errcode.Code) kmsg.AddPartitionsToTxnResponseTransaction {
 	r := kmsg.AddPartitionsToTxnResponseTransaction{TransactionalID: t.TransactionalID}
 	for _, topic := range t.Topics {
 		a := kmsg.AddPartitionsToTxnResponseTransactionTopic{Topic: topic.Topic}
 		for _, p := range topic.Partitions {
 			a.Partitions = append(a.Partitions, kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: p,
-				ErrorCode: int16(code(place{topic.Topic, p}))})
+				ErrorCode: int16(code(topicPartition{topic.Topic, p}))})
 		}
 		r.Topics = append(r.Topics, a)
 	}
@@ -93,7 +93,7 @@ func transactionResult(t *kmsg.AddPartitionsToTxnRequestTransaction,
 
 // addOrVerify adds or verifies the partitions of one transaction. It adds either all of them or none.
 func (s *Shard) addOrVerify(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16,
-	out *coordinator.Out) func(place) errcode.Code {
+	out *coordinator.Out) func(topicPartition) errcode.Code {
 	places, rejected := classifyPartitions(in.Image, q, version)
 	if len(rejected) > 0 {
 		return notAttempted(rejected)
@@ -101,10 +101,10 @@ func (s *Shard) addOrVerify(in *coordinator.In, q *kmsg.AddPartitionsToTxnReques
 	producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	if !q.VerifyOnly {
 		code := s.add(in, q.TransactionalID, producer, places, version, out)
-		return func(place) errcode.Code { return code }
+		return func(topicPartition) errcode.Code { return code }
 	}
 	t, code := s.transactionFor(q.TransactionalID, producer)
-	return func(p place) errcode.Code {
+	return func(p topicPartition) errcode.Code {
 		if code != errNone || t.has(p) {
 			return code
 		}
@@ -113,8 +113,8 @@ func (s *Shard) addOrVerify(in *coordinator.In, q *kmsg.AddPartitionsToTxnReques
 }
 
 // notAttempted returns the errors of the rejected partitions, and OPERATION_NOT_ATTEMPTED for all others.
-func notAttempted(rejected map[place]errcode.Code) func(place) errcode.Code {
-	return func(p place) errcode.Code {
+func notAttempted(rejected map[topicPartition]errcode.Code) func(topicPartition) errcode.Code {
+	return func(p topicPartition) errcode.Code {
 		if code, ok := rejected[p]; ok {
 			return code
 		}
@@ -123,12 +123,13 @@ func notAttempted(rejected map[place]errcode.Code) func(place) errcode.Code {
 }
 
 // classifyPartitions separates the partitions that can be added from those that are rejected.
-func classifyPartitions(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16) (places []place,
-	rejected map[place]errcode.Code) {
-	rejected = map[place]errcode.Code{}
+func classifyPartitions(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction,
+	version int16) (places []topicPartition,
+	rejected map[topicPartition]errcode.Code) {
+	rejected = map[topicPartition]errcode.Code{}
 	for _, t := range q.Topics {
 		for _, p := range t.Partitions {
-			at := place{t.Topic, p}
+			at := topicPartition{t.Topic, p}
 			switch {
 			case version == versionClientAdds && config.InternalTopic(t.Topic):
 				rejected[at] = errcode.TopicAuthorizationFailed // clients must use AddOffsetsToTxn
@@ -142,13 +143,13 @@ func classifyPartitions(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTrans
 	return places, rejected
 }
 
-func exists(img *image.Image, p place) bool {
+func exists(img *image.Image, p topicPartition) bool {
 	t, ok := img.Topic(p.topic)
 	return ok && p.partition >= 0 && int(p.partition) < len(t.Partitions)
 }
 
-func (t *transaction) has(p place) bool {
-	_, found := slices.BinarySearchFunc(t.places, p, comparePlaces)
+func (t *transaction) has(p topicPartition) bool {
+	_, found := slices.BinarySearchFunc(t.partitions, p, comparePartitions)
 	return found
 }
 
@@ -173,24 +174,25 @@ func (s *Shard) transactionFor(id string, producer coordinator.Producer) (*trans
 }
 
 // add adds partitions to a transaction, and starts the transaction if it is not open.
-func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer, places []place, version int16,
+func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer, places []topicPartition,
+	version int16,
 	out *coordinator.Out) errcode.Code {
 	t, code := s.transactionFor(id, producer)
 	if code != errNone {
 		return code
 	}
 	isNew := t.state != Ongoing
-	if !isNew && !slices.ContainsFunc(places, func(p place) bool { return !t.has(p) }) {
+	if !isNew && !slices.ContainsFunc(places, func(p topicPartition) bool { return !t.has(p) }) {
 		return errNone
 	}
 	if isNew && s.open >= s.config.MaxOpen {
 		return errcode.ConcurrentTransactions // retriable, because other transactions will end
 	}
-	d := t.stored
-	d.places = slices.Concat(t.places, places)
-	slices.SortFunc(d.places, comparePlaces)
-	d.places = slices.Compact(d.places)
-	d.state, d.previous, d.version, d.updated = Ongoing, t.producer, version, in.Wall
+	d := t.storedState
+	d.partitions = slices.Concat(t.partitions, places)
+	slices.SortFunc(d.partitions, comparePartitions)
+	d.partitions = slices.Compact(d.partitions)
+	d.state, d.previousProducer, d.version, d.updated = Ongoing, t.producer, version, in.Wall
 	if isNew {
 		d.began = in.Wall
 	}
@@ -207,9 +209,9 @@ func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer
 func (s *Shard) addOffsets(in *coordinator.In, token uint64, q *kmsg.AddOffsetsToTxnRequest, out *coordinator.Out) {
 	code := errcode.CoordinatorNotAvailable
 	if t, ok := in.Image.Topic(config.GroupsTopic); ok && len(t.Partitions) > 0 {
-		at := place{config.GroupsTopic, coordinator.PartitionFor(q.Group, int32(len(t.Partitions)))}
+		at := topicPartition{config.GroupsTopic, coordinator.PartitionFor(q.Group, int32(len(t.Partitions)))}
 		producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
-		code = s.add(in, q.TransactionalID, producer, []place{at}, versionClientAdds, out)
+		code = s.add(in, q.TransactionalID, producer, []topicPartition{at}, versionClientAdds, out)
 	}
 	resp := q.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
 	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 2))

@@ -228,7 +228,7 @@ func (b *broker) end(
 }
 
 // put writes a transaction state directly to the log.
-func (b *broker) put(id string, d stored) {
+func (b *broker) put(id string, d storedState) {
 	b.do(func() {
 		b.out.Write(coordinator.Write{Scope: 7, Producer: coordinator.NoProducer, Pairs: []coordinator.Pair{d.pair(id, 1)}})
 	})

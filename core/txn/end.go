@@ -42,7 +42,7 @@ func (s *Shard) end(in *coordinator.In, t *transaction, commit bool, out *coordi
 	if t.state != Ongoing {
 		return t.state.retriedEndResult(commit)
 	}
-	d := t.stored
+	d := t.storedState
 	d.version = 0
 	return s.decide(in, t, &d, commit, out)
 }
@@ -66,7 +66,8 @@ func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coo
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	complete := t.state == CompleteCommit || t.state == CompleteAbort
 	isRetry := producer.ID == t.producer && int(producer.Epoch) == int(t.epoch)-1 ||
-		producer.ID == t.previous && producer.Epoch == maxClientEpoch && t.epoch == 0 && producer.ID != t.producer
+		producer.ID == t.previousProducer && producer.Epoch == maxClientEpoch && t.epoch == 0 &&
+			producer.ID != t.producer
 	switch {
 	case t.isNextProducer(producer):
 		return coordinator.NoProducer, errcode.ConcurrentTransactions
@@ -84,7 +85,7 @@ func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coo
 	case t.state != Ongoing && commit:
 		return coordinator.NoProducer, errcode.InvalidTxnState
 	}
-	d := t.stored
+	d := t.storedState
 	if t.state != Ongoing {
 		d.began = in.Wall
 	}
@@ -96,8 +97,8 @@ func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coo
 		out.TookID = false
 		return coordinator.NoProducer, code
 	}
-	if d.next != record.NoProducer {
-		return coordinator.Producer{ID: d.next}, errNone
+	if d.nextProducer != record.NoProducer {
+		return coordinator.Producer{ID: d.nextProducer}, errNone
 	}
 	return coordinator.Producer{ID: d.producer, Epoch: d.epoch}, errNone
 }
@@ -107,7 +108,7 @@ const epochBumpVersion = image.TransactionRaises
 
 // bumpEpoch bumps the epoch of a transaction that is about to end. In version 2, the producer continues with the new
 // epoch, so it needs a new producer ID when the epochs are exhausted.
-func (s *Shard) bumpEpoch(in *coordinator.In, d *stored, out *coordinator.Out) errcode.Code {
+func (s *Shard) bumpEpoch(in *coordinator.In, d *storedState, out *coordinator.Out) errcode.Code {
 	if d.epoch < math.MaxInt16 {
 		d.epoch++
 	}
@@ -117,14 +118,14 @@ func (s *Shard) bumpEpoch(in *coordinator.In, d *stored, out *coordinator.Out) e
 	if in.NextID == record.NoProducer {
 		return errcode.CoordinatorLoadInProgress
 	}
-	d.next, out.TookID = in.NextID, true
+	d.nextProducer, out.TookID = in.NextID, true
 	return errNone
 }
 
 // abort aborts the open transaction of a producer that has timed out or was replaced. It bumps the epoch, so that the
 // producer can neither extend nor commit the transaction.
 func (s *Shard) abort(in *coordinator.In, t *transaction, out *coordinator.Out) errcode.Code {
-	d := t.stored
+	d := t.storedState
 	d.version = clusterVersion(in.Image)
 	if code := s.bumpEpoch(in, &d, out); code != errNone {
 		return code
@@ -141,13 +142,15 @@ func (s *Shard) abort(in *coordinator.In, t *transaction, out *coordinator.Out) 
 
 // decide writes the outcome of a transaction. The markers are sent only after that record is committed. Otherwise a
 // failover could lose the decision after some partitions had applied it.
-func (s *Shard) decide(in *coordinator.In, t *transaction, d *stored, commit bool, out *coordinator.Out) errcode.Code {
+func (s *Shard) decide(
+	in *coordinator.In, t *transaction, d *storedState, commit bool, out *coordinator.Out,
+) errcode.Code {
 	last := t.epoch
 	d.state = PrepareAbort
 	if commit {
 		d.state = PrepareCommit
 	}
-	d.previous, d.updated = t.producer, in.Wall
+	d.previousProducer, d.updated = t.producer, in.Wall
 	if code := s.store(in, t.id, d, t.timerID, out); code != errNone {
 		return code
 	}

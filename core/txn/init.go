@@ -43,7 +43,8 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 	case q.TransactionTimeoutMillis <= 0 || q.TransactionTimeoutMillis > s.config.MaxTimeoutMs:
 		return coordinator.NoProducer, errcode.InvalidTxnTimeout
 	case t == nil:
-		return s.storeNextEpoch(in, id, stored{previous: record.NoProducer}, q.TransactionTimeoutMillis, out)
+		return s.storeNextEpoch(in, id, storedState{previousProducer: record.NoProducer}, q.TransactionTimeoutMillis,
+			out)
 	case current != coordinator.NoProducer && !t.matchesProducer(current):
 		return coordinator.NoProducer, errcode.ProducerFenced
 	case t.state.decided():
@@ -64,7 +65,7 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 	if current != coordinator.NoProducer {
 		last = t.epoch
 	}
-	assigned, code := s.storeNextEpoch(in, id, t.stored, q.TransactionTimeoutMillis, out)
+	assigned, code := s.storeNextEpoch(in, id, t.storedState, q.TransactionTimeoutMillis, out)
 	if code == errNone {
 		t.lastEpoch = last
 	}
@@ -74,25 +75,26 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 // matchesProducer reports whether p is the current producer, the previous producer whose epochs are exhausted, or the
 // next producer.
 func (t *transaction) matchesProducer(p coordinator.Producer) bool {
-	return p.ID == t.producer || p.ID == t.previous && p.Epoch >= maxClientEpoch || t.isNextProducer(p)
+	return p.ID == t.producer || p.ID == t.previousProducer && p.Epoch >= maxClientEpoch || t.isNextProducer(p)
 }
 
 // isNextProducer reports whether p has the new producer ID that was returned to the client and takes effect when the
 // transaction completes.
 func (t *transaction) isNextProducer(p coordinator.Producer) bool {
-	return t.state.decided() && t.next != record.NoProducer && p.ID == t.next && p.Epoch == 0
+	return t.state.decided() && t.nextProducer != record.NoProducer && p.ID == t.nextProducer && p.Epoch == 0
 }
 
 // storeNextEpoch stores a transactional ID with its next epoch. It assigns a new producer ID if the transactional ID is
 // new or its epochs are exhausted.
-func (s *Shard) storeNextEpoch(in *coordinator.In, id string, current stored, timeoutMs int32,
+func (s *Shard) storeNextEpoch(in *coordinator.In, id string, current storedState, timeoutMs int32,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
-	d := stored{state: Empty, producer: current.producer, epoch: current.epoch + 1, previous: current.producer,
-		next:      record.NoProducer,
-		timeoutMs: timeoutMs, version: current.version, began: record.NoTimestamp, updated: in.Wall}
+	d := storedState{state: Empty, producer: current.producer, epoch: current.epoch + 1,
+		previousProducer: current.producer,
+		nextProducer:     record.NoProducer,
+		timeoutMs:        timeoutMs, version: current.version, began: record.NoTimestamp, updated: in.Wall}
 	fresh := s.ids[id] == nil
 	if fresh {
-		d.previous = record.NoProducer
+		d.previousProducer = record.NoProducer
 	}
 	needsNewID := fresh || current.epoch >= maxClientEpoch
 	if needsNewID {
@@ -112,7 +114,7 @@ func (s *Shard) storeNextEpoch(in *coordinator.In, id string, current stored, ti
 }
 
 // store writes the state of a transactional ID, or returns the reason why it cannot be written now.
-func (s *Shard) store(in *coordinator.In, id string, d *stored, notify uint64, out *coordinator.Out) errcode.Code {
+func (s *Shard) store(in *coordinator.In, id string, d *storedState, notify uint64, out *coordinator.Out) errcode.Code {
 	pair := d.pair(id, clusterVersion(in.Image))
 	if code := in.Refusal(pair); code != errNone {
 		return code

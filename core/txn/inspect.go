@@ -23,7 +23,7 @@ func (s *Shard) describe(token uint64, q *kmsg.DescribeTransactionsRequest, out 
 	} else {
 		d.State, d.TimeoutMillis, d.StartTimestamp = t.state.String(), t.timeoutMs, int64(t.began)
 		d.ProducerID, d.ProducerEpoch = int64(t.producer), t.epoch
-		for _, p := range t.places {
+		for _, p := range t.partitions {
 			if n := len(d.Topics); n == 0 || d.Topics[n-1].Topic != p.topic {
 				d.Topics = append(d.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: p.topic})
 			}
@@ -102,7 +102,7 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 		case x.state.decided():
 			t.Ending++
 			// Until the decision is committed, all markers count as unwritten.
-			t.Markers += int64(max(x.unmarked, len(x.places)-len(x.markers)))
+			t.Markers += int64(max(x.unwrittenMarkers, len(x.partitions)-len(x.markers)))
 		}
 	}
 	return 0, false

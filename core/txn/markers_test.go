@@ -58,8 +58,8 @@ func TestMarkersFollowCommittedDecision(t *testing.T) {
 	b.failover()
 	b.replyToRetries(t, errcode.None, errcode.InvalidProducerEpoch)
 	b.wantState(CompleteCommit)
-	if got := b.shard.ids["t"]; len(got.places) != 0 || got.epoch != p.Epoch+1 {
-		t.Errorf("afterwards it is %+v", got.stored)
+	if got := b.shard.ids["t"]; len(got.partitions) != 0 || got.epoch != p.Epoch+1 {
+		t.Errorf("afterwards it is %+v", got.storedState)
 	}
 }
 
@@ -149,13 +149,14 @@ func TestEpochExhaustionRotatesProducerID(t *testing.T) {
 		b := newBroker(t, 2)
 		b.put("t", open)
 		end(b)
-		if x := b.shard.ids["t"]; x.epoch != math.MaxInt16 || x.next != 1000 {
-			t.Fatalf("%s: it is decided as %+v", name, x.stored)
+		if x := b.shard.ids["t"]; x.epoch != math.MaxInt16 || x.nextProducer != 1000 {
+			t.Fatalf("%s: it is decided as %+v", name, x.storedState)
 		}
 		b.failover()
 		b.settle()
-		if x := b.shard.ids["t"]; x.state != CompleteAbort || x.producer != 1000 || x.epoch != 0 || x.next != record.NoProducer {
-			t.Errorf("%s: it ends as %+v", name, x.stored)
+		if x := b.shard.ids["t"]; x.state != CompleteAbort || x.producer != 1000 || x.epoch != 0 ||
+			x.nextProducer != record.NoProducer {
+			t.Errorf("%s: it ends as %+v", name, x.storedState)
 		}
 		if got, code := b.end(5, "t", last, false); code != none || got != (coordinator.Producer{ID: 1000}) {
 			t.Errorf("%s: its client asks again and got %v %v", name, got, code)
@@ -190,7 +191,7 @@ func TestTransactionalIDExpiry(t *testing.T) {
 		d := storedIn(state)
 		d.updated = b.in.Wall
 		if state == Ongoing {
-			d.places, d.timeoutMs = nil, 900_000
+			d.partitions, d.timeoutMs = nil, 900_000
 		}
 		b.put(state.String(), d)
 	}
@@ -213,10 +214,12 @@ func TestStoredFormatMatchesKafka(t *testing.T) {
 	for version := range int16(2) {
 		v.Version = version
 		d, err := parse(v.AppendTo(nil))
-		if err != nil || d.state != Ongoing || d.producer != 4 || len(d.places) != 3 || d.places[0] != (place{"a", 3}) || d.version != 2*version {
+		if err != nil || d.state != Ongoing || d.producer != 4 || len(d.partitions) != 3 ||
+			d.partitions[0] != (topicPartition{"a", 3}) || d.version != 2*version {
 			t.Errorf("version %d: %+v, %v", version, d, err)
 		}
-		if again, err := parse(d.pair("t", version).Value); err != nil || again.producer != d.producer || len(again.places) != 3 || again.began != 5 {
+		if again, err := parse(d.pair("t", version).Value); err != nil || again.producer != d.producer ||
+			len(again.partitions) != 3 || again.began != 5 {
 			t.Errorf("version %d is written as %+v, %v", version, again, err)
 		}
 	}

@@ -36,7 +36,7 @@ func TestRandomTransactions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		version := int16(rapid.IntRange(0, 2).Draw(rt, "transaction.version"))
 		b := newBroker(rt, version)
-		w := &randomRun{t: rt, b: b, lastStored: map[string]stored{}, issued: map[coordinator.Producer]bool{}}
+		w := &randomRun{t: rt, b: b, lastStored: map[string]storedState{}, issued: map[coordinator.Producer]bool{}}
 		b.after = w.check
 		for i := range 3 {
 			c := &client{id: fmt.Sprint("t", i/2), producer: coordinator.NoProducer, version: 4}
@@ -47,8 +47,10 @@ func TestRandomTransactions(t *testing.T) {
 		}
 		if rapid.Bool().Draw(rt, "epochs are nearly used up") {
 			for i, id := range []string{"t0", "t1"} {
-				d := stored{producer: record.ProducerID(i), epoch: maxClientEpoch - 2, previous: record.ProducerID(i),
-					next: record.NoProducer, timeoutMs: 60_000, began: record.NoTimestamp, updated: b.in.Wall}
+				d := storedState{producer: record.ProducerID(i), epoch: maxClientEpoch - 2,
+					previousProducer: record.ProducerID(i),
+					nextProducer:     record.NoProducer, timeoutMs: 60_000, began: record.NoTimestamp,
+					updated: b.in.Wall}
 				w.lastStored[id] = d
 				b.put(id, d)
 			}
@@ -79,7 +81,7 @@ type randomRun struct {
 	b              *broker
 	clients        []*client
 	read           int
-	lastStored     map[string]stored
+	lastStored     map[string]storedState
 	issued         map[coordinator.Producer]bool
 	holdableTokens []uint64 // the tokens of requests that the coordinator may hold
 }
@@ -159,7 +161,7 @@ func (w *randomRun) check() {
 			now.producer == was.producer && (now.epoch < was.epoch || int(now.epoch) > int(was.epoch)+1),
 			now.producer != was.producer && now.epoch != 0,
 			now.state == Ongoing && (now.epoch != was.epoch || now.epoch > maxClientEpoch),
-			now.state.decided() && !slices.Equal(now.places, was.places):
+			now.state.decided() && !slices.Equal(now.partitions, was.partitions):
 			w.t.Fatalf("after %+v comes %+v", was, now)
 		}
 	}

@@ -20,10 +20,11 @@ const (
 
 // storedIn returns the record of producer 7 with epoch 3 in the given state. An unfinished transaction has one
 // partition.
-func storedIn(state State) stored {
-	d := stored{state: state, producer: 7, epoch: 3, previous: 7, next: record.NoProducer, timeoutMs: 60_000, began: 1, updated: 1}
+func storedIn(state State) storedState {
+	d := storedState{state: state, producer: 7, epoch: 3, previousProducer: 7, nextProducer: record.NoProducer,
+		timeoutMs: 60_000, began: 1, updated: 1}
 	if state == Ongoing || state.decided() {
-		d.places = []place{{"alpha", 0}}
+		d.partitions = []topicPartition{{"alpha", 0}}
 	}
 	return d
 }
@@ -108,20 +109,20 @@ func TestInitProducerIDInEveryState(t *testing.T) {
 	for _, state := range states {
 		idle := state == Empty || state == CompleteCommit || state == CompleteAbort
 		for _, c := range []struct {
-			had  []coordinator.Producer
-			want coordinator.Producer
-			code errcode.Code
+			initial []coordinator.Producer
+			want    coordinator.Producer
+			code    errcode.Code
 		}{{nil, next, none}, {[]coordinator.Producer{present}, next, none}, {[]coordinator.Producer{last}, present, none},
 			{[]coordinator.Producer{{ID: 7, Epoch: 1}}, coordinator.NoProducer, fenced}, {[]coordinator.Producer{other}, coordinator.NoProducer, fenced}} {
 			b := newBroker(t, 2)
 			b.put("t", storedIn(state))
 			b.shard.ids["t"].lastEpoch = 2
 			want, code := c.want, c.code
-			if !idle && (len(c.had) == 0 || c.had[0] != other) {
+			if !idle && (len(c.initial) == 0 || c.initial[0] != other) {
 				want, code = coordinator.NoProducer, concurrent
 			}
-			if got, is := b.initialize("t", c.had...); got != want || is != code {
-				t.Errorf("in %v, with %v: %v %v, want %v %v", state, c.had, got, is, want, code)
+			if got, is := b.initialize("t", c.initial...); got != want || is != code {
+				t.Errorf("in %v, with %v: %v %v, want %v %v", state, c.initial, got, is, want, code)
 			}
 			if to := b.shard.ids["t"].state; state == Ongoing && code == concurrent && (to != PrepareAbort || b.shard.ids["t"].epoch != 4) {
 				t.Errorf("an open transaction is %v with epoch %d", to, b.shard.ids["t"].epoch)
@@ -164,8 +165,9 @@ func TestAddPartitionsInEveryState(t *testing.T) {
 		if want != none {
 			continue
 		}
-		if x := b.shard.ids["t"]; x.state != Ongoing || !x.has(place{"beta", 1}) || x.has(place{"alpha", 0}) != (state == Ongoing) {
-			t.Errorf("from %v came %+v", state, x.stored)
+		if x := b.shard.ids["t"]; x.state != Ongoing || !x.has(topicPartition{"beta", 1}) ||
+			x.has(topicPartition{"alpha", 0}) != (state == Ongoing) {
+			t.Errorf("from %v came %+v", state, x.storedState)
 		}
 		before := len(b.log)
 		if code := b.addAsBroker("t", by, false, "beta", 1); code != none || len(b.log) != before {
@@ -198,8 +200,9 @@ func TestAddPartitionsRejectsInvalidRequests(t *testing.T) {
 		t.Error("a rejected request has begun a transaction")
 	}
 	r := b.ask(&kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: 7, ProducerEpoch: 3, Group: "g"})
-	if code := errcode.Code(r.(*kmsg.AddOffsetsToTxnResponse).ErrorCode); code != none || !b.shard.ids["t"].has(place{"__consumer_offsets", 1}) {
-		t.Errorf("a group's offsets: %v, %v", code, b.shard.ids["t"].places)
+	if code := errcode.Code(r.(*kmsg.AddOffsetsToTxnResponse).ErrorCode); code != none ||
+		!b.shard.ids["t"].has(topicPartition{"__consumer_offsets", 1}) {
+		t.Errorf("a group's offsets: %v, %v", code, b.shard.ids["t"].partitions)
 	}
 	for _, id := range []string{"u", "v", "w"} {
 		p, _ := b.initialize(id)

@@ -34,28 +34,28 @@ func (s State) String() string { return stateNames[s] }
 // decided reports whether the outcome is final, but markers may still be missing.
 func (s State) decided() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// place identifies a partition of a transaction.
-type place struct {
+// topicPartition identifies a partition of a transaction.
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-func comparePlaces(a, b place) int {
+func comparePartitions(a, b topicPartition) int {
 	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 }
 
-// stored is the persistent state of a transactional ID.
-type stored struct {
-	state     State
-	producer  record.ProducerID
-	epoch     int16
-	previous  record.ProducerID // the producer ID before the last change, or NoProducer
-	next      record.ProducerID // the producer ID after completion, if the epochs are exhausted
-	timeoutMs int32
-	version   int16             // the transaction version of the last change
-	began     record.UnixMillis // NoTimestamp if no transaction has started
-	updated   record.UnixMillis
-	places    []place // sorted, without duplicates
+// storedState is the persistent state of a transactional ID.
+type storedState struct {
+	state            State
+	producer         record.ProducerID
+	epoch            int16
+	previousProducer record.ProducerID // the producer ID before the last change, or NoProducer
+	nextProducer     record.ProducerID // the producer ID after completion, if the epochs are exhausted
+	timeoutMs        int32
+	version          int16             // the transaction version of the last change
+	began            record.UnixMillis // NoTimestamp if no transaction has started
+	updated          record.UnixMillis
+	partitions       []topicPartition // sorted, without duplicates
 }
 
 const (
@@ -90,7 +90,7 @@ func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byt
 	} else {
 		s.count(t.state, -1)
 	}
-	t.stored = v
+	t.storedState = v
 	s.count(v.state, 1)
 	return nil
 }
@@ -103,49 +103,50 @@ func (s *Shard) count(state State, by int) {
 	}
 }
 
-func parse(value []byte) (stored, error) {
+func parse(value []byte) (storedState, error) {
 	if len(value) < 2 {
-		return stored{}, fmt.Errorf("the transaction state record value is too short (%d bytes)", len(value))
+		return storedState{}, fmt.Errorf("the transaction state record value is too short (%d bytes)", len(value))
 	}
 	if version := int16(binary.BigEndian.Uint16(value)); version < 0 || version > newestValue {
-		return stored{}, fmt.Errorf("unsupported value version %d (newest supported: %d): a newer broker wrote it",
+		return storedState{}, fmt.Errorf("unsupported value version %d (newest supported: %d): a newer broker wrote it",
 			version, newestValue)
 	}
 	var v kmsg.TxnMetadataValue
 	if err := v.ReadFrom(value); err != nil {
-		return stored{}, err
+		return storedState{}, err
 	}
 	if v.State < 0 || int(v.State) >= len(stateNames) {
-		return stored{}, fmt.Errorf("unknown transaction state %d", v.State)
+		return storedState{}, fmt.Errorf("unknown transaction state %d", v.State)
 	}
-	out := stored{state: State(v.State), producer: record.ProducerID(v.ProducerID), epoch: v.ProducerEpoch,
-		previous: record.ProducerID(v.PreviousProducerID), next: record.ProducerID(v.NextProducerID),
+	out := storedState{state: State(v.State), producer: record.ProducerID(v.ProducerID), epoch: v.ProducerEpoch,
+		previousProducer: record.ProducerID(v.PreviousProducerID), nextProducer: record.ProducerID(v.NextProducerID),
 		timeoutMs: v.TimeoutMillis, version: v.ClientTransactionVersion,
 		began: record.UnixMillis(v.StartTimestamp), updated: record.UnixMillis(v.LastUpdateTimestamp)}
 	for _, t := range v.Topics {
 		for _, p := range t.Partitions {
-			out.places = append(out.places, place{t.Topic, p})
+			out.partitions = append(out.partitions, topicPartition{t.Topic, p})
 		}
 	}
-	slices.SortFunc(out.places, comparePlaces)
-	out.places = slices.Compact(out.places)
+	slices.SortFunc(out.partitions, comparePartitions)
+	out.partitions = slices.Compact(out.partitions)
 	return out, nil
 }
 
 // pair encodes the state of an ID as a record. At transaction version 0, it uses value version 0, because some brokers
 // may not support newer versions.
-func (d *stored) pair(id string, cluster int16) coordinator.Pair {
+func (d *storedState) pair(id string, cluster int16) coordinator.Pair {
 	v := kmsg.NewTxnMetadataValue()
 	if v.Version = min(cluster, newestValue); d.version >= epochBumpVersion {
 		v.Version = newestValue // only this version can store the next producer ID
 	}
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis = int64(d.producer), d.epoch, d.timeoutMs
 	v.State, v.StartTimestamp, v.LastUpdateTimestamp = kmsg.TransactionState(d.state), int64(d.began), int64(d.updated)
-	v.PreviousProducerID, v.NextProducerID, v.ClientTransactionVersion = int64(d.previous), int64(d.next), d.version
+	v.PreviousProducerID, v.NextProducerID, v.ClientTransactionVersion = int64(d.previousProducer),
+		int64(d.nextProducer), d.version
 	if d.state != Empty {
 		v.Topics = []kmsg.TxnMetadataValueTopic{} // Kafka rejects null here
 	}
-	for _, p := range d.places {
+	for _, p := range d.partitions {
 		if n := len(v.Topics); n == 0 || v.Topics[n-1].Topic != p.topic {
 			v.Topics = append(v.Topics, kmsg.TxnMetadataValueTopic{Topic: p.topic})
 		}
@@ -168,9 +169,10 @@ func (s *Shard) AppendStored(dst []byte) []byte {
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		d := &s.ids[id].stored
+		d := &s.ids[id].storedState
 		dst = fmt.Appendf(dst, "%q %v producer %d epoch %d previous %d next %d timeout %d version %d began %d updated %d %v\n",
-			id, d.state, d.producer, d.epoch, d.previous, d.next, d.timeoutMs, d.version, d.began, d.updated, d.places)
+			id, d.state, d.producer, d.epoch, d.previousProducer, d.nextProducer, d.timeoutMs, d.version, d.began,
+			d.updated, d.partitions)
 	}
 	return dst
 }

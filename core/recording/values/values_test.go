@@ -32,7 +32,7 @@ type inner struct {
 	Text string
 }
 
-func drawSample(t *rapid.T) sample { return rapid.Make[sample]().Draw(t, "sample") }
+func randomSample(t *rapid.T) sample { return rapid.Make[sample]().Draw(t, "sample") }
 
 var keepAll = []mask.Rule{mask.Keep[sample]()}
 
@@ -41,7 +41,7 @@ func TestValuesRoundTrip(t *testing.T) {
 		e, d, form := NewEncoder(keepAll), NewDecoder(nil), FormOf[sample]()
 		var written []sample
 		for range rapid.IntRange(1, 6).Draw(t, "values") {
-			v := drawSample(t)
+			v := randomSample(t)
 			if len(written) > 0 && rapid.Bool().Draw(t, "as before") {
 				v.Inner, v.Name, v.ID = written[0].Inner, written[0].Name, written[0].ID
 			}

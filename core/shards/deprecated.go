@@ -1,0 +1,6 @@
+package shards
+
+// TellShards is the former name of NotifyDeletedTopics.
+//
+// Deprecated: Use NotifyDeletedTopics.
+func (h *Host) TellShards() { h.NotifyDeletedTopics() }
