@@ -29,7 +29,7 @@ func (w *run) checkHealed() {
 		return
 	}
 	if w.PartLater {
-		w.PartFromLeader()
+		w.PartitionFromLeader()
 	}
 	busy := w.Unsettled()
 	if w.Opt.Profile.Replicates() {
@@ -49,8 +49,8 @@ func (w *run) checkHealed() {
 		w.MendWays()
 		w.Note("world", "all is healed")
 	default:
-		if why := w.Disagree(); why == "" {
-			w.JudgeQuorum()
+		if why := w.DescribeDisagreement(); why == "" {
+			w.CheckFinalMetadata()
 			w.Enter(cluster.PhaseStop)
 		} else if w.Now > w.Healed+workload.AgreedBound {
 			w.Fail(cluster.Liveness, "L3", fmt.Sprintf("%s after the faults stopped, the nodes have not converged: %s",

@@ -116,5 +116,5 @@ func (w *run) divergedReplicas() string {
 	for _, n := range w.Nodes {
 		logs, cores = append(logs, n.Logs), append(cores, n.P.CoreView())
 	}
-	return oracle.Differ(w.Newest, logs, cores)
+	return oracle.DescribeDivergence(w.Newest, logs, cores)
 }

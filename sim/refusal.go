@@ -27,7 +27,7 @@ func (w *run) beginRefusal() bool {
 		!n.Serving() || n.P.Stopping {
 		return false
 	}
-	r := &cluster.Refusal{Topics: map[string]record.UUID{}, Cluster: n.P.View.ClusterID,
+	r := &cluster.FinalDamage{Topics: map[string]record.UUID{}, Cluster: n.P.View.ClusterID,
 		InDir: map[stream.ID]stream.DirID{}, Wiped: make([]bool, w.Opt.Dirs)}
 	for t := range n.P.View.Image.Topics() {
 		r.Topics[t.Name] = t.ID
@@ -45,11 +45,11 @@ func (w *run) beginRefusal() bool {
 	r.Before.Logs = logsHeld(n)
 	for _, k := range scenario.LastFaults {
 		if drawn := w.Faults[k].Drawn(); w.Opt.Faults[k] > 0 {
-			w.Decided(k, scenario.FromEnd, drawn)
+			w.RecordDecision(k, scenario.FromEnd, drawn)
 		}
-		b := w.DrawBlow(&w.Faults[k])
+		b := w.RandomFaultParams(&w.Faults[k])
 		if w.Opt.Faults[k] > 0 && strikeLast(n, k, &b) {
-			w.Struck(k, n.Name)
+			w.RecordFault(k, n.Name)
 		}
 	}
 	n.Down("without power")
@@ -166,7 +166,7 @@ func (w *run) judgeReason() {
 	r := w.Refusal
 	for _, file := range r.Spoiled {
 		if strings.Contains(r.Halted, path.Base(file)) ||
-			scenario.ImageRot.Spoils(file) && strings.Contains(r.Halted, "snapshot") {
+			scenario.ImageRot.CorruptsFile(file) && strings.Contains(r.Halted, "snapshot") {
 			w.Reach(mark.HaltedBySpoiled)
 			return
 		}
@@ -195,7 +195,7 @@ func (w *run) judgeServed() {
 		if !s.Failed {
 			offline--
 		}
-		p := w.Ledger.Named(s.Topic, s.Stream.Partition)
+		p := w.Ledger.OraclePartition(s.Topic, s.Stream.Partition)
 		switch {
 		case gone && !s.Failed:
 			w.Fail(cluster.Correctness, "wipe",

@@ -34,7 +34,7 @@ type Result struct {
 	Decisions scenario.Edit
 	Allowed   map[linearizability.Anomaly]int // anomalies in the history that the clients' settings allow
 	Judged    int                             // operations of the history that were checked
-	Known     []workload.Known                // anomalies that readers saw and transaction protocol 1 allows
+	Known     []workload.KnownAnomaly         // anomalies that readers saw and transaction protocol 1 allows
 	Silenced  bool                            // an oracle in Config.Silenced has found a violation
 }
 
@@ -213,7 +213,7 @@ func (w *run) Enter(p cluster.Phase) {
 			n.Heal()
 		}
 		if !w.Alone() {
-			w.HealWays()
+			w.HealNetwork()
 		}
 	case cluster.PhaseRead:
 		w.stopWorkloads()
@@ -256,11 +256,12 @@ func (w *run) Check() {
 	switch {
 	case w.Failure != nil:
 	// keep waiting; oracle L2 limits the wait
-	case done && w.Phase == cluster.PhaseDrain && !w.Alone() && (w.Unmended() != "" || w.AnyApart() || w.restartIdle()):
+	case done && w.Phase == cluster.PhaseDrain && !w.Alone() &&
+		(w.Unmended() != "" || w.AnyDegraded() || w.restartIdle()):
 	case done && w.Phase == cluster.PhaseDrain:
 		w.Enter(cluster.PhaseRead)
 	case done:
-		w.JudgeHistory()
+		w.CheckHistory()
 		for _, n := range w.Nodes {
 			n.CheckFrames()
 		}

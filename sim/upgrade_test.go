@@ -19,7 +19,7 @@ func (sameRelease) Commit() string { return "today" }
 func (sameRelease) Runs(string, int16) bool { return true }
 
 func (sameRelease) Start(func() record.UnixMillis) (scenario.Core, scenario.Wire) {
-	return core.New(), cluster.TodaysWire{}
+	return core.New(), cluster.CurrentWire{}
 }
 
 var upgradeProfile = scenario.Profile{Name: scenario.Upgrade, Rate: scenario.Usual, Release: sameRelease{}}

@@ -162,7 +162,7 @@ func (r *restoreRun) selects(name string) bool {
 // restore point.
 func (r *restoreRun) continuesRestore(ctx context.Context, point *points.Point) (bool, error) {
 	catalog, err := point.Catalog(ctx)
-	if points.Damaged(err) {
+	if points.IsDamaged(err) {
 		catalog, err = point.RecoverCatalog(ctx)
 	}
 	if err != nil || !r.allows(point.Stored) {

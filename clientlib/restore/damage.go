@@ -57,7 +57,7 @@ func (r *restoreRun) verify(ctx context.Context) error {
 		}
 		parts := slices.Collect(slices.Chunk(streams, len(streams)/maxConcurrentRequests+1))
 		err := inParallel(len(parts), func(i int) error { return r.point.Verify(ctx, parts[i]) })
-		if points.Damaged(err) {
+		if points.IsDamaged(err) {
 			return r.damageError("nothing was restored", err)
 		} else if err != nil || !r.ReadData {
 			return err
@@ -215,7 +215,7 @@ func (r *restoreRun) investigateDamage(ctx context.Context, partitions []clientl
 		for _, at := range starts {
 			streams = append(streams, stream.ID{Topic: at.topic.Restore.Source.Topic, Partition: at.partition})
 		}
-		if err = r.point.Verify(ctx, streams); points.Damaged(err) {
+		if err = r.point.Verify(ctx, streams); points.IsDamaged(err) {
 			return r.damageError("the restore has stopped", err)
 		}
 		return err

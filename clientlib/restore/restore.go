@@ -137,9 +137,9 @@ func (r *restoreRun) makePlan(ctx context.Context, brokers int) (err error) {
 			timeOf(r.point.Stored))
 	case errors.Is(err, plan.ErrOptions):
 		return kindError{err, ErrOptions}
-	case points.Damaged(err) && r.SecurityOnly:
+	case points.IsDamaged(err) && r.SecurityOnly:
 		return errorOf(ErrDamaged, "%w; select another point with --point", err)
-	case points.Damaged(err):
+	case points.IsDamaged(err):
 		return r.damageError("nothing was restored", err)
 	case err != nil:
 		return err

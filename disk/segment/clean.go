@@ -35,11 +35,11 @@ import (
 //     did, and the recovery of an interrupted swap would keep some of them.
 
 const (
-	// cleanChunk is the approximate number of bytes that the cleaner reads or writes at a time.
-	cleanChunk = 512 << 10
-	// cleanSlice is the approximate number of bytes that one step processes. That is about 0.1 ms of work, so that
-	// other tasks get the CPU soon.
-	cleanSlice = 64 << 10
+	// cleanerChunkBytes is the approximate number of bytes that the cleaner reads or writes at a time.
+	cleanerChunkBytes = 512 << 10
+	// cleanerStepBytes is the approximate number of bytes that one step processes. That is about 0.1 ms of work, so
+	// that other tasks get the CPU soon.
+	cleanerStepBytes = 64 << 10
 )
 
 // source is a segment to compact.
@@ -65,15 +65,15 @@ type Cleaning struct {
 	sourceIndex int      // index of that source in sources
 	pos         int64    // read position in that file
 	buf         []byte
-	rest        []byte // bytes read but not yet processed, starting at pos
+	unprocessed []byte // bytes read but not yet processed, starting at pos
 
-	mapping   bool
-	keys      compaction.KeyMap
-	keyHashes []compaction.KeySum // key hashes of the current batch
-	fetched   record.Offset       // result of KeyMap.Fetch, stored so that the compiler keeps its loads
-	end       record.Offset       // offset up to which the key map is complete
-	txns      compaction.TransactionsRead
-	markers   compaction.SnapshotMarkers
+	buildingMap  bool
+	keys         compaction.KeyMap
+	keyHashes    []compaction.KeySum // key hashes of the current batch
+	prefetchSink record.Offset       // result of KeyMap.Fetch, stored so that the compiler keeps its loads
+	end          record.Offset       // offset up to which the key map is complete
+	txns         compaction.TransactionsRead
+	markers      compaction.SnapshotMarkers
 
 	producers map[record.ProducerID]producer.Last
 	epoch     record.Epoch // leader epoch of the previous batch
@@ -97,7 +97,8 @@ type cleanedFile struct {
 
 // Clean starts a compaction of the segments in a view of a log. The view may be released once Clean returns.
 func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cleaning, error) {
-	c := &Cleaning{id: v.id, folder: v.folder, dir: d, plan: plan, filter: record.Filter{Codec: codec}, mapping: true, producers: map[record.ProducerID]producer.Last{}, epoch: record.NoEpoch,
+	c := &Cleaning{id: v.id, folder: v.folder, dir: d, plan: plan, filter: record.Filter{Codec: codec},
+		buildingMap: true, producers: map[record.ProducerID]producer.Last{}, epoch: record.NoEpoch,
 		result: contract.Compacted{File: record.NoOffset}}
 	for i := 0; i < len(v.sealed) && v.sealed[i].base < plan.To; i++ {
 		next := v.last.base
@@ -157,11 +158,11 @@ func (c *Cleaning) step() error {
 		return c.endPass()
 	}
 	s := &c.sources[c.sourceIndex]
-	if c.mapping && s.next <= c.plan.From {
+	if c.buildingMap && s.next <= c.plan.From {
 		c.sourceIndex, c.end = c.sourceIndex+1, s.next
 		return nil
 	}
-	if !c.mapping && c.out == nil {
+	if !c.buildingMap && c.out == nil {
 		if s.base >= c.end {
 			return c.finish()
 		}
@@ -184,17 +185,18 @@ func (c *Cleaning) step() error {
 
 // read processes some batches. It first reads a new chunk if the previous one is used up.
 func (c *Cleaning) read(s *source) error {
-	if len(c.rest) == 0 {
+	if len(c.unprocessed) == 0 {
 		var err error
-		if c.rest, err = c.readChunk(s); err != nil {
+		if c.unprocessed, err = c.readChunk(s); err != nil {
 			return err
 		}
 	}
 	path := c.folder + "/" + formats.LogName(s.base)
-	for startPos := c.pos; len(c.rest) > 0 && c.pos-startPos < c.dir.options.Limits.Bytes(cleanSlice); {
-		b, err := batchscan.ParseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
+	for startPos := c.pos; len(c.unprocessed) > 0 && c.pos-startPos < c.dir.options.Limits.Bytes(cleanerStepBytes); {
+		b, err := batchscan.ParseHeader(c.unprocessed[:min(len(c.unprocessed), record.HeaderSize)],
+			int64(len(c.unprocessed)))
 		if err == nil {
-			b.Data = c.rest[:b.Size]
+			b.Data = c.unprocessed[:b.Size]
 			if sum := batchscan.Checksum(b.Data, &b); sum != b.CRC {
 				err = batchscan.Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 			}
@@ -205,7 +207,7 @@ func (c *Cleaning) read(s *source) error {
 		if err != nil {
 			return locate(path, c.pos, err)
 		}
-		if c.mapping {
+		if c.buildingMap {
 			full, err := c.mapBatch(&b)
 			if err != nil {
 				return locate(path, c.pos, err)
@@ -217,11 +219,11 @@ func (c *Cleaning) read(s *source) error {
 		} else if err := c.copyBatch(&b, c.sourceIndex == c.out.last && c.pos+int64(b.Size) == s.size); err != nil {
 			return locate(path, c.pos, err)
 		}
-		c.rest = c.rest[b.Size:]
+		c.unprocessed = c.unprocessed[b.Size:]
 		c.pos += int64(b.Size)
 		c.result.Read += int64(b.Size)
 	}
-	if c.out != nil && len(c.out.buf) >= c.dir.options.Limits.Of(cleanChunk) {
+	if c.out != nil && len(c.out.buf) >= c.dir.options.Limits.Of(cleanerChunkBytes) {
 		return c.write()
 	}
 	return nil
@@ -229,7 +231,7 @@ func (c *Cleaning) read(s *source) error {
 
 // readChunk reads as many whole batches as fit in the buffer. It grows the buffer for a larger batch.
 func (c *Cleaning) readChunk(s *source) ([]byte, error) {
-	want := min(c.dir.options.Limits.Bytes(cleanChunk), s.size-c.pos)
+	want := min(c.dir.options.Limits.Bytes(cleanerChunkBytes), s.size-c.pos)
 	for {
 		if int64(len(c.buf)) < want {
 			c.buf = make([]byte, want)
@@ -292,7 +294,7 @@ func (c *Cleaning) hashKeys(b *record.Batch, raw []byte) error {
 			c.keyHashes = append(c.keyHashes, c.keys.Sum(it.Key, b.BaseOffset+record.Offset(it.OffsetDelta)))
 		}
 	}
-	c.fetched |= c.keys.Fetch(c.keyHashes)
+	c.prefetchSink |= c.keys.Fetch(c.keyHashes)
 	if err := it.Err(); err != nil {
 		return batchscan.Flaw(err.Error())
 	}
@@ -305,8 +307,8 @@ func (c *Cleaning) nextSource() error {
 		_ = c.file.Close() // The file was only read.
 	}
 	next := c.sources[c.sourceIndex].next
-	c.file, c.rest, c.pos, c.sourceIndex = nil, nil, 0, c.sourceIndex+1
-	if c.mapping {
+	c.file, c.unprocessed, c.pos, c.sourceIndex = nil, nil, 0, c.sourceIndex+1
+	if c.buildingMap {
 		c.end = next
 		return nil
 	}
@@ -318,13 +320,13 @@ func (c *Cleaning) nextSource() error {
 
 // endPass switches from building the map to copying, or finishes the compaction after copying.
 func (c *Cleaning) endPass() error {
-	if !c.mapping {
+	if !c.buildingMap {
 		return c.finish()
 	}
 	if c.file != nil {
 		_ = c.file.Close()
 	}
-	c.mapping, c.file, c.rest, c.pos, c.sourceIndex, c.txns = false, nil, nil, 0, 0,
+	c.buildingMap, c.file, c.unprocessed, c.pos, c.sourceIndex, c.txns = false, nil, nil, 0, 0,
 		compaction.NewTransactionsRead(c.aborted)
 	if c.end <= c.plan.From {
 		return fmt.Errorf("%s: the keys of the batch at offset %d do not fit in the deduplication buffer: raise "+

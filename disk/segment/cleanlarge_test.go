@@ -11,7 +11,7 @@ import (
 
 // The cleaner reads a log in pieces, and enlarges its buffer for a batch that exceeds one.
 func TestCleanerReadsLargeBatchesInAnyOrder(t *testing.T) {
-	const small, large, larger = 100, cleanChunk + 1000, cleanChunk + 9000
+	const small, large, larger = 100, cleanerChunkBytes + 1000, cleanerChunkBytes + 9000
 	for _, sizes := range [][]int{{large, large}, {larger, large}, {large, larger}, {larger, small, large}} {
 		t.Run(fmt.Sprint(sizes), func(t *testing.T) {
 			w := newCleanLog()

@@ -69,8 +69,9 @@ func (d *Dir) Folders() ([]Folder, error) {
 				return nil, err
 			}
 		} else if strings.HasSuffix(name, formats.StraySuffix) {
-			d.leave(name, "this stray directory holds a partition that is not in the cluster metadata: delete it if "+
-				"you do not need its records")
+			d.recordUnused(name,
+				"this stray directory holds a partition that is not in the cluster metadata: delete it if "+
+					"you do not need its records")
 		} else if formats.IsDeletedName(name) {
 			folders = append(folders, Folder{Name: name, doomed: true})
 		} else if topic, partition, ok := formats.ParseFolder(name); ok {
@@ -171,7 +172,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		return id, false, nil
 	}
 	if slices.ContainsFunc(names, func(n string) bool { return n != formats.MetadataFile && !isEpochMarker(n) }) {
-		d.leave(folder.Name, "the directory is named like a partition but contains other files")
+		d.recordUnused(folder.Name, "the directory is named like a partition but contains other files")
 		return id, false, nil
 	}
 	return id, false, d.removeFolder(folder.Name)

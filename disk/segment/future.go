@@ -30,8 +30,8 @@ func copyName(f *contract.Future, suffix string) string {
 	return fmt.Sprintf("%s.%x%s", formats.FolderName(f.Topic, f.Stream.Partition), f.Name[:], suffix)
 }
 
-// future is the copy of a log that is being moved to another log directory. Kafka calls it a future replica.
-type future struct {
+// futureReplica is the copy of a log that is being moved to another log directory. Kafka calls it a future replica.
+type futureReplica struct {
 	dir       *Dir // used for its file system
 	folder    string
 	segs      []*segmentCopy  // sorted by base offset; all but the last are complete
@@ -101,7 +101,7 @@ func (u *Upkeep) copyStep(plan *contract.Move, out *contract.Moved) error {
 	defer done()
 	f := u.futures[plan.Name]
 	if f == nil {
-		f = &future{dir: d, folder: copyName(&plan.Future, futureSuffix)}
+		f = &futureReplica{dir: d, folder: copyName(&plan.Future, futureSuffix)}
 		if err := f.createDir(plan.Stream.Topic); err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (u *Upkeep) copyStep(plan *contract.Move, out *contract.Moved) error {
 
 // createDir durably creates the copy's directory. If it exists, everything except partition.metadata is removed,
 // because the log may have changed in unknown ways since.
-func (f *future) createDir(topic record.UUID) error {
+func (f *futureReplica) createDir(topic record.UUID) error {
 	fs := f.dir.fs
 	if err := fs.Mkdir(f.folder); err != nil && !errors.Is(err, vfs.ErrExist) {
 		return err
@@ -144,7 +144,7 @@ func (f *future) createDir(topic record.UUID) error {
 
 // copyNewData copies about plan.Bytes of the log that the copy still lacks. v is a view of the log, and from is its log
 // directory.
-func (f *future) copyNewData(v *View, from *Dir, plan *contract.Move, buf *[]byte, out *contract.Moved) error {
+func (f *futureReplica) copyNewData(v *View, from *Dir, plan *contract.Move, buf *[]byte, out *contract.Moved) error {
 	out.Behind = true
 	if err := f.dropChanged(v); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (r *segmentCopy) copyFrom(w *segmentReader, limit int64, copied *int64) err
 }
 
 // dropChanged keeps only those segments of the copy that match the current start of the log.
-func (f *future) dropChanged(v *View) error {
+func (f *futureReplica) dropChanged(v *View) error {
 	var kept []*segmentCopy
 	var errs []error
 	for _, r := range f.segs {
@@ -214,7 +214,7 @@ func (f *future) dropChanged(v *View) error {
 }
 
 // seal completes the copy of a closed segment, and copies the producer snapshot at its base offset.
-func (f *future) seal(r *segmentCopy, s *segment, from *Dir, dir string) error {
+func (f *futureReplica) seal(r *segmentCopy, s *segment, from *Dir, dir string) error {
 	paths, err := f.copySnapshots(from, dir, s.base)
 	if err == nil {
 		err = r.end(s, true, paths...)
@@ -226,7 +226,7 @@ func (f *future) seal(r *segmentCopy, s *segment, from *Dir, dir string) error {
 }
 
 // copySnapshots copies the producer snapshots that exist at the offsets, and returns the files to sync.
-func (f *future) copySnapshots(from *Dir, dir string, offsets ...record.Offset) (paths []string, err error) {
+func (f *futureReplica) copySnapshots(from *Dir, dir string, offsets ...record.Offset) (paths []string, err error) {
 	for _, at := range offsets {
 		name := formats.SnapshotName(at)
 		text, err := readSmall(from.fs, dir+"/"+name, false)
@@ -244,7 +244,7 @@ func (f *future) copySnapshots(from *Dir, dir string, offsets ...record.Offset) 
 	return paths, nil
 }
 
-func (f *future) writeSmall(name string, text []byte) error {
+func (f *futureReplica) writeSmall(name string, text []byte) error {
 	file, err := f.dir.createNew(f.folder + "/" + name)
 	if err != nil {
 		return err

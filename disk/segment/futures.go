@@ -79,8 +79,9 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 			arrived = arrived || has
 		}
 		if !arrived {
-			d.leave(copyName(f, movedSuffix), "the partition was moved to a log directory that is now missing: if "+
-				"that log directory is permanently lost and no other broker has the records, rename this directory to "+
+			d.recordUnused(copyName(f, movedSuffix), "the partition was moved to a log directory that is now "+
+				"missing: if that log directory is permanently lost and no other broker has the records, "+
+				"rename this directory to "+
 				formats.FolderName(f.Topic, f.Stream.Partition)+"; otherwise delete it")
 		} else if err := d.discard(f, movedSuffix); err != nil {
 			return &DirError{d.id, err}
@@ -126,9 +127,9 @@ func Futures(dirs []*Dir) (all []contract.Future, err error) {
 			knows := func(d *Dir) bool { return d.logs[f.Stream] != nil || d.list.streams[f.Stream] != "" }
 			if all = append(all, f); !slices.ContainsFunc(dirs, knows) {
 				d.list.streams[f.Stream], d.list.torn = f.Topic, true
-				d.leave(copyName(&f, futureSuffix), "this is an incomplete copy from an interrupted move, and the "+
-					"log directory with the complete partition is missing: restore that log directory, or let other "+
-					"brokers lead the partition")
+				d.recordUnused(copyName(&f, futureSuffix), "this is an incomplete copy from an interrupted move, "+
+					"and the log directory with the complete partition is missing: restore that log directory, "+
+					"or let other brokers lead the partition")
 			}
 		}
 	}

@@ -100,7 +100,7 @@ func (d *Dir) renameFolder(from, to string) error {
 }
 
 // complete copies everything that the copy still lacks and makes it durable.
-func (h *Handover) complete(u *Upkeep, f *future) error {
+func (h *Handover) complete(u *Upkeep, f *futureReplica) error {
 	l := h.log
 	if _, err := f.dir.fs.List(l.folder); !errors.Is(err, vfs.ErrNotExist) {
 		return fmt.Errorf("%w: %s already exists in the destination log directory", errRetryLater, l.folder)
@@ -132,7 +132,7 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 }
 
 // copyState gives the copy exactly the producer snapshots and leader epochs of the log. It returns the files to sync.
-func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
+func (f *futureReplica) copyState(l *Log, from *Dir) ([]string, error) {
 	names, err := f.dir.fs.List(f.folder)
 	if err != nil {
 		return nil, err
@@ -166,7 +166,7 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 
 // promote turns the copy into the log. This cannot be undone: if the destination fails now, the log is in a failed log
 // directory, and the next startup completes the move.
-func (h *Handover) promote(u *Upkeep, f *future) {
+func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 	old := h.log
 	l := &Log{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
 		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots, swaps: old.swaps}

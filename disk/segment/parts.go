@@ -86,7 +86,7 @@ func (v *View) Damage(from, to record.Offset) (lost contract.OffsetRange, found 
 		s := v.segment(i)
 		w := segmentReader{s: s, path: v.path(s), next: s.base, buf: new([]byte)}
 		for s.next > from && s.base < to && !w.ended() && w.next <= to {
-			_, h, err := w.nextBatches(walkChunk)
+			_, h, err := w.nextBatches(readChunkBytes)
 			if err != nil {
 				return lost, false
 			} else if h != nil && h.lost().To > from {

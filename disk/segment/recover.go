@@ -36,7 +36,7 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	}
 	names, err := d.fs.List(folder.Name)
 	if errors.Is(err, vfs.ErrNotDir) {
-		d.leave(folder.Name, "the file is named like a partition but is not a directory")
+		d.recordUnused(folder.Name, "the file is named like a partition but is not a directory")
 		return nil, nil, nil
 	}
 	if err != nil {

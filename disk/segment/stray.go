@@ -22,7 +22,7 @@ type unusedEntries struct {
 	list []Left
 }
 
-func (d *Dir) leave(name, why string) {
+func (d *Dir) recordUnused(name, why string) {
 	d.left.mu.Lock()
 	defer d.left.mu.Unlock()
 	d.left.list = append(d.left.list, Left{name, why})
@@ -43,9 +43,10 @@ func (d *Dir) setAsideUnidentified(dir Folder, why error) error {
 	if err != nil {
 		return err
 	}
-	d.leave(name, fmt.Sprintf("the directory was renamed from %s, because it contains segments but their topic ID is "+
-		"unknown (%v): restore %s and the original name, or delete the directory", dir.Name, why,
-		formats.MetadataFile))
+	d.recordUnused(name,
+		fmt.Sprintf("the directory was renamed from %s, because it contains segments but their topic ID is "+
+			"unknown (%v): restore %s and the original name, or delete the directory", dir.Name, why,
+			formats.MetadataFile))
 	return errors.Join(d.fs.Rename(dir.Name, name), d.fs.SyncDir(""))
 }
 

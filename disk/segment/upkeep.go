@@ -25,14 +25,16 @@ type Host interface {
 // concurrently with the other kinds. A Handover counts as a move.
 type Upkeep struct {
 	host         Host
-	futures      map[record.UUID]*future
+	futures      map[record.UUID]*futureReplica
 	activeRepair *segmentRepair
 
 	moveBuf, scrubBuf, repairBuf []byte
 }
 
 // NewUpkeep returns an Upkeep for the Host's log directories.
-func NewUpkeep(host Host) *Upkeep { return &Upkeep{host: host, futures: map[record.UUID]*future{}} }
+func NewUpkeep(host Host) *Upkeep {
+	return &Upkeep{host: host, futures: map[record.UUID]*futureReplica{}}
+}
 
 // IsUpkeep reports whether Upkeep.Do handles the job.
 func IsUpkeep(job *contract.Job) bool {

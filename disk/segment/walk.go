@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// walkChunk is the approximate number of bytes that a segmentReader reads at a time.
-	walkChunk = 512 << 10
-	// walkTries is the number of failed reads after which a position counts as corrupt, since one failure may be
+	// readChunkBytes is the approximate number of bytes that a segmentReader reads at a time.
+	readChunkBytes = 512 << 10
+	// maxReadAttempts is the number of failed reads after which a position counts as corrupt, since one failure may be
 	// transient.
-	walkTries = 3
+	maxReadAttempts = 3
 )
 
 // segmentReader reads a segment concurrently with its normal use, and returns only batches that it has verified.
@@ -48,8 +48,8 @@ func (w *segmentReader) skip(h *hole) { w.pos, w.next = h.pos, h.To }
 // nextBatches returns about limit bytes of batches, which stay valid until the next call, or the hole at the current
 // position. An unreadable range also counts as a hole. An error means that no read could be attempted.
 func (w *segmentReader) nextBatches(limit int64) (batches []byte, h *hole, err error) {
-	limit = min(limit, walkChunk)
-	for range walkTries {
+	limit = min(limit, readChunkBytes)
+	for range maxReadAttempts {
 		if batches, err = w.read(limit); err == nil || errors.Is(err, vfs.ErrTooMany) {
 			return batches, nil, err
 		}
@@ -68,7 +68,7 @@ func (w *segmentReader) read(limit int64) ([]byte, error) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize)
 	first, err := sc.Header(w.pos)
 	// Verify the batch before allocating memory for a length that may be corrupt.
-	if err == nil && first.Size > walkChunk {
+	if err == nil && first.Size > readChunkBytes {
 		_, err = batchscan.New(w.s.file, w.path, sc.End, batchscan.RecoverChunk).Batch(w.pos)
 	}
 	if err != nil {

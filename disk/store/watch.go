@@ -11,10 +11,12 @@ import (
 const (
 	// watchInterval is the time between two checks for files that another process has removed.
 	watchInterval = time.Second
-	// watchLogs is the number of active segments per log directory that are checked in each interval, in rotation.
-	watchLogs = 128
-	// watchBatch is the number of segments that are checked at a time while holding the lock, which blocks appends.
-	watchBatch = 8
+	// segmentsPerInterval is the number of active segments per log directory that are checked in each interval, in
+	// rotation.
+	segmentsPerInterval = 128
+	// segmentsPerLock is the number of segments that are checked at a time while holding the lock, which blocks
+	// appends.
+	segmentsPerLock = 8
 )
 
 // watch checks journals and active segments until the store closes.
@@ -44,8 +46,8 @@ func (l *lane) watch(due []stream.ID) []stream.ID {
 	l.journalDue = true
 	events := l.checkJournal(nil)
 	l.dirMu.Unlock()
-	count := min(len(due), watchLogs)
-	for batch := range slices.Chunk(due[:count], watchBatch) {
+	count := min(len(due), segmentsPerInterval)
+	for batch := range slices.Chunk(due[:count], segmentsPerLock) {
 		l.dirMu.Lock()
 		events = l.dir.CheckSegments(batch, events)
 		l.dirMu.Unlock()

@@ -18,16 +18,16 @@ import (
 // Keys holds the public keys of an issuer and verifies its tokens. While the issuer is unreachable, the last keys
 // fetched stay valid.
 type Keys struct {
-	issuer  security.Issuer
-	url     *url.URL
-	client  *http.Client
-	log     *slog.Logger
-	wanted  chan struct{} // signals that a token matched no key
-	skipped []skippedKey  // keys skipped by the last fetch; only Run uses this
+	issuer         security.Issuer
+	url            *url.URL
+	client         *http.Client
+	log            *slog.Logger
+	fetchRequested chan struct{} // signals that a token matched no key
+	skipped        []skippedKey  // keys skipped by the last fetch; only Run uses this
 
-	mu   sync.Mutex
-	keys map[string][]jose.JSONWebKey // by key ID; nil until the first successful fetch
-	next chan struct{}                // closed at the end of the next fetch that starts
+	mu            sync.Mutex
+	keys          map[string][]jose.JSONWebKey // by key ID; nil until the first successful fetch
+	nextFetchDone chan struct{}                // closed at the end of the next fetch that starts
 }
 
 const (
@@ -47,16 +47,16 @@ func NewKeys(issuer *security.Issuer, log *slog.Logger) (*Keys, error) {
 		return nil, err
 	}
 	client, err := Client(&issuer.Endpoint)
-	return &Keys{issuer: *issuer, url: u, client: client, log: log, wanted: make(chan struct{}, 1),
-		next: make(chan struct{})}, err
+	return &Keys{issuer: *issuer, url: u, client: client, log: log, fetchRequested: make(chan struct{}, 1),
+		nextFetchDone: make(chan struct{})}, err
 }
 
 // Run refreshes the keys until the context is canceled.
 func (k *Keys) Run(ctx context.Context) {
 	for failures := 0; ; {
 		k.mu.Lock()
-		ended := k.next
-		k.next = make(chan struct{})
+		ended := k.nextFetchDone
+		k.nextFetchDone = make(chan struct{})
 		k.mu.Unlock()
 		keys, err := k.fetch(ctx)
 		minWait, maxWait := minFetchInterval, milliseconds(k.issuer.RefreshMs)
@@ -78,7 +78,7 @@ func (k *Keys) Run(ctx context.Context) {
 			k.mu.Unlock()
 		}
 		close(ended)
-		if !pause(ctx, minWait, nil) || !pause(ctx, maxWait-minWait, k.wanted) {
+		if !pause(ctx, minWait, nil) || !pause(ctx, maxWait-minWait, k.fetchRequested) {
 			return
 		}
 	}
@@ -101,10 +101,10 @@ func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 func (k *Keys) find(id string, fresh bool) (keys []jose.JSONWebKey, known bool) {
 	if fresh {
 		k.mu.Lock()
-		next := k.next
+		next := k.nextFetchDone
 		k.mu.Unlock()
 		select {
-		case k.wanted <- struct{}{}:
+		case k.fetchRequested <- struct{}{}:
 		default:
 		}
 		pause(context.Background(), keyWaitTimeout, next)

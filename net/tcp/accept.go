@@ -102,7 +102,7 @@ type place struct {
 func (s *Server) take(l listener, nc net.Conn) {
 	host, _, _ := net.SplitHostPort(nc.RemoteAddr().String())
 	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name), files: 1}
-	if s.overRate(l, nc, p) {
+	if s.closeIfOverRate(l, nc, p) {
 		return
 	}
 	by := l.by

@@ -5,12 +5,12 @@ package tcp
 import "syscall"
 
 const (
-	sendsFiles   = false
-	securedFiles = 1
+	sendsFiles            = false
+	descriptorsPerTLSConn = 1
 )
 
 func descriptorOf(c *conn) (fd int) {
-	raw, _ := c.socket.(*streamSocket).under.(syscall.Conn).SyscallConn()
+	raw, _ := c.socket.(*streamSocket).rawConn.(syscall.Conn).SyscallConn()
 	_ = raw.Control(func(its uintptr) { fd = int(its) })
 	return fd
 }

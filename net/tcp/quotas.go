@@ -21,29 +21,29 @@ type Quotas interface {
 
 // decode calls Decode or DecodeLight on the connection's state machine. If any request time quota is configured, it
 // charges the decoding time.
-func (c *conn) decode(f wire.Frame, light bool) (v wire.Verdict, later bool, err error) {
+func (c *conn) decode(f wire.Frame, light bool) (v wire.Verdict, deferred bool, err error) {
 	env := c.s.broker.Env()
 	var began time.Time
 	if env != nil && env.Quotas.Has(quota.Request) {
 		began = time.Now()
 	}
 	if light {
-		v, later, err = c.machine.DecodeLight(env, f)
+		v, deferred, err = c.machine.DecodeLight(env, f)
 	} else {
 		v, err = c.machine.Decode(env, f)
 	}
 	if !began.IsZero() && v.Request != nil {
 		c.s.cfg.Quotas.Worked(env.Quotas, v.Request, began)
 	}
-	return v, later, err
+	return v, deferred, err
 }
 
-// maxHeld limits the number of rejected connections that are held open before they are closed.
-const maxHeld = 200
+// maxHeldConnections limits the number of rejected connections that are held open before they are closed.
+const maxHeldConnections = 200
 
-// overRate closes a connection whose address exceeds its connection rate quota, and reports whether it does. The delay
-// before the close does not block other connections.
-func (s *Server) overRate(l listener, nc net.Conn, p place) bool {
+// closeIfOverRate closes a connection whose address exceeds its connection rate quota, and reports whether it does. The
+// delay before the close does not block other connections.
+func (s *Server) closeIfOverRate(l listener, nc net.Conn, p place) bool {
 	if p.inside || s.cfg.Quotas == nil {
 		return false
 	}
@@ -53,7 +53,7 @@ func (s *Server) overRate(l listener, nc net.Conn, p place) bool {
 	}
 	s.lines.write(slog.LevelWarn, kindRate, "connection refused: its address is above its connection_creation_rate",
 		"peer", nc.RemoteAddr().String(), "listener", l.name, "hint", "to see the quota, run: odradek quota list")
-	if s.held.Add(1) > maxHeld {
+	if s.held.Add(1) > maxHeldConnections {
 		hold = 0
 	}
 	time.AfterFunc(hold, func() {

@@ -10,15 +10,15 @@ import (
 // not wait for that work (design record 75). A connection always has the same responder. The requests in flight bound
 // the length of its queue.
 type responder struct {
-	mu     sync.Mutex
-	wake   sync.Cond
-	queue  []delivery
-	active bool // run has not returned
-	ending bool
+	mu       sync.Mutex
+	wake     sync.Cond
+	queue    []pinnedReply
+	active   bool // run has not returned
+	stopping bool
 }
 
-// delivery is a reply together with the pins that keep its segment files open.
-type delivery struct {
+// pinnedReply is a reply together with the pins that keep its segment files open.
+type pinnedReply struct {
 	reply contract.Reply
 	pins  []Pin
 }
@@ -38,7 +38,7 @@ func (s *Server) stopResponders() {
 	for i := range s.responders {
 		r := &s.responders[i]
 		r.mu.Lock()
-		r.ending = true
+		r.stopping = true
 		r.wake.Signal()
 		r.mu.Unlock()
 	}
@@ -46,7 +46,7 @@ func (s *Server) stopResponders() {
 }
 
 // post queues replies. If the responder is not running, the server has no connections, and post drops them.
-func (r *responder) post(replies []delivery) {
+func (r *responder) post(replies []pinnedReply) {
 	r.mu.Lock()
 	active := r.active
 	if active {
@@ -63,11 +63,11 @@ func (r *responder) post(replies []delivery) {
 }
 
 func (r *responder) run(s *Server) {
-	var batch []delivery
+	var batch []pinnedReply
 	var replies Replies
 	for {
 		r.mu.Lock()
-		for len(r.queue) == 0 && !r.ending {
+		for len(r.queue) == 0 && !r.stopping {
 			r.wake.Wait()
 		}
 		batch, r.queue = r.queue, batch[:0]
@@ -84,17 +84,17 @@ func (r *responder) run(s *Server) {
 	}
 }
 
-// handOver buffers a reply for the responder of its connection.
-func (r *Replies) handOver(s *Server, reply *contract.Reply, pins []Pin) {
+// bufferReply buffers a reply for the responder of its connection.
+func (r *Replies) bufferReply(s *Server, reply *contract.Reply, pins []Pin) {
 	if r.server != s {
 		r.post()
-		r.server, r.outgoing = s, make([][]delivery, len(s.responders))
+		r.server, r.outgoing = s, make([][]pinnedReply, len(s.responders))
 	}
 	at := uint64(reply.Conn) % uint64(len(r.outgoing))
-	r.outgoing[at] = append(r.outgoing[at], delivery{*reply, pins})
+	r.outgoing[at] = append(r.outgoing[at], pinnedReply{*reply, pins})
 }
 
-// post passes the replies that handOver has buffered to their responders.
+// post passes the replies that bufferReply has buffered to their responders.
 func (r *Replies) post() {
 	for i, replies := range r.outgoing {
 		if len(replies) > 0 {

@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// securedFiles is the number of file descriptors that a TLS connection uses after its handshake: the client's socket
-// and a socket pair.
-const securedFiles = 3
+// descriptorsPerTLSConn is the number of file descriptors that a TLS connection uses after its handshake: the client's
+// socket and a socket pair.
+const descriptorsPerTLSConn = 3
 
 // tlsBridge is a client's TLS connection. The event loop serves one end of a socket pair like any plaintext connection.
 // Two goroutines, in and out, copy data between the other end and the client.
@@ -53,7 +53,7 @@ func (s *Server) secure(l listener, nc net.Conn, p place, sec *Security) error {
 	}
 	_ = under.raw.Control(func(fd uintptr) { s.cfg.sizeBuffers(int(fd)) }) // A closed socket fails at its next read.
 	oldFiles := p.files
-	if err := s.setFileCount(&p, securedFiles); err != nil {
+	if err := s.setFileCount(&p, descriptorsPerTLSConn); err != nil {
 		return err
 	}
 	theirs, err := t.open()
@@ -154,7 +154,7 @@ func (t *tlsBridge) out() {
 			return
 		}
 		_ = t.tls.SetWriteDeadline(time.Now().Add(t.idle))
-		t.under.gather()
+		t.under.bufferWrites()
 		_, err = t.tls.Write((*buf)[:n])
 		if failed := t.under.flush(); err == nil {
 			err = failed
@@ -211,23 +211,23 @@ type tlsSocket struct {
 	raw      syscall.RawConn
 	blocking bool // true during the handshake
 
-	buf   *[]byte // backing buffer of ahead, or nil
-	ahead []byte
+	buf       *[]byte // backing buffer of readAhead, or nil
+	readAhead []byte
 
-	mu        sync.Mutex // guards writes, because TLS responds to key updates by itself
-	gathering bool
-	gathered  []byte
+	mu          sync.Mutex // guards writes, because TLS responds to key updates by itself
+	buffering   bool
+	writeBuffer []byte
 }
 
 func (c *tlsSocket) Read(p []byte) (int, error) {
 	if c.blocking {
 		return c.Conn.Read(p)
 	}
-	if len(c.ahead) == 0 {
+	if len(c.readAhead) == 0 {
 		return 0, errWouldBlock
 	}
-	n := copy(p, c.ahead)
-	if c.ahead = c.ahead[n:]; len(c.ahead) == 0 {
+	n := copy(p, c.readAhead)
+	if c.readAhead = c.readAhead[n:]; len(c.readAhead) == 0 {
 		c.release()
 	}
 	return n, nil
@@ -240,7 +240,7 @@ func (c *tlsSocket) wait() error {
 		err = io.EOF
 	}
 	if err == nil {
-		c.buf, c.ahead = buf, (*buf)[:n]
+		c.buf, c.readAhead = buf, (*buf)[:n]
 	}
 	return err
 }
@@ -248,24 +248,24 @@ func (c *tlsSocket) wait() error {
 func (c *tlsSocket) release() {
 	if c.buf != nil {
 		copyBuffers.Put(c.buf)
-		c.buf, c.ahead = nil, nil
+		c.buf, c.readAhead = nil, nil
 	}
 }
 
 func (c *tlsSocket) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.gathering {
-		c.gathered = append(c.gathered, p...)
+	if c.buffering {
+		c.writeBuffer = append(c.writeBuffer, p...)
 		return len(p), nil
 	}
 	return c.Conn.Write(p)
 }
 
-// gather buffers all writes until flush.
-func (c *tlsSocket) gather() {
+// bufferWrites buffers all writes until flush.
+func (c *tlsSocket) bufferWrites() {
 	c.mu.Lock()
-	c.gathering = true
+	c.buffering = true
 	c.mu.Unlock()
 }
 
@@ -275,10 +275,10 @@ const maxIdleWriteBuffer = 4 << 10
 func (c *tlsSocket) flush() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.gathering = false
-	_, err := c.Conn.Write(c.gathered)
-	if c.gathered = c.gathered[:0]; cap(c.gathered) > maxIdleWriteBuffer {
-		c.gathered = nil
+	c.buffering = false
+	_, err := c.Conn.Write(c.writeBuffer)
+	if c.writeBuffer = c.writeBuffer[:0]; cap(c.writeBuffer) > maxIdleWriteBuffer {
+		c.writeBuffer = nil
 	}
 	return err
 }

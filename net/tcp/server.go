@@ -291,14 +291,14 @@ func (s *Server) Connections() map[string]int {
 // Replies are answers of the core that are sent together: those to one connection in one piece. One goroutine at a time uses it.
 type Replies struct {
 	answered []*conn
-	server   *Server      // whose responders take outgoing
-	outgoing [][]delivery // by responder
+	server   *Server         // whose responders take outgoing
+	outgoing [][]pinnedReply // by responder
 }
 
 // Add takes an answer. It takes over the pins, one for each extent of a Fetch in the order of the reply, and releases them, whatever happens.
 func (r *Replies) Add(s *Server, reply *contract.Reply, pins []Pin) {
 	if len(s.responders) > 0 {
-		r.handOver(s, reply, pins)
+		r.bufferReply(s, reply, pins)
 	} else {
 		r.accept(s, reply, pins)
 	}

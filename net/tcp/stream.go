@@ -27,21 +27,21 @@ var streamBuffers = sync.Pool{New: func() any { return new([streamBufferBytes]by
 // streamSocket implements socket on any net.Conn, with one goroutine that reads it. A net.Conn has no non-blocking
 // write, so write fills a buffer as the kernel would, and another goroutine drains it.
 type streamSocket struct {
-	c     *conn
-	nc    net.Conn
-	under net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
+	c       *conn
+	nc      net.Conn
+	rawConn net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
 
-	mu       sync.Mutex
-	buf      *[streamBufferBytes]byte // buffered output, or nil
-	filled   int
-	flushing bool
-	awaited  bool   // the connection waits for buffer space
-	released func() // closes the stream; nil while it is in use
-	failed   error
+	mu              sync.Mutex
+	buf             *[streamBufferBytes]byte // buffered output, or nil
+	filled          int
+	flushing        bool
+	waitingForSpace bool   // the connection waits for buffer space
+	released        func() // closes the stream; nil while it is in use
+	failed          error
 }
 
 func (s *Server) plainStream(l listener, nc net.Conn, p place) error {
-	return s.serveStream(l, p, &streamSocket{nc: nc, under: nc}, access.Subject{Principal: access.Anonymous()})
+	return s.serveStream(l, p, &streamSocket{nc: nc, rawConn: nc}, access.Subject{Principal: access.Anonymous()})
 }
 
 func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) error {
@@ -50,11 +50,12 @@ func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) e
 	if err != nil {
 		return err
 	}
-	return s.serveStream(l, p, &streamSocket{nc: t, under: nc}, user)
+	return s.serveStream(l, p, &streamSocket{nc: t, rawConn: nc}, user)
 }
 
 func (s *Server) serveStream(l listener, p place, st *streamSocket, user access.Subject) error {
-	if t, ok := st.under.(*net.TCPConn); ok { // Ignore errors, because the socket also works with its default buffers.
+	// Ignore errors, because the socket also works with its default buffers.
+	if t, ok := st.rawConn.(*net.TCPConn); ok {
 		if s.cfg.ReceiveBuffer > 0 {
 			_ = t.SetReadBuffer(s.cfg.ReceiveBuffer)
 		}
@@ -62,7 +63,7 @@ func (s *Server) serveStream(l listener, p place, st *streamSocket, user access.
 			_ = t.SetWriteBuffer(s.cfg.SendBuffer)
 		}
 	}
-	_, err := s.newConn(l, p, st.under, user, func(c *conn) socket { st.c = c; return st })
+	_, err := s.newConn(l, p, st.rawConn, user, func(c *conn) socket { st.c = c; return st })
 	if err == nil {
 		go st.read()
 	}
@@ -159,8 +160,8 @@ func (st *streamSocket) startFlush() {
 func (st *streamSocket) flush() {
 	for {
 		st.mu.Lock()
-		buf, filled, awaited, released := st.buf, st.filled, st.awaited, st.released
-		st.buf, st.filled, st.awaited = nil, 0, false
+		buf, filled, awaited, released := st.buf, st.filled, st.waitingForSpace, st.released
+		st.buf, st.filled, st.waitingForSpace = nil, 0, false
 		st.flushing = buf != nil || awaited
 		st.mu.Unlock()
 		if awaited {
@@ -187,7 +188,7 @@ func (st *streamSocket) send(b []byte) {
 		return
 	}
 	if _, err := st.nc.Write(b); err != nil {
-		_ = st.under.Close()
+		_ = st.rawConn.Close()
 		st.mu.Lock()
 		st.failed = err
 		st.mu.Unlock()
@@ -198,24 +199,24 @@ func (st *streamSocket) send(b []byte) {
 func (st *streamSocket) awaitRoom() {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	st.awaited = true
+	st.waitingForSpace = true
 	st.startFlush()
 }
 
 func (st *streamSocket) resume() {}
 
-func (st *streamSocket) endReading() { _ = st.under.SetReadDeadline(time.Unix(1, 0)) }
+func (st *streamSocket) endReading() { _ = st.rawConn.SetReadDeadline(time.Unix(1, 0)) }
 
 func (st *streamSocket) end() {
 	st.endReading()
 	if st.c.full != 0 { // The peer has not been reading.
-		_ = st.under.Close()
+		_ = st.rawConn.Close()
 	}
 }
 
 // release closes the stream once its output is written, or after lingerTimeout.
 func (st *streamSocket) release() {
-	abort := func() { _ = st.under.Close() }
+	abort := func() { _ = st.rawConn.Close() }
 	late, hurried := time.AfterFunc(lingerTimeout, abort), context.AfterFunc(st.c.s.hurried, abort)
 	st.mu.Lock()
 	defer st.mu.Unlock()

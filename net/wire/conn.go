@@ -108,7 +108,7 @@ type Conn struct {
 
 	// The reading half.
 	subject  access.Subject // who asks: info's, until the client has logged in
-	login    login
+	login    saslState
 	number   int32
 	names    names
 	policies Policies

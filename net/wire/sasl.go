@@ -14,12 +14,12 @@ import (
 	"odradek/core/security"
 )
 
-// login is the SASL state of a connection. A client sends SaslHandshake and then one or more SaslAuthenticate requests.
-// If sessions expire, it may repeat the exchange to re-authenticate. After a failure, the broker sends the response and
-// closes the connection.
+// saslState is the SASL state of a connection. A client sends SaslHandshake and then one or more SaslAuthenticate
+// requests. If sessions expire, it may repeat the exchange to re-authenticate. After a failure, the broker sends the
+// response and closes the connection.
 //
 // Until the client has authenticated, only ApiVersions and these two requests are served.
-type login struct {
+type saslState struct {
 	exchange        *security.Login                  // the exchange in progress, or nil
 	mechanism       string                           // empty until the client has authenticated
 	authenticatedAt int64                            // the time of the last authentication
@@ -165,7 +165,7 @@ func (c *Conn) completeAuthentication() (sessionMs int64) {
 	if c.subject.Groups = exchange.Groups; c.subject != previous {
 		c.rights = aclCache{} // the cached verdicts and the fetch session depend on the groups
 	}
-	*l = login{mechanism: exchange.Mechanism, scramCredential: exchange.Credential(), token: exchange.Token()}
+	*l = saslState{mechanism: exchange.Mechanism, scramCredential: exchange.Credential(), token: exchange.Token()}
 	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 ||
 		exchange.HoldsMs > 0 && exchange.HoldsMs < sessionMs {
 		sessionMs = exchange.HoldsMs

@@ -35,7 +35,7 @@ func checkRecordings(out, errOut io.Writer, paths []string) error {
 		now = at
 		w.Observe(id, p)
 	}
-	s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Watch: watch})
+	s := story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow, Watch: watch})
 	_, now = s.Span()
 	checked := w.End()
 	for _, line := range s.Summary() {
@@ -69,7 +69,7 @@ func (f *flags) modelOnRecordings(errOut io.Writer) error {
 	if err != nil {
 		return err
 	}
-	in, err := incidentOf(story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Lenient: true}))
+	in, err := incidentOf(story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow, Lenient: true}))
 	if f.drawn.Name, f.drawn.Like = scenario.Brief, in; err == nil && len(in.Nodes) > 1 {
 		f.drawn.Name = scenario.Cluster
 	}
@@ -77,7 +77,7 @@ func (f *flags) modelOnRecordings(errOut io.Writer) error {
 }
 
 // faultsByEvent maps each kind of timeline event to the faults that reproduce it.
-var faultsByEvent = map[story.Kind]scenario.Mishaps{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
+var faultsByEvent = map[story.Kind]scenario.FailureKinds{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
 	story.StoodStill: scenario.Pauses,
 	story.DiskFull:   scenario.FullDisks, story.DiskSlow: scenario.SlowDisks, story.DiskFailed: scenario.FailedDisk}
 

@@ -41,7 +41,7 @@ FILE is a file from "odradek recording save", or a node's recording directory.
 
 With "why", trace an error or delay that a client saw back to its root cause. SUBJECT is a
 partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
-  ` + story.Asks + `
+  ` + story.SymptomWords + `
 
 With --at and without "why" or --html, stop at that time and read debugger commands.
 
@@ -140,7 +140,7 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	s := story.Tell(pieces, story.Options{Slow: f.slow})
+	s := story.BuildTimeline(pieces, story.Options{Slow: f.slow})
 	filter := story.Filter{Subject: f.about, All: f.all}
 	for flag, to := range map[*string]*time.Time{&f.at: &q.At, &f.from: &filter.From, &f.to: &filter.To} {
 		if *flag != "" {

@@ -174,7 +174,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, output)
 		}
 		pieces, _ := archive.Open(path)
-		s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow})
+		s := story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow})
 		if err := s.Page(new(bytes.Buffer), story.Filter{All: true}, story.Question{}); err != nil || len(s.Damage) > 0 {
 			t.Errorf("seed %d of %s: %v %v", seed, profile, err, s.Damage)
 		}

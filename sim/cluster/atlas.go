@@ -86,17 +86,18 @@ func (n *Node) MayHurt(topic int, partition int32, batches []oracle.Batch) bool 
 		return false // judges look at the new file when the core hears of it
 	}
 	if n.RotsTail {
-		return !slices.ContainsFunc(batches, func(b oracle.Batch) bool { return !w.Replicas.Spare(id, b, n.Self()) })
+		return !slices.ContainsFunc(batches,
+			func(b oracle.Batch) bool { return !w.Replicas.HasOtherCopy(id, b, n.Self()) })
 	}
 	all := n.BatchesOf(n.LogPaths(w.Opt.Topics[topic].Name, partition))
 	last := batches[len(batches)-1]
-	if !slices.ContainsFunc(all, func(s Stored) bool {
+	if !slices.ContainsFunc(all, func(s BatchLocation) bool {
 		return s.Batch.BaseOffset >= last.Next && w.Replicas.Committed(id, oracle.BatchOf(&s.Batch))
 	}) {
 		return false
 	}
 	for _, b := range batches {
-		if !w.Replicas.Committed(id, b) || !w.Replicas.Spare(id, b, n.Self()) {
+		if !w.Replicas.Committed(id, b) || !w.Replicas.HasOtherCopy(id, b, n.Self()) {
 			return false
 		}
 	}
@@ -125,7 +126,7 @@ func (w *World) mended(topic int, partition int32) {
 		return
 	}
 	name := fmt.Sprintf("%s-%d", w.Opt.Topics[topic].Name, partition)
-	w.Replicas.Remade(part.HurtBy.Self(), name)
+	w.Replicas.ReplicaRecopied(part.HurtBy.Self(), name)
 	w.Note(part.HurtBy.Name, "all corrupt data has been repaired in this node's replica of partition "+name)
 	w.Reach(mark.ReplicaMended)
 	part.Damaged, part.Posed, part.WasHurt, part.MendedAt, part.HurtBy = nil, nil, true, w.Now, nil
@@ -243,7 +244,7 @@ func (n *Node) leadsHurt(id stream.ID) bool {
 
 // LedHurt reports whether a damaged replica has led a partition, there being nobody else: what it had lost, and what it knew of its producers, is gone, and nobody promises more.
 func (l *ledger) LedHurt(topic string, partition int32) bool {
-	p := l.Named(topic, partition)
+	p := l.OraclePartition(topic, partition)
 	return p != nil && p.LedDamaged
 }
 

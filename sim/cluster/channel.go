@@ -115,7 +115,7 @@ func (n *Node) accept(ch *Channel) {
 	p.Conns[c.ID] = c
 	ch.Server, ch.Taken, ch.Life, ch.Powers, ch.Since = c, true, n.Life, n.powers, int64(n.W.Events)
 	if !n.W.Alone() {
-		ch.Powers = n.W.Records.Powers() // what a node serves may have been on others' disks
+		ch.Powers = n.W.Records.PowerLosses() // what a node serves may have been on others' disks
 	}
 	for side := range n.Shut {
 		ch.Net.Stall(simnet.Side(side), int64(ch.heldUp(simnet.Side(side))))
@@ -491,7 +491,7 @@ func (c *serverConn) flush() {
 			continue
 		}
 		if c.ch.LosesReply && !c.ch.broken {
-			c.n.W.Struck(scenario.ReplyLost, c.ch.Name)
+			c.n.W.RecordFault(scenario.ReplyLost, c.ch.Name)
 			c.ch.Reset(true)
 		}
 		c.ch.Send(simnet.Server, bytes)

@@ -13,8 +13,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Stored is the location of a batch in the durable contents of a disk.
-type Stored struct {
+// BatchLocation is the location of a batch in the durable contents of a disk.
+type BatchLocation struct {
 	Path     string
 	Pos, End int64
 	Batch    record.Batch
@@ -29,7 +29,7 @@ func (n *Node) LogPaths(topic string, partition int32) []string {
 }
 
 // BatchesOf returns the intact batches of the given files that are durable and that a process would read unchanged.
-func (n *Node) BatchesOf(paths []string) (all []Stored) {
+func (n *Node) BatchesOf(paths []string) (all []BatchLocation) {
 	for i, path := range paths {
 		data, _ := n.Disk.DurableData(path)
 		seen, err := n.Disk.Peek(path)
@@ -42,7 +42,7 @@ func (n *Node) BatchesOf(paths []string) (all []Stored) {
 			end := pos + int64(b.Size)
 			if b.CheckCRC() == nil && end <= int64(len(seen)) && bytes.Equal(data[pos:end], seen[pos:end]) {
 				b.Data = nil
-				all = append(all, Stored{path, pos, end, b, i == len(paths)-1})
+				all = append(all, BatchLocation{path, pos, end, b, i == len(paths)-1})
 			}
 			pos = end
 		}
@@ -139,8 +139,8 @@ func (p *partLedger) firstUnexplainedLoss(x contract.OffsetRange) (record.Offset
 	return 0, false
 }
 
-// Hurt records that the simulator has corrupted a range of offsets in a partition.
-func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
+// RecordCorruption records that the simulator has corrupted a range of offsets in a partition.
+func (l *ledger) RecordCorruption(topic int, partition int32, s oracle.Span) {
 	p := l.Part(topic, partition)
 	for _, h := range p.Damaged {
 		// A single intact batch between two corrupt ones counts as lost too. Without a valid header after it, recovery
@@ -154,19 +154,19 @@ func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
 	p.Damaged = append(p.Damaged, s)
 }
 
-// HurtFrom reports whether any offset from the given one on was corrupted.
-func (p *partLedger) HurtFrom(offset record.Offset) bool {
+// CorruptedFrom reports whether any offset from the given one on was corrupted.
+func (p *partLedger) CorruptedFrom(offset record.Offset) bool {
 	return slices.ContainsFunc(p.Damaged, func(h oracle.Span) bool { return h.To > offset })
 }
 
 // isCorrupted reports whether the node's replica of a partition was corrupted or replaced with a stale copy.
 func (n *Node) isCorrupted(topic string, partition int32) bool {
-	p := n.W.Ledger.Named(topic, partition)
+	p := n.W.Ledger.OraclePartition(topic, partition)
 	return p != nil && p.HurtHere(n) || hasStaleCopy(n, topic, partition)
 }
 
-// Named returns the oracle state of a partition, or nil if it is not a partition of a client's topic.
-func (l *ledger) Named(topic string, partition int32) *partLedger {
+// OraclePartition returns the oracle state of a partition, or nil if it is not a partition of a client's topic.
+func (l *ledger) OraclePartition(topic string, partition int32) *partLedger {
 	for i := range l.topics {
 		if l.w.Opt.Topics[i].Name == topic && int(partition) < len(l.topics[i]) {
 			return &l.topics[i][partition]
@@ -184,5 +184,5 @@ func (n *Node) ledgerOf(id stream.ID) *partLedger {
 	if !ok {
 		return nil
 	}
-	return n.W.Ledger.Named(t.Name, id.Partition)
+	return n.W.Ledger.OraclePartition(t.Name, id.Partition)
 }

@@ -13,20 +13,20 @@ import (
 // This file decides when a partition is not required to make progress. Only faults on the nodes that the partition
 // depends on justify a lack of progress.
 
-// Place is a partition's state in one metadata image.
-type Place struct {
+// PartitionState is a partition's state in one metadata image.
+type PartitionState struct {
 	*image.Partition
 	Topic string
 	ID    stream.ID
 }
 
-func PlaceOf(t *image.Topic, partition int32) Place {
-	return Place{t.Partitions[partition], t.Name, stream.ID{Topic: t.ID, Partition: partition}}
+func PlaceOf(t *image.Topic, partition int32) PartitionState {
+	return PartitionState{t.Partitions[partition], t.Name, stream.ID{Topic: t.ID, Partition: partition}}
 }
 
 // hasCurrentEpoch reports whether the node is serving and has the same partition epoch as p, and therefore knows the
 // same leader and ISR.
-func (n *Node) hasCurrentEpoch(p Place) bool {
+func (n *Node) hasCurrentEpoch(p PartitionState) bool {
 	if !n.Serving() || n.P.View.Image == nil {
 		return false
 	}
@@ -36,7 +36,7 @@ func (n *Node) hasCurrentEpoch(p Place) bool {
 }
 
 // LeaderIn returns the leader of a partition. It returns nil if there is none, or if that node has not started to lead.
-func (w *World) LeaderIn(p Place) *Node {
+func (w *World) LeaderIn(p PartitionState) *Node {
 	if p.Leader < 1 || !w.Nodes[p.Leader-1].hasCurrentEpoch(p) {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (w *World) LeaderIn(p Place) *Node {
 
 // acceptsWrites reports whether a partition has an active leader and enough in-sync replicas. Oracle L8 checks
 // separately that a coordinator loads its log in time.
-func (w *World) acceptsWrites(p Place) bool {
+func (w *World) acceptsWrites(p PartitionState) bool {
 	leader := w.LeaderIn(p)
 	if leader == nil || config.InternalTopic(p.Topic) && !leader.P.Core.Coordinating(p.ID) {
 		return false
@@ -58,8 +58,9 @@ func (w *World) acceptsWrites(p Place) bool {
 	return len(p.Isr) >= min(int(s.MinInsync), len(p.Replicas))
 }
 
-// IsAnyAway reports whether a replica outside the partition's ISR is down, paused or partitioned from the leader.
-func (w *World) IsAnyAway(p Place) bool {
+// AnyReplicaUnreachable reports whether a replica outside the partition's ISR is down, paused or partitioned from the
+// leader.
+func (w *World) AnyReplicaUnreachable(p PartitionState) bool {
 	for _, id := range p.Replicas {
 		n := w.Nodes[id-1]
 		if !slices.Contains(p.Isr, id) && (n.P == nil || max(n.PausedUntil, w.Cuts[n.ID][p.Leader-1]) > w.Now) {
@@ -70,7 +71,7 @@ func (w *World) IsAnyAway(p Place) bool {
 }
 
 // DisturbedUntil returns the latest time at which a fault may have kept the partitions from committing.
-func (w *World) DisturbedUntil(places []Place) Time {
+func (w *World) DisturbedUntil(places []PartitionState) Time {
 	needed := make([]bool, len(w.Nodes))
 	for _, p := range places {
 		if !w.acceptsWrites(p) {
@@ -81,12 +82,12 @@ func (w *World) DisturbedUntil(places []Place) Time {
 		}
 	}
 	for _, n := range w.Nodes {
-		if needed[n.ID] && slices.ContainsFunc(places, func(p Place) bool { return !n.hasCurrentEpoch(p) }) {
+		if needed[n.ID] && slices.ContainsFunc(places, func(p PartitionState) bool { return !n.hasCurrentEpoch(p) }) {
 			return w.Now
 		}
 	}
 	// A leader waits for a replica that it has proposed for the ISR until the controller responds.
-	underReplicated := slices.ContainsFunc(places, func(p Place) bool { return len(p.Isr) < len(p.Replicas) })
+	underReplicated := slices.ContainsFunc(places, func(p PartitionState) bool { return len(p.Isr) < len(p.Replicas) })
 	if underReplicated && !w.addQuorumNodes(needed) {
 		return w.Now
 	}

@@ -59,8 +59,8 @@ func (w *World) MayHaveLost(topic string, partition int32) bool {
 	if w.Keeps(topic) {
 		return false
 	}
-	p := w.Ledger.Named(topic, partition)
-	if p == nil || w.Cfg.BlackBox || p.forked || !w.Durable(topic) && w.Records.Powers() > 0 {
+	p := w.Ledger.OraclePartition(topic, partition)
+	if p == nil || w.Cfg.BlackBox || p.forked || !w.Durable(topic) && w.Records.PowerLosses() > 0 {
 		return true
 	}
 	_, log, led := w.Leads(topic, partition)

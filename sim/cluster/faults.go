@@ -13,9 +13,9 @@ func (w *World) Source(p scenario.Purpose) prng.Source {
 	return scenario.Source(w.Opt.Seed, p)
 }
 
-// Decided records a fault in the run's list of decisions, so that a replay can repeat it. drawn is the position of the
-// fault's PRNG.
-func (w *World) Decided(k scenario.FaultKind, from scenario.Origin, drawn uint64) {
+// RecordDecision records a fault in the run's list of decisions, so that a replay can repeat it. drawn is the position
+// of the fault's PRNG.
+func (w *World) RecordDecision(k scenario.FaultKind, from scenario.Origin, drawn uint64) {
 	w.Decisions.Faults = append(w.Decisions.Faults,
 		scenario.Blow{Kind: scenario.Fault(k), At: w.Now, From: from, Drawn: drawn})
 }
@@ -30,8 +30,8 @@ type Strike struct {
 	Half  bool
 }
 
-// Struck counts an injected fault, and adds it to the trace.
-func (w *World) Struck(k scenario.FaultKind, who string) {
+// RecordFault counts an injected fault, and adds it to the trace.
+func (w *World) RecordFault(k scenario.FaultKind, who string) {
 	w.Counts[k]++
 	w.Note(who, "fault "+scenario.FaultTable[k].Name)
 }
@@ -47,8 +47,8 @@ func (w *World) OpenLinks() []*Channel {
 	return open
 }
 
-// Awaited is a fault that is deferred until the next power loss.
-type Awaited struct {
+// DeferredFault is a fault that is deferred until the next power loss.
+type DeferredFault struct {
 	Kind scenario.FaultKind
 	Blow Strike
 }

@@ -43,7 +43,7 @@ type ailments struct {
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
 
-	AwaitsLoss []Awaited // what falls with the next power loss
+	AwaitsLoss []DeferredFault // what falls with the next power loss
 
 	Recovers bool // what is to be cut is being read: no read is made wrong
 
@@ -106,14 +106,14 @@ func (n *Node) before(op memory.Op) error {
 			op.Kind == memory.OpSyncData) {
 			n.W.Reach(mark.CutInRecovery)
 		}
-		n.W.Struck(scenario.PowerLossAt, n.Name)
+		n.W.RecordFault(scenario.PowerLossAt, n.Name)
 		n.W.Note(n.Name, fmt.Sprintf("before operation %d %s %s", op.N, op.Kind, op.Path))
 		n.LosePower()
 		return nil
 	}
 	if n.CutAtReuse && reusesJournal(n, op) {
 		n.CutAtReuse, n.CutAt = false, op.N+1
-		n.W.Struck(scenario.JournalReuseCut, n.Name)
+		n.W.RecordFault(scenario.JournalReuseCut, n.Name)
 	}
 	if !n.Serving() {
 		n.markNext(op)
@@ -170,7 +170,7 @@ func changesNames(kind memory.OpKind) bool {
 
 func (n *Node) Disarm(k scenario.FaultKind) {
 	n.Armed[k] = false
-	n.W.Struck(k, n.Name)
+	n.W.RecordFault(k, n.Name)
 }
 
 // full counts a quota once a write has met it. A write that was to fall short besides says that there is no
@@ -179,7 +179,7 @@ func (n *Node) full() {
 	n.injected = ""
 	if !n.Met {
 		n.Met = true
-		n.W.Struck(scenario.NoSpace, n.Name)
+		n.W.RecordFault(scenario.NoSpace, n.Name)
 	}
 }
 

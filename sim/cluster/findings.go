@@ -26,7 +26,7 @@ func (f findings) IsDamaged(node record.NodeID, topic string, partition int32) b
 
 // Partition returns the oracle state of a client partition, or nil for any other partition.
 func (f findings) Partition(topic string, partition int32) *oracle.Partition {
-	if p := f.w.Ledger.Named(topic, partition); p != nil {
+	if p := f.w.Ledger.OraclePartition(topic, partition); p != nil {
 		return &p.Partition
 	}
 	return nil
@@ -75,7 +75,7 @@ func (f findings) Retention(node record.NodeID, topic string, partition int32) o
 
 // Unfound returns the corrupted batches of a partition that no recovery has detected.
 func (f findings) Unfound(topic string, partition int32) []oracle.Batch {
-	return f.w.Ledger.Named(topic, partition).Unfound()
+	return f.w.Ledger.OraclePartition(topic, partition).Unfound()
 }
 
 // LeadsDamaged reports whether a new leader has a corrupt replica and no other replica is available.

@@ -15,9 +15,9 @@ import (
 
 // cleaner is a compaction in progress. Its steps are interleaved with other events.
 type cleaner struct {
-	job contract.JobID
-	dir *LogDir
-	c   *segment.Cleaning
+	job      contract.JobID
+	dir      *LogDir
+	cleaning *segment.Cleaning
 
 	check *cleancheck.Pass
 }
@@ -34,7 +34,7 @@ func (n *Node) compact(job *contract.Job) {
 			return
 		}
 		if err == nil {
-			n.P.Cleaner = &cleaner{job: job.ID, dir: d, c: c}
+			n.P.Cleaner = &cleaner{job: job.ID, dir: d, cleaning: c}
 			if t, ok := n.P.Core.logState(job.Stream); ok && !n.W.Cfg.BlackBox {
 				dir := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
 				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, dir, job.Compact, n.codec())
@@ -51,12 +51,12 @@ func (n *Node) compact(job *contract.Job) {
 // cleanStep runs the next step of the compaction.
 func (n *Node) cleanStep() {
 	x := n.P.Cleaner
-	_, notify := x.c.Step()
+	_, notify := x.cleaning.Step()
 	if n.Cut {
 		return
 	}
 	if notify {
-		events := x.dir.Dir.Keep(x.job, x.c, nil)
+		events := x.dir.Dir.Keep(x.job, x.cleaning, nil)
 		x.dir.checkPassedOver()
 		if !readsMayDiffer(n.W) {
 			x.check.Report(events[len(events)-1].Compacted)

@@ -98,7 +98,7 @@ func (n *Node) queueDisk() {
 				n.W.Epochs.Appended(n.lastStep(), op)
 			}
 		case contract.DiskSwap:
-			if x := p.Cleaner; x != nil && op.All && x.c.ID() == op.Stream {
+			if x := p.Cleaner; x != nil && op.All && x.cleaning.ID() == op.Stream {
 				x.check = nil // the core has abandoned the pass, and its files are deleted while it runs
 			}
 		case contract.DiskCreate:
@@ -182,7 +182,7 @@ func (d *LogDir) write() {
 	d.checkPassedOver()
 	d.releaseHeldOps(ops[:done])
 	if !n.W.Cfg.BlackBox {
-		n.Logs.CheckMirror(d.oracleView(), CoreView{n.P.Core},
+		n.Logs.CheckViewMatchesFiles(d.oracleView(), CoreView{n.P.Core},
 			slices.DeleteFunc(slices.Clone(ops[:done]), n.hasHeldOps),
 			d.queue, n.P.swapping)
 	}
@@ -257,7 +257,7 @@ func (d *LogDir) checkPassedOver() {
 		return
 	}
 	if !n.Cut {
-		n.Logs.CheckPassedOver(d.oracleView(), n.injected)
+		n.Logs.CheckIOErrorHandled(d.oracleView(), n.injected)
 	}
 	n.injected = ""
 }

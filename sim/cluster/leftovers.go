@@ -9,8 +9,9 @@ import (
 	"odradek/sim/mark"
 )
 
-// Baring describes the index files that the fault injector deleted from a partition directory before a node started.
-type Baring struct {
+// DeletedIndexes describes the index files that the fault injector deleted from a partition directory before a node
+// started.
+type DeletedIndexes struct {
 	Folder  string
 	Entries map[string]bool // for each deleted index file, whether the rebuilt file must have entries
 }
@@ -50,8 +51,8 @@ func (n *Node) checkIndexesRebuilt() {
 	}
 }
 
-// PutBack is a directory that the injector placed in a log directory, and that the broker must not delete.
-type PutBack struct {
+// PlacedDir is a directory that the injector placed in a log directory, and that the broker must not delete.
+type PlacedDir struct {
 	Name string // prefix of the directory's name; the broker may append a suffix
 	Log  []byte // content of its first segment
 }
@@ -69,7 +70,7 @@ func (n *Node) checkPlacedDirsKept() {
 	}
 }
 
-func (n *Node) hasDirectory(b *PutBack) bool {
+func (n *Node) hasDirectory(b *PlacedDir) bool {
 	for i := range n.W.Opt.Dirs {
 		names, _ := n.Disk.Names(strings.TrimSuffix(n.Disk.Root(i), "/"))
 		for _, name := range names {

@@ -18,7 +18,7 @@ type machine struct {
 // lacks. Its Core is nil if the process runs an earlier release, in which case the methods must not be called.
 type currentCore struct{ *core.Core }
 
-func newCurrentMachine(c *core.Core) *machine { return &machine{c, TodaysWire{}, currentCore{c}} }
+func newCurrentMachine(c *core.Core) *machine { return &machine{c, CurrentWire{}, currentCore{c}} }
 
 // Released reports whether the process runs an earlier release instead of the current code.
 func (m *machine) Released() bool { return m.currentCore.Core == nil }
@@ -34,12 +34,12 @@ func (m *machine) logState(id stream.ID) (core.PartitionState, bool) {
 	return m.LookAtLog(id)
 }
 
-// TodaysWire creates the connection state machines of the current code.
-type TodaysWire struct{}
+// CurrentWire creates the connection state machines of the current code.
+type CurrentWire struct{}
 
-func (TodaysWire) NewConn(info wire.Info) scenario.Conn { return wire.NewConn(info) }
+func (CurrentWire) NewConn(info wire.Info) scenario.Conn { return wire.NewConn(info) }
 
-func (TodaysWire) NewPeer(clientID string, limits wire.PeerLimits, pool wire.Pool) scenario.Peer {
+func (CurrentWire) NewPeer(clientID string, limits wire.PeerLimits, pool wire.Pool) scenario.Peer {
 	return wire.NewPeer(clientID, limits, pool)
 }
 

@@ -37,9 +37,9 @@ type Node struct {
 	// Life counts starts and ends of processes. Events carry it: what was meant for a process that has ended
 	// does not happen.
 	Life        uint32
-	powers      int            // power losses so far
-	PausedUntil Time           // the process does nothing before
-	catchUp     *oracle.Copies // of the process
+	powers      int             // power losses so far
+	PausedUntil Time            // the process does nothing before
+	catchUp     *oracle.CatchUp // of the process
 	Logs        *oracle.Logs
 	session     Time                 // after which the controller gives it up
 	ended       bool                 // it has stopped in order at the end of the run
@@ -48,9 +48,9 @@ type Node struct {
 	DirBy       Time                 // until then for an empty second log directory
 	role        string               // of its controller, for Config.Pairs
 	states      map[stream.ID]string // of its replicas, for Config.Pairs
-	Back        []PutBack            // folders that somebody put into its directories
+	Back        []PlacedDir          // folders that somebody put into its directories
 	Copies      int                  // how many there ever were
-	Gone        *Baring              // index files that somebody removed before this start
+	Gone        *DeletedIndexes      // index files that somebody removed before this start
 	Misread     map[string]int       // how often, by file and position
 	compacted   map[stream.ID]bool   // its logs that were, at some time
 	Cfg         *config.Node         // of its last start, by
@@ -82,13 +82,13 @@ type Node struct {
 // process is one run of the node's program.
 type process struct {
 	Core        *machine
-	shadow      *shadow
+	shadow      *shadowReplay
 	Incarnation record.UUID
 	Fx          contract.Effects
 	did         oracle.Step // the last one
-	answers     *oracle.Answers
+	answers     *oracle.Responses
 	local       *local.Checker // nil for a released core and in black-box runs
-	moment      oracle.Moment
+	moment      oracle.Conditions
 	started     Time
 	pool        *pool
 	prepare     record.Preparer
@@ -330,8 +330,8 @@ func (n *Node) start() {
 	n.Life++
 	p := &process{Core: n.newMachine(), started: n.W.Now, Conns: map[contract.ConnID]*serverConn{},
 		told: map[Lane]Time{}, Where: map[stream.ID]*LogDir{}}
-	p.pool, p.shadow = newPool(&n.RNG), n.newShadow(p.Core)
-	p.answers = oracle.NewAnswers(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
+	p.pool, p.shadow = newPool(&n.RNG), n.newShadowReplay(p.Core)
+	p.answers = oracle.NewResponses(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
 	p.answers.Stable = n.W.Stable
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
@@ -382,7 +382,7 @@ func (n *Node) CutSoon() {
 	rng := &n.W.Faults[scenario.PowerLossAt]
 	drawn := rng.Drawn()
 	if at := rng.IntN(60); rng.IntN(3) == 0 {
-		n.W.Decided(scenario.PowerLossAt, scenario.FromStart, drawn)
+		n.W.RecordDecision(scenario.PowerLossAt, scenario.FromStart, drawn)
 		n.W.Decisions.Faults[len(n.W.Decisions.Faults)-1].Node = n.ID
 		n.CutAt = n.Disk.Ops() + 1 + at
 	}

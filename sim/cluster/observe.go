@@ -85,7 +85,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	switch ev.Kind {
 	case contract.EvIOFailed:
-		n.Logs.CheckGivenUp(n.lastStep(), n.P.Dirs[ev.Dir].oracleView())
+		n.Logs.CheckTakenOffline(n.lastStep(), n.P.Dirs[ev.Dir].oracleView())
 	case contract.EvRequest:
 		if c := n.P.Conns[ev.Request.Conn]; c != nil && !w.Cfg.BlackBox {
 			n.P.answers.Asked(&c.asked, n.moment(), ev.Request)
@@ -126,8 +126,9 @@ func checkOutcomes(n *Node) {
 }
 
 // moment returns the current conditions of the process. The result is valid until the next call.
-func (n *Node) moment() *oracle.Moment {
-	n.P.moment = oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
+func (n *Node) moment() *oracle.Conditions {
+	n.P.moment = oracle.Conditions{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost,
+		Lossy:    n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
 		Forwarding: lastForwardProgress(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core},
 		Image: n.P.View.Image}
@@ -155,7 +156,7 @@ func (n *Node) observeStart(opened []contract.Event) {
 	if !w.Alone() && !n.Forked {
 		w.Quorum.Recovered(n.Self())
 		w.Replicas.Started(n.Self())
-		n.catchUp = oracle.NewCopies(findings{w}, w.Opt.Moves.FollowerRate)
+		n.catchUp = oracle.NewCatchUp(findings{w}, w.Opt.Moves.FollowerRate)
 	}
 	if w.Cfg.BlackBox {
 		return

@@ -42,9 +42,9 @@ func (w *World) States() (text string) {
 	return text
 }
 
-// Disagree describes how the nodes' metadata differs. It returns "" if there is one leader, and all nodes have the
-// same, fully committed and applied metadata log.
-func (w *World) Disagree() string {
+// DescribeDisagreement describes how the nodes' metadata differs. It returns "" if there is one leader, and all nodes
+// have the same, fully committed and applied metadata log.
+func (w *World) DescribeDisagreement() string {
 	leaders := 0
 	end := record.NoOffset
 	for _, n := range w.Nodes {

@@ -13,26 +13,26 @@ import (
 
 // meter implements wire.Meter for a process, and holds the oracle that checks it.
 type meter struct {
-	n       *Node
-	counts  quota.Meter
+	node    *Node
+	usage   quota.Meter
 	checker *quotacheck.Quotas
 }
 
-func (m *meter) now() int64 { return int64(m.n.W.Now / Millisecond) }
+func (m *meter) now() int64 { return int64(m.node.W.Now / Millisecond) }
 
 func (m *meter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
-	return m.counts.Charge(t, kind, who, amount, m.now())
+	return m.usage.Charge(t, kind, who, amount, m.now())
 }
 
 func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32) {
-	m.counts.Told(t, kind, who, throttleMs, m.now())
+	m.usage.Told(t, kind, who, throttleMs, m.now())
 }
 
 // applyQuotas makes the process enforce the quotas of its metadata image.
 func (n *Node) applyQuotas(before *wire.Env) {
 	p := n.P
 	if p.meter == nil {
-		p.meter = &meter{n: n, checker: quotacheck.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
+		p.meter = &meter{node: n, checker: quotacheck.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
 	}
 	p.env.Limit(n.Cfg, p.meter, before)
 }
@@ -40,7 +40,7 @@ func (n *Node) applyQuotas(before *wire.Env) {
 // throttling is the quota state of a connection.
 type throttling struct {
 	mutedUntil Time
-	owed       quotacheck.Owed
+	throttle   quotacheck.ThrottleState
 	uses       map[int32]quotacheck.Use // requests in flight, by the client's correlation ID
 	last       int32                    // correlation ID of the latest one
 }
@@ -54,7 +54,7 @@ func (c *serverConn) quotaRequest(r *contract.Request, f *wire.Frame) {
 		return
 	}
 	m := c.n.P.meter
-	m.checker.Begins(&c.owed, c.ch.Name, m.now())
+	m.checker.Begins(&c.throttle, c.ch.Name, m.now())
 	u := quotacheck.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.P.env.Image}
 	switch {
 	case r.Produce != nil:
@@ -101,7 +101,7 @@ func (c *serverConn) quotaResponse(response []byte, muteMs int32) {
 		correlation := int32(binary.BigEndian.Uint32(response[4:]))
 		if u, ok := c.uses[correlation]; ok {
 			delete(c.uses, correlation)
-			c.n.P.meter.checker.Answered(&c.owed, u, c.n.P.meter.now(), muteMs)
+			c.n.P.meter.checker.Answered(&c.throttle, u, c.n.P.meter.now(), muteMs)
 		}
 	}
 	if until := c.n.W.Now + Time(muteMs)*Millisecond; muteMs > 0 && until > c.mutedUntil {

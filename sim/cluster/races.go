@@ -8,22 +8,22 @@ import (
 // raceState is the state that the injector keeps for one process, to provoke race conditions between coordinators.
 type raceState struct {
 	Commits   map[string]string // the group of the last TxnOffsetCommit, by transactional id
-	Questions []Question
-	Lost      map[stream.ID]LostLead
-	Requests  map[RequestID]ClientAt // coordinator requests that have no response yet
+	Questions []VerificationRequest
+	Lost      map[stream.ID]LostLeadership
+	Requests  map[RequestID]CoordinatorClient // coordinator requests that have no response yet
 }
 
-// Question is an in-flight verification request, which asks a transaction coordinator whether a transaction includes a
-// partition.
-type Question struct {
+// VerificationRequest is an in-flight verification request, which asks a transaction coordinator whether a transaction
+// includes a partition.
+type VerificationRequest struct {
 	Call       contract.CallID
-	At         Place
+	At         PartitionState
 	Group      string // the group whose offsets are being committed; "" for a produce request
 	Generation int32
 }
 
-// LostLead records when a process lost the leadership of a coordinator partition.
-type LostLead struct {
+// LostLeadership records when a process lost the leadership of a coordinator partition.
+type LostLeadership struct {
 	At    Time
 	Taken bool // another node has become its leader since
 }
@@ -33,8 +33,8 @@ type RequestID struct {
 	Correlation int32
 }
 
-// ClientAt identifies a client of one coordinator partition.
-type ClientAt struct {
+// CoordinatorClient identifies a client of one coordinator partition.
+type CoordinatorClient struct {
 	Name string
 	ID   stream.ID
 }

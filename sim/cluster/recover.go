@@ -36,7 +36,7 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 	n.ids.Bytes(boot.Seed[:])
 	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)
 	if n.W.Opt.Nodes[n.ID].Kafkas {
-		boot.Config = append(boot.Config, scenario.KafkasTimes()...)
+		boot.Config = append(boot.Config, scenario.KafkaHeartbeatTiming()...)
 	}
 	if err := n.openDirs(boot); err != nil {
 		return nil, err
@@ -184,7 +184,7 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 	if err != nil {
 		return err
 	}
-	n.Logs.CheckCleanMark(marked, lacks == nil, clean)
+	n.Logs.CheckCleanShutdownMarker(marked, lacks == nil, clean)
 	history, err := dir.ReadOptional(evidence.HistoryFile)
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func (d *LogDir) recover(folders []segment.Folder, boot *contract.Boot, events [
 	error) {
 	var scratch segment.Scratch
 	for _, f := range folders {
-		d.n.Logs.LookForZeros(d.root + f.Name)
+		d.n.Logs.MarkPreallocatedZeros(d.root + f.Name)
 		log, opened, err := d.Dir.Recover(f, &scratch)
 		if err != nil {
 			return nil, err

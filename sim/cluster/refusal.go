@@ -12,9 +12,9 @@ import (
 	"odradek/disk/segment"
 )
 
-// Refusal describes the destructive faults at the end of a run, after which a node is allowed to fail at startup or to
-// keep a partition offline. It holds the node's earlier state, the damage and the outcome.
-type Refusal struct {
+// FinalDamage describes the destructive faults at the end of a run, after which a node is allowed to fail at startup or
+// to keep a partition offline. It holds the node's earlier state, the damage and the outcome.
+type FinalDamage struct {
 	Topics  map[string]record.UUID
 	Cluster string
 	InDir   map[stream.ID]stream.DirID
@@ -30,10 +30,12 @@ type Refusal struct {
 }
 
 // mayFail reports whether the damage justifies a failed startup or an offline partition.
-func (r *Refusal) mayFail() bool { return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0) }
+func (r *FinalDamage) mayFail() bool {
+	return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0)
+}
 
 // recordHalt records that the node does not start. It returns false if the damage does not justify that.
-func (r *Refusal) recordHalt(why string) bool {
+func (r *FinalDamage) recordHalt(why string) bool {
 	if !r.mayFail() {
 		return false
 	}
@@ -44,7 +46,7 @@ func (r *Refusal) recordHalt(why string) bool {
 // LacksName reports whether the node may be unable to identify a partition's directory. That is the case if its
 // partition.metadata is corrupt, or if the corrupt line of StreamsFile may be the one that recorded the deletion of
 // an earlier topic of that name.
-func (r *Refusal) LacksName(topic string, partition int32) bool {
+func (r *FinalDamage) LacksName(topic string, partition int32) bool {
 	return slices.ContainsFunc(r.Spoiled, func(file string) bool {
 		return path.Base(file) == segment.StreamsFile && topic == ChurnTopic ||
 			strings.HasSuffix("/"+file, fmt.Sprintf("/%s-%d/partition.metadata", topic, partition))

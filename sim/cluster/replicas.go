@@ -9,9 +9,10 @@ import (
 	"odradek/core/record"
 )
 
-// Apart returns a description of the partitions that are offline or under-replicated, or "" if there are none.
-func (w *World) Apart() (lacking string) {
-	for at, p := range w.PartsApart {
+// DescribeDegraded returns a description of the partitions that are offline or under-replicated, or "" if there are
+// none.
+func (w *World) DescribeDegraded() (lacking string) {
+	for at, p := range w.DegradedPartitions {
 		lacking += fmt.Sprintf("%s-%d is offline or under-replicated: leader %d, replicas %v, ISR %v, ELR %v, last "+
 			"known ELR %v, directories %v; ", at.Topic, at.Partition, p.Leader, p.Replicas, p.Isr, p.Elr,
 			p.LastKnownElr, p.Directories)
@@ -19,17 +20,17 @@ func (w *World) Apart() (lacking string) {
 	return lacking
 }
 
-// AnyApart reports whether any partition is offline or under-replicated. Unlike Apart, it builds no text, because it is
-// called after every client action.
-func (w *World) AnyApart() bool {
-	for range w.PartsApart {
+// AnyDegraded reports whether any partition is offline or under-replicated. Unlike DescribeDegraded, it builds no text,
+// because it is called after every client action.
+func (w *World) AnyDegraded() bool {
+	for range w.DegradedPartitions {
 		return true
 	}
 	return false
 }
 
-// PartsApart iterates over the partitions that are offline, under-replicated or being reassigned.
-func (w *World) PartsApart(yield func(proto.TopicPartition, *image.Partition) bool) {
+// DegradedPartitions iterates over the partitions that are offline, under-replicated or being reassigned.
+func (w *World) DegradedPartitions(yield func(proto.TopicPartition, *image.Partition) bool) {
 	if w.Newest == nil {
 		return
 	}
@@ -39,7 +40,7 @@ func (w *World) PartsApart(yield func(proto.TopicPartition, *image.Partition) bo
 				!slices.Contains(p.Directories, image.DirLost) {
 				continue
 			}
-			if part := w.Ledger.Named(t.Name, int32(i)); part != nil && part.onlyHurt() {
+			if part := w.Ledger.OraclePartition(t.Name, int32(i)); part != nil && part.onlyHurt() {
 				continue
 			}
 			if !yield(proto.TopicPartition{Topic: t.Name, Partition: int32(i)}, p) {

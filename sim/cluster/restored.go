@@ -61,7 +61,7 @@ func (w *World) updateOutdatedReplicas(img *image.Image) {
 
 // AwaitsOperator reports whether a partition may stay offline until an operator accepts data loss: one
 // of its replicas was restored or wiped, and no other replica is eligible.
-func (w *World) AwaitsOperator(p Place) bool {
+func (w *World) AwaitsOperator(p PartitionState) bool {
 	outdated := func(id record.NodeID) bool { return slices.Contains(w.Nodes[id-1].Outdated, p.ID) }
 	current := func(id record.NodeID) bool { return !outdated(id) }
 	return p.Leader == record.NoNode && slices.ContainsFunc(p.Replicas, outdated) &&

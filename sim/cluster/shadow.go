@@ -10,10 +10,10 @@ import (
 	"odradek/sim/replay"
 )
 
-// shadow records a process as the flight recorder does, and immediately replays each step on a second core. Every seed
-// thereby checks three things: that the core is deterministic (oracle D1), that a recording is complete although it has
-// no payloads or secrets, and that a replay can start at any event (D2).
-type shadow struct {
+// shadowReplay records a process as the flight recorder does, and immediately replays each step on a second core. Every
+// seed thereby checks three things: that the core is deterministic (oracle D1), that a recording is complete although
+// it has no payloads or secrets, and that a replay can start at any event (D2).
+type shadowReplay struct {
 	masks      *mask.Masks
 	writer     *recording.Writer
 	player     replay.Player
@@ -36,11 +36,11 @@ const (
 // OfShadow reports whether an oracle is one of the two that require Config.Shadow.
 func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
 
-func (n *Node) newShadow(of *machine) *shadow {
+func (n *Node) newShadowReplay(of *machine) *shadowReplay {
 	if !n.W.Cfg.Shadow || of.Released() {
-		return &shadow{disabled: true}
+		return &shadowReplay{disabled: true}
 	}
-	s := &shadow{rng: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
+	s := &shadowReplay{rng: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
 		head: recording.Head{Release: "simulated", Node: n.Self(), Piece: -1}, player: replay.Player{Restores: true}}
 	var key [32]byte
 	s.rng.Bytes(key[:])

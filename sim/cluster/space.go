@@ -140,7 +140,7 @@ func hasSpaceShortage(n *Node) bool { return len(n.Shortage.Dirs) > 0 }
 
 // removableFullReplicas returns the members of an ISR whose log directory is full, provided that the other members
 // satisfy min.insync.replicas.
-func (w *World) removableFullReplicas(p Place) (full []record.NodeID) {
+func (w *World) removableFullReplicas(p PartitionState) (full []record.NodeID) {
 	leader := w.LeaderIn(p)
 	if leader == nil {
 		return nil

@@ -120,10 +120,10 @@ type World struct {
 	Counts     [scenario.FaultKinds]int
 	Marks      [mark.Kinds]bool
 	Phase      Phase
-	Swaps      int      // files that compaction has replaced
-	Scribing   int      // changes of scribes that are under way
-	Refusal    *Refusal // from phaseRefuse on
-	Healed     Time     // when faults stopped
+	Swaps      int          // files that compaction has replaced
+	Scribing   int          // changes of scribes that are under way
+	Refusal    *FinalDamage // from phaseRefuse on
+	Healed     Time         // when faults stopped
 	Idle       *oracle.Idle
 	Ledger     ledger
 	Records    *oracle.Records
@@ -144,7 +144,7 @@ type World struct {
 	actors      []Actor
 	closers     []func()
 
-	Stable func(stream.ID, record.Offset) record.Offset // see oracle.Answers
+	Stable func(stream.ID, record.Offset) record.Offset // see oracle.Responses
 }
 
 // NewWorld returns a cluster without nodes. The layers above it set the hooks before it is used.

@@ -16,8 +16,8 @@ import (
 
 // permission is an operation on all resources of a type.
 type permission struct {
-	on kmsg.ACLResourceType
-	op kmsg.ACLOperation
+	resource  kmsg.ACLResourceType
+	operation kmsg.ACLOperation
 }
 
 const (
@@ -94,9 +94,10 @@ func minimalUser(key kmsg.Key) string { return "only-" + key.Name() }
 func deniedUser(key kmsg.Key) string  { return "not-" + key.Name() }
 
 func (p permission) acl(user string, kind kmsg.ACLPermissionType) kmsg.CreateACLsRequestCreation {
-	acl := kmsg.CreateACLsRequestCreation{ResourceType: p.on, ResourceName: "drill-", Principal: "User:" + user,
-		ResourcePatternType: kmsg.ACLResourcePatternTypePrefixed, Host: "*", Operation: p.op, PermissionType: kind}
-	if p.on == onCluster {
+	acl := kmsg.CreateACLsRequestCreation{ResourceType: p.resource, ResourceName: "drill-", Principal: "User:" + user,
+		ResourcePatternType: kmsg.ACLResourcePatternTypePrefixed, Host: "*", Operation: p.operation,
+		PermissionType: kind}
+	if p.resource == onCluster {
 		acl.ResourceName, acl.ResourcePatternType = "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral
 	}
 	return acl
@@ -123,7 +124,7 @@ func (d *Drill) createUsers() {
 			permission{onTopic, toDescribe}.acl(minimalUser(key), allow)}
 		for _, p := range requiredPermissions[key] {
 			acls = append(acls, p.acl(minimalUser(key), allow),
-				permission{p.on, kmsg.ACLOperationAll}.acl(deniedUser(key), allow))
+				permission{p.resource, kmsg.ACLOperationAll}.acl(deniedUser(key), allow))
 		}
 		acls = d.convertToGroupACLs(key, acls)
 		d.do(step{to: d.anyBroker, req: &kmsg.CreateACLsRequest{Version: 1, Creations: acls}})
@@ -141,8 +142,8 @@ func (d *Drill) authorize(s step) string {
 	if !guarded || s.want != errcode.None || s.privileged || d.w.Now < d.stableAt {
 		return ""
 	}
-	denial := step{to: s.to, req: s.req, keepVersion: true, user: deniedUser(key), want: denialCodes[lacking.on],
-		why: fmt.Sprintf("a user that is denied %v on the %v", lacking.op, lacking.on)}
+	denial := step{to: s.to, req: s.req, keepVersion: true, user: deniedUser(key), want: denialCodes[lacking.resource],
+		why: fmt.Sprintf("a user that is denied %v on the %v", lacking.operation, lacking.resource)}
 	switch req := s.req.(type) {
 	case *kmsg.InitProducerIDRequest:
 		if req.TransactionalID == nil {

@@ -212,7 +212,7 @@ func (d *Drill) prepareAbandonedTransaction() func() string {
 	if d.w.Opt.Groups.WallSpeed != 0 { // transactions time out by the wall clock
 		return nil
 	}
-	p := d.newTransactional(d.newName(), abandonedTxnTimeoutMs)
+	p := d.newTxnProducer(d.newName(), abandonedTxnTimeoutMs)
 	if p == nil {
 		return nil
 	}

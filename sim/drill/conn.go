@@ -16,12 +16,12 @@ const clientID = "drill"
 
 // conn is a connection with at most one request in flight.
 type conn struct {
-	d             *Drill
+	drill         *Drill
 	node          *cluster.Node
 	ch            *cluster.Channel
 	user, address string
 	open, lost    bool
-	in            []byte
+	received      []byte
 
 	correlation int32
 	req         kmsg.Request
@@ -34,7 +34,7 @@ func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn { return d.sendAs(
 
 // sendAs sends a request to a node, over an idle connection of the user if there is one.
 func (d *Drill) sendAs(user string, n *cluster.Node, req kmsg.Request) *conn {
-	c := &conn{d: d, node: n, user: user, address: n.Address(toController(req))}
+	c := &conn{drill: d, node: n, user: user, address: n.Address(toController(req))}
 	usable := func(idle *conn) bool { return !idle.lost && idle.user == user && idle.address == c.address }
 	if at := slices.IndexFunc(d.idle[n], usable); at >= 0 {
 		c = d.idle[n][at]
@@ -92,8 +92,8 @@ func (c *conn) Connected(ch *cluster.Channel, ok bool) {
 
 // Arrived is called with a part of the response.
 func (c *conn) Arrived(ch *cluster.Channel, p []byte) {
-	c.in = append(c.in, p...)
-	frame, rest, complete, err := wire.Split(c.in, cluster.FrameMax)
+	c.received = append(c.received, p...)
+	frame, rest, complete, err := wire.Split(c.received, cluster.FrameMax)
 	if err == nil && !complete {
 		return
 	}
@@ -103,14 +103,14 @@ func (c *conn) Arrived(ch *cluster.Channel, p []byte) {
 		correlation, c.resp, err = wire.DecodeResponse(c.req, frame)
 	}
 	if err != nil || correlation != c.correlation || len(rest) > 0 {
-		c.d.w.Fail(cluster.Correctness, "protocol", "the drill cannot parse the response to "+describe(c.req))
+		c.drill.w.Fail(cluster.Correctness, "protocol", "the drill cannot parse the response to "+describe(c.req))
 	}
-	c.in = nil
-	c.d.w.WakeAt(c.d.w.Now, c.d.actor)
+	c.received = nil
+	c.drill.w.WakeAt(c.drill.w.Now, c.drill.actor)
 }
 
 // Lost is called when the connection has broken.
 func (c *conn) Lost(*cluster.Channel) {
 	c.lost = true
-	c.d.w.WakeAt(c.d.w.Now, c.d.actor)
+	c.drill.w.WakeAt(c.drill.w.Now, c.drill.actor)
 }

@@ -11,8 +11,8 @@ import (
 
 // newLongLivedProducer returns a transactional producer whose ID does not expire and that has several epochs left. It
 // returns nil if the run allows no such producer.
-func (d *Drill) newLongLivedProducer() *transactional {
-	p := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs)
+func (d *Drill) newLongLivedProducer() *txnProducer {
+	p := d.newTxnProducer(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if h := &d.w.Opt.Hardships; p == nil || p.epoch > math.MaxInt16-5 || h.Expires || h.Forgets {
 		return nil
 	}

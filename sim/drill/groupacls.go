@@ -17,7 +17,7 @@ const claimedPrefix, storedPrefix = "claimed-", "stored-"
 
 // Groups implements cluster.GroupMember.
 func (c *conn) Groups() access.Groups {
-	if c.user == "" || !c.d.w.Opt.GroupACLs() {
+	if c.user == "" || !c.drill.w.Opt.GroupACLs() {
 		return ""
 	}
 	groups, _ := access.NewGroups("all", claimedPrefix+c.user, "visitors") // the names are valid

@@ -77,8 +77,8 @@ func (d *Drill) writable(t *image.Topic, partition int32) bool {
 // awaitHealthy waits until all nodes and replicas are in service. It reports false if the run has ended with corruption
 // that no replica can repair, or with a broker that an operator has cordoned.
 func (d *Drill) awaitHealthy() bool {
-	if !d.await(d.w.Now+10*second, func() bool { return d.unhealthy() == "" }) {
-		d.note("skipped: %s", d.unhealthy())
+	if !d.await(d.w.Now+10*second, func() bool { return d.describeUnhealthy() == "" }) {
+		d.note("skipped: %s", d.describeUnhealthy())
 		return false
 	}
 	for b := range d.image().Brokers() {
@@ -90,9 +90,9 @@ func (d *Drill) awaitHealthy() bool {
 	return true
 }
 
-// unhealthy describes a node or replica that should be in service and is not, or returns "".
-func (d *Drill) unhealthy() string {
-	if why := d.lagging(); why != "" {
+// describeUnhealthy describes a node or replica that should be in service and is not, or returns "".
+func (d *Drill) describeUnhealthy() string {
+	if why := d.describeLagging(); why != "" {
 		return why
 	}
 	for _, n := range d.brokers() {
@@ -116,8 +116,8 @@ func (d *Drill) unhealthy() string {
 	return ""
 }
 
-// lagging describes a node that does not serve the newest metadata, or returns "".
-func (d *Drill) lagging() string {
+// describeLagging describes a node that does not serve the newest metadata, or returns "".
+func (d *Drill) describeLagging() string {
 	for _, n := range d.availableNodes() {
 		if !n.Serving() || n.P.Ends() || n.P.View.Image == nil {
 			return n.Name + " does not serve requests"
@@ -135,7 +135,7 @@ func (d *Drill) awaitMetadata() {
 		d.awaitStable()
 	}
 	// With a short metadata retention, a node may have to retry because the leader has just deleted a snapshot.
-	d.requireWithin(latencyBound+d.slack()+2*Time(d.config().Quorum.RetryMs)*millisecond, d.lagging)
+	d.requireWithin(latencyBound+d.slack()+2*Time(d.config().Quorum.RetryMs)*millisecond, d.describeLagging)
 }
 
 // followerDelay is how long a follower may take to start fetching a partition that has a new leader.

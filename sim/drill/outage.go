@@ -137,7 +137,7 @@ func (d *Drill) monitorOutage() {
 	case electing:
 		missing, bound = d.withoutController(), d.electionBound()
 	case fencing:
-		missing, bound = d.unfenced(), d.fencingBound()
+		missing, bound = d.describeUnfenced(), d.fencingBound()
 	default:
 		return
 	}
@@ -169,11 +169,11 @@ func (d *Drill) electionBound() Time {
 	return Time(2*q.FetchMs+5*(2*q.ElectionMs+q.BackoffMs)) * millisecond
 }
 
-func (d *Drill) unfenced() string {
+func (d *Drill) describeUnfenced() string {
 	if b, ok := d.image().Broker(d.outage.node.Self()); ok && !b.Fenced {
 		return "the controller has not fenced " + d.outage.node.Name
 	}
-	return d.unhealthy()
+	return d.describeUnhealthy()
 }
 
 func (d *Drill) fencingBound() Time {
@@ -247,7 +247,7 @@ func (d *Drill) endOutage() {
 	}
 	d.outage = outage{}
 	d.disconnect()
-	d.requireWithin(d.electionBound()+d.fencingBound()+d.catchUpBound(), d.unhealthy)
+	d.requireWithin(d.electionBound()+d.fencingBound()+d.catchUpBound(), d.describeUnhealthy)
 }
 
 // catchUpBound allows for a follower that copies one small batch per fetch.

@@ -10,9 +10,9 @@ import (
 	"odradek/core/errcode"
 )
 
-// transactional is a transactional producer. It uses the requests of transaction protocol 1, which every
+// txnProducer is a transactional producer. It uses the requests of transaction protocol 1, which every
 // transaction.version accepts.
-type transactional struct {
+type txnProducer struct {
 	producer
 	to route
 }
@@ -23,24 +23,24 @@ func initRequest(id string, timeoutMs int32) *kmsg.InitProducerIDRequest {
 	return req
 }
 
-// newTransactional initializes a transactional producer. It returns nil if the transactional ID has no coordinator that
+// newTxnProducer initializes a transactional producer. It returns nil if the transactional ID has no coordinator that
 // can store it.
-func (d *Drill) newTransactional(id string, timeoutMs int32) *transactional {
+func (d *Drill) newTxnProducer(id string, timeoutMs int32) *txnProducer {
 	to := d.coordinator(config.TransactionsTopic, id)
 	if to == nil {
 		return nil
 	}
 	resp := call[*kmsg.InitProducerIDResponse](d, to, initRequest(id, timeoutMs))
-	return &transactional{producer{&id, resp.ProducerID, resp.ProducerEpoch, map[string]int32{}}, to}
+	return &txnProducer{producer{&id, resp.ProducerID, resp.ProducerEpoch, map[string]int32{}}, to}
 }
 
-func (p *transactional) add(topic string, partition int32) *kmsg.AddPartitionsToTxnRequest {
+func (p *txnProducer) add(topic string, partition int32) *kmsg.AddPartitionsToTxnRequest {
 	return &kmsg.AddPartitionsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
 		ProducerEpoch: p.epoch,
 		Topics:        []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{partition}}}}
 }
 
-func (p *transactional) end(commit bool) *kmsg.EndTxnRequest {
+func (p *txnProducer) end(commit bool) *kmsg.EndTxnRequest {
 	return &kmsg.EndTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id, ProducerEpoch: p.epoch,
 		Commit: commit}
 }
@@ -52,7 +52,7 @@ func (d *Drill) lastStable(partition int32) int64 {
 }
 
 // begin opens a transaction with one record, and returns the record's partition and offset.
-func (d *Drill) begin(p *transactional) (partition int32, offset int) {
+func (d *Drill) begin(p *txnProducer) (partition int32, offset int) {
 	partition = d.anyPartition()
 	offset = len(d.mainTopic.values[partition])
 	d.do(step{to: p.to, req: p.add(d.mainTopic.name, partition)})
@@ -76,7 +76,7 @@ func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
 
 func checkTransaction(d *Drill) {
 	d.awaitStable()
-	p, t := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs), d.mainTopic
+	p, t := d.newTxnProducer(d.newName(), d.config().Transactions.MaxTimeoutMs), d.mainTopic
 	if p == nil {
 		return
 	}
@@ -117,7 +117,7 @@ func checkTransaction(d *Drill) {
 }
 
 // commitInTransaction adds the first offset of a group to a transaction.
-func (d *Drill) commitInTransaction(p *transactional, m *member) {
+func (d *Drill) commitInTransaction(p *txnProducer, m *member) {
 	d.do(step{to: p.to, req: &kmsg.AddOffsetsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
 		ProducerEpoch: p.epoch, Group: m.group}})
 	d.do(step{to: m.to, req: &kmsg.TxnOffsetCommitRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
@@ -127,7 +127,7 @@ func (d *Drill) commitInTransaction(p *transactional, m *member) {
 }
 
 // describeTransaction verifies that both the coordinator and the partition leader report an open transaction.
-func (d *Drill) describeTransaction(p *transactional, partition int32, offset int) {
+func (d *Drill) describeTransaction(p *txnProducer, partition int32, offset int) {
 	id := *p.transactionalID
 	state := call[*kmsg.DescribeTransactionsResponse](d, p.to,
 		&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).TransactionStates[0]
@@ -150,7 +150,7 @@ func (d *Drill) describeTransaction(p *transactional, partition int32, offset in
 // transactDuringFailure verifies that a commit marker reaches its partition although a node fails while the commit is
 // in flight.
 func (d *Drill) transactDuringFailure() {
-	p := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs)
+	p := d.newTxnProducer(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if p == nil || d.w.Opt.Hardships.Expires { // an ID that expires during the failover rejects the retry
 		d.failSoon()
 		return
@@ -166,12 +166,12 @@ func (d *Drill) transactDuringFailure() {
 func checkFencing(d *Drill) {
 	d.awaitStable()
 	timeout := d.config().Transactions.MaxTimeoutMs
-	old, other := d.newTransactional(d.newName(), timeout), d.newTransactional(d.newName(), timeout)
+	old, other := d.newTxnProducer(d.newName(), timeout), d.newTxnProducer(d.newName(), timeout)
 	if old == nil || other == nil {
 		return
 	}
 	d.expectEqual("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
-	successor := d.newTransactional(*old.transactionalID, timeout)
+	successor := d.newTxnProducer(*old.transactionalID, timeout)
 	if old.epoch == math.MaxInt16-1 { // the epochs of this producer ID are exhausted
 		d.expectEqual("a successor after the last epoch has a new ID and epoch 0",
 			successor.id != old.id && successor.epoch == 0, true)

@@ -31,7 +31,9 @@ func (w *Injector) partitionDraw(b *cluster.Strike) (topic int, partition int32)
 }
 
 // victim draws a batch of a partition that the platter has.
-func (w *Injector) victim(n *cluster.Node, b *cluster.Strike) (topic int, partition int32, v cluster.Stored, ok bool) {
+func (w *Injector) victim(
+	n *cluster.Node, b *cluster.Strike,
+) (topic int, partition int32, v cluster.BatchLocation, ok bool) {
 	topic, partition = w.partitionDraw(b)
 	draw := b.RNG.Uint64()
 	all := n.BatchesOf(n.LogPaths(w.Opt.Topics[topic].Name, partition))
@@ -122,7 +124,7 @@ func holdsBatch(p []byte) bool {
 
 // overwrite puts bad over a log's bytes and enters what it hit, if the format can tell: of every batch that changes, the CRC fails; and in the last segment none
 // reads as a write that was never made, but below the floor: there everything was written.
-func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.Stored, at int64, bad []byte) bool {
+func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.BatchLocation, at int64, bad []byte) bool {
 	t := n.W.Opt.Topics[topic].Name
 	data, _ := n.Disk.DurableData(v.Path)
 	after := slices.Clone(data)
@@ -165,7 +167,7 @@ func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.Stored, a
 	part := n.W.Ledger.Part(topic, partition)
 	part.Posed = append(part.Posed, posed...)
 	for _, h := range hit {
-		n.W.Ledger.Hurt(topic, partition, h)
+		n.W.Ledger.RecordCorruption(topic, partition, h)
 		n.W.Note(n.Name, fmt.Sprintf("damaged: %s-%d offsets %d to %d (%s at %d)", t, partition, h.From, h.To,
 			v.Path, at))
 	}

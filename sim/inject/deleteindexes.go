@@ -38,12 +38,12 @@ func (w *Injector) deleteIndexes(n *cluster.Node) {
 	if len(dirs) == 0 {
 		return
 	}
-	gone := cluster.Baring{Folder: dirs[choice%len(dirs)], Entries: map[string]bool{}}
+	gone := cluster.DeletedIndexes{Folder: dirs[choice%len(dirs)], Entries: map[string]bool{}}
 	names, _ := n.Disk.Names(gone.Folder)
 	same := !w.indexConfigChanges(gone.Folder) // After a change, the index interval may exceed the segment's size.
 	fs := n.Disk.Mount()
 	for _, name := range names {
-		if !scenario.IndexRot.Spoils(name) {
+		if !scenario.IndexRot.CorruptsFile(name) {
 			continue
 		}
 		data, err := n.Disk.Peek(gone.Folder + "/" + name)

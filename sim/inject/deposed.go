@@ -6,10 +6,10 @@ import (
 	"odradek/sim/scenario"
 )
 
-// deposed is a fault that partitions a leader from the other nodes while clients can still reach it. Soon afterwards,
-// it crashes or partitions the next leader. The first leader therefore returns with a log that may be longer than the
-// others but has an older epoch. Elections and followers must distinguish the two.
-type deposed struct {
+// deposedLeaderFault is a fault that partitions a leader from the other nodes while clients can still reach it. Soon
+// afterwards, it crashes or partitions the next leader. The first leader therefore returns with a log that may be
+// longer than the others but has an older epoch. Elections and followers must distinguish the two.
+type deposedLeaderFault struct {
 	node *cluster.Node // the partitioned leader, or nil
 	// The node leads this topic's first partition or, if topic is empty, the metadata quorum.
 	topic            string
@@ -22,7 +22,7 @@ type deposed struct {
 const isolationRenewInterval = 10 * Millisecond
 
 // currentLeader returns the node that considers itself the leader in the highest epoch, or nil.
-func (d *deposed) currentLeader(w *Injector) (leader *cluster.Node) {
+func (d *deposedLeaderFault) currentLeader(w *Injector) (leader *cluster.Node) {
 	if d.topic != "" {
 		leader, _, _ = w.Leads(d.topic, 0)
 		return leader
@@ -41,7 +41,7 @@ func (d *deposed) currentLeader(w *Injector) (leader *cluster.Node) {
 
 // depose starts to isolate the leader of the quorum, or of a topic that clients write to.
 func (w *Injector) depose(b *cluster.Strike) bool {
-	d := deposed{reconnectAt: w.Now + 6*Second, params: *b}
+	d := deposedLeaderFault{reconnectAt: w.Now + 6*Second, params: *b}
 	if len(w.Opt.Topics) > 0 && (b.Small%2 == 0 || len(w.Voters()) < 3) {
 		d.topic = w.Opt.Topics[b.Small/2%len(w.Opt.Topics)].Name
 	}

@@ -63,7 +63,7 @@ func corruptUnreportedBatch(n *cluster.Node, ev *contract.Event) (injected bool)
 	n.RotsTail = true
 	injected = overwrite(n, topic, ev.Stream.Partition, v, v.End-2, []byte{^data[v.End-2]})
 	if n.RotsTail = false; injected {
-		w.Struck(scenario.BitRot, n.Name)
+		w.RecordFault(scenario.BitRot, n.Name)
 		n.Strike(scenario.PowerLoss)
 	}
 	return injected

@@ -32,21 +32,21 @@ func (w *Injector) inject(k scenario.FaultKind) {
 
 // fire generates the parameters of a fault, schedules the next fault of its kind, and applies it.
 func (w *Injector) fire(k scenario.FaultKind) {
-	w.Decided(k, scenario.FromKind, w.Faults[k].Drawn())
-	b := w.DrawBlow(&w.Faults[k])
+	w.RecordDecision(k, scenario.FromKind, w.Faults[k].Drawn())
+	b := w.RandomFaultParams(&w.Faults[k])
 	w.NextFault(k)
 	w.applyAndCount(k, &b)
 }
 
-// DrawBlow generates the random parameters of one fault.
-func (w *Injector) DrawBlow(rng *prng.Source) cluster.Strike {
+// RandomFaultParams generates the random parameters of one fault.
+func (w *Injector) RandomFaultParams(rng *prng.Source) cluster.Strike {
 	return cluster.Strike{RNG: rng, N: w.Nodes[rng.IntN(len(w.Nodes))], Size: Time(rng.N(uint64(Second))),
 		Small: rng.IntN(40), Half: rng.IntN(2) == 0}
 }
 
 func (w *Injector) applyAndCount(k scenario.FaultKind, b *cluster.Strike) {
 	if w.apply(k, b) {
-		w.Struck(k, b.N.Name)
+		w.RecordFault(k, b.N.Name)
 	}
 }
 

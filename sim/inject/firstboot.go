@@ -111,7 +111,7 @@ func (f *firstBoot) prepare(n *cluster.Node) {
 
 // allVotersCurrent reports whether all controllers are voters with their current disks.
 func (f *firstBoot) allVotersCurrent() bool {
-	sets := f.w.Quorum.InQuestion()
+	sets := f.w.Quorum.PossibleVoterSets()
 	for _, v := range f.w.Voters() {
 		if len(sets) > 1 || !sets[0].Has(f.disks[v.ID]) {
 			return false

@@ -12,14 +12,14 @@ import (
 type Injector struct {
 	*cluster.World
 
-	answeredBy      map[cluster.ClientAt]coordinatorTerm
+	lastCoordinator map[cluster.CoordinatorClient]coordinatorTerm
 	lateResponseRNG prng.Source
 	extraRNG        prng.Source // for the extra faults that reach a profile's minimum
 	targetedRNG     prng.Source
-	targets         []targetState // one for each of Options.Aims
-	lastTarget      int32         // the node that the last targeted fault hit
-	deferred        conditions    // the delays that take effect at Options.Settles
-	deposed         deposed
+	targets         []targetState  // one for each of Options.Aims
+	lastTarget      int32          // the node that the last targeted fault hit
+	deferred        scenarioDelays // the delays that take effect at Options.Settles
+	deposed         deposedLeaderFault
 	restoring       *restore   // nil if no restore is in progress
 	firstBoot       *firstBoot // nil if the quorum is static, or if the voters profile manages it
 	rollingOut      bool
@@ -53,7 +53,7 @@ func (w *Injector) StartFaults() {
 func (w *Injector) HandleFault(e *cluster.Event) bool {
 	switch e.Kind {
 	case cluster.EvSettled:
-		w.restoreConditions()
+		w.restoreDelays()
 	case cluster.EvInstall:
 		w.install(&w.Opt.Upgrade.Installs[e.N])
 	case cluster.EvNewSessions:

@@ -87,7 +87,7 @@ func addUnknownPartitionDir(n *cluster.Node, fs vfs.FS, dir string) error {
 		return err
 	}
 	root := dir[:strings.LastIndexByte(dir, '/')+1]
-	back := cluster.PutBack{Name: fmt.Sprintf("archive%d-0", n.Copies)}
+	back := cluster.PlacedDir{Name: fmt.Sprintf("archive%d-0", n.Copies)}
 	if err := fs.Mkdir(root + back.Name); err != nil {
 		return err
 	}

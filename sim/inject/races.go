@@ -24,7 +24,7 @@ const leaderReturnWindow = Second
 
 // coordinatorTerm is a node that acts as coordinator in a leader epoch.
 type coordinatorTerm struct {
-	by    *cluster.Node
+	node  *cluster.Node
 	epoch record.Epoch
 }
 
@@ -48,11 +48,11 @@ func (w *Injector) markRaces(n *cluster.Node, ev *contract.Event) {
 	w.trackResponses(n)
 }
 
-// placeFor looks up a partition in the node's metadata.
-func placeFor(n *cluster.Node, topic string, partition int32) (cluster.Place, bool) {
+// partitionStateOf looks up a partition in the node's metadata.
+func partitionStateOf(n *cluster.Node, topic string, partition int32) (cluster.PartitionState, bool) {
 	t, ok := n.P.View.Image.Topic(topic)
 	if !ok || int(partition) >= len(t.Partitions) {
-		return cluster.Place{}, false
+		return cluster.PartitionState{}, false
 	}
 	return cluster.PlaceOf(t, partition), true
 }
@@ -67,7 +67,7 @@ func (w *Injector) trackVerifications(n *cluster.Node, ev *contract.Event) {
 		}
 	}
 	if ev.Kind == contract.EvAnswered {
-		r.Questions = slices.DeleteFunc(r.Questions, func(q cluster.Question) bool {
+		r.Questions = slices.DeleteFunc(r.Questions, func(q cluster.VerificationRequest) bool {
 			if q.Call == ev.Call && ev.Answer != nil {
 				markVerified(n, &q)
 			}
@@ -89,11 +89,11 @@ func (w *Injector) trackVerification(
 ) {
 	r := &n.P.Watched.Races
 	for _, t := range txn.Topics {
-		at, ok := placeFor(n, t.Topic, t.Partitions[0])
+		at, ok := partitionStateOf(n, t.Topic, t.Partitions[0])
 		if !ok || at.Leader != n.Self() {
 			continue
 		}
-		q := cluster.Question{Call: call.ID, At: at}
+		q := cluster.VerificationRequest{Call: call.ID, At: at}
 		if name := r.Commits[txn.TransactionalID]; t.Topic == config.GroupsTopic {
 			if q.Generation, ok = generation(n, at.ID, name); ok {
 				q.Group = name
@@ -104,8 +104,8 @@ func (w *Injector) trackVerification(
 	}
 }
 
-func markVerified(n *cluster.Node, q *cluster.Question) {
-	if now, ok := placeFor(n, q.At.Topic, q.At.ID.Partition); ok && now.LeaderEpoch > q.At.LeaderEpoch {
+func markVerified(n *cluster.Node, q *cluster.VerificationRequest) {
+	if now, ok := partitionStateOf(n, q.At.Topic, q.At.ID.Partition); ok && now.LeaderEpoch > q.At.LeaderEpoch {
 		n.W.Reach(mark.EpochAmidQuestion)
 	}
 	if now, ok := generation(n, q.At.ID, q.Group); ok && q.Group != "" && now > q.Generation {
@@ -138,9 +138,9 @@ func markLeaderReturns(n *cluster.Node, was, now *image.Image) {
 					n.W.Reach(mark.LeadReturned)
 				}
 			case old.Partitions[i].Leader == n.Self() && n.P.Ready:
-				put(&r.Lost, p.ID, cluster.LostLead{At: n.W.Now, Taken: p.Leader != record.NoNode})
+				put(&r.Lost, p.ID, cluster.LostLeadership{At: n.W.Now, Taken: p.Leader != record.NoNode})
 			case wasLost && p.Leader != record.NoNode:
-				r.Lost[p.ID] = cluster.LostLead{At: lost.At, Taken: true}
+				r.Lost[p.ID] = cluster.LostLeadership{At: lost.At, Taken: true}
 			}
 		}
 	}
@@ -157,8 +157,8 @@ func (w *Injector) markStaleRequest(n *cluster.Node, req *contract.Request) {
 	if !n.P.Core.Coordinating(p.ID) {
 		return
 	}
-	client := cluster.ClientAt{Name: req.ClientID, ID: p.ID}
-	if last, ok := w.answeredBy[client]; ok && last.by != n && last.epoch > p.LeaderEpoch {
+	client := cluster.CoordinatorClient{Name: req.ClientID, ID: p.ID}
+	if last, ok := w.lastCoordinator[client]; ok && last.node != n && last.epoch > p.LeaderEpoch {
 		w.Reach(mark.AskedAfterSuccessor)
 	}
 	put(&n.P.Watched.Races.Requests, cluster.RequestID{Conn: req.Conn, Correlation: req.Correlation}, client)
@@ -178,8 +178,8 @@ func (w *Injector) trackResponses(n *cluster.Node) {
 			continue
 		}
 		t, _ := n.P.View.Image.TopicByID(client.ID.Topic)
-		if epoch := t.Partitions[client.ID.Partition].LeaderEpoch; epoch >= w.answeredBy[client].epoch {
-			put(&w.answeredBy, client, coordinatorTerm{n, epoch})
+		if epoch := t.Partitions[client.ID.Partition].LeaderEpoch; epoch >= w.lastCoordinator[client].epoch {
+			put(&w.lastCoordinator, client, coordinatorTerm{n, epoch})
 		}
 	}
 }

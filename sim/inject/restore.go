@@ -39,7 +39,7 @@ const (
 // restore is one restore in progress.
 type restore struct {
 	kind      scenario.FaultKind
-	n         *cluster.Node
+	node      *cluster.Node
 	dir       int       // the log directory, or wholeDisk
 	part      stream.ID // the restored partition, if kind is RestoredPartition
 	folder    string    // the directory of that partition
@@ -55,7 +55,7 @@ type restore struct {
 	stopping     bool // the node shuts down for the restore of a partition
 	done         bool // the copy has been restored
 	// The quorum leader crashes when the node has caught up beyond this offset; 0 disables that.
-	failover record.Offset
+	failoverOffset record.Offset
 
 	inSync      map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
 	lastBatches map[stream.ID]oracle.Batch    // the last batch of each replica when the copy was taken
@@ -67,18 +67,18 @@ func (r *restore) path() string {
 	if r.dir == wholeDisk || r.folder != "" {
 		return r.folder
 	}
-	return strings.TrimSuffix(r.n.Disk.Root(r.dir), "/")
+	return strings.TrimSuffix(r.node.Disk.Root(r.dir), "/")
 }
 
 // beginRestore starts a restore by taking the copy. Only one node at a time is restored or catching up.
 func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
-	r := &restore{kind: k, n: b.N, dir: wholeDisk, order: startOrder(b.RNG.IntN(int(startOrderCount))),
+	r := &restore{kind: k, node: b.N, dir: wholeDisk, order: startOrder(b.RNG.IntN(int(startOrderCount))),
 		backupAge: Second/4 + 2*b.Size, headStart: Time(1+b.Small) * 50 * Millisecond}
-	if dir := b.RNG.IntN(2); w.Opt.Dirs > 1 && b.Half && w.Opt.Nodes[r.n.ID].Broker {
+	if dir := b.RNG.IntN(2); w.Opt.Dirs > 1 && b.Half && w.Opt.Nodes[r.node.ID].Broker {
 		r.dir = dir
 	}
 	if k == scenario.WipedInService && w.Opt.FirstBoot == scenario.Standalone && b.Small%4 > 0 {
-		r.n, r.order = w.Voters()[0], scenario.Pick(b.RNG, r.order, startsFirst)
+		r.node, r.order = w.Voters()[0], scenario.Pick(b.RNG, r.order, startsFirst)
 	}
 	if k == scenario.WipedInService && r.dir == 0 { // without its metadata directory, a node does not start
 		r.dir = wholeDisk
@@ -86,13 +86,13 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	if k == scenario.RestoredPartition && !w.choosePartition(r, b) {
 		return
 	}
-	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || w.includesVoter(r) && len(w.Voters()) < 3 {
+	if w.restoring != nil || r.node.P == nil || !r.node.P.Booted || w.includesVoter(r) && len(w.Voters()) < 3 {
 		return
 	}
 	w.restoring = r
 	switch k {
 	case scenario.RestoredBackup, scenario.RestoredPartition:
-		r.n.Strike(scenario.CleanRestart) // BeforeRecovery takes the backup
+		r.node.Strike(scenario.CleanRestart) // BeforeRecovery takes the backup
 	case scenario.RestoredSnapshot:
 		w.takeSnapshot(r, b.Small%2 == 0)
 	default:
@@ -106,12 +106,12 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 // rejoined the ISR and has become its last member.
 func (w *Injector) takeSnapshot(r *restore, isolated bool) {
 	var delay Time
-	if session := w.Opt.Session(); isolated && w.Isolate(r.n, session+Second/4) {
+	if session := w.Opt.Session(); isolated && w.Isolate(r.node, session+Second/4) {
 		delay, r.backupAge, r.order = session/2, session/2+Second/2+r.backupAge/4, lastInISR
 	}
 	w.later(delay, func() {
 		if !r.copied { // a restart in the meantime may have taken the copy already
-			w.recordCopy(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
+			w.recordCopy(r, r.node.Disk.Snapshot(r.path()), "a snapshot is taken")
 		}
 	})
 }
@@ -127,8 +127,8 @@ func (w *Injector) choosePartition(r *restore, b *cluster.Strike) bool {
 		return false
 	}
 	r.dir, r.part = wholeDisk, stream.ID{Topic: t.ID, Partition: partition}
-	r.folder = r.n.Disk.FolderOf(fmt.Sprintf("%s-%d", t.Name, partition))
-	_, err := r.n.Disk.Peek(r.folder + "/partition.metadata")
+	r.folder = r.node.Disk.FolderOf(fmt.Sprintf("%s-%d", t.Name, partition))
+	_, err := r.node.Disk.Peek(r.folder + "/partition.metadata")
 	return err == nil
 }
 
@@ -136,14 +136,14 @@ func (w *Injector) choosePartition(r *restore, b *cluster.Strike) bool {
 func (r *restore) includesMetadata() bool { return r.dir < 1 && r.folder == "" }
 
 func (w *Injector) includesVoter(r *restore) bool {
-	return r.includesMetadata() && w.Opt.Nodes[r.n.ID].Voter
+	return r.includesMetadata() && w.Opt.Nodes[r.node.ID].Voter
 }
 
 // whileStopped takes the steps of a restore that need a stopped node: it takes a backup, or replaces a
 // partition directory after a graceful shutdown.
 func (w *Injector) whileStopped(n *cluster.Node) {
 	r := w.restoring
-	if r == nil || r.n != n || w.Phase != cluster.PhaseSafety {
+	if r == nil || r.node != n || w.Phase != cluster.PhaseSafety {
 		return
 	}
 	if _, err := n.Disk.Peek(r.folder + "/partition.metadata"); !r.copied && r.folder != "" && err != nil {
@@ -166,9 +166,9 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 }
 
 func (w *Injector) recordCopy(r *restore, backup memory.Backup, what string) {
-	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.n.Incarnations), w.Now+r.backupAge
-	r.lastBatches = w.Replicas.LastBatches(r.n.Self())
-	w.Note(r.n.Name, "operator: "+what+r.scope())
+	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.node.Incarnations), w.Now+r.backupAge
+	r.lastBatches = w.Replicas.LastBatches(r.node.Self())
+	w.Note(r.node.Name, "operator: "+what+r.scope())
 }
 
 func (r *restore) scope() string {
@@ -183,7 +183,7 @@ func (r *restore) scope() string {
 
 // startedAfterCopy reports whether a process of the node started after the copy was taken.
 func (r *restore) startedAfterCopy(incarnation record.UUID) bool {
-	return slices.Contains(r.n.Incarnations[r.incarnations:], incarnation)
+	return slices.Contains(r.node.Incarnations[r.incarnations:], incarnation)
 }
 
 // advanceRestore takes the next step of a restore. It returns true if there is none left.
@@ -191,7 +191,7 @@ func (w *Injector) advanceRestore(r *restore) bool {
 	if !r.copied || w.Newest == nil {
 		return w.restoring != r
 	}
-	if c := w.Newest.Controller(r.n.Self()); r.registeredAt == 0 && c != nil && r.startedAfterCopy(c.IncarnationID) {
+	if c := w.Newest.Controller(r.node.Self()); r.registeredAt == 0 && c != nil && r.startedAfterCopy(c.IncarnationID) {
 		r.registeredAt = w.Newest.Offset()
 	}
 	switch {
@@ -205,9 +205,9 @@ func (w *Injector) advanceRestore(r *restore) bool {
 		return true
 	case !w.isSafeToRestore(r):
 	case r.folder != "":
-		r.stopping = r.n.Strike(scenario.CleanRestart)
+		r.stopping = r.node.Strike(scenario.CleanRestart)
 	default:
-		cutPower(r.n)
+		cutPower(r.node)
 		w.replaceFiles(r)
 		w.orderStarts(r)
 	}
@@ -222,7 +222,7 @@ func (w *Injector) failOtherBrokers(r *restore) {
 		r.inSync[p.ID] = p.Isr
 	}
 	for _, n := range w.Nodes {
-		if o := w.Opt.Nodes[n.ID]; n != r.n && o.Broker && !o.Voter {
+		if o := w.Opt.Nodes[n.ID]; n != r.node && o.Broker && !o.Voter {
 			n.DownUntil = r.due + r.headStart
 			n.Strike(scenario.ProcessCrash)
 		}
@@ -230,11 +230,11 @@ func (w *Injector) failOtherBrokers(r *restore) {
 }
 
 // affectedPartitions returns the partitions that a restore affects.
-func (w *Injector) affectedPartitions(r *restore) (places []cluster.Place) {
+func (w *Injector) affectedPartitions(r *restore) (places []cluster.PartitionState) {
 	for t := range w.Newest.Topics() {
 		for i, p := range t.Partitions {
 			at := cluster.PlaceOf(t, int32(i))
-			if slices.Contains(p.Replicas, r.n.Self()) && (r.dir == wholeDisk || inDir(r.n, t, i, r.dir)) &&
+			if slices.Contains(p.Replicas, r.node.Self()) && (r.dir == wholeDisk || inDir(r.node, t, i, r.dir)) &&
 				(r.folder == "" || at.ID == r.part) {
 				places = append(places, at)
 			}
@@ -248,7 +248,7 @@ func (w *Injector) isSafeToRestore(r *restore) bool {
 	if w.includesVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.allVotersCurrent()) {
 		return false
 	}
-	b, registered := w.Newest.Broker(r.n.Self())
+	b, registered := w.Newest.Broker(r.node.Self())
 	for _, p := range w.affectedPartitions(r) {
 		others := p.Replicas
 		if !registered || !r.startedAfterCopy(b.Incarnation) || r.folder != "" {
@@ -256,9 +256,9 @@ func (w *Injector) isSafeToRestore(r *restore) bool {
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
 		}
 		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
-			return !slices.Contains(p.Replicas, id) || w.removalApproved(r.n, p, id)
+			return !slices.Contains(p.Replicas, id) || w.removalApproved(r.node, p, id)
 		})
-		if !w.Replicas.Replaceable(r.n.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
+		if !w.Replicas.Replaceable(r.node.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
 			return false
 		}
 	}
@@ -268,7 +268,7 @@ func (w *Injector) isSafeToRestore(r *restore) bool {
 // removalApproved reports whether a leader has already sent its approval for the removal of a replica. Such a replica
 // no longer counts as a copy of the data, because the controller cannot distinguish a restore just before its decision
 // from one just after it.
-func (w *Injector) removalApproved(leader *cluster.Node, p cluster.Place, replica record.NodeID) bool {
+func (w *Injector) removalApproved(leader *cluster.Node, p cluster.PartitionState, replica record.NodeID) bool {
 	return slices.Contains(p.Removing, replica) && !slices.Contains(p.Removing, leader.Self()) &&
 		w.Replicas.Proposed(leader.Self(), p.ID, p.PartitionEpoch)
 }
@@ -280,7 +280,7 @@ func (w *Injector) otherVoters(n *cluster.Node) []*cluster.Node {
 // isRestoreDetectable reports whether each other voter has stored a controller registration that the copy lacks, which
 // proves that the node was restored.
 func (w *Injector) isRestoreDetectable(r *restore) bool {
-	return r.registeredAt > 0 && !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
+	return r.registeredAt > 0 && !slices.ContainsFunc(w.otherVoters(r.node), func(v *cluster.Node) bool {
 		return !w.Quorum.Stores(v.Self(), r.registeredAt)
 	})
 }
@@ -289,18 +289,18 @@ func (w *Injector) isRestoreDetectable(r *restore) bool {
 // restore is detectable. It is also the case if no election is in progress and each other voter has everything that
 // this voter has confirmed.
 func (w *Injector) quorumSurvives(r *restore) bool {
-	return w.isRestoreDetectable(r) || !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
-		if v.P == nil || !v.P.Booted || !w.Quorum.Replaces(v.Self(), r.n.Self()) {
+	return w.isRestoreDetectable(r) || !slices.ContainsFunc(w.otherVoters(r.node), func(v *cluster.Node) bool {
+		if v.P == nil || !v.P.Booted || !w.Quorum.Replaces(v.Self(), r.node.Self()) {
 			return true
 		}
 		q := v.Quorum()
-		return !q.Led || q.Epoch != w.Quorum.Epoch() || q.Epoch < w.Quorum.StoredEpoch(r.n.Self())
+		return !q.Led || q.Epoch != w.Quorum.Epoch() || q.Epoch < w.Quorum.StoredEpoch(r.node.Self())
 	})
 }
 
 // replaceFiles puts the copy in place. The node is down, and all its files are synced.
 func (w *Injector) replaceFiles(r *restore) {
-	n := r.n
+	n := r.node
 	var ids []stream.ID
 	for _, p := range w.affectedPartitions(r) {
 		ids = append(ids, p.ID)
@@ -320,10 +320,10 @@ func (w *Injector) replaceFiles(r *restore) {
 			n.Logs.DirLost([]stream.ID{id}) // it was deleted or reassigned, and the node still has it
 		}
 	}
-	w.Struck(r.kind, n.Name)
+	w.RecordFault(r.kind, n.Name)
 	w.Note(n.Name, "operator: the files are replaced"+r.scope())
 	if r.done, n.StaleCopy = true, r.part; w.includesVoter(r) && r.order == othersKeepRunning {
-		r.failover = r.registeredAt
+		r.failoverOffset = r.registeredAt
 	}
 	if r.folder == "" {
 		n.RestoredAt = w.Newest
@@ -349,7 +349,7 @@ func (w *Injector) movingInto(r *restore) (ids []stream.ID) {
 	if r.dir == wholeDisk || r.folder != "" {
 		return nil
 	}
-	names, _ := r.n.Disk.Names(r.path())
+	names, _ := r.node.Disk.Names(r.path())
 	for t := range w.Newest.Topics() {
 		for i := range t.Partitions {
 			if slices.ContainsFunc(names, func(name string) bool {
@@ -365,12 +365,12 @@ func (w *Injector) movingInto(r *restore) (ids []stream.ID) {
 // removeDuplicates deletes the restored copy of each partition that has moved to the other log directory since the
 // backup. A node that finds a partition in both directories instructs the operator to do that.
 func (w *Injector) removeDuplicates(r *restore) {
-	disk := r.n.Disk
+	disk := r.node.Disk
 	names, _ := disk.Names(r.path())
 	for _, name := range names {
 		if _, err := disk.Peek(disk.Root(1-r.dir) + name + "/partition.metadata"); err == nil {
-			w.Note(r.n.Name, "operator: the outdated copy of "+name+" is removed")
-			asAnotherProcess(r.n, func() error { return disk.Unlink(disk.Root(r.dir) + name) })
+			w.Note(r.node.Name, "operator: the outdated copy of "+name+" is removed")
+			asAnotherProcess(r.node, func() error { return disk.Unlink(disk.Root(r.dir) + name) })
 		}
 	}
 }
@@ -382,17 +382,17 @@ func (w *Injector) orderStarts(r *restore) {
 		return
 	}
 	for _, n := range w.Nodes {
-		if n != r.n {
+		if n != r.node {
 			cutPower(n)
 		}
-		waits := n != r.n && (w.Opt.Nodes[n.ID].Broker || w.includesVoter(r))
-		if r.order == startsFirst && waits || r.order == startsLast && n == r.n {
+		waits := n != r.node && (w.Opt.Nodes[n.ID].Broker || w.includesVoter(r))
+		if r.order == startsFirst && waits || r.order == startsLast && n == r.node {
 			n.DownUntil = w.Now + r.headStart
 		}
 	}
 	// The restored node is still reading its log during the election.
 	if w.includesVoter(r) && r.order == startsLast && r.headStart < Second {
-		r.n.DownUntil, r.n.SlowUntil, r.n.SlowBy = 0, w.Now+w.Opt.Downtime+pollEvery, 2000
+		r.node.DownUntil, r.node.SlowUntil, r.node.SlowBy = 0, w.Now+w.Opt.Downtime+pollEvery, 2000
 	}
 }
 
@@ -400,10 +400,10 @@ func (w *Injector) orderStarts(r *restore) {
 // metadata, which includes its own last registration.
 func (w *Injector) interruptCatchUp(n *cluster.Node) {
 	r := w.restoring
-	if r == nil || r.n != n || r.failover == 0 || w.Quorum.EndOf(n.Self()) <= r.failover {
+	if r == nil || r.node != n || r.failoverOffset == 0 || w.Quorum.EndOf(n.Self()) <= r.failoverOffset {
 		return
 	}
-	r.failover = 0
+	r.failoverOffset = 0
 	w.later(0, func() {
 		if leader := w.QuorumLeader(); leader != nil {
 			leader.DownUntil = w.Now + Second + r.headStart
@@ -415,7 +415,7 @@ func (w *Injector) interruptCatchUp(n *cluster.Node) {
 // caughtUp reports whether the node has regained the data that it lost. If so, it ends the restore, so that the next
 // one can begin.
 func (w *Injector) caughtUp(r *restore) bool {
-	n := r.n
+	n := r.node
 	if _, abstains := n.Disk.DurableData(n.Disk.Root(0) + evidence.ConflictFile); abstains {
 		return false
 	}

@@ -24,7 +24,7 @@ func (w *Injector) beginRollout(k scenario.FaultKind, b *cluster.Strike) bool {
 		r.remaining = append(r.remaining, w.Nodes[(int(b.N.ID)+i)%len(w.Nodes)])
 	}
 	if k == scenario.RollingChange {
-		r.setting = new(w.Opt.DrawChange(b.RNG))
+		r.setting = new(w.Opt.RandomRollingChange(b.RNG))
 	}
 	w.rollingOut = true
 	w.restartNextNode(r)

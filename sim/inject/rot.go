@@ -21,12 +21,12 @@ func filesOf(n *cluster.Node, k scenario.FaultKind) (paths []string) {
 		root := n.Disk.Root(i)
 		names, _ := n.Disk.DurableNames(strings.TrimSuffix(root, "/"))
 		for _, name := range names {
-			if k.Spoils(name) {
+			if k.CorruptsFile(name) {
 				paths = append(paths, root+name)
 			}
 			inner, _ := n.Disk.DurableNames(root + name)
 			for _, file := range inner {
-				if k.Spoils(file) {
+				if k.CorruptsFile(file) {
 					paths = append(paths, root+name+"/"+file)
 				}
 			}
@@ -38,7 +38,7 @@ func filesOf(n *cluster.Node, k scenario.FaultKind) (paths []string) {
 // spoilFile has a file rot: at rest, or when the power fails next.
 func spoilFile(n *cluster.Node, k scenario.FaultKind, b *cluster.Strike) bool {
 	if b.Small%3 == 0 {
-		n.AwaitsLoss = append(n.AwaitsLoss, cluster.Awaited{Kind: k, Blow: *b})
+		n.AwaitsLoss = append(n.AwaitsLoss, cluster.DeferredFault{Kind: k, Blow: *b})
 		return false
 	}
 	_, hit := SpoilNow(n, k, b)
@@ -51,7 +51,7 @@ func spoilAtLoss(n *cluster.Node) {
 		a := &n.AwaitsLoss[i]
 		if _, hit := SpoilNow(n, a.Kind, &a.Blow); hit {
 			n.W.Reach(mark.RotAtLoss)
-			n.W.Struck(a.Kind, n.Name)
+			n.W.RecordFault(a.Kind, n.Name)
 		}
 	}
 	n.AwaitsLoss = nil
@@ -103,7 +103,7 @@ func turn(p []byte, at int, bit uint64, text bool) {
 
 // grows reports whether a process has an index mapped that it adds to. Its pages are dirty: what the platter has of them is not read again.
 func grows(n *cluster.Node, file string) bool {
-	if n.P == nil || !scenario.IndexRot.Spoils(file) {
+	if n.P == nil || !scenario.IndexRot.CorruptsFile(file) {
 		return false
 	}
 	folder := path.Dir(file)

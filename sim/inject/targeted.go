@@ -112,7 +112,7 @@ func leaderOf(n *cluster.Node, id stream.ID) record.NodeID {
 }
 
 // trigger schedules the faults that target what the node is doing. other is the other node involved, or NoNode.
-func (w *Injector) trigger(at scenario.Occasion, n *cluster.Node, other record.NodeID) {
+func (w *Injector) trigger(at scenario.Trigger, n *cluster.Node, other record.NodeID) {
 	for i, a := range w.Opt.Aims {
 		if a.At != at || w.targets[i].fired || a.Then && i > 0 && !w.targets[i-1].fired {
 			continue
@@ -155,14 +155,14 @@ func (w *Injector) injectTargeted(n, other *cluster.Node) {
 	}
 	rng := &w.targetedRNG
 	drawn := rng.Drawn()
-	k, d := scenario.Pick(rng, scenario.AimKinds...), Time(rng.N(uint64(scenario.Pick(rng, 50*Millisecond,
+	k, d := scenario.Pick(rng, scenario.TargetedFaultKinds...), Time(rng.N(uint64(scenario.Pick(rng, 50*Millisecond,
 		500*Millisecond, 1500*Millisecond, 3*Second))))+Millisecond
 	if n == other {
 		k, d = scenario.Pick(rng, scenario.NodePause, scenario.IsolateNode),
 			w.Opt.Safety/4+Time(rng.N(uint64(w.Opt.Safety/2)))
 	}
 	b := cluster.Strike{RNG: rng, N: n, Size: min(d, Second), Small: rng.IntN(12), Half: rng.IntN(2) == 0}
-	w.Decided(k, scenario.FromAim, drawn)
+	w.RecordDecision(k, scenario.FromAim, drawn)
 	decision := &w.Decisions.Faults[len(w.Decisions.Faults)-1]
 	decision.Node, decision.Other = n.ID, other.ID
 	hit := true
@@ -184,6 +184,6 @@ func (w *Injector) injectTargeted(n, other *cluster.Node) {
 		holdRequests(n, d)
 	}
 	if hit {
-		w.Struck(k, n.Name)
+		w.RecordFault(k, n.Name)
 	}
 }

@@ -33,9 +33,9 @@ func (w *Injector) fallBesides() {
 		}
 	}
 	drawn := w.extraRNG.Drawn()
-	b := w.DrawBlow(&w.extraRNG)
+	b := w.RandomFaultParams(&w.extraRNG)
 	k := scenario.Pick(&w.extraRNG, on...)
-	w.Decided(k, scenario.FromTopUp, drawn)
+	w.RecordDecision(k, scenario.FromTopUp, drawn)
 	w.applyAndCount(k, &b)
 }
 

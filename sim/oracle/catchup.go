@@ -17,19 +17,19 @@ const (
 	followerThrottled = "follower.replication.throttled.replicas"
 )
 
-// Copies checks how the replicas of one process catch up with their leaders.
-type Copies struct {
+// CatchUp checks how the replicas of one process catch up with their leaders.
+type CatchUp struct {
 	findings
-	rate       int64                    // follower.replication.throttled.rate, or 0
-	mayUseMain map[stream.ID]bool       // replicas that have used a catch-up fetcher or have been in sync
-	calls      map[contract.CallID]bool // catch-up fetches in flight
+	rate              int64                    // follower.replication.throttled.rate, or 0
+	mayUseMainFetcher map[stream.ID]bool       // replicas that have used a catch-up fetcher or have been in sync
+	calls             map[contract.CallID]bool // catch-up fetches in flight
 	// When the throttle rate will have covered all bytes that throttled replicas have received.
 	throttledUntil clock.Time
 }
 
-// NewCopies returns the checker for one process.
-func NewCopies(run Run, rate int64) *Copies {
-	return &Copies{findings: findings{run}, rate: rate, mayUseMain: map[stream.ID]bool{},
+// NewCatchUp returns the checker for one process.
+func NewCatchUp(run Run, rate int64) *CatchUp {
+	return &CatchUp{findings: findings{run}, rate: rate, mayUseMainFetcher: map[stream.ID]bool{},
 		calls: map[contract.CallID]bool{}}
 }
 
@@ -37,7 +37,7 @@ func NewCopies(run Run, rate int64) *Copies {
 const maxThrottleCredit = 102 * clock.Millisecond
 
 // Observe checks one step.
-func (c *Copies) Observe(s *Step, now clock.Time) {
+func (c *CatchUp) Observe(s *Step, now clock.Time) {
 	if s.Effects.Publish != nil {
 		c.noteInSync(s)
 	}
@@ -60,18 +60,18 @@ func (c *Copies) Observe(s *Step, now clock.Time) {
 
 // noteInSync records the newly assigned replicas that have joined the ISR. It cannot wait for their next fetch, because
 // a replica that becomes leader may leave the ISR again before it fetches.
-func (c *Copies) noteInSync(s *Step) {
+func (c *CatchUp) noteInSync(s *Step) {
 	for t := range s.Effects.Publish.Topics() {
 		for i, p := range t.Partitions {
 			if slices.Contains(p.Adding, s.Node) && slices.Contains(p.Isr, s.Node) {
-				c.mayUseMain[stream.ID{Topic: t.ID, Partition: int32(i)}] = true
+				c.mayUseMainFetcher[stream.ID{Topic: t.ID, Partition: int32(i)}] = true
 			}
 		}
 	}
 }
 
 // throttled reports whether the follower throttle applies to a replica.
-func (c *Copies) throttled(s *Step, id stream.ID) bool {
+func (c *CatchUp) throttled(s *Step, id stream.ID) bool {
 	t, ok := s.image().TopicByID(id.Topic)
 	return ok && c.rate > 0 && configOf(s.image(), t.Name, followerThrottled) != "" &&
 		!slices.Contains(t.Partitions[id.Partition].Isr, s.Node)
@@ -80,7 +80,7 @@ func (c *Copies) throttled(s *Step, id stream.ID) bool {
 // checkFetch verifies that new replicas and in-sync replicas use separate fetchers, because acknowledgements wait for
 // the fetches of in-sync replicas. It also verifies that a throttled replica fetches only once the rate covers its
 // earlier fetches.
-func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
+func (c *CatchUp) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 	req, ok := call.Body.(*kmsg.FetchRequest)
 	if !ok || req.ReplicaState.ID < 0 {
 		return
@@ -99,21 +99,21 @@ func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 			inSync := slices.Contains(p.Isr, s.Node)
 			switch {
 			case catchesUp && inSync:
-				c.broken("copies", "%s: node %d is in the ISR, but replicated the partition with the fetcher that is "+
+				c.fail("copies", "%s: node %d is in the ISR, but replicated the partition with the fetcher that is "+
 					"reserved for out-of-sync replicas",
 					id, s.Node)
-			case !catchesUp && !inSync && slices.Contains(p.Adding, s.Node) && !c.mayUseMain[id]:
-				c.broken("copies",
+			case !catchesUp && !inSync && slices.Contains(p.Adding, s.Node) && !c.mayUseMainFetcher[id]:
+				c.fail("copies",
 					"%s: node %d should copy a newly assigned replica with the fetcher for out-of-sync replicas, but "+
 						"used the fetcher for in-sync replicas",
 					id, s.Node)
 			case catchesUp && c.throttled(s, id) && now < c.throttledUntil-2*clock.Millisecond:
-				c.broken("throttle", "%s: node %d fetched %s earlier than its replication throttle allows",
+				c.fail("throttle", "%s: node %d fetched %s earlier than its replication throttle allows",
 					id, s.Node, c.throttledUntil-now)
 			case catchesUp && c.throttled(s, id):
 				c.reach(mark.Throttled)
 			}
-			c.mayUseMain[id] = c.mayUseMain[id] || catchesUp || inSync
+			c.mayUseMainFetcher[id] = c.mayUseMainFetcher[id] || catchesUp || inSync
 		}
 	}
 }

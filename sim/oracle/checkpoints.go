@@ -24,7 +24,7 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 	}
 	list, err := contract.ParseCheckpoint(text)
 	if err != nil && !l.node.Disk.Rotten[d.Root+name] {
-		l.broken("checkpoint", "%s: %v", name, err)
+		l.fail("checkpoint", "%s: %v", name, err)
 	}
 	for _, e := range list {
 		out[entryOf(e.Topic, e.Partition)] = e.Offset
@@ -38,7 +38,7 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
-		l.broken("stop", "after a graceful shutdown, log directory %d should have a clean shutdown marker unless the "+
+		l.fail("stop", "after a graceful shutdown, log directory %d should have a clean shutdown marker unless the "+
 			"directory is offline (marker present=%t, directory offline=%t)",
 			d.ID, marked, d.Lost)
 	}
@@ -62,7 +62,7 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points map[string]record.Offset) {
 	view, _ := d.Files.View(id)
 	if point := points[entryOf(topic, id.Partition)]; point != view.Next() {
-		l.broken("stop", "%s-%d: after a graceful shutdown the recovery point is %d, expected the log end offset %d",
+		l.fail("stop", "%s-%d: after a graceful shutdown the recovery point is %d, expected the log end offset %d",
 			topic, id.Partition, point, view.Next())
 	}
 	dir := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
@@ -74,7 +74,7 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 			rest -= int64(it.Batch.Size)
 		}
 		if rest > 0 {
-			l.broken("stop",
+			l.fail("stop",
 				"after a graceful shutdown, segment file %s should end with its last batch, but has %d extra bytes",
 				file, rest)
 		}
@@ -92,7 +92,7 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 				continue
 			}
 			if at := entries[entryOf(o.Topic, id.Partition)]; at > o.LogEnd {
-				l.broken("checkpoint",
+				l.fail("checkpoint",
 					"checkpoint file %s has the entry %d for %s-%d, but an entry must not exceed the log end offset %d",
 					name, at, o.Topic, id.Partition, o.LogEnd)
 			}
@@ -105,7 +105,7 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 func (l *Logs) CheckCreated(d *Directory, op *contract.DiskOp) {
 	for _, name := range checkpointFiles {
 		if at, ok := l.checkpoint(d, name)[entryOf(op.Topic, op.Stream.Partition)]; ok {
-			l.broken("checkpoint", "partition %s-%d was created while checkpoint file %s still records offset %d for "+
+			l.fail("checkpoint", "partition %s-%d was created while checkpoint file %s still records offset %d for "+
 				"a deleted partition of the same name; the stale entry should have been removed first",
 				op.Topic, op.Stream.Partition,
 				name, at)
@@ -121,7 +121,7 @@ func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 	}
 	entries, err := contract.ParseCheckpoint(s.Bytes)
 	if err != nil {
-		l.broken("checkpoint", "%v", err)
+		l.fail("checkpoint", "%v", err)
 		return
 	}
 	l.checkKept(d, s.Slot.Name, entries, img)
@@ -133,7 +133,7 @@ func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 		}
 		dir := fmt.Sprintf("%s%s-%d", d.Root, e.Topic, e.Partition)
 		if end := max(l.durableEnd(d, dir, id), starts[entryOf(e.Topic, e.Partition)]); e.Offset > end {
-			l.broken("checkpoint",
+			l.fail("checkpoint",
 				"checkpoint file %s records offset %d for %s, but the log is synced to disk only up to offset %d",
 				s.Slot.Name, e.Offset, dir, end)
 		}
@@ -161,7 +161,7 @@ func (l *Logs) checkKept(d *Directory, name string, entries []contract.Checkpoin
 		}
 		// Without that file, the partition is being recreated.
 		if _, err := l.node.Disk.Peek(d.Root + o.name + "/partition.metadata"); err == nil {
-			l.broken("checkpoint", "checkpoint file %s lost its entry for %s, although the partition still exists",
+			l.fail("checkpoint", "checkpoint file %s lost its entry for %s, although the partition still exists",
 				name, o.name)
 		}
 	}

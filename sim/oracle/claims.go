@@ -37,7 +37,7 @@ func (r *Replicas) checkFetchOffset(n *replicaNode, id stream.ID, offset record.
 		return
 	}
 	if last := batches[len(batches)-1]; last.Next == offset && !r.isDurableOrExempt(n, id, p, last) {
-		r.broken("copies", "%s: follower %s reported offset %d in a fetch, which can admit the follower to the ISR, "+
+		r.fail("copies", "%s: follower %s reported offset %d in a fetch, which can admit the follower to the ISR, "+
 			"before it had synced the batch at offset %d to disk", p.name, n.Name, offset, last.Base)
 	}
 }

@@ -24,12 +24,12 @@ func CheckCoordinator(run Run, node, partition string, machine coordinator.Machi
 	}
 	f, state := findings{run}, machine.(*group.Shard).AppendStored(nil)
 	if reloaded := fresh.AppendStored(nil); !bytes.Equal(state, reloaded) {
-		f.broken("P4",
+		f.fail("P4",
 			"%s: the coordinator's in-memory state for %s differs from the state after a reload from the log; in "+
 				"memory:\n%s\nafter a reload:\n%s",
 			node, partition, state, reloaded)
 	} else if inLog := read.appendStored(nil); !bytes.Equal(withoutShareGroups(state), inLog) {
-		f.broken("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
+		f.fail("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
 			"memory:\n%s\nin the log:\n%s",
 			node, partition, state, inLog)
 	} else if len(state) > 0 {

@@ -24,7 +24,7 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 		l.reach(mark.RetainedAll)
 	}
 	if op.To > now.HighWatermark {
-		l.broken("R6",
+		l.fail("R6",
 			"%s: segments below offset %d were deleted, but deletion must not go past the high watermark, %d",
 			o.name, op.To,
 			now.HighWatermark)
@@ -36,7 +36,7 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 	case now.Leading || l.singleNode:
 		l.checkRetention(op, o, &now, &keep)
 	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // Otherwise the leader has deleted them too.
-		l.broken("R6", "%s: a follower deleted records below offset %d, but must not delete past the leader's log "+
+		l.fail("R6", "%s: a follower deleted records below offset %d, but must not delete past the leader's log "+
 			"start offset, %d",
 			o.name, op.To, keep.LeaderStart)
 	}
@@ -60,7 +60,7 @@ func (l *Logs) checkRetention(op *contract.DiskOp, o *log, now *LogState, keep *
 			continue // The segment stays, or an earlier leader deleted it.
 		}
 		if (keep.Bytes < 0 || left < keep.Bytes) && (keep.Ms < 0 || int64(keep.Now)-int64(newest) <= keep.Ms) {
-			l.broken("R9", "%s: retention deleted records below offset %d too early: segment %s is within "+
+			l.fail("R9", "%s: retention deleted records below offset %d too early: segment %s is within "+
 				"retention.ms (%d), and the %d bytes in later segments do not reach retention.bytes",
 				o.name, op.To, paths[i], keep.Ms, left)
 			return

@@ -12,9 +12,9 @@ import (
 	"odradek/core/stream"
 )
 
-// Differ describes the in-sync replicas whose records differ from their leader's below its high watermark, or returns
-// "". logs and cores are indexed by node ID minus one.
-func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
+// DescribeDivergence describes the in-sync replicas whose records differ from their leader's below its high watermark,
+// or returns "". logs and cores are indexed by node ID minus one.
+func DescribeDivergence(img *image.Image, logs []*Logs, cores []Core) (text string) {
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
 			if p.Leader == record.NoNode || logs[0].anyDamaged(t.Name, int32(i), len(logs)) {

@@ -30,22 +30,22 @@ type Files interface {
 	Err() error
 }
 
-// CheckGivenUp verifies that the core takes a log directory offline in the same step in which it learns of a failed
-// write or fsync. Until then the runtime keeps writing there, and that data cannot be trusted.
-func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
+// CheckTakenOffline verifies that the core takes a log directory offline in the same step in which it learns of a
+// failed write or fsync. Until then the runtime keeps writing there, and that data cannot be trusted.
+func (l *Logs) CheckTakenOffline(s *Step, d *Directory) {
 	if !d.Lost && !slices.ContainsFunc(s.Effects.Halts, func(h contract.Halt) bool {
 		return h.Scope == contract.HaltDir && h.Dir == d.ID
 	}) {
-		l.broken("directory", "log directory %d failed, but the broker did not take it offline: %s",
+		l.fail("directory", "log directory %d failed, but the broker did not take it offline: %s",
 			d.ID, s.Event.Reason)
 	}
 }
 
-// CheckPassedOver verifies that the runtime never ignores a failed write or fsync. It must take the log directory
+// CheckIOErrorHandled verifies that the runtime never ignores a failed write or fsync. It must take the log directory
 // offline.
-func (l *Logs) CheckPassedOver(d *Directory, failed string) {
+func (l *Logs) CheckIOErrorHandled(d *Directory, failed string) {
 	if d.Files.Err() == nil {
-		l.broken("passed over",
+		l.fail("passed over",
 			"a file operation on %s failed, but the broker did not take the affected log directory offline", failed)
 	}
 }
@@ -55,24 +55,24 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 	names, _ := l.node.Disk.Names(strings.TrimSuffix(d.Root, "/"))
 	for _, name := range names {
 		if strings.HasSuffix(name, "-delete") {
-			l.broken("leftover", "directory %s%s is marked for deletion but still exists after startup", d.Root, name)
+			l.fail("leftover", "directory %s%s is marked for deletion but still exists after startup", d.Root, name)
 		}
 	}
 }
 
-// CheckCleanMark verifies that startup reports a clean shutdown exactly if the marker file existed, and removes that
-// file.
-func (l *Logs) CheckCleanMark(path string, existed, clean bool) {
+// CheckCleanShutdownMarker verifies that startup reports a clean shutdown exactly if the marker file existed, and
+// removes that file.
+func (l *Logs) CheckCleanShutdownMarker(path string, existed, clean bool) {
 	if _, gone := l.node.Disk.Peek(path); clean != existed || gone == nil {
-		l.broken("stop",
+		l.fail("stop",
 			"startup should detect and then remove the clean shutdown marker %s, but did not (marker was present=%t, "+
 				"shutdown reported as clean=%t, marker removed=%t)",
 			path, existed, clean, gone != nil)
 	}
 }
 
-// LookForZeros records a coverage mark if recovery is about to find preallocated zeros.
-func (l *Logs) LookForZeros(dir string) {
+// MarkPreallocatedZeros records a coverage mark if recovery is about to find preallocated zeros.
+func (l *Logs) MarkPreallocatedZeros(dir string) {
 	names, _ := l.node.Disk.Names(dir)
 	for _, path := range LogFiles(dir, names) {
 		if data, _ := l.node.Disk.Peek(path); len(data)-len(bytes.TrimRight(data, "\x00")) > record.HeaderSize {
@@ -81,11 +81,11 @@ func (l *Logs) LookForZeros(dir string) {
 	}
 }
 
-// CheckMirror verifies that the core's view of a log matches its files, once the disk has executed all operations on
-// the log. Their size and end offset must be equal. After a deletion, no segment may remain that is entirely below the
-// log start offset. If recovery finds such segments, they remain until the next retention check. swapped counts the
-// swaps that the core has not learned of.
-func (l *Logs) CheckMirror(d *Directory, c Core, done, queue []contract.DiskOp, swapped map[stream.ID]int) {
+// CheckViewMatchesFiles verifies that the core's view of a log matches its files, once the disk has executed all
+// operations on the log. Their size and end offset must be equal. After a deletion, no segment may remain that is
+// entirely below the log start offset. If recovery finds such segments, they remain until the next retention check.
+// swapped counts the swaps that the core has not learned of.
+func (l *Logs) CheckViewMatchesFiles(d *Directory, c Core, done, queue []contract.DiskOp, swapped map[stream.ID]int) {
 	if d.Lost || d.Files.Err() != nil {
 		return
 	}
@@ -125,14 +125,14 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	}
 	switch {
 	case view.Next() != now.LogEnd:
-		l.broken("mirror", "%s: the segment files end at offset %d, but the log in memory ends at %d",
+		l.fail("mirror", "%s: the segment files end at offset %d, but the log in memory ends at %d",
 			name, view.Next(), now.LogEnd)
 	case size != now.Bytes && !l.isPreallocated(last, size-now.Bytes):
-		l.broken("mirror",
+		l.fail("mirror",
 			"%s: the segment files with base offsets %v hold %d bytes, but the broker's in-memory log size is %d bytes",
 			name, bases, size, now.Bytes)
 	case deletes && len(bases) > 1 && bases[1] <= now.LogStart:
-		l.broken("mirror", "%s: segments below the log start offset %d should have been deleted, but the remaining "+
+		l.fail("mirror", "%s: segments below the log start offset %d should have been deleted, but the remaining "+
 			"segments have the base offsets %v",
 			name, now.LogStart, bases)
 	}

@@ -25,13 +25,13 @@ type Acknowledgement struct {
 // The only batch of a request is acknowledged as soon as its outcome is known. In a request with several, one may wait
 // for the others while its log directory goes offline or its topic switches to fsync. In a cluster, the node may also
 // lose the leadership in that time. It may then delete or refetch the batch, so only the committed data counts.
-func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
+func (a *Responses) Acknowledged(m *Conditions, k *Acknowledgement, d *Directory) {
 	r, l := k.Result, a.logs
 	if k.All && !a.singleNode {
 		a.replicas.acknowledged(l.node.Name, k.ID, r.BaseOffset+record.Offset(k.Sent.Count))
 	}
 	if d.Lost && k.Single {
-		a.broken("directory", "%s-%d: the broker acknowledged offset %d, but should have rejected the write because "+
+		a.fail("directory", "%s-%d: the broker acknowledged offset %d, but should have rejected the write because "+
 			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
@@ -58,15 +58,15 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 			continue
 		}
 		if err := b.CheckCRC(); err != nil {
-			a.broken("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", dir, r.BaseOffset,
+			a.fail("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", dir, r.BaseOffset,
 				err)
 		} else if !isSame(b, k.Sent) {
-			a.broken("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
+			a.fail("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
 				dir, r.BaseOffset)
 		}
 		return
 	}
-	a.broken("durable", "%s: the batch acknowledged at offset %d is not on disk", dir, r.BaseOffset)
+	a.fail("durable", "%s: the batch acknowledged at offset %d is not on disk", dir, r.BaseOffset)
 }
 
 // isSame reports whether a stored batch is the one that was sent. A retry of an idempotent producer may have a new

@@ -11,8 +11,8 @@ import (
 type Epochs struct {
 	findings
 	singleNode bool // the cluster has a single node
-	by         map[logEpoch]process
-	last       map[stream.ID]logEpochOf // used only with a single node
+	appenders  map[logEpoch]process
+	last       map[stream.ID]latestAppend // used only with a single node
 }
 
 // logEpoch is one leader epoch of a log.
@@ -21,10 +21,10 @@ type logEpoch struct {
 	epoch record.Epoch
 }
 
-// logEpochOf is the latest leader epoch in which a log was appended to, and the process that did so.
-type logEpochOf struct {
-	epoch record.Epoch
-	by    process
+// latestAppend is the latest leader epoch in which a log was appended to, and the process that did so.
+type latestAppend struct {
+	epoch    record.Epoch
+	appender process
 }
 
 // process identifies one incarnation of a node.
@@ -35,8 +35,8 @@ type process struct {
 
 // NewEpochs returns the checker for a cluster with the given number of nodes.
 func NewEpochs(run Run, nodes int) *Epochs {
-	return &Epochs{findings: findings{run}, singleNode: nodes == 1, by: map[logEpoch]process{},
-		last: map[stream.ID]logEpochOf{}}
+	return &Epochs{findings: findings{run}, singleNode: nodes == 1, appenders: map[logEpoch]process{},
+		last: map[stream.ID]latestAppend{}}
 }
 
 // DiskLost forgets all appends, because epochs start again on an empty disk.
@@ -47,23 +47,23 @@ func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 	by, epoch := process{s.Node, s.Life}, op.Batch.LeaderEpoch
 	if e.singleNode {
 		last, known := e.last[op.Stream]
-		if known && (epoch < last.epoch || epoch == last.epoch && last.by != by) {
-			e.broken("R8", "%v: a restarted broker appended in leader epoch %d, expected an epoch above %d",
+		if known && (epoch < last.epoch || epoch == last.epoch && last.appender != by) {
+			e.fail("R8", "%v: a restarted broker appended in leader epoch %d, expected an epoch above %d",
 				op.Stream, epoch, last.epoch)
 		}
-		e.last[op.Stream] = logEpochOf{epoch, by}
+		e.last[op.Stream] = latestAppend{epoch, by}
 		return
 	}
 	if !leadsIn(s, op.Stream, epoch) {
 		return
 	}
 	at := logEpoch{op.Stream, epoch}
-	if other, known := e.by[at]; known && other != by {
-		e.broken("R8", "%v: node n%d appended records in leader epoch %d, but another broker process (on node n%d) "+
+	if other, known := e.appenders[at]; known && other != by {
+		e.fail("R8", "%v: node n%d appended records in leader epoch %d, but another broker process (on node n%d) "+
 			"had already used that epoch",
 			op.Stream, by.node-1, epoch, other.node-1)
 	}
-	e.by[at] = by
+	e.appenders[at] = by
 }
 
 // leadsIn reports whether a node leads a log. A partition leader appends only in its own epoch, so epoch matters only

@@ -24,33 +24,33 @@ type fetchRequest struct {
 
 // Fetching records a client's Fetch that the core is about to receive. Its duration is checked when the core responds
 // or the connection closes.
-func (a *Answers) Fetching(c *Conn, now clock.Time, r *contract.Request) {
+func (a *Responses) Fetching(c *Conn, now clock.Time, r *contract.Request) {
 	c.fetch = fetchRequest{r.Correlation, now, r.Fetch}
 }
 
 // FetchDue checks that the given Fetch is not overdue.
-func (a *Answers) FetchDue(c *Conn, m *Moment, correlation int32) {
+func (a *Responses) FetchDue(c *Conn, m *Conditions, correlation int32) {
 	if c.fetch.correlation == correlation {
 		a.checkFetchTime(c, m)
 	}
 }
 
 // checkFetchTime verifies that the Fetch in flight is not overdue (oracle L4).
-func (a *Answers) checkFetchTime(c *Conn, m *Moment) {
+func (a *Responses) checkFetchTime(c *Conn, m *Conditions) {
 	f := &c.fetch
 	if f.request == nil || m.Stopping {
 		return
 	}
 	due := f.at + clock.Time(f.request.MaxWaitMs)*clock.Millisecond
 	if m.Now > due+FetchLate && max(m.Paused, m.Slow) < due {
-		a.stuck("L4", "%s: fetch request #%d should have received a response within its maximum wait time, but is "+
+		a.failStuck("L4", "%s: fetch request #%d should have received a response within its maximum wait time, but is "+
 			"still waiting %s later",
 			c.Name, f.correlation, m.Now-due)
 	}
 }
 
 // checkFetchResponse checks a Fetch response to a client.
-func (a *Answers) checkFetchResponse(c *Conn, m *Moment, r *contract.Reply, extents [][]byte) {
+func (a *Responses) checkFetchResponse(c *Conn, m *Conditions, r *contract.Reply, extents [][]byte) {
 	q, at := c.fetch.request, c.fetch.at
 	if q == nil || c.fetch.correlation != r.Correlation {
 		return
@@ -89,7 +89,7 @@ func (a *Answers) checkFetchResponse(c *Conn, m *Moment, r *contract.Reply, exte
 }
 
 // checkFetchHints checks the leader hints in a response.
-func (a *Answers) checkFetchHints(m *Moment, r *api.FetchResponse) {
+func (a *Responses) checkFetchHints(m *Conditions, r *api.FetchResponse) {
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
 		if p.Err != errcode.NotLeaderOrFollower && p.Err != errcode.FencedLeaderEpoch {
@@ -105,7 +105,7 @@ func (a *Answers) checkFetchHints(m *Moment, r *api.FetchResponse) {
 
 // CheckParked verifies that a Fetch for which data is available does not wait. The core must respond in the same step
 // or start a disk read (oracle L4).
-func (a *Answers) CheckParked(m *Moment, s *Step) {
+func (a *Responses) CheckParked(m *Conditions, s *Step) {
 	q := s.Event.Request.Fetch
 	if q == nil || m.Image == nil || m.Stopping || len(s.Effects.Jobs) > 0 ||
 		q.SessionEpoch > api.InitialSessionEpoch || q.MinBytes > 1 {
@@ -135,7 +135,7 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 			continue
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
-			a.stuck("L4", "%s-%d: a fetch at offset %d should have returned the records that are available below "+
+			a.failStuck("L4", "%s-%d: a fetch at offset %d should have returned the records that are available below "+
 				"offset %d, but is still waiting",
 				now.Topic, p.Partition, p.Offset, end)
 		}
@@ -154,7 +154,7 @@ type sessionPart struct {
 type sessionOffsets struct{ watermark, start record.Offset }
 
 // checkSession verifies that an incremental fetch response includes only partitions that have changed (KIP-227).
-func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchResponse) {
+func (a *Responses) checkSession(m *Conditions, q *api.FetchRequest, r *api.FetchResponse) {
 	if r.Err != errcode.None || r.SessionID == 0 || m.Image == nil {
 		return
 	}
@@ -172,7 +172,7 @@ func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchRespo
 		was, known := a.sessions[key]
 		changed := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
 		if q.SessionEpoch > api.InitialSessionEpoch && !changed {
-			a.broken("session", "%s-%d: an incremental fetch response includes the partition although nothing "+
+			a.fail("session", "%s-%d: an incremental fetch response includes the partition although nothing "+
 				"changed (no records, high watermark %d, log start offset %d)",
 				p.Topic, p.Partition, now.watermark, now.start)
 		}

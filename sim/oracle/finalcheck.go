@@ -4,9 +4,9 @@ import (
 	"odradek/sim/mark"
 )
 
-// Judge is the final check of a run. It compares the final read of every partition with what producers sent and what
-// was acknowledged.
-func (l *Records) Judge() {
+// CheckFinalRead is the final check of a run. It compares the final read of every partition with what producers sent
+// and what was acknowledged.
+func (l *Records) CheckFinalRead() {
 	for topic := range l.parts {
 		for partition := range l.parts[topic] {
 			l.checkPartition(topic, int32(partition))
@@ -31,7 +31,7 @@ func (l *Records) checkRecord(client int, g *producedRecord) {
 		if l.cluster.Unclear(client, g.partition) {
 			return // Its outcome is unknown. checkPartition still checks for duplicates.
 		}
-		l.broken("L1", "the producer never received a result for record %s", g.name)
+		l.fail("L1", "the producer never received a result for record %s", g.name)
 		return
 	}
 	if c.Acks == 0 {
@@ -60,10 +60,10 @@ func (l *Records) checkRecord(client int, g *producedRecord) {
 	case l.exempt(g.offset < start && l.rules.Deletes && last.hash == 0, mark.ExemptDeletedRecord):
 	case last.hash == g.hash || hit && last.hash == 0: // The record is intact, or unreadable because of corruption.
 	case last.hash == 0:
-		l.broken("R9", "%s-%d: record %s was acknowledged at offset %d but is missing from the log",
+		l.fail("R9", "%s-%d: record %s was acknowledged at offset %d but is missing from the log",
 			t.Name, g.partition, g.name, g.offset)
 	default:
-		l.broken("R9", "%s-%d: record %s was acknowledged at offset %d, but that offset holds %s",
+		l.fail("R9", "%s-%d: record %s was acknowledged at offset %d, but that offset holds %s",
 			t.Name, g.partition, g.name, g.offset, last.Name)
 	}
 }
@@ -80,13 +80,13 @@ func (l *Records) checkPartition(topic int, partition int32) {
 		if count[s.Name]++; count[s.Name] > 1 {
 			// Either the producer never retries, or retries are deduplicated.
 			if (c.Idempotent || c.Acks == 0) && !part.hasLostData() {
-				l.broken("P1", "%s-%d: duplicate record: %s appears again at offset %d",
+				l.fail("P1", "%s-%d: duplicate record: %s appears again at offset %d",
 					t.Name, partition, s.Name, s.Offset)
 			}
 			continue
 		}
 		if at.index < next[at.client] && !l.exempt(l.mayReorder(c, t, part), mark.ExemptReordered) {
-			l.broken("order", "%s-%d: record %s at offset %d is stored after a record that its producer sent later",
+			l.fail("order", "%s-%d: record %s at offset %d is stored after a record that its producer sent later",
 				t.Name, partition, s.Name, s.Offset)
 		}
 		next[at.client] = at.index + 1

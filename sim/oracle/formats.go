@@ -19,7 +19,7 @@ func (q *Quorum) checkLeaderChange(n *quorumNode, b *record.Batch) {
 	var change kmsg.LeaderChangeMessage
 	err := change.ReadFrom(first.Value)
 	if err != nil || change.LeaderID != int32(n.ID) || len(change.Voters) == 0 {
-		q.broken("Q1", "%s began quorum epoch %d with a record that does not name it and the voters: "+
+		q.fail("Q1", "%s began quorum epoch %d with a record that does not name it and the voters: "+
 			"%+v (error: %v)", n.Name, b.LeaderEpoch, change, err)
 	}
 }

@@ -35,13 +35,13 @@ type Groups struct {
 	nodes []Node      // indexed by node ID minus one
 	parts []*groupLog // indexed by partition
 
-	offsets     map[offsetKey][]offsetVersion
-	stored      map[string][]groupVersion
-	commits     map[string]commitRecord // keyed by the name that the client gave the commit
-	rejected    map[string]errcode.Code // commits for which the client received an error
-	consumers   map[string][]consumerVersion
-	pending     map[pendingKey]int64 // event at which each pending offset was written
-	mayHaveLost bool                 // committed data may have been lost
+	offsets       map[offsetKey][]offsetVersion
+	groupVersions map[string][]groupVersion
+	commits       map[string]commitRecord // keyed by the name that the client gave the commit
+	rejected      map[string]errcode.Code // commits for which the client received an error
+	consumers     map[string][]consumerVersion
+	pending       map[pendingKey]int64 // event at which each pending offset was written
+	mayHaveLost   bool                 // committed data may have been lost
 }
 
 // GroupRules describes the group settings of a run.
@@ -71,36 +71,36 @@ type leaderTerm struct {
 
 // KeepsOffsets reports whether a committed offset always remains until the next commit.
 func (l *Groups) KeepsOffsets() bool {
-	return l.rules.RetentionMs >= KeptMs && !l.rules.Deletes && !l.rules.Relaxed && !l.rules.Transacts
+	return l.rules.RetentionMs >= LongRetentionMs && !l.rules.Deletes && !l.rules.Relaxed && !l.rules.Transacts
 }
 
 // PowerLost is called when a node loses power. If brokers seldom flush, the committed state is unknown from then on.
 // The run still checks that groups stabilize and that coordinators match their logs.
 func (l *Groups) PowerLost() { l.mayHaveLost = l.mayHaveLost || l.rules.Relaxed }
 
-func (l *Groups) broken(oracle, format string, args ...any) {
+func (l *Groups) fail(oracle, format string, args ...any) {
 	if !l.exempt(l.mayHaveLost, mark.ExemptUnsyncedGroups) {
-		l.findings.broken(oracle, format, args...)
+		l.findings.fail(oracle, format, args...)
 	}
 }
 
-// KeptMs is a retention time that exceeds the length of any run.
-const KeptMs = 10_000 * 60_000
+// LongRetentionMs is a retention time that exceeds the length of any run.
+const LongRetentionMs = 10_000 * 60_000
 
-// Reign identifies an uninterrupted period in which one process coordinates a group.
-type Reign struct {
-	by   process
-	term int
+// CoordinatorTerm identifies an uninterrupted period in which one process coordinates a group.
+type CoordinatorTerm struct {
+	process process
+	term    int
 }
 
-// ReignOf returns the current Reign of a node's process for a group.
-func (l *Groups) ReignOf(node record.NodeID, life uint32, group string) Reign {
-	return Reign{process{node, life}, len(l.logOf(group).terms)}
+// CoordinatorTermOf returns the current term of a node's process for a group.
+func (l *Groups) CoordinatorTermOf(node record.NodeID, life uint32, group string) CoordinatorTerm {
+	return CoordinatorTerm{process{node, life}, len(l.logOf(group).terms)}
 }
 
 // Assigned reports whether a generation may have received its assignment.
 func (l *Groups) Assigned(group string, generation int32) bool {
-	return l.mayHaveLost || slices.ContainsFunc(l.stored[group], func(v groupVersion) bool {
+	return l.mayHaveLost || slices.ContainsFunc(l.groupVersions[group], func(v groupVersion) bool {
 		return v.group != nil && v.group.Generation == generation
 	})
 }
@@ -118,16 +118,16 @@ type groupVersion struct {
 
 // commitRecord is the stored state of a group at the time of an offset commit.
 type commitRecord struct {
-	at     record.Offset
-	group  *kmsg.GroupMetadataValue
-	epochs map[string]int32 // member epochs, with server-side assignment
-	since  map[string]int32 // epoch in which each current owner received the partition
+	logOffset record.Offset
+	group     *kmsg.GroupMetadataValue
+	epochs    map[string]int32 // member epochs, with server-side assignment
+	since     map[string]int32 // epoch in which each current owner received the partition
 }
 
 // NewGroups returns the group checker. nodes is indexed by node ID minus one.
 func NewGroups(run Run, nodes []Node, rules GroupRules) *Groups {
 	l := &Groups{findings: findings{run}, rules: rules, nodes: nodes, offsets: map[offsetKey][]offsetVersion{},
-		stored: map[string][]groupVersion{}, commits: map[string]commitRecord{},
+		groupVersions: map[string][]groupVersion{}, commits: map[string]commitRecord{},
 		rejected: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}, pending: map[pendingKey]int64{}}
 	for range rules.Partitions {
 		l.parts = append(l.parts, &groupLog{batches: map[record.NodeID][]record.Batch{}, state: newGroupState()})
@@ -194,12 +194,12 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 			return
 		}
 		if b.BaseOffset > p.appliedUpTo {
-			l.broken("P4", "%s leads partition %s-%d, but its log is missing the committed records at offsets %d to %d",
+			l.fail("P4", "%s leads partition %s-%d, but its log is missing the committed records at offsets %d to %d",
 				l.nodes[s.Node-1].Name, config.GroupsTopic, id.Partition, p.appliedUpTo, b.BaseOffset)
 			return
 		}
 		if err := l.readCommitted(p, b); err != nil {
-			l.broken("P4", "%s-%d: cannot decode the record at offset %d: %v", config.GroupsTopic,
+			l.fail("P4", "%s-%d: cannot decode the record at offset %d: %v", config.GroupsTopic,
 				id.Partition, b.BaseOffset, err)
 			return
 		}
@@ -236,7 +236,7 @@ func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 			l.recordOffset(p.state, &got)
 		case got.group != "":
 			g := p.state.groups[got.group]
-			l.stored[got.group] = append(l.stored[got.group], groupVersion{l.event(), g})
+			l.groupVersions[got.group] = append(l.groupVersions[got.group], groupVersion{l.event(), g})
 			l.checkGeneration(got.group, g)
 		}
 	}
@@ -254,7 +254,7 @@ func (l *Groups) recordOffset(f *groupState, got *storedRecord) {
 		v.offset = o.Offset
 		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
 		if code, rejected := l.rejected[o.Metadata]; rejected {
-			l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
+			l.fail("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
 				"client received the error %s",
 				got.group, o.Metadata, got.at, code)
 		}
@@ -271,7 +271,7 @@ func (l *Groups) recordOffset(f *groupState, got *storedRecord) {
 
 // commitRecord returns the group's state at the log position of one of its offset commits.
 func (l *Groups) commitRecord(f *groupState, got *storedRecord, o *storedOffset) commitRecord {
-	c := commitRecord{at: got.at, group: f.groups[got.group]}
+	c := commitRecord{logOffset: got.at, group: f.groups[got.group]}
 	g := f.consumers[got.group]
 	if g == nil {
 		return c
@@ -301,14 +301,14 @@ func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 		m := &g.Members[i]
 		if name := orEmpty(m.InstanceID); name != "" {
 			if other, taken := instances[name]; taken {
-				l.broken("G1", "group %s, generation %d: members %s and %s have the same group.instance.id %s", id,
+				l.fail("G1", "group %s, generation %d: members %s and %s have the same group.instance.id %s", id,
 					g.Generation, other, m.MemberID, name)
 			}
 			instances[name] = m.MemberID
 		}
 		for _, tp := range AssignedIn(m.Assignment) {
 			if other, taken := owner[tp]; taken {
-				l.broken("G1", "group %s, generation %d: partition %s-%d must have one owner, but is assigned to "+
+				l.fail("G1", "group %s, generation %d: partition %s-%d must have one owner, but is assigned to "+
 					"members %s and %s", id,
 					g.Generation, tp.Topic, tp.Partition, other, m.MemberID)
 			}
@@ -340,7 +340,7 @@ func (l *Groups) checkRemoval(f *groupState, r *record.Record, now record.UnixMi
 	place := offsetKey{k.Group, k.Topic, k.Partition}
 	asked := slices.Contains(l.deleted, k.Group)
 	if l.pendingSince(place) != 0 && !asked {
-		l.broken("G4",
+		l.fail("G4",
 			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending offset commit for "+
 				"that partition",
 			k.Group, k.Topic, k.Partition)
@@ -354,20 +354,20 @@ func (l *Groups) checkRemoval(f *groupState, r *record.Record, now record.UnixMi
 	switch {
 	case o.Version == 1:
 		if now < record.UnixMillis(o.ExpireTimestamp) && !l.exempt(asked, mark.ExemptOffsetDeleted) {
-			l.broken("G4",
+			l.fail("G4",
 				"group %s: the committed offset of %s-%d was deleted %d ms before the expiry time that the client set",
 				k.Group, k.Topic, k.Partition, record.UnixMillis(o.ExpireTimestamp)-now)
 		}
 		return
 	case g != nil && len(g.Members) > 0 && subscribes(g, k.Topic), f.consumers[k.Group].subscribes(k.Topic):
-		l.broken("G4", "group %s: the committed offset of %s-%d was deleted while members were subscribed to the topic",
+		l.fail("G4", "group %s: the committed offset of %s-%d was deleted while members were subscribed to the topic",
 			k.Group, k.Topic, k.Partition)
 		return
 	case g != nil && len(g.Members) == 0 && g.ProtocolType != "" && g.Version >= 2 && g.CurrentStateTimestamp >= 0:
 		from, why = record.UnixMillis(g.CurrentStateTimestamp), "the last member left"
 	}
 	if int64(now-from) < l.rules.RetentionMs && !l.exempt(asked, mark.ExemptOffsetDeleted) {
-		l.broken("G4", "group %s: the committed offset of %s-%d was deleted %d ms after %s, but the retention is %d ms",
+		l.fail("G4", "group %s: the committed offset of %s-%d was deleted %d ms after %s, but the retention is %d ms",
 			k.Group, k.Topic, k.Partition, now-from, why, l.rules.RetentionMs)
 	}
 }
@@ -396,8 +396,8 @@ func (l *Groups) observeLeaders(newest *image.Image) {
 	}
 }
 
-// Asked records when a node received a request for a group, and what it knew at that time.
-type Asked struct {
+// GroupRequest records when a node received a request for a group, and what it knew at that time.
+type GroupRequest struct {
 	Call    int64
 	group   string
 	node    record.NodeID
@@ -407,8 +407,8 @@ type Asked struct {
 
 // Ask is called before a node receives a request for a group. img is the node's metadata, or nil if it is not running.
 // serves lists the partitions that it coordinates.
-func (l *Groups) Ask(node record.NodeID, group string, img *image.Image, serves []stream.ID) Asked {
-	a := Asked{Call: l.event(), group: group, node: node, epoch: record.NoEpoch, loading: true}
+func (l *Groups) Ask(node record.NodeID, group string, img *image.Image, serves []stream.ID) GroupRequest {
+	a := GroupRequest{Call: l.event(), group: group, node: node, epoch: record.NoEpoch, loading: true}
 	if img == nil {
 		return a
 	}
@@ -424,7 +424,7 @@ func (l *Groups) Ask(node record.NodeID, group string, img *image.Image, serves 
 
 // since returns the earliest event whose group state a response may reflect. That is the time of the request or, if the
 // node had not learned of its successor, the time at which the successor took over.
-func (l *Groups) since(a *Asked) int64 {
+func (l *Groups) since(a *GroupRequest) int64 {
 	for _, r := range l.logOf(a.group).terms {
 		if r.epoch > a.epoch && r.leader != a.node {
 			return min(a.Call, r.since)
@@ -434,11 +434,11 @@ func (l *Groups) since(a *Asked) int64 {
 }
 
 // Certain reports whether the response must reflect the state after the request was sent.
-func (l *Groups) Certain(a *Asked) bool { return l.since(a) == a.Call }
+func (l *Groups) Certain(a *GroupRequest) bool { return l.since(a) == a.Call }
 
 // CheckFetched verifies that a fetched offset was the latest committed one at some point between the request and the
 // response (oracle G3).
-func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset int64) {
+func (l *Groups) CheckFetched(a *GroupRequest, topic string, partition int32, offset int64) {
 	place := offsetKey{a.group, topic, partition}
 	from := l.since(a)
 	versions := l.offsets[place]
@@ -452,7 +452,7 @@ func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset in
 	if offset == -1 && until >= from {
 		return // Nothing had been committed yet.
 	}
-	l.broken("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at simulator event %d), but "+
+	l.fail("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at simulator event %d), but "+
 		"__consumer_offsets has%s",
 		place.group, l.nodes[a.node-1].Name, offset, place.topic, place.partition, a.Call, l.versions(place))
 }
@@ -485,9 +485,9 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 		return linearizability.Unknown // The commit may be in a log, and may still be committed.
 	}
 	if l.rejected[name] = code; exists {
-		l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
+		l.fail("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
 			"client received the error %s", group,
-			name, c.at, code)
+			name, c.logOffset, code)
 	}
 	return linearizability.Fail
 }
@@ -495,31 +495,31 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 func (l *Groups) checkCommitter(group, name, member string, generation int32, c commitRecord, exists bool) {
 	switch {
 	case !exists:
-		l.broken("G2", "group %s: offset commit %s was acknowledged but is missing from __consumer_offsets (checked "+
+		l.fail("G2", "group %s: offset commit %s was acknowledged but is missing from __consumer_offsets (checked "+
 			"up to offset %d)",
 			group, name, l.logOf(group).appliedUpTo)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
-			l.broken("G2",
+			l.fail("G2",
 				"group %s: offset commit %s came from a non-member while the group had members and should have been "+
 					"rejected, but was stored at offset %d",
-				group, name, c.at)
+				group, name, c.logOffset)
 		}
 	case c.epochs != nil:
 		// The member may have processed a record before it learned of its next epoch.
 		since, has := c.since[member]
 		if epoch, exists := c.epochs[member]; !exists || epoch != generation &&
 			(epoch < generation || !has || generation < since) {
-			l.broken("G2", "group %s: offset commit %s should have been rejected because member %s sent the wrong "+
+			l.fail("G2", "group %s: offset commit %s should have been rejected because member %s sent the wrong "+
 				"epoch %d, but was stored at offset %d; __consumer_offsets has the member epochs %v and the "+
 				"partition's assignment epochs %v",
-				group, name, member, generation, c.at, c.epochs, c.since)
+				group, name, member, generation, c.logOffset, c.epochs, c.since)
 		}
 	case c.group == nil || c.group.Generation != generation || !hasMember(c.group, member):
-		l.broken("G2",
+		l.fail("G2",
 			"group %s: offset commit %s should have been rejected because %s is not a current member of generation "+
 				"%d, but was stored at offset %d; __consumer_offsets has%s",
-			group, name, member, generation, c.at, describe(c.group))
+			group, name, member, generation, c.logOffset, describe(c.group))
 	}
 }
 
@@ -540,12 +540,12 @@ func describe(g *kmsg.GroupMetadataValue) string {
 
 // CheckMember verifies that a member that the coordinator accepted for a generation was in that generation, according
 // to the log, at some point between the request and the response (oracle G2).
-func (l *Groups) CheckMember(a *Asked, member string, generation int32, what string) {
+func (l *Groups) CheckMember(a *GroupRequest, member string, generation int32, what string) {
 	if a.loading {
 		return // A coordinator accepts heartbeats while it is loading.
 	}
 	group, from := a.group, l.since(a)
-	versions := l.stored[group]
+	versions := l.groupVersions[group]
 	until := int64(math.MaxInt64)
 	for i := len(versions) - 1; i >= 0 && until >= from; i-- {
 		if g := versions[i].group; g != nil && g.Generation == generation && hasMember(g, member) {
@@ -557,14 +557,14 @@ func (l *Groups) CheckMember(a *Asked, member string, generation int32, what str
 		func(v consumerVersion) bool { return v.epoch == generation }) {
 		return // With server-side assignment, the generation is the member's epoch.
 	}
-	l.broken("G2", "group %s: a %s request from %s for generation %d (sent at simulator event %d) was accepted by "+
+	l.fail("G2", "group %s: a %s request from %s for generation %d (sent at simulator event %d) was accepted by "+
 		"%s, but should have been rejected because the sender was not a member of that generation; "+
 		"__consumer_offsets has%s",
 		group, what, member, generation, a.Call, l.nodes[a.node-1].Name, l.last(group))
 }
 
 func (l *Groups) last(group string) string {
-	versions, text := l.stored[group], ""
+	versions, text := l.groupVersions[group], ""
 	for _, v := range versions[max(0, len(versions)-3):] {
 		text += fmt.Sprintf(" since event %d%s;", v.since, describe(v.group))
 	}
@@ -573,7 +573,7 @@ func (l *Groups) last(group string) string {
 
 // CheckAssigned verifies that a member receives the assignment that the log stores for its generation (oracle G1).
 func (l *Groups) CheckAssigned(group, member string, generation int32, reported []byte) {
-	versions := l.stored[group]
+	versions := l.groupVersions[group]
 	if l.logOf(group).state.consumers[group] != nil {
 		return // With server-side assignment, it may have changed since.
 	}
@@ -585,7 +585,7 @@ func (l *Groups) CheckAssigned(group, member string, generation int32, reported 
 		for k := range g.Members {
 			if m := &g.Members[k]; m.MemberID == member {
 				if !bytes.Equal(m.Assignment, reported) {
-					l.broken("G1", "group %s, generation %d: member %s received the assignment %v, expected %v",
+					l.fail("G1", "group %s, generation %d: member %s received the assignment %v, expected %v",
 						group, generation, member, AssignedIn(reported), AssignedIn(m.Assignment))
 				}
 				return
@@ -607,11 +607,11 @@ func (l *Groups) recordConsumers(f *groupState, group string) {
 		return
 	}
 	if _, conflict := g.owners(); conflict != "" {
-		l.broken("G1", "%s", group+": "+conflict)
+		l.fail("G1", "%s", group+": "+conflict)
 	}
 	for id, m := range g.members { // any order: the members are independent
 		if !m.epochsAgree() {
-			l.broken("G2", "group %s: __consumer_offsets records that member %s received its partitions in the "+
+			l.fail("G2", "group %s: __consumer_offsets records that member %s received its partitions in the "+
 				"epochs %v, expected %v", group,
 				id, m.storedEpochs, m.derivedEpochs)
 		}
@@ -637,7 +637,7 @@ func (l *Groups) CheckConsumer(group, id string, epoch int32, call int64) {
 			break
 		}
 	}
-	l.broken("G2", "group %s: the coordinator gave member %s epoch %d (requested at simulator event %d), which is "+
+	l.fail("G2", "group %s: the coordinator gave member %s epoch %d (requested at simulator event %d), which is "+
 		"not among the member's epochs in __consumer_offsets: %v",
 		group, id, epoch, call, versions)
 }

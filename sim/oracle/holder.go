@@ -29,7 +29,7 @@ func (l *Txns) Holder(node record.NodeID, id stream.ID, at record.Offset) Holder
 	}
 	producer := batches[k].ProducerID
 	h := Holder{ID: l.owners[producer], Decisions: len(l.ended[producer])}
-	if v := l.last[h.ID]; v != nil && v.State == txnOngoing && record.ProducerID(v.ProducerID) == producer {
+	if v := l.lastState[h.ID]; v != nil && v.State == txnOngoing && record.ProducerID(v.ProducerID) == producer {
 		h.Open, h.TimeoutMs = true, v.TimeoutMillis
 	}
 	return h

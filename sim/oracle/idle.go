@@ -55,8 +55,9 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 					since = now
 				}
 				if o.since[at] = since; now > since+idleBound {
-					o.stuck("L5", "%s-%d: replica %d has been caught up with leader %d for %s and should have been "+
-						"added to the ISR %v",
+					o.failStuck("L5",
+						"%s-%d: replica %d has been caught up with leader %d for %s and should have been "+
+							"added to the ISR %v",
 						t.Name, i, r, p.Leader, now-since, p.Isr)
 				}
 			}

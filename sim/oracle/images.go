@@ -33,7 +33,7 @@ func (m *Images) Published(img *image.Image) {
 			was, now := m.epochs[id], partitionEpochs{int32(p.LeaderEpoch), p.PartitionEpoch}
 			if now.leader < was.leader || now.partition < was.partition ||
 				now.leader-was.leader > now.partition-was.partition {
-				m.broken("image", "%s-%d: invalid epoch change to leader epoch %d and partition epoch %d from leader "+
+				m.fail("image", "%s-%d: invalid epoch change to leader epoch %d and partition epoch %d from leader "+
 					"epoch %d and partition epoch %d; neither epoch may decrease, and each new leader epoch needs a "+
 					"new partition epoch", t.Name, i,
 					now.leader, now.partition, was.leader, was.partition)
@@ -41,7 +41,7 @@ func (m *Images) Published(img *image.Image) {
 			m.epochs[id] = now
 			online := registered && image.DirOnline(p.DirectoryOf(m.node), b.LogDirs)
 			if p.Leader != record.NoNode && !online || p.Leader == record.NoNode && online && !b.Fenced {
-				m.broken("image", "%s-%d should have a leader exactly when its replica's log directory is online, "+
+				m.fail("image", "%s-%d should have a leader exactly when its replica's log directory is online, "+
 					"but the leader is %d, the replica is in directory %s, and the online directories are %v",
 					t.Name, i, p.Leader,
 					p.DirectoryOf(m.node), b.LogDirs)
@@ -49,7 +49,7 @@ func (m *Images) Published(img *image.Image) {
 		}
 	}
 	if img.NextProducerID() < m.nextProducer {
-		m.broken("image", "the next producer ID in the cluster metadata must never decrease, but went from %d to %d",
+		m.fail("image", "the next producer ID in the cluster metadata must never decrease, but went from %d to %d",
 			m.nextProducer, img.NextProducerID())
 	}
 	m.nextProducer = img.NextProducerID()
@@ -61,10 +61,10 @@ func CheckRegistered(run Run, img *image.Image, node record.NodeID, incarnation 
 	b, ok := img.Broker(node)
 	switch {
 	case !ok || b.Fenced || b.Incarnation != incarnation:
-		f.broken("image", "the broker is serving requests, but the cluster metadata has no unfenced registration for "+
+		f.fail("image", "the broker is serving requests, but the cluster metadata has no unfenced registration for "+
 			"its incarnation ID %s (registered=%t, registration %+v)", incarnation, ok, b)
 	case len(b.Endpoints) == 0 || len(b.Features) == 0:
-		f.broken("image",
+		f.fail("image",
 			"the broker serves requests, but its registration has no endpoints or no feature versions: %+v", b)
 	}
 }

@@ -55,7 +55,7 @@ func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, mem
 	batches := leader.log(id).batches
 	i := slices.IndexFunc(batches, func(b Batch) bool { return b.Next == now.HighWatermark })
 	if i >= 0 && !member.everAppended[appendedBatch{id, batches[i]}] {
-		r.broken("joins", "%s: leader %s asked to add %s to the ISR, although that replica never had the committed "+
+		r.fail("joins", "%s: leader %s asked to add %s to the ISR, although that replica never had the committed "+
 			"batch at offset %d",
 			p.name, leader.Name, member.Name, batches[i].Base)
 	}

@@ -36,7 +36,7 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			}
 			for _, id := range p.Replicas {
 				if isAvailable(img, p, id) && (unclean || slices.Contains(candidates, id)) {
-					r.broken("leaderless",
+					r.fail("leaderless",
 						"%s-%d has no leader, although replica %d is eligible for election (replicas %v, ISR %v, "+
 							"eligible leader replicas %v, %s=%t)",
 						t.Name, i, id, p.Replicas, p.Isr, p.Elr, UncleanElection, unclean)
@@ -80,7 +80,7 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	for _, id := range p.Isr {
 		if !isAvailable(img, p, id) {
 			b, _ := img.Broker(id)
-			r.broken("members", "%s-%d: replica %d should have left the ISR %v, because its broker or its log "+
+			r.fail("members", "%s-%d: replica %d should have left the ISR %v, because its broker or its log "+
 				"directory %v is offline; broker registration: %+v", t.Name, i, id,
 				p.Isr, p.DirectoryOf(id), b)
 		}
@@ -111,7 +111,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			after, _ := img.Broker(p.Leader)
 			switch epochs := p.LeaderEpoch - old.Partitions[i].LeaderEpoch; {
 			case epochs == 0 && from != "1" && to == "1" && min(len(old.Partitions[i].Replicas), len(p.Replicas)) > 1:
-				r.broken("epochs",
+				r.fail("epochs",
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
@@ -124,7 +124,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 				!wasMarkedLost(old.Partitions[i], p) && !r.mayRedirectConsumers(old.Partitions[i], p) &&
 				!r.exempt(r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
 				// This checks only single elections: of two, the first may have chosen another leader.
-				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
+				r.fail("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
 					"in the previous epoch", t.Name, i, p.Leader,
 					p.LeaderEpoch)
 			}

@@ -230,18 +230,18 @@ func (l *Logs) checkOffsets(s *Step, id stream.ID, o *log) {
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||
 		now.Written > now.LogEnd:
-		l.broken("R6",
+		l.fail("R6",
 			"%s: the log's offsets should be in ascending order, but are: log start %d, high watermark %d, synced to "+
 				"disk %d, written %d, log end %d",
 			o.name, now.LogStart, now.HighWatermark, now.Durable, now.Written, now.LogEnd)
 	case (now.HighWatermark < o.hw || now.LogStart < o.start) && monotonic:
-		l.broken("R6", "%s: the high watermark and log start offset must never decrease, but are now %d and %d after "+
+		l.fail("R6", "%s: the high watermark and log start offset must never decrease, but are now %d and %d after "+
 			"being %d and %d",
 			o.name, now.HighWatermark, now.LogStart, o.hw, o.start)
 	case o.isDurable() && !now.Failed && now.HighWatermark > max(o.durable, now.LogStart) &&
 		(now.Leading || l.singleNode):
 		// A follower is exempt, because it can learn the high watermark before its own fsync completes.
-		l.broken("R9", "%s: the high watermark advanced to %d, although only offsets below %d are synced to disk",
+		l.fail("R9", "%s: the high watermark advanced to %d, although only offsets below %d are synced to disk",
 			o.name,
 			now.HighWatermark, o.durable)
 	}
@@ -261,14 +261,14 @@ func (l *Logs) checkTimestamps(log string, b *record.Batch) {
 	for i := 0; it.Next(); i++ {
 		late := b.BaseTimestamp+record.UnixMillis(it.Record.TimestampDelta) > b.MaxTimestamp
 		if i == 0 && whole && it.Record.TimestampDelta != 0 || late && b.Attributes&record.AttrLogAppendTime == 0 {
-			l.broken("timestamps", "%s: inconsistent timestamps: record %d of the batch at offset %d has a delta of "+
+			l.fail("timestamps", "%s: inconsistent timestamps: record %d of the batch at offset %d has a delta of "+
 				"%d ms, the base timestamp is %d and the maximum timestamp is %d",
 				log, i, b.BaseOffset, it.Record.TimestampDelta, b.BaseTimestamp, b.MaxTimestamp)
 			return
 		}
 	}
 	if err := it.Err(); err != nil {
-		l.broken("timestamps", "%s: cannot read the records of the batch at offset %d: %v", log, b.BaseOffset, err)
+		l.fail("timestamps", "%s: cannot read the records of the batch at offset %d: %v", log, b.BaseOffset, err)
 	}
 }
 

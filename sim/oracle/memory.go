@@ -35,17 +35,17 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 		case i < 0 && !is.Open && l.mayHaveExpired(o, is.ID):
 			l.reach(mark.ProducerExpired)
 		case i < 0:
-			l.broken("memory",
+			l.fail("memory",
 				"%s: the log contains batches from producer %+v, but %s has no state for that producer in memory",
 				o.name, is, l.node.Name)
 		case !l.agrees(o, known[i], is, now.LogStart):
-			l.broken("memory", "%s: producer state mismatch: the log has %+v, but node %s has %+v in memory",
+			l.fail("memory", "%s: producer state mismatch: the log has %+v, but node %s has %+v in memory",
 				o.name, is, l.node.Name, known[i])
 		}
 	}
 	for _, k := range known {
 		if k.Last >= now.LogStart && !slices.ContainsFunc(inLog, func(p Producer) bool { return p.ID == k.ID }) {
-			l.broken("memory",
+			l.fail("memory",
 				"partition %s: node %s has state for producer %+v in memory, but the log has no batch from that "+
 					"producer",
 				o.name, l.node.Name, k)

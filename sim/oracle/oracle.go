@@ -32,11 +32,11 @@ type Run interface {
 // findings is embedded in every oracle, to report to the run.
 type findings struct{ run Run }
 
-func (f findings) broken(oracle, format string, args ...any) {
+func (f findings) fail(oracle, format string, args ...any) {
 	f.run.Broken(oracle, fmt.Sprintf(format, args...))
 }
 
-func (f findings) stuck(oracle, format string, args ...any) {
+func (f findings) failStuck(oracle, format string, args ...any) {
 	f.run.Stuck(oracle, fmt.Sprintf(format, args...))
 }
 

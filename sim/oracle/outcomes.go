@@ -54,7 +54,7 @@ func (o Outcomes) check(s *Step, action string, id stream.ID, end record.Offset)
 	}
 	for _, node := range nodes {
 		if disk := o.Disk(node); disk != nil && disk.hasUnsynced(name, &marker) {
-			findings{o.Run}.broken("T8", "%s: broker %d begins the %s of the offsets below %d, but broker %d has not "+
+			findings{o.Run}.fail("T8", "%s: broker %d begins the %s of the offsets below %d, but broker %d has not "+
 				"synced the transaction marker at offset %d", name, s.Node, action, end, node, marker.BaseOffset)
 		}
 	}

@@ -70,10 +70,10 @@ func (p *Partition) DamagedAt(offset record.Offset) (to record.Offset, ok bool) 
 	return spanEnd(p.Damaged, offset)
 }
 
-// PosedAt reports whether a corrupt header claims an offset that belongs to another batch, and where the claimed range
-// ends. Until the next recovery scans the log, a fetch of that offset may return the corrupt batch, which the client
-// detects by its CRC.
-func (p *Partition) PosedAt(offset record.Offset) (to record.Offset, ok bool) {
+// ClaimedByCorruptHeader reports whether a corrupt header claims an offset that belongs to another batch, and where the
+// claimed range ends. Until the next recovery scans the log, a fetch of that offset may return the corrupt batch, which
+// the client detects by its CRC.
+func (p *Partition) ClaimedByCorruptHeader(offset record.Offset) (to record.Offset, ok bool) {
 	return spanEnd(p.Posed, offset)
 }
 

@@ -12,7 +12,7 @@ import (
 
 // pendingKey identifies a pending offset of a producer's transaction.
 type pendingKey struct {
-	by record.ProducerID
+	producer record.ProducerID
 	offsetKey
 }
 
@@ -44,7 +44,7 @@ func (l *Groups) resolvePending(f *groupState, by record.ProducerID, commit bool
 	pending := f.pending[by]
 	f.applyMarker(by, commit)
 	for at := range l.pending { // any order: the offsets are independent
-		if at.by != by || l.logOf(at.group).state != f {
+		if at.producer != by || l.logOf(at.group).state != f {
 			continue
 		}
 		delete(l.pending, at)
@@ -68,9 +68,9 @@ func (l *Groups) pendingSince(place offsetKey) (since int64) {
 
 // CheckStable verifies that a request for stable offsets does not return an offset that had a pending transactional
 // commit from the request until the response (oracle G3).
-func (l *Groups) CheckStable(a *Asked, topic string, partition int32) {
+func (l *Groups) CheckStable(a *GroupRequest, topic string, partition int32) {
 	if since := l.pendingSince(offsetKey{a.group, topic, partition}); since != 0 && since < l.since(a) {
-		l.broken("G3", "group %s: %s returned a committed offset for %s-%d (requested at simulator event %d), but "+
+		l.fail("G3", "group %s: %s returned a committed offset for %s-%d (requested at simulator event %d), but "+
 			"should have returned UNSTABLE_OFFSET_COMMIT because a transactional commit has been pending "+
 			"since event %d",
 			a.group, l.nodes[a.node-1].Name, topic, partition, a.Call, since)

@@ -11,7 +11,7 @@ import (
 
 // checkPlacement verifies that CreateTopics does not fail for lack of brokers if there were enough from the request
 // until the response. A stopped broker counts, because it is expected to return.
-func (a *Answers) checkPlacement(c *Conn, m *Moment, h *request, r *kmsg.CreateTopicsResponse) {
+func (a *Responses) checkPlacement(c *Conn, m *Conditions, h *request, r *kmsg.CreateTopicsResponse) {
 	if !h.wasController || !m.Core.Quorum().Active {
 		return // Another node made the decision.
 	}
@@ -28,7 +28,7 @@ func (a *Answers) checkPlacement(c *Conn, m *Moment, h *request, r *kmsg.CreateT
 		for j := range req.Topics {
 			factor := int(req.Topics[j].ReplicationFactor)
 			if req.Topics[j].Topic == t.Topic && factor > 0 && factor <= placeableBrokers(h.image, m.Image) {
-				a.broken("refused", "%s: creating topic %s with replication factor %d failed although enough brokers "+
+				a.fail("refused", "%s: creating topic %s with replication factor %d failed although enough brokers "+
 					"were registered: %q", c.Name, t.Topic, factor,
 					*t.ErrorMessage)
 			}

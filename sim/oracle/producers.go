@@ -57,14 +57,14 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) 
 	// Expiration depends on the leader's clock.
 	case l.exempt(copied && l.rules.Forgets && !was.open, mark.ExemptExpiredProducer):
 	case b.ProducerEpoch < was.epoch:
-		l.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
+		l.fail("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case !mayHaveGaps &&
 		(b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
-		l.broken("P2", "%s: sequence gap: producer %d (epoch %d) appended sequence %d, expected %d (epoch %d)", o.name,
+		l.fail("P2", "%s: sequence gap: producer %d (epoch %d) appended sequence %d, expected %d (epoch %d)", o.name,
 			b.ProducerID, b.ProducerEpoch, b.BaseSequence, was.next, was.epoch)
 	case b.ProducerEpoch == was.epoch && ahead < 0:
-		l.broken("P1", "%s: duplicate batch: producer %d (epoch %d) appended sequence %d again at offset %d",
+		l.fail("P1", "%s: duplicate batch: producer %d (epoch %d) appended sequence %d again at offset %d",
 			o.name, b.ProducerID, b.ProducerEpoch, b.BaseSequence, b.BaseOffset)
 	}
 	if o.producers == nil {
@@ -141,7 +141,7 @@ func (l *Logs) checkSequenceErrors(s *Step) {
 			was, known := o.producers[p.Batch.ProducerID]
 			if known && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence &&
 				!l.exempt(!was.open && l.mayHaveExpired(o, p.Batch.ProducerID), mark.ExemptExpiredProducer) {
-				l.broken("P2", "%s: producer %d (epoch %d) sent the expected sequence %d, but the broker rejected it "+
+				l.fail("P2", "%s: producer %d (epoch %d) sent the expected sequence %d, but the broker rejected it "+
 					"as out of order", o.name,
 					p.Batch.ProducerID, was.epoch, was.next)
 			}
@@ -191,7 +191,7 @@ func (l *Logs) checkProducersSurvive(r *Recovery, o *log) {
 		}
 	}
 	if lost >= 0 && o.powerLossesAtCheckpoint == l.powerLosses && !l.node.Disk.hasCorruptFile(r.Folder) {
-		l.broken("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
+		l.fail("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
 			"on disk; the log was synced up to offset %d", o.name, lost, o.everDurable)
 	}
 }

@@ -24,7 +24,7 @@ type Quorum struct {
 	epoch            record.Epoch // the latest epoch that had a leader
 	votes            map[vote]record.NodeID
 	lostVotes        map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
-	images           map[record.Offset]imageSeen
+	images           map[record.Offset]publishedImage
 	controlBatches   map[Batch]bool // control batches, which only record a leader or the start of a snapshot
 	barriers         map[Batch]bool // batches that a leader appended while it had a request in quorumNode.verifying
 	latest           record.Offset  // highest offset in metadata images
@@ -57,10 +57,10 @@ type quorumNode struct {
 	}
 }
 
-// imageSeen holds the hash of the metadata image at an offset, and the node that published it first.
-type imageSeen struct {
-	sum uint64
-	by  string
+// publishedImage holds the hash of the metadata image at an offset, and the node that published it first.
+type publishedImage struct {
+	sum       uint64
+	publisher string
 }
 
 const metadataDir = stream.MetadataName + "-0"
@@ -68,7 +68,7 @@ const metadataDir = stream.MetadataName + "-0"
 // NewQuorum returns the quorum checker. nodes is indexed by node ID minus one.
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
-		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controlBatches: map[Batch]bool{},
+		votes: map[vote]record.NodeID{}, images: map[record.Offset]publishedImage{}, controlBatches: map[Batch]bool{},
 		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{},
 		barriers: map[Batch]bool{}}
 	for _, n := range nodes {
@@ -150,7 +150,7 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskAppend:
 		b := BatchOf(&op.Batch)
 		if k := len(n.batches); k > 0 && (b.Base != n.batches[k-1].Next || b.Epoch < n.batches[k-1].Epoch) {
-			q.broken("Q3", "%s appended a metadata batch at offset %d (epoch %d) that does not continue its metadata "+
+			q.fail("Q3", "%s appended a metadata batch at offset %d (epoch %d) that does not continue its metadata "+
 				"log, which ends at offset %d (epoch %d)",
 				n.Name, b.Base, b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
@@ -169,7 +169,7 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskTruncate:
 		for k := len(n.batches); k > 0 && (op.All || n.batches[k-1].Next > op.To); k-- {
 			if b := n.batches[k-1]; !op.All && q.committedBy(b, epoch) {
-				q.broken(q.oracleName("Q3", "V3"),
+				q.fail(q.oracleName("Q3", "V3"),
 					"%s truncated its metadata log to offset %d, which removed the committed batch at offset %d "+
 						"(epoch %d)", n.Name, op.To,
 					b.Base, b.Epoch)
@@ -213,7 +213,7 @@ func (q *Quorum) end() record.Offset {
 // in earlier epochs (Raft's leader completeness).
 func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	if now.Epoch < n.epoch {
-		q.broken("Q1", "the controller quorum epoch on %s must never decrease, but went from %d to %d",
+		q.fail("Q1", "the controller quorum epoch on %s must never decrease, but went from %d to %d",
 			n.Name, n.epoch, now.Epoch)
 	}
 	led := n.leads && n.epoch == now.Epoch
@@ -224,7 +224,7 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.broken(q.oracleName("Q1", "V1"),
+		q.fail(q.oracleName("Q1", "V1"),
 			"nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
 				"one leader", other, n.ID, n.epoch)
 	}
@@ -237,7 +237,7 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		q.reach(mark.LeaderChanged)
 	}
 	if b, ok := q.firstMissingBatch(n, n.epoch); ok {
-		q.broken(q.oracleName("Q3", "V3"),
+		q.fail(q.oracleName("Q3", "V3"),
 			"%s is quorum leader in epoch %d but is missing the committed batch at offset %d (epoch %d)",
 			n.Name, n.epoch, b.Base, b.Epoch)
 	}
@@ -269,7 +269,7 @@ func (q *Quorum) firstMissingBatch(n *quorumNode, epoch record.Epoch) (Batch, bo
 // The high watermark never decreases.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
-		q.broken(q.oracleName("Q3", "V4"),
+		q.fail(q.oracleName("Q3", "V4"),
 			"the metadata high watermark of node %s must never decrease, but went from offset %d to %d",
 			n.Name, n.hw, now.HighWatermark)
 	}
@@ -278,7 +278,7 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		b := n.batches[n.checked]
 		n.checked++
 		if i, known := q.find(b.Base); known && q.committed[i] != b {
-			q.broken("Q4", "the committed metadata diverged: %s has batch %+v, but another node has %+v",
+			q.fail("Q4", "the committed metadata diverged: %s has batch %+v, but another node has %+v",
 				n.Name, b, q.committed[i])
 			return
 		} else if known || b.Base < q.end() {
@@ -292,12 +292,12 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 			return q.voterKeeps(v, b) || slices.Contains(q.rolledBack, confirmation{v.ID, now.Epoch, b})
 		}
 		if voters := q.votersOf(n); !voters.Majority(confirmed) {
-			q.broken(q.oracleName("Q3", "V3"),
+			q.fail(q.oracleName("Q3", "V3"),
 				"%s considers metadata offset %d committed, but no majority of the voters %v has it on disk",
 				n.Name, b.Base, voters)
 		}
 		if last := n.batches[n.checked-1]; n.leads && last.Next == n.hw && last.Epoch != n.epoch {
-			q.broken("Q5",
+			q.fail("Q5",
 				"quorum leader %s (epoch %d) committed offset %d from the earlier epoch %d, but Raft requires a "+
 					"leader to commit a batch of its own epoch first",
 				n.Name, n.epoch, last.Base, last.Epoch)
@@ -329,13 +329,13 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.hasher.Sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
 		if was.sum != sum {
-			q.broken("Q4",
+			q.fail("Q4",
 				"nodes %s and %s should have identical cluster metadata at metadata log offset %d, but their "+
-					"metadata differs", n.Name, was.by, img.Offset())
+					"metadata differs", n.Name, was.publisher, img.Offset())
 		}
 		return false
 	}
-	q.images[img.Offset()] = imageSeen{sum, n.Name}
+	q.images[img.Offset()] = publishedImage{sum, n.Name}
 	q.checkChange(img.Offset())
 	return true
 }
@@ -358,7 +358,7 @@ func (q *Quorum) checkChange(at record.Offset) {
 		}
 	}
 	if changes == 1 && !q.exempt(barrier, mark.ExemptBarrier) { // Of two batches, the second may undo the first.
-		q.broken("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
+		q.fail("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
 			"%d equals the metadata at offset %d", at,
 			before)
 	}

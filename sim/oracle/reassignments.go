@@ -62,7 +62,7 @@ func (m *Moves) Asked(id stream.ID, target []record.NodeID) *Reassignment {
 func (m *Moves) Granted(r *Reassignment) {
 	k := m.part(r.id)
 	if k.open = slices.DeleteFunc(k.open, func(x *Reassignment) bool { return x == r }); !r.seen {
-		m.broken("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
+		m.fail("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
 			r.id, r.target, partitionIn(m.newest, r.id))
 	}
 }
@@ -91,7 +91,7 @@ func (m *Moves) Published(img *image.Image) {
 func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 	named := slices.Concat(is.Isr, is.Elr, is.LastKnownElr, is.Adding, is.Removing)
 	if others := without(named, is.Replicas); len(others) > 0 {
-		m.broken("M2", "%s: the ISR, ELR, adding or removing replicas are inconsistent with the replica list: %+v",
+		m.fail("M2", "%s: the ISR, ELR, adding or removing replicas are inconsistent with the replica list: %+v",
 			name, is)
 	}
 	k, oneRecord := m.part(id), is.PartitionEpoch == was.PartitionEpoch+1
@@ -125,12 +125,12 @@ func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 	onOriginal := sameSet(now, former)
 	switch {
 	case isMoving && !sameSet(without(is.Replicas, is.Adding), former):
-		m.broken("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+
+		m.fail("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+
 			"is %+v", name, former, is)
 	case wasMoving && onOriginal && asked(nil):
 		m.reach(mark.MoveCancelled)
 	case !slices.Equal(now, target) && !asked(now):
-		m.broken("M3",
+		m.fail("M3",
 			"%s: the target replicas of the reassignment changed to %v, although no client requested that change; "+
 				"the partition state is now %+v and was %+v",
 			name, now, is, was)
@@ -153,14 +153,14 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 		minISR = len(is.Replicas)
 	}
 	if len(is.Isr) < minISR || len(without(added, is.Isr)) > 0 {
-		m.broken("M1", "%s: the reassignment from %v to %v completed with too few in-sync replicas: the ISR is %v",
+		m.fail("M1", "%s: the reassignment from %v to %v completed with too few in-sync replicas: the ISR is %v",
 			name, former, is.Replicas, is.Isr)
 	}
 	old := m.part(id).lastBeforeMove
 	for _, nodeID := range added {
 		if n := m.replicas.node(nodeID); p != nil && slices.Contains(n.log(id).batches, old) && !p.lostCommitted &&
 			!m.replicas.isDurableOrExempt(n, id, p, old) {
-			m.broken("M1", "%s: the reassignment completed, but the disk of %s is missing the batch at offset %d, "+
+			m.fail("M1", "%s: the reassignment completed, but the disk of %s is missing the batch at offset %d, "+
 				"which was committed before the reassignment began", name, n.Name, old.Base)
 		}
 	}
@@ -170,7 +170,7 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 // every committed record (oracle M1).
 func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	if len(is.Isr)+len(is.Elr)+len(is.LastKnownElr) == 0 {
-		m.broken("M1", "%s: a reassignment removed replicas and left none that is in the ISR or is an eligible "+
+		m.fail("M1", "%s: a reassignment removed replicas and left none that is in the ISR or is an eligible "+
 			"leader replica (ELR); partition state: %+v", name, is)
 	}
 	p := m.replicas.part(id)
@@ -181,7 +181,7 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 		for _, b := range p.committed {
 			if n := m.replicas.node(nodeID); !m.replicas.isDurableOrExempt(n, id, p, b) &&
 				!m.exempt(n.lostToRestore(m.newest, id, b), mark.ExemptRestoredReplica) {
-				m.broken("M1", "%s: after a reassignment removed replicas, %s is eligible to become leader but is "+
+				m.fail("M1", "%s: after a reassignment removed replicas, %s is eligible to become leader but is "+
 					"missing the committed batch at offset %d", name, n.Name, b.Base)
 				return
 			}
@@ -194,7 +194,7 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 func (m *Moves) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All && m.replicas.mayLead(op.Stream, s.Node) {
-			m.broken("M1", "%s: node %d deleted its replica, although the replica was still eligible to become leader",
+			m.fail("M1", "%s: node %d deleted its replica, although the replica was still eligible to become leader",
 				op.Stream, s.Node)
 		}
 	}
@@ -204,7 +204,7 @@ func (m *Moves) Observe(s *Step) {
 			p := &r.Partitions[0]
 			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
 				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
-				m.broken("M5", "%s-%d: node %d acknowledged a write at offset %d, although the node is not among the "+
+				m.fail("M5", "%s-%d: node %d acknowledged a write at offset %d, although the node is not among the "+
 					"partition's replicas %v",
 					p.Topic, p.Partition, s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
 			}

@@ -149,8 +149,8 @@ func NewRecords(run Run, rules Rules, clients []Client, nodes int, cluster Clust
 
 func (l *Records) topicOf(client int) *Topic { return &l.rules.Topics[l.clients[client].Topic] }
 
-// Powers returns the number of power losses so far.
-func (l *Records) Powers() int { return l.powerLosses }
+// PowerLosses returns the number of power losses so far.
+func (l *Records) PowerLosses() int { return l.powerLosses }
 
 // Count returns the numbers of acknowledged and of consumed records.
 func (l *Records) Count() (acked, read int) { return l.acked, l.read }
@@ -174,8 +174,8 @@ func (l *Records) Pending(client int, yield func(index int, partition int32)) {
 	}
 }
 
-// Give records that a client produces a message. id numbers the client's messages from 1.
-func (l *Records) Give(client int, id uint64, partition int32, m *proto.Message) {
+// RecordProduced records that a client produces a message. id numbers the client's messages from 1.
+func (l *Records) RecordProduced(client int, id uint64, partition int32, m *proto.Message) {
 	t := l.topicOf(client)
 	g := producedRecord{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp,
 		offset:       record.NoOffset,
@@ -199,16 +199,16 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 	part := &l.parts[c.Topic][g.partition]
 	switch {
 	case g.acked || g.rejected:
-		l.broken("delivery", "%s: the producer should report one delivery result for record %s, but reported two",
+		l.fail("delivery", "%s: the producer should report one delivery result for record %s, but reported two",
 			c.Name, g.name)
 	case partition != g.partition:
-		l.broken("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
+		l.fail("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
 			c.Name, g.name, g.partition, partition)
 	case code != errcode.None:
 		g.rejected = true
 		// Corruption excuses the error, because the broker lost the producer's state with its batches.
 		if !part.hasLostData() {
-			l.broken("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
+			l.fail("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
 		}
 	default:
 		g.acked, g.offset, g.powerLosses = true, offset, powerLosses
@@ -255,7 +255,7 @@ func (l *Records) Served(topic int, partition int32, r *proto.Received, powerLos
 	// A replica that lost its tail may become the leader and reuse offsets that others had.
 	replaced := !l.singleNode && l.cluster.LeaderEpoch(t.Name, partition) > 0
 	if old.hash != 0 && old.hash != s.hash && (t.Durable || old.powerLosses == powerLosses && !replaced) {
-		l.broken("R4", "%s-%d: the record at offset %d changed from %q to %q between two reads",
+		l.fail("R4", "%s-%d: the record at offset %d changed from %q to %q between two reads",
 			t.Name, partition, r.Offset, old.Name, s.Name)
 	}
 	if old.hash == 0 || powerLosses >= old.powerLosses {
@@ -275,12 +275,12 @@ func (l *Records) checkProduced(topic int, partition int32, offset record.Offset
 	at, ok := l.names[s.Name]
 	t := l.rules.Topics[topic].Name
 	if !ok {
-		l.broken("S2", "%s-%d: offset %d holds %q, which no client produced", t, partition, offset, s.Name)
+		l.fail("S2", "%s-%d: offset %d holds %q, which no client produced", t, partition, offset, s.Name)
 		return
 	}
 	g := &l.produced[at.client][at.index]
 	if g.hash != s.hash || g.partition != partition || l.clients[at.client].Topic != topic {
-		l.broken("S2",
+		l.fail("S2",
 			"%s-%d: offset %d holds %q, which was produced with different contents or to a different partition",
 			t, partition, offset, s.Name)
 	}

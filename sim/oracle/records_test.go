@@ -46,7 +46,7 @@ func book(durable, idempotent bool, acks int16) (*watched, *Records) {
 // threeAcked gives three batches of one record each: a, b, c, acknowledged at 0, 1, 2.
 func (l *Records) threeAcked() {
 	for i, name := range []string{"a", "b", "c"} {
-		l.Give(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
+		l.RecordProduced(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
 		l.Delivered(0, uint64(i+1), 0, record.Offset(i), errcode.None, 0)
 	}
 }
@@ -54,10 +54,10 @@ func (l *Records) threeAcked() {
 func (l *Records) readsLast(values ...string) {
 	for i, v := range values {
 		r := &proto.Received{Offset: record.Offset(i), Value: []byte(v)}
-		l.Served(0, 0, r, l.Powers())
+		l.Served(0, 0, r, l.PowerLosses())
 		l.ServedLast(0, 0, r)
 	}
-	l.Judge()
+	l.CheckFinalRead()
 }
 
 // Each oracle of records finds what it is for, and nothing is found where nothing is wrong.
@@ -103,7 +103,7 @@ func TestRecords(t *testing.T) {
 func TestServedAndOrder(t *testing.T) {
 	w, l := book(true, true, -1)
 	for i, name := range []string{"a", "b"} {
-		l.Give(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
+		l.RecordProduced(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
 	}
 	l.Served(0, 0, &proto.Received{Offset: 0, Value: []byte("b")}, 0)
 	l.ServedLast(0, 0, &proto.Received{Offset: 0, Value: []byte("b")})
@@ -131,7 +131,7 @@ func TestWithoutAcks(t *testing.T) {
 	} {
 		w, l := book(true, false, 0)
 		for i, name := range []string{"a", "b", "c"} {
-			l.Give(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
+			l.RecordProduced(0, uint64(i+1), 0, &proto.Message{Value: []byte(name)})
 			l.Delivered(0, uint64(i+1), 0, record.NoOffset, errcode.None, 0)
 		}
 		l.readsLast(c.reads...)
@@ -148,7 +148,7 @@ func TestDelivery(t *testing.T) {
 		l.threeAcked()
 		id := uint64(2)
 		if partition == 1 {
-			l.Give(0, 4, 0, &proto.Message{Value: []byte("d")})
+			l.RecordProduced(0, 4, 0, &proto.Message{Value: []byte("d")})
 			id = 4
 		}
 		if l.Delivered(0, id, partition, 1, errcode.None, 0); w.fired != "delivery" {
@@ -168,10 +168,10 @@ func TestRepeatOfWhatWasLostElsewhere(t *testing.T) {
 		if w.overrun = c.overrun; !c.givenBefore {
 			l.PowerLost()
 		}
-		if l.Give(0, 1, 0, &proto.Message{Value: []byte("a")}); c.givenBefore {
+		if l.RecordProduced(0, 1, 0, &proto.Message{Value: []byte("a")}); c.givenBefore {
 			l.PowerLost()
 		}
-		l.Delivered(0, 1, 0, 0, errcode.None, l.Powers())
+		l.Delivered(0, 1, 0, 0, errcode.None, l.PowerLosses())
 		if l.readsLast(); w.fired != c.oracle {
 			t.Errorf("%+v: found %q", c, w.fired)
 		}

@@ -47,7 +47,7 @@ func (l *Logs) Recovered(r *Recovery) {
 		l.reach(mark.TornTail)
 	}
 	if !l.damaged(o) && opened.LogEnd < o.everDurable {
-		l.broken("S1", "%s: the recovered log ends at %d, but all offsets below %d had been synced to disk and "+
+		l.fail("S1", "%s: the recovered log ends at %d, but all offsets below %d had been synced to disk and "+
 			"should have survived",
 			o.name, opened.LogEnd, o.everDurable)
 	}
@@ -82,7 +82,7 @@ func (l *Logs) CheckFound(opened []contract.Event) {
 		}
 	}
 	if missing != "" {
-		l.broken("S5", "%s: the partition directory is missing after a restart, although it held durable records",
+		l.fail("S5", "%s: the partition directory is missing after a restart, although it held durable records",
 			missing)
 	}
 }
@@ -107,7 +107,7 @@ func (l *Logs) verifyRecoveredLog(r *Recovery, o *log) {
 		path := fmt.Sprintf("%s%020d", r.Folder, s.Base)
 		data, err := disk.Peek(path + ".log")
 		if err != nil {
-			l.broken("S1", "%s: %v", o.name, err)
+			l.fail("S1", "%s: %v", o.name, err)
 			return
 		}
 		ends := map[int64]record.Offset{} // last offset of the batch at each file position
@@ -118,7 +118,7 @@ func (l *Logs) verifyRecoveredLog(r *Recovery, o *log) {
 			ends[pos], times[b.LastOffset()] = b.LastOffset(), b.MaxTimestamp
 			end = b.NextOffset()
 			if epoch := epochs.At(max(b.BaseOffset, opened.LogStart)); end > opened.LogStart && epoch != b.LeaderEpoch {
-				l.broken("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache maps that "+
+				l.fail("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache maps that "+
 					"offset to epoch %d",
 					o.name, b.BaseOffset, b.LeaderEpoch, epoch)
 			}
@@ -137,7 +137,7 @@ func (l *Logs) verifyRecoveredLog(r *Recovery, o *log) {
 	pastEnd := len(opened.Segments) > 0 && opened.LogEnd > end &&
 		opened.LogEnd > opened.Segments[len(opened.Segments)-1].Base
 	if pastEnd || end > opened.LogEnd || view.Next() != opened.LogEnd {
-		l.broken("S1", "%s: recovery reported the log end offset %d, but the segment files end at %d",
+		l.fail("S1", "%s: recovery reported the log end offset %d, but the segment files end at %d",
 			o.name, opened.LogEnd, end)
 	}
 	l.checkProducers(r, o, last)
@@ -159,7 +159,7 @@ func (l *Logs) checkIndex(path string, base record.Offset, ends map[int64]record
 			return
 		}
 		if last, ok := ends[int64(pos)]; !ok || last != base+record.Offset(rel) {
-			l.broken("R12", "%s: offset index %s does not match its segment: an entry maps file position %d to a "+
+			l.fail("R12", "%s: offset index %s does not match its segment: an entry maps file position %d to a "+
 				"batch with last offset %d (in the segment: batch found at that position=%t, last offset %d)",
 				o.name, path, pos, base+record.Offset(rel), ok, last)
 		}
@@ -180,7 +180,7 @@ func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.
 			return
 		}
 		if of, ok := times[base+record.Offset(rel)]; !ok || of != ts || ts <= lastTS || rel <= lastRel {
-			l.broken("R12", "%s: time index %s has an entry that is out of order or does not match its segment: the "+
+			l.fail("R12", "%s: time index %s has an entry that is out of order or does not match its segment: the "+
 				"entry maps offset %d to timestamp %d (in the segment: batch found=%t, timestamp %d; previous entry: "+
 				"timestamp %d, relative offset %d)",
 				o.name, path, base+record.Offset(rel), ts, ok, of, lastTS, lastRel)
@@ -201,7 +201,7 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 		}
 		a := e.Batches[e.Count-1]
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
-			l.broken("P4", "%s: producer %d was recovered with epoch %d and sequence %d at offset %d, but the log "+
+			l.fail("P4", "%s: producer %d was recovered with epoch %d and sequence %d at offset %d, but the log "+
 				"has epoch %d and sequence %d at offset %d",
 				o.name, e.ID, e.Epoch, a.LastSequence, a.LastOffset, b.ProducerEpoch, lastSequence(&b), b.LastOffset())
 		}
@@ -214,7 +214,7 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 		}
 	}
 	if lowest >= 0 {
-		l.broken("P4",
+		l.fail("P4",
 			"%s: recovery lost the state of producers that have batches in the log, such as the batch at offset %d",
 			o.name, lowest)
 	}
@@ -250,7 +250,7 @@ func (l *Logs) checkScannedBytes(r *Recovery, o *log) {
 		}
 	}
 	if opened.Scanned > required {
-		l.broken("work",
+		l.fail("work",
 			"%s: recovery scanned %d bytes, but should scan only the segments from the recovery point (offset %d) "+
 				"onward, which hold %d bytes",
 			o.name, opened.Scanned, point, required)

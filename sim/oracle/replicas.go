@@ -185,8 +185,8 @@ func (r *Replicas) DiskLost(id record.NodeID, lost []stream.ID) {
 // HasNewDisk reports whether a disk or log directory of a node was ever replaced with an empty one.
 func (r *Replicas) HasNewDisk(id record.NodeID) bool { return r.node(id).newDisk }
 
-// Remade is called when a node's corrupt replica is intact again.
-func (r *Replicas) Remade(id record.NodeID, partition string) {
+// ReplicaRecopied is called when a node's corrupt replica is intact again.
+func (r *Replicas) ReplicaRecopied(id record.NodeID, partition string) {
 	n := r.node(id)
 	n.recopied = append(n.recopied, partition)
 }
@@ -266,7 +266,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		}
 		at := batchKey{b.Base, b.Epoch}
 		if other, known := p.batches[at]; known && other != b && p.topic.Durable {
-			r.broken("R3", "%s: the replicas diverged: %s has batch %+v, but another replica has %+v",
+			r.fail("R3", "%s: the replicas diverged: %s has batch %+v, but another replica has %+v",
 				p.name, n.Name, b, other)
 		}
 		p.batches[at] = b
@@ -278,7 +278,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // Everything below the leader's log start offset may be removed.
 			if p != nil && p.topic.Durable && p.has(b) && !below && r.mayLead(l.id, n.ID) {
-				r.broken("R7", "%s: replica %s truncated its log to %d and removed the committed batch at offset %d "+
+				r.fail("R7", "%s: replica %s truncated its log to %d and removed the committed batch at offset %d "+
 					"(epoch %d), although the replica is eligible to become leader",
 					p.name, n.Name, op.To, b.Base, b.Epoch)
 			}
@@ -344,7 +344,7 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	if becameLeader && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
 			if p.committedIn[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
-				r.broken("R1",
+				r.fail("R1",
 					"partition %s: node %s is the leader in epoch %d, but its log is missing the committed batch at "+
 						"offset %d (epoch %d)",
 					p.name, n.Name, epoch, b.Base, b.Epoch)
@@ -364,12 +364,12 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 			!slices.ContainsFunc(p.committed, func(c Batch) bool { return c.Base < b.Next && b.Base < c.Next }):
 			// The batch was corrupted on the leader before that leader committed the following ones.
 		case b.Base < p.end():
-			r.broken("R3",
+			r.fail("R3",
 				"partition %s: node %s considers batch %+v committed, but other replicas committed a different batch "+
 					"at those offsets",
 				p.name, n.Name, b)
 		case !now.Leading:
-			r.broken("R4", "%s: follower %s considers offset %d committed, but no leader has committed it", p.name,
+			r.fail("R4", "%s: follower %s considers offset %d committed, but no leader has committed it", p.name,
 				n.Name, b.Base)
 		default:
 			p.committed, p.committedIn = append(p.committed, b), append(p.committedIn, epoch)
@@ -413,18 +413,18 @@ func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b 
 		// was wiped or its log corrupted.
 		left := !eligible && (n.newDisk || slices.Contains(n.recopied, p.name))
 		if slices.Contains(isr, n.ID) && !left {
-			r.broken("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
+			r.fail("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
 				p.name, b.Base, n.Name, isr)
 		}
 		if eligible {
-			r.broken("R2",
+			r.fail("R2",
 				"%s: offset %d is committed but is not on the disk of replica %s, which is eligible to become leader",
 				p.name,
 				b.Base, n.Name)
 		}
 	}
 	if minISR := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)); have < minISR {
-		r.broken("R9", "%s: offset %d is committed, but only %d replicas have it on disk; min.insync.replicas is %d",
+		r.fail("R9", "%s: offset %d is committed, but only %d replicas have it on disk; min.insync.replicas is %d",
 			p.name, b.Base, have, minISR)
 	}
 }
@@ -476,8 +476,8 @@ func (r *Replicas) Committed(id stream.ID, b Batch) bool {
 		(p.has(b) || slices.ContainsFunc(p.unsyncedCommitted, func(l unsyncedBatch) bool { return l.Batch == b }))
 }
 
-// Spare reports whether another node that may become the partition's leader has the batch on disk.
-func (r *Replicas) Spare(id stream.ID, b Batch, except record.NodeID) bool {
+// HasOtherCopy reports whether another node that may become the partition's leader has the batch on disk.
+func (r *Replicas) HasOtherCopy(id stream.ID, b Batch, except record.NodeID) bool {
 	p := r.part(id)
 	return p != nil && slices.ContainsFunc(r.nodes, func(n *replicaNode) bool {
 		if n.ID == except || !r.mayLead(id, n.ID) {
@@ -532,7 +532,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 		}
 		if last := p.committed[len(p.committed)-1]; !r.isDurableOrExempt(n, id, p, last) &&
 			!n.lostToRestore(was, id, last) {
-			r.broken("R2",
+			r.fail("R2",
 				"partition %s: node %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)
 		} else {
@@ -544,7 +544,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 // acknowledged verifies that records acknowledged with acks=all are committed (oracle R9).
 func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 	if p := r.part(id); p != nil && p.topic.Durable && end > p.end() {
-		r.broken("R9", "%s: %s acknowledged offset %d with acks=all, but only offsets below %d are committed",
+		r.fail("R9", "%s: %s acknowledged offset %d with acks=all, but only offsets below %d are committed",
 			p.name, node, end-1, p.end())
 	}
 }
@@ -561,7 +561,7 @@ func (r *Replicas) checkLatestOffset(node string, id stream.ID, returned record.
 			continue
 		}
 		if returned < p.committed[k].Next {
-			r.broken("watermark",
+			r.fail("watermark",
 				"partition %s: node %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
 					"leader had committed up to %d", p.name, node, epoch, returned, p.committed[k].Next)
 		}

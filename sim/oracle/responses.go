@@ -23,8 +23,8 @@ const responseSlack = 200 * clock.Millisecond
 // when the other node's response arrives.
 const lossySlack = clock.Second
 
-// Answers checks the responses of one broker process.
-type Answers struct {
+// Responses checks the responses of one broker process.
+type Responses struct {
 	findings
 	rules      Rules
 	singleNode bool // the cluster has a single node
@@ -37,15 +37,15 @@ type Answers struct {
 	Stable func(id stream.ID, end record.Offset) record.Offset
 }
 
-// NewAnswers returns the response checker of a process. It queries the given oracles for the state of the logs.
-func NewAnswers(run Run, logs *Logs, replicas *Replicas, txns *Txns) *Answers {
-	return &Answers{findings: findings{run}, rules: logs.rules, singleNode: logs.singleNode, logs: logs,
+// NewResponses returns the response checker of a process. It queries the given oracles for the state of the logs.
+func NewResponses(run Run, logs *Logs, replicas *Replicas, txns *Txns) *Responses {
+	return &Responses{findings: findings{run}, rules: logs.rules, singleNode: logs.singleNode, logs: logs,
 		replicas: replicas,
 		txns:     txns, sessions: map[sessionPart]sessionOffsets{}}
 }
 
-// Moment describes the conditions of a process at one point in time.
-type Moment struct {
+// Conditions describes the conditions of a process at one point in time.
+type Conditions struct {
 	Now clock.Time
 	// These are the times until which the process is paused, its disk is slow, and packets between nodes are lost.
 	Paused, Slow, Lossy clock.Time
@@ -67,7 +67,7 @@ type Conn struct {
 // request is a request in flight, with the state of its partitions when it arrived.
 type request struct {
 	correlation   int32
-	at            clock.Time
+	arrivedAt     clock.Time
 	timeoutMs     int32 // 0 means no timeout
 	request       *contract.Request
 	parts         []partitionState
@@ -87,7 +87,7 @@ type partitionState struct {
 }
 
 // look returns the state of a replica, or false if the node has none.
-func (m *Moment) look(topic string, partition int32) (LogState, bool) {
+func (m *Conditions) look(topic string, partition int32) (LogState, bool) {
 	t, ok := m.Image.Topic(topic)
 	if !ok {
 		return LogState{}, false
@@ -95,7 +95,7 @@ func (m *Moment) look(topic string, partition int32) (LogState, bool) {
 	return m.Core.Look(stream.ID{Topic: t.ID, Partition: partition})
 }
 
-func (m *Moment) part(topic string, partition int32) partitionState {
+func (m *Conditions) part(topic string, partition int32) partitionState {
 	p := partitionState{topic: topic, partition: partition}
 	t, ok := m.Image.Topic(topic)
 	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
@@ -108,17 +108,17 @@ func (m *Moment) part(topic string, partition int32) partitionState {
 }
 
 // failed reports whether the node has a replica of the partition in an offline log directory.
-func (m *Moment) failed(topic string, partition int32) bool {
+func (m *Conditions) failed(topic string, partition int32) bool {
 	s, ok := m.look(topic, partition)
 	return ok && s.Failed
 }
 
 // Asked records a request that the core has just received.
-func (a *Answers) Asked(c *Conn, m *Moment, r *contract.Request) {
+func (a *Responses) Asked(c *Conn, m *Conditions, r *contract.Request) {
 	if m.Image == nil {
 		return
 	}
-	h := request{correlation: r.Correlation, at: m.Now, request: r, noHeartbeat: m.Unheard}
+	h := request{correlation: r.Correlation, arrivedAt: m.Now, request: r, noHeartbeat: m.Unheard}
 	switch b := r.Body.(type) {
 	case *kmsg.CreateTopicsRequest:
 		h.timeoutMs, h.wasController, h.image = b.TimeoutMillis, m.Core.Quorum().Active, m.Image
@@ -154,24 +154,24 @@ func (a *Answers) Asked(c *Conn, m *Moment, r *contract.Request) {
 
 // checkTimeout verifies that a request is not still pending long after its own timeout (oracle L4). It runs when the
 // core responds or the connection closes.
-func (a *Answers) checkTimeout(c *Conn, m *Moment, h *request) {
-	due := h.at + clock.Time(h.timeoutMs)*clock.Millisecond
+func (a *Responses) checkTimeout(c *Conn, m *Conditions, h *request) {
+	due := h.arrivedAt + clock.Time(h.timeoutMs)*clock.Millisecond
 	if !a.singleNode && h.request.Produce == nil {
 		// The request is forwarded once there is a controller, where its timeout starts again, as in Kafka.
 		due = max(due, m.Forwarding) + clock.Time(h.timeoutMs)*clock.Millisecond
 	}
-	if m.Lossy > h.at {
+	if m.Lossy > h.arrivedAt {
 		due += lossySlack
 	}
-	if h.timeoutMs > 0 && m.Now > due+responseSlack && m.Paused < h.at && !m.Stopping {
-		a.stuck("L4",
+	if h.timeoutMs > 0 && m.Now > due+responseSlack && m.Paused < h.arrivedAt && !m.Stopping {
+		a.failStuck("L4",
 			"%s: %v request #%d should have received a response by its timeout, but is still waiting %s later",
 			c.Name, h.request.Key, h.correlation, m.Now-due)
 	}
 }
 
 // Closed checks the requests that were pending on a connection that has closed.
-func (a *Answers) Closed(c *Conn, m *Moment) {
+func (a *Responses) Closed(c *Conn, m *Conditions) {
 	a.checkFetchTime(c, m)
 	for i := range c.requests {
 		a.checkTimeout(c, m, &c.requests[i])
@@ -180,7 +180,7 @@ func (a *Answers) Closed(c *Conn, m *Moment) {
 }
 
 // Answered checks a response of the core before it is sent.
-func (a *Answers) Answered(c *Conn, m *Moment, r *contract.Reply, extents [][]byte) {
+func (a *Responses) Answered(c *Conn, m *Conditions, r *contract.Reply, extents [][]byte) {
 	if r.Fetch != nil {
 		a.checkFetchResponse(c, m, r, extents)
 	}
@@ -194,7 +194,7 @@ func (a *Answers) Answered(c *Conn, m *Moment, r *contract.Reply, extents [][]by
 	}
 }
 
-func (a *Answers) checkResponse(c *Conn, m *Moment, h *request, r *contract.Reply) {
+func (a *Responses) checkResponse(c *Conn, m *Conditions, h *request, r *contract.Reply) {
 	switch b := r.Body.(type) {
 	case *kmsg.CreateTopicsResponse:
 		a.checkPlacement(c, m, h, b)
@@ -220,7 +220,7 @@ func (a *Answers) checkResponse(c *Conn, m *Moment, h *request, r *contract.Repl
 			p := &r.Produce.Partitions[i]
 			a.checkErrorCode(c, m, h, p.Topic, p.Partition, p.Err)
 			if p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
-				a.broken("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
+				a.fail("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
 					"because the partition's log directory is offline", c.Name,
 					p.Topic, p.Partition, p.Err)
 			}
@@ -233,7 +233,9 @@ func (a *Answers) checkResponse(c *Conn, m *Moment, h *request, r *contract.Repl
 
 // checkErrorCode verifies that a response does not report a partition as not led, unknown or offline if the node served
 // it from the request until the response.
-func (a *Answers) checkErrorCode(c *Conn, m *Moment, h *request, topic string, partition int32, code errcode.Code) {
+func (a *Responses) checkErrorCode(
+	c *Conn, m *Conditions, h *request, topic string, partition int32, code errcode.Code,
+) {
 	switch produce := h.request.Produce != nil; code {
 	case errcode.NotLeaderOrFollower:
 		if produce && (h.noHeartbeat || m.Unheard) {
@@ -258,7 +260,7 @@ func (a *Answers) checkErrorCode(c *Conn, m *Moment, h *request, topic string, p
 	for _, was := range h.parts {
 		trimmed := was.local != now.local
 		if was.local = now.local; was == now && was.leads && !a.exempt(lookup && trimmed, mark.ExemptLookupRace) {
-			a.broken("refused",
+			a.fail("refused",
 				"%s: %v for %s-%d returned %v although the partition was available during the whole request",
 				c.Name, h.request.Key, topic, partition, code)
 		}
@@ -267,9 +269,9 @@ func (a *Answers) checkErrorCode(c *Conn, m *Moment, h *request, topic string, p
 
 // checkListCode verifies that a new leader with uncertain offsets returns the error code that matches the ListOffsets
 // version.
-func (a *Answers) checkListCode(c *Conn, code errcode.Code, version int16) {
+func (a *Responses) checkListCode(c *Conn, code errcode.Code, version int16) {
 	if code == errcode.OffsetNotAvailable && version < 5 || code == errcode.LeaderNotAvailable && version >= 5 {
-		a.broken("refused", "%s: ListOffsets v%d returned the error %v, which a broker must not return to a client "+
+		a.fail("refused", "%s: ListOffsets v%d returned the error %v, which a broker must not return to a client "+
 			"of that request version",
 			c.Name, version, code)
 	}
@@ -278,13 +280,13 @@ func (a *Answers) checkListCode(c *Conn, code errcode.Code, version int16) {
 // checkLowWatermark verifies that the low watermark in a DeleteRecords response is the log start offset. With several
 // replicas it is their minimum, so the leader's may already be higher. The same can happen on a single node with
 // several concurrent clients.
-func (a *Answers) checkLowWatermark(m *Moment, topic string, p *kmsg.DeleteRecordsResponseTopicPartition) {
+func (a *Responses) checkLowWatermark(m *Conditions, topic string, p *kmsg.DeleteRecordsResponseTopicPartition) {
 	now := m.part(topic, p.Partition)
 	if errcode.Code(p.ErrorCode) != errcode.None || !now.leads {
 		return
 	}
 	if at := int64(now.start); at < p.LowWatermark || a.singleNode && a.rules.Deletes && at > p.LowWatermark {
-		a.broken("trimmed",
+		a.fail("trimmed",
 			"%s-%d: the log start offset is %d, which does not match the low watermark %d that DeleteRecords returned",
 			topic, p.Partition, at, p.LowWatermark)
 	}
@@ -298,7 +300,7 @@ const latestOffset = -1
 func readsRecords(timestamp int64) bool { return timestamp >= 0 || timestamp == -3 }
 
 // checkLatest checks each latest offset that a leader returns.
-func (a *Answers) checkLatest(m *Moment, h *request, b *kmsg.ListOffsetsResponse) {
+func (a *Responses) checkLatest(m *Conditions, h *request, b *kmsg.ListOffsetsResponse) {
 	req, ok := h.request.Body.(*kmsg.ListOffsetsRequest)
 	if !ok || a.singleNode {
 		return
@@ -337,7 +339,7 @@ func timestampOf(req *kmsg.ListOffsetsRequest, topic string, partition int32) in
 
 // checkHint verifies that a response that redirects the client names the leader in the published metadata, and includes
 // that leader's address (KIP-951).
-func (a *Answers) checkHint(m *Moment, topic string, partition int32, leader record.NodeID, epoch record.Epoch,
+func (a *Responses) checkHint(m *Conditions, topic string, partition int32, leader record.NodeID, epoch record.Epoch,
 	at []api.Node) {
 	if topic == stream.MetadataName { // The metadata does not record the leader of its own log.
 		return
@@ -354,7 +356,7 @@ func (a *Answers) checkHint(m *Moment, topic string, partition int32, leader rec
 	}
 	b, known := m.Image.Broker(want)
 	if leader != want || epoch != wantEpoch || known && !b.Fenced && endpoints != 1 {
-		a.broken("hint", "%s-%d: wrong leader hint: the response names leader %d in epoch %d with endpoints %v, "+
+		a.fail("hint", "%s-%d: wrong leader hint: the response names leader %d in epoch %d with endpoints %v, "+
 			"expected leader %d in epoch %d", topic, partition,
 			leader, epoch, at, want, wantEpoch)
 	}

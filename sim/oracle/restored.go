@@ -98,7 +98,7 @@ func (q *Quorum) Restored(node record.NodeID, detectable bool) {
 // metadata that it had.
 func (q *Quorum) checkCaughtUp(n *quorumNode, epoch record.Epoch) {
 	if end := max(q.EndOf(n.ID), n.start); end < q.requiredEnd[n.ID] {
-		q.broken("restored", "%s voted in epoch %d although its metadata log ends at offset %d, and had committed "+
+		q.fail("restored", "%s voted in epoch %d although its metadata log ends at offset %d, and had committed "+
 			"records up to offset %d before its disk was restored or wiped", n.Name, epoch, end, q.requiredEnd[n.ID])
 	}
 }
@@ -121,5 +121,5 @@ func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
 
 // IsVoter reports whether a node, with its current disk, is in any voter set under which a leader may still be elected.
 func (q *Quorum) IsVoter(node record.NodeID) bool {
-	return slices.ContainsFunc(q.InQuestion(), func(s Voters) bool { return s.Has(q.node(node).disk()) })
+	return slices.ContainsFunc(q.PossibleVoterSets(), func(s Voters) bool { return s.Has(q.node(node).disk()) })
 }

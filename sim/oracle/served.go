@@ -38,7 +38,7 @@ func (l *Logs) checkWatermarkLag(o *log, p *api.FetchResult, asked, now clock.Ti
 	case o.laggingSince == 0:
 		o.laggingSince = now
 	case asked-o.laggingSince > watermarkLagLimit:
-		l.stuck("L4", "%s: the high watermark in fetch responses has stayed at %d for %s, although the broker has "+
+		l.failStuck("L4", "%s: the high watermark in fetch responses has stayed at %d for %s, although the broker has "+
 			"acknowledged all offsets below %d", o.name,
 			p.HighWatermark, now-o.laggingSince, o.part.AckedEnd)
 	}
@@ -49,7 +49,8 @@ func (l *Logs) checkEmptyFetch(c Core, id stream.ID, offset record.Offset) {
 	now, ok := c.Look(id)
 	end := min(now.HighWatermark, now.Written)
 	if o := l.log(id); ok && !now.Failed && now.Leading && !l.damaged(o) && offset >= now.LogStart && offset < end {
-		l.stuck("L4", "%s: a fetch at offset %d returned no records, although records below offset %d are available",
+		l.failStuck("L4",
+			"%s: a fetch at offset %d returned no records, although records below offset %d are available",
 			o.name, offset,
 			end)
 	}
@@ -69,15 +70,15 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 			b := &it.Batch
 			switch old, seen := o.servedCRCs[b.BaseOffset]; {
 			case seen && old != b.CRC:
-				l.broken("R4",
+				l.fail("R4",
 					"%s: the batch at offset %d changed between two fetches: its CRC was %08x and is now %08x", o.name,
 					b.BaseOffset, old, b.CRC)
 			case b.NextOffset() > p.HighWatermark:
-				l.broken("R4",
+				l.fail("R4",
 					"%s: a fetch returned offsets up to %d, but must not return records beyond the high watermark, %d",
 					o.name, b.LastOffset(), p.HighWatermark)
 			case next != record.NoOffset && b.BaseOffset != next:
-				l.broken("R4",
+				l.fail("R4",
 					"%s: a fetch should return consecutive offsets, but returned offset %d directly after offset %d",
 					o.name, b.BaseOffset, next-1)
 			}
@@ -85,7 +86,7 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 			next = b.NextOffset()
 		}
 		if it.Err() != nil {
-			l.broken("S2", "%s: a fetch returned data that is not a valid batch: %v", o.name, it.Err())
+			l.fail("S2", "%s: a fetch returned data that is not a valid batch: %v", o.name, it.Err())
 		}
 	}
 }

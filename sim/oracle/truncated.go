@@ -26,7 +26,7 @@ func (l *Logs) CheckTruncatedProducers(id stream.ID, before []producer.Entry, af
 			l.exempt(!was.Open && l.mayHaveExpired(o, was.ID), mark.ExemptExpiredProducer) {
 			continue
 		}
-		l.broken("P4", "%s: after a truncation to offset %d, %s has forgotten producer %d, whose last record is at "+
+		l.fail("P4", "%s: after a truncation to offset %d, %s has forgotten producer %d, whose last record is at "+
 			"offset %d", o.name, after.LogEnd, l.node.Name, was.ID, last.Offset)
 	}
 }

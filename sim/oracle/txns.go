@@ -21,7 +21,7 @@ type Txns struct {
 	rules     TxnRules
 	programs  Programs
 	logs      []*txnLog
-	last      map[string]*kmsg.TxnMetadataValue
+	lastState map[string]*kmsg.TxnMetadataValue
 	decisions map[txnEpoch][]txnDecision
 	ended     map[record.ProducerID][]txnDecision // the same decisions, over all epochs
 	owners    map[record.ProducerID]string        // transactional ID of each producer
@@ -76,7 +76,8 @@ const txnTopic = "__transaction_state"
 
 // NewTxns returns the transaction checker for the given applications.
 func NewTxns(run Run, rules TxnRules, programs Programs) *Txns {
-	return &Txns{findings: findings{run}, rules: rules, programs: programs, last: map[string]*kmsg.TxnMetadataValue{},
+	return &Txns{findings: findings{run}, rules: rules, programs: programs,
+		lastState: map[string]*kmsg.TxnMetadataValue{},
 		decisions: map[txnEpoch][]txnDecision{}, ended: map[record.ProducerID][]txnDecision{},
 		owners: map[record.ProducerID]string{}}
 }
@@ -183,7 +184,7 @@ func (l *Txns) readStates(b *record.Batch) {
 	for records.Next() {
 		var k kmsg.TxnMetadataKey
 		if k.ReadFrom(records.Record.Key) != nil {
-			l.broken("T6", "cannot decode a record key of %s at offset %d", txnTopic, b.BaseOffset)
+			l.fail("T6", "cannot decode a record key of %s at offset %d", txnTopic, b.BaseOffset)
 			return
 		}
 		if records.Record.Value == nil {
@@ -192,7 +193,7 @@ func (l *Txns) readStates(b *record.Batch) {
 		}
 		v := kmsg.NewTxnMetadataValue()
 		if err := v.ReadFrom(records.Record.Value); err != nil {
-			l.broken("T6", "cannot decode a record value of %s at offset %d: %v", txnTopic, b.BaseOffset, err)
+			l.fail("T6", "cannot decode a record value of %s at offset %d: %v", txnTopic, b.BaseOffset, err)
 			return
 		}
 		l.checkTransition(k.TransactionalID, &v)
@@ -211,18 +212,18 @@ const (
 
 // checkTransition checks one state transition of a transactional ID (oracle T6).
 func (l *Txns) checkTransition(id string, next *kmsg.TxnMetadataValue) {
-	last := l.last[id]
-	if l.last[id] = next; next == nil {
+	last := l.lastState[id]
+	if l.lastState[id] = next; next == nil {
 		l.reach(mark.TxnIDExpired)
 		if last == nil || last.State != txnEmpty && last.State < txnCompleteCommit {
-			l.broken("T6", "transactional ID %s expired although its transaction was not complete: %s",
+			l.fail("T6", "transactional ID %s expired although its transaction was not complete: %s",
 				id, txnState(last))
 		}
 		return
 	}
 	l.owners[record.ProducerID(next.ProducerID)] = id
 	if why := l.invalidTransition(last, next); why != "" {
-		l.broken("T6", "transactional ID %s made an invalid transition from %s to %s: %s",
+		l.fail("T6", "transactional ID %s made an invalid transition from %s to %s: %s",
 			id, txnState(last), txnState(next), why)
 	}
 	if next.State == txnPrepareCommit || next.State == txnPrepareAbort {
@@ -313,7 +314,7 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 		}
 	}
 	if times == 0 {
-		l.broken("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t), but "+
+		l.fail("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t), but "+
 			"the transaction coordinator never decided on that outcome",
 			at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset,
 			commit)
@@ -334,7 +335,7 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 			}
 		} else if p.markerCounts[of] > len(l.decisions[of]) &&
 			!l.exempt(!was && l.rules.Forgets, mark.ExemptRepeatedMarker) {
-			l.broken("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
+			l.fail("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
 				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
 		}
 		return
@@ -349,7 +350,7 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 		if !open {
 			p.open[b.ProducerID] = txnOpen{name, len(l.ended[b.ProducerID])}
 		} else if other.name != name && !l.programs.Mixed(other.name, name) {
-			l.broken("T5", "%s-%d: transaction %s should have ended with a commit or abort marker before transaction "+
+			l.fail("T5", "%s-%d: transaction %s should have ended with a commit or abort marker before transaction "+
 				"%s wrote offset %d (producer %d, epoch %d)",
 				p.topic, p.id.Partition, other.name, name, b.BaseOffset, of.producer, of.epoch)
 		}

@@ -90,7 +90,7 @@ func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch 
 			r.rules.Eligible &&
 			!r.exempt(bits.OnesCount64(c.lostBy|r.removedHolders(l.id, c.Batch)) > tolerated,
 				mark.ExemptRemovedReplica) {
-			r.broken("R1", "%s: %s became leader in epoch %d without the committed batch at offset %d (epoch %d); "+
+			r.fail("R1", "%s: %s became leader in epoch %d without the committed batch at offset %d (epoch %d); "+
 				"the batch should have survived, because at most %d replicas lost unsynced data and "+
 				"min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
 				c.Epoch, lossCount, p.topic.MinInsync)

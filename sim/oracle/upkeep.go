@@ -29,7 +29,7 @@ func (l *Logs) checkHandovers(s *Step) {
 		}
 		p := partitionIn(s.image(), op.Stream)
 		if to := l.dirs[op.Move.Dir].ID; p == nil || p.DirectoryOf(s.Node) != to {
-			l.broken("M6", "%s-%d: %s switched to its copy of the replica in log directory %s before the controller "+
+			l.fail("M6", "%s-%d: %s switched to its copy of the replica in log directory %s before the controller "+
 				"had assigned the replica to that directory; partition state: %+v", op.Move.Topic,
 				op.Stream.Partition, l.node.Name, to, p)
 		}
@@ -60,7 +60,7 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 		rest, begins := bytes.CutPrefix(oldData, has)
 		return BaseOffset(a) == BaseOffset(b) && begins && len(bytes.Trim(rest, "\x00")) == 0
 	}) {
-		l.broken("M6", "%s: after %s moved the replica to another log directory, the copied files on disk %v differ "+
+		l.fail("M6", "%s: after %s moved the replica to another log directory, the copied files on disk %v differ "+
 			"from the original files %v", name, l.node.Name, is, was)
 	}
 }
@@ -127,7 +127,7 @@ func (r *Replicas) checkRepairs(n *replicaNode, s *Step) {
 		p := r.part(job.Stream)
 		for it := record.Batches(job.Mend.Batches); p != nil && p.topic.Durable && it.Next(); {
 			if b := BatchOf(&it.Batch); !p.has(b) {
-				r.broken("M7", "%s: %s repaired its corrupt log with the uncommitted batch %+v, but may use only "+
+				r.fail("M7", "%s: %s repaired its corrupt log with the uncommitted batch %+v, but may use only "+
 					"committed batches", p.name, n.Name, b)
 			}
 		}
@@ -162,14 +162,14 @@ func (r *Replicas) checkRepaired(n *replicaNode, id stream.ID, base record.Offse
 			slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 			l.checked = min(l.checked, i)
 		} else if l.batches[i] != b {
-			r.broken("M7", "partition %s: node %s repaired the corrupt segment %s with batch %+v, expected batch %+v",
+			r.fail("M7", "partition %s: node %s repaired the corrupt segment %s with batch %+v, expected batch %+v",
 				p.name, n.Name, files[at], b,
 				l.batches[i])
 		}
 		next = b.Next
 	}
 	if end := BaseOffset(files[at+1]); next != end && !Compacts(r.newest, p.topic.Name) {
-		r.broken("M7",
+		r.fail("M7",
 			"partition %s: node %s repaired segment %s, but the segment is intact only up to offset %d, expected %d",
 			p.name, n.Name, files[at], next, end)
 	}

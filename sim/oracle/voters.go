@@ -115,9 +115,9 @@ func (q *Quorum) CommittedSince(changed int) (sets []Voters) {
 // StoredEpoch returns the quorum epoch that is durable on a node's disk.
 func (q *Quorum) StoredEpoch(id record.NodeID) record.Epoch { return q.durableState(q.node(id)).Epoch }
 
-// InQuestion returns the voter sets under which a leader may still be elected: the latest committed set, followed by
-// the uncommitted sets in any log, newest first.
-func (q *Quorum) InQuestion() []Voters {
+// PossibleVoterSets returns the voter sets under which a leader may still be elected: the latest committed set,
+// followed by the uncommitted sets in any log, newest first.
+func (q *Quorum) PossibleVoterSets() []Voters {
 	var open []Batch
 	for _, n := range q.nodes {
 		for _, b := range n.batches {
@@ -217,14 +217,14 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	last := len(q.committed) - 1
 	switch {
 	case differ > 1:
-		q.broken("V2",
+		q.fail("V2",
 			"%s changed the quorum voters from %v to %v at offset %d, but may add or remove only one voter at a time",
 			n.Name, before, next, b.Base)
 	case differ == 1 && open:
-		q.broken("V2", "%s changed the voters from %v to %v at offset %d before the previous change was committed",
+		q.fail("V2", "%s changed the voters from %v to %v at offset %d before the previous change was committed",
 			n.Name, before, next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
-		q.broken("V2", "quorum leader %s changed the voters from %v to %v at offset %d, but must first commit a "+
+		q.fail("V2", "quorum leader %s changed the voters from %v to %v at offset %d, but must first commit a "+
 			"record in its own epoch %d",
 			n.Name, before, next, b.Base, b.Epoch)
 	}
@@ -243,7 +243,7 @@ func (q *Quorum) checkElected(n *quorumNode) {
 		}
 		return v.Is(n.disk())
 	}) {
-		q.broken("V1", "%s is quorum leader in epoch %d without votes from a majority of the voters %v", n.Name,
+		q.fail("V1", "%s is quorum leader in epoch %d without votes from a majority of the voters %v", n.Name,
 			n.epoch, voters)
 	}
 }
@@ -252,7 +252,7 @@ func (q *Quorum) checkElected(n *quorumNode) {
 func (q *Quorum) checkVoteRequest(n *quorumNode, req *kmsg.VoteRequest) {
 	asked := Voter{record.NodeID(req.VoterID), req.Topics[0].Partitions[0].VoterDirectoryID}
 	if voters := q.votersOf(n); !slices.Contains(voters, asked) {
-		q.broken("V2", "%s requested a vote from %v, which is not one of the voters %v in the candidate's metadata log",
+		q.fail("V2", "%s requested a vote from %v, which is not one of the voters %v in the candidate's metadata log",
 			n.Name, Voters{asked}, voters)
 	}
 }
@@ -265,7 +265,7 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	}
 	has, want := votersIn(&it.Batch), q.dynamic.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
-		q.broken("V2", "%s stored a metadata snapshot at offset %d that lists the voters %v, expected %v", n.Name,
+		q.fail("V2", "%s stored a metadata snapshot at offset %d that lists the voters %v, expected %v", n.Name,
 			end, has,
 			want)
 	}

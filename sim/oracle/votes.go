@@ -69,9 +69,9 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 			"already received the higher value %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
 		if q.dynamic != nil {
-			q.broken("V4", "%s", found)
+			q.fail("V4", "%s", found)
 		} else {
-			q.broken("Q9", "%s", found)
+			q.fail("Q9", "%s", found)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	switch b := c.Body.(type) {
 	case *kmsg.VoteRequest:
 		if !n.Voter {
-			q.broken("Q1", "%s requested votes in a controller election, although the node is not a quorum voter",
+			q.fail("Q1", "%s requested votes in a controller election, although the node is not a quorum voter",
 				n.Name)
 		}
 		if q.dynamic != nil {
@@ -139,18 +139,18 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.NodeID) {
 	v := vote{n.disk(), epoch}
 	if was, given := q.votes[v]; given && was != candidate {
-		q.broken("Q2", "%s voted twice: for node %d in epoch %d, after voting for node %d in the same epoch",
+		q.fail("Q2", "%s voted twice: for node %d in epoch %d, after voting for node %d in the same epoch",
 			n.Name, candidate, epoch, was)
 	}
 	q.votes[v] = candidate
 	q.checkCaughtUp(n, epoch)
 	if has := q.durableState(n); has.Epoch < epoch || has.Epoch == epoch && has.Voted != candidate {
-		q.broken("Q2",
+		q.fail("Q2",
 			"%s voted for node %d in epoch %d before persisting the vote; its disk has a vote for node %d in epoch %d",
 			n.Name, candidate, epoch, has.Voted, has.Epoch)
 	}
 	if !n.Voter {
-		q.broken("Q1", "%s voted in a controller election, although the node is not a quorum voter", n.Name)
+		q.fail("Q1", "%s voted in a controller election, although the node is not a quorum voter", n.Name)
 	}
 }
 
@@ -171,7 +171,7 @@ func (q *Quorum) DiskLost(id record.NodeID) {
 // checkEpoch: an epoch that others hear of is on disk (Q2).
 func (q *Quorum) checkEpoch(n *quorumNode, epoch record.Epoch, what string) {
 	if has := q.durableState(n); has.Epoch < epoch {
-		q.broken("Q2",
+		q.fail("Q2",
 			"node %s %s in quorum epoch %d, but must first write that epoch to disk; the epoch on disk is %d",
 			n.Name, what, epoch, has.Epoch)
 	}
@@ -186,7 +186,7 @@ func (q *Quorum) durableState(n *quorumNode) image.QuorumState {
 	if l := &n.lastState; l.text == nil || !bytes.Equal(l.text, data) {
 		s, err := image.ParseQuorumState(data)
 		if err != nil {
-			q.broken("Q2", "%s: %v", n.Name, err)
+			q.fail("Q2", "%s: %v", n.Name, err)
 			return s
 		}
 		l.text, l.state = slices.Clone(data), s
@@ -202,7 +202,7 @@ func (q *Quorum) checkFetchOffset(n *quorumNode, offset record.Offset) {
 			continue
 		}
 		if !n.isDurable(b) {
-			q.broken("Q3",
+			q.fail("Q3",
 				"%s reported metadata offset %d in a fetch before it had synced the batch at offset %d (epoch "+
 					"%d) to disk", n.Name,
 				offset, b.Base, b.Epoch)
@@ -219,7 +219,7 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	}
 	var end record.Offset
 	if _, err := fmt.Sscanf(name, "%d-", &end); err != nil {
-		q.broken("Q7", "%s: %v", s.Slot.Name, err)
+		q.fail("Q7", "%s: %v", s.Slot.Name, err)
 		return
 	}
 	if q.dynamic != nil {
@@ -231,9 +231,9 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	}
 	img, err := readSnapshot(s.Bytes)
 	if err != nil {
-		q.broken("Q7", "%s: %v", s.Slot.Name, err)
+		q.fail("Q7", "%s: %v", s.Slot.Name, err)
 	} else if q.hasher.Sum(img) != want.sum {
-		q.broken("Q7",
+		q.fail("Q7",
 			"node %s stored the metadata snapshot %s, which differs from the result of replaying the metadata log",
 			n.Name, s.Slot.Name)
 	}

@@ -143,14 +143,14 @@ func (w *Witness) observeDiskOp(s *Replayed, op *contract.DiskOp) {
 	switch {
 	case !known || s.Now-was.at > minProducerRetention:
 	case b.ProducerEpoch < was.epoch:
-		w.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
+		w.fail("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			l.leadership.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case b.ProducerEpoch > was.epoch || b.BaseSequence == was.next:
 	case (b.BaseSequence-was.next)&(1<<30) != 0: // Sequence numbers wrap around.
-		w.broken("P1", "%s: duplicate batch: producer %d appended sequence %d again at offset %d",
+		w.fail("P1", "%s: duplicate batch: producer %d appended sequence %d again at offset %d",
 			l.leadership.name, b.ProducerID, b.BaseSequence, b.BaseOffset)
 	default:
-		w.broken("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.leadership.name,
+		w.fail("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.leadership.name,
 			b.ProducerID,
 			b.BaseSequence, was.next)
 	}
@@ -170,7 +170,7 @@ func (w *Witness) recordLeadership(s *Replayed, id stream.ID, topic string, b *r
 		w.leaderships[id][b.LeaderEpoch] = r
 	}
 	if r.node != s.Node {
-		w.broken("R8", "%s: nodes %d and %d both appended as leader in epoch %d", r.name, r.node, s.Node, r.epoch)
+		w.fail("R8", "%s: nodes %d and %d both appended as leader in epoch %d", r.name, r.node, s.Node, r.epoch)
 	}
 	return r
 }
@@ -191,7 +191,7 @@ func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Re
 			continue
 		}
 		if l.synced != record.NoOffset && l.synced < end {
-			w.broken("R9",
+			w.fail("R9",
 				"%s: node %d acknowledged records up to offset %d, but had synced its log to disk only up to offset %d",
 				l.leadership.name,
 				s.Node, end, l.synced)
@@ -202,7 +202,7 @@ func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Re
 		l.leadership.acknowledged = max(l.leadership.acknowledged, end)
 		for _, member := range p.Isr {
 			if fetchOffset, known := l.fetchOffsets[member]; known && fetchOffset < end {
-				w.broken("R5", "%s: node %d acknowledged up to offset %d with acks=all, but ISR member %d had "+
+				w.fail("R5", "%s: node %d acknowledged up to offset %d with acks=all, but ISR member %d had "+
 					"replicated only up to %d", l.leadership.name, s.Node, end, member, fetchOffset)
 			}
 		}
@@ -217,7 +217,7 @@ func (w *Witness) End() {
 		for _, epoch := range sortedKeysBy(w.leaderships[id], cmp.Compare) {
 			r := w.leaderships[id][epoch]
 			if highest != nil && r.startOffset < highest.acknowledged && !w.unclean[r.topic] {
-				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged records up to offset "+
+				w.fail("R1", "%s: acknowledged records were lost: node %d had acknowledged records up to offset "+
 					"%d, but the new leader, node %d (epoch %d), resumed writing at offset %d",
 					r.name, highest.node, highest.acknowledged, r.node, r.epoch, r.startOffset)
 			}

@@ -25,8 +25,8 @@ import (
 // minExtraSeeds is the minimum number of seeds to run beyond the one that detected the bug.
 const minExtraSeeds = 100
 
-// aloneResult is the result of a sweep with a bug's own oracles disabled.
-type aloneResult struct {
+// silencedSweepResult is the result of a sweep with a bug's own oracles disabled.
+type silencedSweepResult struct {
 	Seeds  int // number of seeds run
 	Missed int // seeds in which only a disabled oracle found something
 	// These describe the lowest seed that still failed. Oracle is "" if none did.
@@ -34,7 +34,7 @@ type aloneResult struct {
 	Oracle, Text string
 }
 
-func (u *aloneResult) String() string {
+func (u *silencedSweepResult) String() string {
 	if u.Oracle != "" {
 		return fmt.Sprintf("NOT ALONE: oracle %s also detects the bug in seed %d, after %d seeds in which only the "+
 			"bug's own oracles did: %s", u.Oracle, u.Seed, u.Missed, u.Text)
@@ -44,7 +44,7 @@ func (u *aloneResult) String() string {
 }
 
 // sweepSilenced runs seeds on the simulator with the bug planted and the bug's oracles disabled.
-func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*aloneResult, error) {
+func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*silencedSweepResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	seeds := max(v.caught.seed+1+max(minExtraSeeds, v.caught.seed), f.seeds)
@@ -56,7 +56,7 @@ func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*aloneR
 	if err != nil {
 		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(output.Bytes()))
 	}
-	u := new(aloneResult)
+	u := new(silencedSweepResult)
 	return u, json.Unmarshal(out, u)
 }
 
@@ -79,7 +79,7 @@ func runSilenced(args []string) error {
 
 // tallySeeds runs seeds from 0 until one fails. Seeds are started in order and always run to their end, so the reported
 // failure is the lowest one.
-func tallySeeds(seeds, jobs int, run func(seed int, codec *cluster.Codec) sim.Result) (u aloneResult) {
+func tallySeeds(seeds, jobs int, run func(seed int, codec *cluster.Codec) sim.Result) (u silencedSweepResult) {
 	var mu sync.Mutex
 	var workers sync.WaitGroup
 	for range max(jobs, 1) {

@@ -26,9 +26,9 @@ type finding struct {
 // verdict is what became of a planted bug.
 type verdict struct {
 	bug     *bug
-	caught  *finding     // the first seed in which an oracle fired that its file names
-	others  []finding    // seeds before it in which another one did
-	alone   *aloneResult // nil: not asked
+	caught  *finding             // the first seed in which an oracle fired that its file names
+	others  []finding            // seeds before it in which another one did
+	alone   *silencedSweepResult // nil: not asked
 	share   detectionRate
 	seeds   int     // of the sweep, at most
 	seconds float64 // of the sweep

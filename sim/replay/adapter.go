@@ -19,15 +19,16 @@ const maxAddedWrites = 100_000
 // for writes that the current release omits or postpones. The adapter changes nothing until a step has differed from
 // the recording.
 type adapter struct {
-	active  bool
-	stopped bool // the node is shutting down, so it does little but write state files
-	ahead   lookahead
+	active    bool
+	stopped   bool // the node is shutting down, so it does little but write state files
+	lookahead lookahead
 
-	pending map[writeTarget][]uint64     // versions of the writes that wait for a recorded completion
-	early   map[writeTarget]int          // number of recorded completions for writes that the core has not issued
-	durable map[stream.ID]contract.Event // the latest Durable event of each log
-	calls   callMatcher
-	slots   []contract.Slot // the slots of the pending stores, oldest first
+	pending map[writeTarget][]uint64 // versions of the writes that wait for a recorded completion
+	// Number of recorded completions for writes that the core has not issued.
+	earlyCompletions map[writeTarget]int
+	durable          map[stream.ID]contract.Event // the latest Durable event of each log
+	calls            callMatcher
+	slots            []contract.Slot // the slots of the pending stores, oldest first
 
 	stores, disk, called int // numbers of the current step's outputs that have been processed
 }
@@ -47,7 +48,7 @@ func completedTarget(ev *contract.Event) (writeTarget, bool) {
 
 // reset prepares for a new core.
 func (a *adapter) reset() {
-	*a = adapter{pending: map[writeTarget][]uint64{}, early: map[writeTarget]int{},
+	*a = adapter{pending: map[writeTarget][]uint64{}, earlyCompletions: map[writeTarget]int{},
 		durable: map[stream.ID]contract.Event{}}
 }
 
@@ -59,7 +60,7 @@ func (a *adapter) translate(recorded *contract.Event) *contract.Event {
 	case contract.EvDurable:
 		a.durable[recorded.Stream] = *recorded
 	case contract.EvAnswered:
-		return a.calls.answer(recorded, a.active)
+		return a.calls.matchResponse(recorded, a.active)
 	}
 	t, completes := completedTarget(recorded)
 	if !completes {
@@ -72,7 +73,7 @@ func (a *adapter) translate(recorded *contract.Event) *contract.Event {
 		}
 		return &ev
 	case a.active:
-		a.early[t]++
+		a.earlyCompletions[t]++
 		return nil
 	}
 	return recorded
@@ -81,7 +82,7 @@ func (a *adapter) translate(recorded *contract.Event) *contract.Event {
 // step runs a recorded step, and completes the writes for which the recording has no completion. same reports whether
 // the outputs equal the recorded ones.
 func (a *adapter) step(c *core.Core, s *recording.Step, fx *contract.Effects, same func() bool) (exact bool) {
-	a.ahead.step++
+	a.lookahead.step++
 	if features := initialFeatures(s.Decision); features != nil {
 		c.BeginWith(features)
 	}
@@ -141,11 +142,11 @@ func (a *adapter) pop(t writeTarget) (version uint64) {
 // pending.
 func (a *adapter) willComplete(t writeTarget, version uint64, exact bool) bool {
 	switch {
-	case exact && (!a.active || a.ahead.mentions(t)):
-	case a.early[t] > 0:
-		a.early[t]--
+	case exact && (!a.active || a.lookahead.mentions(t)):
+	case a.earlyCompletions[t] > 0:
+		a.earlyCompletions[t]--
 		return false
-	case a.ahead.remaining(t) <= len(a.pending[t]):
+	case a.lookahead.remaining(t) <= len(a.pending[t]):
 		return false
 	}
 	if a.pending[t] = append(a.pending[t], version); t.slot.Name != "" {
@@ -178,7 +179,7 @@ func (a *adapter) explainsChecksum(sum byte, replayed *contract.Effects) bool {
 		return true
 	}
 	most := len(replayed.Stores)
-	if a.ahead.completesUnissued(a.pending) {
+	if a.lookahead.completesUnissued(a.pending) {
 		most += maxPostponedStores
 	}
 	fx := *replayed

@@ -27,9 +27,9 @@ func (m *callMatcher) add(calls []contract.Call) {
 	}
 }
 
-// answer returns the event for a recorded response. If reassign is set, the response goes to the fetch that requested
-// its partitions, even if that fetch has another ID.
-func (m *callMatcher) answer(recorded *contract.Event, reassign bool) *contract.Event {
+// matchResponse returns the event for a recorded response. If reassign is set, the response goes to the fetch that
+// requested its partitions, even if that fetch has another ID.
+func (m *callMatcher) matchResponse(recorded *contract.Event, reassign bool) *contract.Event {
 	i := slices.IndexFunc(m.fetches, func(f openFetch) bool { return f.recorded == recorded.Call })
 	if i < 0 {
 		return recorded

@@ -73,7 +73,7 @@ func (p *Player) Begin(piece []byte) error {
 	if !follows || r.State != nil && p.Restores {
 		p.adapter.reset()
 	}
-	p.adapter.ahead = lookahead{piece: piece}
+	p.adapter.lookahead = lookahead{piece: piece}
 	switch {
 	case r.Head.Piece == 0:
 		p.Core = core.New()

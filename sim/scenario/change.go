@@ -83,7 +83,7 @@ func generateChange(seed uint64, p Profile) Options {
 		return o
 	}
 	for range Between(&rng, 0, 6) {
-		o.Aims = append(o.Aims, generateAim(&rng))
+		o.Aims = append(o.Aims, generateTargetedFault(&rng))
 	}
 	return o
 }

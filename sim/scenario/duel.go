@@ -71,7 +71,7 @@ func generateDuel(seed uint64, p Profile) Options {
 		return o
 	}
 	for range Between(&rng, 3, 10) {
-		o.Aims = append(o.Aims, generateAim(&rng))
+		o.Aims = append(o.Aims, generateTargetedFault(&rng))
 	}
 	return o
 }
@@ -98,13 +98,13 @@ func generateTimeouts(rng *prng.Source, o *Options) {
 
 // generateLeaderFaults repeatedly fails leaders just as they are elected or have records that others lack. Leadership
 // then moves back and forth, and logs diverge.
-func generateLeaderFaults(rng *prng.Source) (aims []Aim) {
+func generateLeaderFaults(rng *prng.Source) (aims []TargetedFault) {
 	if rng.IntN(2) == 0 {
-		aims = append(aims, Aim{At: Pick(rng, OnCopy, OnFetch), Nth: Between(rng, 1, 12), Whom: WhoActs,
+		aims = append(aims, TargetedFault{At: Pick(rng, OnCopy, OnFetch), Nth: Between(rng, 1, 12), Whom: WhoActs,
 			After: 1 + Time(rng.N(uint64(20*Millisecond))), Sleep: true})
 	}
 	for range Between(rng, 6, 16) {
-		aims = append(aims, Aim{At: Pick(rng, OnElection, OnAppend), Nth: Between(rng, 1, 16),
+		aims = append(aims, TargetedFault{At: Pick(rng, OnElection, OnAppend), Nth: Between(rng, 1, 16),
 			Whom:  Pick(rng, WhoLeads, WhoLeads, WhoActs, WhoElse),
 			After: 1 + Time(rng.N(uint64(Pick(rng, Millisecond, 20*Millisecond, 200*Millisecond))))})
 	}

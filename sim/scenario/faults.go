@@ -131,8 +131,8 @@ var LastFaults = []FaultKind{MetadataRot, Wipe, IdentityRot, ImageRot}
 // IsLast reports whether a fault of this kind ends the run.
 func (k FaultKind) IsLast() bool { return slices.Contains(LastFaults, k) }
 
-// Spoils reports whether a kind of corruption applies to files with the given name.
-func (k FaultKind) Spoils(name string) bool {
+// CorruptsFile reports whether a kind of corruption applies to files with the given name.
+func (k FaultKind) CorruptsFile(name string) bool {
 	switch k {
 	case IndexRot:
 		return strings.HasSuffix(name, ".index") || strings.HasSuffix(name, ".timeindex")

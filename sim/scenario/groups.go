@@ -15,11 +15,11 @@ type GroupOptions struct {
 	RetentionMs int64 // retention of committed offsets, by the wall clock
 	Deletes     bool  // administrators delete groups and offsets
 	WallSpeed   int   // speed-up of wall clocks, because the minimum retention is a minute; 0 for none
-	Teams       []TeamOptions
+	Teams       []ConsumerGroupOptions
 }
 
-// TeamOptions describes one consumer group.
-type TeamOptions struct {
+// ConsumerGroupOptions describes one consumer group.
+type ConsumerGroupOptions struct {
 	Manual      bool // clients assign partitions manually and only commit offsets
 	Cooperative bool // members keep their partitions during a rebalance
 	NextGen     bool // server-side assignment (KIP-848)
@@ -124,7 +124,7 @@ func generateGroups(o *Options) {
 		return
 	}
 	g := generateMembers(&rng)
-	g.RetentionMs, g.Deletes = oracle.KeptMs, false
+	g.RetentionMs, g.Deletes = oracle.LongRetentionMs, false
 	for i := range g.Teams {
 		g.Teams[i].Manual = rng.IntN(3) == 0
 	}
@@ -143,11 +143,11 @@ func (o *Options) LosesGroups() bool {
 // generateMembers generates the groups and their members.
 func generateMembers(rng *prng.Source) GroupOptions {
 	g := GroupOptions{Partitions: Between(rng, 1, 3),
-		RetentionMs: 60_000 * int64(Pick(rng, 1, 1, 3, oracle.KeptMs/60_000, oracle.KeptMs/60_000)),
+		RetentionMs: 60_000 * int64(Pick(rng, 1, 1, 3, oracle.LongRetentionMs/60_000, oracle.LongRetentionMs/60_000)),
 		Deletes:     rng.IntN(4) == 0}
 	remaining := Between(rng, 1, 6)
 	for n := Between(rng, 1, 3); n > 0 && remaining > 0; n-- {
-		t := TeamOptions{Cooperative: rng.IntN(2) == 0, NextGen: rng.IntN(2) == 0, Mixed: rng.IntN(3) == 0,
+		t := ConsumerGroupOptions{Cooperative: rng.IntN(2) == 0, NextGen: rng.IntN(2) == 0, Mixed: rng.IntN(3) == 0,
 			Assignor: Pick(rng, "", "uniform", "range")}
 		members := remaining
 		if n > 1 {

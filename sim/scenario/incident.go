@@ -13,7 +13,7 @@ import (
 type Incident struct {
 	Nodes  []NodeOptions
 	Topics []IncidentTopic
-	Mishap Mishaps
+	Mishap FailureKinds
 }
 
 // IncidentTopic describes a topic and its producers.
@@ -31,22 +31,22 @@ type IncidentProducer struct {
 	Codec      record.CodecID
 }
 
-// Mishaps is a set of failure kinds that the nodes observed.
-type Mishaps uint8
+// FailureKinds is a set of failure kinds that the nodes observed.
+type FailureKinds uint8
 
 // These are the failure kinds.
 const (
-	Ends     Mishaps = 1 << iota // a process ended abruptly; a kill and a power loss look the same
-	Stops                        // graceful shutdowns
-	Pauses                       // a process was paused
-	Silences                     // running nodes could not reach each other
+	Ends     FailureKinds = 1 << iota // a process ended abruptly; a kill and a power loss look the same
+	Stops                             // graceful shutdowns
+	Pauses                            // a process was paused
+	Silences                          // running nodes could not reach each other
 	FullDisks
 	SlowDisks
 	FailedDisk // a write or a sync failed
 )
 
-// faultsByMishap lists, for each bit of Mishaps, the faults that could have caused it.
-var faultsByMishap = [...][]FaultKind{{ProcessCrash, PowerLoss, PowerLossAt}, {CleanRestart, RollingRestart},
+// faultsByFailureKind lists, for each bit of FailureKinds, the faults that could have caused it.
+var faultsByFailureKind = [...][]FaultKind{{ProcessCrash, PowerLoss, PowerLossAt}, {CleanRestart, RollingRestart},
 	{NodePause},
 	{IsolateNode, SplitNodes, CutWay}, {DiskFull, NoSpace}, {SlowDisk}, {WriteError, SyncError}}
 
@@ -95,7 +95,7 @@ func generateIncident(seed uint64, p Profile) Options {
 			variation.Clients = append(variation.Clients, c)
 		}
 	}
-	for bit, kinds := range faultsByMishap {
+	for bit, kinds := range faultsByFailureKind {
 		for _, k := range kinds {
 			if in.Mishap&(1<<bit) != 0 && k.strikes(&variation) {
 				variation.Faults[k] = variation.Safety / Pick[Time](&rng, 1, 3, 6)

@@ -44,8 +44,8 @@ func generateKafkaTiming(o *Options) {
 	}
 }
 
-// KafkasTimes returns Apache Kafka's default heartbeat interval and session timeout.
-func KafkasTimes() []contract.KeyValue {
+// KafkaHeartbeatTiming returns Apache Kafka's default heartbeat interval and session timeout.
+func KafkaHeartbeatTiming() []contract.KeyValue {
 	return []contract.KeyValue{{Key: "broker.heartbeat.interval.ms", Value: "2000"},
 		{Key: "broker.session.timeout.ms", Value: "9000"}}
 }

@@ -132,8 +132,8 @@ func (k FaultKind) appliesTo(o *Options) bool {
 	return true
 }
 
-// DrawChange generates a setting that an operator changes on one node after another.
-func (o *Options) DrawChange(rng *prng.Source) contract.KeyValue {
+// RandomRollingChange generates a setting that an operator changes on one node after another.
+func (o *Options) RandomRollingChange(rng *prng.Source) contract.KeyValue {
 	changes := [][]string{
 		{"broker.heartbeat.interval.ms", "50", "150"},
 		{"broker.session.timeout.ms", "600", "1000"},

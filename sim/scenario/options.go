@@ -89,8 +89,8 @@ type Options struct {
 	Downtime Time   // longest time between the end of a process and the next
 	Safety   Time   // faults happen until then
 	Faults   [FaultKinds]Time
-	Spells   Spells
-	Aims     []Aim // blows at what is under way
+	Spells   FaultPeriods
+	Aims     []TargetedFault // blows at what is under way
 	// Settles is until when network and disk are healthy and nothing is aimed at: the nodes have found one another by then. 0: from the start all may happen.
 	Settles     Time
 	Dirs        int // log directories
@@ -116,7 +116,7 @@ type Options struct {
 	Streams     StreamsOptions
 	Tier        TierOptions
 	Mirror      MirrorOptions
-	Hardships   Hardships
+	Hardships   StressOptions
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
 	FirstBoot   string // the flag that formats a dynamic quorum in such a run; "": the quorum is static

@@ -163,7 +163,7 @@ func generateShareFaults(rng *prng.Source, o *Options) {
 		return
 	}
 	for n := Between(rng, 1, 4); n > 0 && len(o.Nodes) > 1; n-- {
-		a := generateAim(rng)
+		a := generateTargetedFault(rng)
 		a.At = Pick(rng, OnShareWrite, OnShareWrite, OnShareWrite, OnShareRead, OnDeadLetter, OnCoordinate)
 		a.Whom, a.Sleep, a.Then = Pick(rng, WhoActs, WhoElse), rng.IntN(5) == 0, false
 		if a.At == OnShareWrite || a.At == OnCoordinate {

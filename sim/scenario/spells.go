@@ -1,12 +1,12 @@
 package scenario
 
-// Spells defines the periods in which faults are injected. The first starts at First, each lasts for Length, and they
-// repeat at the interval Every. In between, the nodes reconnect and serve requests. The zero value allows faults at any
-// time.
-type Spells struct{ First, Length, Every Time }
+// FaultPeriods defines the periods in which faults are injected. The first starts at First, each lasts for Length, and
+// they repeat at the interval Every. In between, the nodes reconnect and serve requests. The zero value allows faults
+// at any time.
+type FaultPeriods struct{ First, Length, Every Time }
 
 // After returns the time at which span has elapsed since now, counting only time within fault periods.
-func (s Spells) After(now, span Time) Time {
+func (s FaultPeriods) After(now, span Time) Time {
 	if s.Every == 0 {
 		return now + span
 	}

@@ -10,7 +10,8 @@ import (
 func TestSpells(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		length := Time(rapid.IntRange(1, 5).Draw(t, "length"))
-		s := Spells{First: Time(rapid.IntRange(0, 9).Draw(t, "first")), Length: length, Every: length + Time(rapid.IntRange(1, 9).Draw(t, "rest"))}
+		s := FaultPeriods{First: Time(rapid.IntRange(0, 9).Draw(t, "first")), Length: length,
+			Every: length + Time(rapid.IntRange(1, 9).Draw(t, "rest"))}
 		inPeriod := func(at Time) bool { return at >= s.First && (at-s.First)%s.Every < s.Length }
 		now, span := Time(rapid.IntRange(0, 50).Draw(t, "now")), Time(rapid.IntRange(1, 20).Draw(t, "span"))
 		got := s.After(now, span)
@@ -25,7 +26,7 @@ func TestSpells(t *testing.T) {
 				elapsed, inPeriod(got))
 		}
 	})
-	if got := (Spells{}).After(7, 5); got != 12 {
+	if got := (FaultPeriods{}).After(7, 5); got != 12 {
 		t.Errorf("without fault periods, After(7, 5) = %d, want 12", got)
 	}
 }

@@ -7,8 +7,9 @@ import (
 	"odradek/core/prng"
 )
 
-// Hardships are the stress conditions that a scenario puts on coordinators and controllers, in addition to its faults.
-type Hardships struct {
+// StressOptions are the stress conditions that a scenario puts on coordinators and controllers, in addition to its
+// faults.
+type StressOptions struct {
 	SegmentBytes int  // segment size of the coordinator topics, to trigger compaction; 0 keeps the default
 	Hands        int  // number of clients that commit the first group's offsets in transactions
 	Meddlers     int  // number of clients that send random requests for one group and transactional ID
@@ -18,8 +19,8 @@ type Hardships struct {
 	LateAnswers  int  // one in this many transaction verification responses is delayed; 0 for none
 }
 
-func (h *Hardships) lines() []string {
-	if *h == (Hardships{}) {
+func (h *StressOptions) lines() []string {
+	if *h == (StressOptions{}) {
 		return nil
 	}
 	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t expires=%t "+
@@ -66,7 +67,8 @@ func (o *Options) set(key, value string) {
 func generateTxnStress(rng *prng.Source, o *Options) {
 	h := &o.Hardships
 	if h.Hands = Pick(rng, 0, 0, 0, 2); h.Hands > 0 {
-		o.Groups.Teams = []TeamOptions{{Manual: true, Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
+		o.Groups.Teams = []ConsumerGroupOptions{{Manual: true,
+			Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
 	}
 	if h.Expires = rng.IntN(4) == 0; h.Expires {
 		o.set("transactional.id.expiration.ms", Pick(rng, "300", "1500", "4000"))
@@ -86,12 +88,12 @@ func generateTxnStress(rng *prng.Source, o *Options) {
 
 // targetCoordinators adds faults that target the operations of coordinators.
 func targetCoordinators(rng *prng.Source, o *Options) {
-	steps := []Occasion{OnCoordinate, OnLoad}
+	steps := []Trigger{OnCoordinate, OnLoad}
 	if o.Txns.Version > 0 {
 		steps = append(steps, OnVerify, OnMarker)
 	}
 	for range Between(rng, 2, 6) {
-		a := generateAim(rng)
+		a := generateTargetedFault(rng)
 		if a.At, a.Whom = Pick(rng, steps...), Pick(rng, WhoActs, WhoActs, WhoElse, WhoAgain); a.At != OnLoad {
 			a.Nth = Between(rng, 1, 20)
 		}

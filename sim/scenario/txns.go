@@ -160,5 +160,5 @@ func (o *Options) loseCoordinator(nth int) {
 			o.Faults[k] = 0
 		}
 	}
-	o.Aims = []Aim{{At: OnCoordinate, Nth: nth, Whom: WhoActs, After: 1, Sleep: true}}
+	o.Aims = []TargetedFault{{At: OnCoordinate, Nth: nth, Whom: WhoActs, After: 1, Sleep: true}}
 }

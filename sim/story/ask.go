@@ -28,8 +28,8 @@ var symptoms = map[string][]Kind{
 	"fenced": {Fenced},
 }
 
-// Asks lists the symptom words for help texts.
-const Asks = "refused, slow, waited, leader, isr, rebalance, lost, fenced"
+// SymptomWords lists the symptom words for help texts.
+const SymptomWords = "refused, slow, waited, leader, isr, rebalance, lost, fenced"
 
 // ParseQuestion parses the arguments after "why".
 func ParseQuestion(words []string) (q Question, err error) {
@@ -42,7 +42,7 @@ func ParseQuestion(words []string) (q Question, err error) {
 		case q.Subject != "":
 			return q, fmt.Errorf("invalid arguments \"why %s\": specify at most one partition, topic, group or node, "+
 				"and at most one of %s",
-				sanitize(strings.Join(words, " ")), Asks)
+				sanitize(strings.Join(words, " ")), SymptomWords)
 		case lower == "node" && i+1 < len(words):
 			i++
 			q.Subject = "node-" + words[i]

@@ -21,8 +21,8 @@ const clockWindow = 10 * time.Second
 
 // shift is the correction of a clock, starting at a time on that clock.
 type shift struct {
-	from time.Time
-	by   time.Duration
+	from   time.Time
+	amount time.Duration
 }
 
 // Arrow is a non-routine request from one node to another.
@@ -33,10 +33,10 @@ type Arrow struct {
 }
 
 // matchedExchange is one request and its response, as both nodes recorded them.
-type matchedExchange struct{ asked, served *exchange }
+type matchedExchange struct{ client, server *exchange }
 
 // offset returns the approximate time by which the server's clock is ahead of the client's.
-func (p *matchedExchange) offset() time.Duration { return p.served.ended.Sub(p.asked.ended) }
+func (p *matchedExchange) offset() time.Duration { return p.server.ended.Sub(p.client.ended) }
 
 func (s *Story) matchExchanges() []matchedExchange {
 	served := map[exchangeID][]*exchange{}
@@ -62,7 +62,7 @@ func (s *Story) matchExchanges() []matchedExchange {
 			all = append(all, consistentPairs(byServer[id])...)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b matchedExchange) int { return a.asked.began.Compare(b.asked.began) })
+	slices.SortStableFunc(all, func(a, b matchedExchange) int { return a.client.began.Compare(b.client.began) })
 	return all
 }
 
@@ -84,7 +84,7 @@ func consistentPairs(pairs []matchedExchange) (kept []matchedExchange) {
 		if round > 0 && len(largest) < least {
 			break
 		}
-		byTime := func(a, b matchedExchange) int { return a.asked.began.Compare(b.asked.began) }
+		byTime := func(a, b matchedExchange) int { return a.client.began.Compare(b.client.began) }
 		first, last := slices.MinFunc(largest, byTime), slices.MaxFunc(largest, byTime)
 		kept = append(kept, largest...)
 		pairs = slices.DeleteFunc(pairs,
@@ -93,25 +93,25 @@ func consistentPairs(pairs []matchedExchange) (kept []matchedExchange) {
 	return kept
 }
 
-// shiftConstraint requires that the shift of node's clock exceeds the shift of relativeTo's clock by at least the
-// duration by.
+// shiftConstraint requires that the shift of node's clock exceeds the shift of relativeTo's clock by at least
+// minDifference.
 type shiftConstraint struct {
 	node, relativeTo record.NodeID
-	by               time.Duration
+	minDifference    time.Duration
 }
 
 func (s *Story) alignClocks() {
 	all, shifts := s.matchExchanges(), map[record.NodeID]time.Duration{}
 	for rest := all; len(rest) > 0; {
 		end := sort.Search(len(rest),
-			func(i int) bool { return rest[i].asked.began.Sub(rest[0].asked.began) > clockWindow })
+			func(i int) bool { return rest[i].client.began.Sub(rest[0].client.began) > clockWindow })
 		s.solveShifts(rest[:end], shifts)
 		rest = rest[end:]
 	}
 	reference := median(slices.Collect(maps.Values(shifts))) // Assume that most clocks are correct.
 	for _, n := range s.Nodes {
 		for i := range n.shifts {
-			n.shifts[i].by -= reference
+			n.shifts[i].amount -= reference
 		}
 		for _, r := range n.Runs {
 			r.From, r.To, r.sent, r.served = n.Corrected(r.From), n.Corrected(r.To), nil, nil
@@ -119,7 +119,7 @@ func (s *Story) alignClocks() {
 	}
 	drawn := map[exchangeID]time.Time{}
 	for _, p := range all {
-		x := p.asked
+		x := p.client
 		if same := (exchangeID{from: x.from, to: x.to, key: x.key}); !isRoutine(x) &&
 			x.began.Sub(drawn[same]) > time.Second {
 			drawn[same] = x.began
@@ -159,21 +159,21 @@ func (s *Story) solveShifts(pairs []matchedExchange, shifts map[record.NodeID]ti
 		if i < 0 {
 			bounds = append(bounds, b)
 		} else {
-			bounds[i].by = max(bounds[i].by, b.by)
+			bounds[i].minDifference = max(bounds[i].minDifference, b.minDifference)
 		}
 	}
 	for _, p := range pairs {
-		tighten(shiftConstraint{p.asked.to, p.asked.from, p.asked.began.Sub(p.served.began)}, p.served.began)
-		tighten(shiftConstraint{p.asked.from, p.asked.to, p.served.ended.Sub(p.asked.ended)}, p.asked.began)
+		tighten(shiftConstraint{p.client.to, p.client.from, p.client.began.Sub(p.server.began)}, p.server.began)
+		tighten(shiftConstraint{p.client.from, p.client.to, p.server.ended.Sub(p.client.ended)}, p.client.began)
 	}
 	next := maps.Clone(shifts)
 	for range first { // This many passes satisfy all constraints that can be satisfied.
 		for _, b := range bounds {
-			next[b.node] = max(next[b.node], next[b.relativeTo]+b.by)
+			next[b.node] = max(next[b.node], next[b.relativeTo]+b.minDifference)
 		}
 	}
 	if slices.ContainsFunc(bounds,
-		func(b shiftConstraint) bool { return next[b.relativeTo]+b.by-next[b.node] > maxDrift }) {
+		func(b shiftConstraint) bool { return next[b.relativeTo]+b.minDifference-next[b.node] > maxDrift }) {
 		return // A clock was reset within the window, so no single shift is correct.
 	}
 	var moved []time.Duration
@@ -195,14 +195,14 @@ func (n *Node) Corrected(at time.Time) time.Time {
 		return at
 	}
 	i := sort.Search(len(n.shifts), func(i int) bool { return n.shifts[i].from.After(at) })
-	return at.Add(n.shifts[max(i-1, 0)].by)
+	return at.Add(n.shifts[max(i-1, 0)].amount)
 }
 
-// Wrong returns the largest correction of the node's clock.
-func (n *Node) Wrong() (largest time.Duration) {
+// MaxCorrection returns the largest correction of the node's clock.
+func (n *Node) MaxCorrection() (largest time.Duration) {
 	for _, s := range n.shifts {
-		if s.by.Abs() > largest.Abs() {
-			largest = s.by
+		if s.amount.Abs() > largest.Abs() {
+			largest = s.amount
 		}
 	}
 	return largest

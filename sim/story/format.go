@@ -37,7 +37,7 @@ func formatDuration(d time.Duration) string {
 // Clock formats a time of day.
 func Clock(at time.Time) string { return at.Format("15:04:05.000") }
 
-func counted(n int, what string) string {
+func formatCount(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
@@ -47,8 +47,8 @@ func counted(n int, what string) string {
 // maxListedPartitions is the number of partitions that one line lists individually.
 const maxListedPartitions = 8
 
-// partitionsOf formats a set of partitions of a topic.
-func partitionsOf(topic string, numbers []int32) string {
+// formatPartitions formats a set of partitions of a topic.
+func formatPartitions(topic string, numbers []int32) string {
 	if len(numbers) == 1 {
 		return fmt.Sprintf("%s-%d", topic, numbers[0])
 	}

@@ -52,7 +52,7 @@ func (r *reader) watchGroups() {
 	for _, why := range fx.Reasons {
 		switch why.Rule {
 		case contract.RuleRemoves:
-			removed = r.removed(&why)
+			removed = r.onMemberRemoved(&why)
 		case contract.RuleRebalances:
 			r.report(r.ofGroup(why.Group, &Happening{Kind: Rebalances, Member: why.Member, Because: why.Because,
 				Text: fmt.Sprintf("group %q rebalances", why.Group), cause: removed}))
@@ -116,7 +116,7 @@ func (r *reader) onMemberRequest(q *contract.Request) {
 	}
 }
 
-func (r *reader) removed(why *contract.Reason) *Happening {
+func (r *reader) onMemberRemoved(why *contract.Reason) *Happening {
 	name, m := why.Member, r.groups.members[memberID{why.Group, why.Member}]
 	var silent *Happening
 	if m != nil {

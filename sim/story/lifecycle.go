@@ -112,7 +112,7 @@ func (r *reader) fromLogEvent(n *contract.Note) *Happening {
 		}
 	case contract.NoteTopicCreated:
 		partitions, _ := strconv.Atoi(field["partitions"])
-		h.Text, h.Other = fmt.Sprintf("topic %s is created with %s", h.Topic, counted(partitions, "partition")),
+		h.Text, h.Other = fmt.Sprintf("topic %s is created with %s", h.Topic, formatCount(partitions, "partition")),
 			allNodes
 	case contract.NoteTopicDeleted:
 		h.Text, h.Other = fmt.Sprintf("topic %s is deleted", h.Topic), allNodes

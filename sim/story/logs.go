@@ -13,7 +13,7 @@ import (
 
 // logs holds the state of a process's logs, and the requests that wait for them.
 type logs struct {
-	of       map[stream.ID]*log
+	byID     map[stream.ID]*log
 	before   map[stream.ID]*log // the logs of the previous process
 	produces map[requestKey]*produce
 	fetches  map[requestKey]fetch
@@ -23,13 +23,13 @@ type log struct {
 	written, synced record.Offset
 	acknowledged    record.Offset // end of what this node acknowledged as leader
 	noFsync         bool
-	unsynced        []appended // sorted by offset
+	unsynced        []unsyncedBatch // sorted by offset
 	followers       map[record.NodeID]record.Offset
 	waiting         []*batch
 }
 
-// appended is a batch that waits for a sync.
-type appended struct {
+// unsyncedBatch is a batch that waits for a sync.
+type unsyncedBatch struct {
 	end record.Offset
 	at  time.Time
 }
@@ -46,17 +46,17 @@ func newLogs(before map[stream.ID]*log) logs {
 }
 
 func (r *reader) log(id stream.ID) *log {
-	if r.logs.of[id] == nil {
-		r.logs.of[id] = &log{followers: map[record.NodeID]record.Offset{}}
+	if r.logs.byID[id] == nil {
+		r.logs.byID[id] = &log{followers: map[record.NodeID]record.Offset{}}
 	}
-	return r.logs.of[id]
+	return r.logs.byID[id]
 }
 
 func (r *reader) watchLogs() {
 	ev, fx := r.player.Step.Event, &r.player.Effects
 	switch ev.Kind {
 	case contract.EvOpened:
-		r.opened(ev.Stream, ev.Opened)
+		r.onLogOpened(ev.Stream, ev.Opened)
 	case contract.EvWritten:
 		r.log(ev.Stream).written = ev.UpTo
 	case contract.EvDurable, contract.EvCheckpointed:
@@ -65,7 +65,7 @@ func (r *reader) watchLogs() {
 		l := r.log(ev.Stream)
 		l.written, l.synced, l.unsynced = ev.Opened.LogEnd, ev.Opened.LogEnd, nil
 	case contract.EvRequest:
-		r.requested(ev.Request)
+		r.onRequest(ev.Request)
 	case contract.EvConnClosed:
 		for at := range r.logs.fetches {
 			if at.conn == ev.Conn {
@@ -78,9 +78,9 @@ func (r *reader) watchLogs() {
 	}
 	for i := range fx.Replies {
 		if reply := &fx.Replies[i]; reply.Produce != nil {
-			r.produced(reply)
+			r.onProduceResponse(reply)
 		} else if reply.Fetch != nil && !reply.Fetch.Follower {
-			r.fetched(reply)
+			r.onFetchResponse(reply)
 		}
 	}
 	for _, why := range fx.Reasons {
@@ -99,7 +99,7 @@ func (r *reader) watchDisk(op *contract.DiskOp) {
 	switch l := r.log(op.Stream); {
 	case op.Kind == contract.DiskAppend:
 		if l.noFsync = !op.Sync; op.Sync {
-			l.unsynced = append(l.unsynced, appended{op.Batch.NextOffset(), r.now})
+			l.unsynced = append(l.unsynced, unsyncedBatch{op.Batch.NextOffset(), r.now})
 		}
 	case op.Kind == contract.DiskTruncate && op.Stream != stream.Metadata:
 		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "deletes its replica of " + r.name(op.Stream) +
@@ -119,8 +119,8 @@ func (r *reader) leaderOf(id stream.ID) record.NodeID {
 	return record.NoNode
 }
 
-// opened compares the result of recovery with what the previous process had written.
-func (r *reader) opened(id stream.ID, o *contract.Opened) {
+// onLogOpened compares the result of recovery with what the previous process had written.
+func (r *reader) onLogOpened(id stream.ID, o *contract.Opened) {
 	*r.log(id) = log{written: o.LogEnd, synced: o.Durable, followers: map[record.NodeID]record.Offset{}}
 	was := r.logs.before[id]
 	if was == nil || o.LogEnd >= was.written {
@@ -167,21 +167,21 @@ func (r *reader) synced(id stream.ID, upTo record.Offset) {
 		h = r.report(&Happening{Kind: DiskSlow, At: r.now.Add(-took)})
 		r.repeats[key] = h
 	}
-	if took > h.worst {
-		h.worst, h.Text = took, "has a slow disk: a write and fsync take up to "+formatDuration(took)
+	if took > h.maxDuration {
+		h.maxDuration, h.Text = took, "has a slow disk: a write and fsync take up to "+formatDuration(took)
 	}
 }
 
-func (r *reader) requested(q *contract.Request) {
+func (r *reader) onRequest(q *contract.Request) {
 	switch f := q.Fetch; {
 	case q.Produce != nil:
-		r.producing(q)
+		r.onProduceRequest(q)
 	case f != nil && f.ReplicaID >= 0:
 		for _, p := range f.Partitions {
 			l := r.log(stream.ID{Topic: p.TopicID, Partition: p.Partition})
 			for _, b := range l.waiting {
 				if b.end <= p.Offset && b.end > l.followers[f.ReplicaID] {
-					b.last, b.copied = f.ReplicaID, r.now
+					b.slowestFollower, b.replicatedAt = f.ReplicaID, r.now
 				}
 			}
 			l.followers[f.ReplicaID] = p.Offset
@@ -198,8 +198,8 @@ func (r *reader) streamOf(topic string, id record.UUID, partition int32) stream.
 	return stream.ID{Topic: id, Partition: partition}
 }
 
-// fetched examines a Fetch response to a consumer.
-func (r *reader) fetched(reply *contract.Reply) {
+// onFetchResponse examines a Fetch response to a consumer.
+func (r *reader) onFetchResponse(reply *contract.Reply) {
 	f, ok := r.logs.fetches[requestKey{reply.Conn, reply.Correlation}]
 	if delete(r.logs.fetches, requestKey{reply.Conn, reply.Correlation}); !ok {
 		return
@@ -222,7 +222,7 @@ func (r *reader) fetched(reply *contract.Reply) {
 				Text: fmt.Sprintf("a fetch from client %q waits %s for records of partition %s",
 					f.client, formatDuration(r.now.Sub(f.at)), r.name(id)),
 				Because: fmt.Sprintf("the fetch requested at least %s from offset %d, but less data than that was "+
-					"committed within fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
+					"committed within fetch.max.wait.ms", formatCount(int(f.MinBytes), "byte"), p.Offset)})
 		})
 	}
 }

@@ -94,7 +94,7 @@ func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 	}
 	column := func(id record.NodeID) int { return slices.Index(nodes, id) + 2 }
 	for _, h := range s.Happenings {
-		if f.Takes(h) {
+		if f.Matches(h) {
 			p.Rows = append(p.Rows, row{At: h.At, Column: column(h.Node), Columns: 1, Class: classOf(h), H: h})
 		}
 	}

@@ -27,11 +27,11 @@ type history struct {
 
 type state struct {
 	*image.Partition
-	offset record.Offset // offset of the first metadata image that had this state
-	seen   []sighting    // when nodes that were up to date published it
+	offset       record.Offset // offset of the first metadata image that had this state
+	publications []publication // when nodes that were up to date published it
 }
 
-type sighting struct {
+type publication struct {
 	run   *Run
 	at    time.Time
 	place Place
@@ -68,7 +68,7 @@ func (r *reader) published(img *image.Image, live bool) {
 				h.states[p.PartitionEpoch] = s
 			}
 			if s.offset = min(s.offset, img.Offset()); live {
-				s.seen = append(s.seen, sighting{r.run, r.now, r.place})
+				s.publications = append(s.publications, publication{r.run, r.now, r.place})
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (s *Story) reportPartitions() {
 		}
 	}
 	for c, h := range reported {
-		name := partitionsOf(c.topic, h.Partitions)
+		name := formatPartitions(c.topic, h.Partitions)
 		switch {
 		case c.kind == OutOfSync:
 			h.Text = fmt.Sprintf("%s: node %d leaves the ISR", name, c.from)
@@ -204,7 +204,7 @@ func (s *Story) reportPartitions() {
 }
 
 func changesOf(before, after *state, topic string) (list []change) {
-	if len(after.seen) == 0 {
+	if len(after.publications) == 0 {
 		return nil
 	}
 	if before.Leader != after.Leader {
@@ -236,8 +236,8 @@ func (h *history) findDecision(before, after *state) (first *Happening) {
 }
 
 func (s *Story) reportChange(c change, after *state, decided *Happening) *Happening {
-	when := func(x sighting) time.Time { return x.run.node.Corrected(x.at) }
-	first := slices.MinFunc(after.seen, func(a, b sighting) int { return when(a).Compare(when(b)) })
+	when := func(x publication) time.Time { return x.run.node.Corrected(x.at) }
+	first := slices.MinFunc(after.publications, func(a, b publication) int { return when(a).Compare(when(b)) })
 	at := when(first)
 	h := &Happening{At: at, Until: at, Node: first.run.node.ID, Kind: c.kind, Topic: c.topic, Count: 1, cause: decided,
 		Other: c.from, Place: first.place, run: first.run}

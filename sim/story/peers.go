@@ -111,9 +111,9 @@ func (r *reader) noResponse(x *exchange) {
 		Because: "the connection to the other node was refused or closed",
 		Quiet:   !r.life.ready || other != nil && !other.Quiet}
 	if waited := x.ended.Sub(x.began); waited > min(x.timeout*9/10, time.Second) {
-		h.worst = waited
+		h.maxDuration = waited
 		h.At, h.Because = x.began, fmt.Sprintf("the %v request to the other node timed out after %s",
-			x.key, formatDuration(h.worst))
+			x.key, formatDuration(h.maxDuration))
 	}
 	p.silent[at], h.ongoing = r.report(h), true
 }

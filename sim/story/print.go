@@ -18,8 +18,8 @@ func (f *Filter) within(from, to time.Time) bool {
 	return !to.Before(f.From) && (f.To.IsZero() || !from.After(f.To))
 }
 
-// Takes reports whether the filter selects an event.
-func (f *Filter) Takes(h *Happening) bool {
+// Matches reports whether the filter selects an event.
+func (f *Filter) Matches(h *Happening) bool {
 	return (f.All || !h.Quiet) && f.within(h.At, h.Until) && h.About(f.Subject)
 }
 
@@ -27,7 +27,7 @@ func (f *Filter) Takes(h *Happening) bool {
 func (s *Story) Summary() (lines []string) {
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
-			line := fmt.Sprintf("node %d: %s from %s to %s", n.ID, counted(r.Events, "event"),
+			line := fmt.Sprintf("node %d: %s from %s to %s", n.ID, formatCount(r.Events, "event"),
 				r.From.Format(time.DateTime), r.To.Format(time.DateTime+".000"))
 			switch {
 			case r.Differs:
@@ -39,7 +39,7 @@ func (s *Story) Summary() (lines []string) {
 			}
 			lines = append(lines, line)
 		}
-		if wrong := n.Wrong(); wrong.Abs() >= 10*time.Millisecond {
+		if wrong := n.MaxCorrection(); wrong.Abs() >= 10*time.Millisecond {
 			way := map[bool]string{true: "behind", false: "ahead"}[wrong > 0]
 			lines = append(lines, fmt.Sprintf("node %d: its clock was %s %s; the times shown are corrected",
 				n.ID, formatDuration(wrong.Abs()), way))
@@ -64,8 +64,8 @@ func (s *Story) Differs() bool {
 	return false
 }
 
-// Who returns the name of the event's node.
-func (h *Happening) Who() string {
+// NodeName returns the name of the event's node.
+func (h *Happening) NodeName() string {
 	if h.Node < 0 {
 		return ""
 	}
@@ -79,7 +79,7 @@ const indent = len("15:04:05.000  node 10  ")
 
 // Print writes one event.
 func (h *Happening) Print(w io.Writer) {
-	head := fmt.Sprintf("%s  %s", Clock(h.At), h.Who())
+	head := fmt.Sprintf("%s  %s", Clock(h.At), h.NodeName())
 	if h.Node < 0 {
 		head = ""
 	}
@@ -96,7 +96,7 @@ func (h *Happening) Print(w io.Writer) {
 func (s *Story) Print(w io.Writer, f Filter) (count int) {
 	day := ""
 	for _, h := range s.Happenings {
-		if !f.Takes(h) {
+		if !f.Matches(h) {
 			continue
 		}
 		if d := h.At.Format(dayLayout); d != day {

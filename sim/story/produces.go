@@ -21,16 +21,16 @@ type produce struct {
 
 // batch is one partition of such a request.
 type batch struct {
-	id      stream.ID
-	records int32
-	end     record.Offset   // end offset; 0 if it was not appended on arrival
-	inSync  []record.NodeID // the ISR on arrival
-	synced  time.Time
-	copied  time.Time     // when the slowest follower so far fetched it
-	last    record.NodeID // that follower
+	id              stream.ID
+	records         int32
+	end             record.Offset   // end offset; 0 if it was not appended on arrival
+	inSync          []record.NodeID // the ISR on arrival
+	synced          time.Time
+	replicatedAt    time.Time     // when the slowest follower so far fetched it
+	slowestFollower record.NodeID // that follower
 }
 
-func (r *reader) producing(q *contract.Request) {
+func (r *reader) onProduceRequest(q *contract.Request) {
 	p := &produce{at: r.now, client: q.ClientID, acks: q.Produce.Acks, batches: make([]batch, len(q.Produce.Partitions))}
 	disk := r.player.Effects.Disk
 	for i := range q.Produce.Partitions {
@@ -49,8 +49,8 @@ func (r *reader) producing(q *contract.Request) {
 	r.logs.produces[requestKey{q.Conn, q.Correlation}] = p
 }
 
-// produced examines a Produce response.
-func (r *reader) produced(reply *contract.Reply) {
+// onProduceResponse examines a Produce response.
+func (r *reader) onProduceResponse(reply *contract.Reply) {
 	p := r.logs.produces[requestKey{reply.Conn, reply.Correlation}]
 	delete(r.logs.produces, requestKey{reply.Conn, reply.Correlation})
 	if p == nil || len(p.batches) != len(reply.Produce.Partitions) {
@@ -63,7 +63,7 @@ func (r *reader) produced(reply *contract.Reply) {
 		l.waiting = slices.DeleteFunc(l.waiting, func(other *batch) bool { return other == b })
 		if result.Err != errcode.None {
 			r.reportOnce(repeatKey{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
-				return r.rejected(p, b, result.Topic, result.Err, result.Message)
+				return r.reportRejected(p, b, result.Topic, result.Err, result.Message)
 			})
 			continue
 		}
@@ -75,7 +75,7 @@ func (r *reader) produced(reply *contract.Reply) {
 		}
 	}
 	if took := r.now.Sub(p.at); last != nil && took >= r.story.options.Slow {
-		r.slow(p, last, took)
+		r.reportSlow(p, last, took)
 	}
 }
 
@@ -93,7 +93,7 @@ func (r *reader) concerns(id stream.ID) bool {
 	return false
 }
 
-func (r *reader) rejected(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
+func (r *reader) reportRejected(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
 	h := &Happening{Kind: Refused, Code: code, Topic: topic, Because: message, Other: record.NoNode,
 		Text: fmt.Sprintf("rejects a batch from client %q for partition %s-%d: %v", p.client, topic, b.id.Partition,
 			code)}
@@ -107,7 +107,7 @@ func (r *reader) rejected(p *produce, b *batch, topic string, code errcode.Code,
 			p.client, topic, b.id.Partition,
 			code, formatDuration(waited))
 		h.Other, h.Because = r.waitedFor(p, b)
-		h.worst = waited
+		h.maxDuration = waited
 	}
 	return r.forPartition(b.id, h)
 }
@@ -131,14 +131,14 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 				"%s; follower node %d was in the ISR when the batch arrived, but has not fetched the batch", own, id)
 		}
 	}
-	if p.acks == -1 && b.copied.After(b.synced) && (l.noFsync || !b.synced.IsZero()) {
-		return b.last, fmt.Sprintf("%s; node %d was the last follower to replicate the batch, after %s",
-			own, b.last, formatDuration(b.copied.Sub(p.at)))
+	if p.acks == -1 && b.replicatedAt.After(b.synced) && (l.noFsync || !b.synced.IsZero()) {
+		return b.slowestFollower, fmt.Sprintf("%s; node %d was the last follower to replicate the batch, after %s",
+			own, b.slowestFollower, formatDuration(b.replicatedAt.Sub(p.at)))
 	}
 	return record.NoNode, own
 }
 
-func (r *reader) slow(p *produce, b *batch, took time.Duration) {
+func (r *reader) reportSlow(p *produce, b *batch, took time.Duration) {
 	other, because := r.waitedFor(p, b)
 	key := repeatKey{Slow, b.id, "", other}
 	h := r.countRepeat(key)
@@ -146,8 +146,8 @@ func (r *reader) slow(p *produce, b *batch, took time.Duration) {
 		h = r.report(r.forPartition(b.id, &Happening{Kind: Slow, Other: other}))
 		r.repeats[key] = h
 	}
-	if took > h.worst {
-		h.worst, h.Because = took, because
+	if took > h.maxDuration {
+		h.maxDuration, h.Because = took, because
 		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from client %q for partition %s", formatDuration(took),
 			p.client,
 			r.name(b.id))

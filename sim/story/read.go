@@ -108,7 +108,7 @@ func (r *reader) beginRun(head *recording.Head) {
 	r.clock = clock{}
 	r.run = &Run{Head: *head, node: r.node, From: r.clock.at(head.Began), To: r.clock.at(head.Began)}
 	r.node.Runs = append(r.node.Runs, r.run)
-	r.logs.before = r.logs.of
+	r.logs.before = r.logs.byID
 	r.resetState()
 }
 

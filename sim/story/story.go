@@ -2,8 +2,9 @@
 // The timeline is meant for an on-call operator who knows the manual but not the code. Its events are called
 // happenings, to distinguish them from the core's input events.
 //
-// Start reading at Tell. It replays each recording once (read.go), and watchers examine each step and add timeline
-// events. It then aligns the nodes' clocks (clocks.go) and sorts the events. Causes are determined on demand (why.go).
+// Start reading at BuildTimeline. It replays each recording once (read.go), and watchers examine each step and add
+// timeline events. It then aligns the nodes' clocks (clocks.go) and sorts the events. Causes are determined on demand
+// (why.go).
 package story
 
 import (
@@ -75,10 +76,10 @@ type Happening struct {
 	Place      Place    // the step that caused it
 	Lines      []string // the input event, its outputs, and the resulting state
 
-	run     *Run
-	cause   *Happening // set if the step itself reveals the cause
-	worst   time.Duration
-	ongoing bool // it was still going on at Until
+	run         *Run
+	cause       *Happening // set if the step itself reveals the cause
+	maxDuration time.Duration
+	ongoing     bool // it was still going on at Until
 }
 
 // Place identifies a step in a node's recording.
@@ -136,8 +137,9 @@ const DefaultSlow = 250 * time.Millisecond
 // maxHappenings limits memory use when a problem lasts for hours.
 const maxHappenings = 200_000
 
-// Tell replays recordings and returns their timeline. The chunks may be in any order and may contain duplicates.
-func Tell(pieces []archive.Piece, o Options) *Story {
+// BuildTimeline replays recordings and returns their timeline. The chunks may be in any order and may contain
+// duplicates.
+func BuildTimeline(pieces []archive.Piece, o Options) *Story {
 	s := &Story{options: o, Nodes: byNode(pieces), partitions: partitions{}, Shape: newShape()}
 	for _, n := range s.Nodes {
 		newReader(s, n).read()
@@ -206,7 +208,7 @@ func (s *Story) reportCrashes() {
 			missed := !n.Pieces[len(n.Pieces)-1].Live && slices.ContainsFunc(s.Happenings, func(h *Happening) bool {
 				about := (h.Kind == Unanswered || h.Kind == Fenced) && h.Other == n.ID
 				return about && h.At.After(r.To.Add(-time.Second)) && h.At.Before(r.To.Add(time.Minute)) &&
-					h.At.Add(h.worst).After(r.To.Add(-clockTolerance))
+					h.At.Add(h.maxDuration).After(r.To.Add(-clockTolerance))
 			})
 			if !r.stopped && (i+1 < len(n.Runs) || missed) {
 				s.Happenings = append(s.Happenings, &Happening{At: r.To, Until: r.To, Node: n.ID, Kind: Ended,

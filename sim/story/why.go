@@ -151,12 +151,12 @@ func (s *Story) causeOfLoss(h *Happening) *Happening {
 }
 
 func (s *Story) causeOfWait(h *Happening) *Happening {
-	since := h.At.Add(-h.worst)
+	since := h.At.Add(-h.maxDuration)
 	if paused := s.pause(h.Node, since, h.Until); paused != nil {
 		return paused
 	}
 	if h.Other >= 0 {
-		return s.causeOfLag(h.Other, h, h.worst+time.Second)
+		return s.causeOfLag(h.Other, h, h.maxDuration+time.Second)
 	}
 	return s.overlappingEvent(h.Node, since, h.Until, DiskSlow)
 }
@@ -227,8 +227,8 @@ func (s *Story) findUnresponsivePeriod(id record.NodeID, h *Happening, with func
 // causeOfNoResponse explains why a node did not respond.
 func (s *Story) causeOfNoResponse(id record.NodeID, h *Happening) *Happening {
 	timedOut := *h // the time at which the request timed out
-	timedOut.At = h.At.Add(h.worst)
-	if down := s.causeOfDowntime(id, &timedOut, h.worst+time.Second); down != nil {
+	timedOut.At = h.At.Add(h.maxDuration)
+	if down := s.causeOfDowntime(id, &timedOut, h.maxDuration+time.Second); down != nil {
 		return down
 	}
 	if paused := s.pause(h.Node, h.At, timedOut.At); paused != nil {

@@ -24,7 +24,7 @@ func (l *Line) User() access.Principal {
 		return access.Principal{Type: "User", Name: guestName}
 	}
 	if isTenant(l) {
-		return access.Principal{Type: "User", Name: tenantLine}
+		return access.Principal{Type: "User", Name: tenantName}
 	}
 	return access.Anonymous()
 }
@@ -41,21 +41,21 @@ type aclEntry struct {
 
 // aclAdmin changes one ACL at a time. A confirmed change must stay in effect, even across crashes.
 type aclAdmin struct {
-	c       *Client
-	line    *Line
-	rng     prng.Source
-	left    int
-	nextAt  Time
-	acls    []aclEntry
-	at      int // index of the ACL that the request in flight changes
-	busy    bool
-	sentIn  uint32 // the node's incarnation when the request was sent
-	changes int    // number of requests and responses so far
+	client       *Client
+	line         *Line
+	rng          prng.Source
+	changesLeft  int
+	nextAt       Time
+	acls         []aclEntry
+	pendingIndex int // index of the ACL that the request in flight changes
+	busy         bool
+	sentIn       uint32 // the node's incarnation when the request was sent
+	changes      int    // number of requests and responses so far
 }
 
 func newACLAdmin(c *Client) *aclAdmin {
-	g := &aclAdmin{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForRights+scenario.Purpose(c.id)),
-		left: c.opt.Rights}
+	g := &aclAdmin{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForRights+scenario.Purpose(c.id)),
+		changesLeft: c.opt.Rights}
 	if c.W.Opt.GroupACLs() {
 		g.acls = groupACLEntries()
 		return g
@@ -68,16 +68,16 @@ func newACLAdmin(c *Client) *aclAdmin {
 }
 
 func (g *aclAdmin) Poll(now Time) kmsg.Request {
-	if g.busy || now < g.nextAt || !g.c.known || g.left == 0 || g.c.W.Phase != cluster.PhaseSafety {
+	if g.busy || now < g.nextAt || !g.client.known || g.changesLeft == 0 || g.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	g.left--
-	g.busy, g.nextAt, g.sentIn = true, now+Time(g.rng.N(uint64(g.c.W.Opt.Safety)/uint64(g.c.opt.Rights))),
+	g.changesLeft--
+	g.busy, g.nextAt, g.sentIn = true, now+Time(g.rng.N(uint64(g.client.W.Opt.Safety)/uint64(g.client.opt.Rights))),
 		g.line.Ch.Life
 	g.changes++
-	g.at = g.pick()
-	a := &g.acls[g.at]
-	name, pattern, permission := g.c.topic.Name, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLPermissionTypeAllow
+	g.pendingIndex = g.pick()
+	a := &g.acls[g.pendingIndex]
+	name, pattern, permission := g.client.topic.Name, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLPermissionTypeAllow
 	if a.prefixed {
 		name, pattern = name[:1], kmsg.ACLResourcePatternTypePrefixed
 	}
@@ -98,7 +98,7 @@ func (g *aclAdmin) Poll(now Time) kmsg.Request {
 func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	g.busy = false
 	g.changes++
-	a := &g.acls[g.at]
+	a := &g.acls[g.pendingIndex]
 	var code errcode.Code
 	switch r := resp.(type) {
 	case *kmsg.CreateACLsResponse:
@@ -112,20 +112,22 @@ func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	case errcode.RequestTimedOut, errcode.NotController: // The change may still be committed.
 		a.uncertain, a.uncertainUntil = true, g.line.Ch.Life
 	default:
-		g.c.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("an ACL change for topic %s returned the unexpected error %v", g.c.topic.Name, code))
+		g.client.W.Fail(cluster.Correctness, "rights",
+			fmt.Sprintf("an ACL change for topic %s returned the unexpected error %v", g.client.topic.Name, code))
 	}
 }
 
 func (g *aclAdmin) Lost() {
 	if g.busy {
-		g.acls[g.at].uncertain, g.acls[g.at].uncertainUntil = true, g.sentIn
+		g.acls[g.pendingIndex].uncertain, g.acls[g.pendingIndex].uncertainUntil = true, g.sentIn
 		g.changes++
 	}
 	g.busy = false
 }
 
-func (g *aclAdmin) Deadline(now Time) (Time, bool) { return g.nextAt, g.nextAt > now && g.left > 0 }
+func (g *aclAdmin) Deadline(now Time) (Time, bool) {
+	return g.nextAt, g.nextAt > now && g.changesLeft > 0
+}
 
 func (g *aclAdmin) Unfinished() string { return "" }
 
@@ -140,7 +142,7 @@ func (g *aclAdmin) allows() (allowed, sure bool) {
 // guestClient requests the start offset of the topic's first partition as the guest. The request must be denied unless
 // an ACL allows it.
 type guestClient struct {
-	c       *Client
+	client  *Client
 	line    *Line
 	admin   *aclAdmin
 	nextAt  Time
@@ -149,12 +151,13 @@ type guestClient struct {
 }
 
 func (v *guestClient) Poll(now Time) kmsg.Request {
-	if v.busy || now < v.nextAt || !v.c.known || v.c.W.Phase != cluster.PhaseSafety {
+	if v.busy || now < v.nextAt || !v.client.known || v.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	v.busy, v.nextAt, v.changes = true, now+Time(v.admin.rng.N(uint64(v.c.W.Opt.Safety)/uint64(2*v.c.opt.Rights))),
+	v.busy, v.nextAt, v.changes = true,
+		now+Time(v.admin.rng.N(uint64(v.client.W.Opt.Safety)/uint64(2*v.client.opt.Rights))),
 		v.admin.changes
-	t := trimming{topic: v.c.topic.Name}
+	t := trimming{topic: v.client.topic.Name}
 	return t.look()
 }
 
@@ -166,10 +169,10 @@ func (v *guestClient) Answered(_ kmsg.Request, resp kmsg.Response) {
 		return
 	}
 	if allowed == (code == errcode.TopicAuthorizationFailed) {
-		v.c.W.Fail(cluster.Correctness, "rights",
+		v.client.W.Fail(cluster.Correctness, "rights",
 			fmt.Sprintf("the broker's authorization decision for topic %s contradicts the ACLs (access allowed by "+
 				"the ACLs=%t, response %v)",
-				v.c.topic.Name, allowed, code))
+				v.client.topic.Name, allowed, code))
 	}
 }
 
@@ -183,6 +186,6 @@ func (v *guestClient) Unfinished() string { return "" }
 func (c *Client) addACLClients() {
 	g := newACLAdmin(c)
 	g.line = c.add("r", g)
-	v := &guestClient{c: c, admin: g}
+	v := &guestClient{client: c, admin: g}
 	v.line = c.add(guestName, v)
 }

@@ -52,7 +52,7 @@ func (a *aclEntry) forGroup(acl kmsg.CreateACLsRequestCreation) kmsg.CreateACLsR
 func (g *aclAdmin) pick() int {
 	for {
 		at := g.rng.IntN(len(g.acls))
-		if a := &g.acls[at]; !g.c.W.Opt.GroupACLs() || !a.deny || a.exists || g.rng.IntN(3) == 0 {
+		if a := &g.acls[at]; !g.client.W.Opt.GroupACLs() || !a.deny || a.exists || g.rng.IntN(3) == 0 {
 			return at
 		}
 	}

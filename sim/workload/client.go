@@ -334,6 +334,6 @@ func (c *Client) addHardships() {
 
 // gives enters a record that a client gives. id is its place in the client's order, from 1.
 func (c *Client) gives(id uint64, partition int32, m *proto.Message) {
-	c.W.Records.Give(int(c.id), id, partition, m)
+	c.W.Records.RecordProduced(int(c.id), id, partition, m)
 	c.W.Past.given(c)
 }

@@ -16,78 +16,78 @@ import (
 // offsetCommitter commits and fetches offsets for a group member on a separate connection. A commit can therefore
 // arrive after the group has moved on without the member.
 type offsetCommitter struct {
-	m            *subscriber
-	line         *Line
-	rng          prng.Source
-	found        bool
-	busy         bool
-	nextAt       Time
-	held         *kmsg.OffsetCommitRequest // a commit that is sent later
-	asked        oracle.Asked
-	fetchedFinal bool                      // it has fetched the committed offsets since the faults stopped
-	inFlight     *kmsg.OffsetCommitRequest // the commit in flight
+	member         *subscriber
+	line           *Line
+	rng            prng.Source
+	hasCoordinator bool
+	busy           bool
+	nextAt         Time
+	delayedCommit  *kmsg.OffsetCommitRequest // a commit that is sent later
+	request        oracle.GroupRequest
+	fetchedFinal   bool                      // it has fetched the committed offsets since the faults stopped
+	inFlight       *kmsg.OffsetCommitRequest // the commit in flight
 }
 
 func (r *offsetCommitter) Poll(now Time) kmsg.Request {
-	w := r.m.c.W
-	if r.busy || now < r.nextAt || !r.m.c.known || w.Phase > cluster.PhaseDrain {
+	w := r.member.client.W
+	if r.busy || now < r.nextAt || !r.member.client.known || w.Phase > cluster.PhaseDrain {
 		return nil
 	}
-	r.nextAt = now + Time(r.rng.N(uint64(r.m.opt.Session/2))) + Millisecond
-	if r.found && w.elsewhere(r.line, r.m.team.group) {
+	r.nextAt = now + Time(r.rng.N(uint64(r.member.opt.Session/2))) + Millisecond
+	if r.hasCoordinator && w.elsewhere(r.line, r.member.group.group) {
 		return nil
 	}
 	req := r.next()
 	if req != nil {
-		r.busy, r.asked = true, w.askGroup(r.line.Ch.Node, r.m.team.group)
+		r.busy, r.request = true, w.recordGroupRequest(r.line.Ch.Node, r.member.group.group)
 		r.inFlight, _ = req.(*kmsg.OffsetCommitRequest)
 	}
 	return req
 }
 
 func (r *offsetCommitter) next() kmsg.Request {
-	switch held := r.held; {
-	case !r.found:
+	switch held := r.delayedCommit; {
+	case !r.hasCoordinator:
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.SetVersion(3)
-		req.CoordinatorKey = r.m.team.group
+		req.CoordinatorKey = r.member.group.group
 		return req
 	case held != nil:
-		r.held = nil
+		r.delayedCommit = nil
 		return held
-	case r.rng.IntN(3) == 0, r.m.c.W.Phase == cluster.PhaseDrain && !r.fetchedFinal:
+	case r.rng.IntN(3) == 0, r.member.client.W.Phase == cluster.PhaseDrain && !r.fetchedFinal:
 		return r.fetchOffsets()
-	case r.m.c.W.Opt.Groups.Deletes && r.m.c.W.Phase == cluster.PhaseSafety && r.rng.IntN(30) == 0:
+	case r.member.client.W.Opt.Groups.Deletes && r.member.client.W.Phase == cluster.PhaseSafety && r.rng.IntN(30) == 0:
 		return r.remove()
 	}
 	req := r.commit()
 	if req == nil || r.rng.IntN(4) > 0 {
 		return req
 	}
-	r.held = req.(*kmsg.OffsetCommitRequest)
+	r.delayedCommit = req.(*kmsg.OffsetCommitRequest)
 	return nil
 }
 
 // commit builds a commit for the member's partitions. Sometimes it commits as a non-member, like an operator's tool.
 func (r *offsetCommitter) commit() kmsg.Request {
-	m := r.m
+	m := r.member
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.SetVersion(int16(scenario.Between(&r.rng, 2, 9)))
-	req.Group, req.MemberID, req.Generation, req.InstanceID = m.team.group, m.id, m.generation, m.instance()
+	req.Group, req.MemberID, req.Generation, req.InstanceID = m.group.group, m.id, m.generation, m.instance()
 	of := m.owned
-	if m.team.opt.Manual || r.rng.IntN(12) == 0 {
-		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.c.W.partitions()
+	if m.group.opt.Manual || r.rng.IntN(12) == 0 {
+		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.client.W.partitions()
 	} else if !m.synced || len(of) == 0 {
 		return nil
 	} else if m.opt.Instance != "" {
 		req.SetVersion(max(req.Version, 7)) // Older versions have no instance ID.
 	}
-	if m.nextGen && req.Generation >= 0 {
+	if m.usesConsumerProtocol && req.Generation >= 0 {
 		req.SetVersion(9)
 	}
-	if req.Version < 5 && !m.c.W.Groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
+	if req.Version < 5 && !m.client.W.Groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
 		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
-		if m.c.W.chain != nil {
+		if m.client.W.pipeline != nil {
 			req.RetentionTimeMillis /= 400 // Short enough to expire during a transaction.
 		}
 	}
@@ -95,10 +95,10 @@ func (r *offsetCommitter) commit() kmsg.Request {
 		out := kmsg.NewOffsetCommitRequestTopic()
 		out.Topic = t.Topic
 		for _, p := range t.Partitions {
-			m.team.next++
-			name := fmt.Sprintf("%s/%d", m.team.group, m.team.next)
+			m.group.next++
+			name := fmt.Sprintf("%s/%d", m.group.group, m.group.next)
 			part := kmsg.NewOffsetCommitRequestTopicPartition()
-			part.Partition, part.Offset, part.Metadata = p, m.team.next, &name
+			part.Partition, part.Offset, part.Metadata = p, m.group.next, &name
 			out.Partitions = append(out.Partitions, part)
 		}
 		req.Topics = append(req.Topics, out)
@@ -111,8 +111,8 @@ func (r *offsetCommitter) fetchOffsets() kmsg.Request {
 	req.SetVersion(int16(scenario.Between(&r.rng, 1, 9)))
 	req.RequireStable = r.rng.IntN(2) == 0
 	group := kmsg.NewOffsetFetchRequestGroup()
-	group.Group = r.m.team.group
-	for _, t := range byTopic(r.m.c.W.partitions()) {
+	group.Group = r.member.group.group
+	for _, t := range byTopic(r.member.client.W.partitions()) {
 		req.Topics = append(req.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Topic, Partitions: t.Partitions})
 		group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
@@ -122,16 +122,16 @@ func (r *offsetCommitter) fetchOffsets() kmsg.Request {
 
 // remove builds an administrator's request to delete offsets or the whole group.
 func (r *offsetCommitter) remove() kmsg.Request {
-	r.m.c.W.Groups.Deleting(r.m.team.group)
+	r.member.client.W.Groups.Deleting(r.member.group.group)
 	if r.rng.IntN(2) == 0 {
 		req := kmsg.NewPtrDeleteGroupsRequest()
 		req.SetVersion(2)
-		req.Groups = []string{r.m.team.group}
+		req.Groups = []string{r.member.group.group}
 		return req
 	}
 	req := kmsg.NewPtrOffsetDeleteRequest()
-	req.Group = r.m.team.group
-	for _, t := range byTopic(r.m.c.W.partitions()) {
+	req.Group = r.member.group.group
+	for _, t := range byTopic(r.member.client.W.partitions()) {
 		out := kmsg.OffsetDeleteRequestTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			out.Partitions = append(out.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: p})
@@ -145,31 +145,31 @@ func (r *offsetCommitter) Answered(req kmsg.Request, resp kmsg.Response) {
 	r.busy, r.inFlight = false, nil
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
-		r.found = errcode.Code(a.ErrorCode) == errcode.None
+		r.hasCoordinator = errcode.Code(a.ErrorCode) == errcode.None
 	case *kmsg.OffsetCommitResponse:
 		q := req.(*kmsg.OffsetCommitRequest)
 		for i := range a.Topics {
 			for j, p := range a.Topics[i].Partitions {
 				part := &q.Topics[i].Partitions[j]
-				outcome := r.m.c.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
+				outcome := r.member.client.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
 					errcode.Code(p.ErrorCode))
 				r.record(linearizability.Commit, outcome, q.Topics[i].Topic, p.Partition, part.Offset)
 			}
 		}
 	case *kmsg.OffsetFetchResponse:
-		r.fetched(a, req.(*kmsg.OffsetFetchRequest))
+		r.onOffsetFetched(a, req.(*kmsg.OffsetFetchRequest))
 	}
 }
 
-func (r *offsetCommitter) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
+func (r *offsetCommitter) onOffsetFetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
 	check := func(topic string, partition int32, offset int64, code int16) {
 		if code == 0 {
-			r.fetchedFinal = r.m.c.W.Phase == cluster.PhaseDrain
-			r.m.c.W.Groups.CheckFetched(&r.asked, topic, partition, offset)
+			r.fetchedFinal = r.member.client.W.Phase == cluster.PhaseDrain
+			r.member.client.W.Groups.CheckFetched(&r.request, topic, partition, offset)
 			if q.RequireStable && q.Version >= 7 {
-				r.m.c.W.Groups.CheckStable(&r.asked, topic, partition)
+				r.member.client.W.Groups.CheckStable(&r.request, topic, partition)
 			}
-			if r.m.c.W.Groups.Certain(&r.asked) {
+			if r.member.client.W.Groups.Certain(&r.request) {
 				r.record(linearizability.Committed, "", topic, partition, offset)
 			}
 		}
@@ -195,7 +195,7 @@ func (r *offsetCommitter) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFet
 func (r *offsetCommitter) record(
 	op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32, offset int64,
 ) {
-	w := r.m.c.W
+	w := r.member.client.W
 	if !w.Groups.KeepsOffsets() {
 		return
 	}
@@ -205,13 +205,15 @@ func (r *offsetCommitter) record(
 func (r *offsetCommitter) operation(op linearizability.Kind, outcome linearizability.Outcome, topic string,
 	partition int32,
 	offset int64) linearizability.Operation {
-	return linearizability.Operation{Op: op, Process: int(r.m.c.id), Group: r.m.team.group, Topic: topic,
-		Partition: partition, Call: r.asked.Call, Return: r.m.c.W.Past.event(), Outcome: outcome, Offset: offset}
+	return linearizability.Operation{Op: op, Process: int(r.member.client.id), Group: r.member.group.group,
+		Topic:     topic,
+		Partition: partition, Call: r.request.Call, Return: r.member.client.W.Past.event(), Outcome: outcome,
+		Offset: offset}
 }
 
 // pending returns the commits that have no response yet, and therefore an unknown outcome.
 func (r *offsetCommitter) pending() (ops []linearizability.Operation) {
-	if r.inFlight == nil || !r.m.c.W.Groups.KeepsOffsets() {
+	if r.inFlight == nil || !r.member.client.W.Groups.KeepsOffsets() {
 		return nil
 	}
 	for i := range r.inFlight.Topics {
@@ -225,7 +227,7 @@ func (r *offsetCommitter) pending() (ops []linearizability.Operation) {
 }
 
 func (r *offsetCommitter) Lost() {
-	past := &r.m.c.W.Past
+	past := &r.member.client.W.Past
 	past.ops = append(past.ops, r.pending()...)
 	r.busy, r.inFlight = false, nil
 }
@@ -234,7 +236,7 @@ func (r *offsetCommitter) Deadline(now Time) (Time, bool) { return r.nextAt, r.n
 
 func (r *offsetCommitter) Unfinished() string {
 	if !r.fetchedFinal {
-		return "no coordinator has returned the committed offsets of group " + r.m.team.group
+		return "no coordinator has returned the committed offsets of group " + r.member.group.group
 	}
 	return ""
 }

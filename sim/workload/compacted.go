@@ -18,10 +18,10 @@ import (
 // markers itself, in place of a transaction coordinator. It has one request in flight at a time, and retries each until
 // it has a definite result. It therefore knows the whole log, and checks everything that it reads (T2, T3, T7).
 type compactionClient struct {
-	c           *Client
+	client      *Client
 	line        *Line
 	rng         prng.Source
-	left        int  // operations left in the fault phase
+	opsLeft     int  // operations left in the fault phase
 	topicExists bool // the topic exists
 	nextAt      Time
 	busy        bool
@@ -30,7 +30,7 @@ type compactionClient struct {
 	request   func() kmsg.Request // builds the current request; kept until it has a definite result
 	producers [3]modelProducer    // the first producer is not transactional
 	log       map[record.Offset]modelRecord
-	order     []record.Offset // the keys of log, ascending
+	offsets   []record.Offset // the keys of log, ascending
 	builder   record.Builder
 
 	all      readCursor // the final read of the whole log
@@ -66,7 +66,7 @@ const (
 )
 
 func newCompactionClient(c *Client) *compactionClient {
-	k := &compactionClient{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForKeeper+1), left: c.opt.Keeps,
+	k := &compactionClient{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForKeeper+1), opsLeft: c.opt.Keeps,
 		log: map[record.Offset]modelRecord{}}
 	for i := range k.producers {
 		k.producers[i].id = 1<<40 + record.ProducerID(i)
@@ -75,7 +75,7 @@ func newCompactionClient(c *Client) *compactionClient {
 }
 
 func (k *compactionClient) Poll(now Time) kmsg.Request {
-	w := k.c.W
+	w := k.client.W
 	if k.busy || now < k.nextAt || w.Phase > cluster.PhaseDrain || k.finished {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (k *compactionClient) Poll(now Time) kmsg.Request {
 
 // next chooses the next request. After the faults have stopped, it ends the open transactions and reads the whole log.
 func (k *compactionClient) next() func() kmsg.Request {
-	w := k.c.W
+	w := k.client.W
 	i := k.rng.IntN(len(k.producers))
 	p := &k.producers[i]
 	switch {
@@ -107,40 +107,41 @@ func (k *compactionClient) next() func() kmsg.Request {
 		k.reads = &k.all
 		k.all.isolation = 1
 		return k.read
-	case k.readDue && len(k.order) > 0:
+	case k.readDue && len(k.offsets) > 0:
 		k.readDue = false
-		k.reads = &readCursor{next: k.order[len(k.order)-1-k.rng.IntN(min(len(k.order), stream.RingSize))], once: true}
+		k.reads = &readCursor{next: k.offsets[len(k.offsets)-1-k.rng.IntN(min(len(k.offsets), stream.RingSize))],
+			once: true}
 		return k.read
-	case k.left == 0:
+	case k.opsLeft == 0:
 		return nil
 	}
-	k.left--
-	k.nextAt = w.Now + Time(k.rng.N(uint64(w.Opt.Safety)/uint64(k.c.opt.Keeps)))
+	k.opsLeft--
+	k.nextAt = w.Now + Time(k.rng.N(uint64(w.Opt.Safety)/uint64(k.client.opt.Keeps)))
 	switch choice := k.rng.IntN(10); {
 	case choice < 2 && len(p.open) > 0:
 		return k.endTxn(p)
-	case choice < 4 && len(k.order) > 0:
-		k.reads = &readCursor{next: k.order[k.rng.IntN(len(k.order))], isolation: int8(k.rng.IntN(2)), once: true}
+	case choice < 4 && len(k.offsets) > 0:
+		k.reads = &readCursor{next: k.offsets[k.rng.IntN(len(k.offsets))], isolation: int8(k.rng.IntN(2)), once: true}
 		return k.read
 	}
 	return k.produce(p, i > 0 && !p.noMoreTxns)
 }
 
-// compacted makes the client read near the end of its log at once. The core may not know yet that a compacted file has
-// replaced segments there, so it may still refer to the old segments.
-func (k *compactionClient) compacted() {
-	if k.c.W.Phase != cluster.PhaseSafety || k.request != nil {
+// onCompacted makes the client read near the end of its log at once. The core may not know yet that a compacted file
+// has replaced segments there, so it may still refer to the old segments.
+func (k *compactionClient) onCompacted() {
+	if k.client.W.Phase != cluster.PhaseSafety || k.request != nil {
 		return
 	}
-	k.readDue, k.nextAt = true, k.c.W.Now
-	k.c.poke()
+	k.readDue, k.nextAt = true, k.client.W.Now
+	k.client.poke()
 }
 
 func (k *compactionClient) create() kmsg.Request {
-	w := k.c.W
+	w := k.client.W
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.SetVersion(7)
-	req.TimeoutMillis = k.c.opt.TimeoutMs
+	req.TimeoutMillis = k.client.opt.TimeoutMs
 	t := kmsg.NewCreateTopicsRequestTopic()
 	brokers := 0
 	for i := range w.Opt.Nodes {
@@ -162,7 +163,9 @@ func (k *compactionClient) create() kmsg.Request {
 
 // losesTombstones reports whether compaction removes tombstones immediately. This is enabled only on a single node,
 // because a replica that was offline would bring deleted keys back.
-func (k *compactionClient) losesTombstones() bool { return k.c.W.Alone() && k.c.W.Opt.Seed%2 == 0 }
+func (k *compactionClient) losesTombstones() bool {
+	return k.client.W.Alone() && k.client.W.Opt.Seed%2 == 0
+}
 
 // produce returns a request that writes one batch, optionally in a transaction.
 func (k *compactionClient) produce(p *modelProducer, transactional bool) func() kmsg.Request {
@@ -180,7 +183,7 @@ func (k *compactionClient) produce(p *modelProducer, transactional bool) func() 
 		}
 		k.builder.Append(scenario.WallBase, fmt.Appendf(nil, "key-%d", k.rng.IntN(compactedKeys)), value, nil)
 	}
-	b, err := k.builder.Build(k.c.W.Codec)
+	b, err := k.builder.Build(k.client.W.Codec)
 	if err != nil {
 		panic("invariant: cannot build a batch: " + err.Error())
 	}
@@ -188,7 +191,7 @@ func (k *compactionClient) produce(p *modelProducer, transactional bool) func() 
 	return func() kmsg.Request {
 		req := kmsg.NewPtrProduceRequest()
 		req.SetVersion(8)
-		req.Acks, req.TimeoutMillis = -1, k.c.opt.TimeoutMs
+		req.Acks, req.TimeoutMillis = -1, k.client.opt.TimeoutMs
 		if transactional {
 			id := "keeper"
 			req.TransactionID = &id
@@ -226,7 +229,7 @@ func (k *compactionClient) Answered(req kmsg.Request, resp kmsg.Response) {
 		if code := errcode.Code(a.Topics[0].ErrorCode); code == errcode.None || code == errcode.TopicAlreadyExists {
 			k.topicExists, k.request = true, nil
 		}
-		k.nextAt = k.c.W.Now + 50*Millisecond
+		k.nextAt = k.client.W.Now + 50*Millisecond
 	case *kmsg.ProduceResponse:
 		p := &a.Topics[0].Partitions[0]
 		if k.succeeded("a batch", errcode.Code(p.ErrorCode)) {
@@ -249,11 +252,12 @@ func (k *compactionClient) succeeded(what string, code errcode.Code) bool {
 		k.request = nil
 		return true
 	case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError, errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
-		k.nextAt = k.c.W.Now + 100*Millisecond
+		k.nextAt = k.client.W.Now + 100*Millisecond
 		return false
 	}
-	k.c.W.Fail(cluster.Correctness, "T5", fmt.Sprintf("%s for topic %s was rejected with a non-retriable error: %v",
-		what, KeptTopic, code))
+	k.client.W.Fail(cluster.Correctness, "T5",
+		fmt.Sprintf("%s for topic %s was rejected with a non-retriable error: %v",
+			what, KeptTopic, code))
 	return false
 }
 
@@ -266,10 +270,10 @@ func (k *compactionClient) recordBatch(data []byte, base record.Offset) {
 	p := k.producer(b.ProducerID)
 	p.next += b.Count
 	transactional := b.Attributes&record.AttrTransactional != 0
-	for records := b.Records(k.c.W.Codec, nil); records.Next(); {
+	for records := b.Records(k.client.W.Codec, nil); records.Next(); {
 		r, at := &records.Record, base+record.Offset(records.Record.OffsetDelta)
 		if old, taken := k.log[at]; taken {
-			k.c.W.Fail(cluster.Correctness, "T7",
+			k.client.W.Fail(cluster.Correctness, "T7",
 				fmt.Sprintf("the broker assigned offset %d of topic %s to a record with key %s, but that offset "+
 					"already holds the record %s=%s",
 					at, KeptTopic, r.Key, old.key, old.value))
@@ -281,7 +285,7 @@ func (k *compactionClient) recordBatch(data []byte, base record.Offset) {
 			p.open = append(p.open, at)
 		}
 		k.log[at] = entry
-		k.order = append(k.order, at)
+		k.offsets = append(k.offsets, at)
 	}
 }
 

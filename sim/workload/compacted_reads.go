@@ -23,7 +23,7 @@ type readCursor struct {
 
 func (k *compactionClient) read() kmsg.Request {
 	if len(k.reads.seen) == 0 {
-		k.reads.swaps = k.c.W.Swaps
+		k.reads.swaps = k.client.W.Swaps
 	}
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
@@ -38,7 +38,7 @@ func (k *compactionClient) read() kmsg.Request {
 
 // onFetch checks a fetch response, and advances the read.
 func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
-	w, r := k.c.W, k.reads
+	w, r := k.client.W, k.reads
 	if k.nextAt = w.Now + 10*Millisecond; a.ErrorCode != 0 || len(a.Topics) != 1 {
 		return
 	}
@@ -68,9 +68,10 @@ func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
 		k.request, k.reads = nil, nil
 		return
 	}
-	if r.next == from && from >= record.Offset(p.HighWatermark) && (len(k.order) == 0 || from > k.order[len(k.order)-1]) {
+	if r.next == from && from >= record.Offset(p.HighWatermark) &&
+		(len(k.offsets) == 0 || from > k.offsets[len(k.offsets)-1]) {
 		// The scan may have read a value, and then missed its tombstone because compaction removed it. Start again.
-		if k.losesTombstones() && r.swaps != k.c.W.Swaps {
+		if k.losesTombstones() && r.swaps != k.client.W.Swaps {
 			r.next, r.seen = 0, map[record.Offset]bool{}
 			return
 		}
@@ -83,14 +84,14 @@ func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
 func (k *compactionClient) checkLastStable(stable, highWatermark record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
-			k.c.W.Fail(cluster.Correctness, "T3",
+			k.client.W.Fail(cluster.Correctness, "T3",
 				fmt.Sprintf("the last stable offset of topic %s advanced to %d, although the transaction that starts "+
 					"at offset %d is still open", KeptTopic,
 					stable, p.open[0]))
 		}
 	}
 	if stable > highWatermark {
-		k.c.W.Fail(cluster.Correctness, "T3",
+		k.client.W.Fail(cluster.Correctness, "T3",
 			fmt.Sprintf("the last stable offset of %s is %d, but must not exceed the high watermark, %d",
 				KeptTopic, stable, highWatermark))
 	}
@@ -99,7 +100,7 @@ func (k *compactionClient) checkLastStable(stable, highWatermark record.Offset) 
 // checkRecords checks that each fetched record is the one that was written at its offset, and that a read_committed
 // consumer gets exactly the committed records.
 func (k *compactionClient) checkRecords(p *kmsg.FetchResponseTopicPartition) {
-	w, r := k.c.W, k.reads
+	w, r := k.client.W, k.reads
 	aborted := map[record.ProducerID]bool{}
 	pendingAborts := slices.Clone(p.AbortedTransactions)
 	if r.seen == nil {
@@ -151,7 +152,7 @@ func (k *compactionClient) checkRecords(p *kmsg.FetchResponseTopicPartition) {
 // checkLatestValues verifies that the last committed record of each key survives compaction (oracle T7).
 func (k *compactionClient) checkLatestValues() {
 	last := map[string]record.Offset{}
-	for _, at := range k.order {
+	for _, at := range k.offsets {
 		if r := k.log[at]; r.state == recordCommitted {
 			last[r.key] = max(last[r.key], at)
 		}
@@ -162,15 +163,15 @@ func (k *compactionClient) checkLatestValues() {
 		if !written || k.all.seen[at] || k.log[at].tombstone && k.losesTombstones() {
 			continue
 		}
-		k.c.W.Fail(cluster.Correctness, "T7",
+		k.client.W.Fail(cluster.Correctness, "T7",
 			fmt.Sprintf("compaction removed the latest record of key %s from topic %s (offset %d, value %s)",
 				key, KeptTopic, at, k.log[at].value))
 		return
 	}
 	if k.losesTombstones() { // a tombstone may be removed, but no older value may then reappear
-		for _, at := range k.order {
+		for _, at := range k.offsets {
 			if r := k.log[at]; k.all.seen[at] && !k.all.seen[last[r.key]] && !r.tombstone {
-				k.c.W.Fail(cluster.Correctness, "T7",
+				k.client.W.Fail(cluster.Correctness, "T7",
 					fmt.Sprintf("key %s was deleted at offset %d of topic %s, but its older value at offset %d "+
 						"reappeared", r.key, last[r.key],
 						KeptTopic, at))

@@ -12,7 +12,7 @@ import (
 // configWriter repeatedly changes an irrelevant topic property while a broker starts or leaves. Several run
 // concurrently, so that the controller always has uncommitted records.
 type configWriter struct {
-	c      *Client
+	client *Client
 	first  int // base of the values that it sets
 	count  int
 	nextAt Time
@@ -27,7 +27,7 @@ const (
 
 func (c *Client) addConfigWriters() {
 	for i := range configWriters {
-		l := c.add(fmt.Sprint("m", i), &configWriter{c: c, first: (i + 1) * 1_000_000})
+		l := c.add(fmt.Sprint("m", i), &configWriter{client: c, first: (i + 1) * 1_000_000})
 		l.to = func() string {
 			at := slices.IndexFunc(c.W.Nodes,
 				func(n *cluster.Node) bool { return n.Serving() && c.W.Opt.Nodes[n.ID].Broker })
@@ -37,8 +37,8 @@ func (c *Client) addConfigWriters() {
 }
 
 func (s *configWriter) Poll(now Time) kmsg.Request {
-	w := s.c.W
-	if s.busy || now < s.nextAt || !s.c.known || w.Phase > cluster.PhaseDrain {
+	w := s.client.W
+	if s.busy || now < s.nextAt || !s.client.known || w.Phase > cluster.PhaseDrain {
 		return nil
 	}
 	if w.Phase == cluster.PhaseSafety && s.count >= maxConfigWrites ||
@@ -47,18 +47,18 @@ func (s *configWriter) Poll(now Time) kmsg.Request {
 	}
 	s.busy, s.count = true, s.count+1
 	w.Scribing++
-	return alterTopic(s.c.topic.Name, "max.compaction.lag.ms", fmt.Sprint(s.first+s.count))
+	return alterTopic(s.client.topic.Name, "max.compaction.lag.ms", fmt.Sprint(s.first+s.count))
 }
 
 func (s *configWriter) Answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.Lost(); !s.c.W.altered(resp) {
-		s.nextAt = s.c.W.Now + 50*Millisecond
+	if s.Lost(); !s.client.W.alterSucceeded(resp) {
+		s.nextAt = s.client.W.Now + 50*Millisecond
 	}
 }
 
 func (s *configWriter) Lost() {
 	if s.busy {
-		s.c.W.Scribing--
+		s.client.W.Scribing--
 	}
 	s.busy = false
 }

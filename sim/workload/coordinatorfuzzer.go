@@ -18,7 +18,7 @@ import (
 // Their responses are not checked. The logs must stay correct, other clients must make progress, and no request may be
 // left waiting at the end.
 type coordinatorFuzzer struct {
-	c      *Client
+	client *Client
 	line   *Line
 	rng    prng.Source
 	nextAt Time
@@ -34,16 +34,16 @@ type coordinatorFuzzer struct {
 const fuzzerName = "odd"
 
 func (c *Client) addCoordinatorFuzzer(i int) {
-	s := &coordinatorFuzzer{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMeddlers+scenario.Purpose(i)),
+	s := &coordinatorFuzzer{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMeddlers+scenario.Purpose(i)),
 		generation: -1}
 	s.line = c.add(fmt.Sprint("x", i), s)
 	s.line.to = func() string { return scenario.Pick(&s.rng, c.W.Bootstrap()...) }
 }
 
 func (s *coordinatorFuzzer) Poll(now Time) kmsg.Request {
-	w := s.c.W
+	w := s.client.W
 	if s.burst == 0 {
-		if now < s.nextAt || !s.c.known || w.Phase != cluster.PhaseSafety {
+		if now < s.nextAt || !s.client.known || w.Phase != cluster.PhaseSafety {
 			return nil
 		}
 		s.burst, s.nextAt = scenario.Between(&s.rng, 1, 4), now+Time(s.rng.N(uint64(300*Millisecond)))
@@ -91,7 +91,7 @@ func (s *coordinatorFuzzer) asMember() kmsg.Request {
 	}
 	return &kmsg.OffsetCommitRequest{Version: s.version(2, 9), Group: fuzzerName, MemberID: s.member,
 		Generation:          generation,
-		RetentionTimeMillis: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: s.c.topic.Name,
+		RetentionTimeMillis: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: s.client.topic.Name,
 			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: int64(s.rng.IntN(100))}}}}}
 }
 
@@ -99,7 +99,7 @@ func (s *coordinatorFuzzer) asMember() kmsg.Request {
 // assumes only one.
 func (s *coordinatorFuzzer) asProducer() kmsg.Request {
 	id, epoch, version := fuzzerName, s.epoch+s.jitter(), s.version(0, 3)
-	if s.c.W.Opt.Txns.Version > 1 {
+	if s.client.W.Opt.Txns.Version > 1 {
 		version = 5
 	}
 	switch s.rng.IntN(6) {
@@ -119,7 +119,8 @@ func (s *coordinatorFuzzer) asProducer() kmsg.Request {
 	case 2, 3:
 		return &kmsg.TxnOffsetCommitRequest{Version: version, TransactionalID: id, Group: fuzzerName,
 			ProducerID:    s.producer,
-			ProducerEpoch: epoch, Generation: -1, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: s.c.topic.Name,
+			ProducerEpoch: epoch, Generation: -1,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: s.client.topic.Name,
 				Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: int64(s.rng.IntN(100))}}}}}
 	}
 	return &kmsg.EndTxnRequest{Version: version, TransactionalID: id, ProducerID: s.producer, ProducerEpoch: epoch,

@@ -15,8 +15,8 @@ import (
 // logDirMover is an operator that moves replicas between the log directories of one broker after another, and sometimes
 // redirects a move in progress. It also corrupts batches if the scenario asks for that.
 type logDirMover struct {
-	w      *Driver
-	c      *Client
+	driver *Driver
+	client *Client
 	line   *Line
 	rng    prng.Source
 	nextAt Time
@@ -25,13 +25,13 @@ type logDirMover struct {
 }
 
 func (c *Client) addLogDirMover() {
-	s := &logDirMover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForShifter)}
+	s := &logDirMover{driver: c.W, client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForShifter)}
 	s.line = c.add("s", s)
-	s.line.to = func() string { return scenario.Pick(&s.rng, s.w.Bootstrap()...) }
+	s.line.to = func() string { return scenario.Pick(&s.rng, s.driver.Bootstrap()...) }
 }
 
 func (s *logDirMover) Poll(now Time) kmsg.Request {
-	w := s.w
+	w := s.driver
 	if s.busy || now < s.nextAt || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
@@ -41,11 +41,11 @@ func (s *logDirMover) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	s.nextAt = now + 1 + Time(s.rng.N(uint64(w.Opt.Disks.Every)))
-	if !s.c.known || w.Newest == nil || w.Newest.TopicCount() == 0 {
+	if !s.client.known || w.Newest == nil || w.Newest.TopicCount() == 0 {
 		return nil
 	}
-	if b := w.DrawBlow(&s.rng); w.Opt.Disks.Rots && b.Small%2 == 0 && s.w.Rot(b.N, &b) {
-		w.Struck(scenario.BitRot, b.N.Name)
+	if b := w.RandomFaultParams(&s.rng); w.Opt.Disks.Rots && b.Small%2 == 0 && s.driver.Rot(b.N, &b) {
+		w.RecordFault(scenario.BitRot, b.N.Name)
 	}
 	if w.Opt.Dirs == 1 {
 		return nil
@@ -67,7 +67,7 @@ func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
 			switch code := errcode.Code(p.ErrorCode); code {
 			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
 			default:
-				s.w.Fail(cluster.Correctness, "M6", fmt.Sprintf("AlterReplicaLogDirs for topic %s returned the "+
+				s.driver.Fail(cluster.Correctness, "M6", fmt.Sprintf("AlterReplicaLogDirs for topic %s returned the "+
 					"unexpected error %v", t.Topic, code))
 			}
 		}

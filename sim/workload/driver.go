@@ -14,26 +14,26 @@ type Driver struct {
 	admins   []*admin
 	clients  []*Client
 	programs []*program
-	chain    *txnChain           // nil if the run has no transactional applications
+	pipeline *txnPipeline        // nil if the run has no transactional applications
 	stalls   map[stream.ID]stall // as of the last periodic check
 	// Frozen is set while a minority of the voters stays disconnected, and the majority must make progress.
-	Frozen        bool
-	PartLater     bool         // a voter is to be disconnected from the leader only, once there is a leader
-	isolateLeader bool         // the leader is to be disconnected from all nodes instead
-	nextEpoch     record.Epoch // the epoch that a new leader must reach meanwhile
-	SteadyFrom    Time         // from this time on, no new leader may be elected; 0 disables the check
-	steadyEpoch   record.Epoch
-	offsetsSent   int // number of offsets that offset senders have sent
-	Past          history
-	allowed       map[linearizability.Anomaly]int
-	checked       int
-	topicIDs      map[string][16]byte
-	Voting        *voterScenario // nil if the voter set never changes
+	Frozen           bool
+	PartLater        bool         // a voter is to be disconnected from the leader only, once there is a leader
+	isolateLeader    bool         // the leader is to be disconnected from all nodes instead
+	nextEpoch        record.Epoch // the epoch that a new leader must reach meanwhile
+	SteadyFrom       Time         // from this time on, no new leader may be elected; 0 disables the check
+	steadyEpoch      record.Epoch
+	offsetsSent      int // number of offsets that offset senders have sent
+	Past             history
+	allowedAnomalies map[linearizability.Anomaly]int
+	checkedOps       int
+	topicIDs         map[string][16]byte
+	Voting           *voterScenario // nil if the voter set never changes
 }
 
 // NewDriver returns the driver for the cluster of an injector, and installs its hooks.
 func NewDriver(injector *inject.Injector) *Driver {
-	w := &Driver{Injector: injector, allowed: map[linearizability.Anomaly]int{}}
+	w := &Driver{Injector: injector, allowedAnomalies: map[linearizability.Anomaly]int{}}
 	w.ClientHooks = w
 	return w
 }
@@ -57,7 +57,7 @@ func (w *Driver) OnCompacted() {
 	for _, c := range w.clients {
 		for _, l := range c.lines {
 			if k, ok := l.Talk.(*compactionClient); ok {
-				k.compacted()
+				k.onCompacted()
 			}
 		}
 	}
@@ -76,8 +76,8 @@ func (w *Driver) OnLogRecovered(topic int, partition int32, start, end record.Of
 
 // PauseProducer implements cluster.ClientHooks.
 func (w *Driver) PauseProducer(transactionalID string, d Time) {
-	if a := w.chain.workerOf(transactionalID); a != nil {
-		a.p.pause(d)
+	if a := w.pipeline.workerOf(transactionalID); a != nil {
+		a.program.pause(d)
 	}
 }
 
@@ -94,18 +94,18 @@ func (w *Driver) DeletedBelow(topic string, partition int32) record.Offset {
 
 // Report returns the anomalies that the clients' settings allow, the number of operations checked and
 // the known anomalies of transaction protocol 1. It also stores the history in Config.Record.
-func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, checked int, known []Known) {
+func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, checked int, known []KnownAnomaly) {
 	if w.Cfg.Record != nil {
 		w.Cfg.Record.History = w.Past.SoFar()
 	}
-	if w.chain != nil {
-		known = w.chain.known
+	if w.pipeline != nil {
+		known = w.pipeline.knownAnomalies
 	}
-	return w.allowed, w.checked, known
+	return w.allowedAnomalies, w.checkedOps, known
 }
 
-// JudgeHistory checks everything that the clients have produced and consumed.
-func (w *Driver) JudgeHistory() {
-	w.Records.Judge()
+// CheckHistory checks everything that the clients have produced and consumed.
+func (w *Driver) CheckHistory() {
+	w.Records.CheckFinalRead()
 	w.Past.judge()
 }

@@ -19,16 +19,16 @@ const (
 	HealedLook  = 100 * Millisecond
 )
 
-// HealWays ends the network partitions between nodes when the fault phase ends. In some runs it leaves a minority of
+// HealNetwork ends the network partitions between nodes when the fault phase ends. In some runs it leaves a minority of
 // the voters disconnected.
-func (w *Driver) HealWays() {
+func (w *Driver) HealNetwork() {
 	w.MendWays()
 	voters := w.Voters()
 	rng := w.Source(scenario.ForHeal)
 	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.Opt.Profile.MetadataOnly() {
 		w.Frozen = true
 		first, oneWay := rng.IntN(len(voters)), rng.IntN(4)
-		if oneWay == 3 { // there may be no leader yet, so PartFromLeader acts later
+		if oneWay == 3 { // there may be no leader yet, so PartitionFromLeader acts later
 			w.PartLater, w.isolateLeader, spare = true, rng.IntN(2) == 0, 0
 		}
 		for k := range spare - w.Abstaining() {
@@ -54,10 +54,10 @@ func (w *Driver) HealWays() {
 	w.After(HealedLook, cluster.Event{Kind: cluster.EvHealed})
 }
 
-// PartFromLeader creates one of two network partitions once the quorum has a leader. Either it disconnects one voter
-// from the leader only, and the others must not elect a new leader. Or it isolates the leader, which must then resign
-// while the others elect a successor.
-func (w *Driver) PartFromLeader() {
+// PartitionFromLeader creates one of two network partitions once the quorum has a leader. Either it disconnects one
+// voter from the leader only, and the others must not elect a new leader. Or it isolates the leader, which must then
+// resign while the others elect a successor.
+func (w *Driver) PartitionFromLeader() {
 	leader, voters := w.QuorumLeader(), w.Voters()
 	if leader == nil || slices.ContainsFunc(voters, func(v *cluster.Node) bool { return v.P == nil || !v.P.Booted }) {
 		return
@@ -128,9 +128,9 @@ func (w *Driver) Unsettled() string {
 	return w.checkLeaderStable()
 }
 
-// JudgeQuorum is the final check of the metadata. It compares the metadata on which all nodes agree with the responses
-// that the admin clients received.
-func (w *Driver) JudgeQuorum() {
+// CheckFinalMetadata is the final check of the metadata. It compares the metadata on which all nodes agree with the
+// responses that the admin clients received.
+func (w *Driver) CheckFinalMetadata() {
 	for _, a := range w.admins {
 		a.judge(w.Nodes[0].P.View.Image)
 	}

@@ -172,8 +172,8 @@ func (h *history) SoFar() linearizability.History {
 	}
 	// What one client gave in one event stands in the order in which it gave it.
 	slices.SortFunc(sent, func(a, b linearizability.Operation) int { return cmp.Compare(a.Values[0], b.Values[0]) })
-	if h.w.chain != nil {
-		sent = append(sent, h.w.chain.history()...)
+	if h.w.pipeline != nil {
+		sent = append(sent, h.w.pipeline.history()...)
 	}
 	for _, c := range h.w.clients {
 		for _, l := range c.lines {
@@ -240,7 +240,7 @@ func (h *history) judge() {
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
 	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
-		return op.ID != "" && !h.w.chain.isChecked(op.ID) || op.Topic != "" && op.Group == "" &&
+		return op.ID != "" && !h.w.pipeline.isChecked(op.ID) || op.Topic != "" && op.Group == "" &&
 			h.w.Exempt(h.w.MayHaveLost(op.Topic, op.Partition) || h.w.Ledger.LedHurt(op.Topic, op.Partition),
 				mark.ExemptHistory) ||
 			op.Op == linearizability.Latest && !h.w.Alone()
@@ -250,9 +250,9 @@ func (h *history) judge() {
 		h.w.Fail(cluster.Correctness, "page", err.Error())
 		return
 	}
-	h.w.checked = v.Operations
+	h.w.checkedOps = v.Operations
 	for a, n := range v.Allowed { // any order: sums
-		h.w.allowed[a] += n
+		h.w.allowedAnomalies[a] += n
 	}
 	if !v.Good() && h.w.Failure == nil {
 		f := v.Findings[0]

@@ -17,18 +17,18 @@ import (
 // some of the old leader's records, and the old one stays in the ISR with an uncommitted tail. For a topic without
 // fsync, the operator also turns fsync on and off while the topic has a leader.
 type operator struct {
-	c           *Client
+	client      *Client
 	line        *Line
 	rng         prng.Source
 	nextAt      Time
-	every       Time
+	interval    Time
 	busy        bool
 	untilToggle int  // requests until fsync is toggled; 0 means never
 	fsyncOn     bool // fsync is currently turned on
 }
 
 func newOperator(c *Client) *operator {
-	o := &operator{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForOperator), every: c.opt.Elects}
+	o := &operator{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForOperator), interval: c.opt.Elects}
 	if !c.topic.Durable() {
 		o.untilToggle = o.rng.IntN(6)
 	}
@@ -36,10 +36,10 @@ func newOperator(c *Client) *operator {
 }
 
 func (o *operator) Poll(now Time) kmsg.Request {
-	if o.busy || now < o.nextAt || !o.c.known || o.c.W.Phase != cluster.PhaseSafety {
+	if o.busy || now < o.nextAt || !o.client.known || o.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	o.busy, o.nextAt = true, now+Time(o.rng.N(uint64(o.every)))
+	o.busy, o.nextAt = true, now+Time(o.rng.N(uint64(o.interval)))
 	if o.untilToggle > 0 {
 		if o.untilToggle--; o.untilToggle == 0 {
 			o.untilToggle, o.fsyncOn = scenario.Between(&o.rng, 1, 4), !o.fsyncOn
@@ -49,7 +49,7 @@ func (o *operator) Poll(now Time) kmsg.Request {
 	}
 	if o.rng.IntN(12) == 0 { // The broker is still running, and must register again.
 		req := kmsg.NewPtrUnregisterBrokerRequest()
-		req.BrokerID = int32(1 + o.rng.IntN(len(o.c.W.Nodes)))
+		req.BrokerID = int32(1 + o.rng.IntN(len(o.client.W.Nodes)))
 		return req
 	}
 	req := kmsg.NewPtrElectLeadersRequest()
@@ -61,12 +61,12 @@ func (o *operator) Poll(now Time) kmsg.Request {
 // delayFollower makes a follower learn of the next metadata change later than its leader. Until then, it continues as
 // before.
 func (o *operator) delayFollower() {
-	w, wait := o.c.W, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
+	w, wait := o.client.W, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
 	controller := w.QuorumLeader()
 	if controller == nil || w.Newest == nil || w.Opt.Nodes[controller.ID].Broker {
 		return // The controller could also lead the partition, and would then be isolated from its followers.
 	}
-	t, ok := w.Newest.Topic(o.c.topic.Name)
+	t, ok := w.Newest.Topic(o.client.topic.Name)
 	if !ok {
 		return
 	}
@@ -85,9 +85,9 @@ func (o *operator) alter() kmsg.Request {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.SetVersion(1)
 	of := kmsg.NewIncrementalAlterConfigsRequestResource()
-	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, o.c.topic.Name
+	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, o.client.topic.Name
 	each := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	value := fmt.Sprint(o.c.topic.FlushMessages)
+	value := fmt.Sprint(o.client.topic.FlushMessages)
 	if o.fsyncOn {
 		value = "1"
 	}
@@ -119,7 +119,7 @@ func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
 		switch code := errcode.Code(c); code {
 		case errcode.None, errcode.NotController, errcode.RequestTimedOut, errcode.PreferredLeaderNotAvailable:
 		default:
-			o.c.W.Fail(cluster.Correctness, "metadata",
+			o.client.W.Fail(cluster.Correctness, "metadata",
 				fmt.Sprintf("%s returned the unexpected error %v", kmsg.NameForKey(resp.Key()), code))
 		}
 	}
@@ -140,6 +140,6 @@ func (o *operator) Unfinished() string { return "" }
 
 // anyBroker returns the address of a random broker.
 func (o *operator) anyBroker() string {
-	all := o.c.W.Bootstrap()
+	all := o.client.W.Bootstrap()
 	return all[o.rng.IntN(len(all))]
 }

@@ -137,17 +137,17 @@ func (r *reading) outside(i int) bool {
 	return hit || r.excused(i) || !r.oneLeader(i) || // what was read is gone, or who answers has not heard that it leads no more
 		r.c.W.Opt.Deletes && (!known || p.at < max(start, part.Start)) || // or deleted
 		// Or was, by a start that did not outlive a power loss, and that nobody sees from outside.
-		r.c.W.Opt.Deletes && r.c.W.Cfg.BlackBox && p.powers < r.c.W.Records.Powers() ||
+		r.c.W.Opt.Deletes && r.c.W.Cfg.BlackBox && p.powers < r.c.W.Records.PowerLosses() ||
 		p.sought.kind == soughtOffset && p.at > p.sought.floor // or was never known to be there
 }
 
 // excused reports whether a power loss may have taken what a partition's position rests on. Of several replicas one may have lost it before it was read from another, and lead later.
 func (r *reading) excused(i int) bool {
 	w := r.c.W
-	if r.c.topic.Durable() || w.Records.Powers() == 0 {
+	if r.c.topic.Durable() || w.Records.PowerLosses() == 0 {
 		return false
 	}
-	if r.parts[i].powers < w.Records.Powers() || !w.Alone() && w.Cfg.BlackBox {
+	if r.parts[i].powers < w.Records.PowerLosses() || !w.Alone() && w.Cfg.BlackBox {
 		return true
 	}
 	return w.Findings().Overrun(r.c.topic.Name, int32(i))
@@ -233,7 +233,7 @@ func (r *reading) passOver(i int, received []proto.Received, err error) bool {
 		w.Reach(mark.CorruptTold)
 		r.goOn(i, to)
 		return true
-	case !bad || part.Doubts == 0 && !part.HurtFrom(p.at) && !late:
+	case !bad || part.Doubts == 0 && !part.CorruptedFrom(p.at) && !late:
 		return false
 	}
 	w.Reach(mark.CorruptServed)
@@ -246,7 +246,7 @@ func (r *reading) passOver(i int, received []proto.Received, err error) bool {
 	next := p.at + record.Offset(good)
 	if to, hit := part.DamagedAt(next); hit {
 		next = to
-	} else if to, posed := part.PosedAt(next); posed {
+	} else if to, posed := part.ClaimedByCorruptHeader(next); posed {
 		next = to
 	} else if part.Doubts > 0 { // a wrong read, once
 		part.Doubts--

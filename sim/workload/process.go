@@ -32,13 +32,13 @@ func (w *Driver) Launch(name string, rng prng.Source, cfg proto.Config, app Appl
 func (p Process) Random() *prng.Source { return &p.p.rng }
 
 // Client returns the process's Kafka client.
-func (p Process) Client() *proto.Client { return p.p.m }
+func (p Process) Client() *proto.Client { return p.p.client }
 
 // Pause freezes the process. Its connections stay open.
 func (p Process) Pause(d Time) { p.p.pause(d) }
 
 // Do starts an operation, and returns the ID of its completion.
-func (p Process) Do(o proto.Operation) uint64 { return p.p.m.Do(p.p.now(), o) }
+func (p Process) Do(o proto.Operation) uint64 { return p.p.client.Do(p.p.now(), o) }
 
 // Wake schedules a call of the application's Work method. Call it after another process has given this one work.
 func (p Process) Wake() { p.p.poke() }

@@ -17,7 +17,7 @@ type program struct {
 	w           *Driver
 	id          int32
 	name        string
-	m           *proto.Client
+	client      *proto.Client
 	app         application
 	rng         prng.Source
 	links       []*programLink
@@ -40,12 +40,12 @@ type application interface {
 
 // programLink is one connection of a program.
 type programLink struct {
-	id proto.LinkID
-	of *program
-	ch *cluster.Channel
+	id      proto.LinkID
+	program *program
+	ch      *cluster.Channel
 
 	inFlight []txnRequest // transactional requests that have not arrived yet
-	late     bool         // the connection is delayed, and delivers its data even after it is closed
+	delayed  bool         // the connection is delayed, and delivers its data even after it is closed
 }
 
 // launch starts a program. The caller must set its application before the first event.
@@ -55,7 +55,7 @@ func (w *Driver) launch(name string, rng prng.Source, cfg proto.Config) *program
 	cfg.ClientID, cfg.Bootstrap, cfg.Codec, cfg.FrameMax, cfg.Seed = name, w.Bootstrap(), w.Codec, cluster.FrameMax,
 		p.rng.Uint64()
 	cfg.ReconnectBackoff, cfg.ReconnectBackoffMax, cfg.RetryBackoff, cfg.RetryBackoffMax = 10*ms, 100*ms, 10*ms, 200*ms
-	p.actor, p.m = w.AddActor(p), proto.NewClient(cfg)
+	p.actor, p.client = w.AddActor(p), proto.NewClient(cfg)
 	w.programs = append(w.programs, p)
 	p.poke()
 	return p
@@ -95,13 +95,13 @@ func (p *program) Wake() {
 	if p.ended {
 		return
 	}
-	p.m.Tick(p.now())
+	p.client.Tick(p.now())
 	p.applyEffects()
 	if p.app.work(); p.ended || p.w.Now < p.pausedUntil {
 		return
 	}
 	p.applyEffects()
-	if at, ok := p.m.Deadline(); ok {
+	if at, ok := p.client.Deadline(); ok {
 		p.scheduleWake(max(Time(at), p.w.Now+1))
 	}
 	if at, ok := p.app.due(); ok {
@@ -133,24 +133,24 @@ func (p *program) deliver(handle func()) {
 // applyEffects executes the outputs of the client state machine.
 func (p *program) applyEffects() {
 	for p.w.Failure == nil && !p.ended {
-		fx := p.m.Take()
+		fx := p.client.Take()
 		for _, id := range fx.Close {
 			if l := p.link(id); l != nil {
 				p.forget(l)
-				l.ch.Reset(p.rng.IntN(2) == 0 && !l.late)
+				l.ch.Reset(p.rng.IntN(2) == 0 && !l.delayed)
 				l.ch.Net.Learn(simnet.Client)
 			}
 		}
 		for _, d := range fx.Dial {
-			l := &programLink{id: d.Link, of: p}
+			l := &programLink{id: d.Link, program: p}
 			l.ch = p.w.Dial(l, p.name, d.Address)
 			p.links = append(p.links, l)
 		}
 		for _, out := range fx.Write {
 			if l := p.link(out.Link); l != nil {
-				l.sends(out.Bytes)
+				l.sendFrames(out.Bytes)
 			}
-			p.m.Reuse(cluster.Spoil(out.Bytes))
+			p.client.Reuse(cluster.Spoil(out.Bytes))
 		}
 		for i := range fx.Delivered {
 			p.app.delivered(&fx.Delivered[i])
@@ -183,19 +183,19 @@ func (p *program) forget(closed *programLink) bool {
 	return false
 }
 
-// sends transmits the frames that the client has written.
-func (l *programLink) sends(frames []byte) {
+// sendFrames transmits the frames that the client has written.
+func (l *programLink) sendFrames(frames []byte) {
 	for rest := frames; len(rest) > 0; {
 		size := 4 + int(binary.BigEndian.Uint32(rest))
 		frame := rest[4:size]
 		rest = rest[size:]
 		key, correlation := api.Key(binary.BigEndian.Uint16(frame)), int32(binary.BigEndian.Uint32(frame[4:]))
 		l.ch.Note("sends", key, correlation, frame)
-		if a, ok := l.of.app.(*txnWorker); ok {
-			a.sends(l, key, correlation)
+		if a, ok := l.program.app.(*txnWorker); ok {
+			a.onSend(l, key, correlation)
 		}
-		if n := l.of.dropEndTxn; key == endTxnKey && n > 0 && l.of.w.Phase == cluster.PhaseSafety &&
-			l.of.rng.IntN(n) == 0 {
+		if n := l.program.dropEndTxn; key == endTxnKey && n > 0 && l.program.w.Phase == cluster.PhaseSafety &&
+			l.program.rng.IntN(n) == 0 {
 			l.ch.LosesReply = true
 		}
 	}
@@ -203,42 +203,42 @@ func (l *programLink) sends(frames []byte) {
 }
 
 func (l *programLink) Connected(_ *cluster.Channel, ok bool) {
-	p := l.of
+	p := l.program
 	p.deliver(func() {
 		switch {
 		case p.link(l.id) != l:
 		case ok:
-			p.m.Opened(p.now(), l.id)
+			p.client.Opened(p.now(), l.id)
 		default:
 			p.forget(l)
-			p.m.Lost(p.now(), l.id, errGone)
+			p.client.Lost(p.now(), l.id, errGone)
 		}
 	})
 }
 
 func (l *programLink) Arrived(_ *cluster.Channel, bytes []byte) {
-	p := l.of
+	p := l.program
 	if p.w.Now < p.pausedUntil || len(p.backlog) > 0 {
 		bytes = append([]byte(nil), bytes...)
 	}
 	p.deliver(func() {
 		if p.link(l.id) == l {
-			p.m.Received(p.now(), l.id, bytes)
+			p.client.Received(p.now(), l.id, bytes)
 			cluster.Spoil(bytes)
 		}
 	})
 }
 
 func (l *programLink) Lost(*cluster.Channel) {
-	p := l.of
+	p := l.program
 	p.deliver(func() {
 		if p.forget(l) {
-			p.m.Lost(p.now(), l.id, errGone)
+			p.client.Lost(p.now(), l.id, errGone)
 		}
 	})
 }
 
-// broken ends the run with a violation that this program observed.
-func (p *program) broken(oracle, format string, args ...any) {
+// fail ends the run with a violation that this program observed.
+func (p *program) fail(oracle, format string, args ...any) {
 	p.w.Fail(cluster.Correctness, oracle, p.name+": "+fmt.Sprintf(format, args...))
 }

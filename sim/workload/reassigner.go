@@ -22,8 +22,8 @@ import (
 // reassigner is an operator who reassigns partitions, changes or cancels reassignments in progress, and drains and
 // removes brokers. It reads the newest metadata directly, as if it had just requested it.
 type reassigner struct {
-	w         *Driver
-	c         *Client
+	driver    *Driver
+	client    *Client
 	rng       prng.Source
 	nextAt    Time
 	busy      bool
@@ -32,17 +32,17 @@ type reassigner struct {
 }
 
 func (c *Client) addReassigner() {
-	m := &reassigner{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover),
+	m := &reassigner{driver: c.W, client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover),
 		requested: map[stream.ID]*oracle.Reassignment{}}
-	c.add("m", m).to = func() string { return scenario.Pick(&m.rng, m.w.Bootstrap()...) }
+	c.add("m", m).to = func() string { return scenario.Pick(&m.rng, m.driver.Bootstrap()...) }
 }
 
 func (m *reassigner) Poll(now Time) kmsg.Request {
-	if m.busy || now < m.nextAt || m.w.Phase != cluster.PhaseSafety {
+	if m.busy || now < m.nextAt || m.driver.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	m.nextAt = now + 1 + Time(m.rng.N(uint64(m.w.Opt.Moves.Every)))
-	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 {
+	m.nextAt = now + 1 + Time(m.rng.N(uint64(m.driver.Opt.Moves.Every)))
+	if !m.client.known || m.driver.Newest == nil || m.driver.Newest.TopicCount() == 0 {
 		return nil
 	}
 	req := m.next()
@@ -52,10 +52,10 @@ func (m *reassigner) Poll(now Time) kmsg.Request {
 
 // next generates a random request, or returns nil.
 func (m *reassigner) next() kmsg.Request {
-	topics := slices.Collect(m.w.Newest.Topics())
+	topics := slices.Collect(m.driver.Newest.Topics())
 	t := scenario.Pick(&m.rng, topics...)
-	o := &m.w.Opt.Moves
-	_, throttled := m.w.Newest.ConfigValue(image.ResourceTopic, t.Name, config.LeaderThrottledReplicas)
+	o := &m.driver.Opt.Moves
+	_, throttled := m.driver.Newest.ConfigValue(image.ResourceTopic, t.Name, config.LeaderThrottledReplicas)
 	switch choice := m.rng.IntN(10); {
 	// Never throttle internal topics: groups commit until the end, possibly faster than a throttled replica can copy.
 	case o.LeaderRate+o.FollowerRate > 0 && !config.InternalTopic(t.Name) && (!throttled || choice == 0):
@@ -81,8 +81,8 @@ func (m *reassigner) next() kmsg.Request {
 
 // brokers returns the nodes that can hold replicas, registered or not.
 func (m *reassigner) brokers() (ids []record.NodeID) {
-	for i, n := range m.w.Nodes {
-		if m.w.Opt.Nodes[i].Broker {
+	for i, n := range m.driver.Nodes {
+		if m.driver.Opt.Nodes[i].Broker {
 			ids = append(ids, n.Self())
 		}
 	}
@@ -93,9 +93,10 @@ func (m *reassigner) brokers() (ids []record.NodeID) {
 // min.insync.replicas, which the oracles rely on.
 func (m *reassigner) randomTarget(t *image.Topic, p *image.Partition) (target []record.NodeID) {
 	left, n := m.brokers(), len(p.Target())
-	if i := slices.IndexFunc(m.w.Opt.Topics, func(o scenario.TopicOptions) bool { return o.Name == t.Name }); i >= 0 &&
+	if i := slices.IndexFunc(m.driver.Opt.Topics,
+		func(o scenario.TopicOptions) bool { return o.Name == t.Name }); i >= 0 &&
 		m.rng.IntN(3) == 0 {
-		n = scenario.Between(&m.rng, max(m.w.Opt.Topics[i].MinInsync, 1), min(len(left), 3))
+		n = scenario.Between(&m.rng, max(m.driver.Opt.Topics[i].MinInsync, 1), min(len(left), 3))
 	}
 	for range n {
 		i := m.rng.IntN(len(left))
@@ -126,10 +127,10 @@ func (m *reassigner) drain(topics []*image.Topic) kmsg.Request {
 		return nil
 	}
 	gone := m.drained
-	if m.drained = 0; named || m.w.Opt.Operated || !inject.LosesDisk(m.w.Nodes[gone-1]) {
+	if m.drained = 0; named || m.driver.Opt.Operated || !inject.LosesDisk(m.driver.Nodes[gone-1]) {
 		return nil
 	}
-	m.w.Reach(mark.BrokerDrained)
+	m.driver.Reach(mark.BrokerDrained)
 	return &kmsg.UnregisterBrokerRequest{BrokerID: int32(gone)}
 }
 
@@ -150,7 +151,7 @@ func (m *reassigner) addPartition(
 	req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: t.Name,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}})
 	id := stream.ID{Topic: t.ID, Partition: int32(partition)}
-	m.requested[id] = m.w.Moves.Asked(id, target)
+	m.requested[id] = m.driver.Moves.Asked(id, target)
 }
 
 // throttle builds a request that throttles all replicas of a topic, or none.
@@ -173,20 +174,20 @@ func (m *reassigner) Answered(_ kmsg.Request, resp kmsg.Response) {
 		return
 	}
 	for _, t := range r.Topics {
-		topic, known := m.w.Newest.Topic(t.Topic)
+		topic, known := m.driver.Newest.Topic(t.Topic)
 		switch code := errcode.Code(max(r.ErrorCode, t.Partitions[0].ErrorCode)); {
 		case !known:
 		case code == errcode.None:
 			// The request names the topic, which may have been created again since.
 			if asked := m.requested[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}]; asked != nil {
-				m.w.Moves.Granted(asked)
+				m.driver.Moves.Granted(asked)
 			}
 		case code == errcode.UnknownTopicOrPartition &&
 			// The request was for an earlier topic of the same name.
 			m.requested[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}] == nil:
 		case code != errcode.NotController && code != errcode.RequestTimedOut &&
 			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
-			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+
+			m.driver.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+
 				"unexpected error %v", t.Topic, code))
 		}
 	}

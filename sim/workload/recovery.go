@@ -21,20 +21,20 @@ const (
 // Recovery returns the workload of an operator who follows "Offline partitions after a restore" in the manual, once the
 // faults have stopped. The operator waits for all brokers to start, and then runs `cluster elect --accept-data-loss`.
 // Some replica has every committed record, so the oracles still require that the election loses no data.
-func Recovery(w *Driver) Workload { return &recovery{w: w} }
+func Recovery(w *Driver) Workload { return &recovery{driver: w} }
 
 type recovery struct {
 	Defaults
-	w     *Driver
-	rng   prng.Source
-	line  *Line
-	actor cluster.ActorID
-	due   Time // time of the next election request
-	busy  bool
+	driver *Driver
+	rng    prng.Source
+	line   *Line
+	actor  cluster.ActorID
+	due    Time // time of the next election request
+	busy   bool
 }
 
 func (r *recovery) Enter(p cluster.Phase) {
-	w := r.w
+	w := r.driver
 	outdated := func(n *cluster.Node) bool { return len(n.Outdated) > 0 || n.RestoredAt != nil }
 	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, outdated) {
 		return
@@ -46,7 +46,7 @@ func (r *recovery) Enter(p cluster.Phase) {
 
 // Pending keeps the run going until a controller that has started a second cluster has halted.
 func (r *recovery) Pending() string {
-	for _, n := range r.w.Nodes {
+	for _, n := range r.driver.Nodes {
 		if n.Forked {
 			return "controller " + n.Name + " has started a second cluster and has not halted"
 		}
@@ -56,7 +56,7 @@ func (r *recovery) Pending() string {
 
 // Wake implements cluster.Actor.
 func (r *recovery) Wake() {
-	w := r.w
+	w := r.driver
 	if w.Phase != cluster.PhaseDrain {
 		if r.line.Ch != nil {
 			r.line.drop("the operator is done")
@@ -71,11 +71,11 @@ func (r *recovery) Wake() {
 }
 
 func (r *recovery) allBrokersUp() bool {
-	return !slices.ContainsFunc(r.w.Nodes, func(n *cluster.Node) bool {
-		if !r.w.Opt.Nodes[n.ID].Broker {
+	return !slices.ContainsFunc(r.driver.Nodes, func(n *cluster.Node) bool {
+		if !r.driver.Opt.Nodes[n.ID].Broker {
 			return false
 		}
-		b, ok := r.w.Newest.Broker(n.Self())
+		b, ok := r.driver.Newest.Broker(n.Self())
 		return !ok || b.Fenced || !n.Serving() || n.P.Ends() || b.Incarnation != n.P.Incarnation
 	})
 }
@@ -87,10 +87,10 @@ func (r *recovery) Poll(now Time) kmsg.Request {
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.SetVersion(2)
 	req.ElectionType, req.TimeoutMillis = 1, 1000 // 1 is an unclean election
-	for t := range r.w.Newest.Topics() {
+	for t := range r.driver.Newest.Topics() {
 		offline := kmsg.ElectLeadersRequestTopic{Topic: t.Name}
 		for i := range int32(len(t.Partitions)) {
-			if r.w.AwaitsOperator(cluster.PlaceOf(t, i)) {
+			if r.driver.AwaitsOperator(cluster.PlaceOf(t, i)) {
 				offline.Partitions = append(offline.Partitions, i)
 			}
 		}
@@ -101,7 +101,7 @@ func (r *recovery) Poll(now Time) kmsg.Request {
 	if len(req.Topics) == 0 {
 		return nil
 	}
-	r.w.Reach(mark.OperatorElected)
+	r.driver.Reach(mark.OperatorElected)
 	r.busy, r.due = true, now+recoveryDelay
 	return req
 }

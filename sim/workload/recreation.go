@@ -13,7 +13,7 @@ import (
 // deleted and recreated. The journal then has entries of both topics for the same paths. Oracle S1 checks the journal
 // replay.
 type recreationFault struct {
-	w       *Driver
+	driver  *Driver
 	rng     prng.Source
 	actor   cluster.ActorID
 	written int // number of recreated topics that have received all their records since the last power loss
@@ -23,7 +23,7 @@ type recreationFault struct {
 const journaledBatches = 3
 
 func newRecreation(w *Driver) *recreationFault {
-	r := &recreationFault{w: w, rng: scenario.Source(w.Opt.Seed, scenario.ForRecreation)}
+	r := &recreationFault{driver: w, rng: scenario.Source(w.Opt.Seed, scenario.ForRecreation)}
 	r.actor = w.AddActor(r)
 	return r
 }
@@ -38,15 +38,15 @@ func (*recreationFault) configs() []kmsg.CreateTopicsRequestTopicConfig {
 // onTopicFilled is called when the last record of a topic has been acknowledged.
 func (r *recreationFault) onTopicFilled() {
 	if r.written++; r.written > 1 && r.rng.IntN(4) > 0 {
-		r.w.WakeAt(r.w.Now, r.actor)
+		r.driver.WakeAt(r.driver.Now, r.actor)
 	}
 }
 
 // Wake implements cluster.Actor.
 func (r *recreationFault) Wake() {
-	if n := r.w.Nodes[0]; r.w.Phase == cluster.PhaseSafety && n.Strike(scenario.PowerLoss) {
+	if n := r.driver.Nodes[0]; r.driver.Phase == cluster.PhaseSafety && n.Strike(scenario.PowerLoss) {
 		r.written = 0
-		r.w.Struck(scenario.PowerLoss, n.Name)
-		r.w.Reach(mark.RecreatedTopicCut)
+		r.driver.RecordFault(scenario.PowerLoss, n.Name)
+		r.driver.Reach(mark.RecreatedTopicCut)
 	}
 }

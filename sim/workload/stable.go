@@ -18,16 +18,16 @@ import (
 // bound starts after the last fault on any of those nodes. An open transaction additionally gets its timeout.
 
 const (
-	// stableBound is the bound with an instantaneous network and disks. A marker may queue behind two requests that
-	// each wait one second for another partition.
-	stableBound = 3 * Second
-	// stableTrips is the number of worst-case network and disk delays that are added to the bound.
-	stableTrips = 4
+	// stableOffsetTimeout is the bound with an instantaneous network and disks. A marker may queue behind two requests
+	// that each wait one second for another partition.
+	stableOffsetTimeout = 3 * Second
+	// stableOffsetDelays is the number of worst-case network and disk delays that are added to the bound.
+	stableOffsetDelays = 4
 )
 
 // stall is a last stable offset that is below the end of its log.
 type stall struct {
-	at     record.Offset
+	offset record.Offset
 	epochs [2]int32      // epochs of the partition and of its coordinator's partition; a change restarts the bound
 	holder oracle.Holder // the blocking transaction as first seen, or as of its commit or abort
 	since  Time
@@ -39,12 +39,12 @@ func (w *Driver) CheckStableOffsets() {
 	if n := w.Nodes[0]; w.Alone() && n.Serving() {
 		img = n.P.View.Image
 	}
-	if w.chain == nil || img == nil || w.Mixed() { // An earlier release does not expose its last stable offsets.
+	if w.pipeline == nil || img == nil || w.Mixed() { // An earlier release does not expose its last stable offsets.
 		return
 	}
 	names := []string{config.GroupsTopic}
-	for _, s := range w.chain.stages {
-		names = append(names, s.to)
+	for _, s := range w.pipeline.stages {
+		names = append(names, s.outputTopic)
 	}
 	was := w.stalls
 	w.stalls = map[stream.ID]stall{}
@@ -56,7 +56,7 @@ func (w *Driver) CheckStableOffsets() {
 	}
 }
 
-func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls map[stream.ID]stall) {
+func (w *Driver) checkStableOffset(img *image.Image, at cluster.PartitionState, stalls map[stream.ID]stall) {
 	leader := w.LeaderIn(at)
 	if leader == nil {
 		return
@@ -64,14 +64,14 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 	state, _ := leader.P.Core.Look(at.ID)
 	stable := leader.P.Core.LastStable(at.ID)
 	was, stalled := stalls[at.ID]
-	if stalled && was.holder.ID != "" && stable > was.at && w.IsAnyAway(at) {
+	if stalled && was.holder.ID != "" && stable > was.offset && w.AnyReplicaUnreachable(at) {
 		w.Reach(mark.StableAmidFaults)
 	}
 	if stable >= state.LogEnd {
 		return
 	}
-	s := stall{at: stable, holder: w.Txns.Holder(leader.Self(), at.ID, stable), since: w.Now}
-	needs := []cluster.Place{at}
+	s := stall{offset: stable, holder: w.Txns.Holder(leader.Self(), at.ID, stable), since: w.Now}
+	needs := []cluster.PartitionState{at}
 	if t, ok := img.Topic(config.TransactionsTopic); ok && s.holder.ID != "" {
 		needs = append(needs, cluster.PlaceOf(t, coordinator.PartitionFor(s.holder.ID, int32(len(t.Partitions)))))
 	}
@@ -79,7 +79,7 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 		s.epochs[i] = p.PartitionEpoch
 	}
 	switch {
-	case !stalled || was.at != s.at || was.epochs != s.epochs:
+	case !stalled || was.offset != s.offset || was.epochs != s.epochs:
 	case was.holder.Open && was.holder != s.holder:
 		s.holder.Open, s.holder.TimeoutMs = false, 0 // The transaction that is open now is the producer's next one.
 	default:
@@ -87,7 +87,7 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 	}
 	s.since = max(s.since, w.DisturbedUntil(needs))
 	w.stalls[at.ID] = s
-	if w.Now > s.since+Time(s.holder.TimeoutMs)*Millisecond+stableBound+stableTrips*w.Opt.LongestTrip() {
+	if w.Now > s.since+Time(s.holder.TimeoutMs)*Millisecond+stableOffsetTimeout+stableOffsetDelays*w.Opt.LongestTrip() {
 		w.Fail(cluster.Liveness, "L11",
 			fmt.Sprintf("%s-%d: the last stable offset on %s is stuck at %d while the log ends at %d; %s, and no "+
 				"fault has affected the nodes involved for %s", at.Topic, at.ID.Partition, leader.Name, stable,

@@ -18,7 +18,7 @@ import (
 // consumerGroup is a group as the scenario defines it. Its members subscribe to all topics of their client.
 type consumerGroup struct {
 	group   string
-	opt     *scenario.TeamOptions
+	opt     *scenario.ConsumerGroupOptions
 	members []*subscriber
 	next    int64 // gives each commit a unique offset and name
 }
@@ -27,37 +27,37 @@ type consumerGroup struct {
 // as the leader and sends heartbeats, in random request versions. It sometimes leaves, crashes, hangs or exceeds its
 // session timeout. An offsetCommitter commits its offsets.
 type subscriber struct {
-	c             *Client
-	line          *Line
-	rng           prng.Source
-	team          *consumerGroup
-	opt           *scenario.SubscriberOptions
-	name          string
-	found         bool
-	busy          bool
-	fenced        bool // another member has taken over its instance ID
-	full          bool // the group was full
-	staleRequests int  // remaining requests that it sends to a former coordinator
-	nextAt        Time
-	asked         oracle.Asked
+	client         *Client
+	line           *Line
+	rng            prng.Source
+	group          *consumerGroup
+	opt            *scenario.SubscriberOptions
+	name           string
+	hasCoordinator bool
+	busy           bool
+	fenced         bool // another member has taken over its instance ID
+	groupWasFull   bool // the group was full
+	staleRequests  int  // remaining requests that it sends to a former coordinator
+	nextAt         Time
+	lastRequest    oracle.GroupRequest
 
 	id         string
 	generation int32 // -1 if it has none
 	synced     bool
 	hangs      bool // it sends heartbeats but never requests its assignment
 	hung       bool // it has hung once after the faults, and will not again
-	joinedAt   oracle.Reign
+	joinedAt   oracle.CoordinatorTerm
 	// The generation was assigned before it joined, so no one waits for its SyncGroup.
-	late  bool
-	plan  []kmsg.SyncGroupRequestGroupAssignment // the assignment that it computed as leader
-	owned []proto.TopicPartition
+	joinedLate bool
+	plan       []kmsg.SyncGroupRequestGroupAssignment // the assignment that it computed as leader
+	owned      []proto.TopicPartition
 
 	// These fields are for the consumer protocol.
-	nextGen      bool                    // it currently uses that protocol
-	incarnations int                     // number of processes so far
-	pattern      string                  // subscription pattern, or "" to subscribe by name
-	upToDate     bool                    // the coordinator has its current state
-	target       *[]proto.TopicPartition // a received assignment that it has not applied yet
+	usesConsumerProtocol bool                    // it currently uses that protocol
+	incarnations         int                     // number of processes so far
+	pattern              string                  // subscription pattern, or "" to subscribe by name
+	upToDate             bool                    // the coordinator has its current state
+	target               *[]proto.TopicPartition // a received assignment that it has not applied yet
 }
 
 // addGroups adds the members of all groups to a client. Each uses its own connections.
@@ -65,15 +65,15 @@ func (c *Client) addGroups() {
 	for i := range c.W.Opt.Groups.Teams {
 		t := &consumerGroup{group: fmt.Sprintf("crew%d", i), opt: &c.W.Opt.Groups.Teams[i]}
 		for k := range t.opt.Members {
-			m := &subscriber{c: c, team: t, opt: &t.opt.Members[k], name: fmt.Sprintf("s%d.%d", i, k),
+			m := &subscriber{client: c, group: t, opt: &t.opt.Members[k], name: fmt.Sprintf("s%d.%d", i, k),
 				rng: scenario.Source(c.W.Opt.Seed, scenario.ForTeams+16+scenario.Purpose(16*i+k)), generation: -1,
-				nextGen: t.opt.NextGen}
+				usesConsumerProtocol: t.opt.NextGen}
 			if !t.opt.Manual {
 				m.line = c.add(m.name, m)
 				m.line.Patient = 10 * Second // JoinGroup waits for the other members.
 				t.members = append(t.members, m)
 			}
-			committer := &offsetCommitter{m: m,
+			committer := &offsetCommitter{member: m,
 				rng: scenario.Source(c.W.Opt.Seed, scenario.ForTeams+0x80+scenario.Purpose(16*i+k))}
 			committer.line = c.add(m.name+"c", committer)
 		}
@@ -84,27 +84,27 @@ func (c *Client) addGroups() {
 func (m *subscriber) heartbeatInterval() Time { return min(m.opt.Session, m.opt.Rebalance) / 4 }
 
 func (m *subscriber) Poll(now Time) kmsg.Request {
-	w := m.c.W
-	if m.busy || now < m.nextAt || !m.c.known || w.Phase > cluster.PhaseDrain || m.fenced {
+	w := m.client.W
+	if m.busy || now < m.nextAt || !m.client.known || w.Phase > cluster.PhaseDrain || m.fenced {
 		return nil
 	}
 	m.nextAt = now + m.heartbeatInterval()
-	if m.found && m.staleRequests == 0 && w.elsewhere(m.line, m.team.group) {
+	if m.hasCoordinator && m.staleRequests == 0 && w.elsewhere(m.line, m.group.group) {
 		m.staleRequests = m.rng.IntN(8)
 		return nil
 	}
 	m.staleRequests = max(m.staleRequests-1, 0)
 	req := m.next(w.Phase == cluster.PhaseSafety)
 	if req != nil {
-		m.busy, m.asked = true, w.askGroup(m.line.Ch.Node, m.team.group)
+		m.busy, m.lastRequest = true, w.recordGroupRequest(m.line.Ch.Node, m.group.group)
 	}
 	return req
 }
 
 // coordinatorTerm identifies the coordinator that the member is connected to.
-func (m *subscriber) coordinatorTerm() oracle.Reign {
+func (m *subscriber) coordinatorTerm() oracle.CoordinatorTerm {
 	n := m.line.Ch.Node
-	return m.c.W.Groups.ReignOf(n.Self(), n.Life, m.team.group)
+	return m.client.W.Groups.CoordinatorTermOf(n.Self(), n.Life, m.group.group)
 }
 
 func orEmpty(s *string) string {
@@ -116,14 +116,14 @@ func orEmpty(s *string) string {
 
 // next returns the member's next request. If erratic is true, the member may also pause, leave or crash.
 func (m *subscriber) next(erratic bool) kmsg.Request {
-	if m.found && m.nextGen {
+	if m.hasCoordinator && m.usesConsumerProtocol {
 		return m.nextHeartbeat(erratic)
 	}
 	switch {
-	case !m.found:
+	case !m.hasCoordinator:
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.SetVersion(3)
-		req.CoordinatorKey = m.team.group
+		req.CoordinatorKey = m.group.group
 		return req
 	case m.generation < 0:
 		return m.join()
@@ -135,14 +135,14 @@ func (m *subscriber) next(erratic bool) kmsg.Request {
 	case !m.synced && erratic && m.rng.IntN(m.opt.Restless) == 0:
 		m.end() // Crash before receiving the assignment.
 		return nil
-	case !m.synced && !m.hung && !m.late && m.rng.IntN(m.opt.Restless/5) == 0:
+	case !m.synced && !m.hung && !m.joinedLate && m.rng.IntN(m.opt.Restless/5) == 0:
 		m.hangs, m.hung = true, !erratic // After the faults stop, it hangs at most once.
 		return nil
 	case !m.synced:
 		return m.sync()
 	case erratic && m.rng.IntN(m.opt.Restless) == 0:
 		// It resumes late, possibly after its session has expired.
-		m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(3*m.opt.Session)))
+		m.nextAt = m.client.W.Now + Time(m.rng.N(uint64(3*m.opt.Session)))
 		return nil
 	case erratic && m.rng.IntN(m.opt.Restless) == 0:
 		return m.leave()
@@ -159,7 +159,7 @@ func (m *subscriber) next(erratic bool) kmsg.Request {
 func (m *subscriber) heartbeat() kmsg.Request {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 4)))
-	req.Group, req.Generation, req.MemberID, req.InstanceID = m.team.group, m.generation, m.id, m.instance()
+	req.Group, req.Generation, req.MemberID, req.InstanceID = m.group.group, m.generation, m.id, m.instance()
 	return req
 }
 
@@ -172,8 +172,8 @@ func (m *subscriber) instance() *string {
 
 // pickProtocol chooses the protocol of the member's next process.
 func (m *subscriber) pickProtocol() {
-	if m.team.opt.Mixed && m.c.W.Phase == cluster.PhaseSafety {
-		m.nextGen = m.rng.IntN(2) == 0
+	if m.group.opt.Mixed && m.client.W.Phase == cluster.PhaseSafety {
+		m.usesConsumerProtocol = m.rng.IntN(2) == 0
 	}
 }
 
@@ -182,21 +182,21 @@ func (m *subscriber) end() {
 	m.pickProtocol()
 	m.id, m.owned = "", nil
 	m.resetGeneration()
-	m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(2*m.opt.Session)))
+	m.nextAt = m.client.W.Now + Time(m.rng.N(uint64(2*m.opt.Session)))
 }
 
 func (m *subscriber) join() kmsg.Request {
 	req := kmsg.NewPtrJoinGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 5, 9)))
-	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = m.team.group, m.id, m.instance(), "consumer"
+	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = m.group.group, m.id, m.instance(), "consumer"
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(m.opt.Session/Millisecond), int32(m.opt.Rebalance/Millisecond)
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Generation = 3, -1
-	for i := range m.c.W.Opt.Topics {
-		meta.Topics = append(meta.Topics, m.c.W.Opt.Topics[i].Name)
+	for i := range m.client.W.Opt.Topics {
+		meta.Topics = append(meta.Topics, m.client.W.Opt.Topics[i].Name)
 	}
 	name := "range"
-	if m.team.opt.Cooperative {
+	if m.group.opt.Cooperative {
 		name = "cooperative-sticky"
 		for _, t := range byTopic(m.owned) {
 			meta.OwnedPartitions = append(meta.OwnedPartitions, kmsg.ConsumerMemberMetadataOwnedPartition(t))
@@ -211,7 +211,7 @@ func (m *subscriber) join() kmsg.Request {
 func (m *subscriber) sync() kmsg.Request {
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 4)))
-	req.Group, req.Generation, req.MemberID, req.InstanceID = m.team.group, m.generation, m.id, m.instance()
+	req.Group, req.Generation, req.MemberID, req.InstanceID = m.group.group, m.generation, m.id, m.instance()
 	req.GroupAssignment = m.plan
 	return req
 }
@@ -219,7 +219,7 @@ func (m *subscriber) sync() kmsg.Request {
 func (m *subscriber) leave() kmsg.Request {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 5)))
-	req.Group = m.team.group
+	req.Group = m.group.group
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: m.instance()}}
 	m.id, m.owned = "", nil
 	m.resetGeneration()
@@ -233,25 +233,25 @@ func (m *subscriber) resetGeneration() {
 
 func (m *subscriber) Answered(req kmsg.Request, resp kmsg.Response) {
 	m.busy = false
-	w := m.c.W
+	w := m.client.W
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
-		m.found = errcode.Code(a.ErrorCode) == errcode.None
+		m.hasCoordinator = errcode.Code(a.ErrorCode) == errcode.None
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		m.onConsumerHeartbeat(req.(*kmsg.ConsumerGroupHeartbeatRequest), a)
 	case *kmsg.JoinGroupResponse:
-		m.joined(a)
+		m.onJoined(a)
 	case *kmsg.SyncGroupResponse:
 		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
 			q := req.(*kmsg.SyncGroupRequest)
-			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a SyncGroup request")
+			w.Groups.CheckMember(&m.lastRequest, q.MemberID, q.Generation, "a SyncGroup request")
 			w.Groups.CheckAssigned(q.Group, q.MemberID, q.Generation, a.MemberAssignment)
 			m.applyAssignment(oracle.AssignedIn(a.MemberAssignment))
 		}
 	case *kmsg.HeartbeatResponse:
 		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
 			q := req.(*kmsg.HeartbeatRequest)
-			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat request")
+			w.Groups.CheckMember(&m.lastRequest, q.MemberID, q.Generation, "a Heartbeat request")
 		}
 	}
 }
@@ -266,18 +266,18 @@ func (m *subscriber) handleError(code errcode.Code) {
 		m.staleRequests = 0
 		return
 	case fencedInstance: // One of the two members must go. After the faults stop, it does not return.
-		m.fenced = m.c.W.Phase != cluster.PhaseSafety
+		m.fenced = m.client.W.Phase != cluster.PhaseSafety
 		m.end()
 		return
 	case groupFull:
-		m.full = true
+		m.groupWasFull = true
 		m.end()
 		return
 	case unknownMember:
 		m.id, m.owned = "", nil
 	}
 	m.resetGeneration()
-	m.nextAt = m.c.W.Now
+	m.nextAt = m.client.W.Now
 }
 
 // These error codes are specific to group members.
@@ -288,18 +288,18 @@ const (
 	fencedInstance   = errcode.FencedInstanceID
 )
 
-func (m *subscriber) joined(a *kmsg.JoinGroupResponse) {
+func (m *subscriber) onJoined(a *kmsg.JoinGroupResponse) {
 	switch code := errcode.Code(a.ErrorCode); code {
 	case errcode.None:
-		m.id, m.generation, m.synced, m.plan, m.full = a.MemberID, a.Generation, false, nil, false
-		m.late = m.c.W.Groups.Assigned(m.team.group, a.Generation)
+		m.id, m.generation, m.synced, m.plan, m.groupWasFull = a.MemberID, a.Generation, false, nil, false
+		m.joinedLate = m.client.W.Groups.Assigned(m.group.group, a.Generation)
 		m.joinedAt = m.coordinatorTerm()
 		if a.LeaderID == a.MemberID && !a.SkipAssignment {
 			m.plan = m.assign(a.Members)
 		}
-		m.nextAt = m.c.W.Now
+		m.nextAt = m.client.W.Now
 	case memberIDRequired:
-		m.id, m.nextAt = a.MemberID, m.c.W.Now
+		m.id, m.nextAt = a.MemberID, m.client.W.Now
 	default:
 		m.handleError(code)
 	}
@@ -323,7 +323,7 @@ func (m *subscriber) assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncG
 		return cmp.Or(cmp.Compare(orEmpty(a.InstanceID), orEmpty(b.InstanceID)), cmp.Compare(a.MemberID, b.MemberID))
 	})
 	parts := make([][]proto.TopicPartition, len(members))
-	for i, tp := range m.c.W.partitions() {
+	for i, tp := range m.client.W.partitions() {
 		to := i % len(members)
 		if has, owned := owner[tp]; !owned || has == members[to].MemberID {
 			parts[to] = append(parts[to], tp)
@@ -344,9 +344,9 @@ func (m *subscriber) assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncG
 func (m *subscriber) applyAssignment(list []proto.TopicPartition) {
 	revokes := slices.ContainsFunc(m.owned, func(tp proto.TopicPartition) bool { return !slices.Contains(list, tp) })
 	m.owned, m.synced = list, true
-	if m.team.opt.Cooperative && revokes {
+	if m.group.opt.Cooperative && revokes {
 		m.resetGeneration()
-		m.nextAt = m.c.W.Now
+		m.nextAt = m.client.W.Now
 	}
 }
 
@@ -357,11 +357,11 @@ func (m *subscriber) Deadline(now Time) (Time, bool) { return m.nextAt, m.nextAt
 // Unfinished requires that all live members that fit into the group are in one generation, and that each partition is
 // assigned exactly once (oracle G5).
 func (m *subscriber) Unfinished() string {
-	t, w := m.team, m.c.W
+	t, w := m.group, m.client.W
 	if t.members[0] != m {
 		return "" // The first member reports for the whole group.
 	}
-	why := t.unstable()
+	why := t.describeInstability()
 	longest := scenario.ConsumerSession
 	for _, o := range t.members {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
@@ -379,13 +379,14 @@ func (m *subscriber) Unfinished() string {
 // stabilizeBound is how long a group may take to stabilize, in addition to its members' timeouts.
 const stabilizeBound = 30 * Second
 
-func (t *consumerGroup) unstable() string {
+func (t *consumerGroup) describeInstability() string {
 	generation, taken := int32(-1), map[proto.TopicPartition]int{}
 	for _, m := range t.members {
 		switch {
-		case m.fenced, m.full:
+		case m.fenced, m.groupWasFull:
 			continue
-		case !m.synced || m.target != nil || m.nextGen && !m.upToDate || generation >= 0 && m.generation != generation:
+		case !m.synced || m.target != nil || m.usesConsumerProtocol && !m.upToDate ||
+			generation >= 0 && m.generation != generation:
 			return fmt.Sprintf(
 				"group %s has not finished rebalancing: member %s is in generation %d (assignment received=%t)",
 				t.group, m.name, m.generation, m.synced)
@@ -395,14 +396,14 @@ func (t *consumerGroup) unstable() string {
 			taken[tp]++
 		}
 	}
-	for _, tp := range t.members[0].c.W.partitions() {
+	for _, tp := range t.members[0].client.W.partitions() {
 		if generation >= 0 && taken[tp] != 1 {
 			return fmt.Sprintf("group %s has not finished rebalancing: in generation %d, %d members own %s-%d, "+
 				"expected exactly one owner",
 				t.group, generation, taken[tp], tp.Topic, tp.Partition)
 		}
 	}
-	if generation < 0 && slices.ContainsFunc(t.members, func(m *subscriber) bool { return m.full }) {
+	if generation < 0 && slices.ContainsFunc(t.members, func(m *subscriber) bool { return m.groupWasFull }) {
 		return t.group + " has no members, but the coordinator rejects new members as if the group were full"
 	}
 	return ""

@@ -23,7 +23,7 @@ func (m *subscriber) nextHeartbeat(erratic bool) kmsg.Request {
 	switch {
 	case m.generation > 0 && erratic && m.rng.IntN(m.opt.Restless) == 0:
 		// It resumes late, possibly after its session has expired.
-		m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(3*Second)))
+		m.nextAt = m.client.W.Now + Time(m.rng.N(uint64(3*Second)))
 		return nil
 	case m.generation > 0 && erratic && m.rng.IntN(m.opt.Restless) == 0:
 		epoch := int32(-1)
@@ -35,7 +35,7 @@ func (m *subscriber) nextHeartbeat(erratic bool) kmsg.Request {
 		return req
 	case erratic && m.rng.IntN(m.opt.Restless) == 0:
 		m.forget()
-		m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(Second)))
+		m.nextAt = m.client.W.Now + Time(m.rng.N(uint64(Second)))
 		return nil
 	case erratic && m.rng.IntN(m.opt.Restless/2) == 0, !erratic && m.pattern == matchesNothing:
 		m.subscribe(erratic)
@@ -56,12 +56,12 @@ func (m *subscriber) nextHeartbeat(erratic bool) kmsg.Request {
 		if m.pattern == "" {
 			req.SubscribedTopicNames = m.topicNames()
 		}
-		if m.team.opt.Assignor != "" {
-			req.ServerAssignor = &m.team.opt.Assignor
+		if m.group.opt.Assignor != "" {
+			req.ServerAssignor = &m.group.opt.Assignor
 		}
 		req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 		for _, t := range byTopic(m.owned) {
-			id, _ := m.c.W.topicID(t.Topic)
+			id, _ := m.client.W.topicID(t.Topic)
 			req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: id, Partitions: t.Partitions})
 		}
 	}
@@ -71,7 +71,7 @@ func (m *subscriber) nextHeartbeat(erratic bool) kmsg.Request {
 func (m *subscriber) newHeartbeat(epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.SetVersion(1)
-	req.Group, req.MemberID, req.MemberEpoch, req.InstanceID = m.team.group, m.id, epoch, m.instance()
+	req.Group, req.MemberID, req.MemberEpoch, req.InstanceID = m.group.group, m.id, epoch, m.instance()
 	return req
 }
 
@@ -86,15 +86,16 @@ func (m *subscriber) subscribe(erratic bool) {
 		m.pattern == matchesNothing {
 		m.pattern = ""
 	}
-	if m.pattern != "" && m.c.W.Mixed() { // The earlier release panics on a topic that only an unused pattern matches.
+	// The earlier release panics on a topic that only an unused pattern matches.
+	if m.pattern != "" && m.client.W.Mixed() {
 		m.pattern = "t.*"
 	}
 }
 
 // topicNames returns the names of all topics.
 func (m *subscriber) topicNames() (names []string) {
-	for i := range m.c.W.Opt.Topics {
-		names = append(names, m.c.W.Opt.Topics[i].Name)
+	for i := range m.client.W.Opt.Topics {
+		names = append(names, m.client.W.Opt.Topics[i].Name)
 	}
 	return names
 }
@@ -119,8 +120,8 @@ func (w *Driver) startGroupOracle() {
 		}})
 }
 
-// askGroup notifies the oracle that a node is about to receive a request for a group.
-func (w *Driver) askGroup(n *cluster.Node, group string) oracle.Asked {
+// recordGroupRequest notifies the oracle that a node is about to receive a request for a group.
+func (w *Driver) recordGroupRequest(n *cluster.Node, group string) oracle.GroupRequest {
 	if n.P == nil {
 		return w.Groups.Ask(n.Self(), group, nil, nil)
 	}
@@ -145,7 +146,7 @@ func (m *subscriber) onConsumerHeartbeat(
 	if req.MemberEpoch < 0 || req.MemberID != m.id {
 		return // The response is for an earlier incarnation.
 	}
-	w := m.c.W
+	w := m.client.W
 	code := errcode.Code(a.ErrorCode)
 	// A classic group has more members than the consumer protocol allows.
 	if code == noSuchGroup && strings.Contains(orEmpty(a.ErrorMessage), "maximum size") {
@@ -161,7 +162,7 @@ func (m *subscriber) onConsumerHeartbeat(
 		return
 	// The previous member must time out first. After the faults, one of two live members with the same ID stops.
 	case unreleasedInstance:
-		m.fenced = w.Phase != cluster.PhaseSafety && m.team.hasInstance(m.opt.Instance, m)
+		m.fenced = w.Phase != cluster.PhaseSafety && m.group.hasInstance(m.opt.Instance, m)
 		return
 	case unknownMember, fencedEpoch, noSuchGroup: // This also happens if the group was deleted in the meantime.
 		m.owned, m.target, m.upToDate = nil, nil, false
@@ -172,17 +173,17 @@ func (m *subscriber) onConsumerHeartbeat(
 		m.forget()
 		return
 	case groupFull:
-		m.full = true
+		m.groupWasFull = true
 		m.forget()
 		return
 	default:
 		w.Fail(cluster.Correctness, "answers", fmt.Sprintf("group %s: a heartbeat from %s in epoch %d returned the "+
 			"unexpected error %s: %s",
-			m.team.group, m.id, req.MemberEpoch, code, orEmpty(a.ErrorMessage)))
+			m.group.group, m.id, req.MemberEpoch, code, orEmpty(a.ErrorMessage)))
 		return
 	}
-	m.generation, m.upToDate, m.synced, m.full = a.MemberEpoch, true, true, false
-	w.Groups.CheckConsumer(m.team.group, m.id, a.MemberEpoch, m.asked.Call)
+	m.generation, m.upToDate, m.synced, m.groupWasFull = a.MemberEpoch, true, true, false
+	w.Groups.CheckConsumer(m.group.group, m.id, a.MemberEpoch, m.lastRequest.Call)
 	if a.Assignment == nil {
 		return
 	}

@@ -14,19 +14,19 @@ import (
 	"odradek/sim/scenario"
 )
 
-// tenantLine is part of the name of every tenant connection, and is the name of the tenants' shared user.
-const tenantLine = "tenant"
+// tenantName is part of the name of every tenant connection, and is the name of the tenants' shared user.
+const tenantName = "tenant"
 
 // isTenant reports whether a connection belongs to a tenant.
-func isTenant(l *Line) bool { return strings.Contains(l.Name, tenantLine) }
+func isTenant(l *Line) bool { return strings.Contains(l.Name, tenantName) }
 
 func (c *Client) addTenants() {
-	admin := &quotaAdmin{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+1)}
+	admin := &quotaAdmin{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+1)}
 	c.add("q", admin).to = func() string { return scenario.Pick(&admin.rng, c.W.Bootstrap()...) }
 	for i := range c.W.Opt.Quotas.Tenants {
-		t := &tenant{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+2+scenario.Purpose(i))}
+		t := &tenant{client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+2+scenario.Purpose(i))}
 		t.reads, t.backsOff = t.rng.IntN(3) == 0, t.rng.IntN(2) == 0
-		l := c.add(fmt.Sprint(tenantLine, i), t)
+		l := c.add(fmt.Sprint(tenantName, i), t)
 		l.to = func() string { return scenario.Pick(&t.rng, c.W.Bootstrap()...) }
 		l.Patient += tenantExtraTimeout
 		admin.clients = append(admin.clients, l.Name)
@@ -35,7 +35,7 @@ func (c *Client) addTenants() {
 
 // quotaAdmin sets, changes and removes quotas.
 type quotaAdmin struct {
-	c       *Client
+	client  *Client
 	rng     prng.Source
 	clients []string // the tenants' client IDs
 	nextAt  Time
@@ -43,22 +43,22 @@ type quotaAdmin struct {
 }
 
 func (l *quotaAdmin) Poll(now Time) kmsg.Request {
-	if l.busy || now < l.nextAt || l.c.W.Phase != cluster.PhaseSafety {
+	if l.busy || now < l.nextAt || l.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	l.busy, l.nextAt = true, now+1+Time(l.rng.N(uint64(l.c.W.Opt.Quotas.Every)))
+	l.busy, l.nextAt = true, now+1+Time(l.rng.N(uint64(l.client.W.Opt.Quotas.Every)))
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	req.Version = int16(l.rng.IntN(2))
 	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User,
-		Name: scenario.Pick(&l.rng, kmsg.StringPtr(tenantLine), nil)}
+		Name: scenario.Pick(&l.rng, kmsg.StringPtr(tenantName), nil)}
 	client := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.ClientID,
-		Name: scenario.Pick(&l.rng, kmsg.StringPtr(scenario.Pick(&l.rng, l.clients...)), &l.c.name, nil)}
+		Name: scenario.Pick(&l.rng, kmsg.StringPtr(scenario.Pick(&l.rng, l.clients...)), &l.client.name, nil)}
 	e := kmsg.AlterClientQuotasRequestEntry{
 		Entity: scenario.Pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client},
 			{user, client}}...)}
 	// The quota is 2^power bytes per second. It must be high enough for the scenario's own clients to finish.
 	power := scenario.Pick[uint64](&l.rng, 14, 17)
-	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
+	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantName) {
 		power = scenario.Pick[uint64](&l.rng, 12, 13, 14)
 	}
 	for _, key := range quota.Keys[:quota.Request] {
@@ -73,7 +73,7 @@ func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	l.busy = false
 	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
 	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
-		l.c.W.Fail(cluster.Correctness, "metadata",
+		l.client.W.Fail(cluster.Correctness, "metadata",
 			fmt.Sprintf("an AlterClientQuotas request returned the unexpected error %v",
 				code))
 	}
@@ -88,7 +88,7 @@ func (l *quotaAdmin) Unfinished() string { return "" }
 // tenant uses as much bandwidth as it can. It repeatedly reads a topic from the start, or produces to a topic that does
 // not exist. Those bytes count against the quota without affecting the record oracles.
 type tenant struct {
-	c         *Client
+	client    *Client
 	rng       prng.Source
 	reads     bool
 	backsOff  bool // it honors the throttle time
@@ -114,20 +114,21 @@ func (t *tenant) Poll(now Time) kmsg.Request {
 		p.PartitionMaxBytes = 3000
 		req := kmsg.NewPtrFetchRequest()
 		req.Version, req.SessionEpoch = 11, -1
-		req.Topics = []kmsg.FetchRequestTopic{{Topic: t.c.topic.Name, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+		req.Topics = []kmsg.FetchRequestTopic{{Topic: t.client.topic.Name,
+			Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 		return req
 	}
 	return &kmsg.ProduceRequest{Version: 8, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
-		Topic:      tenantLine,
+		Topic:      tenantName,
 		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, scenario.Between(&t.rng, 100, 6000))}}}}}
 }
 
 func (t *tenant) Answered(_ kmsg.Request, resp kmsg.Response) {
-	t.busy, t.nextAt = false, t.c.W.Now+Time(t.rng.N(uint64(30*Millisecond)))
+	t.busy, t.nextAt = false, t.client.W.Now+Time(t.rng.N(uint64(30*Millisecond)))
 	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.backsOff {
 		t.nextAt += Time(ms) * Millisecond
 	}
-	if t.c.W.Phase > cluster.PhaseSafety {
+	if t.client.W.Phase > cluster.PhaseSafety {
 		t.responses++
 	}
 }

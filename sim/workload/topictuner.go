@@ -13,14 +13,14 @@ import (
 // internalTopicTuner gives the coordinator topics small segments as soon as they exist. They are then compacted while
 // groups and transactional IDs come and go, and coordinators load logs with gaps.
 type internalTopicTuner struct {
-	c      *Client
+	client *Client
 	topics []string // topics that have not been altered yet
 	nextAt Time
 	busy   bool
 }
 
 func (c *Client) addTopicTuner() {
-	s := &internalTopicTuner{c: c, topics: []string{config.GroupsTopic}}
+	s := &internalTopicTuner{client: c, topics: []string{config.GroupsTopic}}
 	if c.W.Opt.Txns.Version > 0 {
 		s.topics = append(s.topics, config.TransactionsTopic)
 	}
@@ -28,8 +28,8 @@ func (c *Client) addTopicTuner() {
 }
 
 func (s *internalTopicTuner) Poll(now Time) kmsg.Request {
-	w := s.c.W
-	if s.busy || now < s.nextAt || len(s.topics) == 0 || !s.c.known || w.Phase != cluster.PhaseSafety {
+	w := s.client.W
+	if s.busy || now < s.nextAt || len(s.topics) == 0 || !s.client.known || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	s.busy, s.nextAt = true, now+200*Millisecond
@@ -54,8 +54,8 @@ func alterTopic(topic string, set ...string) kmsg.Request {
 	return req
 }
 
-// altered reports whether such a request succeeded. A non-retriable error ends the run.
-func (w *Driver) altered(resp kmsg.Response) bool {
+// alterSucceeded reports whether such a request succeeded. A non-retriable error ends the run.
+func (w *Driver) alterSucceeded(resp kmsg.Response) bool {
 	r := &resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
 	switch code := errcode.Code(r.ErrorCode); code {
 	case errcode.None:
@@ -70,7 +70,7 @@ func (w *Driver) altered(resp kmsg.Response) bool {
 }
 
 func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.busy = false; s.c.W.altered(resp) {
+	if s.busy = false; s.client.W.alterSucceeded(resp) {
 		s.topics = s.topics[1:]
 	}
 }

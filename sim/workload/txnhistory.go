@@ -4,16 +4,16 @@ import "odradek/linearizability"
 
 // idAcquisition holds the event numbers at which a process requested its transactional ID and received it.
 type idAcquisition struct {
-	a             *txnWorker
-	call, granted int64
+	worker             *txnWorker
+	requested, granted int64
 }
 
 // recordAcquisition runs when a transaction starts, and records that the process owns its transactional ID. A process
 // acquires the ID with its first transaction. As in Kafka, an expired ID has no owner, so any process that then
 // requests a new epoch acquires it, even a zombie.
 func (a *txnWorker) recordAcquisition() {
-	t, w := a.slot.chain, a.p.w
-	if a.count == 0 {
+	t, w := a.slot.pipeline, a.program.w
+	if a.txnCount == 0 {
 		t.acquisitions = append(t.acquisitions, idAcquisition{a, a.beganAt, w.Past.event()})
 	} else if a.initSentAt > 0 && w.Opt.Hardships.Expires {
 		t.acquisitions = append(t.acquisitions, idAcquisition{a, a.initSentAt, w.Past.event()})
@@ -27,16 +27,16 @@ type txnTimes struct {
 }
 
 // history returns the transactions as the applications observed them, and the reads of the checking consumer.
-func (t *txnChain) history() (h linearizability.History) {
+func (t *txnPipeline) history() (h linearizability.History) {
 	for _, taken := range t.acquisitions {
-		h = append(h, taken.a.operation(linearizability.TxnInit, nil, taken.call, taken.granted))
+		h = append(h, taken.worker.operation(linearizability.TxnInit, nil, taken.requested, taken.granted))
 	}
-	for i, x := range t.order {
+	for i, x := range t.attemptOrder {
 		number, now := []uint64{uint64(i) + 1}, &x.times
-		h = append(h, x.by.operation(linearizability.TxnBegin, number, now.began, now.began))
+		h = append(h, x.worker.operation(linearizability.TxnBegin, number, now.began, now.began))
 		switch {
 		case x.commitSent:
-			commit := x.by.operation(linearizability.TxnCommit, number, now.endSent, now.ended)
+			commit := x.worker.operation(linearizability.TxnCommit, number, now.endSent, now.ended)
 			switch x.outcome {
 			case outcomeAborted:
 				commit.Outcome = linearizability.Fail
@@ -45,11 +45,11 @@ func (t *txnChain) history() (h linearizability.History) {
 			}
 			h = append(h, commit)
 		case x.outcome == outcomeAborted:
-			h = append(h, x.by.operation(linearizability.TxnAbort, number, now.endSent, now.ended))
+			h = append(h, x.worker.operation(linearizability.TxnAbort, number, now.endSent, now.ended))
 		}
-		if x.seen > 0 {
-			read := x.by.operation(linearizability.TxnRead, number, now.read, now.read)
-			read.Process = t.p.process()
+		if x.recordsRead > 0 {
+			read := x.worker.operation(linearizability.TxnRead, number, now.read, now.read)
+			read.Process = t.program.process()
 			h = append(h, read)
 		}
 	}
@@ -57,7 +57,7 @@ func (t *txnChain) history() (h linearizability.History) {
 }
 
 func (a *txnWorker) operation(op linearizability.Kind, number []uint64, call, ret int64) linearizability.Operation {
-	return linearizability.Operation{Op: op, Process: a.p.process(), ID: a.slot.name, Values: number, Call: call,
+	return linearizability.Operation{Op: op, Process: a.program.process(), ID: a.slot.name, Values: number, Call: call,
 		Return: ret, Outcome: linearizability.OK}
 }
 
@@ -66,9 +66,9 @@ func (p *program) process() int { return len(p.w.Opt.Clients) + len(p.w.Opt.Topi
 
 // isChecked reports whether the transactions of an ID are included in the history check. They are not if a delayed
 // request affected them, which transaction.version 1 allows.
-func (t *txnChain) isChecked(id string) bool {
-	for _, x := range t.order {
-		if t.isExempt(x) && x.by.slot.name == id {
+func (t *txnPipeline) isChecked(id string) bool {
+	for _, x := range t.attemptOrder {
+		if t.isExempt(x) && x.worker.slot.name == id {
 			return false
 		}
 	}

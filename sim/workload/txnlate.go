@@ -14,8 +14,8 @@ import (
 // and continues. The stalled request then arrives after all. With transaction.version 1, nothing in it identifies the
 // transaction, so it applies to the next one (KAFKA-17754). With version 2, each transaction has its own epoch.
 
-// Known is an anomaly that transaction.version 1 allows.
-type Known struct {
+// KnownAnomaly is an anomaly that transaction.version 1 allows.
+type KnownAnomaly struct {
 	Anomaly string // the name of one of the anomalies below
 	Text    string
 }
@@ -42,23 +42,23 @@ const (
 	endTxnKey        api.Key = 26
 )
 
-// sends records the transaction to which a request belongs, and sometimes delays the request.
-func (a *txnWorker) sends(l *programLink, key api.Key, correlation int32) {
+// onSend records the transaction to which a request belongs, and sometimes delays the request.
+func (a *txnWorker) onSend(l *programLink, key api.Key, correlation int32) {
 	if key == api.InitProducerID && a.initSentAt == 0 {
-		a.initSentAt = a.p.w.Past.event()
+		a.initSentAt = a.program.w.Past.event()
 	}
 	if a.attempt == nil || !slices.Contains(txnKeys, key) {
 		return
 	}
 	l.inFlight = append(l.inFlight, txnRequest{correlation, a.attempt})
-	w, t := a.p.w, a.slot.chain
+	w, t := a.program.w, a.slot.pipeline
 	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != endTxnKey || w.Phase != cluster.PhaseSafety ||
-		l.late || t.delayRNG.IntN(n) > 0 {
+		l.delayed || t.delayRNG.IntN(n) > 0 {
 		return
 	}
-	l.late = true
+	l.delayed = true
 	t.delayed = append(t.delayed, delayedConn{l.ch, a.attempt})
-	w.Note(a.p.name, "the simulator delays the requests on connection "+l.ch.Name)
+	w.Note(a.program.name, "the simulator delays the requests on connection "+l.ch.Name)
 	l.ch.Stall(false, maxRequestDelay)
 }
 
@@ -73,9 +73,9 @@ type delayedConn struct {
 }
 
 // releaseDelayed lets stalled requests arrive while their application is in its next transaction.
-func (t *txnChain) releaseDelayed(a *txnWorker) {
+func (t *txnPipeline) releaseDelayed(a *txnWorker) {
 	t.delayed = slices.DeleteFunc(t.delayed, func(h delayedConn) bool {
-		if h.attempt == a.attempt || !h.attempt.over || h.ch.End.(*programLink).of != a.p {
+		if h.attempt == a.attempt || !h.attempt.finished || h.ch.End.(*programLink).program != a.program {
 			return false
 		}
 		h.ch.Release(1 +
@@ -92,7 +92,7 @@ func (l *programLink) Arrives(correlation int32) {
 	}
 	of := l.inFlight[i].attempt
 	l.inFlight = slices.Delete(l.inFlight, i, i+1)
-	if a := l.of.app.(*txnWorker); of.over {
+	if a := l.program.app.(*txnWorker); of.finished {
 		a.arrivedLate(of)
 	}
 }
@@ -100,58 +100,58 @@ func (l *programLink) Arrives(correlation int32) {
 // arrivedLate handles a request that arrived after its transaction had ended. It may apply to the open transaction or
 // to the next one.
 func (a *txnWorker) arrivedLate(of *txnAttempt) {
-	w := a.p.w
+	w := a.program.w
 	if a.attempt == of {
-		a.late = true
+		a.affectedByDelay = true
 		return
 	}
 	w.Reach(mark.TxnLate)
-	w.Note(a.p.name, fmt.Sprintf("a delayed request of transaction %s arrives during transaction %s", of.name,
+	w.Note(a.program.name, fmt.Sprintf("a delayed request of transaction %s arrives during transaction %s", of.name,
 		a.attempt.name))
-	a.slot.chain.markAffected(a.attempt)
+	a.slot.pipeline.markAffected(a.attempt)
 }
 
 // mayBeOutOfSync reports whether a delayed request may have left the coordinator in a different transaction than the
 // application.
 func (a *txnWorker) mayBeOutOfSync() bool {
-	return a.slot.chain.isV1() && (a.late || a.attempt != nil && a.attempt.late)
+	return a.slot.pipeline.isV1() && (a.affectedByDelay || a.attempt != nil && a.attempt.affectedByDelay)
 }
 
 // markAffected records that a delayed request may have affected a transaction, and therefore also all later stages.
-func (t *txnChain) markAffected(x *txnAttempt) {
-	x.late = true
+func (t *txnPipeline) markAffected(x *txnAttempt) {
+	x.affectedByDelay = true
 	for i := slices.Index(t.stages, x.stage); i < len(t.stages); i++ {
-		t.stages[i].late = true
+		t.stages[i].affectedByDelay = true
 	}
 }
 
 // isExempt reports whether a transaction is exempt from the checks.
-func (t *txnChain) isExempt(x *txnAttempt) bool { return t.isV1() && x.late }
+func (t *txnPipeline) isExempt(x *txnAttempt) bool { return t.isV1() && x.affectedByDelay }
 
 // EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
-func (t *txnChain) EndedLate(txn string) {
+func (t *txnPipeline) EndedLate(txn string) {
 	if x := t.attempts[txn]; x != nil {
 		t.markAffected(x)
 	}
 }
 
 // Mixed reports whether the records of two transactions may have been merged into one.
-func (t *txnChain) Mixed(one, other string) bool {
+func (t *txnPipeline) Mixed(one, other string) bool {
 	a, b := t.attempts[one], t.attempts[other]
-	return t.isV1() && (a != nil && a.late || b != nil && b.late)
+	return t.isV1() && (a != nil && a.affectedByDelay || b != nil && b.affectedByDelay)
 }
 
 // isV1 reports whether the applications use transaction.version 1.
-func (t *txnChain) isV1() bool { return t.w.Opt.Txns.Version < 2 }
+func (t *txnPipeline) isV1() bool { return t.driver.Opt.Txns.Version < 2 }
 
 // reportAnomaly handles a transaction whose visible records contradict its outcome. That is a violation, unless the
 // protocol version allows a delayed request to cause it.
-func (t *txnChain) reportAnomaly(x *txnAttempt, anomaly, format string, args ...any) {
+func (t *txnPipeline) reportAnomaly(x *txnAttempt, anomaly, format string, args ...any) {
 	text := x.name + " " + fmt.Sprintf(format, args...)
 	if !t.isExempt(x) {
-		t.w.Fail(cluster.Correctness, "T1", anomaly+": "+text)
+		t.driver.Fail(cluster.Correctness, "T1", anomaly+": "+text)
 		return
 	}
-	t.known = append(t.known, Known{anomaly, text})
-	t.w.Note("world", "known anomaly of transaction.version 1: "+anomaly+": "+text)
+	t.knownAnomalies = append(t.knownAnomalies, KnownAnomaly{anomaly, text})
+	t.driver.Note("world", "known anomaly of transaction.version 1: "+anomaly+": "+text)
 }

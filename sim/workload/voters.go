@@ -23,7 +23,7 @@ import (
 // voterScenario is the state of a scenario whose voters change: every disk that each controller has had, and the
 // operators.
 type voterScenario struct {
-	w         *Driver
+	driver    *Driver
 	opt       *scenario.VoterOptions
 	rng       prng.Source
 	disks     [][]*controllerDisk // per node; the first disk is the installed one
@@ -46,7 +46,7 @@ type controllerDisk struct {
 
 // startVoterChanges formats the disks and starts the operators.
 func (w *Driver) startVoterChanges() {
-	c := &voterScenario{w: w, opt: &w.Opt.Voters, rng: scenario.Source(w.Opt.Seed, scenario.ForVoters+1)}
+	c := &voterScenario{driver: w, opt: &w.Opt.Voters, rng: scenario.Source(w.Opt.Seed, scenario.ForVoters+1)}
 	w.Voting, w.Membership = c, c
 	var first oracle.Voters
 	var initial []image.Voter
@@ -70,7 +70,7 @@ func (w *Driver) startVoterChanges() {
 		if i < len(initial) && len(initial) > 1 {
 			file = new(metadata.FirstVoters(initial, scenario.WallBase))
 		}
-		c.insert(n, c.formatted(c.disks[i][0], file))
+		c.insert(n, c.newFormattedDisk(c.disks[i][0], file))
 		w.Quorum.Swapped(c.disks[i][0].Voter, nil)
 	}
 	for i := range 2 {
@@ -81,16 +81,17 @@ func (w *Driver) startVoterChanges() {
 	}
 }
 
-// formatted returns a newly formatted disk, optionally with one file in its metadata log directory.
-func (c *voterScenario) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk {
-	disk := oracle.NewDisk(memory.New(), 1, int(c.w.Opt.Journal.Part))
+// newFormattedDisk returns a newly formatted disk, optionally with one file in its metadata log directory.
+func (c *voterScenario) newFormattedDisk(d *controllerDisk, file *contract.Store) *oracle.Disk {
+	disk := oracle.NewDisk(memory.New(), 1, int(c.driver.Opt.Journal.Part))
 	dir := segment.OpenDir(disk.Mount(), 0)
 	var err error
 	if file != nil {
 		err = dir.WriteFirstFile(*file)
 	}
 	if err == nil {
-		err = dir.WriteProperties(segment.Properties{ClusterID: c.w.Cluster, NodeID: d.ID, DirectoryID: d.Directory})
+		err = dir.WriteProperties(segment.Properties{ClusterID: c.driver.Cluster, NodeID: d.ID,
+			DirectoryID: d.Directory})
 	}
 	if err != nil {
 		panic("the simulator cannot format a disk: " + err.Error())
@@ -111,7 +112,7 @@ func (c *voterScenario) insert(n *cluster.Node, disk *oracle.Disk) (out *oracle.
 // Identity returns a node's quorum configuration. voters lists all controllers.
 func (c *voterScenario) Identity(n *cluster.Node, voters []string) []contract.KeyValue {
 	var servers []string
-	for _, v := range c.w.Voters() {
+	for _, v := range c.driver.Voters() {
 		servers = append(servers, v.Address(true))
 	}
 	list := []contract.KeyValue{{Key: "controller.quorum.bootstrap.servers", Value: strings.Join(servers, ",")},
@@ -120,7 +121,7 @@ func (c *voterScenario) Identity(n *cluster.Node, voters []string) []contract.Ke
 	case d.static:
 		list[1].Value = strings.Join(voters[:c.opt.First], ",")
 	// Model the first node of a cluster that was not planned to grow.
-	case d.standalone && !c.opt.Asks && c.w.Opt.Seed%2 == 0:
+	case d.standalone && !c.opt.Asks && c.driver.Opt.Seed%2 == 0:
 		return list[1:]
 	}
 	return list
@@ -136,9 +137,9 @@ func (c *voterScenario) Start(n *cluster.Node) contract.QuorumStart {
 // Swaps gives a stopped controller another disk, either empty or one that it had before. It reports whether the node
 // can start. A dynamic quorum tolerates this at any time.
 func (c *voterScenario) Swaps(n *cluster.Node) bool {
-	disks, static := c.disks[n.ID], c.w.Quorum.Committed().Static()
+	disks, static := c.disks[n.ID], c.driver.Quorum.Committed().Static()
 	switch {
-	case c.w.Opt.Nodes[n.ID].Broker: // Other profiles test the effect on partitions.
+	case c.driver.Opt.Nodes[n.ID].Broker: // Other profiles test the effect on partitions.
 		return true
 	case static && (!disks[0].static || c.opt.First < 3):
 		return true
@@ -154,12 +155,12 @@ func (c *voterScenario) Swaps(n *cluster.Node) bool {
 	var file *contract.Store
 	if d.static {
 		file = &contract.Store{Slot: contract.ReplacesSlot, Bytes: []byte("lost")}
-		c.w.Reach(mark.StaticReplaced)
+		c.driver.Reach(mark.StaticReplaced)
 	}
-	disks[0].lost, d.removed = static, c.formatted(d, file)
+	disks[0].lost, d.removed = static, c.newFormattedDisk(d, file)
 	c.disks[n.ID] = append(disks, d)
 	c.swap(n, len(disks))
-	c.w.Reach(mark.VoterWiped)
+	c.driver.Reach(mark.VoterWiped)
 	return true
 }
 
@@ -168,7 +169,7 @@ func (c *voterScenario) Swaps(n *cluster.Node) bool {
 // and no message from the stopped node may be in flight. Reaching that state takes seconds, which is less than a real
 // disk replacement takes.
 func (c *voterScenario) staticAllowsSwap(n *cluster.Node, static bool) bool {
-	w := c.w
+	w := c.driver
 	for _, v := range w.Voters() {
 		if v == n {
 			continue
@@ -183,13 +184,14 @@ func (c *voterScenario) staticAllowsSwap(n *cluster.Node, static bool) bool {
 			return false
 		}
 	}
-	return !static || !inject.StillHeard(n) && len(w.Quorum.InQuestion()) == 1
+	return !static || !inject.StillHeard(n) && len(w.Quorum.PossibleVoterSets()) == 1
 }
 
 // catchingUp reports whether a voter with a replaced disk may lack its new registration. It is not ready then, and
 // counts as restored.
 func (c *voterScenario) catchingUp(v *cluster.Node) bool {
-	return len(c.disks[v.ID]) > 1 && c.w.Newest != nil && c.w.Quorum.EndOf(v.Self()) <= c.w.Newest.Offset()
+	return len(c.disks[v.ID]) > 1 && c.driver.Newest != nil &&
+		c.driver.Quorum.EndOf(v.Self()) <= c.driver.Newest.Offset()
 }
 
 // listsRegistration reports whether a voter's disk lists the process of its last registration. Otherwise the voter is
@@ -204,7 +206,7 @@ func listsRegistration(v *cluster.Node) bool {
 
 func (c *voterScenario) reinstall(n *cluster.Node, i int) {
 	c.swap(n, i)
-	c.w.Reach(mark.DiskPutBack)
+	c.driver.Reach(mark.DiskPutBack)
 }
 
 // swap installs another of a stopped node's disks.
@@ -212,15 +214,15 @@ func (c *voterScenario) swap(n *cluster.Node, i int) {
 	disks := c.disks[n.ID]
 	disks[0].removed, disks[i].removed = c.insert(n, disks[i].removed), nil
 	disks[0], disks[i] = disks[i], disks[0]
-	c.w.Quorum.Swapped(disks[0].Voter, disks[i].removed)
+	c.driver.Quorum.Swapped(disks[0].Voter, disks[i].removed)
 	n.Logs.DiskLost()
 	n.CutAt = 0
-	c.w.Note(n.Name, fmt.Sprintf("has the disk %v", oracle.Voters{disks[0].Voter}))
+	c.driver.Note(n.Name, fmt.Sprintf("has the disk %v", oracle.Voters{disks[0].Voter}))
 }
 
 // isAlive reports whether a voter can take part in elections.
 func (c *voterScenario) isAlive(v oracle.Voter) bool {
-	n := c.w.Nodes[v.ID-1]
+	n := c.driver.Nodes[v.ID-1]
 	return v.Is(c.disks[n.ID][0].Voter) && !slices.Contains(c.isolated, n) &&
 		!(v.Directory.IsZero() && (n.Abstains() || c.abstainsAgain(n)))
 }
@@ -235,7 +237,8 @@ func (c *voterScenario) abstainsAgain(v *cluster.Node) bool {
 
 // canElect reports whether every voter set that may be in effect has a live majority.
 func (c *voterScenario) canElect() bool {
-	return !slices.ContainsFunc(c.w.Quorum.InQuestion(), func(s oracle.Voters) bool { return !s.Majority(c.isAlive) })
+	return !slices.ContainsFunc(c.driver.Quorum.PossibleVoterSets(),
+		func(s oracle.Voters) bool { return !s.Majority(c.isAlive) })
 }
 
 // electionBound is how long a live majority may take to elect a leader, and the other nodes to find it. Each
@@ -245,30 +248,31 @@ const electionBound = 40 * Second
 // heal starts the final phase. In half of the runs, as many controllers as the quorum can spare stay isolated, and
 // removed disks stay removed. A controller that was isolated for a long time rejoins in that state.
 func (c *voterScenario) heal() {
-	c.since = c.w.Now
+	c.since = c.driver.Now
 	if c.rng.IntN(2) == 0 && c.opt.Away == 0 {
 		return
 	}
-	voters, first := c.w.Voters(), c.rng.IntN(len(c.w.Nodes))
+	voters, first := c.driver.Voters(), c.rng.IntN(len(c.driver.Nodes))
 	for k := range voters {
 		n := voters[(first+k)%len(voters)]
 		if c.isolated = append(c.isolated, n); !c.canElect() || c.opt.Away > 0 && n.ID == 0 {
 			c.isolated = c.isolated[:len(c.isolated)-1]
 			continue
 		}
-		c.w.Note(n.Name, "stays cut off")
-		c.w.Isolate(n, 1<<60)
+		c.driver.Note(n.Name, "stays cut off")
+		c.driver.Isolate(n, 1<<60)
 	}
 }
 
 // CheckHealed verifies that a live majority elects a leader, and that all nodes that can reach it follow it (oracle
 // V5). The remaining nodes then return, requests must complete, and all nodes must agree.
 func (c *voterScenario) CheckHealed() {
-	w := c.w
+	w := c.driver
 	var why string
 	switch {
 	case len(c.isolated) > 0:
-		if why = c.leaderless(); why == "" || !c.canElect() { // A change in progress may need the isolated nodes.
+		// A change in progress may need the isolated nodes.
+		if why = c.describeLeaderless(); why == "" || !c.canElect() {
 			c.isolated, c.since, why = nil, w.Now, ""
 			w.MendWays()
 			w.Note("world", "all is healed")
@@ -277,33 +281,33 @@ func (c *voterScenario) CheckHealed() {
 		c.since = w.Now
 	default:
 		if why = w.Unsettled(); why == "" {
-			why = w.Disagree()
+			why = w.DescribeDisagreement()
 		}
 		if why == "" {
-			w.JudgeQuorum()
+			w.CheckFinalMetadata()
 			w.Phases.Enter(cluster.PhaseStop)
 		}
 	}
 	if why != "" && w.Now > c.since+electionBound {
 		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("the controller quorum has made no progress, although a majority "+
-			"of the voters %v has been available for %s: %s", w.Quorum.InQuestion(),
+			"of the voters %v has been available for %s: %s", w.Quorum.PossibleVoterSets(),
 			w.Now-c.since,
 			why))
 	}
 }
 
-// leaderless describes a connected node that has no leader, or returns "" if all follow one.
-func (c *voterScenario) leaderless() string {
-	leader := c.w.QuorumLeader()
+// describeLeaderless describes a connected node that has no leader, or returns "" if all follow one.
+func (c *voterScenario) describeLeaderless() string {
+	leader := c.driver.QuorumLeader()
 	if leader == nil || slices.Contains(c.isolated, leader) || !leader.Quorum().Active {
-		return "the quorum has no leader: " + c.w.States()
+		return "the quorum has no leader: " + c.driver.States()
 	}
-	for _, n := range c.w.Nodes {
+	for _, n := range c.driver.Nodes {
 		if slices.Contains(c.isolated, n) {
 			continue
 		}
 		if n.P == nil || !n.P.Booted || n.Quorum().Epoch != leader.Quorum().Epoch || !n.Quorum().Led {
-			return n.Name + " does not follow the quorum leader: " + c.w.States()
+			return n.Name + " does not follow the quorum leader: " + c.driver.States()
 		}
 	}
 	return ""
@@ -311,8 +315,8 @@ func (c *voterScenario) leaderless() string {
 
 // restoreVoterDisks gives each node the disk under which the quorum knows it. It reports whether any node needed that.
 func (c *voterScenario) restoreVoterDisks() (any bool) {
-	named := slices.Concat(c.w.Quorum.InQuestion()...)
-	for _, n := range c.w.Voters() {
+	named := slices.Concat(c.driver.Quorum.PossibleVoterSets()...)
+	for _, n := range c.driver.Voters() {
 		at := slices.IndexFunc(named, func(v oracle.Voter) bool { return v.ID == n.Self() })
 		if at < 0 {
 			continue

@@ -18,53 +18,53 @@ import (
 // concurrently with another operator.
 type voterOperator struct {
 	*voterScenario
-	id     int32
-	rng    prng.Source
-	line   *Line
-	at     *cluster.Node // the node that it sends requests to
-	armed  Time          // time of the scheduled wake-up, or 0
-	nextAt Time
-	busy   bool
-	voter  oracle.Voter // the voter that the request in flight is about
-	seen   int          // number of committed voter sets when it was sent
+	id              int32
+	rng             prng.Source
+	line            *Line
+	target          *cluster.Node // the node that it sends requests to
+	wakeAt          Time          // time of the scheduled wake-up, or 0
+	nextAt          Time
+	busy            bool
+	voter           oracle.Voter // the voter that the request in flight is about
+	voterSetsAtSend int          // number of committed voter sets when it was sent
 }
 
 func newVoterOperator(c *voterScenario, id int32) *voterOperator {
 	a := &voterOperator{voterScenario: c, id: id,
-		rng: scenario.Source(c.w.Opt.Seed, scenario.ForVoters+2+scenario.Purpose(id))}
-	a.line = &Line{W: c.w, C: a, Name: fmt.Sprintf("v%d", id), Talk: a, Patient: 2 * Second, to: a.address}
+		rng: scenario.Source(c.driver.Opt.Seed, scenario.ForVoters+2+scenario.Purpose(id))}
+	a.line = &Line{W: c.driver, C: a, Name: fmt.Sprintf("v%d", id), Talk: a, Patient: 2 * Second, to: a.address}
 	a.poke()
 	return a
 }
 
 // address usually returns the leader's address. A broker forwards the request.
 func (a *voterOperator) address() string {
-	if a.at = a.w.QuorumLeader(); a.at == nil || a.rng.IntN(5) == 0 {
-		a.at = a.w.Nodes[a.rng.IntN(len(a.w.Nodes))]
+	if a.target = a.driver.QuorumLeader(); a.target == nil || a.rng.IntN(5) == 0 {
+		a.target = a.driver.Nodes[a.rng.IntN(len(a.driver.Nodes))]
 	}
-	return a.at.Address(!a.w.Opt.Nodes[a.at.ID].Broker || a.at == a.w.QuorumLeader())
+	return a.target.Address(!a.driver.Opt.Nodes[a.target.ID].Broker || a.target == a.driver.QuorumLeader())
 }
 
 func (a *voterOperator) random() *prng.Source { return &a.rng }
 
-func (a *voterOperator) poke() { a.arm(a.w.Now) }
+func (a *voterOperator) poke() { a.arm(a.driver.Now) }
 
 func (a *voterOperator) arm(at Time) {
-	if a.armed == 0 || at < a.armed {
-		a.armed = max(at, 1)
-		a.w.At(cluster.Event{Kind: cluster.EvVoters, At: a.armed, Who: a.id})
+	if a.wakeAt == 0 || at < a.wakeAt {
+		a.wakeAt = max(at, 1)
+		a.driver.At(cluster.Event{Kind: cluster.EvVoters, At: a.wakeAt, Who: a.id})
 	}
 }
 
 // Wake performs any work that is due.
 func (a *voterOperator) Wake() {
-	if a.w.Now < a.armed || a.armed == 0 || a.w.Phase != cluster.PhaseSafety {
+	if a.driver.Now < a.wakeAt || a.wakeAt == 0 || a.driver.Phase != cluster.PhaseSafety {
 		return
 	}
-	a.armed = 0
+	a.wakeAt = 0
 	a.line.Work()
 	if at, ok := a.line.due(); ok {
-		a.arm(max(at, a.w.Now+1))
+		a.arm(max(at, a.driver.Now+1))
 	}
 }
 
@@ -72,8 +72,8 @@ func (a *voterOperator) Poll(now Time) kmsg.Request {
 	if a.busy || now < a.nextAt || a.opt.Static && !a.opt.Raised {
 		return nil
 	}
-	a.busy, a.nextAt = true, now+Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Changes)))
-	voters, nodes := a.w.Quorum.Committed(), a.w.Voters()
+	a.busy, a.nextAt = true, now+Time(a.rng.N(2*uint64(a.driver.Opt.Safety)/uint64(a.opt.Changes)))
+	voters, nodes := a.driver.Quorum.Committed(), a.driver.Voters()
 	if voters.Static() && a.rng.IntN(4) > 0 {
 		req := kmsg.NewPtrUpdateFeaturesRequest()
 		req.SetVersion(2)
@@ -81,9 +81,9 @@ func (a *voterOperator) Poll(now Time) kmsg.Request {
 			MaxVersionLevel: image.KRaftDynamic, UpgradeType: 1}}
 		return req
 	}
-	a.seen = a.w.Quorum.Changed()
+	a.voterSetsAtSend = a.driver.Quorum.Changed()
 	if a.rng.IntN(100) < a.opt.Aimed {
-		a.w.After(Time(a.rng.N(uint64(6*a.w.Opt.Network.Usual)+uint64(4*a.w.Opt.Disk.Usual))),
+		a.driver.After(Time(a.rng.N(uint64(6*a.driver.Opt.Network.Usual)+uint64(4*a.driver.Opt.Disk.Usual))),
 			cluster.Event{Kind: cluster.EvVoters, Who: a.id, N: leaderFails})
 	}
 	n := nodes[a.rng.IntN(len(nodes))]
@@ -96,7 +96,7 @@ func (a *voterOperator) Poll(now Time) kmsg.Request {
 		a.voter = voters[i]
 	}
 	req := kmsg.NewPtrRemoveRaftVoterRequest()
-	req.ClusterID, req.VoterID, req.VoterDirectoryID = &a.w.Cluster, int32(a.voter.ID), a.voter.Directory
+	req.ClusterID, req.VoterID, req.VoterDirectoryID = &a.driver.Cluster, int32(a.voter.ID), a.voter.Directory
 	return req
 }
 
@@ -112,17 +112,17 @@ func (a *voterOperator) add(n *cluster.Node) kmsg.Request {
 
 // failLeader fails the leader shortly after a request, when its new voter set may be in no other log.
 func (a *voterOperator) failLeader() {
-	n := a.w.QuorumLeader()
-	if n == nil || a.w.Phase != cluster.PhaseSafety || len(a.w.Quorum.InQuestion()) == 1 {
+	n := a.driver.QuorumLeader()
+	if n == nil || a.driver.Phase != cluster.PhaseSafety || len(a.driver.Quorum.PossibleVoterSets()) == 1 {
 		return
 	}
 	if a.rng.IntN(4) == 0 {
 		n.Strike(scenario.ProcessCrash)
-		a.w.Struck(scenario.ProcessCrash, n.Name)
+		a.driver.RecordFault(scenario.ProcessCrash, n.Name)
 		return
 	}
-	a.w.Isolate(n, Second+Time(a.rng.N(uint64(Second))))
-	a.w.Struck(scenario.IsolateNode, n.Name)
+	a.driver.Isolate(n, Second+Time(a.rng.N(uint64(Second))))
+	a.driver.RecordFault(scenario.IsolateNode, n.Name)
 }
 
 // Answered verifies that a change that was reported as successful is committed (oracle V3).
@@ -131,8 +131,8 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	var code int16
 	switch r := resp.(type) {
 	case *kmsg.UpdateFeaturesResponse:
-		if code = r.ErrorCode; code == 0 && a.w.Quorum.Committed().Static() {
-			a.w.Fail(cluster.Correctness, "V3",
+		if code = r.ErrorCode; code == 0 && a.driver.Quorum.Committed().Static() {
+			a.driver.Fail(cluster.Correctness, "V3",
 				"the upgrade of kraft.version succeeded, but the committed voter set is still static")
 		}
 	case *kmsg.AddRaftVoterResponse:
@@ -147,22 +147,22 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	switch errcode.Code(code) {
 	case errcode.None:
 	case errcode.NotLeaderOrFollower, errcode.NotController:
-		a.nextAt = min(a.nextAt, a.w.Now+50*Millisecond)
+		a.nextAt = min(a.nextAt, a.driver.Now+50*Millisecond)
 		a.line.drop("another controller is asked")
 	case errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.InvalidRequest,
 		errcode.UnsupportedVersion, errcode.InvalidUpdateVersion:
-		a.nextAt = min(a.nextAt, a.w.Now+200*Millisecond)
+		a.nextAt = min(a.nextAt, a.driver.Now+200*Millisecond)
 	default:
-		a.w.Fail(cluster.Correctness, "metadata",
+		a.driver.Fail(cluster.Correctness, "metadata",
 			fmt.Sprintf("a request to add or remove a quorum voter returned the unexpected error %v",
 				errcode.Code(code)))
 	}
 }
 
 func (a *voterOperator) wantCommitted(isVoter bool) {
-	since := a.w.Quorum.CommittedSince(a.seen)
+	since := a.driver.Quorum.CommittedSince(a.voterSetsAtSend)
 	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == isVoter }) {
-		a.w.Fail(cluster.Correctness, "V3",
+		a.driver.Fail(cluster.Correctness, "V3",
 			fmt.Sprintf("a request to add or remove voter %v (add=%t) was reported as successful, but no voter set "+
 				"committed since then contains the change: %v", oracle.Voters{a.voter}, isVoter, since))
 	}
@@ -183,13 +183,13 @@ const (
 
 // Handle processes an EvVoters event.
 func (c *voterScenario) Handle(e *cluster.Event) {
-	switch w := c.w; {
+	switch w := c.driver; {
 	case e.N == operatorWakes:
 		c.operators[e.Who].Wake()
 	case e.N == leaderFails:
 		c.operators[e.Who].failLeader()
 	case w.Phase == cluster.PhaseSafety:
 		w.Isolate(w.Nodes[0], w.Opt.Safety-w.Now)
-		w.Struck(scenario.IsolateNode, w.Nodes[0].Name)
+		w.RecordFault(scenario.IsolateNode, w.Nodes[0].Name)
 	}
 }

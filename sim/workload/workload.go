@@ -114,8 +114,8 @@ type transactions struct {
 
 func (t transactions) Start() {
 	if w := t.w; w.Opt.Txns.Version > 0 {
-		w.chain = newTxnChain(w)
-		w.Txns = w.chain.watchLogs()
+		w.pipeline = newTxnPipeline(w)
+		w.Txns = w.pipeline.newLogOracle()
 	}
 }
 
@@ -134,10 +134,10 @@ func (t transactions) Enter(p cluster.Phase) {
 }
 
 func (t transactions) Pending() string {
-	if t.w.chain == nil || t.w.Phase != cluster.PhaseDrain {
+	if t.w.pipeline == nil || t.w.Phase != cluster.PhaseDrain {
 		return ""
 	}
-	return t.w.chain.unfinished()
+	return t.w.pipeline.unfinished()
 }
 
 // Admins returns the workload of the admin clients that change metadata.

@@ -66,7 +66,7 @@ func (b *builder) replay(ctx context.Context, name string, visit visitor, lose f
 
 func (b *builder) read(ctx context.Context, name string, id stream.ID, at record.Offset) (p points.Piece, err error) {
 	if b.options.AllowLoss {
-		return b.point.Salvaging().ReadRest(ctx, id, at,
+		return b.point.ForSalvage().ReadIntact(ctx, id, at,
 			points.Salvage{Committed: b.committed[name], Undecided: b.undecided})
 	}
 	p.Batches, p.Next, err = b.logs.Read(ctx, id, at, b.committed[name])

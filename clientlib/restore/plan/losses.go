@@ -38,11 +38,11 @@ func lossOf(topic string, partition int32, l *points.Loss) Loss {
 func (p *Plan) Survey(ctx context.Context, point *points.Point, t *Topic, partition int32,
 	from record.Offset) (losses []Loss, err error) {
 	id, span := stream.ID{Topic: t.Restore.Source.Topic, Partition: partition}, t.Restore.Partitions[partition]
-	how := points.Salvage{Committed: t.Restore.Committed, Skip: points.Accepted(&t.Restore, partition),
+	how := points.Salvage{Committed: t.Restore.Committed, Skip: points.AcceptedLosses(&t.Restore, partition),
 		Undecided: p.undecided}
-	point = point.Salvaging()
+	point = point.ForSalvage()
 	for at := max(from, span.LogStart); at < span.End; {
-		piece, err := point.ReadRest(ctx, id, at, how)
+		piece, err := point.ReadIntact(ctx, id, at, how)
 		if err != nil {
 			return nil, err
 		}

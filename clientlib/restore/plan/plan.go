@@ -81,7 +81,7 @@ type Offset struct {
 func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
 	b := &builder{point: point, logs: point, options: &o}
 	var err error
-	if b.catalog, err = point.Catalog(ctx); points.Damaged(err) && o.AllowLoss && !o.SecurityOnly {
+	if b.catalog, err = point.Catalog(ctx); points.IsDamaged(err) && o.AllowLoss && !o.SecurityOnly {
 		err = b.recoverCatalog(ctx, err)
 	}
 	if err != nil {

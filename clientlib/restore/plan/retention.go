@@ -75,7 +75,7 @@ func (p *Plan) DeletionWarnings(ctx context.Context, point Ages, d Defaults, now
 		oldest, largest := now, int64(0)
 		for _, id := range t.Streams {
 			at, err := point.Oldest(ctx, id)
-			if err != nil && !points.Damaged(err) {
+			if err != nil && !points.IsDamaged(err) {
 				return nil, err
 			}
 			if part, _ := point.Partition(id); part.LogStart < part.End {

@@ -33,8 +33,8 @@ type Store struct {
 	timeout time.Duration
 	calls   chan struct{}
 
-	seen    sync.Map // the store directories in which a request has succeeded
-	cleaned sync.Map // by store directory, when its temporary files were last removed
+	knownDirs   sync.Map // the store directories in which a request has succeeded
+	lastCleanup sync.Map // by store directory, when its temporary files were last removed
 }
 
 // New returns the store of a cluster whose keys begin with prefix. It does not access the file system: the first Put
@@ -141,7 +141,7 @@ func (s *Store) open(path string) (*os.File, int64, error) {
 	if err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}
-	s.seen.Store(s.storeDirectory(path), true)
+	s.knownDirs.Store(s.storeDirectory(path), true)
 	return file, info.Size(), nil
 }
 

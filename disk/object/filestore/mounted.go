@@ -67,7 +67,7 @@ func (s *Store) checkMounted(path string) error {
 
 // checkWritable prevents Put from writing into the mount point of a file system that has been unmounted.
 func (s *Store) checkWritable(path string) error {
-	if _, seen := s.seen.Load(s.storeDirectory(path)); seen && filepath.Base(path) != ownerName {
+	if _, seen := s.knownDirs.Load(s.storeDirectory(path)); seen && filepath.Base(path) != ownerName {
 		return s.checkMounted(path)
 	}
 	return nil

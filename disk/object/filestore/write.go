@@ -33,7 +33,7 @@ func (s *Store) write(path string, body io.Reader, watch *progress.Watch) error 
 	if err := makeDirectory(top); err != nil {
 		return err
 	}
-	s.seen.Store(top, true)
+	s.knownDirs.Store(top, true)
 	s.removeAbandoned(top)
 	temporary := filepath.Join(top, temporaryPrefix+rand.Text())
 	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
@@ -117,10 +117,10 @@ func syncDirectory(dir string) error {
 // removeAbandoned removes the temporary files that crashed brokers have left, at most once per abandonedAfter. Only
 // writers do this, so a restore never changes its source.
 func (s *Store) removeAbandoned(dir string) {
-	if last, ok := s.cleaned.Load(dir); ok && time.Since(last.(time.Time)) < abandonedAfter {
+	if last, ok := s.lastCleanup.Load(dir); ok && time.Since(last.(time.Time)) < abandonedAfter {
 		return
 	}
-	s.cleaned.Store(dir, time.Now())
+	s.lastCleanup.Store(dir, time.Now())
 	entries, _ := os.ReadDir(dir) // the write that follows reports an unusable directory
 	for _, entry := range entries {
 		if !strings.HasPrefix(entry.Name(), temporaryPrefix) {

@@ -122,7 +122,7 @@ func (a *auditor) adoptFromManifest(m *laterManifest) (done bool, err error) {
 	if matches, err := a.matchesBelow(m, next, knownEnd); !matches || err != nil {
 		return false, err
 	}
-	a.expired = max(a.expired, m.start())
+	a.expiredBelow = max(a.expiredBelow, m.start())
 	accepted, done, err := a.matchingPrefix(m, m.entries[next:])
 	if err != nil {
 		return false, err
@@ -149,10 +149,10 @@ func (a *auditor) appendAdopted(m *laterManifest, entries []object.Entry) {
 }
 
 func (a *auditor) noteAdopted(from, to record.Offset) {
-	if adopted := &a.done.Audit.Adopted; adopted.From < adopted.To {
+	if adopted := &a.result.Audit.Adopted; adopted.From < adopted.To {
 		from, to = min(from, adopted.From), max(to, adopted.To)
 	}
-	a.done.Audit.Adopted.From, a.done.Audit.Adopted.To = from, to
+	a.result.Audit.Adopted.From, a.result.Audit.Adopted.To = from, to
 }
 
 // joinEpochs merges lists of leader epochs that do not conflict. Each list applies up to the start of the next one.

@@ -19,14 +19,14 @@ type auditor struct {
 	dirs   map[string]bool  // the directories that have been listed
 	sizes  map[string]int64 // object sizes by key
 
-	rebuilt   bool           // the manifest is lost
-	all       []object.Entry // the entries of the new manifest
-	bad       map[record.Offset]bool
-	orphans   []object.Name // listed objects that no manifest entry or pending deletion references
-	lostPages bool
+	manifestLost bool           // the manifest is lost
+	all          []object.Entry // the entries of the new manifest
+	bad          map[record.Offset]bool
+	orphans      []object.Name // listed objects that no manifest entry or pending deletion references
+	lostPages    bool
 
-	adopted bool          // entries of a later manifest have been added to all
-	expired record.Offset // according to a later manifest, lower offsets were deleted intentionally
+	adopted      bool          // entries of a later manifest have been added to all
+	expiredBelow record.Offset // according to a later manifest, lower offsets were deleted intentionally
 }
 
 func (t *task) newAuditor() *auditor {
@@ -50,7 +50,7 @@ func (t *task) audit() error {
 // whose encryption key is missing: they do not show that the histories differ, and they may be needed again if the key
 // is recovered.
 func (a *auditor) findFence() error {
-	found := &a.done.Audit
+	found := &a.result.Audit
 	found.FenceFrom = math.MaxInt64
 	for _, name := range a.orphans {
 		base := record.Offset(name.Number)
@@ -82,7 +82,7 @@ func (a *auditor) isLost(err error) bool {
 func (a *auditor) listPartition() error { return a.list(a.partition) }
 
 func (a *auditor) countOrphans() {
-	found := &a.done.Audit
+	found := &a.result.Audit
 	found.Leftovers = len(a.orphans) > 0
 	for _, name := range a.orphans {
 		if name.Kind != object.KindSegment {
@@ -134,7 +134,7 @@ func (a *auditor) readManifest() error {
 	}
 	m, err := fetchOrRewrite[object.Manifest](a.task, a.partition.Key(object.ManifestName(a.job.Pointer.Manifest)),
 		true)
-	if a.rebuilt = a.isLost(err); a.rebuilt {
+	if a.manifestLost = a.isLost(err); a.manifestLost {
 		return nil
 	} else if err == nil {
 		a.edit = a.editOf(&object.Index{Manifest: m, Bucket: a.bucket, Partition: a.partition})
@@ -171,7 +171,7 @@ func (a *auditor) findOrphans() error {
 		named[a.all[i].Name()] = true
 	}
 	isNamed := func(n object.Name) bool { return named[n] }
-	if a.orphans = slices.DeleteFunc(slices.Clone(a.listed), isNamed); len(a.orphans) == 0 || a.rebuilt {
+	if a.orphans = slices.DeleteFunc(slices.Clone(a.listed), isNamed); len(a.orphans) == 0 || a.manifestLost {
 		return nil
 	}
 	chain, err := a.pendingDeletions(a.old.Previous, 0)
@@ -241,7 +241,7 @@ func (a *auditor) damagedRanges() []object.Range {
 func (a *auditor) preserveLatestTimestamp(damaged []object.Range) {
 	latest := a.job.Pointer.MaxTimestamp
 	hasLatest := func(e object.Entry) bool { return e.MaxTimestamp >= latest }
-	if !a.rebuilt || len(damaged) == 0 || slices.ContainsFunc(a.all, hasLatest) {
+	if !a.manifestLost || len(damaged) == 0 || slices.ContainsFunc(a.all, hasLatest) {
 		return
 	}
 	if i := slices.IndexFunc(a.all, func(e object.Entry) bool { return e.Base >= damaged[0].To }); i >= 0 {
@@ -261,15 +261,15 @@ func (a *auditor) findExpiring() {
 			bytes < a.job.Review.RetentionBytes) {
 			break
 		}
-		a.done.Audit.Expiring = e.End
+		a.result.Audit.Expiring = e.End
 	}
 }
 
 // finish reports the damaged offsets, and writes a new manifest if anything has changed.
 func (a *auditor) finish() error {
 	damaged := a.damagedRanges()
-	if p := &a.pointer; len(damaged) > 0 && damaged[0].From == p.LogStart && a.expired > p.LogStart {
-		p.LogStart = min(damaged[0].To, a.expired)
+	if p := &a.pointer; len(damaged) > 0 && damaged[0].From == p.LogStart && a.expiredBelow > p.LogStart {
+		p.LogStart = min(damaged[0].To, a.expiredBelow)
 		damaged = clampRanges(damaged, p)
 	}
 	a.preserveLatestTimestamp(damaged)
@@ -278,7 +278,7 @@ func (a *auditor) finish() error {
 		damaged = clampRanges(damaged, &tier.Pointer{End: a.job.Review.Start})
 	}
 	for _, r := range damaged {
-		a.done.Lost = append(a.done.Lost, contract.OffsetRange{From: r.From, To: r.To, Why: fmt.Sprintf(
+		a.result.Lost = append(a.result.Lost, contract.OffsetRange{From: r.From, To: r.To, Why: fmt.Sprintf(
 			"the segment objects in %s for offsets %d to %d are missing or corrupt", a.partition.Folder(), r.From,
 			r.To-1)})
 	}
@@ -289,12 +289,12 @@ func (a *auditor) finish() error {
 		}
 		rest, kept = rest[len(p.entries):], kept+1
 	}
-	if a.dryRun() || !a.rebuilt && kept == len(a.pages) && slices.Equal(rest, a.entries) &&
+	if a.dryRun() || !a.manifestLost && kept == len(a.pages) && slices.Equal(rest, a.entries) &&
 		slices.Equal(damaged, clampRanges(a.damaged, &a.pointer)) && countOffsets(damaged) == a.pointer.Damaged &&
 		a.pointer.LogStart == a.job.Pointer.LogStart {
 		return nil
 	}
-	a.done.Audit.Repaired = true
+	a.result.Audit.Repaired = true
 	for _, p := range a.pages[kept:] {
 		a.supersede(p.ref.Name, p.ref.Source)
 	}

@@ -10,8 +10,8 @@ import (
 	"odradek/disk/segment"
 )
 
-// body generates the content of an upload from pieces of local logs, one chunk at a time.
-type body struct {
+// uploadBody generates the content of an upload from pieces of local logs, one chunk at a time.
+type uploadBody struct {
 	runner   *Runner
 	envelope *object.Envelope
 	pieces   []*piece
@@ -21,16 +21,16 @@ type body struct {
 	err    error
 	buffer *[]byte
 
-	window       []byte // the object's bytes from position at
-	at           int64
+	window       []byte // the object's bytes from windowPos
+	windowPos    int64
 	piece, chunk int   // indexes of the next piece and chunk to read
 	pos          int64 // position of that chunk within the piece
 }
 
 var errBodyClosed = errors.New("the upload has ended")
 
-// newBody begins an object. The caller must close it.
-func (r *Runner) newBody(kind object.Kind, pieces []*piece) (*body, error) {
+// newUploadBody begins an object. The caller must close it.
+func (r *Runner) newUploadBody(kind object.Kind, pieces []*piece) (*uploadBody, error) {
 	tail := int64(object.HeaderSize)
 	for _, p := range pieces {
 		tail += p.bytes() + int64(len(p.chunks))*r.Keys.Overhead()
@@ -39,12 +39,12 @@ func (r *Runner) newBody(kind object.Kind, pieces []*piece) (*body, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &body{runner: r, envelope: envelope, pieces: pieces, buffer: r.buffers.Get().(*[]byte),
+	return &uploadBody{runner: r, envelope: envelope, pieces: pieces, buffer: r.buffers.Get().(*[]byte),
 		window: envelope.Header[:]}, nil
 }
 
 // close releases the buffer, and returns the error of a failed read.
-func (b *body) close() error {
+func (b *uploadBody) close() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	err := b.err
@@ -54,14 +54,14 @@ func (b *body) close() error {
 }
 
 // ReadAt implements io.ReaderAt. Reading backwards starts again from the beginning.
-func (b *body) ReadAt(p []byte, off int64) (n int, err error) {
+func (b *uploadBody) ReadAt(p []byte, off int64) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if off < b.at {
-		b.window, b.at, b.piece, b.chunk, b.pos = b.envelope.Header[:], 0, 0, 0, 0
+	if off < b.windowPos {
+		b.window, b.windowPos, b.piece, b.chunk, b.pos = b.envelope.Header[:], 0, 0, 0, 0
 	}
 	for b.err == nil && n < len(p) {
-		if skip := off + int64(n) - b.at; skip < int64(len(b.window)) {
+		if skip := off + int64(n) - b.windowPos; skip < int64(len(b.window)) {
 			n += copy(p[n:], b.window[skip:])
 		} else if b.piece > len(b.pieces) {
 			return n, io.EOF
@@ -73,8 +73,8 @@ func (b *body) ReadAt(p []byte, off int64) (n int, err error) {
 }
 
 // advance moves the window to the next chunk, or to the tail.
-func (b *body) advance() error {
-	b.at += int64(len(b.window))
+func (b *uploadBody) advance() error {
+	b.windowPos += int64(len(b.window))
 	if b.piece == len(b.pieces) {
 		b.window, b.piece = b.envelope.AppendTail(nil, b.footer()), b.piece+1
 		return nil
@@ -91,9 +91,9 @@ func (b *body) advance() error {
 	}); err != nil {
 		return err
 	}
-	p.chunks[b.chunk].Pos = b.at
+	p.chunks[b.chunk].Pos = b.windowPos
 	b.pos += int64(len(w.data))
-	b.window = b.envelope.Seal(w.data, b.at)
+	b.window = b.envelope.Seal(w.data, b.windowPos)
 	*b.buffer = b.window
 	if b.chunk++; b.chunk == len(p.chunks) {
 		b.piece, b.chunk, b.pos = b.piece+1, 0, 0
@@ -105,7 +105,7 @@ func (b *body) advance() error {
 // bytes before and after the chunks have been read.
 func (t *task) uploadPieces(key string, kind object.Kind, pieces []*piece,
 	footer func() []byte) (object.Header, int64, error) {
-	b, err := t.newBody(kind, pieces)
+	b, err := t.newUploadBody(kind, pieces)
 	if err != nil {
 		return object.Header{}, 0, err
 	}

@@ -73,7 +73,7 @@ func (c *fileCache) add(f *cacheFile, data ...[]byte) (err error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f.users, c.files[f.number] = 1, f
+	f.refCount, c.files[f.number] = 1, f
 	return nil
 }
 
@@ -101,14 +101,14 @@ func (c *fileCache) acquire(number uint32, id stream.ID) *cacheFile {
 	if f == nil || f.stream != id {
 		return nil
 	}
-	f.users++
+	f.refCount++
 	return f
 }
 
 func (c *fileCache) release(f *cacheFile) {
 	c.mu.Lock()
-	f.users--
-	unused := f.users == 0
+	f.refCount--
+	unused := f.refCount == 0
 	c.mu.Unlock()
 	if unused {
 		_ = f.file.Close() // nothing depends on its content any more

@@ -66,26 +66,26 @@ func emptyLocateResult(code errcode.Code) contract.LocatedPartition {
 const indexInterval = 16 << 10
 
 // cacheFile holds one chunk. If compaction has removed the chunk's last offsets, an empty batch covers them, so that a
-// consumer advances to the next chunk. After the file is added to the cache, only the users field changes.
+// consumer advances to the next chunk. After the file is added to the cache, only the refCount field changes.
 type cacheFile struct {
-	stream     stream.ID
-	number     uint32
-	base, next record.Offset
-	aborted    []stream.AbortedTxn
-	places     []batchscan.Place // positions of some batches, beginning with the first
-	file       vfs.File
-	size       int64
-	users      int // reference count: one for the cache and one for each pin
+	stream         stream.ID
+	number         uint32
+	base, next     record.Offset
+	aborted        []stream.AbortedTxn
+	batchPositions []batchscan.Place // positions of some batches, beginning with the first
+	file           vfs.File
+	size           int64
+	refCount       int // reference count: one for the cache and one for each pin
 }
 
-// index fills in places, and returns the offset that follows the last batch.
+// index fills in batchPositions, and returns the offset that follows the last batch.
 func (f *cacheFile) index(batches []byte) record.Offset {
 	at := batchscan.Place{Last: f.base - 1}
-	f.places = append(f.places, at)
+	f.batchPositions = append(f.batchPositions, at)
 	for it := record.StoredBatches(batches); it.Next(); {
 		at = batchscan.Place{Pos: at.Pos + int64(it.Batch.Size), Last: it.Batch.LastOffset()}
-		if at.Pos-f.places[len(f.places)-1].Pos >= indexInterval {
-			f.places = append(f.places, at)
+		if at.Pos-f.batchPositions[len(f.batchPositions)-1].Pos >= indexInterval {
+			f.batchPositions = append(f.batchPositions, at)
 		}
 	}
 	return at.Last + 1
@@ -93,11 +93,11 @@ func (f *cacheFile) index(batches []byte) record.Offset {
 
 // advance returns the last batch boundary from at on that is not beyond limit.
 func (f *cacheFile) advance(sc *batchscan.Scanner, at, limit batchscan.Place) (batchscan.Place, error) {
-	i := sort.Search(len(f.places), func(i int) bool {
-		return f.places[i].Pos > limit.Pos || f.places[i].Last > limit.Last
+	i := sort.Search(len(f.batchPositions), func(i int) bool {
+		return f.batchPositions[i].Pos > limit.Pos || f.batchPositions[i].Last > limit.Last
 	})
-	if i > 0 && f.places[i-1].Pos > at.Pos {
-		at = f.places[i-1]
+	if i > 0 && f.batchPositions[i-1].Pos > at.Pos {
+		at = f.batchPositions[i-1]
 	}
 	for {
 		b, err := sc.Header(at.Pos)
@@ -124,7 +124,7 @@ func (f *cacheFile) Locate(q contract.LocatePartition, budget int64, atLeastOneB
 		return emptyLocateResult(errcode.KafkaStorageError)
 	}
 	sc := batchscan.New(f.file, cachePath(f.number), f.size, batchscan.ReaderChunk)
-	start, err := f.advance(sc, f.places[0], batchscan.Place{Pos: f.size, Last: q.From - 1})
+	start, err := f.advance(sc, f.batchPositions[0], batchscan.Place{Pos: f.size, Last: q.From - 1})
 	maxBytes := min(int64(q.MaxBytes), budget)
 	if err == nil && atLeastOneBatch && start.Pos < f.size {
 		var first record.Batch

@@ -31,7 +31,7 @@ func (t *task) confirm() error {
 		}
 		at = e.End
 	}
-	t.done.Offset = at
+	t.result.Offset = at
 	return nil
 }
 

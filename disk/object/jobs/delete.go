@@ -34,7 +34,7 @@ func (t *task) expire() error {
 }
 
 func (t *task) purge() error {
-	t.done.Purged = t.job.Purged
+	t.result.Purged = t.job.Purged
 	pointer := t.job.Pointer
 	if t.job.Point != 0 {
 		point, err := t.points(t.Prefix).Open(t.ctx, t.job.Store, t.job.Point)
@@ -61,7 +61,7 @@ func (t *task) purge() error {
 			return err
 		}
 	}
-	t.done.Purged = pointer.Sequence
+	t.result.Purged = pointer.Sequence
 	return nil
 }
 
@@ -132,7 +132,7 @@ func (t *task) oldManifest(name tier.Name) (*object.Manifest, error) {
 
 func (t *task) dropTopic() error {
 	return t.bucket.Each(t.ctx, t.root.TopicKey(t.job.Stream.Topic), false, func(info object.Info) (bool, error) {
-		t.done.Count++
+		t.result.Count++
 		return true, t.bucket.Delete(t.ctx, info.Key)
 	})
 }

@@ -124,7 +124,7 @@ func (e *edit) commit() error {
 	}
 	summarize(m, p)
 	p.Manifest, p.Leftovers = tier.Name{Epoch: e.job.Epoch, Sequence: p.Sequence, Random: e.job.Random}, false
-	e.done.Pointer = *p
+	e.result.Pointer = *p
 	return e.save(e.partition.Key(object.ManifestName(p.Manifest)), m)
 }
 

@@ -45,7 +45,7 @@ func (t *task) hasForkMarker() (found bool, err error) {
 func (t *task) lastPointBeforeFork() (int64, error) {
 	b := t.job.Backup
 	for at := b.Newest.Number; ; {
-		l, err := t.linksOf(at)
+		l, err := t.loadPointLinks(at)
 		if err != nil {
 			return 0, err
 		}

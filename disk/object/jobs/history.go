@@ -11,24 +11,24 @@ import (
 // all restore points with few downloads, and each one is described at most three times.
 var blockSizes = []int64{256, 16}
 
-// links is what a point object records about itself and about earlier points.
-type links struct {
+// pointLinks is what a point object records about itself and about earlier points.
+type pointLinks struct {
 	object.PointInfo
 	earlier []object.PointInfo
 }
 
-// linksOf returns the links of a restore point. It fails if the restore point does not exist or cannot be read.
-func (t *task) linksOf(number int64) (*links, error) {
+// loadPointLinks returns the links of a restore point. It fails if the restore point does not exist or cannot be read.
+func (t *task) loadPointLinks(number int64) (*pointLinks, error) {
 	const infoBytes = 80
 	key := t.root.PointKey(number)
-	if l, ok := t.summaries.Get(key).(*links); ok {
+	if l, ok := t.summaries.Get(key).(*pointLinks); ok {
 		return l, nil
 	}
 	p, err := object.Load[object.Point](t.ctx, t.bucket, key)
 	if err != nil {
 		return nil, err
 	}
-	l := &links{p.PointInfo, p.Earlier}
+	l := &pointLinks{p.PointInfo, p.Earlier}
 	t.summaries.Put(key, l, int64(len(l.earlier)+1)*infoBytes)
 	return l, nil
 }
@@ -44,7 +44,7 @@ func (t *task) describeEarlier(number, previous int64) (infos []object.PointInfo
 	}
 	floor = max(floor, t.job.Backup.Oldest, 1)
 	for at := previous; at >= floor; {
-		l, err := t.linksOf(at)
+		l, err := t.loadPointLinks(at)
 		if err != nil {
 			if err = ignoreUnreadable(err); err != nil {
 				return nil, err

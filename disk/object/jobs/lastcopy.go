@@ -12,9 +12,9 @@ import (
 // segment object is lost after the replicas have deleted their local segments, the earlier restore point holds the last
 // copy of the records. The check in this file prevents it from expiring.
 
-// successorTries limits the search for the next restore point. If none is found, the check covers more offsets than
-// necessary, which is safe.
-const successorTries = 4
+// maxSuccessorLookups limits the search for the next restore point. If none is found, the check covers more offsets
+// than necessary, which is safe.
+const maxSuccessorLookups = 4
 
 // lastCopyError explains why an expired restore point is not deleted.
 type lastCopyError struct {
@@ -43,32 +43,32 @@ type expiryCheck struct {
 // the error, and the next job repeats the request.
 func (t *task) checkExpiry() (err error) {
 	x := expiryCheck{task: t}
-	t.done.Point, t.done.Count = t.job.Point, t.job.Excess
-	for err == nil && t.done.Point < t.job.Purged && !x.reachedJobLimit() {
+	t.result.Point, t.result.Count = t.job.Point, t.job.Excess
+	for err == nil && t.result.Point < t.job.Purged && !x.reachedJobLimit() {
 		err = x.checkCuts()
 	}
-	if t.done.Point > t.job.Point || t.done.Count > t.job.Excess {
+	if t.result.Point > t.job.Point || t.result.Count > t.job.Excess {
 		return nil
 	}
 	return err
 }
 
 func (x *expiryCheck) reachedJobLimit() bool {
-	return x.objects >= objectsPerJob || x.done.Bytes >= x.Limits.Bytes(bytesPerJob)
+	return x.objects >= objectsPerJob || x.result.Bytes >= x.Limits.Bytes(bytesPerJob)
 }
 
 // readsContent reports whether the check reads whole objects at its current position. It always does so for the job's
 // first cut, because the previous job may have found corrupt content there and reported only its progress.
 func (x *expiryCheck) readsContent() bool {
-	return x.job.All || x.done.Point == x.job.Point && x.done.Count == x.job.Excess
+	return x.job.All || x.result.Point == x.job.Point && x.result.Count == x.job.Excess
 }
 
 // checkCuts checks the cuts of one restore point, and advances the position.
 func (x *expiryCheck) checkCuts() error {
-	p, err := x.fetchPoint(x.done.Point)
+	p, err := x.fetchPoint(x.result.Point)
 	if object.IsUnknownKey(err) && x.keepsUndecryptablePoint() {
 		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of tiered records, and "+
-			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.done.Point, err)
+			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.result.Point, err)
 	}
 	if err = ignoreUnreadable(err); err != nil {
 		return err
@@ -77,20 +77,20 @@ func (x *expiryCheck) checkCuts() error {
 	if len(p.Cuts) > 0 {
 		successor, err = x.successorOf(p.Number)
 	}
-	for first := true; err == nil && x.done.Count < int64(len(p.Cuts)); first = false {
+	for first := true; err == nil && x.result.Count < int64(len(p.Cuts)); first = false {
 		if !first && x.reachedJobLimit() {
 			return nil
 		}
-		c := &p.Cuts[x.done.Count]
+		c := &p.Cuts[x.result.Count]
 		if p.Number != x.job.Point || !slices.Contains(x.job.Streams, c.Stream) {
 			err = x.checkUploaded(p.Number, c, offsetsLeavingPacks(c, successor.Cut(c.Stream)))
 		}
 		if err == nil {
-			x.done.Count++
+			x.result.Count++
 		}
 	}
 	if err == nil {
-		x.done.Point, x.done.Count = x.done.Point+1, 0
+		x.result.Point, x.result.Count = x.result.Point+1, 0
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (x *expiryCheck) fetchPoint(number int64) (*object.Point, error) {
 }
 
 func (x *expiryCheck) successorOf(number int64) (p *object.Point, err error) {
-	p, last := new(object.Point), min(number+successorTries, x.job.Backup.Newest.Number)
+	p, last := new(object.Point), min(number+maxSuccessorLookups, x.job.Backup.Newest.Number)
 	for n := number + 1; err == nil && p.Number == 0 && n <= last; n++ {
 		p, err = x.fetchPoint(n)
 		err = ignoreUnreadable(err)
@@ -165,7 +165,7 @@ func (x *expiryCheck) checkUploaded(point int64, c *object.PointCut, r object.Ra
 			break
 		}
 		if r.From, x.objects = e.End, x.objects+1; x.job.All {
-			x.done.Bytes += e.Size
+			x.result.Bytes += e.Size
 		}
 	}
 	if err != nil {

@@ -17,12 +17,12 @@ import (
 func (t *task) checkOwner() error {
 	owner, _, err := object.Fetch[object.Owner](t.ctx, t.bucket, t.root.OwnerKey())
 	if err == nil {
-		t.done.Token = owner.Token
+		t.result.Token = owner.Token
 	} else if !errors.Is(err, object.ErrNotFound) {
 		return err
 	}
 	t.reportKeys()
-	if t.done.Conflict, err = t.inConflict(); err != nil || !t.job.All || owner == nil {
+	if t.result.Conflict, err = t.inConflict(); err != nil || !t.job.All || owner == nil {
 		return err
 	}
 	return t.findLastPoint()
@@ -36,18 +36,18 @@ func (t *task) inConflict() (bool, error) {
 
 func (t *task) reportKeys() {
 	for _, id := range t.Keys.IDs() {
-		t.done.Keys = append(t.done.Keys, contract.KeyUse{ID: id})
+		t.result.Keys = append(t.result.Keys, contract.KeyUse{ID: id})
 	}
 }
 
 // findLastPoint finds the highest restore point number in the store. Any object of a restore point counts, because a
 // pack shows that the point object may be about to be written.
 func (t *task) findLastPoint() error {
-	t.done.Point = t.job.Point
+	t.result.Point = t.job.Point
 	return t.bucket.EachAfter(t.ctx, t.root.PointsKey(), t.root.PointFolder(t.job.Point), true,
 		func(info object.Info) (bool, error) {
 			if number, _, ok := t.root.ParsePointKey(info.Key + object.KindPoint.String()); ok {
-				t.done.Point = max(t.done.Point, number)
+				t.result.Point = max(t.result.Point, number)
 			}
 			return true, nil
 		})
@@ -56,8 +56,8 @@ func (t *task) findLastPoint() error {
 func (t *task) survey() error {
 	t.reportKeys()
 	_, _, err := object.Fetch[object.Owner](t.ctx, t.bucket, t.root.OwnerKey())
-	if t.done.UnknownKey = object.IsUnknownKey(err); !errors.Is(err, object.ErrNotFound) {
-		t.done.Count++
+	if t.result.UnknownKey = object.IsUnknownKey(err); !errors.Is(err, object.ErrNotFound) {
+		t.result.Count++
 	}
 	if err = ignoreUnreadable(err); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (t *task) survey() error {
 		}
 		return true, t.bucket.Each(t.ctx, info.Key, true, func(info object.Info) (bool, error) {
 			if n, err := strconv.ParseInt(path.Base(info.Key), 10, 32); err == nil {
-				t.done.Streams = append(t.done.Streams, stream.ID{Topic: topic, Partition: int32(n)})
+				t.result.Streams = append(t.result.Streams, stream.ID{Topic: topic, Partition: int32(n)})
 			}
 			return true, nil
 		})
@@ -77,7 +77,7 @@ func (t *task) survey() error {
 		return err
 	}
 	page, _, err := t.Store.List(t.ctx, t.root.PointsKey(), "", true)
-	if t.done.Count += int64(len(t.done.Streams) + len(page)); err != nil {
+	if t.result.Count += int64(len(t.result.Streams) + len(page)); err != nil {
 		return err
 	}
 	return t.findLastPoint()

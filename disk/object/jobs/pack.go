@@ -33,7 +33,7 @@ func (t *task) pack() error {
 			return err
 		}
 	}
-	if t.done.Bytes = totalBytes(pieces); t.done.Bytes > t.Limits.Bytes(chunkBytes) {
+	if t.result.Bytes = totalBytes(pieces); t.result.Bytes > t.Limits.Bytes(chunkBytes) {
 		if err := t.putParts(index, pieces); err != nil {
 			return err
 		}

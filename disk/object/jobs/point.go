@@ -51,7 +51,7 @@ func (t *task) writePoint() error {
 	if p.Earlier, err = t.describeEarlier(p.Number, backup.Newest.Number); err != nil {
 		return err
 	}
-	t.done.Stored = p.Stored
+	t.result.Stored = p.Stored
 	return runSteps(func() error { return t.checkBeforeWriting(p) },
 		func() error { return t.writeCatalog(p, previous) },
 		t.markFork, t.markDamage, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
@@ -59,7 +59,7 @@ func (t *task) writePoint() error {
 
 // markDamage writes a marker object if the restore point lacks records, so that a listing shows the damage.
 func (t *task) markDamage() error {
-	if t.done.Count == 0 {
+	if t.result.Count == 0 {
 		return nil
 	}
 	return t.save(t.root.DamageKey(t.job.Backup.Number), &object.Damage{})

@@ -142,7 +142,7 @@ func (t *task) checkBeforeWriting(p *object.Point) error {
 		if cuts = append(cuts, c); c.Pointer.Damaged > 0 {
 			var index *object.Index
 			if index, err = t.bucket.Index(t.ctx, t.root.Partition(c.Stream), &c.Pointer); err == nil {
-				t.done.Count += countOffsets(clampRanges(index.Damaged,
+				t.result.Count += countOffsets(clampRanges(index.Damaged,
 					&tier.Pointer{LogStart: c.LogStart, End: c.End}))
 			}
 		}
@@ -165,7 +165,7 @@ func (t *task) checkSegments(cuts []*object.PointCut) error {
 	own := &lister{task: t, prefix: t.root.TopicsKey()}
 	for i, c := range cuts {
 		if !t.job.All && (own.pages >= pagesPerPoint || i >= t.Limits.Of(partitionsPerPoint)) {
-			t.done.Cursor = dirs[c]
+			t.result.Cursor = dirs[c]
 			break
 		}
 		if err := t.checkCut(c, own); err != nil {

@@ -25,9 +25,9 @@ func (t *task) checkPoint() error {
 	}
 	packs = slices.DeleteFunc(packs, func(pack tier.Pack) bool { return pack.Point < t.job.Purged })
 	for i, pack := range packs {
-		enough := i >= objectsPerJob || t.done.Bytes >= t.Limits.Bytes(bytesPerJob)
+		enough := i >= objectsPerJob || t.result.Bytes >= t.Limits.Bytes(bytesPerJob)
 		if enough && i > 0 && pack.Point != packs[i-1].Point {
-			t.done.Purged = pack.Point
+			t.result.Purged = pack.Point
 			break
 		}
 		if err := t.readPack(pack); err != nil {
@@ -49,7 +49,7 @@ func (t *task) readPack(pack tier.Pack) error {
 			chunks[r.Part] = append(chunks[r.Part], r.Chunks...)
 		}
 	}
-	t.done.Bytes += o.Size
+	t.result.Bytes += o.Size
 	err = t.readChunks(o.Key, o.Envelope, chunks[0])
 	for i := 0; err == nil && i < len(o.Footer.Parts); i++ {
 		part := &o.Footer.Parts[i]
@@ -57,7 +57,7 @@ func (t *task) readPack(pack tier.Pack) error {
 		if envelope, err = t.Keys.Envelope(part.Header); err == nil {
 			err = t.readChunks(t.root.PartKey(pack, part.ID), envelope, chunks[i+1])
 		}
-		t.done.Bytes += part.Size
+		t.result.Bytes += part.Size
 	}
 	return err
 }

@@ -55,7 +55,7 @@ func (t *task) read() error {
 	if err := t.files.add(f, *buffer, gap); err != nil {
 		return &localError{error: fmt.Errorf("cannot write to the read cache: %w", err), stream: t.job.Stream}
 	}
-	t.done.Chunk = contract.Chunk{Base: c.Base, Next: c.Next, Bytes: f.size}
+	t.result.Chunk = contract.Chunk{Base: c.Base, Next: c.Next, Bytes: f.size}
 	return nil
 }
 
@@ -69,13 +69,13 @@ func (t *task) evict() error {
 // findTime finds the first record at or after a timestamp. It fails if the search reaches damaged offsets that may
 // contain the record.
 func (t *task) findTime() error {
-	t.done.Found = emptyLocateResult(0)
+	t.result.Found = emptyLocateResult(0)
 	index, err := t.index()
 	if err != nil {
 		return err
 	}
 	at, end := t.job.Pointer.LogStart, min(t.job.Offset, t.job.Pointer.End)
-	for at < end && t.done.Found.Offset == record.NoOffset {
+	for at < end && t.result.Found.Offset == record.NoOffset {
 		for i := range index.Pages {
 			p := &index.Pages[i]
 			if p.Base <= at && at < p.End && p.MaxTimestamp < t.job.Before &&
@@ -129,7 +129,7 @@ func (t *task) findTimeIn(index *object.Index, r object.Range) error {
 			if offset >= r.To {
 				return nil
 			} else if offset != record.NoOffset {
-				t.done.Found = contract.LocatedPartition{Offset: offset, Timestamp: timestamp, Epoch: b.LeaderEpoch}
+				t.result.Found = contract.LocatedPartition{Offset: offset, Timestamp: timestamp, Epoch: b.LeaderEpoch}
 				return nil
 			}
 		}
@@ -162,6 +162,6 @@ func (t *task) loadState() error {
 		epochs.StartAt(min(t.job.Pointer.LogStart, end))
 		state.Epochs = epochs.Entries()
 	}
-	t.done.State, t.done.Offset = state, end
+	t.result.State, t.result.Offset = state, end
 	return nil
 }

@@ -36,7 +36,7 @@ func (a *auditor) fillGaps() error {
 			epochs = append(epochs, c.epochs...)
 		}
 	}
-	if a.rebuilt && a.epochs.Latest() == record.NoEpoch {
+	if a.manifestLost && a.epochs.Latest() == record.NoEpoch {
 		slices.SortStableFunc(epochs, func(x, y stream.EpochStart) int { return cmp.Compare(x.Start, y.Start) })
 		if local := a.job.Epochs; len(local) > 0 {
 			epochs = slices.DeleteFunc(epochs, func(x stream.EpochStart) bool { return x.Start >= local[0].Start })

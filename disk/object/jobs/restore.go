@@ -35,7 +35,7 @@ func (t *task) openSource() (*points.Point, stream.ID, error) {
 	defer t.sources.Lock(object.Root{Prefix: s.Prefix, Store: s.Store}.PointKey(s.Point))()
 	p, err := reader.Open(t.ctx, s.Store, s.Point)
 	if err == nil && t.job.Restore.Salvage {
-		p = p.Salvaging()
+		p = p.ForSalvage()
 	}
 	return p, stream.ID{Topic: s.Topic, Partition: t.job.Stream.Partition}, err
 }
@@ -46,13 +46,13 @@ func (t *task) restore() error {
 		return err
 	}
 	r := t.job.Restore
-	piece, err := p.ReadRest(t.ctx, id, t.job.Offset,
-		points.Salvage{Committed: r.Committed, Skip: points.Accepted(r, id.Partition)})
+	piece, err := p.ReadIntact(t.ctx, id, t.job.Offset,
+		points.Salvage{Committed: r.Committed, Skip: points.AcceptedLosses(r, id.Partition)})
 	if err != nil {
 		return err
 	}
-	t.done.Batches = piece.Batches
-	return p.Unaccepted(id, piece.Lost)
+	t.result.Batches = piece.Batches
+	return p.UnacceptedLoss(id, piece.Lost)
 }
 
 // adopt writes a manifest that borrows (references without copying) the objects of the restore source. It borrows the
@@ -146,7 +146,7 @@ func (e *edit) copyEntries(entries *[]object.Entry) error {
 		own.Source, own.Epoch, own.Random = object.Origin{}, e.job.Epoch, e.random(0)
 		switch err := e.Store.Copy(e.ctx, from, e.partition.Key(own.Name())); {
 		case err == nil:
-			(*entries)[i], e.done.Bytes = own, e.done.Bytes+own.Bytes
+			(*entries)[i], e.result.Bytes = own, e.result.Bytes+own.Bytes
 		case !errors.Is(err, object.ErrNotFound):
 			return err
 		case e.old.Intact(own.Range()) != nil:

@@ -8,13 +8,13 @@ import (
 	"odradek/disk/object"
 )
 
-// expiry is one execution of TierExpirePoints. A listing may be stale, so expiry considers both the listed restore
+// pointExpiry is one execution of TierExpirePoints. A listing may be stale, so expiry considers both the listed restore
 // points and those that later restore points describe.
-type expiry struct {
+type pointExpiry struct {
 	*task
-	points []object.PointInfo // ascending; deletePoints removes the expired ones
-	listed []pointObject      // all listed objects except the point objects
-	seen   map[int64]bool     // the restore points that appear in the listing
+	points       []object.PointInfo // ascending; deletePoints removes the expired ones
+	otherObjects []pointObject      // all listed objects except the point objects
+	listedPoints map[int64]bool     // the restore points that appear in the listing
 }
 
 type pointObject struct {
@@ -31,17 +31,17 @@ func ignoreNotFound(err error) error {
 }
 
 func (t *task) expirePoints() error {
-	x := expiry{task: t, seen: map[int64]bool{}}
+	x := pointExpiry{task: t, listedPoints: map[int64]bool{}}
 	if err := runSteps(x.list, x.deletePoints); err != nil {
 		return err
 	}
 	// The restore point in job.Point was stored and confirmed. A later one may have been abandoned, in which case it
 	// does not show which objects the partial restore points after it depend on.
 	if len(x.points) > 0 {
-		t.done.Point = min(x.points[0].Number, t.job.Point)
+		t.result.Point = min(x.points[0].Number, t.job.Point)
 	}
 	packs, catalogs := x.earliestNeeded()
-	for _, o := range x.listed {
+	for _, o := range x.otherObjects {
 		if o.kind == object.KindCatalog && o.number < catalogs || o.kind != object.KindCatalog && o.number < packs {
 			if err := t.bucket.Delete(t.ctx, o.key); err != nil {
 				return err
@@ -53,7 +53,7 @@ func (t *task) expirePoints() error {
 
 // deletePoints deletes the expired restore points, oldest first. It keeps those from which a remaining restore point
 // borrows objects.
-func (x *expiry) deletePoints() error {
+func (x *pointExpiry) deletePoints() error {
 	sources := map[int64]bool{}
 	for _, p := range slices.Backward(x.points) {
 		if !x.expired(&p) || sources[p.Number] {
@@ -66,7 +66,7 @@ func (x *expiry) deletePoints() error {
 	for ; len(x.points) > 0 && x.expired(&x.points[0]); x.points = x.points[1:] {
 		if p := x.points[0]; sources[p.Number] {
 			kept = append(kept, p)
-		} else if len(kept) > 0 && !x.seen[p.Number] {
+		} else if len(kept) > 0 && !x.listedPoints[p.Number] {
 			continue // probably already deleted: later restore points describe it for as long as the source is kept
 		} else if err := x.bucket.Delete(x.ctx, x.root.PointKey(p.Number)); err != nil {
 			return err
@@ -76,15 +76,15 @@ func (x *expiry) deletePoints() error {
 	return nil
 }
 
-func (x *expiry) expired(p *object.PointInfo) bool { return p.Number < x.job.Point }
+func (x *pointExpiry) expired(p *object.PointInfo) bool { return p.Number < x.job.Point }
 
-func (x *expiry) list() error {
+func (x *pointExpiry) list() error {
 	var numbers []int64
 	if err := x.bucket.Each(x.ctx, x.root.PointsKey(), false, func(info object.Info) (bool, error) {
 		if number, kind, ok := x.root.ParsePointKey(info.Key); ok && kind == object.KindPoint {
-			x.seen[number], numbers = true, append(numbers, number)
+			x.listedPoints[number], numbers = true, append(numbers, number)
 		} else if ok {
-			x.listed = append(x.listed, pointObject{info.Key, number, kind})
+			x.otherObjects = append(x.otherObjects, pointObject{info.Key, number, kind})
 		}
 		return true, nil
 	}); err != nil {
@@ -102,7 +102,7 @@ func insertNumber(numbers []int64, n int64) []int64 {
 
 // describe fills in x.points, starting with the newest restore point. It downloads a restore point only if no later one
 // describes it, or if it is the earliest one that they describe.
-func (x *expiry) describe(numbers []int64) error {
+func (x *pointExpiry) describe(numbers []int64) error {
 	known := map[int64]object.PointInfo{}
 	for len(numbers) > 0 {
 		number := numbers[len(numbers)-1]
@@ -113,7 +113,7 @@ func (x *expiry) describe(numbers []int64) error {
 			_, continued = known[numbers[n-1]]
 		}
 		if !described || !continued && number > x.job.Backup.Oldest {
-			switch l, err := x.linksOf(number); {
+			switch l, err := x.loadPointLinks(number); {
 			case err == nil:
 				info, described = l.PointInfo, true
 				for _, e := range l.earlier {
@@ -124,7 +124,7 @@ func (x *expiry) describe(numbers []int64) error {
 			case !isUnreadable(err):
 				return err
 			// An unreadable restore point may depend on any pack or catalog until it expires.
-			case !described && x.seen[number]:
+			case !described && x.listedPoints[number]:
 				info, described = object.PointInfo{}, true
 				info.Number = number
 			}
@@ -138,7 +138,7 @@ func (x *expiry) describe(numbers []int64) error {
 }
 
 // earliestNeeded returns the earliest restore points whose packs and catalogs must be kept.
-func (x *expiry) earliestNeeded() (packs, catalogs int64) {
+func (x *pointExpiry) earliestNeeded() (packs, catalogs int64) {
 	started := x.job.Backup.Number
 	switch {
 	case len(x.points) == 0 && x.job.Point > started: // backup is disabled

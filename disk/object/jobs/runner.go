@@ -87,7 +87,7 @@ type task struct {
 	job       *contract.TierJob
 	root      object.Root
 	partition object.Partition
-	done      contract.TierDone
+	result    contract.TierDone
 }
 
 var handlers = [...]func(*task) error{
@@ -115,7 +115,7 @@ func (r *Runner) Do(ctx context.Context, job *contract.Job) contract.Event {
 	if err := handlers[t.job.Kind](&t); err != nil {
 		setFailure(&done, err)
 	} else {
-		done, done.Stream = t.done, t.job.Stream
+		done, done.Stream = t.result, t.job.Stream
 	}
 	return contract.Event{Kind: contract.EvTier, Job: job.ID, Tier: &done}
 }

@@ -14,13 +14,13 @@ import (
 // salvage builds the manifest of a partition that is restored from a damaged restore point.
 type salvage struct {
 	*edit
-	source object.Partition
-	id     stream.ID      // the log's ID in the source
-	lost   []object.Range // offset ranges whose loss the operator has accepted
-	next   record.Offset  // the first offset that the entries do not cover yet
-	// oldest is the timestamp for the empty objects that cover lost offsets. Without it, retention would advance the
-	// log start while the first consumers are reading.
-	oldest record.UnixMillis
+	source         object.Partition
+	id             stream.ID      // the log's ID in the source
+	acceptedLosses []object.Range // offset ranges whose loss the operator has accepted
+	next           record.Offset  // the first offset that the entries do not cover yet
+	// gapTimestamp is the timestamp for the empty objects that cover lost offsets. Without it, retention would advance
+	// the log start while the first consumers are reading.
+	gapTimestamp record.UnixMillis
 }
 
 // adoptDamaged is like adopt, but for a damaged restore point. It borrows the intact objects and uploads each intact
@@ -40,8 +40,9 @@ func (t *task) adoptDamaged(p *points.Point, id stream.ID, cut *points.Partition
 	end := cut.ObjectsEnd()
 	e.pointer.Tiered, e.pointer.LogStart, e.pointer.End, e.pointer.LastEpoch = true, cut.LogStart, end, record.NoEpoch
 	e.epochs, e.damaged = stream.NewEpochs(segments.Epochs), nil
-	s := &salvage{edit: e, source: p.Root.Partition(id), id: id, lost: points.Accepted(t.job.Restore, id.Partition),
-		next: cut.LogStart, oldest: cut.Pointer.Oldest.Time}
+	s := &salvage{edit: e, source: p.Root.Partition(id), id: id,
+		acceptedLosses: points.AcceptedLosses(t.job.Restore, id.Partition),
+		next:           cut.LogStart, gapTimestamp: cut.Pointer.Oldest.Time}
 	for i := range segments.Entries {
 		if err := s.add(&segments.Entries[i]); err != nil {
 			return err
@@ -57,14 +58,15 @@ func (t *task) adoptDamaged(p *points.Point, id stream.ID, cut *points.Partition
 func (s *salvage) isAcceptedLoss(r object.Range) bool {
 	from := max(r.From, s.next)
 	return from >= r.To ||
-		slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
+		slices.ContainsFunc(s.acceptedLosses, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
 }
 
 func (s *salvage) add(entry *object.Entry) error {
 	if s.isAcceptedLoss(entry.Range()) {
 		return nil
 	}
-	if !slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From < entry.End && entry.Base < l.To }) {
+	if !slices.ContainsFunc(s.acceptedLosses,
+		func(l object.Range) bool { return l.From < entry.End && entry.Base < l.To }) {
 		err := s.fillTo(entry.Base)
 		s.entries, s.next = append(s.entries, object.Borrow([]object.Entry{*entry}, s.source.Origin)...), entry.End
 		return err
@@ -96,7 +98,7 @@ func (s *salvage) fillTo(end record.Offset) error {
 	if !s.isAcceptedLoss(gap) {
 		return &object.Missing{Key: "their segment object in " + s.source.Folder(), Lost: gap, Err: object.ErrNotFound}
 	}
-	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, s.oldest)
+	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, s.gapTimestamp)
 }
 
 // put uploads one chunk as a segment object. If the chunk has no timestamp, retention measures its age from uploaded.

@@ -46,7 +46,7 @@ func (l *testLog) restoreAcceptingLosses(point int64, committed ...record.Produc
 	p, err := l.reader().Open(context.Background(), l.root.Store, point)
 	for at := record.Offset(0); err == nil && at < l.next; {
 		var piece points.Piece
-		piece, err = p.Salvaging().ReadRest(context.Background(), l.id, at, points.Salvage{Committed: committed})
+		piece, err = p.ForSalvage().ReadIntact(context.Background(), l.id, at, points.Salvage{Committed: committed})
 		for _, lost := range piece.Lost {
 			r.Lost = append(r.Lost, tier.LostRange{From: lost.From, To: lost.To})
 		}

@@ -22,18 +22,18 @@ func (t *task) scrub() error {
 		return err
 	}
 	entries, err := index.From(t.ctx, max(t.job.Offset, t.job.Pointer.LogStart))
-	if t.done.Offset = t.job.Pointer.End; err != nil {
+	if t.result.Offset = t.job.Pointer.End; err != nil {
 		return err
 	}
-	for i := 0; i < min(len(entries), objectsPerJob) && t.done.Bytes < t.Limits.Bytes(bytesPerJob); i++ {
+	for i := 0; i < min(len(entries), objectsPerJob) && t.result.Bytes < t.Limits.Bytes(bytesPerJob); i++ {
 		e := &entries[i]
-		if t.done.Offset = e.End; index.Intact(e.Range()) != nil {
+		if t.result.Offset = e.End; index.Intact(e.Range()) != nil {
 			continue
 		}
 		if err := t.bucket.Check(t.ctx, t.partition, e, true); err != nil {
 			return err
 		}
-		t.done.Bytes += e.Size
+		t.result.Bytes += e.Size
 	}
 	return nil
 }
@@ -46,10 +46,10 @@ func (t *task) countKeys() error {
 		if data, err = t.Store.Get(t.ctx, page[i].Key, 0, object.HeaderSize, nil); errors.Is(err, object.ErrNotFound) {
 			err = nil // it has just expired
 		} else if id, ok := object.KeyOf(data); ok && (id != 0 || page[i].Key != t.root.OwnerKey()) {
-			t.done.Keys = addKey(t.done.Keys, id)
+			t.result.Keys = addKey(t.result.Keys, id)
 		}
 		if more {
-			t.done.Cursor = page[i].Key
+			t.result.Cursor = page[i].Key
 		}
 	}
 	return err

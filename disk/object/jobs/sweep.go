@@ -16,13 +16,13 @@ func (t *task) sweep() error {
 	if err := runSteps(a.listPartition, a.readManifest, a.readPages, a.findOrphans); err != nil {
 		return err
 	}
-	if a.rebuilt || a.lostPages {
+	if a.manifestLost || a.lostPages {
 		return &object.Missing{Key: "the manifest in " + t.partition.Folder(), Err: object.ErrNotFound}
 	}
 	// Skip the objects of later leader epochs, because that leader may be about to commit them.
 	candidates := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool { return n.Epoch > t.job.Epoch })
 	chainComplete, err := a.manifestsReachOldestPoint(candidates)
-	if t.done.Audit.Deferred = !chainComplete; chainComplete && err == nil {
+	if t.result.Audit.Deferred = !chainComplete; chainComplete && err == nil {
 		err = a.deleteSegments(candidates)
 	}
 	// Manifests and pages contain no records, but a review needs them to adopt any remaining segment objects.
@@ -55,7 +55,7 @@ func (a *auditor) deleteSegments(names []object.Name) error {
 }
 
 func (a *auditor) deleteOrphan(name object.Name) error {
-	a.done.Count++
+	a.result.Count++
 	a.orphans = slices.DeleteFunc(a.orphans, func(n object.Name) bool { return n == name })
 	return a.bucket.Delete(a.ctx, a.partition.Key(name))
 }

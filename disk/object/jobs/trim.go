@@ -35,7 +35,7 @@ func (t *task) trim() error {
 		return err
 	}
 	e.supersede(first.Name(), first.Source)
-	t.done.Bytes = (*entries)[0].Bytes
+	t.result.Bytes = (*entries)[0].Bytes
 	return e.commit()
 }
 
@@ -82,12 +82,12 @@ type trimmedBody struct {
 	envelope *object.Envelope
 	tail     []byte
 
-	mu     sync.Mutex // guards the rest: an HTTP client may still read after Put has returned
-	err    error
-	buffer []byte
-	window []byte // the object's bytes from position at
-	at     int64
-	next   int // index of the next chunk in from
+	mu        sync.Mutex // guards the rest: an HTTP client may still read after Put has returned
+	err       error
+	buffer    []byte
+	window    []byte // the object's bytes from windowPos
+	windowPos int64
+	next      int // index of the next chunk in from
 }
 
 // batches downloads chunk i and returns its batches at or above the start offset.
@@ -106,19 +106,19 @@ func (b *trimmedBody) batches(i int) ([]byte, error) {
 func (b *trimmedBody) ReadAt(p []byte, off int64) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if off < b.at {
-		b.window, b.at, b.next = b.envelope.Header[:], 0, 0
+	if off < b.windowPos {
+		b.window, b.windowPos, b.next = b.envelope.Header[:], 0, 0
 	}
 	for b.err == nil && n < len(p) {
-		if skip := off + int64(n) - b.at; skip < int64(len(b.window)) {
+		if skip := off + int64(n) - b.windowPos; skip < int64(len(b.window)) {
 			n += copy(p[n:], b.window[skip:])
 			continue
 		} else if b.next > len(b.chunks) {
 			return n, io.EOF
 		}
-		if b.at, b.window = b.at+int64(len(b.window)), b.tail; b.next < len(b.chunks) {
+		if b.windowPos, b.window = b.windowPos+int64(len(b.window)), b.tail; b.next < len(b.chunks) {
 			if b.window, b.err = b.batches(b.next); b.err == nil {
-				b.window = b.envelope.Seal(b.window, b.at)
+				b.window = b.envelope.Seal(b.window, b.windowPos)
 			}
 		}
 		b.next++

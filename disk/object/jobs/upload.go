@@ -30,7 +30,7 @@ func (t *task) upload() error {
 			return err
 		}
 		e.entries, from = append(e.entries, entry), r.To
-		t.done.Bytes += entry.Bytes
+		t.result.Bytes += entry.Bytes
 	}
 	e.extend(from, t.job.Epochs)
 	return e.commit()

@@ -39,7 +39,7 @@ func (p *Point) RecoverCatalog(ctx context.Context) (*image.Image, error) {
 		}
 		if err == nil {
 			r.addTopicsFrom(img)
-		} else if !Damaged(err) {
+		} else if !IsDamaged(err) {
 			return nil, err
 		}
 	}

@@ -11,13 +11,14 @@ import (
 )
 
 // readPlan holds the information, other than the manifest, that is needed to read a partition. For transactions whose
-// markers are below settled, the segment footers record the outcome. For the other transactions, the plan holds all
-// markers from settled to the cut.
+// markers are below settledBelow, the segment footers record the outcome. For the other transactions, the plan holds
+// all markers from settledBelow to the cut.
 type readPlan struct {
 	*tail
-	segments *Segments // nil unless the point is salvaged
-	settled  record.Offset
-	open     map[record.ProducerID]record.Offset // the first offsets of the transactions that are open at settled
+	segments     *Segments // nil unless the point is salvaged
+	settledBelow record.Offset
+	// The first offsets of the transactions that are open at settledBelow.
+	openTxns map[record.ProducerID]record.Offset
 }
 
 func (p *Point) planKey(c *object.PointCut) string {
@@ -32,7 +33,7 @@ func (p *Point) plan(ctx context.Context, c *object.PointCut) (*readPlan, error)
 		if err != nil {
 			return nil, 0, err
 		}
-		pl := &readPlan{tail: t, settled: t.start, open: map[record.ProducerID]record.Offset{}}
+		pl := &readPlan{tail: t, settledBelow: t.start, openTxns: map[record.ProducerID]record.Offset{}}
 		size := len(t.runs) * runBytes
 		if t.start > c.LogStart && p.salvage {
 			if pl.segments, err = p.Segments(ctx, c.Stream); err != nil {
@@ -40,15 +41,15 @@ func (p *Point) plan(ctx context.Context, c *object.PointCut) (*readPlan, error)
 			}
 			size += len(pl.segments.Entries) * entryBytes
 		}
-		// If the open transactions cannot be determined, the footers decide all outcomes below settled.
+		// If the open transactions cannot be determined, the footers decide all outcomes below settledBelow.
 		if t.start > c.LogStart {
-			if err := p.findOpenTransactions(ctx, c, pl); err != nil && !(p.salvage && Damaged(err)) {
+			if err := p.findOpenTransactions(ctx, c, pl); err != nil && !(p.salvage && IsDamaged(err)) {
 				return nil, 0, err
 			}
 		}
 		pl.markers = slices.DeleteFunc(pl.markers, func(m object.Marker) bool { return m.Offset >= c.End })
 		slices.SortFunc(pl.markers, compareMarkers)
-		return pl, size + (len(pl.markers)+len(pl.open))*markerBytes, nil
+		return pl, size + (len(pl.markers)+len(pl.openTxns))*markerBytes, nil
 	})
 }
 
@@ -62,11 +63,11 @@ func (p *Point) findOpenTransactions(ctx context.Context, c *object.PointCut, pl
 	}
 	entry, o, _, err := p.segmentAt(ctx, c, pl, pl.start-1)
 	if err == nil && entry.End > c.End {
-		pl.settled = entry.Base
-		if err = p.addMarkers(ctx, pl, o); err != nil || pl.settled <= c.LogStart {
+		pl.settledBelow = entry.Base
+		if err = p.addMarkers(ctx, pl, o); err != nil || pl.settledBelow <= c.LogStart {
 			return err
 		}
-		entry, o, _, err = p.segmentAt(ctx, c, pl, pl.settled-1)
+		entry, o, _, err = p.segmentAt(ctx, c, pl, pl.settledBelow-1)
 	}
 	if err != nil || entry.Restored {
 		return err
@@ -77,7 +78,7 @@ func (p *Point) findOpenTransactions(ctx context.Context, c *object.PointCut, pl
 	}
 	for i := range producers {
 		if e := &producers[i]; e.Open {
-			pl.open[e.ID] = e.TxnFirst
+			pl.openTxns[e.ID] = e.TxnFirst
 		}
 	}
 	return nil
@@ -89,7 +90,7 @@ func (p *Point) addMarkers(ctx context.Context, pl *readPlan, o *object.Opened[o
 	for i := range o.Footer.Chunks {
 		c := &o.Footer.Chunks[i]
 		lost := object.Range{From: c.Base, To: c.Next}
-		if data, err = p.reader.Bucket.Chunk(ctx, o.Key, o.Envelope, c, lost, data); p.salvage && Damaged(err) {
+		if data, err = p.reader.Bucket.Chunk(ctx, o.Key, o.Envelope, c, lost, data); p.salvage && IsDamaged(err) {
 			pl.holes = append(pl.holes, Loss{lost, err})
 			continue
 		} else if err != nil {
@@ -107,7 +108,7 @@ func (p *Point) addMarkers(ctx context.Context, pl *readPlan, o *object.Opened[o
 // outcome reports whether a transactional batch is committed. It returns an error if damage makes the outcome unknown.
 type outcome func(*record.Batch) (bool, error)
 
-// committedInTail returns the outcome of a transaction that has no marker below settled.
+// committedInTail returns the outcome of a transaction that has no marker below settledBelow.
 func (r *readCall) committedInTail(b *record.Batch) (bool, error) {
 	markers, end := r.plan.markers, r.cut.End
 	i, _ := slices.BinarySearchFunc(markers, object.Marker{Producer: b.ProducerID, Offset: b.NextOffset()},
@@ -139,8 +140,8 @@ func (r *readCall) outcomes(e *object.Entry, f *object.Footer, c *object.Chunk) 
 		aborted[a.Producer] = append(aborted[a.Producer], object.Range{From: a.First, To: a.Last})
 	}
 	return func(b *record.Batch) (bool, error) {
-		first, open := r.plan.open[b.ProducerID]
-		if !e.Restored && (e.Base >= r.plan.settled || open && first <= b.LastOffset()) {
+		first, open := r.plan.openTxns[b.ProducerID]
+		if !e.Restored && (e.Base >= r.plan.settledBelow || open && first <= b.LastOffset()) {
 			return r.committedInTail(b)
 		}
 		return !slices.ContainsFunc(aborted[b.ProducerID], func(r object.Range) bool {

@@ -43,8 +43,8 @@ func cached[T any](r *Reader, key string, load func() (*T, int, error)) (*T, err
 	return v, nil
 }
 
-// Damaged reports whether an error means that an object is missing, corrupt, or encrypted with an unknown key.
-func Damaged(err error) bool { return object.IsMissing(err) || object.IsUnknownKey(err) }
+// IsDamaged reports whether an error means that an object is missing, corrupt, or encrypted with an unknown key.
+func IsDamaged(err error) bool { return object.IsMissing(err) || object.IsUnknownKey(err) }
 
 // file is a pack or one of its parts.
 type file struct {
@@ -99,7 +99,7 @@ func (p *Point) head(ctx context.Context, name tier.Pack, id stream.ID, point in
 			d, err = object.ReadBlock[object.Directory](ctx, p.reader.Bucket, k.key, k.envelope, k.summary.Directory,
 				stream.ID{})
 		}
-		if Damaged(err) {
+		if IsDamaged(err) {
 			return new(object.Directory), 0, nil
 		} else if err != nil {
 			return nil, 0, err

@@ -62,7 +62,7 @@ type Point struct {
 
 	reader  *Reader
 	content *object.Point
-	salvage bool // see Salvaging
+	salvage bool // see ForSalvage
 }
 
 // Open reads a point object. If the point does not exist, the error wraps object.ErrNotFound.

@@ -26,9 +26,9 @@ const (
 // transaction that has no marker below the cut counts as committed if its producer is in committed.
 func (p *Point) Read(ctx context.Context, id stream.ID, from record.Offset,
 	committed []record.ProducerID) (batches []byte, next record.Offset, err error) {
-	piece, err := p.ReadRest(ctx, id, from, Salvage{Committed: committed})
+	piece, err := p.ReadIntact(ctx, id, from, Salvage{Committed: committed})
 	if err == nil {
-		err = p.Unaccepted(id, piece.Lost)
+		err = p.UnacceptedLoss(id, piece.Lost)
 	}
 	if err != nil {
 		return nil, from, err
@@ -36,16 +36,16 @@ func (p *Point) Read(ctx context.Context, id stream.ID, from record.Offset,
 	return piece.Batches, piece.Next, nil
 }
 
-// Salvaging returns a copy of the restore point that reads whatever is still intact. The copy uses listings in place of
-// damaged manifests and pages, and skips lost packs in a chain. Its ReadRest method reports unreadable offsets instead
-// of failing.
-func (p *Point) Salvaging() *Point {
+// ForSalvage returns a copy of the restore point that reads whatever is still intact. The copy uses listings in place
+// of damaged manifests and pages, and skips lost packs in a chain. Its ReadIntact method reports unreadable offsets
+// instead of failing.
+func (p *Point) ForSalvage() *Point {
 	salvaged := *p
 	salvaged.salvage = true
 	return &salvaged
 }
 
-// Salvage specifies how ReadRest treats a partition.
+// Salvage specifies how ReadIntact treats a partition.
 type Salvage struct {
 	Committed []record.ProducerID // as for Read
 	Skip      []object.Range      // offsets that become gaps, whether they are readable or not; ascending
@@ -54,8 +54,8 @@ type Salvage struct {
 	Undecided error
 }
 
-// Accepted returns the offsets of a partition whose loss a restore has accepted.
-func Accepted(r *tier.Restore, partition int32) (skip []object.Range) {
+// AcceptedLosses returns the offsets of a partition whose loss a restore has accepted.
+func AcceptedLosses(r *tier.Restore, partition int32) (skip []object.Range) {
 	for _, l := range r.LostIn(partition) {
 		skip = append(skip, object.Range{From: l.From, To: l.To})
 	}
@@ -68,7 +68,7 @@ type Loss struct {
 	Err error
 }
 
-// Piece is the result of ReadRest.
+// Piece is the result of ReadIntact.
 type Piece struct {
 	Batches []byte
 	Next    record.Offset
@@ -77,8 +77,8 @@ type Piece struct {
 	Lost []Loss
 }
 
-// ReadRest is like Read, but for a restore point that may be damaged. See Salvaging.
-func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, s Salvage) (Piece, error) {
+// ReadIntact is like Read, but for a restore point that may be damaged. See ForSalvage.
+func (p *Point) ReadIntact(ctx context.Context, id stream.ID, from record.Offset, s Salvage) (Piece, error) {
 	c, err := p.cut(id)
 	if err == nil && (from < c.LogStart || from > c.End) {
 		err = fmt.Errorf("offset %d is not between the log start %d and the cut %d", from, c.LogStart, c.End)
@@ -90,7 +90,7 @@ func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, 
 	if r.plan, err = p.plan(ctx, c); err == nil {
 		err = r.read(ctx)
 	}
-	if r.next == c.End || Damaged(err) {
+	if r.next == c.End || IsDamaged(err) {
 		p.reader.cache().Forget(p.planKey(c))
 	}
 	if err != nil {
@@ -100,9 +100,9 @@ func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, 
 	return Piece{r.out, r.next, r.lost}, nil
 }
 
-// Unaccepted returns an error for the first loss in lost, or nil if lost is empty. After an error, the next read
+// UnacceptedLoss returns an error for the first loss in lost, or nil if lost is empty. After an error, the next read
 // examines the partition's objects again, because the operator may have restored them.
-func (p *Point) Unaccepted(id stream.ID, lost []Loss) error {
+func (p *Point) UnacceptedLoss(id stream.ID, lost []Loss) error {
 	if len(lost) == 0 {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (p *Point) Unaccepted(id stream.ID, lost []Loss) error {
 	return p.wrapError(id, fmt.Errorf("cannot read offsets %d to %d: %w", lost[0].From, lost[0].To-1, lost[0].Err))
 }
 
-// readCall holds the state of one call of ReadRest.
+// readCall holds the state of one call of ReadIntact.
 type readCall struct {
 	*Point
 	Salvage
@@ -136,12 +136,12 @@ func (r *readCall) read(ctx context.Context) (err error) {
 		default:
 			end, err = r.fromPack(ctx)
 		}
-		if r.salvage && Damaged(err) {
+		if r.salvage && IsDamaged(err) {
 			end = min(max(end, r.next+1), skip.From, r.cut.End)
 			r.lost, r.next = append(r.lost, Loss{object.Range{From: r.next, To: end}, err}), end
 			return nil
 		}
-		if err != nil && !Damaged(err) && len(before.out) > 0 {
+		if err != nil && !IsDamaged(err) && len(before.out) > 0 {
 			*r = before // the next call repeats the request, so a store that fails now and then still allows progress
 			return nil
 		}

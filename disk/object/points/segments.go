@@ -28,7 +28,7 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 	}
 	s, place := new(Segments), p.Root.Partition(id)
 	manifest, err := p.reader.Bucket.Index(ctx, place, &c.Pointer)
-	if Damaged(err) {
+	if IsDamaged(err) {
 		return s, p.recoverEntries(ctx, s, c, object.Origin{}, Loss{object.Range{From: c.LogStart, To: c.Pointer.End},
 			err})
 	} else if err != nil {
@@ -37,7 +37,7 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 	for i := range manifest.Pages {
 		ref := &manifest.Pages[i]
 		entries, err := manifest.Page(ctx, ref)
-		if s.Entries = append(s.Entries, entries...); Damaged(err) {
+		if s.Entries = append(s.Entries, entries...); IsDamaged(err) {
 			err = p.recoverEntries(ctx, s, c, ref.Source, Loss{object.Range{From: ref.Base, To: ref.End}, err})
 		}
 		if err != nil {
@@ -127,7 +127,7 @@ func (x candidate) differsFrom(later candidate) bool {
 }
 
 func ignoreDamage(err error) error {
-	if Damaged(err) {
+	if IsDamaged(err) {
 		return nil
 	}
 	return err

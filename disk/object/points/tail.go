@@ -59,7 +59,7 @@ func (p *Point) tail(ctx context.Context, c *object.PointCut) (*tail, error) {
 		if l, err = p.checkedLink(ctx, pack, c, at, object.Range{From: t.start, To: end}); err == nil {
 			t.add(l, end)
 			pack, at, end = l.Previous, l.Before, min(end, l.From)
-		} else if p.salvage && Damaged(err) {
+		} else if p.salvage && IsDamaged(err) {
 			hole := Loss{object.Range{To: end}, err}
 			pack, hole.From, err = p.packBefore(ctx, pack, c)
 			hole.From = min(max(hole.From, t.start), end)
@@ -114,7 +114,7 @@ func (p *Point) packBefore(ctx context.Context, lost tier.Pack, c *object.PointC
 			continue
 		}
 		index, err := p.reader.Bucket.Pack(ctx, p.Root.PackKey(pack))
-		if Damaged(err) {
+		if IsDamaged(err) {
 			continue
 		} else if err != nil {
 			return tier.Pack{}, 0, err

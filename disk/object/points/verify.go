@@ -12,8 +12,8 @@ import (
 )
 
 // Verify checks that the catalog is readable, and that every object which the partitions need exists with the right
-// size and has a key that the reader knows. It does not read the batches. The error names every damaged object, one
-// per line, and Damaged is true for it.
+// size and has a key that the reader knows. It does not read the batches. The error names every damaged object, one per
+// line, and IsDamaged is true for it.
 func (p *Point) Verify(ctx context.Context, streams []stream.ID) error {
 	v := verifier{Point: p, parts: map[string]error{}, chains: map[tier.Pack]*chain{}}
 	if _, err := p.Catalog(ctx); !v.recordDamage(err) {
@@ -42,10 +42,10 @@ type verifier struct {
 // recordDamage records the error for a damaged object. It returns false for any other error, which ends the
 // verification.
 func (v *verifier) recordDamage(err error) bool {
-	if Damaged(err) {
+	if IsDamaged(err) {
 		v.problems = append(v.problems, err)
 	}
-	return err == nil || Damaged(err)
+	return err == nil || IsDamaged(err)
 }
 
 func (v *verifier) partition(ctx context.Context) error {
@@ -138,8 +138,8 @@ func (v *verifier) segment(ctx context.Context, index *object.Index, e *object.E
 
 // chain tracks the progress of checking one broker's packs, newest first.
 type chain struct {
-	since int64     // the packs of this and all later restore points are intact
-	next  tier.Pack // zero if the chain has ended, or is broken
+	intactFrom int64     // the packs of this and all later restore points are intact
+	next       tier.Pack // zero if the chain has ended, or is broken
 }
 
 // packsIntact reports whether all of the leader's packs are intact, starting with the first one that a cut depends on.
@@ -150,10 +150,10 @@ func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, e
 	}
 	x := v.chains[c.Pack]
 	if x == nil {
-		x = &chain{since: c.Pack.Point + 1, next: c.Pack}
+		x = &chain{intactFrom: c.Pack.Point + 1, next: c.Pack}
 		v.chains[c.Pack] = x
 	}
-	for x.since > c.Since && x.next != (tier.Pack{}) {
+	for x.intactFrom > c.Since && x.next != (tier.Pack{}) {
 		k, err := v.pack(ctx, x.next)
 		for i := 0; err == nil && i < len(k.files); i++ {
 			err = v.checkFileSize(ctx, &k.files[i], object.Range{})
@@ -161,11 +161,11 @@ func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, e
 		if x.next = (tier.Pack{}); err != nil || k.summary == nil {
 			return false, ignoreDamage(err)
 		}
-		if x.since = k.name.Point; k.summary.Previous.Point < x.since {
+		if x.intactFrom = k.name.Point; k.summary.Previous.Point < x.intactFrom {
 			x.next = k.summary.Previous
 		}
 	}
-	return x.since <= c.Since && newestPack(c) != tier.Pack{}, nil
+	return x.intactFrom <= c.Since && newestPack(c) != tier.Pack{}, nil
 }
 
 // checkFileSize checks the size of an object of a pack by reading its last byte.

@@ -13,10 +13,10 @@ import (
 // KeyMap stores the last offset of each key in 24 bytes. A key is represented by two 64-bit hashes with secret seeds.
 // Among a billion keys, the probability of a collision is below 10⁻¹⁹.
 type KeyMap struct {
-	slots []keySlot
-	left  int // remaining capacity in keys
-	seeds [2]uint64
-	hash  *xxhash.Digest
+	slots        []keySlot
+	capacityLeft int // remaining capacity in keys
+	seeds        [2]uint64
+	hash         *xxhash.Digest
 }
 
 // keySlot is an entry of the hash table. It is free if next is 0.
@@ -31,7 +31,7 @@ const KeySlotSize = 24
 // NewKeyMap returns a map with capacity for the given number of keys, or for as many as fit in memory bytes.
 func NewKeyMap(memory, keys int64, seeds [2]uint64) KeyMap {
 	n := max(min(memory/KeySlotSize, keys+keys/8+1), 2)
-	return KeyMap{slots: make([]keySlot, n), left: int(max(n*9/10, 1)), seeds: seeds, hash: xxhash.New()}
+	return KeyMap{slots: make([]keySlot, n), capacityLeft: int(max(n*9/10, 1)), seeds: seeds, hash: xxhash.New()}
 }
 
 // KeySum holds the hashes of a key and the offset of one record with that key.
@@ -82,10 +82,10 @@ func (m *KeyMap) find(k *KeySum) *keySlot {
 func (m *KeyMap) Put(k *KeySum) bool {
 	s := m.find(k)
 	if s.next == 0 {
-		if m.left == 0 {
+		if m.capacityLeft == 0 {
 			return false
 		}
-		m.left--
+		m.capacityLeft--
 	}
 	*s = keySlot{k.high, k.low, k.At + 1}
 	return true

@@ -8,11 +8,11 @@ import (
 // TransactionsRead tracks the transactions of a log that is read in offset order, like Kafka's
 // CleanedTransactionMetadata.
 type TransactionsRead struct {
-	upcoming []stream.AbortedTxn // aborted transactions not reached yet, by first offset
-	aborted  map[record.ProducerID]*abortedRead
+	upcomingAborted []stream.AbortedTxn // aborted transactions not reached yet, by first offset
+	aborted         map[record.ProducerID]*abortedRead
 	// data holds the producers with data of a committed transaction whose marker has not been read yet.
-	data map[record.ProducerID]bool
-	done *stream.AbortedTxn
+	data      map[record.ProducerID]bool
+	lastEnded *stream.AbortedTxn
 }
 
 type abortedRead struct {
@@ -21,19 +21,19 @@ type abortedRead struct {
 }
 
 func NewTransactionsRead(aborted []stream.AbortedTxn) TransactionsRead {
-	return TransactionsRead{upcoming: aborted, aborted: map[record.ProducerID]*abortedRead{},
+	return TransactionsRead{upcomingAborted: aborted, aborted: map[record.ProducerID]*abortedRead{},
 		data: map[record.ProducerID]bool{}}
 }
 
 // Read processes the next batch. aborted is true for data of an aborted transaction. orphanMarker is true for a marker
 // whose transaction has no data left in the log.
 func (t *TransactionsRead) Read(b *record.Batch) (aborted, orphanMarker bool) {
-	t.done = nil
-	for len(t.upcoming) > 0 && t.upcoming[0].First <= b.LastOffset() {
-		if a := t.upcoming[0]; t.aborted[a.Producer] == nil {
+	t.lastEnded = nil
+	for len(t.upcomingAborted) > 0 && t.upcomingAborted[0].First <= b.LastOffset() {
+		if a := t.upcomingAborted[0]; t.aborted[a.Producer] == nil {
 			t.aborted[a.Producer] = &abortedRead{txn: a}
 		}
-		t.upcoming = t.upcoming[1:]
+		t.upcomingAborted = t.upcomingAborted[1:]
 	}
 	if b.Attributes&record.AttrTransactional == 0 {
 		return false, false
@@ -60,7 +60,7 @@ func (t *TransactionsRead) Read(b *record.Batch) (aborted, orphanMarker bool) {
 	}
 	delete(t.aborted, b.ProducerID)
 	if a.data {
-		t.done = &a.txn
+		t.lastEnded = &a.txn
 	}
 	return false, !a.data
 }
@@ -68,8 +68,8 @@ func (t *TransactionsRead) Read(b *record.Batch) (aborted, orphanMarker bool) {
 // Ended returns the aborted transaction that the last batch ended, if the log still has data of it. Such a transaction
 // must stay in the transaction index.
 func (t *TransactionsRead) Ended() (stream.AbortedTxn, bool) {
-	if t.done == nil {
+	if t.lastEnded == nil {
 		return stream.AbortedTxn{}, false
 	}
-	return *t.done, true
+	return *t.lastEnded, true
 }

@@ -10,7 +10,7 @@ import (
 // the log may change directories: after a DiskMove, and after the Delete of a log that will be recreated. The
 // zero value is ready to use.
 type Router struct {
-	where map[stream.ID]stream.DirID
+	dirOf map[stream.ID]stream.DirID
 	held  map[stream.ID][]contract.DiskOp
 }
 
@@ -19,10 +19,10 @@ func Holds(op *contract.DiskOp) bool { return op.Kind == contract.DiskMove || op
 
 // Found records which log directory holds a log.
 func (r *Router) Found(id stream.ID, dir stream.DirID) {
-	if r.where == nil {
-		r.where, r.held = map[stream.ID]stream.DirID{}, map[stream.ID][]contract.DiskOp{}
+	if r.dirOf == nil {
+		r.dirOf, r.held = map[stream.ID]stream.DirID{}, map[stream.ID][]contract.DiskOp{}
 	}
-	r.where[id] = dir
+	r.dirOf[id] = dir
 }
 
 // Route returns the log directory that must execute op. It returns false if it holds op back.
@@ -31,7 +31,7 @@ func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 		r.held[op.Stream] = append(held, *op)
 		return 0, false
 	}
-	dir, known := r.where[op.Stream]
+	dir, known := r.dirOf[op.Stream]
 	if !known {
 		dir = op.Dir
 		r.Found(op.Stream, dir)
@@ -40,7 +40,7 @@ func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 		r.held[op.Stream] = nil
 	}
 	if op.Kind == contract.DiskDelete && op.All {
-		delete(r.where, op.Stream)
+		delete(r.dirOf, op.Stream)
 	}
 	return dir, true
 }

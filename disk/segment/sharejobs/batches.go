@@ -46,7 +46,7 @@ func AnswerFrom(job *contract.Job, log Log, codec segment.Decompressor) contract
 	case job.Kind == contract.JobDeadLetters:
 		out.DeadLetters = &contract.DeadLetterBatch{Err: errcode.KafkaStorageError}
 	case log != nil:
-		l := lister{view: log, rest: job.Locate[0], left: job.Budget}
+		l := batchLister{view: log, remaining: job.Locate[0], batchesLeft: job.Budget}
 		code := l.run()
 		out.Batches, out.Partitions = l.batches, []contract.LocatedPartition{{Err: code}}
 	default:
@@ -58,26 +58,26 @@ func AnswerFrom(job *contract.Job, log Log, codec segment.Decompressor) contract
 // scanChunk is the size of one read.
 const scanChunk = 64 << 10
 
-// lister describes the batches at consecutive offsets of a log. It verifies every CRC. A client would reject the
+// batchLister describes the batches at consecutive offsets of a log. It verifies every CRC. A client would reject the
 // records of a corrupt batch, and the share partition would then archive them although another replica has an intact
 // copy.
-type lister struct {
-	view    Log
-	rest    contract.LocatePartition // the offsets and bytes that remain
-	left    int64                    // batches that remain
-	batches []stream.BatchInfo
-	buffer  []byte
+type batchLister struct {
+	view        Log
+	remaining   contract.LocatePartition // the offsets and bytes that remain
+	batchesLeft int64                    // batches that remain
+	batches     []stream.BatchInfo
+	buffer      []byte
 }
 
 // run lists batches until a limit is reached. It returns an error only if it has listed nothing.
-func (l *lister) run() errcode.Code {
-	for l.rest.From < l.rest.Limit && l.left > 0 && l.rest.MaxBytes > 0 {
-		from := l.rest.From
+func (l *batchLister) run() errcode.Code {
+	for l.remaining.From < l.remaining.Limit && l.batchesLeft > 0 && l.remaining.MaxBytes > 0 {
+		from := l.remaining.From
 		code := l.listRun()
 		if code != errcode.None && len(l.batches) == 0 {
 			return code
 		}
-		if code != errcode.None || l.rest.From == from {
+		if code != errcode.None || l.remaining.From == from {
 			break
 		}
 	}
@@ -86,8 +86,8 @@ func (l *lister) run() errcode.Code {
 
 // listRun lists batches up to the next gap or the end of a segment. Locate then distinguishes a gap that compaction has
 // left from a corrupt base offset, which no CRC covers.
-func (l *lister) listRun() errcode.Code {
-	q := l.rest
+func (l *batchLister) listRun() errcode.Code {
+	q := l.remaining
 	q.Limit = math.MaxInt64 // a gap ends at the next batch, even if that one is beyond the limit
 	found := l.view.Locate(q, int64(q.MaxBytes), true, nil)
 	if found.Err != errcode.None {
@@ -103,18 +103,18 @@ func (l *lister) listRun() errcode.Code {
 		l.buffer = make([]byte, size)
 	}
 	sc := batchscan.Scanner{File: file, End: int64(x.Pos) + int64(x.Len), Buf: l.buffer}
-	for pos := x.Pos; int64(pos) < sc.End && l.left > 0; l.left-- {
+	for pos := x.Pos; int64(pos) < sc.End && l.batchesLeft > 0; l.batchesLeft-- {
 		b, err := sc.Batch(int64(pos))
 		if err != nil {
 			return codeOf(err)
 		}
-		b.ExtendBack(l.rest.From) // a legacy wrapper can contain offsets below its own
+		b.ExtendBack(l.remaining.From) // a legacy wrapper can contain offsets below its own
 		if pos == x.Pos {
 			l.addGap(b.BaseOffset)
-		} else if b.BaseOffset != l.rest.From {
+		} else if b.BaseOffset != l.remaining.From {
 			break
 		}
-		if b.NextOffset() > l.rest.Limit {
+		if b.NextOffset() > l.remaining.Limit {
 			break
 		}
 		info := stream.BatchInfo{Base: b.BaseOffset, Next: b.NextOffset(), Aborted: aborted(&b, found.Aborted)}
@@ -124,19 +124,19 @@ func (l *lister) listRun() errcode.Code {
 		}
 		l.add(info)
 		pos += stream.Pos(b.Size)
-		l.rest.MaxBytes -= b.Size
+		l.remaining.MaxBytes -= b.Size
 	}
 	return errcode.None
 }
 
-func (l *lister) addGap(next record.Offset) {
-	if next = min(next, l.rest.Limit); next > l.rest.From {
-		l.add(stream.BatchInfo{Base: l.rest.From, Next: next})
+func (l *batchLister) addGap(next record.Offset) {
+	if next = min(next, l.remaining.Limit); next > l.remaining.From {
+		l.add(stream.BatchInfo{Base: l.remaining.From, Next: next})
 	}
 }
 
-func (l *lister) add(b stream.BatchInfo) {
-	l.rest.From = b.Next
+func (l *batchLister) add(b stream.BatchInfo) {
+	l.remaining.From = b.Next
 	if n := len(l.batches); n > 0 && b.Size == 0 && l.batches[n-1].Size == 0 && l.batches[n-1].Aborted == b.Aborted {
 		l.batches[n-1].Next = b.Next
 		return

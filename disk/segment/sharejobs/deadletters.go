@@ -22,8 +22,8 @@ const (
 // buildDeadLetters builds one batch for as many of the requested offsets as fit.
 func buildDeadLetters(v Log, partition int32, q *contract.DeadLetters,
 	codec segment.Decompressor) *contract.DeadLetterBatch {
-	w := letterWriter{DeadLetters: q, partition: partition, out: new(contract.DeadLetterBatch),
-		source: source{view: v, codec: codec, job: q}}
+	w := deadLetterWriter{DeadLetters: q, partition: partition, out: new(contract.DeadLetterBatch),
+		sourceReader: sourceReader{view: v, codec: codec, job: q}}
 	w.batch.Reset(record.PlainSpec(0))
 	for i := range q.Ranges {
 		if !w.addRange(&q.Ranges[i]) {
@@ -40,24 +40,24 @@ func buildDeadLetters(v Log, partition int32, q *contract.DeadLetters,
 	return w.out
 }
 
-type letterWriter struct {
+type deadLetterWriter struct {
 	*contract.DeadLetters
-	partition int32
-	source    source
-	batch     record.Builder
-	out       *contract.DeadLetterBatch
+	partition    int32
+	sourceReader sourceReader
+	batch        record.Builder
+	out          *contract.DeadLetterBatch
 }
 
 // addRange adds dead letters for a range of offsets. It returns false if it stops before the end of the range.
-func (w *letterWriter) addRange(r *contract.DeadLetterRange) bool {
+func (w *deadLetterWriter) addRange(r *contract.DeadLetterRange) bool {
 	for offset := r.First; offset < r.Next; offset++ {
-		if w.batch.Size() >= maxBatchBytes || offset >= w.source.next && w.source.bytes >= maxSourceBytes {
+		if w.batch.Size() >= maxBatchBytes || offset >= w.sourceReader.next && w.sourceReader.bytes >= maxSourceBytes {
 			return false
 		}
-		if w.out.Err = w.source.seek(offset); w.out.Err != errcode.None {
+		if w.out.Err = w.sourceReader.seek(offset); w.out.Err != errcode.None {
 			return false
 		}
-		if !w.source.isControl(offset) && !w.add(r, offset, w.source.record(offset)) {
+		if !w.sourceReader.isControl(offset) && !w.add(r, offset, w.sourceReader.record(offset)) {
 			w.out.Err = errcode.MessageTooLarge
 			return false
 		}
@@ -68,7 +68,7 @@ func (w *letterWriter) addRange(r *contract.DeadLetterRange) bool {
 
 // add appends one dead letter if it fits. The dead letter omits the original key and value if original is nil, or if
 // the record is too large even for a batch of its own.
-func (w *letterWriter) add(r *contract.DeadLetterRange, offset record.Offset, original *record.Record) bool {
+func (w *deadLetterWriter) add(r *contract.DeadLetterRange, offset record.Offset, original *record.Record) bool {
 	var letter record.Record
 	if original != nil {
 		letter.Key, letter.Value = original.Key, original.Value
@@ -96,8 +96,8 @@ func (w *letterWriter) add(r *contract.DeadLetterRange, offset record.Offset, or
 	return true
 }
 
-// source reads records at ascending offsets.
-type source struct {
+// sourceReader reads records at ascending offsets.
+type sourceReader struct {
 	view  Log
 	codec segment.Decompressor
 	job   *contract.DeadLetters
@@ -110,7 +110,7 @@ type source struct {
 }
 
 // seek loads the batch that holds an offset. It fails only if another attempt may succeed.
-func (s *source) seek(offset record.Offset) errcode.Code {
+func (s *sourceReader) seek(offset record.Offset) errcode.Code {
 	if offset < s.next {
 		return errcode.None
 	}
@@ -136,7 +136,7 @@ func (s *source) seek(offset record.Offset) errcode.Code {
 }
 
 // open starts reading the batch's records, unless their decompressed size exceeds the limit of the dead letter topic.
-func (s *source) open() {
+func (s *sourceReader) open() {
 	plain, err := record.Plain(&s.batch, func(dst, src []byte, id record.CodecID, limit int) ([]byte, error) {
 		return s.codec.Decompress(dst, src, id, min(limit, int(s.job.MaxBytes)))
 	})
@@ -152,12 +152,12 @@ func (s *source) open() {
 	}
 }
 
-func (s *source) isControl(offset record.Offset) bool {
+func (s *sourceReader) isControl(offset record.Offset) bool {
 	return s.batch.Control() && offset >= s.batch.BaseOffset
 }
 
 // record returns the record at the offset of the last seek, or nil.
-func (s *source) record(offset record.Offset) *record.Record {
+func (s *sourceReader) record(offset record.Offset) *record.Record {
 	r := &s.records.Record
 	for s.valid && s.batch.BaseOffset+record.Offset(r.OffsetDelta) < offset {
 		s.valid = s.records.Next()

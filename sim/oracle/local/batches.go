@@ -21,7 +21,7 @@ func (c *Checker) checkBatches(s *oracle.Step) {
 		for it := op.Batch.Records(nil, nil); it.Next(); {
 			r, _, err := image.ParseRecord(it.Record.Value)
 			if err != nil {
-				c.broken("records", "the controller wrote a record at offset %d that cannot be parsed: %v",
+				c.fail("records", "the controller wrote a record at offset %d that cannot be parsed: %v",
 					op.Batch.BaseOffset, err)
 			}
 			records = append(records, r)
@@ -51,7 +51,7 @@ func (c *Checker) checkUnflushedMarks(img *image.Image, records []image.Record) 
 			}
 		case *image.PartitionChangeRecord:
 			if t, ok := img.TopicByID(r.TopicID); ok && durable != nil && len(r.Unflushed) > 0 && !durable[t.Name] {
-				c.broken("records", "a config change marks the replicas %v of %s-%d as unflushed, but does not make "+
+				c.fail("records", "a config change marks the replicas %v of %s-%d as unflushed, but does not make "+
 					"that topic durable, compacted or tiered", r.Unflushed, t.Name, r.PartitionID)
 			}
 		}

@@ -63,12 +63,12 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 			c.checkVerifications(body)
 		case *kmsg.AllocateProducerIDsRequest:
 			if c.calls.producerIDCall != 0 {
-				c.broken("calls", "the broker requested a block of producer IDs while an earlier request was pending")
+				c.fail("calls", "the broker requested a block of producer IDs while an earlier request was pending")
 			}
 			c.calls.producerIDCall = call.ID
 		}
 		if want > 0 && call.Node != s.Node && int(call.TimeoutMs) != want {
-			c.broken("calls", "a %v request has a timeout of %d ms, but %s requires %d ms", api.Key(call.Body.Key()),
+			c.fail("calls", "a %v request has a timeout of %d ms, but %s requires %d ms", api.Key(call.Body.Key()),
 				call.TimeoutMs, timeoutKeys[lane], want)
 		}
 	}
@@ -82,7 +82,7 @@ func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
 		ids = append(ids, req.Transactions[i].TransactionalID)
 	}
 	if !distinct(ids) {
-		c.broken("calls", "an AddPartitionsToTxn request has the transactional IDs %v", ids)
+		c.fail("calls", "an AddPartitionsToTxn request has the transactional IDs %v", ids)
 	}
 }
 
@@ -91,6 +91,6 @@ func (c *Checker) checkPrincipal(encoded []byte) {
 	var p kmsg.DefaultPrincipalData
 	if err := p.ReadFrom(encoded); err != nil || p.Version != 0 || p.Type == "" || p.Name == "" ||
 		p.TokenAuthenticated && !c.calls.tokenAuthSeen || !bytes.Equal(p.AppendTo(nil), encoded) {
-		c.broken("calls", "a forwarded request has the wrong principal %x (%+v)", encoded, p)
+		c.fail("calls", "a forwarded request has the wrong principal %x (%+v)", encoded, p)
 	}
 }

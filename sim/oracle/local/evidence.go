@@ -80,7 +80,7 @@ func (c *Checker) checkHistory(store *contract.Store) {
 	}
 	delete(c.evidence.lastKnownUse, store.Slot.Dir)
 	if h := evidence.ParseHistory(store.Bytes); !h.Unverified || h.Since > age {
-		c.broken("evidence", "log directory %d may be a snapshot from metadata offset %d, but its history has "+
+		c.fail("evidence", "log directory %d may be a snapshot from metadata offset %d, but its history has "+
 			"unverified=%t since offset %d", store.Slot.Dir, age, h.Unverified, h.Since)
 	}
 }
@@ -119,12 +119,12 @@ func (c *Checker) checkPosition(call *contract.Call) {
 		return
 	}
 	if p.Committed.End < c.evidence.committed {
-		c.broken("evidence", "the node reports metadata up to offset %d as committed, but its disk recorded %d",
+		c.fail("evidence", "the node reports metadata up to offset %d as committed, but its disk recorded %d",
 			p.Committed.End, c.evidence.committed)
 	}
 	// The request omits the registration of a controller that runs an earlier release.
 	if want, known := c.evidence.registered[call.Node]; known && !p.Receiver.IsZero() && p.Receiver != want {
-		c.broken("evidence", "the node reports incarnation %v of controller %d, but its log last registered %v",
+		c.fail("evidence", "the node reports incarnation %v of controller %d, but its log last registered %v",
 			p.Receiver, call.Node, want)
 	}
 }

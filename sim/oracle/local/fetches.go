@@ -36,7 +36,7 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 				continue
 			}
 			if why := invalidResult(s, req, p); why != "" {
-				c.broken("fields", "the Fetch response for %s-%d (topic ID %v) is %+v: %s", p.Topic, p.Partition,
+				c.fail("fields", "the Fetch response for %s-%d (topic ID %v) is %+v: %s", p.Topic, p.Partition,
 					p.TopicID, *p, why)
 			}
 			if size := p.Size(); size > 0 {
@@ -44,7 +44,7 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 			}
 		}
 		if withRecords > 1 && bytes > int64(req.MaxBytes) { // only a first batch may exceed the limit
-			c.broken("fields", "a Fetch response has %d bytes of records, but the limit is %d", bytes, req.MaxBytes)
+			c.fail("fields", "a Fetch response has %d bytes of records, but the limit is %d", bytes, req.MaxBytes)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.FetchResult) {
 	if p.Err == errcode.None && asked != p.CurrentEpoch ||
 		p.Err == errcode.FencedLeaderEpoch && asked >= s.Core.Quorum().Epoch {
-		c.broken("fields", "a fetch of the metadata log in epoch %d returned %v from a node in epoch %d", asked, p.Err,
+		c.fail("fields", "a fetch of the metadata log in epoch %d returned %v from a node in epoch %d", asked, p.Err,
 			p.CurrentEpoch)
 	}
 }

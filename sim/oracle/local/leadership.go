@@ -41,12 +41,12 @@ func (c *Checker) checkLeadership(s *oracle.Step) {
 		if store := &s.Effects.Stores[i]; store.Slot == contract.QuorumStateSlot && !store.Remove {
 			state, err := image.ParseQuorumState(store.Bytes)
 			if l.stored, l.version = state, store.Version; err != nil {
-				c.broken("resign", "the node wrote a quorum-state file that cannot be parsed: %v", err)
+				c.fail("resign", "the node wrote a quorum-state file that cannot be parsed: %v", err)
 			}
 		}
 	}
 	if l.version > 0 && (l.stored.Epoch != now.Epoch || now.Leads && l.stored.Leader != s.Node) {
-		c.broken("resign", "quorum-state has leader %d and epoch %d, but the node is in epoch %d (leader: %t)",
+		c.fail("resign", "quorum-state has leader %d and epoch %d, but the node is in epoch %d (leader: %t)",
 			l.stored.Leader, l.stored.Epoch, now.Epoch, now.Leads)
 	}
 	// A resignation after a timeout may be involuntary, because the leader may have lost its majority. The node holds
@@ -54,7 +54,7 @@ func (c *Checker) checkLeadership(s *oracle.Step) {
 	voluntary := l.stopping && ev.Kind != contract.EvTimeout || ev.Kind == contract.EvSpace
 	resigns := l.previous.Leads && !now.Leads && l.previous.Epoch == now.Epoch
 	if l.previous = now; resigns && voluntary && l.durable == l.version && !c.checkSuccessors(s) {
-		c.broken("resign", "the leader of quorum epoch %d resigned without an EndQuorumEpoch request", now.Epoch)
+		c.fail("resign", "the leader of quorum epoch %d resigned without an EndQuorumEpoch request", now.Epoch)
 	}
 }
 
@@ -68,7 +68,7 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 		}
 		p := &req.Topics[0].Partitions[0]
 		if p.LeaderID != int32(s.Node) || p.LeaderEpoch != int32(c.leadership.previous.Epoch) {
-			c.broken("resign", "EndQuorumEpoch names leader %d and epoch %d, expected this node and epoch %d",
+			c.fail("resign", "EndQuorumEpoch names leader %d and epoch %d, expected this node and epoch %d",
 				p.LeaderID, p.LeaderEpoch, c.leadership.previous.Epoch)
 		}
 		named, receivers = named[:0], append(receivers, s.Effects.Calls[i].Node)
@@ -78,7 +78,7 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 	}
 	slices.Sort(named)
 	if slices.Sort(receivers); !slices.Equal(named, receivers) || slices.Contains(named, s.Node) {
-		c.broken("resign", "EndQuorumEpoch names the successors %v, and goes to %v", named, receivers)
+		c.fail("resign", "EndQuorumEpoch names the successors %v, and goes to %v", named, receivers)
 	}
 	return len(receivers) > 0
 }
@@ -100,7 +100,7 @@ func (c *Checker) checkCancels(s *oracle.Step, leader record.NodeID) {
 	deposed := l.pendingFetch.Node >= 0 && leader != record.NoNode && leader != l.pendingFetch.Node
 	if cancelled := slices.Contains(s.Effects.Cancels, *l.pendingFetch); cancelled && !deposed ||
 		!cancelled && deposed && leader != l.previous.Leader && !l.stopping {
-		c.broken("deposed", "the node knows quorum leader %d, and its fetch from node %d has cancelled=%t", leader,
+		c.fail("deposed", "the node knows quorum leader %d, and its fetch from node %d has cancelled=%t", leader,
 			l.pendingFetch.Node, cancelled)
 	} else if cancelled {
 		l.pendingFetch = nil

@@ -40,7 +40,7 @@ func New(run oracle.Run, node oracle.Node) *Checker {
 		pendingRequests: map[requestID]pendingRequest{}, restarts: map[stream.ID]record.Offset{}}
 }
 
-func (c *Checker) broken(oracle, format string, args ...any) {
+func (c *Checker) fail(oracle, format string, args ...any) {
 	c.run.Broken(oracle, c.node.Name+": "+fmt.Sprintf(format, args...))
 }
 

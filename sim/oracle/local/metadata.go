@@ -12,7 +12,7 @@ import (
 func (c *Checker) checkImage(before, after *image.Image) {
 	_, agreed := after.ConfigValue(image.ResourceBroker, "", "min.insync.replicas")
 	if after.Feature(image.EligibleLeaders) > 0 && !agreed {
-		c.broken("metadata", "eligible leader replicas are enabled without a cluster-wide min.insync.replicas, "+
+		c.fail("metadata", "eligible leader replicas are enabled without a cluster-wide min.insync.replicas, "+
 			"so brokers and controllers can disagree about it")
 	}
 	if before == nil {
@@ -30,13 +30,13 @@ func (c *Checker) checkImage(before, after *image.Image) {
 
 func (c *Checker) checkPartition(topic string, index int, was, is *image.Partition) {
 	if is.RecoveryState != 0 && is.RecoveryState != 1 {
-		c.broken("metadata", "%s-%d has the undefined leader recovery state %d", topic, index, is.RecoveryState)
+		c.fail("metadata", "%s-%d has the undefined leader recovery state %d", topic, index, is.RecoveryState)
 	}
 	for i := range min(len(was.Directories), len(is.Directories)) {
 		lost := was.Replicas[i] == is.Replicas[i] && was.Directories[i] != image.DirLost &&
 			is.Directories[i] == image.DirLost
 		if lost && is.Leader != record.NoNode && is.LeaderEpoch == was.LeaderEpoch {
-			c.broken("metadata", "replica %d of %s-%d is lost, but the leader epoch did not rise, so the leader "+
+			c.fail("metadata", "replica %d of %s-%d is lost, but the leader epoch did not rise, so the leader "+
 				"still counts what that replica has fetched", is.Replicas[i], topic, index)
 		}
 	}
@@ -48,7 +48,7 @@ func (c *Checker) checkQuorumState(s *oracle.Step) {
 		if f := s.Effects.Replies[i].Fetch; f != nil && len(f.Partitions) == 1 &&
 			f.Partitions[0].TopicID == stream.MetadataTopic && f.Partitions[0].CurrentLeader == record.NoNode {
 			if reported, own := f.Partitions[0].CurrentEpoch, s.Core.Quorum().Epoch; reported > own {
-				c.broken("Q1", "the node reports quorum epoch %d, but is in epoch %d", reported, own)
+				c.fail("Q1", "the node reports quorum epoch %d, but is in epoch %d", reported, own)
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func (c *Checker) checkQuorumState(s *oracle.Step) {
 			fresh := c.storedEpoch > 0 && state.Epoch > c.storedEpoch
 			c.storedEpoch = state.Epoch
 			if err == nil && fresh && state.Version > 0 && state.Voted == s.Node && state.VotedDirectory.IsZero() {
-				c.broken("Q2", "the stored vote of epoch %d names no directory", state.Epoch)
+				c.fail("Q2", "the stored vote of epoch %d names no directory", state.Epoch)
 			}
 		}
 	}

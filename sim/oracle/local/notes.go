@@ -15,7 +15,7 @@ func (c *Checker) checkNotes(s *oracle.Step) {
 		}
 		failing := kind == contract.NoteStoreFailing
 		if failing == c.storeFailureLogged {
-			c.broken("fields", "the node logs %q, but has not logged the opposite before", kind)
+			c.fail("fields", "the node logs %q, but has not logged the opposite before", kind)
 		}
 		c.storeFailureLogged = failing
 	}

@@ -16,7 +16,7 @@ func (c *Checker) checkPurges(s *oracle.Step) {
 			continue
 		}
 		if b := s.Image.Backup(); b.Oldest == 0 && b.Phase != tier.Idle {
-			c.broken("O3", "a purge of objects starts while restore point %d, the only one, is being taken", b.Number)
+			c.fail("O3", "a purge of objects starts while restore point %d, the only one, is being taken", b.Number)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 			stale = err == nil && record.Offset(offset) > r.Opened.LogEnd
 		}
 		if stale {
-			c.broken("recovered", "recovery kept %s%s, which belongs to no part of the log that ends at offset %d",
+			c.fail("recovered", "recovery kept %s%s, which belongs to no part of the log that ends at offset %d",
 				r.Folder, name, r.Opened.LogEnd)
 		}
 	}
@@ -52,7 +52,7 @@ func (c *Checker) checkListed(r *oracle.Recovery) {
 		return
 	}
 	if listed, _, _, err := formats.ParseStreamMap(text); err == nil && listed[r.ID] == "" {
-		c.broken("recovered", "recovery found %s, but %s does not list it", r.Folder, path)
+		c.fail("recovered", "recovery found %s, but %s does not list it", r.Folder, path)
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *Checker) checkTimestamps(r *oracle.Recovery) {
 		data, _ := c.node.Disk.Peek(path) // oracle S1 reports a missing file
 		for it := record.Batches(data[:min(int(s.Size), len(data))]); it.Next(); {
 			if it.Batch.MaxTimestamp > s.MaxTimestamp && it.Batch.CheckCRC() == nil {
-				c.broken("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
+				c.fail("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
 					s.MaxTimestamp, path, it.Batch.BaseOffset, it.Batch.MaxTimestamp)
 			}
 		}
@@ -87,7 +87,7 @@ func (c *Checker) checkTimeIndexes(r *oracle.Recovery) {
 			last = max(last, record.UnixMillis(binary.BigEndian.Uint64(data)))
 		}
 		if last != s.MaxTimestamp {
-			c.broken("recovered", "%s ends with the timestamp %d, but its segment has %d", path, last, s.MaxTimestamp)
+			c.fail("recovered", "%s ends with the timestamp %d, but its segment has %d", path, last, s.MaxTimestamp)
 		}
 	}
 }
@@ -107,7 +107,7 @@ func (c *Checker) checkSnapshots(snapshots []contract.Snapshot) {
 		}
 		last := record.UnixMillis(binary.BigEndian.Uint64(header.Record.Value[2:])) // after the version
 		if s.Last != last {
-			c.broken("recovered", "recovery reports the time %d for snapshot %s, but its header has %d", s.Last,
+			c.fail("recovered", "recovery reports the time %d for snapshot %s, but its header has %d", s.Last,
 				s.Name(), last)
 		}
 	}

@@ -31,7 +31,7 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 	case ev.Kind == contract.EvMended:
 		r.wantedRange, r.received = ev.Mended.Wants, false
 		if ev.Mended.Err == errcode.KafkaStorageError && !r.rewritten[ev.Stream] && !isDiskError(ev.Mended.Why) {
-			c.broken("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
+			c.fail("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
 		}
 	case ev.Kind == contract.EvAnswered && ev.Call == r.fetch:
 		r.received = returnsBatch(ev.Answer, r.wantedRange)
@@ -48,7 +48,7 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneMend {
 			if r.fetch = call.ID; r.received {
-				c.broken("repair", "a repair fetches offset %d again, although the leader has returned it",
+				c.fail("repair", "a repair fetches offset %d again, although the leader has returned it",
 					r.wantedRange.From)
 			}
 		}

@@ -38,7 +38,7 @@ func (c *Checker) checkResults(s *oracle.Step) {
 			continue
 		}
 		if flaw := shape.Mismatch(c.pendingRequests[id].partitions, r.Body); flaw != "" {
-			c.broken("fields", "a %v response has %s", r.Key, flaw)
+			c.fail("fields", "a %v response has %s", r.Key, flaw)
 		}
 		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.pendingRequests[id].creates {
 			c.checkCreated(s, created)
@@ -61,7 +61,7 @@ func (c *Checker) checkCreated(s *oracle.Step, resp *kmsg.CreateTopicsResponse) 
 	}
 	for i := range resp.Topics {
 		if _, known := img.Topic(resp.Topics[i].Topic); resp.Topics[i].ErrorCode == 0 && !known {
-			c.broken("fields", "the broker reports that topic %s was created, but does not know it yet",
+			c.fail("fields", "the broker reports that topic %s was created, but does not know it yet",
 				resp.Topics[i].Topic)
 		}
 	}

@@ -20,7 +20,7 @@ func (c *Checker) checkStartState(s *oracle.Step) {
 			path := dir + "/" + formats.SnapshotName(base)
 			data, err := c.node.Disk.Peek(path)
 			if durable, ok := c.node.Disk.DurableData(path); err == nil && ok && !bytes.Equal(data, durable) {
-				c.broken("durable", "the log has restarted at offset %d, but a power loss would change %s", base, path)
+				c.fail("durable", "the log has restarted at offset %d, but a power loss would change %s", base, path)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // nodes assume both.
 func (c *Checker) checkTransition(before, after *image.Image) {
 	if after.NextProducerID() < before.NextProducerID() {
-		c.broken("records", "the next producer ID went back from %d to %d", before.NextProducerID(),
+		c.fail("records", "the next producer ID went back from %d to %d", before.NextProducerID(),
 			after.NextProducerID())
 	}
 	for is := range after.Brokers() {
@@ -28,13 +28,13 @@ func (c *Checker) checkTransition(before, after *image.Image) {
 		switch named, _ := after.Topic(was.Name); {
 		case is == was && named == was:
 		case ok && (named != is || len(is.Partitions) < len(was.Partitions)):
-			c.broken("records", "topic %s has lost partitions, or its name and its ID find different topics", was.Name)
+			c.fail("records", "topic %s has lost partitions, or its name and its ID find different topics", was.Name)
 		case !ok && named == nil && len(after.Config(image.ResourceTopic, was.Name)) > 0:
-			c.broken("records", "the deleted topic %s still has configs", was.Name)
+			c.fail("records", "the deleted topic %s still has configs", was.Name)
 		case ok:
 			for i, p := range was.Partitions {
 				if why := invalidChange(p, is.Partitions[i]); why != "" {
-					c.broken("records", "%s-%d changed from %+v to %+v: %s", was.Name, i, *p, *is.Partitions[i], why)
+					c.fail("records", "%s-%d changed from %+v to %+v: %s", was.Name, i, *p, *is.Partitions[i], why)
 				}
 			}
 		}
@@ -47,7 +47,7 @@ func (c *Checker) checkPointers(before, after *image.Image) {
 		for i := range int32(len(t.Partitions)) {
 			was, is := before.TierPointer(t.ID, i), after.TierPointer(t.ID, i)
 			if is.Tiered && (is.LogStart > is.End || is.End == 0 && is.LastEpoch != record.NoEpoch) {
-				c.broken("records", "the tier pointer of %s-%d changed from %+v to %+v: it cannot start after "+
+				c.fail("records", "the tier pointer of %s-%d changed from %+v to %+v: it cannot start after "+
 					"its end, and has no last epoch at offset 0", t.Name, i, was, is)
 			}
 		}
@@ -69,7 +69,7 @@ func (c *Checker) checkBrokerChange(was, is *image.Broker) {
 	default:
 		return
 	}
-	c.broken("records", "broker %d changed from %+v to %+v: %s", is.ID, *was, *is, why)
+	c.fail("records", "broker %d changed from %+v to %+v: %s", is.ID, *was, *is, why)
 }
 
 // invalidChange returns the rule that a change of a partition violates, or "".

@@ -40,9 +40,9 @@ type Use struct {
 	atMs         int64
 }
 
-// Owed is the throttle state of a connection. It holds the time until which the connection must stay throttled after
-// its last response.
-type Owed struct {
+// ThrottleState is the throttle state of a connection. It holds the time until which the connection must stay throttled
+// after its last response.
+type ThrottleState struct {
 	untilMs int64
 }
 
@@ -51,7 +51,7 @@ func NewQuotas(run oracle.Run, windowMs int64) *Quotas {
 	return &Quotas{run: run, windowMs: windowMs, usages: map[quotaEntity]*usage{}}
 }
 
-func (q *Quotas) broken(oracle, format string, args ...any) {
+func (q *Quotas) fail(oracle, format string, args ...any) {
 	q.run.Broken(oracle, fmt.Sprintf(format, args...))
 }
 
@@ -110,11 +110,11 @@ func (q *Quotas) Unanswered(u Use) {
 
 // Answered checks a response and its throttle time. A client without a quota must not be throttled (oracle U2), and no
 // client may be throttled for longer than its bytes require (U3).
-func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
+func (q *Quotas) Answered(conn *ThrottleState, u Use, nowMs int64, throttleMs int32) {
 	l := q.usageOf(&u)
 	if l == nil {
 		if throttleMs > 0 {
-			q.broken("U2", "client %s of user %s has no %s quota but was throttled for %d ms",
+			q.fail("U2", "client %s of user %s has no %s quota but was throttled for %d ms",
 				u.Client, u.User, u.Key, throttleMs)
 		}
 		return
@@ -133,16 +133,16 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 		q.run.Reach(mark.ClientThrottled)
 	}
 	if !l.partial && int64(throttleMs) > max(latest-nowMs, 0) {
-		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d justifies at most %d ms",
+		q.fail("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d justifies at most %d ms",
 			u.Client, u.User, throttleMs, u.Key, l.rate, max(latest-nowMs, 0))
 	}
 }
 
 // Begins is called when a request is read from a connection. It verifies that, up to the connection's last response,
 // the client has never used more than its rate allows for any period plus one window (oracle U1).
-func (q *Quotas) Begins(conn *Owed, name string, nowMs int64) {
+func (q *Quotas) Begins(conn *ThrottleState, name string, nowMs int64) {
 	if nowMs < conn.untilMs {
-		q.broken("U1", "the broker processed a request from throttled client %s %d ms before the throttle time ended",
+		q.fail("U1", "the broker processed a request from throttled client %s %d ms before the throttle time ended",
 			name, conn.untilMs-nowMs)
 	}
 }

@@ -31,7 +31,7 @@ type requestID struct {
 // request is a share consumer's request that has no response yet.
 type request struct {
 	sessionID
-	at          clock.Time
+	arrivedAt   clock.Time
 	strictLimit int64
 	acks        []ack
 }
@@ -89,23 +89,23 @@ func (c *Checker) onRequest(proc *process, r *contract.Request) {
 	if req == nil {
 		return
 	}
-	if req.at, proc.requests[requestID{r.Conn, r.Correlation}] = c.now, req; epoch == -1 {
+	if req.arrivedAt, proc.requests[requestID{r.Conn, r.Correlation}] = c.now, req; epoch == -1 {
 		c.endSession(proc, req.sessionID)
 	}
 }
 
 func (c *Checker) addAcks(proc *process, req *request, partition int32, first, last int64, kinds []int8) {
 	l := proc.leaders[c.partition(req.group, partition)]
-	if l == nil || l.g.start < 0 { // the offsets may be below a start offset that is not stored yet
+	if l == nil || l.generation.start < 0 { // the offsets may be below a start offset that is not stored yet
 		return
 	}
-	for o := max(first, l.g.start); o <= last; o++ {
+	for o := max(first, l.generation.start); o <= last; o++ {
 		a := ack{leader: l, offset: o, kind: kinds[min(int(o-first), len(kinds)-1)]}
 		held := l.locks[o]
 		if held != nil && held.member == req.member &&
-			(l.superseded() || !l.released(o, held.count) && !l.g.isUndeliverable(o)) {
+			(l.superseded() || !l.released(o, held.count) && !l.generation.isUndeliverable(o)) {
 			a.held = held
-			l.g.history(o).acks |= 1 << a.kind
+			l.generation.history(o).acks |= 1 << a.kind
 			if a.kind != ackRenew && held.ackedAt == 0 && held.orphanedAt == 0 {
 				held.ackedAt = c.run.Event()
 			}
@@ -113,7 +113,7 @@ func (c *Checker) addAcks(proc *process, req *request, partition int32, first, l
 		c.reachIf(a.held == nil, mark.ShareAckNotHeld)
 		req.acks = append(req.acks, a)
 	}
-	for o := first; o <= last && o < l.g.start; o++ { // a superseded leader still has these locks
+	for o := first; o <= last && o < l.generation.start; o++ { // a superseded leader still has these locks
 		if held := l.locks[o]; held != nil && held.member == req.member && held.ackedAt == 0 && held.orphanedAt == 0 {
 			held.ackedAt = c.run.Event()
 		}
@@ -170,17 +170,17 @@ func (c *Checker) onAssigned(group string, assignment *kmsg.ShareGroupHeartbeatR
 func (c *Checker) onAcknowledged(proc *process, req *request, p *partition, code int16) {
 	for _, a := range req.acks {
 		switch l := a.leader; {
-		case l.p != p || code != 0:
+		case l.partition != p || code != 0:
 		case a.held == nil:
-			c.broken("H1", p, "node %d let %s acknowledge offset %d, which it does not hold", proc.node, req.member,
+			c.fail("H1", p, "node %d let %s acknowledge offset %d, which it does not hold", proc.node, req.member,
 				a.offset)
 		case a.kind == ackRenew:
-			a.held.deadline = req.at + p.group.Lock
-		case !l.g.isUndeliverable(a.offset) && (a.kind != ackRelease || !l.released(a.offset, a.held.count)):
-			c.broken("H2", p, "node %d confirmed acknowledgement type %d of offset %d, but the committed state is %+v",
-				proc.node, a.kind, a.offset, l.g.at(a.offset))
-		case a.kind == ackReject && p.group.DeadLetters && !l.g.history(a.offset).archiving:
-			c.broken("H6", p, "node %d confirmed the rejection of offset %d without storing it as archiving", proc.node,
+			a.held.deadline = req.arrivedAt + p.group.Lock
+		case !l.generation.isUndeliverable(a.offset) && (a.kind != ackRelease || !l.released(a.offset, a.held.count)):
+			c.fail("H2", p, "node %d confirmed acknowledgement type %d of offset %d, but the committed state is %+v",
+				proc.node, a.kind, a.offset, l.generation.at(a.offset))
+		case a.kind == ackReject && p.group.DeadLetters && !l.generation.history(a.offset).archiving:
+			c.fail("H6", p, "node %d confirmed the rejection of offset %d without storing it as archiving", proc.node,
 				a.offset)
 		}
 	}
@@ -199,5 +199,5 @@ func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
 	if c.reachIf(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
 		return
 	}
-	c.broken("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)
+	c.fail("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)
 }

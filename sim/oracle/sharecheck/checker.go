@@ -127,7 +127,7 @@ func (c *Checker) partition(group string, index int32) *partition {
 	panic(fmt.Sprintf("a node refers to partition %d of share group %q, which no client uses", index, group))
 }
 
-func (c *Checker) broken(name string, p *partition, format string, args ...any) {
+func (c *Checker) fail(name string, p *partition, format string, args ...any) {
 	c.run.Broken(name, p.String()+": "+fmt.Sprintf(format, args...))
 }
 

@@ -10,7 +10,7 @@ import (
 
 func (c *Checker) checkArchiving(p *partition, h *history, offset int64) {
 	if h.archiving = true; !p.group.DeadLetters || !h.failed(p.group) {
-		c.broken("H6", p, "offset %d is stored as archiving after %d deliveries, but needs no dead letter", offset,
+		c.fail("H6", p, "offset %d is stored as archiving after %d deliveries, but needs no dead letter", offset,
 			h.deliveries)
 	}
 }
@@ -39,7 +39,7 @@ func (c *Checker) onDeadLetter(target int32, r *record.Record) {
 	// The leader cannot know that a deleted offset was a transaction marker.
 	if !c.reachIf(expected, mark.ShareDeadLetter) ||
 		p.source.records[offset].control && !c.reachIf(offset < p.source.deletedBelow, mark.ExemptShareRemoved) {
-		c.broken("H6", p, "offset %d has a dead letter with count %d, but was not rejected or exhausted", offset, count)
+		c.fail("H6", p, "offset %d has a dead letter with count %d, but was not rejected or exhausted", offset, count)
 		return
 	}
 	var want sourceRecord
@@ -48,7 +48,7 @@ func (c *Checker) onDeadLetter(target int32, r *record.Record) {
 	}
 	if string(r.Key) != want.key || string(r.Value) != want.value || headers["topic"] != SourceTopic ||
 		target != p.source.index%c.rules.DeadLetterPartitions {
-		c.broken("H6", p, "the dead letter of offset %d in partition %d has key %q, value %q and headers %v; expected "+
+		c.fail("H6", p, "the dead letter of offset %d in partition %d has key %q, value %q and headers %v; expected "+
 			"key %q and value %q", offset, target, r.Key, r.Value, headers, want.key, want.value)
 	}
 }

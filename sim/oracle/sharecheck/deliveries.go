@@ -10,17 +10,17 @@ import (
 
 // leaderState is the state of a share partition on one leader, for one leader epoch and one generation.
 type leaderState struct {
-	p      *partition
-	g      *generation
-	node   record.NodeID
-	epoch  int32
-	loaded stateVersion
-	locks  map[int64]*lock // the latest lock of each offset
+	partition  *partition
+	generation *generation
+	node       record.NodeID
+	epoch      int32
+	loaded     stateVersion
+	locks      map[int64]*lock // the latest lock of each offset
 }
 
 // superseded reports whether a later leader has requested the partition's state. Acquisitions are not stored, so this
 // leader learns of its successor only from its next write or from the metadata.
-func (l *leaderState) superseded() bool { return l.epoch < l.p.newestEpoch }
+func (l *leaderState) superseded() bool { return l.epoch < l.partition.newestEpoch }
 
 // lock is the acquisition lock of one delivery of an offset.
 type lock struct {
@@ -40,25 +40,25 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request,
 			c.onAcknowledged(proc, req, p, r.AcknowledgeErrorCode)
 			for _, a := range r.AcquiredRecords {
 				l := proc.leaders[p]
-				if l == nil || l.g.start < 0 {
-					c.broken("H4", p, "node %d delivered offset %d before a start offset was stored", proc.node,
+				if l == nil || l.generation.start < 0 {
+					c.fail("H4", p, "node %d delivered offset %d before a start offset was stored", proc.node,
 						a.FirstOffset)
 					return
 				}
 				if a.LastOffset >= p.source.end() {
-					c.broken("H7", p, "node %d delivered offset %d, which is not committed", l.node, a.LastOffset)
+					c.fail("H7", p, "node %d delivered offset %d, which is not committed", l.node, a.LastOffset)
 					return
 				}
 				for o := a.FirstOffset; o <= a.LastOffset; o, total = o+1, total+1 {
 					c.checkDelivery(l, o, req.member, a.DeliveryCount)
 					c.checkEligible(l, o, a.DeliveryCount, wall)
 					l.locks[o] = &lock{member: req.member, count: a.DeliveryCount, deadline: c.now + p.group.Lock}
-					h := l.g.history(o)
+					h := l.generation.history(o)
 					h.deliveries = max(h.deliveries, a.DeliveryCount)
 				}
 			}
 			if req.strictLimit > 0 && total > req.strictLimit {
-				c.broken("share-limits", p, "a fetch with a strict limit of %d acquired %d records", req.strictLimit,
+				c.fail("share-limits", p, "a fetch with a strict limit of %d acquired %d records", req.strictLimit,
 					total)
 			}
 		}
@@ -66,60 +66,60 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request,
 }
 
 func (l *leaderState) released(offset int64, count int16) bool {
-	_, ok := l.g.history(offset).releasedAt[count]
+	_, ok := l.generation.history(offset).releasedAt[count]
 	return ok
 }
 
 // checkDelivery verifies that a delivered record is not locked by another delivery (oracle H1), is not finished (H2),
 // and has the correct delivery count (H3).
 func (c *Checker) checkDelivery(l *leaderState, offset int64, member string, count int16) {
-	p, previous, held := l.p, l.loaded.at(offset).count, l.locks[offset]
+	p, previous, held := l.partition, l.loaded.at(offset).count, l.locks[offset]
 	if held != nil {
 		previous = held.count
 	}
-	c.reachIf(!l.g.live(), mark.ExemptShareReset)
+	c.reachIf(!l.generation.live(), mark.ExemptShareReset)
 	switch {
 	case held != nil && !l.released(offset, held.count):
-		c.broken("H1", p, "node %d delivered offset %d to %s, but no release by its holder %s is committed",
+		c.fail("H1", p, "node %d delivered offset %d to %s, but no release by its holder %s is committed",
 			l.node, offset, member, held.member)
-	case l.loaded.isUndeliverable(offset), l.g.isUndeliverable(offset) &&
+	case l.loaded.isUndeliverable(offset), l.generation.isUndeliverable(offset) &&
 		!c.reachIf(l.superseded(), mark.ExemptShareDeposedLeader):
-		c.broken("H2", p, "node %d delivered the finished offset %d to %s (start offset %d, stored as %+v)",
-			l.node, offset, member, l.g.start, l.g.at(offset))
+		c.fail("H2", p, "node %d delivered the finished offset %d to %s (start offset %d, stored as %+v)",
+			l.node, offset, member, l.generation.start, l.generation.at(offset))
 	case count != previous+1 || count > p.group.DeliveryLimit:
-		c.broken("H3", p, "node %d delivered offset %d with count %d after count %d; the limit is %d",
+		c.fail("H3", p, "node %d delivered offset %d with count %d after count %d; the limit is %d",
 			l.node, offset, count, previous, p.group.DeliveryLimit)
-	case count <= l.g.at(offset).count && !c.reachIf(l.superseded(), mark.ExemptShareDeposedLeader):
-		c.broken("H3", p, "node %d delivered offset %d with count %d, but count %d is already committed",
-			l.node, offset, count, l.g.at(offset).count)
+	case count <= l.generation.at(offset).count && !c.reachIf(l.superseded(), mark.ExemptShareDeposedLeader):
+		c.fail("H3", p, "node %d delivered offset %d with count %d, but count %d is already committed",
+			l.node, offset, count, l.generation.at(offset).count)
 	}
 }
 
 // checkEligible checks the isolation level, the window, the back-off and the delay.
 func (c *Checker) checkEligible(l *leaderState, offset int64, count int16, wall record.UnixMillis) {
-	p, g, r := l.p, l.p.group, &l.p.source.records[offset]
+	p, g, r := l.partition, l.partition.group, &l.partition.source.records[offset]
 	if g.ReadCommitted && (r.aborted || p.source.unstable(offset)) {
-		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
+		c.fail("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
 			offset, r.aborted, p.source.unstable(offset))
 	}
 	c.reachIf(g.ReadCommitted && p.source.followsOpen(offset), mark.ExemptDeletedTransaction)
-	used := r.batchStart - l.g.start
+	used := r.batchStart - l.generation.start
 	if g.WindowUnfinished || g.Backoff > 0 {
-		used -= int64(l.g.completed)
+		used -= int64(l.generation.completed)
 	}
 	if c.reachIf(used+offset-r.batchStart+1 >= g.Window, mark.ShareWindowFull) && used >= g.Window {
-		c.broken("share-limits", p, "node %d delivered offset %d, although %d earlier records fill the window of %d",
+		c.fail("share-limits", p, "node %d delivered offset %d, although %d earlier records fill the window of %d",
 			l.node, offset, used, g.Window)
 	}
 	if c.reachIf(count > 1 && g.Backoff > 0, mark.ShareBackedOff) {
-		waited, want := c.now-l.g.history(offset).releasedAt[count-1], min(g.Backoff<<(count-2), g.BackoffMax)
+		waited, want := c.now-l.generation.history(offset).releasedAt[count-1], min(g.Backoff<<(count-2), g.BackoffMax)
 		if waited < want {
-			c.broken("share-limits", p, "delivery %d of offset %d came after %v, but the back-off is %v", count, offset,
+			c.fail("share-limits", p, "delivery %d of offset %d came after %v, but the back-off is %v", count, offset,
 				waited, want)
 		}
 	}
 	if age := clock.Time(wall-r.batchTime) * clock.Millisecond; g.Delay > 0 && !r.control && age < g.Delay {
-		c.broken("share-limits", p, "offset %d was delivered at the age of %v, but the delay is %v", offset, age,
+		c.fail("share-limits", p, "offset %d was delivered at the age of %v, but the delay is %v", offset, age,
 			g.Delay)
 	}
 }
@@ -142,14 +142,15 @@ func (c *Checker) checkWrite(l *leaderState, batches []kmsg.WriteShareGroupState
 			case held.orphanedAt != 0:
 				builtAfter = max(builtAfter, held.orphanedAt)
 			default:
-				c.broken("H1", l.p, "node %d took offset %d from %s %v before its lock expires", l.node, o, held.member,
+				c.fail("H1", l.partition, "node %d took offset %d from %s %v before its lock expires", l.node, o,
+					held.member,
 					held.deadline-c.now)
 			}
 		}
 	}
-	for o := l.g.start; o < l.p.source.end(); o++ {
+	for o := l.generation.start; o < l.partition.source.end(); o++ {
 		if held := l.locks[o]; held != nil && !held.written && held.orphanedAt != 0 && held.orphanedAt <= builtAfter {
-			c.broken("H8", l.p, "node %d keeps offset %d locked, although the session of %s has ended", l.node, o,
+			c.fail("H8", l.partition, "node %d keeps offset %d locked, although the session of %s has ended", l.node, o,
 				held.member)
 		}
 	}
@@ -158,7 +159,7 @@ func (c *Checker) checkWrite(l *leaderState, batches []kmsg.WriteShareGroupState
 // CheckRecord compares a record that a client has delivered with the log.
 func (c *Checker) CheckRecord(group string, index int32, offset int64, value []byte) {
 	if p := c.partition(group, index); p.source.records[offset].value != string(value) {
-		c.broken("H7", p, "a worker received %q for offset %d, but the log has %q", value, offset,
+		c.fail("H7", p, "a worker received %q for offset %d, but the log has %q", value, offset,
 			p.source.records[offset].value)
 	}
 }

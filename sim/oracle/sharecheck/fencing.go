@@ -24,7 +24,7 @@ func (c *Checker) checkFenced(proc *process, id requestID, resp *kmsg.WriteShare
 		for _, t := range resp.Topics {
 			for _, r := range t.Partitions {
 				if r.Partition == p.source.index && r.ErrorCode == 0 {
-					c.broken("H2", p, "node %d stored a write of a leader whose successor had already loaded the "+
+					c.fail("H2", p, "node %d stored a write of a leader whose successor had already loaded the "+
 						"state", proc.node)
 				}
 			}

@@ -65,7 +65,8 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	}
 	req := call.Body.(*kmsg.ReadShareGroupStateRequest)
 	p := c.partition(req.GroupID, r.Partition)
-	l := &leaderState{p: p, node: proc.node, loaded: stateVersion{start: r.StartOffset}, locks: map[int64]*lock{}}
+	l := &leaderState{partition: p, node: proc.node, loaded: stateVersion{start: r.StartOffset},
+		locks: map[int64]*lock{}}
 	for _, t := range req.Topics {
 		for _, asked := range t.Partitions {
 			if asked.Partition == r.Partition {
@@ -81,11 +82,12 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	matches := func(g *generation, v *stateVersion) bool {
 		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && slices.Equal(v.offsets, l.loaded.offsets)
 	}
-	if l.g = c.findRead(p, call, matches); l.g == nil {
-		c.broken("H5", p, "node %d returned state epoch %d, start offset %d and the batches %v, which was not the "+
+	if l.generation = c.findRead(p, call, matches); l.generation == nil {
+		c.fail("H5", p, "node %d returned state epoch %d, start offset %d and the batches %v, which was not the "+
 			"committed state during the request", call.Node, r.StateEpoch, r.StartOffset, r.StateBatches)
-	} else if old := proc.leaders[p]; old == nil || old.epoch < l.epoch || old.epoch == l.epoch && old.g != l.g {
-		proc.leaders[p], l.g.loadedEpoch = l, max(l.g.loadedEpoch, l.epoch)
+	} else if old := proc.leaders[p]; old == nil || old.epoch < l.epoch ||
+		old.epoch == l.epoch && old.generation != l.generation {
+		proc.leaders[p], l.generation.loadedEpoch = l, max(l.generation.loadedEpoch, l.epoch)
 	}
 }
 
@@ -111,7 +113,7 @@ func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummary
 	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *stateVersion) bool {
 		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && v.completed == r.DeliveryCompleteCount
 	}) == nil {
-		c.broken("H5", p, "node %d returned start offset %d and completed count %d, which was not the committed "+
+		c.fail("H5", p, "node %d returned start offset %d and completed count %d, which was not the committed "+
 			"state during the request", call.Node, r.StartOffset, r.DeliveryCompleteCount)
 	}
 }
@@ -124,7 +126,7 @@ func (c *Checker) CheckLag(group string, index int32, start, lag int64) {
 		return v.start == start && lag >= 0 &&
 			(lag == 0 || end == p.source.end() || end < p.source.end() && p.source.records[end].batchStart == end)
 	}) == nil {
-		c.broken("H5", p, "start offset %d with lag %d matches no committed state; the log ends at %d", start, lag,
+		c.fail("H5", p, "start offset %d with lag %d matches no committed state; the log ends at %d", start, lag,
 			p.source.end())
 	}
 }

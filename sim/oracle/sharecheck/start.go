@@ -15,9 +15,9 @@ func (c *Checker) checkFirstStart(p *partition, start int64) {
 	switch {
 	case c.resets[p.group.ID] > 0:
 	case p.addedLate && start != 0:
-		c.broken("H4", p, "the partition was added to a topic that the group had, but starts at %d, not 0", start)
+		c.fail("H4", p, "the partition was added to a topic that the group had, but starts at %d, not 0", start)
 	case original && start >= 0:
-		c.broken("H4", p, "the first subscription starts at %d, which bypasses share.auto.offset.reset", start)
+		c.fail("H4", p, "the first subscription starts at %d, which bypasses share.auto.offset.reset", start)
 	}
 }
 

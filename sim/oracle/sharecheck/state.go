@@ -104,7 +104,7 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 	next := &stateVersion{start: r.start, completed: r.completed, until: math.MaxInt64}
 	if !r.snapshot {
 		if g == nil {
-			c.broken("H5", p, "the update at offset %d of the state log has no snapshot before it", at)
+			c.fail("H5", p, "the update at offset %d of the state log has no snapshot before it", at)
 			return
 		}
 		if r.start == -1 {
@@ -133,7 +133,7 @@ func (c *Checker) discard(p *partition, g *generation) {
 	}
 	c.run.Reach(mark.ShareReset)
 	if p.resets++; p.resets > c.resets[p.group.ID] {
-		c.broken("H4", p, "the state with start offset %d was discarded, although no operator requested that", g.start)
+		c.fail("H4", p, "the state with start offset %d was discarded, although no operator requested that", g.start)
 	}
 }
 
@@ -145,7 +145,7 @@ func (c *Checker) checkCompleted(p *partition, v *stateVersion) {
 		}
 	}
 	if v.start >= 0 && v.completed != finished {
-		c.broken("H5", p, "the stored completed count is %d, but %d offsets from the start offset %d are finished",
+		c.fail("H5", p, "the stored completed count is %d, but %d offsets from the start offset %d are finished",
 			v.completed, finished, v.start)
 	}
 }
@@ -155,10 +155,10 @@ func (c *Checker) checkChange(p *partition, g *generation, next *stateVersion) {
 	from, end := g.start, max(g.start+int64(len(g.offsets)), next.start+int64(len(next.offsets)))
 	switch {
 	case next.start < g.start:
-		c.broken("H2", p, "the stored start offset fell from %d to %d", g.start, next.start)
+		c.fail("H2", p, "the stored start offset fell from %d to %d", g.start, next.start)
 		return
 	case end > p.source.end():
-		c.broken("H4", p, "the state reaches offset %d, but the committed log ends at %d", end, p.source.end())
+		c.fail("H4", p, "the state reaches offset %d, but the committed log ends at %d", end, p.source.end())
 		return
 	case g.start < 0 && p.group.OffsetReset == "latest":
 		from = next.start
@@ -168,9 +168,9 @@ func (c *Checker) checkChange(p *partition, g *generation, next *stateVersion) {
 		switch {
 		case o >= next.start && was == is:
 		case o >= next.start && was.outranks(is):
-			c.broken("H5", p, "offset %d changed from %+v to %+v, but the higher count and state must win", o, was, is)
+			c.fail("H5", p, "offset %d changed from %+v to %+v, but the higher count and state must win", o, was, is)
 		case g.isUndeliverable(o) && !next.isUndeliverable(o):
-			c.broken("H2", p, "offset %d changed from %+v back to available", o, was)
+			c.fail("H2", p, "offset %d changed from %+v back to available", o, was)
 		case next.finished(o):
 			if !was.finished() {
 				c.checkFinished(p, g.history(o), o)
@@ -178,7 +178,7 @@ func (c *Checker) checkChange(p *partition, g *generation, next *stateVersion) {
 		case is.state == archiving:
 			c.checkArchiving(p, g.history(o), o)
 		case is.state != available || is.count >= p.group.DeliveryLimit:
-			c.broken("H3", p, "offset %d is stored as %+v, but the delivery limit is %d", o, is, p.group.DeliveryLimit)
+			c.fail("H3", p, "offset %d is stored as %+v, but the delivery limit is %d", o, is, p.group.DeliveryLimit)
 		default:
 			h := g.history(o)
 			if h.releasedAt == nil {
@@ -202,14 +202,14 @@ func (c *Checker) checkFinished(p *partition, h *history, offset int64) {
 	switch {
 	case r.control, h.deadLetter:
 	case h.archiving:
-		c.broken("H6", p, "offset %d was archived before its dead letter was committed", offset)
+		c.fail("H6", p, "offset %d was archived before its dead letter was committed", offset)
 	case h.acks.has(ackAccept), h.failed(p.group) && !p.group.DeadLetters:
 	case c.reachIf(r.aborted && p.group.ReadCommitted, mark.ShareAbortedSkipped):
 	case c.reachIf(p.source.removable(offset), mark.ExemptShareRemoved):
 	case h.failed(p.group):
-		c.broken("H6", p, "offset %d was rejected or exhausted, but was archived without a dead letter", offset)
+		c.fail("H6", p, "offset %d was rejected or exhausted, but was archived without a dead letter", offset)
 	default:
-		c.broken("H4", p, "offset %d counts as finished after %d deliveries, but no holder accepted or rejected it",
+		c.fail("H4", p, "offset %d counts as finished after %d deliveries, but no holder accepted or rejected it",
 			offset, h.deliveries)
 	}
 }
@@ -219,7 +219,7 @@ func (c *Checker) checkPruned(l *committedLog) {
 	c.run.Reach(mark.SharePruned)
 	for _, p := range c.partitions {
 		if p.current() != nil && p.stateLog == l.id && p.snapshotAt < l.start {
-			c.broken("H5", p, "the state log now starts at offset %d, but the newest committed snapshot is at %d",
+			c.fail("H5", p, "the state log now starts at offset %d, but the newest committed snapshot is at %d",
 				l.start, p.snapshotAt)
 		}
 	}

@@ -47,7 +47,7 @@ func New(run oracle.Run, group string, readers map[string]string) *Checker {
 		removedAt: map[string]int64{}}
 }
 
-func (c *Checker) broken(name, format string, args ...any) {
+func (c *Checker) fail(name, format string, args ...any) {
 	c.run.Broken(name, "streams group "+c.group+": "+fmt.Sprintf(format, args...))
 }
 
@@ -59,7 +59,7 @@ func (c *Checker) Committed(b *record.Batch) {
 			l := logRecord{b.BaseOffset + record.Offset(r.OffsetDelta), slices.Clone(r.Key), slices.Clone(r.Value),
 				len(c.log) == before}
 			if c.log = append(c.log, l); c.read(l) != nil {
-				c.broken("W3", "cannot decode the record at offset %d", l.offset)
+				c.fail("W3", "cannot decode the record at offset %d", l.offset)
 			}
 		}
 	}
@@ -127,9 +127,9 @@ func (c *Checker) checkHolders(at record.Offset) {
 			x, y := c.members[a], c.members[b]
 			for _, t := range x.held {
 				if x.owns(t) && y.owns(t) {
-					c.broken("W1", "at offset %d, task %v is active at both %s and %s", at, t, a, b)
+					c.fail("W1", "at offset %d, task %v is active at both %s and %s", at, t, a, b)
 				} else if x.process == y.process && slices.Contains(y.held, t) {
-					c.broken("W1", "at offset %d, %s and %s of process %s both hold task %v", at, a, b, x.process, t)
+					c.fail("W1", "at offset %d, %s and %s of process %s both hold task %v", at, a, b, x.process, t)
 				}
 			}
 		}
@@ -154,7 +154,7 @@ func (c *Checker) Started(r *Runner, all []*Runner) {
 	for _, other := range all {
 		i := slices.IndexFunc(r.Running.Active, other.Running.Active.Has)
 		if other != r && i >= 0 && !excused(r) && !excused(other) {
-			c.broken("W1", "%s starts task %v, which %s still runs", r.ID, r.Running.Active[i], other.ID)
+			c.fail("W1", "%s starts task %v, which %s still runs", r.ID, r.Running.Active[i], other.ID)
 		}
 	}
 }
@@ -169,13 +169,13 @@ func (c *Checker) checkOffset(l logRecord) error {
 	var value kmsg.OffsetCommitValue
 	if err := key.ReadFrom(l.key); err != nil || l.value == nil {
 		if len(c.members) > 0 {
-			c.broken("W2", "the offset of %s-%d was deleted while the group had members", key.Topic, key.Partition)
+			c.fail("W2", "the offset of %s-%d was deleted while the group had members", key.Topic, key.Partition)
 		}
 		return err
 	}
 	if err := value.ReadFrom(l.value); err != nil || value.Metadata == "" {
 		if len(c.members) > 0 {
-			c.broken("W2", "a client that is no member committed %s-%d", key.Topic, key.Partition)
+			c.fail("W2", "a client that is no member committed %s-%d", key.Topic, key.Partition)
 		}
 		return err
 	}
@@ -186,7 +186,7 @@ func (c *Checker) checkOffset(l logRecord) error {
 	}
 	if t := (streams.Task{Subtopology: c.subtopologyOf[key.Topic], Partition: key.Partition}); !c.mayCommit(id, epoch,
 		t) {
-		c.broken("W2", "at offset %d, %s committed for task %v with epoch %d, although it had lost the task", l.offset,
+		c.fail("W2", "at offset %d, %s committed for task %v with epoch %d, although it had lost the task", l.offset,
 			id, t, epoch)
 	}
 	return nil

@@ -18,7 +18,7 @@ func (c *Checker) CheckCompaction(rng *prng.Source) {
 			log = log[:len(log)-1]
 		}
 		if want, got := load(log), load(compact(log, rng)); got != want {
-			c.broken("W3", "a compacted form of its first %d records loads to\n%s\nbut all of them load to\n%s",
+			c.fail("W3", "a compacted form of its first %d records loads to\n%s\nbut all of them load to\n%s",
 				len(log), got, want)
 		}
 	}

@@ -39,10 +39,10 @@ type Checker struct {
 	// Lag is the upload delay that applies to all segments.
 	Lag Lag
 	// Image is the newest committed metadata.
-	Image *image.Image
-	logs  []*Log
-	byID  map[stream.ID]*Log
-	seen  map[replicaKey]Replica
+	Image     *image.Image
+	logs      []*Log
+	byID      map[stream.ID]*Log
+	lastState map[replicaKey]Replica
 	// beforeDelete holds the state of each replica before its latest deletion of segments.
 	beforeDelete map[replicaKey]Replica
 	// earliest and latest are the lowest and the highest time that any node's clock has shown. As in Kafka, retention
@@ -61,11 +61,11 @@ type replicaKey struct {
 // New returns a Checker of the named topics.
 func New(run oracle.Run, codec record.Codec, topics []string, lossy bool) *Checker {
 	return &Checker{run: run, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
-		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, beforeDelete: map[replicaKey]Replica{},
+		byID: map[stream.ID]*Log{}, lastState: map[replicaKey]Replica{}, beforeDelete: map[replicaKey]Replica{},
 		restarts: map[replicaKey]stream.Generation{}}
 }
 
-func (c *Checker) broken(oracle string, l *Log, format string, args ...any) {
+func (c *Checker) fail(oracle string, l *Log, format string, args ...any) {
 	c.run.Broken(oracle, fmt.Sprintf("%s-%d: ", l.Topic, l.ID.Partition)+fmt.Sprintf(format, args...))
 }
 
@@ -108,7 +108,7 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		case op.Kind == contract.DiskAppend && !op.Copied:
 			c.onLeaderAppend(l, &op.Batch)
 		case op.Kind == contract.DiskDelete:
-			c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}] = c.seen[replicaKey{s.Node, s.Life, l.ID}]
+			c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}] = c.lastState[replicaKey{s.Node, s.Life, l.ID}]
 		case op.Kind == contract.DiskTruncate && op.State != nil:
 			c.restarts[replicaKey{s.Node, s.Life, l.ID}] = op.Generation
 		}
@@ -122,8 +122,8 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 	for _, l := range c.logs {
 		key := replicaKey{s.Node, s.Life, l.ID}
 		now, here := core.Replica(l.ID)
-		if was, known := c.seen[key]; here && (now != was || !known) {
-			c.seen[key] = now
+		if was, known := c.lastState[key]; here && (now != was || !known) {
+			c.lastState[key] = now
 			c.checkReplica(l, now, core, c.latest)
 		}
 	}
@@ -154,10 +154,10 @@ func (c *Checker) onMetadata(img *image.Image) {
 				l.recommit(p.End)
 			}
 			if p.End > l.End && p.End > l.Stored && !p.Empty() {
-				c.broken("O1", l, "the tier end is %d, but only offsets below %d are committed", p.End, l.End)
+				c.fail("O1", l, "the tier end is %d, but only offsets below %d are committed", p.End, l.End)
 			}
 			if p.End < l.Stored {
-				c.broken("O1", l, "the tier end has gone back from %d to %d", l.Stored, p.End)
+				c.fail("O1", l, "the tier end has gone back from %d to %d", l.Stored, p.End)
 			}
 			l.Stored = p.End
 		}
@@ -172,7 +172,7 @@ func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
 		return
 	}
 	if epoch := t.Partitions[l.ID.Partition].LeaderEpoch; name.Epoch < epoch {
-		c.broken("O3", l, "a manifest of leader epoch %d was committed in epoch %d", name.Epoch, epoch)
+		c.fail("O3", l, "a manifest of leader epoch %d was committed in epoch %d", name.Epoch, epoch)
 	}
 }
 
@@ -209,7 +209,7 @@ func (c *Checker) checkReplica(l *Log, r Replica, core Core, now record.UnixMill
 		return
 	}
 	if r.LocalStart > max(l.Stored, l.Start) && (r.Leading || r.LocalStart > l.formerStart) {
-		c.broken("O2", l, "a replica's local log begins at offset %d, but the committed tier end is %d and the log "+
+		c.fail("O2", l, "a replica's local log begins at offset %d, but the committed tier end is %d and the log "+
 			"start offset is %d", r.LocalStart, l.Stored, l.Start)
 	}
 	if r.LocalStart > r.LogStart {
@@ -226,7 +226,7 @@ func (c *Checker) checkLeader(l *Log, r Replica, epochs *stream.Epochs) {
 		return
 	}
 	if base := l.batches[at].BaseOffset; !c.lossy || base < l.Stored && max(base, l.Start) < l.Stored {
-		c.broken("O1", l, "the leader of epoch %d lacks the committed batch at offset %d (tier end %d, its log end %d)",
+		c.fail("O1", l, "the leader of epoch %d lacks the committed batch at offset %d (tier end %d, its log end %d)",
 			l.epoch, base, l.Stored, r.LogEnd)
 	}
 	c.run.Reach(mark.TierLeaderLacked)
@@ -244,7 +244,7 @@ func (c *Checker) commitUpToWatermark(l *Log, r Replica, epochs *stream.Epochs) 
 		case c.lossy && l.End < r.LocalStart:
 			l.End = r.LocalStart // an uncleanly elected leader has deleted records that no other replica had
 		default:
-			c.broken("O1", l, "no leader has appended a batch of epoch %d at offset %d", epochs.At(l.End), l.End)
+			c.fail("O1", l, "no leader has appended a batch of epoch %d at offset %d", epochs.At(l.End), l.End)
 			return
 		}
 	}
@@ -271,7 +271,7 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 			break
 		}
 		if !c.expired(l, b, now, 0) {
-			c.broken("O2", l, "the log start offset has moved to %d, but the batch at offset %d is %d ms old and has "+
+			c.fail("O2", l, "the log start offset has moved to %d, but the batch at offset %d is %d ms old and has "+
 				"%d bytes after it", start, b.BaseOffset, now-b.MaxTimestamp, l.bytesAfter(b))
 			return
 		}
@@ -291,7 +291,7 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	c.run.Reach(mark.TierReplicaRestarted)
 	differs := func(format string, args ...any) {
 		if !c.exempt(l.isLost(0, o.LogEnd) || l.Untiered, mark.ExemptRestartState) {
-			c.broken("O6", l, format, args...)
+			c.fail("O6", l, format, args...)
 		}
 	}
 	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}

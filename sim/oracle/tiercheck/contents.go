@@ -119,8 +119,9 @@ func (o *Objects) appendChunks(list []batchID, id stream.ID, bucket *object.Buck
 	return list
 }
 
-// withoutLocal removes from list the batches that exist in a segment file on one of the disks, now or after recovery.
-func (c *Checker) withoutLocal(list []batchID, l *Log, disks []*oracle.Disk) []batchID {
+// dropBatchesOnDisk removes from list the batches that exist in a segment file on one of the disks, now or after
+// recovery.
+func (c *Checker) dropBatchesOnDisk(list []batchID, l *Log, disks []*oracle.Disk) []batchID {
 	for i := 0; i < len(disks) && len(list) > 0; i++ {
 		dir := disks[i].FolderOf(fmt.Sprintf("%s-%d", l.Topic, l.ID.Partition))
 		names, _ := disks[i].Names(dir)
@@ -129,12 +130,12 @@ func (c *Checker) withoutLocal(list []batchID, l *Log, disks []*oracle.Disk) []b
 			data, _ := disks[i].Peek(file)
 			local = c.appendIDs(c.appendIDs(local, l.ID, data), l.ID, disks[i].DurableLog(file))
 		}
-		list = without(list, local)
+		list = dropBatches(list, local)
 	}
 	return list
 }
 
-// without removes the batches in others from list.
-func without(list, others []batchID) []batchID {
+// dropBatches removes the batches in others from list.
+func dropBatches(list, others []batchID) []batchID {
 	return slices.DeleteFunc(list, func(b batchID) bool { return slices.Contains(others, b) })
 }

@@ -12,24 +12,24 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Copies verifies that no operation removes the last copy of a committed batch that must still be retained (oracle O8).
-// It decodes the objects and the segment files itself, and ignores what manifests and restore points list.
-type Copies struct {
+// LastCopyChecker verifies that no operation removes the last copy of a committed batch that must still be retained
+// (oracle O8). It decodes the objects and the segment files itself, and ignores what manifests and restore points list.
+type LastCopyChecker struct {
 	*Objects
 	// Store and Disks are all the places in which a copy can be.
 	Store *memstore.Store
 	Disks func() []*oracle.Disk
-	// GivenUp is set once the operator has requested the deletion of the restore points that hold the last copy of a
-	// batch.
-	GivenUp bool
+	// LossAccepted is set once the operator has requested the deletion of the restore points that hold the last copy of
+	// a batch.
+	LossAccepted bool
 	// mayDiscard is set only for a restored cluster. It reports whether an object no longer needs to keep a batch of
-	// the original cluster. See After.
+	// the original cluster. See ForRestoredCluster.
 	mayDiscard func(l *Log, b *batch, key string) bool
 }
 
-// NewCopies returns the oracle for the cluster that o checks.
-func NewCopies(o *Objects, disks func() []*oracle.Disk) *Copies {
-	return &Copies{Objects: o, Store: o.store, Disks: disks}
+// NewLastCopyChecker returns the oracle for the cluster that o checks.
+func NewLastCopyChecker(o *Objects, disks func() []*oracle.Disk) *LastCopyChecker {
+	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks}
 }
 
 // retainedBatches returns the committed batches whose records must still exist. It omits the batches that were removed
@@ -54,20 +54,20 @@ func (o *Objects) retainedBatches(l *Log) (list []*batch) {
 }
 
 // CheckRemoval is called before a node deletes an object.
-func (c *Copies) CheckRemoval(node record.NodeID, key string) {
+func (c *LastCopyChecker) CheckRemoval(node record.NodeID, key string) {
 	if number, kind, ok := c.Root().ParsePointKey(key); ok && kind == object.KindPoint && c.mayDiscard == nil {
-		c.checkLastPoint(node, number)
+		c.checkPointDeletion(node, number)
 	} else if !c.removed[key] { // a corrupt object does not count as a copy
 		c.checkOtherCopyExists(node, key, c.batchesIn(c.Store, key))
 	}
 }
 
-// checkLastPoint is called before a node deletes a restore point. A restore can read a pack only through a restore
+// checkPointDeletion is called before a node deletes a restore point. A restore can read a pack only through a restore
 // point. If a batch's segment object was destroyed, the last restore point whose packs contain the batch is therefore
 // its last copy.
-func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
+func (c *LastCopyChecker) checkPointDeletion(node record.NodeID, number int64) {
 	ranges := c.inPacks[number]
-	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.GivenUp {
+	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.LossAccepted {
 		return
 	}
 	for _, l := range c.logs {
@@ -81,8 +81,8 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 				needed = append(needed, id)
 			}
 		}
-		if needed = c.withoutLocal(c.withoutStored(needed, node, ""), l, c.Disks()); len(needed) > 0 {
-			c.broken("O8", l, "node %d removes point %d, which has the last copy of the committed offsets %d to %d",
+		if needed = c.dropBatchesOnDisk(c.dropBatchesInStore(needed, node, ""), l, c.Disks()); len(needed) > 0 {
+			c.fail("O8", l, "node %d removes point %d, which has the last copy of the committed offsets %d to %d",
 				node, number, needed[0].base, needed[0].next-1)
 		}
 	}
@@ -97,7 +97,7 @@ func (p packedRanges) contains(b batchID) bool {
 
 // inRestorePoint reports whether the packs of an unexpired restore point contain a batch. If intact is set, the restore
 // point's own object must be readable too.
-func (c *Copies) inRestorePoint(b batchID, intact bool) bool {
+func (c *LastCopyChecker) inRestorePoint(b batchID, intact bool) bool {
 	for number, ranges := range c.inPacks { // any order: the result is a disjunction
 		if ranges.contains(b) && !(intact && c.removed[c.Root().PointKey(number)]) {
 			return true
@@ -107,19 +107,19 @@ func (c *Copies) inRestorePoint(b batchID, intact bool) bool {
 }
 
 // CheckOverwrite is called before a node writes an object.
-func (c *Copies) CheckOverwrite(node record.NodeID, key string, data []byte) {
+func (c *LastCopyChecker) CheckOverwrite(node record.NodeID, key string, data []byte) {
 	held := c.batchesIn(c.Store, key)
 	if len(held) == 0 {
 		return
 	}
 	old, _ := c.Store.Bytes(key)
 	c.Store.Set(key, data)
-	held = without(slices.Clone(held), c.batchesIn(c.Store, key))
+	held = dropBatches(slices.Clone(held), c.batchesIn(c.Store, key))
 	c.Store.Set(key, old)
 	c.checkOtherCopyExists(node, key, held)
 }
 
-func (c *Copies) checkOtherCopyExists(node record.NodeID, key string, held []batchID) {
+func (c *LastCopyChecker) checkOtherCopyExists(node record.NodeID, key string, held []batchID) {
 	for _, l := range c.logs {
 		if !slices.ContainsFunc(held, func(b batchID) bool { return b.stream == l.ID }) {
 			continue
@@ -128,30 +128,31 @@ func (c *Copies) checkOtherCopyExists(node record.NodeID, key string, held []bat
 		for _, b := range c.retainedBatches(l) {
 			id := c.idOf(l.ID, &b.Batch)
 			if slices.Contains(held, id) && (c.mayDiscard == nil || !c.mayDiscard(l, b, key)) &&
-				!c.unreachable(id, key) {
+				!c.isPackUnreachable(id, key) {
 				needed = append(needed, id)
 			}
 		}
-		if needed = c.withoutLocal(c.withoutStored(needed, node, key), l, c.Disks()); len(needed) > 0 {
-			c.broken("O8", l, "node %d removes %s, which has the last copy of the committed offsets %d to %d",
+		if needed = c.dropBatchesOnDisk(c.dropBatchesInStore(needed, node, key), l, c.Disks()); len(needed) > 0 {
+			c.fail("O8", l, "node %d removes %s, which has the last copy of the committed offsets %d to %d",
 				node, key, needed[0].base, needed[0].next-1)
 		}
 	}
 }
 
-// unreachable reports whether a pack no longer counts as a copy of a batch whose segment object was destroyed, because
-// the restore points that refer to the pack have expired. checkLastPoint has already checked their deletion.
-func (c *Copies) unreachable(b batchID, key string) bool {
+// isPackUnreachable reports whether a pack no longer counts as a copy of a batch whose segment object was destroyed,
+// because the restore points that refer to the pack have expired. checkPointDeletion has already checked their
+// deletion.
+func (c *LastCopyChecker) isPackUnreachable(b batchID, key string) bool {
 	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.mayDiscard != nil || !c.inRestorePoint(b, true)) &&
 		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })
 }
 
-// withoutStored removes from list the batches that exist in any object other than key. A fault can destroy such an
+// dropBatchesInStore removes from list the batches that exist in any object other than key. A fault can destroy such an
 // object at any moment, so a damaged object still counts if the node cannot know of the damage.
-func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) []batchID {
+func (c *LastCopyChecker) dropBatchesInStore(list []batchID, node record.NodeID, key string) []batchID {
 	for _, d := range c.damages {
 		if d.key != key && (d.footerIntact || slices.Contains(d.readers, node)) {
-			list = without(list, d.batches)
+			list = dropBatches(list, d.batches)
 		}
 	}
 	for _, other := range slices.Backward(c.Store.Keys()) {
@@ -160,15 +161,16 @@ func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) [
 		}
 		if strings.HasSuffix(other, ".segment") && other != key ||
 			strings.HasSuffix(other, ".pack") && other != packOf(key) && key != "" {
-			list = without(list, c.batchesIn(c.Store, other))
+			list = dropBatches(list, c.batchesIn(c.Store, other))
 		}
 	}
 	return list
 }
 
-// CheckLocal verifies that a replica deletes a local segment only if a segment object has its batches. Call it after
-// Observe has seen the step. Other replicas do not count as copies, because they delete their segments independently.
-func (c *Copies) CheckLocal(s *oracle.Step) {
+// CheckLocalDeletion verifies that a replica deletes a local segment only if a segment object has its batches. Call it
+// after Observe has seen the step. Other replicas do not count as copies, because they delete their segments
+// independently.
+func (c *LastCopyChecker) CheckLocalDeletion(s *oracle.Step) {
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		l := c.byID[op.Stream]
@@ -182,16 +184,16 @@ func (c *Copies) CheckLocal(s *oracle.Step) {
 				needed = append(needed, c.idOf(l.ID, &b.Batch))
 			}
 		}
-		if needed = c.withoutStored(needed, s.Node, ""); len(needed) > 0 {
-			c.broken("O8", l, "node %d deletes its copy of the committed offsets %d to %d, which no segment object has",
+		if needed = c.dropBatchesInStore(needed, s.Node, ""); len(needed) > 0 {
+			c.fail("O8", l, "node %d deletes its copy of the committed offsets %d to %d, which no segment object has",
 				s.Node, needed[0].base, needed[0].next-1)
 		}
 	}
 }
 
-// LostHistory describes a cluster that was restored from older disks, and that therefore does not know the later
+// RestoredCluster describes a cluster that was restored from older disks, and that therefore does not know the later
 // records of the original cluster.
-type LostHistory struct {
+type RestoredCluster struct {
 	// Now returns the true time. Appended returns the number of bytes that the restored cluster has added to a log.
 	Now      func() record.UnixMillis
 	Appended func(*Log) int64
@@ -199,12 +201,16 @@ type LostHistory struct {
 	BackupUntil record.UnixMillis
 }
 
-// After returns the oracle for a restored cluster, which has its own store and disks. The oracle uses the committed
-// logs of the original cluster, which must not run in the meantime. A record must be kept for as long as the original
-// cluster's retention settings require. If only the backup has the record, it must be kept for backup.retention.ms.
-func (c *Copies) After(h LostHistory, store *memstore.Store, disks func() []*oracle.Disk) *Copies {
-	return &Copies{Objects: c.Objects, Store: store, Disks: disks, mayDiscard: func(l *Log, b *batch, key string) bool {
-		tiered := c.Image.TierPointer(l.ID.Topic, l.ID.Partition).Tiered && strings.HasSuffix(key, ".segment")
-		return !tiered && h.Now() >= h.BackupUntil || c.expired(l, b, h.Now(), h.Appended(l))
-	}}
+// ForRestoredCluster returns the oracle for a restored cluster, which has its own store and disks. The oracle uses the
+// committed logs of the original cluster, which must not run in the meantime. A record must be kept for as long as the
+// original cluster's retention settings require. If only the backup has the record, it must be kept for
+// backup.retention.ms.
+func (c *LastCopyChecker) ForRestoredCluster(
+	h RestoredCluster, store *memstore.Store, disks func() []*oracle.Disk,
+) *LastCopyChecker {
+	return &LastCopyChecker{Objects: c.Objects, Store: store, Disks: disks,
+		mayDiscard: func(l *Log, b *batch, key string) bool {
+			tiered := c.Image.TierPointer(l.ID.Topic, l.ID.Partition).Tiered && strings.HasSuffix(key, ".segment")
+			return !tiered && h.Now() >= h.BackupUntil || c.expired(l, b, h.Now(), h.Appended(l))
+		}}
 }

@@ -19,8 +19,8 @@ type damage struct {
 	footerIntact bool            // only a download of the object's batches reveals the damage
 }
 
-// NoteRead records that a node has read an object.
-func (o *Objects) NoteRead(node record.NodeID, key string) {
+// RecordRead records that a node has read an object.
+func (o *Objects) RecordRead(node record.NodeID, key string) {
 	if !slices.Contains(o.readers[key], node) {
 		o.readers[key] = append(o.readers[key], node)
 	}
@@ -34,8 +34,8 @@ func (o *Objects) Lose(l *Log, choose func(n int) int) {
 	}
 }
 
-// Damage removes, truncates or corrupts an object of a random kind. It prefers the objects that are in use.
-func (o *Objects) Damage(choose func(n int) int) {
+// DamageRandomObject removes, truncates or corrupts an object of a random kind. It prefers the objects that are in use.
+func (o *Objects) DamageRandomObject(choose func(n int) int) {
 	kinds := []string{".segment", ".segment", ".manifest", ".page", ".pack", ".pack", ".part", ".catalog", "/point"}
 	var keys []string
 	for try := 0; try < len(kinds) && len(keys) == 0; try++ {
@@ -83,8 +83,9 @@ func (o *Objects) replace(key string, data []byte, silent bool) {
 	o.run.Reach(mark.TierObjectCorrupt)
 }
 
-// Irreparable reports whether a batch of a backed-up topic is neither on a disk nor in a segment object that is intact.
-func (c *Copies) Irreparable(excluded string) bool {
+// HasIrreparableLoss reports whether a batch of a backed-up topic is neither on a disk nor in a segment object that is
+// intact.
+func (c *LastCopyChecker) HasIrreparableLoss(excluded string) bool {
 	for _, l := range c.logs {
 		if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.compacted || l.Topic == excluded {
 			continue
@@ -95,7 +96,7 @@ func (c *Copies) Irreparable(excluded string) bool {
 				list = append(list, c.idOf(l.ID, &b.Batch))
 			}
 		}
-		if len(c.withoutLocal(without(list, c.intactBatches(l.ID)), l, c.Disks())) > 0 {
+		if len(c.dropBatchesOnDisk(dropBatches(list, c.intactBatches(l.ID)), l, c.Disks())) > 0 {
 			return true
 		}
 	}

@@ -25,9 +25,9 @@ func (p *Points) CheckDelete(key string, now record.UnixMillis) {
 	p.checkExpiry(number, now)
 }
 
-// CheckDeleteAfter is like CheckDelete, for a cluster that was restored from older disks. The original cluster's newest
-// restore points count as replaced at the time when the restored cluster starts.
-func (p *Points) CheckDeleteAfter(h LostHistory, key string) {
+// CheckDeleteAfterRestore is like CheckDelete, for a cluster that was restored from older disks. The original cluster's
+// newest restore points count as replaced at the time when the restored cluster starts.
+func (p *Points) CheckDeleteAfterRestore(h RestoredCluster, key string) {
 	if number, kind, ok := p.Root().ParsePointKey(key); ok && kind == object.KindPoint && h.Now() < h.BackupUntil {
 		p.checkExpiry(number, h.Now())
 	}
@@ -72,8 +72,9 @@ func (p *Points) CheckOverwrite(store *memstore.Store, key string, data []byte) 
 	}
 }
 
-// Unexpired returns the key of an existing restore point whose number is less than below, or "" if there is none.
-func (p *Points) Unexpired(below int64) string {
+// FindUnexpiredPoint returns the key of an existing restore point whose number is less than below, or "" if there is
+// none.
+func (p *Points) FindUnexpiredPoint(below int64) string {
 	for _, key := range p.store.Keys() {
 		if number, kind, ok := p.Root().ParsePointKey(key); ok && kind == object.KindPoint && number < below {
 			return key

@@ -41,7 +41,7 @@ func (c *Checker) checkDue(l *Log, r contract.OffsetRange, now record.UnixMillis
 	for _, b := range l.batches[l.indexOf(r.From):l.indexOf(r.To)] {
 		age := int64(now - b.MaxTimestamp)
 		if (c.Lag.Ms < 0 || age < c.Lag.Ms) && (c.Lag.Bytes < 0 || after < c.Lag.Bytes) {
-			c.broken("O7", l, "the upload of offsets %d to %d starts although they are %d ms old and have %d bytes "+
+			c.fail("O7", l, "the upload of offsets %d to %d starts although they are %d ms old and have %d bytes "+
 				"after them; the lag is %+v", r.From, r.To, age, after, c.Lag)
 		}
 	}

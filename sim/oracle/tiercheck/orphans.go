@@ -96,7 +96,7 @@ func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool
 	listed, _ := o.requiredObjects(id, &p)
 	for _, n := range listed {
 		if !o.removed[n.key] && n.To > p.LogStart {
-			list = without(list, o.batchesIn(o.store, n.key))
+			list = dropBatches(list, o.batchesIn(o.store, n.key))
 		}
 	}
 	return len(list) > 0

@@ -226,7 +226,7 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 	if began := p.atStart.ends[l.ID]; part.End < began && !part.Carried || part.End > l.End ||
 		part.LogStart > l.Start &&
 			!l.Untiered {
-		p.broken("B1", l, "point %d has offsets %d to %d, but the log had reached %d when the point began, and has "+
+		p.fail("B1", l, "point %d has offsets %d to %d, but the log had reached %d when the point began, and has "+
 			"offsets %d to %d now", x.Number, part.LogStart, part.End, began, l.Start, l.End)
 	}
 	var want []Record
@@ -246,10 +246,10 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 	}
 	switch {
 	case l.compacted && !slices.Equal(LastValues(got), LastValues(want)):
-		p.broken("B2", l, "point %d restores %v, expected %v as of offset %d", x.Number, LastValues(got),
+		p.fail("B2", l, "point %d restores %v, expected %v as of offset %d", x.Number, LastValues(got),
 			LastValues(want), part.End)
 	case !l.compacted && !slices.Equal(got, want):
-		p.broken("B1", l, "point %d restores %v, expected %v", x.Number, got, want)
+		p.fail("B1", l, "point %d restores %v, expected %v", x.Number, got, want)
 	}
 }
 
@@ -262,12 +262,12 @@ func (p *Points) checkTruncatedLog(x *Point, l *Log, part *points.Partition) {
 	for _, b := range l.batches[:l.indexOf(end)] {
 		if !l.compacted && b.Attributes&record.AttrTransactional == 0 && b.BaseOffset >= part.LogStart &&
 			!slices.Contains(got, b.records[0]) {
-			p.broken("B1", l, "point %d lacks offset %d, which every leader has had", x.Number, b.BaseOffset)
+			p.fail("B1", l, "point %d lacks offset %d, which every leader has had", x.Number, b.BaseOffset)
 		}
 	}
 	for _, r := range got {
 		if !slices.ContainsFunc(l.all, func(b *batch) bool { return slices.Contains(b.records, r) }) {
-			p.broken("B1", l, "point %d restores %v, which no leader has appended", x.Number, r)
+			p.fail("B1", l, "point %d restores %v, which no leader has appended", x.Number, r)
 		}
 	}
 }

@@ -16,8 +16,8 @@ type Read struct {
 	Offset    record.Offset
 	Committed bool
 
-	start, stored, end record.Offset
-	rewrites           int
+	start, tierEnd, end record.Offset
+	rewrites            int
 }
 
 // BeginRead is called when a consumer sends a request. The request must specify the current leader epoch.
@@ -29,7 +29,7 @@ func (c *Checker) BeginRead(l *Log, offset record.Offset, committed bool) Read {
 // election it need not, because a deposed leader may still serve its own version. Call it last, because it counts the
 // use of an exemption.
 func (c *Checker) mustMatchModel(r *Read, to record.Offset) bool {
-	return !c.exempt(r.Log.forked && (to > r.stored || r.Log.truncations > 0), mark.ExemptForkedLog)
+	return !c.exempt(r.Log.forked && (to > r.tierEnd || r.Log.truncations > 0), mark.ExemptForkedLog)
 }
 
 // CheckFetch checks a fetch response (oracle O1), and returns the offset after its last batch.
@@ -38,14 +38,14 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 	switch {
 	case code == errcode.OffsetOutOfRange && r.Offset >= l.Start && r.Offset <= r.end &&
 		c.mustMatchModel(r, r.Offset+1):
-		c.broken("O1", l, "a fetch at offset %d failed with OFFSET_OUT_OF_RANGE, but the log has offsets %d to %d",
+		c.fail("O1", l, "a fetch at offset %d failed with OFFSET_OUT_OF_RANGE, but the log has offsets %d to %d",
 			r.Offset, l.Start, l.End)
 	case code == errcode.CorruptMessage && !l.isLost(r.Offset, r.Offset+1):
-		c.broken("O1", l, "a fetch at offset %d failed with CORRUPT_MESSAGE, but its object was never lost", r.Offset)
+		c.fail("O1", l, "a fetch at offset %d failed with CORRUPT_MESSAGE, but its object was never lost", r.Offset)
 	case code == errcode.CorruptMessage:
 		c.run.Reach(mark.TierLossReported)
 	case code == errcode.None && p.DivergingEpoch.EndOffset >= 0 && c.mustMatchModel(r, r.Offset):
-		c.broken("O1", l, "a fetch at offset %d reported that the log diverges at offset %d", r.Offset,
+		c.fail("O1", l, "a fetch at offset %d reported that the log diverges at offset %d", r.Offset,
 			p.DivergingEpoch.EndOffset)
 	}
 	next = r.Offset
@@ -56,12 +56,12 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 		switch {
 		case b == nil || b.CRC != got.CRC || got.CheckCRC() != nil ||
 			!b.wasCommitted && !c.exempt(l.forked, mark.ExemptForkedLog):
-			c.broken("O1", l, "a fetch returned a batch at offset %d that was never committed", got.BaseOffset)
+			c.fail("O1", l, "a fetch returned a batch at offset %d that was never committed", got.BaseOffset)
 			return next
 		case got.BaseOffset > next || got.NextOffset() <= next:
-			c.broken("O1", l, "a fetch returned the batch at offset %d where offset %d was due", got.BaseOffset, next)
+			c.fail("O1", l, "a fetch returned the batch at offset %d where offset %d was due", got.BaseOffset, next)
 		case l.EpochAt(b.BaseOffset) != b.LeaderEpoch && (b.next <= l.intactBelow || c.mustMatchModel(r, b.next)):
-			c.broken("O1", l, "the batch at offset %d has changed", got.BaseOffset)
+			c.fail("O1", l, "the batch at offset %d has changed", got.BaseOffset)
 		}
 		next = b.next
 		// Apply the list of aborted transactions in the same way as clients do.
@@ -79,7 +79,7 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 			continue
 		}
 		if o := l.decidedOutcome(b); (o == open || hidden != (o == aborted)) && c.mustMatchModel(r, b.next) {
-			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
+			c.fail("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
 				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, o)
 		}
 	}
@@ -90,7 +90,7 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsetsResponseTopicPartition) {
 	l, got := r.Log, record.Offset(p.Offset)
 	if code := errcode.Code(p.ErrorCode); code == errcode.CorruptMessage && !l.isLost(0, l.End) {
-		c.broken("O1", l, "a lookup by time failed with CORRUPT_MESSAGE, but no object was lost")
+		c.fail("O1", l, "a lookup by time failed with CORRUPT_MESSAGE, but no object was lost")
 	}
 	if p.ErrorCode != 0 || c.exempt(l.forked, mark.ExemptForkedLog) {
 		return
@@ -101,7 +101,7 @@ func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsets
 			case x.Offset == got && x.Time >= time:
 				return
 			case x.Time >= time && x.Offset >= l.Start && x.Offset < r.end && (got < 0 || x.Offset < got):
-				c.broken("O1", l, "a lookup of time %d returned offset %d, expected %d", time, got, x.Offset)
+				c.fail("O1", l, "a lookup of time %d returned offset %d, expected %d", time, got, x.Offset)
 				return
 			}
 		}
@@ -110,7 +110,7 @@ func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsets
 		}
 	}
 	if got >= r.start {
-		c.broken("O1", l, "a lookup of time %d returned offset %d, whose record is earlier", time, got)
+		c.fail("O1", l, "a lookup of time %d returned offset %d, whose record is earlier", time, got)
 	}
 }
 
@@ -125,7 +125,7 @@ func (c *Checker) CheckEpochEnd(r *Read, p *kmsg.OffsetForLeaderEpochResponseTop
 		}
 	}
 	if r.Offset >= l.Start && want < l.End && (record.Epoch(p.LeaderEpoch) != epoch || p.EndOffset != int64(want)) {
-		c.broken("O1", l, "OffsetForLeaderEpoch says that epoch %d ends at offset %d, expected epoch %d and offset %d",
+		c.fail("O1", l, "OffsetForLeaderEpoch says that epoch %d ends at offset %d, expected epoch %d and offset %d",
 			p.LeaderEpoch, p.EndOffset, epoch, want)
 	}
 }

@@ -18,11 +18,11 @@ func (p *Points) checkSelection(x *Point, whole *plan.Plan) {
 		_, exists := p.Image.TopicByID(l.ID.Topic)
 		switch excluded := l.Topic == p.Excluded; {
 		case excluded && restored:
-			p.broken("B1", l, "point %d restores a topic that is excluded from the backup", x.Number)
+			p.fail("B1", l, "point %d restores a topic that is excluded from the backup", x.Number)
 		case excluded:
 			p.run.Reach(mark.PointExcludesTopic)
 		case existed && exists && !restored && !x.Partial:
-			p.broken("B1", l, "point %d lacks a topic that is not excluded from the backup", x.Number)
+			p.fail("B1", l, "point %d lacks a topic that is not excluded from the backup", x.Number)
 		}
 	}
 }

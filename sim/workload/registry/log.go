@@ -25,7 +25,7 @@ type schemasRecord struct {
 // call sends a request to the cluster. If o.Refused finds an error code in the response, the callback receives it as an
 // error.
 func (n *node) call(o proto.Operation, then func(kmsg.Response, error)) {
-	o.Timeout = int64(n.all.w.Opt.Registry.Timeout)
+	o.Timeout = int64(n.all.driver.Opt.Registry.Timeout)
 	n.onResponse = func(d *proto.Completion) {
 		if d.Err == nil && o.Refused != nil && o.Refused(d.Response) != errcode.None {
 			then(d.Response, &proto.Error{Topic: schemasTopic, Code: o.Refused(d.Response)})
@@ -33,7 +33,7 @@ func (n *node) call(o proto.Operation, then func(kmsg.Response, error)) {
 		}
 		then(d.Response, d.Err)
 	}
-	n.p.Do(o)
+	n.process.Do(o)
 }
 
 // load reads the topic before the node serves requests. The first node also creates the topic and
@@ -55,7 +55,7 @@ func (n *node) load() {
 }
 
 func (n *node) createTopic() proto.Operation {
-	o := n.all.w.Opt
+	o := n.all.driver.Opt
 	topic := kmsg.CreateTopicsRequestTopic{Topic: schemasTopic, NumPartitions: 1,
 		ReplicationFactor: int16(o.BrokerCount())}
 	for _, e := range append(config.SchemasTopicConfigs(), config.Entry{Key: "min.cleanable.dirty.ratio", Value: "0.1"},
@@ -73,9 +73,9 @@ func (n *node) appendAt(offset int64, records []state.Record, then func(errcode.
 		b.Append(0, r.Key, r.Value, []record.Header{{Key: []byte(state.WriteIDHeader), Value: []byte(r.WriteID)}})
 	}
 	batch, _ := b.Build(nil) // only compression can fail
-	o := &n.all.w.Opt.Registry
-	if n.mayCrash() && n.p.Random().IntN(o.LosesReplies) == 0 {
-		n.p.LoseReplies()
+	o := &n.all.driver.Opt.Registry
+	if n.mayCrash() && n.process.Random().IntN(o.LosesReplies) == 0 {
+		n.process.LoseReplies()
 	}
 	produce := proto.AppendAt(schemasTopic, offset, batch.Data, int64(o.Timeout))
 	produce.OneTry, produce.Refused = true, nil // as in production, state.Operation decides about resending
@@ -162,7 +162,7 @@ func (n *node) read(next, end int64, records []schemasRecord, then func(error)) 
 // apply passes records to the state machine. No run is long enough for tombstones to expire, so half of the starting
 // nodes see the log as it would be days later: fully compacted, and without tombstones.
 func (n *node) apply(records []schemasRecord, end int64) {
-	if n.state.View().End() == 0 && n.p.Random().IntN(2) == 0 {
+	if n.state.View().End() == 0 && n.process.Random().IntN(2) == 0 {
 		latest := map[string]int64{}
 		for _, r := range records {
 			latest[string(r.Key)] = r.offset

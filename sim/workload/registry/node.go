@@ -19,9 +19,9 @@ const requestDeadline = 3 * clock.Second
 // node is one process of a schema registry node. It serves one request at a time, and
 // performs the steps that state.Operation returns.
 type node struct {
-	all     *registries
+	all     *registryWorkload
 	index   int
-	p       workload.Process
+	process workload.Process
 	name    string
 	state   *state.State
 	crashAt clock.Time
@@ -38,31 +38,31 @@ type node struct {
 	finished  bool
 }
 
-func (r *registries) startNode(index int, rng prng.Source) {
-	o := &r.w.Opt.Registry
+func (r *registryWorkload) startNode(index int, rng prng.Source) {
+	o := &r.driver.Opt.Registry
 	n := &node{all: r, index: index, state: state.New(state.Options{Formats: numberSchema(0)})}
 	n.name = fmt.Sprint("registry", index)
-	n.p = r.w.Launch(n.name, rng, proto.Config{ConditionalAppends: true,
+	n.process = r.driver.Launch(n.name, rng, proto.Config{ConditionalAppends: true,
 		RequestTimeout: int64(o.Timeout), ConnectTimeout: int64(o.Timeout)}, n)
 	r.nodes[index] = n
-	n.crashAt = max(r.w.Now, r.w.Opt.Settles) + 1 + clock.Time(n.p.Random().N(uint64(o.Lifetime)))
+	n.crashAt = max(r.driver.Now, r.driver.Opt.Settles) + 1 + clock.Time(n.process.Random().N(uint64(o.Lifetime)))
 	n.after(o.Pause, n.load)
 }
 
 // after calls next after a random delay up to the limit.
 func (n *node) after(limit clock.Time, next func()) {
-	n.timerAt, n.onTimer = n.all.w.Now+clock.Time(n.p.Random().N(uint64(limit+1))), next
+	n.timerAt, n.onTimer = n.all.driver.Now+clock.Time(n.process.Random().N(uint64(limit+1))), next
 }
 
-func (n *node) mayCrash() bool { return n.all.w.Phase == cluster.PhaseSafety }
+func (n *node) mayCrash() bool { return n.all.driver.Phase == cluster.PhaseSafety }
 
 func (n *node) Work() {
 	switch next := n.onTimer; {
-	case n.mayCrash() && n.all.w.Now >= n.crashAt:
-		n.all.w.Note(n.name, "the simulator restarts this registry node")
+	case n.mayCrash() && n.all.driver.Now >= n.crashAt:
+		n.all.driver.Note(n.name, "the simulator restarts this registry node")
 		n.stop()
-		n.all.startNode(n.index, *n.p.Random())
-	case next != nil && n.all.w.Now >= n.timerAt:
+		n.all.startNode(n.index, *n.process.Random())
+	case next != nil && n.all.driver.Now >= n.timerAt:
 		n.onTimer = nil
 		next()
 	}
@@ -79,7 +79,7 @@ func (n *node) Done(d *proto.Completion) { n.onResponse(d) }
 
 func (n *node) stop() {
 	n.abandon()
-	n.p.Kill()
+	n.process.Kill()
 }
 
 // abandon ends the current request without a result. Its latest batch may still be appended.
@@ -92,7 +92,7 @@ func (n *node) abandon() {
 
 // begin starts the next request. After the faults, each node must complete a write and list all versions.
 func (n *node) begin() {
-	request := n.all.randomRequest(n.p.Random(), n.current.Request)
+	request := n.all.randomRequest(n.process.Random(), n.current.Request)
 	if !n.mayCrash() {
 		final := []model.Request{{Kind: model.Register, Subject: n.name, Schema: 100 + n.index}, {Kind: model.List}}
 		if n.finished = n.finalStep == len(final); n.finished {
@@ -102,13 +102,13 @@ func (n *node) begin() {
 	}
 	n.current = model.Operation{Node: n.name, Request: request, Begin: n.all.tick()}
 	n.operation = state.NewOperation(stateRequest(request), fmt.Sprint(n.current.Begin))
-	n.deadline = n.all.w.Now + requestDeadline
+	n.deadline = n.all.driver.Now + requestDeadline
 	n.perform(n.operation.Start(n.state.View()))
 }
 
 func (n *node) perform(step state.Step) {
 	switch backoff := clock.Time(step.BackoffMillis) * clock.Millisecond; {
-	case backoff > 0 && n.all.w.Now > n.deadline:
+	case backoff > 0 && n.all.driver.Now > n.deadline:
 		n.perform(n.operation.Expire())
 	case backoff > 0:
 		step.BackoffMillis = 0
@@ -151,5 +151,5 @@ func (n *node) respond(response state.Response) {
 			n.finalStep++
 		}
 	}
-	n.after(n.all.w.Opt.Registry.Pause, n.begin)
+	n.after(n.all.driver.Opt.Registry.Pause, n.begin)
 }

@@ -15,11 +15,11 @@ import (
 )
 
 // New returns the workload.
-func New(w *workload.Driver) workload.Workload { return &registries{w: w} }
+func New(w *workload.Driver) workload.Workload { return &registryWorkload{driver: w} }
 
-type registries struct {
+type registryWorkload struct {
 	workload.Defaults
-	w       *workload.Driver
+	driver  *workload.Driver
 	nodes   []*node
 	legacy  []state.Record // records written by an earlier registry, which formats its keys differently
 	history []model.Operation
@@ -29,8 +29,8 @@ type registries struct {
 
 var subjects = []string{"a", "b", "c"}
 
-func (r *registries) Start() {
-	if r.w.Opt.Registry.Nodes == 0 {
+func (r *registryWorkload) Start() {
+	if r.driver.Opt.Registry.Nodes == 0 {
 		return
 	}
 	for i, subject := range subjects {
@@ -42,13 +42,13 @@ func (r *registries) Start() {
 			Request:  model.Request{Kind: model.Register, Subject: subject, Schema: v.Schema},
 			Response: model.Response{Versions: []model.Version{v}, Wrote: true}})
 	}
-	r.nodes = make([]*node, r.w.Opt.Registry.Nodes)
+	r.nodes = make([]*node, r.driver.Opt.Registry.Nodes)
 	for i := range r.nodes {
-		r.startNode(i, scenario.Source(r.w.Opt.Seed, scenario.ForRegistry+1+scenario.Purpose(i)))
+		r.startNode(i, scenario.Source(r.driver.Opt.Seed, scenario.ForRegistry+1+scenario.Purpose(i)))
 	}
 }
 
-func (r *registries) Pending() string {
+func (r *registryWorkload) Pending() string {
 	for _, n := range r.nodes {
 		if !n.finished {
 			return n.name + " has not completed its final requests"
@@ -57,7 +57,7 @@ func (r *registries) Pending() string {
 	return ""
 }
 
-func (r *registries) Stop() {
+func (r *registryWorkload) Stop() {
 	if len(r.nodes) == 0 {
 		return
 	}
@@ -65,26 +65,26 @@ func (r *registries) Stop() {
 		n.stop()
 	}
 	if err := model.Check(r.history); err != nil {
-		r.w.Fail(cluster.Correctness, "registry", err.Error())
+		r.driver.Fail(cluster.Correctness, "registry", err.Error())
 	}
 }
 
-func (r *registries) tick() int64 {
+func (r *registryWorkload) tick() int64 {
 	r.clock++
 	return r.clock
 }
 
-func (r *registries) record(op model.Operation) {
+func (r *registryWorkload) record(op model.Operation) {
 	op.End = r.tick()
 	r.history = append(r.history, op)
 	for _, v := range op.Response.Versions {
 		r.maxID = max(r.maxID, v.ID)
 	}
-	r.w.Note(op.Node, fmt.Sprintf("registry request %+v: %+v in-doubt=%t", op.Request, op.Response, op.InDoubt))
+	r.driver.Note(op.Node, fmt.Sprintf("registry request %+v: %+v in-doubt=%t", op.Request, op.Response, op.InDoubt))
 }
 
 // randomRequest returns a random request. After a soft delete, it usually deletes permanently.
-func (r *registries) randomRequest(rng *prng.Source, previous model.Request) model.Request {
+func (r *registryWorkload) randomRequest(rng *prng.Source, previous model.Request) model.Request {
 	deleted := previous.Kind == model.DeleteSubject || previous.Kind == model.DeleteVersion
 	if deleted && !previous.Permanent && rng.IntN(4) > 0 {
 		previous.Permanent = true

@@ -14,14 +14,14 @@ import (
 // producer writes the source topic. It ignores failed records, because the oracles read the log.
 type producer struct {
 	script
-	out           *proto.Producer
+	client        *proto.Producer
 	batches, sent int
 }
 
 func (q *shareWorkload) startProducer(transactionalID string) {
 	p := &producer{}
 	p.launch(q, transactionalID+"producer", proto.Config{}, p)
-	p.out = p.Client().NewProducer(proto.ProducerConfig{TransactionalID: transactionalID, Compression: q.opt.Codec,
+	p.client = p.Client().NewProducer(proto.ProducerConfig{TransactionalID: transactionalID, Compression: q.opt.Codec,
 		TransactionTimeout: int64(3 * clock.Second), BatchSize: 800})
 	q.activeProducers++
 	p.after(0, p.next)
@@ -30,12 +30,12 @@ func (q *shareWorkload) startProducer(transactionalID string) {
 func (p *producer) next() {
 	switch {
 	case p.batches < p.opt.Batches && (p.inFaultPhase() || p.batches == 0):
-		if p.out.TransactionalID() != "" {
+		if p.client.TransactionalID() != "" {
 			p.transact()
 			return
 		}
 		p.sendBatch(p.next)
-	case p.out.Buffered() > 0:
+	case p.client.Buffered() > 0:
 		p.after(200*clock.Millisecond, p.next)
 	default:
 		p.finish()
@@ -54,11 +54,11 @@ func (p *producer) sendBatch(then func()) {
 	partition, keys := int32(rng.IntN(int(p.partitionCount))), scenario.Pick(rng, 2, 20, 1000)
 	for range scenario.Between(rng, 1, p.opt.BatchMax) {
 		p.sent++
-		_, _ = p.out.Send(p.Client(), p.now(), uint64(p.sent), sharecheck.SourceTopic, partition, &proto.Message{
+		_, _ = p.client.Send(p.Client(), p.now(), uint64(p.sent), sharecheck.SourceTopic, partition, &proto.Message{
 			Key: fmt.Append(nil, rng.IntN(keys)), Value: fmt.Appendf(nil, "%s-%d", p.name, p.sent),
 			Timestamp: scenario.WallBase + record.UnixMillis(p.w.Now/clock.Millisecond)})
 	}
-	p.out.Flush(p.Client(), p.now())
+	p.client.Flush(p.Client(), p.now())
 	p.batches++
 	p.after(3*p.w.Opt.Safety/clock.Time(2*p.opt.Batches), then)
 }
@@ -71,7 +71,7 @@ func (p *producer) transact() {
 		}
 		p.sendBatch(func() { p.sendBatch(func() { p.endTransaction(start.ID) }) })
 	}
-	p.out.Begin(p.Client(), p.now())
+	p.client.Begin(p.Client(), p.now())
 }
 
 func (p *producer) endTransaction(id uint64) {
@@ -82,5 +82,5 @@ func (p *producer) endTransaction(id uint64) {
 		}
 		p.next()
 	}
-	scenario.Pick(p.Random(), p.out.Commit, p.out.Abort)(p.Client(), p.now(), id)
+	scenario.Pick(p.Random(), p.client.Commit, p.client.Abort)(p.Client(), p.now(), id)
 }

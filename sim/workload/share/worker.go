@@ -122,7 +122,7 @@ func (k *worker) stopCoordinator() bool {
 	}
 	n, _, ok := k.w.Leads(config.ShareStateTopic, 0)
 	if ok = ok && n.Strike(scenario.CleanRestart); ok {
-		k.w.Struck(scenario.CleanRestart, n.Name)
+		k.w.RecordFault(scenario.CleanRestart, n.Name)
 	}
 	return ok
 }

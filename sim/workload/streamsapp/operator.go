@@ -17,17 +17,17 @@ type operator struct{ actor }
 
 func (a *application) startOperator() *operator {
 	o := &operator{}
-	o.launch(a, "app-operator", scenario.Source(a.w.Opt.Seed, scenario.ForStreams+1))
+	o.launch(a, "app-operator", scenario.Source(a.driver.Opt.Seed, scenario.ForStreams+1))
 	o.after(o.randomDelay(300*clock.Millisecond), o.createSources)
 	return o
 }
 
 func (o *operator) createSources() {
 	q := &kmsg.CreateTopicsRequest{TimeoutMillis: 400}
-	for i, sub := range o.app.o.Subtopologies {
+	for i, sub := range o.app.options.Subtopologies {
 		if sub.Partitions > 0 {
 			q.Topics = append(q.Topics, kmsg.CreateTopicsRequestTopic{Topic: sourceTopic(i),
-				NumPartitions: sub.Partitions, ReplicationFactor: int16(o.app.w.Opt.BrokerCount())})
+				NumPartitions: sub.Partitions, ReplicationFactor: int16(o.app.driver.Opt.BrokerCount())})
 		}
 	}
 	o.onResponse = func(resp kmsg.Response) {
@@ -40,7 +40,7 @@ func (o *operator) createSources() {
 			o.after(o.randomDelay(200*clock.Millisecond), o.createSources)
 		}
 	}
-	o.p.Do(proto.Operation{Request: q, Target: proto.Any(), MaxVersion: -1, Timeout: int64(2 * requestTimeout)})
+	o.proc.Do(proto.Operation{Request: q, Target: proto.Any(), MaxVersion: -1, Timeout: int64(2 * requestTimeout)})
 }
 
 func (o *operator) sendClassicRequests() {

@@ -43,15 +43,15 @@ func (a *application) startThread(slot, process int, rng prng.Source) *thread {
 	t := &thread{slot: slot, process: process, processID: fmt.Sprintf("process%d.%d", process, a.restarts[process])}
 	t.ID = fmt.Sprintf("thread%d.%d", slot, a.started)
 	t.launch(a, t.ID, rng)
-	down := t.randomDelay(a.o.Downtime)
-	t.endsAt = max(a.w.Now, a.w.Opt.Settles) + down + t.randomDelay(a.o.Lifetime)
+	down := t.randomDelay(a.options.Downtime)
+	t.endsAt = max(a.driver.Now, a.driver.Opt.Settles) + down + t.randomDelay(a.options.Lifetime)
 	t.after(down, t.step)
 	return t
 }
 
 // step chooses what the thread does next.
 func (t *thread) step() {
-	now, faulty := t.app.w.Now, t.app.inFaultPhase()
+	now, faulty := t.app.driver.Now, t.app.inFaultPhase()
 	if !t.Running.Equal(t.assigned) && (now >= t.applyAt || !faulty) {
 		t.Running, t.reported = t.assigned, false
 		var all []*streamscheck.Runner
@@ -78,7 +78,7 @@ func (t *thread) commitAny() {
 		t.heartbeat()
 		return
 	}
-	g := t.heldTasks[t.p.Random().IntN(len(t.heldTasks))]
+	g := t.heldTasks[t.proc.Random().IntN(len(t.heldTasks))]
 	subtopology, _ := strconv.Atoi(g.task.Subtopology)
 	t.commit(t.ID, g.epoch, streamscheck.CommitMetadata(t.ID, g.epoch), t.app.input(subtopology), g.task.Partition,
 		t.heartbeat)
@@ -88,19 +88,19 @@ func (t *thread) commitAny() {
 func (t *thread) end() {
 	a := t.app
 	replace := func(*kmsg.StreamsGroupHeartbeatResponse) {
-		if t.p.Kill(); t.oneIn(4) {
+		if t.proc.Kill(); t.oneIn(4) {
 			a.restarts[t.process]++
 		}
-		a.threads[t.slot] = a.startThread(t.slot, t.process, *t.p.Random())
+		a.threads[t.slot] = a.startThread(t.slot, t.process, *t.proc.Random())
 	}
 	t.resetMembership()
 	if t.oneIn(3) {
-		a.w.Note(t.ID, "the simulator kills this stream thread")
+		a.driver.Note(t.ID, "the simulator kills this stream thread")
 		replace(nil)
 		return
 	}
 	q := t.request()
-	if q.MemberEpoch = -1; a.o.Static && !t.oneIn(4) {
+	if q.MemberEpoch = -1; a.options.Static && !t.oneIn(4) {
 		q.MemberEpoch = -2
 	}
 	t.send(q, replace)
@@ -113,7 +113,7 @@ func (t *thread) resetMembership() {
 func (t *thread) request() *kmsg.StreamsGroupHeartbeatRequest {
 	q := &kmsg.StreamsGroupHeartbeatRequest{Group: groupID, MemberID: t.ID, MemberEpoch: t.epoch,
 		RebalanceTimeoutMillis: -1}
-	if t.app.o.Static {
+	if t.app.options.Static {
 		q.InstanceID = new(fmt.Sprint("instance", t.slot))
 	}
 	return q
@@ -127,14 +127,14 @@ func (t *thread) send(q *kmsg.StreamsGroupHeartbeatRequest, then func(*kmsg.Stre
 func (t *thread) heartbeat() {
 	q := t.request()
 	if t.epoch == 0 {
-		q.Topology, q.ProcessID, t.JoinedAt = t.app.topology, &t.processID, t.app.w.Findings().Event()
-		q.RebalanceTimeoutMillis = int32(t.app.o.Rebalance / clock.Millisecond)
+		q.Topology, q.ProcessID, t.JoinedAt = t.app.topology, &t.processID, t.app.driver.Findings().Event()
+		q.RebalanceTimeoutMillis = int32(t.app.options.Rebalance / clock.Millisecond)
 	}
 	if r := &t.Running; t.epoch == 0 || !t.reported {
 		q.ActiveTasks, q.StandbyTasks, q.WarmupTasks = r.Active.IDs(), r.Standby.IDs(), r.Warmup.IDs()
 	}
 	if t.app.inFaultPhase() && t.oneIn(50) {
-		t.p.LoseReplies()
+		t.proc.LoseReplies()
 	}
 	t.send(q, t.onHeartbeat)
 }
@@ -158,7 +158,8 @@ func (t *thread) onHeartbeat(r *kmsg.StreamsGroupHeartbeatResponse) {
 	case errcode.NotCoordinator, errcode.CoordinatorNotAvailable, errcode.CoordinatorLoadInProgress,
 		errcode.UnsupportedVersion: // a broker that has just started may not have read the feature levels
 	default:
-		t.app.w.Fail(cluster.Correctness, "protocol", fmt.Sprintf("%s: a valid heartbeat failed with %s", t.ID, code))
+		t.app.driver.Fail(cluster.Correctness, "protocol",
+			fmt.Sprintf("%s: a valid heartbeat failed with %s", t.ID, code))
 	}
 	t.after(wait, t.step)
 }
@@ -173,9 +174,9 @@ func (t *thread) applyResponse(r *kmsg.StreamsGroupHeartbeatResponse) {
 	}
 	next := streams.Assignment{Active: streams.TasksOf(r.ActiveTasks), Standby: streams.TasksOf(r.StandbyTasks)}
 	if !next.Equal(t.assigned) {
-		t.app.w.Note(t.ID, fmt.Sprintf("is assigned %+v in epoch %d", next, t.epoch))
-		if t.assigned, t.applyAt = next, t.app.w.Now; !t.Running.Within(next) {
-			t.applyAt += t.randomDelay(t.app.o.Rebalance)
+		t.app.driver.Note(t.ID, fmt.Sprintf("is assigned %+v in epoch %d", next, t.epoch))
+		if t.assigned, t.applyAt = next, t.app.driver.Now; !t.Running.Within(next) {
+			t.applyAt += t.randomDelay(t.app.options.Rebalance)
 		}
 	}
 	for _, task := range next.Active {

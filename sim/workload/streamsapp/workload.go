@@ -17,12 +17,14 @@ import (
 const groupID = "app"
 
 // New returns the workload.
-func New(w *workload.Driver) workload.Workload { return &application{w: w, o: &w.Opt.Streams} }
+func New(w *workload.Driver) workload.Workload {
+	return &application{driver: w, options: &w.Opt.Streams}
+}
 
 type application struct {
 	workload.Defaults
-	w        *workload.Driver
-	o        *scenario.StreamsOptions
+	driver   *workload.Driver
+	options  *scenario.StreamsOptions
 	check    *streamscheck.Checker // nil unless the application runs
 	topology *kmsg.StreamsGroupHeartbeatRequestTopology
 	tasks    []int32 // number of tasks in each subtopology
@@ -37,7 +39,7 @@ func repartitionTopic(subtopology int) string { return fmt.Sprint("app-repartiti
 
 // input returns a topic that has a partition for each task of a subtopology.
 func (a *application) input(subtopology int) string {
-	if a.o.Subtopologies[subtopology].Partitions > 0 {
+	if a.options.Subtopologies[subtopology].Partitions > 0 {
 		return sourceTopic(subtopology)
 	}
 	return repartitionTopic(subtopology)
@@ -46,11 +48,11 @@ func (a *application) input(subtopology int) string {
 // buildTopology builds the application's topology. It copartitions each repartition topic with the source topic of the
 // subtopology that reads it, if there is one.
 func (a *application) buildTopology() {
-	subs := make([]kmsg.StreamsGroupHeartbeatRequestTopologySubtopology, len(a.o.Subtopologies))
+	subs := make([]kmsg.StreamsGroupHeartbeatRequestTopologySubtopology, len(a.options.Subtopologies))
 	internal := func(name string) []kmsg.TopicInfo {
-		return []kmsg.TopicInfo{{Topic: name, ReplicationFactor: int16(a.w.Opt.BrokerCount())}}
+		return []kmsg.TopicInfo{{Topic: name, ReplicationFactor: int16(a.driver.Opt.BrokerCount())}}
 	}
-	for i, o := range a.o.Subtopologies {
+	for i, o := range a.options.Subtopologies {
 		s, tasks := &subs[i], o.Partitions
 		if s.SubtopologyID = fmt.Sprint(i); o.Stateful {
 			s.StateChangelogTopics = internal(fmt.Sprint("app-changelog", i))
@@ -71,23 +73,23 @@ func (a *application) buildTopology() {
 }
 
 func (a *application) Start() {
-	if len(a.o.Threads) == 0 {
+	if len(a.options.Threads) == 0 {
 		return
 	}
 	a.buildTopology()
-	a.check = streamscheck.New(a.w.Findings(), groupID, streams.TopologyOf(a.topology).Readers())
-	a.w.Groups.OnCommitted = a.check.Committed
-	a.operator, a.restarts = a.startOperator(), make([]int, len(a.o.Threads))
-	for process, n := range a.o.Threads {
+	a.check = streamscheck.New(a.driver.Findings(), groupID, streams.TopologyOf(a.topology).Readers())
+	a.driver.Groups.OnCommitted = a.check.Committed
+	a.operator, a.restarts = a.startOperator(), make([]int, len(a.options.Threads))
+	for process, n := range a.options.Threads {
 		for range n {
 			slot := len(a.threads)
-			rng := scenario.Source(a.w.Opt.Seed, scenario.ForStreams+3+scenario.Purpose(slot))
+			rng := scenario.Source(a.driver.Opt.Seed, scenario.ForStreams+3+scenario.Purpose(slot))
 			a.threads = append(a.threads, a.startThread(slot, process, rng))
 		}
 	}
 }
 
-func (a *application) inFaultPhase() bool { return a.w.Phase == cluster.PhaseSafety }
+func (a *application) inFaultPhase() bool { return a.driver.Phase == cluster.PhaseSafety }
 
 // Pending verifies that each task runs on exactly one member and has its standbys. It counts the tasks independently of
 // the coordinator's code.
@@ -110,8 +112,8 @@ func (a *application) Pending() string {
 	}
 	for i, n := range a.tasks {
 		want := 0
-		if a.o.Subtopologies[i].Stateful {
-			want = min(a.o.Standbys, len(processes)-1)
+		if a.options.Subtopologies[i].Stateful {
+			want = min(a.options.Standbys, len(processes)-1)
 		}
 		for p := range n {
 			task := streams.Task{Subtopology: fmt.Sprint(i), Partition: p}
@@ -128,11 +130,11 @@ func (a *application) Stop() {
 	if a.check == nil {
 		return
 	}
-	a.operator.p.Kill()
+	a.operator.proc.Kill()
 	for _, t := range a.threads {
-		t.p.Kill()
+		t.proc.Kill()
 	}
-	rng := scenario.Source(a.w.Opt.Seed, scenario.ForStreams+2)
+	rng := scenario.Source(a.driver.Opt.Seed, scenario.ForStreams+2)
 	a.check.CheckCompaction(&rng)
 	a.check = nil
 }

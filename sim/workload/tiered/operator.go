@@ -57,7 +57,7 @@ func (r *run) operate(s *script) {
 	}
 	r.step = "waiting for the clients"
 	r.resolveConflict(s)
-	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyApart() })
+	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyDegraded() })
 	r.runFinalChecks(s)
 	r.finished = true
 	r.w.Phases.Check()
@@ -81,7 +81,7 @@ func (r *run) disturbStore(s *script) {
 			r.objects.Lose(r.anyLog(s, eventsTopic), s.rng.IntN)
 		}
 		for i := 0; r.opt.DamagesObjects && r.inFaultPhase() && i < 3 && !s.OneIn(3); i++ {
-			r.objects.Damage(s.rng.IntN)
+			r.objects.DamageRandomObject(s.rng.IntN)
 		}
 		if r.opt.Cloned && r.inFaultPhase() && s.OneIn(2) {
 			r.overwriteOwner(s)

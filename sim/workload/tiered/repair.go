@@ -87,7 +87,7 @@ func (r *run) repairBackup(s *script) {
 		r.awaitRestorePoint(s)
 		if r.check.Image.Backup().NewestIsDamaged() {
 			r.w.Reach(mark.PointDamaged)
-			return r.copies.Irreparable(r.opt.Excluded)
+			return r.copies.HasIrreparableLoss(r.opt.Excluded)
 		}
 		r.points.CheckRestorable()
 		return true
@@ -101,9 +101,10 @@ func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
 	if !s.Within(catchUpBound, func() bool {
 		r.deleteRetainedPoint(s)
-		return s.Within(second, func() bool { return r.points.Unexpired(number) == "" })
+		return s.Within(second, func() bool { return r.points.FindUnexpiredPoint(number) == "" })
 	}) {
-		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.Unexpired(number), number)
+		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.FindUnexpiredPoint(number),
+			number)
 	}
 }
 
@@ -113,8 +114,8 @@ func (r *run) deleteRetainedPoint(s *script) {
 	kept := func(f tiermsg.Failure) bool { return strings.Contains(f.Reason, "does not expire") }
 	for broker := 1; r.objects.Removed() && broker <= s.w.Opt.BrokerCount(); broker++ {
 		resp := s.manageTier(broker, tiermsg.Status)
-		if resp != nil && slices.ContainsFunc(resp.Failures, kept) && r.copies.Irreparable(r.opt.Excluded) {
-			r.copies.GivenUp = true
+		if resp != nil && slices.ContainsFunc(resp.Failures, kept) && r.copies.HasIrreparableLoss(r.opt.Excluded) {
+			r.copies.LossAccepted = true
 			r.w.Reach(mark.PointGivenUp)
 			s.manageTierWithOptions(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
 		}

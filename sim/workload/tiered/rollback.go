@@ -95,14 +95,14 @@ func (r *run) rollBack() {
 		appended: map[stream.ID]int64{}}
 	defer b.Close()
 	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
-	history := tiercheck.LostHistory{Now: func() record.UnixMillis { return trueTime(b.World) },
+	history := tiercheck.RestoredCluster{Now: func() record.UnixMillis { return trueTime(b.World) },
 		Appended:    func(l *tiercheck.Log) int64 { return b.appended[l.ID] },
 		BackupUntil: trueTime(b.World) + record.UnixMillis(r.opt.RetainsPointsMs)}
-	copies := r.copies.After(history, objects, disksOf(b.World))
-	b.store.OnRead = r.objects.NoteRead
+	copies := r.copies.ForRestoredCluster(history, objects, disksOf(b.World))
+	b.store.OnRead = r.objects.RecordRead
 	b.store.OnDelete = func(node record.NodeID, key string) {
 		copies.CheckRemoval(node, key)
-		r.points.CheckDeleteAfter(history, key)
+		r.points.CheckDeleteAfterRestore(history, key)
 	}
 	b.store.OnWrite = func(node record.NodeID, key string, data []byte) {
 		copies.CheckOverwrite(node, key, data)

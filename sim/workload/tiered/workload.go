@@ -39,7 +39,7 @@ type run struct {
 	check   *tiercheck.Checker
 	objects *tiercheck.Objects
 	points  *tiercheck.Points
-	copies  *tiercheck.Copies
+	copies  *tiercheck.LastCopyChecker
 
 	deleted  map[stream.ID]record.Offset // for each partition, the highest offset that DeleteRecords has confirmed
 	snapshot []memory.Backup             // a snapshot of each node's disk
@@ -61,8 +61,8 @@ func (r *run) Prepare() {
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
 	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
 	r.check.Lag, r.points.Excluded = r.lag(), r.opt.Excluded
-	r.copies = tiercheck.NewCopies(r.objects, disksOf(w.World))
-	r.store.OnRead = r.objects.NoteRead
+	r.copies = tiercheck.NewLastCopyChecker(r.objects, disksOf(w.World))
+	r.store.OnRead = r.objects.RecordRead
 	r.store.OnDelete = func(node record.NodeID, key string) {
 		r.objects.CheckDelete(key)
 		r.points.CheckDelete(key, trueTime(w.World))
@@ -79,7 +79,7 @@ func (r *run) Prepare() {
 			r.objects.CheckPointers()
 			r.points.Published(before, trueTime(w.World))
 		}
-		r.copies.CheckLocal(cluster.LastStep(n))
+		r.copies.CheckLocalDeletion(cluster.LastStep(n))
 	}
 }
 

@@ -1,0 +1,6 @@
+package quotacheck
+
+// Owed is the former name of ThrottleState.
+//
+// Deprecated: Use ThrottleState.
+type Owed = ThrottleState
