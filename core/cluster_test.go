@@ -47,29 +47,30 @@ type voterEvent struct {
 }
 
 type voterNode struct {
-	id      int
-	core    *Core
-	fx      contract.Effects
-	life    int
-	log     []record.Batch
-	synced  int
-	state   []byte
-	exists  bool
-	replies map[int32]func(*contract.Reply)
-	corr    int32
-	cuts    int
-	self    contract.Loopback
-	appends []int32 // records of each batch of metadata
-	marks   map[string][]byte
-	history map[stream.DirID][]byte
-	stopped string
-	flags   contract.QuorumStart
-	disk    byte // changes the ID of the metadata directory
-	refuse  bool // a halt is expected
-	mayLose bool // so is the end of a directory
-	dirs    int  // more directories than one
-	halted  string
-	found   []contract.Event // Opened, of what recovery finds at the next start
+	snapshots map[contract.Snapshot][]byte // nil unless the node keeps its metadata snapshots
+	id        int
+	core      *Core
+	fx        contract.Effects
+	life      int
+	log       []record.Batch
+	synced    int
+	state     []byte
+	exists    bool
+	replies   map[int32]func(*contract.Reply)
+	corr      int32
+	cuts      int
+	self      contract.Loopback
+	appends   []int32 // records of each batch of metadata
+	marks     map[string][]byte
+	history   map[stream.DirID][]byte
+	stopped   string
+	flags     contract.QuorumStart
+	disk      byte // changes the ID of the metadata directory
+	refuse    bool // a halt is expected
+	mayLose   bool // so is the end of a directory
+	dirs      int  // more directories than one
+	halted    string
+	found     []contract.Event // Opened, of what recovery finds at the next start
 }
 
 func newVoters(t *testing.T, seed uint64, bootstrap ...image.Record) *voters {
@@ -153,6 +154,7 @@ func (v *voters) start(i int) {
 			{Key: "controller.listener.names", Value: "CONTROLLER"}},
 		Dirs: dirs, QuorumState: n.state, Metadata: *n.opened(), Streams: len(n.found),
 		Bootstrap: v.bootstrap != nil, Quorum: n.flags}
+	boot.Snapshots = n.storedSnapshots()
 	if v.settings != nil {
 		boot.Config, boot.Quorum.Joins = v.settings(i), true
 	}
@@ -244,6 +246,8 @@ func (v *voters) carryOut(i int) {
 				n.history[s.Slot.Dir] = s.Bytes
 			case contract.Slot{Name: contract.CleanMark}:
 				n.marks[contract.CleanMark] = s.Bytes
+			default:
+				n.storeSnapshot(s)
 			}
 			v.step(i, contract.Event{Kind: contract.EvStored, Slot: s.Slot, Version: s.Version})
 		})
@@ -364,7 +368,9 @@ func (v *voters) job(i int, job contract.Job) {
 			pos += stream.Pos(b.Size)
 		}
 	}
-	if job.Slot.Name != "" {
+	if file := n.snapshotFile(job.Slot); file != nil {
+		data = file[job.Pos:]
+	} else if job.Slot.Name != "" {
 		data = v.bootstrap[job.Pos:]
 	}
 	ev := contract.Event{Kind: contract.EvLoaded, Job: job.ID, Loaded: &contract.Loaded{Bytes: data}}

@@ -3,62 +3,118 @@ package core
 import (
 	"bytes"
 	"fmt"
+	"maps"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
 	"odradek/core/contract"
 )
 
-// A wiped voter that has started a second cluster must stop when the original quorum reaches it, whichever process
-// founded that cluster and whichever log has the later records.
+// A wiped voter that has started a second cluster must stop when the original quorum reaches it. The second log is the
+// longer one, and both logs begin in epoch 1, so the original log's offsets and epochs fit into it.
 func TestSecondClusterStopsWhenItMeetsTheQuorum(t *testing.T) {
-	for _, c := range []struct{ restarts, quorumCommits bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
-		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
-			v := newVoters(t, 1)
-			v.run(5000)
-			leader := v.leader(-1)
-			v.create(leader, "original")
-			v.run(500)
-			wiped := (leader + 1) % 3
-			v.createSecondCluster(wiped)
-			if c.restarts {
-				v.kill(wiped)
-				v.start(wiped)
-			}
-			if v.run(5000); c.quorumCommits {
-				v.create(leader, "later")
-				v.run(500)
-			}
-			want := v.nodes[leader].bytes()
-			clear(v.apart)
-			if v.run(20_000); !strings.Contains(v.nodes[wiped].halted, "started with outdated metadata") {
-				t.Errorf("the second cluster has halted with %q, want a metadata conflict", v.nodes[wiped].halted)
-			}
-			if !bytes.HasPrefix(v.nodes[leader].bytes(), want) {
-				t.Error("the original leader has lost metadata")
-			}
-		})
+	for _, restart := range []string{"no restart", "restart from the log", "restart from a snapshot"} {
+		for _, quorumCommits := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, later commits %t", restart, quorumCommits), func(t *testing.T) {
+				v, leader, wiped := newSecondCluster(t, restart == "restart from a snapshot")
+				if quorumCommits {
+					v.create(leader, "later")
+				}
+				v.growSecondCluster(wiped)
+				if restart != "no restart" {
+					v.kill(wiped)
+					v.start(wiped)
+				}
+				v.run(5000)
+				want := v.nodes[leader].bytes()
+				clear(v.apart)
+				if v.run(20_000); !strings.Contains(v.nodes[wiped].halted, "started with outdated metadata") {
+					t.Errorf("the second cluster has halted with %q, want a metadata conflict", v.nodes[wiped].halted)
+				}
+				if !bytes.HasPrefix(v.nodes[leader].bytes(), want) {
+					t.Error("the original leader has lost metadata")
+				}
+			})
+		}
 	}
 }
 
-// createSecondCluster isolates a voter, and restarts it with an empty disk as the only voter of a new quorum.
-func (v *voters) createSecondCluster(i int) {
-	v.kill(i)
-	v.isolate(i)
-	n := v.nodes[i]
+func TestAcceptedSecondClusterKeepsRunningWithoutTheFlag(t *testing.T) {
+	v, _, wiped := newSecondCluster(t, false)
+	for _, accepts := range []bool{true, false} {
+		v.kill(wiped)
+		v.nodes[wiped].flags.AcceptsLoss = accepts
+		v.start(wiped)
+		v.run(5000)
+	}
+	clear(v.apart)
+	if v.run(20_000); v.nodes[wiped].halted != "" {
+		t.Errorf("the cluster that the operator has chosen has halted: %s", v.nodes[wiped].halted)
+	}
+}
+
+// newSecondCluster starts a quorum of three voters. It then isolates a follower, and restarts that node with an empty
+// disk and --standalone.
+func newSecondCluster(t *testing.T, snapshots bool) (v *voters, leader, wiped int) {
+	v = newVoters(t, 1)
+	v.run(5000)
+	leader = v.leader(-1)
+	v.create(leader, "original")
+	v.run(500)
+	wiped = (leader + 1) % 3
+	v.kill(wiped)
+	v.isolate(wiped)
+	n := v.nodes[wiped]
 	n.log, n.synced, n.state, n.exists, n.refuse = nil, 0, nil, false, true
-	n.disk++
-	clear(n.history)
+	n.disk, n.flags = n.disk+1, contract.QuorumStart{Founds: true, Standalone: true}
+	if clear(n.history); snapshots {
+		n.snapshots = map[contract.Snapshot][]byte{}
+	}
 	v.settings = func(int) []contract.KeyValue {
-		return []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(i)},
-			{Key: "controller.quorum.voters", Value: fmt.Sprintf("%d@h%d:9093", i, i)},
-			{Key: "listeners", Value: "PLAINTEXT://h:9092,CONTROLLER://h:9093"},
-			{Key: "controller.listener.names", Value: "CONTROLLER"}}
+		return []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(wiped)},
+			{Key: "controller.quorum.bootstrap.servers", Value: fmt.Sprintf("h%d:9093", leader)},
+			{Key: "listeners", Value: fmt.Sprintf("PLAINTEXT://h%d:9092,CONTROLLER://h%[1]d:9093", wiped)},
+			{Key: "controller.listener.names", Value: "CONTROLLER"},
+			{Key: "metadata.log.max.snapshot.interval.ms", Value: "1000"}}
 	}
-	v.start(i)
-	if v.run(5000); !n.core.metadata.Quorum.Ready() {
-		v.t.Fatal("the wiped voter has not started a second cluster")
+	v.start(wiped)
+	if v.run(10_000); !n.core.metadata.Quorum.Ready() {
+		t.Fatal("the wiped voter has not started a second cluster")
 	}
+	return v, leader, wiped
+}
+
+func (v *voters) growSecondCluster(i int) {
+	for k := range 40 {
+		v.create(i, fmt.Sprint("second-", k))
+		v.run(100)
+	}
+	if v.run(2000); v.nodes[i].snapshots != nil && len(v.nodes[i].snapshots) == 0 {
+		v.t.Fatal("the second cluster has written no snapshot")
+	}
+}
+
+func (n *voterNode) storeSnapshot(s contract.Store) {
+	var id contract.Snapshot
+	if _, err := fmt.Sscanf(path.Base(s.Slot.Name), "%d-%d.checkpoint", &id.End, &id.Epoch); err == nil &&
+		n.snapshots != nil && !s.Remove {
+		n.snapshots[id] = s.Bytes
+	}
+}
+
+func (n *voterNode) storedSnapshots() []contract.Snapshot {
+	return slices.SortedFunc(maps.Keys(n.snapshots), func(a, b contract.Snapshot) int { return int(a.End - b.End) })
+}
+
+func (n *voterNode) snapshotFile(slot contract.Slot) []byte {
+	for id, file := range n.snapshots { // any order: one snapshot has the name
+		if id.Slot() == slot {
+			return file
+		}
+	}
+	return nil
 }
 
 // A voter that has crashed before its first recovery point has no stored high watermark. Its metadata records still

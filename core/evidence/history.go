@@ -38,6 +38,8 @@ type History struct {
 	// Roles is complete if TracksRoles is set. An earlier release drops both when it writes the file.
 	Roles       Roles
 	TracksRoles bool
+	// LossAccepted is set in the metadata directory after the operator has chosen its metadata log over a newer one.
+	LossAccepted bool
 }
 
 // ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
@@ -60,6 +62,8 @@ func ParseHistory(text []byte) (h History) {
 			if e, err := parseLastEpoch(value); err == nil {
 				h.LastEpochs = append(h.LastEpochs, e)
 			}
+		case key == "loss.accepted":
+			h.LossAccepted = value == "true"
 		case key == "role":
 			roles.parse(value)
 			sum = crc32.Update(sum, crc32.IEEETable, []byte(line))
@@ -84,6 +88,9 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	for _, id := range h.Incarnations {
 		dst = fmt.Appendf(dst, "incarnation=%v\n", id)
+	}
+	if h.LossAccepted {
+		dst = append(dst, "loss.accepted=true\n"...)
 	}
 	if h.Stopped {
 		dst = fmt.Appendf(dst, "stopped.in=%d\n", h.StoppedIn)

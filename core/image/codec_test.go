@@ -76,6 +76,8 @@ func TestControlBytes(t *testing.T) {
 		{&LeaderChange{Leader: 1, Voters: node, Granting: node}, "0000 00000001 02 00000001 00 02 00000001 00 00"},
 		{&KRaftVersion{Level: 1}, "0000 0001 00"},
 		{&SnapshotHeader{LastContainedTimestamp: 7}, "0000 0000000000000007 00"},
+		{&SnapshotHeader{LastContainedTimestamp: 7, Lineage: &Lineage{Founder: testU, Epochs: []EpochSpan{{1, 2, 3, 4}}}},
+			"0000 0000000000000007 01 904e 2d U 02 00000001 0000000000000002 0000000000000003 0000000000000004"},
 		{&SnapshotFooter{}, "0000 00"},
 		{&Voters{Voters: []Voter{{ID: 1, DirectoryID: testU, Endpoints: []VoterEndpoint{{"CONTROLLER", "h", 9093}}, Max: 1}}},
 			"0000 02 00000001 U 02 0b 434f4e54524f4c4c4552 02 68 2385 00 0000 0001 00 00 00"},

@@ -37,12 +37,25 @@ func codeVoterID(c *coder.Coder, id *record.NodeID) { coder.Int32(c, id); c.End(
 // SnapshotHeader begins a snapshot.
 type SnapshotHeader struct {
 	LastContainedTimestamp record.UnixMillis // append time of the last batch that the snapshot covers
+	// Lineage is nil in the snapshots of Apache Kafka and of earlier releases, which skip its tagged field.
+	Lineage *Lineage
 }
 
 // ControlType returns ControlSnapshotHeader.
 func (*SnapshotHeader) ControlType() record.ControlType { return record.ControlSnapshotHeader }
 
-func (h *SnapshotHeader) code(c *coder.Coder) { coder.Int64(c, &h.LastContainedTimestamp); c.End() }
+func (h *SnapshotHeader) code(c *coder.Coder) {
+	coder.Int64(c, &h.LastContainedTimestamp)
+	c.TagsAndOwn(0, func(uint32) bool {
+		if c.Reading() {
+			h.Lineage = &Lineage{}
+		}
+		if c.OmitIf(h.Lineage == nil); h.Lineage != nil {
+			h.Lineage.code(c)
+		}
+		return true
+	})
+}
 
 // SnapshotFooter ends a snapshot.
 type SnapshotFooter struct{}

@@ -116,6 +116,14 @@ func (l *Dirs) MetadataHistory() evidence.Directory {
 		Incarnations: l.histories[contract.MetadataDir].Incarnations}
 }
 
+// LossAccepted reports whether the operator has chosen this node's metadata log with --accept-data-loss.
+func (l *Dirs) LossAccepted() bool { return l.histories[contract.MetadataDir].LossAccepted }
+
+// SetLossAccepted changes that choice. The next write of the metadata directory's history stores it.
+func (l *Dirs) SetLossAccepted(accepted bool) {
+	l.histories[contract.MetadataDir].LossAccepted = accepted
+}
+
 // RanAs reports whether an incarnation has used the metadata directory.
 func (l *Dirs) RanAs(incarnation record.UUID) bool {
 	return len(l.histories) > 0 && slices.Contains(l.histories[contract.MetadataDir].Incarnations, incarnation)

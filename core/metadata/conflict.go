@@ -34,7 +34,7 @@ type staleness struct {
 	logWasLonger      bool           // another log directory shows that the log once went further
 	noHistory         bool           // the metadata directory listed no incarnations at the start
 	registered        []record.UUID  // incarnations of this controller that its log has registered
-	times             epochTimes
+	lineage           lineage
 	voterCommitted    evidence.Point // by the latest request of a candidate or leader
 	suspectedConflict *suspectedConflict
 	laterEpoch        laterEpoch
@@ -74,6 +74,7 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	s.keepsOwnMetadata = s.acceptsLoss && conflict != evidence.Discarded
 	s.noHistory = len(b.Dirs[contract.MetadataDir].History) == 0
 	s.committed = l.logdir.BootHistories(b.Dirs, end)
+	l.logdir.SetLossAccepted(s.keepsOwnMetadata || l.logdir.LossAccepted() && end > 0)
 	if s.logWasLonger = s.committed > end; s.logWasLonger {
 		s.committed = 0
 	}
@@ -175,24 +176,24 @@ func (l *Log) leadsOwnCluster() bool {
 }
 
 // foundedAfter reports whether this node is the only voter of a log that began after a peer's batch, although that
-// peer knows another incarnation of this node. Unlike leadsOwnCluster, it also holds after a restart, as long as
-// the node reads its log from offset 0.
+// peer knows another incarnation of this node. Unlike leadsOwnCluster, it also holds after a restart.
 func (l *Log) foundedAfter(p *evidence.Position) bool {
-	s, theirs := &l.stale, p.Committed
+	theirs := p.Committed
 	if theirs.End == 0 { // After a crash, the peer may not know what is committed.
 		theirs = p.Last
 	}
-	return l.Quorum.Alone() && len(s.times) > 0 && s.times[0].from == 0 &&
-		l.lacksPoint(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first && l.namesUnknownIncarnation(p)
+	return l.Quorum.Alone() && l.stale.lineage.beganAfter(theirs.Time) && l.lacksPoint(theirs) &&
+		l.namesUnknownIncarnation(p)
 }
 
-// splitFromQuorum reports whether this node is the only voter of its log, although a peer's log has other voters and
-// committed records that this log lacks, and last registered this node with another directory. This node has then
-// started a second cluster on an empty disk. The check needs no timestamps and no state of the founding process, so it
-// also holds after a restart from a snapshot, and while the original quorum keeps committing records.
+// splitFromQuorum reports whether this node began its log on its current directory and is the only voter, although a
+// peer's log has other voters and last registered this node with another directory. This node has then started a
+// second cluster on an empty disk. The check uses no offsets or timestamps, because those of both logs can overlap
+// while the original quorum keeps committing records.
 func (l *Log) splitFromQuorum(p *evidence.Position) bool {
-	return l.Quorum.Alone() && p.OtherVoters && l.lacksPoint(p.Committed) && p.Directory != l.fingerprint() &&
-		l.namesUnknownIncarnation(p)
+	founder := l.stale.lineage.Founder
+	return l.Quorum.Alone() && !founder.IsZero() && founder == l.logdir.Dirs[contract.MetadataDir].ID &&
+		p.OtherVoters && p.Directory != l.fingerprint() && l.namesUnknownIncarnation(p)
 }
 
 // removesCommitted reports whether a truncation would remove a committed record. After a crash, a node may not know any
@@ -221,13 +222,13 @@ func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
 
 // lacksPoint reports whether this leader's log does not contain a position of another log.
 func (l *Log) lacksPoint(p evidence.Point) bool {
-	return p.End > 0 && (!l.Quorum.Holds(p.End, p.Epoch) || l.stale.times.excludes(p))
+	return p.End > 0 && (!l.Quorum.Holds(p.End, p.Epoch) || l.stale.lineage.excludes(p))
 }
 
 // provesEpochReuse reports whether a point of another log proves that two leaders have written in one epoch.
 func (l *Log) provesEpochReuse(p evidence.Point) bool {
 	q := l.Quorum
-	return l.lacksPoint(p) && (p.Epoch == q.Epoch() || p.End > q.Start && q.Holds(p.End, p.Epoch))
+	return l.lacksPoint(p) && (p.Epoch == q.Epoch() || p.End > q.Start && q.Epochs.At(p.End-1) == p.Epoch)
 }
 
 // checkPeerConflict reports whether a peer in some epoch has committed records that this leader lacks, and
@@ -236,8 +237,12 @@ func (l *Log) checkPeerConflict(peer record.NodeID, epoch record.Epoch, p *evide
 	q, s := l.Quorum, &l.stale
 	switch {
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
-	case !s.keepsOwnMetadata && (l.foundedAfter(p) || l.splitFromQuorum(p)):
-		l.stopForked(peer, p.Last)
+	case l.foundedAfter(p) || l.splitFromQuorum(p):
+		if l.logdir.LossAccepted() {
+			l.reportConflict(peer, p.Last)
+		} else {
+			l.stopForked(peer, p.Last)
+		}
 		return true
 	case !l.lacksPoint(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
@@ -286,10 +291,16 @@ func (l *Log) noteEpoch(epoch record.Epoch) {
 
 // onConflict acts on a proven conflict, as the leader.
 func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
-	s := &l.stale
 	if l.startedBefore(committed) {
 		l.stopForked(peer, committed)
-	} else if !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts {
+	} else {
+		l.reportConflict(peer, committed)
+	}
+}
+
+// reportConflict logs, once for each peer, that the peer cannot follow this leader.
+func (l *Log) reportConflict(peer record.NodeID, committed evidence.Point) {
+	if s := &l.stale; !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
 			env.Text("description", "the other node has committed metadata that this quorum leader lacks, so the "+

@@ -49,6 +49,7 @@ type snapshotReader struct {
 	pos       int64
 	next      record.Offset
 	last      record.UnixMillis // by the header
+	lineage   lineage           // by the header
 	header    bool
 	footer    bool
 	later     bool            // it has a metadata.version of a later release
@@ -202,6 +203,9 @@ func (r *snapshotReader) control(rec *record.Record) error {
 			return errors.New("the snapshot has more than one header")
 		}
 		r.header, r.last = true, h.LastContainedTimestamp
+		if h.Lineage != nil {
+			r.lineage = lineage(*h.Lineage)
+		}
 	case *image.SnapshotFooter:
 		r.footer = true
 	default:
@@ -274,6 +278,7 @@ func (l *Log) snapshotRead() {
 	if len(r.records) > 0 {
 		l.bootstrap = r.records
 	}
+	l.stale.lineage = r.lineage
 	m.Quorum.Restore(r.snapshot.End, r.controls)
 	m.Replayer.Controls(r.controls)
 	if r.snapshot.End > 0 {

@@ -154,7 +154,7 @@ func (l *Log) fetchedSnapshotStored(w *snapshotFetch) {
 	}
 	w.stored, w.bytes = true, nil
 	l.dropWorking()
-	l.Tail, l.stale.times = nil, nil
+	l.Tail, l.stale.lineage = nil, lineage{}
 	l.stale.wroteFirstRecord = false // nothing is left of the log that this process began
 	l.emptyMetadata(w.snapshot.End)
 }

@@ -51,9 +51,8 @@ func (l *Log) MaybeSnapshot(timeUp bool) {
 		level:  l.Committed.Feature(image.MetadataVersion),
 		cursor: l.Committed.Cursor()}
 	s.bytes, s.since = 0, l.Now.Mono
-	l.appendSnapshot(record.AttrControl,
-		slices.Concat([]image.Control{&image.SnapshotHeader{LastContainedTimestamp: at.Timestamp}},
-			l.Quorum.SnapshotControls(end)), nil)
+	header := &image.SnapshotHeader{LastContainedTimestamp: at.Timestamp, Lineage: l.stale.lineage.upTo(end)}
+	l.appendSnapshot(record.AttrControl, slices.Concat([]image.Control{header}, l.Quorum.SnapshotControls(end)), nil)
 }
 
 // SnapshotDue is the deadline of the interval.

@@ -343,7 +343,7 @@ func (l *Log) storeMetadata(b *record.Batch, rolled bool) {
 	if rolled {
 		l.Disk(contract.DiskOp{Kind: contract.DiskRoll, Stream: stream.Metadata, Base: b.BaseOffset})
 	}
-	l.stale.times.add(b, l.Quorum.Start)
+	l.stale.lineage.add(b)
 	l.logdir.Dirs[contract.MetadataDir].Spend(int64(b.Size))
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: stream.Metadata,
 		Generation: l.Quorum.Generation, Batch: *b, Sync: true})

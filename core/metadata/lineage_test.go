@@ -7,12 +7,12 @@ import (
 	"odradek/core/record"
 )
 
-func TestEpochTimesExcludeAnotherHistory(t *testing.T) {
-	var times epochTimes
+func TestLineageExcludesAnotherHistory(t *testing.T) {
+	var times lineage
 	add := func(offset record.Offset, epoch record.Epoch, at record.UnixMillis) {
 		var b record.Batch
 		b.BaseOffset, b.LeaderEpoch, b.BaseTimestamp, b.MaxTimestamp = offset, epoch, at, at
-		times.add(&b, 0)
+		times.add(&b)
 	}
 	add(10, 1, 200)
 	add(11, 1, 190) // the leader's clock was set back
@@ -29,7 +29,8 @@ func TestEpochTimesExcludeAnotherHistory(t *testing.T) {
 		{evidence.Point{End: 10, Epoch: 1, Time: 100}, false}, // earlier than any batch that this process has seen
 		{evidence.Point{End: 12, Epoch: 1}, false},
 		{evidence.Point{End: 13, Epoch: 2, Time: 500}, true},
-		{evidence.Point{End: 13, Epoch: 3, Time: 1}, false},
+		{evidence.Point{End: 13, Epoch: 2, Time: 300}, false},
+		{evidence.Point{End: 13, Epoch: 3, Time: 500}, true},
 	} {
 		if times.excludes(c.point) != c.excluded {
 			t.Errorf("%+v: excluded is %t", c.point, !c.excluded)

@@ -1,0 +1,71 @@
+package metadata
+
+import (
+	"slices"
+	"sort"
+
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// In Raft, an epoch and an offset identify a record. Controllers that start from a backup or an empty disk use epochs a
+// second time, so two logs can agree in both and still differ. The timestamps of the batches distinguish such logs.
+
+// lineage describes this node's log up to its end. It starts as the lineage of the snapshot that the node has loaded.
+type lineage image.Lineage
+
+// maxEpochSpans is the number of epochs that a lineage describes. It bounds the size of a snapshot's header.
+const maxEpochSpans = 1024
+
+// add records a batch at the end of the log. The spans of truncated batches are dropped or stay too wide, which can
+// hide a conflict but never reports a false one.
+func (l *lineage) add(b *record.Batch) {
+	if b.BaseOffset == 0 {
+		l.Founder = founderOf(b)
+	}
+	spans := l.Epochs[:l.spansBefore(b.BaseOffset)]
+	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch {
+		spans = append(spans[max(n+1-maxEpochSpans, 0):], image.EpochSpan{Epoch: b.LeaderEpoch, From: b.BaseOffset,
+			First: b.BaseTimestamp, Last: b.BaseTimestamp})
+	}
+	s := &spans[len(spans)-1]
+	s.First, s.Last = min(s.First, b.BaseTimestamp), max(s.Last, b.BaseTimestamp, b.MaxTimestamp)
+	l.Epochs = spans
+}
+
+// founderOf returns the directory ID of the only voter that the first batch of a log names, or zero.
+func founderOf(first *record.Batch) (directory record.UUID) {
+	for records := first.Records(nil, nil); first.Control() && records.Next(); {
+		control, _ := parseControl(&records.Record) // decodeBatch reports malformed records
+		if set, ok := control.(*image.Voters); ok && len(set.Voters) == 1 {
+			directory = set.Voters[0].DirectoryID
+		}
+	}
+	return directory
+}
+
+// spansBefore returns the number of spans that begin before an offset.
+func (l *lineage) spansBefore(end record.Offset) int {
+	return sort.Search(len(l.Epochs), func(i int) bool { return l.Epochs[i].From >= end })
+}
+
+// upTo returns the lineage for a snapshot that ends at an offset.
+func (l *lineage) upTo(end record.Offset) *image.Lineage {
+	return &image.Lineage{Founder: l.Founder, Epochs: slices.Clone(l.Epochs[:l.spansBefore(end)])}
+}
+
+// excludes reports whether the batch that ends at a point cannot be in this log.
+func (l *lineage) excludes(p evidence.Point) bool {
+	n := l.spansBefore(p.End)
+	if n == 0 {
+		return false
+	}
+	s := &l.Epochs[n-1]
+	return s.Epoch != p.Epoch || p.Time > 0 && (p.Time < s.First || p.Time > s.Last)
+}
+
+// beganAfter reports whether the log's first batch is known to be later than a time.
+func (l *lineage) beganAfter(t record.UnixMillis) bool {
+	return len(l.Epochs) > 0 && l.Epochs[0].From == 0 && t > 0 && t < l.Epochs[0].First
+}
