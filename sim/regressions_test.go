@@ -83,6 +83,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40031525, "the cluster returns to a snapshot from the middle of a topic's restore"},
 		{scenario.Tier, 40032108, "the snapshot of the cluster is taken before one node has formatted its disk"},
 		{scenario.Tier, 40032221, "a claim adopts uploaded records that an unclean election had dropped"},
+		{scenario.Mirror, 50000002, "a deposed leader of the source reports an outdated high watermark"},
 		{scenario.Mirror, 50000131, "a round commits older offsets while a promotion copies the final ones"},
 		{scenario.Mirror, 50000246, "a rejoin compares with a topic that the source is deleting"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},

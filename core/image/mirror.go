@@ -174,11 +174,10 @@ func (d *Draft) removeMirrored(t *Topic) {
 	if state == nil || state.State != mirror.Promoted {
 		return
 	}
-	if m := *d.img.Mirror(state.Mirror); !m.Closed {
-		at, _ := slices.BinarySearch(m.Retired, t.Name)
-		m.Retired = slices.Concat(m.Retired[:at], []string{t.Name}, m.Retired[at:])
-		d.img.mirror.mirrors.put(&d.own.mirrors, nameKey(m.Name), &m)
-	}
+	m := *d.img.Mirror(state.Mirror)
+	at, _ := slices.BinarySearch(m.Retired, t.Name)
+	m.Retired = slices.Concat(m.Retired[:at], []string{t.Name}, m.Retired[at:])
+	d.img.mirror.mirrors.put(&d.own.mirrors, nameKey(m.Name), &m)
 }
 
 func (d *Draft) removeMirror(name string) {

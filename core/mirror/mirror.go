@@ -43,9 +43,12 @@ type Mirror struct {
 }
 
 // Accepts reports whether the mirror may start to copy a topic of the source.
-func (m *Mirror) Accepts(topic string) bool {
+func (m *Mirror) Accepts(topic string) bool { return !m.Closed && m.Selects(topic) }
+
+// Selects reports whether a topic matches the mirror's patterns and is not retired.
+func (m *Mirror) Selects(topic string) bool {
 	_, retired := slices.BinarySearch(m.Retired, topic)
-	return !m.Closed && !retired && m.Spec.Selects(topic)
+	return !retired && m.Spec.Selects(topic)
 }
 
 // Point is a recovery point: a time up to which the mirror has copied everything that the source had committed.

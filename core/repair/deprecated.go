@@ -5,7 +5,7 @@ import "odradek/core/record"
 // LookMs is the former name of ScanIntervalMs.
 //
 // Deprecated: Use ScanIntervalMs.
-const LookMs = ScanIntervalMs
+func LookMs(periodMs int64) int64 { return ScanIntervalMs(periodMs) }
 
 // BeginLook is the former name of BeginScan.
 //

@@ -61,6 +61,7 @@ type clusterTopic struct {
 	id       record.UUID
 	replicas int16
 	leaders  []leader
+	holders  [][]int32 // the brokers that have a replica of each partition
 }
 
 type leader struct {
@@ -95,7 +96,7 @@ func (c *cluster) leader(p partition) (leader, error) {
 	return t.leaders[p.index], nil
 }
 
-// markMetadataStale makes the next Metadata request go to another broker, because the last response may have been
+// markMetadataStale makes later Metadata requests go to another broker, because the last response may have been
 // outdated.
 func (s *Session) markMetadataStale(side Side) { s.staleCount[side]++ }
 
@@ -111,12 +112,14 @@ func (s *Session) metadata(side Side, topics []string) (*cluster, error) {
 	}
 	var resp *kmsg.MetadataResponse
 	var err error
-	if known := s.brokers[side]; s.staleCountHandled[side] != s.staleCount[side] && len(known) > 1 {
-		s.staleCountHandled[side] = s.staleCount[side]
+	if known := s.brokers[side]; s.staleCount[side] > 0 && len(known) > 1 {
 		again := *req
 		resp, _ = sendRequest[*kmsg.MetadataResponse](s,
 			call{side: side, to: proto.Broker(known[s.staleCount[side]%len(known)]),
 				req: &again, version: metadataVersion})
+		if resp == nil {
+			s.markMetadataStale(side)
+		}
 	}
 	if resp == nil {
 		if resp, err = sendRequest[*kmsg.MetadataResponse](s, call{side: side, to: proto.Any(), req: req,
@@ -147,10 +150,12 @@ func clusterOf(side Side, resp *kmsg.MetadataResponse) *cluster {
 			continue
 		}
 		t := &clusterTopic{id: topicMetadata.TopicID, replicas: int16(len(topicMetadata.Partitions[0].Replicas)),
-			leaders: slices.Repeat([]leader{{broker: -1}}, len(topicMetadata.Partitions))}
+			leaders: slices.Repeat([]leader{{broker: -1}}, len(topicMetadata.Partitions)),
+			holders: make([][]int32, len(topicMetadata.Partitions))}
 		for _, p := range topicMetadata.Partitions {
 			if p.Partition >= 0 && int(p.Partition) < len(t.leaders) {
 				t.leaders[p.Partition] = leader{p.Leader, record.Epoch(p.LeaderEpoch)}
+				t.holders[p.Partition] = p.Replicas
 			}
 		}
 		c.topics[name] = t

@@ -254,8 +254,10 @@ func (c *Copier) Report() *Report {
 	var failing *partitionCopy
 	for _, p := range c.parts { // any order: computes sums and a minimum
 		if p.source.end >= 0 {
-			r.setSourceEnd(p.id, p.index, p.source.end)
 			r.Lag += int64(max(p.source.end-p.local.end, 0))
+		}
+		if p.source.end >= 0 && p.err == nil { // After an error, the source may have grown unnoticed.
+			r.setSourceEnd(p.id, p.index, p.source.end)
 		}
 		if p.err != nil && (p.failures >= failuresBeforeReport || !isTemporary(p.err)) &&
 			(failing == nil || comparePartitionCopies(p, failing) < 0) {

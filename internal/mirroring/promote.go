@@ -77,7 +77,8 @@ func Promote(s *Session, p Promotion) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.status(), s.checkSourceHasNotGrown(v, p.Topics)
+	err = s.checkSourceHasNotGrown(v, p.Topics)
+	return v.status(), err
 }
 
 // inspectPromotion reads the state of both clusters, and returns in waitsFor what still blocks the promotion. The
@@ -103,7 +104,7 @@ func (s *Session) inspectPromotion(p *Promotion) (v *mirrorView, source *cluster
 	if err != nil {
 		return nil, nil, nil, "", err
 	}
-	stable, ends := s.listOffsets(source, list, lastStable), s.listOffsets(source, list, highWatermark)
+	stable, ends := s.listOffsets(source, list, lastStable), s.currentEnds(source, list)
 	if err = cmp.Or(stable.err, ends.err); err != nil {
 		return nil, nil, nil, "", err
 	}
@@ -166,7 +167,8 @@ func (s *Session) finalSync(v *mirrorView, source *cluster, state *sourceState, 
 	return waitsFor, err
 }
 
-// checkSourceHasNotGrown fails if the source has records that the promoted topics did not copy.
+// checkSourceHasNotGrown fails if the source has records that the promoted topics did not copy. It adds the
+// source's end offsets to v.
 func (s *Session) checkSourceHasNotGrown(v *mirrorView, patterns []string) error {
 	return s.retry(func() error {
 		source, err := s.sourceMetadata(&v.Mirror, nil)
@@ -179,7 +181,11 @@ func (s *Session) checkSourceHasNotGrown(v *mirrorView, patterns []string) error
 				list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
 			}
 		}
-		ends := s.listOffsets(source, list, highWatermark)
+		ends, checked := s.currentEnds(source, list), Report{}
+		for p, end := range ends.byPartition { // any order: fills a map
+			checked.setSourceEnd(v.topic(p.topic).ID, p.index, end)
+		}
+		checked.Annotate(&v.Description)
 		for _, p := range list {
 			if copied := v.topic(p.topic).Partition(p.index).Seal.Copied; ends.byPartition[p] > copied {
 				return errorf(Unmet, "the topics are promoted, but the source has grown: it has the offsets %d to %d "+

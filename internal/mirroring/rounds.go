@@ -141,27 +141,6 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
 }
 
-// pausedRound copies nothing, and only checks whether a producer still writes to the source.
-func (r *Rounds) pausedRound(s *Session, m *mirror.Mirror) error {
-	r.syncs, r.missingSince, r.aclErr = 0, nil, nil
-	_, _, err := r.inspect(s, m)
-	return err
-}
-
-// inspect returns the state of the mirror and the metadata of its source, and updates the source's end offsets.
-func (r *Rounds) inspect(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
-	source, err := s.sourceMetadata(m, nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	v, err := s.describe(m.Name)
-	if err != nil {
-		return nil, nil, err
-	}
-	r.readUncopiedEnds(s, v, source)
-	return v, source, nil
-}
-
 func hasTopicsIn(img *image.Image, m *mirror.Mirror, wanted mirror.State) bool {
 	for _, state := range img.MirroredTopics(m.Name) {
 		if state.State == wanted {
@@ -223,33 +202,6 @@ func (r *Rounds) requireTopics(v *mirrorView, source *cluster) error {
 	return nil
 }
 
-// readUncopiedEnds reads the source's end offsets of the topics that are not being copied. If they grow, a producer is
-// still writing to the source.
-func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
-	var list []partition
-	for _, t := range v.selectTopics(nil) {
-		if sourceTopic := source.topics[t.Name]; t.State != mirror.Copying && sourceTopic != nil {
-			list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
-		}
-	}
-	report := Report{SourceChecked: r.now.Wall}
-	ends := s.listOffsets(source, list, highWatermark)
-	if ends.err != nil {
-		report.SourceChecked = r.ends.SourceChecked
-	}
-	for _, p := range list {
-		id := v.topic(p.topic).ID
-		if end, ok := ends.byPartition[p]; ok {
-			report.setSourceEnd(id, p.index, end)
-		} else if known := r.ends.SourceEnds[id]; int(p.index) < len(known) {
-			report.setSourceEnd(id, p.index, known[p.index])
-		}
-	}
-	if r.ends, r.warning = report, nil; ends.err != nil && !isTemporary(ends.err) {
-		r.warning = ends.err
-	}
-}
-
 // checkSourceTopicIDs fails if a topic that is being copied is missing or has been recreated on the source. It stops
 // the topic if that persists.
 func (r *Rounds) checkSourceTopicIDs(s *Session, v *mirrorView, source *cluster) (first error) {
@@ -303,7 +255,7 @@ func (r *Rounds) readTargets(s *Session, v *mirrorView, source *cluster) (map[pa
 			list = append(list, partitionsOf(t.Name, len(t.Epochs))...)
 		}
 	}
-	ends, targets := s.listOffsets(source, list, highWatermark), map[partition]copyTarget{}
+	ends, targets := s.currentEnds(source, list), map[partition]copyTarget{}
 	for _, p := range list {
 		l, _ := source.leader(p)
 		targets[p] = copyTarget{v.topic(p.topic).Generation, ends.byPartition[p], l.epoch}

@@ -37,9 +37,8 @@ type Session struct {
 	ready  func() bool // the current wait ends when this returns true; may be nil
 	until  int64       // the monotonic deadline of the current wait
 
-	brokers           [2][]int32 // the broker IDs of each cluster, from its last metadata
-	staleCount        [2]int     // how often each cluster's metadata was marked as stale
-	staleCountHandled [2]int
+	brokers    [2][]int32 // the broker IDs of each cluster, from its last metadata
+	staleCount [2]int     // how often each cluster's metadata was marked as stale
 
 	knownGroups [2][]string // the groups that had offsets in the last complete listing
 }

@@ -205,7 +205,7 @@ func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status,
 			if v.SourceChecked > start || v.Error != "" || !slices.ContainsFunc(v.Topics, isPromoted) {
 				return "", nil
 			}
-			return "the source has not been checked for new records", nil
+			return cmp.Or(v.Waiting, "the source has not been checked for new records"), nil
 		case v.Paused:
 			return "the mirror is paused", nil
 		}

@@ -17,6 +17,8 @@ type Comparison struct {
 	Partition int32         `json:"partition"`
 	From      record.Offset `json:"from"`
 	To        record.Offset `json:"to"` // exclusive
+	// SourceEnd is the source's high watermark. It is above To if this cluster lacks the source's newest records.
+	SourceEnd record.Offset `json:"sourceEnd"`
 	// FirstDifference is null if the offsets from From to To are equal.
 	FirstDifference *record.Offset `json:"firstDifference"`
 }
@@ -83,6 +85,9 @@ func (s *Session) verifyTopic(name string) (all []Comparison, err error) {
 	}
 	for i := range max(len(spans[Local]), len(spans[Source])) {
 		c := Comparison{Topic: name, Partition: int32(i)}
+		if i < len(spans[Source]) {
+			c.SourceEnd = spans[Source][i].end
+		}
 		if i < min(len(spans[Local]), len(spans[Source])) {
 			logs := [2]span{spans[Local][i], spans[Source][i]}
 			c.From = max(logs[Local].start, logs[Source].start)

@@ -163,6 +163,8 @@ func resultText(c mirroring.Comparison) string {
 		return fmt.Sprintf("differs at %d", *c.FirstDifference)
 	case c.From == c.To:
 		return "no common offsets"
+	case c.To < c.SourceEnd:
+		return fmt.Sprintf("equal, but the source ends at %d", c.SourceEnd)
 	}
 	return "equal"
 }

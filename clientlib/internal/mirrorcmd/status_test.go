@@ -3,6 +3,9 @@ package mirrorcmd_test
 import (
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
+	"odradek/internal/mirroring"
 )
 
 // The last step of a migration relies on this check before the source is shut down.
@@ -84,4 +87,44 @@ func TestOffsetResetWhileTheMirrorIsDown(t *testing.T) {
 	b.restart(1)
 	b.sync()
 	equal(t, "the offset after the reset", b.offset("g", "t").Offset, 1)
+}
+
+func TestWaitFindsTopicsThatItCannotCheck(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create recreated deleted-there deleted-here")
+	a.produce("recreated", 0, "1 2 3")
+	b.mirror(a, "--topic *")
+	if table := b.run("mirror promote m --idle 50ms --source " + a.file); strings.Contains(table, "unknown") {
+		t.Errorf("the promotion prints no lag:\n%s", table)
+	}
+	a.run("topic delete deleted-there")
+	b.run("topic delete deleted-here")
+	b.run("mirror status m --wait")
+
+	a.run("topic create new")
+	b.expectExit("mirror status m --wait", 10, "the topic new, which was not copied")
+	b.run("mirror alter m --exclude new")
+	need.Eventually(t, "the error ends", func() bool { return b.status().Error == "" })
+
+	a.run("topic delete recreated")
+	a.run("topic create recreated")
+	b.expectExit("mirror status m --wait", 10, "recreated the promoted topic recreated")
+}
+
+func TestLagIsUnknownWhileTheSourceIsDown(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t")
+	a.produce("t", 0, "copied")
+	b.mirror(a, "--topic t")
+	b.await("t", "has no lag", func(s *mirroring.TopicStatus) bool { return s.LagKnown() && s.Lag() == 0 })
+	b.run("mirror pause m")
+	b.await("t", "is paused", func(s *mirroring.TopicStatus) bool { return !s.LagKnown() })
+	a.produce("t", 0, "uncopied")
+	b.expectExit("mirror verify --source "+a.file, 0, "equal, but the source ends at 2")
+	b.run("mirror resume m")
+	b.await("t", "has a lag", (*mirroring.TopicStatus).LagKnown)
+	a.stop(1)
+	b.await("t", "has an unknown lag", func(s *mirroring.TopicStatus) bool { return !s.LagKnown() })
 }

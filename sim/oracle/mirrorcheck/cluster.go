@@ -85,7 +85,7 @@ func (c *Cluster) sourceIn(state *mirror.Topic, l *Log) *Log {
 // Stable returns a lower bound of the last stable offset of a leader whose high watermark is end.
 func (c *Cluster) Stable(id stream.ID, end record.Offset) record.Offset {
 	if c.byID[id] != nil {
-		return 0 // CheckCopy compares what read_committed consumers get.
+		return 0 // The workload reads each copy with read_committed, and compares it with the model.
 	}
 	return end
 }

@@ -9,7 +9,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// offsetCommit is an offset of the test application's group that a client or the mirror has sent to a cluster.
+// offsetCommit is an offset of the test application's group that a client has sent to a cluster, or that the
+// mirror has stored there.
 type offsetCommit struct {
 	log     *Log
 	offset  record.Offset

@@ -170,9 +170,6 @@ func (x *side) checkCopiedOffsets(req kmsg.Request) {
 	commit, ok := req.(*kmsg.OffsetCommitRequest)
 	for i := 0; ok && i < len(commit.Topics); i++ {
 		for _, p := range commit.Topics[i].Partitions {
-			if logs := x.model.Logs(commit.Topics[i].Topic); int(p.Partition) < len(logs) {
-				x.model.Committing(logs[p.Partition], record.Offset(p.Offset))
-			}
 			var topic, history string
 			var partition int
 			var end record.Offset
@@ -180,6 +177,30 @@ func (x *side) checkCopiedOffsets(req kmsg.Request) {
 			if logs := x.other.model.Logs(topic); err == nil && partition < len(logs) &&
 				logs[partition].History() == history {
 				x.model.CheckCopiedOffset(logs[partition], end)
+			}
+		}
+	}
+}
+
+// recordStoredOffsets passes the offsets to the oracle that this cluster has confirmed to the mirror, by acknowledging a
+// commit or by returning them in OffsetFetch.
+func (x *side) recordStoredOffsets(req kmsg.Request, resp kmsg.Response) {
+	stored := func(topic string, partition int32, offset int64, code int16) {
+		if logs := x.model.Logs(topic); code == 0 && offset >= 0 && int(partition) < len(logs) {
+			x.model.Committing(logs[partition], record.Offset(offset))
+		}
+	}
+	switch resp := resp.(type) {
+	case *kmsg.OffsetCommitResponse:
+		for i, t := range req.(*kmsg.OffsetCommitRequest).Topics {
+			for j, p := range t.Partitions {
+				stored(t.Topic, p.Partition, p.Offset, resp.Topics[i].Partitions[j].ErrorCode)
+			}
+		}
+	case *kmsg.OffsetFetchResponse:
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				stored(t.Topic, p.Partition, p.Offset, p.ErrorCode)
 			}
 		}
 	}

@@ -37,7 +37,7 @@ type client struct {
 	workload.Process
 	h     *host
 	side  mirroring.Side
-	calls map[uint64]uint64 // maps the client's operation IDs to the state machine's call IDs
+	calls map[uint64]mirroring.Call // by the client's operation ID
 }
 
 // start runs a state machine whose local cluster is this one. node is nil for an operator's command.
@@ -47,7 +47,7 @@ func (x *side) start(name string, m mirroring.Machine, node *cluster.Node) *host
 		h.life = node.Life
 	}
 	for i, in := range []*side{x, x.other} {
-		c := &client{h: h, side: mirroring.Side(i), calls: map[uint64]uint64{}}
+		c := &client{h: h, side: mirroring.Side(i), calls: map[uint64]mirroring.Call{}}
 		cfg := proto.Config{RequestTimeout: int64(2 * second), ConnectTimeout: int64(second)}
 		c.Process, h.clients[i] = in.w.Launch(name, x.rng.Split(), cfg, c), c
 	}
@@ -86,7 +86,7 @@ func (c *client) Work() {
 			h.resendLater(call.Operation)
 		}
 		to := h.clients[call.Side]
-		to.calls[to.Do(call.Operation)] = call.ID
+		to.calls[to.Do(call.Operation)] = call
 		to.Wake()
 	}
 }
@@ -129,7 +129,10 @@ func (c *client) Due() (clock.Time, bool) {
 
 // Done implements workload.Application.
 func (c *client) Done(d *proto.Completion) {
-	h, result := c.h, mirroring.Result{ID: c.calls[d.ID], Response: d.Response, Err: d.Err}
+	h, result := c.h, mirroring.Result{ID: c.calls[d.ID].ID, Response: d.Response, Err: d.Err}
+	if c.side == mirroring.Local {
+		h.x.recordStoredOffsets(c.calls[d.ID].Request, d.Response)
+	}
 	if delete(c.calls, d.ID); c.side == mirroring.Source && h.x.now() < h.x.link.cutUntil {
 		result.Response, result.Err = nil, fmt.Errorf("the link is cut: %w", proto.ErrUnreachable)
 	}

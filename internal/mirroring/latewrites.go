@@ -1,0 +1,93 @@
+package mirroring
+
+import (
+	"cmp"
+
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+)
+
+// After a promotion, the rounds keep checking the source for records that exist only there. The operator relies on
+// that check before shutting the source down, so anything that prevents it is reported as an error.
+
+// pausedRound copies nothing, and only checks whether a producer still writes to the source.
+func (r *Rounds) pausedRound(s *Session, m *mirror.Mirror) error {
+	r.syncs, r.missingSince, r.aclErr = 0, nil, nil
+	_, _, err := r.inspect(s, m)
+	return err
+}
+
+// inspect returns the state of the mirror and the metadata of its source, and updates the source's end offsets.
+func (r *Rounds) inspect(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
+	source, err := s.sourceMetadata(m, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := s.describe(m.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	r.readUncopiedEnds(s, v, source)
+	return v, source, nil
+}
+
+// readUncopiedEnds reads the source's end offsets of the topics that are not being copied. If they grow, a producer is
+// still writing to the source.
+func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
+	var list []partition
+	report := Report{SourceChecked: r.now.Wall}
+	for _, t := range v.selectTopics(nil) {
+		if t.State == mirror.Copying {
+			continue
+		}
+		for i, end := range r.ends.SourceEnds[t.ID] {
+			report.setSourceEnd(t.ID, int32(i), end)
+		}
+		if sourceTopic := source.topics[t.Name]; sourceTopic != nil {
+			list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
+		}
+	}
+	ends := s.currentEnds(source, list)
+	for p, end := range ends.byPartition { // any order: fills a map
+		report.setSourceEnd(v.topic(p.topic).ID, p.index, end)
+	}
+	err := cmp.Or(s.findUncheckedTopic(v, source), ends.err)
+	if err != nil {
+		report.SourceChecked = r.ends.SourceChecked
+	}
+	if r.ends, r.warning = report, nil; !isTemporary(err) {
+		r.warning = err
+	}
+}
+
+// findUncheckedTopic returns an error for a source topic whose end offsets cannot show whether it has uncopied records.
+func (s *Session) findUncheckedTopic(v *mirrorView, source *cluster) error {
+	var unlisted []string
+	for _, t := range v.selectTopics(nil) {
+		switch sourceTopic := source.topics[t.Name]; {
+		case t.State != mirror.Promoted:
+		case sourceTopic == nil:
+			unlisted = append(unlisted, t.Name)
+		case sourceTopic.isRecreated(t.SourceID) && v.Spec.Selects(t.Name):
+			return errorf(Failed, "the source has recreated the promoted topic %s, and its new records are not "+
+				"copied: recover them, and then exclude the topic with odradek mirror alter", t.Name)
+		}
+	}
+	for _, name := range sortedKeys(source.topics) {
+		if v.Closed && v.Selects(name) && v.topic(name) == nil {
+			return errorf(Failed, "the source has the topic %s, which was not copied before the promotion: copy it "+
+				"with another mirror, or exclude it with odradek mirror alter", name)
+		}
+	}
+	if len(unlisted) == 0 {
+		return nil
+	}
+	// A listing of all topics omits both deleted topics and those that the user may not describe.
+	named, err := s.sourceMetadata(&v.Mirror, unlisted)
+	for i := 0; err == nil && i < len(unlisted); i++ {
+		if _, err = named.topic(unlisted[i]); codeOf(err) == errcode.UnknownTopicOrPartition {
+			err = nil
+		}
+	}
+	return err
+}
