@@ -398,7 +398,9 @@ func (v *voters) send(from int, call contract.Call) {
 	v.after(int64(call.TimeoutMs), from, func() { answer(nil) })
 	to := int(call.Node)
 	if to < 0 { // bootstrap servers have the IDs -2, -3, ...
-		to = -2 - to
+		if to = -2 - to; to == from {
+			return // a node is not its own bootstrap server
+		}
 	}
 	life := v.nodes[from].life
 	if to == from { // through its own door, as the runtime does

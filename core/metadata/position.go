@@ -174,6 +174,8 @@ func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, directory 
 		// The first batch of its second cluster has the offset and epoch of the real first batch, so
 		// following the real leader would not replace it.
 		l.stopForked(from, p.Last)
+	} else if l.committedEnd() > 0 && !l.logdir.LossAccepted() && l.splitFromQuorum(&p) {
+		l.stopForked(from, p.Last) // The original quorum's later epoch may already have ended its leadership.
 	} else if l.Quorum.Role() == quorum.Leader {
 		l.checkPeerConflict(from, epoch, &p)
 	} else if l.peerKnowsLostIncarnation(&p, !directory.IsZero()) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {

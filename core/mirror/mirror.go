@@ -38,7 +38,7 @@ type Mirror struct {
 	Paused     bool
 	Closed     bool // all topics were promoted, so the mirror no longer copies new topics or ACLs
 	Point      Point
-	// Retired lists the topics that were promoted and then deleted, sorted by name. The mirror does not copy them again.
+	// Retired lists the topics that were promoted and then deleted, sorted by name. They are not copied again.
 	Retired []string
 }
 

@@ -155,7 +155,7 @@ func (w *Injector) injectTargeted(n, other *cluster.Node) {
 	}
 	rng := &w.targetedRNG
 	drawn := rng.Drawn()
-	k, d := scenario.Pick(rng, scenario.TargetedFaultKinds...), Time(rng.N(uint64(scenario.Pick(rng, 50*Millisecond,
+	k, d := scenario.Pick(rng, scenario.AimKinds...), Time(rng.N(uint64(scenario.Pick(rng, 50*Millisecond,
 		500*Millisecond, 1500*Millisecond, 3*Second))))+Millisecond
 	if n == other {
 		k, d = scenario.Pick(rng, scenario.NodePause, scenario.IsolateNode),

@@ -14,8 +14,8 @@ import (
 )
 
 // oracleCall is how the simulator names the oracle that ends a run.
-var oracleCall = regexp.MustCompile(
-	`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|(?:[Bb]roken|stuck)\((?:[a-z.]+, )?)"([^"]+)"`)
+var oracleCall = regexp.MustCompile(`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|` +
+	`(?:[Bb]roken|[Ss]tuck|reportViolation)\((?:[a-z.]+, )?)"([^"]+)"`)
 
 // oraclesOf returns the oracles of the simulator, each with a file that has it.
 func oraclesOf(root string) (map[string]string, error) {

@@ -56,8 +56,3 @@ type Aim = TargetedFault
 //
 // Deprecated: Use FaultTarget.
 type Whom = FaultTarget
-
-// AimKinds is the former name of TargetedFaultKinds.
-//
-// Deprecated: Use TargetedFaultKinds.
-var AimKinds = TargetedFaultKinds

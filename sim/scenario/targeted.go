@@ -83,8 +83,8 @@ func generateTargetedFault(rng *prng.Source) TargetedFault {
 	return a
 }
 
-// TargetedFaultKinds are the kinds that a targeted fault can have. A kind that is listed twice is twice as likely.
-var TargetedFaultKinds = []FaultKind{ProcessCrash, ProcessCrash, PowerLoss, PowerLoss, PowerLossAt, PowerLossAt,
+// AimKinds are the kinds that a targeted fault can have. A kind that is listed twice is twice as likely.
+var AimKinds = []FaultKind{ProcessCrash, ProcessCrash, PowerLoss, PowerLoss, PowerLossAt, PowerLossAt,
 	CleanRestart,
 	CleanRestart, NodePause, NodePause, IsolateNode, IsolateNode, IsolateNode, CutWay, CutWay,
 	SplitNodes, ConnReset, Darkness, WipeNode, SlowDisk}

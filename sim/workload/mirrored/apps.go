@@ -182,8 +182,8 @@ func (x *side) checkCopiedOffsets(req kmsg.Request) {
 	}
 }
 
-// recordStoredOffsets passes the offsets to the oracle that this cluster has confirmed to the mirror, by acknowledging a
-// commit or by returning them in OffsetFetch.
+// recordStoredOffsets passes the offsets to the oracle that this cluster has confirmed to the mirror, by acknowledging
+// a commit or by returning them in OffsetFetch.
 func (x *side) recordStoredOffsets(req kmsg.Request, resp kmsg.Response) {
 	stored := func(topic string, partition int32, offset int64, code int16) {
 		if logs := x.model.Logs(topic); code == 0 && offset >= 0 && int(partition) < len(logs) {
