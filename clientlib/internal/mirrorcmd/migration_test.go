@@ -14,7 +14,6 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/console"
 	"odradek/clientlib/proto"
-	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -121,12 +120,7 @@ func TestRecoveryPointWaitsForOutput(t *testing.T) {
 	b.promote(a)
 	equal(t, "the offset of a consumer that has moved", b.offset("app", "in").Offset, 3)
 
-	late := kmsg.NewPtrOffsetCommitRequest()
-	late.Group, late.Topics = "app", []kmsg.OffsetCommitRequestTopic{{Topic: "in",
-		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}}}}
-	late.UnknownTags.Set(api.TagMirrorCommit, nil)
-	_, err = b.client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), MaxVersion: 8, Request: late})
-	b.check(err)
+	equal(t, "a late commit", b.copyOffset("app", "in", 3, 1), errcode.FencedStateEpoch)
 	equal(t, "the offset after a round's late commit", b.offset("app", "in").Offset, 3)
 }
 
