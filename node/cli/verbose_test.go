@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/testcluster"
 	"odradek/node/freeport"
 )
 
@@ -33,7 +34,9 @@ var adminLine = regexp.MustCompile(`admin(?: +|":")(http://[^\s"]+)`)
 
 // TestReadyVerbose checks a node's /readyz?verbose page, its JSON log and the version in its metrics.
 func TestReadyVerbose(t *testing.T) {
-	f := flagsFor(filepath.Join(t.TempDir(), "data"), "log.format=json")
+	dir, remove := testcluster.RoomyDir(t.TempDir())
+	t.Cleanup(remove)
+	f := flagsFor(filepath.Join(dir, "data"), "log.format=json")
 	f.set = append(f.set, "admin.listener=127.0.0.1:0")
 	end, out := serving(t, f)
 	at := adminLine.FindStringSubmatch(out.String())[1]
