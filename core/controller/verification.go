@@ -201,8 +201,8 @@ func (e *election) mostComplete(d *draft) record.NodeID {
 		if r == nil || !e.serves(d, id) {
 			continue
 		}
-		if b := e.offlineLogReport(d, best); b == nil || r.MoreComplete(&b.Report) ||
-			b.Damaged && !r.Damaged && !b.MoreComplete(&r.Report) {
+		if b := e.offlineLogReport(d, best); b == nil || r.PreferredAfterLoss(&b.Report) ||
+			b.Damaged && !r.Damaged && !b.PreferredAfterLoss(&r.Report) {
 			best = id
 		}
 	}

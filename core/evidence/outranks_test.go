@@ -30,3 +30,29 @@ func TestOutranks(t *testing.T) {
 		}
 	}
 }
+
+func TestPreferredAfterLoss(t *testing.T) {
+	early := func(end record.Offset, matched record.Epoch, matchedEnd record.Offset) *Report {
+		return &Report{End: end, Epochs: []stream.EpochStart{{}},
+			Standing: Standing{Matched: matched, MatchedEnd: matchedEnd}}
+	}
+	late := &Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 2, Start: 4}}} // diverges at offset 4
+	restored := early(7, 2, 4)
+	restored.Stale = true
+	for _, c := range []struct {
+		name          string
+		winner, loser *Report
+	}{
+		{"longer log", early(9, 0, 0), early(7, 3, 7)},
+		{"extends a log that has matched a later leader", late, early(4, 3, 4)},
+		{"later epoch", late, early(12, 0, 0)},
+		{"later epoch than the other log's match", late, early(7, 1, 4)},
+		{"has matched a later leader", early(7, 3, 7), late},
+		{"has copied other records since it matched the same leader", early(7, 2, 4), late},
+		{"the other log may be older than its role", late, restored},
+	} {
+		if !c.winner.PreferredAfterLoss(c.loser) || c.loser.PreferredAfterLoss(c.winner) {
+			t.Errorf("%s: %+v must be preferred to %+v, and not the reverse", c.name, *c.winner, *c.loser)
+		}
+	}
+}

@@ -64,6 +64,32 @@ func (r *Report) MoreComplete(other *Report) bool {
 		cmp.Compare(r.End, other.End)) > 0
 }
 
+// PreferredAfterLoss chooses between two logs in an unclean election. If they have diverged, it prefers the log that
+// has followed the later leader, which may have committed records of earlier epochs without writing any in its own.
+// Otherwise it prefers the more complete log.
+func (r *Report) PreferredAfterLoss(other *Report) bool {
+	ours, theirs := stream.NewEpochs(r.Epochs), stream.NewEpochs(other.Epochs)
+	last := min(r.End, other.End) - 1
+	a, b := ours.At(last), theirs.At(last)
+	if a == b || a == record.NoEpoch || b == record.NoEpoch || r.Shortened || other.Shortened {
+		return r.MoreComplete(other)
+	}
+	if order := cmp.Compare(r.leaderRank(other), other.leaderRank(r)); order != 0 {
+		return order > 0
+	}
+	return r.MoreComplete(other)
+}
+
+// leaderRank orders diverged logs by the latest leader that is known to have had their records. The rank is twice that
+// leader's epoch. It is one more if the log has grown since its recorded match, but only by records of earlier epochs.
+// If a log of the matched epoch has other records there, they must have come from a later leader.
+func (r *Report) leaderRank(other *Report) int64 {
+	if s := r.Standing; s.Matched > r.LastEpoch() && r.End > s.MatchedEnd && !r.Stale {
+		return 2*int64(s.Matched) + 1
+	}
+	return 2 * int64(r.epochAgainst(other))
+}
+
 // Outranks chooses between two logs that both extend a third log. If the two have diverged, it prefers the log whose
 // high watermark proves that its diverging records are committed. Without that proof it prefers the later epoch,
 // because the leader of that epoch had all committed records.
