@@ -15,7 +15,8 @@ type deletions struct {
 	retry   backoff
 	// topics holds the topic tombstones that this broker processes as the store coordinator.
 	topics map[record.UUID]*deletion
-	// late lists deleted topics that have no tombstone, but for which a job of this broker may have written objects.
+	// late lists the deleted topics for which this broker may have written objects after the coordinator's last pass.
+	// The broker deletes their objects itself, once their tombstones are gone.
 	late []record.UUID
 }
 
@@ -49,8 +50,10 @@ func (h *Host) runDeletions() {
 // nextDeletion returns the topic whose objects are to be deleted next, and when.
 func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	d, b := &h.deletions, h.Committed.Backup()
-	if len(d.late) > 0 {
-		return d.late[0], 0, true
+	for _, t := range d.late {
+		if !h.hasTombstone(t) {
+			return t, 0, true
+		}
 	}
 	// A restored topic may still use the objects of a deleted topic. Restore points that are newer than the metadata
 	// may also contain that topic.
@@ -91,18 +94,20 @@ func (h *Host) onDropped(r *runningJob, done *contract.TierDone) {
 	}
 }
 
-// afterRemoval cleans up after a job that completed when both its topic and the topic's tombstone had been removed.
-func (h *Host) afterRemoval(r *runningJob) {
-	d, topic := &h.deletions, r.stream.Topic
-	if _, exists := h.Committed.TopicByID(topic); exists || slices.Contains(d.late, topic) {
-		return
-	}
+func (h *Host) hasTombstone(topic record.UUID) bool {
 	for t := range h.Committed.Tombstones() {
 		if t.Topic == topic {
-			return
+			return true
 		}
 	}
-	if r.sequence > 0 {
+	return false
+}
+
+// cleanUpIfDeleted is called for a removed replica that may have written objects which no committed pointer refers to.
+// A broker with outdated metadata can do that for any length of time after the topic's deletion.
+func (h *Host) cleanUpIfDeleted(topic record.UUID) {
+	d := &h.deletions
+	if _, exists := h.Committed.TopicByID(topic); !exists && !slices.Contains(d.late, topic) {
 		d.late, d.changed = append(d.late, topic), true
 	}
 }

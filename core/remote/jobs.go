@@ -129,6 +129,9 @@ func (h *Host) startPartitionJob(p *partitionState, job *contract.TierJob) {
 		g.writers++
 		p.job = h.startJob(job, &runningJob{part: p})
 		p.rep.SetUploading(kind == contract.TierUpload)
+		if kind == contract.TierUpload {
+			p.uploadedFrom = job.Pointer.Sequence
+		}
 	}
 }
 
@@ -207,7 +210,9 @@ func (h *Host) endPartitionJob(r *runningJob, done *contract.TierDone) {
 		g.retry = backoff{}
 	}
 	if p.gone {
-		h.afterRemoval(r)
+		if r.sequence > 0 {
+			h.cleanUpIfDeleted(r.stream.Topic)
+		}
 		return
 	}
 	h.queue(p)

@@ -69,6 +69,7 @@ type partitionState struct {
 	wakeAt             int64  // when its timer fires
 	problem            string // the latest error, for status output
 	failures           failures
+	uploadedFrom       int64 // the Sequence of the pointer that the latest upload extended, or 0
 
 	epoch   record.Epoch // the leader epoch of lead, or NoEpoch if the replica is not the leader
 	lead    leadership
@@ -247,6 +248,9 @@ func (h *Host) Forget(id stream.ID) {
 	p := h.parts[id]
 	if p == nil {
 		return
+	}
+	if p.lead.proposal != nil || p.uploadedFrom > 0 && p.uploadedFrom == p.rep.Pointer.Sequence {
+		h.cleanUpIfDeleted(id.Topic)
 	}
 	p.gone, p.lead = true, leadership{}
 	h.resolveAll(p)
