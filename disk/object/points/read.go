@@ -125,7 +125,7 @@ type readCall struct {
 }
 
 func (r *readCall) read(ctx context.Context) (err error) {
-	chunks := max(4, r.reader.Limits.Of(readChunks))
+	chunks, from := max(4, r.reader.Limits.Of(readChunks)), r.next
 	for n := 0; r.next < r.cut.End && len(r.out) < readBytes && n < chunks; n++ {
 		skip, end, before := r.skipFrom(r.next), record.Offset(0), *r
 		switch {
@@ -141,7 +141,7 @@ func (r *readCall) read(ctx context.Context) (err error) {
 			r.lost, r.next = append(r.lost, Loss{object.Range{From: r.next, To: end}, err}), end
 			return nil
 		}
-		if err != nil && !IsDamaged(err) && len(before.out) > 0 {
+		if err != nil && !IsDamaged(err) && before.next > from {
 			*r = before // the next call repeats the request, so a store that fails now and then still allows progress
 			return nil
 		}

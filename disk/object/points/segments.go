@@ -64,7 +64,7 @@ func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.Point
 			base < gap.From && gap.From > c.LogStart {
 			return true, nil
 		}
-		o, err := object.Probe[object.Footer](ctx, bucket, info.Key)
+		o, err := probeFooter(ctx, bucket, info.Key)
 		if err != nil {
 			return true, ignoreDamage(err)
 		}
@@ -99,6 +99,19 @@ func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.Point
 	}
 	s.gaps = append(s.gaps, gap)
 	return err
+}
+
+// probeAttempts limits the reads of one footer. A recovery reads the footers of all objects and cannot resume, so it
+// would never finish for a large partition if one failed request could end it.
+const probeAttempts = 3
+
+func probeFooter(ctx context.Context, b *object.Bucket, key string) (o *object.Opened[object.Footer], err error) {
+	for range probeAttempts {
+		if o, err = object.Probe[object.Footer](ctx, b, key); err == nil || IsDamaged(err) || ctx.Err() != nil {
+			break
+		}
+	}
+	return o, err
 }
 
 // candidate is an object that a listing has found.

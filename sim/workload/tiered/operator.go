@@ -192,8 +192,16 @@ func (r *run) runFinalChecks(s *script) {
 
 // surviveOutage verifies that an outage of the store delays only the consumers that read tiered data (oracle O5).
 func (r *run) surviveOutage(s *script) {
-	r.store.Condition = scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging)
+	outage := scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging)
 	l := r.anyLog(s, eventsTopic)
+	// After a broker's restore, the partition may be offline until the operator elects a leader.
+	if slices.ContainsFunc(r.w.Nodes, func(n *cluster.Node) bool { return slices.Contains(n.Outdated, l.ID) }) {
+		s.Insist(func() bool {
+			_, ok := r.produce(s, l)
+			return ok
+		})
+	}
+	r.store.Condition = outage
 	for range 4 {
 		var next record.Offset
 		if !s.Within(3*second, func() (ok bool) {
