@@ -100,7 +100,7 @@ func (f *Follower) delayed(id stream.ID) *truncation {
 func (f *Follower) issueTruncate(rep *replica.Replica) {
 	s := f.state(rep.ID)
 	x := s.delayedTruncation
-	s.delayedTruncation, s.firstBatch, s.all = nil, x.firstBatch, x.all
+	s.delayedTruncation, s.firstBatch, s.truncatesAll = nil, x.firstBatch, x.all
 	if s.epochs = nil; x.state != nil {
 		s.epochs = slices.Clone(x.state.Epochs)
 	}
@@ -152,7 +152,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	}
 	epochs := rep.Epochs
 	if epochs.TruncateTo(o.LogEnd); o.LogStart >= o.LogEnd &&
-		(f.state(id).all || rep.Tier.Start >= min(rep.Tier.End, o.LogStart)) {
+		(f.state(id).truncatesAll || rep.Tier.Start >= min(rep.Tier.End, o.LogStart)) {
 		// Keeping an epoch without records would make this log diverge from the leader's repeatedly.
 		epochs = stream.NewEpochs(f.state(id).epochs)
 	}
@@ -163,7 +163,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	rep.RestoreTransactions(o.Producers)
 	f.appendFirstBatch(rep, start)
 	s := f.state(id)
-	if o.LogEnd < start && !s.all {
+	if o.LogEnd < start && !s.truncatesAll {
 		// The batch that contained the log start was removed entirely. The log is now empty, and its start offset must
 		// not decrease.
 		f.truncate(rep, truncation{all: true, base: start})

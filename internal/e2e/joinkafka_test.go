@@ -19,9 +19,10 @@ import (
 
 // finding is one entry of the JSON output of odradek doctor.
 type finding struct {
-	Check     string
-	Well      bool
-	Found, Do string
+	Check  string
+	Passed bool `json:"well"`
+	Found  string
+	Remedy string `json:"do"`
 }
 
 // TestOutsideJoinKafka runs odradek doctor --join against Apache Kafka, with Kafka's own configuration file. For a new
@@ -59,7 +60,7 @@ func TestOutsideJoinKafka(t *testing.T) {
 		}
 		all = map[string]finding{}
 		for _, f := range list {
-			if all[f.Check] = f; !f.Well {
+			if all[f.Check] = f; !f.Passed {
 				problems = append(problems, f)
 			}
 		}
@@ -101,7 +102,7 @@ func TestOutsideJoinKafka(t *testing.T) {
 	problems, _, code = runDoctor("offsets.topic.num.partitions=50")
 	if code != 10 || len(problems) != 1 || !strings.Contains(problems[0].Found,
 		"__consumer_offsets has 1 partition, but offsets.topic.num.partitions is 50 on this node") ||
-		!strings.HasSuffix(problems[0].Do, "--set offsets.topic.num.partitions=1") {
+		!strings.HasSuffix(problems[0].Remedy, "--set offsets.topic.num.partitions=1") {
 		t.Errorf("findings with a different partition count: %+v, exit code %d", problems, code)
 	}
 }

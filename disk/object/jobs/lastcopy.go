@@ -8,9 +8,10 @@ import (
 	"odradek/disk/object"
 )
 
-// The packs of a restore point contain records that later restore points have only in segment objects. If such a
-// segment object is lost after the replicas have deleted their local segments, the earlier restore point holds the last
-// copy of the records. The check in this file prevents it from expiring.
+// A restore point stores the end offset of each partition (its cut), and objects with the records that were not yet
+// uploaded as segments (its packs). Later restore points have those records only in segment objects. If such an object
+// is lost after the replicas have deleted their local segments, the earlier restore point holds the last copy of the
+// records. The check in this file prevents it from expiring.
 
 // maxSuccessorLookups limits the search for the next restore point. If none is found, the check covers more offsets
 // than necessary, which is safe.
