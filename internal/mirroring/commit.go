@@ -10,6 +10,8 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
 )
 
 // This file copies committed offsets into the local cluster. A round and a promotion can do that at the same time, and
@@ -76,6 +78,17 @@ type offsetCopy struct {
 	rewinds func(group string, p partition, local committedOffset) bool
 	// confirm is set if the source's offsets may have changed since wanted was read.
 	confirm bool
+}
+
+// wasTruncated reports whether a local offset refers to records that a rejoin has removed. A consumer without group
+// membership can commit such an offset after the rejoin has lowered the group's offsets.
+func (v *mirrorView) wasTruncated(p partition, local committedOffset) bool {
+	t := v.topic(p.topic)
+	if t == nil || local.epoch == record.NoEpoch {
+		return false
+	}
+	_, truncated := mirror.MissedTruncation(t.Partition(p.index).Cuts, local.offset, local.epoch)
+	return truncated
 }
 
 // copyOffsets commits the wanted offsets that differ from the local ones. It returns the groups that are behind but

@@ -8,19 +8,24 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
+	"odradek/core/record"
 )
 
 // A source broker that has lost contact with its controller can still report itself as leader, with an outdated high
 // watermark. A recovery point or a promotion would then omit the records that the new leader has committed. This file
-// detects such a leader.
+// detects such a leader, and metadata that lacks a new partition.
 
 // anyReplica is the replica ID with which Kafka's followers respond to ListOffsets without an error.
 const anyReplica = -2
 
-// currentEnds returns the high watermarks of partitions. It sets the result's err if a leader may have been replaced.
+// currentEnds returns the high watermarks of partitions. It sets the result's err if c may be outdated.
 func (s *Session) currentEnds(c *cluster, list []partition) offsets {
 	ends := s.listOffsets(c, list, highWatermark)
-	if err := s.confirmLeaders(c, list); err != nil {
+	err := s.confirmLeaders(c, list)
+	if err == nil {
+		err = s.confirmPartitionCounts(c, list)
+	}
+	if err != nil {
 		s.markMetadataStale(c.side)
 		ends.err = cmp.Or(ends.err, err)
 	}
@@ -61,6 +66,50 @@ func (s *Session) confirmLeaders(c *cluster, list []partition) error {
 				if errcode.Code(p.ErrorCode) == errcode.FencedLeaderEpoch {
 					return errorForCode(c.side, "ListOffsets", partition{t.Topic, p.Partition}, p.ErrorCode, "")
 				}
+			}
+		}
+	}
+	return nil
+}
+
+// confirmPartitionCounts fails if a broker knows more partitions of a topic in list than c has. It asks each broker for
+// the offset of the next partition, because that is much smaller than the metadata of all partitions.
+func (s *Session) confirmPartitionCounts(c *cluster, list []partition) error {
+	var calls []call
+	for _, broker := range c.brokers {
+		req := kmsg.NewPtrListOffsetsRequest()
+		for _, p := range list {
+			if t := c.topics[p.topic]; t != nil && p.index == 0 {
+				addListOffsets(req, partition{p.topic, int32(len(t.leaders))}, record.NoEpoch, highWatermark)
+			}
+		}
+		if len(req.Topics) > 0 {
+			calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: req, version: listOffsetsVersion})
+		}
+	}
+	for i, r := range s.sendAll(calls) {
+		if r.Err != nil {
+			return r.Err
+		}
+		req := kmsg.NewPtrMetadataRequest()
+		for _, t := range r.Response.(*kmsg.ListOffsetsResponse).Topics {
+			if len(t.Partitions) > 0 && errcode.Code(t.Partitions[0].ErrorCode) != errcode.UnknownTopicOrPartition {
+				req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &t.Topic})
+			}
+		}
+		if req.AllowAutoTopicCreation = false; len(req.Topics) == 0 {
+			continue
+		}
+		// Only the metadata decides, because other implementations may have other errors for an unknown partition.
+		resp, err := sendRequest[*kmsg.MetadataResponse](s, call{side: c.side, to: calls[i].to, req: req,
+			version: metadataVersion})
+		if err != nil {
+			return err
+		}
+		topics := clusterOf(c.side, resp).topics
+		for _, name := range sortedKeys(topics) {
+			if t := c.topics[name]; t != nil && len(topics[name].leaders) > len(t.leaders) {
+				return errorf(Unreachable, "the source has added partitions to the topic %s", name)
 			}
 		}
 	}

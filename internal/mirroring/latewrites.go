@@ -65,10 +65,10 @@ func (s *Session) findUncheckedTopic(v *mirrorView, source *cluster) error {
 	var unlisted []string
 	for _, t := range v.selectTopics(nil) {
 		switch sourceTopic := source.topics[t.Name]; {
-		case t.State != mirror.Promoted:
+		case t.State != mirror.Promoted || !v.Spec.Selects(t.Name):
 		case sourceTopic == nil:
 			unlisted = append(unlisted, t.Name)
-		case sourceTopic.isRecreated(t.SourceID) && v.Spec.Selects(t.Name):
+		case sourceTopic.isRecreated(t.SourceID):
 			return errorf(Failed, "the source has recreated the promoted topic %s, and its new records are not "+
 				"copied: recover them, and then exclude the topic with odradek mirror alter", t.Name)
 		}

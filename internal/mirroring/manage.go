@@ -31,7 +31,8 @@ func Create(s *Session, name string, spec mirror.Spec, probe int64, dryRun bool)
 
 // Alter replaces the settings of a mirror. It tests the source only if the patterns change.
 func Alter(s *Session, old *Status, spec mirror.Spec, probe int64, dryRun bool) error {
-	req := &mirror.AlterRequest{Action: mirror.Alter, Name: old.Name, Spec: spec, ValidateOnly: true}
+	req := &mirror.AlterRequest{Action: mirror.Alter, Name: old.Name, Generation: old.generation, Spec: spec,
+		ValidateOnly: true}
 	if err := s.retry(func() error { return s.alter(req) }); err != nil {
 		return err
 	}
@@ -50,10 +51,18 @@ func Alter(s *Session, old *Status, spec mirror.Spec, probe int64, dryRun bool) 
 	return s.retry(func() error { return s.alter(req) })
 }
 
-// Change pauses, resumes or deletes a mirror.
+// Change pauses, resumes or deletes a mirror. The request names the mirror's generation, so that a delayed copy of it
+// cannot act on a later mirror of the same name.
 func Change(s *Session, name string, action mirror.Action, dryRun bool) error {
+	var v *mirrorView
+	if err := s.retry(func() (err error) {
+		v, err = s.describe(name)
+		return err
+	}); err != nil {
+		return err
+	}
 	return s.retry(func() error {
-		return s.alter(&mirror.AlterRequest{Action: action, Name: name, ValidateOnly: dryRun})
+		return s.alter(&mirror.AlterRequest{Action: action, Name: name, Generation: v.Generation, ValidateOnly: dryRun})
 	})
 }
 

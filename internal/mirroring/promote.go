@@ -157,8 +157,10 @@ func (s *Session) finalSync(v *mirrorView, source *cluster, state *sourceState, 
 		}
 	}
 	// A higher local offset without a leader epoch may have been copied before the group was reset on the source, so it
-	// may be lowered.
-	rewinds := func(_ string, _ partition, local committedOffset) bool { return local.epoch == record.NoEpoch }
+	// may be lowered. So may an offset of records that this log does not have.
+	rewinds := func(_ string, p partition, local committedOffset) bool {
+		return local.epoch == record.NoEpoch || local.offset > state.ends[p] || v.wasTruncated(p, local)
+	}
 	behind, err := s.copyOffsets(offsetCopy{wanted: state.offsets, rewinds: rewinds})
 	if len(behind) > 0 {
 		waitsFor = fmt.Sprintf("the group %s has members in this cluster, so it rejects the source's offsets: stop "+

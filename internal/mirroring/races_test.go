@@ -1,12 +1,15 @@
 package mirroring
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
 )
 
 // runProcedure runs a procedure to its end, and takes the result of each call from respond.
@@ -77,6 +80,9 @@ func TestEndOffsetsNeedACurrentLeader(t *testing.T) {
 		err := runProcedure(func(s *Session) error { return s.currentEnds(source, partitionsOf("t", 1)).err },
 			func(call Call) (kmsg.Response, error) {
 				var p kmsg.ListOffsetsResponseTopicPartition
+				if call.Request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Partition > 0 {
+					return &kmsg.ListOffsetsResponse{}, nil
+				}
 				if call.Target == proto.Broker(2) {
 					if p.ErrorCode = int16(c.code); c.err != nil {
 						return nil, c.err
@@ -87,6 +93,132 @@ func TestEndOffsetsNeedACurrentLeader(t *testing.T) {
 			})
 		if (err == nil) != c.current || err != nil && !isTemporary(err) {
 			t.Errorf("%s: got the error %v", c.name, err)
+		}
+	}
+}
+
+func TestEndOffsetsNeedAllPartitions(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		code       errcode.Code // of the second broker's response for partition 1
+		partitions int          // in its metadata
+		current    bool
+	}{
+		{"the broker does not know the partition", errcode.UnknownTopicOrPartition, 1, true},
+		{"the broker leads the partition", errcode.None, 2, false},
+		{"another broker leads the partition", errcode.NotLeaderOrFollower, 2, false},
+		{"the broker has another error for unknown partitions", errcode.NotLeaderOrFollower, 1, true},
+	} {
+		source := &cluster{side: Source, brokers: []int32{1, 2}, topics: map[string]*clusterTopic{
+			"t": {leaders: []leader{{broker: 1}}, holders: [][]int32{{1}}}}}
+		err := runProcedure(func(s *Session) error { return s.currentEnds(source, partitionsOf("t", 1)).err },
+			func(call Call) (kmsg.Response, error) {
+				req, ok := call.Request.(*kmsg.ListOffsetsRequest)
+				if !ok {
+					return &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{Topic: new("t"),
+						Partitions: make([]kmsg.MetadataResponseTopicPartition, c.partitions)}}}, nil
+				}
+				p := kmsg.ListOffsetsResponseTopicPartition{Partition: req.Topics[0].Partitions[0].Partition}
+				if call.Target == proto.Broker(2) {
+					p.ErrorCode = int16(c.code)
+				} else if p.Partition > 0 {
+					p.ErrorCode = int16(errcode.UnknownTopicOrPartition)
+				}
+				return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Topic: "t",
+					Partitions: []kmsg.ListOffsetsResponseTopicPartition{p}}}}, nil
+			})
+		if (err == nil) != c.current || err != nil && !isTemporary(err) {
+			t.Errorf("%s: got the error %v", c.name, err)
+		}
+	}
+}
+
+// oneBroker responds as a cluster with one broker and the mirror "dr" of generation 7. Each DescribeMirrors response
+// has the next of the metadata offsets. The AlterMirror requests are appended to altered.
+func oneBroker(offsets []record.Offset, altered *[]*mirror.AlterRequest) func(Call) (kmsg.Response, error) {
+	return func(call Call) (kmsg.Response, error) {
+		switch req := call.Request.(type) {
+		case *mirror.AlterRequest:
+			*altered = append(*altered, req)
+			return &mirror.AlterResponse{}, nil
+		case *mirror.DescribeRequest:
+			resp := &mirror.DescribeResponse{Offset: offsets[0],
+				Mirrors: []mirror.Description{{Mirror: mirror.Mirror{Name: "dr", Generation: 7}}}}
+			offsets = offsets[1:]
+			return resp, nil
+		}
+		return &kmsg.MetadataResponse{Brokers: []kmsg.MetadataResponseBroker{{NodeID: 1}}}, nil
+	}
+}
+
+func TestViewsNeverGoBackInTime(t *testing.T) {
+	offsets, outdated := []record.Offset{10, 10, 9, 12, 11, 12}, []bool{false, false, true, false, true, false}
+	_ = runProcedure(func(s *Session) error {
+		for i, want := range outdated {
+			if _, err := s.describe("dr"); (err != nil) != want || err != nil && !isTemporary(err) {
+				t.Errorf("after the metadata offsets %v, got the error %v", offsets[:i+1], err)
+			}
+		}
+		return nil
+	}, oneBroker(offsets, nil))
+}
+
+func TestChangesNameTheMirrorsGeneration(t *testing.T) {
+	var altered []*mirror.AlterRequest
+	err := runProcedure(func(s *Session) error {
+		v, err := s.describe("dr")
+		if err != nil {
+			return err
+		}
+		return errors.Join(Alter(s, v.status(), v.Spec, 1, false), Change(s, "dr", mirror.Pause, false),
+			Change(s, "dr", mirror.Resume, false), Change(s, "dr", mirror.Delete, false))
+	}, oneBroker(make([]record.Offset, 4), &altered))
+	if err != nil || len(altered) != 5 { // Alter also sends a dry run.
+		t.Fatalf("got %d requests and the error %v", len(altered), err)
+	}
+	for _, req := range altered {
+		if req.Generation != 7 {
+			t.Errorf("%v names the generation %d", req.Action, req.Generation)
+		}
+	}
+}
+
+func TestOffsetsOfTruncatedRecordsAreLowered(t *testing.T) {
+	v := &mirrorView{}
+	v.Topics = []mirror.TopicDescription{{Name: "t",
+		Topic: mirror.Topic{Partitions: []mirror.Partition{{Cuts: []mirror.Cut{{Offset: 20, Epoch: 3}}}}}}}
+	wanted := groupOffsets{"g": {{"t", 0}: {offset: 11, epoch: record.NoEpoch}}}
+	for _, c := range []struct {
+		name    string
+		local   committedOffset
+		lowered bool
+	}{
+		{"a truncated record", committedOffset{offset: 21, epoch: 2}, true},
+		{"the last record that was kept", committedOffset{offset: 20, epoch: 2}, false},
+		{"a record that was copied after the rejoin", committedOffset{offset: 21, epoch: 3}, false},
+	} {
+		for name, procedure := range map[string]func(*Session) error{
+			"round": func(s *Session) error { return new(Rounds).copyOffsets(s, v, wanted) },
+			"promotion": func(s *Session) error {
+				state := &sourceState{ends: map[partition]record.Offset{{"t", 0}: 50}, offsets: wanted}
+				_, err := s.finalSync(v, &cluster{}, state, false)
+				return err
+			},
+		} {
+			committed := false
+			err := runProcedure(procedure, func(call Call) (kmsg.Response, error) {
+				if _, commits := call.Request.(*kmsg.OffsetCommitRequest); commits {
+					committed = true
+					return &kmsg.OffsetCommitResponse{}, nil
+				}
+				stored := [...]committedOffset{Local: c.local, Source: {offset: 11}}[call.Side]
+				return &kmsg.OffsetFetchResponse{Topics: []kmsg.OffsetFetchResponseTopic{{Topic: "t",
+					Partitions: []kmsg.OffsetFetchResponseTopicPartition{
+						{Offset: int64(stored.offset), LeaderEpoch: int32(stored.epoch)}}}}}, nil
+			})
+			if err != nil || committed != c.lowered {
+				t.Errorf("%s, %s: committed is %t, error %v", name, c.name, committed, err)
+			}
 		}
 	}
 }

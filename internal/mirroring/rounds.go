@@ -135,7 +135,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	if ends == nil {
 		return err
 	}
-	if err := r.copyOffsets(s, offsets.clampTo(ends)); err != nil {
+	if err := r.copyOffsets(s, v, offsets.clampTo(ends)); err != nil {
 		return err
 	}
 	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
@@ -327,8 +327,8 @@ func (r *Rounds) awaitTargets(
 
 // copyOffsets commits the source's offsets locally. It lowers a local offset only if the source's offset has decreased
 // since the previous round. If there is no previous round, it lowers offsets that have no leader epoch, assuming that
-// they were copied before the group was reset on the source.
-func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
+// they were copied before the group was reset on the source. It always lowers an offset of truncated records.
+func (r *Rounds) copyOffsets(s *Session, v *mirrorView, offsets groupOffsets) error {
 	changed := maps.Clone(offsets)
 	if r.syncs%roundsPerFullSync != 1 { // a full round also restores offsets that have expired locally
 		maps.DeleteFunc(changed, func(group string, of map[partition]committedOffset) bool {
@@ -336,6 +336,9 @@ func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
 		})
 	}
 	rewinds := func(group string, p partition, local committedOffset) bool {
+		if v.wasTruncated(p, local) {
+			return true
+		}
 		if before, known := r.previous[group][p]; known {
 			return offsets[group][p].offset < before.offset
 		}

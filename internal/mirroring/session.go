@@ -40,7 +40,8 @@ type Session struct {
 	brokers    [2][]int32 // the broker IDs of each cluster, from its last metadata
 	staleCount [2]int     // how often each cluster's metadata was marked as stale
 
-	knownGroups [2][]string // the groups that had offsets in the last complete listing
+	knownGroups  [2][]string   // the groups that had offsets in the last complete listing
+	newestOffset record.Offset // the highest metadata offset that a local broker has reported
 }
 
 // wait suspends the session until ready returns true or the monotonic time until is reached. ready may be nil.

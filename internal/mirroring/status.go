@@ -24,6 +24,8 @@ type Status struct {
 	Closed bool        `json:"-"`
 	// AgeMs is the age of the recovery point, or of the mirror if it has none, by the broker's clock.
 	AgeMs int64 `json:"-"`
+
+	generation record.Offset
 }
 
 // TopicStatus is one topic of a Status.
@@ -131,7 +133,7 @@ func timeOrNull(t record.UnixMillis) *record.UnixMillis {
 func (v *mirrorView) status() *Status {
 	s := &Status{Name: v.Name, Source: v.Source, Paused: v.Paused, RecoveryPoint: timeOrNull(v.Point.Time),
 		Error: v.Error, Waiting: v.Waiting, Topics: []TopicStatus{}, Spec: v.Spec, Closed: v.Closed,
-		AgeMs: int64(v.now - cmp.Or(v.Point.Time, v.Created))}
+		AgeMs: int64(v.now - cmp.Or(v.Point.Time, v.Created)), generation: v.Generation}
 	for i := range v.Topics {
 		s.Topics = append(s.Topics, v.topicStatus(&v.Topics[i]))
 	}

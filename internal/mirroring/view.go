@@ -75,7 +75,8 @@ func (s *Session) askBrokers(req mirror.DescribeRequest) (responses []*mirror.De
 	return responses, first
 }
 
-// describeAll describes one mirror, or all for an empty name. It tolerates brokers that do not respond.
+// describeAll describes one mirror, or all for an empty name. It tolerates brokers that do not respond, unless the
+// others have older metadata than the session has seen before. In such a view, a new topic would appear to be deleted.
 func (s *Session) describeAll(name string) ([]*mirrorView, error) {
 	responses, err := s.askBrokers(mirror.DescribeRequest{Name: name})
 	if len(responses) == 0 {
@@ -83,6 +84,11 @@ func (s *Session) describeAll(name string) ([]*mirrorView, error) {
 	}
 	byOffset := func(a, b *mirror.DescribeResponse) int { return cmp.Compare(a.Offset, b.Offset) }
 	newest := slices.MaxFunc(responses, byOffset)
+	if newest.Offset < s.newestOffset {
+		s.markMetadataStale(Local)
+		return nil, errorf(Unreachable, "the brokers that respond have outdated metadata: see odradek cluster health")
+	}
+	s.newestOffset = newest.Offset
 	var views []*mirrorView
 	for _, d := range newest.Mirrors {
 		v := &mirrorView{Description: d, newest: newest.Offset, oldest: slices.MinFunc(responses, byOffset).Offset,

@@ -143,6 +143,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			img := cmp.Or(s.Effects.Publish, s.Image)
 			copied := op.Copied || img != nil && img.Mirrored(op.Stream.Topic) != nil
 			o.forgetBeforeRejoin(img, op)
+			o.forgetDeletedByMirror(s.Core, img, op)
 			l.checkAppended(o, &op.Batch, op.Copied, copied && isCompacted(cmp.Or(newest, img), op.Stream))
 		case contract.DiskRoll:
 			l.reach(mark.Rolled)

@@ -95,6 +95,18 @@ func (o *log) forgetBeforeRejoin(img *image.Image, op *contract.DiskOp) {
 	}
 }
 
+// forgetDeletedByMirror drops the state of a producer whose last batch a mirror has deleted because its source did. The
+// source may have replaced that batch after an unclean election, and a mirror cannot compare deleted offsets.
+func (o *log) forgetDeletedByMirror(core Core, img *image.Image, op *contract.DiskOp) {
+	if img == nil || img.Mirrored(op.Stream.Topic) == nil {
+		return
+	}
+	was, known := o.producers[op.Batch.ProducerID]
+	if state, ok := core.Look(op.Stream); ok && known && was.last < state.LogStart {
+		delete(o.producers, op.Batch.ProducerID)
+	}
+}
+
 // mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has
 // appended the producer's last batch, that takes producer.id.expiration.ms on the node's clock. State that was loaded
 // from the disk may be older than it looks.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/mirror"
@@ -102,6 +104,9 @@ func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 	if img.Offset() > c.Image.Offset() {
 		c.onMetadata(img)
 	}
+	if s.Event.Request != nil && s.Image != nil {
+		c.onRequest(s.Event.Request.Body, s.Image)
+	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied && c.byID[op.Stream] != nil {
 			epochs := stream.NewEpochs(core.Epochs(op.Stream))
@@ -114,6 +119,23 @@ func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 			epochs := stream.NewEpochs(core.Epochs(l.ID))
 			c.seen[key] = state
 			c.onLeaderState(l, &state, &epochs, img.Mirrored(l.ID.Topic), now)
+		}
+	}
+}
+
+// onRequest records the DeleteRecords requests that a broker may accept, according to its own metadata. The log start
+// offset moves only after a checkpoint, when the topic may already be read-only.
+func (c *Cluster) onRequest(body kmsg.Request, img *image.Image) {
+	req, ok := body.(*kmsg.DeleteRecordsRequest)
+	for i := 0; ok && i < len(req.Topics); i++ {
+		t, exists := img.Topic(req.Topics[i].Topic)
+		if !exists || img.Mirrored(t.ID).ReadOnly() {
+			continue
+		}
+		for _, p := range req.Topics[i].Partitions {
+			if l := c.byID[stream.ID{Topic: t.ID, Partition: p.Partition}]; l != nil {
+				l.requestedStart = max(l.requestedStart, record.Offset(p.Offset))
+			}
 		}
 	}
 }
@@ -203,7 +225,7 @@ func (c *Cluster) checkLeader(l *Log, s *oracle.LogState, epochs *stream.Epochs)
 
 // checkLogStart verifies that a read-only topic deletes only what its source has deleted (oracle X2).
 func (c *Cluster) checkLogStart(l *Log, start record.Offset, state *mirror.Topic) {
-	if start <= l.highestStart || !state.ReadOnly() {
+	if start <= l.highestStart || !state.ReadOnly() || state.Held && start <= l.requestedStart {
 		return
 	}
 	if source := c.sourceIn(state, l); source == nil || start > source.highestStart {

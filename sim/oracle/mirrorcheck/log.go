@@ -51,7 +51,8 @@ type Log struct {
 	Losses int
 
 	highestStart, highestEnd record.Offset
-	last                     *batch // the last committed batch
+	requestedStart           record.Offset // the highest offset of a DeleteRecords while the topic was writable
+	last                     *batch        // the last committed batch
 	all                      []*batch
 	byKey                    map[batchKey]*batch
 	epoch                    record.Epoch // the epoch of the latest leader

@@ -57,6 +57,7 @@ func (c *Cluster) checkPoint(t *image.Topic, before *image.Image) {
 	if m == nil || state == nil || was != nil && was.Point == m.Point || state.Generation > m.Point.Covers {
 		return
 	}
+	c.checkPartitionCount(t, m.Point.Time)
 	for _, l := range c.Logs(t.Name) {
 		source := c.reliableSource(l)
 		if source == nil {
@@ -76,6 +77,21 @@ func (c *Cluster) checkPoint(t *image.Topic, before *image.Image) {
 				c.broken("X3", l, "the recovery point is %d, but the mirror lacks the group's offset %d, which the "+
 					"source committed at %d", m.Point.Time, sourceCommit.offset, sourceCommit.ackedAt)
 			}
+		}
+	}
+}
+
+// checkPartitionCount verifies that a mirrored topic has every source partition that had committed records before the
+// recovery point (oracle X3).
+func (c *Cluster) checkPartitionCount(t *image.Topic, point record.UnixMillis) {
+	first := c.reliableSource(c.Logs(t.Name)[0])
+	for _, source := range c.other.logs {
+		if first == nil || source.ID.Topic != first.ID.Topic || int(source.ID.Partition) < len(t.Partitions) {
+			continue
+		}
+		if batches := batchesUpTo(source.last); len(batches) > 0 && batches[0].committedAt < point {
+			c.broken("X3", source, "the recovery point is %d, but the mirror lacks this partition, whose first batch "+
+				"the source committed at %d", point, batches[0].committedAt)
 		}
 	}
 }

@@ -210,7 +210,9 @@ func (x *side) recordStoredOffsets(req kmsg.Request, resp kmsg.Response) {
 func (a *apps) transact(s *workload.Script) {
 	out := s.Client().NewProducer(proto.ProducerConfig{TransactionalID: "transactions", BatchSize: 800,
 		Compression:        scenario.Pick(s.Random(), record.CodecNone, record.CodecSnappy),
-		TransactionTimeout: int64(2 * second)})
+		TransactionTimeout: int64(2 * second),
+		// A rejoin can recreate a topic with fewer partitions. Records for a removed partition wait this long.
+		DeliveryTimeout: int64(20 * second)})
 	now := func() int64 { return int64(a.now()) }
 	for !a.stopping {
 		out.Begin(s.Client(), now())
