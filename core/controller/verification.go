@@ -192,21 +192,24 @@ func (e *election) bestAlternative(d *draft, candidate record.NodeID, witnesses 
 	return best
 }
 
-// mostComplete returns the available replica that has reported the most complete log, or NoNode. If two logs are
-// equally complete, it prefers one that is not damaged.
+// mostComplete returns the available replica that has reported the most complete log, or NoNode. It ignores a log that
+// has diverged from one that followed a later leader. If two logs are equally complete, it prefers one that is not
+// damaged.
 func (e *election) mostComplete(d *draft) record.NodeID {
-	best := record.NoNode
+	var ids []record.NodeID
+	var logs []evidence.Report
 	for _, id := range d.replicas {
-		r := e.offlineLogReport(d, id)
-		if r == nil || !e.serves(d, id) {
-			continue
-		}
-		if b := e.offlineLogReport(d, best); b == nil || r.PreferredAfterLoss(&b.Report) ||
-			b.Damaged && !r.Damaged && !b.PreferredAfterLoss(&r.Report) {
-			best = id
+		if r := e.offlineLogReport(d, id); r != nil && e.serves(d, id) {
+			ids, logs = append(ids, id), append(logs, r.Report)
+			if r.Standing.Matched > d.p.LeaderEpoch { // it was recorded under metadata that the cluster has since lost
+				logs[len(logs)-1].Standing = evidence.Standing{}
+			}
 		}
 	}
-	return best
+	if best := evidence.BestAfterLoss(logs); best >= 0 {
+		return ids[best]
+	}
+	return record.NoNode
 }
 
 // recreateMissingReplica lets a replica whose directory is missing start again with an empty log. It is the last resort

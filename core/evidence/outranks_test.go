@@ -31,7 +31,7 @@ func TestOutranks(t *testing.T) {
 	}
 }
 
-func TestPreferredAfterLoss(t *testing.T) {
+func TestBestAfterLoss(t *testing.T) {
 	early := func(end record.Offset, matched record.Epoch, matchedEnd record.Offset) *Report {
 		return &Report{End: end, Epochs: []stream.EpochStart{{}},
 			Standing: Standing{Matched: matched, MatchedEnd: matchedEnd}}
@@ -51,8 +51,15 @@ func TestPreferredAfterLoss(t *testing.T) {
 		{"has copied other records since it matched the same leader", early(7, 2, 4), late},
 		{"the other log may be older than its role", late, restored},
 	} {
-		if !c.winner.PreferredAfterLoss(c.loser) || c.loser.PreferredAfterLoss(c.winner) {
-			t.Errorf("%s: %+v must be preferred to %+v, and not the reverse", c.name, *c.winner, *c.loser)
+		if BestAfterLoss([]Report{*c.winner, *c.loser}) != 0 || BestAfterLoss([]Report{*c.loser, *c.winner}) != 1 {
+			t.Errorf("%s: %+v must be preferred to %+v in either order", c.name, *c.winner, *c.loser)
+		}
+	}
+	// The first log overrules the second, which overrules the third, which extends the first.
+	cycle := []Report{*early(7, 3, 7), *late, *early(9, 0, 0)}
+	for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+		if best := BestAfterLoss([]Report{cycle[order[0]], cycle[order[1]], cycle[order[2]]}); order[best] != 0 {
+			t.Errorf("in the order %v, the log %d is chosen", order, order[best])
 		}
 	}
 }

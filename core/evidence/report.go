@@ -64,20 +64,33 @@ func (r *Report) MoreComplete(other *Report) bool {
 		cmp.Compare(r.End, other.End)) > 0
 }
 
-// PreferredAfterLoss chooses between two logs in an unclean election. If they have diverged, it prefers the log that
-// has followed the later leader, which may have committed records of earlier epochs without writing any in its own.
-// Otherwise it prefers the more complete log.
-func (r *Report) PreferredAfterLoss(other *Report) bool {
+// BestAfterLoss returns the index of the log that an unclean election prefers, or -1 if there is none. That is the most
+// complete of the logs that no other log overrules. Of two equally complete logs, it prefers one that is not damaged.
+func BestAfterLoss(logs []Report) int {
+	best, bestOverruled := -1, false
+	for i := range logs {
+		r := &logs[i]
+		overruled := slices.ContainsFunc(logs, func(other Report) bool { return other.overrules(r) })
+		better := best < 0 || bestOverruled && !overruled
+		if !better && overruled == bestOverruled {
+			b := &logs[best]
+			better = r.MoreComplete(b) || b.Damaged && !r.Damaged && !b.MoreComplete(r)
+		}
+		if better {
+			best, bestOverruled = i, overruled
+		}
+	}
+	return best
+}
+
+// overrules reports whether two logs have diverged, and this one has followed the later leader. That leader may have
+// committed records of earlier epochs without writing any in its own.
+func (r *Report) overrules(other *Report) bool {
 	ours, theirs := stream.NewEpochs(r.Epochs), stream.NewEpochs(other.Epochs)
 	last := min(r.End, other.End) - 1
 	a, b := ours.At(last), theirs.At(last)
-	if a == b || a == record.NoEpoch || b == record.NoEpoch || r.Shortened || other.Shortened {
-		return r.MoreComplete(other)
-	}
-	if order := cmp.Compare(r.leaderRank(other), other.leaderRank(r)); order != 0 {
-		return order > 0
-	}
-	return r.MoreComplete(other)
+	return a != b && a != record.NoEpoch && b != record.NoEpoch && !r.Shortened && !other.Shortened &&
+		r.leaderRank(other) > other.leaderRank(r)
 }
 
 // leaderRank orders diverged logs by the latest leader that is known to have had their records. The rank is twice that
