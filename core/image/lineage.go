@@ -9,7 +9,8 @@ import (
 // controller that was restored or wiped. A snapshot's header stores it, so that it outlives the batches that it
 // describes.
 type Lineage struct {
-	// Founder is the directory ID of the voter that began the log as the only voter of a dynamic quorum, or zero.
+	// Founder is the directory ID of the voter that began the log as the only voter of a dynamic quorum. It is zero
+	// once the quorum has had another voter.
 	Founder record.UUID
 	// Epochs describes the newest epochs in ascending order. Each span ends where the next one begins.
 	Epochs []EpochSpan

@@ -186,14 +186,19 @@ func (l *Log) foundedAfter(p *evidence.Position) bool {
 		l.namesUnknownIncarnation(p)
 }
 
-// splitFromQuorum reports whether this node began its log on its current directory and is the only voter, although a
-// peer's log has other voters and last registered this node with another directory. This node has then started a
-// second cluster on an empty disk. The check uses no offsets or timestamps, because those of both logs can overlap
-// while the original quorum keeps committing records.
+// splitFromQuorum reports whether this node began its log on its current directory and has always been the only
+// voter, although it is known to a peer from another quorum. This node has then started a second cluster on an empty
+// disk. The check uses no offsets or timestamps, because those of both logs can overlap while the original quorum keeps
+// committing records.
 func (l *Log) splitFromQuorum(p *evidence.Position) bool {
 	founder := l.stale.lineage.Founder
-	return l.Quorum.Alone() && !founder.IsZero() && founder == l.logdir.Dirs[contract.MetadataDir].ID &&
-		p.OtherVoters && p.Directory != l.fingerprint() && l.namesUnknownIncarnation(p)
+	return !founder.IsZero() && founder == l.logdir.Dirs[contract.MetadataDir].ID && l.knownFromOtherQuorum(p)
+}
+
+// knownFromOtherQuorum reports whether this node is the only voter, although a peer's log has other voters and last
+// registered this node with another directory.
+func (l *Log) knownFromOtherQuorum(p *evidence.Position) bool {
+	return l.Quorum.Alone() && p.OtherVoters && p.Directory != l.fingerprint() && l.namesUnknownIncarnation(p)
 }
 
 // removesCommitted reports whether a truncation would remove a committed record. After a crash, a node may not know any
@@ -243,6 +248,11 @@ func (l *Log) checkPeerConflict(peer record.NodeID, epoch record.Epoch, p *evide
 		} else {
 			l.stopForked(peer, p.Last)
 		}
+		return true
+	case s.lineage.hasUnknownOrigin() && l.knownFromOtherQuorum(p) && !l.lacksPoint(p.Committed):
+		// Nothing shows which log is the original, so this node keeps running. The peer must not continue its own log
+		// with this one.
+		l.reportConflict(peer, p.Last)
 		return true
 	case !l.lacksPoint(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.

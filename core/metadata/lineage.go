@@ -21,8 +21,10 @@ const maxEpochSpans = 1024
 // add records a batch at the end of the log. The spans of truncated batches are dropped or stay too wide, which can
 // hide a conflict but never reports a false one.
 func (l *lineage) add(b *record.Batch) {
-	if b.BaseOffset == 0 {
-		l.Founder = founderOf(b)
+	if voters := votersIn(b); b.BaseOffset == 0 || len(voters) > 1 {
+		if l.Founder = (record.UUID{}); len(voters) == 1 {
+			l.Founder = voters[0].DirectoryID
+		}
 	}
 	spans := l.Epochs[:l.spansBefore(b.BaseOffset)]
 	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch {
@@ -34,15 +36,24 @@ func (l *lineage) add(b *record.Batch) {
 	l.Epochs = spans
 }
 
-// founderOf returns the directory ID of the only voter that the first batch of a log names, or zero.
-func founderOf(first *record.Batch) (directory record.UUID) {
-	for records := first.Records(nil, nil); first.Control() && records.Next(); {
+// votersIn returns the last voter set in a batch, or nil.
+func votersIn(b *record.Batch) (voters []image.Voter) {
+	if !b.Control() {
+		return nil
+	}
+	for records := b.Records(nil, nil); records.Next(); {
 		control, _ := parseControl(&records.Record) // decodeBatch reports malformed records
-		if set, ok := control.(*image.Voters); ok && len(set.Voters) == 1 {
-			directory = set.Voters[0].DirectoryID
+		if set, ok := control.(*image.Voters); ok {
+			voters = set.Voters
 		}
 	}
-	return directory
+	return voters
+}
+
+// hasUnknownOrigin reports whether the log may have a founder that the lineage does not name. Snapshots of Apache Kafka
+// and of earlier releases have no lineage.
+func (l *lineage) hasUnknownOrigin() bool {
+	return l.Founder.IsZero() && (len(l.Epochs) == 0 || l.Epochs[0].From > 0)
 }
 
 // spansBefore returns the number of spans that begin before an offset.

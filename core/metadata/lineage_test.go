@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/evidence"
+	"odradek/core/image"
 	"odradek/core/record"
 )
 
@@ -34,6 +35,23 @@ func TestLineageExcludesAnotherHistory(t *testing.T) {
 	} {
 		if times.excludes(c.point) != c.excluded {
 			t.Errorf("%+v: excluded is %t", c.point, !c.excluded)
+		}
+	}
+}
+
+func TestOriginIsUnknownWithoutTheFirstBatch(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		lineage lineage
+		unknown bool
+	}{
+		{"a snapshot without lineage", lineage{}, true},
+		{"a log that continues such a snapshot", lineage{Epochs: []image.EpochSpan{{From: 40}}}, true},
+		{"a quorum that has had several voters", lineage{Epochs: []image.EpochSpan{{}}}, false},
+		{"a founder whose first epochs are dropped", lineage{record.UUID{1}, []image.EpochSpan{{From: 40}}}, false},
+	} {
+		if c.lineage.hasUnknownOrigin() != c.unknown {
+			t.Errorf("%s: unknown is %t", c.name, !c.unknown)
 		}
 	}
 }
