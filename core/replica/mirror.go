@@ -23,8 +23,12 @@ func (r *Replica) Mirroring() *Mirroring {
 	return r.mirroring
 }
 
-// Checked records that the copier has compared the log with the source's log.
+// Checked records that the copier has compared the log with the source's log. A delayed request can report an earlier
+// comparison, and the copier of an idle partition would not report the later one again.
 func (m *Mirroring) Checked(generation record.Offset, source record.Epoch) {
+	if m.CheckedIn == generation {
+		source = max(source, m.SourceEpoch)
+	}
 	m.CheckedIn, m.SourceEpoch = generation, source
 }
 

@@ -119,7 +119,7 @@ func (s *Session) copyOffsets(x offsetCopy) (behind []string, err error) {
 }
 
 // confirmChanges reads the source's offsets again, and returns the changes that still move a local offset towards the
-// source's.
+// source's. It fails if it would have to drop an increase, because the round's recovery point promises that offset.
 func (s *Session) confirmChanges(changes, local groupOffsets) (groupOffsets, error) {
 	existing := slices.DeleteFunc(sortedKeys(changes), func(group string) bool { return len(local[group]) == 0 })
 	latest, err := s.offsetsOf(Source, existing)
@@ -133,6 +133,8 @@ func (s *Session) confirmChanges(changes, local groupOffsets) (groupOffsets, err
 		}
 		if keep || !replaces || !known {
 			confirmed.set(group, p, c)
+		} else if c.offset > current.offset {
+			err = cmp.Or(err, errorf(Unreachable, "the group %s was reset on the source during the round", group))
 		}
 	})
 	return confirmed, err

@@ -148,12 +148,9 @@ func (c *Copier) handleFetchResponse(l *fetcher, r Result) bool {
 	}
 	if err != nil {
 		l.session, l.full = 0, true
-		// Without topic IDs, only restarting the partitions detects that the address now belongs to another cluster.
-		code := codeOf(err)
-		if !l.byName && (code == errcode.FetchSessionIDNotFound || code == errcode.InvalidFetchSessionEpoch) {
-			return false
-		}
-		for _, p := range l.sorted() { // the source broker may restart with a different log
+		// Even if only the fetch session is lost, the address may now belong to a clone or a restored broker, which has
+		// the same topic IDs and epochs but other records.
+		for _, p := range l.sorted() {
 			c.restart(p, err)
 		}
 		return false

@@ -37,13 +37,14 @@ func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
 	var list []partition
 	report := Report{SourceChecked: r.now.Wall}
 	for _, t := range v.selectTopics(nil) {
-		if t.State == mirror.Copying {
+		if t.State == mirror.Copying || t.State == mirror.Promoted && !v.Spec.Selects(t.Name) {
 			continue
 		}
 		for i, end := range r.ends.SourceEnds[t.ID] {
 			report.setSourceEnd(t.ID, int32(i), end)
 		}
-		if sourceTopic := source.topics[t.Name]; sourceTopic != nil {
+		if sourceTopic := source.topics[t.Name]; sourceTopic != nil &&
+			(t.State != mirror.Promoted || !sourceTopic.isRecreated(t.SourceID)) {
 			list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
 		}
 	}

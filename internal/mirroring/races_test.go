@@ -57,7 +57,8 @@ func TestRoundCommitsOnlyWhatTheSourceStillConfirms(t *testing.T) {
 				Partitions: []kmsg.OffsetFetchResponseTopicPartition{
 					{Offset: int64(stored.offset), Metadata: &stored.metadata}}}}}, nil
 		})
-		if err != nil || committed != c.commits {
+		abandoned := !c.commits && c.wanted.offset > c.local.offset
+		if (err != nil) != abandoned || committed != c.commits {
 			t.Errorf("%s: committed is %t, error %v", c.name, committed, err)
 		}
 	}

@@ -190,30 +190,36 @@ func Describe(s *Session, name string) (all []*Status, err error) {
 	return all, nil
 }
 
-// AwaitRecoveryPoint waits until a mirror has a recovery point that is later than this call, by the broker's clock. A
-// promoted mirror stores no recovery points, so the function then waits for a new check of the source's end offsets. It
+// AwaitRecoveryPoint waits until a mirror has a new recovery point that is later than this call, by the broker's clock.
+// A recovery point does not cover promoted topics, so for them it waits for a new check of the source's end offsets. It
 // returns the latest status even after an error, if there is one.
 func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status, err error) {
-	var start record.UnixMillis
+	var first *mirrorView
 	err = s.poll(timeout, func() (string, error) {
 		v, err := s.describe(name)
 		if err != nil {
 			return "", err
 		}
-		switch start, status = cmp.Or(start, v.now), v.status(); {
-		case v.Point.Time > start:
-			return "", nil
-		case !status.Active():
-			if v.SourceChecked > start || v.Error != "" || !slices.ContainsFunc(v.Topics, isPromoted) {
-				return "", nil
-			}
-			return cmp.Or(v.Waiting, "the source has not been checked for new records"), nil
-		case v.Paused:
-			return "the mirror is paused", nil
-		}
-		return cmp.Or(v.Error, v.Waiting, "the next round has not ended"), nil
+		first, status = cmp.Or(first, v), v.status()
+		return v.whyOlderThan(first, status.Active()), nil
 	})
 	return status, err
+}
+
+// whyOlderThan explains why the view does not yet describe the source as of the time of an earlier view, or returns "".
+// It compares more than times, because a time from before a correction of the clock can lie in the future.
+func (v *mirrorView) whyOlderThan(first *mirrorView, active bool) string {
+	checked := v.SourceChecked > first.now && v.SourceChecked != first.SourceChecked
+	switch {
+	case active && (v.Point.Time <= first.now || v.Point.Sequence == first.Point.Sequence):
+		if v.Paused {
+			return "the mirror is paused"
+		}
+		return cmp.Or(v.Error, v.Waiting, "the next round has not ended")
+	case !checked && v.Error == "" && slices.ContainsFunc(v.Topics, isPromoted):
+		return cmp.Or(v.Waiting, "the source has not been checked for new records")
+	}
+	return ""
 }
 
 func isPromoted(t mirror.TopicDescription) bool { return t.State == mirror.Promoted }

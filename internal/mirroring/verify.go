@@ -19,6 +19,8 @@ type Comparison struct {
 	To        record.Offset `json:"to"` // exclusive
 	// SourceEnd is the source's high watermark. It is above To if this cluster lacks the source's newest records.
 	SourceEnd record.Offset `json:"sourceEnd"`
+	// End is the local high watermark. It is above To after a promotion, or if the source has lost records.
+	End record.Offset `json:"end"`
 	// FirstDifference is null if the offsets from From to To are equal.
 	FirstDifference *record.Offset `json:"firstDifference"`
 }
@@ -87,6 +89,9 @@ func (s *Session) verifyTopic(name string) (all []Comparison, err error) {
 		c := Comparison{Topic: name, Partition: int32(i)}
 		if i < len(spans[Source]) {
 			c.SourceEnd = spans[Source][i].end
+		}
+		if i < len(spans[Local]) {
+			c.End = spans[Local][i].end
 		}
 		if i < min(len(spans[Local]), len(spans[Source])) {
 			logs := [2]span{spans[Local][i], spans[Source][i]}

@@ -144,7 +144,9 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			copied := op.Copied || img != nil && img.Mirrored(op.Stream.Topic) != nil
 			o.forgetBeforeRejoin(img, op)
 			o.forgetDeletedByMirror(s.Core, img, op)
-			l.checkAppended(o, &op.Batch, op.Copied, copied && isCompacted(cmp.Or(newest, img), op.Stream))
+			// A follower may still copy a topic that the newest metadata has deleted.
+			l.checkAppended(o, &op.Batch, op.Copied,
+				copied && (isCompacted(newest, op.Stream) || isCompacted(img, op.Stream)))
 		case contract.DiskRoll:
 			l.reach(mark.Rolled)
 		case contract.DiskTruncate:

@@ -165,6 +165,8 @@ func resultText(c mirroring.Comparison) string {
 		return "no common offsets"
 	case c.To < c.SourceEnd:
 		return fmt.Sprintf("equal, but the source ends at %d", c.SourceEnd)
+	case c.To < c.End:
+		return fmt.Sprintf("equal, but this cluster ends at %d", c.End)
 	}
 	return "equal"
 }
