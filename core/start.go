@@ -91,6 +91,7 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	if !c.assignment.RecoveryApplied {
+		c.assignment.KeepsStrays = c.DeletionsPaused || c.metadata.Lost()
 		c.assignment.FinishRecovery()
 	}
 	if !c.logdir.Files.AllStored() || !c.follower.AllReported() {

@@ -70,7 +70,7 @@ func (a *assessment) truncations() {
 }
 
 func (a *assessment) dynamicConfigs() {
-	for _, t := range a.configFailures {
+	for _, t := range slices.Concat(a.configFailures, a.pausedDeletions) {
 		if t != nil {
 			a.add(*t)
 		}

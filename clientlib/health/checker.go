@@ -142,6 +142,7 @@ func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
 	s.configFailures = make([]*Trouble, len(s.Cluster.Brokers))
+	s.pausedDeletions = make([]*Trouble, len(s.Cluster.Brokers))
 	var requests sync.WaitGroup
 	var throttled atomic.Bool
 	var merging sync.Mutex
@@ -153,6 +154,7 @@ func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 			if dirs[i], resp, errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID); errs[i] == nil {
 				truncated[i] = evidence.TruncationsIn(resp)
 				s.configFailures[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
+				s.pausedDeletions[i] = trouble.DeletionsPausedIn(resp, s.Cluster.Brokers[i].ID)
 				merging.Lock()
 				s.groupDeny.Merge(resp)
 				merging.Unlock()

@@ -125,6 +125,8 @@ type State struct {
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
+	// The brokers that have paused retention and compaction, by position in Cluster.Brokers; nil for the others.
+	pausedDeletions []*Trouble
 	// Failed dynamic configs, by position in Cluster.Brokers; nil if none failed.
 	configFailures []*Trouble
 	shares         []clientlib.ShareDetail // sorted by group

@@ -40,6 +40,8 @@ type Assigner struct {
 
 	// RecoveryApplied is set once all recovered logs are assigned. From then on, the checkpoint files are rewritten.
 	RecoveryApplied bool
+	// KeepsStrays is set if the metadata may be older than the logs, so that it cannot prove a reassignment.
+	KeepsStrays bool
 }
 
 // New returns an Assigner that uses the given components.
@@ -312,11 +314,11 @@ func (a *Assigner) dropStrays() {
 
 // movedAway reports whether a recovered log belongs to a partition that was reassigned to other brokers. Removing a
 // replica starts a new leader epoch. A log that already has that epoch is therefore newer than the metadata, which may
-// have been restored from an older backup.
+// have been restored from an older backup. A log without records of its latest epochs does not show that.
 func (a *Assigner) movedAway(id stream.ID, o *contract.Opened) bool {
 	p := partitionOf(a.Committed, id)
 	epochs := stream.NewEpochs(o.Epochs)
-	return p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
+	return !a.KeepsStrays && p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
 }
 
 // dropDirectory deletes a partition that is not in the metadata, but only if a record deleted its topic. Otherwise the

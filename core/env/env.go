@@ -25,6 +25,9 @@ type Env struct {
 	Random      prng.Source
 
 	ValidatesSchemas bool // see contract.Boot
+	// DeletionsPaused is set if the metadata may be older than the logs. Its retention, cleanup policies and replica
+	// assignments may then be outdated, so this process deletes no records because of them.
+	DeletionsPaused bool
 
 	// These fields describe the current Step.
 	Now     contract.Now

@@ -51,7 +51,7 @@ func (h *Host) runDeletions() {
 func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	d, b := &h.deletions, h.Committed.Backup()
 	for _, t := range d.late {
-		if !h.hasTombstone(t) {
+		if !h.hasTombstone(t) && !b.Forked() {
 			return t, 0, true
 		}
 	}

@@ -249,7 +249,7 @@ func (h *Host) Forget(id stream.ID) {
 	if p == nil {
 		return
 	}
-	if p.lead.proposal != nil || p.uploadedFrom > 0 && p.uploadedFrom == p.rep.Pointer.Sequence {
+	if s := p.rep.Pointer.Sequence; s > 0 && (p.lead.proposal != nil || p.uploadedFrom == s) {
 		h.cleanUpIfDeleted(id.Topic)
 	}
 	p.gone, p.lead = true, leadership{}

@@ -36,7 +36,8 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 // empty segment with a snapshot of the log's state. The name of that file is then the only record of the log end
 // offset.
 func (l *Logs) deleteOldSegments(rep *Replica) {
-	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier {
+	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier ||
+		l.DeletionsPaused {
 		return
 	}
 	start, rest, ok := rep.Expires(l.Now.Wall)

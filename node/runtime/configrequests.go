@@ -140,17 +140,23 @@ func (r *reconfigurer) validate(change *controller.Proposal) error {
 	return r.probe(p)
 }
 
-// describeLogDirs adds the failure to apply dynamic properties, if any, to a DescribeLogDirs response. odradek cluster
-// health reads it from there.
+// describeLogDirs adds a failure to apply dynamic properties, and a pause of deletions, to a DescribeLogDirs response.
+// odradek cluster health reads them from there.
 func (n *Node) describeLogDirs() request.After {
 	failure := n.dynamic.failure.Load()
-	if failure == nil {
+	if failure == nil && !n.health.deletionsPaused {
 		return nil
 	}
 	return func(body kmsg.Response) {
-		// The client is authorized.
-		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 {
+		resp := body.(*kmsg.DescribeLogDirsResponse)
+		if resp.ErrorCode != 0 || len(resp.Dirs) == 0 { // The client is not authorized.
+			return
+		}
+		if failure != nil {
 			trouble.SetConfigFailure(resp, failure)
+		}
+		if n.health.deletionsPaused {
+			trouble.SetDeletionsPaused(resp)
 		}
 	}
 }

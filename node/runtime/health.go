@@ -27,6 +27,8 @@ type health struct {
 	stalled      atomic.Pointer[time.Time] // the leader's metadata is not being applied
 
 	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
+
+	deletionsPaused bool // set before the node starts; see env.Env.DeletionsPaused
 }
 
 // update records the problems that the core reports after it has processed a batch of events.

@@ -152,6 +152,7 @@ func restoreMetadata(r *storeScenario) {
 		return ok && p.Leader >= 0
 	})
 	r.awaitReady(threeNodes...)
+	r.restartWith() // ends the pause of retention
 }
 
 // snapshotAll copies the disks of all nodes at one instant.
@@ -227,8 +228,8 @@ var storeEvents = []struct {
 	{"not mounted", unmountStore, false, "--allow-empty"},
 }
 
-// TestNoOperationDeletesTheLastCopy runs every operation after every event, before and after `odradek tier claim`. No
-// operation may delete the last copy of a record.
+// TestNoOperationDeletesTheLastCopy runs every operation after every event. No operation may delete the last copy of a
+// record.
 func TestNoOperationDeletesTheLastCopy(t *testing.T) {
 	t.Parallel()
 	for _, event := range storeEvents {
