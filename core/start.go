@@ -91,7 +91,9 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	if !c.assignment.RecoveryApplied {
-		c.assignment.KeepsStrays = c.DeletionsPaused || c.metadata.Lost()
+		if c.DeletionsPaused || c.metadata.Lost() {
+			c.assignment.KeepStrays()
+		}
 		c.assignment.FinishRecovery()
 	}
 	if !c.logdir.Files.AllStored() || !c.follower.AllReported() {

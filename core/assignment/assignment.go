@@ -37,11 +37,10 @@ type Assigner struct {
 
 	withheld     map[stream.ID]*contract.Opened // recovered copies that may be outdated
 	verification verification
+	keepsStrays  bool
 
 	// RecoveryApplied is set once all recovered logs are assigned. From then on, the checkpoint files are rewritten.
 	RecoveryApplied bool
-	// KeepsStrays is set if the metadata may be older than the logs, so that it cannot prove a reassignment.
-	KeepsStrays bool
 }
 
 // New returns an Assigner that uses the given components.
@@ -279,6 +278,10 @@ func (a *Assigner) FinishRecovery() {
 	a.follower.BeginReports()
 }
 
+// KeepStrays is called before FinishRecovery if the metadata may be older than the logs. It then does not prove that a
+// partition has moved away, so no recovered log is deleted for that reason.
+func (a *Assigner) KeepStrays() { a.keepsStrays = true }
+
 // TopicRemoved remembers a deleted topic until its partitions are removed. The logs of all other unknown topics are
 // kept.
 func (a *Assigner) TopicRemoved(id record.UUID) {
@@ -318,7 +321,7 @@ func (a *Assigner) dropStrays() {
 func (a *Assigner) movedAway(id stream.ID, o *contract.Opened) bool {
 	p := partitionOf(a.Committed, id)
 	epochs := stream.NewEpochs(o.Epochs)
-	return !a.KeepsStrays && p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
+	return !a.keepsStrays && p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
 }
 
 // dropDirectory deletes a partition that is not in the metadata, but only if a record deleted its topic. Otherwise the
