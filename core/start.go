@@ -91,7 +91,7 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	if !c.assignment.RecoveryApplied {
-		if c.DeletionsPaused || c.metadata.Lost() {
+		if c.DeletionsPaused || c.metadata.OlderThanDirectories() {
 			c.assignment.KeepStrays()
 		}
 		c.assignment.FinishRecovery()

@@ -32,6 +32,7 @@ type staleness struct {
 	wroteFirstRecord  bool           // this process has written the first record of the log
 	hadPeers          bool           // its voter set has had another voter
 	logWasLonger      bool           // another log directory shows that the log once went further
+	formerEnd         record.Offset  // how far it went, if logWasLonger
 	noHistory         bool           // the metadata directory listed no incarnations at the start
 	registered        []record.UUID  // incarnations of this controller that its log has registered
 	lineage           lineage
@@ -76,7 +77,7 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	s.committed = l.logdir.BootHistories(b.Dirs, end)
 	l.logdir.SetLossAccepted(s.keepsOwnMetadata || l.logdir.LossAccepted() && end > 0)
 	if s.logWasLonger = s.committed > end; s.logWasLonger {
-		s.committed = 0
+		s.formerEnd, s.committed = s.committed, 0
 	}
 	s.committed = max(s.committed, b.Metadata.Committed)
 	if s.acceptsLoss && (conflict == evidence.Forked || conflict == evidence.Behind) {
@@ -133,6 +134,10 @@ func (l *Log) ConflictStored(version uint64) {
 
 // Lost reports whether this node's log directories were written under newer metadata than it started with.
 func (l *Log) Lost() bool { return l.stale.logWasLonger }
+
+// OlderThanDirectories reports whether the committed metadata still ends before an offset that this node's log
+// directories have recorded. After the node has registered, that proves that the cluster has lost metadata.
+func (l *Log) OlderThanDirectories() bool { return l.committedEnd() < l.stale.formerEnd }
 
 // Diverged reports whether this node must not talk to the active controller: their logs conflict.
 func (l *Log) Diverged() bool {
