@@ -69,14 +69,15 @@ func run(ctx context.Context, binary, dir string, kills, rate int, f figures) (b
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s", err, t.said())
 	}
+	there, err := t.count(ctx)
+	if err != nil {
+		return false, err
+	}
+	t.cluster.End() // a running node can delete a file between the listing and the read, and dump then fails
 	for _, m := range t.cluster.Nodes {
 		if err := t.fences(ctx, filepath.Join(m.Place.Data, "__cluster_metadata-0")); err != nil {
 			return false, fmt.Errorf("%s: %w", m.Name, err)
 		}
-	}
-	there, err := t.count(ctx)
-	if err != nil {
-		return false, err
 	}
 	return t.figures.print(os.Stdout, sent, failed, there), nil
 }

@@ -130,9 +130,9 @@ func (t *trial) commit(ctx context.Context, victim *brokers.Member, killed time.
 
 // fences adds how many changes of partitions stand in one batch with each fence of a broker in a metadata log.
 func (t *trial) fences(ctx context.Context, dir string) error {
-	out, err := exec.CommandContext(ctx, t.binary, "dump", "--records", dir).Output()
+	out, err := exec.CommandContext(ctx, t.binary, "dump", "--records", dir).CombinedOutput()
 	if err != nil {
-		return err
+		return fmt.Errorf("dump: %w: %s", err, out[max(len(out)-2000, 0):])
 	}
 	changes := 0
 	for line := range strings.Lines(string(out)) {
