@@ -218,11 +218,20 @@ func (x transaction) send(topic, words string) transaction {
 func (x transaction) commit() { x.c.check(x.txn.Commit(x.c.t.Context())) }
 func (x transaction) abort()  { x.c.check(x.txn.Abort(x.c.t.Context())) }
 
-// values returns the committed values of a topic's first partition.
+// values returns the committed values of a topic's first partition. It reads again if the mirror advances the log start
+// offset between the command's offset lookup and its fetch.
 func (c *cluster) values(topic string) string {
 	c.t.Helper()
-	return strings.Join(strings.Fields(c.run("consume "+topic+" --partition 0 --from earliest -X "+
-		"isolation.level=read_committed")), " ")
+	line := "consume " + topic + " --partition 0 --from earliest -X isolation.level=read_committed"
+	for attempt := 1; ; attempt++ {
+		code, stdout, stderr := c.try(line, "")
+		if code == 0 {
+			return strings.Join(strings.Fields(stdout), " ")
+		}
+		if attempt == 5 || !strings.Contains(stderr, "OFFSET_OUT_OF_RANGE") {
+			c.t.Fatalf("%s: exit code %d\n%s%s", line, code, stdout, stderr)
+		}
+	}
 }
 
 func (c *cluster) awaitValues(topic, want string) {
