@@ -88,6 +88,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40040455, "a restore reads many chunks without records from a store that often fails"},
 		{scenario.Operator, 41042606, "an unclean election chooses between logs that have followed different leaders"},
 		{scenario.Operator, 41040225, "a replica moves away while its broker's metadata directory is restored"},
+		{scenario.Tier, 64, "retention expires an object while the first retained offsets are lost"},
 		{scenario.Mirror, 50005639, "only a broker that does not know the mirror's topics yet responds to a round"},
 		{scenario.Mirror, 50002498, "the source deletes the offsets at which it has diverged from the mirror"},
 		{scenario.Mirror, 51005726, "the source recreates a topic while a round confirms its group's offset"},

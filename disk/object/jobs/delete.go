@@ -83,12 +83,24 @@ func (t *task) mustKeepObject(name object.Name) (bool, error) {
 		entry, err = index.Find(t.ctx, offset)
 	}
 	if index != nil && t.job.Pointer.Tiered && index.Intact(object.Range{From: offset, To: offset + 1}) != nil {
-		return true, nil
+		return t.mayContain(name, offset)
 	}
 	if object.IsMissing(err) {
 		return false, nil
 	}
 	return err == nil && entry.Name() == name, err
+}
+
+// mayContain reports whether a segment object that begins at or below an offset may reach that offset.
+func (t *task) mayContain(name object.Name, offset record.Offset) (bool, error) {
+	if record.Offset(name.Number) == offset {
+		return true, nil
+	}
+	o, err := object.Probe[object.Footer](t.ctx, t.bucket, t.partition.Key(name))
+	if err != nil {
+		return true, ignoreUnreadable(err)
+	}
+	return o.Footer.End > offset, nil
 }
 
 // pendingDeletions returns the objects that a manifest and its predecessors have superseded, newest first. Each old
