@@ -197,6 +197,7 @@ func TestOffsetsOfTruncatedRecordsAreLowered(t *testing.T) {
 		{"a truncated record", committedOffset{offset: 21, epoch: 2}, true},
 		{"the last record that was kept", committedOffset{offset: 20, epoch: 2}, false},
 		{"a record that was copied after the rejoin", committedOffset{offset: 21, epoch: 3}, false},
+		{"an offset beyond the log", committedOffset{offset: 51, epoch: 3}, true},
 	} {
 		for name, procedure := range map[string]func(*Session) error{
 			"round": func(s *Session) error { return new(Rounds).copyOffsets(s, v, wanted) },
@@ -217,7 +218,8 @@ func TestOffsetsOfTruncatedRecordsAreLowered(t *testing.T) {
 					Partitions: []kmsg.OffsetFetchResponseTopicPartition{
 						{Offset: int64(stored.offset), LeaderEpoch: int32(stored.epoch)}}}}}, nil
 			})
-			if err != nil || committed != c.lowered {
+			// Only a promotion knows the final log end. During a round, a consumer may have read further.
+			if want := c.lowered && (name == "promotion" || c.local.offset <= 50); err != nil || committed != want {
 				t.Errorf("%s, %s: committed is %t, error %v", name, c.name, committed, err)
 			}
 		}
