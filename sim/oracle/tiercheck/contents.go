@@ -81,6 +81,9 @@ func packOf(key string) string {
 	return key[:strings.LastIndexByte(key, '-')] + ".pack"
 }
 
+// isPack reports whether a key names a pack or a part of one.
+func isPack(key string) bool { return strings.HasSuffix(packOf(key), ".pack") }
+
 func (o *Objects) batchesInPack(bucket *object.Bucket, key string) (list []batchID, hasParts bool) {
 	index := packOf(key)
 	x, err := object.Probe[object.Pack](context.Background(), bucket, index)

@@ -32,6 +32,15 @@ func NewLastCopyChecker(o *Objects, disks func() []*oracle.Disk) *LastCopyChecke
 	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks}
 }
 
+// DeletedBelow returns the offset below which retention or DeleteRecords may have removed the records of a partition.
+func (c *Checker) DeletedBelow(id stream.ID) record.Offset {
+	start := c.Image.TierPointer(id.Topic, id.Partition).LogStart
+	if l := c.byID[id]; l != nil {
+		start = max(start, l.Start, l.formerStart, l.Asked)
+	}
+	return start
+}
+
 // retainedBatches returns the committed batches whose records must still exist. It omits the batches that were removed
 // by retention, DeleteRecords, compaction, an aborted transaction, the disabling of tiered storage or the deletion of
 // the topic. Oracle O2 checks the log start offset.
@@ -39,7 +48,7 @@ func (o *Objects) retainedBatches(l *Log) (list []*batch) {
 	if _, exists := o.Image.TopicByID(l.ID.Topic); !exists || l.Untiered {
 		return nil
 	}
-	start := max(l.Start, l.formerStart, l.Asked, o.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart)
+	start := o.DeletedBelow(l.ID)
 	var latest []Record
 	if l.compacted {
 		latest = LastValues(l.Visible(0, l.End))

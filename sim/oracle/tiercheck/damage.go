@@ -15,7 +15,7 @@ type damage struct {
 	key          string
 	batches      []batchID       // the batches that the object contained
 	readers      []record.NodeID // the nodes that had read the object before the damage
-	removed      bool            // it was removed
+	shortened    bool            // it was removed or truncated
 	footerIntact bool            // only a download of the object's batches reveals the damage
 }
 
@@ -48,6 +48,10 @@ func (o *Objects) DamageRandomObject(choose func(n int) int) {
 	if strings.HasPrefix(keys[0], o.Root().PointsKey()) {
 		keys = keys[choose(len(keys)):]
 	}
+	needed := slices.DeleteFunc(o.store.Keys(), func(key string) bool { return !o.newestPacks[key] })
+	if isPack(keys[0]) && len(needed) > 0 {
+		keys = needed
+	}
 	key := keys[choose(len(keys))]
 	data, _ := o.store.Bytes(key)
 	if len(data) == 0 { // an earlier fault has truncated it
@@ -69,7 +73,8 @@ func (o *Objects) DamageRandomObject(choose func(n int) int) {
 
 // replace overwrites an object with data, or removes it if data is nil.
 func (o *Objects) replace(key string, data []byte, silent bool) {
-	d := damage{key, o.batchesIn(o.store, key), o.readers[key], data == nil, silent}
+	before, _ := o.store.Bytes(key)
+	d := damage{key, o.batchesIn(o.store, key), o.readers[key], data == nil || len(data) < len(before), silent}
 	if id, _, ok := o.Root().ParseKey(key); ok && o.byID[id] != nil && len(d.batches) > 0 {
 		o.byID[id].lost = append(o.byID[id].lost, lostRange{d.batches[0].base, d.batches[len(d.batches)-1].next})
 	}

@@ -24,6 +24,8 @@ type Objects struct {
 	readers map[string][]record.NodeID // the nodes that have read each key
 	decoded map[string]decodedObject   // the decoded batches of each key
 	inPacks map[int64]packedRanges     // the offsets in the packs of each unexpired restore point
+	// newestPacks holds the keys of the packs and pack parts that a restore of the newest restore point reads.
+	newestPacks map[string]bool
 	// requiredCache caches the objects that each manifest requires, by the manifest's key.
 	requiredCache map[string][]requiredObject
 }

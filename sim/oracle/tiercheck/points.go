@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"odradek/clientlib/restore/plan"
 	"odradek/core/image"
@@ -147,22 +146,37 @@ func (p *Points) CheckRestorable() {
 }
 
 // checkReadError checks the error from reading a restore point that has just been stored. An injected fault may have
-// damaged one of its objects, but a complete restore point must not refer to a pack that was already missing when it
-// began.
+// damaged one of its objects, but a complete restore point must not refer to a pack that was already missing or
+// truncated when it began.
 func (p *Points) checkReadError(x *Point, err error) {
 	var m *object.Missing
 	if x.Records = nil; !p.Removed() || !errors.As(err, &m) {
 		p.run.Broken("B1", fmt.Sprintf("point %d cannot be restored: %v", x.Number, err))
 		return
 	}
-	if !x.Partial && errors.Is(err, object.ErrNotFound) && strings.HasSuffix(packOf(m.Key), ".pack") &&
-		slices.ContainsFunc(p.damages[:p.atStart.damages], func(d damage) bool { return d.key == m.Key && d.removed }) {
+	shortened := func(d damage) bool { return d.key == m.Key && d.shortened }
+	if !x.Partial && isPack(m.Key) && slices.ContainsFunc(p.damages[:p.atStart.damages], shortened) {
 		p.run.Broken("B3", fmt.Sprintf("point %d was stored as complete, but %v", x.Number, err))
 	}
 }
 
+// packRecorder is a store that records which packs and pack parts are read from it.
+type packRecorder struct {
+	object.Store
+	keys map[string]bool
+}
+
+func (r packRecorder) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
+	if isPack(key) {
+		r.keys[key] = true
+	}
+	return r.Store.Get(ctx, key, offset, length, dst)
+}
+
 func (p *Points) checkPoint(x *Point) {
-	point, err := p.Open(x.Number)
+	p.newestPacks = map[string]bool{}
+	repository := points.New(packRecorder{p.store, p.newestPacks}, p.prefix, p.bucket.Keys)
+	point, err := repository.Open(context.Background(), p.Root().Store, x.Number)
 	var restorePlan *plan.Plan
 	if err == nil {
 		p.inPacks[x.Number] = packedRanges{}

@@ -12,6 +12,7 @@ import (
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/objectstore"
+	"odradek/sim/oracle/tiercheck"
 	"odradek/sim/scenario"
 )
 
@@ -192,19 +193,11 @@ func (r *run) runFinalChecks(s *script) {
 
 // surviveOutage verifies that an outage of the store delays only the consumers that read tiered data (oracle O5).
 func (r *run) surviveOutage(s *script) {
-	outage := scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging)
+	r.store.Condition = scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging)
 	l := r.anyLog(s, eventsTopic)
-	// After a broker's restore, the partition may be offline until the operator elects a leader.
-	if slices.ContainsFunc(r.w.Nodes, func(n *cluster.Node) bool { return slices.Contains(n.Outdated, l.ID) }) {
-		s.Insist(func() bool {
-			_, ok := r.produce(s, l)
-			return ok
-		})
-	}
-	r.store.Condition = outage
 	for range 4 {
 		var next record.Offset
-		if !s.Within(3*second, func() (ok bool) {
+		if !r.withinOfElection(s, l, 3*second, func() (ok bool) {
 			if next, ok = r.produce(s, l); !ok {
 				return false
 			}
@@ -219,6 +212,21 @@ func (r *run) surviveOutage(s *script) {
 		r.stuck("O5", "%s-%d: DeleteRecords does not succeed while the store is down", l.Topic, l.ID.Partition)
 	}
 	r.store.Condition = objectstore.Healthy
+}
+
+// withinOfElection is like Within, but the time does not run while the partition is offline after a restore. It then
+// begins with the operator's election.
+func (r *run) withinOfElection(s *script, l *tiercheck.Log, limit cluster.Time, attempt func() bool) (ok bool) {
+	deadline := r.w.Now + limit
+	s.Insist(func() bool {
+		if t, exists := r.check.Image.TopicByID(l.ID.Topic); exists &&
+			r.w.AwaitsOperator(cluster.PlaceOf(t, l.ID.Partition)) {
+			deadline = r.w.Now + limit
+		}
+		ok = attempt()
+		return ok || r.w.Now > deadline
+	})
+	return ok
 }
 
 // awaitUploadsAndCleanup waits until everything is uploaded, and until audits and deletions have left no orphaned

@@ -3,7 +3,6 @@ package tiered
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -38,43 +37,10 @@ func (r *run) takeSnapshot(s *script) {
 	s.w.Note(s.name, "operator: a snapshot of all disks is taken")
 }
 
-// acceptDataLossFlags is a cluster.Membership that starts each node of a static quorum with --accept-data-loss.
-type acceptDataLossFlags struct{}
-
-func (acceptDataLossFlags) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
-	return []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
-}
-
-func (acceptDataLossFlags) Start(*cluster.Node) contract.QuorumStart {
-	return contract.QuorumStart{AcceptsLoss: true}
-}
-func (acceptDataLossFlags) Swaps(*cluster.Node) bool { return false }
-
 func (c *secondCluster) install(n *cluster.Node, disk memory.Backup) {
 	c.Cluster = c.source.w.Cluster // a node that was copied before its first start still needs its CLUSTER_ID
 	if err := n.Disk.Restore("", disk); err != nil {
 		panic("invariant: " + err.Error())
-	}
-}
-
-// restoreDisks gives all nodes their snapshots, or only a majority of the controllers. In that case the other nodes
-// keep their present disks, and start with --discard-metadata.
-func (c *secondCluster) restoreDisks(all bool) {
-	current, majority := c.source.snapshotDisks(), c.Voters()[:len(c.Voters())/2+1]
-	for i, n := range c.Nodes {
-		if all || slices.Contains(majority, n) {
-			c.install(n, c.source.snapshot[i])
-			continue
-		}
-		c.install(n, current[i])
-		dir := segment.OpenDir(n.Disk.Mount(), contract.MetadataDir)
-		_, err := dir.DiscardMetadata()
-		conflict := contract.Store{Slot: contract.ConflictSlot, Bytes: evidence.Discarded.File("")}
-		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
-			panic("invariant: " + err.Error())
-		}
-		c.Membership = acceptDataLossFlags{}
-		c.source.w.Reach(mark.TierMetadataRestored)
 	}
 }
 
@@ -83,6 +49,28 @@ type rolledBackCluster struct {
 	*secondCluster
 	image    *image.Image // the newest metadata that it has committed
 	appended map[stream.ID]int64
+	flags    recoveryFlags
+}
+
+// restoreDisks gives all nodes their snapshots, or only a majority of the controllers. In that case the other nodes
+// keep their present disks, and start with --discard-metadata.
+func (b *rolledBackCluster) restoreDisks(all bool) {
+	current, majority := b.source.snapshotDisks(), b.Voters()[:len(b.Voters())/2+1]
+	for i, n := range b.Nodes {
+		if all || slices.Contains(majority, n) {
+			b.install(n, b.source.snapshot[i])
+			continue
+		}
+		b.install(n, current[i])
+		dir := segment.OpenDir(n.Disk.Mount(), contract.MetadataDir)
+		_, err := dir.DiscardMetadata()
+		conflict := contract.Store{Slot: contract.ConflictSlot, Bytes: evidence.Discarded.File("")}
+		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
+			panic("invariant: " + err.Error())
+		}
+		b.Membership = &b.flags
+		b.source.w.Reach(mark.TierMetadataRestored)
+	}
 }
 
 // rollBack stops the cluster, and continues with the earlier disk snapshot on a copy of the store. The store then has
@@ -92,7 +80,7 @@ func (r *run) rollBack() {
 	objects := r.copyOfStore()
 	b := &rolledBackCluster{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now),
 		image:    image.Empty(),
-		appended: map[stream.ID]int64{}}
+		appended: map[stream.ID]int64{}, flags: recoveryFlags{paused: map[*cluster.Node]bool{}}}
 	defer b.Close()
 	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
 	history := tiercheck.RestoredCluster{Now: func() record.UnixMillis { return trueTime(b.World) },
@@ -112,10 +100,11 @@ func (r *run) rollBack() {
 	b.run(b.operate)
 }
 
-func (b *rolledBackCluster) observe(_ *cluster.Node, fx *contract.Effects) {
+func (b *rolledBackCluster) observe(n *cluster.Node, fx *contract.Effects) {
 	if img := fx.Publish; img != nil && img.Offset() > b.image.Offset() {
 		b.image = img
 	}
+	b.checkPause(n, fx)
 	for i := range fx.Disk {
 		if op := &fx.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied {
 			b.appended[op.Stream] += int64(op.Batch.Size)
@@ -135,6 +124,7 @@ func (b *rolledBackCluster) operate(s *script) {
 	}
 	s.SleepUpTo(2 * second)
 	s.claim(tiermsg.Options{KeepLogEnd: s.OneIn(4)})
+	b.flags.remove(s)
 	for range 2 {
 		b.electLeaders(s)
 		s.verify(s.OneIn(2), func(resp *tiermsg.ManageTierResponse) {
