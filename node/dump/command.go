@@ -138,6 +138,10 @@ func run(f *flags, args []string, out, said io.Writer) error {
 		if errors.Is(err, errStop) {
 			err = nil // it was reported
 		}
+		if _, statErr := os.Lstat(j.path); errors.Is(err, fs.ErrNotExist) && errors.Is(statErr, fs.ErrNotExist) &&
+			!slices.Contains(args, j.path) {
+			err = nil // a running node has deleted the file since its directory was listed
+		}
 		if err != nil {
 			j.problem(-1, "%v", err)
 		}
