@@ -28,14 +28,15 @@ func TestEveryByteFlipped(t *testing.T) {
 	}{{"closed, below the recovery point", 0, true, false}, {"closed, read whole", 0, false, false},
 		{"last, below the recovery point", 2 * batches, true, true}, {"last, read whole", 2 * batches, false, false}} {
 		flips, corrupt, cut := 0, 0, 0
-		for at := int64(0); ; at += int64(step) {
-			disk, logged := twoSegments(t, batches, c.point)
-			data, err := disk.Data("orders-0/" + formats.LogName(c.segment))
-			check(t, err)
-			if at >= int64(len(data)) {
-				break
-			}
-			disk.Crash()
+		original, logged := twoSegments(t, batches, c.point)
+		data, err := original.Data("orders-0/" + formats.LogName(c.segment))
+		check(t, err)
+		original.Crash()
+		intact, err := original.Backup("")
+		check(t, err)
+		for at := int64(0); at < int64(len(data)); at += int64(step) {
+			disk := memory.New()
+			check(t, disk.Restore("", intact))
 			check(t, disk.Flip("orders-0/"+formats.LogName(c.segment), at, int(at%8)))
 			d := openDir(disk.Mount())
 			all, err := recoverAll(d)

@@ -22,7 +22,7 @@ var longCodeRows = []Check{
 		Command: goTest + "./disk/segment -run TestEveryCrashSubset -thorough 100000",
 		Tests:   []string{"TestEveryCrashSubset"}},
 	{Name: "byte-flips", Features: features("corruption"), Load: Computes, Takes: 5 * minute,
-		Command: goTest + "./disk/segment -run TestEveryByteFlipped -thorough 100000",
+		Command: "GOGC=1600 " + goTest + "./disk/segment -run TestEveryByteFlipped -thorough 100000",
 		Tests:   []string{"TestEveryByteFlipped"}},
 	{Name: "seeded-hosts", Features: features("concurrency"), Load: Computes, Takes: 5 * minute,
 		Command: goTest + "./disk/store ./net/tcp ./node/runtime -run TestSeeded -seeds 0-1999",
