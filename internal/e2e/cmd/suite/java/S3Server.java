@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.TreeSet;
 
 /** A loopback endpoint with the S3 requests that tiering needs: put, get, list and delete. It ignores signatures. */
 final class S3Server implements AutoCloseable {
@@ -109,16 +110,22 @@ final class S3Server implements AutoCloseable {
             String[] pair = parameter.split("=", 2);
             query.put(pair[0], pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8));
         }
-        if (!query.getOrDefault("delimiter", "").isEmpty()) {
-            fail(exchange, 501, "NotImplemented");
-            return;
-        }
+        String prefix = query.getOrDefault("prefix", "");
+        String delimiter = query.getOrDefault("delimiter", "");
+        var folders = new TreeSet<String>();
         var xml = new StringBuilder("<ListBucketResult><Name>" + BUCKET + "</Name><IsTruncated>false</IsTruncated>");
         objects.tailMap(query.getOrDefault("start-after", ""), false).forEach((key, object) -> {
-            if (key.startsWith(query.getOrDefault("prefix", ""))) {
+            if (!key.startsWith(prefix)) {
+                return;
+            }
+            int folderEnd = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
+            if (folderEnd >= 0) {
+                folders.add(key.substring(0, folderEnd + delimiter.length()));
+            } else {
                 xml.append("<Contents><Key>" + key + "</Key><Size>" + object.length + "</Size></Contents>");
             }
         });
+        folders.forEach(folder -> xml.append("<CommonPrefixes><Prefix>" + folder + "</Prefix></CommonPrefixes>"));
         respond(exchange, 200, (xml + "</ListBucketResult>").getBytes(UTF_8));
     }
 
