@@ -20,6 +20,10 @@ func TestLocalRetentionIgnoresFutureTimestamps(t *testing.T) {
 	} {
 		l := NewLog(ID{}, 0, 0, 0, 0, nil, nil)
 		l.Append(&record.Batch{Count: 1, Size: 100, MaxTimestamp: c.timestamp}, 0, RollLimits{Bytes: 300}, written)
+		if active := l.Expired(Retention{Ms: limit, Bytes: -1, Local: true}, c.now, 1) == 1; active != c.total {
+			t.Errorf("%+v: local retention closes the active segment: %t", c, active)
+		}
+		l.Rest(written, IndexLimits{})
 		local := l.Expired(Retention{Ms: limit, Bytes: -1, Local: true}, c.now, 1) == 1
 		total := l.Expired(Retention{Ms: limit, Bytes: -1}, c.now, 1) == 1
 		if local != c.local || total != c.total {

@@ -6,8 +6,8 @@ import "odradek/core/record"
 type Retention struct {
 	Ms    int64
 	Bytes int64
-	// Local is set for the local retention of a tiered log. A segment's age then counts from its last write at the
-	// latest, so that a timestamp in the future does not keep uploaded segments on the disk (KAFKA-20609).
+	// Local is set for the local retention of a tiered log. A closed segment's age then counts from its last write
+	// at the latest, so that a timestamp in the future does not keep uploaded segments on the disk (KAFKA-20609).
 	Local bool
 }
 
@@ -26,7 +26,7 @@ func (l *Log) Expired(r Retention, now record.UnixMillis, committed record.Offse
 			next = l.segments[i+1].Base
 		}
 		byTime := r.Ms >= 0 && s.dated() && int64(now)-int64(s.youngest()) > r.Ms
-		byTime = byTime || r.Local && r.Ms >= 0 && s.Touched > 0 && int64(now)-int64(s.Touched) > r.Ms
+		byTime = byTime || r.Local && !active && r.Ms >= 0 && s.Touched > 0 && int64(now)-int64(s.Touched) > r.Ms
 		bySize := r.Bytes >= 0 && total-int64(s.Size) >= r.Bytes
 		if next > committed || !(byTime || bySize || !active && next <= l.Start) || active && s.Size == 0 {
 			break
