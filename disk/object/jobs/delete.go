@@ -82,8 +82,10 @@ func (t *task) mustKeepObject(name object.Name) (bool, error) {
 	if err == nil {
 		entry, err = index.Find(t.ctx, offset)
 	}
-	if index != nil && t.job.Pointer.Tiered && index.Intact(object.Range{From: offset, To: offset + 1}) != nil {
-		return t.mayContain(name, offset)
+	if index != nil && t.job.Pointer.Tiered && index.Intact(object.Range{From: offset, To: t.job.Pointer.End}) != nil {
+		if keep, err := t.mayContainLost(index, name, offset); keep || err != nil {
+			return keep, err
+		}
 	}
 	if object.IsMissing(err) {
 		return false, nil
@@ -91,16 +93,14 @@ func (t *task) mustKeepObject(name object.Name) (bool, error) {
 	return err == nil && entry.Name() == name, err
 }
 
-// mayContain reports whether a segment object that begins at or below an offset may reach that offset.
-func (t *task) mayContain(name object.Name, offset record.Offset) (bool, error) {
-	if record.Offset(name.Number) == offset {
-		return true, nil
-	}
+// mayContainLost reports whether a segment object may contain lost offsets from an offset on.
+func (t *task) mayContainLost(index *object.Index, name object.Name, from record.Offset) (bool, error) {
+	end := from + 1
 	o, err := object.Probe[object.Footer](t.ctx, t.bucket, t.partition.Key(name))
-	if err != nil {
-		return true, ignoreUnreadable(err)
+	if err == nil {
+		end = o.Footer.End
 	}
-	return o.Footer.End > offset, nil
+	return end > from && index.Intact(object.Range{From: from, To: end}) != nil, ignoreUnreadable(err)
 }
 
 // pendingDeletions returns the objects that a manifest and its predecessors have superseded, newest first. Each old
