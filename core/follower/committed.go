@@ -8,7 +8,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -96,16 +95,13 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	return true
 }
 
-// truncatedCopyBytes bounds the copy that one truncation keeps.
-const truncatedCopyBytes = 64 << 20
-
 // copyDiverged logs a truncation, and returns how many bytes of the removed records the disk may keep. After a crash, a
 // follower does not know which of its last records were committed.
 func (f *Follower) copyDiverged(rep *replica.Replica, removed contract.OffsetRange) (limit int64) {
 	if removed.From >= removed.To {
 		return 0
 	}
-	limit = max(min(truncatedCopyBytes, f.logdir.Dirs[rep.Dir].Free-logdir.ScarceSpace), 0)
+	limit = f.logdir.Dirs[rep.Dir].CopyLimit()
 	f.Note(contract.NoteLogDiverged, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", removed.From), env.Number("offsets", removed.To-removed.From),
 		env.Number("leader", rep.Assigned().Leader), env.Number("copyLimit", limit))

@@ -63,3 +63,9 @@ func (l *Dirs) TakeFullChanged() bool {
 // DiskReserve is the free space in bytes below which a leader rejects records from producers.
 // reserve.go lists the writes that may use the rest.
 const DiskReserve = 16 << 20
+
+// truncatedCopyBytes bounds the copy that one truncation keeps.
+const truncatedCopyBytes = 64 << 20
+
+// CopyLimit returns how many bytes of the batches that a truncation removes may be kept in this directory.
+func (d *DirState) CopyLimit() int64 { return max(min(truncatedCopyBytes, d.Free-ScarceSpace), 0) }

@@ -169,11 +169,19 @@ func (l *Log) truncate(to record.Offset) {
 	if n < l.Applied || n == l.Applied && l.appliedRecords > 0 {
 		panic(fmt.Sprintf("invariant: metadata log truncated to offset %d, but later records are already applied", to))
 	}
+	var copyLimit int64
+	if n < len(l.Tail) { // After a crash, this node does not know which of its last records were committed.
+		copyLimit = l.logdir.Dirs[contract.MetadataDir].CopyLimit()
+		l.Note(contract.NoteLogDiverged, env.Text("topic", stream.MetadataName), env.Number("partition", 0),
+			env.Number("from", to), env.Number("offsets", l.Tail[len(l.Tail)-1].end-to),
+			env.Number("leader", l.Quorum.LeaderID()), env.Number("copyLimit", copyLimit))
+	}
 	l.Tail = l.Tail[:n]
 	// Otherwise, nothing is left of the log that this process began.
 	l.stale.wroteFirstRecord = l.stale.wroteFirstRecord && to > 0
 	g := l.Quorum.NewGeneration()
-	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to})
+	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to,
+		CopyFrom: to, CopyBytes: copyLimit})
 }
 
 // recoveredLog returns the log as recovery found it, durable up to the given offset. The log starts after the first
