@@ -206,6 +206,13 @@ func (l *Log) knownFromOtherQuorum(p *evidence.Position) bool {
 	return l.Quorum.Alone() && p.OtherVoters && p.Directory != l.fingerprint() && l.namesUnknownIncarnation(p)
 }
 
+// registeredBefore reports whether this log has a registration of a broker below an offset. If the broker has committed
+// that offset, it has been a member of this cluster.
+func (l *Log) registeredBefore(broker record.NodeID, end record.Offset) bool {
+	b, ok := l.Committed.Broker(broker)
+	return ok && record.Offset(b.Epoch) < end
+}
+
 // removesCommitted reports whether a truncation would remove a committed record. After a crash, a node may not know any
 // high watermark. A controller writes metadata records only after a commit, so they prove that offset 0 is committed.
 func (l *Log) removesCommitted(to record.Offset) bool {
@@ -254,7 +261,8 @@ func (l *Log) checkPeerConflict(peer record.NodeID, epoch record.Epoch, p *evide
 			l.stopForked(peer, p.Last)
 		}
 		return true
-	case s.lineage.hasUnknownOrigin() && l.knownFromOtherQuorum(p) && !l.lacksPoint(p.Committed):
+	case s.lineage.hasUnknownOrigin() && l.knownFromOtherQuorum(p) && !l.lacksPoint(p.Committed) &&
+		!l.registeredBefore(peer, p.Committed.End):
 		// Nothing shows which log is the original, so this node keeps running. The peer must not continue its own log
 		// with this one.
 		l.reportConflict(peer, p.Last)
