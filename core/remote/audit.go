@@ -239,7 +239,7 @@ func (h *Host) verifying(p *partitionState) bool {
 	}
 	lead := &p.lead
 	return lead.audit || lead.repaired || lead.dryRunRequest != nil || lead.deleteUnknown || lead.scrub.urgent ||
-		h.needsReview(p) || h.replacesDamaged(p)
+		h.needsReview(p) || h.replacesDamaged(p) || p.rep.Tiering.On && !p.rep.Pointer.Tiered && p.rep.Pointer.InUse()
 }
 
 // describeFindings reports the latest dry run if compared is true, and otherwise the latest audit.

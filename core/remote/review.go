@@ -63,8 +63,15 @@ func (h *Host) nextWithoutStore(p *partitionState) (next tier.Pointer, ok bool) 
 		return next, false
 	case p.lead.diverged, !pointer.InUse() && (tiered || pointer.Sequence == 0 && rep.Stored()):
 		return h.emptyPointer(p, tiered), true
+	case tiered && !pointer.Tiered && (h.needsReview(p) || !h.mayModifyStore(p, false)):
+		// Tiering drops the backup objects below the local log start. If the metadata was restored, they may be the
+		// only copy of records that were already tiered, so ownership and the review come first.
+		return next, false
 	case tiered != pointer.Tiered:
 		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.requestedStart))
+		if tiered && pointer.Unknown > 0 { // the last review could not adopt objects for a topic that was not tiered
+			next.Review, p.lead.reviewed = 0, 0
+		}
 		// Without a manifest, this is the partition's last use of the store. An upload may have left objects.
 		next.Tiered, next.Leftovers = tiered, !tiered && !rep.Stored() && next.Manifest == tier.Name{}
 		return next, true
