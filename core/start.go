@@ -91,7 +91,7 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	if !c.assignment.RecoveryApplied {
-		if c.DeletionsPaused || c.metadata.OlderThanDirectories() {
+		if c.LostMetadata = c.LostMetadata || c.metadata.OlderThanDirectories(); c.DeletionsPaused() {
 			c.assignment.KeepStrays()
 		}
 		c.assignment.FinishRecovery()

@@ -14,6 +14,7 @@ type Trouble struct {
 	Diverged bool // the active controller lacks metadata that this node has committed
 	NoVote   bool // this controller is expected to be a voter, but cannot vote yet
 	Keeps    bool // a replica has rejected a truncation of committed records
+	Paused   bool // this broker applies neither retention nor compaction
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.
@@ -24,7 +25,7 @@ func (c *Core) Trouble() Trouble {
 	t.NoVote = c.metadata.OwesVote()
 	if c.Config.Broker && c.Stage == env.StageReady {
 		b, ok := c.Committed.Broker(c.Self)
-		t.Fenced = !ok || b.Fenced
+		t.Fenced, t.Paused = !ok || b.Fenced, c.DeletionsPaused()
 	}
 	for i := range c.logdir.Dirs {
 		t.Full = t.Full || c.logdir.Dirs[i].Full && !c.logdir.Dirs[i].Failed

@@ -33,9 +33,12 @@ type Upkeep struct {
 	Moving int // the unfinished moves between directories
 
 	Truncations evidence.Truncations
+	// DeletionsPaused is set while this broker applies neither retention nor compaction.
+	DeletionsPaused bool
 }
 
 // Upkeep returns the current counters. It must be called between Steps.
 func (c *Core) Upkeep() Upkeep {
-	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations()}
+	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations(),
+		c.Trouble().Paused}
 }

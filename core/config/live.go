@@ -15,8 +15,11 @@ var liveKeys = [...]string{
 	"errors.deadletterqueue.topic.name.prefix", PerIPOverrides, verificationKey, consumerAssignKey,
 	"group.streams.assignment.interval.ms",
 	tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey, tierFollowKey,
-	RegistryAssignedKey, RegistryRestoredKey,
+	RegistryAssignedKey, RegistryRestoredKey, DeletionPausedKey,
 }
+
+// DeletionPausedKey is the property that sets Live.DeletionPaused.
+const DeletionPausedKey = "log.deletion.paused"
 
 // PerIPOverrides is the property that sets Node.PerIP.
 const PerIPOverrides = "max.connections.per.ip.overrides"
@@ -52,6 +55,7 @@ type Live struct {
 	StreamsAssignMs      int32 // group.streams.assignment.interval.ms
 	DeadLetterPrefix     string
 	DeadLetterAutoCreate bool
+	DeletionPaused       bool // see env.Env.DeletionsPaused
 }
 
 func readLive(v *values) Live {
@@ -68,6 +72,7 @@ func readLive(v *values) Live {
 		StreamsAssignMs:      int32(v.long("group.streams.assignment.interval.ms")),
 		DeadLetterPrefix:     v.text("errors.deadletterqueue.topic.name.prefix"),
 		DeadLetterAutoCreate: v.flag("errors.deadletterqueue.auto.create.topics.enable"),
+		DeletionPaused:       v.flag(DeletionPausedKey),
 	}
 }
 

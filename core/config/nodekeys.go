@@ -299,6 +299,9 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "log.cleanup.policy", Type: List, Default: "delete", Valid: []string{"compact", "delete"},
 		Doc: "Default cleanup policy of topics: delete removes old segments by retention time or size, and compact " +
 			"keeps the latest record for each key."},
+	{Name: DeletionPausedKey, Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether retention and compaction are paused. A controller that starts with --accept-data-loss sets it " +
+			"for all brokers."},
 	{Name: "log.dir", Type: List, Default: "", Doc: "Directory that stores partitions if log.dirs is not set."},
 	{Name: "log.dirs", Type: List, Default: "",
 		Doc: "Comma-separated directories that store partitions, usually one for each disk. If empty, the node uses " +

@@ -31,7 +31,7 @@ type QuorumStart struct {
 	Standalone  bool   // with Founds, each bootstrap server is queried only once
 	Conflict    []byte // the contents of ConflictSlot, or nil
 	AcceptsLoss bool   // the operator lets the node vote, lead and truncate despite possible data loss
-	// PausesDeletions is set while the operator recovers from a loss of metadata. See env.Env.DeletionsPaused.
+	// PausesDeletions is set if a broker starts with --discard-metadata. See env.Env.LostMetadata.
 	PausesDeletions bool
 }
 

@@ -15,6 +15,8 @@ const (
 	NoteReplicaWithheld NoteKind = "replica-withheld"
 	// NoteTruncationRefused reports that a follower keeps committed records that its leader lacks.
 	NoteTruncationRefused NoteKind = "truncation-refused"
+	// NoteDeletionsPaused reports that a controller has paused retention and compaction on all brokers.
+	NoteDeletionsPaused NoteKind = "deletions-paused"
 	// NoteVoterBehind reports that a restored or wiped controller does not vote until it has caught up.
 	NoteVoterBehind NoteKind = "voter-behind"
 	// NoteMetadataConflict reports that two nodes have committed different metadata at the same offset.

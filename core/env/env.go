@@ -25,9 +25,9 @@ type Env struct {
 	Random      prng.Source
 
 	ValidatesSchemas bool // see contract.Boot
-	// DeletionsPaused is set if the metadata may be older than the logs. Its retention, cleanup policies and replica
-	// assignments may then be outdated, so this process deletes no records because of them.
-	DeletionsPaused bool
+	// LostMetadata is set if this broker has discarded its metadata, or has proof that the cluster's metadata is older
+	// than its logs.
+	LostMetadata bool
 
 	// These fields describe the current Step.
 	Now     contract.Now
@@ -109,6 +109,10 @@ func (e *Env) NewUUID() record.UUID {
 		}
 	}
 }
+
+// DeletionsPaused reports whether the metadata may be older than the logs. Its retention, cleanup policies, mirrors and
+// replica assignments may then be outdated, so this broker deletes no records because of them.
+func (e *Env) DeletionsPaused() bool { return e.LostMetadata || e.NodeConfig().DeletionPaused }
 
 // NodeConfig returns the node's configuration, including the dynamic configs in the committed metadata image.
 func (e *Env) NodeConfig() *config.Node {

@@ -28,8 +28,12 @@ func (s *Shard) TopicChanged(in *coordinator.In, id record.UUID, name string, ou
 
 // queueCleanupOfAllTopics checks all topics, because the previous leader may have failed before it removed the offsets
 // of a deleted topic. A lagging metadata image cannot cause valid offsets to be removed: the record that made this node
-// the leader is newer than every topic for which earlier leaders accepted commits.
+// the leader is newer than every topic for which earlier leaders accepted commits. That does not hold for restored
+// metadata, so the check is skipped while deletions are paused.
 func (s *Shard) queueCleanupOfAllTopics(in *coordinator.In, out *coordinator.Out) {
+	if in.Config != nil && in.Config.DeletionPaused {
+		return
+	}
 	names := make([]string, 0, len(s.topics))
 	for name := range s.topics { // any order: they are sorted below
 		names = append(names, name)

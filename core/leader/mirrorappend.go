@@ -160,7 +160,7 @@ func (l *Leader) appendGaps(rep *replica.Replica, next record.Offset, budget *in
 // followSourceStart deletes the committed records that the source has deleted.
 func (l *Leader) followSourceStart(rep *replica.Replica, start record.Offset) {
 	switch start = min(start, rep.ReadEnd()); {
-	case start <= rep.LogStart() || rep.Held:
+	case start <= rep.LogStart() || rep.Held || l.DeletionsPaused():
 	case rep.StartInTier:
 		l.remote.DeleteBelow(rep, start)
 	default:

@@ -104,10 +104,11 @@ func (h *Host) hasTombstone(topic record.UUID) bool {
 }
 
 // cleanUpIfDeleted is called for a removed replica that may have written objects which no committed pointer refers to.
-// A broker with outdated metadata can do that for any length of time after the topic's deletion.
+// A broker with outdated metadata can do that for any length of time after the topic's deletion. While deletions are
+// paused, the topic may instead be missing because the metadata is older than the store.
 func (h *Host) cleanUpIfDeleted(topic record.UUID) {
 	d := &h.deletions
-	if _, exists := h.Committed.TopicByID(topic); !exists && !slices.Contains(d.late, topic) {
+	if _, exists := h.Committed.TopicByID(topic); !exists && !slices.Contains(d.late, topic) && !h.DeletionsPaused() {
 		d.late, d.changed = append(d.late, topic), true
 	}
 }

@@ -23,7 +23,7 @@ func (h *Host) cutoff(p *partitionState) record.UnixMillis {
 func (h *Host) expiredLocally(p *partitionState) record.Offset {
 	rep, pointer := p.rep, &p.rep.Pointer
 	// Restored metadata may specify a shorter retention than the one that applied when the objects were stored.
-	if o := &h.owner; rep.Held || h.DeletionsPaused || o.conflict || !o.tried && !o.tenure.isFirstOwner {
+	if o := &h.owner; rep.Held || h.DeletionsPaused() || o.conflict || !o.tried && !o.tenure.isFirstOwner {
 		return 0
 	}
 	limits := rep.Retention
@@ -47,7 +47,7 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 		return job
 	case oldest == tier.Oldest{}:
 		return nil
-	case pointer.Tiered && !h.DeletionsPaused:
+	case pointer.Tiered && !h.DeletionsPaused():
 		// Only committed objects count, and each offset counts once (KAFKA-17062).
 		if rep.Retention.Bytes >= 0 {
 			job.Excess = max(pointer.Bytes+bytesAboveTier(rep)-rep.Retention.Bytes, 0)

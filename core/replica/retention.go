@@ -37,7 +37,7 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 // offset.
 func (l *Logs) deleteOldSegments(rep *Replica) {
 	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier ||
-		l.DeletionsPaused {
+		l.DeletionsPaused() {
 		return
 	}
 	start, rest, ok := rep.Expires(l.Now.Wall)

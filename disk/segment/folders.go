@@ -68,6 +68,9 @@ func (d *Dir) Folders() ([]Folder, error) {
 			if err := d.fs.Remove(name); err != nil {
 				return nil, err
 			}
+		} else if strings.HasSuffix(name, formats.StraySuffix) && strings.HasPrefix(name, stream.MetadataName+"-") {
+			d.recordUnused(name, "this directory holds a metadata log that --discard-metadata has set aside: keep it "+
+				"until the cluster has recovered")
 		} else if strings.HasSuffix(name, formats.StraySuffix) {
 			d.recordUnused(name,
 				"this stray directory holds a partition that is not in the cluster metadata: delete it if "+

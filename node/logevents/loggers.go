@@ -36,7 +36,7 @@ var byPrefix = []struct {
 	{loglevel.Controller, "fenced,registration-refused,topic-,partitions-created,unclean-election"},
 	{loglevel.Group, "group-,groups-,share-,streams-,dead-letters-"},
 	{loglevel.Network, "connection-"},
-	{loglevel.Quorum, "vote,left-quorum,stays-voter,snapshot-,metadata-conflict"},
+	{loglevel.Quorum, "vote,left-quorum,stays-voter,snapshot-,metadata-conflict,deletions-paused"},
 	{loglevel.Node, "ready,left,stopped,cannot-join,fault,not-taken-over"},
 	{loglevel.Replica, "replica-decision"},
 	{loglevel.Request, "request"},

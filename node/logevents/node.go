@@ -42,9 +42,8 @@ var nodeEvents = []Event{
 		Action: "Remove `--accept-data-loss` once the cluster has recovered."},
 	{Msg: "retention and compaction are paused, because restored metadata may have outdated topic settings",
 		Level: slog.LevelWarn, Fields: "hint",
-		Description: "the broker runs with --discard-metadata, or is also a controller and runs with " +
-			"--accept-data-loss",
-		Action: "Repeat the changes to topics that the restore has undone, then restart without the flags."},
+		Description: "the broker runs with --discard-metadata",
+		Action:      "Repeat the changes to topics that the restore has undone, then restart without the flag."},
 	{Msg: "--discard-metadata is ignored: this node has recorded no conflict with the cluster's metadata",
 		Level: slog.LevelWarn, Fields: "hint",
 		Description: "the node kept its local metadata log, because the log does not conflict with the " +

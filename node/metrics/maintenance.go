@@ -30,6 +30,8 @@ func (s *scrape) maintenance() {
 		"Number of replicas on this broker that cannot follow their leader, because they hold committed records that "+
 			"the leader lacks.",
 		u.Truncations.Refused)
+	s.gauge("odradek_deletions_paused", "1 if retention and compaction are paused on this broker, otherwise 0.",
+		flag(u.DeletionsPaused))
 	s.gauge("odradek_directory_moves",
 		"Number of replica moves between this broker's log directories that are in progress.",
 		int64(u.Moving))

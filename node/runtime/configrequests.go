@@ -143,8 +143,8 @@ func (r *reconfigurer) validate(change *controller.Proposal) error {
 // describeLogDirs adds a failure to apply dynamic properties, and a pause of deletions, to a DescribeLogDirs response.
 // odradek cluster health reads them from there.
 func (n *Node) describeLogDirs() request.After {
-	failure := n.dynamic.failure.Load()
-	if failure == nil && !n.health.deletionsPaused {
+	failure, paused := n.dynamic.failure.Load(), n.health.deletionsPaused.Load()
+	if failure == nil && !paused {
 		return nil
 	}
 	return func(body kmsg.Response) {
@@ -155,7 +155,7 @@ func (n *Node) describeLogDirs() request.After {
 		if failure != nil {
 			trouble.SetConfigFailure(resp, failure)
 		}
-		if n.health.deletionsPaused {
+		if paused {
 			trouble.SetDeletionsPaused(resp)
 		}
 	}

@@ -20,12 +20,9 @@ func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 		n.log.Warn("--accept-data-loss is set: this node votes, leads and truncates even if that loses committed data",
 			"hint", "remove the flag once the cluster has recovered")
 	}
-	// Only a controller can accept older metadata. On other nodes, --accept-data-loss concerns partitions.
-	n.health.deletionsPaused = n.cfg.Broker && (given.Discards || given.AcceptsLoss && n.cfg.Controller)
-	if boot.Quorum.PausesDeletions = n.health.deletionsPaused; n.health.deletionsPaused {
+	if boot.Quorum.PausesDeletions = n.cfg.Broker && given.Discards; boot.Quorum.PausesDeletions {
 		n.log.Warn("retention and compaction are paused, because restored metadata may have outdated topic settings",
-			"hint", "check the topics' retention and cleanup.policy, then restart without --discard-metadata and "+
-				"--accept-data-loss")
+			"hint", "check the topics' retention and cleanup.policy, then restart without --discard-metadata")
 	}
 	if boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile); err != nil || !given.Discards {
 		return err

@@ -28,7 +28,7 @@ type health struct {
 
 	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
 
-	deletionsPaused bool // set before the node starts; see env.Env.DeletionsPaused
+	deletionsPaused atomic.Bool // see core.Trouble
 }
 
 // update records the problems that the core reports after it has processed a batch of events.
@@ -51,6 +51,7 @@ func (h *health) update(t core.Trouble) {
 			c.since.Store(nil)
 		}
 	}
+	h.deletionsPaused.Store(t.Paused)
 	h.last = t
 }
 

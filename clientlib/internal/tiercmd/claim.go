@@ -91,9 +91,9 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 		}
 		if p.Expiring > p.Adopted.From && d.Adopted != nil {
 			d.Expiring = &rangeJSON{p.Adopted.From, min(p.Expiring, p.Adopted.To) - 1}
-			s.Log("odradek: %s-%d: the topic's retention deletes offsets %d-%d as soon as they are adopted; if the "+
-				"restore has shortened it, raise it before you claim", p.Topic, p.Partition, d.Expiring.First,
-				d.Expiring.Last)
+			s.Log("odradek: %s-%d: the topic's retention deletes offsets %d-%d as soon as they are adopted, unless "+
+				"it is paused; if the restore has shortened it, raise it before you claim", p.Topic, p.Partition,
+				d.Expiring.First, d.Expiring.Last)
 		}
 		if p.UnknownObjects > 0 && !p.Tiered && p.UnknownFrom < p.LocalStart {
 			s.Log("odradek: %s-%d: the store has records below the log start; if the topic was tiered, enable "+

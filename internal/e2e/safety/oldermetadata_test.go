@@ -2,13 +2,17 @@ package safety
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/checks/need"
 )
 
 // copiesOf counts the segment files of a topic that contain a value, including those in stray directories.
@@ -24,7 +28,7 @@ func (c *cluster) copiesOf(topic, value string) (copies int) {
 }
 
 // TestOlderMetadataDeletesNoRecords changes topics after the controller's backup, and then continues from that backup.
-// The outdated settings and assignments must delete nothing until the operator has restarted the brokers.
+// The outdated settings and assignments must delete nothing until the operator resumes retention, also after a restart.
 func TestOlderMetadataDeletesNoRecords(t *testing.T) {
 	t.Parallel()
 	brokers := []int{1, 2}
@@ -55,16 +59,10 @@ func TestOlderMetadataDeletesNoRecords(t *testing.T) {
 	c.stop(brokers...)
 	c.each(brokers, func(n *node) { n.startOnceWith("--discard-metadata") })
 	c.awaitReady(brokers...)
-	for _, id := range brokers {
-		eventually(t, "cluster health reports the pause", func() bool {
-			_, out := first.cli("cluster", "health")
-			return strings.Contains(out, fmt.Sprintf("broker %d runs with --discard-metadata", id))
-		})
-	}
+	c.awaitPause()
 	c.expectValues("extended", "only copy")
 
-	// Follow the manual: repeat the change, move the stray directory to the listed replica, and restart.
-	first.mustCLI("topic", "alter", "extended", "-c", "retention.ms=-1")
+	// Move the stray directory to the listed replica, as the manual says, and restart without the flags.
 	c.stop(brokers...)
 	strays, _ := filepath.Glob(filepath.Join(second.Data, "moved-0.*-stray"))
 	if len(strays) != 1 {
@@ -77,8 +75,90 @@ func TestOlderMetadataDeletesNoRecords(t *testing.T) {
 	c.start(brokers...)
 	c.awaitReady(brokers...)
 	c.expectValues("moved", "only copy")
+	c.awaitPause()
 	c.expectValues("extended", "only copy")
 
-	first.mustCLI("topic", "alter", "extended", "-c", "retention.ms=1")
+	first.resumeDeletions()
 	eventually(t, "retention works again", func() bool { return c.copiesOf("extended", "only copy") == 0 })
+}
+
+// awaitPause waits until cluster health reports that every broker has paused retention.
+func (c *cluster) awaitPause() {
+	for _, id := range c.brokers {
+		eventually(c.t, "cluster health reports the pause", func() bool {
+			_, out := c.nodes[id].cli("cluster", "health")
+			return strings.Contains(out, fmt.Sprintf("broker %d has paused retention", id))
+		})
+	}
+}
+
+func (n *node) resumeDeletions() {
+	n.mustCLI("config", "alter", "--brokers", "--delete", "log.deletion.paused")
+}
+
+// TestTopicThatBecameTieredAfterTheBackup restores metadata in which a tiered topic is not tiered yet. All its records
+// must be readable again, whether the operator enables tiering before or after the claim.
+func TestTopicThatBecameTieredAfterTheBackup(t *testing.T) {
+	t.Parallel()
+	for _, backedUp := range []bool{true, false} {
+		for _, claimsFirst := range []bool{false, true} {
+			t.Run(fmt.Sprintf("backup %t claim first %t", backedUp, claimsFirst), func(t *testing.T) {
+				if !backedUp || claimsFirst {
+					need.Long(t)
+				}
+				t.Parallel()
+				enableTieringAfterRestore(t, backedUp, claimsFirst)
+			})
+		}
+	}
+}
+
+func enableTieringAfterRestore(t *testing.T, backedUp, claimsFirst bool) {
+	l := layout{controllers: []int{100}, brokers: []int{1}, settings: append(slices.Clone(storeLayout.settings),
+		"tier.url=file://"+filepath.Join(t.TempDir(), "store"), fmt.Sprint("backup.enable=", backedUp))}
+	r := &storeScenario{cluster: startCluster(t, l)}
+	r.original = r.cluster
+	controller, broker := r.nodes[100], r.nodes[1]
+	broker.mustCLI("topic", "create", "other", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1")
+	r.produceAndAwaitTiering("other", "early", 6)
+	r.createTopic("orders", 1)
+	for i := range 6 {
+		r.orders = append(r.orders, fmt.Sprintf("early-%d %01800d", i, 0))
+	}
+	if r.produce("orders", r.orders...); backedUp {
+		eventually(t, "the backup has a segment object of the topic", func() bool {
+			var status []struct{ TierEnd int64 }
+			_, out := broker.cli("tier", "status", "orders", "-o", "json")
+			return json.Unmarshal([]byte(out), &status) == nil && len(status) == 1 && status[0].TierEnd > 0
+		})
+	}
+	oldCopy := controller.backup(controller.Data)
+	enable := func() {
+		broker.mustCLI("topic", "alter", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1")
+	}
+	enable()
+	eventually(t, "the broker tiers the topic", func() bool {
+		_, out := broker.cli("tier", "status", "orders", "-o", "json")
+		return strings.Contains(strings.ReplaceAll(out, " ", ""), `"tiered":true`)
+	})
+	r.produceAndAwaitTiering("orders", "late", 6)
+
+	controller.stop()
+	controller.restore(oldCopy)
+	controller.startOnceWith("--accept-data-loss")
+	broker.awaitLog("msg=metadata-conflict")
+	r.stop(1)
+	broker.startOnceWith("--discard-metadata")
+	broker.awaitServing()
+	eventually(t, "the topic has a leader", func() bool {
+		broker.cli("cluster", "elect", "--accept-data-loss")
+		p, ok := broker.partition("orders")
+		return ok && p.Leader >= 0
+	})
+	if claimsFirst {
+		broker.mustCLI("tier", "claim")
+	}
+	enable()
+	broker.mustCLI("tier", "claim")
+	r.expectValues("orders", r.orders...)
 }

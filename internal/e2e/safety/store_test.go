@@ -152,7 +152,8 @@ func restoreMetadata(r *storeScenario) {
 		return ok && p.Leader >= 0
 	})
 	r.awaitReady(threeNodes...)
-	r.restartWith() // ends the pause of retention
+	r.restartWith()
+	r.nodes[1].resumeDeletions()
 }
 
 // snapshotAll copies the disks of all nodes at one instant.

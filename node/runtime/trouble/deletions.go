@@ -9,7 +9,7 @@ import (
 // deletionsPausedTag is an empty tagged field of a DescribeLogDirs response. See SetDeletionsPaused.
 const deletionsPausedTag = 10_034
 
-// SetDeletionsPaused marks the response of a broker on which a recovery flag has paused retention and compaction.
+// SetDeletionsPaused marks the response of a broker on which retention and compaction are paused.
 func SetDeletionsPaused(resp *kmsg.DescribeLogDirsResponse) {
 	resp.UnknownTags.Set(deletionsPausedTag, nil)
 }
@@ -20,9 +20,9 @@ func DeletionsPausedIn(resp *kmsg.DescribeLogDirsResponse, id int32) (t *Trouble
 		if tag == deletionsPausedTag {
 			// Broker stays unset, because this does not explain the broker's other findings.
 			t = &Trouble{Urgency: Watch, Broker: -1, Key: fmt.Sprint("deletions-paused ", id),
-				Text:   fmt.Sprintf("broker %d runs with --discard-metadata or --accept-data-loss", id),
-				Effect: "retention and compaction are paused until it restarts without the flag",
-				Next:   "docs/operations/backup.md#restored-or-wiped-controllers"}
+				Text:   fmt.Sprintf("broker %d has paused retention and compaction", id),
+				Effect: "its disks fill up until you resume them",
+				Next:   "docs/operations/backup.md#resume-retention-and-compaction"}
 		}
 	})
 	return t

@@ -5,7 +5,12 @@ import (
 	"math"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
@@ -13,26 +18,25 @@ import (
 )
 
 // recoveryFlags is a cluster.Membership that starts each node of a static quorum with the flags for a restore of the
-// metadata, until the operator removes them. The flags pause retention and compaction.
+// metadata. The operator removes the flags once the cluster runs. Retention and compaction must stay paused until the
+// operator resumes them.
 type recoveryFlags struct {
-	removed bool
-	paused  map[*cluster.Node]bool // the node's current process has the flags
+	paused, removed bool
 }
 
 func (*recoveryFlags) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
 	return []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
 }
 
-func (f *recoveryFlags) Start(n *cluster.Node) contract.QuorumStart {
-	f.paused[n] = !f.removed
-	return contract.QuorumStart{AcceptsLoss: !f.removed, PausesDeletions: !f.removed}
+func (f *recoveryFlags) Start(*cluster.Node) contract.QuorumStart {
+	return contract.QuorumStart{AcceptsLoss: !f.removed}
 }
 
 func (*recoveryFlags) Swaps(*cluster.Node) bool { return false }
 
-// checkPause verifies that a process with the flags applies neither retention nor compaction (oracle O8).
+// checkPause verifies that no broker applies retention or compaction before the operator resumes them (oracle O8).
 func (b *rolledBackCluster) checkPause(n *cluster.Node, fx *contract.Effects) {
-	if !b.flags.paused[n] {
+	if !b.flags.paused {
 		return
 	}
 	fail := func(action string, id stream.ID) {
@@ -64,14 +68,25 @@ func (b *rolledBackCluster) deletableEnd(id stream.ID) (end record.Offset) {
 	return max(end, b.source.check.DeletedBelow(id))
 }
 
-// remove restarts the nodes without the flags, one at a time.
-func (f *recoveryFlags) remove(s *script) {
-	f.removed = true
-	for _, n := range s.w.Nodes {
-		if f.paused[n] {
-			n.Strike(scenario.CleanRestart)
-			s.Insist(func() bool { return !f.paused[n] && n.Serving() })
-			s.awaitBrokers()
-		}
+// restartWithoutFlags restarts a random node, as after a reboot of its host.
+func (f *recoveryFlags) restartWithoutFlags(s *script) {
+	if n := s.w.Nodes[s.rng.IntN(len(s.w.Nodes))]; f.paused {
+		f.removed = true
+		n.Strike(scenario.Pick(s.rng, scenario.CleanRestart, scenario.PowerLoss))
 	}
+}
+
+// resume simulates `odradek config alter --brokers --delete log.deletion.paused`.
+func (b *rolledBackCluster) resume(s *script) {
+	b.flags.paused, b.flags.removed = false, true
+	s.Insist(func() bool {
+		if _, set := b.image.ConfigValue(image.ResourceBroker, "", config.DeletionPausedKey); !set {
+			return true
+		}
+		s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
+			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker,
+				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+					{Name: config.DeletionPausedKey, Op: kmsg.IncrementalAlterConfigOpDelete}}}}})
+		return false
+	})
 }

@@ -68,7 +68,7 @@ func (b *rolledBackCluster) restoreDisks(all bool) {
 		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
 			panic("invariant: " + err.Error())
 		}
-		b.Membership = &b.flags
+		b.Membership, b.flags.paused = &b.flags, true
 		b.source.w.Reach(mark.TierMetadataRestored)
 	}
 }
@@ -80,7 +80,7 @@ func (r *run) rollBack() {
 	objects := r.copyOfStore()
 	b := &rolledBackCluster{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now),
 		image:    image.Empty(),
-		appended: map[stream.ID]int64{}, flags: recoveryFlags{paused: map[*cluster.Node]bool{}}}
+		appended: map[stream.ID]int64{}}
 	defer b.Close()
 	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
 	history := tiercheck.RestoredCluster{Now: func() record.UnixMillis { return trueTime(b.World) },
@@ -122,9 +122,12 @@ func (b *rolledBackCluster) operate(s *script) {
 	if s.OneIn(3) {
 		b.produce(s)
 	}
+	if s.OneIn(2) {
+		b.flags.restartWithoutFlags(s)
+	}
 	s.SleepUpTo(2 * second)
 	s.claim(tiermsg.Options{KeepLogEnd: s.OneIn(4)})
-	b.flags.remove(s)
+	b.resume(s)
 	for range 2 {
 		b.electLeaders(s)
 		s.verify(s.OneIn(2), func(resp *tiermsg.ManageTierResponse) {
