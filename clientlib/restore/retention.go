@@ -6,12 +6,17 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/restore/plan"
+	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
 )
 
 // warnOfDeletions warns if the default retention settings of a broker will delete the restored data.
 func (r *restoreRun) warnOfDeletions(ctx context.Context, brokers []clientlib.TierStatus) error {
+	if r.defaults(nil)[config.DeletionPausedKey] == "true" {
+		r.warn("the restore point has %s=true, so the target applies no retention or compaction until you run: "+
+			"odradek config alter --brokers --delete %[1]s", config.DeletionPausedKey)
+	}
 	if len(r.plan.Topics) == 0 {
 		return nil
 	}

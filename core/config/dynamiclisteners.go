@@ -71,14 +71,18 @@ func isBrokerKey(name string) bool {
 // IsStoreKey reports whether a property, with or without a listener prefix, describes a keystore or a truststore.
 func IsStoreKey(name string) bool { return slices.Contains(storeKeys, baseKey(name)) }
 
-// CheckBrokerScope rejects changes that are valid only for a single broker, and too many properties. broker is the
-// resource name, which is empty for the cluster default.
+// CheckBrokerScope rejects changes that are valid only for a single broker or only for all, and too many properties.
+// broker is the resource name, which is empty for the cluster default.
 func CheckBrokerScope(broker string, before, after []Entry) error {
 	if len(after) > max(MaxBrokerConfigs, len(before)) {
 		return fmt.Errorf("a broker can have at most %d dynamic properties; delete those of removed listeners",
 			MaxBrokerConfigs)
 	}
 	for _, e := range after {
+		if broker != "" && e.Key == DeletionPausedKey && !slices.Contains(before, e) {
+			return fmt.Errorf("%s applies to all brokers, because a leader's retention also deletes the records of "+
+				"its followers; change it with --brokers", e.Key)
+		}
 		if broker == "" && IsListenerKey(e.Key) && !slices.Contains(before, e) {
 			//lint:ignore ST1005 this is Kafka's text
 			return fmt.Errorf("Cannot update these configs at default cluster level, broker id must be specified: [%s]",

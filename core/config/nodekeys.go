@@ -300,8 +300,8 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Default cleanup policy of topics: delete removes old segments by retention time or size, and compact " +
 			"keeps the latest record for each key."},
 	{Name: DeletionPausedKey, Type: Bool, Default: "false", Internal: true,
-		Doc: "Whether retention and compaction are paused. A controller that starts with --accept-data-loss sets it " +
-			"for all brokers."},
+		Doc: "Whether retention and compaction are paused. The controller sets it for all brokers if its " +
+			"metadata may be older than the logs."},
 	{Name: "log.dir", Type: List, Default: "", Doc: "Directory that stores partitions if log.dirs is not set."},
 	{Name: "log.dirs", Type: List, Default: "",
 		Doc: "Comma-separated directories that store partitions, usually one for each disk. If empty, the node uses " +

@@ -27,14 +27,14 @@ func TopicKeys() []string {
 	return []string{policyKey, timeKey, sizeKey, minLagKey, maxLagKey, tombstonesKey, config.RemoteStorageKey}
 }
 
-// BrokerKeys returns the broker properties that provide the defaults of TopicKeys.
+// BrokerKeys returns the broker properties that provide the defaults of TopicKeys, or that pause their effect.
 func BrokerKeys() (names []string) {
 	for _, key := range TopicKeys() {
 		for _, k := range config.DefaultKeys(key) {
 			names = append(names, k.Name)
 		}
 	}
-	return names
+	return append(names, config.DeletionPausedKey)
 }
 
 // Setting is the value of a topic property or a broker property at one config level (its source).
@@ -144,7 +144,7 @@ func (c Config) value(key string) value {
 		}
 		return value{first.Value, true}
 	}
-	if key == config.RemoteStorageKey { // no broker property changes this default
+	if key == config.RemoteStorageKey || key == config.DeletionPausedKey { // no other property changes this default
 		return value{"false", true}
 	}
 	return value{}

@@ -46,6 +46,14 @@ func Losses(before, after Config) (losses []Loss) {
 	if bounds := after.bounds(); bounds != "" && !before.applies("delete", false) && after.applies("delete", true) {
 		add(policyKey, "retention can delete the records beyond "+bounds)
 	}
+	if before.paused() && !after.paused() {
+		if bounds := after.bounds(); bounds != "" && after.applies("delete", true) {
+			add(config.DeletionPausedKey, "retention can delete the records beyond "+bounds)
+		}
+		if after.applies("compact", true) {
+			add(config.DeletionPausedKey, "compaction can remove all but the newest record of each key")
+		}
+	}
 	for _, l := range limits {
 		if before.applies(l.policy, true) && after.applies(l.policy, true) &&
 			after.value(l.key).limit(0) < before.value(l.key).limit(unlimited) {
@@ -54,6 +62,8 @@ func Losses(before, after Config) (losses []Loss) {
 	}
 	return losses
 }
+
+func (c Config) paused() bool { return c.value(config.DeletionPausedKey).has("true", false) }
 
 func (c Config) tiered() bool { return c.value(config.RemoteStorageKey).has("true", false) }
 

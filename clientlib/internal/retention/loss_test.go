@@ -87,8 +87,15 @@ func TestLimits(t *testing.T) {
 
 func TestPoliciesSynonymsAndTiering(t *testing.T) {
 	const tiered, compacted = "topic:remote.storage.enable=true", "topic:cleanup.policy=compact"
+	const paused = "cluster:" + config.DeletionPausedKey
 	for _, c := range [][3]string{
 		{"", compacted, policyKey},
+		{"", paused + "=true", ""},
+		{"", paused, ""},
+		{paused + "=true", paused, config.DeletionPausedKey},
+		{paused + "=true", paused + "=false", config.DeletionPausedKey},
+		{paused + "=true topic:retention.ms=-1", paused, ""},
+		{paused + "=true topic:retention.ms=-1 " + compacted, paused, config.DeletionPausedKey},
 		{"", "topic:cleanup.policy=", ""},
 		{"", "topic:cleanup.policy=+compact", policyKey},
 		{"", "cluster:log.cleanup.policy=+compact", policyKey},
