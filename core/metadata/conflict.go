@@ -20,6 +20,7 @@ import (
 type staleness struct {
 	acceptsLoss      bool
 	keepsOwnMetadata bool              // the operator has chosen this node's metadata over newer metadata
+	pauseDue         bool              // deletions are to be paused once this controller is active
 	conflict         evidence.Conflict // the contents of the conflict file
 	version          uint64            // of the latest Store of that file
 	stopReason       string            // why the node stops once that file is stored
@@ -316,20 +317,23 @@ func (l *Log) noteEpoch(epoch record.Epoch) {
 func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 	if l.startedBefore(committed) {
 		l.stopForked(peer, committed)
-	} else {
-		l.reportConflict(peer, committed)
+	} else if l.reportConflict(peer, committed) {
+		l.pauseDeletions()
 	}
 }
 
-// reportConflict logs, once for each peer, that the peer cannot follow this leader.
-func (l *Log) reportConflict(peer record.NodeID, committed evidence.Point) {
-	if s := &l.stale; !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts {
+// reportConflict logs, once for each peer, that the peer cannot follow this leader. It reports whether it has logged.
+func (l *Log) reportConflict(peer record.NodeID, committed evidence.Point) bool {
+	s := &l.stale
+	isNew := !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts
+	if isNew {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
 			env.Text("description", "the other node has committed metadata that this quorum leader lacks, so the "+
 				"other node cannot follow this leader"),
 			env.Text("remedy", "see the metadata-conflict event in the log of the other node"))
 	}
+	return isNew
 }
 
 // maxReportedConflicts limits the number of peers for which a leader logs a conflict.

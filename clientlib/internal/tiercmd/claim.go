@@ -96,8 +96,8 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 				d.Expiring.First, d.Expiring.Last)
 		}
 		if p.UnknownObjects > 0 && !p.Tiered && p.UnknownFrom < p.LocalStart {
-			s.Log("odradek: %s-%d: the store has records below the log start; if the topic was tiered, enable "+
-				"remote.storage.enable and claim again", p.Topic, p.Partition)
+			s.Log("odradek: %s-%d: the store has records below the log start; a claim adopts them if the topic has "+
+				"remote.storage.enable=true", p.Topic, p.Partition)
 		}
 		if p.UnknownObjects > 0 {
 			s.Log("%s-%d: %s %s from offset %d on that the log does not use", p.Topic, p.Partition, kept,

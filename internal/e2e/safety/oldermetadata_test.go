@@ -78,7 +78,13 @@ func TestOlderMetadataDeletesNoRecords(t *testing.T) {
 	c.awaitPause()
 	c.expectValues("extended", "only copy")
 
-	first.resumeDeletions()
+	if code, out := first.cli("config", "alter", "--broker", "1", "log.deletion.paused=false"); code == 0 {
+		t.Errorf("one broker can end the pause: %s", out)
+	}
+	_, out := first.cli("config", "alter", "--brokers", "--delete", "log.deletion.paused")
+	if !strings.Contains(out, "topic extended: log.deletion.paused changes") {
+		t.Errorf("the end of the pause does not warn of the retention of 1 ms: %s", out)
+	}
 	eventually(t, "retention works again", func() bool { return c.copiesOf("extended", "only copy") == 0 })
 }
 
