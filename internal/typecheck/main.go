@@ -1,6 +1,6 @@
 // Typecheck type-checks packages and their tests for the platform that GOOS and GOARCH select. It finds the compiler's
 // type errors in a fraction of the time, because it generates no code and skips the function bodies of dependencies.
-// scripts/cross runs it.
+// scripts/cross and sim/planted run it. The arguments are those of go list, so -test=false leaves out the tests.
 package main
 
 import (

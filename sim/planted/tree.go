@@ -119,6 +119,9 @@ func (t *tree) buildFor(ctx context.Context, b *bug) error {
 // compile compiles the packages that bugs change.
 func (t *tree) compile(ctx context.Context, bugs []bug) error {
 	args := []string{"build", "-trimpath"}
+	if len(bugs) > 1 { // The compiler would rebuild every package between the changed ones.
+		args = []string{"run", "-trimpath", "./internal/typecheck", "-test=false"}
+	}
 	for i := range bugs {
 		for _, e := range bugs[i].edits {
 			if pkg := "./" + filepath.Dir(e.path); !slices.Contains(args, pkg) {
