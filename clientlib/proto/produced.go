@@ -53,11 +53,17 @@ func (p *Producer) find(topic string, partition int32, request uint64) (*outLane
 	return nil, nil
 }
 
+// mayFollowAppend reports whether a broker can return an error for a batch that it has appended. A request that waits
+// for replication also fails if the broker loses the leadership, the replica or the log directory.
+func mayFollowAppend(code errcode.Code) bool {
+	return code == errcode.UnknownServerError || Retriable(code) && code != errcode.NotEnoughReplicas
+}
+
 // decide takes what a broker says of one batch.
 func (p *Producer) decide(c *Client, from *peer, l *outLane, b *outBatch, answer *kmsg.ProduceResponseTopicPartition) {
 	code := errcode.Code(answer.ErrorCode)
 	b.sent, b.code, b.cause, b.message = 0, code, nil, ""
-	b.lost = b.lost || code == errcode.RequestTimedOut || code == errcode.NotEnoughReplicasAppend || code == errcode.UnknownServerError
+	b.lost = b.lost || mayFollowAppend(code)
 	if answer.ErrorMessage != nil {
 		b.message = *answer.ErrorMessage
 	}

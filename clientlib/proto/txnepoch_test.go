@@ -6,7 +6,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
+
+	"odradek/core/errcode"
 )
 
 // TestKeepsEpoch covers protocol v1, in which Kafka's client keeps its epoch after an abort. That is unsafe while an
@@ -35,6 +38,34 @@ func TestKeepsEpoch(t *testing.T) {
 			y.finish() // checks that the next commits are complete
 			if got := y.x.epoch - before; got != c.increase {
 				t.Errorf("the epoch increased by %d, want %d", got, c.increase)
+			}
+		})
+	}
+}
+
+// TestAbortAfterRetriableError covers a batch that waits for its retry when the transaction is aborted. If the broker
+// may have appended it, the next transaction must not use its epoch and sequence number again.
+func TestAbortAfterRetriableError(t *testing.T) {
+	for code, increase := range map[errcode.Code]int16{ // any order
+		errcode.NotLeaderOrFollower: 1, errcode.KafkaStorageError: 1, errcode.UnknownTopicOrPartition: 1,
+		errcode.RequestTimedOut: 1, errcode.NotEnoughReplicasAppend: 1, errcode.NotEnoughReplicas: 0,
+	} {
+		t.Run(fmt.Sprint(code), func(t *testing.T) {
+			y := newTxnApp(t, 1, ProducerConfig{TransactionalID: "t", Linger: -1, KeepsEpoch: true})
+			y.finish()
+			y.until(func() bool { return y.open != 0 })
+			before := y.p.txn.epoch
+			y.write(1)
+			y.until(func() bool { return len(y.p.requests) > 0 })
+			lane := y.p.active[0]
+			y.p.decide(y.c, &peer{}, lane, lane.queue[0], &kmsg.ProduceResponseTopicPartition{ErrorCode: int16(code),
+				CurrentLeader: kmsg.ProduceResponseTopicPartitionCurrentLeader{LeaderID: -1, LeaderEpoch: -1}})
+			y.end(true)
+			y.until(func() bool { return y.waits == 0 })
+			y.waits = y.p.Begin(y.c, y.now)
+			y.until(func() bool { return y.open != 0 })
+			if got := y.p.txn.epoch - before; got != increase {
+				t.Errorf("the epoch increased by %d, want %d", got, increase)
 			}
 		})
 	}
