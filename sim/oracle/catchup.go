@@ -21,7 +21,7 @@ const (
 type CatchUp struct {
 	findings
 	rate              int64                    // follower.replication.throttled.rate, or 0
-	mayUseMainFetcher map[stream.ID]bool       // replicas that have used a catch-up fetcher or have been in sync
+	mayUseMainFetcher map[stream.ID]bool       // replicas that are not new, or have used a catch-up fetcher
 	calls             map[contract.CallID]bool // catch-up fetches in flight
 	// When the throttle rate will have covered all bytes that throttled replicas have received.
 	throttledUntil clock.Time
@@ -113,7 +113,8 @@ func (c *CatchUp) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 			case catchesUp && c.throttled(s, id):
 				c.reach(mark.Throttled)
 			}
-			c.mayUseMainFetcher[id] = c.mayUseMainFetcher[id] || catchesUp || inSync
+			c.mayUseMainFetcher[id] = c.mayUseMainFetcher[id] || catchesUp || inSync ||
+				!slices.Contains(p.Adding, s.Node)
 		}
 	}
 }

@@ -47,7 +47,7 @@ type subscriber struct {
 	hangs      bool // it sends heartbeats but never requests its assignment
 	hung       bool // it has hung once after the faults, and will not again
 	joinedAt   oracle.CoordinatorTerm
-	// The generation was assigned before it joined, so no one waits for its SyncGroup.
+	// No one waits for its SyncGroup, because the generation was assigned before it joined, or it has sent one.
 	joinedLate bool
 	plan       []kmsg.SyncGroupRequestGroupAssignment // the assignment that it computed as leader
 	owned      []proto.TopicPartition
@@ -212,7 +212,7 @@ func (m *subscriber) sync() kmsg.Request {
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 4)))
 	req.Group, req.Generation, req.MemberID, req.InstanceID = m.group.group, m.generation, m.id, m.instance()
-	req.GroupAssignment = m.plan
+	req.GroupAssignment, m.joinedLate = m.plan, true
 	return req
 }
 
