@@ -166,12 +166,24 @@ func longKafkaRows() []Check {
 				"{MetadataQuorum,UserScramCredentials}CommandTest TransactionsTest.testFencingOnCommit " +
 				"'ConsumerGroupHeartbeatRequestTest.testStaticMembersRejoinWithDifferent*'"},
 	}
-	for _, part := range []string{"clients", "tools", "core", "transactions", "server", "storage", "connect", "mirror",
-		"streams"} {
-		rows = append(rows, Check{Name: "kafka-suite-" + part, Features: features("kafka-suite"), Load: Alone,
-			Needs: needs(javac, kafkaTests), Takes: 12 * minute, Command: "scripts/e2e kafka-suite $ODRADEK " + part})
+	for _, part := range []string{"clients", "tools", "transactions", "server", "storage", "connect", "mirror"} {
+		rows = append(rows, kafkaSuite(part, part))
+	}
+	for _, part := range []string{"core", "streams"} {
+		for shard := 1; shard <= suiteShards; shard++ {
+			rows = append(rows,
+				kafkaSuite(fmt.Sprint(part, "-", shard), fmt.Sprintf("-shard %d/%d %s", shard, suiteShards, part)))
+		}
 	}
 	return rows
+}
+
+// suiteShards is the number of rows that share each of the two largest parts of Kafka's tests.
+const suiteShards = 3
+
+func kafkaSuite(name, arguments string) Check {
+	return Check{Name: "kafka-suite-" + name, Features: features("kafka-suite"), Load: Alone,
+		Needs: needs(javac, kafkaTests), Takes: 10 * minute, Command: "scripts/e2e kafka-suite $ODRADEK " + arguments}
 }
 
 func withKafka(name, feature string, takes time.Duration, command string) Check {

@@ -97,3 +97,15 @@ func choose(all []class, names []string) ([]class, error) {
 	}
 	return chosen, nil
 }
+
+// shardOf returns every Nth class, starting with the Ith. shard has the form I/N.
+func shardOf(classes []class, shard string) (chosen []class, err error) {
+	var index, count int
+	if _, err := fmt.Sscanf(shard, "%d/%d", &index, &count); err != nil || index < 1 || index > count {
+		return nil, fmt.Errorf("-shard %q is not of the form I/N with 1 <= I <= N", shard)
+	}
+	for i := index - 1; i < len(classes); i += count {
+		chosen = append(chosen, classes[i])
+	}
+	return chosen, nil
+}

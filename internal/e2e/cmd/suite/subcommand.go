@@ -31,6 +31,7 @@ func command(ctx context.Context, env *harness.Env) (err error) {
 	o, f := options{root: env.Tree(".")}, env.Flags
 	f.StringVar(&o.results, "results", "", "keep results and logs in this `directory`; a second run resumes the first")
 	f.StringVar(&o.rerunPattern, "again", "", "rerun the tests whose line in results.tsv matches this `regexp`")
+	f.StringVar(&o.shard, "shard", "1/1", "run every Nth selected class, starting with the Ith, as `I/N`")
 	f.IntVar(&o.jobs, "jobs", 4, "number of test classes that run in parallel")
 	f.DurationVar(&o.testTimeout, "limit", 6*time.Minute, "timeout of one test; a listed test gets an eighth of it")
 	f.BoolVar(&o.useKafka, "kafka", false, "run the tests with Kafka's own servers, and list the failures")

@@ -12,7 +12,7 @@ import (
 
 type options struct {
 	binary, classDir, jars, root               string
-	results, rerunPattern                      string
+	results, rerunPattern, shard               string
 	jobs                                       int
 	testTimeout                                time.Duration
 	useKafka, noRetry, evaluateOnly, writeDocs bool
@@ -34,6 +34,9 @@ func run(ctx context.Context, o *options, names []string) error {
 	if err != nil {
 		return err
 	}
+	if chosen, err = shardOf(chosen, o.shard); err != nil {
+		return err
+	}
 	results, err := openResults(o.results)
 	if err != nil {
 		return err
@@ -44,7 +47,7 @@ func run(ctx context.Context, o *options, names []string) error {
 		}
 	}
 	problems := unexpectedResults(chosen, list, results)
-	if len(names) == 0 {
+	if len(chosen) == len(all) && len(names) == 0 {
 		problems = append(problems, unused(all, list, results)...)
 	}
 	fmt.Print("\n", table(chosen, list, results))

@@ -59,3 +59,17 @@ func TestUnexpectedResults(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestShards(t *testing.T) {
+	classes := []class{{name: "A"}, {name: "B"}, {name: "C"}}
+	for _, c := range [][2]string{{"1/1", "ABC"}, {"1/2", "AC"}, {"2/2", "B"}, {"0/2", ""}, {"3/2", ""}, {"2", ""}} {
+		chosen, err := shardOf(classes, c[0])
+		got := ""
+		for _, x := range chosen {
+			got += x.name
+		}
+		if got != c[1] || (err != nil) != (c[1] == "") {
+			t.Errorf("shard %s has %q and the error %v, want %q", c[0], got, err, c[1])
+		}
+	}
+}
