@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -54,7 +55,8 @@ func checkNode(ctx context.Context, r *run) error {
 	return checkKeys(ctx, r)
 }
 
-var routeOf = regexp.MustCompile(`Handle(?:Func)?\("(?:GET )?(/[^"]*)"`)
+// routeOf matches every string that may be a route, because some routes are registered in a loop.
+var routeOf = regexp.MustCompile(`"(?:GET )?(/[^"%\s]*)"`)
 
 // slow are routes that measure for a while.
 var slow = []string{"/debug/pprof/profile", "/debug/pprof/trace"}
@@ -66,7 +68,7 @@ func checkRoutes(ctx context.Context, r *run, old, now *node) error {
 		return err
 	}
 	var routes []string
-	for _, file := range files {
+	for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
@@ -88,7 +90,7 @@ func checkRoutes(ctx context.Context, r *run, old, now *node) error {
 		}
 		if after, _, err := now.Get(ctx, route); err != nil {
 			return err
-		} else if after != before {
+		} else if after != before && before != http.StatusNotFound {
 			r.broken("node", "GET %s returns %d, was %d", route, after, before)
 		}
 	}
@@ -194,7 +196,8 @@ func kafkaDefaults(dir string) (out []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range regexp.MustCompile(`(?m)^([a-z][a-z0-9.]+) [A-Z]+ ?(.*)$`).FindAllStringSubmatch(string(text), -1) {
+	line := regexp.MustCompile(`(?m)^([a-z][a-z0-9.]+) [A-Z]+(?::\S*)? ?(.*)$`) // name, type with its bounds, default
+	for _, m := range line.FindAllStringSubmatch(string(text), -1) {
 		if m[2] != "null" {
 			out = append(out, m[1]+"="+m[2])
 		}
