@@ -120,7 +120,10 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 		body = wrap(f.Request, body, l.Config.CredentialGroups())
 	}
 	timeoutMs := min(f.left, int64(env.LaneTimeout(l.Config, contract.LaneForward).FirstMs))
-	if !l.callController(contract.LaneForward, int32(timeoutMs), body,
+	// A leader that this node knows only from its peers may have started a second cluster on an empty disk since. Its
+	// response to a fetch rules that out, but a node whose disk is stalled sends no fetch.
+	q := l.metadata.Quorum
+	if !q.Led() && !q.Waits() || !l.callController(contract.LaneForward, int32(timeoutMs), body,
 		env.Continuation{Kind: env.CallForward, Whose: id}) {
 		return l.OnForwarded(id, nil)
 	}
