@@ -82,6 +82,30 @@ func (a *auditor) adopt() error {
 	return a.findOrphans()
 }
 
+// reachLocalLog extends the tier end to the start of the local log if a claim has adopted no objects for the offsets in
+// between. No restore point could be taken otherwise.
+func (a *auditor) reachLocalLog() error {
+	if p := &a.pointer; a.reviewsScope(tier.ByClaim) && p.Tiered && p.End < a.job.Review.Start {
+		a.epochs, a.adopted = joinEpochs(a.epochs.Entries(), a.job.Epochs), true
+		p.End, p.LastEpoch = a.job.Review.Start, record.NoEpoch
+	}
+	return nil
+}
+
+// bridgeExpired covers a gap at the tier end with an empty object if a later manifest shows that its offsets have
+// expired. They would otherwise count as lost.
+func (a *auditor) bridgeExpired() error {
+	n := len(a.all)
+	if n == 0 || a.all[n-1].End >= a.pointer.End || a.expiredBelow < a.pointer.End {
+		return nil
+	}
+	gap, err := a.putGap(object.Range{From: a.all[n-1].End, To: a.pointer.End}, a.all[n-1].Time)
+	if err == nil {
+		a.all = append(a.all, gap)
+	}
+	return err
+}
+
 func (a *auditor) readLaterManifest(name object.Name) (*laterManifest, error) {
 	m, _, err := object.Fetch[object.Manifest](a.ctx, a.bucket, a.partition.Key(name))
 	if err != nil {

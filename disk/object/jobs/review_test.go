@@ -409,3 +409,25 @@ func TestClaimAdoptsAfterASweep(t *testing.T) {
 		t.Errorf("the claim adopts %+v", adopted)
 	}
 }
+
+// The local log begins above the restored tier end, and no object has the offsets in between.
+func TestClaimReachesTheLocalLog(t *testing.T) {
+	for _, expired := range []bool{true, false} {
+		old, copied := lostHistory(t)
+		if expired {
+			old.pointer = old.pointer.Next().StartingAt(50)
+			old.commit(old.job(contract.TierExpire))
+		}
+		for _, key := range old.keys(".segment")[2:] {
+			old.store.Remove(key)
+		}
+		l := restoredFrom(old, copied, 50)
+		var lost record.Offset
+		for _, r := range l.review(claim, 50).Lost {
+			lost += r.To - r.From
+		}
+		if l.pointer.End != 50 || expired && lost != 0 || !expired && lost != 30 {
+			t.Errorf("expired %t: %d offsets are lost, and the pointer is %+v", expired, lost, l.pointer)
+		}
+	}
+}
