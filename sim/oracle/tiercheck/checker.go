@@ -198,9 +198,10 @@ func (c *Checker) checkReplica(l *Log, r Replica, core Core, now record.UnixMill
 			l.endAtLeaderChange[l.epoch], l.epoch = l.End, epoch
 			c.checkLeader(l, r, &epochs)
 		}
-		if epochs.Latest() == l.epoch {
+		// A deposed leader can still commit a batch that its successor has fetched.
+		if epochs.Latest() == l.epoch || !c.lossy {
 			c.commitUpToWatermark(l, r, &epochs)
-		} else if end := l.endAtLeaderChange[epochs.Latest()]; c.lossy && r.HighWatermark > end {
+		} else if end := l.endAtLeaderChange[epochs.Latest()]; r.HighWatermark > end {
 			l.intactBelow, l.forked = min(l.intactBelow, end), true // a deposed leader commits its own version
 		}
 		c.checkLogStart(l, r.LogStart, now)
