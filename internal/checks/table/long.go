@@ -166,10 +166,10 @@ func longKafkaRows() []Check {
 				"{MetadataQuorum,UserScramCredentials}CommandTest TransactionsTest.testFencingOnCommit " +
 				"'ConsumerGroupHeartbeatRequestTest.testStaticMembersRejoinWithDifferent*'"},
 	}
-	for _, part := range []string{"clients", "tools", "transactions", "server", "storage", "connect", "mirror"} {
+	for _, part := range []string{"clients", "tools", "transactions", "server", "storage", "connect"} {
 		rows = append(rows, kafkaSuite(part, part))
 	}
-	for _, part := range []string{"core", "streams"} {
+	for _, part := range []string{"core", "mirror", "streams"} {
 		for shard := 1; shard <= suiteShards; shard++ {
 			rows = append(rows,
 				kafkaSuite(fmt.Sprint(part, "-", shard), fmt.Sprintf("-shard %d/%d %s", shard, suiteShards, part)))
@@ -178,7 +178,7 @@ func longKafkaRows() []Check {
 	return rows
 }
 
-// suiteShards is the number of rows that share each of the two largest parts of Kafka's tests.
+// suiteShards is the number of rows that share each of the largest parts of Kafka's tests.
 const suiteShards = 3
 
 func kafkaSuite(name, arguments string) Check {
