@@ -4,6 +4,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/follower"
+	"odradek/core/record"
 	"odradek/core/replica"
 )
 
@@ -13,6 +14,10 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 	case contract.EvCompacted:
 		c.replica.OnCompacted(ev.Job, ev.Compacted)
 	case contract.EvSwapped:
+		if ev.Swapped.Last == record.NoOffset { // no segment was replaced
+			c.replica.OnCleanedDropped(ev.Stream)
+			return
+		}
 		c.replica.OnSwapped(ev.Stream, ev.Swapped)
 		c.follower.OnSwapped(ev.Stream, ev.Swapped)
 	case contract.EvMoved:

@@ -95,6 +95,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40050026, "the leader's wall clock jumps forward while a producer retries"},
 		{scenario.Tier, 40051950, "restored metadata ends below an idle local log, and the offsets between have expired"},
 		{scenario.Tier, 40052935, "a deposed leader commits a batch that its successor has just fetched"},
+		{scenario.Operator, 41052093, "a slow disk discards one compaction's files while the next one writes its own"},
 		{scenario.Tier, 64, "retention expires an object while the first retained offsets are lost"},
 		{scenario.Mirror, 50005639, "only a broker that does not know the mirror's topics yet responds to a round"},
 		{scenario.Mirror, 50002498, "the source deletes the offsets at which it has diverged from the mirror"},

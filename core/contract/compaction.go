@@ -43,7 +43,7 @@ type Compacted struct {
 	Keyless       int64 // records without a key, which are kept
 }
 
-// Swapped reports that a cleaned file has replaced the segments from its base offset up to Last.
+// Swapped reports that a cleaned file has replaced segments. With Last set to NoOffset, the unused files were deleted.
 type Swapped struct {
 	Segment stream.Segment
 	Last    record.Offset // the base offset of the last replaced segment

@@ -142,7 +142,7 @@ func (n *Node) maybeFailDuringSwap() {
 
 // countSwap adjusts the number of finished swaps that have not yet been delivered to the core.
 func (n *Node) countSwap(ev *contract.Event, delta int) {
-	if ev.Kind != contract.EvSwapped {
+	if ev.Kind != contract.EvSwapped || ev.Swapped.Last == record.NoOffset {
 		return
 	}
 	if n.P.swapping == nil {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/producer"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
 )
@@ -57,7 +58,7 @@ func (n *Node) trackCompaction(ev *contract.Event) {
 		n.P.Watched.lowOnSpace[ev.Dir] = ev.Free < 2*FullAt
 		n.P.Watched.Cleans = n.W.Now
 	case contract.EvSwapped:
-		n.compacted[ev.Stream] = true
+		n.compacted[ev.Stream] = n.compacted[ev.Stream] || ev.Swapped.Last != record.NoOffset
 		fallthrough
 	case contract.EvCompacted:
 		n.P.Watched.Cleans = n.W.Now
