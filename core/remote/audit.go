@@ -57,9 +57,13 @@ func (h *Host) needsReview(p *partitionState) bool {
 	return p.lead.behind || review != 0 && review != pointer.Review && review != p.lead.reviewed
 }
 
-// noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not cover.
+// noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not cover. After a
+// restore of the metadata, it also does so for a backup that begins below the local log: the topic may have been tiered
+// since, and the owner object need not reveal that.
 func (h *Host) noteGap(p *partitionState) {
-	if rep, lead := p.rep, &p.lead; rep.Pointer.Tiered && rep.Start > rep.Pointer.End && !lead.behindSeen {
+	rep, lead, pointer := p.rep, &p.lead, &p.rep.Pointer
+	if !lead.behindSeen && (pointer.Tiered && rep.Start > pointer.End ||
+		!pointer.Tiered && !pointer.Empty() && rep.Start > pointer.LogStart && h.DeletionsPaused()) {
 		lead.behind, lead.behindSeen = true, true
 	}
 }

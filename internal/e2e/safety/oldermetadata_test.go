@@ -161,6 +161,14 @@ func enableTieringAfterRestore(t *testing.T, backedUp, claimsFirst bool) {
 		p, ok := broker.partition("orders")
 		return ok && p.Leader >= 0
 	})
+	// The owner object may not reveal the restore. The broker then uses the store before the claim.
+	r.produce("other", strings.Repeat("x", 3000), strings.Repeat("y", 3000), strings.Repeat("z", 3000))
+	eventually(t, "the broker uploads again, or detects the restore", func() bool {
+		var status []struct{ PendingBytes int64 }
+		_, out := broker.cli("tier", "status", "other", "-o", "json")
+		return json.Unmarshal([]byte(out), &status) == nil && len(status) == 1 && status[0].PendingBytes == 0 ||
+			strings.Contains(broker.log(), "msg=store-blocked")
+	})
 	if claimsFirst {
 		broker.mustCLI("tier", "claim")
 	}
