@@ -84,6 +84,8 @@ type In struct {
 	MaxBatch int32             // the topic's maximum batch size
 	NextID   record.ProducerID // an unused producer ID, or NoProducer if none is available
 	Rules    Rules
+	// DeletionsPaused is set while Image may be older than the shard's log, and so lack topics that still exist.
+	DeletionsPaused bool
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
 	Explain func(group, member string, rebalances bool, because string)
 

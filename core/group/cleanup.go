@@ -31,7 +31,7 @@ func (s *Shard) TopicChanged(in *coordinator.In, id record.UUID, name string, ou
 // the leader is newer than every topic for which earlier leaders accepted commits. That does not hold for restored
 // metadata, so the check is skipped while deletions are paused.
 func (s *Shard) queueCleanupOfAllTopics(in *coordinator.In, out *coordinator.Out) {
-	if in.Config != nil && in.Config.DeletionPaused {
+	if in.DeletionsPaused {
 		return
 	}
 	names := make([]string, 0, len(s.topics))

@@ -170,3 +170,16 @@ func TestNoExpiryWhilePatternsAreUnresolved(t *testing.T) {
 		t.Errorf("the next leader takes the topics to be %v", names)
 	}
 }
+
+// Restored metadata may lack a topic that still exists, so a new coordinator keeps its offsets during the pause.
+func TestOffsetsOfUnknownTopicSurviveWhileDeletionsArePaused(t *testing.T) {
+	for paused, want := range map[bool]int{false: 0, true: 1} {
+		b := newBroker(t, Defaults())
+		b.send(commit("g", "", -1, "alpha", 0, 1))
+		b.in.Image, b.in.DeletionsPaused = recreated(t), paused
+		b.failover()
+		if b.advance(1); len(b.shard.groups) != want {
+			t.Errorf("paused %v: %d groups are left, want %d", paused, len(b.shard.groups), want)
+		}
+	}
+}

@@ -27,8 +27,9 @@ func startNodeWithSubscription(t *testing.T) *node {
 func TestOutsideTelemetry(t *testing.T) {
 	t.Parallel()
 	n := startNodeWithSubscription(t)
+	// The tool's default timeout is 1.5 seconds. After a timeout, it would count its records twice.
 	producer := javaTool(t, "ConsoleProducer").command(t, "--topic", "t", "--bootstrap-server", n.address,
-		"--command-property", "client.id=app")
+		"--command-property", "client.id=app", "--request-timeout-ms", "60000")
 	input, err := producer.StdinPipe()
 	if err == nil {
 		err = producer.Start()

@@ -36,11 +36,13 @@ func (o *Objects) Lose(l *Log, choose func(n int) int) {
 
 // DamageRandomObject removes, truncates or corrupts an object of a random kind. It prefers the objects that are in use.
 func (o *Objects) DamageRandomObject(choose func(n int) int) {
+	const neededPack = 4 // the kind that selects among the packs of the newest restore point
 	kinds := []string{".segment", ".segment", ".manifest", ".page", ".pack", ".pack", ".part", ".catalog", "/point"}
 	var keys []string
+	var kind int
 	for try := 0; try < len(kinds) && len(keys) == 0; try++ {
-		kind := kinds[choose(len(kinds))]
-		keys = slices.DeleteFunc(o.store.Keys(), func(key string) bool { return !strings.HasSuffix(key, kind) })
+		kind = choose(len(kinds))
+		keys = slices.DeleteFunc(o.store.Keys(), func(key string) bool { return !strings.HasSuffix(key, kinds[kind]) })
 	}
 	if len(keys) == 0 {
 		return
@@ -49,7 +51,7 @@ func (o *Objects) DamageRandomObject(choose func(n int) int) {
 		keys = keys[choose(len(keys)):]
 	}
 	needed := slices.DeleteFunc(o.store.Keys(), func(key string) bool { return !o.newestPacks[key] })
-	if isPack(keys[0]) && len(needed) > 0 {
+	if kind == neededPack && len(needed) > 0 {
 		keys = needed
 	}
 	key := keys[choose(len(keys))]

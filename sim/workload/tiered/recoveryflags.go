@@ -22,14 +22,16 @@ import (
 // operator resumes them.
 type recoveryFlags struct {
 	paused, removed bool
+	discards        map[*cluster.Node]bool // the node's process has --discard-metadata, or will start with it
 }
 
 func (*recoveryFlags) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
 	return []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
 }
 
-func (f *recoveryFlags) Start(*cluster.Node) contract.QuorumStart {
-	return contract.QuorumStart{AcceptsLoss: !f.removed}
+func (f *recoveryFlags) Start(n *cluster.Node) contract.QuorumStart {
+	f.discards[n] = f.discards[n] && !f.removed
+	return contract.QuorumStart{AcceptsLoss: !f.removed, PausesDeletions: f.discards[n]}
 }
 
 func (*recoveryFlags) Swaps(*cluster.Node) bool { return false }
@@ -78,9 +80,18 @@ func (f *recoveryFlags) restartWithoutFlags(s *script) {
 	}
 }
 
-// resume simulates `odradek config alter --brokers --delete log.deletion.paused`.
+// resume restarts the nodes that still have --discard-metadata, and simulates
+// `odradek config alter --brokers --delete log.deletion.paused`.
 func (b *rolledBackCluster) resume(s *script) {
-	b.flags.paused, b.flags.removed = false, true
+	b.flags.removed = true
+	for _, n := range b.Nodes {
+		if b.flags.discards[n] {
+			n.Strike(scenario.CleanRestart)
+			s.Insist(func() bool { return !b.flags.discards[n] && n.Serving() })
+			s.awaitBrokers()
+		}
+	}
+	b.flags.paused = false
 	s.Insist(func() bool {
 		if _, set := b.image.ConfigValue(image.ResourceBroker, "", config.DeletionPausedKey); !set {
 			return true

@@ -68,7 +68,7 @@ func (b *rolledBackCluster) restoreDisks(all bool) {
 		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
 			panic("invariant: " + err.Error())
 		}
-		b.Membership, b.flags.paused = &b.flags, true
+		b.Membership, b.flags.paused, b.flags.discards[n] = &b.flags, true, true
 		b.source.w.Reach(mark.TierMetadataRestored)
 	}
 }
@@ -80,7 +80,7 @@ func (r *run) rollBack() {
 	objects := r.copyOfStore()
 	b := &rolledBackCluster{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now),
 		image:    image.Empty(),
-		appended: map[stream.ID]int64{}}
+		appended: map[stream.ID]int64{}, flags: recoveryFlags{discards: map[*cluster.Node]bool{}}}
 	defer b.Close()
 	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
 	history := tiercheck.RestoredCluster{Now: func() record.UnixMillis { return trueTime(b.World) },
