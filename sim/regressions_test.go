@@ -94,6 +94,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 41052602, "a broker knows only from its peers a leader that has started a second cluster"},
 		{scenario.Tier, 40050026, "the leader's wall clock jumps forward while a producer retries"},
 		{scenario.Tier, 40051950, "restored metadata ends below an idle local log, and the gap has expired"},
+		{scenario.Tier, 40051339, "a paused follower's leader reports its local start as the log start"},
 		{scenario.Tier, 40052935, "a deposed leader commits a batch that its successor has just fetched"},
 		{scenario.Operator, 41052093, "a slow disk discards one compaction's files while the next one writes its own"},
 		{scenario.Tier, 64, "retention expires an object while the first retained offsets are lost"},

@@ -434,7 +434,7 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Interval in milliseconds between checks for expired producer IDs."},
 	{Name: "producer.id.expiration.ms", Type: Int, Default: "86400000", Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds without a write after which a partition discards the state of a producer ID. " +
-			"After a jump of the wall clock, the broker waits that long again."},
+			"Jumps of the wall clock do not count."},
 	{Name: "queued.max.request.bytes", Type: Long, Default: "268435456", Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Maximum bytes of requests held in memory. At the limit, the broker stops reading new requests. 0 or " +
 			"less means no limit."},

@@ -163,6 +163,7 @@ type TierJob struct {
 type Review struct {
 	Scope  tier.Scope
 	DryRun bool // change nothing in the store
+	Paused bool // deletions are paused, so retention cannot explain a missing object
 	// The local log has the offsets from Start up to End. Those below Stable are committed and decided.
 	Start, Stable, End record.Offset
 	RetentionBytes     int64 // the size limit; the job's Before is the time limit

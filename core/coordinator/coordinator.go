@@ -18,6 +18,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/timer"
 )
 
 // Machine is the state machine of one partition that this node leads. The methods after Loaded are called only once the
@@ -84,6 +85,7 @@ type In struct {
 	MaxBatch int32             // the topic's maximum batch size
 	NextID   record.ProducerID // an unused producer ID, or NoProducer if none is available
 	Rules    Rules
+	Jumps    *timer.Jumps // of the wall clock
 	// DeletionsPaused is set while Image may be older than the shard's log, and so lack topics that still exist.
 	DeletionsPaused bool
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
@@ -93,6 +95,12 @@ type In struct {
 	// involves several IDs or does not specify one, so that a panic disables only the affected group or transactional
 	// ID.
 	Whose string
+}
+
+// WallForExpiry returns the wall time without the jumps of the last period. State that expires after that period must
+// be compared with it.
+func (in *In) WallForExpiry(periodMs int64) record.UnixMillis {
+	return in.Wall - record.UnixMillis(in.Jumps.Gain(in.Mono/1_000_000, periodMs))
 }
 
 // Rules authorizes the actions that a coordinator takes on behalf of clients.

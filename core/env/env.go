@@ -29,6 +29,8 @@ type Env struct {
 	// than its logs.
 	LostMetadata bool
 
+	ClockJumps timer.Jumps
+
 	// These fields describe the current Step.
 	Now     contract.Now
 	Effects *contract.Effects

@@ -57,7 +57,7 @@ func TestTaggedFieldsRoundTrip(t *testing.T) {
 	if SetDirectories(registration, dirs); !reflect.DeepEqual(Directories(registration), dirs) {
 		t.Errorf("directories: %+v", Directories(registration))
 	}
-	position := Position{Point{1, 2, 3}, Point{4, 5, 6}, record.UUID{7}, 8, true, true}
+	position := Position{Point{1, 2, 3}, Point{4, 5, 6}, record.UUID{7}, 8, true, false, true}
 	if got, ok := ParsePosition(position.Append(nil)); !ok || got != position {
 		t.Errorf("position: %+v", got)
 	}

@@ -31,6 +31,9 @@ type Position struct {
 	Abstains  bool // the sender does not vote, although it may be in the voter set
 	// OtherVoters is set if the sender's voter set has a voter other than the receiver.
 	OtherVoters bool
+	// VotedAfterLoss is set if the operator has made the sender vote although its disk was lost or restored. It is
+	// cleared when the sender has caught up.
+	VotedAfterLoss bool
 }
 
 // Append encodes the position.
@@ -38,7 +41,8 @@ func (p *Position) Append(dst []byte) []byte {
 	for _, at := range []Point{p.Committed, p.Last} {
 		dst = appendInts(dst, int64(at.End), int64(at.Epoch), int64(at.Time))
 	}
-	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory), flags(p.Abstains, p.OtherVoters))
+	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory),
+		flags(p.Abstains, p.OtherVoters, p.VotedAfterLoss))
 }
 
 // ParsePosition decodes a position. It returns false if data is empty or malformed.
@@ -48,7 +52,7 @@ func ParsePosition(data []byte) (p Position, ok bool) {
 		*at = Point{record.Offset(r.int()), record.Epoch(r.int()), record.UnixMillis(r.int())}
 	}
 	p.Receiver, p.Directory = r.uuid(), int16(r.int())
-	r.flags(&p.Abstains, &p.OtherVoters)
+	r.flags(&p.Abstains, &p.OtherVoters, &p.VotedAfterLoss)
 	return p, !r.bad
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/timer"
 )
 
 const week = 7 * 24 * 3_600_000
@@ -181,5 +182,20 @@ func TestOffsetsOfUnknownTopicSurviveWhileDeletionsArePaused(t *testing.T) {
 		if b.advance(1); len(b.shard.groups) != want {
 			t.Errorf("paused %v: %d groups are left, want %d", paused, len(b.shard.groups), want)
 		}
+	}
+}
+
+func TestJumpOfTheClockExpiresNoOffset(t *testing.T) {
+	b := newBroker(t, Defaults())
+	b.send(commit("g", "", -1, "alpha", 0, 1))
+	b.in.Jumps = new(timer.Jumps)
+	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
+	b.in.Wall += 2 * week
+	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
+	if b.advance(week / 2); b.committed("g", "alpha", 0) != 1 {
+		t.Error("the offset has expired")
+	}
+	if b.advance(week); len(b.shard.groups) != 0 {
+		t.Error("the offset never expires")
 	}
 }

@@ -20,6 +20,7 @@ import (
 type staleness struct {
 	acceptsLoss      bool
 	keepsOwnMetadata bool              // the operator has chosen this node's metadata over newer metadata
+	votedAfterLoss   bool              // it would have abstained without the operator's consent
 	pauseDue         bool              // deletions are to be paused once this controller is active
 	conflict         evidence.Conflict // the contents of the conflict file
 	version          uint64            // of the latest Store of that file
@@ -40,7 +41,8 @@ type staleness struct {
 	voterCommitted    evidence.Point // by the latest request of a candidate or leader
 	suspectedConflict *suspectedConflict
 	laterEpoch        laterEpoch
-	reported          []record.NodeID // peers whose conflict this leader has logged
+	reported          []record.NodeID                  // peers whose conflict this leader has logged
+	pausedFor         map[record.NodeID]evidence.Point // each peer's newer metadata that has paused deletions
 }
 
 // suspectedConflict describes a peer in a later epoch that has committed records which this leader lacks. That is
@@ -147,6 +149,7 @@ func (l *Log) Diverged() bool {
 
 // abstainUntilCaughtUp makes this controller abstain until it has caught up. from is the node that had the proof.
 func (l *Log) abstainUntilCaughtUp(from record.NodeID) {
+	l.stale.votedAfterLoss = l.stale.keepsOwnMetadata
 	if l.stale.acceptsLoss || l.Quorum.DiskOutdated() {
 		return
 	}
@@ -317,23 +320,21 @@ func (l *Log) noteEpoch(epoch record.Epoch) {
 func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 	if l.startedBefore(committed) {
 		l.stopForked(peer, committed)
-	} else if l.reportConflict(peer, committed) {
-		l.pauseDeletions()
+	} else {
+		l.reportConflict(peer, committed)
+		l.pauseForConflict(peer, committed)
 	}
 }
 
-// reportConflict logs, once for each peer, that the peer cannot follow this leader. It reports whether it has logged.
-func (l *Log) reportConflict(peer record.NodeID, committed evidence.Point) bool {
-	s := &l.stale
-	isNew := !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts
-	if isNew {
+// reportConflict logs, once for each peer, that the peer cannot follow this leader.
+func (l *Log) reportConflict(peer record.NodeID, committed evidence.Point) {
+	if s := &l.stale; !slices.Contains(s.reported, peer) && len(s.reported) < maxReportedConflicts {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
 			env.Text("description", "the other node has committed metadata that this quorum leader lacks, so the "+
 				"other node cannot follow this leader"),
 			env.Text("remedy", "see the metadata-conflict event in the log of the other node"))
 	}
-	return isNew
 }
 
 // maxReportedConflicts limits the number of peers for which a leader logs a conflict.

@@ -1,22 +1,38 @@
 package metadata
 
 import (
+	"slices"
+
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/evidence"
 	"odradek/core/image"
+	"odradek/core/record"
 )
 
 // The active controller pauses retention and compaction on all brokers if its metadata may be older than their logs.
 // See design record 36.
 
 // PauseDeletionsAfterLoss is called when this controller becomes active. It pauses deletions if the operator has made
-// it continue with its metadata, or if a peer has shown newer metadata. The record precedes the registrations of the
-// brokers, so each of them applies it before it opens a log.
+// it continue with its metadata, or if a peer has shown or lost newer metadata. The record precedes the registrations
+// of the brokers, so each of them applies it before it opens a log.
 func (l *Log) PauseDeletionsAfterLoss() {
 	// If this process has registered, the cluster has already run on this metadata since the process started.
 	own := l.Working().Controller(l.Self)
 	if l.stale.pauseDue || l.stale.keepsOwnMetadata && (own == nil || own.IncarnationID != l.Incarnation) {
+		l.pauseDeletions()
+	}
+}
+
+// pauseForConflict pauses deletions once for each point that a peer shows, so that the operator can resume them.
+func (l *Log) pauseForConflict(peer record.NodeID, p evidence.Point) {
+	s := &l.stale
+	if s.pausedFor == nil {
+		s.pausedFor = map[record.NodeID]evidence.Point{}
+	}
+	if s.pausedFor[peer] != p && slices.Contains(s.reported, peer) {
+		s.pausedFor[peer] = p
 		l.pauseDeletions()
 	}
 }

@@ -71,6 +71,7 @@ func (l *Log) addPosition(call *quorum.Call) {
 	p := evidence.Position{Committed: l.pointAt(l.committedEnd()), Last: l.pointAt(q.Ends.Log),
 		Abstains:    !l.Config.Controller || q.DiskOutdated() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged(),
 		OtherVoters: slices.ContainsFunc(q.VoterIDs(), func(id record.NodeID) bool { return id != call.To })}
+	p.VotedAfterLoss = l.stale.votedAfterLoss && !l.stale.caughtUp
 	if r := l.registration(call.To); r != nil && evidence.Level(r.Features) > 0 {
 		p.Receiver, p.Directory = r.IncarnationID, evidence.Level(r.Features)
 	}
@@ -198,7 +199,9 @@ func (l *Log) onFetchPosition(r *contract.Request, asked quorum.Asked) (conflict
 		if l.links == nil {
 			l.links = map[record.NodeID]lastFetch{}
 		}
-		l.links[asked.Replica] = link
+		if l.links[asked.Replica] = link; ok && p.VotedAfterLoss {
+			l.pauseDeletions()
+		}
 	}
 	return ok && l.checkPeerConflict(asked.Replica, asked.Epoch, &p)
 }

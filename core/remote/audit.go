@@ -88,7 +88,8 @@ func (h *Host) auditJob(p *partitionState) *contract.TierJob {
 	}
 	if job.Review != nil {
 		job.Review = &contract.Review{Scope: job.Review.Scope, DryRun: job.Review.DryRun, Start: rep.Start,
-			Stable: min(h.replica.Decided(rep), rep.ReadEnd()), End: rep.Ends.Log, RetentionBytes: rep.Retention.Bytes}
+			Stable: min(h.replica.Decided(rep), rep.ReadEnd()), End: rep.Ends.Log, RetentionBytes: rep.Retention.Bytes,
+			Paused: h.DeletionsPaused()}
 		job.Before = h.cutoff(p)
 	}
 	// Compaction may have removed a tombstone whose value an earlier object still has. See uploadJob.

@@ -55,7 +55,9 @@ func (h *Host) Assigned(rep *replica.Replica) {
 		p.lead.diverged = rep.Leading() && !rep.Pointer.Tiered && !rep.HasTierEnd()
 		updateStartInTier(p)
 	}
-	if rep.Leading() && h.replica.FollowTierStart(rep) {
+	// During a pause, only this leader's own DeleteRecords shows that a claim will not lower the log start again.
+	keeps := p.lead.requestedStart <= rep.Start && h.DeletionsPaused()
+	if rep.Leading() && !keeps && h.replica.FollowTierStart(rep) {
 		h.results.Started = append(h.results.Started, rep.ID)
 	}
 }

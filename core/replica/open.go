@@ -40,7 +40,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	} else {
 		l.logdir.Dirs[o.Dir].Spend(newPartitionBytes)
 	}
-	l.RestoreProducers(rep, o.Producers)
+	rep.Producers.Restore(o.Producers, l.Now.Wall)
 	rep.RestoreTransactions(o.Producers)
 	rep.UpdateReadable()
 	l.TakeLost(rep, o, cfg.Compacted)

@@ -145,7 +145,8 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 	if s := rep.Segments(); len(s) > 1 && s[1].Base <= rep.Start || rep.Start == rep.Ends.Log && rep.Bytes() > 0 {
 		l.deleteLocally(rep, rep.Start)
 	}
-	if rep.Pointer.Empty() {
+	// During a pause, the records below the pointer's log start wait for a claim, which may lower it.
+	if rep.Pointer.Empty() || rep.Start < rep.Pointer.LogStart && l.DeletionsPaused() {
 		return 0
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start

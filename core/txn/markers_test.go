@@ -9,6 +9,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/timer"
 )
 
 // beginTransaction returns a producer with an open transaction in two partitions.
@@ -202,6 +203,23 @@ func TestTransactionalIDExpiry(t *testing.T) {
 	b.advance(b.config.ExpiryCheckMs)
 	if len(b.shard.ids) != 3 || len(b.load().ids) != 3 || b.shard.ids["Ongoing"] == nil {
 		t.Errorf("the remaining state is\n%s", b.shard.AppendStored(nil))
+	}
+}
+
+func TestJumpOfTheClockExpiresNoTransactionalID(t *testing.T) {
+	b := newBroker(t, 2)
+	d := storedIn(Empty)
+	d.updated = b.in.Wall
+	b.put("id", d)
+	b.in.Jumps = new(timer.Jumps)
+	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
+	b.in.Wall += record.UnixMillis(b.config.ExpirationMs)
+	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
+	if b.advance(b.config.ExpiryCheckMs); len(b.shard.ids) != 1 {
+		t.Error("the ID has expired")
+	}
+	if b.advance(b.config.ExpirationMs); len(b.shard.ids) != 0 {
+		t.Error("the ID never expires")
 	}
 }
 

@@ -194,7 +194,8 @@ func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 
 // prepend lowers the log start offset to include unreferenced objects that end where the log begins. They hold the
 // records of a topic that became tiered after the metadata was copied. The current history cannot have deleted these
-// records, because it would then reference the objects.
+// records, because it would then reference the objects. During a pause, it also adopts the entries of missing objects,
+// so that a replica repairs them or the claim reports them.
 func (a *auditor) prepend(m *laterManifest) {
 	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
 	if len(a.all) > 0 {
@@ -210,12 +211,19 @@ func (a *auditor) prepend(m *laterManifest) {
 	if r.End > start && p.Fence > 0 && local.At(start) >= p.Fence {
 		return
 	}
-	orphans := map[object.Name]bool{}
+	isOrphan := map[object.Name]bool{} // for each listed object
+	for _, name := range a.listed {
+		isOrphan[name] = false
+	}
 	for _, name := range a.orphans {
-		orphans[name] = true
+		isOrphan[name] = true
+	}
+	adopts := func(e *object.Entry) bool {
+		orphan, listed := isOrphan[e.Name()]
+		return orphan || r.Paused && !listed && !e.Source.Borrowed() && e.Base >= a.expiredBelow
 	}
 	first := last + 1
-	for ; first > 0 && m.entries[first-1].End == start && orphans[m.entries[first-1].Name()]; first-- {
+	for ; first > 0 && m.entries[first-1].End == start && adopts(&m.entries[first-1]); first-- {
 		start = m.entries[first-1].Base
 	}
 	if first > last {

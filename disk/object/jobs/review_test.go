@@ -359,6 +359,22 @@ func TestClaimAdoptsWhatWasTieredAfterTheCopy(t *testing.T) {
 	l.consume(1000)
 }
 
+func TestClaimDuringAPauseReportsMissingObjectsBelowTheLogStart(t *testing.T) {
+	for paused, wantStart := range map[bool]record.Offset{false: 20, true: 0} {
+		old, _ := lostHistory(t)
+		old.store.Remove(old.keys(".segment")[1])
+		l := restoredFrom(old, tier.Pointer{Sequence: 1, Tiered: true, LogStart: 40, End: 40}, 50)
+		job := l.job(contract.TierAudit)
+		job.Review = &contract.Review{Scope: claim, Paused: paused, Start: 40, Stable: 50, End: 50, RetentionBytes: -1}
+		job.Ranges = []contract.OffsetRange{{From: 40, To: 50}}
+		done := l.commit(job)
+		reported := len(done.Lost) == 1 && done.Lost[0].From == 10 && done.Lost[0].To == 20
+		if l.pointer.LogStart != wantStart || reported != paused {
+			t.Errorf("paused %t: got %+v and %+v", paused, l.pointer, done)
+		}
+	}
+}
+
 // A snapshot of a running broker includes the owner token, so the restored broker uploads and sweeps before the
 // operator claims the store. In the snapshot, a transaction is open from offset 18. The lost history has committed it.
 func TestClaimAfterASnapshotOfARunningBroker(t *testing.T) {

@@ -98,6 +98,13 @@ func (c *cluster) awaitPause() {
 	}
 }
 
+func (n *node) awaitTiered(topic string) {
+	eventually(n.t, "the broker tiers the topic", func() bool {
+		_, out := n.cli("tier", "status", topic, "-o", "json")
+		return strings.Contains(strings.ReplaceAll(out, " ", ""), `"tiered":true`)
+	})
+}
+
 func (n *node) resumeDeletions() {
 	n.mustCLI("config", "alter", "--brokers", "--delete", "log.deletion.paused")
 }
@@ -143,10 +150,7 @@ func enableTieringAfterRestore(t *testing.T, backedUp, claimsFirst bool) {
 		broker.mustCLI("topic", "alter", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1")
 	}
 	enable()
-	eventually(t, "the broker tiers the topic", func() bool {
-		_, out := broker.cli("tier", "status", "orders", "-o", "json")
-		return strings.Contains(strings.ReplaceAll(out, " ", ""), `"tiered":true`)
-	})
+	broker.awaitTiered("orders")
 	r.produceAndAwaitTiering("orders", "late", 6)
 
 	controller.stop()

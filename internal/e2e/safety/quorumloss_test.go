@@ -14,13 +14,22 @@ import (
 )
 
 // TestSurvivorWithOlderMetadataPausesDeletions recovers a quorum from a voter that has missed the latest change. That
-// voter leads without any flag, so only the broker's newer metadata shows that its topic settings are outdated.
+// voter leads without any flag, and no other node needs to have the newer metadata.
 func TestSurvivorWithOlderMetadataPausesDeletions(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	c := startCluster(t, layout{controllers: threeNodes, brokers: []int{4}})
-	survivor, broker := c.nodes[1], c.nodes[4]
-	c.createTopic("extended", 4)
+	for name, brokers := range map[string][]int{"a broker has the change": {4}, "the change is lost": {2, 3}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			recoverFromLaggingVoter(t, brokers)
+		})
+	}
+}
+
+func recoverFromLaggingVoter(t *testing.T, brokers []int) {
+	c := startCluster(t, layout{controllers: threeNodes, brokers: brokers})
+	survivor, broker := c.nodes[1], c.nodes[brokers[0]]
+	c.createTopic("extended", int32(brokers[0]))
 	survivor.awaitLog("topic=extended")
 	if err := survivor.Hold(); err != nil {
 		t.Fatal(err)

@@ -61,13 +61,11 @@ func (b *rolledBackCluster) checkPause(n *cluster.Node, fx *contract.Effects) {
 	}
 }
 
-// deletableEnd returns the offset below which a paused broker may delete its segments, because either history has
-// tiered the records, or because the original cluster had already deleted them.
+// deletableEnd returns the offset below which a paused broker may delete its segments, because the records are tiered,
+// or because the original cluster had already deleted them.
 func (b *rolledBackCluster) deletableEnd(id stream.ID) (end record.Offset) {
-	for _, img := range []*image.Image{b.image, b.source.check.Image} {
-		if pointer := img.TierPointer(id.Topic, id.Partition); pointer.Tiered {
-			end = max(end, pointer.End)
-		}
+	if pointer := b.image.TierPointer(id.Topic, id.Partition); pointer.Tiered {
+		end = pointer.End
 	}
 	return max(end, b.source.check.DeletedBelow(id))
 }

@@ -1,0 +1,83 @@
+package safety
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/internal/checks/need"
+)
+
+// TestPausedFollowerKeepsTheLastCopy restores metadata in which a tiered topic is not tiered yet, after the store has
+// lost the topic's objects. Only a follower still has the records, and the claim must recover them from it.
+func TestPausedFollowerKeepsTheLastCopy(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	store, brokers := filepath.Join(t.TempDir(), "store"), []int{1, 2}
+	r := &storeScenario{cluster: startCluster(t, layout{controllers: []int{100}, brokers: brokers,
+		settings: append(slices.Clone(storeLayout.settings), "tier.url=file://"+store, "backup.enable=false")})}
+	r.original = r.cluster
+	controller, leader, follower := r.nodes[100], r.nodes[1], r.nodes[2]
+	tier := func(topic string) {
+		leader.mustCLI("topic", "alter", topic, "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1")
+	}
+	r.createTopic("other", 1)
+	tier("other")
+	r.produceAndAwaitTiering("other", "early", 6)
+	r.createTopic("orders", 1, 2)
+	oldCopy := controller.backup(controller.Data)
+
+	leader.mustCLI("topic", "alter", "orders", "-c", "remote.storage.enable=true")
+	leader.awaitTiered("orders")
+	for i := range 9 {
+		r.orders = append(r.orders, fmt.Sprintf("only copy %d %01800d", i, 0))
+	}
+	r.produce("orders", r.orders...)
+	follower.stop()
+	tier("orders")
+	r.produceAndAwaitTiering("orders", "none", 0)
+	for path, data := range filesBelow(".segment", store) {
+		if bytes.Contains(data, []byte("only copy")) && os.Remove(path) != nil {
+			t.Fatal("cannot remove ", path)
+		}
+	}
+
+	controller.stop()
+	controller.restore(oldCopy)
+	controller.startOnceWith("--accept-data-loss")
+	follower.start()
+	r.each(brokers, func(n *node) { n.awaitLog("msg=metadata-conflict") })
+	r.stop(brokers...)
+	r.each(brokers, func(n *node) { n.startOnceWith("--discard-metadata") })
+	r.awaitReady(brokers...)
+	eventually(t, "the topic has a leader", func() bool {
+		leader.cli("cluster", "elect", "--accept-data-loss")
+		p, ok := leader.partition("orders")
+		return ok && p.Leader >= 0
+	})
+	leader.awaitISR("orders", 1, 2)
+	r.orders = append(r.orders, "after the restore") // the follower has then seen the leader's log start
+	r.produce("orders", "after the restore")
+	tier("orders")
+	leader.cli("tier", "claim") // reports the missing objects, unless the follower has repaired them already
+	eventually(t, "the follower has repaired the store", func() bool {
+		code, _ := leader.cli("tier", "verify", "orders")
+		return code == 0
+	})
+	r.expectValues("orders", r.orders...)
+
+	// A deliberate deletion reaches the follower during the pause.
+	leader.mustCLI("topic", "delete-records", "orders", "--before", "8", "--yes")
+	eventually(t, "the follower has deleted the records", func() bool {
+		for path, data := range filesBelow(".log", follower.Data) {
+			if strings.Contains(path, "orders-0") && bytes.Contains(data, []byte("only copy 0")) {
+				return false
+			}
+		}
+		return true
+	})
+}
