@@ -150,6 +150,8 @@ type TierJob struct {
 	Cursor string
 	Tokens []record.UUID
 	Review *Review
+	// Discards is set if a follower is about to discard Ranges, so a confirmation uploads all that the store lacks.
+	Discards bool
 
 	Pack    tier.Pack
 	Cuts    []Cut

@@ -24,6 +24,7 @@ type runningJob struct {
 	sequence int64 // the Sequence of the job's pointer
 	manifest tier.Name
 	all      bool
+	discards bool
 	point    int64
 	offset   record.Offset
 	token    record.UUID
@@ -142,7 +143,7 @@ func (h *Host) startJob(job *contract.TierJob, r *runningJob) contract.JobID {
 	r.sequence, r.manifest, r.offset, r.token = job.Pointer.Sequence, job.Pointer.Manifest, job.Offset, job.Token
 	r.ranges, r.purged, r.leftovers = int64(len(job.Ranges)), job.Purged, job.Pointer.Leftovers
 	r.review, r.reviewID, r.dryRun = job.Review, h.Committed.TierStore().Review, job.Review != nil && job.Review.DryRun
-	h.jobs[id] = r
+	h.jobs[id], r.discards = r, job.Discards
 	h.Effects.Jobs = append(h.Effects.Jobs, contract.Job{Kind: contract.JobTier, ID: id, Stream: job.Stream, Tier: job})
 	return id
 }

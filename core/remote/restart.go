@@ -25,6 +25,7 @@ type restartState struct {
 	// copiesFromLeader is set while a follower fetches from the leader instead of restarting from the store. That
 	// happens if objects are missing, or if the store is down and the partition has too few in-sync replicas.
 	copiesFromLeader bool
+	confirmed        bool // the store has the records that the restart discards
 }
 
 // MustRestart reports whether a replica must restart its log from the store before it takes its role, and if so, queues
@@ -66,13 +67,29 @@ func (h *Host) Moved(rep *replica.Replica, localStart record.Offset) {
 	}
 }
 
+// confirmBeforeRestart makes a follower upload those of its records whose objects are missing, because it may have the
+// last copy. It returns true while the restart must wait.
+func (h *Host) confirmBeforeRestart(p *partitionState) bool {
+	rep, c := p.rep, &p.confirmation
+	from := max(rep.Start, rep.Pointer.LogStart)
+	end := rep.IntactEnd(from, min(rep.Pointer.End, rep.ReadEnd(), h.replica.Decided(rep)))
+	if p.restart.leads || p.restart.confirmed || from >= end || rep.IsLost(from) {
+		return false
+	}
+	if p.job == 0 && h.backoffElapsed(p, &c.retry) {
+		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierConfirm, Pointer: rep.Pointer, All: true,
+			Discards: true, Ranges: []contract.OffsetRange{{From: from, To: end}}})
+	}
+	return true
+}
+
 func (h *Host) loadRestart(p *partitionState) {
 	pointer := p.rep.Pointer
 	if pointer.Empty() {
 		h.restartAt(p, pointer.End, nil)
 		return
 	}
-	if p.job != 0 || !h.retryDue(p) {
+	if h.confirmBeforeRestart(p) || p.job != 0 || !h.retryDue(p) {
 		return
 	}
 	end := pointer.End

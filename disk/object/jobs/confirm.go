@@ -1,6 +1,8 @@
 package jobs
 
 import (
+	"slices"
+
 	"odradek/disk/object"
 )
 
@@ -12,7 +14,9 @@ func (t *task) confirm() error {
 		return err
 	}
 	r := t.job.Ranges[0]
-	if t.job.All {
+	if t.job.Discards {
+		return t.uploadMissing(index, object.Range{From: r.From, To: r.To})
+	} else if t.job.All {
 		return t.uploadFollowerCopy(index, object.Range{From: r.From, To: r.To})
 	}
 	at := r.From
@@ -44,6 +48,34 @@ func (t *task) uploadFollowerCopy(index *object.Index, local object.Range) error
 			continue
 		}
 		if _, err := t.putBySegment(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// uploadMissing uploads a lagging follower's copy of the offsets that have no readable object, whether or not the
+// manifest lists them as damaged. It skips the records of a history that an unclean election has replaced.
+func (t *task) uploadMissing(index *object.Index, local object.Range) error {
+	for at := local.From; at < local.To; {
+		r := object.Range{From: at}
+		e, err := index.Find(t.ctx, at)
+		if err == nil {
+			r.To = e.End
+			if err = index.Intact(r); err == nil {
+				err = t.bucket.Check(t.ctx, t.partition, e, false)
+			}
+		} else if i := slices.IndexFunc(index.Damaged, func(d object.Range) bool { return d.To > at }); i >= 0 {
+			r.To = index.Damaged[i].To
+		} else {
+			return err
+		}
+		if r.To = min(r.To, local.To); object.IsMissing(err) {
+			if err = nil; sameEpochs(index.Epochs, t.job.Epochs, r) {
+				_, err = t.putBySegment(r)
+			}
+		}
+		if at = r.To; err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
 )
@@ -233,6 +234,31 @@ func TestFollowerSuppliesWhatTheLeaderLacks(t *testing.T) {
 		} else {
 			expectResult(t, done, contract.TierOK, 10, 14)
 		}
+	}
+}
+
+func TestLaggingFollowerUploadsMissingObjectsBeforeItRestarts(t *testing.T) {
+	for name, c := range map[string]struct{ audited, diverged bool }{
+		"unknown damage": {}, "known damage": {audited: true}, "another history": {diverged: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newUploadedLog(t, 3)
+			if l.store.Remove(l.keys(".segment")[1]); c.audited {
+				l.audit(false, record.NoOffset)
+			}
+			job, want := l.job(contract.TierConfirm), 3
+			job.All, job.Discards, job.Ranges = true, true, []contract.OffsetRange{{To: 24}}
+			if c.diverged {
+				job.Epochs, want = append(job.Epochs, stream.EpochStart{Epoch: l.epoch + 1, Start: 14}), 2
+			}
+			if l.do(job); len(l.keys(".segment")) != want {
+				t.Fatalf("the store has %v", l.keys(".segment"))
+			}
+			if !c.diverged {
+				expectResult(t, l.audit(false, record.NoOffset), contract.TierOK)
+				l.consume(1000)
+			}
+		})
 	}
 }
 

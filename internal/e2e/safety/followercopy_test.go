@@ -17,10 +17,8 @@ import (
 func TestPausedFollowerKeepsTheLastCopy(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	store, brokers := filepath.Join(t.TempDir(), "store"), []int{1, 2}
-	r := &storeScenario{cluster: startCluster(t, layout{controllers: []int{100}, brokers: brokers,
-		settings: append(slices.Clone(storeLayout.settings), "tier.url=file://"+store, "backup.enable=false")})}
-	r.original = r.cluster
+	r, store := startTwoReplicas(t)
+	brokers := r.brokers
 	controller, leader, follower := r.nodes[100], r.nodes[1], r.nodes[2]
 	tier := func(topic string) {
 		leader.mustCLI("topic", "alter", topic, "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1")
@@ -28,23 +26,13 @@ func TestPausedFollowerKeepsTheLastCopy(t *testing.T) {
 	r.createTopic("other", 1)
 	tier("other")
 	r.produceAndAwaitTiering("other", "early", 6)
-	r.createTopic("orders", 1, 2)
 	oldCopy := controller.backup(controller.Data)
 
-	leader.mustCLI("topic", "alter", "orders", "-c", "remote.storage.enable=true")
-	leader.awaitTiered("orders")
-	for i := range 9 {
-		r.orders = append(r.orders, fmt.Sprintf("only copy %d %01800d", i, 0))
-	}
-	r.produce("orders", r.orders...)
+	r.produceOnlyCopies()
 	follower.stop()
 	tier("orders")
 	r.produceAndAwaitTiering("orders", "none", 0)
-	for path, data := range filesBelow(".segment", store) {
-		if bytes.Contains(data, []byte("only copy")) && os.Remove(path) != nil {
-			t.Fatal("cannot remove ", path)
-		}
-	}
+	removeObjectsWith(t, store, "only copy")
 
 	controller.stop()
 	controller.restore(oldCopy)
@@ -80,4 +68,56 @@ func TestPausedFollowerKeepsTheLastCopy(t *testing.T) {
 		}
 		return true
 	})
+}
+
+// TestLaggingFollowerKeepsTheLastCopy stops a follower until its leader has deleted more records than it has. The store
+// then loses the objects of the follower's records, which it must upload before it discards its log.
+func TestLaggingFollowerKeepsTheLastCopy(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	r, store := startTwoReplicas(t)
+	leader, follower := r.nodes[1], r.nodes[2]
+	r.produceOnlyCopies()
+	r.orders = append(r.orders, "committed") // the follower then knows that the earlier records are committed
+	r.produce("orders", "committed")
+	follower.stop()
+	leader.mustCLI("topic", "alter", "orders", "-c", "local.retention.bytes=1")
+	r.produceAndAwaitTiering("orders", "late", 6)
+	removeObjectsWith(t, store, "only copy 0", "only copy 3")
+	follower.start()
+	leader.awaitISR("orders", 1, 2)
+	leader.mustCLI("tier", "verify", "orders")
+	r.expectValues("orders", r.orders...)
+}
+
+func startTwoReplicas(t *testing.T) (r *storeScenario, store string) {
+	store = filepath.Join(t.TempDir(), "store")
+	r = &storeScenario{cluster: startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2},
+		settings: append(slices.Clone(storeLayout.settings), "tier.url=file://"+store, "backup.enable=false")})}
+	r.original = r.cluster
+	r.createTopic("orders", 1, 2)
+	return r, store
+}
+
+// produceOnlyCopies enables tiering, and produces records that both replicas keep.
+func (r *storeScenario) produceOnlyCopies() {
+	r.nodes[1].mustCLI("topic", "alter", "orders", "-c", "remote.storage.enable=true")
+	r.nodes[1].awaitTiered("orders")
+	for i := range 9 {
+		r.orders = append(r.orders, fmt.Sprintf("only copy %d %01800d", i, 0))
+	}
+	r.produce("orders", r.orders...)
+}
+
+func removeObjectsWith(t *testing.T, store string, values ...string) {
+	removed := 0
+	for path, data := range filesBelow(".segment", store) {
+		if slices.ContainsFunc(values, func(v string) bool { return bytes.Contains(data, []byte(v)) }) &&
+			os.Remove(path) == nil {
+			removed++
+		}
+	}
+	if removed == 0 {
+		t.Fatalf("no object has one of %q", values)
+	}
 }
