@@ -150,7 +150,7 @@ type TierJob struct {
 	Cursor string
 	Tokens []record.UUID
 	Review *Review
-	// Discards is set if a follower is about to discard Ranges, so a confirmation uploads all that the store lacks.
+	// Discards is set if a follower is about to discard Ranges. With All, a confirmation uploads what is missing.
 	Discards bool
 
 	Pack    tier.Pack

@@ -116,6 +116,10 @@ func (e *Env) NewUUID() record.UUID {
 // replica assignments may then be outdated, so this broker deletes no records because of them.
 func (e *Env) DeletionsPaused() bool { return e.LostMetadata || e.NodeConfig().DeletionPaused }
 
+// KeepsLogStarts reports whether replicas keep their records below the leader's log start, because the metadata may not
+// know that their topic is tiered. That needs the cluster-wide pause, which also keeps leaders from moving that offset.
+func (e *Env) KeepsLogStarts() bool { return e.Config.Tier.URL != "" && e.NodeConfig().DeletionPaused }
+
 // NodeConfig returns the node's configuration, including the dynamic configs in the committed metadata image.
 func (e *Env) NodeConfig() *config.Node {
 	e.Node = e.Node.At(e.Committed)

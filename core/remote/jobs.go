@@ -115,6 +115,7 @@ func (h *Host) canStartJob() bool {
 func (h *Host) startPartitionJob(p *partitionState, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
 	readOnly := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
+	readOnly = readOnly || job.Discards && !job.All
 	// All other transfers pass through the broker and are throttled by the runtime.
 	isServerSideCopy := kind == contract.TierCopy
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {

@@ -46,8 +46,8 @@ func (h *Host) deleteConfirmedSegments(p *partitionState) {
 func (h *Host) onConfirmed(p *partitionState, r *runningJob, done *contract.TierDone) {
 	c := &p.confirmation
 	switch {
-	case r.discards && (done.Failure == contract.TierOK || done.Failure == contract.TierLocalDamage):
-		p.restart.confirmed, c.retry = p.restart.wanted, backoff{}
+	case r.discards:
+		h.onConfirmedBeforeRestart(p, r, done)
 	case done.Failure != contract.TierOK:
 		c.upTo = 0
 		h.increaseBackoff(&c.retry)

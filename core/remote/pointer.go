@@ -56,7 +56,7 @@ func (h *Host) Assigned(rep *replica.Replica) {
 		updateStartInTier(p)
 	}
 	// During a pause, only this leader's own DeleteRecords shows that a claim will not lower the log start again.
-	keeps := p.lead.requestedStart <= rep.Start && h.DeletionsPaused()
+	keeps := p.lead.requestedStart <= rep.Start && h.KeepsLogStarts()
 	if rep.Leading() && !keeps && h.replica.FollowTierStart(rep) {
 		h.results.Started = append(h.results.Started, rep.ID)
 	}

@@ -26,6 +26,7 @@ type restartState struct {
 	// happens if objects are missing, or if the store is down and the partition has too few in-sync replicas.
 	copiesFromLeader bool
 	confirmed        bool // the store has the records that the restart discards
+	mustUpload       bool // it lacks some of them. Only the upload needs the ownership of the store
 }
 
 // MustRestart reports whether a replica must restart its log from the store before it takes its role, and if so, queues
@@ -77,10 +78,33 @@ func (h *Host) confirmBeforeRestart(p *partitionState) bool {
 		return false
 	}
 	if p.job == 0 && h.backoffElapsed(p, &c.retry) {
-		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierConfirm, Pointer: rep.Pointer, All: true,
-			Discards: true, Ranges: []contract.OffsetRange{{From: from, To: end}}})
+		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierConfirm, Pointer: rep.Pointer,
+			All: p.restart.mustUpload, Discards: true, Ranges: []contract.OffsetRange{{From: from, To: end}}})
 	}
 	return true
+}
+
+func (h *Host) onConfirmedBeforeRestart(p *partitionState, r *runningJob, done *contract.TierDone) {
+	c := &p.confirmation
+	switch {
+	case !p.restart.wanted:
+	case done.Failure == contract.TierOK || done.Failure == contract.TierLocalDamage:
+		p.restart.confirmed, c.retry = true, backoff{}
+	case done.Failure == contract.TierMissing && len(done.Lost) > 0 && !r.all:
+		p.restart.mustUpload = true
+	default:
+		h.increaseBackoff(&c.retry)
+		p.problem = "the replica waits for the object store: " + done.Reason
+		if done.Failure == contract.TierMissing {
+			h.fetchFromLeader(p)
+		}
+	}
+}
+
+// fetchFromLeader interrupts a restart. If the leader no longer has the records, the fetches make it audit the store.
+func (h *Host) fetchFromLeader(p *partitionState) {
+	p.restart.copiesFromLeader, p.restart.leaderLocalStart = true, 0
+	h.replica.QueueChanges(p.rep.ID)
 }
 
 func (h *Host) loadRestart(p *partitionState) {
@@ -115,8 +139,7 @@ func (h *Host) onRestartLoaded(p *partitionState, r *runningJob, done *contract.
 		h.increaseBackoff(&p.retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
 		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
-			p.restart.copiesFromLeader, p.restart.leaderLocalStart = true, 0
-			h.replica.QueueChanges(rep.ID)
+			h.fetchFromLeader(p)
 		}
 	}
 }

@@ -146,7 +146,7 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 		l.deleteLocally(rep, rep.Start)
 	}
 	// During a pause, the records below the pointer's log start wait for a claim, which may lower it.
-	if rep.Pointer.Empty() || rep.Start < rep.Pointer.LogStart && l.DeletionsPaused() {
+	if rep.Pointer.Empty() || rep.Start < rep.Pointer.LogStart && l.KeepsLogStarts() {
 		return 0
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start

@@ -55,7 +55,8 @@ func (t *task) uploadFollowerCopy(index *object.Index, local object.Range) error
 }
 
 // uploadMissing uploads a lagging follower's copy of the offsets that have no readable object, whether or not the
-// manifest lists them as damaged. It skips the records of a history that an unclean election has replaced.
+// manifest lists them as damaged. It skips the records of a history that an unclean election has replaced. Without
+// All, it only reports the first such offsets.
 func (t *task) uploadMissing(index *object.Index, local object.Range) error {
 	for at := local.From; at < local.To; {
 		r := object.Range{From: at}
@@ -71,8 +72,13 @@ func (t *task) uploadMissing(index *object.Index, local object.Range) error {
 			return err
 		}
 		if r.To = min(r.To, local.To); object.IsMissing(err) {
-			if err = nil; sameEpochs(index.Epochs, t.job.Epochs, r) {
+			switch {
+			case !sameEpochs(index.Epochs, t.job.Epochs, r):
+				err = nil
+			case t.job.All:
 				_, err = t.putBySegment(r)
+			default:
+				err = &object.Missing{Key: "a segment object in " + t.partition.Folder(), Lost: r, Err: err}
 			}
 		}
 		if at = r.To; err != nil {

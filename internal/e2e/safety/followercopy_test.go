@@ -90,6 +90,58 @@ func TestLaggingFollowerKeepsTheLastCopy(t *testing.T) {
 	r.expectValues("orders", r.orders...)
 }
 
+// TestLaggingFollowerRejoinsDespiteDamage removes objects that the follower's own records are not in.
+func TestLaggingFollowerRejoinsDespiteDamage(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	for _, suffix := range []string{".manifest", "/owner"} {
+		t.Run(suffix[1:], func(t *testing.T) {
+			t.Parallel()
+			r, store := startTwoReplicas(t)
+			r.produceOnlyCopies()
+			r.nodes[2].stop()
+			r.nodes[1].mustCLI("topic", "alter", "orders", "-c", "local.retention.bytes=1")
+			r.produceAndAwaitTiering("orders", "late", 6)
+			files := filesBelow(suffix, store)
+			for path := range files {
+				if err := os.WriteFile(path, []byte("damaged"), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if len(files) == 0 {
+				t.Fatal("the store has no such object")
+			}
+			r.nodes[2].start()
+			r.nodes[1].awaitISR("orders", 1, 2)
+		})
+	}
+}
+
+// TestDeleteRecordsDuringAPause checks idle partitions, whose log start a fetch session reports only when it changes.
+func TestDeleteRecordsDuringAPause(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	r, _ := startTwoReplicas(t)
+	leader := r.nodes[1]
+	r.produceOnlyCopies()
+	r.createTopic("plain", 1, 2)
+	r.produce("plain", "a", "b")
+	leader.mustCLI("config", "alter", "--brokers", "log.deletion.paused=true")
+	r.awaitPause()
+	leader.mustCLI("topic", "delete-records", "orders", "--before", "8", "--yes")
+	deletePlain := []string{"topic", "delete-records", "plain", "--before", "1", "--yes"}
+	if code, out := leader.cli(deletePlain...); code == 0 || !strings.Contains(out, "log.deletion.paused") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	leader.resumeDeletions()
+	eventually(t, "DeleteRecords works again", func() bool {
+		code, _ := leader.cli(deletePlain...)
+		return code == 0
+	})
+	leader.stop()
+	r.expectValues("plain", "b")
+}
+
 func startTwoReplicas(t *testing.T) (r *storeScenario, store string) {
 	store = filepath.Join(t.TempDir(), "store")
 	r = &storeScenario{cluster: startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2},
