@@ -204,6 +204,7 @@ func (h *Host) releaseLogs() {
 	for i := range h.point.cuts {
 		if rep := h.replica.Replicas[h.point.cuts[i].Stream]; rep != nil {
 			rep.Hold(false)
+			h.replica.CatchUpCleaning(rep)
 		}
 	}
 }

@@ -218,6 +218,7 @@ func (h *Host) endPartitionJob(r *runningJob, done *contract.TierDone) {
 		return
 	}
 	h.queue(p)
+	defer h.replica.CatchUpCleaning(p.rep)
 	switch {
 	case r.kind == contract.TierLoadState && !r.all:
 		h.onRestartLoaded(p, r, done)

@@ -23,7 +23,8 @@ type tierState struct {
 	// discards anything that it has appended.
 	Extending bool
 
-	awaited record.Offset // the offset passed to AwaitStable, or 0
+	awaited      record.Offset // the offset passed to AwaitStable, or 0
+	missedSearch bool          // the cleaner's last search found Held or Uploading set
 }
 
 // Stored reports whether the partition is configured for tiered storage or backup.
