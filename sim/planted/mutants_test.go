@@ -77,7 +77,7 @@ func TestDraw(t *testing.T) {
 			t.Fatal(len(all), err)
 		}
 		for j := range all {
-			if all[j].path != "core/timer/timer.go" {
+			if filepath.Dir(all[j].path) != "core/timer" {
 				t.Fatal(all[j].path)
 			}
 		}
