@@ -188,7 +188,8 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	case writable(d.leader) || first(writable) || can(d.leader) || first(can):
 	case !a.unclean && slices.ContainsFunc(d.replicas, candidate):
 		candidates := slices.DeleteFunc(slices.Clone(d.replicas), func(id record.NodeID) bool { return !candidate(id) })
-		if d.leader = e.chooseVerifiedLeader(d, candidates, e.configs(t).UncleanElection); d.leader != record.NoNode {
+		d.leader = e.unlessEpochIsAhead(d, e.chooseVerifiedLeader(d, candidates, e.configs(t).UncleanElection))
+		if d.leader != record.NoNode {
 			d.isr = []record.NodeID{d.leader}
 		}
 	case slices.ContainsFunc(d.replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
@@ -197,7 +198,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 			!first(func(id record.NodeID) bool { return serves(id) && !slices.Contains(d.adding, id) }) {
 			first(serves)
 		}
-		lastResort = true
+		d.leader, lastResort = e.unlessEpochIsAhead(d, d.leader), true
 	default:
 		d.leader = record.NoNode
 	}

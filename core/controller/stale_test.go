@@ -245,6 +245,20 @@ func TestLogsNewerThanMetadata(t *testing.T) {
 	}
 }
 
+// The heartbeat that disqualifies a stale replica does not raise the leader epoch yet.
+func TestUncleanElectionWaitsForAHigherEpoch(t *testing.T) {
+	w := offlineCluster(t, true, 1)
+	w.reregister(1, restart{level: evidence.Unverified, lost: true})
+	newer := unverifiedReport(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}, Stale: true})
+	for range 2 {
+		w.report(1, newer)
+		w.electUnclean()
+	}
+	if p := w.partition("t"); p.Leader != 1 || p.LeaderEpoch <= 40 {
+		t.Errorf("leader %d in epoch %d", p.Leader, p.LeaderEpoch)
+	}
+}
+
 func TestWipedReplicaIsRecreatedOnlyOnRequest(t *testing.T) {
 	w := offlineCluster(t, true, 1)
 	w.reregister(1, restart{level: evidence.Unverified, replaced: true})

@@ -169,6 +169,15 @@ func (e *election) chooseVerifiedLeader(d *draft, candidates []record.NodeID, un
 	return best
 }
 
+// unlessEpochIsAhead returns a chosen leader, or NoNode if its log has a later epoch than the metadata. That leader
+// would append batches with a lower epoch, so epochAndStaleCorrections must raise the leader epoch first.
+func (e *election) unlessEpochIsAhead(d *draft, leader record.NodeID) record.NodeID {
+	if r, _ := e.reportOf(d, leader); r != nil && r.LastEpoch() > d.p.LeaderEpoch {
+		return record.NoNode
+	}
+	return leader
+}
+
 // bestAlternative returns the best replica that can lead instead of the candidate, or the candidate if there is none. A
 // replica with an earlier log start offset is normally excluded, because it would make deleted records readable again.
 // A witness is not excluded for that reason, because it may have the only copy of acknowledged records. The witness was
