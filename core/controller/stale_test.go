@@ -350,6 +350,24 @@ func TestLongerTieredLogLeadsWhereverItsLocalSegmentsBegin(t *testing.T) {
 	}
 }
 
+// The witness no longer has the leader epoch of the candidate's last record, and its high watermark is outdated.
+func TestWitnessLeadsIfTheCandidateEndsBelowTheTierEnd(t *testing.T) {
+	for _, end := range []record.Offset{3, 5, 6} {
+		w := offlineCluster(t, true, 1)
+		topic, _ := w.img.Topic("t")
+		w.take([]image.Record{&image.TierPointerRecord{TopicID: topic.ID,
+			Pointer: tier.Pointer{Sequence: 1, Tiered: true, LogStart: 5, End: 7}}})
+		for _, id := range nodes(1, 2) {
+			w.reregister(id, restart{level: evidence.Unverified})
+		}
+		w.report(1, unverifiedReport(logTo(end, end), 2))
+		w.report(2, evidence.Report{End: 9, HighWatermark: 7, Epochs: []stream.EpochStart{{Start: 5}}})
+		if leader := w.partition("t").Leader; leader != 2 {
+			t.Errorf("with the candidate's end at %d, %d leads, want 2", end, leader)
+		}
+	}
+}
+
 func TestReplicaIsNotStaleForRecordsInTheStore(t *testing.T) {
 	for end, leads := range map[record.Offset]bool{5: false, 6: true} {
 		w := offlineCluster(t, true, 1)

@@ -155,7 +155,11 @@ func (e *election) chooseVerifiedLeader(d *draft, candidates []record.NodeID, un
 			return r.Replaces(other) || r.Standing.Matched <= d.p.LeaderEpoch && r.Supersedes(other)
 		})
 	}
-	best = e.bestAlternative(d, best, witnesses, (*evidence.Report).Replaces)
+	pointer := e.img.TierPointer(d.id.Topic, d.id.Partition)
+	best = e.bestAlternative(d, best, witnesses, func(r, other *evidence.Report) bool {
+		// A log that ends below the tier end restarts there. Its epochs may be too old to compare, and do not matter.
+		return r.Replaces(other) || pointer.Tiered && other.End < pointer.End && r.End > pointer.End && r.Ahead(other)
+	})
 	if other := e.mostComplete(d); e.offlineLogReport(d, best).Shortened && other != record.NoNode &&
 		!e.offlineLogReport(d, other).Damaged {
 		// The best replica has lost the end of its log. The other replica has records at those offsets, but its high
