@@ -3,6 +3,7 @@ package tiered
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,7 +32,9 @@ func (*recoveryFlags) Identity(_ *cluster.Node, voters []string) []contract.KeyV
 
 func (f *recoveryFlags) Start(n *cluster.Node) contract.QuorumStart {
 	f.discards[n] = f.discards[n] && !f.removed
-	return contract.QuorumStart{AcceptsLoss: !f.removed, PausesDeletions: f.discards[n]}
+	// A voter that has discarded its metadata must not vote, or it could elect the older of two restored logs.
+	abstains := f.discards[n] && slices.Contains(n.W.Voters(), n)
+	return contract.QuorumStart{AcceptsLoss: !f.removed && !abstains, PausesDeletions: f.discards[n]}
 }
 
 func (*recoveryFlags) Swaps(*cluster.Node) bool { return false }
