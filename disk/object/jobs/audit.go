@@ -237,15 +237,21 @@ func (a *auditor) damagedRanges() []object.Range {
 
 // preserveLatestTimestamp prevents retention from deleting a gap too early when the manifest was lost together with the
 // gap's objects. If no remaining object has the partition's latest timestamp, a lost object had it, so the first object
-// after the gap inherits that timestamp.
+// after the gap inherits that timestamp. It also inherits the timestamp of a lost oldest object, which the pointer has.
 func (a *auditor) preserveLatestTimestamp(damaged []object.Range) {
-	latest := a.job.Pointer.MaxTimestamp
-	hasLatest := func(e object.Entry) bool { return e.MaxTimestamp >= latest }
-	if !a.manifestLost || len(damaged) == 0 || slices.ContainsFunc(a.all, hasLatest) {
+	if !a.manifestLost || len(damaged) == 0 {
 		return
 	}
-	if i := slices.IndexFunc(a.all, func(e object.Entry) bool { return e.Base >= damaged[0].To }); i >= 0 {
-		a.all[i].Time = max(a.all[i].Time, latest)
+	p := &a.job.Pointer
+	i := slices.IndexFunc(a.all, func(e object.Entry) bool { return e.Base >= damaged[0].To })
+	if i < 0 {
+		return
+	}
+	if !slices.ContainsFunc(a.all, func(e object.Entry) bool { return e.MaxTimestamp >= p.MaxTimestamp }) {
+		a.all[i].Time = max(a.all[i].Time, p.MaxTimestamp)
+	}
+	if damaged[0].From < p.Oldest.End && p.Oldest.End <= damaged[0].To {
+		a.all[i].Time = max(a.all[i].Time, p.Oldest.Time)
 	}
 }
 
