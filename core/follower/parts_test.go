@@ -9,6 +9,7 @@ import (
 	"odradek/core/logdir"
 	"odradek/core/metadata"
 	"odradek/core/partition"
+	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/internal/parts"
 )
@@ -32,5 +33,6 @@ func newNode(t *testing.T) (*node, *replica.Replica) {
 	rep.Assign(p.Assigned, 0, &partition.Facts{})
 	n.leader = leader.New(n.Env, n.logdir, n.lifecycle, n.replica)
 	n.follower = New(n.Env, n.logdir, n.lifecycle, n.replica, n.leader)
+	n.follower.UseRemote(&remote.Host{Env: n.Env})
 	return n, rep
 }
