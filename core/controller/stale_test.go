@@ -259,6 +259,22 @@ func TestUncleanElectionWaitsForAHigherEpoch(t *testing.T) {
 	}
 }
 
+// A new controller does not know the epochs of a log before the broker's first heartbeat.
+func TestUncleanElectionWaitsForTheFirstReport(t *testing.T) {
+	w := offlineCluster(t, true, 1)
+	w.reregister(2, restart{level: evidence.Unverified, lost: true})
+	w.report(2, unverifiedReport(logTo(5, 5)))
+	w.s.Sessions.Begin(w.img, w.s.Now)
+	if w.electUnclean(); w.partition("t").Leader != record.NoNode {
+		t.Fatalf("broker %d leads before it has reported its log", w.partition("t").Leader)
+	}
+	w.report(2, unverifiedReport(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}}))
+	w.report(2, unverifiedReport(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}}))
+	if w.electUnclean(); w.partition("t").Leader != 2 || w.partition("t").LeaderEpoch <= 40 {
+		t.Errorf("got %+v", w.partition("t"))
+	}
+}
+
 func TestWipedReplicaIsRecreatedOnlyOnRequest(t *testing.T) {
 	w := offlineCluster(t, true, 1)
 	w.reregister(1, restart{level: evidence.Unverified, replaced: true})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -174,12 +175,25 @@ func (e *election) chooseVerifiedLeader(d *draft, candidates []record.NodeID, un
 }
 
 // unlessEpochIsAhead returns a chosen leader, or NoNode if its log has a later epoch than the metadata. That leader
-// would append batches with a lower epoch, so epochAndStaleCorrections must raise the leader epoch first.
+// would append batches with a lower epoch, so epochAndStaleCorrections must raise the leader epoch first. If the
+// metadata may be older than the log, a new controller waits for the broker's first heartbeat, which has the epochs.
 func (e *election) unlessEpochIsAhead(d *draft, leader record.NodeID) record.NodeID {
-	if r, _ := e.reportOf(d, leader); r != nil && r.LastEpoch() > d.p.LeaderEpoch {
+	r, received := e.reportOf(d, leader)
+	if r != nil && r.LastEpoch() > d.p.LeaderEpoch || !received && e.mayHaveNewerLogs(leader) {
 		return record.NoNode
 	}
 	return leader
+}
+
+// mayHaveNewerLogs reports whether a broker reports its logs, and whether they may be newer than the metadata.
+func (e *election) mayHaveNewerLogs(id record.NodeID) bool {
+	b, ok := e.img.Broker(id)
+	if !ok || evidence.Level(b.Features) == 0 {
+		return false
+	}
+	paused, _ := e.img.ConfigValue(image.ResourceBroker, "", config.DeletionPausedKey)
+	return paused == "true" ||
+		slices.ContainsFunc(b.Features, func(f image.FeatureRange) bool { return f.Name == evidence.MetadataLost })
 }
 
 // bestAlternative returns the best replica that can lead instead of the candidate, or the candidate if there is none. A
