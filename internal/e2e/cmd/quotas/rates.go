@@ -59,11 +59,12 @@ func rates(binary, classpath, dir string) error {
 		if err := s.prepare(); err != nil {
 			return fmt.Errorf("%s: %w", b.Name, err)
 		}
-		if err := errors.Join(s.measure(b == ours), s.makeTopics()); err != nil {
-			return fmt.Errorf("%s: %w", b.Name, err)
+		// A failure does not end the run, because Kafka's rates help to explain it.
+		if failure := errors.Join(s.measure(b == ours), s.makeTopics()); failure != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", b.Name, failure))
 		}
 	}
-	return nil
+	return err
 }
 
 // tool runs a Java class as the given user and client ID.
