@@ -150,7 +150,8 @@ type TierJob struct {
 	Cursor string
 	Tokens []record.UUID
 	Review *Review
-	// Discards is set if a follower is about to discard Ranges. With All, a confirmation uploads what is missing.
+	// Discards is set if a replica is about to discard Ranges[0]. A confirmation then returns, in Lost, the offsets that
+	// have no readable object. With All, it first uploads those below Offset.
 	Discards bool
 
 	Pack    tier.Pack

@@ -7,6 +7,7 @@ const (
 	NoteStoreBlocked     NoteKind = "store-blocked"
 	NoteObjectsMissing   NoteKind = "objects-missing"
 	NoteReplicaRestarted NoteKind = "replica-restarted"
+	NoteRecordsRescued   NoteKind = "records-rescued"
 	NoteStoreDiffered    NoteKind = "store-differed"
 	NoteBackupForked     NoteKind = "backup-forked"
 	NoteBackupDelayed    NoteKind = "backup-delayed"

@@ -14,7 +14,7 @@ func (f *Follower) Restart(r remote.Restart) {
 	}
 	f.cancelRepair(rep.ID)
 	f.state(rep.ID).unrepairableReason = ""
-	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State})
+	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State, rescued: r.Rescue})
 }
 
 // adjustTieredTruncation adjusts a truncation that empties a tiered log. A log that begins within the uploaded offsets

@@ -20,6 +20,7 @@ type truncation struct {
 	all              bool
 	base             record.Offset
 	preservedRanges  []contract.OffsetRange // corrupt ranges whose segment files are kept
+	rescued          []contract.OffsetRange // offsets that the object store lacks, whose segment files are kept
 	firstBatch       *record.Batch          // the new first batch, which begins below the log start
 	state            *contract.LogState     // of the records below base, from the object store
 	copy             contract.OffsetRange   // removed records that may have been acknowledged
@@ -106,7 +107,7 @@ func (f *Follower) issueTruncate(rep *replica.Replica) {
 	}
 	f.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: rep.ID,
 		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.preservedRanges, State: x.state,
-		CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})
+		Rescue: x.rescued, CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})
 }
 
 // restartAtBatch restarts an empty log with a batch that contains the log start offset, which happens after

@@ -47,7 +47,7 @@ func (h *Host) onConfirmed(p *partitionState, r *runningJob, done *contract.Tier
 	c := &p.confirmation
 	switch {
 	case r.discards:
-		h.onConfirmedBeforeRestart(p, r, done)
+		h.onDiscardChecked(p, r, done)
 	case done.Failure != contract.TierOK:
 		c.upTo = 0
 		h.increaseBackoff(&c.retry)

@@ -13,7 +13,8 @@ import (
 type Restart struct {
 	Stream stream.ID
 	Base   record.Offset
-	State  *contract.LogState // nil if the store has nothing below Base
+	State  *contract.LogState     // nil if the store has nothing below Base
+	Rescue []contract.OffsetRange // offsets that the store may lack. Their segment files are kept
 }
 
 // restartState is the state of a replica that waits for its leader epochs and producers from the store.
@@ -25,8 +26,7 @@ type restartState struct {
 	// copiesFromLeader is set while a follower fetches from the leader instead of restarting from the store. That
 	// happens if objects are missing, or if the store is down and the partition has too few in-sync replicas.
 	copiesFromLeader bool
-	confirmed        bool // the store has the records that the restart discards
-	mustUpload       bool // it lacks some of them. Only the upload needs the ownership of the store
+	discard          discardCheck
 }
 
 // MustRestart reports whether a replica must restart its log from the store before it takes its role, and if so, queues
@@ -41,7 +41,7 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	r, pointer := &p.restart, &rep.Pointer
 	behind := pointer.Tiered && rep.Ends.Log < pointer.End
 	if !behind {
-		*r = restartState{}
+		*r = restartState{discard: r.discard}
 	}
 	switch r.leads = leader == h.Self; {
 	case !pointer.Tiered || leader == record.NoNode || rep.Failed() != errcode.None:
@@ -56,6 +56,8 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	}
 	if r.wanted {
 		h.queue(p)
+	} else {
+		r.discard = discardCheck{} // the log may change
 	}
 	return r.wanted
 }
@@ -65,39 +67,6 @@ func (h *Host) Moved(rep *replica.Replica, localStart record.Offset) {
 	if p := h.parts[rep.ID]; p != nil {
 		p.restart.leaderLocalStart = min(max(localStart, rep.Ends.Log+1), rep.Pointer.End)
 		h.replica.QueueChanges(rep.ID)
-	}
-}
-
-// confirmBeforeRestart makes a follower upload those of its records whose objects are missing, because it may have the
-// last copy. It returns true while the restart must wait.
-func (h *Host) confirmBeforeRestart(p *partitionState) bool {
-	rep, c := p.rep, &p.confirmation
-	from := max(rep.Start, rep.Pointer.LogStart)
-	end := rep.IntactEnd(from, min(rep.Pointer.End, rep.ReadEnd(), h.replica.Decided(rep)))
-	if p.restart.leads || p.restart.confirmed || from >= end || rep.IsLost(from) {
-		return false
-	}
-	if p.job == 0 && h.backoffElapsed(p, &c.retry) {
-		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierConfirm, Pointer: rep.Pointer,
-			All: p.restart.mustUpload, Discards: true, Ranges: []contract.OffsetRange{{From: from, To: end}}})
-	}
-	return true
-}
-
-func (h *Host) onConfirmedBeforeRestart(p *partitionState, r *runningJob, done *contract.TierDone) {
-	c := &p.confirmation
-	switch {
-	case !p.restart.wanted:
-	case done.Failure == contract.TierOK || done.Failure == contract.TierLocalDamage:
-		p.restart.confirmed, c.retry = true, backoff{}
-	case done.Failure == contract.TierMissing && len(done.Lost) > 0 && !r.all:
-		p.restart.mustUpload = true
-	default:
-		h.increaseBackoff(&c.retry)
-		p.problem = "the replica waits for the object store: " + done.Reason
-		if done.Failure == contract.TierMissing {
-			h.fetchFromLeader(p)
-		}
 	}
 }
 
@@ -113,7 +82,7 @@ func (h *Host) loadRestart(p *partitionState) {
 		h.restartAt(p, pointer.End, nil)
 		return
 	}
-	if h.confirmBeforeRestart(p) || p.job != 0 || !h.retryDue(p) {
+	if h.checkBeforeDiscard(p) || p.job != 0 || !h.retryDue(p) {
 		return
 	}
 	end := pointer.End
@@ -127,7 +96,7 @@ func (h *Host) loadRestart(p *partitionState) {
 func (h *Host) onRestartLoaded(p *partitionState, r *runningJob, done *contract.TierDone) {
 	rep := p.rep
 	switch {
-	case !p.restart.wanted || rep.Cutting() || rep.Failed() != errcode.None:
+	case !p.restart.wanted || rep.Cutting() || rep.Failed() != errcode.None || p.awaitsDiscardCheck():
 	case done.Failure == contract.TierOK:
 		p.retry, p.problem = backoff{}, ""
 		h.restartAt(p, done.Offset, done.State)
@@ -137,6 +106,7 @@ func (h *Host) onRestartLoaded(p *partitionState, r *runningJob, done *contract.
 			Epochs: []stream.EpochStart{{Epoch: max(rep.Pointer.LastEpoch, 0), Start: rep.Pointer.End - 1}}})
 	default:
 		h.increaseBackoff(&p.retry)
+		p.restart.discard = discardCheck{} // the store may change before the next attempt
 		p.problem = "the replica waits for the object store: " + done.Reason
 		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
 			h.fetchFromLeader(p)
@@ -180,8 +150,8 @@ func (h *Host) SentMoved(rep *replica.Replica) {
 
 func (h *Host) restartAt(p *partitionState, base record.Offset, state *contract.LogState) {
 	rep := p.rep
+	h.results.Restarts = append(h.results.Restarts, Restart{rep.ID, base, state, h.rescue(p)})
 	p.restart = restartState{}
-	h.results.Restarts = append(h.results.Restarts, Restart{rep.ID, base, state})
 	if rep.Start < rep.Ends.Log {
 		h.Note(contract.NoteReplicaRestarted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 			env.Number("logEnd", rep.Ends.Log), env.Number("offset", base), env.Text("meaning",

@@ -98,7 +98,8 @@ func (r *recovery) headers(s *segment) error {
 
 // empty drops all batches, durably. The log begins at base from here on: an empty segment says so. It goes from the last segment backwards, so that what a crash
 // leaves is a beginning of what was. The files of segments that are damaged, at the offsets aside, are kept for who wants to know what happened.
-func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange, state *contract.LogState) error {
+func (d *Dir) empty(l *Log, op *contract.DiskOp) error {
+	base, aside, state := op.Base, op.Aside, op.State
 	if err := d.dropStateAbove(l, record.NoOffset); err != nil {
 		return err
 	}
@@ -113,6 +114,8 @@ func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange, st
 		drop := d.removeSegment
 		if slices.ContainsFunc(aside, within) {
 			drop = d.putAside
+		} else if slices.ContainsFunc(op.Rescue, within) {
+			drop = d.rescueSegment
 		}
 		if err := drop(l.folder, s); err != nil {
 			return err
@@ -146,7 +149,7 @@ func (d *Dir) truncated(l *Log, op *contract.DiskOp) (contract.Event, error) {
 		}
 	}
 	if op.All {
-		err = d.empty(l, op.Base, op.Aside, op.State)
+		err = d.empty(l, op)
 	} else {
 		var lost []contract.OffsetRange
 		if lost, err = d.damagedBelow(l, op.To); len(lost) > 0 {

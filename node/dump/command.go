@@ -34,7 +34,7 @@ func Command() *cobra.Command {
 		Long: `Prints the contents of files in an Odradek or Apache Kafka log directory: .log, .checkpoint, .index,
 .timeindex, .txnindex, .snapshot, partition.metadata, meta.properties, quorum-state and the text
 checkpoint files. If you name a directory, the command reads all such files below it. It does not
-write or lock anything. It reads a .truncated file, which has the batches that a follower has
+write or lock anything. It reads a .truncated or .rescued file, which has batches that a replica has
 removed from its log, only if you name that file.
 
 On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind and fields. With -o
@@ -113,7 +113,7 @@ func kindOf(name string) string {
 	switch ext := strings.TrimPrefix(filepath.Ext(name), "."); ext {
 	case "log", "index", "timeindex", "txnindex", "snapshot":
 		return ext
-	case "checkpoint", "truncated": // a snapshot of the metadata log; batches that a follower has removed
+	case "checkpoint", "truncated", "rescued": // a snapshot of the metadata log; batches that a replica has removed
 		return "log"
 	}
 	return ""
@@ -182,8 +182,8 @@ func expand(args []string) (files []string, closed []unread, err error) {
 		if !st.IsDir() {
 			if kindOf(filepath.Base(arg)) == "" {
 				return nil, nil, cli.UsageError{Err: fmt.Errorf("%s: unrecognized file type; expected .log, .index, "+
-					".timeindex, .txnindex, .snapshot, .checkpoint, .truncated, partition.metadata, meta.properties, "+
-					"quorum-state, odradek-streams or a text checkpoint file", arg)}
+					".timeindex, .txnindex, .snapshot, .checkpoint, .truncated, .rescued, partition.metadata, "+
+					"meta.properties, quorum-state, odradek-streams or a text checkpoint file", arg)}
 			}
 			files = append(files, arg)
 			continue
@@ -198,7 +198,7 @@ func expand(args []string) (files []string, closed []unread, err error) {
 				return fs.SkipDir
 			case d.IsDir() && path != arg && strings.HasSuffix(d.Name(), "-future"): // a copy that is not whole yet
 				return fs.SkipDir
-			case strings.HasSuffix(d.Name(), formats.TruncatedSuffix): // not a part of the log
+			case formats.IsRemoved(d.Name()): // not a part of the log
 			case !d.IsDir() && kindOf(d.Name()) != "":
 				below = append(below, path)
 			}

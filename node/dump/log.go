@@ -127,7 +127,7 @@ func (j *job) log() error {
 	t := j.folders[folder]
 	if snapshot { // its offsets are its own
 		t, base = &tail{epoch: record.NoEpoch}, 0
-	} else if strings.HasSuffix(j.path, formats.TruncatedSuffix) { // it does not continue the log's segments
+	} else if formats.IsRemoved(j.path) { // it does not continue the log's segments
 		t = &tail{epoch: record.NoEpoch}
 	} else if t == nil || base <= t.base { // the second: files in no order
 		t = &tail{epoch: record.NoEpoch}

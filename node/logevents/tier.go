@@ -28,6 +28,11 @@ var tierEvents = []Event{
 		Action: "Follow the advice in the `remedy` field, and check the bucket's lifecycle rules."},
 	{Msg: "replica-restarted", Level: slog.LevelInfo, Fields: "topic partition logEnd offset meaning",
 		Description: "a replica has discarded its local log and continues after the records in the object store"},
+	{Msg: "records-rescued", Level: slog.LevelWarn, Fields: "topic partition from to",
+		Description: "a replica has discarded its local log, but keeps `*.rescued` files with offsets that are " +
+			"missing in the object store",
+		Action: "If `odradek tier verify` reports these offsets as lost, read the files with " +
+			"`odradek dump --records`. Then delete them."},
 	{Msg: "backup-delayed", Level: slog.LevelWarn, Fields: "reason ageSeconds",
 		Description: "no complete restore point has been stored for three backup intervals",
 		Action:      "Correct the cause in the `reason` field. `odradek cluster health` shows the present state."},

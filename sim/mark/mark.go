@@ -199,6 +199,7 @@ const (
 	TierLagged
 	RecreatedTopicCut
 	TierObjectCorrupt
+	TierRescued
 	TierUnknownKept
 	TierClockJumped
 	TierCloneRan
@@ -432,6 +433,7 @@ var Names = [Kinds]string{
 	TierLagged:           "a segment was uploaded after its upload lag",
 	RecreatedTopicCut:    "the power failed just after appends to a topic that was created again",
 	TierObjectCorrupt:    "the simulator corrupted or truncated an object",
+	TierRescued:          "a replica that restarted from the store had the last copy of a batch",
 	TierUnknownKept:      "an unknown object stayed because it may have the only copy of a batch",
 	TierClockJumped:      "a wall clock jumped by days in a run with an object store",
 	TierCloneRan:         "a clone ran on the same object store as its original",

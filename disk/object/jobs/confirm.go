@@ -1,8 +1,11 @@
 package jobs
 
 import (
+	"errors"
 	"slices"
 
+	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/disk/object"
 )
 
@@ -15,7 +18,7 @@ func (t *task) confirm() error {
 	}
 	r := t.job.Ranges[0]
 	if t.job.Discards {
-		return t.uploadMissing(index, object.Range{From: r.From, To: r.To})
+		return t.checkDiscarded(index, object.Range{From: r.From, To: r.To})
 	} else if t.job.All {
 		return t.uploadFollowerCopy(index, object.Range{From: r.From, To: r.To})
 	}
@@ -54,10 +57,9 @@ func (t *task) uploadFollowerCopy(index *object.Index, local object.Range) error
 	return nil
 }
 
-// uploadMissing uploads a lagging follower's copy of the offsets that have no readable object, whether or not the
-// manifest lists them as damaged. It skips the records of a history that an unclean election has replaced. Without
-// All, it only reports the first such offsets.
-func (t *task) uploadMissing(index *object.Index, local object.Range) error {
+// checkDiscarded lists the offsets of a restarting replica that have no readable object, whether or not the manifest
+// lists them as damaged.
+func (t *task) checkDiscarded(index *object.Index, local object.Range) error {
 	for at := local.From; at < local.To; {
 		r := object.Range{From: at}
 		e, err := index.Find(t.ctx, at)
@@ -71,19 +73,33 @@ func (t *task) uploadMissing(index *object.Index, local object.Range) error {
 		} else {
 			return err
 		}
-		if r.To = min(r.To, local.To); object.IsMissing(err) {
-			switch {
-			case !sameEpochs(index.Epochs, t.job.Epochs, r):
-				err = nil
-			case t.job.All:
-				_, err = t.putBySegment(r)
-			default:
-				err = &object.Missing{Key: "a segment object in " + t.partition.Folder(), Lost: r, Err: err}
+		r.To = min(r.To, local.To)
+		switch at = r.To; {
+		case err == nil:
+			continue
+		case object.IsMissing(err) && t.job.All:
+			if r.From, err = t.uploadDiscarded(index, r); err != nil {
+				return err
 			}
-		}
-		if at = r.To; err != nil {
+		case !isUnreadable(err):
 			return err
+		}
+		if r.From < r.To {
+			t.result.Lost = append(t.result.Lost, contract.OffsetRange{From: r.From, To: r.To})
 		}
 	}
 	return nil
+}
+
+// uploadDiscarded uploads the part of r that is below the job's Offset, and returns the first offset that it has not
+// uploaded. It skips records that it cannot read, and those of a history that an unclean election has replaced.
+func (t *task) uploadDiscarded(index *object.Index, r object.Range) (record.Offset, error) {
+	if r.To = min(r.To, t.job.Offset); r.From >= r.To || !sameEpochs(index.Epochs, t.job.Epochs, r) {
+		return r.From, nil
+	}
+	_, err := t.putBySegment(r)
+	if _, local := errors.AsType[*localError](err); local {
+		return r.From, nil
+	}
+	return r.To, err
 }

@@ -25,3 +25,18 @@ func ParseTruncated(name string) (base record.Offset, epoch record.Epoch, ok boo
 	n, err := strconv.ParseUint(digits, 10, 31)
 	return base, record.Epoch(n), found && ok && err == nil
 }
+
+// RescuedSuffix is the suffix of a discarded segment whose records are missing in the object store. Kafka and earlier
+// releases ignore the file.
+const RescuedSuffix = ".rescued"
+
+// RescuedName returns the name of such a file. It includes the end offset, so that a shorter segment never replaces a
+// longer one.
+func RescuedName(base, next record.Offset) string {
+	return segmentFileName(base, fmt.Sprintf("-%020d%s", next, RescuedSuffix))
+}
+
+// IsRemoved reports whether a file holds batches that are no longer part of the log.
+func IsRemoved(name string) bool {
+	return strings.HasSuffix(name, TruncatedSuffix) || strings.HasSuffix(name, RescuedSuffix)
+}

@@ -2,12 +2,16 @@ package safety
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/checks/need"
 )
@@ -90,6 +94,49 @@ func TestLaggingFollowerKeepsTheLastCopy(t *testing.T) {
 	r.expectValues("orders", r.orders...)
 }
 
+// TestLaggingFollowerRescuesAnOpenTransaction stops a follower before it has the marker of a transaction. It must not
+// upload records whose outcome it does not know, so it keeps their files.
+func TestLaggingFollowerRescuesAnOpenTransaction(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	r, store := startTwoReplicas(t)
+	leader, follower := r.nodes[1], r.nodes[2]
+	r.produceOnlyCopies()
+	client := r.client(kgo.TransactionalID("t"), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
+	defer cancel()
+	_, _, err := client.ProducerID(ctx)
+	if err == nil {
+		err = client.BeginTransaction()
+	}
+	if err == nil {
+		err = client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("in a transaction")}).FirstErr()
+	}
+	if follower.stop(); err == nil {
+		err = client.EndTransaction(ctx, kgo.TryCommit)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader.mustCLI("topic", "alter", "orders", "-c", "local.retention.bytes=1")
+	r.produceAndAwaitTiering("orders", "late", 6)
+	removeObjectsWith(t, store, "in a transaction")
+	follower.start()
+	follower.awaitLog("msg=records-rescued")
+	leader.awaitISR("orders", 1, 2)
+	var dumped string
+	for path := range filesBelow(".rescued", follower.Data) {
+		out, err := exec.Command(binary, "dump", "--records", path).CombinedOutput()
+		if dumped += string(out); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	if !strings.Contains(dumped, "in a transaction") {
+		t.Errorf("the rescued files have: %s", dumped)
+	}
+}
+
 // TestLaggingFollowerRejoinsDespiteDamage removes objects that the follower's own records are not in.
 func TestLaggingFollowerRejoinsDespiteDamage(t *testing.T) {
 	need.Long(t)
@@ -142,10 +189,32 @@ func TestDeleteRecordsDuringAPause(t *testing.T) {
 	r.expectValues("plain", "b")
 }
 
+// TestFollowerAppliesTheLogStartAfterAPause lets a follower miss a deletion, and return during a pause.
+func TestFollowerAppliesTheLogStartAfterAPause(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	r, _ := startTwoReplicas(t)
+	leader, follower := r.nodes[1], r.nodes[2]
+	r.produce("orders", "a", "b")
+	follower.stop()
+	leader.mustCLI("topic", "delete-records", "orders", "--before", "1", "--yes")
+	leader.mustCLI("config", "alter", "--brokers", "log.deletion.paused=true")
+	follower.start()
+	r.awaitPause()
+	leader.awaitISR("orders", 1, 2)
+	leader.resumeDeletions()
+	// The request waits until every replica has reported this log start.
+	leader.mustCLI("topic", "delete-records", "orders", "--before", "1", "--yes")
+	leader.stop()
+	r.expectValues("orders", "b")
+}
+
 func startTwoReplicas(t *testing.T) (r *storeScenario, store string) {
 	store = filepath.Join(t.TempDir(), "store")
 	r = &storeScenario{cluster: startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2},
-		settings: append(slices.Clone(storeLayout.settings), "tier.url=file://"+store, "backup.enable=false")})}
+		settings: append(slices.Clone(storeLayout.settings), "tier.url=file://"+store, "backup.enable=false",
+			"transaction.state.log.replication.factor=2", "transaction.state.log.min.isr=1",
+			"transaction.state.log.num.partitions=1")})}
 	r.original = r.cluster
 	r.createTopic("orders", 1, 2)
 	return r, store

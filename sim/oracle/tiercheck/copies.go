@@ -25,11 +25,12 @@ type LastCopyChecker struct {
 	// mayDiscard is set only for a restored cluster. It reports whether an object no longer needs to keep a batch of
 	// the original cluster. See ForRestoredCluster.
 	mayDiscard func(l *Log, b *batch, key string) bool
+	discards   map[replicaKey]discard
 }
 
 // NewLastCopyChecker returns the oracle for the cluster that o checks.
 func NewLastCopyChecker(o *Objects, disks func() []*oracle.Disk) *LastCopyChecker {
-	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks}
+	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks, discards: map[replicaKey]discard{}}
 }
 
 // DeletedBelow returns the offset below which retention or DeleteRecords may have removed the records of a partition.

@@ -80,6 +80,7 @@ func (r *run) Prepare() {
 			r.points.Published(before, trueTime(w.World))
 		}
 		r.copies.CheckLocalDeletion(cluster.LastStep(n))
+		r.copies.CheckDiscard(cluster.LastStep(n), n.Disk)
 	}
 }
 

@@ -1,0 +1,38 @@
+package segment
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/disk/segment/formats"
+)
+
+func TestRescuedSegmentsSurviveAPowerLossAndRetention(t *testing.T) {
+	l := newTruncatedLog(t)
+	batches := l.fill(0, 7, 3)
+	l.truncate(contract.DiskOp{All: true, Base: 10, Rescue: []contract.OffsetRange{{From: 3, To: 4}, {From: 6, To: 7}}})
+	l.disk.PowerLoss(func(int) int { return 0 })
+	l.d = openDir(l.disk.Mount())
+	if all, err := recoverAll(l.d); err != nil || all[0].LogStart != 10 || all[0].LogEnd != 10 {
+		t.Fatalf("recovery finds %+v, %v", all, err)
+	}
+	l.fill(10, 14, 4)
+	l.d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 12}})
+
+	want := map[string][]byte{formats.RescuedName(2, 4): slices.Concat(batches[2:4]...),
+		formats.RescuedName(6, 7): batches[6]}
+	names, err := l.d.fs.List("orders-0")
+	check(t, err)
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, formats.RescuedSuffix) })
+	if len(names) != len(want) {
+		t.Fatalf("the rescued files are %v", names)
+	}
+	for _, name := range names {
+		if got, err := l.disk.Data("orders-0/" + name); err != nil || !bytes.Equal(got, want[name]) {
+			t.Errorf("%s has %d bytes, want %d: %v", name, len(got), len(want[name]), err)
+		}
+	}
+}
