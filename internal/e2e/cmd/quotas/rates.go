@@ -54,14 +54,32 @@ func rates(binary, classpath, dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, b := range []*brokers.Broker{ours, kafka} {
+	var measured [2][]rate
+	for i, b := range []*brokers.Broker{ours, kafka} {
 		s := testBroker{b, classpath, dir}
 		if err := s.prepare(); err != nil {
 			return fmt.Errorf("%s: %w", b.Name, err)
 		}
-		// A failure does not end the run, because Kafka's rates help to explain it.
-		if failure := errors.Join(s.measure(b == ours), s.makeTopics()); failure != nil {
-			err = errors.Join(err, fmt.Errorf("%s: %w", b.Name, failure))
+		measured[i], err = s.measure()
+		if err := errors.Join(err, s.makeTopics()); err != nil {
+			return fmt.Errorf("%s: %w", b.Name, err)
+		}
+	}
+	return checkRates(measured[0], measured[1])
+}
+
+// rate is the throughput of one client as a fraction of its quota.
+type rate struct {
+	fraction    float64
+	description string
+}
+
+// checkRates requires each rate to be within 5% of the quota. The tools count only the payload, and include the start
+// of their clients, so they report less than the quota for Kafka too. The lower limit is then 95% of Kafka's rate.
+func checkRates(ours, kafka []rate) (err error) {
+	for i, r := range ours {
+		if r.fraction < 0.95*min(kafka[i].fraction, 1) || r.fraction > 1.05 {
+			err = errors.Join(err, fmt.Errorf("%s; Kafka reaches %.2f", r.description, kafka[i].fraction))
 		}
 	}
 	return err
@@ -121,11 +139,11 @@ var (
 	consumerOutput = regexp.MustCompile(`(?s), ([\d.]+)\n.*fetch-throttle-time-avg\S* *: ([\d.]+)`)
 )
 
-// measure lets all tenants produce and consume concurrently. With enforce, each rate must be within 5% of the quota.
-func (s testBroker) measure(enforce bool) error {
-	lines, errs := make([]string, 2*len(tenants)), make([]error, 2*len(tenants))
+// measure lets all tenants produce and consume concurrently.
+func (s testBroker) measure() ([]rate, error) {
+	measured, errs := make([]rate, 2*len(tenants)), make([]error, 2*len(tenants))
 	var all sync.WaitGroup
-	for i := range lines {
+	for i := range measured {
 		t, verb, pattern := tenants[i/2], "writes", producerOutput
 		args := []string{"org.apache.kafka.tools.ProducerPerformance", "--topic", "written", "--throughput", "-1",
 			"--record-size", fmt.Sprint(recordSize)}
@@ -144,16 +162,15 @@ func (s testBroker) measure(enforce bool) error {
 			}
 			perSecond, _ := strconv.ParseFloat(match[1], 64)
 			got := perSecond * recordSize / quota
-			lines[i] = fmt.Sprintf("%-12s %-31s %-6s %.2f of its quota, throttle-time-avg %s ms", s.Name, t.entity, verb,
-				got, match[2])
-			if enforce && (got < 0.95 || got > 1.05) {
-				errs[i] = errors.New(lines[i])
-			}
+			measured[i] = rate{got, fmt.Sprintf("%-12s %-31s %-6s %.2f of its quota, throttle-time-avg %s ms", s.Name,
+				t.entity, verb, got, match[2])}
 		})
 	}
 	all.Wait()
-	fmt.Println(strings.Join(lines, "\n"))
-	return errors.Join(errs...)
+	for _, r := range measured {
+		fmt.Println(r.description)
+	}
+	return measured, errors.Join(errs...)
 }
 
 // makeTopics uses Java's Admin client to create more topics at once than the mutation quota allows.
