@@ -136,23 +136,21 @@ type TierJob struct {
 	Epoch   record.Epoch // the leader epoch
 	Random  uint64
 
-	All    bool
-	Token  record.UUID
-	Ranges []OffsetRange // ascending. Each ends at the end of a local segment
-	Epochs []stream.EpochStart
-	Now    record.UnixMillis
-	Before record.UnixMillis
-	Excess int64
-	Offset record.Offset
-	File   uint32 // has the bit stream.CachedFile, and is never reused
-	Point  int64
-	Purged int64
-	Cursor string
-	Tokens []record.UUID
-	Review *Review
-	// Discards is set if a replica is about to discard Ranges[0]. A confirmation then returns, in Lost, the offsets that
-	// have no readable object. With All, it first uploads those below Offset.
-	Discards bool
+	All     bool
+	Token   record.UUID
+	Ranges  []OffsetRange // ascending. Each ends at the end of a local segment
+	Epochs  []stream.EpochStart
+	Now     record.UnixMillis
+	Before  record.UnixMillis
+	Excess  int64
+	Offset  record.Offset
+	File    uint32 // has the bit stream.CachedFile, and is never reused
+	Point   int64
+	Purged  int64
+	Cursor  string
+	Tokens  []record.UUID
+	Review  *Review
+	Discard *Discard
 
 	Pack    tier.Pack
 	Cuts    []Cut
@@ -160,6 +158,17 @@ type TierJob struct {
 	Image   *image.Image // the metadata at the time of the restore point
 	Streams []stream.ID  // the partitions that the point should have
 	Restore *tier.Restore
+}
+
+// Discard makes a confirmation check the start of Ranges[0], which a replica is about to discard. Result: Offset, where
+// to continue; Lost, the offsets that have no readable object. With All, the job first uploads those that it may.
+type Discard struct {
+	// Decided is the offset below which the records are known to be committed and decided.
+	Decided record.Offset
+	// Closed is the offset below which no transaction is open. If the log, which ends at LogEnd, is a prefix of the
+	// stored log, the records below Closed are committed and decided too.
+	Closed, LogEnd record.Offset
+	ReadsContent   bool // verify whole objects, and not only their footers
 }
 
 // Review makes an audit look for objects that are newer than the metadata.

@@ -152,7 +152,8 @@ func (h *Host) noteFindings(p *partitionState, r *runningJob, done *contract.Tie
 		if !slices.Contains(lead.missing, lost) {
 			h.Note(contract.NoteObjectsMissing, topic, partition, env.Number("from", lost.From),
 				env.Number("to", lost.To), env.Text("reason", lost.Why), env.Text("remedy", "restore the objects and "+
-					"run odradek tier verify, or accept the loss by deleting the records up to there"))
+					"run odradek tier verify, look for *.rescued files on the replicas, or accept the loss by "+
+					"deleting the records up to there"))
 		}
 	}
 	keeps := r.review != nil && r.review.Scope&tier.Behind != 0 && found.Unknown > 0

@@ -1,11 +1,9 @@
 package remote
 
 import (
-	"slices"
-
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/replica"
+	"odradek/core/record"
 )
 
 // A replica that restarts from the store discards its log, which may have the last copy of objects that the store has
@@ -13,56 +11,72 @@ import (
 // decided. It keeps the segment files of all other missing records: an object made of them could expose an aborted
 // transaction, or records that were never committed.
 
-// maxDiscardUploads is the number of failed uploads after which a restarting replica keeps its files instead.
+// maxDiscardUploads is the number of failed uploads after which a replica that its partition needs keeps its files
+// instead.
 const maxDiscardUploads = 3
 
 // discardCheck is the progress of that check. It is valid only while the log does not change.
 type discardCheck struct {
+	next     record.Offset          // the offsets below next are checked
+	unstored []contract.OffsetRange // those of them for which the store has no readable object
+
 	started       bool // the running job belongs to this check
 	uploads       bool // the next job uploads. Only that job needs the ownership of the store
 	failedUploads int
-	done          bool
-	unstored      []contract.OffsetRange // the offsets for which the store has no readable object
 }
 
-// discardedRange returns the retained offsets that a restart discards, and that the store should have.
-func discardedRange(rep *replica.Replica) contract.OffsetRange {
-	return contract.OffsetRange{From: max(rep.Start, rep.Pointer.LogStart), To: min(rep.Ends.Log, rep.Pointer.End)}
+// uncheckedRange returns the retained offsets that a restart discards, that the store should have, and that are not
+// checked yet.
+func (p *partitionState) uncheckedRange() contract.OffsetRange {
+	rep := p.rep
+	return contract.OffsetRange{From: max(rep.Start, rep.Pointer.LogStart, p.restart.discard.next),
+		To: min(rep.Ends.Log, rep.Pointer.End)}
 }
 
 func (p *partitionState) awaitsDiscardCheck() bool {
-	r := discardedRange(p.rep)
-	return r.From < r.To && !p.restart.discard.done
+	r := p.uncheckedRange()
+	return r.From < r.To
+}
+
+// isNeeded reports whether clients wait for a restarting replica.
+func (p *partitionState) isNeeded() bool {
+	return p.restart.leads || len(p.rep.Assigned().ISR) < p.rep.MinISR()
+}
+
+// mayUploadDiscarded reports whether a restart should wait for an upload.
+func (h *Host) mayUploadDiscarded(p *partitionState) bool {
+	return h.owner.problem == "" && (p.restart.discard.failedUploads < maxDiscardUploads || !p.isNeeded())
 }
 
 // checkBeforeDiscard starts the next job of the check. It returns true while the restart must wait.
 func (h *Host) checkBeforeDiscard(p *partitionState) bool {
-	d := &p.restart.discard
-	if d.uploads && h.owner.problem != "" { // this cluster may not write to the store
-		d.done = true
-	}
 	if !p.awaitsDiscardCheck() {
 		return false
 	}
-	if p.job == 0 && h.backoffElapsed(p, &p.confirmation.retry) {
-		r := discardedRange(p.rep)
-		h.startPartitionJob(p, &contract.TierJob{Kind: contract.TierConfirm, Pointer: p.rep.Pointer, Discards: true,
-			All: d.uploads, Ranges: []contract.OffsetRange{r}, Offset: h.uploadable(p.rep).To})
-		d.started = p.job != 0
-		if d.uploads && !d.started {
+	if d := &p.restart.discard; p.job == 0 && h.backoffElapsed(p, &p.confirmation.retry) {
+		h.startPartitionJob(p, h.discardJob(p))
+		if d.started = p.job != 0; d.uploads && !d.started {
 			h.wakePartition(p, minCheckMs) // a failed check of the owner does not queue the partition
 		}
 	}
 	return true
 }
 
-// uploadable returns the first offsets of discardedRange that are intact, committed and decided.
-func (h *Host) uploadable(rep *replica.Replica) contract.OffsetRange {
-	r := discardedRange(rep)
-	if r.To = rep.IntactEnd(r.From, min(r.To, rep.ReadEnd(), h.replica.Decided(rep))); rep.IsLost(r.From) {
-		r.To = r.From
+func (h *Host) discardJob(p *partitionState) *contract.TierJob {
+	rep, r := p.rep, p.uncheckedRange()
+	d := &contract.Discard{Decided: min(rep.ReadEnd(), h.replica.Decided(rep)), LogEnd: rep.Ends.Log,
+		ReadsContent: !p.isNeeded()}
+	if rep.Ends.Log <= min(rep.Pointer.End, rep.Written) && len(rep.Lost) == 0 { // the disk has every marker
+		d.Closed = rep.Written
+		if open, first := rep.OpenTransactions(); open > 0 {
+			d.Closed = min(d.Closed, first)
+		}
 	}
-	return r
+	if d.Decided = rep.IntactEnd(r.From, d.Decided); rep.IsLost(r.From) {
+		d.Decided = r.From
+	}
+	return &contract.TierJob{Kind: contract.TierConfirm, Pointer: rep.Pointer, Ranges: []contract.OffsetRange{r},
+		All: p.restart.discard.uploads && h.mayUploadDiscarded(p), Discard: d}
 }
 
 func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract.TierDone) {
@@ -70,12 +84,18 @@ func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract
 	switch {
 	case !p.restart.wanted || !d.started:
 	case done.Failure == contract.TierOK:
-		d.unstored, *retry = slices.Clone(done.Lost), backoff{}
-		d.uploads = !r.all && len(d.unstored) > 0 && d.unstored[0].From < h.uploadable(p.rep).To
-		d.done = !d.uploads
+		*retry = backoff{}
+		d.uploads = !r.all && len(done.Lost) > 0 && done.Lost[0].From < max(r.discard.Decided, r.discard.Closed) &&
+			h.mayUploadDiscarded(p)
+		if d.uploads {
+			d.next = done.Lost[0].From
+		} else {
+			d.next, d.unstored = done.Offset, append(d.unstored, done.Lost...)
+		}
 	case p.restart.leads && (done.Failure == contract.TierMissing || done.UnknownKey):
 		// The manifest is unreadable, and no other replica can rebuild it.
-		d.unstored, d.done = []contract.OffsetRange{discardedRange(p.rep)}, true
+		rest := p.uncheckedRange()
+		d.next, d.unstored = rest.To, append(d.unstored, rest)
 	default:
 		h.increaseBackoff(retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
@@ -83,7 +103,6 @@ func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract
 			h.fetchFromLeader(p)
 		} else if r.all {
 			d.failedUploads++
-			d.done = d.failedUploads >= maxDiscardUploads
 		}
 	}
 	d.started = false
@@ -91,9 +110,8 @@ func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract
 
 // rescue returns the offsets whose segment files a restart must keep, and logs them.
 func (h *Host) rescue(p *partitionState) (kept []contract.OffsetRange) {
-	retained := discardedRange(p.rep)
 	for _, r := range p.restart.discard.unstored {
-		if r.From = max(r.From, retained.From); r.From < r.To {
+		if r.From = max(r.From, p.rep.Pointer.LogStart); r.From < r.To {
 			kept = append(kept, r)
 		}
 	}

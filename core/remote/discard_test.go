@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/partition"
+	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
@@ -19,31 +20,34 @@ func TestRestartKeepsWhatTheStoreLacks(t *testing.T) {
 		results = []contract.TierDone
 	)
 	all, last := ranges{{To: 3}}, ranges{{From: 2, To: 3}}
-	down, noManifest := contract.TierDone{Failure: contract.TierUnavailable},
-		contract.TierDone{Failure: contract.TierMissing}
+	lost := func(r ranges) contract.TierDone { return contract.TierDone{Offset: 3, Lost: r} }
+	ok, down := lost(nil), contract.TierDone{Failure: contract.TierUnavailable}
+	noManifest := contract.TierDone{Failure: contract.TierMissing}
 	for name, c := range map[string]struct {
-		leads, blocked, waits bool
-		committed             record.Offset
-		results               results
-		rescued               ranges
+		leads, blocked, waits, open bool // open: a transaction begins at offset 2
+		results                     results
+		rescued                     ranges
 	}{
-		"nothing is missing":       {committed: 3, results: results{{}}},
-		"uploaded":                 {committed: 3, results: results{{Lost: all}, {}}},
-		"uploaded by a leader":     {committed: 3, leads: true, results: results{{Lost: all}, {}}},
-		"above the high watermark": {committed: 2, results: results{{Lost: last}}, rescued: last},
-		"nothing is committed":     {results: results{{Lost: all}}, rescued: all},
-		"partly uploaded":          {committed: 2, results: results{{Lost: all}, {Lost: last}}, rescued: last},
-		"an upload fails":          {committed: 3, results: results{{Lost: all}, down}, waits: true},
-		"uploads keep failing":     {committed: 3, results: results{{Lost: all}, down, down, down}, rescued: all},
-		"the store is not ours":    {committed: 3, blocked: true, results: results{{Lost: all}}, rescued: all},
-		"the store is down":        {committed: 3, results: results{down, down, down, down}, waits: true},
-		"no manifest":              {committed: 3, results: results{noManifest}, waits: true},
-		"no manifest for a leader": {committed: 3, leads: true, results: results{noManifest}, rescued: all},
+		"nothing is missing":   {results: results{ok}},
+		"several jobs":         {results: results{{Offset: 1}, lost(last), ok}},
+		"uploaded":             {results: results{lost(all), ok}},
+		"uploaded by a leader": {leads: true, results: results{lost(all), ok}},
+		"open transaction":     {open: true, results: results{lost(last)}, rescued: last},
+		"partly uploaded":      {open: true, results: results{lost(all), lost(last)}, rescued: last},
+		"uploads fail":         {results: results{lost(all), down, down, down, down}, waits: true},
+		"a leader's uploads fail": {leads: true, results: results{lost(all), down, down, down, lost(all)},
+			rescued: all},
+		"the store is not ours":    {blocked: true, results: results{lost(all)}, rescued: all},
+		"the store is down":        {leads: true, results: results{down, down, down, down}, waits: true},
+		"no manifest":              {results: results{noManifest}, waits: true},
+		"no manifest for a leader": {leads: true, results: results{noManifest}, rescued: all},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := parts.New(t)
 			logs := replica.New(node.Env, node.Dirs, node.Metadata)
-			node.Log.HighWatermark = c.committed
+			if node.Log.HighWatermark = 0; c.open {
+				node.Log.Producers = []producer.Entry{{ID: 1, Open: true, TxnFirst: 2}}
+			}
 			rep := logs.Open(node.ID, node.Topic, node.Log, false)
 			rep.Assign(partition.Assignment{Leader: 2, Replicas: []record.NodeID{1, 2}, ISR: []record.NodeID{2}}, 0,
 				&partition.Facts{})
@@ -59,7 +63,8 @@ func TestRestartKeepsWhatTheStoreLacks(t *testing.T) {
 					t.Fatalf("the check ends before job %d", i)
 				}
 				p.restart.discard.started = true
-				h.onDiscardChecked(p, &runningJob{all: p.restart.discard.uploads}, &done)
+				job := h.discardJob(p)
+				h.onDiscardChecked(p, &runningJob{all: job.All, discard: job.Discard}, &done)
 			}
 			if waits := h.checkBeforeDiscard(p); waits != c.waits {
 				t.Fatalf("the restart waits: %t", waits)

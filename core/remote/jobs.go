@@ -24,7 +24,7 @@ type runningJob struct {
 	sequence int64 // the Sequence of the job's pointer
 	manifest tier.Name
 	all      bool
-	discards bool
+	discard  *contract.Discard
 	point    int64
 	offset   record.Offset
 	token    record.UUID
@@ -115,7 +115,7 @@ func (h *Host) canStartJob() bool {
 func (h *Host) startPartitionJob(p *partitionState, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
 	readOnly := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
-	readOnly = readOnly || job.Discards && !job.All
+	readOnly = readOnly || job.Discard != nil && !job.All
 	// All other transfers pass through the broker and are throttled by the runtime.
 	isServerSideCopy := kind == contract.TierCopy
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
@@ -144,7 +144,7 @@ func (h *Host) startJob(job *contract.TierJob, r *runningJob) contract.JobID {
 	r.sequence, r.manifest, r.offset, r.token = job.Pointer.Sequence, job.Pointer.Manifest, job.Offset, job.Token
 	r.ranges, r.purged, r.leftovers = int64(len(job.Ranges)), job.Purged, job.Pointer.Leftovers
 	r.review, r.reviewID, r.dryRun = job.Review, h.Committed.TierStore().Review, job.Review != nil && job.Review.DryRun
-	h.jobs[id], r.discards = r, job.Discards
+	h.jobs[id], r.discard = r, job.Discard
 	h.Effects.Jobs = append(h.Effects.Jobs, contract.Job{Kind: contract.JobTier, ID: id, Stream: job.Stream, Tier: job})
 	return id
 }

@@ -46,7 +46,7 @@ func (h *Host) deleteConfirmedSegments(p *partitionState) {
 func (h *Host) onConfirmed(p *partitionState, r *runningJob, done *contract.TierDone) {
 	c := &p.confirmation
 	switch {
-	case r.discards:
+	case r.discard != nil:
 		h.onDiscardChecked(p, r, done)
 	case done.Failure != contract.TierOK:
 		c.upTo = 0

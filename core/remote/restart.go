@@ -106,7 +106,9 @@ func (h *Host) onRestartLoaded(p *partitionState, r *runningJob, done *contract.
 			Epochs: []stream.EpochStart{{Epoch: max(rep.Pointer.LastEpoch, 0), Start: rep.Pointer.End - 1}}})
 	default:
 		h.increaseBackoff(&p.retry)
-		p.restart.discard = discardCheck{} // the store may change before the next attempt
+		if done.Failure == contract.TierMissing { // the store may have lost other objects too
+			p.restart.discard = discardCheck{}
+		}
 		p.problem = "the replica waits for the object store: " + done.Reason
 		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
 			h.fetchFromLeader(p)

@@ -108,8 +108,8 @@ func lossError(partitions []clientlib.TierPartition) error {
 		return nil
 	}
 	return exitError{fmt.Errorf("objects are missing or corrupt; restore them in the store and run odradek tier "+
-		"verify, or restore the topic from a point before their upload, or else accept the loss by deleting these "+
-		"records:\n%s", strings.Join(losses, "\n")), exitDamaged}
+		"verify, or restore the topic from a point before their upload, or look for *.rescued files on the "+
+		"replicas, or else accept the loss by deleting these records:\n%s", strings.Join(losses, "\n")), exitDamaged}
 }
 
 func damagedPoint(p clientlib.RestorePoint) error {

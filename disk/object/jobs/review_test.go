@@ -6,10 +6,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
-	"odradek/disk/segment"
 )
 
 // lostHistory returns a log with 50 offsets in five objects, and a copy of its tier pointer from after the first two
@@ -235,44 +233,6 @@ func TestFollowerSuppliesWhatTheLeaderLacks(t *testing.T) {
 		} else {
 			expectResult(t, done, contract.TierOK, 10, 14)
 		}
-	}
-}
-
-func TestLaggingFollowerUploadsMissingObjectsBeforeItRestarts(t *testing.T) {
-	type offsets = []record.Offset
-	for name, c := range map[string]struct {
-		audited, diverged, checksOnly, logIsGone bool
-		decided                                  record.Offset
-		unstored                                 offsets
-	}{
-		"unknown damage":  {decided: 24},
-		"known damage":    {audited: true, decided: 24},
-		"check only":      {checksOnly: true, decided: 24, unstored: offsets{10, 20}},
-		"another history": {diverged: true, decided: 24, unstored: offsets{10, 20}},
-		"partly decided":  {decided: 14, unstored: offsets{14, 20}},
-		"not decided":     {decided: 10, unstored: offsets{10, 20}},
-		"unreadable log":  {logIsGone: true, decided: 24, unstored: offsets{10, 20}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			l := newUploadedLog(t, 3)
-			if l.store.Remove(l.keys(".segment")[1]); c.audited {
-				l.audit(false, record.NoOffset)
-			}
-			job, logs := l.job(contract.TierConfirm), l.runner.Logs
-			job.All, job.Discards, job.Offset = !c.checksOnly, true, c.decided
-			if job.Ranges = []contract.OffsetRange{{To: 24}}; c.diverged {
-				job.Epochs = append(job.Epochs, stream.EpochStart{Epoch: l.epoch + 1, Start: 14})
-			}
-			if c.logIsGone {
-				l.runner.Logs = func(stream.ID) (v segment.View, done func(), ok bool) { return v, nil, false }
-			}
-			expectResult(t, l.do(job), contract.TierOK, c.unstored...)
-			l.runner.Logs = logs
-			// The leader's audit adopts what the job has uploaded.
-			if expectResult(t, l.audit(false, record.NoOffset), contract.TierOK, c.unstored...); c.unstored == nil {
-				l.consume(1000)
-			}
-		})
 	}
 }
 

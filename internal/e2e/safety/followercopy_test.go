@@ -82,9 +82,7 @@ func TestLaggingFollowerKeepsTheLastCopy(t *testing.T) {
 	r, store := startTwoReplicas(t)
 	leader, follower := r.nodes[1], r.nodes[2]
 	r.produceOnlyCopies()
-	r.orders = append(r.orders, "committed") // the follower then knows that the earlier records are committed
-	r.produce("orders", "committed")
-	follower.stop()
+	follower.kill() // its checkpoint does not yet show that the records are committed
 	leader.mustCLI("topic", "alter", "orders", "-c", "local.retention.bytes=1")
 	r.produceAndAwaitTiering("orders", "late", 6)
 	removeObjectsWith(t, store, "only copy 0", "only copy 3")
