@@ -44,6 +44,7 @@ func TestMetadataPassesPartitions(t *testing.T) {
 	close(fs.may)
 	s.Do([]contract.DiskOp{appendOp(t, sid(0), 0, 1, true)}, nil, nil)
 	k.durable(sid(0), 0, 1)
+	closeStore(t, s) // no further events arrive
 	last := record.Offset(0)
 	for i := range k.all {
 		if ev := &k.all[i]; ev.Kind == contract.EvWritten && ev.Stream == stream.Metadata {
@@ -53,7 +54,6 @@ func TestMetadataPassesPartitions(t *testing.T) {
 			last = ev.UpTo
 		}
 	}
-	closeStore(t, s)
 	s, found := open(t, fs.FS, newSink(t))
 	defer closeStore(t, s)
 	if len(found) != 2 {

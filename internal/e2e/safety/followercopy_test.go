@@ -33,6 +33,11 @@ func TestPausedFollowerKeepsTheLastCopy(t *testing.T) {
 	oldCopy := controller.backup(controller.Data)
 
 	r.produceOnlyCopies()
+	r.createTopic("newer", 1)
+	eventually(t, "the follower has metadata that the backup lacks", func() bool {
+		_, ok := follower.partition("newer")
+		return ok
+	})
 	follower.stop()
 	tier("orders")
 	r.produceAndAwaitTiering("orders", "none", 0)
