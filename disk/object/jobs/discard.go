@@ -8,48 +8,57 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object"
+	"odradek/disk/segment"
 )
 
 // checkDiscarded lists the offsets of a restarting replica that have no readable object, whether or not the manifest
-// lists them as damaged.
+// lists them as damaged. If a request fails after some progress, the job reports the progress instead of the error, so
+// that a retry does not repeat its uploads.
 func (t *task) checkDiscarded(index *object.Index, local object.Range) error {
-	at, whole, bytes := local.From, t.job.Discard.ReadsContent, int64(0)
-	for n := 0; at < local.To && n < objectsPerJob && bytes < t.Limits.Bytes(bytesPerJob); n++ {
-		r := object.Range{From: at}
-		e, err := index.Find(t.ctx, at)
-		if err == nil {
-			if r.To = e.End; whole || t.job.All {
-				bytes += e.Size
-			}
-			if err = index.Intact(r); err == nil {
-				err = t.bucket.Check(t.ctx, t.partition, e, whole)
-			}
-		} else if i := slices.IndexFunc(index.Damaged, func(d object.Range) bool { return d.To > at }); i >= 0 {
-			r.To = index.Damaged[i].To
-		} else {
+	t.result.Offset = local.From
+	for n := 0; t.result.Offset < local.To && n < objectsPerJob && t.result.Bytes < t.Limits.Bytes(bytesPerJob); n++ {
+		next, err := t.checkFirstObject(index, object.Range{From: t.result.Offset, To: local.To})
+		if err != nil && n == 0 {
 			return err
+		} else if err != nil {
+			break
 		}
-		r.To = min(r.To, local.To)
-		switch at = r.To; {
-		case err == nil:
-			continue
-		case object.IsMissing(err) && t.job.All:
-			if r.From, err = t.uploadDiscarded(index, r); err != nil {
-				return err
-			}
-		case !isUnreadable(err):
-			return err
-		}
-		if r.From < r.To {
-			t.result.Lost = append(t.result.Lost, contract.OffsetRange{From: r.From, To: r.To})
-		}
+		t.result.Offset = next
 	}
-	t.result.Offset = at
 	return nil
 }
 
-// uploadDiscarded uploads the committed and decided part of r, and returns the first offset that it has not
-// uploaded. It skips records that it cannot read, and those of a history that an unclean election has replaced.
+// checkFirstObject checks the object or the gap with which r begins, and returns the first offset that is left.
+func (t *task) checkFirstObject(index *object.Index, r object.Range) (record.Offset, error) {
+	e, err := index.Find(t.ctx, r.From)
+	if err == nil {
+		r.To = min(r.To, e.End)
+		if err = index.Intact(object.Range{From: r.From, To: e.End}); err == nil {
+			err = t.bucket.Check(t.ctx, t.partition, e, t.job.Discard.ReadsContent)
+		}
+		if t.job.Discard.ReadsContent {
+			t.result.Bytes += e.Size
+		}
+	} else if i := slices.IndexFunc(index.Damaged, func(d object.Range) bool { return d.To > r.From }); i >= 0 {
+		r.To = min(r.To, index.Damaged[i].To)
+	} else {
+		return 0, err
+	}
+	if !isUnreadable(err) {
+		return r.To, err
+	}
+	if object.IsMissing(err) && t.job.All {
+		if next, err := t.uploadDiscarded(index, r); err != nil || next > r.From {
+			return next, err
+		}
+	}
+	t.result.Lost = append(t.result.Lost, contract.OffsetRange{From: r.From, To: r.To})
+	return r.To, nil
+}
+
+// uploadDiscarded uploads the committed and decided offsets of r that are in its first local segment, and returns the
+// first offset that it has not uploaded. It skips records that it cannot read, and those of a history that an unclean
+// election has replaced.
 func (t *task) uploadDiscarded(index *object.Index, r object.Range) (record.Offset, error) {
 	d, stored, local := t.job.Discard, stream.NewEpochs(index.Epochs), stream.NewEpochs(t.job.Epochs)
 	end := d.Decided
@@ -59,9 +68,18 @@ func (t *task) uploadDiscarded(index *object.Index, r object.Range) (record.Offs
 	if r.To = min(r.To, end); r.From >= r.To || !sameEpochs(index.Epochs, t.job.Epochs, r) {
 		return r.From, nil
 	}
-	_, err := t.putBySegment(r)
+	var parts []segment.Part
+	err := t.withView(t.job.Stream, r, func(v *segment.View) (err error) {
+		parts, err = v.Parts(r.From, r.To)
+		return err
+	})
+	if err != nil || len(parts) == 0 {
+		return r.From, nil
+	}
+	entry, err := t.putSegment(object.Range{From: parts[0].From, To: parts[0].To})
 	if _, unreadable := errors.AsType[*localError](err); unreadable {
 		return r.From, nil
 	}
-	return r.To, err
+	t.result.Bytes += entry.Size
+	return parts[0].To, err
 }

@@ -67,3 +67,19 @@ func TestLaggingFollowerUploadsMissingObjectsBeforeItRestarts(t *testing.T) {
 		})
 	}
 }
+
+func TestFailedUploadDoesNotRepeatEarlierOnes(t *testing.T) {
+	l := newUploadedLog(t, 3)
+	for _, key := range l.keys(".segment") {
+		l.store.Remove(key)
+	}
+	job := l.job(contract.TierConfirm)
+	job.All, job.Discard = true, &contract.Discard{Decided: 30, LogEnd: 30}
+	l.faulty = true // fails each request in turn, until a job reports progress
+	for at := record.Offset(0); at < 30; at += 10 {
+		job.Ranges = []contract.OffsetRange{{From: at, To: 30}}
+		if done := l.do(job); len(done.Lost) > 0 || done.Offset != at+10 {
+			t.Fatalf("the job from offset %d returns %+v", at, done)
+		}
+	}
+}

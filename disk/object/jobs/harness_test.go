@@ -143,7 +143,8 @@ func (c *cluster) try(job contract.TierJob) *contract.TierDone {
 		}
 		done := c.runner.Do(context.Background(), &contract.Job{Kind: contract.JobTier, Tier: &job}).Tier
 		progress := job.Kind == contract.TierRestore && len(done.Batches) > 0 // the next job repeats the request
-		progress = progress || job.Kind == contract.TierCheckExpiry && done.Failure == contract.TierOK
+		progress = progress || (job.Kind == contract.TierCheckExpiry || job.Discard != nil) &&
+			done.Failure == contract.TierOK
 		if failed := c.faulty && c.store.failAt <= 0; !failed || progress {
 			c.store.failAt = 0
 			return done
