@@ -109,12 +109,16 @@ func (r *run) awaitExpiry(s *script) {
 }
 
 // deleteRetainedPoint follows the manual's procedure for a restore point that does not expire because it has the last
-// copy of lost records: it requests the deletion anyway.
+// copy of lost records. It verifies the content if a replica can repair the object, and otherwise requests the
+// deletion.
 func (r *run) deleteRetainedPoint(s *script) {
 	kept := func(f tiermsg.Failure) bool { return strings.Contains(f.Reason, "does not expire") }
 	for broker := 1; r.objects.Removed() && broker <= s.w.Opt.BrokerCount(); broker++ {
-		resp := s.manageTier(broker, tiermsg.Status)
-		if resp != nil && slices.ContainsFunc(resp.Failures, kept) && r.copies.HasIrreparableLoss(r.opt.Excluded) {
+		switch resp := s.manageTier(broker, tiermsg.Status); {
+		case resp == nil || !slices.ContainsFunc(resp.Failures, kept):
+		case !r.copies.HasIrreparableLoss(r.opt.Excluded):
+			s.verify(true, nil)
+		default:
 			r.copies.LossAccepted = true
 			r.w.Reach(mark.PointGivenUp)
 			s.manageTierWithOptions(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
