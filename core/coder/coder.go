@@ -29,7 +29,7 @@ func (f *Format) Writer(dst []byte) *Coder { return &Coder{format: f, writing: t
 
 // Coder reads or writes the fields of one record. A size is an unsigned varint of the size plus
 // one, 0 means null, and each struct ends with its tagged fields. After the first error, reads
-// return nothing.
+// return nothing. A writer never stores to a field, because other goroutines may be reading it.
 type Coder struct {
 	format  *Format
 	writing bool
@@ -112,6 +112,13 @@ func (c *Coder) Uint64(v *uint64) {
 	}
 }
 
+// set stores a decoded value. It does nothing while the Coder writes.
+func set[T any](c *Coder, field *T, decoded T) {
+	if !c.writing {
+		*field = decoded
+	}
+}
+
 // Bool codes a boolean.
 func (c *Coder) Bool(v *bool) {
 	var b uint8
@@ -119,20 +126,20 @@ func (c *Coder) Bool(v *bool) {
 		b = 1
 	}
 	c.uint8(&b)
-	*v = b != 0
+	set(c, v, b != 0)
 }
 
 // Int8 codes an 8-bit integer.
-func (c *Coder) Int8(v *int8) { u := uint8(*v); c.uint8(&u); *v = int8(u) }
+func (c *Coder) Int8(v *int8) { u := uint8(*v); c.uint8(&u); set(c, v, int8(u)) }
 
 // Int16 codes a 16-bit integer.
-func (c *Coder) Int16(v *int16) { u := uint16(*v); c.Uint16(&u); *v = int16(u) }
+func (c *Coder) Int16(v *int16) { u := uint16(*v); c.Uint16(&u); set(c, v, int16(u)) }
 
 // Int32 codes a 32-bit integer of any defined type.
-func Int32[T ~int32](c *Coder, v *T) { u := uint32(*v); c.uint32(&u); *v = T(u) }
+func Int32[T ~int32](c *Coder, v *T) { u := uint32(*v); c.uint32(&u); set(c, v, T(u)) }
 
 // Int64 codes a 64-bit integer of any defined type.
-func Int64[T ~int64](c *Coder, v *T) { u := uint64(*v); c.Uint64(&u); *v = T(u) }
+func Int64[T ~int64](c *Coder, v *T) { u := uint64(*v); c.Uint64(&u); set(c, v, T(u)) }
 
 // UUID codes a UUID.
 func (c *Coder) UUID(v *record.UUID) {
@@ -203,7 +210,7 @@ func (c *Coder) text(n int, s string) string {
 }
 
 // String codes a string that is not nullable.
-func (c *Coder) String(s *string) { *s = c.text(c.notNull(len(*s), 1), *s) }
+func (c *Coder) String(s *string) { set(c, s, c.text(c.notNull(len(*s), 1), *s)) }
 
 // NullString codes a string that may be null, which is nil.
 func (c *Coder) NullString(s **string) {
@@ -213,7 +220,7 @@ func (c *Coder) NullString(s **string) {
 		n, text = len(**s), **s
 	}
 	if n = c.length(n, 1); n < 0 {
-		*s = nil
+		set(c, s, nil)
 		return
 	}
 	text = c.text(n, text)
