@@ -26,11 +26,14 @@ type LastCopyChecker struct {
 	// the original cluster. See ForRestoredCluster.
 	mayDiscard func(l *Log, b *batch, key string) bool
 	discards   map[replicaKey]discard
+	// appendedSinceCreate holds the base offsets of the batches of each log that a running process has created.
+	appendedSinceCreate map[replicaKey]map[record.Offset]bool
 }
 
 // NewLastCopyChecker returns the oracle for the cluster that o checks.
 func NewLastCopyChecker(o *Objects, disks func() []*oracle.Disk) *LastCopyChecker {
-	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks, discards: map[replicaKey]discard{}}
+	return &LastCopyChecker{Objects: o, Store: o.store, Disks: disks, discards: map[replicaKey]discard{},
+		appendedSinceCreate: map[replicaKey]map[record.Offset]bool{}}
 }
 
 // DeletedBelow returns the offset below which retention or DeleteRecords may have removed the records of a partition.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
@@ -30,18 +31,30 @@ func (c *LastCopyChecker) CheckDiscard(s *oracle.Step, disk *oracle.Disk) {
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		l := c.byID[op.Stream]
-		if l == nil || op.Kind != contract.DiskTruncate || op.State == nil {
-			continue
-		}
-		var retained []batchID
-		for _, b := range c.retainedBatches(l) {
-			retained = append(retained, c.idOf(l.ID, &b.Batch))
-		}
-		local := dropBatches(retained, c.dropBatchesOnDisk(slices.Clone(retained), l, []*oracle.Disk{disk}))
-		if last := c.dropBatchesInStore(local, s.Node, ""); len(last) > 0 {
-			c.discards[replicaKey{s.Node, s.Life, l.ID}] = discard{op.Generation, last}
+		switch key := (replicaKey{s.Node, s.Life, op.Stream}); {
+		case l == nil:
+		case op.Kind == contract.DiskCreate:
+			c.appendedSinceCreate[key] = map[record.Offset]bool{}
+		case op.Kind == contract.DiskAppend && c.appendedSinceCreate[key] != nil:
+			c.appendedSinceCreate[key][op.Batch.BaseOffset] = true
+		case op.Kind == contract.DiskTruncate && op.State != nil:
+			if last := c.dropBatchesInStore(c.localBatches(key, l, disk), s.Node, ""); len(last) > 0 {
+				c.discards[key] = discard{op.Generation, last}
+			}
 		}
 	}
+}
+
+// localBatches returns the retained batches that a replica has on its disk. If the replica was created again, a slow
+// disk may still have the directory of the removed one, whose batches do not count.
+func (c *LastCopyChecker) localBatches(key replicaKey, l *Log, disk *oracle.Disk) (list []batchID) {
+	appended, created := c.appendedSinceCreate[key]
+	for _, b := range c.retainedBatches(l) {
+		if !created || appended[b.BaseOffset] {
+			list = append(list, c.idOf(l.ID, &b.Batch))
+		}
+	}
+	return dropBatches(list, c.dropBatchesOnDisk(slices.Clone(list), l, []*oracle.Disk{disk}))
 }
 
 func (c *LastCopyChecker) checkRescued(s *oracle.Step, l *Log, needed []batchID, disk *oracle.Disk) {
