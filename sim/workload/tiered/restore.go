@@ -167,6 +167,9 @@ func (t *restoration) compare(i int) {
 		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(want, deleted)
 		if topic.From == tableTopic {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
+			got = slices.DeleteFunc(got, func(r tiercheck.Record) bool {
+				return !slices.Contains(want, r) && t.isLastSurvivingValue(topic, id, r)
+			})
 		}
 		if !slices.Equal(got, want) {
 			t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d has %v, but its point has %v", topic.Name, index,

@@ -8,6 +8,7 @@ import (
 
 	"odradek/clientlib/restore/plan"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
 	"odradek/disk/object/memstore"
@@ -121,4 +122,18 @@ func withoutLost(records []tiercheck.Record, r *tier.Restore, partition int32) [
 			return l.From <= x.Offset && x.Offset < l.To
 		})
 	})
+}
+
+// isLastSurvivingValue reports whether r is a committed record whose later versions are all at lost offsets. The point
+// itself no longer has such a record if compaction has removed it, but a damaged restore can find it in an earlier
+// upload. The result is then the same as for a log that was never compacted.
+func (t *restoration) isLastSurvivingValue(topic *plan.Topic, id stream.ID, r tiercheck.Record) bool {
+	for _, l := range t.source.check.Logs(topic.From) {
+		if l.ID == id {
+			all := l.Visible(0, topic.Restore.Partitions[id.Partition].End)
+			return !slices.Contains(tiercheck.LastValues(all), r) &&
+				slices.Contains(tiercheck.LastValues(withoutLost(all, &topic.Restore, id.Partition)), r)
+		}
+	}
+	return false
 }
