@@ -1,6 +1,7 @@
 package filecache
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 
@@ -258,7 +259,7 @@ func (f *File) Modified() (int64, error) {
 	return 0, nil
 }
 
-// Links returns how many names the file has; 1 if the file system does not say.
+// Links returns how many names the file has, or errors.ErrUnsupported if the file system does not report that.
 func (f *File) Links() (int, error) {
 	under, err := f.use(false)
 	if err != nil {
@@ -268,7 +269,7 @@ func (f *File) Links() (int, error) {
 	if linked, ok := under.(vfs.Linked); ok {
 		return linked.Links()
 	}
-	return 1, nil
+	return 0, errors.ErrUnsupported
 }
 
 // Hold returns a descriptor that is not closed before Drop.
