@@ -249,6 +249,7 @@ func (r *run) awaitUploadsAndCleanup(s *script) {
 			r.stuck("O4", "the uploads or the audit of a partition do not finish: %+v", last)
 		}
 		if orphan != "" {
+			r.deleteUnfinishedRestores(s)
 			r.deleteRetainedPoint(s)
 		}
 		return s.Within(second, func() bool {

@@ -100,6 +100,7 @@ func (r *run) repairBackup(s *script) {
 func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
 	if !s.Within(catchUpBound, func() bool {
+		r.deleteUnfinishedRestores(s) // no point expires during a restore
 		r.deleteRetainedPoint(s)
 		return s.Within(second, func() bool { return r.points.FindUnexpiredPoint(number) == "" })
 	}) {
