@@ -28,6 +28,7 @@ type Files interface {
 	View(stream.ID) (segment.View, bool)
 	Swapping(stream.ID) bool // a compacted file is about to replace segments
 	Err() error
+	Failed() bool
 }
 
 // CheckTakenOffline verifies that the core takes a log directory offline in the same step in which it learns of a
@@ -86,7 +87,7 @@ func (l *Logs) MarkPreallocatedZeros(dir string) {
 // entirely below the log start offset. If recovery finds such segments, they remain until the next retention check.
 // swapped counts the swaps that the core has not learned of.
 func (l *Logs) CheckViewMatchesFiles(d *Directory, c Core, done, queue []contract.DiskOp, swapped map[stream.ID]int) {
-	if d.Lost || d.Files.Err() != nil {
+	if d.Lost || d.Files.Failed() { // a swap that is interrupted by the failure is never reported
 		return
 	}
 	for i := range done {
