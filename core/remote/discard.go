@@ -11,8 +11,8 @@ import (
 // decided. It keeps the segment files of all other missing records: an object made of them could expose an aborted
 // transaction, or records that were never committed.
 
-// maxDiscardUploads is the number of failed uploads after which a replica that its partition needs keeps its files
-// instead.
+// maxDiscardUploads is the number of failed uploads after which a replica keeps its files instead, if clients are
+// waiting for it.
 const maxDiscardUploads = 3
 
 // discardCheck is the progress of that check. It is valid only while the log does not change.

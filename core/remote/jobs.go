@@ -257,7 +257,7 @@ func (h *Host) onLeaderFailure(p *partitionState, r *runningJob, done *contract.
 
 // storeIsDown reports whether a failure suggests that other jobs would fail too. Deletions are excluded, because a
 // bucket may deny only those. Expiry checks are excluded, because they also fail if a restore point must be kept. The
-// uploads of a restarting replica are excluded, because it can repeat them for as long as nobody waits for it.
+// uploads of a restarting replica are excluded, because it can retry them indefinitely, with its own backoff.
 func storeIsDown(r *runningJob, done *contract.TierDone) bool {
 	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !isDeletion(r.kind) &&
 		r.kind != contract.TierCheckExpiry && (r.discard == nil || !r.all)
