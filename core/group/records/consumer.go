@@ -125,7 +125,7 @@ func codeAssigned(c *coder.Coder, t *TopicPartitions) {
 	c.Tags(1, func(uint32) bool {
 		epochs := t.Epochs
 		c.OmitIf(epochs == nil)
-		if coder.Array(c, &epochs, 4, coder.Int32[int32]); len(epochs) == len(t.Partitions) {
+		if coder.Array(c, &epochs, 4, coder.Int32[int32]); c.Reading() && len(epochs) == len(t.Partitions) {
 			t.Epochs = epochs
 		}
 		return true
