@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"strconv"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // TestInitializersStaySmall limits the cost of package initializers, which run at the start of every command and every
@@ -35,6 +37,10 @@ func TestIdleMemory(t *testing.T) {
 	}
 	t.Parallel()
 	n := start(t)
-	until(t, "the idle node has less than 30 MB of resident memory", func() bool { return n.memory() < 30e6 })
-	t.Logf("%d bytes are resident", n.memory())
+	memory := n.memory
+	if need.Portable { // this build cannot unmap the pages of the executable that it has used at its start
+		memory = func() int64 { return n.resident("RssAnon:") }
+	}
+	until(t, "the idle node has less than 30 MB of resident memory", func() bool { return memory() < 30e6 })
+	t.Logf("%d bytes are resident", memory())
 }

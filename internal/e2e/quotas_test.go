@@ -40,7 +40,7 @@ func wantThrottled(t *testing.T, admin, client, kind string) {
 	page, _ := io.ReadAll(resp.Body)
 	if want := fmt.Sprintf(`odradek_throttled_entity_seconds_total{client_id=%q,kind=%q`, client, kind); !strings.Contains(
 		string(page), want) {
-		t.Errorf("the metrics lack %s", want)
+		t.Errorf("the metrics lack %s: %s, %.200q", want, resp.Status, page)
 	}
 }
 

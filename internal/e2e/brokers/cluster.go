@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"time"
 
@@ -72,7 +73,17 @@ func StartCluster(binary, dir string, places []Place, set map[string]string) (*C
 	for range places {
 		err = errors.Join(err, <-errs)
 	}
+	for i := 0; i < len(c.Nodes) && err == nil; i++ {
+		err = c.Nodes[i].Await(context.Background(), startTimeout, c.Nodes[i].servesMetrics)
+	}
 	return c, err
+}
+
+// servesMetrics reports whether the node has connected its admin listener, which it does after it has begun to serve
+// clients. Unlike /readyz, the result does not depend on the health of the cluster.
+func (m *Member) servesMetrics(ctx context.Context) bool {
+	status, _, err := m.Get(ctx, "/metrics")
+	return err == nil && status != http.StatusServiceUnavailable
 }
 
 // End kills all nodes.

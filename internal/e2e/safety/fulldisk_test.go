@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // atEachFillLevel runs a test twice: with free disk space below the node's threshold, and with no free space.
@@ -379,6 +381,9 @@ func TestFullDiskReclaimsSpace(t *testing.T) {
 		"preallocated space": func() int64 {
 			return max(disk.usedBytes("data/large-0/*.log")-40*901<<10, 0)
 		},
+	}
+	if need.Portable { // this build does not preallocate
+		delete(reclaimable, "preallocated space")
 	}
 	for name, used := range reclaimable {
 		if used() == 0 {
