@@ -32,11 +32,6 @@ var longCodeRows = []Check{
 	{Name: "race-clients", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 10 * minute,
 		Command: race + "./clientlib/... ./bench/load ./bench/run ./bench/target"},
 	{Name: "fuzz", Features: features("fuzz"), Load: Alone, Takes: 10 * minute, Command: "scripts/fuzz 3"},
-	{Name: "portable", Features: features("platforms"), Load: Computes, Takes: 10 * minute,
-		Command: "ODRADEK_LONG=0 " + goTest + "-tags=portable ./..."},
-	{Name: "portable-clients", Features: features("platforms"), Takes: 10 * minute,
-		Command: `export GOFLAGS="$GOFLAGS -tags=portable" ODRADEK_LONG=0 ODRADEK=$SCRATCH/odradek; ` +
-			"go build -o $ODRADEK . && " + e2eTest + "-parallel 4 . ./safety"},
 	{Name: "cross-vet", Features: features("platforms"), Load: Computes, Takes: 5 * minute,
 		Command: "scripts/cross --short"},
 	cross("darwin", "arm64"), cross("darwin", "amd64"), cross("windows", "amd64"), cross("linux", "arm64"),

@@ -53,8 +53,8 @@ type Check struct {
 func All() []Check {
 	return slices.Concat(
 		inTier(Default, defaultRows),
-		inTier(Long, longCodeRows, longSimulatorRows, longClientRows(), longClusterRows, longKafkaRows(),
-			longReleaseRows),
+		inTier(Long, longCodeRows, longPortableRows(), longSimulatorRows, longClientRows(), longClusterRows,
+			longKafkaRows(), longReleaseRows),
 		inTier(Manual, manualRows))
 }
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -218,12 +219,12 @@ var storeEvents = []struct {
 	name          string
 	inject        func(*storeScenario)
 	claimSucceeds bool
-	claimOutput   string // the expected output of tier claim
+	claimOutput   string // a regular expression for the output of tier claim
 }{
 	{"metadata restored", restoreMetadata, true, "orders-0: adopted offsets 4-"},
 	// Before the claim, the leader's first audit of the store may already adopt offsets 4 and 5, which it also has
 	// locally. The first offset in the output therefore varies.
-	{"cluster restored", restoreCluster, true, "-15 from the store"},
+	{"cluster restored", restoreCluster, true, "orders-0: adopted offsets [4-6]-15 from the store"},
 	{"clone", startClone, false, "another cluster still uses the store"},
 	{"changed URL", changeURL, false, "--allow-empty"},
 	{"not mounted", unmountStore, false, "--allow-empty"},
@@ -241,7 +242,7 @@ func TestNoOperationDeletesTheLastCopy(t *testing.T) {
 			for _, op := range r.operations(event.claimSucceeds, event.claimOutput) {
 				code, out := op.run()
 				t.Logf("%s: exit code %d", op.name, code)
-				if op.wantCode >= 0 && code != op.wantCode || !strings.Contains(out, op.wantText) {
+				if op.wantCode >= 0 && code != op.wantCode || !regexp.MustCompile(op.wantText).MatchString(out) {
 					t.Fatalf("%s: want exit code %d and %q, got:\n%s", op.name, op.wantCode, op.wantText, out)
 				}
 				if r.expectNoDataLoss(t); t.Failed() {
@@ -257,8 +258,8 @@ func TestNoOperationDeletesTheLastCopy(t *testing.T) {
 type storeOperation struct {
 	name     string
 	run      func() (int, string)
-	wantCode int // -1 accepts any exit code
-	wantText string
+	wantCode int    // -1 accepts any exit code
+	wantText string // a regular expression
 }
 
 func (r *storeScenario) operations(claimSucceeds bool, claimOutput string) []storeOperation {

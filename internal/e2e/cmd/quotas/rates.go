@@ -75,10 +75,11 @@ type rate struct {
 }
 
 // checkRates requires each rate to be within 5% of the quota. The tools count only the payload, and include the start
-// of their clients, so they report less than the quota for Kafka too. The lower limit is then 95% of Kafka's rate.
+// of their clients, so they report less than the quota for Kafka too. The lower limit is then 95% of Kafka's rate,
+// but never less than 85% of the quota.
 func checkRates(ours, kafka []rate) (err error) {
 	for i, r := range ours {
-		if r.fraction < 0.95*min(kafka[i].fraction, 1) || r.fraction > 1.05 {
+		if r.fraction < max(0.95*min(kafka[i].fraction, 1), 0.85) || r.fraction > 1.05 {
 			err = errors.Join(err, fmt.Errorf("%s; Kafka reaches %.2f", r.description, kafka[i].fraction))
 		}
 	}
