@@ -34,8 +34,10 @@ type result struct {
 	output    *output
 }
 
-// complete reports whether the check passed, and none of its tests was skipped because of a missing tool.
-func (res *result) complete() bool { return res.status == statusOK && !res.output.lacksTool() }
+// complete reports whether the check passed, did not skip all its tests, and skipped nothing because of a missing tool.
+func (res *result) complete() bool {
+	return res.status == statusOK && !res.output.lacksTool() && !res.output.passedNoTest()
+}
 
 // killDelay is how long a command may clean up after SIGTERM.
 const killDelay = time.Minute
@@ -65,23 +67,14 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 			return res
 		}
 	}
-	log, scratch := filepath.Join(r.dir, c.Name+".log"), filepath.Join(r.dir, c.Name+".scratch")
-	err := r.runCommand(ctx, res, log, scratch)
-	if text, readErr := os.ReadFile(log); readErr == nil {
-		res.output = readOutput(string(text))
+	base := filepath.Join(r.dir, c.Name)
+	raw, log, scratch := base+".raw", base+".log", base+".scratch"
+	err := r.runCommand(ctx, res, raw, scratch)
+	if readErr := decodeOutput(res, raw, log); err == nil {
+		err = readErr
 	}
-	exit, exited := errors.AsType[*exec.ExitError](err)
-	switch absent := res.output.missingTests(c.Tests); {
-	case exited && exit.ExitCode() == exitMissing && res.output.failed == 0:
-		res.status, res.reason = r.missingStatus(false), lastLine(res.output.text)
-	case err != nil:
-		res.status, res.reason = statusFailed, err.Error()
-	case res.output.failed > 0:
-		res.status, res.reason = statusFailed, "a test failed, although the command succeeded"
-	case len(absent) > 0:
-		res.status, res.reason = statusFailed, "the row must run these tests, but did not: "+strings.Join(absent, ", ")
-	}
-	if res.status == statusFailed && ctx.Err() == nil && os.WriteFile(log, []byte(res.output.text), 0o644) == nil {
+	r.judge(res, err)
+	if res.status == statusFailed && ctx.Err() == nil {
 		res.log = log
 		_ = os.Remove(scratch) // fails, and keeps the directory, if it is not empty
 		return res
@@ -90,12 +83,50 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	return res
 }
 
+// decodeOutput sets the output of the result, and replaces the file raw with the readable file log.
+func decodeOutput(res *result, raw, log string) error {
+	defer os.Remove(raw)
+	in, err := os.Open(raw)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.Create(log)
+	if err != nil {
+		return err
+	}
+	res.output, err = readOutput(in, out)
+	return errors.Join(err, out.Close())
+}
+
+// judge sets the status of a check whose command has returned err.
+func (r *runner) judge(res *result, err error) {
+	o := res.output
+	exit, exited := errors.AsType[*exec.ExitError](err)
+	switch absent := o.missingTests(res.check.Tests); {
+	case exited && exit.ExitCode() == exitMissing && o.failed == 0:
+		res.status, res.reason = r.missingStatus(false), o.lastLine
+	case err != nil:
+		res.status, res.reason = statusFailed, err.Error()
+	case o.failed > 0:
+		res.status, res.reason = statusFailed, "a test failed, although the command succeeded"
+	case len(absent) > 0:
+		res.status, res.reason = statusFailed, "the row must run these tests, but did not: "+strings.Join(absent, ", ")
+	case o.passedNoTest() && len(o.skips) == 0:
+		res.status, res.reason = statusFailed, "go test ran no test; check the row's pattern and your GOFLAGS"
+	}
+}
+
 func (r *runner) missingStatus(machine bool) status {
 	if r.strict && !machine {
 		return statusFailed
 	}
 	return statusNotRun
 }
+
+// watchRunner precedes the command of each check. It starts a process that terminates the check's process group when
+// descriptor 3 reaches its end, which happens even if the runner is killed.
+const watchRunner = "( (read -ru 3; kill 0) & ) </dev/null >/dev/null 2>&1; exec 3<&-; "
 
 func (r *runner) runCommand(ctx context.Context, res *result, log, scratch string) error {
 	if res.check.Tier != table.Manual {
@@ -111,8 +142,14 @@ func (r *runner) runCommand(ctx context.Context, res *result, log, scratch strin
 	if err := os.Mkdir(scratch, 0o755); err != nil {
 		return err
 	}
-	cmd := r.shell(ctx, res.check.Command)
-	cmd.Stdout, cmd.Stderr = file, file
+	watched, alive, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer watched.Close()
+	defer alive.Close()
+	cmd := r.shell(ctx, watchRunner+res.check.Command)
+	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = file, file, []*os.File{watched}
 	cmd.Env = append(cmd.Env, "SCRATCH="+scratch, need.LongVariable+"=0")
 	if res.check.Tier == table.Long { // a cached result would be recorded as a new pass
 		cmd.Env = append(cmd.Env, need.LongVariable+"=1", "GOFLAGS="+lookupEnv(r.env, "GOFLAGS")+" -count=1")
@@ -160,6 +197,8 @@ func (r *runner) probe(ctx context.Context, tool *table.Tool) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
+	announce := time.AfterFunc(10*time.Second, func() { fmt.Fprintf(r.out, "Preparing %s...\n", tool.Name) })
+	defer announce.Stop()
 	if out, err := r.shell(ctx, tool.Probe).CombinedOutput(); err != nil {
 		reason = fmt.Sprintf("%s%s; get it with: %s", need.MissingPrefix, tool.Name, tool.Install)
 		if detail := lastLine(string(out)); detail != "" {

@@ -51,10 +51,15 @@ type options struct {
 }
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP,
+		syscall.SIGQUIT, syscall.SIGPIPE)
+	silence := context.AfterFunc(ctx, func() {
+		fmt.Fprintf(os.Stderr, "Stopping the running rows, which can take up to %v.\n", 2*killDelay)
+	})
 	r := &runner{root: ".", rows: table.All(), build: `go build -o "$ODRADEK" .`, cores: runtime.GOMAXPROCS(0),
 		strict: need.IsStrict(), timeout: 25 * time.Minute, out: os.Stdout}
 	code := r.main(ctx, os.Args[1:], os.Stderr)
+	silence()
 	stop()
 	os.Exit(code)
 }

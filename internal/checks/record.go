@@ -3,13 +3,14 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -27,55 +28,78 @@ func (r passLog) git(args ...string) (string, error) {
 	cmd := exec.Command("git", args...)
 	cmd.Dir = r.root
 	out, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("git %s failed: %s", args[0], strings.TrimSpace(string(exit.Stderr)))
+	}
 	return strings.TrimSpace(string(out)), err
 }
 
-// cleanCommit returns the current commit, or "" if the working tree has changes. It ignores the files that the checks
-// write.
-func (r passLog) cleanCommit() string {
+// treeState is the commit that the working tree holds, or the reason why it holds none.
+type treeState struct {
+	commit string
+	err    error
+}
+
+// treeState ignores the files that the checks write.
+func (r passLog) treeState() treeState {
 	changes, err := r.git("status", "--porcelain", "--", ".", ":!"+passLogFile, ":!"+plantedResults)
-	if err != nil || changes != "" {
-		return ""
+	if err == nil && changes != "" {
+		err = errors.New("the tree has uncommitted changes")
+	}
+	if err != nil {
+		return treeState{err: err}
 	}
 	commit, err := r.git("rev-parse", "--short=12", "HEAD")
-	if err != nil {
-		return ""
-	}
-	return commit
+	return treeState{commit, err}
 }
 
-func (r passLog) lines() ([]string, error) {
-	text, err := os.ReadFile(filepath.Join(r.root, passLogFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	return strings.FieldsFunc(string(text), func(c rune) bool { return c == '\n' }), err
+// passLine matches a line of passLogFile.
+var passLine = regexp.MustCompile(`^([a-z0-9-]+)\t([0-9a-f]+)\t\d+$`)
+
+// validLines omits malformed lines, such as the markers of a merge conflict.
+func validLines(text []byte) []string {
+	isLineEnd := func(c rune) bool { return c == '\n' || c == '\r' }
+	lines := strings.FieldsFunc(strings.TrimPrefix(string(text), "\ufeff"), isLineEnd)
+	return slices.DeleteFunc(lines, func(line string) bool { return !passLine.MatchString(line) })
 }
 
-// commitsSincePass returns, for each check, the number of commits since its last recorded pass. It omits malformed
-// lines and commits that are not in this clone, so those checks run first.
+// commitsSincePass returns, for each check, the number of commits since its last recorded pass. It omits commits that
+// are not ancestors of the current one, so those checks run first.
 func (r passLog) commitsSincePass() map[string]int {
 	ages := map[string]int{}
-	lines, _ := r.lines()
-	for _, line := range lines {
-		if fields := strings.Split(line, "\t"); len(fields) == 3 {
-			count, _ := r.git("rev-list", "--count", "--end-of-options", fields[1]+"..HEAD")
-			if n, err := strconv.Atoi(count); err == nil {
-				ages[fields[0]] = n
-			}
+	text, _ := os.ReadFile(filepath.Join(r.root, passLogFile)) // without the file, no check has passed
+	for _, line := range validLines(text) {
+		fields := passLine.FindStringSubmatch(line)
+		counts, _ := r.git("rev-list", "--count", "--left-right", fields[2]+"...HEAD")
+		var foreign, since int
+		if _, err := fmt.Sscan(counts, &foreign, &since); err == nil && foreign == 0 {
+			ages[fields[1]] = since
 		}
 	}
 	return ages
 }
 
-// update replaces the line of one check. It reads the file again, because another run may have changed other lines.
+// update replaces the line of one check. It locks the file, because another run may be changing other lines.
 func (r passLog) update(name, commit string, wall time.Duration) error {
-	lines, err := r.lines()
+	file, err := os.OpenFile(filepath.Join(r.root, passLogFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, name+"\t") })
+	defer file.Close()
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+		return err
+	}
+	old, err := io.ReadAll(file)
+	if err != nil {
+		return err
+	}
+	lines := slices.DeleteFunc(validLines(old), func(line string) bool { return strings.HasPrefix(line, name+"\t") })
 	lines = append(lines, fmt.Sprintf("%s\t%s\t%.0f", name, commit, wall.Seconds()))
 	slices.Sort(lines)
-	return os.WriteFile(filepath.Join(r.root, passLogFile), []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+	// Overwriting, unlike truncating first, keeps the other lines if the disk is full.
+	size, err := file.WriteAt([]byte(strings.Join(lines, "\n")+"\n"), 0)
+	if err != nil {
+		return err
+	}
+	return file.Truncate(int64(size))
 }

@@ -14,7 +14,7 @@ type report struct {
 	out        io.Writer
 	results    []*result
 	notStarted int
-	wall       time.Duration
+	wall, cpu  time.Duration // of the whole run, with the build and the downloads
 }
 
 func (r *report) add(res *result) {
@@ -26,7 +26,7 @@ func (r *report) printRow(res *result) {
 	fmt.Fprintf(r.out, "%-26s %-7s %4.0fs, %4.0fs CPU\n", res.check.Name, res.status, res.wall.Seconds(),
 		res.cpu.Seconds())
 	if res.status == statusFailed {
-		fmt.Fprintf(r.out, "%s  %s\n", res.output.excerpt(), res.reason)
+		fmt.Fprintf(r.out, "%s  %s\n", &res.output.failures, res.reason)
 	}
 }
 
@@ -34,11 +34,10 @@ func (r *report) printRow(res *result) {
 // count Go tests. A check without Go tests counts as one test.
 func (r *report) finish() bool {
 	var passed, failed, skipped int
-	var cpu time.Duration
 	fmt.Fprintln(r.out)
 	r.printSkips()
 	for _, res := range r.results {
-		skipped, cpu = skipped+len(res.output.skips), cpu+res.cpu
+		skipped += len(res.output.skips)
 		switch res.status {
 		case statusOK:
 			passed += max(res.output.passed, 1)
@@ -50,10 +49,21 @@ func (r *report) finish() bool {
 		}
 	}
 	if r.wall > 0 {
-		fmt.Fprintf(r.out, "The run took %v, and %v of CPU time.\n", r.wall.Round(time.Second), cpu.Round(time.Second))
+		fmt.Fprintf(r.out, "The run took %v, and %v of CPU time.\n", r.wall.Round(time.Second),
+			r.cpu.Round(time.Second))
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", passed, failed, skipped)
 	return failed == 0
+}
+
+// interrupted prints the failures so far. It prints no totals, because they could be mistaken for a complete result.
+func (r *report) interrupted() {
+	for _, res := range r.results {
+		if res.status == statusFailed {
+			r.printFailure(res)
+		}
+	}
+	fmt.Fprintln(r.out, "The run was interrupted.")
 }
 
 func (r *report) printFailure(res *result) {

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"odradek/internal/checks/table"
@@ -46,8 +50,11 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 		return false, err
 	}
 	defer r.cleanUp()
+	if strings.ContainsAny(r.dir, " \t\n*?[") { // the commands do not quote $ODRADEK and $SCRATCH
+		return false, fmt.Errorf("the path %q contains a space or a wildcard; set TMPDIR to another directory", r.dir)
+	}
 	r.env, r.probed = environment(r.root, filepath.Join(r.dir, "odradek"), o.record), map[*table.Tool]string{}
-	start, commit := time.Now(), r.record().cleanCommit()
+	start, startCPU, before := time.Now(), childrenCPU(), r.record().treeState()
 	report := &report{out: r.out}
 	build := r.execute(ctx, table.Check{Name: "build", Command: r.build})
 	if build.status != statusOK {
@@ -58,19 +65,27 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 	report.notStarted = r.runRows(ctx, rows, o, func(res *result) {
 		report.add(res)
 		if res.check.Tier == table.Long && res.complete() {
-			r.recordPass(res.check.Name, commit, res.wall)
+			r.recordPass(res.check.Name, before, res.wall)
 		}
 	})
 	if ctx.Err() != nil {
+		report.interrupted()
 		return false, nil
 	}
 	if o.record && !slices.ContainsFunc(report.results, func(res *result) bool { return !res.complete() }) {
-		r.recordPass(append(o.names, defaultRun)[0], commit, time.Since(start))
+		r.recordPass(append(o.names, defaultRun)[0], before, time.Since(start))
 	} else if o.record {
 		fmt.Fprintln(r.out, "  not recorded, because a row failed or lacked a prerequisite")
 	}
-	report.wall = time.Since(start)
+	report.wall, report.cpu = time.Since(start), childrenCPU()-startCPU
 	return report.finish(), nil
+}
+
+// childrenCPU returns the CPU time of all commands that have ended.
+func childrenCPU() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &usage) // cannot fail with these arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // runRows runs the checks, and calls done on the caller's goroutine as each one finishes. It returns the number of
@@ -104,10 +119,16 @@ func (r *runner) runRows(ctx context.Context, rows []table.Check, o options, don
 
 // recordPass records a successful check, provided that the working tree was clean and at the same commit before and
 // after the check.
-func (r *runner) recordPass(name, commit string, wall time.Duration) {
-	if commit == "" || r.record().cleanCommit() != commit {
-		fmt.Fprintf(r.out, "  %s is not recorded, because the tree has uncommitted changes or has changed\n", name)
-	} else if err := r.record().update(name, commit, wall); err != nil {
+func (r *runner) recordPass(name string, before treeState, wall time.Duration) {
+	after := r.record().treeState()
+	err := cmp.Or(before.err, after.err)
+	if err == nil && after.commit != before.commit {
+		err = errors.New("the commit has changed during the run")
+	}
+	if err == nil {
+		err = r.record().update(name, before.commit, wall)
+	}
+	if err != nil {
 		fmt.Fprintf(r.out, "  %s is not recorded: %v\n", name, err)
 	}
 }

@@ -120,6 +120,23 @@ func TestRowFailsDespiteItsExitCode(t *testing.T) {
 	r.expect("", exitFailed, "must run these tests, but did not: TestA", "^0 passed, 2 failed, 1 skipped")
 }
 
+func TestRowThatSkipsItsWorkIsNotRecorded(t *testing.T) {
+	const packagePasses = `echo '{"Action":"pass","Package":"p"}'`
+	r := newRepository(t, row("no-tests", table.Long, packagePasses),
+		row("all-skipped", table.Long, goTestEvents("TestA", "skip", "needs root")+packagePasses),
+		row("step-skipped", table.Long, "echo "+need.MissingPrefix+"helm"))
+	r.expect("--long", exitFailed, "go test ran no test", "^TestA not run: needs root", "^a step not run: .*helm")
+	if got := r.recorded(); got != "" {
+		t.Errorf("recorded %q", got)
+	}
+}
+
+func TestTemporaryDirectoryWithASpaceIsRejected(t *testing.T) {
+	r := newRepository(t, row("a", table.Default, "true"))
+	t.Setenv("TMPDIR", r.sh(`mkdir "$TMPDIR/a b" && echo "$TMPDIR/a b"`))
+	r.expect("", exitFailed, "set TMPDIR to another directory")
+}
+
 func TestMissingPrerequisites(t *testing.T) {
 	tool := &table.Tool{Name: "kcat", Probe: "echo probe >>probes; false", Install: "get kcat"}
 	a, b, c := row("a", table.Default, "false"), row("b", table.Default, "false"), row("c", table.Default, "false")
@@ -158,7 +175,7 @@ func TestTimeLimitStartsNoFurtherRow(t *testing.T) {
 func TestOnlyCleanTreesAreRecorded(t *testing.T) {
 	r := newRepository(t, row("edits", table.Long, "touch new"), row("restores", table.Long, "rm new"),
 		row(goTestRow, table.Default, "test ! -e fail"))
-	r.expect("edits", 0, "edits is not recorded")
+	r.expect("edits", 0, "edits is not recorded: the tree has uncommitted changes")
 	r.expect("restores", 0, "restores is not recorded")
 	r.expect("", 0)
 	if got := r.recorded(); got != "" {
@@ -179,24 +196,52 @@ func TestOnlyCleanTreesAreRecorded(t *testing.T) {
 const hangs = `bash -c 'echo $$ >pid.part && mv pid.part pid && exec sleep 600' & wait`
 
 func TestInterruptEndsAllProcesses(t *testing.T) {
-	r := newRepository(t, row("hangs", table.Default, hangs))
+	r := newRepository(t, row("bad", table.Default, "false"), row("hangs", table.Default, hangs))
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	var out strings.Builder
 	r.out = &out
 	code := make(chan int, 1)
-	go func() { code <- r.main(ctx, nil, &out) }()
-	var pid int
-	need.Eventually(t, "the row starts", func() bool {
+	go func() { code <- r.main(ctx, []string{"--jobs", "1"}, &out) }()
+	pid := r.awaitHang()
+	interrupt()
+	if got := <-code; got != exitInterrupted || !strings.Contains(out.String(), "repeat it with: scripts/test bad") {
+		t.Errorf("exit code %d\n%s", got, &out)
+	}
+	r.awaitEnd(pid)
+}
+
+// A runner that is killed runs no code, and only its end of the pipe closes.
+func TestClosedPipeEndsAllProcesses(t *testing.T) {
+	r := newRepository(t)
+	watched, alive, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watched.Close()
+	cmd := r.shell(t.Context(), watchRunner+hangs)
+	cmd.ExtraFiles = []*os.File{watched}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	pid := r.awaitHang()
+	_ = alive.Close()
+	r.awaitEnd(pid)
+	_ = cmd.Wait()
+}
+
+// awaitHang returns the process id that the command hangs writes.
+func (r *repository) awaitHang() (pid int) {
+	need.Eventually(r.t, "the row starts", func() bool {
 		text, _ := os.ReadFile(filepath.Join(r.root, "pid"))
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 		return pid > 0
 	})
-	interrupt()
-	if got := <-code; got != exitInterrupted {
-		t.Errorf("exit code %d\n%s", got, &out)
-	}
-	need.Eventually(t, "the row's processes end", func() bool {
+	return pid
+}
+
+func (r *repository) awaitEnd(pid int) {
+	need.Eventually(r.t, "the row's processes end", func() bool {
 		state, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		return syscall.Kill(pid, 0) != nil || strings.Contains(string(state), ") Z ")
 	})

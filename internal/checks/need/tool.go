@@ -20,12 +20,16 @@ var debianPackages = map[string]string{
 	"keytool":        "openjdk-17-jre-headless",
 	"kinit":          "krb5-user",
 	"krb5kdc":        "krb5-kdc",
+	"lowntfs-3g":     "ntfs-3g",
 	"mkfs.btrfs":     "btrfs-progs",
 	"mkfs.ext4":      "e2fsprogs",
 	"mkfs.xfs":       "xfsprogs",
+	"mkntfs":         "ntfs-3g",
 	"mvn":            "maven",
 	"node":           "nodejs",
+	"nsenter":        "util-linux",
 	"systemd-nspawn": "systemd-container",
+	"unshare":        "util-linux",
 }
 
 // InstallCommand returns the command that installs a program on Debian.

@@ -15,7 +15,7 @@ var defaultRows = []Check{
 		Command: "scripts/sweep $ODRADEK 10"},
 	{Name: "determinism", Features: features("simulator"), Load: Computes, Takes: 15 * second,
 		Command: "scripts/same-digest $ODRADEK --no-race"},
-	{Name: "mutations-apply", Features: features("mutation"), Takes: 5 * second,
+	{Name: "mutations-apply", Features: features("mutation"), Needs: needs(clone), Takes: 5 * second,
 		Command: "scripts/prove-checks --applies"},
 
 	// Each test of this row declares its own tools, so the row runs with whatever is installed.

@@ -26,7 +26,8 @@ var longCodeRows = []Check{
 		Tests:   []string{"TestEveryByteFlipped"}},
 	{Name: "seeded-hosts", Features: features("concurrency"), Load: Computes, Takes: 5 * minute,
 		Command: goTest + "./disk/store ./net/tcp ./node/runtime -run TestSeeded -seeds 0-1999",
-		Tests:   []string{"TestSeeded"}},
+		Tests: []string{"odradek/disk/store.TestSeeded", "odradek/net/tcp.TestSeeded",
+			"odradek/node/runtime.TestSeeded"}},
 	{Name: "race-node", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 8 * minute,
 		Command: race + "./disk/store/... ./net/tcp/... ./node/..."},
 	{Name: "race-clients", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 10 * minute,
@@ -90,8 +91,8 @@ func longClientRows() []Check {
 	for shard := 1; shard <= clientShards; shard++ {
 		rows = append(rows, Check{Name: fmt.Sprint("clients-long-", shard), Features: features("clients"),
 			Needs: needs(gcc, javac, kafka, kafkaBefore, kcat, chromium), Takes: 6 * minute,
-			Command: fmt.Sprintf(`scripts/client-tools all && %s%s-run "$(scripts/shard %d/%d internal/e2e)" .`,
-				withCgo, e2eTest, shard, clientShards)})
+			Command: fmt.Sprintf(`%sscripts/client-tools all && tests=$(scripts/shard %d/%d internal/e2e) && `+
+				`%s-run "$tests" .`, withCgo, shard, clientShards, e2eTest)})
 	}
 	return rows
 }

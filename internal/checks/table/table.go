@@ -38,10 +38,11 @@ type Check struct {
 	Needs    []*Tool
 	// Command is a Bash command that runs in the root of the repository. $ODRADEK is the binary of this tree, and
 	// $SCRATCH is an empty directory. Exit code 3 means that a prerequisite is missing. Pass -json to go test, so
-	// that the runner can count the tests.
+	// that the runner can count the tests. A program that skips a step prints a line that begins with
+	// need.MissingPrefix.
 	Command string
 	// Tests lists Go tests that the command must run. If one of them is renamed or becomes a long test, the check fails
-	// instead of silently losing coverage.
+	// instead of silently losing coverage. Write PACKAGE.NAME if several packages have a test of that name.
 	Tests []string
 	Load  Load
 	// Takes is the approximate duration on two idle cores. It is used only to order the checks.

@@ -65,6 +65,7 @@ var (
 	root       = &Tool{Name: "root privileges", Probe: `test "$(id -u)" = 0`, Install: "sudo", Machine: true}
 	namespaces = &Tool{Name: "user and network namespaces", Probe: "unshare -rnm ip link add name probe type veth",
 		Install: "apt-get install iproute2, and allow user namespaces", Machine: true}
+	clone    = &Tool{Name: "a Git clone", Probe: "git rev-parse HEAD", Install: "git clone", Machine: true}
 	releases = &Tool{Name: "the Git history of the latest release", Install: "git fetch --unshallow", Machine: true,
 		Probe: `git cat-file -e "$(tail -n 1 internal/promises/released.txt | cut -f 1)^{commit}"`}
 )
