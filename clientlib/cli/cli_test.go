@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -18,8 +17,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/internal/testcluster"
 )
 
@@ -89,9 +86,6 @@ func TestScripts(t *testing.T) {
 	for _, name := range []string{"topic", "records", "config", "cluster", "moves", "group", "quota", "usage"} {
 		t.Run(name, func(t *testing.T) {
 			at, path := startNode(t), "testdata/"+name+".txt"
-			if name == "group" {
-				wantGroups(t, at)
-			}
 			script, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
@@ -125,21 +119,6 @@ func TestScripts(t *testing.T) {
 				t.Errorf("%s: go test -rewrite, and look at the difference:\n%s", path, firstDifference(want, got.String()))
 			}
 		})
-	}
-}
-
-// wantGroups skips the test where the node serves no groups.
-func wantGroups(t *testing.T, at string) {
-	t.Helper()
-	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := c.Admin().Groups(t.Context()); errors.Is(err, proto.ErrUnsupported) {
-		t.Skip("the node serves no groups: ", err)
-	} else if err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"odradek/internal/checks/need"
 )
 
 const (
@@ -34,7 +36,7 @@ func checkChart(ctx context.Context, r *run) error {
 		return nil
 	}
 	if _, err := exec.LookPath("helm"); err != nil {
-		fmt.Println("chart: skipped, because helm is not installed")
+		fmt.Println(need.MissingPrefix + "the comparison of the charts needs helm")
 		return nil
 	}
 	old, oldErr := copyChart(r.released, filepath.Join(r.work, "chart-released"))

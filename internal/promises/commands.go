@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"odradek/internal/checks/need"
 )
 
 // checkCommands runs the commands of the released README, and those of commands.txt, with the released program and with today's: they end with the same exit code and
@@ -38,7 +40,7 @@ func checkCommands(ctx context.Context, r *run) error {
 	history := filepath.Join(dir, "h") // as commands.txt has the simulator call it
 	before, err := transcribe(ctx, program, dir, history, list)
 	if errors.Is(err, errNoNamespace) {
-		fmt.Println("commands not run:", err)
+		fmt.Println(need.MissingPrefix+"the comparison of the commands cannot run:", err)
 		return nil
 	}
 	if err != nil {

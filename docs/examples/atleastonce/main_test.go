@@ -7,6 +7,6 @@ import (
 )
 
 func TestExample(t *testing.T) {
-	exampletest.RunInGroup(t, run, `Ada lives in Ockham, Grace in Arlington.
+	exampletest.Run(t, run, `Ada lives in Ockham, Grace in Arlington.
 `)
 }

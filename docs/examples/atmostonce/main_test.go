@@ -7,7 +7,7 @@ import (
 )
 
 func TestExample(t *testing.T) {
-	exampletest.RunInGroup(t, run, `Dear Ada, your books are due.
+	exampletest.Run(t, run, `Dear Ada, your books are due.
 Dear Brendan, your books are due.
 Dear Grace, your books are due.
 `)

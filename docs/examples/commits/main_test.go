@@ -7,7 +7,7 @@ import (
 )
 
 func TestExample(t *testing.T) {
-	exampletest.RunInGroup(t, run, `goes on at 2: 30 in all
+	exampletest.Run(t, run, `goes on at 2: 30 in all
 goes on at 4
 `)
 }

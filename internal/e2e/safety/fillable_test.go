@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"odradek/internal/checks/need"
 )
 
 var fillableType = flag.String("full-disk-fs", "tmpfs", "file system of the full-disk tests: tmpfs, ext4 or xfs")
@@ -38,8 +40,10 @@ func (n *node) mountFillable() *fillableDisk {
 	holder := exec.Command("unshare", "-m", "sh", "-c", mount+" && echo mounted && cat", "sh", d.path, *fillableType)
 	holderStdin, _ := holder.StdinPipe() // closing the pipe ends the holder process and the namespace
 	out, _ := holder.StdoutPipe()
-	if _, err := exec.LookPath("nsenter"); err != nil || holder.Start() != nil {
-		t.Skip("needs unshare and nsenter")
+	need.Tool(t, "unshare")
+	need.Tool(t, "nsenter")
+	if err := holder.Start(); err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		d.stopFilling()

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // privateMounts is a mount namespace. The namespace and its mounts are removed when the test ends.
@@ -20,9 +22,7 @@ type privateMounts struct {
 func newPrivateMounts(t *testing.T, tools ...string) *privateMounts {
 	t.Helper()
 	for _, tool := range append(tools, "unshare", "nsenter") {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("needs %s", tool)
-		}
+		need.Tool(t, tool)
 	}
 	dir := t.TempDir()
 	holder := exec.Command("unshare", "--mount", "sh", "-c", "echo; read _")

@@ -4,6 +4,7 @@ package gotests
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -54,9 +55,11 @@ func streams(ctx context.Context, env *harness.Env) error {
 	if err != nil {
 		return err
 	}
-	pattern := "^TestOutsideStreams(Once|Cluster|Directory|Start)$"
+	tests := []string{"TestOutsideStreamsOnce", "TestOutsideStreamsCluster", "TestOutsideStreamsDirectory",
+		"TestOutsideStreamsStart"}
+	pattern := "^(" + strings.Join(tests, "|") + ")$"
 	if *quick {
-		pattern = "^TestOutsideStreamsOnce$/^streams$"
+		tests, pattern = []string{"TestOutsideStreamsOnce/streams"}, "^TestOutsideStreamsOnce$/^streams$"
 	}
 	length, err := time.ParseDuration(append(args, "1m")[0])
 	if err != nil {
@@ -70,7 +73,33 @@ func streams(ctx context.Context, env *harness.Env) error {
 	}
 	cmd := goTest(ctx, env, "2h", pattern)
 	cmd.Args = append(cmd.Args, ".", "-streams-for", length.String())
-	return harness.Forward(cmd.Run())
+	var out strings.Builder
+	cmd.Stdout = io.MultiWriter(os.Stdout, &out)
+	if err := cmd.Run(); err != nil {
+		return harness.Forward(err)
+	}
+	return requirePasses(out.String(), tests...)
+}
+
+// requirePasses checks the output of a successful go test -v, which also succeeds if its pattern matches no test.
+// Each of the named tests must have passed, or any test if none is named.
+func requirePasses(out string, tests ...string) error {
+	if len(tests) == 0 {
+		tests = []string{`\S+`}
+	}
+	for _, test := range tests {
+		ended := func(outcome string) bool {
+			return regexp.MustCompile("--- " + outcome + ": " + test + " ").MatchString(out)
+		}
+		switch {
+		case ended("PASS"):
+		case ended("SKIP"):
+			return harness.Missingf("a test was skipped")
+		default:
+			return fmt.Errorf("go test ran no test that matches %s; check the names of the tests", test)
+		}
+	}
+	return nil
 }
 
 // Run runs the module's tests that match a pattern, with additional environment variables.
@@ -79,7 +108,10 @@ func Run(ctx context.Context, env *harness.Env, pattern string, variables ...str
 	cmd.Stdout = nil
 	out, err := cmd.Output()
 	fmt.Print(progress.ReplaceAllString(string(out), ""))
-	return harness.Forward(err)
+	if err != nil {
+		return harness.Forward(err)
+	}
+	return requirePasses(string(out))
 }
 
 func goTest(ctx context.Context, env *harness.Env, timeout, pattern string, variables ...string) *exec.Cmd {
@@ -130,7 +162,7 @@ func summarize(out string, passed bool) (string, error) {
 	}
 	skipped := skips.FindAllStringSubmatch(out, -1)
 	if len(skipped) == 0 {
-		return summary, nil
+		return summary, requirePasses(out)
 	}
 	var reasons []string
 	for _, m := range skipped {

@@ -27,3 +27,21 @@ func TestSummarize(t *testing.T) {
 		}
 	}
 }
+
+func TestRequirePasses(t *testing.T) {
+	const out = "--- PASS: TestA (1.00s)\n    --- PASS: TestA/one (1.00s)\n    --- SKIP: TestA/two (0.00s)\n"
+	for tests, code := range map[string]int{
+		"":                0,
+		"TestA TestA/one": 0,
+		"TestA TestA/two": harness.ExitMissing,
+		"TestA TestB":     harness.ExitFailed,
+		"TestA/on":        harness.ExitFailed,
+	} {
+		if got := harness.Code(requirePasses(out, strings.Fields(tests)...)); got != code {
+			t.Errorf("%q: exit code %d, want %d", tests, got, code)
+		}
+	}
+	if _, err := summarize("testing: warning: no tests to run\nPASS\n", true); err == nil {
+		t.Error("a run without tests passes")
+	}
+}
