@@ -53,11 +53,28 @@ func (s *State) clusterWideMinInsync(img *image.Image) []image.Record {
 		value := strconv.Itoa(int(s.Config.Topic.MinInsync))
 		set("", &value)
 	}
-	for b := range img.Brokers() {
-		id := strconv.Itoa(int(b.ID))
-		if _, ok := find(config.Entries(img, image.ResourceBroker, id), config.MinInsync); ok {
+	for _, id := range img.Configured(image.ResourceBroker) { // an unregistered broker can return
+		if _, ok := find(config.Entries(img, image.ResourceBroker, id), config.MinInsync); ok && id != "" {
 			set(id, nil)
 		}
 	}
 	return out
+}
+
+// EmptyOutdatedELRs returns the records that empty the ELR of each partition whose ISR can commit records, which the
+// members of the ELR then lack. UniteMinInsync can leave such partitions, and so could an earlier release that failed
+// in the middle of a large change of min.insync.replicas.
+func (s *State) EmptyOutdatedELRs(img *image.Image) (records []image.Record) {
+	e := s.newElection(img)
+	for t := range img.Topics() {
+		for i, p := range t.Partitions {
+			if len(p.Elr) == 0 || len(p.Isr) == 0 {
+				continue
+			}
+			if c := e.change(t, i, ask{}); c != nil && c.Elr != nil {
+				records = append(records, c)
+			}
+		}
+	}
+	return records
 }

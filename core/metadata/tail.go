@@ -18,11 +18,14 @@ type ConfigResource struct {
 	Name string
 }
 
-// AppendAll appends records that need not be one atomic batch, and returns the offset whose commit
-// commits the last.
+// AppendAll appends the records of one change, and returns the offset whose commit commits the last. A controller can
+// fail between two batches, so only a change whose every prefix is safe is divided into several.
 func (l *Log) AppendAll(records []image.Record) (end record.Offset) {
 	if slices.ContainsFunc(records, raisesKRaftVersion) {
 		end, records = l.appendControls(l.Quorum.Raise()), slices.DeleteFunc(slices.Clone(records), raisesKRaftVersion)
+	}
+	if slices.ContainsFunc(records, needsOneBatch) {
+		return l.Append(records)
 	}
 	for len(records) > 0 {
 		n := min(len(records), controller.MaxRecords)
@@ -30,6 +33,20 @@ func (l *Log) AppendAll(records []image.Record) (end record.Offset) {
 		records = records[n:]
 	}
 	return end
+}
+
+// needsOneBatch reports whether a record must be committed together with the rest of its change. For example, a lower
+// min.insync.replicas is safe only with the records that empty the ELRs. The other records are independent of each
+// other, or, like the fencing of a broker, follow their consequences.
+func needsOneBatch(r image.Record) bool {
+	switch r.Type() {
+	case image.TypePartitionChange, image.TypeRegisterBroker, image.TypeUnregisterBroker,
+		image.TypeBrokerRegistrationChange, image.TypeProducerIDs, image.TypeRemoveTopic,
+		image.TypeAccessControlEntry, image.TypeRemoveAccessControlEntry,
+		image.TypeUserScramCredential, image.TypeRemoveUserScramCredential:
+		return false
+	}
+	return true
 }
 
 // configured enters what an applied batch configures: the topics named, or what topics get by

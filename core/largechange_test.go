@@ -1,0 +1,66 @@
+package core
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/controller"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// withELRs returns the records of a topic whose partitions have the ISR 3 and the ELR 4, and need two in-sync replicas.
+func withELRs(partitions int32) []image.Record {
+	id, two := record.UUID{7}, "2"
+	records := []image.Record{&image.TopicRecord{Name: "t", ID: id},
+		&image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "t", Name: "min.insync.replicas",
+			Value: &two}}
+	for i := range partitions {
+		records = append(records, &image.PartitionRecord{TopicID: id, PartitionID: i, Replicas: []record.NodeID{3, 4},
+			Leader: 3, Isr: []record.NodeID{3}, Elr: []record.NodeID{4}})
+	}
+	return records
+}
+
+// A controller can fail between two batches. If a property took effect without its consequences, a replica that lacks
+// acknowledged records could become the leader.
+func TestConfigChangeIsOneBatchWithItsConsequences(t *testing.T) {
+	const partitions = controller.MaxRecords + 1
+	for name, value := range map[string]string{"min.insync.replicas": "1", "flush.messages": "1"} {
+		t.Run(name, func(t *testing.T) {
+			v := newControllersAndBrokers(t)
+			n, rarely := v.nodes[v.controller()], "1000"
+			n.core.Effects = &n.fx
+			log := n.core.metadata
+			log.AppendAll(append(withELRs(partitions), &image.ConfigRecord{ResourceType: image.ResourceTopic,
+				ResourceName: "t", Name: "flush.messages", Value: &rarely}))
+			req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+			req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
+				ResourceName: "t",
+				Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}
+			records, _ := n.core.controller().IncrementalAlterConfigs(log.Working(), req)
+			before := len(log.Tail)
+			log.AppendAll(records)
+			if batches := len(log.Tail) - before; len(records) != partitions+1 || batches != 1 {
+				t.Errorf("%d records in %d batches, want %d in one", len(records), batches, partitions+1)
+			}
+		})
+	}
+}
+
+// An earlier release could commit a lower min.insync.replicas without emptying all ELRs.
+func TestNewControllerEmptiesOutdatedELRs(t *testing.T) {
+	for minimum, wantELR := range map[string]int{"1": 0, "2": 1} {
+		v := newControllersAndBrokers(t)
+		n := v.nodes[v.controller()]
+		n.core.Effects = &n.fx
+		n.core.metadata.Append(append(withELRs(1), &image.ConfigRecord{ResourceType: image.ResourceTopic,
+			ResourceName: "t", Name: "min.insync.replicas", Value: &minimum}))
+		n.core.controlEnded()
+		n.core.maybeControl()
+		if topic, _ := n.core.metadata.Working().Topic("t"); len(topic.Partitions[0].Elr) != wantELR {
+			t.Errorf("with min.insync.replicas=%s, the partition is %+v", minimum, topic.Partitions[0])
+		}
+	}
+}
