@@ -12,6 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/precondition"
 )
 
 // Checker observes one process, from its start.
@@ -22,6 +23,7 @@ type Checker struct {
 	calls    callState
 	evidence restoreEvidence
 	repair   repairState
+	records  *precondition.Checker
 
 	leadership      leadership
 	histories       histories
@@ -37,7 +39,8 @@ type Checker struct {
 // New returns the checker for a new process of a node.
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
-		pendingRequests: map[requestID]pendingRequest{}, restarts: map[stream.ID]record.Offset{}}
+		pendingRequests: map[requestID]pendingRequest{}, restarts: map[stream.ID]record.Offset{},
+		records: precondition.New(run, node)}
 }
 
 func (c *Checker) fail(oracle, format string, args ...any) {
@@ -61,7 +64,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkNotes(s)
 	c.checkPurges(s)
 	c.checkStartState(s)
-	c.checkBatches(s)
+	c.records.Observe(s)
 	c.histories.observe(s)
 	if s.Effects.Publish != nil {
 		c.checkImage(s.Image, s.Effects.Publish)

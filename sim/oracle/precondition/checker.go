@@ -1,0 +1,151 @@
+// Package precondition checks each metadata record that a controller writes against the rule of its type. The rules
+// for Kafka's types come from the KIPs, and those for Odradek's own types from the design records. None of them calls
+// the controller's code. Start reading at the table in rules.go.
+package precondition
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// Checker observes one process, from its start.
+type Checker struct {
+	run  oracle.Run
+	node oracle.Node
+
+	// The metadata at the end of the log, with the batches that this process has written but not yet committed. It is
+	// nil if another leader has changed the log since.
+	latest *image.Image
+	// The records of the current atomic change, and the metadata before it. Only a transaction has several batches.
+	change       []entry
+	beforeChange *image.Image
+	// The control batches of the log, in order. They change no metadata, so no image is published for them.
+	controls []oracle.Batch
+}
+
+// entry is a record at its place in the log.
+type entry struct {
+	record        image.Record
+	offset        record.Offset
+	before, after *image.Image
+}
+
+// New returns the checker for a process that has recovered its metadata log.
+func New(run oracle.Run, node oracle.Node) *Checker {
+	c := &Checker{run: run, node: node}
+	dir := node.Disk.Root(0) + stream.MetadataName + "-0"
+	names, _ := node.Disk.Names(dir) // a new node has no log
+	for _, path := range oracle.LogFiles(dir, names) {
+		data, _ := node.Disk.Peek(path)
+		for it := record.Batches(data); it.Next(); {
+			if it.Batch.Control() {
+				c.controls = append(c.controls, oracle.BatchOf(&it.Batch))
+			}
+		}
+	}
+	return c
+}
+
+// Observe checks the metadata batches that the process writes in one step.
+func (c *Checker) Observe(s *oracle.Step) {
+	for i := range s.Effects.Disk {
+		switch op := &s.Effects.Disk[i]; {
+		case op.Stream != stream.Metadata:
+		case op.Kind == contract.DiskTruncate:
+			c.latest = nil
+			c.controls = slices.DeleteFunc(c.controls, func(b oracle.Batch) bool { return op.All || b.Next > op.To })
+		case op.Kind != contract.DiskAppend:
+		case op.Batch.Control():
+			c.controls = append(c.controls, oracle.BatchOf(&op.Batch))
+		case !s.Core.Quorum().Leads:
+			c.latest = nil
+		default:
+			if err := c.append(&op.Batch, s.Image, s.Effects.Publish); err != nil {
+				c.run.Broken("precondition", c.node.Name+": "+err.Error())
+			}
+		}
+	}
+}
+
+// append checks a batch. published holds the latest metadata images of the process, which may be nil.
+func (c *Checker) append(b *record.Batch, published ...*image.Image) error {
+	var records []image.Record
+	for it := b.Records(nil, nil); it.Next(); {
+		r, _, err := image.ParseRecord(it.Record.Value)
+		if err != nil {
+			return fmt.Errorf("the controller wrote a batch at offset %d that cannot be parsed: %w", b.BaseOffset, err)
+		}
+		records = append(records, r)
+	}
+	if !c.precedes(c.latest, b.BaseOffset) {
+		c.latest, c.change = nil, nil
+		for _, img := range published {
+			// An image ends before an open transaction, which a new controller inherits and aborts.
+			if img != nil && (c.precedes(img, b.BaseOffset) || records[0].Type() == image.TypeAbortTransaction) {
+				c.latest = img
+			}
+		}
+	}
+	if c.latest == nil {
+		return fmt.Errorf("the controller wrote a batch at offset %d before it had applied the earlier ones",
+			b.BaseOffset)
+	}
+	return c.check(records, b.BaseOffset)
+}
+
+// precedes reports whether an image has all metadata below an offset.
+func (c *Checker) precedes(img *image.Image, offset record.Offset) bool {
+	if img == nil {
+		return false
+	}
+	next := img.Offset() + 1
+	for _, b := range c.controls {
+		if b.Base <= next && next < b.Next {
+			next = b.Next
+		}
+	}
+	return next == offset
+}
+
+// check adds the records of a batch to the current change, and checks the change once it is complete.
+func (c *Checker) check(records []image.Record, base record.Offset) (err error) {
+	if len(c.change) == 0 {
+		c.beforeChange = c.latest
+	}
+	for i, r := range records {
+		e := entry{record: r, offset: base + record.Offset(i), before: c.latest}
+		if r.Type() == image.TypeAbortTransaction && c.inTransaction() {
+			c.change, c.latest = nil, c.beforeChange
+		}
+		if c.latest, err = c.latest.Replay(records[i:i+1], image.At{Offset: e.offset}); err != nil {
+			return fmt.Errorf("the record at offset %d is not allowed: %w", e.offset, err)
+		}
+		e.after = c.latest
+		c.change = append(c.change, e)
+	}
+	if c.inTransaction() {
+		return nil
+	}
+	change := c.change
+	c.change = nil
+	for i, e := range change {
+		d := &decision{entry: e, start: c.beforeChange, end: c.latest, change: change,
+			first: i == 0, last: i == len(change)-1}
+		if rules[e.record.Type()](d); d.broken != "" {
+			return fmt.Errorf("the %s record at offset %d breaks the rule that %s: %+v", e.record.Type(), e.offset,
+				d.broken, e.record)
+		}
+	}
+	return nil
+}
+
+func (c *Checker) inTransaction() bool {
+	return len(c.change) > 0 && c.change[0].record.Type() == image.TypeBeginTransaction &&
+		c.change[len(c.change)-1].record.Type() != image.TypeEndTransaction
+}

@@ -1,0 +1,74 @@
+package precondition
+
+import (
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/tier"
+)
+
+// The rules of this file come from design records 71 and 72.
+
+func setStore(d *decision, r *image.TierStoreRecord) {
+	d.requireLevel(tier.Feature, 1)
+	old := d.before.TierStore()
+	d.require(r.ID != record.UUID{} && (old.ID == record.UUID{} || old.ID == r.ID), "a store keeps its ID")
+	d.require(len(r.Tokens) <= tier.MaxTokens && distinct(r.Tokens), "the owner tokens are few and distinct")
+	d.require(len(without(r.Tokens, old.Tokens)) <= 1, "owner tokens are added one at a time")
+	d.require(old.Newest() == record.UUID{} || r.Has(old.Newest()), "the previous owner token stays valid")
+}
+
+func setPointer(d *decision, r *image.TierPointerRecord) {
+	d.requireLevel(tier.Feature, 1)
+	was, is := d.before.TierPointer(r.TopicID, r.PartitionID), r.Pointer
+	d.require(is.Sequence == was.Sequence+1, "each commit takes the next sequence number, which is %d", was.Sequence+1)
+	d.require(is.LogStart <= is.End, "the objects do not end before the log start offset")
+	d.require(0 <= is.Borrowed && is.Borrowed <= is.Bytes && is.Damaged >= 0, "the sizes are consistent")
+	if was.Tiered && is.Tiered {
+		d.require(is.LogStart >= was.LogStart, "deleted records do not return; the log started at %d", was.LogStart)
+		d.require(is.End >= was.End, "the tier end, which was %d, does not decrease", was.End)
+	}
+}
+
+func setTombstone(d *decision, r *image.TierTombstoneRecord) {
+	d.requireLevel(tier.Feature, 1)
+	_, exists := d.before.TopicByID(r.Topic)
+	d.require(!exists, "only a deleted topic has a tombstone")
+	d.require(!r.Remove || d.before.HasTombstone(r.Topic), "the tombstone exists")
+}
+
+func setBackup(d *decision, r *image.BackupRecord) {
+	d.requireLevel(tier.Feature, 1)
+	old := d.before.Backup()
+	d.require(r.Number >= old.Number && r.Newest.Number >= old.Newest.Number && r.Oldest >= old.Oldest,
+		"the numbers of restore points do not decrease; the state was %+v", *old)
+	d.require(r.Complete.Number <= r.Newest.Number && r.Newest.Number <= r.Number,
+		"a stored restore point was started")
+	d.require(subset(r.Reported, r.Brokers) && distinct(r.Reported), "only a leading broker reports, once per phase")
+	switch {
+	case r.Phase == tier.Idle:
+	case r.Number > old.Number:
+		d.require(r.Phase == tier.Transactions, "a restore point starts with its first phase")
+	case r.Phase != old.Phase:
+		d.require(old.Phase != tier.Idle && r.Phase == old.Phase+1, "no phase is skipped; it was %d", old.Phase)
+		d.require(len(without(old.Brokers, old.Reported)) <= 1, "a phase ends with the report of its last broker")
+	}
+}
+
+func startRestore(d *decision, r *image.RestoreRecord) {
+	d.requireLevel(tier.Feature, 1)
+	_, existed := d.start.TopicByID(r.TopicID)
+	d.require(!existed || d.start.Restoring(r.TopicID) != nil, "a restore never overwrites a topic")
+	t, ok := d.end.TopicByID(r.TopicID)
+	d.require(ok && len(t.Partitions) == len(r.Restore.Partitions), "it has a range for each partition")
+	for i, p := range r.Restore.Partitions {
+		d.require(p.LogStart <= p.Start && p.Start <= p.End, "the offsets of partition %d are in order", i)
+	}
+	d.require(r.Restore.Salvage || len(r.Restore.Lost) == 0, "only the operator accepts a loss")
+}
+
+func endRestore(d *decision, r *image.EndRestoreRecord) {
+	d.require(len(r.TopicIDs) > 0, "it names a topic")
+	for _, id := range r.TopicIDs {
+		d.require(d.before.Restoring(id) != nil, "topic %s is being restored", id)
+	}
+}
