@@ -151,11 +151,8 @@ func (e *edit) apply(text string) (string, error) {
 	return strings.Replace(whole, old, "\n"+e.new, 1)[1:], nil
 }
 
-// allowed reports whether an oracle may detect a bug. The oracle precondition checks every decision of the controller,
-// so it may detect any bug that is not a canary, often before the oracles that check the consequences.
-func (b *bug) allowed(oracle string) bool {
-	return slices.Contains(b.oracles, oracle) || oracle == "precondition" && b.class != harmless
-}
+// allowed reports whether an oracle is named for a bug.
+func (b *bug) allowed(oracle string) bool { return slices.Contains(b.oracles, oracle) }
 
 // rounds puts bugs into as few rounds as it takes for no two of one round to change the same file.
 func rounds(bugs []bug) (out [][]bug) {

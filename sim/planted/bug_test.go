@@ -146,3 +146,13 @@ func TestRounds(t *testing.T) {
 		t.Errorf("%v; want %v", names, want)
 	}
 }
+
+func TestPreconditionsCanBeDisabled(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join("..", "..", noPreconditions.path))
+	if err == nil {
+		_, err = noPreconditions.apply(string(text))
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -47,7 +47,7 @@ func (t *tree) buildTogether(ctx context.Context, bugs []bug) (map[string][]stri
 // asMutants plants a bug, and returns a mutant for each function that the bug changes. It returns nil if the bug needs
 // a separate build, or if an error occurs. The separate build then reports that error.
 func (t *tree) asMutants(b *bug) (all []mutant) {
-	if (scenario.Profile{Name: b.profile}).NeedsRelease() || t.plant(b) != nil {
+	if (scenario.Profile{Name: b.profile}).NeedsRelease() || t.plant(b) != nil || t.isolate(b) != nil {
 		return nil
 	}
 	for _, path := range slices.Sorted(maps.Keys(t.pristine)) {

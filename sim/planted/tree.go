@@ -103,8 +103,25 @@ func (t *tree) build(ctx context.Context) error {
 	return t.run(ctx, "build", "-trimpath", "-o", simulator, "./sim/planted")
 }
 
+// isolate disables the oracle precondition unless the bug names it. That oracle detects most bugs of the controller at
+// once, so no run would reach the oracles that such a bug is meant to test.
+func (t *tree) isolate(b *bug) error {
+	if b.class == harmless || b.allowed("precondition") {
+		return nil
+	}
+	if err := t.change(noPreconditions.path, noPreconditions.apply); err != nil {
+		return fmt.Errorf("disabling the oracle precondition: %w", err)
+	}
+	return nil
+}
+
+var noPreconditions = edit{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"}
+
 // buildFor makes the simulator that can run a bug's profile.
 func (t *tree) buildFor(ctx context.Context, b *bug) error {
+	if err := t.isolate(b); err != nil {
+		return err
+	}
 	if b.profile != scenario.Upgrade {
 		return t.build(ctx)
 	}

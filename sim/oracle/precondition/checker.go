@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -27,6 +29,9 @@ type Checker struct {
 	beforeChange *image.Image
 	// The control batches of the log, in order. They change no metadata, so no image is published for them.
 	controls []oracle.Batch
+
+	uncleanByDefault bool         // the node's own unclean.leader.election.enable
+	request          kmsg.Request // the request of the current step, or nil
 }
 
 // entry is a record at its place in the log.
@@ -34,6 +39,7 @@ type entry struct {
 	record        image.Record
 	offset        record.Offset
 	before, after *image.Image
+	aborts        bool // it has discarded an open transaction
 }
 
 // New returns the checker for a process that has recovered its metadata log.
@@ -54,6 +60,11 @@ func New(run oracle.Run, node oracle.Node) *Checker {
 
 // Observe checks the metadata batches that the process writes in one step.
 func (c *Checker) Observe(s *oracle.Step) {
+	if c.request = nil; s.Event.Kind == contract.EvRequest {
+		c.request = s.Event.Request.Body
+	} else if s.Event.Kind == contract.EvBoot {
+		c.uncleanByDefault = slices.Contains(s.Event.Boot.Config, contract.KeyValue{Key: uncleanKey, Value: "true"})
+	}
 	for i := range s.Effects.Disk {
 		switch op := &s.Effects.Disk[i]; {
 		case op.Stream != stream.Metadata:
@@ -63,7 +74,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 		case op.Kind != contract.DiskAppend:
 		case op.Batch.Control():
 			c.controls = append(c.controls, oracle.BatchOf(&op.Batch))
-		case !s.Core.Quorum().Leads:
+		case !s.Core.Quorum().Leads || op.Batch.LeaderEpoch != s.Core.Quorum().Epoch:
 			c.latest = nil
 		default:
 			if err := c.append(&op.Batch, s.Image, s.Effects.Publish); err != nil {
@@ -83,12 +94,17 @@ func (c *Checker) append(b *record.Batch, published ...*image.Image) error {
 		}
 		records = append(records, r)
 	}
+	if len(records) == 0 {
+		return fmt.Errorf("the controller wrote a batch without readable records at offset %d", b.BaseOffset)
+	}
 	if !c.precedes(c.latest, b.BaseOffset) {
 		c.latest, c.change = nil, nil
 		for _, img := range published {
-			// An image ends before an open transaction, which a new controller inherits and aborts.
-			if img != nil && (c.precedes(img, b.BaseOffset) || records[0].Type() == image.TypeAbortTransaction) {
-				c.latest = img
+			if c.precedes(img, b.BaseOffset) {
+				c.latest, c.change = img, nil
+			} else if img != nil && records[0].Type() == image.TypeAbortTransaction {
+				// An image ends before an open transaction, which a new controller inherits and aborts.
+				c.latest, c.beforeChange, c.change = img, img, []entry{{record: &image.BeginTransactionRecord{}}}
 			}
 		}
 	}
@@ -121,7 +137,7 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 	for i, r := range records {
 		e := entry{record: r, offset: base + record.Offset(i), before: c.latest}
 		if r.Type() == image.TypeAbortTransaction && c.inTransaction() {
-			c.change, c.latest = nil, c.beforeChange
+			c.change, c.latest, e.aborts = nil, c.beforeChange, true
 		}
 		if c.latest, err = c.latest.Replay(records[i:i+1], image.At{Offset: e.offset}); err != nil {
 			return fmt.Errorf("the record at offset %d is not allowed: %w", e.offset, err)
@@ -136,7 +152,7 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 	c.change = nil
 	for i, e := range change {
 		d := &decision{entry: e, start: c.beforeChange, end: c.latest, change: change,
-			first: i == 0, last: i == len(change)-1}
+			first: i == 0, last: i == len(change)-1, request: c.request, uncleanByDefault: c.uncleanByDefault}
 		if rules[e.record.Type()](d); d.broken != "" {
 			return fmt.Errorf("the %s record at offset %d breaks the rule that %s: %+v", e.record.Type(), e.offset,
 				d.broken, e.record)

@@ -31,12 +31,11 @@ func setMirrorPoint(d *decision, r *image.MirrorPointRecord) {
 
 // nextStates lists the states to which a mirrored topic can change. A topic without a state is Released.
 var nextStates = map[mirror.State][]mirror.State{
-	mirror.Released:  {mirror.Copying, mirror.Stopped, mirror.Conflict},
+	mirror.Released:  {mirror.Copying, mirror.Conflict},
 	mirror.Conflict:  {mirror.Released, mirror.Stopped},
 	mirror.Copying:   {mirror.Stopped, mirror.Promoting},
 	mirror.Stopped:   {mirror.Copying, mirror.Promoting},
 	mirror.Promoting: {mirror.Promoted},
-	mirror.Promoted:  {mirror.Released, mirror.Stopped},
 }
 
 func setMirrorTopic(d *decision, r *image.MirrorTopicRecord) {
@@ -52,6 +51,9 @@ func setMirrorTopic(d *decision, r *image.MirrorTopicRecord) {
 	}
 	d.require(slices.Contains(nextStates[was.State], is.State), "a %s topic cannot become %s", was.State, is.State)
 	d.require(is.Generation > was.Generation || is.State == mirror.Released, "a new state starts a generation")
+	_, existed := d.start.TopicByID(r.TopicID)
+	d.require(was.State != mirror.Released || existed == (is.State == mirror.Conflict),
+		"a mirror copies only into a topic that it creates")
 	t, _ := d.before.TopicByID(r.TopicID)
 	for i := range int32(len(t.Partitions)) {
 		d.require(is.State != mirror.Promoted || is.Partition(i).Seal != mirror.Seal{},

@@ -27,11 +27,15 @@ func registerBroker(d *decision, r *image.RegisterBrokerRecord) {
 		"a broker has a log directory")
 	d.require(distinct(r.LogDirs) && subset(r.CordonedLogDirs, r.LogDirs),
 		"the log directories are distinct, and include the cordoned ones")
+	d.require(!slices.ContainsFunc(r.LogDirs, isReserved), "no log directory has a reserved ID")
 	for other := range d.before.Brokers() {
 		d.require(other.ID == r.BrokerID || len(without(r.LogDirs, other.LogDirs)) == len(r.LogDirs),
 			"no log directory also belongs to broker %d", other.ID)
 	}
 }
+
+// isReserved reports whether a directory ID is one of the first hundred (KIP-858).
+func isReserved(dir record.UUID) bool { return dir == record.UUID{15: dir[15]} && dir[15] < 100 }
 
 // KIP-631.
 func unregisterBroker(d *decision, r *image.UnregisterBrokerRecord) {
@@ -101,7 +105,29 @@ func setFeatureLevel(d *decision, r *image.FeatureLevelRecord) {
 		d.require(supports(b.Features, r.Name, r.Level), "broker %d supports the level", b.ID)
 	}
 	if old := d.before.Feature(r.Name); r.Name == image.MetadataVersion && r.Level < old {
-		d.require(image.SameRecords(old, r.Level), "a downgrade loses no metadata")
+		for _, level := range []int16{levelMigration, levelSCRAM, levelTransactions, levelTokens, levelControllers,
+			levelDirectories, levelELR, levelCordoned, levelCIDR, levelUnregisterController} {
+			d.require(level <= r.Level || old < level, "a downgrade loses no metadata")
+		}
+	}
+	if r.Name == image.EligibleLeaders {
+		d.requireELRFeature(r.Level > 0)
+	}
+}
+
+// requireELRFeature states what is due when ELRs are enabled or disabled (KIP-966).
+func (d *decision) requireELRFeature(enabled bool) {
+	if !enabled {
+		for t := range d.end.Topics() {
+			d.require(!slices.ContainsFunc(t.Partitions, func(p *image.Partition) bool { return len(p.Elr) > 0 }),
+				"topic %s keeps no ELR", t.Name)
+		}
+		return
+	}
+	d.require(d.end.Feature(image.MetadataVersion) >= levelELR, "metadata.version supports ELRs")
+	for _, broker := range append(d.end.Configured(image.ResourceBroker), "") {
+		_, set := d.end.ConfigValue(image.ResourceBroker, broker, minInSyncKey)
+		d.require(set == (broker == ""), "only the cluster has a value for %s", minInSyncKey)
 	}
 }
 

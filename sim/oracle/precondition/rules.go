@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/image"
 )
 
@@ -44,8 +46,8 @@ var rules = map[image.Type]func(*decision){
 	image.TypeMirrorTopic:   of(setMirrorTopic),
 
 	image.TypeBeginTransaction: beginTransaction,
-	image.TypeEndTransaction:   func(d *decision) { d.require(d.last && !d.first, "it ends a transaction") },
-	image.TypeAbortTransaction: func(d *decision) { d.require(d.first, "it aborts a transaction") },
+	image.TypeEndTransaction:   endTransaction,
+	image.TypeAbortTransaction: func(d *decision) { d.require(d.aborts, "it aborts a transaction") },
 	image.TypeNoOp:             func(d *decision) { d.require(d.first && d.last, "it is alone in its batch") },
 	image.TypeFenceBroker:      obsolete,
 	image.TypeUnfenceBroker:    obsolete,
@@ -59,11 +61,20 @@ type decision struct {
 	change      []entry
 	start, end  *image.Image // the metadata before and after the whole change
 	first, last bool         // the record's place in the change
-	broken      string       // the first requirement that does not hold
+	request     kmsg.Request // the request that has caused the change, or nil
+
+	uncleanByDefault bool // the controller's own unclean.leader.election.enable
+
+	broken string // the first requirement that does not hold
 }
 
 func of[R image.Record](rule func(*decision, R)) func(*decision) {
 	return func(d *decision) { rule(d, d.record.(R)) }
+}
+
+// causedBy reports whether the change is the response to a request of this type.
+func (d *decision) causedBy(key kmsg.Key) bool {
+	return d.request != nil && d.request.Key() == key.Int16()
 }
 
 // require states a requirement in a clause, and returns whether it holds.
@@ -81,12 +92,15 @@ func (d *decision) requireLevel(feature string, level int16) {
 
 // The levels of metadata.version that introduce records, from Kafka's MetadataVersion.
 const (
+	levelMigration            = 8  // 3.4-IV0
 	levelSCRAM                = 11 // 3.5-IV2
 	levelTransactions         = 13 // 3.6-IV1
 	levelTokens               = 14 // 3.6-IV2
 	levelControllers          = 15 // 3.7-IV0
 	levelDirectories          = 17 // 3.7-IV2
 	levelELR                  = 23 // 4.0-IV1
+	levelCordoned             = 30 // 4.3-IV0
+	levelCIDR                 = 32 // 4.4-IV1
 	levelUnregisterController = 33 // 4.4-IV2
 )
 
@@ -94,6 +108,10 @@ const (
 func beginTransaction(d *decision) {
 	d.require(d.first, "transactions are not nested")
 	d.require(d.end.Feature(image.MetadataVersion) >= levelTransactions, "metadata.version supports transactions")
+}
+
+func endTransaction(d *decision) {
+	d.require(d.last && d.change[0].record.Type() == image.TypeBeginTransaction, "it ends a transaction")
 }
 
 func obsolete(d *decision) { d.require(false, "no supported metadata.version writes this type") }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -99,9 +101,10 @@ func cluster(t *testing.T) *image.Image {
 }
 
 var (
-	begin, end = &image.BeginTransactionRecord{}, &image.EndTransactionRecord{}
-	newTopic   = records{&image.TopicRecord{Name: "new", ID: otherID}, partition(otherID, nodes{1, 4}, nodes{1})}
-	restore    = &image.RestoreRecord{TopicID: otherID,
+	begin, end  = &image.BeginTransactionRecord{}, &image.EndTransactionRecord{}
+	disableELRs = &image.FeatureLevelRecord{Name: image.EligibleLeaders}
+	newTopic    = records{&image.TopicRecord{Name: "new", ID: otherID}, partition(otherID, nodes{1, 4}, nodes{1})}
+	restore     = &image.RestoreRecord{TopicID: otherID,
 		Restore: tier.Restore{Partitions: make([]tier.RestoredPartition, 1)}}
 )
 
@@ -111,18 +114,20 @@ func withELR(elr ...record.NodeID) func(*image.PartitionChangeRecord) {
 	return func(c *image.PartitionChangeRecord) { c.Elr = elr }
 }
 
+func onTwoReplicas(c *image.PartitionChangeRecord) { c.Replicas = nodes{1, 2} }
+
 func recovering(c *image.PartitionChangeRecord) { c.RecoveryState = 1 }
 
 var allowed = []records{
 	{registration(4, 5, true)},
-	{registration(1, 5, true), change(2, nodes{2}, nil)},
+	{registration(1, 5, true), change(2, nodes{2}, withELR(1))},
 	{change(same, nodes{1}, withELR(2)), fence(2)},
-	{fence(1), fence(2), change(3, nodes{3}, recovering)},
-	{change(same, nodes{1, 2, 3}, nil)},
+	{config(image.ResourceTopic, "a.b", "unclean.leader.election.enable", "true"), fence(1), fence(2),
+		change(3, nodes{3}, recovering)},
 	{&image.UnregisterBrokerRecord{BrokerID: 4, BrokerEpoch: 4}},
 	{&image.RegisterControllerRecord{ControllerID: 2, IncarnationID: otherID}},
 	{&image.UnregisterControllerRecord{ControllerID: 1}},
-	{&image.FeatureLevelRecord{Name: image.EligibleLeaders}, &image.ClearElrRecord{}},
+	{disableELRs, &image.ClearElrRecord{}},
 	{&image.ProducerIDsRecord{BrokerID: 1, BrokerEpoch: 1, NextProducerID: 1000}},
 	slices.Concat(records{begin}, newTopic, records{restore, end}),
 	slices.Concat(newTopic, records{restore, &image.EndRestoreRecord{TopicIDs: []record.UUID{otherID}}}),
@@ -138,34 +143,38 @@ var allowed = []records{
 	{mirrored(mirror.Promoting), &image.MirrorPointRecord{Name: "m", Point: mirror.Point{Sequence: 1}}},
 	{&image.MirrorRecord{Mirror: mirror.Mirror{Name: "m"}, Remove: true}},
 	{&image.NoOpRecord{}},
-	{&image.AbortTransactionRecord{}},
+	{begin, &image.AbortTransactionRecord{}},
 }
 
 // forbidden maps a part of the expected message to a change.
 var forbidden = map[string]records{
-	"starts fenced":                  {registration(4, 5, false)},
-	"broker epochs increase":         {registration(4, 3, true)},
-	"RegisterBroker record at":       {registration(1, 5, true)},
-	"leaves the ISR and leads no":    {fence(2)},
-	"already in that state":          {fence(4)},
-	"UnregisterBroker record at":     {&image.UnregisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1}},
-	"an ID and an incarnation":       {&image.RegisterControllerRecord{ControllerID: 2}},
-	"the controller is registered":   {&image.UnregisterControllerRecord{ControllerID: 2}},
-	"broker 1 supports the level":    {&image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 2}},
-	"a downgrade loses no metadata":  {&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: 22}},
-	"registered with epoch 7":        {&image.ProducerIDsRecord{BrokerID: 1, BrokerEpoch: 7, NextProducerID: 1}},
-	"collide with a.b":               {&image.TopicRecord{Name: "a_b", ID: otherID}},
-	"created with its partitions":    newTopic[:1],
-	"only serving replicas":          {newTopic[0], partition(otherID, nodes{1, 4}, nodes{1, 4})},
-	"no topic with ID":               {&image.RemoveTopicRecord{TopicID: otherID}},
-	"replica 4 serves when it joins": {change(same, nodes{1, 2, 4}, nil)},
-	"the leader is in the ISR":       {change(same, nodes{2}, nil)},
-	"takes precedence":               {change(3, nodes{3}, recovering), fence(1)},
-	"starts a recovery":              {change(3, nodes{3}, nil), fence(1), fence(2)},
-	"the ELR only from the ISR":      {change(same, nodes{1}, withELR(3))},
+	"starts fenced":                 {registration(4, 5, false)},
+	"broker epochs increase":        {registration(4, 3, true)},
+	"RegisterBroker record at":      {registration(1, 5, true)},
+	"leaves the ISR and leads no":   {fence(2)},
+	"already in that state":         {fence(4)},
+	"UnregisterBroker record at":    {&image.UnregisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1}},
+	"an ID and an incarnation":      {&image.RegisterControllerRecord{ControllerID: 2}},
+	"the controller is registered":  {&image.UnregisterControllerRecord{ControllerID: 2}},
+	"broker 1 supports the level":   {&image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 2}},
+	"a downgrade loses no metadata": {&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: 22}},
+	"registered with epoch 7":       {&image.ProducerIDsRecord{BrokerID: 1, BrokerEpoch: 7, NextProducerID: 1}},
+	"collide with a.b":              {&image.TopicRecord{Name: "a_b", ID: otherID}},
+	"created with its partitions":   newTopic[:1],
+	"only serving replicas":         {newTopic[0], partition(otherID, nodes{1, 4}, nodes{1, 4})},
+	"no topic with ID":              {&image.RemoveTopicRecord{TopicID: otherID}},
+	"only the leader expands":       {change(same, nodes{1, 2, 3}, nil)},
+	"allows an unclean election":    {fence(1), fence(2), change(3, nodes{3}, recovering)},
+	"cannot commit records enters":  {change(same, nodes{1}, nil)},
+	"keeps no ELR":                  {disableELRs, change(same, nodes{1}, withELR(2))},
+	"requested the removal":         {change(1, nil, onTwoReplicas)},
+	"the leader is in the ISR":      {change(same, nodes{2}, nil)},
+	"takes precedence":              {change(3, nodes{3}, nil)},
+	"starts a recovery":             {change(3, nodes{3}, nil), fence(1), fence(2)},
+	"the ELR only from the ISR":     {change(same, nodes{1}, withELR(3))},
 	"a.b-0 empties its ELR": {config(image.ResourceTopic, "a.b", minInSyncKey, "1"),
 		change(same, nodes{1}, withELR(2))},
-	"the removal of a replica": {change(same, nil, func(c *image.PartitionChangeRecord) { c.Replicas = nodes{1, 2} })},
+	"the removal of a replica": {change(same, nil, onTwoReplicas)},
 	"must be flushed": {config(image.ResourceTopic, "a.b", "retention.ms", "1"),
 		change(1, nil, func(c *image.PartitionChangeRecord) { c.Unflushed = nodes{2} })},
 	"no topic named":              {&image.ClearElrRecord{TopicName: "missing"}},
@@ -192,7 +201,7 @@ var forbidden = map[string]records{
 	"cannot become promoted":      {mirrored(mirror.Promoted)},
 	"has sealed it":               {mirrored(mirror.Promoting), mirrored(mirror.Promoted)},
 	"not nested":                  {begin, begin, end},
-	"it ends a transaction":       {end},
+	"it ends a transaction":       {quota("user", 1), end},
 	"it aborts a transaction":     {quota("user", 1), &image.AbortTransactionRecord{}},
 	"alone in its batch":          {quota("user", 1), &image.NoOpRecord{}},
 	"FenceBroker record at":       {&image.FenceBrokerRecord{BrokerID: 4, BrokerEpoch: 4}},
@@ -213,6 +222,15 @@ func TestForbiddenChanges(t *testing.T) {
 		err := (&Checker{latest: cluster(t)}).check(change, 100)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestLeaderExpandsItsISR(t *testing.T) {
+	for follower, allowed := range map[record.NodeID]bool{3: true, 4: false} { // broker 4 is fenced
+		c := &Checker{latest: cluster(t), request: &kmsg.AlterPartitionRequest{}}
+		if err := c.check(records{change(same, nodes{1, 2, follower}, nil)}, 100); (err == nil) != allowed {
+			t.Errorf("replica %d: %v", follower, err)
 		}
 	}
 }

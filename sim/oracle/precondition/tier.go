@@ -14,7 +14,8 @@ func setStore(d *decision, r *image.TierStoreRecord) {
 	d.require(r.ID != record.UUID{} && (old.ID == record.UUID{} || old.ID == r.ID), "a store keeps its ID")
 	d.require(len(r.Tokens) <= tier.MaxTokens && distinct(r.Tokens), "the owner tokens are few and distinct")
 	d.require(len(without(r.Tokens, old.Tokens)) <= 1, "owner tokens are added one at a time")
-	d.require(old.Newest() == record.UUID{} || r.Has(old.Newest()), "the previous owner token stays valid")
+	d.require(old.Newest() == record.UUID{} || r.Has(old.Newest()) || r.Claim != old.Claim,
+		"only a claim invalidates the previous owner token")
 }
 
 func setPointer(d *decision, r *image.TierPointerRecord) {
@@ -39,7 +40,8 @@ func setTombstone(d *decision, r *image.TierTombstoneRecord) {
 func setBackup(d *decision, r *image.BackupRecord) {
 	d.requireLevel(tier.Feature, 1)
 	old := d.before.Backup()
-	d.require(r.Number >= old.Number && r.Newest.Number >= old.Newest.Number && r.Oldest >= old.Oldest,
+	keeps := func(is, was int64) bool { return is >= was || is == 0 } // 0 means that the point has expired
+	d.require(r.Number >= old.Number && keeps(r.Newest.Number, old.Newest.Number) && keeps(r.Oldest, old.Oldest),
 		"the numbers of restore points do not decrease; the state was %+v", *old)
 	d.require(r.Complete.Number <= r.Newest.Number && r.Newest.Number <= r.Number,
 		"a stored restore point was started")
@@ -47,7 +49,8 @@ func setBackup(d *decision, r *image.BackupRecord) {
 	switch {
 	case r.Phase == tier.Idle:
 	case r.Number > old.Number:
-		d.require(r.Phase == tier.Transactions, "a restore point starts with its first phase")
+		d.require(r.Phase == tier.Transactions || len(r.Brokers) == 0 && r.Phase == tier.Writing,
+			"a restore point starts with its first phase, unless no broker leads a partition")
 	case r.Phase != old.Phase:
 		d.require(old.Phase != tier.Idle && r.Phase == old.Phase+1, "no phase is skipped; it was %d", old.Phase)
 		d.require(len(without(old.Brokers, old.Reported)) <= 1, "a phase ends with the report of its last broker")

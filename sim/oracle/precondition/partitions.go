@@ -1,0 +1,162 @@
+package precondition
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// The record has been applied, so its partition exists.
+func changePartition(d *decision, r *image.PartitionChangeRecord) {
+	t, _ := d.after.TopicByID(r.TopicID)
+	was, is := partitionOf(d.before, r.TopicID, r.PartitionID), t.Partitions[r.PartitionID]
+	d.requireWellFormed(was, is)
+	if is.Leader != record.NoNode && (is.Leader != was.Leader || is.RecoveryState > was.RecoveryState) {
+		d.requireElectable(t.Name, was, is)
+	} else {
+		d.require(is.RecoveryState <= was.RecoveryState, "only an election starts a recovery (KIP-704)")
+		d.require(subset(is.Isr, was.Isr) || d.causedBy(kmsg.AlterPartition), "only the leader expands the ISR")
+	}
+	for _, id := range without(is.Isr, was.Isr) {
+		d.require(d.mayServe(is, id), "replica %d serves when it joins the ISR (KIP-841)", id)
+	}
+	d.requireELR(t.Name, was, is)
+	d.requireReassignment(was, is)
+	if len(without(is.Unflushed, was.Unflushed)) > 0 {
+		d.requireNeedToFlush(t.Name)
+	}
+	if d.broken != "" {
+		d.broken += fmt.Sprintf("; the partition was %+v", *was)
+	}
+}
+
+// mayServe reports whether a replica serves at either end of the change. One heartbeat can elect a broker and then
+// fence it, which the rule of the broker's record checks.
+func (d *decision) mayServe(p *image.Partition, id record.NodeID) bool {
+	return serves(d.start, p, id) || serves(d.end, p, id)
+}
+
+func (d *decision) requireWellFormed(was, is *image.Partition) {
+	d.require(len(is.Replicas) > 0 && distinct(is.Replicas), "the replicas are distinct")
+	// Kafka keeps a removed replica in the last known ELR.
+	for _, list := range [][]record.NodeID{slices.Concat(is.Isr, is.Elr), is.Adding, is.Removing,
+		without(is.LastKnownElr, was.LastKnownElr)} {
+		d.require(distinct(list) && subset(list, is.Replicas), "%v are distinct replicas", list)
+	}
+	d.require(subset(without(is.Unflushed, was.Unflushed), slices.Concat(is.Isr, is.Elr)),
+		"only a replica that may lead is marked as unflushed")
+	d.require(is.Leader == record.NoNode || slices.Contains(is.Isr, is.Leader), "the leader is in the ISR")
+	d.require(is.RecoveryState == 0 || len(is.Isr) <= 1, "no follower joins a leader that is recovering (KIP-704)")
+}
+
+// requireElectable states who may become the leader (KIP-966 and KIP-704).
+func (d *decision) requireElectable(topic string, was, is *image.Partition) {
+	d.require(d.mayServe(is, is.Leader), "the new leader serves")
+	if d.causedBy(kmsg.AlterPartition) {
+		// A replica that the leader adds to its ISR may take over in the same change. A reassignment does that
+		// (KIP-455), and so does a leader whose disk is full.
+		d.require(is.RecoveryState <= was.RecoveryState, "a leader hands over only to a replica that is in sync")
+		return
+	}
+	inSync := slices.Contains(was.Isr, is.Leader)
+	d.require(inSync || len(is.Isr) == 1, "a leader from outside the ISR is its only member")
+	remains := func(id record.NodeID) bool {
+		return slices.Contains(is.Replicas, id) && serves(d.start, is, id) && serves(d.end, is, id)
+	}
+	d.require(inSync || was.Leader == record.NoNode || !slices.ContainsFunc(was.Isr, remains),
+		"a serving member of the ISR takes precedence")
+	// Without a leader, the controller may prefer another log to that of an eligible replica (design record 36).
+	compared := was.Leader == record.NoNode && slices.ContainsFunc(slices.Concat(was.Isr, was.Elr, was.LastKnownElr),
+		func(id record.NodeID) bool { return d.mayServe(was, id) })
+	if is.RecoveryState <= was.RecoveryState && (inSync || compared || slices.Contains(was.Elr, is.Leader)) {
+		return
+	}
+	d.require(is.RecoveryState == 1, "a leader that may lack committed records starts a recovery")
+	d.require(len(is.Elr) == 0, "an unclean election empties the ELR")
+	lastKnown := slices.Equal(was.LastKnownElr, []record.NodeID{is.Leader}) &&
+		!slices.ContainsFunc(slices.Concat(was.Isr, was.Elr), d.keepsRegistration)
+	d.require(lastKnown || d.allowsUncleanElection(topic), "only the operator allows an unclean election")
+}
+
+// keepsRegistration reports whether the change leaves a broker's registration in place. After a new registration, the
+// broker may have lost records, and then loses its eligibility.
+func (d *decision) keepsRegistration(id record.NodeID) bool {
+	was, _ := d.start.Broker(id)
+	is, _ := d.end.Broker(id)
+	return was != nil && is != nil && was.Epoch == is.Epoch
+}
+
+const uncleanKey = "unclean.leader.election.enable"
+
+func (d *decision) allowsUncleanElection(topic string) bool {
+	if req, ok := d.request.(*kmsg.ElectLeadersRequest); ok && req.ElectionType == 1 {
+		return true
+	}
+	enabled := func(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+	if value, set := d.end.ConfigValue(image.ResourceTopic, topic, uncleanKey); set {
+		return enabled(value)
+	}
+	return d.uncleanByDefault || slices.ContainsFunc(d.end.Configured(image.ResourceBroker), func(broker string) bool {
+		value, _ := d.end.ConfigValue(image.ResourceBroker, broker, uncleanKey)
+		return enabled(value)
+	})
+}
+
+// requireELR states who is an eligible leader replica (KIP-966).
+func (d *decision) requireELR(topic string, was, is *image.Partition) {
+	d.require(subset(is.Elr, slices.Concat(was.Isr, was.Elr)), "a replica enters the ELR only from the ISR")
+	minimum, known := minInSync(d.end, topic)
+	switch {
+	case d.end.Feature(image.EligibleLeaders) == 0:
+		d.require(subset(is.Elr, was.Elr), "the ELR grows only while its feature is enabled")
+	case !known:
+	case len(is.Isr) >= minimum:
+		d.require(len(is.Elr) == 0, "an ISR that can commit records empties the ELR")
+	case len(is.Isr) < len(is.Replicas)-len(is.Adding) && is.RecoveryState <= was.RecoveryState &&
+		(d.request == nil || d.causedBy(kmsg.AlterPartition)) && was.Leader != record.NoNode:
+		// The leader has removed a follower, or a session has expired. Neither means that a replica has lost records.
+		d.require(subset(without(was.Isr, without(was.Replicas, is.Replicas)), slices.Concat(is.Isr, is.Elr)),
+			"a replica that leaves an ISR that cannot commit records enters the ELR")
+	}
+}
+
+// requireReassignment states how the replicas change (KIP-455).
+func (d *decision) requireReassignment(was, is *image.Partition) {
+	requested := d.causedBy(kmsg.AlterPartitionAssignments)
+	for _, id := range without(is.Replicas, was.Replicas) {
+		_, registered := d.end.Broker(id)
+		d.require(requested && registered, "the operator has requested replica %d, which is registered", id)
+		d.require(is.RecoveryState == 1 || slices.Contains(is.Adding, id) && !slices.Contains(is.Isr, id),
+			"new replica %d catches up before it joins the ISR", id)
+	}
+	if removed := without(was.Replicas, is.Replicas); len(removed) > 0 {
+		d.require(is.LeaderEpoch > was.LeaderEpoch, "the removal of a replica starts a leader epoch")
+		d.require(requested || subset(removed, was.Removing), "the operator has requested the removal of %v", removed)
+	}
+}
+
+// requireNeedToFlush requires that a change of topic properties marks replicas as unflushed only in the topics that it
+// makes durable, compacted or tiered. Each mark starts a new leader epoch, and prevents the replica from becoming
+// leader after a power loss.
+func (d *decision) requireNeedToFlush(topic string) {
+	onlyOtherProperties := false
+	for _, e := range d.change {
+		r, ok := e.record.(*image.ConfigRecord)
+		if !ok {
+			continue
+		}
+		hardens := r.Name == "flush.messages" && (r.Value == nil || *r.Value == "1") ||
+			r.Name == "cleanup.policy" && (r.Value == nil || strings.Contains(*r.Value, "compact")) ||
+			r.Name == "remote.storage.enable" && r.Value != nil && *r.Value == "true"
+		if r.ResourceType != image.ResourceTopic || r.ResourceName == topic && hardens {
+			return // a broker's default can affect any topic
+		}
+		onlyOtherProperties = true
+	}
+	d.require(!onlyOtherProperties, "only a topic that becomes durable, compacted or tiered must be flushed")
+}
