@@ -58,7 +58,8 @@ func (n *Node) cleanStep() {
 	if notify {
 		events := x.dir.Dir.Keep(x.job, x.cleaning, nil)
 		x.dir.checkPassedOver()
-		if !readsMayDiffer(n.W) {
+		// A failed sync of the whole file system can discard the new file's pages. No swap may start after it.
+		if !readsMayDiffer(n.W) && !x.dir.syncFailed {
 			x.check.Report(events[len(events)-1].Compacted)
 		}
 		for i := range events {
@@ -85,6 +86,9 @@ func (d *LogDir) scheduleSwap() {
 		return
 	}
 	if d.Swap = d.Dir.BeginSwap(); d.Swap != nil {
+		if d.syncFailed {
+			d.n.W.Fail(Correctness, "cleaner", d.n.Name+" started to replace a segment after a failed sync")
+		}
 		d.n.maybeFailDuringSwap()
 		d.later(EvSwap)
 	}

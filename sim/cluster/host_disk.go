@@ -50,6 +50,8 @@ type LogDir struct {
 	Swap     *segment.Swap // under way; an evSwap is coming
 	changes  []segment.FileChange
 
+	syncFailed bool // a sync of a group commit has failed, which the core may not know yet
+
 	taken   int // operations at the front of queue whose batches are prewritten
 	appends prewrite.Set
 }
@@ -310,6 +312,7 @@ func (d *LogDir) syncStep() {
 	d.n.injected = ""
 	if !d.n.W.Cfg.Broken.DurableUnsynced && !d.round.Step(i) {
 		d.steps = d.steps[:0] // after a failure no further step is made
+		d.syncFailed = true
 	}
 	d.unsynced, d.n.injected = d.unsynced+d.n.injected, other // the end of the round says so
 	if !d.n.Cut {
