@@ -100,6 +100,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40072226, "a restored candidate's log ends below the log start of its witness"},
 		{scenario.Tier, 40072491, "DeleteRecords meets a new replica that waits for a store that is down"},
 		{scenario.Single, 50057, "a sync of the whole file system fails while a compacted segment is being written"},
+		{scenario.Tier, 50034, "the store fails while the ISR waits for a restored replica that must start from it"},
 		{scenario.Operator, 41102252, "a sync fails while a compacted segment is being swapped"},
 		{scenario.Tier, 40102805, "a delayed request restarts a restore during the final checks"},
 		{scenario.Tier, 40102012, "a damaged restore finds an upload from before a compaction"},

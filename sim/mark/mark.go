@@ -219,6 +219,7 @@ const (
 	MirrorSaved
 	MirrorTruncated
 	MirrorRecreated
+	ExemptReplicaNeedsStore
 	Kinds
 )
 
@@ -454,4 +455,6 @@ var Names = [Kinds]string{
 	MirrorSaved:        "a rejoin saved diverged records",
 	MirrorTruncated:    "a rejoin truncated a partition",
 	MirrorRecreated:    "a rejoin deleted a topic and copied it again",
+
+	ExemptReplicaNeedsStore: "exemption from O5: producers wait for a replica that must start from the object store",
 }

@@ -204,6 +204,10 @@ func (r *run) surviveOutage(s *script) {
 			read, code := r.fetch(s, l, next-1, false)
 			return read >= next && code == errcode.None || l.Start >= next
 		}) {
+			if r.w.Exempt(r.commitsNeedStore(l), mark.ExemptReplicaNeedsStore) {
+				r.store.Condition = objectstore.Healthy
+				return
+			}
 			r.stuck("O5", "%s-%d: records cannot be written and read while the store is down", l.Topic, l.ID.Partition)
 		}
 		r.fetch(s, l, l.Start, false)
@@ -212,6 +216,25 @@ func (r *run) surviveOutage(s *script) {
 		r.stuck("O5", "%s-%d: DeleteRecords does not succeed while the store is down", l.Topic, l.ID.Partition)
 	}
 	r.store.Condition = objectstore.Healthy
+}
+
+// commitsNeedStore reports whether a partition's ISR is too small to commit, and cannot grow large enough because the
+// other replicas end below the leader's local log. As in Kafka, such a replica gets its state from the store.
+func (r *run) commitsNeedStore(l *tiercheck.Log) bool {
+	_, leader, led := r.w.Leads(l.Topic, l.ID.Partition)
+	t, exists := r.check.Image.TopicByID(l.ID.Topic)
+	if !led || !exists {
+		return false
+	}
+	p, possible := t.Partitions[l.ID.Partition], 0
+	for _, id := range p.Replicas {
+		if n := r.w.Nodes[id-1]; !n.Serving() {
+			return false
+		} else if log, _ := n.P.CoreView().Look(l.ID); slices.Contains(p.Isr, id) || log.LogEnd >= leader.LocalStart {
+			possible++
+		}
+	}
+	return possible < min(r.opt.MinInsync, len(p.Replicas))
 }
 
 // withinOfElection is like Within, but the time does not run while the partition is offline after a restore. It then
