@@ -71,7 +71,7 @@ func (d *decision) requireElectable(topic string, was, is *image.Partition) {
 	d.require(inSync || was.Leader == record.NoNode || !slices.ContainsFunc(was.Isr, remains),
 		"a serving member of the ISR takes precedence")
 	// Without a leader, the controller may prefer another log to that of an eligible replica (design record 36).
-	compared := was.Leader == record.NoNode && slices.ContainsFunc(slices.Concat(was.Isr, was.Elr, was.LastKnownElr),
+	compared := was.Leader == record.NoNode && slices.ContainsFunc(slices.Concat(was.Isr, was.Elr),
 		func(id record.NodeID) bool { return d.mayServe(was, id) })
 	if is.RecoveryState <= was.RecoveryState && (inSync || compared || slices.Contains(was.Elr, is.Leader)) {
 		return
