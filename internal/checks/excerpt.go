@@ -20,8 +20,8 @@ var (
 	cause = regexp.MustCompile(`^ *[\w./]+\.go:\d+(:\d+)?: |^panic: |^ *--- FAIL`)
 )
 
-// excerpt keeps a bounded part of an output: its last lines, and the first test messages before them, because long
-// broker logs could otherwise hide those messages.
+// excerpt keeps a bounded part of an output: its last lines, and the first and last test messages before them, because
+// long broker logs could otherwise hide those messages.
 type excerpt struct {
 	messages, last []string
 	cut            bool // some lines precede last
@@ -34,8 +34,12 @@ func (e *excerpt) add(line string) {
 	}
 	oldest := e.last[0]
 	e.last, e.cut = e.last[1:], true
-	if len(e.messages) < excerptMessages && cause.MatchString(oldest) {
-		e.messages = append(e.messages, oldest)
+	mayBeCause := strings.Contains(oldest, ".go:") || strings.Contains(oldest, "--- FAIL") ||
+		strings.HasPrefix(oldest, "panic: ") // much faster than the regular expression
+	if mayBeCause && cause.MatchString(oldest) {
+		if e.messages = append(e.messages, oldest); len(e.messages) > excerptMessages {
+			e.messages = slices.Delete(e.messages, excerptMessages/2, excerptMessages/2+1)
+		}
 	}
 }
 

@@ -7,9 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"odradek/internal/checks/need"
@@ -34,13 +32,8 @@ type result struct {
 	output    *output
 }
 
-// complete reports whether the check passed, did not skip all its tests, and skipped nothing because of a missing tool.
-func (res *result) complete() bool {
-	return res.status == statusOK && !res.output.lacksTool() && !res.output.passedNoTest()
-}
-
-// killDelay is how long a command may clean up after SIGTERM.
-const killDelay = time.Minute
+// complete reports whether the check passed, and skipped nothing because of a missing tool.
+func (res *result) complete() bool { return res.status == statusOK && !res.output.lacksTool() }
 
 // environment returns the variables of every command.
 func environment(root, binary string, uncached bool) []string {
@@ -70,8 +63,11 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	base := filepath.Join(r.dir, c.Name)
 	raw, log, scratch := base+".raw", base+".log", base+".scratch"
 	err := r.runCommand(ctx, res, raw, scratch)
-	if readErr := decodeOutput(res, raw, log); err == nil {
-		err = readErr
+	if readErr := decodeOutput(res, raw, log); readErr != nil {
+		err = errors.Join(err, fmt.Errorf("cannot decode the output: %w", readErr))
+		_, log = os.Remove(log), raw
+	} else {
+		_ = os.Remove(raw)
 	}
 	r.judge(res, err)
 	if res.status == statusFailed && ctx.Err() == nil {
@@ -83,9 +79,8 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	return res
 }
 
-// decodeOutput sets the output of the result, and replaces the file raw with the readable file log.
+// decodeOutput sets the output of the result, and writes the file raw in readable form to the file log.
 func decodeOutput(res *result, raw, log string) error {
-	defer os.Remove(raw)
 	in, err := os.Open(raw)
 	if err != nil {
 		return err
@@ -114,6 +109,8 @@ func (r *runner) judge(res *result, err error) {
 		res.status, res.reason = statusFailed, "the row must run these tests, but did not: "+strings.Join(absent, ", ")
 	case o.passedNoTest() && len(o.skips) == 0:
 		res.status, res.reason = statusFailed, "go test ran no test; check the row's pattern and your GOFLAGS"
+	case o.passedNoTest():
+		res.status, res.reason = statusNotRun, "all its tests were skipped"
 	}
 }
 
@@ -123,10 +120,6 @@ func (r *runner) missingStatus(machine bool) status {
 	}
 	return statusNotRun
 }
-
-// watchRunner precedes the command of each check. It starts a process that terminates the check's process group when
-// descriptor 3 reaches its end, which happens even if the runner is killed.
-const watchRunner = "( (read -ru 3; kill 0) & ) </dev/null >/dev/null 2>&1; exec 3<&-; "
 
 func (r *runner) runCommand(ctx context.Context, res *result, log, scratch string) error {
 	if res.check.Tier != table.Manual {
@@ -142,20 +135,14 @@ func (r *runner) runCommand(ctx context.Context, res *result, log, scratch strin
 	if err := os.Mkdir(scratch, 0o755); err != nil {
 		return err
 	}
-	watched, alive, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer watched.Close()
-	defer alive.Close()
-	cmd := r.shell(ctx, watchRunner+res.check.Command)
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = file, file, []*os.File{watched}
+	cmd := r.shell(ctx, res.check.Command)
+	cmd.Stdout, cmd.Stderr = file, file
 	cmd.Env = append(cmd.Env, "SCRATCH="+scratch, need.LongVariable+"=0")
 	if res.check.Tier == table.Long { // a cached result would be recorded as a new pass
 		cmd.Env = append(cmd.Env, need.LongVariable+"=1", "GOFLAGS="+lookupEnv(r.env, "GOFLAGS")+" -count=1")
 	}
 	start := time.Now()
-	err = cmd.Run()
+	err = runWatched(cmd)
 	if res.wall = time.Since(start); cmd.ProcessState != nil {
 		res.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		killProcessGroup(cmd.Process.Pid, ctx.Err() != nil)
@@ -164,27 +151,6 @@ func (r *runner) runCommand(ctx context.Context, res *result, log, scratch strin
 		return fmt.Errorf("timed out after %v", r.timeout)
 	}
 	return err
-}
-
-// shell prepares a command in its own process group, because go test does not pass signals on.
-func (r *runner) shell(ctx context.Context, command string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", command)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = r.root, slices.Clone(r.env), killDelay
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	return cmd
-}
-
-// killProcessGroup kills what a command has left running. Processes that have received SIGTERM get time to clean up
-// first.
-func killProcessGroup(group int, terminated bool) {
-	for deadline := time.Now().Add(killDelay); terminated && time.Now().Before(deadline); {
-		if syscall.Kill(-group, 0) != nil {
-			return
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	_ = syscall.Kill(-group, syscall.SIGKILL)
 }
 
 // probe returns why a tool is missing, or "" if it is available. Each probe runs once.
@@ -199,9 +165,11 @@ func (r *runner) probe(ctx context.Context, tool *table.Tool) string {
 	defer cancel()
 	announce := time.AfterFunc(10*time.Second, func() { fmt.Fprintf(r.out, "Preparing %s...\n", tool.Name) })
 	defer announce.Stop()
-	if out, err := r.shell(ctx, tool.Probe).CombinedOutput(); err != nil {
+	var out strings.Builder
+	cmd := r.shell(ctx, tool.Probe)
+	if cmd.Stdout, cmd.Stderr = &out, &out; runWatched(cmd) != nil {
 		reason = fmt.Sprintf("%s%s; get it with: %s", need.MissingPrefix, tool.Name, tool.Install)
-		if detail := lastLine(string(out)); detail != "" {
+		if detail := lastLine(out.String()); detail != "" {
 			reason += " (" + detail + ")"
 		}
 	}

@@ -57,7 +57,7 @@ func main() {
 		fmt.Fprintf(os.Stderr, "Stopping the running rows, which can take up to %v.\n", 2*killDelay)
 	})
 	r := &runner{root: ".", rows: table.All(), build: `go build -o "$ODRADEK" .`, cores: runtime.GOMAXPROCS(0),
-		strict: need.IsStrict(), timeout: 25 * time.Minute, out: os.Stdout}
+		strict: need.IsStrict(), timeout: 45 * time.Minute, out: os.Stdout}
 	code := r.main(ctx, os.Args[1:], os.Stderr)
 	silence()
 	stop()

@@ -16,14 +16,15 @@ import (
 func TestReadOutputOfGoTest(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":           "module sample\n",
+		"go.mod":           "module sample\ngo 1.22\n",
 		"broken/x_test.go": "package x\nvar _ = undeclared\n",
 		"x_test.go": `package x
 import ("os"; "strings"; "testing")
 func TestPass(t *testing.T) { t.Log("harmless"); t.Run("sub", func(*testing.T) {}) }
 func TestSkip(t *testing.T) { t.Log("earlier"); t.Skip("no \"kcat\"") }
 func TestTool(t *testing.T) { t.Cleanup(func() { t.Log("node stopped") }); t.Skip("missing prerequisite: kcat") }
-func TestFail(t *testing.T) { t.Error("lost a record"); t.Log(strings.Repeat("node log\n", 200)) }
+func TestFail(t *testing.T) { for range 25 { t.Log("step") }; t.Error("lost a record")
+	t.Log(strings.Repeat("node log\n", 200)) }
 func TestExit(t *testing.T) { println("last words"); os.Exit(7) }
 `} {
 		path := filepath.Join(dir, name)

@@ -125,7 +125,8 @@ func TestRowThatSkipsItsWorkIsNotRecorded(t *testing.T) {
 	r := newRepository(t, row("no-tests", table.Long, packagePasses),
 		row("all-skipped", table.Long, goTestEvents("TestA", "skip", "needs root")+packagePasses),
 		row("step-skipped", table.Long, "echo "+need.MissingPrefix+"helm"))
-	r.expect("--long", exitFailed, "go test ran no test", "^TestA not run: needs root", "^a step not run: .*helm")
+	r.expect("--long", exitFailed, "go test ran no test", "^TestA not run: needs root", "^all-skipped +not run",
+		"^a step not run: .*helm")
 	if got := r.recorded(); got != "" {
 		t.Errorf("recorded %q", got)
 	}
@@ -214,20 +215,21 @@ func TestInterruptEndsAllProcesses(t *testing.T) {
 // A runner that is killed runs no code, and only its end of the pipe closes.
 func TestClosedPipeEndsAllProcesses(t *testing.T) {
 	r := newRepository(t)
-	watched, alive, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
+	for _, command := range []string{hangs, "trap '' TERM; " + hangs} {
+		r.sh("rm -f pid")
+		cmd := r.shell(t.Context(), command)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		watcher, alive, err := watch(cmd.Process.Pid, time.Second)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pid := r.awaitHang()
+		_ = alive.Close()
+		r.awaitEnd(pid)
+		_, _ = cmd.Wait(), watcher.Wait()
 	}
-	defer watched.Close()
-	cmd := r.shell(t.Context(), watchRunner+hangs)
-	cmd.ExtraFiles = []*os.File{watched}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	pid := r.awaitHang()
-	_ = alive.Close()
-	r.awaitEnd(pid)
-	_ = cmd.Wait()
 }
 
 // awaitHang returns the process id that the command hangs writes.
