@@ -1,7 +1,6 @@
 package precondition
 
 import (
-	"math"
 	"slices"
 	"strings"
 
@@ -70,5 +69,6 @@ func setQuota(d *decision, r *image.ClientQuotaRecord) {
 		d.require(slices.Contains([]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage",
 			"controller_mutation_rate"}, r.Key), "the quota applies to clients")
 	}
-	d.require(r.Remove || math.Float64frombits(r.ValueBits) > 0, "a quota is positive")
+	const infinityBits = 0x7ff << 52 // the bits of positive floating-point numbers have the same order as their values
+	d.require(r.Remove || r.ValueBits > 0 && r.ValueBits <= infinityBits, "a quota is positive")
 }
