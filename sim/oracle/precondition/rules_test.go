@@ -159,6 +159,7 @@ var forbidden = map[string]records{
 	"broker 1 supports the level":   {&image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 2}},
 	"a downgrade loses no metadata": {&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: 22}},
 	"registered with epoch 7":       {&image.ProducerIDsRecord{BrokerID: 1, BrokerEpoch: 7, NextProducerID: 1}},
+	"the name is legal":             {&image.TopicRecord{Name: "a/b", ID: otherID}},
 	"collide with a.b":              {&image.TopicRecord{Name: "a_b", ID: otherID}},
 	"created with its partitions":   newTopic[:1],
 	"only serving replicas":         {newTopic[0], partition(otherID, nodes{1, 4}, nodes{1, 4})},

@@ -1,7 +1,6 @@
 package precondition
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,11 +9,14 @@ import (
 	"odradek/core/record"
 )
 
-var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+func isLegalTopicName(name string) bool {
+	const legal = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+	return name != "" && name != "." && name != ".." && len(name) <= 249 && strings.Trim(name, legal) == ""
+}
 
 // KIP-631, and KIP-516 for the ID. Periods and underscores collide in the names of metrics.
 func createTopic(d *decision, r *image.TopicRecord) {
-	d.require(topicName.MatchString(r.Name) && r.Name != "." && r.Name != "..", "the name is legal")
+	d.require(isLegalTopicName(r.Name), "the name is legal")
 	for t := range d.before.Topics() {
 		d.require(strings.ReplaceAll(t.Name, ".", "_") != strings.ReplaceAll(r.Name, ".", "_"),
 			"the name does not collide with %s", t.Name)
