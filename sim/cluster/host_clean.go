@@ -58,9 +58,8 @@ func (n *Node) cleanStep() {
 	if notify {
 		events := x.dir.Dir.Keep(x.job, x.cleaning, nil)
 		x.dir.checkPassedOver()
-		// A failed sync of the whole file system can discard the new file's pages. No swap may start after it.
-		if !readsMayDiffer(n.W) && !x.dir.syncFailed {
-			x.check.Report(events[len(events)-1].Compacted)
+		if !readsMayDiffer(n.W) {
+			x.check.Report(events[len(events)-1].Compacted, x.dir.syncFailed)
 		}
 		for i := range events {
 			n.Tell(laneOf(&events[i]), events[i])

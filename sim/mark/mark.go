@@ -220,6 +220,7 @@ const (
 	MirrorTruncated
 	MirrorRecreated
 	ExemptReplicaNeedsStore
+	ExemptCompactedAfterFailedSync
 	Kinds
 )
 
@@ -457,4 +458,6 @@ var Names = [Kinds]string{
 	MirrorRecreated:    "a rejoin deleted a topic and copied it again",
 
 	ExemptReplicaNeedsStore: "exemption from O5: producers wait for a replica that must start from the object store",
+
+	ExemptCompactedAfterFailedSync: "exemption from cleaner: a failed sync has discarded the pages of a compacted file",
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/disk/segment/formats"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -107,11 +108,15 @@ func (p *Pass) checkSegmentChanged(f *segmentFile) {
 }
 
 // checkDurable verifies that a compacted segment and its indexes are on the disk before they replace anything.
-func (p *Pass) checkDurable(base record.Offset) {
+func (p *Pass) checkDurable(base record.Offset, syncFailed bool) {
 	for _, kind := range []string{"log", "index", "timeindex", "txnindex"} {
 		path := fmt.Sprintf("%s/%020d.%s.cleaned", p.folder, base, kind)
 		data, err := p.disk.Peek(path)
 		if durable, ok := p.disk.DurableData(path); err == nil && (!ok || !bytes.Equal(durable, data)) {
+			if syncFailed {
+				p.run.Reach(mark.ExemptCompactedAfterFailedSync)
+				return
+			}
 			p.reportViolation("%s is ready to replace a file, but a power loss would change it", path)
 		}
 	}
@@ -131,14 +136,14 @@ func (p *Pass) reportViolation(format string, args ...any) {
 }
 
 // Report checks a result of the cleaner. Call it before the core can replace any segment with the file that the result
-// names.
-func (p *Pass) Report(result *contract.Compacted) {
+// names. syncFailed is set after a failed sync in the log directory, which can discard the pages of that file.
+func (p *Pass) Report(result *contract.Compacted, syncFailed bool) {
 	switch {
 	case p == nil || result.Err != errcode.None:
 	case result.File != record.NoOffset:
 		path := fmt.Sprintf("%s/%020d.log.cleaned", p.folder, result.File)
 		p.files = append(p.files, segmentFile{result.File, p.read(path)})
-		p.checkDurable(result.File)
+		p.checkDurable(result.File, syncFailed)
 		p.checkSize(&p.files[len(p.files)-1])
 		p.checkSegmentChanged(&p.files[len(p.files)-1])
 	case result.Done:
