@@ -63,7 +63,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 	if c.request = nil; s.Event.Kind == contract.EvRequest {
 		c.request = s.Event.Request.Body
 	} else if s.Event.Kind == contract.EvBoot {
-		c.uncleanByDefault = slices.Contains(s.Event.Boot.Config, contract.KeyValue{Key: uncleanKey, Value: "true"})
+		c.uncleanByDefault = slices.Contains(s.Event.Boot.Config,
+			contract.KeyValue{Key: oracle.UncleanElection, Value: "true"})
 	}
 	for i := range s.Effects.Disk {
 		switch op := &s.Effects.Disk[i]; {

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
 // The record has been applied, so its partition exists.
@@ -92,18 +93,16 @@ func (d *decision) keepsRegistration(id record.NodeID) bool {
 	return was != nil && is != nil && was.Epoch == is.Epoch
 }
 
-const uncleanKey = "unclean.leader.election.enable"
-
 func (d *decision) allowsUncleanElection(topic string) bool {
 	if req, ok := d.request.(*kmsg.ElectLeadersRequest); ok && req.ElectionType == 1 {
 		return true
 	}
 	enabled := func(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
-	if value, set := d.end.ConfigValue(image.ResourceTopic, topic, uncleanKey); set {
+	if value, set := d.end.ConfigValue(image.ResourceTopic, topic, oracle.UncleanElection); set {
 		return enabled(value)
 	}
 	return d.uncleanByDefault || slices.ContainsFunc(d.end.Configured(image.ResourceBroker), func(broker string) bool {
-		value, _ := d.end.ConfigValue(image.ResourceBroker, broker, uncleanKey)
+		value, _ := d.end.ConfigValue(image.ResourceBroker, broker, oracle.UncleanElection)
 		return enabled(value)
 	})
 }
@@ -151,7 +150,7 @@ func (d *decision) requireNeedToFlush(topic string) {
 		if !ok {
 			continue
 		}
-		hardens := r.Name == "flush.messages" && (r.Value == nil || *r.Value == "1") ||
+		hardens := r.Name == oracle.FlushMessages && (r.Value == nil || *r.Value == "1") ||
 			r.Name == "cleanup.policy" && (r.Value == nil || strings.Contains(*r.Value, "compact")) ||
 			r.Name == "remote.storage.enable" && r.Value != nil && *r.Value == "true"
 		if r.ResourceType != image.ResourceTopic || r.ResourceName == topic && hardens {
