@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/net/wire"
@@ -20,6 +21,22 @@ type modelled struct {
 	activeEpoch record.Epoch // the node's epoch as active controller at that time, or NoEpoch
 }
 
+// models holds the input of the reference model that all nodes share.
+type models struct {
+	log   logModel
+	group groupModel
+	admin adminModel
+}
+
+// stepModels passes an event of the core and its outputs to the reference model.
+func (n *Node) stepModels(ev *contract.Event) {
+	if m := &n.W.models; !n.W.Cfg.BlackBox {
+		m.log.step(n, ev)
+		m.group.step(n, ev)
+		m.admin.step(n, ev)
+	}
+}
+
 // publishToModel passes a metadata image to the reference model of the process, if it has one.
 func (n *Node) publishToModel(img *image.Image) {
 	p := n.P
@@ -32,6 +49,9 @@ func (n *Node) publishToModel(img *image.Image) {
 		p.model = &model.Broker{ID: int32(n.Self()), Host: host, Port: int32(number), Listener: ListenerName(false),
 			ClusterID: p.View.ClusterID, AutoCreate: n.Cfg.AutoCreateTopics, Authorizer: n.Cfg.Authorizer,
 			SuperUsers: n.Cfg.SuperUsers, AllowEveryone: n.Cfg.AllowEveryone}
+		n.W.models.log.start(n)
+		n.W.models.group.start(n)
+		n.W.models.admin.start(n)
 	}
 	p.model.Publish(img)
 }
@@ -48,6 +68,9 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 	if l, ok := c.ch.End.(Fuzzer); n.P.model == nil || c.ch.control || ok && l.SendsInvalid() {
 		return
 	}
+	w.models.log.request(c)
+	w.models.group.request(c)
+	w.models.admin.request(c)
 	x := n.P.model.Request(c.client, f.Data)
 	if c.exchange = x; x == nil || !x.Forwarded() || w.Mixed() { // an earlier release may be the controller
 		return
@@ -67,6 +90,9 @@ func (c *serverConn) modelResponse(frame []byte) {
 	if x == nil {
 		return
 	}
+	n.W.models.log.respond(c)
+	n.W.models.group.respond(c)
+	n.W.models.admin.respond(c)
 	if c.exchange = nil; x.Forwarded() {
 		x.Controller.After, x.Controller.ElapsedMs = n.newestImage(), int64((n.W.Now-c.arrivedAt)/Millisecond)
 		x.Controller.Deposed = c.activeEpoch != record.NoEpoch && c.activeEpoch != n.activeEpoch()

@@ -102,6 +102,7 @@ func (n *Node) observe(ev *contract.Event) {
 	if !w.Cfg.BlackBox {
 		n.Logs.Observe(n.lastStep(), w.Newest)
 	}
+	n.stepModels(ev)
 	if !w.Alone() {
 		trackAppends(n)
 	}

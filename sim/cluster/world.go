@@ -90,6 +90,8 @@ type Broken struct {
 
 // World is the simulated cluster of one run: its clock, event queue, nodes, connections and oracles.
 type World struct {
+	models models
+
 	Cfg      Config
 	Opt      *scenario.Options
 	Now      Time

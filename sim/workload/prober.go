@@ -34,6 +34,9 @@ func (c *Client) addProbers() {
 		p.line = c.add(name, p)
 		p.line.to = func() string { return scenario.Pick(&p.rng, c.W.Bootstrap()...) }
 	}
+	c.addLogProbers()
+	c.addGroupProbers()
+	c.addAdminProbers()
 }
 
 func (p *prober) Poll(now Time) kmsg.Request {

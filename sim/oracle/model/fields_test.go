@@ -13,32 +13,7 @@ import (
 
 // notModelled lists the served APIs that have no model yet. Other oracles check some fields of their responses. The
 // model also covers no API on a controller listener.
-const notModelled = `
-	Produce Fetch ListOffsets DeleteRecords OffsetForLeaderEpoch DescribeProducers DescribeLogDirs AlterReplicaLogDirs
-
-	OffsetCommit OffsetFetch OffsetDelete JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups
-	DeleteGroups ConsumerGroupHeartbeat ConsumerGroupDescribe StreamsGroupHeartbeat StreamsGroupDescribe
-	StreamsGroupTopologyDescriptionUpdate
-
-	InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit DescribeTransactions
-	ListTransactions
-
-	ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge InitializeShareGroupState ReadShareGroupState
-	WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary DescribeShareGroupOffsets
-	AlterShareGroupOffsets DeleteShareGroupOffsets
-
-	CreateTopics DeleteTopics CreatePartitions ElectLeaders AlterPartitionReassignments AlterConfigs
-	IncrementalAlterConfigs ListConfigResources CreateAcls DeleteAcls AlterClientQuotas AlterUserScramCredentials
-	UpdateFeatures UnregisterBroker UnregisterController
-
-	ApiVersions SaslHandshake SaslAuthenticate CreateDelegationToken RenewDelegationToken ExpireDelegationToken
-	DescribeDelegationToken GetTelemetrySubscriptions PushTelemetry
-
-	Vote BeginQuorumEpoch EndQuorumEpoch DescribeQuorum FetchSnapshot AddRaftVoter RemoveRaftVoter UpdateRaftVoter
-	AlterPartition Envelope BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration
-	AssignReplicasToDirs
-
-	AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors`
+const notModelled = logsNotModelled + groupsNotModelled + adminsNotModelled
 
 func TestEveryAPIIsModelledOrListed(t *testing.T) {
 	listed := strings.Fields(notModelled)

@@ -21,6 +21,10 @@ type spec struct {
 	ordered []string
 	// unchecked lists the fields that are not compared, each with the reason.
 	unchecked [][2]string
+	// begin, if set, runs when the request arrives.
+	begin func(*Exchange)
+	// forwarded is set if the controller serves the request.
+	forwarded bool
 }
 
 // specOf returns the model of an API. Its function expect is nil if the API is not modelled.
@@ -35,7 +39,7 @@ func specOf(key kmsg.Key) spec {
 	case kmsg.DescribeTopicPartitions:
 		return spec{expect: (*view).describeTopicPartitions, ordered: []string{"Topics", "Partitions"}}
 	case kmsg.ListPartitionReassignments:
-		return spec{expect: (*view).listReassignments}
+		return spec{expect: (*view).listReassignments, forwarded: true}
 	case kmsg.DescribeACLs:
 		return spec{expect: (*view).describeACLs}
 	case kmsg.DescribeClientQuotas:
@@ -48,6 +52,11 @@ func specOf(key kmsg.Key) spec {
 			{"Documentation", "the text is Odradek's own"},
 			{"ConfigSynonyms", "the model knows neither the static configuration nor the names of synonyms"},
 			{"IsDefault", "only version 0 has it, which the broker does not serve"}}}
+	}
+	for _, area := range []func(kmsg.Key) spec{logSpec, groupSpec, adminSpec} {
+		if s := area(key); s.expect != nil {
+			return s
+		}
 	}
 	return spec{}
 }
@@ -64,6 +73,10 @@ type Broker struct {
 	Authorizer    bool   // authorizer.class.name is set
 	SuperUsers    string // super.users
 	AllowEveryone bool   // allow.everyone.if.no.acl.found
+
+	Logs   LogState
+	Groups GroupState
+	Admin  AdminState
 
 	latest *published
 }
@@ -99,6 +112,7 @@ type Exchange struct {
 	client  Client
 	request kmsg.Request
 	arrival *published // the broker's metadata when the request arrived
+	began   any        // what spec.begin has recorded
 }
 
 // Controller describes what has happened between a request that the controller serves and its response.
@@ -126,11 +140,15 @@ func (b *Broker) Request(client Client, frame []byte) *Exchange {
 	if req.ReadFrom(body) != nil {
 		return nil
 	}
-	return &Exchange{spec: s, broker: b, client: client, request: req, arrival: b.latest}
+	x := &Exchange{spec: s, broker: b, client: client, request: req, arrival: b.latest}
+	if s.begin != nil {
+		s.begin(x)
+	}
+	return x
 }
 
 // Forwarded reports whether the controller serves the request.
-func (x *Exchange) Forwarded() bool { return x.request.Key() == int16(kmsg.ListPartitionReassignments) }
+func (x *Exchange) Forwarded() bool { return x.forwarded }
 
 // view is one evaluation of the model, for one metadata image.
 type view struct {

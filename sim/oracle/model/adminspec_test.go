@@ -1,0 +1,15 @@
+package model
+
+const adminsNotModelled = `
+	CreateTopics DeleteTopics CreatePartitions ElectLeaders AlterPartitionReassignments AlterConfigs
+	IncrementalAlterConfigs ListConfigResources CreateAcls DeleteAcls AlterClientQuotas AlterUserScramCredentials
+	UpdateFeatures UnregisterBroker UnregisterController
+
+	ApiVersions SaslHandshake SaslAuthenticate CreateDelegationToken RenewDelegationToken ExpireDelegationToken
+	DescribeDelegationToken GetTelemetrySubscriptions PushTelemetry
+
+	Vote BeginQuorumEpoch EndQuorumEpoch DescribeQuorum FetchSnapshot AddRaftVoter RemoveRaftVoter UpdateRaftVoter
+	AlterPartition Envelope BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration
+	AssignReplicasToDirs
+
+	AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors`

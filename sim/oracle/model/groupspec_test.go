@@ -1,0 +1,10 @@
+package model
+
+const groupsNotModelled = `
+	OffsetCommit OffsetFetch OffsetDelete JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups
+	DeleteGroups ConsumerGroupHeartbeat ConsumerGroupDescribe StreamsGroupHeartbeat StreamsGroupDescribe
+	StreamsGroupTopologyDescriptionUpdate
+
+	ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge InitializeShareGroupState ReadShareGroupState
+	WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary DescribeShareGroupOffsets
+	AlterShareGroupOffsets DeleteShareGroupOffsets`

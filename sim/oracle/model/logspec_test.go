@@ -1,0 +1,7 @@
+package model
+
+const logsNotModelled = `
+	Produce Fetch ListOffsets DeleteRecords OffsetForLeaderEpoch DescribeProducers DescribeLogDirs AlterReplicaLogDirs
+
+	InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit DescribeTransactions
+	ListTransactions`

@@ -1,0 +1,4 @@
+package workload
+
+// addAdminProbers adds the probers for requests that change the metadata.
+func (c *Client) addAdminProbers() {}
