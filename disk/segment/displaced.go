@@ -88,7 +88,7 @@ func (d *Dir) restoreSegment(l *Log) error {
 	buf := make([]byte, min(int64(s.size), batchscan.RecoverChunk))
 	for at := int64(0); at < int64(s.size) && err == nil; at += int64(len(buf)) {
 		buf = buf[:min(int64(len(buf)), int64(s.size)-at)]
-		if _, err = s.file.ReadAt(buf, at); err == nil {
+		if err = vfs.ReadConfirmed(s.file, buf, at); err == nil {
 			err = writeWhole(file, buf, at)
 		}
 	}

@@ -111,7 +111,7 @@ func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
 		buffer := make([]byte, min(span.to-span.from, 1<<20))
 		for at := span.from; at < span.to; {
 			chunk := buffer[:min(int64(len(buffer)), span.to-at)]
-			if _, err := span.file.ReadAt(chunk, at); err != nil {
+			if err := vfs.ReadConfirmed(span.file, chunk, at); err != nil {
 				return err
 			}
 			if _, err := file.WriteAt([][]byte{chunk}, written); err != nil {

@@ -2,7 +2,6 @@ package vfs
 
 import (
 	"bytes"
-	"fmt"
 )
 
 // Reconciler is a File that can find data that is readable from the page cache but will never reach the disk. After a
@@ -42,8 +41,8 @@ func Rewrite(file File, from int64) (done Reconciled, err error) {
 	buf := make([]byte, min(size-from, rewriteChunk))
 	for ; from < size; from += rewriteChunk {
 		chunk := buf[:min(size-from, rewriteChunk)]
-		if n, err := file.ReadAt(chunk, from); n < len(chunk) {
-			return done, fmt.Errorf("cannot read %d bytes at file position %d: %w", len(chunk), from, err)
+		if err := ReadConfirmed(file, chunk, from); err != nil {
+			return done, err
 		}
 		if bytes.Count(chunk, []byte{0}) == len(chunk) {
 			continue
