@@ -117,7 +117,7 @@ func (s *State) Rebalance(img *image.Image) (records []image.Record, more bool) 
 			if c == nil || c.Leader != p.Replicas[0] {
 				continue
 			}
-			if len(records) == maxRebalanced {
+			if len(records) == s.Config.Limits.Of(maxRebalanced) {
 				return records, true
 			}
 			records = append(records, c)

@@ -123,7 +123,7 @@ func (f *Follower) SendReports() {
 	}
 	req := kmsg.NewPtrAssignReplicasToDirsRequest()
 	req.BrokerID, req.BrokerEpoch = int32(f.Self), f.lifecycle.Epoch
-	n := min(maxReported, len(f.unreported))
+	n := min(f.Config.Limits.Of(maxReported), len(f.unreported))
 	sent := map[stream.ID]record.UUID{}
 	for _, id := range f.unreported[:n] {
 		if dir, ok := f.directoryToReport(id); ok && sent[id] == (record.UUID{}) {

@@ -82,7 +82,8 @@ func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinato
 	for _, t := range missing {
 		if !in.Rules.MayCreate(&r.Subject, t.Name) {
 			denied = append(denied, t.Name)
-		} else if partitions += t.Partitions; partitions <= maxPartitionsPerCreate || len(q.Topics) == 0 {
+		} else if partitions += t.Partitions; int(partitions) <= s.config.Limits.Of(maxPartitionsPerCreate) ||
+			len(q.Topics) == 0 {
 			q.Topics = append(q.Topics, toCreateTopicsEntry(t))
 		}
 	}

@@ -114,7 +114,7 @@ func (l *Leader) appendMirrored(rep *replica.Replica, p *mirror.Append, out *mir
 		}
 		out.Skipped = l.skipDeleted(rep, min(first, p.SourceStart))
 	}
-	gaps := gapsPerAppend
+	gaps := l.Config.Limits.Of(gapsPerAppend)
 	if !l.appendGaps(rep, first, &gaps) {
 		return errcode.None // the copier resumes at the new log end offset
 	}

@@ -52,7 +52,7 @@ func (l *Leader) parkMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersRequest
 	}
 	if s.ends == nil {
 		s.ends, s.pending = map[markerKey]record.Offset{}, map[uint64][]parkedMarker{}
-	} else if len(s.ends) >= slowMarkersMax {
+	} else if len(s.ends) >= l.Config.Limits.Of(slowMarkersMax) {
 		clear(s.ends)
 	}
 	s.ends[key], s.pending[request] = first, append(s.pending[request], parkedMarker{key, index})

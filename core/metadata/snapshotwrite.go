@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -33,6 +34,7 @@ const (
 // metadata.log.max.snapshot.interval.ms). One is written at a time.
 func (l *Log) MaybeSnapshot(timeUp bool) {
 	s, at := &l.snaps, l.Committed.At()
+	timeUp = timeUp || l.Config.Limits.Chooses(limit.EarlySnapshot, int64(at.Offset))
 	if l.Stage != env.StageReady || l.Stop != env.Serving || s.writing != nil || s.fetching != nil ||
 		!timeUp && s.bytes < l.Config.Metadata.SnapshotBytes && !s.needsTierExitSnapshot() {
 		return
@@ -116,7 +118,7 @@ func (l *Log) appendSnapshot(attributes record.Attributes, controls []image.Cont
 		if err != nil {
 			panic("invariant: cannot encode a metadata record at the current metadata.version: " + err.Error())
 		}
-		if builder.Count() > 0 && builder.Size()+len(value) > snapshotBatch {
+		if builder.Count() > 0 && builder.Size()+len(value) > l.Config.Limits.Of(snapshotBatch) {
 			end()
 			begin()
 		}

@@ -108,7 +108,8 @@ func (h *Host) mayModifyStore(p *partitionState, forDeletion bool) bool {
 // canStartJob reports whether another job may start. While the store is failing, only one job runs at a time.
 func (h *Host) canStartJob() bool {
 	g := &h.gate
-	return g.writers == 0 && h.NowMs() >= g.retry.until || g.writers < maxWriters && g.retry.failures == 0
+	return g.writers == 0 && h.NowMs() >= g.retry.until ||
+		g.writers < h.Config.Limits.Of(maxWriters) && g.retry.failures == 0
 }
 
 // startPartitionJob starts a partition's job. If the job cannot start now, the partition is queued for later.

@@ -4,6 +4,7 @@ import (
 	"odradek/core/checkpoint"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/limit"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -47,7 +48,8 @@ func (l *Logs) BeginPass(d *logdir.DirState, closing bool) {
 
 // countAppendedBytes accounts for bytes that are appended to a directory.
 func (l *Logs) countAppendedBytes(dir stream.DirID, bytes int64) {
-	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= l.Config.Limits.Bytes(checkpointBytes) {
+	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= l.Config.Limits.Bytes(checkpointBytes) ||
+		l.Config.Limits.Chooses(limit.EarlyCheckpoint, int64(l.Now.Mono)) {
 		l.BeginPass(d, false)
 	}
 }

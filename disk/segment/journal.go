@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
@@ -163,7 +164,15 @@ func (d *Dir) journalRound() *journalWrite {
 	if d.journal.linger = max(d.journal.linger-1, 0); logs >= d.options.JournalLeast {
 		d.journal.linger = journalLinger
 	}
-	if logs == 0 || !d.journal.inUse() || size > d.journal.size || !d.journal.reserve(size) {
+	if logs == 0 || !d.journal.inUse() || size > d.journal.size ||
+		d.options.Limits.Chooses(limit.SkipJournal, size+int64(d.journal.linger)) {
+		return nil
+	}
+	room := size
+	if d.options.Limits.Chooses(limit.NextJournalPart, d.journal.writePos) {
+		room = d.journal.size
+	}
+	if !d.journal.reserve(room) {
 		return nil
 	}
 	w := &journalWrite{journal: &d.journal, fs: d.fs, size: size, parts: make([]journalSlice, 0, logs)}

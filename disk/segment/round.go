@@ -127,7 +127,8 @@ const besideMax = 32 << 10
 
 // syncsAll decides whether one SyncAll does what so many steps would.
 func (d *Dir) syncsAll(steps int) bool {
-	return steps > d.options.SyncAllAbove && d.beside <= int64(steps)*besideMax && d.fs.SyncsAll()
+	return steps > d.options.SyncAllAbove && d.beside <= int64(steps)*d.options.Limits.Bytes(besideMax) &&
+		d.fs.SyncsAll()
 }
 
 // covered notes that all bytes of a log are synced or with the round.

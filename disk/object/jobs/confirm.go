@@ -16,7 +16,7 @@ func (t *task) confirm() error {
 		return t.uploadFollowerCopy(index, object.Range{From: r.From, To: r.To})
 	}
 	at := r.From
-	for n := 0; at < r.To && n < objectsPerJob; n++ {
+	for n := 0; at < r.To && n < t.Limits.Of(objectsPerJob); n++ {
 		e, err := index.Find(t.ctx, at)
 		if err == nil {
 			err = index.Intact(object.Range{From: at, To: e.End})

@@ -164,7 +164,7 @@ func (t *task) checkSegments(cuts []*object.PointCut) error {
 	}
 	own := &lister{task: t, prefix: t.root.TopicsKey()}
 	for i, c := range cuts {
-		if !t.job.All && (own.pages >= pagesPerPoint || i >= t.Limits.Of(partitionsPerPoint)) {
+		if !t.job.All && (own.pages >= t.Limits.Of(pagesPerPoint) || i >= t.Limits.Of(partitionsPerPoint)) {
 			t.result.Cursor = dirs[c]
 			break
 		}
