@@ -22,8 +22,11 @@ func (w *run) checkHealed() {
 	if w.Phase != cluster.PhaseDrain {
 		return
 	}
-	if w.Voting != nil {
+	if w.Voting != nil && !w.Voting.Healed {
 		w.Voting.CheckHealed()
+		if w.Opt.Profile.Replicates() {
+			w.Healed = w.Now
+		}
 		return
 	}
 	w.checkPermanent()

@@ -35,7 +35,7 @@ func (w *run) beginRefusal() bool {
 	for id, d := range n.P.Where { // any order: into a map
 		r.InDir[id] = d.Dir.ID()
 	}
-	w.StopClients()
+	w.stopWorkloads()
 	r.Before.Image = settled(n)
 	w.Phase, w.Refusal = cluster.PhaseRefuse, r
 	w.Opt.Calm()

@@ -70,8 +70,8 @@ func (w *World) streamOf(topic int, partition int32) (stream.ID, bool) {
 // are committed, and so is a good one behind them: where a log's end is damaged nobody can tell what it held, and if all others have left the ISR meanwhile nobody can come back.
 func (n *Node) MayHurt(topic int, partition int32, batches []oracle.Batch) bool {
 	w := n.W
-	if w.Alone() {
-		return true
+	if w.Alone() { // Transactional applications cannot finish without every record of their input.
+		return topic > 0 || w.Opt.Txns.Version == 0
 	}
 	if len(batches) == 0 {
 		return false // the blow leaves every byte as it was

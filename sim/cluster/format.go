@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/disk/vfs"
 	"odradek/sim/scenario"
 )
 
@@ -77,7 +79,7 @@ func (n *Node) LiveThrough(l *scenario.LongLife) error {
 	fs := n.Disk.Mount()
 	folder := n.Disk.Root(0) + contract.SnapshotFolder
 	if root := strings.TrimSuffix(n.Disk.Root(0), "/"); root != "" {
-		if err := fs.Mkdir(root); err != nil {
+		if err := fs.Mkdir(root); err != nil && !errors.Is(err, vfs.ErrExist) { // the disk may be formatted
 			return err
 		}
 	}

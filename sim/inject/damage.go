@@ -241,7 +241,7 @@ func mayRead(n *cluster.Node, op memory.Op, p []byte) {
 	wrong := make([]byte, len(p)) // stale: as it was before anything was written
 	if k == scenario.MisdirectedRead {
 		data, _ := n.Disk.Peek(op.Path)
-		from := int64(n.Keep) % int64(len(data)) / sector * sector
+		from := int64(n.Keep) % int64(max(len(data), 1)) / sector * sector // another process may have removed the file
 		copy(wrong, data[from:])
 	} else {
 		keep := int64(n.Keep) % int64(len(p))

@@ -50,7 +50,7 @@ func (w *Injector) BeginPermanentFaults() bool {
 	}
 	var voters, abstaining []record.NodeID
 	for _, n := range w.Voters() {
-		if voters = append(voters, n.Self()); w.mayAbstain(n) {
+		if voters = append(voters, n.Self()); w.mayAbstain(n) || w.restoring != nil && w.restoring.node == n {
 			abstaining = append(abstaining, n.Self())
 		}
 	}
@@ -136,6 +136,9 @@ func (w *Injector) brokerRequirements(eligible func(*image.Partition) []record.N
 			candidates := Without(eligible(p), unsure)
 			if p.Leader != record.NoNode && w.IsActiveBroker(w.Nodes[p.Leader-1]) {
 				candidates = append(candidates, p.Leader)
+			}
+			if len(p.Isr)+len(p.Elr) == 0 { // the operator elects a leader only when all brokers are up
+				list = append(list, requirement{concerns: all, count: 1})
 			}
 			if part := w.Ledger.OraclePartition(t.Name, int32(i)); part != nil && part.HurtBy != nil {
 				candidates = Without(candidates, []record.NodeID{part.HurtBy.Self()})

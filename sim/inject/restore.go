@@ -326,7 +326,7 @@ func (w *Injector) replaceFiles(r *restore) {
 		r.failoverOffset = r.registeredAt
 	}
 	if r.folder == "" {
-		n.RestoredAt = w.Newest
+		n.RestoredAt, n.Back = w.Newest, nil // the copy may lack the directories that a fault has placed
 	}
 	n.Outdated = append(n.Outdated, w.movingInto(r)...)
 	if w.Restored(n, ids); r.includesMetadata() {

@@ -11,6 +11,7 @@
 //	go run ./sim/planted --oracles              no bug: the names of the oracles, and where each is
 //	go run ./sim/planted --page                 all, and write sim/planted/results.md
 //	go run ./sim/planted reach                  no bug: which blocks of the core and which changes of state few seeds reach
+//	go run ./sim/planted swarm                  no bug: what the profile swarm never exercises
 //	go run ./sim/planted mutants                no bugs by hand: 20 small changes that are drawn (docs/SIMULATION.md)
 package main
 
@@ -49,7 +50,8 @@ type flags struct {
 
 // subcommands are those besides sim and the planting of bugs.
 var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "reach": reachCommand,
-	"reached": runReached, "silenced": runSilenced, "listed": runListedSeeds}
+	"reached": runReached, "silenced": runSilenced, "listed": runListedSeeds, "swarm": swarmCommand,
+	"exercised": runExercised}
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {
@@ -82,7 +84,7 @@ func main() {
 	page := flag.Bool("page", false, "write the results table to sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "timeout for the sweep of one bug")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
-		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, or only flags\n",
+		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, swarm, or only flags\n",
 			flag.Arg(0))
 		os.Exit(2)
 	}

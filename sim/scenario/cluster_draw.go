@@ -175,6 +175,9 @@ func (o *Options) FirstLevels() (levels []Level) {
 	if len(o.Streams.Threads) > 0 {
 		levels = append(levels, Level{Name: image.StreamsVersion, From: 1})
 	}
+	if len(o.Shares.Groups) > 0 {
+		levels = append(levels, Level{Name: image.ShareVersion, From: image.ShareDeadLetters})
+	}
 	if o.Eligible {
 		levels = append(levels, Level{Name: image.EligibleLeaders, From: 1})
 	}

@@ -15,6 +15,7 @@ type LongLife struct {
 	Epoch         record.Epoch      // of the metadata quorum
 	NextProducer  record.ProducerID // the next block's first
 	FirstSequence int32             // of producers, under each new id
+	Levels        []Level           // of the features besides metadata.version and group.version
 }
 
 // drawLongLife has one seed of three go on from a long life, and one of two number records so that sequences reach their end.
@@ -62,9 +63,13 @@ func (l *LongLife) Snapshot() (file []byte, err error) {
 	}
 	batch(record.AttrControl, control(&image.SnapshotHeader{LastContainedTimestamp: WallBase}))
 	batch(0, func() error {
-		for _, r := range []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: controller.MetadataVersion},
-			&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1},
-			&image.ProducerIDsRecord{BrokerID: 1, NextProducerID: l.NextProducer}} {
+		records := []image.Record{
+			&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: controller.MetadataVersion},
+			&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1}}
+		for _, f := range l.Levels {
+			records = append(records, &image.FeatureLevelRecord{Name: f.Name, Level: f.From})
+		}
+		for _, r := range append(records, &image.ProducerIDsRecord{BrokerID: 1, NextProducerID: l.NextProducer}) {
 			value, err := image.AppendRecord(nil, r, image.VersionFor(r, controller.MetadataVersion))
 			if err != nil {
 				return err

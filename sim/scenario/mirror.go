@@ -36,10 +36,7 @@ func generateMirror(seed uint64, p Profile) Options {
 	o.Settles = 700 * Millisecond
 	o.addMinimalClient(&rng, p)
 	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
-	o.Mirror = MirrorOptions{Enabled: true, Switches: Pick(&rng, 0, 1, 1, 2, 3), Partitions: Pick[int32](&rng, 1, 1, 2),
-		SegmentBytes: Pick(&rng, 300, 1000), Pace: Pick[Time](&rng, 100, 200, 400) * Millisecond,
-		Compacted: oneIn(2), TombstonesMs: Pick(&rng, 300, 86400000), Recreates: oneIn(10),
-		Deletes: oneIn(3), Throttle: Pick[int64](&rng, 0, 0, 0, 20000), LinkFaults: oneIn(2)}
+	o.Mirror = generateMirrorOptions(&rng)
 	if o.BrokerCount() > 1 && !o.Nodes[0].Voter && oneIn(2) { // The brokers can fail without the controller.
 		o.Mirror.Unclean, o.Safety = true, max(o.Safety, 4*Second)
 		o.Mirror.Switches *= rng.IntN(2) // An outage takes longer than the time between two switches.
@@ -50,10 +47,27 @@ func generateMirror(seed uint64, p Profile) Options {
 			o.Faults[k] = mean
 		}
 	}
-	o.set("mirror.sources.dir", "/sources")
-	o.set("mirror.sync.interval.ms", Pick(&rng, "200", "500"))
-	o.generateSmallInternalTopics(&rng)
+	o.generateMirrorSettings(&rng)
 	return o
+}
+
+func generateMirrorOptions(rng *prng.Source) MirrorOptions {
+	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
+	return MirrorOptions{Enabled: true, Switches: Pick(rng, 0, 1, 1, 2, 3), Partitions: Pick[int32](rng, 1, 1, 2),
+		SegmentBytes: Pick(rng, 300, 1000), Pace: Pick[Time](rng, 100, 200, 400) * Millisecond,
+		Compacted: oneIn(2), TombstonesMs: Pick(rng, 300, 86400000), Recreates: oneIn(10),
+		Deletes: oneIn(3), Throttle: Pick[int64](rng, 0, 0, 0, 20000), LinkFaults: oneIn(2)}
+}
+
+func (o *Options) generateMirrorSettings(rng *prng.Source) {
+	o.set("mirror.sources.dir", "/sources")
+	o.set("mirror.sync.interval.ms", Pick(rng, "200", "500"))
+	o.generateSmallInternalTopics(rng)
+}
+
+func addMirror(rng *prng.Source, o *Options) {
+	o.Mirror = generateMirrorOptions(rng)
+	o.generateMirrorSettings(rng)
 }
 
 // generateSmallInternalTopics configures small coordinator topics and short job intervals, which suit a run of a few
@@ -73,7 +87,9 @@ func (o *Options) generateSmallInternalTopics(rng *prng.Source) {
 
 // SecondCluster returns the options of the other cluster of a run with a mirror. It has its own size, settings and
 // faults.
-func (o *Options) SecondCluster() Options { return Draw(o.Seed^0x3170<<44, o.Profile) }
+func (o *Options) SecondCluster() Options {
+	return Draw(o.Seed^0x3170<<44, Profile{Name: Mirror, Rate: o.Profile.Rate})
+}
 
 func (o *Options) mirrorLines() []string {
 	if !o.Mirror.Enabled {

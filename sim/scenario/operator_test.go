@@ -14,7 +14,8 @@ func TestOperatorFaultsOccurOnlyInTheirProfile(t *testing.T) {
 		for k := firstOperatorKind; k < FaultKinds; k++ {
 			inShare := k == FilledDisk || k == LimitedBandwidth || k == RestoredSnapshot
 			inTier := k == FilledDisk || k == LimitedBandwidth || k == RestoredSnapshot
-			want := row.name == Operator || row.name == Share && inShare || row.name == Tier && inTier
+			want := row.name == Operator || row.name == Swarm || row.name == Share && inShare ||
+				row.name == Tier && inTier
 			if enabled[k] != want {
 				t.Errorf("profile %s enables the fault %q: %t, want %t", row.name, Fault(k), enabled[k], want)
 			}

@@ -124,6 +124,9 @@ type Options struct {
 	ParallelWrites bool // batches are prewritten, as on a node with four or more processors
 
 	PermanentFaults bool // after the fault phase, the workloads must finish on a sufficient subset of the nodes
+
+	Probers bool           // the run has probers, whatever its seed
+	Changes []ConfigChange // in the order in which an operator makes them
 }
 
 // Ahead reports whether folders are made ahead of their Creates and removed behind their Deletes, as the production store has it; else these do it all.
@@ -272,6 +275,9 @@ func drawAll(seed uint64, p Profile) Options {
 		return derive(seed, p)
 	}
 	o := draw(seed, p)
+	if p.Name == Swarm {
+		return o
+	}
 	end := Source(seed, ForEnd)
 	o.Stays = end.IntN(2) == 0
 	if p.Like == nil {
@@ -534,6 +540,9 @@ func (o *Options) Lines() []string {
 	out = append(append(out, o.Tier.lines()...), o.mirrorLines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
+	for _, c := range o.Changes {
+		out = append(out, fmt.Sprintf("an operator sets %s=%s on %s", c.Key, c.Value, c.Name))
+	}
 	for _, t := range o.Topics {
 		out = append(out, fmt.Sprintf("topic %s partitions=%d flush.messages=%d inherited=%t flush.ms=%d segment.bytes=%d append-time=%t compression=%s replicas=%d min-insync=%d",
 			t.Name, t.Partitions, t.FlushMessages, t.Inherits, t.FlushMs, t.SegmentBytes, t.AppendTime, t.Compression, max(t.Replicas, 1), t.MinInsync))

@@ -7,5 +7,5 @@ const ForProbes Purpose = 0x3900
 // have them.
 func (o *Options) Probes() bool {
 	rng := Source(o.Seed, ForProbes)
-	return rng.IntN(8) == 0 && o.Profile.generated()
+	return o.Probers || rng.IntN(8) == 0 && o.Profile.generated() && o.Profile.Name != Swarm
 }

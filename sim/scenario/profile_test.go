@@ -16,7 +16,8 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	}
 	for _, name := range ProfileNames() {
 		want := period
-		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier || name == Mirror {
+		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier || name == Mirror ||
+			name == Swarm {
 			want = 0
 		}
 		if got := len(seen[name]); got != want {

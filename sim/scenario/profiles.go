@@ -97,6 +97,9 @@ func profileTable() []profileSpec {
 		{name: Mirror, summary: "test mirroring, failover and failback between two clusters",
 			generate: generateMirror, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+		{name: Swarm, summary: "combine a random subset of all features, faults and settings",
+			generate: generateSwarm, clients: 2, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: generateUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
@@ -133,7 +136,7 @@ func DescribeProfiles() (text string) {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
 	return text + fmt.Sprintf(format, All,
-		"choose a random profile per seed, except registry, share, tier, mirror, upgrade and rehearsal")
+		"choose a random profile per seed, except registry, share, tier, mirror, swarm, upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

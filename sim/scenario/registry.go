@@ -1,6 +1,10 @@
 package scenario
 
-import "fmt"
+import (
+	"fmt"
+
+	"odradek/core/prng"
+)
 
 // Registry is the profile in which several schema registry nodes share a topic.
 const Registry = "registry"
@@ -23,15 +27,19 @@ type RegistryOptions struct {
 func generateRegistry(seed uint64, p Profile) Options {
 	o := generateDuel(seed, p)
 	rng := Source(seed, ForRegistry)
-	o.Registry = RegistryOptions{Nodes: Between(&rng, 2, 4), Pause: Pick(&rng, 40*Millisecond, 150*Millisecond),
-		Lifetime: Pick(&rng, Second, 4*Second), Timeout: Pick(&rng, 300*Millisecond, 2*Second),
-		LosesReplies: Pick(&rng, 3, 10, 100), SegmentBytes: Pick(&rng, 700, 2000)}
+	addRegistry(&rng, &o)
+	o.Clients[0].Keeps = 0
+	return o
+}
+
+func addRegistry(rng *prng.Source, o *Options) {
+	o.Registry = RegistryOptions{Nodes: Between(rng, 2, 4), Pause: Pick(rng, 40*Millisecond, 150*Millisecond),
+		Lifetime: Pick(rng, Second, 4*Second), Timeout: Pick(rng, 300*Millisecond, 2*Second),
+		LosesReplies: Pick(rng, 3, 10, 100), SegmentBytes: Pick(rng, 700, 2000)}
 	if o.Clients[0].Keeps == 0 {
 		o.set("log.cleaner.backoff.ms", "200")
 		o.set("log.cleaner.dedupe.buffer.size", "65536")
 	}
-	o.Clients[0].Keeps = 0
-	return o
 }
 
 func (r *RegistryOptions) lines() []string {

@@ -4,7 +4,7 @@ package scenario
 const ForSettings Purpose = 0x3100
 
 // optionalSettings are broker properties that no profile depends on. Their values are chosen to have an effect even in
-// a small run. testdata/fixed-settings.txt explains each property that no seed varies.
+// a small run. The profile swarm draws all other properties.
 var optionalSettings = []struct {
 	key    string
 	values []string

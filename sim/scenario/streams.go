@@ -3,6 +3,8 @@ package scenario
 import (
 	"fmt"
 	"slices"
+
+	"odradek/core/prng"
 )
 
 // ForStreams is the PRNG stream for the options of the streams application. ForStreams+1 is for its operator,
@@ -39,16 +41,20 @@ func generateStreams(o *Options) {
 	if !o.Profile.spec().streams || o.Profile.Own != nil || o.Profile.Release != nil || loses || rng.IntN(2) == 0 {
 		return
 	}
-	s := StreamsOptions{Standbys: Pick(&rng, 0, 1, 1, 2), Static: rng.IntN(4) == 0,
-		Lifetime: Pick(&rng, Second, 4*Second), Downtime: Pick(&rng, 50*Millisecond, 2*Second),
-		Rebalance: Pick(&rng, 300*Millisecond, Second)}
-	for range Between(&rng, 1, 3) {
-		s.Threads = append(s.Threads, Between(&rng, 1, 2))
+	addStreams(&rng, o)
+}
+
+func addStreams(rng *prng.Source, o *Options) {
+	s := StreamsOptions{Standbys: Pick(rng, 0, 1, 1, 2), Static: rng.IntN(4) == 0,
+		Lifetime: Pick(rng, Second, 4*Second), Downtime: Pick(rng, 50*Millisecond, 2*Second),
+		Rebalance: Pick(rng, 300*Millisecond, Second)}
+	for range Between(rng, 1, 3) {
+		s.Threads = append(s.Threads, Between(rng, 1, 2))
 	}
-	for i := range Between(&rng, 1, 3) {
+	for i := range Between(rng, 1, 3) {
 		sub := SubtopologyOptions{Upstream: rng.IntN(i+1) - 1, Stateful: rng.IntN(3) > 0}
 		if sub.Upstream < 0 || rng.IntN(3) == 0 {
-			sub.Partitions = int32(Between(&rng, 1, 3))
+			sub.Partitions = int32(Between(rng, 1, 3))
 		}
 		s.Subtopologies = append(s.Subtopologies, sub)
 	}
@@ -56,7 +62,7 @@ func generateStreams(o *Options) {
 	o.set("group.streams.session.timeout.ms", fmt.Sprint(int64(StreamsSession/Millisecond)))
 	o.set("group.streams.heartbeat.interval.ms", "100")
 	o.set("group.streams.assignment.interval.ms", "200")
-	o.set("group.streams.initial.rebalance.delay.ms", Pick(&rng, "0", "200"))
+	o.set("group.streams.initial.rebalance.delay.ms", Pick(rng, "0", "200"))
 	o.set("group.streams.num.standby.replicas", fmt.Sprint(s.Standbys))
 }
 

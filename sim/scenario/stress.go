@@ -46,6 +46,14 @@ func generateTxnProfileStress(rng *prng.Source, o *Options) {
 }
 
 func generateCoordinatorStress(rng *prng.Source, o *Options) {
+	generateCoordinatorLoad(rng, o)
+	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
+		targetCoordinators(rng, o)
+	}
+	generateRaces(o)
+}
+
+func generateCoordinatorLoad(rng *prng.Source, o *Options) {
 	h := &o.Hardships
 	if rng.IntN(3) == 0 {
 		h.SegmentBytes = Between(rng, 400, 3000)
@@ -54,10 +62,6 @@ func generateCoordinatorStress(rng *prng.Source, o *Options) {
 	if rng.IntN(5) == 0 {
 		h.Meddlers = Between(rng, 1, 2)
 	}
-	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
-		targetCoordinators(rng, o)
-	}
-	generateRaces(o)
 }
 
 func (o *Options) set(key, value string) {

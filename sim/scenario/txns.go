@@ -47,12 +47,7 @@ func generateTxnScenario(seed uint64, p Profile) Options {
 	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
 	rng := Source(seed, ForTxns)
 	brokers := o.BrokerCount()
-	o.set("transaction.state.log.num.partitions", fmt.Sprint(Between(&rng, 1, 3)))
-	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
-	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, Between(&rng, 1, 2))))
-	o.Txns = generateStages(&rng)
-	generateTxnDelays(seed, &o.Txns)
-	o.set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
+	o.addTxnStages(&rng)
 	o.Settles = 3 * Second // By then the topics exist and the groups have assigned their partitions.
 	o.Safety = o.Settles + max(o.Safety, 5*Second)
 	// A corrupt replica could be the only one, which would block the applications.
@@ -73,6 +68,17 @@ func generateTxnScenario(seed uint64, p Profile) Options {
 		o.delayOnlyEnds()
 	}
 	return o
+}
+
+// addTxnStages adds the applications, and configures the transaction coordinator.
+func (o *Options) addTxnStages(rng *prng.Source) {
+	brokers := o.BrokerCount()
+	o.set("transaction.state.log.num.partitions", fmt.Sprint(Between(rng, 1, 3)))
+	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
+	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, Between(rng, 1, 2))))
+	o.Txns = generateStages(rng)
+	generateTxnDelays(o.Seed, &o.Txns)
+	o.set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
 }
 
 // delayOnlyEnds configures a scenario whose only fault is that the end of a transaction arrives late, while the next

@@ -8,7 +8,7 @@ import (
 
 // VoterOptions describes a scenario whose quorum voters change.
 type VoterOptions struct {
-	First    int  // number of initial voters, which are the first nodes; 0 if they never change
+	First    int  // number of initial voters, which are the first controllers; 0 if they never change
 	Static   bool // uses controller.quorum.voters instead of --initial-controllers or --standalone
 	Raised   bool // an operator upgrades kraft.version of a static quorum
 	Asks     bool // the standalone controller contacts the bootstrap servers first

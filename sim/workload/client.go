@@ -114,6 +114,9 @@ func (c *Client) start() {
 	if c == c.W.clients[0] && c.W.Opt.Probes() {
 		c.addProbers()
 	}
+	if c == c.W.clients[0] && len(c.W.Opt.Changes) > 0 {
+		c.add("x", &configChanger{client: c, left: c.W.Opt.Changes})
+	}
 	c.poke()
 }
 

@@ -372,7 +372,9 @@ func (t *txnPipeline) missingOutput(name string, at proto.TopicPartition, offset
 func (t *txnPipeline) checkAtomicity() {
 	t.atomicityChecked = true
 	for _, p := range t.driver.programs { // Stop all writers.
-		p.end()
+		if _, other := p.app.(Process); !other {
+			p.end()
+		}
 	}
 	for _, x := range t.attemptOrder {
 		switch wrote := len(x.sources); {

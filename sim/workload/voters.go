@@ -31,6 +31,8 @@ type voterScenario struct {
 
 	isolated []*cluster.Node // nodes that stay isolated after faults stop, while the others must make progress
 	since    Time            // start of the time in which they must do so
+	// Healed is set once all nodes agree again. In a run with records, the checks of the partitions then begin.
+	Healed bool
 }
 
 // controllerDisk is a disk together with its node's configuration.
@@ -53,10 +55,11 @@ func (w *Driver) startVoterChanges() {
 	for i, n := range w.Nodes {
 		d := &controllerDisk{Voter: oracle.Voter{ID: n.Self(), Directory: n.NewUUID()}}
 		c.disks = append(c.disks, []*controllerDisk{d})
-		switch {
-		case c.opt.Static && i < c.opt.First:
+		rank := slices.Index(w.Voters(), n)
+		switch isFirst := rank >= 0 && rank < c.opt.First; {
+		case c.opt.Static && isFirst:
 			first, d.static = append(first, oracle.Voter{ID: d.ID}), true
-		case i < c.opt.First:
+		case isFirst:
 			first, d.standalone = append(first, d.Voter), c.opt.First == 1
 			initial = append(initial, image.Voter{ID: d.ID, DirectoryID: d.Directory, Max: image.KRaftDynamic,
 				Endpoints: []image.VoterEndpoint{{Name: cluster.ListenerName(true), Host: n.Name, Port: 9093}}})
@@ -67,7 +70,7 @@ func (w *Driver) startVoterChanges() {
 	w.Quorum.Changes(first)
 	for i, n := range w.Nodes {
 		var file *contract.Store
-		if i < len(initial) && len(initial) > 1 {
+		if first.Has(c.disks[i][0].Voter) && len(initial) > 1 {
 			file = new(metadata.FirstVoters(initial, scenario.WallBase))
 		}
 		c.insert(n, c.newFormattedDisk(c.disks[i][0], file))
@@ -283,7 +286,9 @@ func (c *voterScenario) CheckHealed() {
 		if why = w.Unsettled(); why == "" {
 			why = w.DescribeDisagreement()
 		}
-		if why == "" {
+		if why == "" && w.Opt.Profile.Replicates() {
+			c.Healed = true
+		} else if why == "" {
 			w.CheckFinalMetadata()
 			w.Phases.Enter(cluster.PhaseStop)
 		}

@@ -54,6 +54,13 @@ func (v voterChanges) Prepare() {
 	}
 }
 
+func (v voterChanges) Pending() string {
+	if c := v.w.Voting; c != nil && !c.Healed {
+		return "the controllers do not agree yet"
+	}
+	return ""
+}
+
 // Clients returns the workload of the producers and consumers, with their groups and admin requests.
 func Clients(w *Driver) Workload { return clientWorkload{w} }
 

@@ -54,6 +54,8 @@ var longSimulatorRows = []Check{
 		Command: goTest + "./sim/..."},
 	{Name: "simulator-long", Features: features("simulator"), Load: Computes, Takes: 3 * minute,
 		Command: "scripts/sweep $ODRADEK 1"},
+	{Name: "swarm", Features: features("simulator"), Load: Computes, Takes: 9 * minute,
+		Command: "go run ./sim/planted swarm"},
 	{Name: "determinism-race", Features: features("simulator", "race"), Needs: needs(gcc), Load: Computes,
 		Takes: 3 * minute, Command: "scripts/same-digest $ODRADEK"},
 	{Name: "planted", Features: features("simulator", "mutation"), Load: Computes, Takes: 3 * minute,

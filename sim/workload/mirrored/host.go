@@ -49,6 +49,9 @@ func (x *side) start(name string, m mirroring.Machine, node *cluster.Node) *host
 	for i, in := range []*side{x, x.other} {
 		c := &client{h: h, side: mirroring.Side(i), calls: map[uint64]mirroring.Call{}}
 		cfg := proto.Config{RequestTimeout: int64(2 * second), ConnectTimeout: int64(second)}
+		if in.w.Opt.PermanentFaults { // a command must be able to try every broker within its timeout
+			cfg.ConnectTimeout /= 4
+		}
 		c.Process, h.clients[i] = in.w.Launch(name, x.rng.Split(), cfg, c), c
 	}
 	x.w.AtClose(m.Close)

@@ -47,6 +47,8 @@ type run struct {
 	busy     int    // number of running scripts that the final checks wait for
 	step     string // the operator's current step, for the message if the run does not end
 	finished bool
+
+	needsAllNodes bool // the remaining steps wait for nodes with permanent faults
 }
 
 func (r *run) Prepare() {
@@ -103,7 +105,7 @@ func (r *run) background(name string, body func(*script)) {
 }
 
 func (r *run) Pending() string {
-	if !r.opt.Enabled || r.finished {
+	if !r.opt.Enabled || r.finished || len(r.w.Out) > 0 && r.needsAllNodes && r.busy == 0 {
 		return ""
 	}
 	return fmt.Sprintf("the operator of the object store is still %s (%d clients are running)", r.step, r.busy)

@@ -1,0 +1,183 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// The subcommand swarm runs seeds of the profile swarm, and fails if a seed fails or if something is never exercised: a
+// setting, a pair of a feature and a fault, a scaled limit or a choice point. It builds a simulator in which package
+// limit records its callers, so that production has no such code.
+
+// recordingEdits make package limit call used whenever it reduces a limit or takes a choice.
+var recordingEdits = []edit{
+	{path: "core/limit/limit.go", old: "\t\tlimit >>= s % variantUnit\n",
+		new: "\t\tlimit >>= s % variantUnit\n\t\tused(s%variantUnit > 0)\n"},
+	{path: "core/limit/limit.go", old: "\treturn s.mix(0, c)%2 == 0 && s.mix(uint64(at)+1, c)%4 == 0\n",
+		new: "\treturn used(s.mix(0, c)%2 == 0 && s.mix(uint64(at)+1, c)%4 == 0)\n"}}
+
+// recordingFiles exist only in the copy of the tree.
+var recordingFiles = map[string]string{
+	"core/limit/used.go": `package limit
+
+import (
+	"runtime"
+	"sync"
+)
+
+var Callers sync.Map
+
+func used(so bool) bool {
+	var pc [1]uintptr
+	if so && runtime.Callers(4, pc[:]) > 0 {
+		Callers.LoadOrStore(pc[0], true)
+	}
+	return so
+}
+`,
+	"sim/planted/used.go": `package main
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+
+	"odradek/core/limit"
+)
+
+func init() {
+	usedLimits = func() (places []string) {
+		for pc := range limit.Callers.Range {
+			frame, _ := runtime.CallersFrames([]uintptr{pc.(uintptr)}).Next()
+			places = append(places, fmt.Sprint(strings.TrimPrefix(frame.File, "odradek/"), ":", frame.Line))
+		}
+		return places
+	}
+}
+`}
+
+// usedLimits returns the files and lines at which a limit was reduced or a choice taken. A generated file replaces it.
+var usedLimits = func() []string { return nil }
+
+func swarmCommand(args []string) error {
+	flags := flag.NewFlagSet("swarm", flag.ContinueOnError)
+	seeds := flags.Int("seeds", 3000, "number of seeds to run")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	root, err := findRoot()
+	if err != nil {
+		return err
+	}
+	t, err := copyTree(root)
+	if err != nil {
+		return err
+	}
+	return errors.Join(t.runSwarm(*seeds), t.remove())
+}
+
+func (t *tree) runSwarm(seeds int) error {
+	if err := t.plant(&bug{name: "swarm", edits: recordingEdits}); err != nil {
+		return err
+	}
+	for name, source := range recordingFiles { // any order: each file is written by itself
+		if err := os.WriteFile(filepath.Join(t.root, name), []byte(source), 0o644); err != nil {
+			return err
+		}
+	}
+	if err := t.build(context.Background()); err != nil {
+		return err
+	}
+	cmd := exec.Command(filepath.Join(t.root, simulator), "exercised", strconv.Itoa(seeds))
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env = t.from, os.Stdout, os.Stderr, append(os.Environ(), "GOGC=400")
+	return cmd.Run()
+}
+
+// runExercised implements the subcommand that runSwarm starts. Its argument is the number of seeds.
+func runExercised(args []string) error {
+	seeds, err := strconv.ParseUint(strings.Join(args, " "), 10, 64)
+	if err != nil {
+		return err
+	}
+	missing, err := limitCalls("core", "disk")
+	if err != nil {
+		return err
+	}
+	for _, item := range scenario.SwarmTargets() {
+		missing[item] = item
+	}
+	total, failed := len(missing), 0
+	var mu sync.Mutex
+	var workers sync.WaitGroup
+	const jobs = 2
+	for first := range uint64(jobs) {
+		workers.Go(func() {
+			codec := cluster.NewCodec()
+			for seed := first; seed < seeds; seed += jobs {
+				o := scenario.Draw(seed, scenario.Profile{Name: scenario.Swarm, Rate: scenario.Usual})
+				r := sim.Run(sim.Config{Options: o, Codec: codec})
+				mu.Lock()
+				for _, item := range o.Exercised(r.Faults[:]) {
+					delete(missing, item)
+				}
+				if r.Outcome != sim.OK {
+					failed++
+					fmt.Printf("FAILED seed %d: %s: oracle %s: %s\n", seed, r.Outcome, r.Oracle, r.Found)
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	workers.Wait()
+	for _, place := range usedLimits() {
+		delete(missing, place)
+	}
+	for _, item := range slices.Sorted(maps.Values(missing)) {
+		fmt.Println("never exercised:", item)
+	}
+	fmt.Printf("%d seeds, %d failed; %d of %d settings, pairs, limits and choice points exercised\n", seeds, failed,
+		total-len(missing), total)
+	if failed > 0 || len(missing) > 0 {
+		return errors.New("the swarm has failing seeds or gaps")
+	}
+	return nil
+}
+
+// limitCalls returns a description of each call of package limit below the directories, keyed by its file and line.
+func limitCalls(dirs ...string) (map[string]string, error) {
+	calls, call := map[string]string{}, regexp.MustCompile(`Limits\.(Of|Bytes|Chooses)\([\w.]+`)
+	visit := func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		for i, line := range strings.Split(string(source), "\n") {
+			if text := call.FindString(line); text != "" {
+				place := fmt.Sprint(filepath.ToSlash(path), ":", i+1)
+				calls[place] = text + ") at " + place
+			}
+		}
+		return err
+	}
+	var errs []error
+	for _, dir := range dirs {
+		errs = append(errs, filepath.WalkDir(dir, visit))
+	}
+	return calls, errors.Join(errs...)
+}

@@ -1,0 +1,64 @@
+package scenario
+
+import "slices"
+
+// These names stand for the size of the cluster in an exclusion.
+const (
+	oneNode      = "one node"
+	severalNodes = "several nodes"
+)
+
+// exclusion keeps each feature or fault of one list out of the swarm runs that have one of the other list.
+type exclusion struct {
+	some, others []string
+	reason       string
+}
+
+func named(kinds ...FaultKind) (names []string) {
+	for _, k := range kinds {
+		names = append(names, FaultTable[k].Name)
+	}
+	return names
+}
+
+// needsOneNode and needsSeveralNodes are the features and faults that exist only in a cluster of that size.
+var (
+	needsOneNode      = append(named(aloneKinds...), "large counters")
+	needsSeveralNodes = slices.Concat(named(amongKinds...), restores,
+		named(LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange),
+		[]string{"voter changes", "dynamic quorum", "no eligible leader replicas", "permanent faults",
+			"targeted faults", "replicated topics", "preferred elections", "reassignments"})
+
+	restores    = named(RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition)
+	corruptions = named(rotKinds...)
+)
+
+// exclusions lists the pairs that no swarm run has. A reason that begins with "gap" is a limit of the simulator.
+var exclusions = []exclusion{
+	{append([]string{oneNode}, needsOneNode...), append([]string{severalNodes}, needsSeveralNodes...),
+		"they need clusters of different sizes"},
+	{[]string{"voter changes"}, []string{"dynamic quorum"}, "they format the controllers differently"},
+	{[]string{"voter changes", "dynamic quorum"}, []string{"no eligible leader replicas"},
+		"gap: the simulator formats a dynamic quorum only with the newest features"},
+	{[]string{"voter changes"}, append([]string{"permanent faults"}, restores...),
+		"gap: the injector finds a sufficient majority only in a fixed set of voters"},
+	{[]string{"transactions"}, []string{"retention"}, "gap: the applications must read every input record"},
+	{[]string{"compacted topics"}, []string{"transactions", "tiered storage", "mirrors", "share groups"},
+		"gap: the client of the compacted topic needs transaction verification to be off"},
+	{[]string{"topic recreation"}, []string{"retention"}, "gap: the client expects only its own deletions"},
+	{[]string{"tiered storage"}, []string{"mirrors"}, "gap: both workloads observe the steps through one hook"},
+	{[]string{"quotas"}, []string{"ACLs"}, "gap: the tenants have no ACLs"},
+	{named(LastFaults...), []string{"mirrors"}, "the fault ends the run of only one cluster"},
+	{restores, []string{"topics without fsync"}, "the guarantees after a restore need fsync"},
+}
+
+// Excludes returns the reason why no swarm run has both of two features or faults, or "" if a run can have both.
+func Excludes(a, b string) string {
+	for _, x := range exclusions {
+		if slices.Contains(x.some, a) && slices.Contains(x.others, b) ||
+			slices.Contains(x.some, b) && slices.Contains(x.others, a) {
+			return x.reason
+		}
+	}
+	return ""
+}

@@ -1,0 +1,135 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/prng"
+)
+
+// A swarm run draws its settings from the broker's configuration tables, so a new property is varied without a change
+// to the simulator.
+
+// ConfigChange is a property that a simulated operator sets on a topic or a group during the faults.
+type ConfigChange struct {
+	Group bool
+	Name  string // of the topic or the group
+	contract.KeyValue
+}
+
+// notDrawn lists the properties that are not drawn from the tables, by reason. * is a wildcard.
+var notDrawn = [...]struct{ reason, patterns string }{
+	{"the simulator sets them from the layout of the cluster",
+		`node.id broker.id process.roles listeners controller.listener.names controller.quorum.voters machine.name
+		controller.quorum.bootstrap.servers broker.rack log.dir log.dirs`},
+	{"only code that the simulator does not run reads them",
+		`ssl.* sasl.* connection.* connections.* max.connection* queued.max.request.bytes socket.*.bytes admin.listener
+		cluster.* advertised.listeners listener.security.protocol.map inter.broker.listener.name config.providers
+		security.inter.broker.protocol tier.encryption.key.file authorizer.groups.claim.* http.proxy.*
+		authorizer.groups.certificate.attribute schema.registry.* client.telemetry.* telemetry.max.bytes
+		log.dirs.ignore.case confluent.* schema.validation.payload`},
+	{"a feature or the cluster's generator draws them, because the workloads and oracles depend on the value",
+		`authorizer.* super.users auto.create.topics.enable controller.quorum.auto.join.enable internal.* backup.*
+		tier.url remote.log.storage.system.enable remote.storage.enable remote.log.copy.disable mirror.sources.dir
+		remote.log.delete.on.disable *.throttled.rate *.throttled.replicas replica.alter.log.dirs.* *retention.ms
+		replica.selector.class *retention.bytes offsets.retention.minutes *flush.messages log.flush.interval.messages
+		*min.insync.replicas *.expiration.ms transaction.partition.verification.enable *cleanup.policy log.scrub.days
+		*unclean.leader.election.enable *message.timestamp.type *compression.type *remote.copy.lag.* *.min.isr
+		*.replication.factor log.deletion.paused errors.deadletterqueue.* share.* odradek.share.* streams.*`},
+	{"they are synonyms of properties that are drawn", `log.*.hours log.retention.minutes`},
+	{"gap: the workloads or the oracles do not support another value",
+		`allow.everyone.if.no.acl.found delete.topic.enable group.coordinator.rebalance.protocols log.cleaner.enable
+		metadata.log.dir cordoned.log.dirs quota.window.size.seconds group.consumer.migration.policy
+		*message.timestamp.*.max.ms *min.compaction.lag.ms group.consumer.assignors delegation.token.secret.key
+		group.streams.rack.aware.assignment.tags group.streams.max.size group.share.min.*`},
+}
+
+// whyNotDrawn returns the reason why a property is not drawn from its table, or "".
+func whyNotDrawn(k *config.Key) string {
+	if k.Fixed != "" {
+		return "Odradek accepts only the default"
+	}
+	for _, row := range notDrawn {
+		for pattern := range strings.FieldsSeq(row.patterns) {
+			if matches, _ := path.Match(pattern, k.Name); matches { // the patterns are well-formed
+				return row.reason
+			}
+		}
+	}
+	return ""
+}
+
+// drawValue returns a valid value of a property that has an effect in a small run. It returns "" for free text.
+func drawValue(rng *prng.Source, k *config.Key) string {
+	switch {
+	case k.Type == config.Bool:
+		return Pick(rng, "false", "true")
+	case len(k.Valid) > 0:
+		return Pick(rng, k.Valid...)
+	case k.Type == config.Double:
+		return Pick(rng, "0.01", "0.3")
+	case k.Type != config.Int && k.Type != config.Long && k.Type != config.Short && k.Type != config.Number:
+		return ""
+	}
+	// The least values still let a healthy cluster make progress.
+	least, most := int64(1), int64(8)
+	switch name := k.Name; {
+	case strings.HasSuffix(name, ".level"):
+		least, most = max(k.Min, -5), min(k.Max, 9)
+	case strings.Contains(name, ".max.") && strings.HasSuffix(name, "timeout.ms"): // an upper bound for clients
+		least, most = 60_000, 100_000
+	case strings.HasSuffix(name, "timeout.ms"), strings.HasSuffix(name, "timeout.max.ms"):
+		least, most = 1000, 5000
+	case strings.HasSuffix(name, ".ms"):
+		least, most = 100, 2000
+	case strings.HasSuffix(name, ".per.second"), strings.Contains(name, "message"):
+		least, most = 20_000, 1_000_000
+	case strings.Contains(name, ".bytes"), strings.HasSuffix(name, "buffer.size"):
+		least, most = 200, 5000
+	}
+	value := least + int64(rng.N(uint64(most-least+1)))
+	return strconv.FormatInt(min(max(Pick(rng, least, value), k.Min), cmp.Or(k.Max, math.MaxInt64)), 10)
+}
+
+// generateTableSettings sets a random subset of the broker properties that the run's features have left alone. It
+// skips a value that conflicts with another property.
+func generateTableSettings(rng *prng.Source, o *Options) {
+	o.Node = lastValues(o.Node)
+	var entries []config.Entry
+	for _, s := range o.Node {
+		entries = append(entries, config.Entry(s))
+	}
+	oneIn := Pick(rng, 6, 12, 40)
+	for i := range config.NodeKeys {
+		k := &config.NodeKeys[i]
+		if rng.IntN(oneIn) > 0 || o.has(k.Name) || whyNotDrawn(k) != "" {
+			continue
+		}
+		more := append(slices.Clip(entries), config.Entry{Key: k.Name, Value: drawValue(rng, k)})
+		if _, err := config.ParseNode(more); err == nil && more[len(entries)].Value != "" {
+			o.set(k.Name, more[len(entries)].Value)
+			entries = more
+		}
+	}
+}
+
+// addConfigChanges draws the properties that an operator sets on the clients' topics and consumer groups.
+func addConfigChanges(rng *prng.Source, o *Options) {
+	for count := Between(rng, 3, 12); len(o.Changes) < count; {
+		c, table := ConfigChange{Name: Pick(rng, o.Topics...).Name}, config.TopicKeys
+		if teams := len(o.Groups.Teams); teams > 0 && rng.IntN(3) == 0 {
+			c, table = ConfigChange{Group: true, Name: fmt.Sprint("crew", rng.IntN(teams))}, config.GroupKeys()
+		}
+		k := &table[rng.IntN(len(table))]
+		if c.Key, c.Value = k.Name, drawValue(rng, k); c.Value != "" && whyNotDrawn(k) == "" {
+			o.Changes = append(o.Changes, c)
+		}
+	}
+}
