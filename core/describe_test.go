@@ -188,3 +188,25 @@ func TestListOffsetsPlaces(t *testing.T) {
 		t.Errorf("the largest timestamp is looked for by %+v", jobs)
 	}
 }
+
+func TestDescribeProducersOfTheMetadataLog(t *testing.T) {
+	_, ask := asking(t, "boot")
+	resp := ask(&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{
+		Topic: "__cluster_metadata", Partitions: []int32{0}}}}).(*kmsg.DescribeProducersResponse)
+	if code := errcode.Code(resp.Topics[0].Partitions[0].ErrorCode); code != errcode.UnknownTopicOrPartition {
+		t.Errorf("the error is %v, expected UNKNOWN_TOPIC_OR_PARTITION", code)
+	}
+}
+
+func TestListTransactionsChecksFiltersWithoutACoordinator(t *testing.T) {
+	_, ask := asking(t, "boot")
+	req := &kmsg.ListTransactionsRequest{Version: 2, StateFilters: []string{"Ongoing", "Asleep"}}
+	if resp := ask(req).(*kmsg.ListTransactionsResponse); len(resp.UnknownStateFilters) != 1 {
+		t.Errorf("the unknown states are %v, expected Asleep", resp.UnknownStateFilters)
+	}
+	req.TransactionalIDPattern = kmsg.StringPtr("(")
+	resp := ask(req).(*kmsg.ListTransactionsResponse)
+	if code := errcode.Code(resp.ErrorCode); code != errcode.InvalidRegularExpression {
+		t.Errorf("the error is %v, expected INVALID_REGULAR_EXPRESSION", code)
+	}
+}

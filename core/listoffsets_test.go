@@ -31,7 +31,10 @@ func TestListOffsetsByTimeBelowALaggingWatermark(t *testing.T) {
 		{7, "12", record.NoOffset, errcode.OffsetNotAvailable},
 		{5, "12", 3, errcode.None}, {5, "20", record.NoOffset, errcode.None},
 	} {
-		n, _ := asking(t, "boot", "create topic=a", "boot streams=1", "hold data", "opened topic=a end=20 hw="+c.hw)
+		n, ask := asking(t, "boot", "create topic=a", "boot streams=1", "hold data", "opened topic=a end=20 hw="+c.hw)
+		end := ask(&kmsg.ListOffsetsRequest{Version: c.version, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
+			Topic: "a", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1,
+				Timestamp: latestOffset}}}}}).(*kmsg.ListOffsetsResponse)
 		var jobs []contract.Job
 		var replies []contract.Reply
 		n.watch = func(fx *contract.Effects) {
@@ -41,7 +44,7 @@ func TestListOffsetsByTimeBelowALaggingWatermark(t *testing.T) {
 		req := kmsg.NewPtrListOffsetsRequest()
 		req.Version = c.version
 		req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: "a", Partitions: []kmsg.ListOffsetsRequestTopicPartition{
-			{CurrentLeaderEpoch: -1, Timestamp: 1000}, {CurrentLeaderEpoch: -1, Timestamp: latestOffset}}}}
+			{CurrentLeaderEpoch: -1, Timestamp: 1000}}}}
 		n.request(fields{}, api.ListOffsets, c.version, func(r *contract.Request) { r.Body = req })
 		if reads := c.hw != "0"; reads != (len(jobs) == 1) { // what nobody can read is not looked at
 			t.Fatalf("%+v: jobs %+v", c, jobs)
@@ -67,7 +70,7 @@ func TestListOffsetsByTimeBelowALaggingWatermark(t *testing.T) {
 				latest = errcode.LeaderNotAvailable
 			}
 		}
-		if p := parts[1]; errcode.Code(p.ErrorCode) != latest {
+		if p := end.Topics[0].Partitions[0]; errcode.Code(p.ErrorCode) != latest {
 			t.Errorf("%+v: latest %+v", c, p)
 		}
 	}
@@ -140,6 +143,22 @@ func TestLatestOfOpenTransactions(t *testing.T) {
 				Timestamp: latestOffset}}}}
 		if p := ask(req).(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]; p.ErrorCode != 0 || p.Offset != want {
 			t.Errorf("isolation %d: %+v, want offset %d", isolation, p, want)
+		}
+	}
+}
+
+func TestListOffsetsRejectsARepeatedPartition(t *testing.T) {
+	_, ask := asking(t, "boot", "create topic=a partitions=2")
+	topic := kmsg.ListOffsetsRequestTopic{Topic: "a"}
+	for _, partition := range []int32{0, 1, 0} {
+		topic.Partitions = append(topic.Partitions,
+			kmsg.ListOffsetsRequestTopicPartition{Partition: partition, CurrentLeaderEpoch: -1,
+				Timestamp: latestOffset})
+	}
+	resp := ask(&kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{topic}})
+	for _, p := range resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions {
+		if rejected := errcode.Code(p.ErrorCode) == errcode.InvalidRequest; rejected != (p.Partition == 0) {
+			t.Errorf("partition %d has the error %v", p.Partition, errcode.Code(p.ErrorCode))
 		}
 	}
 }

@@ -161,7 +161,7 @@ func (l *Leader) OnDescribeProducers(r *contract.Request) {
 			rep, code := l.replica.ReplicaFor(topic.Topic, record.UUID{}, partition)
 			if code == errcode.None {
 				code = rep.Failed() // each replica tells of its own
-			} else if config.CheckTopicName(topic.Topic) != nil {
+			} else if config.CheckTopicName(topic.Topic) != nil && topic.Topic != stream.MetadataName {
 				code = errcode.InvalidTopicException
 			}
 			if out.ErrorCode = int16(code); code != errcode.None {

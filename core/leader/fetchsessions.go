@@ -119,7 +119,9 @@ func (l *Leader) answerSession(a *fetching, response *api.FetchResponse) {
 		if code == errcode.None { // it may have come to be while the answer was looked up
 			l.replica.Audience(a.FetchRequest).Sessions.Register(part, rep.ID)
 		}
-		quiet := result.Err == errcode.None && code == errcode.None &&
+		// As in Kafka, a consumer receives a diverging epoch or a preferred replica until it changes its request.
+		repeats := a.ReplicaID < 0 && (result.Diverges || result.Redirects)
+		quiet := result.Err == errcode.None && code == errcode.None && !repeats &&
 			a.Partitions[i].Offset >= readEnd(a.FetchRequest, rep)
 		if part.Answer(&result, quiet) {
 			told = append(told, result)

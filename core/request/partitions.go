@@ -6,6 +6,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // partitionSpecs are the requests that read or write the logs of partitions.
@@ -192,7 +193,8 @@ func authorizeDescribeProducers(j *Judge, s *Spec, r kmsg.Request) (kmsg.Respons
 	req, n := r.(*kmsg.DescribeProducersRequest), s.need(Always, topic)
 	rest := *req
 	req.Topics, rest.Topics = splitAllowed(req.Topics, func(t *kmsg.DescribeProducersRequestTopic) bool {
-		return config.CheckTopicName(t.Topic) != nil || j.permits(n, t.Topic) // an invalid name is reported first
+		invalid := config.CheckTopicName(t.Topic) != nil && t.Topic != stream.MetadataName
+		return invalid || j.permits(n, t.Topic) // an invalid name is reported first
 	})
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeProducersResponse)

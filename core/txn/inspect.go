@@ -41,8 +41,8 @@ const maxPattern = 1 << 10 // the maximum length of a regular expression, in byt
 // unusedStateNames lists the states that Kafka accepts as filters, but that this coordinator never uses.
 var unusedStateNames = []string{"Dead", "PrepareEpochFence"}
 
-// list returns the transactional IDs that match the filters of a request.
-func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsRequest, out *coordinator.Out) {
+// CheckFilters returns the response of a broker without transactional IDs, and the pattern of the request, if any.
+func CheckFilters(q *kmsg.ListTransactionsRequest) (*kmsg.ListTransactionsResponse, *regexp.Regexp) {
 	resp := q.ResponseKind().(*kmsg.ListTransactionsResponse)
 	for _, name := range q.StateFilters {
 		if !slices.Contains(stateNames[:], name) && !slices.Contains(unusedStateNames, name) {
@@ -57,9 +57,17 @@ func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsR
 		}
 		if pattern == nil || err != nil {
 			resp.ErrorCode = int16(errcode.InvalidRegularExpression)
-			reply(out, token, coordinator.NoWait, resp)
-			return
 		}
+	}
+	return resp, pattern
+}
+
+// list returns the transactional IDs that match the filters of a request.
+func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsRequest, out *coordinator.Out) {
+	resp, pattern := CheckFilters(q)
+	if resp.ErrorCode != 0 {
+		reply(out, token, coordinator.NoWait, resp)
+		return
 	}
 	for _, t := range s.order {
 		running := int64(in.Wall - t.began) // as in Kafka, an ID without a transaction has the maximum duration

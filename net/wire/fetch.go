@@ -207,7 +207,11 @@ func appendFetchResponse(dst []byte, cuts []cut, resp *api.FetchResponse, versio
 // appendFetchResult writes one partition up to the length of its records.
 func appendFetchResult(dst []byte, p *api.FetchResult, isolation api.Isolation, version int16, flex bool) []byte {
 	dst = appendI32(dst, p.Partition)
-	dst = appendI16(dst, int16(p.Err))
+	code := p.Err
+	if code == errcode.KafkaStorageError && version <= 5 { // these clients may not know it, and would not retry
+		code = errcode.NotLeaderOrFollower
+	}
+	dst = appendI16(dst, int16(code))
 	dst = appendI64(dst, int64(p.HighWatermark))
 	dst = appendI64(dst, int64(p.LastStable))
 	if version >= 5 {

@@ -1,0 +1,43 @@
+package core
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/partition"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+func TestWaitingDeleteRecordsReportsAnOfflineReplica(t *testing.T) {
+	c, rep := oneNode(t)
+	end := c.metadata.Append([]image.Record{&image.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 9}})
+	c.onWritten(stream.Metadata, c.metadata.Quorum.Generation, end)
+	c.onDurable(stream.Metadata, c.metadata.Quorum.Generation, end)
+	c.work()
+	a := *rep.Assigned()
+	a.LeaderEpoch, a.Replicas = a.LeaderEpoch+1, []record.NodeID{c.Self, 2}
+	rep.Assign(a, 0, &partition.Facts{})
+	c.Effects.Reset()
+	c.leader.OnDeleteRecords(&contract.Request{Conn: 5, Key: api.DeleteRecords, Body: &kmsg.DeleteRecordsRequest{
+		TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "a",
+			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}}}}}})
+	for _, s := range c.Effects.Stores {
+		c.Step(c.Now, &contract.Event{Kind: contract.EvStored, Slot: s.Slot, Version: s.Version}, c.Effects)
+	}
+	if rep.Start != 1 || len(c.Effects.Replies) > 0 {
+		t.Fatalf("the log starts at %d and there are %d responses, expected a wait for the follower", rep.Start,
+			len(c.Effects.Replies))
+	}
+	rep.Fail(errcode.KafkaStorageError, &partition.Facts{})
+	c.leader.TryCompleteDeletes()
+	p := c.Effects.Replies[0].Body.(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0]
+	if code := errcode.Code(p.ErrorCode); code != errcode.KafkaStorageError {
+		t.Errorf("the error is %v, expected KAFKA_STORAGE_ERROR", code)
+	}
+}
