@@ -68,9 +68,11 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 	if l, ok := c.ch.End.(Fuzzer); n.P.model == nil || c.ch.control || ok && l.SendsInvalid() {
 		return
 	}
-	w.models.log.request(c)
 	w.models.group.request(c)
 	w.models.admin.request(c)
+	if w.models.log.request(c, f) {
+		return
+	}
 	x := n.P.model.Request(c.client, f.Data)
 	if c.exchange = x; x == nil || !x.Forwarded() || w.Mixed() { // an earlier release may be the controller
 		return
@@ -87,10 +89,9 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 // modelResponse compares a response with the reference model.
 func (c *serverConn) modelResponse(frame []byte) {
 	n, x := c.n, c.exchange
-	if x == nil {
+	if n.W.models.log.respond(c, frame); x == nil {
 		return
 	}
-	n.W.models.log.respond(c)
 	n.W.models.group.respond(c)
 	n.W.models.admin.respond(c)
 	if c.exchange = nil; x.Forwarded() {

@@ -72,7 +72,6 @@ type Node struct {
 	emptyLog      bool                // while it may fork: its metadata log was empty after its last step
 	forkCommitted bool                // that cluster has committed a record
 	outdatedBy    int                 // how many Incarnations there were at the last restore
-	lostDirUntil  int64               // the last event at which an earlier process had an offline log directory
 
 	installedRelease
 	ailments
@@ -241,9 +240,6 @@ func (n *Node) settle() {
 func (n *Node) Down(why string) {
 	n.Cut, n.Armed, n.injected = false, [scenario.FaultKinds]bool{}, "" // nobody is left to hear of an error
 	n.W.Note(n.Name, "down "+why)
-	if n.P != nil && n.P.Booted && n.anyDirFailed() {
-		n.lostDirUntil = int64(n.W.Events)
-	}
 	if n.P != nil && !n.P.Ready {
 		n.W.Reach(mark.ReplayedTwice)
 	}
@@ -335,8 +331,8 @@ func (n *Node) start() {
 	p := &process{Core: n.newMachine(), started: n.W.Now, Conns: map[contract.ConnID]*serverConn{},
 		told: map[Lane]Time{}, Where: map[stream.ID]*LogDir{}}
 	p.pool, p.shadow = newPool(&n.RNG), n.newShadowReplay(p.Core)
-	p.answers = oracle.NewResponses(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
-	p.answers.Stable = n.W.Stable
+	p.answers = oracle.NewResponses(findings{n.W}, n.Logs, n.W.Replicas)
+	p.answers.Stable = p.Core.lastStable
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
 	n.P, p.comeback = p, n.W.newReadinessTarget()

@@ -100,7 +100,7 @@ func (n *Node) observe(ev *contract.Event) {
 		w.mendedAll()
 	}
 	if !w.Cfg.BlackBox {
-		n.Logs.Observe(n.lastStep(), w.Newest)
+		n.Logs.Observe(n.lastStep())
 	}
 	n.stepModels(ev)
 	if !w.Alone() {
@@ -134,8 +134,8 @@ func checkOutcomes(n *Node) {
 // moment returns the current conditions of the process. The result is valid until the next call.
 func (n *Node) moment() *oracle.Conditions {
 	n.P.moment = oracle.Conditions{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost,
-		Lossy:    n.W.LossyUntil,
-		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
+		Lossy:      n.W.LossyUntil,
+		Stopping:   n.P.Stopping,
 		Forwarding: lastForwardProgress(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core},
 		Image: n.P.View.Image}
 	return &n.P.moment

@@ -7,8 +7,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/prng"
-	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/linearizability"
 	"odradek/net/codec"
 	"odradek/sim/mark"
@@ -111,8 +109,7 @@ type World struct {
 	Cuts     [][]Time       // by node that sends, by node that receives: nothing gets through before
 	Links    []*Channel
 
-	outdatedIn map[stream.ID]int64  // the last event in which a replica was seen in Node.Outdated
-	fullSince  map[fullReplica]Time // since when a replica should have left its ISR
+	fullSince map[fullReplica]Time // since when a replica should have left its ISR
 
 	Txns   *oracle.Txns        // likewise
 	Shares *sharecheck.Checker // nil if the run has no share groups
@@ -146,8 +143,6 @@ type World struct {
 	Objects     Objects                        // nil if the run has no object store
 	actors      []Actor
 	closers     []func()
-
-	Stable func(stream.ID, record.Offset) record.Offset // see oracle.Responses
 }
 
 // NewWorld returns a cluster without nodes. The layers above it set the hooks before it is used.

@@ -112,18 +112,12 @@ const (
 	ExemptShortenedFollower
 	ExemptExpiredProducer
 	ExemptRepeatedMarker
-	ExemptCorruptProducers
 	ExemptLeaderOnlyAck
 	ExemptDeletedRecord
 	ExemptReordered
-	ExemptStorageError
-	ExemptDeletedTarget
-	ExemptLogStartBack
 	ExemptHistory
 	ExemptRemovedReplica
 	ExemptRestoredReplica
-	ExemptOutdatedReplica
-	ExemptUncreatedPartition
 	HistoryRolledBack
 	ExemptDeadLetterOrigin
 	ExemptDeletedTransaction
@@ -131,14 +125,12 @@ const (
 	ExemptRestartState
 	ExemptGapBeforeMarker
 	ExemptMergedChanges
-	ExemptLookupRace
 	ExemptBarrier
 	GroupsRolledBack
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
 	TxnIDExpired
-	ProducerExpired
 	JoinedAmidWrites
 	CoordinatorStruck
 	SmallFileFailed
@@ -341,19 +333,13 @@ var Names = [Kinds]string{
 	ExemptShortenedFollower: "exemption from R3: a restored follower has an uncommitted batch, and awaits repair",
 	ExemptExpiredProducer:   "exemption from P1 to P4 and memory: a producer's ID may have expired on that node",
 	ExemptRepeatedMarker:    "exemption from T5: a marker that ends no transaction repeats, and producer IDs expire",
-	ExemptCorruptProducers:  "exemption from P1 to P3: corruption has destroyed producer state of the partition",
 	ExemptLeaderOnlyAck:     "exemption from R9: a record with acks=1 was lost in a leader change",
 	ExemptDeletedRecord:     "exemption from R9: an acknowledged record is below the log start offset",
 	ExemptReordered:         "exemption from order: the producer's settings allow records to be reordered",
-	ExemptStorageError:      "exemption from watermark: a replica's log directory has failed or was replaced",
-	ExemptDeletedTarget:     "exemption from position: the record that a seek should find was deleted",
-	ExemptLogStartBack:      "exemption from log start: the offset decreased after a restart or leader change",
 	ExemptHistory:           "exemption from the history checker: a partition has had a corrupt leader",
 	ExemptRemovedReplica:    "exemption from R1: a reassignment removed a replica of a batch without fsync",
 	ExemptRestoredReplica:   "exemption from M1, R2, R5 and R9: a replica confirmed a batch before it was restored",
 
-	ExemptOutdatedReplica:    "exemption from watermark: a restored or wiped replica is not in sync yet",
-	ExemptUncreatedPartition: "exemption from watermark: a full disk had no space to create an empty partition",
 	HistoryRolledBack:        "the history checker continued past records whose loss the guarantees allow",
 	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
 	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
@@ -362,7 +348,6 @@ var Names = [Kinds]string{
 	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
 	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",
 	ExemptMergedChanges:   "exemption from epochs: one metadata update may hide the cause of a new leader epoch",
-	ExemptLookupRace:      "exemption from refused: local retention ran during a lookup by time",
 	ExemptBarrier:         "exemption from Q8: an AlterTier request asked for a commit without a change",
 	GroupsRolledBack:      "a power loss destroyed committed group state, and the model returned to what survived",
 	LoadedCompacted:       "a coordinator loaded a compacted log",
@@ -370,7 +355,6 @@ var Names = [Kinds]string{
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",
-	ProducerExpired:   "a leader expired the state of an idle producer",
 	JoinedAmidWrites:  "the controller unfenced a broker while the metadata log was under constant write load",
 	CoordinatorStruck: "a fault was injected during a coordinator operation",
 	SmallFileFailed:   "a write or fsync of a small state file, such as a checkpoint, failed",
