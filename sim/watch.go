@@ -8,7 +8,6 @@ import (
 	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
-	"odradek/sim/oracle"
 	"odradek/sim/workload"
 )
 
@@ -38,7 +37,6 @@ func (w *run) watch() {
 		case n.P.Ready && n.P.Core.Released(): // An earlier release does not expose this state.
 		case n.P.Ready:
 			checkCoordinatorLoad(n)
-			checkMemory(n)
 			checkCleaned(n)
 		case w.IsOut(n):
 			n.P.Watched.Registered = 0
@@ -105,32 +103,6 @@ func checkUnfenced(n *cluster.Node) {
 			"after it read its own registration from the metadata log", n.Name,
 			waited))
 	}
-}
-
-// checkMemory checks the producer state of one of the node's partitions. Successive calls rotate through them.
-func checkMemory(n *cluster.Node) {
-	p := n.P
-	var ids []stream.ID
-	for t := range p.View.Image.Topics() {
-		for i := 0; i < len(t.Partitions) && !config.InternalTopic(t.Name); i++ {
-			if t.Partitions[i].Leader == n.Self() && !oracle.Compacts(p.View.Image, t.Name) {
-				ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)})
-			}
-		}
-	}
-	if p.Watched.Next++; len(ids) == 0 {
-		return
-	}
-	id := ids[p.Watched.Next%len(ids)]
-	now, here := p.CoreView().Look(id)
-	if !here || !now.Leading || now.Failed || now.Written < now.LogEnd {
-		return
-	}
-	var known []oracle.Producer
-	for _, e := range p.Core.Producers(id) {
-		known = append(known, oracle.Producer{ID: e.ID, Epoch: e.Epoch, Last: e.Last().Offset, Open: e.Open, First: e.TxnFirst})
-	}
-	n.Logs.CheckMemory(id, &now, known)
 }
 
 // checkCleaned verifies that a fully committed log that is at least half dirty gets compacted, whatever other logs are

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"odradek/core"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/net/wire"
 	"odradek/sim/scenario"
@@ -32,6 +33,14 @@ func (m *machine) logState(id stream.ID) (core.PartitionState, bool) {
 		return s, here
 	}
 	return m.LookAtLog(id)
+}
+
+// lastStable returns the last stable offset of a log, or NoOffset if the process runs an earlier release.
+func (m *machine) lastStable(id stream.ID) record.Offset {
+	if m.Released() {
+		return record.NoOffset
+	}
+	return m.LastStable(id)
 }
 
 // CurrentWire creates the connection state machines of the current code.

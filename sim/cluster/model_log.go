@@ -1,20 +1,203 @@
 package cluster
 
-import "odradek/core/contract"
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/net/wire"
+	"odradek/sim/oracle"
+	"odradek/sim/oracle/model"
+)
 
 // This file gives the reference model its input about partition logs, producers and transactions.
 
+// ProbedLogTopic is the only topic that the probers of logs change.
+const ProbedLogTopic = "probed-log"
+
 // logModel is the part of that input that all nodes share.
-type logModel struct{}
+type logModel struct {
+	cluster model.LogCluster
+	hosts   []*logHost // by node
+}
+
+// logHost implements model.LogHost for one process.
+type logHost struct {
+	n        *Node
+	p        *process
+	state    *model.LogState
+	requests []logRequest // in flight
+
+	truncating map[stream.ID]int // number of truncations in progress
+	image      *image.Image      // the metadata from which the following fields were computed
+	settings   *model.LogSettings
+	topics     map[string]*model.LogTopicRules
+}
+
+// logRequest is a request in flight. A connection can have several Produce requests.
+type logRequest struct {
+	conn        *serverConn
+	correlation int32
+	*model.LogExchange
+}
+
+func (m *logModel) host(n *Node) *logHost {
+	for int(n.ID) >= len(m.hosts) {
+		m.hosts = append(m.hosts, &logHost{})
+	}
+	if m.hosts[n.ID].p != n.P {
+		h := &logHost{n: n, p: n.P, truncating: map[stream.ID]int{}}
+		state := model.NewLogState(h, &m.cluster, n.W.Codec)
+		m.cluster.Partial, m.cluster.Alone, m.hosts[n.ID], h.state = n.W.Mixed(), n.W.Alone(), h, &state
+	}
+	return m.hosts[n.ID]
+}
 
 // start runs before a process passes its first metadata image to the model.
-func (m *logModel) start(*Node) {}
+func (m *logModel) start(n *Node) {
+	h := m.host(n)
+	n.P.model.Logs, h.state = *h.state, &n.P.model.Logs
+}
 
 // step runs after each event of a core.
-func (m *logModel) step(*Node, *contract.Event) {}
+func (m *logModel) step(n *Node, ev *contract.Event) {
+	if n.P.Core.Released() || !n.P.Booted {
+		return
+	}
+	h := m.host(n)
+	if ev.Kind == contract.EvTruncated && h.truncating[ev.Stream] > 0 {
+		h.truncating[ev.Stream]--
+	}
+	if d := h.p.Where[ev.Stream]; ev.Kind == contract.EvMoved && ev.Moved.Swapped && d != nil {
+		h.state.Moved(ev.Stream, int(d.Dir.ID()))
+	}
+	for i := range h.p.Fx.Disk {
+		if op := &h.p.Fx.Disk[i]; op.Kind == contract.DiskTruncate {
+			h.truncating[op.Stream]++
+		}
+	}
+	changed, err := h.state.Step(ev, &h.p.Fx, h.p.Core.currentCore.Committed, int64(n.wall()))
+	if err != nil {
+		n.W.Fail(Correctness, "model", n.Name+": "+err.Error())
+	}
+	if ev.Kind == contract.EvConnClosed {
+		h.requests = slices.DeleteFunc(h.requests, func(r logRequest) bool { return r.conn.ID == ev.Conn })
+	}
+	for _, r := range h.requests {
+		if changed || ev.Kind == contract.EvIOFailed ||
+			ev.Kind == contract.EvRequest && r.conn.ID == ev.Request.Conn && r.correlation == ev.Request.Sent {
+			r.Sample()
+		}
+	}
+}
 
-// request runs before the model receives a request.
-func (m *logModel) request(*serverConn) {}
+// request passes a request to the model, and reports whether it belongs to this area.
+func (m *logModel) request(c *serverConn, f *wire.Frame) bool {
+	if !model.IsLogRequest(int16(f.Key)) {
+		return false
+	}
+	if c.ch.From != nil && f.Key == api.Fetch {
+		return true // the replication oracles check followers
+	}
+	b, h := c.n.P.model, m.host(c.n)
+	if x := b.LogRequest(c.client, bytes.Clone(f.Data), uint64(c.ID)); x != nil {
+		h.requests = append(h.requests, logRequest{c, f.Correlation, x})
+	}
+	return true
+}
 
-// respond runs before the model checks a response.
-func (m *logModel) respond(*serverConn) {}
+// respond checks a response, if its request belongs to this area.
+func (m *logModel) respond(c *serverConn, frame []byte) {
+	h, correlation := m.host(c.n), int32(binary.BigEndian.Uint32(frame[4:]))
+	i := slices.IndexFunc(h.requests, func(r logRequest) bool { return r.conn == c && r.correlation == correlation })
+	if i < 0 {
+		return
+	}
+	if err := h.requests[i].Check(frame); err != nil {
+		c.n.W.Fail(Correctness, "model", c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
+	}
+	h.requests = slices.Delete(h.requests, i, i+1)
+}
+
+func (h *logHost) Replica(id stream.ID) model.ReplicaState {
+	s, here := h.p.Core.logState(id)
+	r := model.ReplicaState{Present: here, Offline: s.Failed, Corrupt: s.Damaged,
+		Changing: h.truncating[id] > 0 || h.p.swapping[id] > 0 || h.p.handover != nil,
+		Start:    int64(s.LogStart), LocalStart: int64(max(s.LocalStart, s.LogStart)),
+		HighWatermark: int64(s.HighWatermark),
+		Written:       int64(s.Written), End: int64(s.LogEnd), Bytes: s.Bytes}
+	if p := h.n.W.Ledger.OraclePartition(s.Topic, id.Partition); p != nil {
+		r.Corrupt = r.Corrupt || p.Doubts > 0 || h.n.isCorrupted(s.Topic, id.Partition)
+	}
+	return r
+}
+
+func (h *logHost) Settings(img *image.Image) *model.LogSettings {
+	if h.image != img {
+		cfg := h.p.View.Config.At(img)
+		h.image, h.topics = img, nil
+		h.settings = &model.LogSettings{Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
+			Verifies: cfg.VerifiesTransactions, FetchMaxBytes: cfg.FetchMaxBytes, SessionSlots: cfg.FetchSessions,
+			MaxTxnTimeoutMs: cfg.Transactions.MaxTimeoutMs, FirstEpoch: cfg.Transactions.FirstEpoch,
+			ProducerExpiryMs: cfg.ProducerExpirationMs, CommitTimeoutMs: cfg.Groups.CommitMs}
+	}
+	return h.settings
+}
+
+func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
+	if h.Settings(img); h.topics == nil {
+		h.topics = map[string]*model.LogTopicRules{}
+	}
+	if h.topics[name] == nil {
+		node := h.p.View.Config.At(img)
+		t, _ := config.StoredTopic(node, config.Entries(img, image.ResourceTopic, name))
+		h.topics[name] = &model.LogTopicRules{Policy: t.Policy, MinISR: int(t.MinInsync), Deletes: t.Deletes,
+			Tiered: t.Tiering.On, Schemas: name == node.Registry.Topic,
+			Protected: node.Registry.Stores(name) || node.DeletionPaused}
+	}
+	return h.topics[name]
+}
+
+func (h *logHost) Trouble() (t model.LogTrouble) {
+	n, w := h.n, h.n.W
+	for i, applies := range [...]bool{n.anyDirFailed(), w.Findings().WasFull(),
+		n.Wiped || len(n.Outdated) > 0 || !w.Alone() && w.Replicas.HasNewDisk(n.Self()),
+		!w.Alone() && w.Now-h.p.answered > n.session/2, h.p.Stopping} { // in the order of the constants
+		if applies {
+			t |= 1 << i
+		}
+	}
+	return t
+}
+
+func (h *logHost) Clock() model.LogClock {
+	return model.LogClock{Ms: int64(h.n.W.Now / Millisecond), Wall: int64(h.n.wall())}
+}
+
+func (h *logHost) Dirs(img *image.Image) (list []model.LogDirState) {
+	for i, d := range h.p.Dirs {
+		list = append(list, model.LogDirState{Path: DirPath(i), Offline: d.Lost || d.Dir.Err() != nil,
+			Cordoned: h.p.View.Config.At(img).Cordoned(DirPath(i))})
+	}
+	return list
+}
+
+func (h *logHost) Segments(id stream.ID, topic string) (bases []record.Offset, data [][]byte) {
+	if h.p.Where[id] == nil {
+		return nil, nil
+	}
+	dir := fmt.Sprintf("%s%s-%d", h.p.Where[id].root, topic, id.Partition)
+	names, _ := h.n.Disk.Names(dir) // a log without a directory is empty
+	for _, path := range oracle.WrittenFiles(dir, names) {
+		contents, _ := h.n.Disk.Peek(path)
+		bases, data = append(bases, oracle.BaseOffset(path)), append(data, contents)
+	}
+	return bases, data
+}

@@ -16,9 +16,6 @@ import (
 func (w *World) Restored(n *Node, ids []stream.ID) {
 	w.Replicas.Restored(n.Self(), ids)
 	n.Logs.DirLost(ids)
-	if w.outdatedIn == nil {
-		w.outdatedIn = map[stream.ID]int64{}
-	}
 	n.Outdated, n.outdatedBy = append(n.Outdated, ids...), len(n.Incarnations)
 }
 
@@ -51,7 +48,6 @@ func (w *World) updateOutdatedReplicas(img *image.Image) {
 		}
 		n.RestoredAt = nil
 		n.Outdated = slices.DeleteFunc(n.Outdated, func(id stream.ID) bool {
-			w.outdatedIn[id] = int64(w.Events)
 			t, ok := img.TopicByID(id.Topic)
 			return !ok || t.Partitions[id.Partition].Leader != record.NoNode &&
 				slices.Contains(t.Partitions[id.Partition].Isr, n.Self())
@@ -66,21 +62,6 @@ func (w *World) AwaitsOperator(p PartitionState) bool {
 	current := func(id record.NodeID) bool { return !outdated(id) }
 	return p.Leader == record.NoNode && slices.ContainsFunc(p.Replicas, outdated) &&
 		!slices.ContainsFunc(slices.Concat(p.Isr, p.Elr), current)
-}
-
-// OutdatedSince reports whether a replica of a partition has been outdated at or after an event. A wiped
-// replica returns KAFKA_STORAGE_ERROR until it has a leader to copy from.
-func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
-	if w.outdatedIn == nil {
-		return false
-	}
-	t, ok := w.Newest.Topic(topic)
-	if !ok {
-		return false
-	}
-	id := stream.ID{Topic: t.ID, Partition: partition}
-	return w.outdatedIn[id] >= event ||
-		slices.ContainsFunc(w.Nodes, func(n *Node) bool { return slices.Contains(n.Outdated, id) })
 }
 
 // detectSecondCluster detects that a wiped controller with --standalone has started a second cluster. It may do that if

@@ -14,8 +14,8 @@ func (n *Node) durableNow(topic string) bool {
 		return true
 	}
 	img := n.P.View.Image
-	// The churn topic's records may be deleted while their retries are acknowledged.
-	if topic == ChurnTopic || img == nil {
+	// The records of these topics may be deleted or compacted while their retries are acknowledged.
+	if topic == ChurnTopic || topic == ProbedLogTopic || img == nil {
 		return false
 	}
 	cfg, _ := config.StoredTopic(n.P.View.Config.At(img), config.Entries(img, image.ResourceTopic, topic))

@@ -18,7 +18,6 @@ type livenessState struct {
 	Unserved   map[stream.ID]Time // since when each replica has been out of service
 	Registered Time               // since when the process has known that it is registered, or 0
 	Cleans     Time               // when its log cleaner last made progress or had no work
-	Next       int                // index of the replica whose memory is checked next
 	markers    []markerCall
 	lowOnSpace map[stream.DirID]bool // the free space last reported to the core is too little for compaction
 	Races      raceState

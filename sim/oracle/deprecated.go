@@ -121,7 +121,7 @@ type Answers = Responses
 //
 // Deprecated: Use NewResponses.
 func NewAnswers(run Run, logs *Logs, replicas *Replicas, txns *Txns) *Responses {
-	return NewResponses(run, logs, replicas, txns)
+	return NewResponses(run, logs, replicas)
 }
 
 // Moment is the former name of Conditions.

@@ -35,7 +35,7 @@ func (a *Responses) Acknowledged(m *Conditions, k *Acknowledgement, d *Directory
 			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
-	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.part(r.Topic, r.Partition).leads {
+	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.leads(r.Topic, r.Partition) {
 		return
 	}
 	if r.BaseOffset < k.LogStart || l.ledger.IsDamaged(l.node.ID, r.Topic, r.Partition) {

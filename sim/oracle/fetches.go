@@ -1,12 +1,8 @@
 package oracle
 
 import (
-	"slices"
-
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/errcode"
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
 	"odradek/sim/mark"
@@ -49,18 +45,15 @@ func (a *Responses) checkFetchTime(c *Conn, m *Conditions) {
 	}
 }
 
-// checkFetchResponse checks a Fetch response to a client.
+// checkFetchResponse checks the time of a Fetch response to a client. The reference model checks its contents.
 func (a *Responses) checkFetchResponse(c *Conn, m *Conditions, r *contract.Reply, extents [][]byte) {
 	q, at := c.fetch.request, c.fetch.at
 	if q == nil || c.fetch.correlation != r.Correlation {
 		return
 	}
-	a.checkFetchHints(m, r.Fetch)
 	a.checkFetchTime(c, m)
-	a.checkSession(m, q, r.Fetch)
 	c.fetch.request = nil
 	empty := len(extents) == 0
-	failed := slices.ContainsFunc(r.Fetch.Partitions, func(p api.FetchResult) bool { return p.Err != errcode.None })
 	switch waited := m.Now - at; {
 	case empty && q.MaxWaitMs > 0 && waited >= clock.Time(q.MaxWaitMs)*clock.Millisecond:
 		a.reach(mark.ParkedExpired)
@@ -69,37 +62,12 @@ func (a *Responses) checkFetchResponse(c *Conn, m *Conditions, r *contract.Reply
 	}
 	for i := range r.Fetch.Partitions {
 		p := &r.Fetch.Partitions[i]
-		t, ok := m.Image.Topic(p.Topic)
-		if !ok {
-			continue
+		if len(p.Extents) > 1 {
+			a.reach(mark.ManyExtents)
 		}
-		id, bytes := stream.ID{Topic: t.ID, Partition: p.Partition}, extents[:len(p.Extents)]
-		extents = extents[len(p.Extents):]
-		if p.Err != errcode.None || !a.logs.served(id, p, bytes, at, m.Now) {
-			continue
-		}
-		if len(bytes) > 0 && t.Partitions[p.Partition].Leader != a.logs.node.ID {
+		if len(p.Extents) > 0 && !m.leads(p.Topic, p.Partition) {
 			a.reach(mark.FollowerRead)
 		}
-		// Such a response lists the partitions in request order and has no errors.
-		if empty && !failed && q.SessionEpoch == api.FinalSessionEpoch && a.singleNode {
-			a.logs.checkEmptyFetch(m.Core, id, q.Partitions[i].Offset)
-		}
-	}
-}
-
-// checkFetchHints checks the leader hints in a response.
-func (a *Responses) checkFetchHints(m *Conditions, r *api.FetchResponse) {
-	for i := range r.Partitions {
-		p := &r.Partitions[i]
-		if p.Err != errcode.NotLeaderOrFollower && p.Err != errcode.FencedLeaderEpoch {
-			continue
-		}
-		topic := p.Topic
-		if t, ok := m.Image.TopicByID(p.TopicID); topic == "" && ok {
-			topic = t.Name
-		}
-		a.checkHint(m, topic, p.Partition, p.CurrentLeader, p.CurrentEpoch, r.Nodes)
 	}
 }
 
@@ -124,10 +92,8 @@ func (a *Responses) CheckParked(m *Conditions, s *Step) {
 		}
 		now, ok := s.Core.Look(id)
 		end := min(now.HighWatermark, now.Written)
-		if q.Isolation == api.ReadCommitted && a.txns != nil {
-			end = a.txns.lastStableOffset(s.Node, id, end)
-		} else if q.Isolation == api.ReadCommitted && a.Stable != nil {
-			end = a.Stable(id, end)
+		if q.Isolation == api.ReadCommitted {
+			end = min(end, a.Stable(id))
 		}
 		if b, ok := m.Image.Broker(q.ReplicaID); ok && !b.Ours() ||
 			q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {
@@ -138,46 +104,6 @@ func (a *Responses) CheckParked(m *Conditions, s *Step) {
 			a.failStuck("L4", "%s-%d: a fetch at offset %d should have returned the records that are available below "+
 				"offset %d, but is still waiting",
 				now.Topic, p.Partition, p.Offset, end)
-		}
-	}
-}
-
-// sessionPart is a partition in a fetch session.
-type sessionPart struct {
-	session   int32
-	topic     record.UUID
-	name      string
-	partition int32
-}
-
-// sessionOffsets holds the offsets of a partition that were last sent in a fetch session.
-type sessionOffsets struct{ watermark, start record.Offset }
-
-// checkSession verifies that an incremental fetch response includes only partitions that have changed (KIP-227).
-func (a *Responses) checkSession(m *Conditions, q *api.FetchRequest, r *api.FetchResponse) {
-	if r.Err != errcode.None || r.SessionID == 0 || m.Image == nil {
-		return
-	}
-	for i := range q.Forgotten {
-		f := &q.Forgotten[i]
-		delete(a.sessions, sessionPart{q.SessionID, f.TopicID, f.Topic, f.Partition})
-	}
-	for i := range r.Partitions {
-		p := &r.Partitions[i]
-		key, now := sessionPart{r.SessionID, p.TopicID, p.Topic, p.Partition},
-			sessionOffsets{p.HighWatermark, p.LogStart}
-		if r.ByID {
-			key.name = ""
-		}
-		was, known := a.sessions[key]
-		changed := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
-		if q.SessionEpoch > api.InitialSessionEpoch && !changed {
-			a.fail("session", "%s-%d: an incremental fetch response includes the partition although nothing "+
-				"changed (no records, high watermark %d, log start offset %d)",
-				p.Topic, p.Partition, now.watermark, now.start)
-		}
-		if a.sessions[key] = now; p.Err != errcode.None {
-			delete(a.sessions, key)
 		}
 	}
 }

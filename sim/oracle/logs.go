@@ -11,7 +11,6 @@ import (
 	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/clock"
 	"odradek/sim/mark"
 )
 
@@ -41,8 +40,7 @@ type log struct {
 	// These fields describe the current process.
 	hw, start          record.Offset
 	durable            record.Offset // offset that the runtime reported as durable, or recovery as committed
-	laggingSince       clock.Time    // when it began to serve less than was acknowledged, or 0
-	producers          map[record.ProducerID]sequence
+	producers          map[record.ProducerID]producerTail
 	appended           map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
 	generation         stream.Generation                       // the latest generation in a disk operation
 	truncating         bool
@@ -50,10 +48,8 @@ type log struct {
 	truncateGeneration stream.Generation // generation of the last truncation; events of earlier ones are ignored
 
 	// These fields persist across restarts.
-	root                    string                   // root of the log directory that holds it
-	servedCRCs              map[record.Offset]uint32 // CRCs of the batches that were served
-	powerLosses             int                      // number of power losses before they were served
-	everDurable             record.Offset            // highest offset that was reported as durable
+	root                    string        // root of the log directory that holds it
+	everDurable             record.Offset // highest offset that was reported as durable
 	lastBatches             map[record.ProducerID]lastBatch
 	powerLossesAtCheckpoint int // number of power losses before its last checkpoint
 	deleted                 bool
@@ -61,12 +57,10 @@ type log struct {
 	unexpired map[record.ProducerID]record.Offset // last offsets of the producers that the previous process had kept
 }
 
-// sequence is the latest state of a producer.
-type sequence struct {
-	epoch int16
-	next  int32
-	last  record.Offset
-	open  bool // it has an open transaction, so it cannot expire
+// producerTail describes the last batch of a producer.
+type producerTail struct {
+	last record.Offset
+	open bool // it has an open transaction, so it cannot expire
 }
 
 // NewLogs returns the log checker for one node of a cluster with the given number of nodes.
@@ -118,10 +112,9 @@ func (l *Logs) damaged(o *log) bool {
 	return o.part != nil && l.ledger.IsDamaged(l.node.ID, o.topic.Name, o.partition)
 }
 
-// Observe checks one step of the node. newest is the newest metadata, or nil in a single-node cluster.
-func (l *Logs) Observe(s *Step, newest *image.Image) {
+// Observe checks one step of the node.
+func (l *Logs) Observe(s *Step) {
 	l.wall, l.latest = s.Wall, max(l.latest, s.Wall)
-	l.checkSequenceErrors(s)
 	l.observeEvent(s)
 	l.checkHandovers(s)
 	for i := range s.Effects.Disk {
@@ -137,16 +130,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 		case contract.DiskCreate:
 			o.root, o.deleted = l.node.Disk.Root(int(op.Dir)), false
 		case contract.DiskAppend:
-			if op.Copied {
-				o.forgetDeletedProducer(&op.Batch)
-			}
-			img := cmp.Or(s.Effects.Publish, s.Image)
-			copied := op.Copied || img != nil && img.Mirrored(op.Stream.Topic) != nil
-			o.forgetBeforeRejoin(img, op)
-			o.forgetDeletedByMirror(s.Core, img, op)
-			// A follower may still copy a topic that the newest metadata has deleted.
-			l.checkAppended(o, &op.Batch, op.Copied,
-				copied && (isCompacted(newest, op.Stream) || isCompacted(img, op.Stream)))
+			l.trackProducer(o, &op.Batch)
 		case contract.DiskRoll:
 			l.reach(mark.Rolled)
 		case contract.DiskTruncate:
@@ -201,16 +185,12 @@ func (o *log) truncate(op *contract.DiskOp) {
 	o.everDurable, o.durable = min(o.everDurable, op.To), min(o.durable, op.To)
 	o.appended = nil
 	o.producers, o.lastBatches, o.truncating, o.truncateGeneration = nil, nil, true, op.Generation
-	if !o.isDurable() {
-		o.servedCRCs = nil // Without fsync, the new leader may have lost some of what this node served.
-	}
 }
 
 // drop records that a log is deleted. It may later be recreated.
 func (o *log) drop() {
 	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root,
-		powerLosses: o.powerLosses,
-		deleted:     true, generation: o.generation, truncateGeneration: o.generation + 1}
+		deleted: true, generation: o.generation, truncateGeneration: o.generation + 1}
 }
 
 // isDurable reports whether a log belongs to a client topic with fsync, which never loses acknowledged records.
@@ -273,15 +253,6 @@ func (l *Logs) checkTimestamps(log string, b *record.Batch) {
 	if err := it.Err(); err != nil {
 		l.fail("timestamps", "%s: cannot read the records of the batch at offset %d: %v", log, b.BaseOffset, err)
 	}
-}
-
-// isCompacted reports whether a log belongs to a compacted topic.
-func isCompacted(newest *image.Image, id stream.ID) bool {
-	if newest == nil {
-		return false
-	}
-	t, ok := newest.TopicByID(id.Topic)
-	return ok && Compacts(newest, t.Name)
 }
 
 // isRejoining reports whether the truncation of a mirror's rejoin explains a lower high watermark.

@@ -3,12 +3,7 @@ package oracle
 import (
 	"math"
 
-	"odradek/core/api"
-	"odradek/core/contract"
-	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/sim/mark"
 )
 
@@ -21,10 +16,8 @@ type lastBatch struct {
 // isResetMarker reports whether a batch makes its log forget all producers. A mirror appends one at its promotion.
 func isResetMarker(b *record.Batch) bool { return b.Control() && b.ProducerID == math.MaxInt64 }
 
-// checkAppended verifies a producer's batches in a log: sequence numbers are consecutive (oracle P2), none repeats
-// (P1), and the epoch never decreases (P3). mayHaveGaps is true for a batch that is copied from a compacted log, or
-// from the log of another cluster.
-func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) {
+// trackProducer records a producer's batch, for the checks that its state survives (oracle P4).
+func (l *Logs) trackProducer(o *log, b *record.Batch) {
 	if isResetMarker(b) {
 		o.producers, o.lastBatches, o.appended = nil, nil, nil
 	}
@@ -43,68 +36,17 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) 
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
 		return
 	}
-	was, known := o.producers[b.ProducerID]
-	ahead := int64(b.BaseSequence) - int64(was.next) // Sequence numbers wrap around from 2³¹−1 to 0.
-	if ahead > 1<<30 {
-		ahead -= 1 << 31
-	} else if ahead < -1<<30 {
-		ahead += 1 << 31
-	}
-	switch {
-	case !known, b.ProducerEpoch == was.epoch && ahead == 0, b.ProducerEpoch > was.epoch && b.BaseSequence == 0:
-	case l.exempt(l.damaged(o) || o.part != nil && o.part.LedDamaged, mark.ExemptCorruptProducers):
-	case l.exempt(expired, mark.ExemptExpiredProducer):
-	// Expiration depends on the leader's clock.
-	case l.exempt(copied && l.rules.Forgets && !was.open, mark.ExemptExpiredProducer):
-	case b.ProducerEpoch < was.epoch:
-		l.fail("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
-			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
-	case !mayHaveGaps &&
-		(b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
-		l.fail("P2", "%s: sequence gap: producer %d (epoch %d) appended sequence %d, expected %d (epoch %d)", o.name,
-			b.ProducerID, b.ProducerEpoch, b.BaseSequence, was.next, was.epoch)
-	case b.ProducerEpoch == was.epoch && ahead < 0:
-		l.fail("P1", "%s: duplicate batch: producer %d (epoch %d) appended sequence %d again at offset %d",
-			o.name, b.ProducerID, b.ProducerEpoch, b.BaseSequence, b.BaseOffset)
-	}
 	if o.producers == nil {
-		o.producers = map[record.ProducerID]sequence{}
+		o.producers = map[record.ProducerID]producerTail{}
 	}
-	next := record.AddSequence(b.LastSequence(), 1)
-	if next < b.BaseSequence {
+	if record.AddSequence(b.LastSequence(), 1) < b.BaseSequence {
 		l.reach(mark.SequenceWrapped)
 	}
-	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset(),
-		b.Attributes&record.AttrTransactional != 0}
+	o.producers[b.ProducerID] = producerTail{b.LastOffset(), b.Attributes&record.AttrTransactional != 0}
 	if o.lastBatches == nil {
 		o.lastBatches = map[record.ProducerID]lastBatch{}
 	}
 	o.lastBatches[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
-}
-
-// forgetBeforeRejoin drops the state of a producer when it appends its first batch after a mirror's rejoin. The source
-// may have deleted the offsets that the local log holds, and may have had another producer with the same ID there.
-func (o *log) forgetBeforeRejoin(img *image.Image, op *contract.DiskOp) {
-	if img == nil {
-		return
-	}
-	for _, cut := range img.Mirrored(op.Stream.Topic).Partition(op.Stream.Partition).Cuts {
-		if o.producers[op.Batch.ProducerID].last < cut.Offset && cut.Offset <= op.Batch.BaseOffset {
-			delete(o.producers, op.Batch.ProducerID)
-		}
-	}
-}
-
-// forgetDeletedByMirror drops the state of a producer whose last batch a mirror has deleted because its source did. The
-// source may have replaced that batch after an unclean election, and a mirror cannot compare deleted offsets.
-func (o *log) forgetDeletedByMirror(core Core, img *image.Image, op *contract.DiskOp) {
-	if img == nil || img.Mirrored(op.Stream.Topic) == nil {
-		return
-	}
-	was, known := o.producers[op.Batch.ProducerID]
-	if state, ok := core.Look(op.Stream); ok && known && was.last < state.LogStart {
-		delete(o.producers, op.Batch.ProducerID)
-	}
 }
 
 // mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has
@@ -129,55 +71,6 @@ func (l *Logs) noteUnexpired(o *log) {
 func (l *Logs) expiredBeforeRestart(o *log, id record.ProducerID, last record.Offset) bool {
 	at, kept := o.unexpired[id]
 	return l.exempt(l.rules.Forgets && (!kept || at != last), mark.ExemptExpiredProducer)
-}
-
-// checkSequenceErrors checks the converse of oracle P2 on a Produce request that gets an immediate response: a batch
-// with the expected sequence number must not be rejected as out of order. Clients would hide such an error, because
-// they continue with a new producer ID.
-func (l *Logs) checkSequenceErrors(s *Step) {
-	ev := s.Event
-	if ev.Kind != contract.EvRequest || ev.Request.Key != api.Produce {
-		return
-	}
-	for i := range s.Effects.Replies {
-		r := &s.Effects.Replies[i]
-		if r.Produce == nil || r.Conn != ev.Request.Conn || r.Correlation != ev.Request.Correlation {
-			continue
-		}
-		for j := range r.Produce.Partitions {
-			p := &ev.Request.Produce.Partitions[j]
-			o := l.log(stream.ID{Topic: p.TopicID, Partition: p.Partition})
-			if r.Produce.Partitions[j].Err != errcode.OutOfOrderSequenceNumber || o == nil || l.damaged(o) {
-				continue
-			}
-			was, known := o.producers[p.Batch.ProducerID]
-			if known && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence &&
-				!l.exempt(!was.open && l.mayHaveExpired(o, p.Batch.ProducerID), mark.ExemptExpiredProducer) {
-				l.fail("P2", "%s: producer %d (epoch %d) sent the expected sequence %d, but the broker rejected it "+
-					"as out of order", o.name,
-					p.Batch.ProducerID, was.epoch, was.next)
-			}
-		}
-	}
-}
-
-// forgetDeletedProducer drops the state of a producer that the leader may not know because its last batch was deleted.
-// As in Kafka, that happens if the leader's log restarted after that batch. It also happens if a topic without fsync
-// lost the state. The leader then accepts any sequence number, and so do its followers.
-func (o *log) forgetDeletedProducer(b *record.Batch) {
-	was, known := o.producers[b.ProducerID]
-	if !known || o.topic == nil {
-		return
-	}
-	switch {
-	case o.topic.Durable && was.last < o.part.AnewFrom && b.BaseSequence != was.next:
-		// A deleted record may be appended again. docs/concepts/guarantees.md describes this limit of exactly-once
-		// delivery.
-		o.part.LedDamaged = true
-		delete(o.producers, b.ProducerID)
-	case !o.topic.Durable && was.last < o.part.Start:
-		delete(o.producers, b.ProducerID)
-	}
 }
 
 // checkProducersSurvive verifies that every later process knows a producer whose last batch was durable, with that

@@ -120,7 +120,6 @@ type producedRecord struct {
 	partition    int32
 	name         string
 	hash         uint64
-	timestamp    record.UnixMillis
 	acked        bool
 	rejected     bool
 	offset       record.Offset // NoOffset if the client received none
@@ -177,7 +176,7 @@ func (l *Records) Pending(client int, yield func(index int, partition int32)) {
 // RecordProduced records that a client produces a message. id numbers the client's messages from 1.
 func (l *Records) RecordProduced(client int, id uint64, partition int32, m *proto.Message) {
 	t := l.topicOf(client)
-	g := producedRecord{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp,
+	g := producedRecord{partition: partition, name: nameOf(m.Key, m.Value),
 		offset:       record.NoOffset,
 		lossesAtSend: l.powerLosses, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp),
 		epoch: l.cluster.LeaderEpoch(t.Name, partition)}
@@ -294,25 +293,6 @@ func (l *Records) ServedLast(topic int, partition int32, r *proto.Received) {
 
 func (l *Records) seen(t *Topic, r *proto.Received, powerLosses int) readRecord {
 	return readRecord{l.hash(t, r.Key, r.Value, r.Headers, r.Timestamp), nameOf(r.Key, r.Value), powerLosses}
-}
-
-// FirstSince returns the lowest acknowledged offset under below whose record has a timestamp of at least since, or
-// NoOffset if none is known.
-func (l *Records) FirstSince(topic int, partition int32, since record.UnixMillis, below record.Offset) record.Offset {
-	first := record.NoOffset
-	for client := range l.produced {
-		if l.clients[client].Topic != topic || l.rules.Topics[topic].AppendTime {
-			continue
-		}
-		for i := range l.produced[client] {
-			g := &l.produced[client][i]
-			if g.partition == partition && g.offset >= 0 && g.offset < below && g.timestamp >= since &&
-				(first < 0 || g.offset < first) {
-				first = g.offset
-			}
-		}
-	}
-	return first
 }
 
 // NameOf returns the unique name of a record.

@@ -23,8 +23,7 @@ type Recovery struct {
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: the logs are independent
 		l.noteUnexpired(o)
-		o.hw, o.start, o.durable, o.laggingSince, o.producers, o.truncating, o.truncateGeneration = 0, 0, 0, 0, nil,
-			false, 0
+		o.hw, o.start, o.durable, o.producers, o.truncating, o.truncateGeneration = 0, 0, 0, nil, false, 0
 		o.appended = nil
 		o.generation = 0
 	}
@@ -42,7 +41,6 @@ func (l *Logs) Recovered(r *Recovery) {
 	l.setTopic(o, opened.Topic)
 	o.durable = max(opened.HighWatermark, opened.Durable)
 	o.start = opened.LogStart
-	l.forgetServed(o)
 	if opened.Cut > 0 {
 		l.reach(mark.TornTail)
 	}
@@ -57,11 +55,10 @@ func (l *Logs) Recovered(r *Recovery) {
 			delete(o.lastBatches, producer)
 		}
 	}
-	o.producers, o.appended = map[record.ProducerID]sequence{}, nil
+	o.producers, o.appended = map[record.ProducerID]producerTail{}, nil
 	for j := range opened.Producers {
 		if e := &opened.Producers[j]; e.Count > 0 {
-			last := &e.Batches[e.Count-1]
-			o.producers[e.ID] = sequence{e.Epoch, record.AddSequence(last.LastSequence, 1), last.LastOffset, e.Open}
+			o.producers[e.ID] = producerTail{e.Last().Offset, e.Open}
 		}
 	}
 	if !l.damaged(o) {
@@ -85,15 +82,6 @@ func (l *Logs) CheckFound(opened []contract.Event) {
 		l.fail("S5", "%s: the partition directory is missing after a restart, although it held durable records",
 			missing)
 	}
-}
-
-// forgetServed forgets the served batches of a topic without fsync after a power loss, because their offsets may now
-// hold other data.
-func (l *Logs) forgetServed(o *log) {
-	if o.powerLosses != l.powerLosses && !o.isDurable() {
-		o.servedCRCs = nil
-	}
-	o.powerLosses = l.powerLosses
 }
 
 // verifyRecoveredLog reads a log from its start and checks the results of recovery: the epoch of every batch (oracle

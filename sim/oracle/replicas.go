@@ -548,23 +548,3 @@ func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 			p.name, node, end-1, p.end())
 	}
 }
-
-// checkLatestOffset verifies that the latest offset that a leader returns is not below what was committed in earlier
-// epochs. A new leader's high watermark may be lower at first, in which case it must return OFFSET_NOT_AVAILABLE.
-func (r *Replicas) checkLatestOffset(node string, id stream.ID, returned record.Offset, epoch record.Epoch) {
-	p := r.part(id)
-	if p == nil || !p.topic.Durable {
-		return
-	}
-	for k := len(p.committed) - 1; k >= 0; k-- {
-		if p.committedIn[k] >= epoch {
-			continue
-		}
-		if returned < p.committed[k].Next {
-			r.fail("watermark",
-				"partition %s: node %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
-					"leader had committed up to %d", p.name, node, epoch, returned, p.committed[k].Next)
-		}
-		return
-	}
-}

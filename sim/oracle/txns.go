@@ -145,30 +145,6 @@ func (l *Txns) commit(s *Step, p *txnLog) {
 	}
 }
 
-// lastStableOffset computes the last stable offset of a node's log with a naive scan. It is the first record of the
-// earliest transaction without a marker below end.
-func (l *Txns) lastStableOffset(node record.NodeID, id stream.ID, end record.Offset) record.Offset {
-	i := slices.IndexFunc(l.logs, func(p *txnLog) bool { return p.id == id })
-	if i < 0 {
-		return end
-	}
-	open := map[record.ProducerID]record.Offset{}
-	for _, b := range l.logs[i].batches[node] {
-		if b.NextOffset() > end {
-			break
-		}
-		if _, ends := b.Marker(); ends {
-			delete(open, b.ProducerID)
-		} else if _, known := open[b.ProducerID]; b.Attributes&record.AttrTransactional != 0 && !known {
-			open[b.ProducerID] = b.BaseOffset
-		}
-	}
-	for _, first := range open { // any order: a minimum
-		end = min(end, first)
-	}
-	return end
-}
-
 // End returns the committed end offset of a partition, regardless of which nodes know it.
 func (l *Txns) End(of proto.TopicPartition) record.Offset {
 	for _, p := range l.logs {

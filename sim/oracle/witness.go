@@ -235,3 +235,11 @@ func sortedKeysBy[K comparable, V any](m map[K]V, compare func(a, b K) int) (key
 	slices.SortFunc(keys, compare)
 	return keys
 }
+
+// sequence is the latest state of a producer.
+type sequence struct {
+	epoch int16
+	next  int32
+	last  record.Offset
+	open  bool // it has an open transaction, so it cannot expire
+}

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -123,13 +122,6 @@ func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
 				fmt.Sprintf("%s returned the unexpected error %v", kmsg.NameForKey(resp.Key()), code))
 		}
 	}
-}
-
-// unregisters reports whether an operator may unregister running brokers. They lead no partitions until they register
-// again.
-func (w *Driver) unregisters() bool {
-	return w.Opt.Moves.Every > 0 ||
-		slices.ContainsFunc(w.Opt.Clients, func(c scenario.ClientOptions) bool { return c.Elects > 0 })
 }
 
 func (o *operator) Lost() { o.busy = false }

@@ -175,7 +175,8 @@ func (r *reading) moved(m *proto.Moved) {
 	r.c.W.Past.sought(r.c, int32(i), m.To)
 }
 
-// found checks where a partition was found to begin.
+// found checks the position that the consumer has computed for a seek relative to the end. The reference model checks
+// the offsets that brokers return.
 func (r *reading) found(i int, at record.Offset) {
 	w, s := r.c.W, r.parts[i].sought
 	part := w.Ledger.Part(r.c.opt.Topic, int32(i))
@@ -184,25 +185,11 @@ func (r *reading) found(i int, at record.Offset) {
 		return // the log may since have come to begin or to end elsewhere
 	}
 	least, most := record.Offset(0), end
-	switch s.kind {
-	case soughtEarliest:
-		most = start
-	case soughtLatest:
-		least, most = max(0, s.floor-s.offset), max(end-s.offset, start)
-	case soughtTime:
-		if first := w.Records.FirstSince(r.c.opt.Topic, int32(i), s.time, s.floor); first != record.NoOffset {
-			most = max(first, start)
-		}
+	if s.kind == soughtLatest {
+		least = max(0, s.floor-s.offset)
 	}
-	// The log start offset of the seek may not have survived a power loss. A black box run does not know it.
-	deleted := at <= part.Start || s.kind == soughtTime && part.Start > 0 && most <= part.Start
-	if at > most && w.Exempt(deleted || w.Cfg.BlackBox && w.Opt.Deletes, mark.ExemptDeletedTarget) {
-		most = end
-	}
-	// A wrong read, once: the lookup checks no CRC of what it passes.
-	if s.kind == soughtTime && at > most && part.Doubts > 0 {
-		part.Doubts--
-		return
+	if s.kind == soughtLatest && !w.Opt.Deletes {
+		most = max(end-s.offset, start)
 	}
 	if at < least || at > most {
 		r.fail("position", i, "the consumer's seek %+v resolved to offset %d, expected an offset between %d and %d",
@@ -257,7 +244,7 @@ func (r *reading) passOver(i int, received []proto.Received, err error) bool {
 	return true
 }
 
-// hears looks at the answer to a Fetch before the machine does: on one connection the high watermark and the log start never go back.
+// hears looks at the answer to a Fetch before the machine does.
 func (r *reading) hears(resp *kmsg.FetchResponse) {
 	waits := r.k.Ready()
 	r.each(resp, func(i int, told *kmsg.FetchResponseTopicPartition) {
@@ -268,26 +255,12 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 		if !waits && !p.paused {
 			p.since, p.call = r.c.powers, max(r.heardAt, r.c.since)
 		}
-		hw, start := record.Offset(told.HighWatermark), record.Offset(told.LogStartOffset)
-		if hw < p.mark && r.c.W.Alone() {
-			r.fail("watermark", i,
-				"the high watermark that the consumer received must never decrease, but went from %d to %d", p.mark, hw)
-		}
-		// Another replica may not have deleted as much yet, and a crash can undo what retention has deleted.
-		if start >= 0 && start < p.start && !r.c.W.Exempt(!r.oneLeader(i) || r.c.W.Opt.Moves.Racks > 0 ||
-			p.startLives != r.c.W.Lives(), mark.ExemptLogStartBack) {
-			r.fail("log start", i,
-				"the log start offset that the consumer received must never decrease, but went from %d to %d",
-				p.start, start)
-		}
-		if p.mark, p.told = hw, max(hw, p.told); start >= 0 {
-			p.start, p.startLives = start, r.heardLives
-		}
+		p.told = max(p.told, record.Offset(told.HighWatermark))
 		if len(told.RecordBatches) > 0 {
 			p.fetched = r.c.powers
 		}
 	})
-	r.heardAt, r.heardLives = r.c.W.Past.event(), r.c.W.Lives()
+	r.heardAt = r.c.W.Past.event()
 }
 
 // newsMax is how long a partition may go without news of what was acknowledged while others of its session have some: longer than a node that has just started needs
@@ -348,7 +321,6 @@ func (r *reading) each(resp *kmsg.FetchResponse, do func(i int, told *kmsg.Fetch
 // lost forgets what answers of a connection said.
 func (r *reading) lost() {
 	for i := range r.parts {
-		p := &r.parts[i]
-		p.mark, p.behind = 0, 0
+		r.parts[i].behind = 0
 	}
 }

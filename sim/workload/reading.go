@@ -6,11 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
-	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
@@ -20,19 +18,18 @@ import (
 // partition from its log start up to what its latest offset was. What they are given position.go
 // judges.
 type reading struct {
-	c          *Client
-	k          *proto.Consumer
-	rng        prng.Source
-	reset      proto.Reset
-	parts      []cursor // empty: nothing is assigned yet
-	next       Time     // of the application's own doings
-	busy       Time     // until then it takes nothing
-	asks       bool     // a latest offset is asked for
-	final      bool
-	heardAt    int64  // the event in which the last answer came
-	heardLives uint32 // World.Lives at that time
-	read       read   // what is being taken
-	edit       *scenario.ClientEdit
+	c       *Client
+	k       *proto.Consumer
+	rng     prng.Source
+	reset   proto.Reset
+	parts   []cursor // empty: nothing is assigned yet
+	next    Time     // of the application's own doings
+	busy    Time     // until then it takes nothing
+	asks    bool     // a latest offset is asked for
+	final   bool
+	heardAt int64 // the event in which the last answer came
+	read    read  // what is being taken
+	edit    *scenario.ClientEdit
 }
 
 // cursor is one partition as its reader must find it.
@@ -49,11 +46,8 @@ type cursor struct {
 	told    record.Offset // highest high watermark
 	behind  Time          // since when that is below what was acknowledged; 0: it is not
 
-	startLives uint32        // World.Lives before the request that returned start
-	mark       record.Offset // high watermark on the present connection
-	start      record.Offset // log start, too
-	latest     record.Offset // by ListOffsets
-	end        record.Offset // final: where to stop; NoOffset: not known yet
+	latest record.Offset // by ListOffsets
+	end    record.Offset // final: where to stop; NoOffset: not known yet
 }
 
 // sought is what an application sought.
@@ -279,25 +273,7 @@ const latest = -1
 func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.ListOffsetsResponseTopicPartition) {
 	w, p := r.c.W, &r.parts[i]
 	at := record.Offset(told.Offset)
-	switch code := errcode.Code(told.ErrorCode); {
-	case code == errcode.OffsetNotAvailable, code == errcode.LeaderNotAvailable,
-		// Of a replica whose disk is new, while nobody leads that it could be copied from.
-		code == errcode.KafkaStorageError &&
-			w.Exempt(w.StorageFailedSince(r.c.topic.Name, int32(i), call), mark.ExemptStorageError),
-		code == errcode.KafkaStorageError &&
-			w.Exempt(w.OutdatedSince(r.c.topic.Name, int32(i), call), mark.ExemptOutdatedReplica),
-		// Of a partition that a full disk has no space to create: it has no records yet.
-		code == errcode.KafkaStorageError &&
-			w.Exempt(w.Findings().WasFull() && max(floor, p.latest) <= 0, mark.ExemptUncreatedPartition):
-		return
-	// it is asked again
-	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition ||
-		code == errcode.FencedLeaderEpoch || code == errcode.UnknownLeaderEpoch) && (!w.Alone() || w.unregisters()):
-		return
-	case code != errcode.None:
-		w.Fail(cluster.Correctness, "watermark",
-			fmt.Sprintf("%s-%d: ListOffsets for the latest offset returned the unexpected error %v",
-				r.c.topic.Name, i, code))
+	if told.ErrorCode != 0 { // the reference model checks the cause
 		return
 	}
 	if least := max(floor, p.latest); r.c.topic.Durable() && at < least && w.Alone() {

@@ -1,8 +1,6 @@
 package local
 
 import (
-	"cmp"
-
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -29,13 +27,13 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 		var bytes, withRecords int64
 		for j := range reply.Fetch.Partitions {
 			p := &reply.Fetch.Partitions[j]
-			if p.TopicID == stream.MetadataTopic {
+			if p.TopicID == stream.MetadataTopic && p.Err != errcode.UnknownTopicID { // a broker listener returns that
 				c.checkQuorumEpoch(s, req.Partitions[0].CurrentEpoch, p)
 			}
 			if p.Err != errcode.None || p.TopicID == stream.MetadataTopic {
 				continue
 			}
-			if why := invalidResult(s, req, p); why != "" {
+			if why := invalidResult(req, p); why != "" {
 				c.fail("fields", "the Fetch response for %s-%d (topic ID %v) is %+v: %s", p.Topic, p.Partition,
 					p.TopicID, *p, why)
 			}
@@ -59,37 +57,17 @@ func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.Fe
 }
 
 // invalidResult returns the rule that a successful result violates, or "".
-func invalidResult(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) string {
+func invalidResult(req *api.FetchRequest, p *api.FetchResult) string {
 	switch {
 	case len(p.Extents) > 0 && (p.Redirects || p.Diverges):
 		return "a redirect or a diverging epoch excludes records"
+	case p.Redirects && req.ReplicaID >= 0:
+		return "only a consumer is redirected"
 	case p.Redirects:
-		return invalidRedirect(s, req, p)
 	case p.LastStable < 0 || p.LogStart < 0 || p.LastStable > p.HighWatermark:
 		return "the offsets must be set, and the last stable offset must not exceed the high watermark"
 	case len(p.Aborted) > 0 && req.Isolation != api.ReadCommitted:
 		return "only a read_committed consumer gets aborted transactions"
-	}
-	return ""
-}
-
-// invalidRedirect returns the rule that a preferred read replica violates, or "". A leader must redirect a consumer to
-// a replica in the consumer's rack, and a follower redirects it back to the leader.
-func invalidRedirect(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) string {
-	if req.Rack == "" || req.ReplicaID >= 0 || p.Preferred == s.Node || p.Preferred < 0 {
-		return "only a consumer with a rack is redirected, and to another broker"
-	}
-	img := cmp.Or(s.Effects.Publish, s.Image)
-	id := stream.ID{Topic: p.TopicID, Partition: p.Partition}
-	if t, ok := img.Topic(p.Topic); ok && !req.ByID {
-		id.Topic = t.ID
-	}
-	b, registered := img.Broker(p.Preferred)
-	state, _ := s.Core.Look(id)
-	// A request changes no leader, so the node had the same role when it built the response.
-	asked := s.Event.Kind == contract.EvRequest && s.Event.Request.Fetch == req && s.Effects.Publish == nil
-	if asked && state.Leading && registered && (b.Rack == nil || *b.Rack != req.Rack) {
-		return "the preferred replica is not in the consumer's rack " + req.Rack
 	}
 	return ""
 }

@@ -84,14 +84,6 @@ func (c *Cluster) sourceIn(state *mirror.Topic, l *Log) *Log {
 	return c.other.byID[stream.ID{Topic: state.SourceID, Partition: l.ID.Partition}]
 }
 
-// Stable returns a lower bound of the last stable offset of a leader whose high watermark is end.
-func (c *Cluster) Stable(id stream.ID, end record.Offset) record.Offset {
-	if c.byID[id] != nil {
-		return 0 // The workload reads each copy with read_committed, and compares it with the model.
-	}
-	return end
-}
-
 // Observe checks one step of a node. now is the true time, without clock skew.
 func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 	img := s.Image

@@ -1,7 +1,4 @@
 package model
 
 const logsNotModelled = `
-	Produce Fetch ListOffsets DeleteRecords OffsetForLeaderEpoch DescribeProducers DescribeLogDirs AlterReplicaLogDirs
-
-	InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit DescribeTransactions
-	ListTransactions`
+	TxnOffsetCommit`

@@ -77,15 +77,6 @@ func (c *Checker) exempt(applies bool, exemption mark.Mark) bool {
 	return applies
 }
 
-// Stable returns a lower bound of the last stable offset of a leader whose high watermark is end. Only the checked
-// topics have transactions.
-func (c *Checker) Stable(id stream.ID, end record.Offset) record.Offset {
-	if l := c.byID[id]; l != nil {
-		return l.stableBelow(end)
-	}
-	return end
-}
-
 // Logs returns the logs of a topic as it exists now.
 func (c *Checker) Logs(topic string) (list []*Log) {
 	t, ok := c.Image.Topic(topic)

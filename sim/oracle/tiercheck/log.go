@@ -186,14 +186,3 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 	}
 	return list
 }
-
-// stableBelow returns a lower bound for the last stable offset of a leader whose high watermark is end.
-func (l *Log) stableBelow(end record.Offset) record.Offset {
-	end = min(end, l.End, l.intactBelow)
-	for _, b := range l.batches[:l.indexOf(end)] {
-		if !b.Control() && (b.outcome == open || b.endedAt >= end || b.markerLost) {
-			return b.BaseOffset
-		}
-	}
-	return end
-}

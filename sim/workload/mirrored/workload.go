@@ -76,7 +76,6 @@ func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
 }
 
 func (x *side) Prepare() {
-	x.w.Stable = x.model.Stable
 	x.w.OnStep = func(n *cluster.Node, _ *contract.Effects) {
 		x.model.Observe(cluster.LastStep(n), nodeCore{n}, x.wall())
 		x.runMachines(n)

@@ -72,7 +72,6 @@ func (r *run) Prepare() {
 		r.points.CheckOverwrite(r.store.Objects, key, data)
 		r.copies.CheckOverwrite(node, key, data)
 	}
-	w.Stable = r.check.Stable
 	w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
 		before := r.check.Image
 		if r.check.Observe(cluster.LastStep(n), nodeCore{n}); r.check.Image != before {
