@@ -132,17 +132,13 @@ func (w ProducerWindows) getOrCreate(id record.ProducerID, epoch int16) *produce
 	return e
 }
 
-// Enter applies a batch to its producer's state. It ignores a batch with an older epoch: that producer was fenced, so
-// no leader can have accepted the batch.
+// Enter applies a batch to its producer's state, as a running broker does. The batch may have an older epoch, which a
+// leader accepts after the producer's state has expired.
 func (w ProducerWindows) Enter(b *record.Batch) producer.TxnChange {
 	if b.Resets() {
 		clear(w)
 	}
-	e := w.getOrCreate(b.ProducerID, b.ProducerEpoch)
-	if b.ProducerEpoch < e.Epoch {
-		return producer.TxnChange{}
-	}
-	return e.Enter(b)
+	return w.getOrCreate(b.ProducerID, b.ProducerEpoch).Enter(b)
 }
 
 func (w ProducerWindows) Entries() []producer.Entry {
