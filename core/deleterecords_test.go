@@ -27,9 +27,13 @@ func TestWaitingDeleteRecordsReportsAnOfflineReplica(t *testing.T) {
 	c.leader.OnDeleteRecords(&contract.Request{Conn: 5, Key: api.DeleteRecords, Body: &kmsg.DeleteRecordsRequest{
 		TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "a",
 			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}}}}}})
-	for _, s := range c.Effects.Stores {
-		c.Step(c.Now, &contract.Event{Kind: contract.EvStored, Slot: s.Slot, Version: s.Version}, c.Effects)
+	fx := c.Effects
+	c.work()
+	for i := 0; i < len(fx.Stores); i++ {
+		c.Step(c.Now, &contract.Event{Kind: contract.EvStored, Slot: fx.Stores[i].Slot, Version: fx.Stores[i].Version},
+			fx)
 	}
+	c.Effects = fx
 	if rep.Start != 1 || len(c.Effects.Replies) > 0 {
 		t.Fatalf("the log starts at %d and there are %d responses, expected a wait for the follower", rep.Start,
 			len(c.Effects.Replies))
