@@ -120,7 +120,7 @@ func (m *logModel) respond(c *serverConn, frame []byte) {
 	if i < 0 {
 		return
 	}
-	if err := h.requests[i].Check(frame); err != nil {
+	if err := h.requests[i].Check(frame, h.p.did.Event == &timeout); err != nil {
 		c.n.W.Fail(Correctness, "model", c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
 	}
 	h.requests = slices.Delete(h.requests, i, i+1)
@@ -133,6 +133,9 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 		Start:    int64(s.LogStart), LocalStart: int64(max(s.LocalStart, s.LogStart)),
 		HighWatermark: int64(s.HighWatermark),
 		Written:       int64(s.Written), End: int64(s.LogEnd), Bytes: s.Bytes}
+	if d := h.p.Where[id]; d != nil && d.Lost && !r.Changing { // the core has taken the directory offline
+		r.Offline = true
+	}
 	if p := h.n.W.Ledger.OraclePartition(s.Topic, id.Partition); p != nil {
 		r.Corrupt = r.Corrupt || p.Doubts > 0 || h.n.isCorrupted(s.Topic, id.Partition)
 	}

@@ -98,7 +98,7 @@ func (p *logProber) Answered(req kmsg.Request, resp kmsg.Response) {
 	case *kmsg.InitProducerIDResponse:
 		if id := req.(*kmsg.InitProducerIDRequest).TransactionalID; r.ErrorCode == 0 && id == nil {
 			p.producer[0] = probedProducer{id: r.ProducerID, epoch: 1}
-		} else if r.ErrorCode == 0 {
+		} else if r.ErrorCode == 0 && *id == p.id {
 			p.producer[1] = probedProducer{id: r.ProducerID, epoch: r.ProducerEpoch}
 		}
 	case *kmsg.EndTxnResponse:
@@ -326,6 +326,9 @@ func (p *logProber) txnRequest() kmsg.Request {
 		return p.create(config.TransactionsTopic, "cleanup.policy=compact")
 	case kind == 0 || p.producer[0].id < 0 && p.flag():
 		return &kmsg.InitProducerIDRequest{ProducerID: near(p, int64(-1)), ProducerEpoch: -1}
+	case kind == 1 && p.flag(): // this ID never has a transaction, which could outlast the run
+		return &kmsg.InitProducerIDRequest{TransactionalID: kmsg.StringPtr("pother"), ProducerID: -1, ProducerEpoch: -1,
+			TransactionTimeoutMillis: near(p, p.line.Ch.Node.Cfg.Transactions.MaxTimeoutMs)}
 	case kind < 3 || p.producer[1].id < 0 && p.flag():
 		if p.flag() {
 			q.id, q.epoch = -1, -1
@@ -353,7 +356,8 @@ func (p *logProber) txnRequest() kmsg.Request {
 		return &kmsg.WriteTxnMarkersRequest{Markers: []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: max(q.id, 0),
 			ProducerEpoch: max(near(p, q.epoch), 0), CoordinatorEpoch: int32(-rng.IntN(2)),
 			TransactionVersion: int8(rng.IntN(3)),
-			Topics:             []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: at.Name, Partitions: []int32{at.index}}}}}}
+			Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: at.Name,
+				Partitions: []int32{at.index}}}}}}
 	case kind == 11:
 		return &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id, "pother"}[:1+rng.IntN(2)]}
 	}

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkFetches checks the fields of each Fetch response other than the records, by comparing them with the request and
-// the log.
+// checkFetches checks the fields of each Fetch response to a follower, other than the records. The reference model
+// checks the responses to consumers.
 func (c *Checker) checkFetches(s *oracle.Step) {
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil:
@@ -30,7 +30,7 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 			if p.TopicID == stream.MetadataTopic && p.Err != errcode.UnknownTopicID { // a broker listener returns that
 				c.checkQuorumEpoch(s, req.Partitions[0].CurrentEpoch, p)
 			}
-			if p.Err != errcode.None || p.TopicID == stream.MetadataTopic {
+			if p.Err != errcode.None || p.TopicID == stream.MetadataTopic || req.ReplicaID < 0 {
 				continue
 			}
 			if why := invalidResult(req, p); why != "" {
@@ -59,11 +59,10 @@ func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.Fe
 // invalidResult returns the rule that a successful result violates, or "".
 func invalidResult(req *api.FetchRequest, p *api.FetchResult) string {
 	switch {
-	case len(p.Extents) > 0 && (p.Redirects || p.Diverges):
-		return "a redirect or a diverging epoch excludes records"
-	case p.Redirects && req.ReplicaID >= 0:
-		return "only a consumer is redirected"
 	case p.Redirects:
+		return "only a consumer is redirected"
+	case len(p.Extents) > 0 && p.Diverges:
+		return "a diverging epoch excludes records"
 	case p.LastStable < 0 || p.LogStart < 0 || p.LastStable > p.HighWatermark:
 		return "the offsets must be set, and the last stable offset must not exceed the high watermark"
 	case len(p.Aborted) > 0 && req.Isolation != api.ReadCommitted:

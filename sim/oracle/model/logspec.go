@@ -85,7 +85,8 @@ type LogExchange struct {
 	appends int // index in LogState.appends of the first batch that the request can have caused
 
 	expected kmsg.Response
-	early    bool     // the response should have waited
+	byTimer  bool     // a timer has caused the response
+	untimely string   // why the response came at the wrong time
 	notes    []string // explain why a view does not fit
 }
 
@@ -137,11 +138,6 @@ func (b *Broker) LogRequest(client Client, frame []byte, conn uint64) *LogExchan
 	l := &LogExchange{exchange: x, logs: &b.Logs, conn: conn, images: []*image.Image{b.latest.image},
 		from: b.Logs.host.Clock(), appends: len(b.Logs.appends)}
 	x.began = l
-	for _, img := range b.Logs.unpublished {
-		if img.Offset() > b.latest.image.Offset() {
-			l.images = append(l.images, img)
-		}
-	}
 	if req, ok := x.request.(*kmsg.FetchRequest); ok {
 		b.Logs.beginFetch(req)
 	}
@@ -167,12 +163,14 @@ func (x *LogExchange) Sample() {
 	}
 }
 
-// Check compares a response frame, with its size field, with the model.
-func (x *LogExchange) Check(frame []byte) error {
+// Check compares a response frame, with its size field, with the model. byTimer is set if a timer has caused the
+// response.
+func (x *LogExchange) Check(frame []byte, byTimer bool) error {
+	x.byTimer = byTimer
 	x.Sample()
 	err := x.exchange.Check(frame)
-	if err == nil && x.early {
-		err = fmt.Errorf("an empty response came before its maximum wait; the request was %s", format(x.request()))
+	if err == nil && x.untimely != "" {
+		err = fmt.Errorf("%s; the request was %s", x.untimely, format(x.request()))
 	}
 	if err != nil {
 		return fmt.Errorf("%w; after %d ms, with %d metadata images and the conditions %05b; %s", err, x.elapsedMs(),
@@ -217,6 +215,12 @@ func (x *LogExchange) eachPartition(visit func(partitionName)) {
 				visit(partitionName{t.Topic, t.TopicID, p.Partition})
 			}
 		}
+	case *kmsg.ListOffsetsRequest:
+		for _, t := range req.Topics {
+			for _, p := range t.Partitions {
+				visit(partitionName{topic: t.Topic, partition: p.Partition})
+			}
+		}
 	case *kmsg.FetchRequest:
 		parts, _ := x.logs.fetched(req)
 		for _, p := range parts {
@@ -224,7 +228,7 @@ func (x *LogExchange) eachPartition(visit func(partitionName)) {
 		}
 	default:
 		key := kmsg.Key(req.Key())
-		ofCoordinator := !slices.Contains([]kmsg.Key{kmsg.ListOffsets, kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch,
+		ofCoordinator := !slices.Contains([]kmsg.Key{kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch,
 			kmsg.DescribeProducers, kmsg.WriteTxnMarkers, kmsg.DescribeLogDirs, kmsg.AlterReplicaLogDirs}, key)
 		for t := range x.logs.image.Topics() { // these requests are rare, so a superset is cheap
 			for i := 0; i < len(t.Partitions) && (!ofCoordinator || t.Name == txnStateTopic); i++ {

@@ -93,7 +93,7 @@ func (x *LogExchange) session(req *kmsg.FetchRequest, got *kmsg.FetchResponse, p
 	}
 	// With an authorizer, a session belongs to one connection and one set of ACLs.
 	c.may(x.broker.Authorizer && (s == nil || s.closed || s.conn != x.conn || denied ||
-		!s.image.SameACLs(x.images[0]) || x.exchange.arrival.image != s.image), errcode.InvalidFetchSessionEpoch)
+		!s.image.SameACLs(x.images[0])), errcode.InvalidFetchSessionEpoch)
 	if !c.must(s == nil, errcode.FetchSessionIDNotFound) {
 		c.may(s.closed || full, errcode.FetchSessionIDNotFound)
 		c.must(s.epoch != req.SessionEpoch, errcode.InvalidFetchSessionEpoch)
@@ -153,7 +153,11 @@ func (x *LogExchange) fetch() kmsg.Response {
 		}
 	}
 	if silent && total == 0 && req.MinBytes > 0 && x.elapsedMs() < int64(req.MaxWaitMillis)-1 && x.isIdle(parts) {
-		x.early = true
+		x.untimely = "an empty response came before the maximum wait had passed"
+	}
+	if x.byTimer && total >= max(int(req.MinBytes), 1) && x.elapsedMs() >= int64(max(req.MaxWaitMillis, 1)) &&
+		len(x.images) == 1 && !x.disturbed() {
+		x.untimely = "the response had enough records, but came only when the maximum wait had passed"
 	}
 	delete(x.logs.sessions, req.SessionID)
 	if resp.SessionID != 0 {

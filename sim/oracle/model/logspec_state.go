@@ -95,10 +95,9 @@ type LogState struct {
 	cluster *LogCluster
 	codec   record.Codec
 
-	image       *image.Image   // the metadata that the core uses
-	unpublished []*image.Image // the images that it has used since it last published one
-	latestWall  int64          // the highest value of the wall clock
-	expiryMs    int64          // the lowest value of producer.id.expiration.ms
+	image      *image.Image // the metadata that the core uses
+	latestWall int64        // the highest value of the wall clock
+	expiryMs   int64        // the lowest value of producer.id.expiration.ms
 
 	logs     map[stream.ID]*replicaLog
 	appends  []appendedBatch
@@ -147,11 +146,8 @@ func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState
 func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Image, wall int64) (bool, error) {
 	changed := img != nil && img != l.image
 	if l.latestWall = max(l.latestWall, wall); changed {
-		l.image, l.unpublished = img, append(l.unpublished, img)
+		l.image = img
 		l.expiryMs = min(l.expiryMs, l.host.Settings(img).ProducerExpiryMs)
-	}
-	if fx.Publish != nil && fx.Publish == img {
-		l.unpublished = nil
 	}
 	switch log := l.logs[ev.Stream]; {
 	case ev.Kind == contract.EvOpened:

@@ -473,12 +473,14 @@ func (x *LogExchange) describeTransactions() kmsg.Response {
 				for _, s := range r.txnHistory(id) {
 					if want = (result{TransactionalID: id, ErrorCode: int16(errcode.TxnIDNotFound)}); s.value != nil {
 						v := s.value
-						want = result{TransactionalID: id, State: txnStateNames[v.State], TimeoutMillis: v.TimeoutMillis,
+						want = result{TransactionalID: id, State: txnStateNames[v.State],
+							TimeoutMillis:  v.TimeoutMillis,
 							StartTimestamp: v.StartTimestamp, ProducerID: v.ProducerID, ProducerEpoch: v.ProducerEpoch}
 						for _, t := range v.Topics {
 							if x.may(describe, onTopic, t.Topic) {
-								want.Topics = append(want.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{
-									Topic: t.Topic, Partitions: t.Partitions})
+								want.Topics = append(want.Topics,
+									kmsg.DescribeTransactionsResponseTransactionStateTopic{
+										Topic: t.Topic, Partitions: t.Partitions})
 							}
 						}
 					}
