@@ -119,7 +119,7 @@ func TestOraclesAreListed(t *testing.T) {
 	if err := printOracles(&out); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"L4 ", "R12 ", "durable ", "log start ", "lost-write "} {
+	for _, want := range []string{"L4 ", "R12 ", "durable ", "passed over ", "lost-write "} {
 		if !strings.Contains("\n"+out.String(), "\n"+want) {
 			t.Errorf("no %q in:\n%s", want, out.String())
 		}

@@ -266,6 +266,7 @@ func (x *LogExchange) views(name partitionName, try func(*replicaView) bool) boo
 			own = []replicaSample{{id: stream.ID{Partition: name.partition}}}
 		}
 		for _, r.replicaSample = range slices.Backward(own) {
+			r.suspect = slices.ContainsFunc(r.samples, func(s replicaSample) bool { return s.suspect })
 			if try(&r) {
 				return true
 			}

@@ -191,7 +191,9 @@ func (x *LogExchange) disturbed() bool {
 func (p *fetchedPartition) update(r *fetchResult) bool {
 	news := r.ErrorCode != 0 || len(r.RecordBatches) > 0 || r.HighWatermark != p.watermark ||
 		r.LogStartOffset != p.start || r.PreferredReadReplica >= 0 || r.DivergingEpoch.Epoch >= 0
-	p.watermark, p.start = r.HighWatermark, r.LogStartOffset
+	if p.watermark, p.start = r.HighWatermark, r.LogStartOffset; r.ErrorCode != 0 {
+		p.watermark = -1
+	}
 	return news
 }
 

@@ -184,7 +184,8 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 		}
 		c.must(lagging && want.Offset < 0, unavailable)
 	}
-	if r.suspect && got.Offset == want.Offset {
+	// A follower may have led an epoch without records.
+	if got.Offset == want.Offset && (r.suspect || !r.leads() && want.Offset == r.End && at != latestTime) {
 		want.LeaderEpoch = got.LeaderEpoch
 	}
 }

@@ -228,11 +228,16 @@ func (r *replicaView) writeMarker(c *errorCauses, m *kmsg.WriteTxnMarkersRequest
 	c.may(r.elapsedMs() >= 1000, errcode.RequestTimedOut)
 	c.may(r.topic.Name == coordinatorTopics[0], errcode.NotLeaderOrFollower) // the group coordinator may be loading
 	accepted := r.image.Mirrored(r.topic.ID).ReadOnly()                      // a mirror ignores local transactions
-	a := r.appended(func(b *record.Batch) bool {
+	is := func(b *record.Batch) bool {
 		marker, ok := b.Marker()
 		return ok && int64(b.ProducerID) == m.ProducerID && b.ProducerEpoch == m.ProducerEpoch &&
 			marker == record.Marker{Commit: m.Committed, CoordinatorEpoch: m.CoordinatorEpoch}
-	})
+	}
+	a := r.appended(is)
+	if i := slices.IndexFunc(r.batches, is); a != nil && i >= 0 &&
+		!slices.ContainsFunc(r.spans, func(s txnSpan) bool { return s.marker == int64(a.BaseOffset) }) {
+		a = r.batches[i] // a repeated marker that ends no transaction waits only for the original
+	}
 	for _, p := range r.producerStates(m.ProducerID) {
 		fenced, stale := m.CoordinatorEpoch < p.coordinator, p.known && m.ProducerEpoch < p.epoch
 		retry := m.TransactionVersion >= 2 && p.known && m.ProducerEpoch <= p.epoch
