@@ -35,6 +35,10 @@ func (s *Shard) describeConsumers(in *coordinator.In, token uint64, q *kmsg.Cons
 	resp := &kmsg.ConsumerGroupDescribeResponse{Version: q.Version}
 	for _, id := range q.Groups {
 		g := s.groups[id]
+		if id == "" {
+			resp.Groups = append(resp.Groups, newGroupDescription(id, invalidGroupID))
+			continue
+		}
 		if g == nil || g.consumer == nil {
 			d := newGroupDescription(id, groupIDNotFound)
 			why := "Group " + id + " not found."

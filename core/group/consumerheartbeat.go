@@ -119,7 +119,7 @@ func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *k
 		cg.reconcile(in, g, now, q, subscribes, out)
 	}
 	now.deadline = in.Mono + int64(s.sessionTimeoutMs(in, g))*millisecond
-	s.scheduleMemberTimer(g, now, out)
+	s.scheduleMemberTimer(in, g, now, out)
 	resp.MemberID, resp.MemberEpoch, resp.HeartbeatIntervalMillis = &now.id, now.epoch, s.heartbeatInterval(in, g, now)
 	isFullRequest := q.RebalanceTimeoutMillis != -1 &&
 		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil) && q.Topics != nil
@@ -178,7 +178,7 @@ func (s *Shard) sessionTimeoutMs(in *coordinator.In, g *group) int32 {
 }
 
 // scheduleMemberTimer makes the group's timer fire no later than the member's next deadline.
-func (s *Shard) scheduleMemberTimer(g *group, m *consumerMember, out *coordinator.Out) {
+func (s *Shard) scheduleMemberTimer(in *coordinator.In, g *group, m *consumerMember, out *coordinator.Out) {
 	s.scheduleTimer(g, m.deadline, out)
 	if m.revokeDeadline != 0 {
 		s.scheduleTimer(g, m.revokeDeadline, out)
@@ -186,11 +186,11 @@ func (s *Shard) scheduleMemberTimer(g *group, m *consumerMember, out *coordinato
 	if m.pattern == "" {
 		return
 	}
+	at := in.Mono + soon // groupDue would mistake a timer in the past for a pause, and restart all sessions
 	if p := g.consumer.pattern(m.pattern); p != nil {
-		s.scheduleTimer(g, p.due, out)
-	} else {
-		s.scheduleTimer(g, soon, out)
+		at = max(at, p.due)
 	}
+	s.scheduleTimer(g, at, out)
 }
 
 // admittedMember is the state of a member before a heartbeat is applied. For a new member, isNew is true and only the
@@ -260,6 +260,8 @@ func (cg *consumerGroup) admitStaticMember(
 ) (*admittedMember, *rejection) {
 	existing := cg.byInstance[*q.InstanceID]
 	switch {
+	case existing == nil && isJoining && cg.member(q.MemberID) != nil: // a member takes a new instance ID
+		return &admittedMember{consumerMember: *cg.member(q.MemberID)}, nil
 	case existing == nil && isJoining:
 		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	case existing == nil:

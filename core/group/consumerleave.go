@@ -122,7 +122,7 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 	}
 	s.resolvePatterns(in, g, out)
 	if len(cg.members) > 0 {
-		s.scheduleTimer(g, cg.nextDeadline(), out)
+		s.scheduleTimer(g, max(cg.nextDeadline(), in.Mono+soon), out)
 	}
 }
 
@@ -190,6 +190,6 @@ func (s *Shard) restoreConsumer(in *coordinator.In, g *group, out *coordinator.O
 	}
 	cg.scheduleRefresh(in.Mono)
 	if len(cg.members) > 0 {
-		s.scheduleTimer(g, cg.nextDeadline(), out)
+		s.scheduleTimer(g, max(cg.nextDeadline(), in.Mono+soon), out)
 	}
 }

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -50,8 +51,9 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 		return nil, inconsistentGroupProtocol
 	}
 	next := previous.consumerMember
-	next.clientID, next.clientHost, next.instanceID, next.rack = strings.Clone(r.ClientID), r.ClientHost(), q.InstanceID, subscription.Rack
-	next.topics, next.pattern, next.assignor, next.rebalanceMs = slices.Clone(subscription.Topics), "", nil, rebalanceTimeout(q)
+	next.clientID, next.clientHost = strings.Clone(r.ClientID), r.ClientHost()
+	next.instanceID, next.rack = cmp.Or(q.InstanceID, next.instanceID), cmp.Or(subscription.Rack, next.rack)
+	next.topics, next.pattern, next.rebalanceMs = slices.Clone(subscription.Topics), "", rebalanceTimeout(q)
 	slices.Sort(next.topics)
 	next.topics = slices.Compact(next.topics)
 	next.classic = &classicMember{sessionMs: q.SessionTimeoutMillis}
@@ -73,7 +75,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 		out)
 	now.deadline = in.Mono + int64(now.classic.sessionMs)*millisecond
 	now.revokeDeadline = in.Mono + int64(now.rebalanceMs)*millisecond // the deadline for its SyncGroup request
-	s.scheduleMemberTimer(g, now, out)
+	s.scheduleMemberTimer(in, g, now, out)
 	kind, name := consumerType, now.classic.protocols[0].name
 	return &kmsg.JoinGroupResponse{Version: q.Version, Generation: now.epoch, ProtocolType: &kind, Protocol: &name, MemberID: now.id}, errcode.None
 }
@@ -136,7 +138,7 @@ func (s *Shard) downgradeOnRejoin(in *coordinator.In, q *kmsg.JoinGroupRequest, 
 func (cg *consumerGroup) hasCommonProtocol(q *kmsg.JoinGroupRequest) bool {
 	return slices.ContainsFunc(q.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
 		return !slices.ContainsFunc(cg.members, func(m *consumerMember) bool {
-			return m.classic != nil && m.id != q.MemberID && !m.classic.supports(p.Name)
+			return m.classic != nil && !m.classic.supports(p.Name)
 		})
 	})
 }
@@ -145,7 +147,7 @@ func (cg *consumerGroup) hasCommonProtocol(q *kmsg.JoinGroupRequest) bool {
 func (cg *consumerGroup) classicMember(id string, instanceID *string, generation int32) (*consumerMember, errcode.Code) {
 	m := cg.member(id)
 	if instanceID != nil {
-		if existing := cg.byInstance[*instanceID]; existing != nil && existing.id != id {
+		if m = cg.byInstance[*instanceID]; m != nil && m.id != id {
 			return nil, fencedInstanceID
 		}
 	}
@@ -164,8 +166,7 @@ func (s *Shard) syncMixed(in *coordinator.In, q *kmsg.SyncGroupRequest, g *group
 	m, code := g.consumer.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	switch {
 	case code != errcode.None:
-	case q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil) || conflicts(q.ProtocolType, consumerType) ||
-		conflicts(q.Protocol, m.classic.protocols[0].name):
+	case conflicts(q.ProtocolType, consumerType) || conflicts(q.Protocol, m.classic.protocols[0].name):
 		code = inconsistentGroupProtocol
 	case m.epoch < g.consumer.targetEpoch && m.state != memberUnrevoked:
 		code = rebalanceInProgress
@@ -201,7 +202,7 @@ func (s *Shard) heartbeatMixed(
 	}
 	if m.revokeDeadline == 0 { // the deadline for its JoinGroup request
 		m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
-		s.scheduleMemberTimer(g, m, out)
+		s.scheduleMemberTimer(in, g, m, out)
 	}
 	return rebalanceInProgress
 }

@@ -24,7 +24,10 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 	g.recordCause(in, why)
 	g.history.rebalances++
 	for _, m := range ms.joinOrder {
-		g.respondSync(m, rebalanceInProgress, out)
+		if m.sync.active { // its session was suspended while it waited, and may have run out
+			g.respondSync(m, rebalanceInProgress, out)
+			s.renewSession(in, g, m, out)
+		}
 		if ms.state == CompletingRebalance {
 			m.assignment = nil // the old assignment is obsolete, and this generation has none
 		}

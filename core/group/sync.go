@@ -20,7 +20,7 @@ func (g *group) assignment(m *member, version int16, code errcode.Code) *kmsg.Sy
 
 func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupRequest, out *coordinator.Out) {
 	g := s.groups[q.Group]
-	if g != nil && g.consumer != nil {
+	if g != nil && g.consumer != nil && !lacksProtocol(q) {
 		reply(out, token, g.scope, s.syncMixed(in, q, g))
 		return
 	}
@@ -43,8 +43,13 @@ func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupReq
 	m.sync, m.synced = pendingRequest{token, q.Version, true}, true
 }
 
+// lacksProtocol reports whether a request omits the protocol although its version requires it.
+func lacksProtocol(q *kmsg.SyncGroupRequest) bool {
+	return q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil)
+}
+
 func checkSync(g *group, q *kmsg.SyncGroupRequest) (*member, errcode.Code) {
-	if q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil) {
+	if lacksProtocol(q) {
 		return nil, inconsistentGroupProtocol
 	}
 	if q.Group == "" {

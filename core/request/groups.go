@@ -187,8 +187,11 @@ var deleteGroupsSpec = Spec{
 	Authorize: authorizeDeleteGroups,
 	Errors: errorPerItem(
 		func(q *kmsg.DeleteGroupsRequest, r *kmsg.DeleteGroupsResponse) {
+			named := make(map[string]bool, len(q.Groups))
 			for _, id := range q.Groups {
-				r.Groups = append(r.Groups, kmsg.DeleteGroupsResponseGroup{Group: id})
+				if !named[id] { // a repeated group has one result
+					named[id], r.Groups = true, append(r.Groups, kmsg.DeleteGroupsResponseGroup{Group: id})
+				}
 			}
 		},
 		func(r *kmsg.DeleteGroupsResponse, visit Visit) {
@@ -325,7 +328,8 @@ func authorizeConsumerGroupDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Res
 					!j.permitsAssignment(ofTopic, m.TargetAssignment.TopicPartitions)
 			}) {
 				message := "The group has described topic(s) that the client is not authorized to describe."
-				g.ErrorCode, g.ErrorMessage, g.Members = int16(ofTopic.Code), &message, nil
+				*g = kmsg.ConsumerGroupDescribeResponseGroup{Group: g.Group, ErrorCode: int16(ofTopic.Code),
+					ErrorMessage: &message, AuthorizedOperations: notRequested}
 			}
 			if g.AuthorizedOperations != notRequested {
 				g.AuthorizedOperations = j.authorizedOperations(group, g.Group)

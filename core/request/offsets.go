@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -89,6 +90,14 @@ var txnOffsetCommitSpec = Spec{
 		Oversized: predicate(func(q *kmsg.TxnOffsetCommitRequest) bool {
 			return tooLong(q.Group)
 		}),
+		AdjustError: func(q kmsg.Request, r kmsg.Response) {
+			// Clients that send version 0 or 1 treat COORDINATOR_LOAD_IN_PROGRESS as fatal (KAFKA-7296).
+			visitTxnCommitErrors(r.(*kmsg.TxnOffsetCommitResponse), func(code *int16, _ **string) {
+				if q.GetVersion() < 2 && *code == int16(errcode.CoordinatorLoadInProgress) {
+					*code = int16(errcode.CoordinatorNotAvailable)
+				}
+			})
+		},
 	},
 }
 
@@ -179,6 +188,9 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 		resp := r.(*kmsg.OffsetFetchResponse)
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
+			if g.ErrorCode != 0 { // an error of the group has no topics
+				continue
+			}
 			h := of[g.Group]
 			if h.all {
 				g.Topics, _ = splitAllowed(g.Topics, func(t *kmsg.OffsetFetchResponseGroupTopic) bool {
@@ -218,7 +230,10 @@ func authorizeSingleOffsetFetch(j *Judge, s *Spec, ofGroup, named, unnamed *Need
 				return j.permits(unnamed, t.Topic)
 			})
 		}
-		resp.Topics = append(resp.Topics, s.reject(&rest, named.Code).(*kmsg.OffsetFetchResponse).Topics...)
+		// An error of the group has no topics. Version 1 reports it for each partition instead.
+		if code := cmp.Or(errcode.Code(resp.ErrorCode), named.Code); resp.ErrorCode == 0 || req.Version < 2 {
+			resp.Topics = append(resp.Topics, s.reject(&rest, code).(*kmsg.OffsetFetchResponse).Topics...)
+		}
 	}
 }
 
@@ -336,6 +351,9 @@ func authorizeOffsetDelete(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetDeleteResponse)
+		if resp.ErrorCode != 0 { // an error of the group has no topics
+			return
+		}
 		for _, t := range denied {
 			out := kmsg.OffsetDeleteResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
