@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/group/progress"
 	"odradek/core/record"
 )
 
@@ -18,6 +19,30 @@ func (s *Shard) Generation(id string) (int32, bool) {
 		return g.members.generation, true
 	}
 	return 0, false
+}
+
+// Membership returns the members of a classic group. A group of another type, or an unknown one, is Empty.
+func (s *Shard) Membership(id string) progress.Membership {
+	g, view := s.groups[id], progress.Membership{State: Empty.String()}
+	if g == nil {
+		return view
+	}
+	if view.Generation = g.metadata.generation; g.members == nil {
+		return view
+	}
+	ms := g.members
+	view.State, view.Generation, view.Protocol = ms.state.String(), ms.generation, ms.protocol
+	if ms.leader != nil {
+		view.Leader = ms.leader.id
+	}
+	for _, m := range ms.joinOrder {
+		view.IDs = append(view.IDs, m.id)
+	}
+	for pending := range ms.pending { // any order: they are sorted below
+		view.IDs = append(view.IDs, pending)
+	}
+	slices.Sort(view.IDs)
+	return view
 }
 
 // AppendStored prints all persistent state in a canonical order. Two coordinators that have replayed the same log
