@@ -162,9 +162,6 @@ func (n *Node) LosePower() {
 	n.Logs.PowerLost()
 	n.Cut = true
 	n.W.Records.PowerLost()
-	if n.W.Groups != nil {
-		n.W.Groups.PowerLost()
-	}
 	n.W.ClientHooks.OnPowerLoss()
 }
 

@@ -107,7 +107,6 @@ const (
 	DrillFailover
 	PermanentSurvived
 	PermanentInsufficient
-	ExemptOffsetDeleted
 	ExemptCleanerBlocked
 	ExemptShortenedFollower
 	ExemptExpiredProducer
@@ -133,7 +132,6 @@ const (
 	ExemptMergedChanges
 	ExemptLookupRace
 	ExemptBarrier
-	GroupsRolledBack
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -332,7 +330,6 @@ var Names = [Kinds]string{
 	DrillSkipped:         "the final drill was skipped, because of an offline replica or a cordoned broker",
 	DrillOutage:          "a node was out for a long time during the final drill",
 	DrillFailover:        "the active controller was out for a long time during the final drill",
-	ExemptOffsetDeleted:  "exemption from G4: an offset was removed early, after a client had asked to delete it",
 	ExemptCleanerBlocked: "exemption from L10: compaction waited for disk space or for a move between log directories",
 
 	PermanentSurvived:     "the workloads finished while some nodes had permanent faults",
@@ -364,7 +361,6 @@ var Names = [Kinds]string{
 	ExemptMergedChanges:   "exemption from epochs: one metadata update may hide the cause of a new leader epoch",
 	ExemptLookupRace:      "exemption from refused: local retention ran during a lookup by time",
 	ExemptBarrier:         "exemption from Q8: an AlterTier request asked for a commit without a change",
-	GroupsRolledBack:      "a power loss destroyed committed group state, and the model returned to what survived",
 	LoadedCompacted:       "a coordinator loaded a compacted log",
 	RecordGivenUp:         "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +

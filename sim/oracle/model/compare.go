@@ -38,6 +38,8 @@ func (c *comparison) structs(path string, want, got reflect.Value) (found []diff
 			found = append(found, difference{at, "one of " + format(others), format(g.Interface())})
 		case name == "ErrorMessage":
 			found = append(found, messages(at, got.FieldByName("ErrorCode").Int() != 0, w, g)...)
+		case w.Kind() == reflect.Struct && name != "UnknownTags":
+			found = append(found, c.structs(at, w, g)...)
 		case w.Kind() == reflect.Pointer && w.Elem().Kind() == reflect.Struct && !g.IsNil():
 			found = append(found, c.structs(at, w.Elem(), g.Elem())...)
 		case w.Kind() == reflect.Slice && w.Type().Elem().Kind() == reflect.Struct && w.Len()+g.Len() > 0:

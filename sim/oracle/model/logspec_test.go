@@ -3,5 +3,5 @@ package model
 const logsNotModelled = `
 	Produce Fetch ListOffsets DeleteRecords OffsetForLeaderEpoch DescribeProducers DescribeLogDirs AlterReplicaLogDirs
 
-	InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit DescribeTransactions
+	InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers DescribeTransactions
 	ListTransactions`
