@@ -1,20 +1,146 @@
 package cluster
 
-import "odradek/core/contract"
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/coordinator"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle/model"
+)
 
 // This file gives the reference model its input about consumer, share and streams groups.
 
 // groupModel is the part of that input that all nodes share.
-type groupModel struct{}
+type groupModel struct {
+	replicas []*groupReplica
+	input    model.GroupStep // reused
+}
+
+// groupReplica holds what a node has appended to a partition of __consumer_offsets. It outlives the node's processes.
+type groupReplica struct {
+	node    *Node
+	id      stream.ID
+	batches []record.Batch
+	written int // the number of batches at the end that the current step has appended
+
+	coordinator coordinator.Machine // its last coordinator
+	reported    int                 // the number of batches that this coordinator has reported as committed
+}
+
+func (m *groupModel) replica(n *Node, id stream.ID) *groupReplica {
+	i := slices.IndexFunc(m.replicas, func(r *groupReplica) bool { return r.node == n && r.id == id })
+	if i < 0 {
+		i, m.replicas = len(m.replicas), append(m.replicas, &groupReplica{node: n, id: id})
+	}
+	return m.replicas[i]
+}
+
+// below returns the batches that start below an offset.
+func (r *groupReplica) below(offset record.Offset) []record.Batch {
+	i := len(r.batches)
+	for i > 0 && r.batches[i-1].BaseOffset >= offset {
+		i--
+	}
+	return r.batches[:i]
+}
 
 // start runs before a process passes its first metadata image to the model.
-func (m *groupModel) start(*Node) {}
+func (m *groupModel) start(n *Node) {
+	cfg := n.Cfg
+	n.P.model.Groups = model.GroupState{Config: cfg, Reach: n.W.Reach,
+		ClockJumped: n.W.Opt.Groups.WallSpeed > 1 && n.W.Now-n.P.started > Second/2,
+		Intervals: func(img *image.Image, groupType, group string) (sessionMs, heartbeatMs int32) {
+			switch groupType {
+			case "share":
+				g := config.ShareGroupOf(cfg, img, group)
+				return g.SessionMs, g.HeartbeatMs
+			case "streams":
+				g := config.StreamsGroupOf(cfg, img, group)
+				return g.SessionMs, g.HeartbeatMs
+			}
+			return config.OfGroup(img, group, config.GroupSession, cfg.Groups.ConsumerSessionMs),
+				config.OfGroup(img, group, config.GroupHeartbeat, cfg.Groups.ConsumerBeatMs)
+		},
+		Loading: func(img *image.Image, partition int32) bool {
+			t, _ := img.Topic(config.GroupsTopic)
+			s, here := n.P.Core.logState(stream.ID{Topic: t.ID, Partition: partition})
+			return here && s.Leading && !s.Failed
+		}}
+}
 
 // step runs after each event of a core.
-func (m *groupModel) step(*Node, *contract.Event) {}
+func (m *groupModel) step(n *Node, ev *contract.Event) {
+	p, in := n.P, &m.input
+	*in = model.GroupStep{Now: int64(n.W.Now / Millisecond), Wall: int64(n.wall()), Event: ev, Replies: p.Fx.Replies,
+		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0]}
+	for i := range p.Fx.Disk {
+		// Truncations are ignored: a power loss may undo one, and the next append replaces the data.
+		if op := &p.Fx.Disk[i]; op.Kind == contract.DiskAppend && op.Stream != stream.Metadata {
+			if s, _ := p.Core.logState(op.Stream); s.Topic == config.GroupsTopic {
+				r, b := m.replica(n, op.Stream), op.Batch
+				b.Data = slices.Clone(b.Data)
+				r.batches, r.written = append(r.below(b.BaseOffset), b), r.written+1
+			}
+		}
+	}
+	for _, at := range p.Core.Coordinates() {
+		in.Logs = append(in.Logs, m.replica(n, at.Stream).serve(at.Machine, at.End, in.Image))
+	}
+	for _, r := range m.replicas {
+		r.written = 0
+	}
+	if p.model == nil {
+		return
+	}
+	if err := p.model.StepGroups(in); err != nil {
+		n.W.Fail(Correctness, "model", n.Name+": "+err.Error())
+	}
+}
+
+// serve reports the newly committed batches of a replica that has a coordinator, and describes it for the model.
+func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img *image.Image) model.GroupLog {
+	n, batches := r.node, r.below(end)
+	s, _ := n.P.Core.logState(r.id)
+	if r.coordinator != machine {
+		r.coordinator, r.reported = machine, 0
+	}
+	for ; n.W.Groups != nil && r.reported < len(r.below(s.HighWatermark)); r.reported++ {
+		n.W.Groups.Committed(&batches[r.reported])
+	}
+	if n.P.model == nil {
+		return model.GroupLog{}
+	}
+	older := len(batches) - r.written
+	log := model.GroupLog{Partition: r.id.Partition, Coordinator: machine.(model.ClassicObserver),
+		Older: batches[:older], Written: batches[older:], Committed: s.HighWatermark, Damaged: s.Damaged,
+		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id)}
+	if t, ok := img.TopicByID(r.id.Topic); ok && log.Refuses {
+		p := t.Partitions[r.id.Partition]
+		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) || findings{n.W}.WasFull()
+	}
+	return log
+}
 
 // request runs before the model receives a request.
-func (m *groupModel) request(*serverConn) {}
+func (m *groupModel) request(c *serverConn) { c.n.P.model.Groups.Conn = c.ID }
 
 // respond runs before the model checks a response.
 func (m *groupModel) respond(*serverConn) {}
+
+// StoredGroups formats the stored state of all group coordinators, for a failure report.
+func (w *World) StoredGroups() (text []byte) {
+	for _, n := range w.Nodes {
+		if n.P == nil || n.P.Core.Released() {
+			continue
+		}
+		for _, at := range n.P.Core.Coordinates() {
+			text = at.Machine.(interface{ AppendStored([]byte) []byte }).AppendStored(text)
+		}
+	}
+	return text
+}

@@ -9,15 +9,14 @@ import (
 	"odradek/sim/mark"
 )
 
-// CheckCoordinator verifies that a coordinator's state equals both what a new coordinator would load from the log and
-// what an independent decoder reads from it. This shows that no group state exists only in memory, and that records are
-// read as they were written. The check runs after a graceful shutdown, when the files hold everything that was
-// appended.
+// CheckCoordinator verifies that a coordinator's state equals what a new coordinator would load from the log. This
+// shows that no group state exists only in memory. The check runs after a graceful shutdown, when the files hold
+// everything that was appended.
 func CheckCoordinator(run Run, node, partition string, machine coordinator.Machine, files [][]byte) {
-	fresh, read := group.New(group.Defaults()), newGroupState()
+	fresh := group.New(group.Defaults())
 	for _, data := range files {
 		for it := record.Batches(data); it.Next(); {
-			if it.Batch.CheckCRC() != nil || replayInto(fresh, &it.Batch) != nil || read.readBatch(&it.Batch) != nil {
+			if it.Batch.CheckCRC() != nil || replayInto(fresh, &it.Batch) != nil {
 				return // The log is corrupt.
 			}
 		}
@@ -28,10 +27,6 @@ func CheckCoordinator(run Run, node, partition string, machine coordinator.Machi
 			"%s: the coordinator's in-memory state for %s differs from the state after a reload from the log; in "+
 				"memory:\n%s\nafter a reload:\n%s",
 			node, partition, state, reloaded)
-	} else if inLog := read.appendStored(nil); !bytes.Equal(withoutShareGroups(state), inLog) {
-		f.fail("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
-			"memory:\n%s\nin the log:\n%s",
-			node, partition, state, inLog)
 	} else if len(state) > 0 {
 		f.reach(mark.GroupsCompared)
 	}
@@ -54,14 +49,4 @@ func replayInto(m coordinator.Machine, b *record.Batch) error {
 		}
 	}
 	return records.Err()
-}
-
-// withoutShareGroups removes the lines of share groups and streams groups, which only the reload checks.
-func withoutShareGroups(state []byte) (rest []byte) {
-	for line := range bytes.Lines(state) {
-		if !bytes.HasPrefix(line, []byte("share ")) && !bytes.HasPrefix(line, []byte("streams ")) {
-			rest = append(rest, line...)
-		}
-	}
-	return rest
 }

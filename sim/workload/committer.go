@@ -122,7 +122,6 @@ func (r *offsetCommitter) fetchOffsets() kmsg.Request {
 
 // remove builds an administrator's request to delete offsets or the whole group.
 func (r *offsetCommitter) remove() kmsg.Request {
-	r.member.client.W.Groups.Deleting(r.member.group.group)
 	if r.rng.IntN(2) == 0 {
 		req := kmsg.NewPtrDeleteGroupsRequest()
 		req.SetVersion(2)
@@ -150,25 +149,29 @@ func (r *offsetCommitter) Answered(req kmsg.Request, resp kmsg.Response) {
 		q := req.(*kmsg.OffsetCommitRequest)
 		for i := range a.Topics {
 			for j, p := range a.Topics[i].Partitions {
-				part := &q.Topics[i].Partitions[j]
-				outcome := r.member.client.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
-					errcode.Code(p.ErrorCode))
-				r.record(linearizability.Commit, outcome, q.Topics[i].Topic, p.Partition, part.Offset)
+				r.record(linearizability.Commit, commitOutcome(errcode.Code(p.ErrorCode)), q.Topics[i].Topic,
+					p.Partition, q.Topics[i].Partitions[j].Offset)
 			}
 		}
 	case *kmsg.OffsetFetchResponse:
-		r.onOffsetFetched(a, req.(*kmsg.OffsetFetchRequest))
+		r.onOffsetFetched(a)
 	}
 }
 
-func (r *offsetCommitter) onOffsetFetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
+func commitOutcome(code errcode.Code) linearizability.Outcome {
+	switch code {
+	case errcode.None:
+		return linearizability.OK
+	case errcode.NotCoordinator, errcode.CoordinatorNotAvailable, errcode.RequestTimedOut:
+		return linearizability.Unknown // The commit may be in a log, and may still be committed.
+	}
+	return linearizability.Fail
+}
+
+func (r *offsetCommitter) onOffsetFetched(a *kmsg.OffsetFetchResponse) {
 	check := func(topic string, partition int32, offset int64, code int16) {
 		if code == 0 {
 			r.fetchedFinal = r.member.client.W.Phase == cluster.PhaseDrain
-			r.member.client.W.Groups.CheckFetched(&r.request, topic, partition, offset)
-			if q.RequireStable && q.Version >= 7 {
-				r.member.client.W.Groups.CheckStable(&r.request, topic, partition)
-			}
 			if r.member.client.W.Groups.Certain(&r.request) {
 				r.record(linearizability.Committed, "", topic, partition, offset)
 			}

@@ -15,8 +15,7 @@ import (
 // in random order. It uses the IDs and epochs that it last received, or values close to them. It pipelines requests,
 // and sometimes disconnects before the responses. Two fuzzers share one group and one transactional ID.
 //
-// Their responses are not checked. The logs must stay correct, other clients must make progress, and no request may be
-// left waiting at the end.
+// The model checks the responses. Other clients must make progress, and no request may be left waiting at the end.
 type coordinatorFuzzer struct {
 	client *Client
 	line   *Line

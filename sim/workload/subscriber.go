@@ -39,7 +39,6 @@ type subscriber struct {
 	groupWasFull   bool // the group was full
 	staleRequests  int  // remaining requests that it sends to a former coordinator
 	nextAt         Time
-	lastRequest    oracle.GroupRequest
 
 	id         string
 	generation int32 // -1 if it has none
@@ -95,9 +94,7 @@ func (m *subscriber) Poll(now Time) kmsg.Request {
 	}
 	m.staleRequests = max(m.staleRequests-1, 0)
 	req := m.next(w.Phase == cluster.PhaseSafety)
-	if req != nil {
-		m.busy, m.lastRequest = true, w.recordGroupRequest(m.line.Ch.Node, m.group.group)
-	}
+	m.busy = req != nil
 	return req
 }
 
@@ -233,7 +230,6 @@ func (m *subscriber) resetGeneration() {
 
 func (m *subscriber) Answered(req kmsg.Request, resp kmsg.Response) {
 	m.busy = false
-	w := m.client.W
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
 		m.hasCoordinator = errcode.Code(a.ErrorCode) == errcode.None
@@ -243,17 +239,25 @@ func (m *subscriber) Answered(req kmsg.Request, resp kmsg.Response) {
 		m.onJoined(a)
 	case *kmsg.SyncGroupResponse:
 		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
-			q := req.(*kmsg.SyncGroupRequest)
-			w.Groups.CheckMember(&m.lastRequest, q.MemberID, q.Generation, "a SyncGroup request")
-			w.Groups.CheckAssigned(&m.lastRequest, q.MemberID, q.Generation, a.MemberAssignment)
-			m.applyAssignment(oracle.AssignedIn(a.MemberAssignment))
+			m.applyAssignment(assignedIn(a.MemberAssignment))
 		}
 	case *kmsg.HeartbeatResponse:
-		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
-			q := req.(*kmsg.HeartbeatRequest)
-			w.Groups.CheckMember(&m.lastRequest, q.MemberID, q.Generation, "a Heartbeat request")
+		m.handleError(errcode.Code(a.ErrorCode))
+	}
+}
+
+// assignedIn decodes the partitions in a member's assignment.
+func assignedIn(assignment []byte) (list []proto.TopicPartition) {
+	a := kmsg.NewConsumerMemberAssignment()
+	if len(assignment) == 0 || a.ReadFrom(assignment) != nil {
+		return nil
+	}
+	for _, t := range a.Topics {
+		for _, p := range t.Partitions {
+			list = append(list, proto.TopicPartition{Topic: t.Topic, Partition: p})
 		}
 	}
+	return list
 }
 
 // handleError reacts to an error as real clients do. Coordinator errors are transient. Any other error means that the
@@ -371,7 +375,7 @@ func (m *subscriber) Unfinished() string {
 			"a consumer group has not recovered %s after the faults stopped: %s; __consumer_offsets has\n%s",
 			w.Now-w.Healed,
 			why,
-			w.Groups.Stored(t.group)))
+			w.StoredGroups()))
 	}
 	return why
 }

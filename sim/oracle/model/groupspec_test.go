@@ -1,10 +1,7 @@
 package model
 
+// Package sharecheck checks the delivery state of share groups: who holds a record, and what the share coordinators
+// store. The model does not define the other fields of these responses.
 const groupsNotModelled = `
-	OffsetCommit OffsetFetch OffsetDelete JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups
-	DeleteGroups ConsumerGroupHeartbeat ConsumerGroupDescribe StreamsGroupHeartbeat StreamsGroupDescribe
-	StreamsGroupTopologyDescriptionUpdate
-
-	ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge InitializeShareGroupState ReadShareGroupState
-	WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary DescribeShareGroupOffsets
-	AlterShareGroupOffsets DeleteShareGroupOffsets`
+	ShareFetch ShareAcknowledge InitializeShareGroupState ReadShareGroupState WriteShareGroupState DeleteShareGroupState
+	ReadShareGroupStateSummary`

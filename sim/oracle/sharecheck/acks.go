@@ -146,7 +146,7 @@ func (c *Checker) onReply(proc *process, s *oracle.Step, r *contract.Reply) {
 	case *kmsg.WriteShareGroupStateResponse:
 		c.checkFenced(proc, id, resp)
 	case *kmsg.ShareGroupHeartbeatResponse:
-		if resp.Assignment != nil {
+		if resp.Assignment != nil && c.tracks(proc.requests[id].group) {
 			c.onAssigned(proc.requests[id].group, resp.Assignment)
 		}
 	default:

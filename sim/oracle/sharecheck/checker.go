@@ -5,6 +5,7 @@ package sharecheck
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -51,6 +52,8 @@ type Rules struct {
 
 // Checker is the share group oracle. It orders its observations by event number.
 type Checker struct {
+	sharedLogs []stream.ID // the state logs that also have records of other groups
+
 	run    oracle.Run
 	rules  Rules
 	codec  record.Codec
@@ -116,6 +119,11 @@ func New(run oracle.Run, rules Rules, codec record.Codec) *Checker {
 		}
 	}
 	return c
+}
+
+// tracks reports whether workers use a group. The probers have their own group, which fetches no records.
+func (c *Checker) tracks(group string) bool {
+	return slices.ContainsFunc(c.rules.Groups, func(g Group) bool { return g.ID == group })
 }
 
 func (c *Checker) partition(group string, index int32) *partition {

@@ -1,6 +1,9 @@
 package sharecheck
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Unpruned describes a partition of the share state topic that still has records before the oldest snapshot that is
 // needed. It returns "" if there is none.
@@ -12,7 +15,7 @@ func (c *Checker) Unpruned() string {
 				needed, used = min(needed, p.snapshotAt), true
 			}
 		}
-		if used && l.start < needed {
+		if used && !slices.Contains(c.sharedLogs, l.id) && l.start < needed {
 			return fmt.Sprintf("%s-%d starts at offset %d, but needs no record below %d; ", l.topic, l.id.Partition,
 				l.start, needed)
 		}

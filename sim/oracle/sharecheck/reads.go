@@ -109,7 +109,11 @@ func (c *Checker) deposed(p *partition, coordinator record.NodeID) bool {
 }
 
 func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummaryResponseTopicPartition) {
-	p := c.partition(call.Body.(*kmsg.ReadShareGroupStateSummaryRequest).GroupID, r.Partition)
+	group := call.Body.(*kmsg.ReadShareGroupStateSummaryRequest).GroupID
+	if !c.tracks(group) {
+		return
+	}
+	p := c.partition(group, r.Partition)
 	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *stateVersion) bool {
 		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && v.completed == r.DeliveryCompleteCount
 	}) == nil {

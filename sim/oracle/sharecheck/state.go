@@ -83,6 +83,10 @@ func (p *partition) current() *generation {
 // onStateRecord replays a committed record of the state topic.
 func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Record) {
 	r := parseStateRecord(raw.Key, raw.Value)
+	if !c.tracks(r.group) {
+		c.sharedLogs = append(c.sharedLogs, log)
+		return
+	}
 	p := c.partition(r.group, r.partition)
 	g := p.current()
 	if r.snapshot {

@@ -80,7 +80,7 @@ func (t *thread) commitAny() {
 	}
 	g := t.heldTasks[t.proc.Random().IntN(len(t.heldTasks))]
 	subtopology, _ := strconv.Atoi(g.task.Subtopology)
-	t.commit(t.ID, g.epoch, streamscheck.CommitMetadata(t.ID, g.epoch), t.app.input(subtopology), g.task.Partition,
+	t.commit(t.ID, g.epoch, fmt.Sprint(t.ID, " ", g.epoch), t.app.input(subtopology), g.task.Partition,
 		t.heartbeat)
 }
 

@@ -77,7 +77,7 @@ func (a *application) Start() {
 		return
 	}
 	a.buildTopology()
-	a.check = streamscheck.New(a.driver.Findings(), groupID, streams.TopologyOf(a.topology).Readers())
+	a.check = streamscheck.New(a.driver.Findings(), groupID)
 	a.driver.Groups.OnCommitted = a.check.Committed
 	a.operator, a.restarts = a.startOperator(), make([]int, len(a.options.Threads))
 	for process, n := range a.options.Threads {
