@@ -378,7 +378,9 @@ func (s *Shard) storeMember(
 		used[next.pattern] = true
 		pairs = append(pairs, cg.unusedPatterns(id, used)...)
 	}
-	if !slices.Equal(next.topics, previous.topics) || next.pattern != previous.pattern || previous.isNew ||
+	// A member that takes over another member's instance ID gives up its own partitions, which need a new owner.
+	merges := previous.replaces != nil && previous.replaces.id != next.id && cg.member(next.id) != nil
+	if !slices.Equal(next.topics, previous.topics) || next.pattern != previous.pattern || previous.isNew || merges ||
 		s.changesAssignor(cg, previous, &next) {
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}

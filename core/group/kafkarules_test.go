@@ -46,6 +46,19 @@ func TestMemberThatTakesInstanceIDKeepsItsMetadata(t *testing.T) {
 	}
 }
 
+func TestMemberThatReplacesStaticMemberLeavesNoPartitionUnassigned(t *testing.T) {
+	b := newBroker(t, Defaults())
+	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
+	two.instance = new("i")
+	settle(t, one, two)
+	two.leave(-2)
+	successor := newConsumer(b, "g", "one", "alpha")
+	successor.instance = two.instance
+	if settle(t, successor); len(successor.owned) != 4 {
+		t.Errorf("the only member owns %v", successor.owned)
+	}
+}
+
 func TestClassicMemberOfConsumerGroup(t *testing.T) {
 	b := newBroker(t, Defaults())
 	settle(t, newConsumer(b, "g", "one", "alpha"))
