@@ -163,6 +163,11 @@ func (s *GroupState) require(holds bool, group, format string, args ...any) bool
 	return holds
 }
 
+// lazyFormat formats a message only if a rule is violated.
+type lazyFormat struct{ message kmsg.Request }
+
+func (l lazyFormat) String() string { return format(l.message) }
+
 // start divides a request into one part for each group, and decides the parts.
 func (t *groupTurn) start() {
 	var ids []string
@@ -248,7 +253,7 @@ func (t *groupTurn) responded() bool {
 	waits := slices.ContainsFunc(t.parts, func(r *groupRequest) bool {
 		return r.remote || r.c != nil && !r.c.ended && (r.c.Committed < r.c.end || !r.decided && len(r.rejections) == 0)
 	})
-	return !s.require(waits, "", "the response to %s is due, but was not sent", format(t.request))
+	return !waits && !s.require(false, "", "the response to %s is due, but was not sent", lazyFormat{t.request})
 }
 
 // groupResponse returns the expected response. A request that did not reach the core must have been denied.

@@ -3,6 +3,7 @@ package model
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"regexp/syntax"
 	"slices"
 
@@ -77,7 +78,7 @@ func (r *groupRequest) admit(id string, m *modernMember, succeeds bool) modernMe
 func (r *groupRequest) stored(id string, want records.Value, got func(*modernMember) records.Value) *modernMember {
 	r.c.apply(-1)
 	m := r.g.member(id)
-	if !r.c.require(m != nil, r.id, "member %q was not stored after %s", id, format(r.request)) {
+	if !r.c.require(m != nil, r.id, "member %q was not stored after %s", id, lazyFormat{r.request}) {
 		return nil
 	}
 	if !bytes.Equal(records.Encode(want), records.Encode(got(m))) {
@@ -168,12 +169,13 @@ func (r *groupRequest) advance(was *modernMember, isNew bool, next *records.Memb
 	reported bool) *modernMember {
 	c, before := r.c, *cmp.Or(r.g.as(consumerType), &modernGroup{epoch: 1})
 	assignor := before.assignor(c.Config.Groups.Assignors)
+	size := len(before.members)
 	m := r.stored(was.id, next, memberMetadata)
 	if m == nil || c.Refuses {
 		return m
 	}
 	a, resubscribed := r.g.as(consumerType), !slices.Equal(was.Topics, m.Topics) || was.Regex != m.Regex
-	cause := isNew || resubscribed || assignor != a.assignor(c.Config.Groups.Assignors)
+	cause := isNew || len(a.members) < size || resubscribed || assignor != a.assignor(c.Config.Groups.Assignors)
 	c.require(cause == (a.epoch > before.epoch) || a.hash != before.hash && !cause, r.id,
 		"a request of member %s has changed the group epoch from %d to %d (a new epoch was due: %t)", m.id,
 		before.epoch, a.epoch, cause)
@@ -236,9 +238,10 @@ func (r *groupRequest) checkTarget(a *modernGroup) {
 		c.require(len(a.members) > c.Config.Groups.LargeAbove, r.id, "epoch %d has no target assignment", a.epoch)
 		return
 	}
+	uniform := a.assignor(c.Config.Groups.Assignors) == "uniform"
 	for t := range r.image.Topics() {
 		count := func(m *modernMember) int {
-			if a.assignor(c.Config.Groups.Assignors) == "uniform" {
+			if uniform {
 				return len(m.target)
 			}
 			return len(partitionsWhere(m.target, func(p groupPartition) bool { return p.of == string(t.ID[:]) }))
@@ -251,7 +254,7 @@ func (r *groupRequest) checkTarget(a *modernGroup) {
 			least := slices.MinFunc(subscribers, func(x, y *modernMember) int { return count(x) - count(y) })
 			if subscribed++; owner == nil || count(owner) > count(least)+1 {
 				c.require(false, r.id, "the target of epoch %d gives %s-%d to no subscriber, or to one with two "+
-					"partitions more than %s", a.epoch, t.Name, i, least.id)
+					"partitions more than %s: %s", a.epoch, t.Name, i, least.id, a.describeTargets())
 			}
 		}
 	}
@@ -260,6 +263,15 @@ func (r *groupRequest) checkTarget(a *modernGroup) {
 	}
 	c.require(targets == subscribed, r.id, "the target of epoch %d has %d partitions, but the members subscribe to %d",
 		a.epoch, targets, subscribed)
+}
+
+func (a *modernGroup) describeTargets() (text string) {
+	for _, m := range a.members {
+		text += fmt.Sprintf("%s (assignor %q, topics %q, pattern %q) has", m.id, orBlank(m.Assignor), m.Topics, m.Regex)
+		eachTopicOf(m.target, func(id record.UUID, numbers []int32) { text += fmt.Sprint(" ", id, numbers) })
+		text += "; "
+	}
+	return text
 }
 
 // upgrade converts a classic group with members, and reports whether that is possible.

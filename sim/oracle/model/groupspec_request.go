@@ -213,12 +213,11 @@ func (r *groupRequest) outcome(actual kmsg.Response) (code errcode.Code, replace
 		}
 	}
 	if !r.decided {
-		s.require(len(allowed) > 0, r.id, "the response %s to %s came before its result was known", format(actual),
-			format(r.request))
+		s.require(len(allowed) > 0, r.id, "the response to %s came before its result was known", lazyFormat{r.request})
 		return append(allowed, errcode.None)[0], true
 	}
 	s.require(r.needs <= r.c.Committed || r.c.ended || len(reported) > 0, r.id, "the response to %s needs the log up "+
-		"to offset %d, but only %d is committed", format(r.request), r.needs, r.c.Committed)
+		"to offset %d, but only %d is committed", lazyFormat{r.request}, r.needs, r.c.Committed)
 	return r.code, false
 }
 
