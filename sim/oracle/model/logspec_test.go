@@ -1,4 +1,3 @@
 package model
 
-const logsNotModelled = `
-	TxnOffsetCommit`
+const logsNotModelled = ``
