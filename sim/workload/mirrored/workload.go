@@ -83,9 +83,6 @@ func (x *side) Prepare() {
 }
 
 func (x *side) Start() {
-	if x.w.Groups != nil { // A rejoin may recreate a topic, which deletes its offsets.
-		x.w.Groups.Deleting(pipelineGroup)
-	}
 	if x == x.sides[1] { // Both clusters have their nodes now.
 		x.other.launch("mirror-operator", x.operate)
 	}
