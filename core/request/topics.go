@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 )
@@ -241,55 +242,71 @@ var deleteTopicsSpec = Spec{
 	},
 }
 
+// authorizeDeleteTopics responds itself for a topic that this broker does not know, unless the client may delete it.
+// The controller may already have the topic, and would delete it without authorization.
 func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
 	req := r.(*kmsg.DeleteTopicsRequest)
 	n := s.need(Always, topic)
-	occurrences, ids := map[string]int{}, map[[16]byte]int{}
+	names, ids := map[string]int{}, map[[16]byte]int{}
 	for _, name := range req.TopicNames {
-		occurrences[name]++
+		names[name]++
 	}
-	for i := range req.Topics {
-		if t := &req.Topics[i]; t.Topic != nil && req.Version >= 6 {
-			occurrences[*t.Topic]++
+	for _, t := range req.Topics {
+		if t.Topic == nil {
+			ids[t.TopicID]++
+		} else if t.TopicID == [16]byte{} {
+			names[*t.Topic]++
 		}
-		ids[req.Topics[i].TopicID]++
 	}
-	mayDelete := func(name string) bool { // DESCRIBE is enough to learn that a topic does not exist
-		_, exists := j.Image.Topic(name)
-		return !exists && j.Rules.Allows(j.Subject, describe, topic, name) || j.permits(n, name)
-	}
-	names, deniedNames := splitAllowed(req.TopicNames,
-		func(name *string) bool { return occurrences[*name] > 1 || mayDelete(*name) })
-	topics, denied := splitAllowed(req.Topics, func(t *kmsg.DeleteTopicsRequestTopic) bool {
-		switch {
-		case req.Version < 6:
+	var rejected []kmsg.DeleteTopicsResponseTopic
+	isAllowed := func(t *kmsg.DeleteTopicsRequestTopic) bool {
+		// The handler reports an invalid or repeated entry, which deletes nothing.
+		if (t.Topic == nil) == (t.TopicID == [16]byte{}) || ids[t.TopicID] > 1 || t.Topic != nil && names[*t.Topic] > 1 {
 			return true
-		case t.Topic != nil:
-			// a name together with an ID is reported as invalid
-			return t.TopicID != [16]byte{} || occurrences[*t.Topic] > 1 || mayDelete(*t.Topic)
 		}
-		return t.TopicID == [16]byte{} || ids[t.TopicID] > 1 || j.permitsTopic(n, "", t.TopicID)
-	})
-	req.TopicNames, req.Topics = names, topics
-	return nil, func(r kmsg.Response) {
-		resp, message := r.(*kmsg.DeleteTopicsResponse), denialMessage(n.Code)
-		add := func(name *string, id [16]byte) {
-			out := kmsg.NewDeleteTopicsResponseTopic()
-			out.Topic, out.TopicID, out.ErrorCode, out.ErrorMessage = name, id, int16(n.Code), &message
-			resp.Topics = append(resp.Topics, out)
+		out := kmsg.DeleteTopicsResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+		if out.ErrorCode = int16(j.deletionError(n, &out)); out.ErrorCode == int16(n.Code) {
+			out.ErrorMessage = kmsg.StringPtr(denialMessage(n.Code))
 		}
-		for _, name := range deniedNames {
-			add(&name, [16]byte{})
+		if out.ErrorCode != 0 {
+			rejected = append(rejected, out)
 		}
-		for _, t := range denied {
-			name := t.Topic
-			if known, ok := j.Image.TopicByID(t.TopicID); name == nil && ok &&
-				j.Rules.Allows(j.Subject, describe, topic, known.Name) {
-				name = &known.Name
-			}
-			add(name, t.TopicID)
-		}
+		return out.ErrorCode == 0
 	}
+	req.TopicNames, _ = splitAllowed(req.TopicNames,
+		func(name *string) bool { return isAllowed(&kmsg.DeleteTopicsRequestTopic{Topic: name}) })
+	req.Topics, _ = splitAllowed(req.Topics, isAllowed)
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.DeleteTopicsResponse)
+		resp.Topics = append(resp.Topics, rejected...)
+	}
+}
+
+// deletionError returns the error for a topic that the client may not delete, or None. It adds the name for an ID if
+// the client may describe the topic.
+func (j *Judge) deletionError(n *Need, t *kmsg.DeleteTopicsResponseTopic) errcode.Code {
+	if j.Rules.Allows(j.Subject, remove, cluster, access.ClusterName) {
+		return errcode.None
+	}
+	name, known := j.topicName(orEmpty(t.Topic), t.TopicID)
+	if !known {
+		return errcode.UnknownTopicID
+	}
+	_, exists := j.Image.Topic(name)
+	visible := j.Rules.Allows(j.Subject, describe, topic, name)
+	switch {
+	case !visible && t.Topic != nil:
+		if j.permits(n, name) { // otherwise permits has recorded the denial
+			j.deny(Right{describe, topic}, name)
+		}
+	case !exists && !j.Rules.Allows(j.Subject, remove, topic, name):
+		return errcode.UnknownTopicOrPartition
+	case j.permits(n, name):
+		return errcode.None
+	case visible:
+		t.Topic = &name
+	}
+	return n.Code
 }
 
 var createPartitionsSpec = Spec{

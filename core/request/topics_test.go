@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -63,6 +64,22 @@ func TestNumberOfTopicDenials(t *testing.T) {
 	} {
 		if got := authorizationCodes(t, describerOf(t, "other"), c.req); len(got) != c.want {
 			t.Errorf("%s: got the errors %v, want %d", c.what, got, c.want)
+		}
+	}
+}
+
+// The controller may know a topic before the broker does, and does not authorize a forwarded request.
+func TestDeletionOfUnknownTopicNeedsPermission(t *testing.T) {
+	req := &kmsg.DeleteTopicsRequest{Version: 6,
+		Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: kmsg.StringPtr("a")}, {TopicID: [16]byte{1}}}}
+	_, after, _ := describerOf(t, "a").Request(req)
+	resp := &kmsg.DeleteTopicsResponse{}
+	if after(resp); len(req.Topics) > 0 {
+		t.Fatalf("the controller gets %+v", req.Topics)
+	}
+	for i, want := range []errcode.Code{errcode.UnknownTopicOrPartition, errcode.UnknownTopicID} {
+		if got := errcode.Code(resp.Topics[i].ErrorCode); got != want {
+			t.Errorf("topic %d: got %v, want %v", i, got, want)
 		}
 	}
 }
