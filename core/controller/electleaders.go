@@ -9,16 +9,18 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // ElectLeaders returns the records of the elections that a request asks for: of first replicas, or of anyone where nobody who is in sync can lead. Of all
 // partitions (nil) every topic is told, and of its partitions only those with an outcome, as Kafka does.
 func (s *State) ElectLeaders(img *image.Image, req *kmsg.ElectLeadersRequest) ([]image.Record, *kmsg.ElectLeadersResponse) {
 	response := req.ResponseKind().(*kmsg.ElectLeadersResponse)
-	w := &electing{e: s.newElection(img), response: response, unclean: req.Version >= 1 && req.ElectionType == 1, seen: map[place]bool{}}
+	w := &electing{e: s.newElection(img), response: response, unclean: req.Version >= 1 && req.ElectionType == 1,
+		seen: map[place]errcode.Code{}}
 	if req.Version >= 1 && req.ElectionType != 0 && req.ElectionType != 1 {
-		response.ErrorCode = int16(errcode.InvalidRequest)
-		return nil, response
+		message := fmt.Sprintf("Unknown election type %d", req.ElectionType)
+		return nil, request.ErrorResponse(req, errcode.InvalidRequest, &message).(*kmsg.ElectLeadersResponse)
 	}
 	if req.Topics == nil {
 		for t := range img.Topics() {
@@ -27,7 +29,7 @@ func (s *State) ElectLeaders(img *image.Image, req *kmsg.ElectLeadersRequest) ([
 			response.Topics = append(response.Topics, out)
 			for i := range t.Partitions {
 				if code := w.elect(t, i); code != errcode.ElectionNotNeeded {
-					w.add(t.Name, int32(i), code, electionTexts[code])
+					w.add(int32(i), code, electionTexts[code])
 				}
 			}
 		}
@@ -35,15 +37,17 @@ func (s *State) ElectLeaders(img *image.Image, req *kmsg.ElectLeadersRequest) ([
 	}
 	for i := range req.Topics {
 		t, ok := img.Topic(req.Topics[i].Topic)
+		response.Topics = append(response.Topics, kmsg.ElectLeadersResponseTopic{Topic: req.Topics[i].Topic})
 		for _, partition := range req.Topics[i].Partitions {
 			switch name := req.Topics[i].Topic; {
 			case !ok:
-				w.add(name, partition, errcode.UnknownTopicOrPartition, "No such topic as "+name)
+				w.add(partition, errcode.UnknownTopicOrPartition, "No such topic as "+name)
 			case partition < 0 || int(partition) >= len(t.Partitions):
-				w.add(name, partition, errcode.UnknownTopicOrPartition, fmt.Sprintf("No such partition as %s-%d", name, partition))
+				w.add(partition, errcode.UnknownTopicOrPartition,
+					fmt.Sprintf("No such partition as %s-%d", name, partition))
 			default:
 				code := w.elect(t, int(partition))
-				w.add(name, partition, code, electionTexts[code])
+				w.add(partition, code, electionTexts[code])
 			}
 		}
 	}
@@ -63,15 +67,11 @@ type electing struct {
 	unclean  bool
 	records  []image.Record
 	response *kmsg.ElectLeadersResponse
-	seen     map[place]bool
+	seen     map[place]errcode.Code // the result of each election
 }
 
-func (w *electing) add(topic string, partition int32, code errcode.Code, message string) {
-	if n := len(w.response.Topics); n == 0 || w.response.Topics[n-1].Topic != topic {
-		t := kmsg.NewElectLeadersResponseTopic()
-		t.Topic = topic
-		w.response.Topics = append(w.response.Topics, t)
-	}
+// add adds a result to the last topic of the response.
+func (w *electing) add(partition int32, code errcode.Code, message string) {
 	p := kmsg.NewElectLeadersResponseTopicPartition()
 	p.Partition, p.ErrorCode = partition, int16(code)
 	if code != errcode.None {
@@ -81,13 +81,20 @@ func (w *electing) add(topic string, partition int32, code errcode.Code, message
 	t.Partitions = append(t.Partitions, p)
 }
 
+// elect holds one election for a partition, however often the request names it.
 func (w *electing) elect(t *image.Topic, partition int) errcode.Code {
-	p := t.Partitions[partition]
 	at := place{t.ID, int32(partition)}
-	if w.seen[at] || p.Leader != record.NoNode && (w.unclean || preferred(p)) {
+	if _, ok := w.seen[at]; !ok {
+		w.seen[at] = w.electOnce(t, partition)
+	}
+	return w.seen[at]
+}
+
+func (w *electing) electOnce(t *image.Topic, partition int) errcode.Code {
+	p := t.Partitions[partition]
+	if p.Leader != record.NoNode && (w.unclean || preferred(p)) {
 		return errcode.ElectionNotNeeded
 	}
-	w.seen[at] = true
 	c := w.e.change(t, partition, ask{prefer: !w.unclean, unclean: w.unclean})
 	switch {
 	case c != nil && c.Leader != image.LeaderSame && (w.unclean || c.Leader == p.Replicas[0]):

@@ -155,14 +155,15 @@ var electLeadersSpec = Spec{
 			}
 		},
 		func(r *kmsg.ElectLeadersResponse, visit Visit) {
-			visit(&r.ErrorCode, nil)
+			if r.Version > 0 { // version 0 reports errors only for partitions
+				visit(&r.ErrorCode, nil)
+			}
 			for _, t := range r.Topics {
 				for i := range t.Partitions {
 					visit(&t.Partitions[i].ErrorCode, &t.Partitions[i].ErrorMessage)
 				}
 			}
-		},
-		func(r *kmsg.ElectLeadersResponse) { r.Topics = nil }),
+		}, nil),
 	Audit: &Audit{
 		Outcome: auditOutcome(func(a *Act, r *kmsg.ElectLeadersResponse) {
 			a.recordTopLevelCode(r.ErrorCode)
