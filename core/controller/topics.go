@@ -16,6 +16,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // MaxRecords bounds one atomic batch of metadata (Kafka's limit of a controller result).
@@ -91,11 +92,18 @@ func problem(code errcode.Code, format string, args ...any) *Problem {
 }
 
 func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, out *kmsg.CreateTopicsResponseTopic, already int) ([]image.Record, *Problem) {
+	if t.Topic == stream.MetadataName {
+		return nil, problem(errcode.InvalidRequest, "Creation of internal topic %s is prohibited.", t.Topic)
+	}
 	if p := checkName(img, t.Topic); p != nil {
 		return nil, p
 	}
 	if why := config.TopicBlocked(img, t.Topic); why != "" {
 		return nil, problem(errcode.PolicyViolation, "%s", why)
+	}
+	entries, p := s.newTopicConfigs(img, t)
+	if p != nil {
+		return nil, p
 	}
 	partitions, factor := t.NumPartitions, t.ReplicationFactor
 	if len(t.ReplicaAssignment) > 0 {
@@ -115,13 +123,25 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 		factor = s.Config.ReplicationFactor
 	}
 	switch {
-	case partitions <= 0:
-		return nil, problem(errcode.InvalidPartitions, "the number of partitions must be positive, not %d", partitions)
 	case factor <= 0:
 		return nil, problem(errcode.InvalidReplicationFactor, "the replication factor must be positive, not %d", factor)
+	case partitions <= 0:
+		return nil, problem(errcode.InvalidPartitions, "the number of partitions must be positive, not %d", partitions)
 	case already+int(partitions)+len(t.Configs)+1 > MaxRecords:
 		return nil, problem(errcode.PolicyViolation, config.TooManyPartitions)
 	}
+	id := s.NewID()
+	placed, wrong := s.placeTopic(img, t, id, partitions, factor)
+	if wrong != nil {
+		return nil, wrong
+	}
+	out.TopicID, out.NumPartitions, out.ReplicationFactor = id, partitions, factor
+	out.Configs = describeConfigs(s.Config, entries)
+	return append(topicRecords(t.Topic, id, entries), placed...), nil
+}
+
+// newTopicConfigs validates the configs of a new topic. As in Kafka, their errors precede those of the partitions.
+func (s *State) newTopicConfigs(img *image.Image, t *kmsg.CreateTopicsRequestTopic) ([]config.Entry, *Problem) {
 	entries := make([]config.Entry, 0, len(t.Configs))
 	for _, kv := range t.Configs {
 		if kv.Value == nil {
@@ -132,17 +152,7 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	if err := config.CheckTopic(s.Config, entries); err != nil {
 		return nil, problem(errcode.InvalidConfig, "%s", config.KafkaText(err))
 	}
-	if p := cmp.Or(checkValidationSupport(img, nil, entries), s.checkTiering(img, t.Topic, nil, entries)); p != nil {
-		return nil, p
-	}
-	id := s.NewID()
-	placed, wrong := s.placeTopic(img, t, id, partitions, factor)
-	if wrong != nil {
-		return nil, wrong
-	}
-	out.TopicID, out.NumPartitions, out.ReplicationFactor = id, partitions, factor
-	out.Configs = describeConfigs(s.Config, entries)
-	return append(topicRecords(t.Topic, id, entries), placed...), nil
+	return entries, cmp.Or(checkValidationSupport(img, nil, entries), s.checkTiering(img, t.Topic, nil, entries))
 }
 
 // placeTopic makes the partitions of a new topic: where the request says, or where they fit.
