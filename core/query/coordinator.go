@@ -26,6 +26,9 @@ func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 	if _, exists := v.Image.Topic(topic); exists {
 		return ""
 	}
+	if req.Version >= 4 && len(req.CoordinatorKeys) == 0 { // authorization removes the denied keys
+		return ""
+	}
 	if req.CoordinatorType == config.ShareKeyType && (req.Version < api.FirstShareCoordinatorVersion ||
 		v.Image.Feature(image.ShareVersion) == 0 || config.TopicBlocked(v.Image, topic) != "") {
 		return ""
