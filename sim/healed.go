@@ -50,7 +50,6 @@ func (w *run) checkHealed() {
 		w.Note("world", "all is healed")
 	default:
 		if why := w.DescribeDisagreement(); why == "" {
-			w.CheckFinalMetadata()
 			w.Enter(cluster.PhaseStop)
 		} else if w.Now > w.Healed+workload.AgreedBound {
 			w.Fail(cluster.Liveness, "L3", fmt.Sprintf("%s after the faults stopped, the nodes have not converged: %s",

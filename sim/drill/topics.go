@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/sim/cluster"
 )
 
@@ -180,13 +179,10 @@ func checkReassignment(d *Drill) {
 
 // reassign starts a reassignment of partition 0, or cancels one if there is no target.
 func (d *Drill) reassign(t *topic, target ...*cluster.Node) {
-	var ids []record.NodeID
 	var replicas []int32
 	for _, n := range target {
-		ids, replicas = append(ids, n.Self()), append(replicas, int32(n.Self()))
+		replicas = append(replicas, int32(n.Self()))
 	}
-	described, _ := d.image().Topic(t.name)
-	d.w.Moves.Asked(stream.ID{Topic: described.ID}, ids)
 	d.do(step{to: d.anyBroker, req: reassignRequest(t.name, replicas)})
 }
 

@@ -130,9 +130,7 @@ const (
 	ExemptForkedLog
 	ExemptRestartState
 	ExemptGapBeforeMarker
-	ExemptMergedChanges
 	ExemptLookupRace
-	ExemptBarrier
 	GroupsRolledBack
 	LoadedCompacted
 	RecordGivenUp
@@ -361,9 +359,7 @@ var Names = [Kinds]string{
 	ExemptForkedLog:       "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
 	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
 	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",
-	ExemptMergedChanges:   "exemption from epochs: one metadata update may hide the cause of a new leader epoch",
 	ExemptLookupRace:      "exemption from refused: local retention ran during a lookup by time",
-	ExemptBarrier:         "exemption from Q8: an AlterTier request asked for a commit without a change",
 	GroupsRolledBack:      "a power loss destroyed committed group state, and the model returned to what survived",
 	LoadedCompacted:       "a coordinator loaded a compacted log",
 	RecordGivenUp:         "a transactional producer's record exceeded its delivery timeout",

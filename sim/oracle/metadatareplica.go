@@ -8,7 +8,8 @@ import (
 
 // MetadataReplica describes a node's copy of the metadata log.
 type MetadataReplica struct {
-	Voters    Voters // according to this log
+	Voters    Voters      // according to this log
+	Directory record.UUID // of the node's disk; zero if the voters never change
 	End       record.Offset
 	LastEpoch record.Epoch // NoEpoch if the log has no batch
 	Votes     bool         // the node is one of Voters
@@ -22,7 +23,7 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 		return MetadataReplica{LastEpoch: record.NoEpoch}
 	}
 	n := q.node(id)
-	r := MetadataReplica{Voters: q.votersOf(n), End: q.EndOf(id), LastEpoch: record.NoEpoch,
+	r := MetadataReplica{Voters: q.votersOf(n), Directory: n.directory, End: q.EndOf(id), LastEpoch: record.NoEpoch,
 		Replaced: slices.Contains(q.replaced, id)}
 	if k := len(n.batches); k > 0 {
 		r.LastEpoch = n.batches[k-1].Epoch

@@ -19,14 +19,12 @@ import (
 // what each replica reports as committed, and the ISR in the newest committed metadata.
 type Replicas struct {
 	findings
-	moves  *Moves
 	rules  Rules
 	damage Damage
 	nodes  []*replicaNode // indexed by node ID minus one
 	parts  map[stream.ID]*partition
 	newest *image.Image // the newest metadata image that any node has published
 
-	settings epochSettings
 }
 
 // Rules describes the topics and features of a run that affect the checks.
@@ -35,7 +33,6 @@ type Rules struct {
 	Eligible bool    // eligible leader replicas are enabled, at least initially
 	Deletes  bool    // records can be deleted
 	Moves    bool    // partitions can be reassigned
-	Nearest  bool    // consumers fetch from a replica in their rack
 	Forgets  bool    // producer IDs expire within the run
 	ExpiryMs int64   // producer.id.expiration.ms, if Forgets is set
 	Fill     int64   // number of zero bytes that a log with fsync preallocates at a time
@@ -240,8 +237,6 @@ func (r *Replicas) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
-		} else if op.Kind == contract.DiskAppend && !op.Copied {
-			r.settings.recordBatch(&op.Batch)
 		}
 	}
 	r.checkFetchOffsets(n, s)
@@ -495,7 +490,6 @@ func (r *Replicas) Published(img *image.Image) {
 	if r.newest = img; was == nil {
 		return
 	}
-	r.checkEpochs(was, img)
 	for _, n := range r.nodes {
 		before, exists := was.Broker(n.ID)
 		after, _ := img.Broker(n.ID)

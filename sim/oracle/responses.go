@@ -66,14 +66,12 @@ type Conn struct {
 
 // request is a request in flight, with the state of its partitions when it arrived.
 type request struct {
-	correlation   int32
-	arrivedAt     clock.Time
-	timeoutMs     int32 // 0 means no timeout
-	request       *contract.Request
-	parts         []partitionState
-	noHeartbeat   bool
-	wasController bool // the node was the active controller at that time
-	image         *image.Image
+	correlation int32
+	arrivedAt   clock.Time
+	timeoutMs   int32 // 0 means no timeout
+	request     *contract.Request
+	parts       []partitionState
+	noHeartbeat bool
 }
 
 // partitionState is the state of a partition that a request names.
@@ -121,7 +119,7 @@ func (a *Responses) Asked(c *Conn, m *Conditions, r *contract.Request) {
 	h := request{correlation: r.Correlation, arrivedAt: m.Now, request: r, noHeartbeat: m.Unheard}
 	switch b := r.Body.(type) {
 	case *kmsg.CreateTopicsRequest:
-		h.timeoutMs, h.wasController, h.image = b.TimeoutMillis, m.Core.Quorum().Active, m.Image
+		h.timeoutMs = b.TimeoutMillis
 	case *kmsg.DeleteTopicsRequest:
 		h.timeoutMs = b.TimeoutMillis
 	case *kmsg.CreatePartitionsRequest:
@@ -196,8 +194,6 @@ func (a *Responses) Answered(c *Conn, m *Conditions, r *contract.Reply, extents 
 
 func (a *Responses) checkResponse(c *Conn, m *Conditions, h *request, r *contract.Reply) {
 	switch b := r.Body.(type) {
-	case *kmsg.CreateTopicsResponse:
-		a.checkPlacement(c, m, h, b)
 	case *kmsg.ListOffsetsResponse:
 		a.checkLatest(m, h, b)
 		for i := range b.Topics {

@@ -174,11 +174,3 @@ func (r *Replicas) checkRepaired(n *replicaNode, id stream.ID, base record.Offse
 			p.name, n.Name, files[at], next, end)
 	}
 }
-
-// wasMarkedLost reports whether a replica was marked as corrupt between two states of its partition. A new leader epoch
-// then invalidates the offsets that it had reported.
-func wasMarkedLost(was, is *image.Partition) bool {
-	return slices.ContainsFunc(is.Replicas, func(id record.NodeID) bool {
-		return is.DirectoryOf(id) == image.DirLost && was.DirectoryOf(id) != image.DirLost
-	})
-}

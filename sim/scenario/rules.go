@@ -10,7 +10,7 @@ import (
 func (o *Options) Rules() oracle.Rules {
 	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill,
 		Moves: o.Moves.Every > 0 || o.Tier.Moves}
-	r.Nearest, r.Forgets = o.Moves.Racks > 0, o.Hardships.Forgets || o.Tier.ClockJumps
+	r.Forgets = o.Hardships.Forgets || o.Tier.ClockJumps
 	for _, setting := range o.Node {
 		if setting.Key == "producer.id.expiration.ms" {
 			r.ExpiryMs, _ = strconv.ParseInt(setting.Value, 10, 64) // generated values are always numeric

@@ -15,11 +15,6 @@ func (w *Driver) HealWays() { w.HealNetwork() }
 // Deprecated: Use PartitionFromLeader.
 func (w *Driver) PartFromLeader() { w.PartitionFromLeader() }
 
-// JudgeQuorum is the former name of CheckFinalMetadata.
-//
-// Deprecated: Use CheckFinalMetadata.
-func (w *Driver) JudgeQuorum() { w.CheckFinalMetadata() }
-
 // Known is the former name of KnownAnomaly.
 //
 // Deprecated: Use KnownAnomaly.

@@ -82,11 +82,3 @@ func (w *Driver) Unsettled() string {
 	}
 	return w.checkLeaderStable()
 }
-
-// CheckFinalMetadata is the final check of the metadata. It compares the metadata on which all nodes agree with the
-// responses that the admin clients received.
-func (w *Driver) CheckFinalMetadata() {
-	for _, a := range w.admins {
-		a.judge(w.Nodes[0].P.View.Image)
-	}
-}

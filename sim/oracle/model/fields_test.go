@@ -116,7 +116,7 @@ func change(v reflect.Value) {
 	case reflect.String:
 		v.SetString("x")
 	case reflect.Bool:
-		v.SetBool(true)
+		v.SetBool(!v.Bool())
 	default:
 		v.Set(reflect.ValueOf(3).Convert(v.Type()))
 	}

@@ -38,8 +38,6 @@ func specOf(key kmsg.Key) spec {
 		return spec{expect: (*view).findCoordinator}
 	case kmsg.DescribeTopicPartitions:
 		return spec{expect: (*view).describeTopicPartitions, ordered: []string{"Topics", "Partitions"}}
-	case kmsg.ListPartitionReassignments:
-		return spec{expect: (*view).listReassignments, forwarded: true}
 	case kmsg.DescribeACLs:
 		return spec{expect: (*view).describeACLs}
 	case kmsg.DescribeClientQuotas:
@@ -48,9 +46,8 @@ func specOf(key kmsg.Key) spec {
 		return spec{expect: (*view).describeCredentials}
 	case kmsg.DescribeConfigs:
 		return spec{expect: (*view).describeConfigs, unchecked: [][2]string{
-			{"ConfigType", "the model has no table of properties"},
 			{"Documentation", "the text is Odradek's own"},
-			{"ConfigSynonyms", "the model knows neither the static configuration nor the names of synonyms"},
+			{"ConfigSynonyms", "the model does not know the synonyms in other units"},
 			{"IsDefault", "only version 0 has it, which the broker does not serve"}}}
 	}
 	for _, area := range []func(kmsg.Key) spec{logSpec, groupSpec, adminSpec} {
@@ -158,13 +155,15 @@ type view struct {
 	actual kmsg.Response
 	// allowed holds the values that a field may have in place of the expected one. A nil list allows any value.
 	allowed map[string][]any
+	// violation reports a broken rule that is not a difference in one field.
+	violation error
 }
 
 // Check compares a response frame, with its size field, with the model. The response may reflect any one image that the
 // broker has published since the request. An error describes the difference from the newest image.
 func (x *Exchange) Check(frame []byte) error {
 	body := frame[8:]
-	if x.request.IsFlexible() {
+	if x.request.IsFlexible() && x.request.Key() != kmsg.ApiVersions.Int16() {
 		body = body[1:]
 	}
 	var err error
@@ -184,7 +183,7 @@ func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 	}
 	expected := x.expect(v)
 	if expected == nil {
-		return nil
+		return v.violation
 	}
 	if v.hasRequestQuota() {
 		v.allowed["ThrottleMillis"] = nil // oracles U1 to U3 check the throttle time

@@ -128,19 +128,11 @@ func (r *run) reassign(s *script, l *tiercheck.Log) {
 		j := s.rng.IntN(i + 1)
 		brokers[i], brokers[j] = brokers[j], brokers[i]
 	}
-	var target []record.NodeID
-	for _, id := range brokers[:r.opt.Replicas] {
-		target = append(target, record.NodeID(id))
-	}
-	asked := r.w.Moves.Asked(l.ID, target)
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 			{Partition: l.ID.Partition, Replicas: brokers[:r.opt.Replicas]}}}}
-	resp, _ := s.Call(proto.Any(), req).(*kmsg.AlterPartitionAssignmentsResponse)
-	if resp != nil && resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].ErrorCode == 0 {
-		r.w.Moves.Granted(asked)
-	}
+	s.Call(proto.Any(), req)
 }
 
 // manageTier sends a ManageTier request to one broker. It returns the response, or nil after an error.
