@@ -1,58 +1,59 @@
 package oracle
 
 import (
+	"slices"
+
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/stream"
+	"odradek/sim/oracle/imagesum"
 )
 
-// Images checks the metadata that a single-node cluster publishes. Committed metadata is durable, so its epochs must
-// survive restarts.
+// Images checks the metadata that a single-node cluster publishes. Published metadata is durable, so it must survive
+// restarts.
 type Images struct {
 	findings
-	node         record.NodeID
-	epochs       map[stream.ID]partitionEpochs
-	nextProducer record.ProducerID
+	node record.NodeID
+	// The latest published metadata, followed by what the controller has written since. A restart yields one of them.
+	possible []*image.Image
+	previous []*image.Image // those of the previous process, until the next one has published
 }
-
-// partitionEpochs holds the latest leader epoch and partition epoch of a partition.
-type partitionEpochs struct{ leader, partition int32 }
 
 // NewImages returns the metadata checker for a node.
 func NewImages(run Run, node record.NodeID) *Images {
-	return &Images{findings: findings{run}, node: node, epochs: map[stream.ID]partitionEpochs{}}
+	return &Images{findings: findings{run}, node: node}
 }
 
-// Published verifies that the node leads exactly the partitions in its online log directories, that no epoch decreases,
-// and that each leader change also increases the partition epoch.
+// Started is called when a process starts.
+func (m *Images) Started() { m.previous, m.possible = append(m.previous, m.possible...), nil }
+
+// Written records the metadata at the end of the log.
+func (m *Images) Written(img *image.Image) { m.possible = append(m.possible, img) }
+
+// Published verifies that a restart has lost no published metadata, and that the node leads exactly the partitions in
+// its online log directories.
 func (m *Images) Published(img *image.Image) {
+	if len(m.previous) > 0 {
+		var hasher imagesum.Hasher
+		sum := hasher.Sum(img)
+		if !slices.ContainsFunc(m.previous, func(was *image.Image) bool { return hasher.Sum(was) == sum }) {
+			m.fail("image", "after a restart, the metadata at offset %d is neither what the node had published at "+
+				"offset %d nor what it wrote later", img.Offset(), m.previous[0].Offset())
+		}
+	}
+	m.previous = nil
+	m.possible = slices.Insert(slices.DeleteFunc(m.possible,
+		func(was *image.Image) bool { return was.Offset() <= img.Offset() }), 0, img)
 	b, registered := img.Broker(m.node)
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
-			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			was, now := m.epochs[id], partitionEpochs{int32(p.LeaderEpoch), p.PartitionEpoch}
-			if now.leader < was.leader || now.partition < was.partition ||
-				now.leader-was.leader > now.partition-was.partition {
-				m.fail("image", "%s-%d: invalid epoch change to leader epoch %d and partition epoch %d from leader "+
-					"epoch %d and partition epoch %d; neither epoch may decrease, and each new leader epoch needs a "+
-					"new partition epoch", t.Name, i,
-					now.leader, now.partition, was.leader, was.partition)
-			}
-			m.epochs[id] = now
 			online := registered && image.DirOnline(p.DirectoryOf(m.node), b.LogDirs)
 			if p.Leader != record.NoNode && !online || p.Leader == record.NoNode && online && !b.Fenced {
 				m.fail("image", "%s-%d should have a leader exactly when its replica's log directory is online, "+
-					"but the leader is %d, the replica is in directory %s, and the online directories are %v",
-					t.Name, i, p.Leader,
-					p.DirectoryOf(m.node), b.LogDirs)
+					"but the leader is %d, the replica is in directory %s, and the registration is %+v",
+					t.Name, i, p.Leader, p.DirectoryOf(m.node), b)
 			}
 		}
 	}
-	if img.NextProducerID() < m.nextProducer {
-		m.fail("image", "the next producer ID in the cluster metadata must never decrease, but went from %d to %d",
-			m.nextProducer, img.NextProducerID())
-	}
-	m.nextProducer = img.NextProducerID()
 }
 
 // CheckRegistered verifies that a serving broker has a complete, unfenced registration for its current incarnation.

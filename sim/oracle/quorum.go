@@ -8,7 +8,6 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/core/tier/tiermsg"
 	"odradek/sim/mark"
 	"odradek/sim/oracle/imagesum"
 )
@@ -23,11 +22,8 @@ type Quorum struct {
 	leaders          map[record.Epoch]record.NodeID
 	epoch            record.Epoch // the latest epoch that had a leader
 	votes            map[vote]record.NodeID
-	lostVotes        map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
 	images           map[record.Offset]publishedImage
 	controlBatches   map[Batch]bool // control batches, which only record a leader or the start of a snapshot
-	barriers         map[Batch]bool // batches that a leader appended while it had a request in quorumNode.verifying
-	latest           record.Offset  // highest offset in metadata images
 	hasher           imagesum.Hasher
 	oldReleaseEpochs map[record.Epoch]bool // epochs whose leader runs an earlier release
 	// The metadata offset that a restored voter must reach before it votes.
@@ -41,16 +37,14 @@ type Quorum struct {
 // quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.
 type quorumNode struct {
 	Node
-	directory    record.UUID                       // directory ID of its disk, if the voters can change
-	hwAtFetch    map[contract.CallID]record.Offset // the high watermark at the time each pending fetch was sent
-	batches      []Batch                           // sorted by offset
-	start        record.Offset                     // records below this offset exist only in a snapshot
-	hw           record.Offset
-	checked      int // number of batches below hw that have been checked
-	epoch        record.Epoch
-	leads        bool
-	pendingVotes map[voteRequest]candidacy // pending Vote requests
-	verifying    []*contract.Request       // pending AlterTier requests that require a commit even without a change
+	directory record.UUID                       // directory ID of its disk, if the voters can change
+	hwAtFetch map[contract.CallID]record.Offset // the high watermark at the time each pending fetch was sent
+	batches   []Batch                           // sorted by offset
+	start     record.Offset                     // records below this offset exist only in a snapshot
+	hw        record.Offset
+	checked   int // number of batches below hw that have been checked
+	epoch     record.Epoch
+	leads     bool
 
 	lastState struct { // cached contents of the quorum-state file
 		text  []byte
@@ -70,8 +64,7 @@ const metadataDir = stream.MetadataName + "-0"
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]publishedImage{}, controlBatches: map[Batch]bool{},
-		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{},
-		barriers: map[Batch]bool{}}
+		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}
@@ -97,8 +90,7 @@ func (q *Quorum) EndOf(id record.NodeID) record.Offset {
 // Recovered reads a node's metadata log after recovery.
 func (q *Quorum) Recovered(id record.NodeID) {
 	n := q.node(id)
-	*n = quorumNode{Node: n.Node, directory: n.directory, pendingVotes: map[voteRequest]candidacy{},
-		hwAtFetch: map[contract.CallID]record.Offset{}}
+	*n = quorumNode{Node: n.Node, directory: n.directory, hwAtFetch: map[contract.CallID]record.Offset{}}
 	dir := n.Disk.Root(0) + metadataDir
 	names, err := n.Disk.Names(dir)
 	if err != nil {
@@ -118,21 +110,11 @@ func (q *Quorum) Recovered(id record.NodeID) {
 // Observe checks one step of a node that does not halt.
 func (q *Quorum) Observe(s *Step) {
 	n, now := q.node(s.Node), s.Core.Quorum()
-	if r := s.Event.Request; r != nil {
-		if alter, ok := r.Body.(*tiermsg.AlterTierRequest); ok && alter.Verify {
-			n.verifying = append(n.verifying, &contract.Request{Conn: r.Conn, Correlation: r.Correlation})
-		}
-	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
 			q.logChanged(n, op, now.Epoch)
 		}
 	}
-	n.verifying = slices.DeleteFunc(n.verifying, func(r *contract.Request) bool {
-		return slices.ContainsFunc(s.Effects.Replies, func(reply contract.Reply) bool {
-			return reply.Conn == r.Conn && reply.Correlation == r.Correlation
-		})
-	})
 	if s.Released && now.Leads {
 		q.oldReleaseEpochs[now.Epoch] = true
 	}
@@ -158,9 +140,7 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		if q.dynamic != nil {
 			q.checkChangeOfVoters(n, &op.Batch)
 		}
-		if n.batches = append(n.batches, b); len(n.verifying) > 0 && !op.Copied {
-			q.barriers[b] = true
-		}
+		n.batches = append(n.batches, b)
 		if op.Batch.Control() {
 			if !q.controlBatches[b] && !op.Copied {
 				q.checkLeaderChange(n, &op.Batch)
@@ -228,9 +208,6 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		q.fail(q.oracleName("Q1", "V1"),
 			"nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
 				"one leader", other, n.ID, n.epoch)
-	}
-	if q.dynamic != nil {
-		q.checkElected(n)
 	}
 	q.leaders[n.epoch] = n.ID
 	q.epoch = max(q.epoch, n.epoch)
@@ -337,30 +314,5 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 		return false
 	}
 	q.images[img.Offset()] = publishedImage{sum, n.Name}
-	q.checkChange(img.Offset())
 	return true
-}
-
-// checkChange verifies that each committed batch changes the metadata (oracle Q8). A redundant record would be written
-// again for every heartbeat, and the log would grow in an idle cluster.
-func (q *Quorum) checkChange(at record.Offset) {
-	before := q.latest
-	if at <= before {
-		return
-	}
-	q.latest = at
-	if was, seen := q.images[before]; !seen || was.sum != q.images[at].sum {
-		return
-	}
-	changes, barrier := 0, false
-	for i := len(q.committed) - 1; i >= 0 && q.committed[i].Next > before+1; i-- {
-		if b := q.committed[i]; b.Next <= at+1 && !q.controlBatches[b] {
-			changes, barrier = changes+1, q.barriers[b]
-		}
-	}
-	if changes == 1 && !q.exempt(barrier, mark.ExemptBarrier) { // Of two batches, the second may undo the first.
-		q.fail("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
-			"%d equals the metadata at offset %d", at,
-			before)
-	}
 }

@@ -12,66 +12,18 @@ import (
 	"odradek/sim/mark"
 )
 
-// Moves checks partition reassignments. It compares the operators' requests with the metadata, and with what Replicas
-// knows to be committed.
+// Moves checks partition reassignments. It compares the metadata with what Replicas knows to be committed.
 type Moves struct {
 	findings
 	replicas *Replicas
 	newest   *image.Image
-	parts    map[stream.ID]*reassignState
-}
-
-// reassignState is the oracle's state of one partition.
-type reassignState struct {
-	// Every requested target, nil for a cancellation; a request may take effect much later.
-	requested [][]record.NodeID
-	open      []*Reassignment // the requests that have not succeeded yet
-	// For a topic without fsync, the last committed batch when the reassignment started.
-	lastBeforeMove Batch
-}
-
-// Reassignment is one request for one partition.
-type Reassignment struct {
-	id     stream.ID
-	target []record.NodeID
-	seen   bool // the metadata may have shown its result
+	// For a partition without fsync, the last committed batch when its reassignment started.
+	lastBeforeMove map[stream.ID]Batch
 }
 
 // NewMoves returns the reassignment checker.
 func NewMoves(run Run, replicas *Replicas) *Moves {
-	replicas.moves = &Moves{findings: findings{run}, replicas: replicas, parts: map[stream.ID]*reassignState{}}
-	return replicas.moves
-}
-
-func (m *Moves) part(id stream.ID) *reassignState {
-	if m.parts[id] == nil {
-		m.parts[id] = &reassignState{}
-	}
-	return m.parts[id]
-}
-
-// Asked records that an operator requests a target assignment, or a cancellation if target is nil.
-func (m *Moves) Asked(id stream.ID, target []record.NodeID) *Reassignment {
-	k, p := m.part(id), partitionIn(m.newest, id)
-	r := &Reassignment{id: id, target: target, seen: p == nil || fulfils(p, target)}
-	k.requested, k.open = append(k.requested, target), append(k.open, r)
-	return r
-}
-
-// Granted is called when a request has succeeded. The metadata must have shown its result (M3).
-func (m *Moves) Granted(r *Reassignment) {
-	k := m.part(r.id)
-	if k.open = slices.DeleteFunc(k.open, func(x *Reassignment) bool { return x == r }); !r.seen {
-		m.fail("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
-			r.id, r.target, partitionIn(m.newest, r.id))
-	}
-}
-
-func fulfils(p *image.Partition, target []record.NodeID) bool {
-	if target == nil {
-		return sameSet(p.Adding, p.Removing) // A withdrawn replica is in both lists until its removal is confirmed.
-	}
-	return slices.Equal(without(p.Replicas, p.Removing), target)
+	return &Moves{findings: findings{run}, replicas: replicas, lastBeforeMove: map[stream.ID]Batch{}}
 }
 
 // Published checks each metadata image that is newer than all earlier ones. Call it after Replicas has seen it.
@@ -89,55 +41,29 @@ func (m *Moves) Published(img *image.Image) {
 }
 
 func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
-	named := slices.Concat(is.Isr, is.Elr, is.LastKnownElr, is.Adding, is.Removing)
-	if others := without(named, is.Replicas); len(others) > 0 {
-		m.fail("M2", "%s: the ISR, ELR, adding or removing replicas are inconsistent with the replica list: %+v",
-			name, is)
-	}
-	k, oneRecord := m.part(id), is.PartitionEpoch == was.PartitionEpoch+1
-	for _, r := range k.open {
-		r.seen = r.seen || !oneRecord || fulfils(is, r.target)
-	}
 	if len(without(was.Replicas, is.Replicas)) > 0 {
 		m.checkKept(name, id, is)
 	}
-	if !oneRecord {
-		k.lastBeforeMove = Batch{}
+	if is.PartitionEpoch != was.PartitionEpoch+1 {
+		delete(m.lastBeforeMove, id)
 		return
 	}
 	m.checkStep(name, id, was, is)
 	if p := m.replicas.part(id); len(was.Adding) == 0 && len(is.Adding) > 0 && p != nil &&
 		len(p.unsyncedCommitted) > 0 {
-		k.lastBeforeMove = p.unsyncedCommitted[len(p.unsyncedCommitted)-1].Batch
+		m.lastBeforeMove[id] = p.unsyncedCommitted[len(p.unsyncedCommitted)-1].Batch
 	}
 }
 
-// checkStep checks one metadata record. The original replicas must not change during a reassignment. A cancellation
-// must end on them, and any other reassignment on exactly a requested target (oracle M3).
+// checkStep checks one metadata record.
 func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
-	k := m.part(id)
-	former, target := without(was.Replicas, was.Adding), without(was.Replicas, was.Removing)
-	wasMoving, isMoving := len(was.Adding)+len(was.Removing) > 0, len(is.Adding)+len(is.Removing) > 0
-	asked := func(target []record.NodeID) bool {
-		return slices.ContainsFunc(k.requested, func(t []record.NodeID) bool { return slices.Equal(t, target) })
-	}
-	now := without(is.Replicas, is.Removing)
-	onOriginal := sameSet(now, former)
-	switch {
-	case isMoving && !sameSet(without(is.Replicas, is.Adding), former):
-		m.fail("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+
-			"is %+v", name, former, is)
-	case wasMoving && onOriginal && asked(nil):
+	switch onOriginal := sameSet(is.Target(), was.Former()); {
+	case was.Moving() && onOriginal:
 		m.reach(mark.MoveCancelled)
-	case !slices.Equal(now, target) && !asked(now):
-		m.fail("M3",
-			"%s: the target replicas of the reassignment changed to %v, although no client requested that change; "+
-				"the partition state is now %+v and was %+v",
-			name, now, is, was)
-	case isMoving && wasMoving && !slices.Equal(now, target):
+	case was.Moving() && is.Moving() && !slices.Equal(is.Target(), was.Target()):
 		m.reach(mark.MoveRetargeted)
-	case !isMoving && !onOriginal:
-		m.checkEnd(name, id, former, is)
+	case !is.Moving() && !onOriginal:
+		m.checkEnd(name, id, was.Former(), is)
 	}
 }
 
@@ -156,7 +82,7 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 		m.fail("M1", "%s: the reassignment from %v to %v completed with too few in-sync replicas: the ISR is %v",
 			name, former, is.Replicas, is.Isr)
 	}
-	old := m.part(id).lastBeforeMove
+	old := m.lastBeforeMove[id]
 	for _, nodeID := range added {
 		if n := m.replicas.node(nodeID); p != nil && slices.Contains(n.log(id).batches, old) && !p.lostCommitted &&
 			!m.replicas.isDurableOrExempt(n, id, p, old) {

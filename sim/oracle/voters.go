@@ -231,24 +231,6 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	}
 }
 
-// checkElected verifies that a leader has the votes of a majority of the voters in its log (oracle V1).
-func (q *Quorum) checkElected(n *quorumNode) {
-	voters := q.votersOf(n)
-	if !voters.Majority(func(v Voter) bool {
-		for _, votes := range []map[vote]record.NodeID{q.votes, q.lostVotes} {
-			for given, candidate := range votes { // any order: one is enough
-				if given.epoch == n.epoch && candidate == n.ID && v.Is(given.by) {
-					return true
-				}
-			}
-		}
-		return v.Is(n.disk())
-	}) {
-		q.fail("V1", "%s is quorum leader in epoch %d without votes from a majority of the voters %v", n.Name,
-			n.epoch, voters)
-	}
-}
-
 // checkVoteRequest verifies that a candidate requests votes only from the voters in its log (oracle V2).
 func (q *Quorum) checkVoteRequest(n *quorumNode, req *kmsg.VoteRequest) {
 	asked := Voter{record.NodeID(req.VoterID), req.Topics[0].Partitions[0].VoterDirectoryID}

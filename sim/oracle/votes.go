@@ -21,24 +21,9 @@ type vote struct {
 	epoch record.Epoch
 }
 
-// voteRequest names a request for a vote.
-type voteRequest struct {
-	conn        contract.ConnID
-	correlation int32
-}
-
-// candidacy is what it asks for.
-type candidacy struct {
-	epoch     record.Epoch
-	candidate record.NodeID
-}
-
 // checkMessages looks at what a node tells others of the quorum: it rests on what its disk has (Q2,
 // Q3).
 func (q *Quorum) checkMessages(n *quorumNode, s *Step) {
-	if s.Event.Kind == contract.EvRequest {
-		n.noteVoteRequest(s.Event.Request)
-	}
 	for i := range s.Effects.Replies {
 		q.checkReply(n, &s.Effects.Replies[i])
 	}
@@ -76,22 +61,7 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	}
 }
 
-// noteVoteRequest remembers who asks for a vote, until it is answered.
-func (n *quorumNode) noteVoteRequest(r *contract.Request) {
-	b, ok := r.Body.(*kmsg.VoteRequest)
-	if !ok || len(b.Topics) != 1 || len(b.Topics[0].Partitions) != 1 {
-		return
-	}
-	if p := &b.Topics[0].Partitions[0]; !p.PreVote {
-		n.pendingVotes[voteRequest{r.Conn, r.Correlation}] = candidacy{record.Epoch(p.CandidateEpoch),
-			record.NodeID(p.CandidateID)}
-	}
-}
-
 func (q *Quorum) checkReply(n *quorumNode, r *contract.Reply) {
-	key := voteRequest{r.Conn, r.Correlation}
-	asked, voted := n.pendingVotes[key]
-	delete(n.pendingVotes, key)
 	switch b := r.Body.(type) {
 	case *kmsg.VoteResponse:
 		if b.ErrorCode != int16(errcode.None) || len(b.Topics) != 1 {
@@ -99,9 +69,6 @@ func (q *Quorum) checkReply(n *quorumNode, r *contract.Reply) {
 		}
 		p := &b.Topics[0].Partitions[0]
 		q.checkEpoch(n, record.Epoch(p.LeaderEpoch), "responded to a vote request")
-		if p.VoteGranted && voted {
-			q.checkVote(n, asked.epoch, asked.candidate)
-		}
 	case *kmsg.BeginQuorumEpochResponse:
 		if len(b.Topics) == 1 {
 			q.checkEpoch(n, record.Epoch(b.Topics[0].Partitions[0].LeaderEpoch), "responded to BeginQuorumEpoch")
@@ -134,6 +101,11 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	}
 }
 
+// Voted checks a vote that a node has granted in a response.
+func (q *Quorum) Voted(id record.NodeID, epoch record.Epoch, candidate record.NodeID) {
+	q.checkVote(q.node(id), epoch, candidate)
+}
+
 // checkVote enters a vote that leaves a node. It gives one in an epoch, whatever happens to it, and
 // its disk knows of it (Q2).
 func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.NodeID) {
@@ -158,12 +130,8 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 // again.
 func (q *Quorum) DiskLost(id record.NodeID) {
 	q.replaced = append(q.replaced, id)
-	if q.lostVotes == nil {
-		q.lostVotes = map[vote]record.NodeID{}
-	}
-	for v, candidate := range q.votes { // any order: each by itself
+	for v := range q.votes { // any order: each by itself
 		if v.by.ID == id {
-			q.lostVotes[v] = candidate
 			delete(q.votes, v)
 		}
 	}

@@ -1,8 +1,6 @@
 package workload
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,6 +8,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/prng"
+	"odradek/core/request"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -35,11 +34,9 @@ type aclEntry struct {
 	group          string // the ACL names this group instead of the guest
 	member         string // if set, the entry is not an ACL, but this user's membership in the group
 	exists         bool
-	uncertainUntil uint32 // the node's incarnation in which a request with a lost response may still take effect
-	uncertain      bool
 }
 
-// aclAdmin changes one ACL at a time. A confirmed change must stay in effect, even across crashes.
+// aclAdmin changes one ACL at a time.
 type aclAdmin struct {
 	client       *Client
 	line         *Line
@@ -49,8 +46,6 @@ type aclAdmin struct {
 	acls         []aclEntry
 	pendingIndex int // index of the ACL that the request in flight changes
 	busy         bool
-	sentIn       uint32 // the node's incarnation when the request was sent
-	changes      int    // number of requests and responses so far
 }
 
 func newACLAdmin(c *Client) *aclAdmin {
@@ -72,9 +67,7 @@ func (g *aclAdmin) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	g.changesLeft--
-	g.busy, g.nextAt, g.sentIn = true, now+Time(g.rng.N(uint64(g.client.W.Opt.Safety)/uint64(g.client.opt.Rights))),
-		g.line.Ch.Life
-	g.changes++
+	g.busy, g.nextAt = true, now+Time(g.rng.N(uint64(g.client.W.Opt.Safety)/uint64(g.client.opt.Rights)))
 	g.pendingIndex = g.pick()
 	a := &g.acls[g.pendingIndex]
 	name, pattern, permission := g.client.topic.Name, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLPermissionTypeAllow
@@ -96,34 +89,13 @@ func (g *aclAdmin) Poll(now Time) kmsg.Request {
 }
 
 func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
+	if a := &g.acls[g.pendingIndex]; request.FirstErrorCode(resp) == errcode.None {
+		a.exists = !a.exists
+	}
 	g.busy = false
-	g.changes++
-	a := &g.acls[g.pendingIndex]
-	var code errcode.Code
-	switch r := resp.(type) {
-	case *kmsg.CreateACLsResponse:
-		code = errcode.Code(r.Results[0].ErrorCode)
-	case *kmsg.DeleteACLsResponse:
-		code = errcode.Code(r.Results[0].ErrorCode)
-	}
-	switch code {
-	case errcode.None:
-		a.exists, a.uncertain = !a.exists, g.line.Ch.Life <= a.uncertainUntil
-	case errcode.RequestTimedOut, errcode.NotController: // The change may still be committed.
-		a.uncertain, a.uncertainUntil = true, g.line.Ch.Life
-	default:
-		g.client.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("an ACL change for topic %s returned the unexpected error %v", g.client.topic.Name, code))
-	}
 }
 
-func (g *aclAdmin) Lost() {
-	if g.busy {
-		g.acls[g.pendingIndex].uncertain, g.acls[g.pendingIndex].uncertainUntil = true, g.sentIn
-		g.changes++
-	}
-	g.busy = false
-}
+func (g *aclAdmin) Lost() { g.busy = false }
 
 func (g *aclAdmin) Deadline(now Time) (Time, bool) {
 	return g.nextAt, g.nextAt > now && g.changesLeft > 0
@@ -131,50 +103,26 @@ func (g *aclAdmin) Deadline(now Time) (Time, bool) {
 
 func (g *aclAdmin) Unfinished() string { return "" }
 
-// allows reports whether the ACLs allow the guest's request, and whether that is certain.
-func (g *aclAdmin) allows() (allowed, sure bool) {
-	if g.busy {
-		return false, false
-	}
-	return evaluateACLs(slices.Clone(g.acls))
-}
-
-// guestClient requests the start offset of the topic's first partition as the guest. The request must be denied unless
-// an ACL allows it.
+// guestClient requests the start offset of the topic's first partition as the guest. The reference model
+// checks the authorization.
 type guestClient struct {
-	client  *Client
-	line    *Line
-	admin   *aclAdmin
-	nextAt  Time
-	busy    bool
-	changes int // the admin's count when the request was sent
+	client *Client
+	line   *Line
+	admin  *aclAdmin
+	nextAt Time
+	busy   bool
 }
 
 func (v *guestClient) Poll(now Time) kmsg.Request {
 	if v.busy || now < v.nextAt || !v.client.known || v.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	v.busy, v.nextAt, v.changes = true,
-		now+Time(v.admin.rng.N(uint64(v.client.W.Opt.Safety)/uint64(2*v.client.opt.Rights))),
-		v.admin.changes
+	v.busy, v.nextAt = true, now+Time(v.admin.rng.N(uint64(v.client.W.Opt.Safety)/uint64(2*v.client.opt.Rights)))
 	t := trimming{topic: v.client.topic.Name}
 	return t.look()
 }
 
-func (v *guestClient) Answered(_ kmsg.Request, resp kmsg.Response) {
-	v.busy = false
-	code := errcode.Code(resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
-	allowed, sure := v.admin.allows()
-	if !sure || v.changes != v.admin.changes {
-		return
-	}
-	if allowed == (code == errcode.TopicAuthorizationFailed) {
-		v.client.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("the broker's authorization decision for topic %s contradicts the ACLs (access allowed by "+
-				"the ACLs=%t, response %v)",
-				v.client.topic.Name, allowed, code))
-	}
-}
+func (v *guestClient) Answered(kmsg.Request, kmsg.Response) { v.busy = false }
 
 func (v *guestClient) Lost() { v.busy = false }
 

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -56,29 +55,4 @@ func (g *aclAdmin) pick() int {
 			return at
 		}
 	}
-}
-
-// evaluateACLs is the model of authorization. It reports whether the guest is allowed, and whether that result is
-// independent of the entries whose state is uncertain.
-func evaluateACLs(acls []aclEntry) (allowed, sure bool) {
-	if i := slices.IndexFunc(acls, func(a aclEntry) bool { return a.uncertain }); i >= 0 {
-		acls[i].uncertain, acls[i].exists = false, true
-		with, sureWith := evaluateACLs(slices.Clone(acls))
-		acls[i].exists = false
-		without, sureWithout := evaluateACLs(acls)
-		return with, sureWith && sureWithout && with == without
-	}
-	principals := []string{"", claimedGroup}
-	for _, a := range acls {
-		if a.exists && a.member == guestName {
-			principals = append(principals, a.group)
-		}
-	}
-	denied := false
-	for _, a := range acls {
-		if a.exists && a.member == "" && slices.Contains(principals, a.group) {
-			allowed, denied = allowed || !a.deny, denied || a.deny
-		}
-	}
-	return allowed && !denied, true
 }

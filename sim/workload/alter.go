@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"fmt"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,9 +11,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// altering changes the configs of its client's topic while others produce and read, and adds partitions to it. Nobody else does, so it knows what must hold:
-// what was answered is set until it is changed, over crashes too, and a topic never has fewer partitions than were answered. What a change does to
-// acknowledgements the oracle of durability sees: it goes by flush.messages as it is published when one leaves.
+// altering changes the properties of its client's topic while others produce and read, reads them back, and adds
+// partitions to the topic. The oracle durable follows flush.messages as it is published at each acknowledgement.
 type altering struct {
 	c      *Client
 	line   *Line
@@ -22,23 +20,17 @@ type altering struct {
 	left   int
 	again  Time
 	busy   bool
-	asks   bool              // the next request reads back
-	wants  map[string]string // what the request under way sets; "" deletes
-	set    map[string]string // answered; a key that is not sure is not in it
-	count  int32             // partitions that there are at least
-	wanted int32             // of the request under way
-	sure   bool              // count is exact
-	// As in churning: a request whose answer was lost may still reach the core while the process lives that was to get it.
-	asked, doubt uint32
+	asks   bool  // the next request reads back
+	count  int32 // partitions that there are at least
+	wanted int32 // of the request under way
 }
 
 func newAltering(c *Client) *altering {
 	return &altering{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForAlters+scenario.Purpose(c.id)),
-		left: c.opt.Alters, set: map[string]string{}, count: c.topic.Partitions, sure: true}
+		left: c.opt.Alters, count: c.topic.Partitions}
 }
 
 func (a *altering) Poll(now Time) kmsg.Request {
-	a.asked = a.line.Ch.Life
 	if a.busy || now < a.again || !a.c.known || a.left == 0 || a.c.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
@@ -85,18 +77,17 @@ func (a *altering) alter() kmsg.Request {
 	req.SetVersion(1)
 	of := kmsg.NewIncrementalAlterConfigsRequestResource()
 	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, a.c.topic.Name
-	a.wants = map[string]string{}
+	named := map[string]bool{}
 	for range scenario.Between(&a.rng, 1, 3) {
 		key, value := a.draw()
-		if _, twice := a.wants[key]; twice {
+		if named[key] {
 			continue
 		}
-		a.wants[key] = value
+		named[key] = true
 		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 		if c.Name, c.Value = key, &value; value == "" {
 			c.Op, c.Value = kmsg.IncrementalAlterConfigOpDelete, nil
 		}
-		delete(a.set, key) // until it is answered
 		of.Configs = append(of.Configs, c)
 	}
 	req.Resources = append(req.Resources, of)
@@ -121,86 +112,12 @@ func (a *altering) describe() kmsg.Request {
 
 func (a *altering) Answered(_ kmsg.Request, resp kmsg.Response) {
 	a.busy = false
-	settled := a.line.Ch.Life > a.doubt
-	switch r := resp.(type) {
-	case *kmsg.IncrementalAlterConfigsResponse:
-		switch code := errcode.Code(r.Resources[0].ErrorCode); code {
-		case errcode.None:
-			for key, value := range a.wants { // any order: they are different keys
-				if settled {
-					a.set[key] = value
-				}
-			}
-		case errcode.RequestTimedOut, errcode.NotController: // it may yet commit, before whatever is asked next
-		default:
-			a.c.W.Fail(cluster.Correctness, "configs",
-				fmt.Sprintf("topic %s: the valid configuration change %v was rejected: %v",
-					a.c.topic.Name, a.wants, code))
-		}
-	case *kmsg.CreatePartitionsResponse:
-		a.grown(errcode.Code(r.Topics[0].ErrorCode), settled)
-	case *kmsg.DescribeConfigsResponse:
-		a.described(&r.Resources[0])
-	}
-}
-
-func (a *altering) grown(code errcode.Code, settled bool) {
-	more := a.wanted > a.count
-	switch {
-	case code == errcode.None && !more, code == errcode.InvalidPartitions && more && a.sure:
-		a.c.W.Fail(cluster.Correctness, "partitions",
-			fmt.Sprintf("topic %s: CreatePartitions returned the unexpected result %v for a request of %d "+
-				"partitions; the topic has %d partitions", a.c.topic.Name, code, a.wanted,
-				a.count))
-	case code == errcode.None:
-		a.count, a.sure = a.wanted, settled
-	case code == errcode.InvalidPartitions && more: // a request whose answer was lost did it
+	if r, ok := resp.(*kmsg.CreatePartitionsResponse); ok && !isUncertain(errcode.Code(r.Topics[0].ErrorCode)) {
 		a.count = a.wanted
-	case code == errcode.InvalidPartitions:
-	case code == errcode.RequestTimedOut, code == errcode.NotController:
-		a.sure = false
-	default:
-		a.c.W.Fail(cluster.Correctness, "partitions", fmt.Sprintf("topic %s: CreatePartitions returned the "+
-			"unexpected error %v", a.c.topic.Name, code))
 	}
 }
 
-// configTypes are the types of some configs, as Kafka describes them.
-var configTypes = map[string]kmsg.ConfigType{
-	"internal.segment.bytes": kmsg.ConfigTypeInt, "segment.index.bytes": kmsg.ConfigTypeInt, "flush.ms": kmsg.ConfigTypeLong, "retention.bytes": kmsg.ConfigTypeLong,
-	"compression.type": kmsg.ConfigTypeString, "cleanup.policy": kmsg.ConfigTypeList, "preallocate": kmsg.ConfigTypeBoolean, "min.cleanable.dirty.ratio": kmsg.ConfigTypeDouble,
-}
-
-// described compares what is told with what was answered.
-func (a *altering) described(r *kmsg.DescribeConfigsResponseResource) {
-	if r.ErrorCode != 0 {
-		a.c.W.Fail(cluster.Correctness, "configs",
-			fmt.Sprintf("DescribeConfigs failed for topic %s: %v", a.c.topic.Name, errcode.Code(r.ErrorCode)))
-		return
-	}
-	for _, c := range r.Configs {
-		if want, ok := configTypes[c.Name]; ok && c.ConfigType != want {
-			a.c.W.Fail(cluster.Correctness, "configs", fmt.Sprintf("topic %s: DescribeConfigs returned %s with type "+
-				"%v, expected %v",
-				a.c.topic.Name, c.Name, c.ConfigType, want))
-		}
-		want, known := a.set[c.Name]
-		if own := c.Source == kmsg.ConfigSourceDynamicTopicConfig; known && (own != (want != "") || own && *c.Value != want) {
-			a.c.W.Fail(cluster.Correctness, "configs",
-				fmt.Sprintf("topic %s: %s was set to %q, but DescribeConfigs returned %q",
-					a.c.topic.Name, c.Name, want, *c.Value))
-			return
-		}
-	}
-}
-
-func (a *altering) Lost() {
-	if a.busy {
-		a.doubt, a.sure = a.asked, false
-		clear(a.set) // it may have come to pass, and may yet
-	}
-	a.busy = false
-}
+func (a *altering) Lost() { a.busy = false }
 
 func (a *altering) Deadline(now Time) (Time, bool) { return a.again, a.again > now && a.left > 0 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // churning makes a topic, produces a little to it and deletes it, again and again under one name, so that folders go while they are written and
-// synced. What was answered is durable whatever the topic is: a topic that was made must be there to be deleted, one that was deleted must not be.
+// synced.
 type churning struct {
 	c      *Client
 	line   *Line
@@ -144,19 +144,6 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 	w := r.c.W
 	switch code {
 	case errcode.None, already:
-		if code == already && r.sure {
-			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("a request to create or delete topic %s returned %v, which contradicts the previous "+
-					"response (according to that response, the topic exists=%t)", cluster.ChurnTopic, code,
-					r.there))
-			return
-		}
-		if code == errcode.None && r.sure && r.there == there {
-			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s was created or deleted without a request: two identical requests in a row "+
-					"succeeded (create=%t), but the second should have failed", cluster.ChurnTopic, there))
-			return
-		}
 		r.there, r.sure = there, r.line.Ch.Life > r.doubt
 		if r.rounds++; there {
 			r.begin()
@@ -164,9 +151,6 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 	case errcode.RequestTimedOut, errcode.NotController: // it was appended and may yet commit, before whatever is asked next
 		r.sure = false
 		r.again = w.Now + 50*Millisecond
-	default:
-		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("creating or deleting topic %s returned the unexpected "+
-			"error %v", cluster.ChurnTopic, code))
 	}
 }
 

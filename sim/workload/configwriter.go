@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/errcode"
+	"odradek/core/request"
 	"odradek/sim/cluster"
 )
 
@@ -51,7 +53,7 @@ func (s *configWriter) Poll(now Time) kmsg.Request {
 }
 
 func (s *configWriter) Answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.Lost(); !s.client.W.alterSucceeded(resp) {
+	if s.Lost(); request.FirstErrorCode(resp) != errcode.None {
 		s.nextAt = s.client.W.Now + 50*Millisecond
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
@@ -82,48 +81,14 @@ func (o *operator) delayFollower() {
 }
 
 func (o *operator) alter() kmsg.Request {
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.SetVersion(1)
-	of := kmsg.NewIncrementalAlterConfigsRequestResource()
-	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, o.client.topic.Name
-	each := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 	value := fmt.Sprint(o.client.topic.FlushMessages)
 	if o.fsyncOn {
 		value = "1"
 	}
-	each.Name, each.Value = oracle.FlushMessages, &value
-	of.Configs = append(of.Configs, each)
-	req.Resources = append(req.Resources, of)
-	return req
+	return alterTopic(o.client.topic.Name, oracle.FlushMessages, value)
 }
 
-func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
-	o.busy = false
-	var codes []int16
-	switch r := resp.(type) {
-	case *kmsg.IncrementalAlterConfigsResponse:
-		codes = append(codes, r.Resources[0].ErrorCode)
-	case *kmsg.UnregisterBrokerResponse:
-		if errcode.Code(r.ErrorCode) != errcode.BrokerIDNotRegistered {
-			codes = append(codes, r.ErrorCode)
-		}
-	case *kmsg.ElectLeadersResponse:
-		codes = append(codes, r.ErrorCode)
-		for i := range r.Topics {
-			for j := range r.Topics[i].Partitions {
-				codes = append(codes, r.Topics[i].Partitions[j].ErrorCode)
-			}
-		}
-	}
-	for _, c := range codes {
-		switch code := errcode.Code(c); code {
-		case errcode.None, errcode.NotController, errcode.RequestTimedOut, errcode.PreferredLeaderNotAvailable:
-		default:
-			o.client.W.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("%s returned the unexpected error %v", kmsg.NameForKey(resp.Key()), code))
-		}
-	}
-}
+func (o *operator) Answered(kmsg.Request, kmsg.Response) { o.busy = false }
 
 // unregisters reports whether an operator may unregister running brokers. They lead no partitions until they register
 // again.

@@ -1,39 +1,33 @@
 package workload
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
-	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/inject"
 	"odradek/sim/mark"
-	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
 
 // reassigner is an operator who reassigns partitions, changes or cancels reassignments in progress, and drains and
 // removes brokers. It reads the newest metadata directly, as if it had just requested it.
 type reassigner struct {
-	driver    *Driver
-	client    *Client
-	rng       prng.Source
-	nextAt    Time
-	busy      bool
-	drained   record.NodeID // the broker that is being drained, or 0
-	requested map[stream.ID]*oracle.Reassignment
+	driver  *Driver
+	client  *Client
+	rng     prng.Source
+	nextAt  Time
+	busy    bool
+	drained record.NodeID // the broker that is being drained, or 0
 }
 
 func (c *Client) addReassigner() {
-	m := &reassigner{driver: c.W, client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover),
-		requested: map[stream.ID]*oracle.Reassignment{}}
+	m := &reassigner{driver: c.W, client: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover)}
 	c.add("m", m).to = func() string { return scenario.Pick(&m.rng, m.driver.Bootstrap()...) }
 }
 
@@ -150,8 +144,6 @@ func (m *reassigner) addPartition(
 	}
 	req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: t.Name,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}})
-	id := stream.ID{Topic: t.ID, Partition: int32(partition)}
-	m.requested[id] = m.driver.Moves.Asked(id, target)
 }
 
 // throttle builds a request that throttles all replicas of a topic, or none.
@@ -167,31 +159,7 @@ func throttle(topic string, on bool) kmsg.Request {
 	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{of}}
 }
 
-func (m *reassigner) Answered(_ kmsg.Request, resp kmsg.Response) {
-	m.busy = false
-	r, ok := resp.(*kmsg.AlterPartitionAssignmentsResponse)
-	if !ok {
-		return
-	}
-	for _, t := range r.Topics {
-		topic, known := m.driver.Newest.Topic(t.Topic)
-		switch code := errcode.Code(max(r.ErrorCode, t.Partitions[0].ErrorCode)); {
-		case !known:
-		case code == errcode.None:
-			// The request names the topic, which may have been created again since.
-			if asked := m.requested[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}]; asked != nil {
-				m.driver.Moves.Granted(asked)
-			}
-		case code == errcode.UnknownTopicOrPartition &&
-			// The request was for an earlier topic of the same name.
-			m.requested[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}] == nil:
-		case code != errcode.NotController && code != errcode.RequestTimedOut &&
-			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
-			m.driver.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+
-				"unexpected error %v", t.Topic, code))
-		}
-	}
-}
+func (m *reassigner) Answered(kmsg.Request, kmsg.Response) { m.busy = false }
 
 func (m *reassigner) Lost() { m.busy = false }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/quota"
 	"odradek/sim/cluster"
@@ -69,15 +68,7 @@ func (l *quotaAdmin) Poll(now Time) kmsg.Request {
 	return req
 }
 
-func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
-	l.busy = false
-	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
-	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
-		l.client.W.Fail(cluster.Correctness, "metadata",
-			fmt.Sprintf("an AlterClientQuotas request returned the unexpected error %v",
-				code))
-	}
-}
+func (l *quotaAdmin) Answered(kmsg.Request, kmsg.Response) { l.busy = false }
 
 func (l *quotaAdmin) Lost() { l.busy = false }
 

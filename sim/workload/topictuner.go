@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/core/request"
 	"odradek/sim/cluster"
 )
 
@@ -54,23 +55,8 @@ func alterTopic(topic string, set ...string) kmsg.Request {
 	return req
 }
 
-// alterSucceeded reports whether such a request succeeded. A non-retriable error ends the run.
-func (w *Driver) alterSucceeded(resp kmsg.Response) bool {
-	r := &resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
-	switch code := errcode.Code(r.ErrorCode); code {
-	case errcode.None:
-		return true
-	case errcode.UnknownTopicOrPartition, errcode.NotController, errcode.RequestTimedOut:
-	default:
-		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("altering the configuration of %s returned the "+
-			"unexpected error %v: %s", r.ResourceName, code,
-			orEmpty(r.ErrorMessage)))
-	}
-	return false
-}
-
 func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.busy = false; s.client.W.alterSucceeded(resp) {
+	if s.busy = false; request.FirstErrorCode(resp) == errcode.None {
 		s.topics = s.topics[1:]
 	}
 }

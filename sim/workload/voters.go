@@ -284,7 +284,6 @@ func (c *voterScenario) CheckHealed() {
 			why = w.DescribeDisagreement()
 		}
 		if why == "" {
-			w.CheckFinalMetadata()
 			w.Phases.Enter(cluster.PhaseStop)
 		}
 	}

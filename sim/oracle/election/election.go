@@ -44,6 +44,8 @@ type Checker struct {
 // Logs describes the nodes' metadata logs.
 type Logs interface {
 	ReplicaOf(record.NodeID) oracle.MetadataReplica
+	// Voted checks that a vote is durable, and the only one of its epoch across restarts.
+	Voted(id record.NodeID, epoch record.Epoch, candidate record.NodeID)
 }
 
 // New returns the checker for a new process of a node.
@@ -59,6 +61,9 @@ func (c *Checker) Observe(s *oracle.Step, now contract.Instant) {
 		c.started, c.was, c.since = true, c.is, c.now
 		c.configure(s.Event.Boot)
 		c.leaders[leadership{c.is.Epoch, c.is.Leader}] = true
+		if s.Event.Boot != nil && c.is.Role == leader && !c.replica().Replaced && c.mayLead() != "" {
+			c.fail("starts as the leader of quorum epoch %d, but is not the only voter", c.is.Epoch)
+		}
 	}
 	c.stopping = c.stopping || s.Event.Kind == contract.EvStop
 	c.trackTimeouts(s)

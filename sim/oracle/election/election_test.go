@@ -28,6 +28,8 @@ type script struct {
 func (s *script) Broken(_, found string)     { s.found += found }
 func (s *script) Quorum() oracle.QuorumState { return s.state }
 
+func (*script) Voted(record.NodeID, record.Epoch, record.NodeID) {}
+
 func (*script) ReplicaOf(record.NodeID) oracle.MetadataReplica {
 	return oracle.MetadataReplica{Voters: oracle.Voters{{ID: 1}, {ID: 2}, {ID: 3}}, End: 10, LastEpoch: 4, Votes: true,
 		MayStand: true}

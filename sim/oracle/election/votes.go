@@ -31,6 +31,8 @@ func (c *Checker) ballotOf(p *kmsg.VoteRequestTopicPartition) ballot {
 	last := c.contacts[c.was.Leader]
 	follows := sameEpoch && c.was.Role == follower && !c.leaderResigned()
 	switch {
+	case !own.Directory.IsZero() && p.VoterDirectoryID != [16]byte{} && p.VoterDirectoryID != own.Directory:
+		b.obstacle = "the request is for another disk of this node"
 	case epoch < c.was.Epoch:
 		b.obstacle = fmt.Sprintf("it is in epoch %d", c.was.Epoch)
 	case own.LastEpoch != record.NoEpoch && cmp.Or(cmp.Compare(record.Epoch(p.LastOffsetEpoch), own.LastEpoch),
@@ -63,6 +65,8 @@ func (c *Checker) checkVotes() {
 		switch p := &resp.Topics[0].Partitions[0]; {
 		case p.VoteGranted && b.obstacle != "":
 			c.fail("granted %s, although %s", &b, b.obstacle)
+		case p.VoteGranted && !b.request.PreVote:
+			c.quorum.Voted(c.self, record.Epoch(b.request.CandidateEpoch), record.NodeID(b.request.CandidateID))
 		case !p.VoteGranted && b.due && p.ErrorCode == 0:
 			c.fail("rejected %s without a reason", &b)
 		}

@@ -42,7 +42,8 @@ func (h *Hasher) Sum(img *image.Image) uint64 {
 			b.partition(p)
 		}
 	}
-	for _, kind := range []image.ResourceType{image.ResourceTopic, image.ResourceBroker, image.ResourceGroup} {
+	for _, kind := range []image.ResourceType{image.ResourceTopic, image.ResourceBroker, image.ResourceGroup,
+		image.ResourceClientMetrics} {
 		for _, name := range img.Configured(kind) {
 			b.string(name)
 			for _, e := range img.Config(kind, name) {

@@ -1,15 +1,14 @@
 package model
 
-const adminsNotModelled = `
-	CreateTopics DeleteTopics CreatePartitions ElectLeaders AlterPartitionReassignments AlterConfigs
-	IncrementalAlterConfigs ListConfigResources CreateAcls DeleteAcls AlterClientQuotas AlterUserScramCredentials
-	UpdateFeatures UnregisterBroker UnregisterController
-
-	ApiVersions SaslHandshake SaslAuthenticate CreateDelegationToken RenewDelegationToken ExpireDelegationToken
-	DescribeDelegationToken GetTelemetrySubscriptions PushTelemetry
-
-	Vote BeginQuorumEpoch EndQuorumEpoch DescribeQuorum FetchSnapshot AddRaftVoter RemoveRaftVoter UpdateRaftVoter
-	AlterPartition Envelope BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration
-	AssignReplicasToDirs
-
-	AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors`
+const adminsNotModelled = " " +
+	// Simulated connections have a fixed principal, and no simulated node has a key for delegation tokens.
+	"SaslHandshake SaslAuthenticate CreateDelegationToken RenewDelegationToken ExpireDelegationToken " +
+	"DescribeDelegationToken " +
+	// The simulator does not run node/telemetry, which serves these.
+	"GetTelemetrySubscriptions PushTelemetry " +
+	// The package election and the oracles Q1 to V5 check the quorum's messages.
+	"Vote BeginQuorumEpoch EndQuorumEpoch FetchSnapshot UpdateRaftVoter " +
+	// The model checks the request inside an envelope, and the package precondition checks a controller's record.
+	"Envelope ControllerRegistration " +
+	// The packages tiercheck and mirrorcheck are the models of Odradek's own requests.
+	"AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors "

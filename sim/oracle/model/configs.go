@@ -13,7 +13,7 @@ import (
 
 type configEntry = kmsg.DescribeConfigsResponseResourceConfig
 
-// describeConfigs models the errors, and the entries that the metadata sets for the resource itself.
+// describeConfigs models the errors and all properties of a topic. Of other resources, it models the dynamic entries.
 func (v *view) describeConfigs() kmsg.Response {
 	req, resp := v.request.(*kmsg.DescribeConfigsRequest), &kmsg.DescribeConfigsResponse{}
 	for _, r := range req.Resources {
@@ -28,7 +28,11 @@ func (v *view) describeConfigs() kmsg.Response {
 			}
 		}
 		sources := dynamicSources(r.ResourceType)
-		if entry.ErrorCode == 0 && r.ResourceName != "" && len(sources) > 0 {
+		if entry.ErrorCode == 0 && r.ResourceType == kmsg.ConfigResourceTypeTopic {
+			entry.Configs = slices.DeleteFunc(
+				v.broker.topicSettings(v.image, ownConfigs(v.image, r.ResourceType, r.ResourceName)),
+				func(c configEntry) bool { return len(r.ConfigNames) > 0 && !slices.Contains(r.ConfigNames, c.Name) })
+		} else if entry.ErrorCode == 0 && r.ResourceName != "" && len(sources) > 0 {
 			add(r.ResourceName, sources[0])
 		}
 		if entry.ErrorCode == 0 && r.ResourceType == kmsg.ConfigResourceTypeBroker {
@@ -38,9 +42,15 @@ func (v *view) describeConfigs() kmsg.Response {
 	}
 	actual := v.actual.(*kmsg.DescribeConfigsResponse).Resources
 	for i, r := range actual {
+		if r.ResourceType == kmsg.ConfigResourceTypeTopic {
+			continue
+		}
 		actual[i].Configs = slices.DeleteFunc(r.Configs, func(c configEntry) bool {
 			return r.ErrorCode == 0 && !slices.Contains(dynamicSources(r.ResourceType), c.Source)
 		})
+		for j := range actual[i].Configs {
+			actual[i].Configs[j].ConfigType = 0 // the model knows only the types of topic properties
+		}
 	}
 	return resp
 }
@@ -48,8 +58,6 @@ func (v *view) describeConfigs() kmsg.Response {
 // dynamicSources returns the sources of the entries that the metadata holds for a type of resource.
 func dynamicSources(kind kmsg.ConfigResourceType) []kmsg.ConfigSource {
 	switch kind {
-	case kmsg.ConfigResourceTypeTopic:
-		return []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig}
 	case kmsg.ConfigResourceTypeBroker:
 		return []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
 	case kmsg.ConfigResourceTypeClientMetrics:

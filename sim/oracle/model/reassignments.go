@@ -2,6 +2,7 @@ package model
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -10,51 +11,30 @@ import (
 	"odradek/core/record"
 )
 
-type (
-	reassignedTopic     = kmsg.ListPartitionReassignmentsResponseTopic
-	reassignedPartition = kmsg.ListPartitionReassignmentsResponseTopicPartition
-)
-
-// listReassignments models the controller's response. The controller can respond from a state that no node publishes,
-// so the model covers the partitions that did not change between the request and the response.
-func (v *view) listReassignments() kmsg.Response {
-	req, resp := v.request.(*kmsg.ListPartitionReassignmentsRequest), &kmsg.ListPartitionReassignmentsResponse{}
-	actual, c := v.actual.(*kmsg.ListPartitionReassignmentsResponse), &v.Controller
-	if c.Before == nil {
-		return nil
-	}
-	resp.ErrorCode, resp.ErrorMessage = v.clusterError(describe)
-	if code := errcode.Code(actual.ErrorCode); resp.ErrorCode == 0 && (code == errcode.NotController && c.Deposed ||
-		code == errcode.RequestTimedOut && c.ElapsedMs+1 >= int64(req.TimeoutMillis)) {
-		resp.ErrorCode, v.allowed["Topics"] = actual.ErrorCode, nil // clients ignore the topics of a failed request
-	}
+func (r *ruling) listReassignments() kmsg.Response {
+	req, resp := r.request.(*kmsg.ListPartitionReassignmentsRequest), &kmsg.ListPartitionReassignmentsResponse{}
+	type partition = kmsg.ListPartitionReassignmentsResponseTopicPartition
+	resp.ErrorCode, resp.ErrorMessage = adminResult(r.clusterDenial(describe))
 	asked := req.Topics
-	for t := range c.After.Topics() {
-		if req.Topics == nil && resp.ErrorCode == 0 {
-			asked = append(asked, kmsg.ListPartitionReassignmentsRequestTopic{Topic: t.Name})
-			for i := range int32(len(t.Partitions)) {
-				asked[len(asked)-1].Partitions = append(asked[len(asked)-1].Partitions, i)
-			}
+	if req.Topics == nil && resp.ErrorCode == 0 {
+		for t := range r.current().Topics() {
+			asked = append(asked, kmsg.ListPartitionReassignmentsRequestTopic{Topic: t.Name, Partitions: indexesOf(t)})
 		}
 	}
 	for _, t := range asked {
-		entry := reassignedTopic{Topic: t.Topic}
+		entry := kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Topic}
 		for _, i := range t.Partitions {
-			if p := partitionOf(c.After, t.Topic, i); resp.ErrorCode != 0 {
-				entry.Partitions = append(entry.Partitions, reassignedPartition{Partition: i})
-			} else if p != nil && isReassigning(p) {
+			if resp.ErrorCode != 0 {
+				entry.Partitions = append(entry.Partitions, partition{Partition: i})
+			} else if p := partitionOf(r.current(), t.Topic, i); p != nil && isReassigning(p) {
 				stays := func(id record.NodeID) bool { return !slices.Contains(p.Removing, id) }
-				entry.Partitions = append(entry.Partitions, reassignedPartition{Partition: i,
-					Replicas: numbers(p.Replicas, nil), AddingReplicas: numbers(p.Adding, stays),
-					RemovingReplicas: numbers(p.Removing, nil)})
+				entry.Partitions = append(entry.Partitions, partition{Partition: i, Replicas: numbers(p.Replicas, nil),
+					AddingReplicas: numbers(p.Adding, stays), RemovingReplicas: numbers(p.Removing, nil)})
 			}
 		}
 		if resp.ErrorCode != 0 || len(entry.Partitions) > 0 {
 			resp.Topics = append(resp.Topics, entry)
 		}
-	}
-	if resp.ErrorCode == 0 {
-		resp.Topics, actual.Topics = c.unchanged(resp.Topics), c.unchanged(actual.Topics)
 	}
 	return resp
 }
@@ -66,19 +46,139 @@ func isReassigning(p *image.Partition) bool {
 	return !cancelled || len(p.Adding) > 0 && (p.Leader == record.NoNode || slices.Contains(p.Adding, p.Leader))
 }
 
-// unchanged removes the partitions that have changed during the exchange.
-func (c *Controller) unchanged(topics []reassignedTopic) (kept []reassignedTopic) {
-	for _, t := range topics {
-		listed := len(t.Partitions)
-		t.Partitions = slices.DeleteFunc(t.Partitions, func(r reassignedPartition) bool {
-			was, is := partitionOf(c.Before, t.Topic, r.Partition), partitionOf(c.After, t.Topic, r.Partition)
-			return c.Before.Offset() != c.After.Offset() && (was == nil || is == nil || !was.Equal(is))
-		})
-		if len(t.Partitions) > 0 || listed == 0 {
-			kept = append(kept, t)
+// alterReassignments follows KIP-455 and KIP-860.
+func (r *ruling) alterReassignments() kmsg.Response {
+	req, resp := r.request.(*kmsg.AlterPartitionAssignmentsRequest), kmsg.NewPtrAlterPartitionAssignmentsResponse()
+	denial := r.clusterDenial(kmsg.ACLOperationAlter)
+	if resp.ErrorCode, resp.ErrorMessage = adminResult(denial); denial == errcode.None && len(req.Topics) > 0 {
+		resp.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange
+	}
+	for _, t := range req.Topics {
+		entry := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			out, code := kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: p.Partition}, denial
+			if code == errcode.None {
+				code = r.reassign(t.Topic, p.Partition, p.Replicas, resp.AllowReplicationFactorChange)
+			}
+			out.ErrorCode, out.ErrorMessage = adminResult(code)
+			entry.Partitions = append(entry.Partitions, out)
+		}
+		resp.Topics = append(resp.Topics, entry)
+	}
+	return resp
+}
+
+// reassign gives a partition a target. A nil target cancels the reassignment.
+func (r *ruling) reassign(topic string, index int32, target []int32, mayResize bool) errcode.Code {
+	p, fact := partitionOf(r.current(), topic, index), partitionFact(topic, int(index))+" target"
+	unusable := func(id int32) bool {
+		b, _ := r.image.Broker(record.NodeID(id))
+		return !slices.Contains(p.Replicas, b.ID) && (r.isCordoned(b) || r.decision.DiskWasFull && r.either())
+	}
+	switch {
+	case p == nil:
+		return errcode.UnknownTopicOrPartition
+	case slices.ContainsFunc(r.changes, func(c factChange) bool { return c.name == fact }):
+		return errcode.InvalidRequest
+	case target == nil && !p.Moving():
+		return errcode.NoReassignmentInProgress
+	case target == nil:
+		target = numbers(p.Former(), nil)
+	case !r.areBrokers(target) || slices.ContainsFunc(target, unusable):
+		return errcode.InvalidReplicaAssignment
+	case !mayResize && len(target) != len(p.Target()):
+		return errcode.InvalidReplicationFactor
+	}
+	// The request drops the replicas that only the previous target needed. They may be the only ones that can lead.
+	stays := func(id record.NodeID) bool {
+		return !slices.Contains(p.Adding, id) || slices.Contains(target, int32(id))
+	}
+	for _, candidates := range [][]record.NodeID{p.Isr, p.Elr, p.LastKnownElr} {
+		if slices.ContainsFunc(candidates, stays) {
+			break
+		} else if len(candidates) > 0 && (!r.allowsUncleanElection(topic) || r.either()) {
+			return errcode.InvalidReplicaAssignment
+		} else if len(candidates) > 0 {
+			break
 		}
 	}
-	return kept
+	r.set(fact, nodesText(target))
+	return errcode.None
+}
+
+func (r *ruling) allowsUncleanElection(topic string) bool {
+	return r.topicValue(ownConfigs(r.image, kmsg.ConfigResourceTypeTopic, topic),
+		"unclean.leader.election.enable") == "true"
+}
+
+// electLeaders follows KIP-460.
+func (r *ruling) electLeaders() kmsg.Response {
+	req, resp := r.request.(*kmsg.ElectLeadersRequest), &kmsg.ElectLeadersResponse{}
+	rejection := r.clusterDenial(kmsg.ACLOperationAlter)
+	if rejection == errcode.None && req.ElectionType != 0 && req.ElectionType != 1 {
+		rejection = errcode.InvalidRequest
+	}
+	resp.ErrorCode = int16(rejection)
+	asked := req.Topics
+	if req.Topics == nil && rejection == errcode.None {
+		for t := range r.current().Topics() {
+			asked = append(asked, kmsg.ElectLeadersRequestTopic{Topic: t.Name, Partitions: indexesOf(t)})
+		}
+	}
+	for _, t := range asked {
+		entry := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
+		for _, i := range t.Partitions {
+			out, code := kmsg.ElectLeadersResponseTopicPartition{Partition: i}, rejection
+			if code == errcode.None {
+				code = r.elect(t.Topic, i, req.ElectionType == 1)
+			}
+			out.ErrorCode, out.ErrorMessage = adminResult(code)
+			if code != errcode.ElectionNotNeeded || req.Topics != nil {
+				entry.Partitions = append(entry.Partitions, out)
+			}
+		}
+		resp.Topics = append(resp.Topics, entry)
+	}
+	return resp
+}
+
+// elect expects an election. The package precondition checks the choice of a leader from outside the ISR.
+func (r *ruling) elect(topic string, index int32, unclean bool) errcode.Code {
+	p, after := partitionOf(r.current(), topic, index), partitionOf(r.decision.After, topic, index)
+	if p == nil || after == nil {
+		return errcode.UnknownTopicOrPartition
+	}
+	serves := func(id record.NodeID) bool { return replicaServes(r.image, p, id) }
+	leader, led := p.Replicas[0], p.Leader != record.NoNode
+	switch {
+	case led && (unclean || p.Leader == leader):
+		return errcode.ElectionNotNeeded
+	case unclean:
+		// The controller may recreate a lost replica, and waits while a log has a later epoch than the metadata.
+		if leader = after.Leader; leader == record.NoNode {
+			r.require(!slices.ContainsFunc(p.Replicas, serves) || r.decision.WasRestored,
+				"%s-%d got no leader, although a replica serves", topic, index)
+			return errcode.EligibleLeadersNotAvailable
+		}
+	case !serves(leader), led && !slices.Contains(p.Isr, leader),
+		(!led || r.decision.DiskWasFull) && after.Leader != leader: // a comparison of the logs may be pending
+		return errcode.PreferredLeaderNotAvailable
+	}
+	r.set(partitionFact(topic, int(index))+" leader", strconv.Itoa(int(leader)))
+	return errcode.None
+}
+
+// replicaServes reports whether a replica may lead or join the ISR (KIP-841 and KIP-858).
+func replicaServes(img *image.Image, p *image.Partition, id record.NodeID) bool {
+	b, _ := img.Broker(id)
+	return isActiveBroker(img, id) && image.DirOnline(p.DirectoryOf(id), b.LogDirs)
+}
+
+func indexesOf(t *image.Topic) (list []int32) {
+	for i := range int32(len(t.Partitions)) {
+		list = append(list, i)
+	}
+	return list
 }
 
 func partitionOf(img *image.Image, topic string, index int32) *image.Partition {

@@ -13,7 +13,9 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier/tiermsg"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/imagesum"
 )
 
 // Checker observes one process, from its start.
@@ -30,7 +32,9 @@ type Checker struct {
 	// The control batches of the log, in order. They change no metadata, so no image is published for them.
 	controls []oracle.Batch
 
-	uncleanByDefault bool         // the node's own unclean.leader.election.enable
+	uncleanByDefault bool // the node's own unclean.leader.election.enable
+	selectsReplicas  bool // the node has a replica.selector.class
+	hasher           imagesum.Hasher
 	request          kmsg.Request // the request of the current step, or nil
 }
 
@@ -65,6 +69,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 	} else if s.Event.Kind == contract.EvBoot {
 		c.uncleanByDefault = slices.Contains(s.Event.Boot.Config,
 			contract.KeyValue{Key: oracle.UncleanElection, Value: "true"})
+		c.selectsReplicas = slices.ContainsFunc(s.Event.Boot.Config,
+			func(kv contract.KeyValue) bool { return kv.Key == "replica.selector.class" && kv.Value != "" })
 	}
 	for i := range s.Effects.Disk {
 		switch op := &s.Effects.Disk[i]; {
@@ -153,13 +159,30 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 	c.change = nil
 	for i, e := range change {
 		d := &decision{entry: e, start: c.beforeChange, end: c.latest, change: change,
-			first: i == 0, last: i == len(change)-1, request: c.request, uncleanByDefault: c.uncleanByDefault}
+			first: i == 0, last: i == len(change)-1, request: c.request, uncleanByDefault: c.uncleanByDefault,
+			selectsReplicas: c.selectsReplicas}
 		if rules[e.record.Type()](d); d.broken != "" {
 			return fmt.Errorf("the %s record at offset %d breaks the rule that %s: %+v", e.record.Type(), e.offset,
 				d.broken, e.record)
 		}
 	}
+	if c.mustChange(change[0]) && c.hasher.Sum(c.beforeChange) == c.hasher.Sum(c.latest) {
+		return fmt.Errorf("the records from offset %d on break the rule that they change the metadata", change[0].offset)
+	}
 	return nil
+}
+
+// mustChange reports whether the change that starts with an entry could be redundant, and must not be. The log would
+// otherwise grow in an idle cluster.
+func (c *Checker) mustChange(first entry) bool {
+	switch first.record.(type) {
+	case *image.PartitionChangeRecord: // it raises the partition epoch
+		return false
+	case *image.AbortTransactionRecord, *image.UserScramCredentialRecord: // Kafka stores a repeated credential too
+		return false
+	}
+	alter, ok := c.request.(*tiermsg.AlterTierRequest)
+	return !ok || !alter.Verify // this request asks for a commit
 }
 
 func (c *Checker) inTransaction() bool {

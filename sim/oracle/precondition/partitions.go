@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/sim/oracle"
@@ -23,8 +24,12 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 		d.require(is.RecoveryState <= was.RecoveryState, "only an election starts a recovery (KIP-704)")
 		d.require(subset(is.Isr, was.Isr) || d.causedBy(kmsg.AlterPartition), "only the leader expands the ISR")
 	}
-	for _, id := range without(is.Isr, was.Isr) {
-		d.require(d.mayServe(is, id), "replica %d serves when it joins the ISR (KIP-841)", id)
+	for _, id := range is.Isr {
+		d.require(d.mayServe(is, id) || is.Leader == record.NoNode && slices.Contains(was.Isr, id),
+			"replica %d serves while it is in the ISR (KIP-841)", id)
+	}
+	if is.Leader == was.Leader && is.Leader != record.NoNode && is.LeaderEpoch > was.LeaderEpoch {
+		d.require(d.needsNewEpoch(was, is), "the same leader gets a new epoch only when it is necessary")
 	}
 	d.requireELR(t.Name, was, is)
 	d.requireReassignment(was, is)
@@ -34,6 +39,24 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 	if d.broken != "" {
 		d.broken += fmt.Sprintf("; the partition was %+v", *was)
 	}
+}
+
+// needsNewEpoch reports whether a change must fence the leader's epoch. Each new epoch makes all followers check for
+// divergence, and all clients refresh their metadata.
+func (d *decision) needsNewEpoch(was, is *image.Partition) bool {
+	lost := func(id record.NodeID) bool {
+		return is.DirectoryOf(id) == image.DirLost && was.DirectoryOf(id) != image.DirLost
+	}
+	switch {
+	case !subset(was.Replicas, is.Replicas), slices.ContainsFunc(is.Replicas, lost):
+		return true // what the replica has fetched counts no more
+	case d.selectsReplicas && !subset(was.Isr, is.Isr):
+		return true // consumers may be reading from the follower (KIP-392)
+	case d.causedBy(kmsg.AlterConfigs), d.causedBy(kmsg.IncrementalAlterConfigs):
+		return subset(is.Isr, is.Unflushed) // requireNeedToFlush checks the cause
+	}
+	// A review of the tiered data, or a change of a mirrored topic's state, fences the epoch.
+	return d.request != nil && d.request.Key() >= int16(api.AlterTier)
 }
 
 // mayServe reports whether a replica serves at either end of the change. One heartbeat can elect a broker and then
@@ -140,6 +163,13 @@ func (d *decision) requireReassignment(was, is *image.Partition) {
 		d.require(is.LeaderEpoch > was.LeaderEpoch, "the removal of a replica starts a leader epoch")
 		d.require(requested || subset(removed, was.Removing), "the operator has requested the removal of %v", removed)
 	}
+	d.require(requested || slices.Equal(is.Target(), was.Target()), "only the operator changes the target")
+	d.require(!is.Moving() || subset(is.Former(), was.Former()) && subset(was.Former(), is.Former()),
+		"a reassignment in progress keeps the original replicas")
+	// A removal waits until a leader that stays has confirmed the ISR (design record 77).
+	confirmed := len(is.Removing) == 0 || d.causedBy(kmsg.AlterPartition) && slices.Contains(is.Target(), was.Leader)
+	d.require(!is.Moving() || !confirmed || is.Leader == record.NoNode || !subset(is.Target(), is.Isr),
+		"a reassignment completes once its target is in sync")
 }
 
 // requireNeedToFlush requires that a change of topic properties marks replicas as unflushed only in the topics that it

@@ -64,6 +64,7 @@ type decision struct {
 	request     kmsg.Request // the request that has caused the change, or nil
 
 	uncleanByDefault bool // the controller's own unclean.leader.election.enable
+	selectsReplicas  bool // it has a replica.selector.class
 
 	broken string // the first requirement that does not hold
 }

@@ -133,8 +133,6 @@ var allowed = []records{
 	slices.Concat(newTopic, records{restore, &image.EndRestoreRecord{TopicIDs: []record.UUID{otherID}}}),
 	{&image.RemoveTopicRecord{TopicID: topicID},
 		&image.TierTombstoneRecord{Tombstone: tier.Tombstone{Topic: topicID}, Remove: true}},
-	{config(image.ResourceTopic, "a.b", "flush.messages", "1"),
-		change(1, nil, func(c *image.PartitionChangeRecord) { c.Unflushed = nodes{2} })},
 	{acl(otherID, 4), &image.RemoveAccessControlEntryRecord{ID: topicID}},
 	{credential("b", 8192), &image.RemoveUserScramCredentialRecord{Name: "a", Mechanism: 1}},
 	{token(10, 10), &image.RemoveDelegationTokenRecord{TokenID: "t"}, quota("user", 1)},
@@ -142,7 +140,6 @@ var allowed = []records{
 	{&image.BackupRecord{Backup: tier.Backup{Number: 1, Phase: tier.Transactions}}},
 	{mirrored(mirror.Promoting), &image.MirrorPointRecord{Name: "m", Point: mirror.Point{Sequence: 1}}},
 	{&image.MirrorRecord{Mirror: mirror.Mirror{Name: "m"}, Remove: true}},
-	{&image.NoOpRecord{}},
 	{begin, &image.AbortTransactionRecord{}},
 }
 
@@ -177,7 +174,11 @@ var forbidden = map[string]records{
 		change(same, nodes{1}, withELR(2))},
 	"the removal of a replica": {change(same, nil, onTwoReplicas)},
 	"must be flushed": {config(image.ResourceTopic, "a.b", "retention.ms", "1"),
-		change(1, nil, func(c *image.PartitionChangeRecord) { c.Unflushed = nodes{2} })},
+		change(same, nil, func(c *image.PartitionChangeRecord) { c.Unflushed = nodes{2} })},
+	"only when it is necessary": {change(1, nil, nil)},
+	"they change the metadata":  {&image.NoOpRecord{}},
+	"only the operator changes the target": {change(same, nil,
+		func(c *image.PartitionChangeRecord) { c.RemovingReplicas = nodes{4} })},
 	"no topic named":              {&image.ClearElrRecord{TopicName: "missing"}},
 	"the topic exists":            {config(image.ResourceTopic, "missing", "retention.ms", "1")},
 	"no broker has one":           {config(image.ResourceBroker, "1", minInSyncKey, "1")},
@@ -232,6 +233,22 @@ func TestLeaderExpandsItsISR(t *testing.T) {
 		c := &Checker{latest: cluster(t), request: &kmsg.AlterPartitionRequest{}}
 		if err := c.check(records{change(same, nodes{1, 2, follower}, nil)}, 100); (err == nil) != allowed {
 			t.Errorf("replica %d: %v", follower, err)
+		}
+	}
+}
+
+func TestSwitchToFsyncStartsAnEpoch(t *testing.T) {
+	relaxed, err := cluster(t).Replay(records{config(image.ResourceTopic, "a.b", "flush.messages", "9")},
+		image.At{Offset: 99})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for leader, allowed := range map[record.NodeID]bool{1: true, same: false} {
+		c := &Checker{latest: relaxed, request: &kmsg.IncrementalAlterConfigsRequest{}}
+		err := c.check(records{config(image.ResourceTopic, "a.b", "flush.messages", "1"),
+			change(leader, nil, func(c *image.PartitionChangeRecord) { c.Unflushed = nodes{1, 2} })}, 100)
+		if (err == nil) != allowed {
+			t.Errorf("leader %d: %v", leader, err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
 func isLegalTopicName(name string) bool {
@@ -18,7 +19,8 @@ func isLegalTopicName(name string) bool {
 func createTopic(d *decision, r *image.TopicRecord) {
 	d.require(isLegalTopicName(r.Name), "the name is legal")
 	for t := range d.before.Topics() {
-		d.require(strings.ReplaceAll(t.Name, ".", "_") != strings.ReplaceAll(r.Name, ".", "_"),
+		_, existed := d.start.TopicByID(t.ID) // Kafka does not compare the names within one request
+		d.require(!existed || strings.ReplaceAll(t.Name, ".", "_") != strings.ReplaceAll(r.Name, ".", "_"),
 			"the name does not collide with %s", t.Name)
 	}
 	d.require(r.ID != record.UUID{} && !d.before.HasTombstone(r.ID), "the ID is new")
@@ -69,6 +71,10 @@ func setConfig(d *decision, r *image.ConfigRecord) {
 		if r.Name == minInSyncKey {
 			d.requireCurrentELRs(r.ResourceName)
 		}
+		if old, set := d.start.ConfigValue(r.ResourceType, r.ResourceName, r.Name); r.Name == oracle.FlushMessages &&
+			set && old != "1" && r.Value != nil && *r.Value == "1" {
+			d.requireNewEpochs(r.ResourceName)
+		}
 	case image.ResourceBroker:
 		id, err := strconv.Atoi(r.ResourceName)
 		d.require(r.ResourceName == "" || err == nil && id >= 0, "a broker is named by its ID")
@@ -104,5 +110,16 @@ func (d *decision) requireCurrentELRs(topic string) {
 	}
 	for i, p := range t.Partitions {
 		d.require(len(p.Isr) < minimum || len(p.Elr) == 0, "%s-%d empties its ELR once its ISR can commit", topic, i)
+	}
+}
+
+// requireNewEpochs requires a new leader epoch in each replicated partition of a topic that switches to fsync. The
+// followers' fetch offsets imply durability only from that epoch on.
+func (d *decision) requireNewEpochs(topic string) {
+	t, _ := d.start.Topic(topic)
+	for i, was := range t.Partitions {
+		is := partitionOf(d.end, t.ID, int32(i))
+		d.require(len(is.Replicas) == 1 || is.Leader == record.NoNode || is.LeaderEpoch > was.LeaderEpoch,
+			"%s-%d starts a leader epoch when it switches to fsync", topic, i)
 	}
 }
