@@ -3,6 +3,7 @@ package cluster
 import (
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/record"
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/model"
 	"odradek/sim/oracle/precondition"
@@ -24,6 +25,7 @@ type controllerModel struct {
 	working   *image.Image       // the metadata at the end of the log; nil unless the controller is active
 	pending   map[pendingKey]pendingDecision
 	deadlines *precondition.Deadlines
+	stopped   bool // the core is stopping, and ignores new requests
 }
 
 type pendingKey struct {
@@ -34,7 +36,8 @@ type pendingKey struct {
 // pendingDecision is a decision without a response.
 type pendingDecision struct {
 	*model.Decision
-	at Time
+	at     Time
+	logEnd record.Offset // after the decision
 }
 
 // start runs before a process passes its first metadata image to the model.
@@ -63,10 +66,14 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 		}
 	}
 	full := findings{n.W}.WasFull()
-	if c.deadlines.Observe(n.lastStep(), n.mono(), c.working, full); n.Forked || n.P.model == nil {
+	if c.stopped = c.stopped || ev.Kind == contract.EvStop; !c.stopped {
+		c.deadlines.Observe(n.lastStep(), n.mono(), c.working, full)
+	}
+	if n.Forked || n.P.model == nil {
 		return
 	}
-	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) {
+	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) &&
+		!c.stopped && isModelledConn(n, r.Conn) {
 		d := &model.Decision{Request: r.Body, Node: n.P.model, Quorum: was, Before: before, After: c.working,
 			Committed: n.P.View.Image, DiskWasFull: full, Voters: voters,
 			ViaBroker:   r.Conn != contract.LoopbackConn && r.Listener != ListenerName(true),
@@ -75,10 +82,20 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 			d.Before, d.After, d.Quorum.Active = d.Committed, d.Committed, false
 		}
 		if m.decisions.Add(d) {
-			c.pending[pendingKey{r.Conn, r.Correlation}] = pendingDecision{d, n.W.Now}
+			c.pending[pendingKey{r.Conn, r.Correlation}] = pendingDecision{d, n.W.Now, now.LogEnd}
 		}
 	}
 	c.checkReplies(n)
+}
+
+// isModelledConn reports whether a connection is open, and is not that of a client that sends malformed requests.
+func isModelledConn(n *Node, id contract.ConnID) bool {
+	c := n.P.Conns[id]
+	if c == nil {
+		return id == contract.LoopbackConn
+	}
+	fuzzer, ok := c.ch.End.(Fuzzer)
+	return !ok || !fuzzer.SendsInvalid()
 }
 
 func (m *adminModel) boot(n *Node, boot *contract.Boot) {
@@ -97,7 +114,7 @@ func (m *adminModel) boot(n *Node, boot *contract.Boot) {
 	}
 }
 
-// checkReplies checks the responses of the last step that report a decision.
+// checkReplies checks the responses of the last step that report a decision. A response is due with its commit.
 func (c *controllerModel) checkReplies(n *Node) {
 	for i := 0; i < len(n.P.Fx.Replies) && len(c.pending) > 0; i++ {
 		r := &n.P.Fx.Replies[i]
@@ -107,6 +124,14 @@ func (c *controllerModel) checkReplies(n *Node) {
 			if err := d.Check(r.Body, c.quorum, int64((n.W.Now-d.at)/Millisecond)); err != nil {
 				n.W.Fail(Correctness, "model", "controller "+n.Name+" responded to "+err.Error())
 			}
+		}
+	}
+	if n.P.Fx.Publish == nil || !c.quorum.Active {
+		return
+	}
+	for _, d := range c.pending { // any order: the message is the same
+		if d.Quorum.Active && d.logEnd <= c.quorum.HighWatermark && d.AwaitsCommit() {
+			n.W.Fail(Liveness, "model", "controller "+n.Name+" has committed a decision, but has not responded")
 		}
 	}
 }

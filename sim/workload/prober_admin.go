@@ -124,7 +124,7 @@ func (p *adminProber) property(kind kmsg.ConfigResourceType) (string, *string) {
 }
 
 func (p *adminProber) createTopics() kmsg.Request {
-	return &kmsg.CreateTopicsRequest{TimeoutMillis: p.timeout(), ValidateOnly: mostly(p, false, true),
+	return &kmsg.CreateTopicsRequest{TimeoutMillis: p.timeout(), ValidateOnly: p.rng.IntN(4) == 0,
 		Topics: few(p, func() kmsg.CreateTopicsRequestTopic {
 			t := kmsg.CreateTopicsRequestTopic{Topic: mostly(p, p.own(), p.own(), p.own(), stream.MetadataName),
 				NumPartitions:     mostly(p, int32(1+p.rng.IntN(2)), -1, 0, -2),
@@ -158,7 +158,7 @@ func (p *adminProber) deleteTopics() kmsg.Request {
 }
 
 func (p *adminProber) createPartitions() kmsg.Request {
-	return &kmsg.CreatePartitionsRequest{TimeoutMillis: p.timeout(), ValidateOnly: mostly(p, false, true),
+	return &kmsg.CreatePartitionsRequest{TimeoutMillis: p.timeout(), ValidateOnly: p.rng.IntN(4) == 0,
 		Topics: few(p, func() kmsg.CreatePartitionsRequestTopic {
 			t := kmsg.CreatePartitionsRequestTopic{Topic: p.own(), Count: int32(1 + p.rng.IntN(3))}
 			if p.flag() {
@@ -190,7 +190,7 @@ func (p *adminProber) reassign() kmsg.Request {
 }
 
 func (p *adminProber) alterConfigs() kmsg.Request {
-	req, whole := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: mostly(p, false, true)}, &kmsg.AlterConfigsRequest{}
+	req, whole := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: p.rng.IntN(4) == 0}, &kmsg.AlterConfigsRequest{}
 	req.Resources = few(p, func() kmsg.IncrementalAlterConfigsRequestResource {
 		of := kmsg.IncrementalAlterConfigsRequestResource{ResourceName: p.own(),
 			ResourceType: scenario.Pick[kmsg.ConfigResourceType](&p.rng, 2, 2, 2, 2, 4, 4, 16, 32, 64)}
@@ -246,7 +246,7 @@ func (p *adminProber) alterACLs() kmsg.Request {
 // alterQuotas sets quotas that apply to no simulated client.
 func (p *adminProber) alterQuotas() kmsg.Request {
 	type entity = kmsg.AlterClientQuotasRequestEntryEntity
-	return &kmsg.AlterClientQuotasRequest{ValidateOnly: mostly(p, false, true),
+	return &kmsg.AlterClientQuotasRequest{ValidateOnly: p.rng.IntN(4) == 0,
 		Entries: few(p, func() kmsg.AlterClientQuotasRequestEntry {
 			return kmsg.AlterClientQuotasRequestEntry{Entity: few(p, func() entity {
 				return entity{Type: mostly(p, scenario.Pick(&p.rng, "user", "client-id", "ip"), "rack"),
@@ -257,7 +257,7 @@ func (p *adminProber) alterQuotas() kmsg.Request {
 				return kmsg.AlterClientQuotasRequestEntryOp{Remove: p.rng.IntN(4) == 0,
 					Value: math.Float64frombits(value),
 					Key: mostly(p, scenario.Pick(&p.rng, "producer_byte_rate", "consumer_byte_rate",
-						"controller_mutation_rate", "connection_creation_rate"), "no_such")}
+						"controller_mutation_rate", "connection_creation_rate"), "no_such", "request_percentage")}
 			})}
 		})}
 }
@@ -281,7 +281,7 @@ func (p *adminProber) alterCredentials() kmsg.Request {
 func (p *adminProber) aboutCluster() kmsg.Request {
 	rng, node := &p.rng, p.line.Ch.Node
 	clusterID := mostly(p, &node.P.View.ClusterID, nil, kmsg.StringPtr("other"))
-	switch rng.IntN(8) {
+	switch rng.IntN(9) {
 	case 0:
 		return scenario.Pick[kmsg.Request](rng, &kmsg.UnregisterBrokerRequest{BrokerID: 99},
 			&kmsg.UnregisterControllerRequest{ControllerID: 99})
@@ -295,7 +295,12 @@ func (p *adminProber) aboutCluster() kmsg.Request {
 		return &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{
 			Topic:      mostly(p, stream.MetadataName, "x"),
 			Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: mostly[int32](p, 0, 1)}}}}}
-	case 5:
+	case 5: // version 0 cannot only validate
+		return &kmsg.UpdateFeaturesRequest{TimeoutMillis: 1000,
+			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{
+				Feature: image.MetadataVersion, UpgradeType: 1,
+				MaxVersionLevel: p.img.Feature(image.MetadataVersion) - int16(rng.IntN(2))}}}
+	case 6:
 		voter := scenario.Pick(rng, p.w.Voters()...)
 		if id := mostly(p, int32(voter.Self()), -1); !p.w.Alone() && p.w.Opt.Voters.First == 0 && p.flag() {
 			return &kmsg.AddRaftVoterRequest{ClusterID: clusterID, TimeoutMillis: 100, VoterID: id,

@@ -65,6 +65,9 @@ func isQuorumRequest(key kmsg.Key) bool {
 	return key == kmsg.DescribeQuorum || key == kmsg.AddRaftVoter || key == kmsg.RemoveRaftVoter
 }
 
+// AwaitsCommit reports whether the response waits only for the commit of the controller's log.
+func (d *Decision) AwaitsCommit() bool { return !isQuorumRequest(kmsg.Key(d.Request.Key())) }
+
 // Check checks the controller's response. now is its state in the quorum at that time.
 func (d *Decision) Check(resp kmsg.Response, now oracle.QuorumState, elapsedMs int64) error {
 	node := *d.Node
