@@ -25,7 +25,7 @@ type controllerModel struct {
 	working   *image.Image       // the metadata at the end of the log; nil unless the controller is active
 	pending   map[pendingKey]pendingDecision
 	deadlines *precondition.Deadlines
-	stopped   bool // the core is stopping, and ignores new requests
+	stopped   bool // the core is stopping, and may ignore requests
 }
 
 type pendingKey struct {
@@ -73,7 +73,7 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 		return
 	}
 	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) &&
-		!c.stopped && isModelledConn(n, r.Conn) {
+		isModelledConn(n, r.Conn) {
 		d := &model.Decision{Request: r.Body, Node: n.P.model, Quorum: was, Before: before, After: c.working,
 			Committed: n.P.View.Image, DiskWasFull: full, Voters: voters,
 			ViaBroker:   r.Conn != contract.LoopbackConn && r.Listener != ListenerName(true),
@@ -126,7 +126,7 @@ func (c *controllerModel) checkReplies(n *Node) {
 			}
 		}
 	}
-	if n.P.Fx.Publish == nil || !c.quorum.Active {
+	if n.P.Fx.Publish == nil || !c.quorum.Active || c.stopped {
 		return
 	}
 	for _, d := range c.pending { // any order: the message is the same

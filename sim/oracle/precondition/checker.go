@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -34,6 +35,7 @@ type Checker struct {
 
 	uncleanByDefault bool // the node's own unclean.leader.election.enable
 	selectsReplicas  bool // the node has a replica.selector.class
+	fromPeer         bool // the current step handles a message of the metadata quorum
 	hasher           imagesum.Hasher
 	request          kmsg.Request // the request of the current step, or nil
 }
@@ -72,6 +74,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 		c.selectsReplicas = slices.ContainsFunc(s.Event.Boot.Config,
 			func(kv contract.KeyValue) bool { return kv.Key == "replica.selector.class" && kv.Value != "" })
 	}
+	c.fromPeer = s.Event.Kind == contract.EvAnswered || s.Event.Kind == contract.EvRequest &&
+		slices.Contains([]api.Key{api.Fetch, api.Vote, api.BeginQuorumEpoch, api.EndQuorumEpoch}, s.Event.Request.Key)
 	for i := range s.Effects.Disk {
 		switch op := &s.Effects.Disk[i]; {
 		case op.Stream != stream.Metadata:
@@ -181,8 +185,9 @@ func (c *Checker) mustChange(first entry) bool {
 	case *image.AbortTransactionRecord, *image.UserScramCredentialRecord: // Kafka stores a repeated credential too
 		return false
 	}
+	// A commit proves that the controller still leads. AlterTier can ask for that, and a peer can cast doubt on it.
 	alter, ok := c.request.(*tiermsg.AlterTierRequest)
-	return !ok || !alter.Verify // this request asks for a commit
+	return !(ok && alter.Verify) && !c.fromPeer
 }
 
 func (c *Checker) inTransaction() bool {
