@@ -205,7 +205,7 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.fail(q.oracleName("Q1", "V1"),
+		q.fail("Q1",
 			"nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
 				"one leader", other, n.ID, n.epoch)
 	}

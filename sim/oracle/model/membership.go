@@ -138,7 +138,7 @@ func (r *ruling) removeVoter() kmsg.Response {
 	return resp
 }
 
-// voterChangeError follows KIP-853. The oracles V1 to V5 check the change itself.
+// voterChangeError follows KIP-853. The oracles V2 to V5 check the change itself.
 func (r *ruling) voterChangeError(cluster *string, voter oracle.Voter) errcode.Code {
 	switch denial := r.clusterDenial(kmsg.ACLOperationAlter); {
 	case denial != errcode.None:
