@@ -123,8 +123,6 @@ const (
 	ExemptForkedLog
 	ExemptRestartState
 	ExemptGapBeforeMarker
-	ExemptMergedChanges
-	ExemptBarrier
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -344,8 +342,6 @@ var Names = [Kinds]string{
 	ExemptForkedLog:       "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
 	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
 	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",
-	ExemptMergedChanges:   "exemption from epochs: one metadata update may hide the cause of a new leader epoch",
-	ExemptBarrier:         "exemption from Q8: an AlterTier request asked for a commit without a change",
 	LoadedCompacted:       "a coordinator loaded a compacted log",
 	RecordGivenUp:         "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +

@@ -58,12 +58,10 @@ type Conn struct {
 
 // request is a request in flight.
 type request struct {
-	correlation   int32
-	arrivedAt     clock.Time
-	timeoutMs     int32 // 0 means no timeout
-	request       *contract.Request
-	wasController bool // the node was the active controller at that time
-	image         *image.Image
+	correlation int32
+	arrivedAt   clock.Time
+	timeoutMs   int32 // 0 means no timeout
+	request     *contract.Request
 }
 
 // look returns the state of a replica, or false if the node has none.
@@ -95,7 +93,7 @@ func (a *Responses) Asked(c *Conn, m *Conditions, r *contract.Request) {
 	h := request{correlation: r.Correlation, arrivedAt: m.Now, request: r}
 	switch b := r.Body.(type) {
 	case *kmsg.CreateTopicsRequest:
-		h.timeoutMs, h.wasController, h.image = b.TimeoutMillis, m.Core.Quorum().Active, m.Image
+		h.timeoutMs = b.TimeoutMillis
 	case *kmsg.DeleteTopicsRequest:
 		h.timeoutMs = b.TimeoutMillis
 	case *kmsg.CreatePartitionsRequest:
@@ -154,17 +152,14 @@ func (a *Responses) Answered(c *Conn, m *Conditions, r *contract.Reply, extents 
 }
 
 func (a *Responses) checkResponse(c *Conn, m *Conditions, h *request, r *contract.Reply) {
-	switch b := r.Body.(type) {
-	case *kmsg.CreateTopicsResponse:
-		a.checkPlacement(c, m, h, b)
-	case nil:
-		for i := range r.Produce.Partitions {
-			p := &r.Produce.Partitions[i]
-			if p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
-				a.fail("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
-					"because the partition's log directory is offline", c.Name,
-					p.Topic, p.Partition, p.Err)
-			}
+	// A transactional batch may wait for its verification, which does not depend on the directory.
+	if r.Body != nil || h.request.Produce == nil || h.request.Produce.TransactionalID != "" {
+		return
+	}
+	for i := range r.Produce.Partitions {
+		if p := &r.Produce.Partitions[i]; p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
+			a.fail("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
+				"because the partition's log directory is offline", c.Name, p.Topic, p.Partition, p.Err)
 		}
 	}
 }

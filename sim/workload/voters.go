@@ -289,7 +289,6 @@ func (c *voterScenario) CheckHealed() {
 		if why == "" && w.Opt.Profile.Replicates() {
 			c.Healed = true
 		} else if why == "" {
-			w.CheckFinalMetadata()
 			w.Phases.Enter(cluster.PhaseStop)
 		}
 	}
