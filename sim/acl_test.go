@@ -3,7 +3,6 @@ package sim
 import (
 	"testing"
 
-	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -24,27 +23,6 @@ func TestACLChanges(t *testing.T) {
 		ran++
 		if r := Run(cluster.Config{Options: o, Codec: shared}); r.Outcome != cluster.OK {
 			t.Errorf("seed %d: %v: %s: %s", seed, r.Outcome, r.Oracle, r.Found)
-		}
-	}
-}
-
-// TestDrillWithGroupACLs runs seeds whose drill authorizes requests through groups.
-func TestDrillWithGroupACLs(t *testing.T) {
-	t.Parallel()
-	shared := cluster.NewCodec()
-	counts := map[string]int{scenario.Brief: need.Count(2, 12), scenario.Cluster: need.Count(0, 12)}
-	for name, count := range counts { // any order: the runs are independent
-		profile := scenario.Profile{Name: name, Rate: scenario.Usual}
-		for seed := uint64(0); count > 0; seed++ {
-			o := scenario.Draw(seed, profile)
-			if !o.GroupACLs() || !o.Drills() {
-				continue
-			}
-			count--
-			t.Logf("profile %s, seed %d", name, seed)
-			if r := Run(cluster.Config{Options: o, Codec: shared}); r.Outcome != cluster.OK {
-				t.Errorf("profile %s, seed %d: %v: %s: %s", name, seed, r.Outcome, r.Oracle, r.Found)
-			}
 		}
 	}
 }

@@ -15,10 +15,9 @@ import (
 
 // modelled is the reference model's state of a connection. A modelled request is the only one in flight.
 type modelled struct {
-	client      model.Client
-	exchange    *model.Exchange // nil unless a modelled request is in flight
-	arrivedAt   Time
-	activeEpoch record.Epoch // the node's epoch as active controller at that time, or NoEpoch
+	client    model.Client
+	exchange  *model.Exchange // nil unless a modelled request is in flight
+	arrivedAt Time
 }
 
 // models holds the input of the reference model that all nodes share.
@@ -77,7 +76,7 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 	if c.exchange = x; x == nil || !x.Forwarded() || w.Mixed() { // an earlier release may be the controller
 		return
 	}
-	c.arrivedAt, c.activeEpoch, x.Controller.Before = w.Now, n.activeEpoch(), n.newestImage()
+	c.arrivedAt, x.Controller.Before = w.Now, n.newestImage()
 	for _, other := range w.Nodes {
 		if other.activeEpoch() != record.NoEpoch && !other.Forked && other.P.View.Image != nil &&
 			other.P.View.Image.Offset() < x.Controller.Before.Offset() {
@@ -95,8 +94,7 @@ func (c *serverConn) modelResponse(frame []byte) {
 	n.W.models.group.respond(c)
 	n.W.models.admin.respond(c)
 	if c.exchange = nil; x.Forwarded() {
-		x.Controller.After, x.Controller.ElapsedMs = n.newestImage(), int64((n.W.Now-c.arrivedAt)/Millisecond)
-		x.Controller.Deposed = c.activeEpoch != record.NoEpoch && c.activeEpoch != n.activeEpoch()
+		x.Controller.ElapsedMs = int64((n.W.Now - c.arrivedAt) / Millisecond)
 	}
 	if err := x.Check(frame); err != nil {
 		n.W.Fail(Correctness, "model", n.Name+" responded to "+c.ch.Name+": "+err.Error())

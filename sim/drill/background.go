@@ -235,8 +235,21 @@ func (d *Drill) expiryCheck(what string, timeout Time, ended func() bool) func()
 			return what + " has not expired"
 		}
 		if d.w.Now < earliest {
-			d.fail("precondition", "%s has expired before its timeout of %s", what, timeout)
+			d.fail("content", "%s has expired before its timeout of %s", what, timeout)
 		}
 		return ""
 	}
+}
+
+// expireDuringFailure verifies that a member or transaction that its client has abandoned still expires after the
+// coordinator has failed over.
+func (d *Drill) expireDuringFailure() {
+	g := &d.config().Groups
+	j := scenario.Pick(&d.rng, backgroundJob{int64(g.MinSessionMs), d.prepareSilentMember},
+		backgroundJob{int64(g.ConsumerSessionMs), d.prepareSilentConsumer},
+		backgroundJob{abandonedTxnTimeoutMs, d.prepareAbandonedTransaction})
+	missing := j.prepare()
+	d.failSoon()
+	d.awaitStable()
+	d.runJob(Time(j.periodMs)*millisecond, missing)
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/net/wire"
 	"odradek/sim/cluster"
@@ -16,12 +15,12 @@ const clientID = "drill"
 
 // conn is a connection with at most one request in flight.
 type conn struct {
-	drill         *Drill
-	node          *cluster.Node
-	ch            *cluster.Channel
-	user, address string
-	open, lost    bool
-	received      []byte
+	drill      *Drill
+	node       *cluster.Node
+	ch         *cluster.Channel
+	address    string
+	open, lost bool
+	received   []byte
 
 	correlation int32
 	req         kmsg.Request
@@ -29,13 +28,14 @@ type conn struct {
 	sent        Time
 }
 
-// send sends a request as the super user.
-func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn { return d.sendAs("", n, req) }
+// controllerEndpoints is the endpoint type with which DescribeCluster asks for the controllers.
+const controllerEndpoints = 2
 
-// sendAs sends a request to a node, over an idle connection of the user if there is one.
-func (d *Drill) sendAs(user string, n *cluster.Node, req kmsg.Request) *conn {
-	c := &conn{drill: d, node: n, user: user, address: n.Address(toController(req))}
-	usable := func(idle *conn) bool { return !idle.lost && idle.user == user && idle.address == c.address }
+// send sends a request to a node as the super user, over an idle connection if there is one.
+func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn {
+	describe, ok := req.(*kmsg.DescribeClusterRequest)
+	c := &conn{drill: d, node: n, address: n.Address(ok && describe.EndpointType == controllerEndpoints)}
+	usable := func(idle *conn) bool { return !idle.lost && idle.address == c.address }
 	if at := slices.IndexFunc(d.idle[n], usable); at >= 0 {
 		c = d.idle[n][at]
 		d.idle[n] = slices.Delete(d.idle[n], at, at+1)
@@ -48,14 +48,6 @@ func (d *Drill) sendAs(user string, n *cluster.Node, req kmsg.Request) *conn {
 		c.write()
 	}
 	return c
-}
-
-// User implements cluster.Authenticated.
-func (c *conn) User() access.Principal {
-	if c.user == "" {
-		return access.Anonymous()
-	}
-	return access.Principal{Type: "User", Name: c.user}
 }
 
 func (c *conn) write() {

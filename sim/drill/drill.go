@@ -1,13 +1,12 @@
-// Package drill is the last phase of a simulated run. On the cluster as it is after the fault phase, one client sends
-// every kind of request: first with all nodes healthy, then while one node is unavailable, and again after it has
-// returned. Nothing else disturbs the cluster, so every error, delay and metadata change needs a cause that the drill
-// knows. Five oracles apply to all requests: Start reading at Start.
+// Package drill is the last phase of some simulated runs, and checks how soon the cluster does its work. One client
+// sends valid requests: first with all nodes healthy, then while one node is unavailable, and again after it has
+// returned. Nothing else disturbs the cluster, so every delay and metadata change needs a cause that the drill knows.
+// The reference model checks the responses. Start reading at Start.
 //
-//	deadline      a request or a recovery finishes within its bound once the nodes that it needs are healthy
-//	no-cause      a valid request does not fail while the nodes that it needs are healthy
-//	waste         requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
-//	precondition  a request that meets the condition of a documented rejection gets that error
-//	content       a response has everything that it should have, and nothing else
+//	deadline  a request, a periodic job or a recovery finishes within its bound once the nodes that it needs are healthy
+//	no-cause  a valid request does not fail while the nodes that it needs are healthy
+//	waste     requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
+//	content   periodic jobs and moves leave exactly the expected records, segments and directories
 //
 // The drill is written as sequential code. It runs as a coroutine that the event loop of the simulator resumes.
 package drill
@@ -15,8 +14,6 @@ package drill
 import (
 	"fmt"
 	"iter"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/image"
 	"odradek/core/prng"
@@ -58,7 +55,6 @@ type Drill struct {
 
 	mainTopic *topic // exists for the whole drill
 	writer    producer
-	denied    map[kmsg.Key]permission // for each request type, the permission that its denied user lacks
 }
 
 // drillStopped is the panic value that unwinds the coroutine when the run has ended.
@@ -110,7 +106,6 @@ func (d *Drill) run() {
 		return
 	}
 	d.removeDefaultQuotas()
-	d.createUsers()
 	d.mainTopic = d.createTopic(int32(len(d.brokers())), d.replicationFactor())
 	d.writer = d.newProducer()
 	d.electPreferred()
@@ -118,7 +113,7 @@ func (d *Drill) run() {
 	if !d.planOutage() {
 		checkBackgroundWork(d)
 		d.watchIdle()
-		d.runFinalChecks()
+		checkControllers(d)
 		return
 	}
 	d.note("%s of %s", d.outage.kind, d.outage.node.Name)
@@ -139,35 +134,17 @@ func (d *Drill) run() {
 	}
 	checkRecords(d)
 	checkBackgroundWork(d)
-	d.runFinalChecks()
-}
-
-// runFinalChecks runs further checks at the end of the drill. Running them earlier would change the events on which
-// recorded seeds depend.
-func (d *Drill) runFinalChecks() {
 	checkControllers(d)
-	checkAssignors(d)
 }
 
-// runChecks runs checkRecords and a random selection of the other checks.
+// runChecks runs checkRecords and a random half of the other checks.
 func (d *Drill) runChecks() {
 	d.awaitStable()
 	checkRecords(d)
-	for _, check := range []func(*Drill){checkBrokerRejections, checkISRRejections, checkElectionRejections,
-		checkVoterRejections, checkUsers, checkBrokerConfigs, checkFetchLimits, checkPaging,
-		checkDuplicateWindow, checkStaticMember, checkReconciliation, checkOffsets, checkTimestamps,
-		checkAssignedTopic, checkRolling, checkEpochBump, checkImplicitTransaction, checkPendingOffsets,
-		checkRewriting, checkGrowingTopic, checkSubscriptionChange} {
-		if d.rng.IntN(3) == 0 {
-			d.awaitStable()
-			check(d)
-		}
-	}
-	for _, check := range []func(*Drill){checkLongPoll, checkProduceRejections, checkReadRejections, checkMinInsync,
-		checkDescriptions, checkAdminRejections, checkClassicGroup, checkConsumerGroup, checkTransaction,
-		checkQuota, checkDeleteRecords, checkTopicLifecycle, checkReassignment, checkRebalance,
-		checkLogDirMove, checkFencing, checkFeatureUpdate, checkRackFetch} {
+	for _, check := range []func(*Drill){checkFetchLimits, checkRolling, checkRewriting, checkLongPoll, checkQuorum,
+		checkTransaction, checkDeleteRecords, checkReassignment, checkLogDirMove} {
 		if d.rng.IntN(2) == 0 {
+			d.awaitStable()
 			check(d)
 		}
 	}
@@ -209,7 +186,7 @@ func (d *Drill) requireWithin(bound Time, missing func() string) {
 // fail ends the run. If the oracle is silenced, only the drill ends.
 func (d *Drill) fail(oracle, format string, args ...any) {
 	outcome := cluster.Liveness
-	if oracle == "precondition" || oracle == "content" {
+	if oracle == "content" {
 		outcome = cluster.Correctness
 	}
 	d.w.Fail(outcome, oracle, fmt.Sprintf(format, args...)+"; "+d.outage.describe(d.w.Now))

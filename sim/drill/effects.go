@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,19 +24,6 @@ func (d *Drill) watchEffects(findProblem func(*cluster.Node, *contract.Effects) 
 	if d.w.OnStep = nil; problem != "" {
 		d.fail("waste", "%s", problem)
 	}
-}
-
-// writesNothing checks that an action makes no coordinator append a record for a group or transactional ID.
-func (d *Drill) writesNothing(what, key string, action func()) {
-	d.watchEffects(func(n *cluster.Node, fx *contract.Effects) string {
-		for i := range fx.Disk {
-			op := &fx.Disk[i]
-			if op.Kind == contract.DiskAppend && !op.Copied && bytes.Contains(op.Batch.Data, []byte(key)) {
-				return fmt.Sprintf("%s appended a record for %s", n.Name, what)
-			}
-		}
-		return ""
-	}, action)
 }
 
 // idleWork counts what the nodes do on an idle cluster. Any piece of work may happen twice, because the first time may

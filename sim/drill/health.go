@@ -144,10 +144,3 @@ func (d *Drill) leadersChanged() {
 	d.awaitMetadata()
 	d.stableAt = max(d.stableAt, d.w.Now+d.followerDelay())
 }
-
-// heartbeatsOften reports whether brokers always have a recent heartbeat. A broker whose last one is older than half
-// a session may have been replaced, so it returns NOT_LEADER_OR_FOLLOWER instead of errors that make a client reset.
-func (d *Drill) heartbeatsOften() bool {
-	r := &d.config().Replication
-	return Time(r.HeartbeatMs)*millisecond+latencyBound < Time(r.SessionMs)*millisecond/2
-}

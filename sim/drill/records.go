@@ -3,14 +3,12 @@ package drill
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
 
@@ -190,82 +188,6 @@ func checkLongPoll(d *Drill) {
 	d.expectEqual("records of a waiting fetch", valuesOf(resp.(*kmsg.FetchResponse)), values[len(values)-1:])
 }
 
-// nonLeader returns a healthy broker that does not lead a partition, or nil.
-func (d *Drill) nonLeader(leader route) *cluster.Node {
-	if n := d.anyBroker(); n != leader() {
-		return n
-	}
-	return nil
-}
-
-func checkProduceRejections(d *Drill) {
-	d.awaitStable()
-	t, partition, p := d.mainTopic, d.anyPartition(), d.newProducer()
-	to, plain := d.leader(t.name, partition), record.PlainSpec(0)
-	p.epoch++
-	first := d.produce(&p, t, partition)
-	again := call[*kmsg.ProduceResponse](d, to, first).Topics[0].Partitions[0].BaseOffset
-	d.expectEqual("offset of a repeated batch", again, len(t.values[partition])-1)
-
-	if d.heartbeatsOften() {
-		d.expectError("a gap in the sequence numbers", errcode.OutOfOrderSequenceNumber, to,
-			p.request(t.name, partition, 1, "x"))
-	}
-	p.epoch--
-	d.expectError("an old producer epoch", errcode.InvalidProducerEpoch, to, p.request(t.name, partition, 0, "x"))
-	d.expectError("a batch above max.message.bytes", errcode.MessageTooLarge, to,
-		produceRequest(t.name, partition, plain, scenario.WallBase, strings.Repeat("x", maxMessageBytes)))
-	d.expectError("a timestamp a year ahead", errcode.InvalidTimestamp, to,
-		produceRequest(t.name, partition, plain, scenario.WallBase+365*24*3_600_000, "x"))
-	d.expectError("an unknown topic", errcode.UnknownTopicOrPartition, to,
-		produceRequest(d.newName(), 0, plain, scenario.WallBase, "x"))
-	d.expectError("an unknown partition", errcode.UnknownTopicOrPartition, to,
-		produceRequest(t.name, int32(len(t.values)), plain, scenario.WallBase, "x"))
-	req := produceRequest(t.name, partition, plain, scenario.WallBase, "x")
-	if n := d.nonLeader(to); n != nil {
-		d.expectError("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n), req)
-	}
-	req.Acks = 2
-	d.expectError("acks=2", errcode.InvalidRequiredAcks, to, req)
-	d.readAll(t, partition) // no rejected record was stored
-}
-
-func checkReadRejections(d *Drill) {
-	d.awaitStable()
-	t, partition := d.mainTopic, d.anyPartition()
-	to, end := d.leader(t.name, partition), len(t.values[partition])
-	if d.heartbeatsOften() {
-		d.expectError("an offset beyond the log end", errcode.OffsetOutOfRange, to,
-			fetchRequest(t.name, partition, end+1))
-	}
-	d.expectError("an offset beyond the high watermark", errcode.OffsetOutOfRange, to,
-		deleteRecordsRequest(t.name, partition, end+1))
-	if n := d.nonLeader(to); n != nil {
-		d.expectError("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n),
-			listOffsetsRequest(t.name, partition, latest))
-	}
-	described, _ := d.image().Topic(t.name)
-	epoch := int32(described.Partitions[partition].LeaderEpoch)
-	for _, req := range t.requestsInEpoch(partition, epoch) {
-		d.do(step{to: to, req: req})
-	}
-	for _, req := range t.requestsInEpoch(partition, epoch+1) {
-		d.expectError("a future leader epoch", errcode.UnknownLeaderEpoch, to, req)
-	}
-	for _, req := range t.requestsInEpoch(partition, epoch-1) {
-		if epoch > 0 {
-			d.expectError("an old leader epoch", errcode.FencedLeaderEpoch, to, req)
-		}
-	}
-	session := fetchRequest(t.name, partition, 0)
-	session.Version, session.SessionID, session.SessionEpoch = 7, 1<<30, 1
-	unknown := errcode.FetchSessionIDNotFound
-	if d.config().Authorizer { // a session is valid only on the connection on which it was authorized
-		unknown = errcode.InvalidFetchSessionEpoch
-	}
-	d.expectError("an unknown fetch session", unknown, to, session)
-}
-
 // requestsInEpoch returns each kind of request in which a client states the leader epoch that it knows.
 func (t *topic) requestsInEpoch(partition, epoch int32) []kmsg.Request {
 	fetch, list := fetchRequest(t.name, partition, t.start[partition]), listOffsetsRequest(t.name, partition, latest)
@@ -299,22 +221,6 @@ func checkDeleteRecords(d *Drill) {
 	d.expectError("an offset below the log start", errcode.OffsetOutOfRange, to,
 		fetchRequest(t.name, partition, start-1))
 	d.readAll(t, partition)
-}
-
-// checkMinInsync raises min.insync.replicas above the number of healthy replicas of a partition, and lowers it again.
-func checkMinInsync(d *Drill) {
-	t, _ := d.image().Topic(d.mainTopic.name)
-	partition := d.anyPartition()
-	p := t.Partitions[partition]
-	if len(p.Isr) == len(p.Replicas) {
-		return
-	}
-	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(len(p.Replicas)))
-	d.expectError("fewer in-sync replicas than min.insync.replicas", errcode.NotEnoughReplicas,
-		d.leader(t.Name, partition),
-		d.writer.request(t.Name, partition, 0, "x"))
-	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(minInsync(len(p.Replicas))))
-	checkRecords(d)
 }
 
 // produceDuringFailure verifies that writes complete exactly once although a node fails while they are in flight.

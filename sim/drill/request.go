@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -9,9 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/sim/cluster"
-	"odradek/sim/oracle/shape"
 	"odradek/sim/scenario"
 )
 
@@ -63,9 +60,6 @@ type step struct {
 	allowedWait Time
 	// keepVersion keeps the request's version, for results that depend on it.
 	keepVersion bool
-	// user sends the request. If it is empty, Drill.authorize chooses one, unless the request is privileged.
-	user       string
-	privileged bool
 }
 
 // call sends a valid request, and returns the successful response.
@@ -76,23 +70,6 @@ func call[R kmsg.Response](d *Drill, to route, req kmsg.Request) R {
 // expectError sends an invalid request, and verifies that the broker returns the documented error.
 func (d *Drill) expectError(why string, want errcode.Code, to route, req kmsg.Request) {
 	d.do(step{to: to, req: req, want: want, why: why})
-}
-
-// expectErrors sends requests that must each be rejected, and checks that none of them changes the metadata.
-func (d *Drill) expectErrors(to route, steps []step) {
-	var before *image.Image
-	// Each broker may prefetch a block of producer IDs meanwhile. The requests are then repeated.
-	for range len(d.w.Nodes) + 1 {
-		before = d.image()
-		for _, s := range steps {
-			s.to = to
-			d.do(s)
-		}
-		if d.image().NextProducerID() == before.NextProducerID() {
-			break
-		}
-	}
-	d.expectEqual("end of the metadata log after requests that change nothing", d.image().Offset(), before.Offset())
 }
 
 // changeMetadata sends a valid request that changes the metadata, and waits until all nodes have the change.
@@ -115,14 +92,11 @@ func (d *Drill) do(s step) kmsg.Response {
 	if !s.keepVersion {
 		d.pickVersion(s.req)
 	}
-	if s.user == "" {
-		s.user = d.authorize(s)
-	}
 	for {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {
 			var resp kmsg.Response
-			if resp, problem = d.awaitResponse(d.sendAs(s.user, n, s.req), s); problem == "" {
+			if resp, problem = d.awaitResponse(d.send(n, s.req), s); problem == "" {
 				return resp
 			}
 		}
@@ -163,13 +137,8 @@ func (d *Drill) awaitResponse(c *conn, s step) (resp kmsg.Response, problem stri
 	case s.want == errcode.None:
 		d.fail("no-cause", "%s rejected a valid %s with %v", c.node.Name, describe(s.req), code)
 	default:
-		d.fail("precondition", "%s returned %v, expected %v, for a %s with %s", c.node.Name, code, s.want,
+		d.fail("content", "%s returned %v, expected %v, for a %s with %s", c.node.Name, code, s.want,
 			describe(s.req), s.why)
-	}
-	flaw := cmp.Or(shape.Duplicate(c.resp), shape.Mismatch(shape.Asked(s.req), c.resp), shape.Unexplained(c.resp),
-		shape.Unnamed(s.req, c.resp))
-	if flaw != "" {
-		d.fail("content", "the response to a %s has %s", describe(s.req), flaw)
 	}
 	if took := d.w.Now - c.sent; c.sent >= d.stableAt && took > s.allowedWait+latencyBound {
 		d.fail("waste", "%s took %s for a %s, and the limit is %s", c.node.Name, took, describe(s.req),

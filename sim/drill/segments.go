@@ -52,6 +52,6 @@ func checkCompactionLag(d *Drill, t *topic) {
 	d.sleep(Time(d.config().Cleaner.BackoffMs)*millisecond + latencyBound)
 	values := valuesOf(call[*kmsg.FetchResponse](d, d.leader(t.name, 0), fetchRequest(t.name, 0, 0)))
 	if len(values) == 0 || values[0] != t.values[0][0] {
-		d.fail("precondition", "%s was compacted to %v before min.compaction.lag.ms had passed", t.name, values)
+		d.fail("content", "%s was compacted to %v before min.compaction.lag.ms had passed", t.name, values)
 	}
 }

@@ -87,60 +87,6 @@ func (d *Drill) alterDuringFailure() {
 	d.alterTopic(d.mainTopic.name, "segment.jitter.ms", "7")
 }
 
-func growRequest(topic string, partitions int) *kmsg.CreatePartitionsRequest {
-	return &kmsg.CreatePartitionsRequest{TimeoutMillis: timeoutMs,
-		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(partitions)}}}
-}
-
-// checkTopicLifecycle creates, grows, compacts and deletes a topic.
-func checkTopicLifecycle(d *Drill) {
-	t, p := d.createTopic(1, d.replicationFactor()), d.newProducer()
-	d.do(step{to: d.anyBroker, req: growRequest(t.name, 2)})
-	t.values = append(t.values, nil)
-	d.leadersChanged()
-	d.awaitStable()
-	for _, partition := range []int32{0, 1, 1} {
-		d.produce(&p, t, partition)
-	}
-	to := d.leader(t.name, 1)
-	d.readAll(t, 0)
-
-	d.alterTopic(t.name, "cleanup.policy", "compact")
-	keyless := p.request(t.name, 1, 0, "x")
-	keyless.Version = 8
-	d.expectError("a record without a key for a compacted topic", errcode.InvalidRecord, to, keyless)
-	d.expectError("a compacted topic", errcode.PolicyViolation, to, deleteRecordsRequest(t.name, 1, 2))
-	d.deleteTopic(t)
-}
-
-func checkAdminRejections(d *Drill) {
-	name, unknown := d.mainTopic.name, d.newName()
-	validated := createRequest(unknown, 1, 1)
-	validated.ValidateOnly = true
-	d.expectErrors(d.anyBroker, []step{
-		{req: validated},
-		{why: "an existing topic", want: errcode.TopicAlreadyExists, req: createRequest(name, 1, 1)},
-		{why: "an invalid name", want: errcode.InvalidTopicException, req: createRequest("a b", 1, 1)},
-		{why: "no partitions", want: errcode.InvalidPartitions, req: createRequest(unknown, 0, 1)},
-		{why: "more replicas than brokers", want: errcode.InvalidReplicationFactor,
-			req: createRequest(unknown, 1, d.w.Opt.BrokerCount()+1)},
-		{why: "an unknown config", want: errcode.InvalidConfig, req: createRequest(unknown, 1, 1, "no.such", "1")},
-		{why: "as many partitions as before", want: errcode.InvalidPartitions,
-			req: growRequest(name, len(d.mainTopic.values))},
-		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: growRequest(unknown, 2)},
-		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition,
-			req: &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{unknown}}},
-		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: alterRequest(unknown, "flush.ms", "1")},
-		{why: "an invalid value", want: errcode.InvalidConfig, req: alterRequest(name, "min.insync.replicas", "0")},
-		{why: "an unknown broker", want: errcode.InvalidReplicaAssignment, req: reassignRequest(name, []int32{99})},
-		{why: "a repeated broker", want: errcode.InvalidReplicaAssignment,
-			req: reassignRequest(name, []int32{int32(d.brokers()[0].Self()), int32(d.brokers()[0].Self())})},
-		{why: "nothing to cancel", want: errcode.NoReassignmentInProgress, req: reassignRequest(name, nil)},
-		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered,
-			req: &kmsg.UnregisterBrokerRequest{BrokerID: 99}},
-	})
-}
-
 func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,

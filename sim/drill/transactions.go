@@ -1,13 +1,9 @@
 package drill
 
 import (
-	"math"
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
-	"odradek/core/errcode"
 )
 
 // txnProducer is a transactional producer. It uses the requests of transaction protocol 1, which every
@@ -74,29 +70,13 @@ func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
 	}
 }
 
+// checkTransaction verifies that the markers of a transaction follow its end at once.
 func checkTransaction(d *Drill) {
-	d.awaitStable()
-	p, t := d.newTxnProducer(d.newName(), d.config().Transactions.MaxTimeoutMs), d.mainTopic
+	p := d.newTxnProducer(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if p == nil {
 		return
 	}
-	long := initRequest(*p.transactionalID, d.config().Transactions.MaxTimeoutMs+1)
-	d.expectError("a timeout above transaction.max.timeout.ms", errcode.InvalidTxnTimeout, p.to, long)
-	d.expectError("no open transaction", errcode.InvalidTxnState, p.to, p.end(true))
-	early := d.anyPartition()
-	stray := p.request(t.name, early, 0, "x")
-	stray.Version = 11 // earlier versions get INVALID_TXN_STATE
-	d.expectError("a partition that is not in the transaction", errcode.TransactionAbortable,
-		d.leader(t.name, early), stray)
-
 	partition, offset := d.begin(p)
-	d.expectEqual("last stable offset during a transaction", d.lastStable(partition), offset)
-	d.describeTransaction(p, partition, offset)
-	impostor, future := *p, *p
-	impostor.id, future.epoch = p.id+1, p.epoch+1
-	d.expectError("a wrong producer ID", errcode.InvalidProducerIDMapping, p.to, impostor.end(true))
-	d.expectError("a wrong producer epoch", errcode.ProducerFenced, p.to, future.end(true))
-	d.expectError("a wrong producer epoch", errcode.ProducerFenced, p.to, future.add(t.name, partition))
 	commit := d.rng.IntN(2) == 0
 	m := d.newMember()
 	if m != nil {
@@ -104,16 +84,6 @@ func checkTransaction(d *Drill) {
 	}
 	d.do(step{to: p.to, req: p.end(commit)})
 	d.awaitMarker(partition, offset, latencyBound)
-	d.sleep(latencyBound) // wait for the other markers, and for the coordinator's last record
-	d.expectError("the opposite outcome", errcode.InvalidTxnState, p.to, p.end(!commit))
-
-	fetch := fetchRequest(t.name, partition, offset)
-	fetch.IsolationLevel = 1
-	fetched := call[*kmsg.FetchResponse](d, d.leader(t.name, partition), fetch).Topics[0].Partitions[0]
-	d.expectEqual("the fetch lists an aborted transaction", len(fetched.AbortedTransactions) > 0, !commit)
-	if m != nil {
-		d.expectEqual("the group has the transaction's offset", len(d.committed(m)) > 0, commit)
-	}
 }
 
 // commitInTransaction adds the first offset of a group to a transaction.
@@ -124,27 +94,6 @@ func (d *Drill) commitInTransaction(p *txnProducer, m *member) {
 		ProducerEpoch: p.epoch, Group: m.group, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: d.mainTopic.name,
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1}}}}}})
 	d.expectEqual("offsets of an open transaction", d.committed(m), []int64{})
-}
-
-// describeTransaction verifies that both the coordinator and the partition leader report an open transaction.
-func (d *Drill) describeTransaction(p *txnProducer, partition int32, offset int) {
-	id := *p.transactionalID
-	state := call[*kmsg.DescribeTransactionsResponse](d, p.to,
-		&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).TransactionStates[0]
-	d.expectEqual("state in DescribeTransactions", state.State, "Ongoing")
-	d.expectEqual("topics in DescribeTransactions", len(state.Topics), 1)
-	listed := call[*kmsg.ListTransactionsResponse](d, p.to, &kmsg.ListTransactionsRequest{}).TransactionStates
-	d.expectEqual("the transaction is in ListTransactions", slices.ContainsFunc(listed,
-		func(t kmsg.ListTransactionsResponseTransactionState) bool { return t.TransactionalID == id }), true)
-	var starts []int64
-	for _, active := range call[*kmsg.DescribeProducersResponse](d, d.leader(d.mainTopic.name, partition),
-		&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: d.mainTopic.name,
-			Partitions: []int32{partition}}}}).Topics[0].Partitions[0].ActiveProducers {
-		if active.CurrentTxnStartOffset >= 0 {
-			starts = append(starts, active.CurrentTxnStartOffset)
-		}
-	}
-	d.expectEqual("open transactions in DescribeProducers", starts, []int{offset})
 }
 
 // transactDuringFailure verifies that a commit marker reaches its partition although a node fails while the commit is
@@ -159,32 +108,4 @@ func (d *Drill) transactDuringFailure() {
 	d.failSoon()
 	d.do(step{to: p.to, req: p.end(true)})
 	d.awaitMarker(partition, offset, responseBound)
-}
-
-// checkFencing verifies that producer IDs are unique, and a new instance of a producer fences the old one in every
-// request version.
-func checkFencing(d *Drill) {
-	d.awaitStable()
-	timeout := d.config().Transactions.MaxTimeoutMs
-	old, other := d.newTxnProducer(d.newName(), timeout), d.newTxnProducer(d.newName(), timeout)
-	if old == nil || other == nil {
-		return
-	}
-	d.expectEqual("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
-	successor := d.newTxnProducer(*old.transactionalID, timeout)
-	if old.epoch == math.MaxInt16-1 { // the epochs of this producer ID are exhausted
-		d.expectEqual("a successor after the last epoch has a new ID and epoch 0",
-			successor.id != old.id && successor.epoch == 0, true)
-		return
-	}
-	d.expectEqual("ID and epoch of a producer's successor", []any{successor.id, successor.epoch},
-		[]any{old.id, old.epoch + 1})
-	for _, req := range []kmsg.Request{old.end(true), old.add(d.mainTopic.name, 0)} {
-		req.SetVersion(int16(d.rng.IntN(4)))
-		want := errcode.ProducerFenced
-		if req.GetVersion() < 2 {
-			want = errcode.InvalidProducerEpoch
-		}
-		d.do(step{to: old.to, req: req, keepVersion: true, want: want, why: "the epoch of a fenced producer"})
-	}
 }

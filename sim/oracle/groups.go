@@ -93,9 +93,6 @@ func (l *Groups) Assigned(group string, generation int32) bool {
 	return l.assigned[storedGeneration{group, generation}]
 }
 
-// Deleting does nothing, because the model sees the requests that delete offsets. Only the drill calls it.
-func (l *Groups) Deleting(string) {}
-
 // Observe records the leaders of __consumer_offsets in the newest metadata, which is nil in a single-node cluster.
 func (l *Groups) Observe(_ *Step, newest *image.Image) {
 	if newest == nil {

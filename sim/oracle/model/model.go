@@ -115,9 +115,7 @@ type Exchange struct {
 // Controller describes what has happened between a request that the controller serves and its response.
 type Controller struct {
 	Before    *image.Image // the oldest metadata of any active controller at the request; nil if it is unknown
-	After     *image.Image // the newest committed metadata at the response
 	ElapsedMs int64
-	Deposed   bool // the broker was the active controller, and its epoch has ended
 }
 
 // Request begins an exchange. The frame must be a valid request without its size field. Request returns nil if the API
