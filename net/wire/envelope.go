@@ -48,18 +48,31 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 	}
 	outer, req := body.(*kmsg.EnvelopeRequest), new(contract.Request)
 	c.fill(req, f, clientID)
+	reject := func(code errcode.Code) error {
+		resp := outer.ResponseKind().(*kmsg.EnvelopeResponse)
+		resp.ErrorCode = int16(code)
+		v.slot.done, v.slot.reply.Body = true, resp
+		return nil
+	}
+	if env.cannotAuthorize(&c.subject) {
+		return reject(errcode.NotController)
+	}
 	if req.Body = body; env.Rules != nil {
 		if done, err := c.authorize(env, req, v); done || err != nil {
 			return err
 		}
 	}
 	if code := c.unwrap(env, outer, req, v); code != errcode.None {
-		resp := outer.ResponseKind().(*kmsg.EnvelopeResponse)
-		resp.ErrorCode = int16(code)
-		v.slot.done, v.slot.reply.Body = true, resp
-		return nil
+		return reject(code)
 	}
 	return c.take(env, req, v)
+}
+
+// cannotAuthorize reports whether the node would deny a subject only because it has not loaded its ACLs yet. The
+// forwarding broker must then retry, because a denial would be final for the client.
+func (env *Env) cannotAuthorize(s *access.Subject) bool {
+	return env.Rules != nil && !env.Rules.Loaded() &&
+		!env.Rules.Allows(s, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, access.ClusterName)
 }
 
 // unwrap replaces req with the request in an Envelope, and sets its subject to the original client.
@@ -93,6 +106,9 @@ func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, 
 	body, err := decodeBody(key, version, cur.b)
 	if err != nil {
 		return errcode.UnsupportedVersion
+	}
+	if env.cannotAuthorize(&subject) {
+		return errcode.NotController
 	}
 	req.Key, req.Version, req.Body, req.ClientID, req.Enveloped = key, version, body, string(clientID), true
 	subject.Host, subject.Listener = host.Unmap().String(), c.info.Listener

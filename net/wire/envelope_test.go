@@ -149,3 +149,25 @@ func TestForwardedRequestsHaveErrorForms(t *testing.T) {
 		}
 	}
 }
+
+// A controller that has just started would deny everyone but super users, and the client would not retry.
+func TestEnvelopeIsRetriedUntilACLsAreLoaded(t *testing.T) {
+	admin := access.Principal{Type: "User", Name: "admin"}
+	settings := &access.Settings{SuperUsers: []access.Principal{admin}}
+	env := &Env{Image: image.Empty(), Rules: access.NewRules(settings, image.Empty(), false)}
+	for _, c := range []struct{ broker, client string }{{"admin", "alice"}, {"node", "admin"}, {"admin", "admin"}} {
+		conn := NewConn(Info{Peer: "p", Control: true,
+			Subject: access.Subject{Principal: access.Principal{Type: "User", Name: c.broker}}})
+		req := &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{"a"}}
+		v, err := conn.Frame(env, frameOf(5, enveloped(c.client, req)))
+		if served := c.broker == c.client; err != nil || v.Submit != served {
+			t.Fatalf("%+v: the request is served: %t, want %t; error %v", c, v.Submit, served, err)
+		}
+		if out, ok := conn.Next(); !v.Submit {
+			_, resp, err := DecodeResponse(kmsg.NewPtrEnvelopeRequest(), gather(out)[4:])
+			if !ok || err != nil || resp.(*kmsg.EnvelopeResponse).ErrorCode != int16(errcode.NotController) {
+				t.Errorf("%+v: the response is %+v, want NOT_CONTROLLER; error %v", c, resp, err)
+			}
+		}
+	}
+}
