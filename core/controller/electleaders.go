@@ -124,7 +124,7 @@ func (s *State) Rebalance(img *image.Image) (records []image.Record, more bool) 
 			if c == nil || c.Leader != p.Replicas[0] {
 				continue
 			}
-			if len(records) == s.Config.Limits.Of(maxRebalanced) {
+			if len(records) == maxRebalanced {
 				return records, true
 			}
 			records = append(records, c)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/api"
 	"odradek/core/config"
@@ -198,6 +199,12 @@ func (h *logHost) Segments(id stream.ID, topic string) (bases []record.Offset, d
 	}
 	dir := fmt.Sprintf("%s%s-%d", h.p.Where[id].root, topic, id.Partition)
 	names, _ := h.n.Disk.Names(dir) // a log without a directory is empty
+	// The disk may be in the middle of a later swap, which has removed the segment that it replaces.
+	for i, name := range names {
+		if final, ok := strings.CutSuffix(name, ".swap"); ok && !slices.Contains(names, final) {
+			names[i] = final
+		}
+	}
 	for _, path := range oracle.WrittenFiles(dir, names) {
 		contents, _ := h.n.Disk.Peek(path)
 		bases, data = append(bases, oracle.BaseOffset(path)), append(data, contents)

@@ -210,7 +210,8 @@ func (r *ruling) propertyError(kind kmsg.ConfigResourceType, name, value string)
 			if value != "read_committed" && value != "read_uncommitted" {
 				return errcode.InvalidConfig
 			}
-		} else if !slices.Contains([]string{"consumer", "share", "streams", "errors"}, protocol) || r.either() {
+		} else if !slices.Contains([]string{"consumer", "share", "streams", "errors", "odradek"}, protocol) ||
+			r.either() {
 			return errcode.InvalidConfig
 		}
 	}

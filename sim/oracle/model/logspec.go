@@ -295,6 +295,9 @@ func resultFor[R any](x *LogExchange, name partitionName, got R, rule func(*repl
 	}) {
 		return got
 	}
+	if _, p := name.in(x.newest()); p != nil {
+		x.notes = append(x.notes, fmt.Sprintf("the partition is %+v", *p))
+	}
 	for _, s := range x.window(name).samples {
 		x.notes = append(x.notes, fmt.Sprintf("%v was %+v", s.id, s.ReplicaState))
 	}

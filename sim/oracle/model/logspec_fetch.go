@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/core/record"
 )
 
@@ -20,7 +19,7 @@ type fetchResult = kmsg.FetchResponseTopicPartition
 type fetchSession struct {
 	epoch  int32 // of the next request
 	conn   uint64
-	image  *image.Image // at its last request
+	since  *published // the metadata at its last request
 	byID   bool
 	closed bool // a request to close it has arrived
 	parts  []fetchedPartition
@@ -93,7 +92,7 @@ func (x *LogExchange) session(req *kmsg.FetchRequest, got *kmsg.FetchResponse, p
 	}
 	// With an authorizer, a session belongs to one connection and one set of ACLs.
 	c.may(x.broker.Authorizer && (s == nil || s.closed || s.conn != x.conn || denied ||
-		!s.image.SameACLs(x.images[0])), errcode.InvalidFetchSessionEpoch)
+		s.since.changesACLs()), errcode.InvalidFetchSessionEpoch)
 	if !c.must(s == nil, errcode.FetchSessionIDNotFound) {
 		c.may(s.closed || full, errcode.FetchSessionIDNotFound)
 		c.must(s.epoch != req.SessionEpoch, errcode.InvalidFetchSessionEpoch)
@@ -161,8 +160,8 @@ func (x *LogExchange) fetch() kmsg.Response {
 	}
 	delete(x.logs.sessions, req.SessionID)
 	if resp.SessionID != 0 {
-		x.logs.sessions[resp.SessionID] = &fetchSession{epoch: req.SessionEpoch + 1, conn: x.conn, image: x.images[0],
-			byID: req.Version >= 13, parts: parts}
+		x.logs.sessions[resp.SessionID] = &fetchSession{epoch: req.SessionEpoch + 1, conn: x.conn,
+			since: x.exchange.arrival, byID: req.Version >= 13, parts: parts}
 	}
 	return resp
 }
@@ -301,6 +300,10 @@ func (r *replicaView) readFollower(c *errorCauses, p *kmsg.FetchRequestTopicPart
 		p.FetchOffset < r.LocalStart || p.FetchOffset > r.End || diverges && end > r.Start, errcode.NotLeaderOrFollower)
 	doubts := r.has(CutOff|DirFailed) || r.suspect || r.rewritten() || diverges || p.LastFetchedEpoch >= 0 &&
 		end <= r.Start
+	// A follower may be about to truncate uncommitted records of an earlier leader.
+	if n := len(r.batches); n > 0 && r.End > r.HighWatermark && int32(r.batches[n-1].LeaderEpoch) < current {
+		doubts = true
+	}
 	c.may(doubts, errcode.NotLeaderOrFollower)
 	return rack != "" && !other && r.part.Leader != record.NoNode && (rejects || doubts) &&
 		got.PreferredReadReplica >= 0

@@ -84,6 +84,16 @@ type published struct {
 	next  *published
 }
 
+// changesACLs reports whether any later image has other ACLs.
+func (p *published) changesACLs() bool {
+	for ; p.next != nil; p = p.next {
+		if !p.image.SameACLs(p.next.image) {
+			return true
+		}
+	}
+	return false
+}
+
 // Publish records a metadata image that the broker has published.
 func (b *Broker) Publish(img *image.Image) {
 	p := &published{image: img}

@@ -87,7 +87,8 @@ func (p *topicProperty) accepts(value string) bool {
 		n, err := strconv.ParseInt(value, 10, 64)
 		least, _ := strconv.ParseInt(valid[0], 10, 64) // the table has numbers
 		most, _ := strconv.ParseInt(append(valid, longMax)[1], 10, 64)
-		return err == nil && least <= n && n <= most && (p.kind == longType || n == int64(int32(n)))
+		return err == nil && least <= n && n <= most && (p.kind == longType || n == int64(int32(n))) &&
+			(n != 0 || p.name != "compression.gzip.level")
 	case kmsg.ConfigTypeDouble: // a ratio
 		return value == "1" || value == "1.0" || value == "0" || strings.HasPrefix(value, "0.")
 	case listType:
