@@ -53,7 +53,7 @@ func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	start := time.Now()
-	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs, func(found finding) bool { return b.allowed(found.oracle) })
+	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs, func(found finding) bool { return b.detectedBy(found.oracle) })
 	v.seconds = time.Since(start).Seconds()
 	v.judge(found)
 	v.err = err
@@ -102,11 +102,17 @@ func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(findi
 	return found, nil
 }
 
+// detectedBy reports whether a finding of an oracle counts for a bug. The reference model always counts, because it
+// often fails before the oracles that the bug names.
+func (b *bug) detectedBy(oracle string) bool {
+	return b.allowed(oracle) || oracle == "model" && b.class != harmless
+}
+
 // judge finds the lowest seed in which an oracle fired that the bug's file names.
 func (v *verdict) judge(found []finding) {
 	slices.SortFunc(found, func(a, b finding) int { return a.seed - b.seed })
 	for i := range found {
-		if v.bug.allowed(found[i].oracle) {
+		if v.bug.detectedBy(found[i].oracle) {
 			v.caught = &found[i]
 			return
 		}

@@ -375,7 +375,8 @@ type abortedTxn = kmsg.FetchResponseTopicPartitionAbortedTransaction
 // aborted returns the aborted transactions that overlap a range of offsets. A response may also list later ones. The
 // first records of a transaction may have been deleted.
 func (r *replicaView) aborted(from, to int64, got []abortedTxn) []abortedTxn {
-	type since struct{ marker, first int64 } // a producer's last marker, and its first transactional batch after that
+	// a producer's last marker, and its first transactional batch after that which is not deleted
+	type since struct{ marker, first int64 }
 	open, unexplained := map[record.ProducerID]since{}, slices.Clone(got)
 	var missing []abortedTxn
 	for i := 0; i < len(r.batches) && (to > from || len(got) > 0); i++ {
@@ -387,7 +388,7 @@ func (r *replicaView) aborted(from, to int64, got []abortedTxn) []abortedTxn {
 		offset := int64(b.BaseOffset)
 		m, ends := b.Marker()
 		if !ends {
-			if s.first < 0 && isTransactional(b) && !b.Control() {
+			if s.first < 0 && isTransactional(b) && !b.Control() && int64(b.NextOffset()) > r.Start {
 				open[b.ProducerID] = since{s.marker, offset}
 			}
 			continue
@@ -398,7 +399,7 @@ func (r *replicaView) aborted(from, to int64, got []abortedTxn) []abortedTxn {
 		at := slices.IndexFunc(unexplained, func(a abortedTxn) bool {
 			k := r.seek(a.FirstOffset)
 			removed := a.FirstOffset > s.marker && a.FirstOffset < offset && (s.first < 0 || a.FirstOffset < s.first) &&
-				(int64(r.batches[k].BaseOffset) > a.FirstOffset || r.batches[k].Count == 0)
+				(a.FirstOffset < r.Start || int64(r.batches[k].BaseOffset) > a.FirstOffset || r.batches[k].Count == 0)
 			return a.ProducerID == int64(b.ProducerID) && (a.FirstOffset == s.first || removed)
 		})
 		if at >= 0 {
