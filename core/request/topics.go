@@ -252,9 +252,10 @@ func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 		names[name]++
 	}
 	for _, t := range req.Topics {
-		if t.Topic == nil {
+		switch hasID := t.TopicID != ([16]byte{}); {
+		case t.Topic == nil && hasID:
 			ids[t.TopicID]++
-		} else if t.TopicID == [16]byte{} {
+		case t.Topic != nil && !hasID:
 			names[*t.Topic]++
 		}
 	}

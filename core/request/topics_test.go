@@ -83,3 +83,12 @@ func TestDeletionOfUnknownTopicNeedsPermission(t *testing.T) {
 		}
 	}
 }
+
+// Entries with neither a name nor an ID share the zero ID with every entry that has a name.
+func TestEmptyEntriesDoNotAuthorizeDeletion(t *testing.T) {
+	req := &kmsg.DeleteTopicsRequest{Version: 6, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new("a")}, {}, {}}}
+	describerOf(t, "other").Request(req)
+	if len(req.Topics) != 2 || req.Topics[0].Topic != nil {
+		t.Errorf("the controller gets %+v, want only the empty entries", req.Topics)
+	}
+}
