@@ -120,11 +120,8 @@ func (s *slot) applyAuthorization() {
 	if s.audit != nil && s.reply.Body != nil {
 		s.audit.Outcome(s.reply.Body)
 	}
-	for i := range s.refused {
-		if p := &s.refused[i]; s.reply.Fetch != nil {
-			s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions,
-				fetchErrorResult(p, errcode.TopicAuthorizationFailed))
-		}
+	if s.reply.Fetch != nil {
+		s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions, s.refused...)
 	}
 }
 
@@ -176,10 +173,13 @@ func (c *Conn) authorizeFetch(env *Env, req *api.FetchRequest, fromNode bool, v 
 	}
 	kept := slices.DeleteFunc(req.Partitions, func(p api.FetchPartition) bool {
 		name, known := topicName(env.Image, &p, req.ByID)
-		if !known || req.ReplicaID < 0 && c.mayRead(rules, name) {
+		code := errcode.TopicAuthorizationFailed
+		if !known { // the core may know the topic already, or learn of it while the session lasts
+			code = errcode.UnknownTopicID
+		} else if req.ReplicaID < 0 && c.mayRead(rules, name) {
 			return false
 		}
-		v.slot.refused = append(v.slot.refused, p)
+		v.slot.refused = append(v.slot.refused, fetchErrorResult(&p, code))
 		return true
 	})
 	if len(v.slot.refused) > 0 && incremental {
@@ -194,8 +194,7 @@ func (c *Conn) authorizeFetch(env *Env, req *api.FetchRequest, fromNode bool, v 
 	return false
 }
 
-// topicName returns the name under which a fetched topic is authorized. An unknown topic ID has no name, and the core
-// reports it as unknown.
+// topicName returns the name under which a fetched topic is authorized. An unknown topic ID has no name.
 func topicName(img *image.Image, p *api.FetchPartition, byID bool) (name string, known bool) {
 	if p.Topic != "" || !byID {
 		return p.Topic, true

@@ -85,13 +85,13 @@ type slot struct {
 	tags        bool // the response's header has tagged fields
 	silent      bool // acks=0: success is not answered
 	done        bool
-	after       request.After        // what the rules do with the answer; nil: nothing
-	refused     []api.FetchPartition // of a Fetch: those that the client may not read
-	rules       *access.Rules        // of a Fetch: by which it was judged
-	audit       *request.Act         // what is told to operators with the answer; nil: nothing
-	ends        string               // why the connection closes behind the answer; empty: it does not
-	envelope    *envelope            // in which the request came; nil: it came as it is
-	bill        quotaCharge          // what quotas count of it; zero: nothing
+	after       request.After     // what the rules do with the answer; nil: nothing
+	refused     []api.FetchResult // of a Fetch: the partitions that are denied or cannot be authorized
+	rules       *access.Rules     // of a Fetch: by which it was judged
+	audit       *request.Act      // what is told to operators with the answer; nil: nothing
+	ends        string            // why the connection closes behind the answer; empty: it does not
+	envelope    *envelope         // in which the request came; nil: it came as it is
+	bill        quotaCharge       // what quotas count of it; zero: nothing
 	reply       contract.Reply
 }
 
