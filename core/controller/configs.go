@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,10 +124,7 @@ func whole(configs []kmsg.AlterConfigsRequestResourceConfig) (out []change) {
 
 // alter returns the records for the changes of one resource. already is how many records the request has made before.
 func (s *State) alter(img *image.Image, of resource, seen map[resource]int, changes []change, already int) ([]image.Record, *Problem) {
-	if seen[of] > 1 {
-		return nil, problem(errcode.InvalidRequest, "Each resource must appear at most once.")
-	}
-	if p := checkChanges(changes); p != nil {
+	if p := cmp.Or(checkRepeated(of, seen), checkChanges(changes)); p != nil {
 		return nil, p
 	}
 	if p := checkResource(img, of); p != nil {
@@ -203,6 +201,13 @@ func checkChanges(changes []change) *Problem {
 	}
 	if len(nulls) > 0 {
 		return problem(errcode.InvalidRequest, "Null value not supported for : %s", strings.Join(nulls, ", "))
+	}
+	return nil
+}
+
+func checkRepeated(of resource, seen map[resource]int) *Problem {
+	if seen[of] > 1 {
+		return problem(errcode.InvalidRequest, "Each resource must appear at most once.")
 	}
 	return nil
 }

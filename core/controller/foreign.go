@@ -47,8 +47,8 @@ func (r *Refused) Put(resp kmsg.Response) {
 
 // Foreign answers, as the broker that a client asked, what the client wants of the configs of
 // another broker: each broker takes those of its own, as in Kafka, and the controller takes those
-// of any. It returns the request without them, nil if nothing is left, and the answers, nil if
-// there are none.
+// of any. It also rejects malformed changes. It returns the request without them, nil if nothing is left, and the
+// answers, nil if there are none.
 func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused) {
 	switch req := body.(type) {
 	case *kmsg.IncrementalAlterConfigsRequest:
@@ -61,9 +61,8 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := cmp.Or(s.foreign(of, incremental(r.Configs)), s.checkSchemasPolicy(of, incremental(r.Configs), false))
-			// The controller refuses it for another reason
-			if p == nil || seen[of] > 1 || checkChanges(incremental(r.Configs)) != nil {
+			p := s.screenChanges(of, seen, incremental(r.Configs), false)
+			if p == nil {
 				kept.Resources = append(kept.Resources, r)
 				continue
 			}
@@ -86,8 +85,8 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := cmp.Or(s.foreign(of, whole(r.Configs)), s.checkSchemasPolicy(of, whole(r.Configs), true))
-			if p == nil || seen[of] > 1 || checkChanges(whole(r.Configs)) != nil {
+			p := s.screenChanges(of, seen, whole(r.Configs), true)
+			if p == nil {
 				kept.Resources = append(kept.Resources, r)
 				continue
 			}
@@ -102,6 +101,13 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		return left(&kept, len(kept.Resources), refused)
 	}
 	return body, nil
+}
+
+// screenChanges returns the reason why a broker rejects the changes of a resource, or nil. It must reject malformed
+// changes, because they have not been authorized and Kafka's controller would apply some of them.
+func (s *State) screenChanges(of resource, seen map[resource]int, changes []change, replaces bool) *Problem {
+	return cmp.Or(checkRepeated(of, seen), checkChanges(changes), s.foreign(of, changes),
+		s.checkSchemasPolicy(of, changes, replaces))
 }
 
 // left is what is left of a request; one that was empty from the start is the controller's.

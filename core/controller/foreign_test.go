@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/request"
 )
 
 // TestForeignBrokers: a broker that a client asks takes configs of its own and of all; those of another broker it refuses itself, and the rest is the controller's. The
@@ -55,23 +56,32 @@ func TestForeignBrokers(t *testing.T) {
 	if rest, refused := s.Foreign(ask); rest != nil || refused == nil {
 		t.Errorf("nothing is left for the controller, and that is %v", rest)
 	}
-	ask.Resources = append(ask.Resources, ask.Resources[0])
-	if rest, refused := s.Foreign(ask); rest == nil || refused != nil {
-		t.Error("a resource that is named twice is the controller's to refuse")
-	}
-	bad := step("log.retention.ms", 77, value)
-	ask.Resources = ask.Resources[:1]
-	ask.Resources[0].Configs = append(ask.Resources[0].Configs, bad)
-	if rest, refused := s.Foreign(ask); rest == nil || refused != nil {
-		t.Error("a change of no known kind is the controller's to refuse")
-	}
-	older.Resources = older.Resources[:1]
-	older.Resources[0].Configs[0].Value = nil
-	if rest, refused := s.Foreign(older); rest == nil || refused != nil {
-		t.Error("a config without a value is the controller's to refuse")
-	}
 	older.Resources = nil
 	if rest, refused := s.Foreign(older); rest == nil || refused != nil {
 		t.Error("a request for nothing is the controller's to answer")
+	}
+}
+
+// Kafka's controller leaves these checks to the broker, and the broker has not authorized such a resource.
+func TestMalformedConfigChangesAreNotForwarded(t *testing.T) {
+	type incrementalResource = kmsg.IncrementalAlterConfigsRequestResource
+	changes := func(configs ...kmsg.IncrementalAlterConfigsRequestResourceConfig) []incrementalResource {
+		return []incrementalResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t", Configs: configs}}
+	}
+	set := step("retention.ms", set1, "1")
+	null := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t",
+		Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms"}}}
+	for what, req := range map[string]kmsg.Request{
+		"a repeated key":      &kmsg.IncrementalAlterConfigsRequest{Resources: changes(set, set)},
+		"a repeated resource": &kmsg.IncrementalAlterConfigsRequest{Resources: append(changes(set), changes(set)...)},
+		"an unknown operation": &kmsg.IncrementalAlterConfigsRequest{
+			Resources: changes(step("retention.ms", 77, "1"))},
+		"a null value": &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{null}},
+	} {
+		rest, rejected := state(t).Foreign(req)
+		resp := req.ResponseKind()
+		if rejected.Put(resp); rest != nil || request.FirstErrorCode(resp) != errcode.InvalidRequest {
+			t.Errorf("%s: the controller gets %+v, and the client %+v", what, rest, resp)
+		}
 	}
 }
