@@ -176,7 +176,7 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 	of := map[string]hidden{}
 	for i := range groups {
 		g := &groups[i]
-		h := hidden{all: g.Topics == nil}
+		h := hidden{all: g.Topics == nil || of[g.Group].all} // a request may repeat a group
 		g.Topics, h.topics = splitAllowed(g.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) bool {
 			return j.permitsTopic(named, t.Topic, t.TopicID)
 		})
