@@ -155,13 +155,16 @@ var electLeadersSpec = Spec{
 			}
 		},
 		func(r *kmsg.ElectLeadersResponse, visit Visit) {
-			if r.Version > 0 { // version 0 reports errors only for partitions
+			if r.Version > 0 {
 				visit(&r.ErrorCode, nil)
 			}
 			for _, t := range r.Topics {
 				for i := range t.Partitions {
 					visit(&t.Partitions[i].ErrorCode, &t.Partitions[i].ErrorMessage)
 				}
+			}
+			if r.Version == 0 { // this code is not sent, so it must not hide those of the partitions
+				visit(&r.ErrorCode, nil)
 			}
 		}, nil),
 	Audit: &Audit{

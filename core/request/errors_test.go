@@ -65,3 +65,19 @@ func TestFailClearsResults(t *testing.T) {
 		t.Error("Produce has a generic error response, although it uses its own structs")
 	}
 }
+
+// Version 0 sends only the codes of partitions. A request for all partitions has none, but a node must still see the
+// error of its own response, to retry the request or to fail its Envelope.
+func TestErrorOfElectLeadersVersion0(t *testing.T) {
+	all := ErrorResponse(&kmsg.ElectLeadersRequest{}, errcode.NotController, nil)
+	named := &kmsg.ElectLeadersRequest{Topics: []kmsg.ElectLeadersRequestTopic{{Topic: "t", Partitions: []int32{0}}}}
+	received := named.ResponseKind()
+	if err := received.ReadFrom(ErrorResponse(named, errcode.NotController, nil).AppendTo(nil)); err != nil {
+		t.Fatal(err)
+	}
+	for _, resp := range []kmsg.Response{all, received} {
+		if got := FirstErrorCode(resp); got != errcode.NotController {
+			t.Errorf("%+v has the error %v, want NOT_CONTROLLER", resp, got)
+		}
+	}
+}
