@@ -69,6 +69,7 @@ func TestStrangeRequests(t *testing.T) {
 
 func runRandomClients(t *testing.T, shared *cluster.Codec, seed uint64, responses map[api.Key]int) {
 	s := newStranger(t, shared)
+	s.w.Cfg.Silenced = []string{"model"} // it defines no response to repeated or empty entries in most requests
 	left, generator := 600, strange.New(seed, api.Served)
 	var lines []*workload.Line
 	for i := range 5 {

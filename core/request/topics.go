@@ -262,7 +262,8 @@ func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 	var rejected []kmsg.DeleteTopicsResponseTopic
 	isAllowed := func(t *kmsg.DeleteTopicsRequestTopic) bool {
 		// The handler reports an invalid or repeated entry, which deletes nothing.
-		if (t.Topic == nil) == (t.TopicID == [16]byte{}) || ids[t.TopicID] > 1 || t.Topic != nil && names[*t.Topic] > 1 {
+		if (t.Topic == nil) == (t.TopicID == [16]byte{}) || ids[t.TopicID] > 1 ||
+			t.Topic != nil && names[*t.Topic] > 1 {
 			return true
 		}
 		out := kmsg.DeleteTopicsResponseTopic{Topic: t.Topic, TopicID: t.TopicID}

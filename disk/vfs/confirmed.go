@@ -2,7 +2,6 @@ package vfs
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -17,7 +16,7 @@ func ReadConfirmed(file File, p []byte, at int64) error {
 	for i := range confirmReads {
 		if n, err := file.ReadAt(p, at); n < len(p) {
 			if err == nil {
-				err = io.ErrUnexpectedEOF
+				err = ErrIO
 			}
 			return fmt.Errorf("cannot read %d bytes at file position %d: %w", len(p), at, err)
 		}

@@ -14,7 +14,7 @@ type combinations map[[2]string]int
 
 func (c combinations) add(o *scenario.Options, faults []int) {
 	var features, injectedFaults []string
-	for _, f := range scenario.Features {
+	for _, f := range scenario.Features() {
 		if f.In(o) {
 			features = append(features, f.Name)
 		}
@@ -33,13 +33,13 @@ func (c combinations) add(o *scenario.Options, faults []int) {
 
 // print lists, for each feature that occurred, the features and the faults that never occurred with it.
 func (c combinations) print(out io.Writer) {
-	for _, f := range scenario.Features {
+	for _, f := range scenario.Features() {
 		seeds := c[[2]string{f.Name, f.Name}]
 		if seeds == 0 {
 			continue
 		}
 		var features, faults []string
-		for _, other := range scenario.Features {
+		for _, other := range scenario.Features() {
 			if c[[2]string{f.Name, other.Name}] == 0 {
 				features = append(features, other.Name)
 			}

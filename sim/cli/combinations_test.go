@@ -16,10 +16,10 @@ func TestCombinationsNameWhatIsMissing(t *testing.T) {
 	c.print(&out)
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(lines) != 3 || !strings.HasPrefix(lines[0], "feature retention, in 1 seeds") {
-		t.Fatalf("expected a line each for retention, transactions and quotas:\n%s", &out)
+		t.Fatalf("expected a line each for retention, quotas and transactions:\n%s", &out)
 	}
 	for name, missing := range map[string]bool{"transactions": true, "quotas": false, "process crash": false} {
-		if strings.Contains(lines[0], name) != missing || !strings.Contains(lines[1], name) {
+		if strings.Contains(lines[0], name) != missing || !strings.Contains(lines[2], name) {
 			t.Errorf("%s is reported wrongly:\n%s", name, &out)
 		}
 	}

@@ -3,7 +3,7 @@
 // returned. Nothing else disturbs the cluster, so every delay and metadata change needs a cause that the drill knows.
 // The reference model checks the responses. Start reading at Start.
 //
-//	deadline  a request, a periodic job or a recovery finishes within its bound once the nodes that it needs are healthy
+//	deadline  a request, a periodic job or a recovery finishes in time once the nodes that it needs are healthy
 //	no-cause  a valid request does not fail while the nodes that it needs are healthy
 //	waste     requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
 //	content   periodic jobs and moves leave exactly the expected records, segments and directories

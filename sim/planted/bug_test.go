@@ -46,7 +46,7 @@ func TestParseRefuses(t *testing.T) {
 		{"class: E", "class: canary", "must not list oracles"},
 		{"oracles: S4, R9", "oracle: S4", "line 3: unknown header"},
 		{"row: 62", "row 62", "invalid header"},
-		{"oracles", "profile: swarm\noracles", "expected one of single, brief, quorum, cluster"},
+		{"oracles", "profile: flock\noracles", "expected one of single, brief, quorum, cluster"},
 		{"A failed write is\ntold to nobody.\n", "", "missing description"},
 		{"-\t\thalt()", "halt()", "a minus, a plus or a space"},
 		{"-\tanswer()\n", "", "changes nothing"},

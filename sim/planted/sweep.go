@@ -53,7 +53,8 @@ func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	start := time.Now()
-	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs, func(found finding) bool { return b.detectedBy(found.oracle) })
+	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs,
+		func(found finding) bool { return b.detectedBy(found.oracle) })
 	v.seconds = time.Since(start).Seconds()
 	v.judge(found)
 	v.err = err

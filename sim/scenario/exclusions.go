@@ -21,26 +21,26 @@ func named(kinds ...FaultKind) (names []string) {
 	return names
 }
 
-// needsOneNode and needsSeveralNodes are the features and faults that exist only in a cluster of that size.
-var (
-	needsOneNode      = append(named(aloneKinds...), "large counters")
-	needsSeveralNodes = slices.Concat(named(amongKinds...), restores,
-		named(LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange),
-		[]string{"voter changes", "dynamic quorum", "no eligible leader replicas", "permanent faults",
-			"targeted faults", "replicated topics", "preferred elections", "reassignments"})
+func restores() []string {
+	return named(RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition)
+}
 
-	restores    = named(RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition)
-	corruptions = named(rotKinds...)
-)
+// needsSeveralNodes returns the features and faults that a single node cannot have.
+func needsSeveralNodes() []string {
+	return slices.Concat(named(amongKinds...), restores(),
+		named(LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange),
+		[]string{severalNodes, "voter changes", "dynamic quorum", "no eligible leader replicas", "permanent faults",
+			"targeted faults", "replicated topics", "preferred elections", "reassignments"})
+}
 
 // exclusions lists the pairs that no swarm run has. A reason that begins with "gap" is a limit of the simulator.
 var exclusions = []exclusion{
-	{append([]string{oneNode}, needsOneNode...), append([]string{severalNodes}, needsSeveralNodes...),
+	{append(named(aloneKinds...), oneNode, "large counters"), needsSeveralNodes(),
 		"they need clusters of different sizes"},
 	{[]string{"voter changes"}, []string{"dynamic quorum"}, "they format the controllers differently"},
 	{[]string{"voter changes", "dynamic quorum"}, []string{"no eligible leader replicas"},
 		"gap: the simulator formats a dynamic quorum only with the newest features"},
-	{[]string{"voter changes"}, append([]string{"permanent faults"}, restores...),
+	{[]string{"voter changes"}, append([]string{"permanent faults"}, restores()...),
 		"gap: the injector finds a sufficient majority only in a fixed set of voters"},
 	{[]string{"transactions"}, []string{"retention"}, "gap: the applications must read every input record"},
 	{[]string{"compacted topics"}, []string{"transactions", "tiered storage", "mirrors", "share groups"},
@@ -49,7 +49,7 @@ var exclusions = []exclusion{
 	{[]string{"tiered storage"}, []string{"mirrors"}, "gap: both workloads observe the steps through one hook"},
 	{[]string{"quotas"}, []string{"ACLs"}, "gap: the tenants have no ACLs"},
 	{named(LastFaults...), []string{"mirrors"}, "the fault ends the run of only one cluster"},
-	{restores, []string{"topics without fsync"}, "the guarantees after a restore need fsync"},
+	{restores(), []string{"topics without fsync"}, "the guarantees after a restore need fsync"},
 }
 
 // Excludes returns the reason why no swarm run has both of two features or faults, or "" if a run can have both.

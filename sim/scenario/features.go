@@ -36,12 +36,10 @@ func fromPreset(name string, in func(*Options) bool, generate func(*Options)) Fe
 
 func (o *Options) lastClient() *ClientOptions { return &o.Clients[len(o.Clients)-1] }
 
-// Features lists all features. Add a row for each new workload. A swarm run adds its features in this order, so a row
-// can override the settings of the rows above it.
-var Features []Feature
-
-func init() {
-	Features = slices.Concat(clusterFeatures(), topicFeatures(), applicationFeatures(), lateFeatures())
+// Features returns all features. Add a row for each new workload. A swarm run adds its features in this order, so a
+// row can override the settings of the rows above it.
+func Features() []Feature {
+	return slices.Concat(clusterFeatures(), topicFeatures(), applicationFeatures())
 }
 
 func clusterFeatures() []Feature {
@@ -121,11 +119,6 @@ func applicationFeatures() []Feature {
 				addStreams(rng, o)
 			}},
 		{Name: "transactions", In: func(o *Options) bool { return o.Txns.Version > 0 }, add: addTransactions, cost: 2},
-	}
-}
-
-func lateFeatures() []Feature {
-	return []Feature{
 		{Name: "small limits and choice points", In: func(o *Options) bool { return o.Limits > 0 },
 			add: func(rng *prng.Source, o *Options) {
 				o.Limits = Pick[limit.Scale](rng, 0, 7, 9, 14, 20).Variant(Between(rng, 1, 1<<20))

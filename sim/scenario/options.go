@@ -276,7 +276,7 @@ func drawAll(seed uint64, p Profile) Options {
 	}
 	o := draw(seed, p)
 	if p.Name == Swarm {
-		return o
+		return addSwarmTraits(o)
 	}
 	end := Source(seed, ForEnd)
 	o.Stays = end.IntN(2) == 0

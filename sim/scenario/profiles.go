@@ -98,7 +98,7 @@ func profileTable() []profileSpec {
 			generate: generateMirror, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
 		{name: Swarm, summary: "combine a random subset of all features, faults and settings",
-			generate: generateSwarm, clients: 2, faultPhase: shortest, batches: fewBatches,
+			generate: swarmCluster, clients: 2, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: generateUpgrade, replicated: true, needsRelease: true},

@@ -12,19 +12,19 @@ import (
 // are presets, which reach the rare states of one feature sooner.
 const Swarm = "swarm"
 
-// ForSwarm is the PRNG stream for the options of a swarm run. ForSwarm+1 is the stream for its configuration changes.
+// ForSwarm is the PRNG stream for the cluster of a swarm run. ForSwarm+1 is the stream for all its other options.
 const ForSwarm Purpose = 0x9000
 
-func generateSwarm(seed uint64, p Profile) Options {
-	rng := Source(seed, ForSwarm)
-	o := swarmCluster(&rng, seed, p)
+// addSwarmTraits adds random features, faults and settings to a cluster from swarmCluster.
+func addSwarmTraits(o Options) Options {
+	rng := Source(o.Seed, ForSwarm+1)
 	chosen := chooseTraits(&rng, &o)
-	for _, f := range Features {
+	for _, f := range Features() {
 		if f.add != nil && slices.Contains(chosen, f.Name) {
 			f.add(&rng, &o)
 		}
 	}
-	rarity := Pick[Time](&rng, 1, 2, 4) * p.rare()
+	rarity := Pick[Time](&rng, 1, 2, 4) * o.Profile.rare()
 	for k := range FaultKinds {
 		if slices.Contains(chosen, FaultTable[k].Name) {
 			o.Faults[k] = rarity * (o.Safety - o.Settles) / Pick[Time](&rng, 2, 4, 8)
@@ -38,7 +38,8 @@ func generateSwarm(seed uint64, p Profile) Options {
 }
 
 // swarmCluster returns a cluster with topics and clients, but without optional features or faults.
-func swarmCluster(rng *prng.Source, seed uint64, p Profile) Options {
+func swarmCluster(seed uint64, p Profile) Options {
+	rng := new(Source(seed, ForSwarm))
 	brokers := Pick(rng, 1, 1, 2, 2, 3, 3, 3, 4)
 	o := smallCluster(rng, seed, p, brokers)
 	o.Dirs, o.Stays, o.Safety = Pick(rng, 1, 2), rng.IntN(2) == 0, o.Settles+p.safety(rng)
@@ -60,7 +61,7 @@ func swarmCluster(rng *prng.Source, seed uint64, p Profile) Options {
 func chooseTraits(rng *prng.Source, o *Options) []string {
 	var candidates []string
 	featureOneIn, faultOneIn := Pick(rng, 3, 5, 8), Pick(rng, 4, 7, 12)
-	for _, f := range Features {
+	for _, f := range Features() {
 		if rng.IntN(featureOneIn*max(f.cost, 1)) == 0 && f.add != nil {
 			candidates = append(candidates, f.Name)
 		}

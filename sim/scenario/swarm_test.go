@@ -31,7 +31,7 @@ func TestSwarmEnablesEveryTarget(t *testing.T) {
 
 func TestExclusionsNameFeaturesOrFaults(t *testing.T) {
 	known := append(FaultNames(), oneNode, severalNodes)
-	for _, f := range Features {
+	for _, f := range Features() {
 		known = append(known, f.Name)
 	}
 	for _, x := range exclusions {

@@ -6,15 +6,15 @@ import (
 	"odradek/core/config"
 )
 
-// SwarmTargets names what a sweep of the profile swarm must exercise: each property that is drawn from a table, and each
-// pair of a feature and a fault that is not excluded.
+// SwarmTargets names what a sweep of the profile swarm must exercise: each property that is drawn from a table, and
+// each pair of a feature and a fault that is not excluded.
 func SwarmTargets() (targets []string) {
 	for _, k := range slices.Concat(config.NodeKeys, config.TopicKeys, config.GroupKeys()) {
 		if whyNotDrawn(&k) == "" {
 			targets = append(targets, "the setting "+k.Name)
 		}
 	}
-	for _, f := range Features {
+	for _, f := range Features() {
 		for _, fault := range FaultNames() {
 			if Excludes(f.Name, fault) == "" {
 				targets = append(targets, f.Name+" with "+fault)
@@ -32,7 +32,7 @@ func (o *Options) Exercised(faults []int) (targets []string) {
 	for _, c := range o.Changes {
 		targets = append(targets, "the setting "+c.Key)
 	}
-	for _, f := range Features {
+	for _, f := range Features() {
 		for k, count := range faults {
 			if count > 0 && f.In(o) {
 				targets = append(targets, f.Name+" with "+FaultTable[k].Name)

@@ -204,7 +204,8 @@ func (p *adminProber) alterConfigs() kmsg.Request {
 			if of.ResourceType == kmsg.ConfigResourceTypeBroker && p.rng.IntN(6) == 0 {
 				name, value, req.ValidateOnly = "min.insync.replicas", kmsg.StringPtr("1"), true
 			}
-			replaced.Configs = append(replaced.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: name, Value: value})
+			replaced.Configs = append(replaced.Configs,
+				kmsg.AlterConfigsRequestResourceConfig{Name: name, Value: value})
 			return kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: value,
 				Op: mostly(p, scenario.Pick[kmsg.IncrementalAlterConfigOp](&p.rng, 0, 0, 0, 0, 1, 2, 3), 2, 3, 4)}
 		})

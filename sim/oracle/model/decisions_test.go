@@ -24,7 +24,8 @@ func TestDecisionNeedsItsEffectAndItsCommit(t *testing.T) {
 	before := replay(image.Empty(), 1, &image.TopicRecord{Name: "a", ID: record.UUID{1}})
 	stored := func(value string) *image.Image {
 		return replay(before, 2,
-			&image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "a", Name: "segment.ms", Value: &value})
+			&image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "a", Name: "segment.ms",
+				Value: &value})
 	}
 	for _, c := range []struct {
 		value         string

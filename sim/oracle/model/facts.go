@@ -1,7 +1,6 @@
 package model
 
 import (
-	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,7 +54,7 @@ func credentialFact(user string, mechanism int8) string {
 }
 
 func credentialText(c *image.UserScramCredentialRecord) string {
-	return strconv.Itoa(int(c.Iterations)) + " " + hex.EncodeToString(slices.Concat(c.Salt, c.StoredKey, c.ServerKey))
+	return fmt.Sprintf("%d %x", c.Iterations, slices.Concat(c.Salt, c.StoredKey, c.ServerKey))
 }
 
 func nodesText[T ~int32](ids []T) string {

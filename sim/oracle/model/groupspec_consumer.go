@@ -139,7 +139,14 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 	if m = r.advance(&was, m == nil, &next, owned, q.Topics != nil); m == nil {
 		return
 	}
-	a, resp := g.as(consumerType), &kmsg.ConsumerGroupHeartbeatResponse{MemberID: &m.id, MemberEpoch: m.epoch}
+	r.acceptHeartbeat(q, &was, m, owned)
+}
+
+// acceptHeartbeat requires the response to a heartbeat that has changed a member from was to m.
+func (r *groupRequest) acceptHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest, was, m *modernMember,
+	owned []groupPartition) {
+	c := r.c
+	a, resp := r.g.as(consumerType), &kmsg.ConsumerGroupHeartbeatResponse{MemberID: &m.id, MemberEpoch: m.epoch}
 	if _, resp.HeartbeatIntervalMillis = c.Intervals(r.image, consumerType, r.id); m.state == memberUnreleased ||
 		a.epoch > a.targetEpoch {
 		resp.HeartbeatIntervalMillis = min(resp.HeartbeatIntervalMillis, 500) // a documented difference from Kafka

@@ -82,7 +82,10 @@ func (x *LogExchange) session(req *kmsg.FetchRequest, got *kmsg.FetchResponse, p
 	int32) {
 	l, c := x.logs, errorCauses{got: got.ErrorCode}
 	full := l.opened > l.host.Settings(x.images[0]).SessionSlots
-	denied := slices.ContainsFunc(parts, func(p fetchedPartition) bool { return !x.mayRead(p.name) })
+	denied := slices.ContainsFunc(parts, func(p fetchedPartition) bool {
+		t, _ := p.name.in(x.images[0]) // a topic ID cannot be authorized before the broker knows it
+		return !x.mayRead(p.name) || x.broker.Authorizer && t == nil && x.version() >= 13
+	})
 	s := l.sessions[req.SessionID]
 	switch {
 	case req.SessionEpoch < 0, req.SessionEpoch == 0 && (denied || got.SessionID == 0 && (full || len(parts) == 0)):

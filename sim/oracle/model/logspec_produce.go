@@ -61,6 +61,8 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 	c.must(denied, errcode.TxnIDAuthorizationFailed)
 	switch {
 	case c.must(r.topic == nil && req.Version >= 13, errcode.UnknownTopicID):
+		t, _ := name.in(r.images[0]) // the topic may have been deleted after the broker found its name
+		c.may(t != nil, errcode.UnknownTopicOrPartition)
 	case c.must(!r.may(kmsg.ACLOperationWrite, onTopic, name.topic), errcode.TopicAuthorizationFailed):
 	case r.part == nil:
 		r.hosted(&c)

@@ -171,7 +171,8 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 		}
 	}
 	if c.mustChange(change[0]) && c.hasher.Sum(c.beforeChange) == c.hasher.Sum(c.latest) {
-		return fmt.Errorf("the records from offset %d on break the rule that they change the metadata", change[0].offset)
+		return fmt.Errorf("the records from offset %d on break the rule that they change the metadata",
+			change[0].offset)
 	}
 	return nil
 }
