@@ -87,6 +87,9 @@ func lasting(img *image.Image) (out []string) {
 		switch x := r.(type) {
 		case *image.RegisterBrokerRecord, *image.RegisterControllerRecord, *image.ProducerIDsRecord:
 			continue
+		case *image.TierStoreRecord, *image.TierPointerRecord, *image.TierTombstoneRecord, *image.BackupRecord,
+			*image.RestoreRecord: // uploads and restore points continue without any client
+			continue
 		case *image.PartitionRecord:
 			p := *x
 			p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.RecoveryState, p.Isr, p.Elr, p.LastKnownElr, p.Unflushed, p.Directories = record.NoNode, 0, 0, 0, nil, nil, nil, nil, nil

@@ -77,6 +77,9 @@ func (a *admin) Wake() {
 	if at, ok := a.line.due(); ok {
 		a.arm(max(at, a.w.Now+1))
 	}
+	if a.w.Alone() {
+		a.w.Phases.Check()
+	}
 }
 
 // doneAfter is how many requests must be carried out after faults have stopped.

@@ -161,6 +161,15 @@ func (a adminWorkload) Start() {
 	}
 }
 
+func (a adminWorkload) Enter(p cluster.Phase) {
+	for _, client := range a.w.admins {
+		if p == cluster.PhaseDrain && a.w.Alone() { // in a cluster, HealNetwork does this
+			client.done = 0
+			client.poke()
+		}
+	}
+}
+
 func (a adminWorkload) Pending() string {
 	for _, client := range a.w.admins {
 		if !client.finished() {
