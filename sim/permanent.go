@@ -75,7 +75,7 @@ func (w *run) describeQuorum() string {
 		return " no healthy node is the active controller: " + w.States()
 	}
 	for _, n := range w.Voters() {
-		if !w.IsOut(n) || n.P == nil || !n.P.Booted || n.PausedUntil > w.Now {
+		if !w.IsOut(n) || n.Forked || n.P == nil || !n.P.Booted || n.PausedUntil > w.Now {
 			continue
 		}
 		if q := n.Quorum(); cluster.Leads(&q) {

@@ -178,6 +178,7 @@ func addTransactions(rng *prng.Source, o *Options) {
 func addTier(rng *prng.Source, o *Options) {
 	o.Tier = generateTierOptions(rng, o.BrokerCount())
 	o.generateTierSettings(rng)
+	o.Life.NextProducer = min(o.Life.NextProducer, 1<<32-500) // a restore rejects IDs that no cluster can reach
 }
 
 func addShares(rng *prng.Source, o *Options) {

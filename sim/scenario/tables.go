@@ -49,7 +49,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		metadata.log.dir cordoned.log.dirs quota.window.size.seconds group.consumer.migration.policy
 		*message.timestamp.*.max.ms *min.compaction.lag.ms group.consumer.assignors delegation.token.secret.key
 		group.streams.rack.aware.assignment.tags group.streams.max.size group.share.min.*
-		group.share.max.share.sessions`},
+		group.share.max.share.sessions replica.fetch.min.bytes`},
 }
 
 // whyNotDrawn returns the reason why a property is not drawn from its table, or "".

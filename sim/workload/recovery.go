@@ -47,7 +47,7 @@ func (r *recovery) Enter(p cluster.Phase) {
 // Pending keeps the run going until a controller that has started a second cluster has halted.
 func (r *recovery) Pending() string {
 	for _, n := range r.driver.Nodes {
-		if n.Forked {
+		if n.Forked && !r.driver.IsOut(n) {
 			return "controller " + n.Name + " has started a second cluster and has not halted"
 		}
 	}

@@ -349,6 +349,10 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 	}
 	c.may(r.has(DirFailed), errcode.KafkaStorageError)
 	c.may(r.has(Stopping), errcode.NotLeaderOrFollower)
+	c.may(slices.ContainsFunc(r.images, func(img *image.Image) bool { // one change may delete and recreate a topic
+		_, exists := img.TopicByID(r.topic.ID)
+		return !exists
+	}), errcode.UnknownTopicOrPartition)
 	assigned := slices.Contains(r.part.Replicas, record.NodeID(r.broker.ID))
 	if r.Present {
 		return !c.must(r.Offline, errcode.KafkaStorageError) && !c.must(!assigned, errcode.NotLeaderOrFollower)

@@ -14,6 +14,9 @@ import (
 
 // Objects checks what the cluster deletes from the store, and what it leaves there.
 type Objects struct {
+	// CorruptLog reports whether a fault has corrupted a replica, which then cannot vouch for an object.
+	CorruptLog func(topic string, partition int32) bool
+
 	*Checker
 	store  *memstore.Store
 	bucket *object.Bucket

@@ -78,7 +78,7 @@ func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool
 		return false
 	case oracle.Compacts(o.Image, t.Name): // a diverged version of a user's topic may not have been compacted
 		return name.Epoch < p.Fence && !config.InternalTopic(t.Name)
-	case o.removed[key]:
+	case o.removed[key], o.CorruptLog(t.Name, id.Partition):
 		return true
 	}
 	start := p.LogStart

@@ -57,8 +57,8 @@ func (r *run) operate(s *script) {
 		}
 	}
 	r.step = "waiting for the clients"
-	r.resolveConflict(s)
 	r.needsAllNodes = true
+	r.resolveConflict(s)
 	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyDegraded() })
 	r.runFinalChecks(s)
 	r.finished = true

@@ -73,6 +73,9 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBack
 func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
 	t.Insist(func() bool {
 		resp, _ = t.Call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
+		if resp != nil && resp.ErrorCode != errcode.None {
+			t.w.Note("operator", fmt.Sprintf("the restore is rejected: %+v", *resp))
+		}
 		return resp != nil && resp.ErrorCode == errcode.None
 	})
 	return resp

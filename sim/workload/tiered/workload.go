@@ -61,6 +61,10 @@ func (r *run) Prepare() {
 	r.check = tiercheck.New(w.Findings(), w.Codec, []string{eventsTopic, scratchTopic, plainTopic, tableTopic},
 		r.opt.Lossy())
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
+	r.objects.CorruptLog = func(topic string, partition int32) bool {
+		p := w.Ledger.OraclePartition(topic, partition)
+		return p != nil && len(p.Damaged) > 0
+	}
 	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
 	r.check.Lag, r.points.Excluded = r.lag(), r.opt.Excluded
 	r.copies = tiercheck.NewLastCopyChecker(r.objects, disksOf(w.World))
