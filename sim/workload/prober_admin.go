@@ -49,7 +49,11 @@ func (p *adminProber) Poll(now Time) kmsg.Request {
 	if p.busy || now < p.nextAt || p.w.Phase != cluster.PhaseSafety || process == nil || process.View.Image == nil {
 		return nil
 	}
-	p.busy, p.nextAt = true, now+Time(p.rng.N(2*uint64(p.w.Opt.Safety)/probesPerRun))
+	probes := uint64(probesPerRun)
+	if p.w.Alone() { // a change of the metadata is cheap without replication
+		probes *= 5
+	}
+	p.busy, p.nextAt = true, now+Time(p.rng.N(2*uint64(p.w.Opt.Safety)/probes))
 	p.img = process.View.Image
 	for {
 		req := scenario.Pick(&p.rng, p.createTopics, p.createTopics, p.deleteTopics, p.createPartitions, p.elect,
