@@ -137,7 +137,7 @@ func (w *Injector) brokerRequirements(eligible func(*image.Partition) []record.N
 			if p.Leader != record.NoNode && w.IsActiveBroker(w.Nodes[p.Leader-1]) {
 				candidates = append(candidates, p.Leader)
 			}
-			if len(p.Isr)+len(p.Elr) == 0 { // the operator elects a leader only when all brokers are up
+			if w.AwaitsOperator(cluster.PlaceOf(t, int32(i))) { // the operator waits until all brokers are up
 				list = append(list, requirement{concerns: all, count: 1})
 			}
 			if part := w.Ledger.OraclePartition(t.Name, int32(i)); part != nil && part.HurtBy != nil {

@@ -49,6 +49,7 @@ var exclusions = []exclusion{
 	{[]string{"tiered storage"}, []string{"mirrors"}, "gap: both workloads observe the steps through one hook"},
 	{[]string{"quotas"}, []string{"ACLs"}, "gap: the tenants have no ACLs"},
 	{named(LastFaults...), []string{"mirrors"}, "the fault ends the run of only one cluster"},
+	{named(Wipe), []string{"tiered storage"}, "gap: the oracles of the store cannot follow a second cluster ID"},
 	{restores(), []string{"topics without fsync"}, "the guarantees after a restore need fsync"},
 }
 
