@@ -2,6 +2,7 @@ package vfs_test
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"odradek/disk/vfs"
@@ -22,13 +23,14 @@ func (f *scriptedFile) ReadAt(p []byte, _ int64) (int, error) {
 }
 
 func TestReadConfirmedOutlastsWrongReads(t *testing.T) {
-	for _, texts := range [][]string{{"ok"}, {"xx", "ok"}, {"ok", "xx", "ok"}, {"xx", "ok", "yy", "ok"}} {
+	for _, texts := range [][]string{{"ok"}, {"xx", "ok"}, {"ok", "xx", "ok"}, {"xx", "xx", "ok"},
+		{"ok", "ok", "xx", "ok", "ok", "xx", "ok"}} {
 		p := make([]byte, 2)
 		if err := vfs.ReadConfirmed(&scriptedFile{texts: texts}, p, 0); err != nil || string(p) != "ok" {
 			t.Errorf("the reads %q give %q and the error %v, want ok", texts, p, err)
 		}
 	}
-	unstable := &scriptedFile{texts: []string{"aa", "bb", "cc", "dd", "ee"}}
+	unstable := &scriptedFile{texts: slices.Repeat([]string{"aa", "aa", "bb"}, 4)}
 	if err := vfs.ReadConfirmed(unstable, make([]byte, 2), 0); !errors.Is(err, vfs.ErrIO) {
 		t.Errorf("reads that never agree give the error %v, want an I/O error", err)
 	}
