@@ -17,6 +17,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		seed    uint64
 		shows   string
 	}{
+		{scenario.Swarm, 2155, "two reads return zeros while the broker restores a removed segment"},
+		{scenario.Swarm, 2370, "a log directory is to be wiped while the only other replica is a wiped one"},
+		{scenario.Swarm, 2063, "a restarted share leader has a marker that it cannot commit with too few replicas"},
 		{scenario.Voters, 24, "EndQuorumEpoch overtakes the response to a fetch"},
 		{scenario.Voters, 3027, "a pre-vote arrives from a voter that has been removed since the request"},
 		{scenario.Quorum, 3060, "a voter that abstains names an unreachable leader in its pre-vote responses"},
@@ -185,8 +188,8 @@ func TestSeedsThatFailed(t *testing.T) {
 			t.Parallel()
 			o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
 			// The smaller seeds failed on the inline write path.
-			o.ParallelWrites = o.ParallelWrites && c.seed >= 9_000_000
-			o.PermanentFaults = false // These seeds failed without them.
+			o.ParallelWrites = o.ParallelWrites && (c.seed >= 9_000_000 || c.profile == scenario.Swarm)
+			o.PermanentFaults = o.PermanentFaults && c.profile == scenario.Swarm // The others failed without them.
 			if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 				t.Errorf("where %s: %s: %s", c.shows, r.Oracle, r.Found)
 			}

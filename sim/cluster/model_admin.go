@@ -69,7 +69,10 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 	if c.stopped = c.stopped || ev.Kind == contract.EvStop; !c.stopped {
 		c.deadlines.Observe(n.lastStep(), n.mono(), c.working, full)
 	}
-	if n.Forked || n.P.model == nil {
+	if n.Forked || n.P.model == nil { // a quorum leader describes itself even before it has published any metadata
+		if ev.Kind == contract.EvRequest && ev.Request.Body != nil && model.IsDecided(ev.Request.Body) && now.Leads {
+			m.decisions.Add(&model.Decision{Request: ev.Request.Body, Unchecked: true})
+		}
 		return
 	}
 	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) &&

@@ -76,11 +76,7 @@ func (w *Injector) outOfSync(n *cluster.Node) bool {
 	if w.Opt.Profile.MetadataOnly() {
 		return true // what its partitions hold is no client's
 	}
-	if w.Newest == nil || w.undecided() || StillHeard(n) {
-		return false
-	}
-	// The metadata does not show which records a restored node lacks, so this disk may have their last copy.
-	if slices.ContainsFunc(w.Nodes, func(o *cluster.Node) bool { return o != n && len(o.Outdated) > 0 }) {
+	if w.Newest == nil || w.undecided() || StillHeard(n) || w.otherIsOutdated(n) {
 		return false
 	}
 	if b, known := w.Newest.Broker(n.Self()); !known || !b.Fenced { // one that is not known may be about to be
@@ -95,6 +91,12 @@ func (w *Injector) outOfSync(n *cluster.Node) bool {
 		}
 	}
 	return true
+}
+
+// otherIsOutdated reports whether another node has been restored and has not caught up. The metadata does not show
+// which records it lacks, so this node may have their last copy.
+func (w *Injector) otherIsOutdated(n *cluster.Node) bool {
+	return slices.ContainsFunc(w.Nodes, func(o *cluster.Node) bool { return o != n && len(o.Outdated) > 0 })
 }
 
 // undecided reports whether a voter has records of which nobody has heard yet that they are committed: one may unfence the broker whose disk is lost.

@@ -42,7 +42,7 @@ func (w *Injector) awaitsDir(n *cluster.Node) bool {
 
 // sparesDir reports whether the others have all that a node's second directory has promised: its broker is fenced, and in no ISR or ELR of what lies there.
 func (w *Injector) sparesDir(n *cluster.Node) bool {
-	if w.Newest == nil || w.undecided() || StillHeard(n) {
+	if w.Newest == nil || w.undecided() || StillHeard(n) || w.otherIsOutdated(n) {
 		return false
 	}
 	if b, known := w.Newest.Broker(n.Self()); !known || !b.Fenced {

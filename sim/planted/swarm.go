@@ -77,7 +77,8 @@ var usedLimits = func() []string { return nil }
 
 func swarmCommand(args []string) error {
 	flags := flag.NewFlagSet("swarm", flag.ContinueOnError)
-	seeds := flags.Int("seeds", 3000, "number of seeds to run")
+	seeds := flags.Int("seeds", 1500,
+		"number of seeds to run, before a search for seeds that enable what is missing")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -122,25 +123,14 @@ func runExercised(args []string) error {
 	for _, item := range scenario.SwarmTargets() {
 		missing[item] = item
 	}
-	total, failed := len(missing), 0
-	var mu sync.Mutex
+	total, s := len(missing), &swarmSweep{missing: missing}
 	var workers sync.WaitGroup
-	const jobs = 2
+	const jobs, searched = 2, 30
 	for first := range uint64(jobs) {
 		workers.Go(func() {
 			codec := cluster.NewCodec()
-			for seed := first; seed < seeds; seed += jobs {
-				o := scenario.Draw(seed, scenario.Profile{Name: scenario.Swarm, Rate: scenario.Usual})
-				r := sim.Run(sim.Config{Options: o, Codec: codec})
-				mu.Lock()
-				for _, item := range o.Exercised(r.Faults[:]) {
-					delete(missing, item)
-				}
-				if r.Outcome != sim.OK {
-					failed++
-					fmt.Printf("FAILED seed %d: %s: oracle %s: %s\n", seed, r.Outcome, r.Oracle, r.Found)
-				}
-				mu.Unlock()
+			for seed := first; seed < searched*seeds; seed += jobs {
+				s.run(seed, seed < seeds, codec)
 			}
 		})
 	}
@@ -151,12 +141,39 @@ func runExercised(args []string) error {
 	for _, item := range slices.Sorted(maps.Values(missing)) {
 		fmt.Println("never exercised:", item)
 	}
-	fmt.Printf("%d seeds, %d failed; %d of %d settings, pairs, limits and choice points exercised\n", seeds, failed,
+	fmt.Printf("%d seeds, %d failed; %d of %d settings, pairs, limits and choice points exercised\n", s.ran, s.failed,
 		total-len(missing), total)
-	if failed > 0 || len(missing) > 0 {
+	if s.failed > 0 || len(missing) > 0 {
 		return errors.New("the swarm has failing seeds or gaps")
 	}
 	return nil
+}
+
+// swarmSweep is the progress of runExercised.
+type swarmSweep struct {
+	mu          sync.Mutex
+	missing     map[string]string
+	ran, failed int
+}
+
+// run runs a seed. Unless always is set, it skips a seed that enables nothing that is still missing.
+func (s *swarmSweep) run(seed uint64, always bool, codec *cluster.Codec) {
+	o := scenario.Draw(seed, scenario.Profile{Name: scenario.Swarm, Rate: scenario.Usual})
+	s.mu.Lock()
+	useful := always || slices.ContainsFunc(o.Enabled(), func(item string) bool { return s.missing[item] != "" })
+	if s.mu.Unlock(); !useful {
+		return
+	}
+	r := sim.Run(sim.Config{Options: o, Codec: codec})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, item := range o.Exercised(r.Faults[:]) {
+		delete(s.missing, item)
+	}
+	if s.ran++; r.Outcome != sim.OK {
+		s.failed++
+		fmt.Printf("FAILED seed %d: %s: oracle %s: %s\n", seed, r.Outcome, r.Oracle, r.Found)
+	}
 }
 
 // limitCalls returns a description of each call of package limit below the directories, keyed by its file and line.

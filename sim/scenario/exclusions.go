@@ -40,6 +40,8 @@ var exclusions = []exclusion{
 	{[]string{"voter changes"}, []string{"dynamic quorum"}, "they format the controllers differently"},
 	{[]string{"voter changes", "dynamic quorum"}, []string{"no eligible leader replicas"},
 		"gap: the simulator formats a dynamic quorum only with the newest features"},
+	{[]string{"voter changes", "dynamic quorum"}, named(WipeDir),
+		"gap: the simulator formats the nodes of a dynamic quorum with one log directory"},
 	{[]string{"voter changes"}, append([]string{"permanent faults"}, restores()...),
 		"gap: the injector finds a sufficient majority only in a fixed set of voters"},
 	{[]string{"transactions"}, []string{"retention"}, "gap: the applications must read every input record"},

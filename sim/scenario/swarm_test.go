@@ -16,11 +16,8 @@ func TestSwarmEnablesEveryTarget(t *testing.T) {
 		missing[target] = true
 	}
 	for seed := uint64(0); seed < 20_000 && len(missing) > 0; seed++ {
-		o, enabled := Draw(seed, Profile{Name: Swarm, Rate: Usual}), make([]int, FaultKinds)
-		for k, mean := range o.Faults {
-			enabled[k] = int(min(mean, 1))
-		}
-		for _, target := range o.Exercised(enabled) {
+		o := Draw(seed, Profile{Name: Swarm, Rate: Usual})
+		for _, target := range o.Enabled() {
 			delete(missing, target)
 		}
 	}

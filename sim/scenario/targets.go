@@ -24,6 +24,15 @@ func SwarmTargets() (targets []string) {
 	return targets
 }
 
+// Enabled names the targets that a run exercises if all of its faults take effect.
+func (o *Options) Enabled() []string {
+	faults := make([]int, FaultKinds)
+	for k, mean := range o.Faults {
+		faults[k] = int(min(mean, 1))
+	}
+	return o.Exercised(faults)
+}
+
 // Exercised names the targets that a run has exercised, given how often it injected each kind of fault.
 func (o *Options) Exercised(faults []int) (targets []string) {
 	for _, s := range o.Node {
@@ -33,8 +42,8 @@ func (o *Options) Exercised(faults []int) (targets []string) {
 		targets = append(targets, "the setting "+c.Key)
 	}
 	for _, f := range Features() {
-		for k, count := range faults {
-			if count > 0 && f.In(o) {
+		for k, in := 0, f.In(o); in && k < len(faults); k++ {
+			if faults[k] > 0 {
 				targets = append(targets, f.Name+" with "+FaultTable[k].Name)
 			}
 		}

@@ -28,6 +28,7 @@ type Decision struct {
 	Before, After, Committed *image.Image
 	DiskWasFull              bool // a broker may have reported a full log directory (design record 39)
 	WasRestored              bool // an operator may have restored a disk
+	Unchecked                bool // the controller has no model, so any response may follow
 
 	failure   errcode.Code // the error that reports an unknown outcome, if the response had one
 	consulted bool         // the result depends on the metadata
@@ -110,6 +111,8 @@ func (v *view) matchDecision() kmsg.Response {
 	for d := v.began.(*Decision).next; d != nil; d = d.next {
 		switch {
 		case d.Request.Key() != v.request.Key():
+		case d.Unchecked:
+			return nil
 		case d.confirmed:
 			candidates = append(candidates, d)
 		case failure != errcode.None && d.failure == failure && d.ViaBroker && d.Node == v.broker:

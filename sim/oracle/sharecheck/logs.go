@@ -143,6 +143,18 @@ func (s *source) unstable(offset int64) bool {
 	return false
 }
 
+// hasMarker reports whether a node has an uncommitted marker for a source partition. The outcome of that transaction is
+// final, and a leader that has restarted does not wait for the marker's commit, as in Kafka.
+func (c *Checker) hasMarker(node record.NodeID, s *source) bool {
+	return slices.ContainsFunc(c.logs, func(l *committedLog) bool {
+		return l.topic == SourceTopic && l.id.Partition == s.index && int(node) < len(l.tails) &&
+			slices.ContainsFunc(l.tails[node], func(b record.Batch) bool {
+				_, open := s.open[b.ProducerID]
+				return open && b.Control()
+			})
+	})
+}
+
 // followsOpen reports whether an open transaction began at or before an offset, even with deleted records.
 func (s *source) followsOpen(offset int64) bool {
 	for _, first := range s.open { // any order: one suffices
