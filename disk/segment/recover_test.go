@@ -212,9 +212,9 @@ func checkState(t *rapid.T, o *contract.Opened, files [][]byte, all []laid) {
 			epochs = append(epochs, stream.EpochStart{Epoch: epoch, Start: base})
 		}
 		pid, pep := record.ProducerID(binary.BigEndian.Uint64(p[43:])), int16(binary.BigEndian.Uint16(p[51:]))
-		if old, ok := pepochs[pid]; pid < 0 || ok && old > pep {
+		if old, ok := pepochs[pid]; pid < 0 {
 			continue
-		} else if !ok || old < pep {
+		} else if !ok || old != pep { // as in Kafka, a stored batch applies even if its epoch is older
 			producers[pid] = nil
 		}
 		seq := int32(binary.BigEndian.Uint32(p[53:]))

@@ -1,8 +1,6 @@
 package drill
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
@@ -50,11 +48,6 @@ func (d *Drill) committed(m *member) (offsets []int64) {
 		}
 	}
 	return offsets
-}
-
-func (d *Drill) listed(m *member) bool {
-	return slices.ContainsFunc(call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{}).Groups,
-		func(g kmsg.ListGroupsResponseGroup) bool { return g.Group == m.group })
 }
 
 func (d *Drill) hasConsumerProtocol() bool { return d.image().Feature(image.GroupVersion) > 0 }
