@@ -89,8 +89,7 @@ func (c *groupCoordinator) fold(b *record.Batch, check func(*storedGroup, *recor
 		if check != nil {
 			check(g, &it.Record)
 		}
-		// Compaction may have left only the tombstones of a consumer group, whose key types are above 2.
-		wasConsumer := g.kind() == consumerType || it.Record.Value == nil && binary.BigEndian.Uint16(it.Record.Key) > 2
+		wasConsumer := g.kind() == consumerType
 		err := g.fold(b, &it.Record)
 		c.require(err == nil, g.id, "the batch at offset %d cannot be decoded: %v", b.BaseOffset, err)
 		if wasConsumer && len(g.modern) == 0 {
