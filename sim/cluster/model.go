@@ -68,7 +68,6 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 		return
 	}
 	w.models.group.request(c)
-	w.models.admin.request(c)
 	if w.models.log.request(c, f) {
 		return
 	}
@@ -91,8 +90,6 @@ func (c *serverConn) modelResponse(frame []byte) {
 	if n.W.models.log.respond(c, frame); x == nil {
 		return
 	}
-	n.W.models.group.respond(c)
-	n.W.models.admin.respond(c)
 	if c.exchange = nil; x.Forwarded() {
 		x.Controller.ElapsedMs = int64((n.W.Now - c.arrivedAt) / Millisecond)
 	}

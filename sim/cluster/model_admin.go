@@ -138,9 +138,3 @@ func (c *controllerModel) checkReplies(n *Node) {
 		}
 	}
 }
-
-// request runs before the model receives a request.
-func (m *adminModel) request(*serverConn) {}
-
-// respond runs before the model checks a response.
-func (m *adminModel) respond(*serverConn) {}

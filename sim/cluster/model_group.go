@@ -129,9 +129,6 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 // request runs before the model receives a request.
 func (m *groupModel) request(c *serverConn) { c.n.P.model.Groups.Conn = c.ID }
 
-// respond runs before the model checks a response.
-func (m *groupModel) respond(*serverConn) {}
-
 // StoredGroups formats the stored state of all group coordinators, for a failure report.
 func (w *World) StoredGroups() (text []byte) {
 	for _, n := range w.Nodes {
