@@ -113,11 +113,19 @@ func (j *Judge) topicName(name string, id [16]byte) (string, bool) {
 	return t.Name, true
 }
 
-// permitsTopic is like permits for a topic that is given by name or by ID. It returns true for an unknown ID, which the
-// handler then reports as an error.
+// permitsTopic is like permits for a topic that is given by name or by ID. It returns false for an unknown ID, because
+// the handler may have newer metadata, in which the ID belongs to a topic that nobody has authorized.
 func (j *Judge) permitsTopic(n *Need, name string, id [16]byte) bool {
 	name, known := j.topicName(name, id)
-	return !known || j.permits(n, name)
+	return known && j.permits(n, name)
+}
+
+// topicError returns the error code for a topic that permitsTopic has refused.
+func (j *Judge) topicError(n *Need, id [16]byte) errcode.Code {
+	if _, known := j.topicName("", id); !known {
+		return errcode.UnknownTopicID
+	}
+	return n.Code
 }
 
 // splitAllowed separates the allowed elements of a list from the denied ones.

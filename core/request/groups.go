@@ -268,7 +268,9 @@ func authorizeConsumerGroupHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Re
 	return nil, func(r kmsg.Response) {
 		if a := r.(*kmsg.ConsumerGroupHeartbeatResponse).Assignment; a != nil {
 			a.Topics, _ = splitAllowed(a.Topics, func(t *kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic) bool {
-				return j.permitsTopic(unnamed, "", t.TopicID)
+				// An unknown ID stays: the member would lose its partitions, and the ID reveals no name.
+				name, known := j.topicName("", t.TopicID)
+				return !known || j.permits(unnamed, name)
 			})
 		}
 	}

@@ -47,10 +47,14 @@ func authorizeOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 		return j.permitsTopic(n, t.Topic, t.TopicID)
 	})
 	rest := *req
-	req.Topics, rest.Topics = kept, denied
+	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.OffsetCommitResponse)
-		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.OffsetCommitResponse).Topics...)
+		for i := range denied {
+			rest.Topics = denied[i : i+1]
+			rejected := s.reject(&rest, j.topicError(n, denied[i].TopicID)).(*kmsg.OffsetCommitResponse)
+			resp.Topics = append(resp.Topics, rejected.Topics...)
+		}
 	}
 }
 
@@ -111,10 +115,14 @@ func authorizeTxnOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 		return j.permitsTopic(n, t.Topic, t.TopicID)
 	})
 	rest := *req
-	req.Topics, rest.Topics = kept, denied
+	req.Topics = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.TxnOffsetCommitResponse)
-		resp.Topics = append(resp.Topics, s.reject(&rest, n.Code).(*kmsg.TxnOffsetCommitResponse).Topics...)
+		for i := range denied {
+			rest.Topics = denied[i : i+1]
+			rejected := s.reject(&rest, j.topicError(n, denied[i].TopicID)).(*kmsg.TxnOffsetCommitResponse)
+			resp.Topics = append(resp.Topics, rejected.Topics...)
+		}
 	}
 }
 
@@ -202,7 +210,7 @@ func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 				for _, p := range t.Partitions {
 					out.Partitions = append(out.Partitions,
 						kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p, Offset: -1, LeaderEpoch: -1,
-							Metadata: new(string), ErrorCode: int16(named.Code)})
+							Metadata: new(string), ErrorCode: int16(j.topicError(named, t.TopicID))})
 				}
 				g.Topics = append(g.Topics, out)
 			}

@@ -70,7 +70,7 @@ func authorizeMetadata(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After)
 		// The response must not reveal the name for a requested ID, or the ID for a requested name.
 		for _, t := range denied {
 			out := kmsg.NewMetadataResponseTopic()
-			out.ErrorCode, out.TopicID = int16(n.Code), t.TopicID
+			out.ErrorCode, out.TopicID = int16(j.topicError(n, t.TopicID)), t.TopicID
 			if t.TopicID == [16]byte{} {
 				out.Topic = t.Topic
 			}

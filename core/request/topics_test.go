@@ -1,6 +1,10 @@
 package request
 
 import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -62,7 +66,9 @@ func TestNumberOfTopicDenials(t *testing.T) {
 		{"a share key in version 5",
 			&kmsg.FindCoordinatorRequest{Version: 5, CoordinatorType: 2, CoordinatorKeys: []string{"g"}}, 0},
 	} {
-		if got := authorizationCodes(t, describerOf(t, "other"), c.req); len(got) != c.want {
+		got := slices.DeleteFunc(authorizationCodes(t, describerOf(t, "other"), c.req),
+			func(code errcode.Code) bool { return code == errcode.UnknownTopicID })
+		if len(got) != c.want {
 			t.Errorf("%s: got the errors %v, want %d", c.what, got, c.want)
 		}
 	}
@@ -90,5 +96,34 @@ func TestEmptyEntriesDoNotAuthorizeDeletion(t *testing.T) {
 	describerOf(t, "other").Request(req)
 	if len(req.Topics) != 2 || req.Topics[0].Topic != nil {
 		t.Errorf("the controller gets %+v, want only the empty entries", req.Topics)
+	}
+}
+
+// The handler may have newer metadata than the authorizer, and would then serve a topic that nobody has authorized.
+func TestUnknownTopicIDDoesNotReachHandler(t *testing.T) {
+	id := [16]byte{1}
+	for _, req := range []kmsg.Request{
+		&kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{TopicID: id}}},
+		&kmsg.OffsetCommitRequest{Version: 10, Topics: []kmsg.OffsetCommitRequestTopic{
+			{TopicID: id, Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, 1)}}},
+		&kmsg.TxnOffsetCommitRequest{Version: 6, Topics: []kmsg.TxnOffsetCommitRequestTopic{
+			{TopicID: id, Partitions: make([]kmsg.TxnOffsetCommitRequestTopicPartition, 1)}}},
+		&kmsg.OffsetFetchRequest{Version: 10, Groups: []kmsg.OffsetFetchRequestGroup{
+			{Topics: []kmsg.OffsetFetchRequestGroupTopic{{TopicID: id, Partitions: []int32{0}}}}}},
+	} {
+		j, name := describerOf(t, "a"), kmsg.NameForKey(req.Key())
+		j.Rules = access.NewRules(&access.Settings{Everyone: true}, j.Image, true)
+		_, after, _ := j.Request(req)
+		if bytes.Contains(req.AppendTo(nil), id[:]) {
+			t.Errorf("%s: the handler gets the unknown ID: %+v", name, req)
+		}
+		resp := req.ResponseKind()
+		if fetched, ok := resp.(*kmsg.OffsetFetchResponse); ok {
+			fetched.Groups = make([]kmsg.OffsetFetchResponseGroup, 1)
+		}
+		after(resp)
+		if text := fmt.Sprintf("%+v", resp); !strings.Contains(text, "ErrorCode:100") {
+			t.Errorf("%s: the client gets %s, want UNKNOWN_TOPIC_ID", name, text)
+		}
 	}
 }

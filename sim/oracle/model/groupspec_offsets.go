@@ -21,7 +21,7 @@ func (r *groupRequest) partitionError(op kmsg.ACLOperation, name string, id reco
 	*image.Topic, errcode.Code) {
 	t, ok := r.image.Topic(name)
 	if !id.IsZero() {
-		if t, ok = r.image.TopicByID(id); !ok {
+		if t, ok = r.image.TopicByID(id); !ok || r.isUnknownToAuthorizer(id) {
 			return nil, errcode.UnknownTopicID
 		}
 		name = t.Name
@@ -32,6 +32,15 @@ func (r *groupRequest) partitionError(op kmsg.ACLOperation, name string, id reco
 		return t, errcode.UnknownTopicOrPartition
 	}
 	return t, errcode.None
+}
+
+// isUnknownToAuthorizer reports whether the authorizer rejects a topic ID before the coordinator sees the request.
+func (r *groupRequest) isUnknownToAuthorizer(id record.UUID) bool {
+	if r.filtered || !r.broker.Authorizer || id.IsZero() {
+		return false
+	}
+	_, known := r.arrival.image.TopicByID(id)
+	return !known
 }
 
 // asCommit returns an OffsetCommit request, or converts a TxnOffsetCommit request to the version with the same errors.
@@ -220,7 +229,8 @@ func (r *groupRequest) commitResponse(code errcode.Code, replaced bool, actual k
 				own = errcode.OffsetMetadataTooLarge
 			}
 			if own == errcode.None || replaced && (len(r.denied()) > 0 ||
-				own != errcode.TopicAuthorizationFailed && !slices.Contains(reported, own)) {
+				own != errcode.TopicAuthorizationFailed && !r.isUnknownToAuthorizer(t.TopicID) &&
+					!slices.Contains(reported, own)) {
 				own = code
 			}
 			result := kmsg.OffsetCommitResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(own)}
