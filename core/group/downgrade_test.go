@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/group/records"
 )
 
 // withAssignors makes a JoinGroup request list the given assignors, in order of preference.
@@ -160,5 +161,23 @@ func TestBulkLeaveContinuesAfterDowngrade(t *testing.T) {
 	g := b.shard.groups["g"]
 	if g.consumer != nil || len(g.members.joinOrder) != 1 || g.members.joinOrder[0].id != stays {
 		t.Errorf("%d members are left", len(g.members.joinOrder))
+	}
+}
+
+// Compaction can leave the tombstone of a consumer group directly before a much later record of a classic group.
+func TestCompactionDoesNotImitateDowngrade(t *testing.T) {
+	for removed, want := range []State{PreparingRebalance, Stable} {
+		b := newBroker(t, Defaults())
+		b.stableGroup("g", 2)
+		classic := b.log[len(b.log)-1]
+		tombstone, gap := classic, classic
+		tombstone.key, tombstone.value, gap.key = records.Key(records.TypeGroupMetadata, "g"), nil, nil
+		b.log = append(b.log[:0], tombstone)
+		for range removed {
+			b.log = append(b.log, gap)
+		}
+		b.log = append(b.log, classic)
+		b.failover()
+		b.wantState("g", want)
 	}
 }

@@ -51,8 +51,11 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 		return nil
 	}
 	kind := int16(binary.BigEndian.Uint16(key))
-	ended := s.justDeleted
-	s.justDeleted = ""
+	ended := ""
+	if at == s.replayedTo { // compaction can make unrelated records neighbors
+		ended = s.justDeleted
+	}
+	s.justDeleted, s.replayedTo = "", at+1
 	if records.IsConsumer(kind) {
 		return s.replayConsumer(kind, key, value)
 	}
