@@ -245,7 +245,7 @@ func (l *Leader) RoleRecorded(rep *replica.Replica) {
 // appendEnded carries on that an end of a log has moved.
 func (l *Leader) appendEnded(rep *replica.Replica) {
 	l.CompleteDelayed(rep, &l.facts)
-	if l.followerServes(rep) {
+	if rep.Following() { // also while it serves nobody, or a later fetch would be woken for these records
 		l.readable(rep) // it may have heard of the high watermark before
 	}
 	if rep.Following() && rep.Settled() {
