@@ -27,7 +27,9 @@ func (h *Host) rollIfDue(p *partitionState) {
 	// partitions have deleted.
 	age := h.NowMs() - lead.activeSince
 	old := age >= h.Config.Tier.SegmentMs || rep.BackedUp && age >= h.rewriteIntervalMs()
-	if old || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
+	// No pack can hold a corrupt batch, so restore points fail until an upload has moved the tier end past it.
+	corrupt := !repairable(rep) && rep.LostWithin(max(lead.activeBase, rep.Pointer.End), rep.Ends.Log)
+	if old || corrupt || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
 		rep.Rest(h.Now.Wall, rep.Roll.Index)
 		h.replica.Roll(rep, rep.Ends.Log)
 	}
@@ -62,10 +64,11 @@ func (h *Host) uploadJob(p *partitionState) *contract.TierJob {
 }
 
 // needsFullUpload reports whether a partition's backup should be uploaded again, because compaction has changed the log
-// or some of its objects are lost.
+// or some of its objects are lost. A corrupt log must not replace its backup, which would then lack the corrupt offsets
+// without a record of the damage.
 func needsFullUpload(p *partitionState) bool {
 	rep, pointer := p.rep, &p.rep.Pointer
-	return !pointer.Tiered &&
+	return !pointer.Tiered && len(rep.Lost) == 0 &&
 		(pointer.Damaged > 0 || rep.Compaction.On && (p.lead.refresh || pointer.Bytes > 2*rep.Bytes()))
 }
 
@@ -79,9 +82,10 @@ func (h *Host) replacesDamaged(p *partitionState) bool {
 	return rep.Compacting() || job != nil && job.All
 }
 
-// closedRanges returns up to n closed segments from an offset on that may be uploaded now.
+// closedRanges returns up to n closed segments from an offset on that may be uploaded now. If these segments are
+// corrupt beyond repair, it returns an empty range at their end.
 func (h *Host) closedRanges(rep *replica.Replica, from record.Offset, n int) (ranges []contract.OffsetRange) {
-	segments, after := rep.Segments(), rep.Bytes()
+	segments, after, start := rep.Segments(), rep.Bytes(), from
 	for i := 0; i+1 < len(segments) && len(ranges) < n; i++ {
 		s, end := &segments[i], segments[i+1].Base
 		if after -= int64(s.Size); end <= from {
@@ -105,6 +109,9 @@ func (h *Host) closedRanges(rep *replica.Replica, from record.Offset, n int) (ra
 			break
 		}
 		ranges, from = append(ranges, contract.OffsetRange{From: from, To: end}), end
+	}
+	if len(ranges) == 0 && from > start {
+		return []contract.OffsetRange{{From: from, To: from}}
 	}
 	return ranges
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sort"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -38,7 +39,7 @@ func (v *View) Parts(from, to record.Offset) (parts []Part, err error) {
 		}
 		p := Part{From: from, To: end, Base: s.base, file: s.file, cuts: s.cuts}
 		if p.Pos, err = v.position(s, from); err == nil {
-			p.End, err = v.position(s, end)
+			p.End, err = v.endPosition(s, end)
 		}
 		if err != nil {
 			return nil, err
@@ -63,6 +64,19 @@ func (v *View) position(s *segment, offset record.Offset) (int64, error) {
 		err = fmt.Errorf("%s: the batch at offset %d extends beyond the segment", v.path(s), offset)
 	}
 	return int64(x.Pos), err
+}
+
+// endPosition is like position, but also succeeds if the batch at the offset is corrupt and its predecessor is not.
+func (v *View) endPosition(s *segment, offset record.Offset) (int64, error) {
+	pos, err := v.position(s, offset)
+	if err == nil {
+		return pos, nil
+	}
+	x, errBefore := v.within(s, offset-1, offset, 0, true)
+	if errBefore != nil || x.Len == 0 {
+		return 0, err
+	}
+	return int64(x.Pos) + int64(x.Len), nil
 }
 
 // Open returns the file of a part. It fails if the segment has been deleted, replaced or truncated since.
@@ -97,6 +111,12 @@ func (v *View) Damage(from, to record.Offset) (lost contract.OffsetRange, found 
 		}
 	}
 	return lost, false
+}
+
+// BeginsSegment reports whether an offset is the base offset of a segment.
+func (v *View) BeginsSegment(offset record.Offset) bool {
+	i := sort.Search(v.count(), func(i int) bool { return v.segment(i).base >= offset })
+	return i < v.count() && v.segment(i).base == offset
 }
 
 // Snapshot returns the newest valid producer snapshot at or below an offset, and its own offset. If there is none, it

@@ -162,11 +162,27 @@ func producerSnapshot(v *segment.View, at record.Offset) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts, err := v.Parts(from, at)
+	// A range ends inside a segment only at corruption that no replica can repair. The state then omits lost batches.
+	for !v.BeginsSegment(at) && from < at {
+		lost, found := v.Damage(from, at)
+		if !found || lost.To > at {
+			break
+		}
+		if err := replayRange(v, from, lost.From, state); err != nil {
+			return nil, err
+		}
+		from = lost.To
+	}
+	err = replayRange(v, from, at, state)
+	return formats.FormatSnapshot(state.Entries()), err
+}
+
+func replayRange(v *segment.View, from, to record.Offset, state formats.ProducerWindows) error {
+	parts, err := v.Parts(from, to)
 	for i := 0; err == nil && i < len(parts); i++ {
 		err = replay(v, &parts[i], state)
 	}
-	return formats.FormatSnapshot(state.Entries()), err
+	return err
 }
 
 func replay(v *segment.View, p *segment.Part, state formats.ProducerWindows) error {

@@ -20,7 +20,7 @@ import (
 // Replica is the state of a log as a core reports it.
 type Replica struct {
 	LogStart, LocalStart, HighWatermark, LogEnd record.Offset
-	Leading                                     bool
+	Leading, Corrupt                            bool
 }
 
 // Core is a node's core between two steps.

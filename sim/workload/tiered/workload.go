@@ -84,6 +84,7 @@ func (r *run) Prepare() {
 			r.objects.CheckPointers()
 			r.points.Published(before, trueTime(w.World))
 		}
+		r.objects.CheckSkippedOffsets(cluster.LastStep(n), nodeCore{n})
 		r.copies.CheckLocalDeletion(cluster.LastStep(n))
 		r.copies.CheckDiscard(cluster.LastStep(n), n.Disk)
 	}
@@ -128,7 +129,7 @@ type nodeCore struct{ n *cluster.Node }
 func (c nodeCore) Replica(id stream.ID) (tiercheck.Replica, bool) {
 	s, ok := c.n.P.Core.LookAtLog(id)
 	return tiercheck.Replica{LogStart: s.LogStart, LocalStart: s.LocalStart, HighWatermark: s.HighWatermark,
-		LogEnd: s.LogEnd, Leading: s.Leading}, ok && !s.Failed
+		LogEnd: s.LogEnd, Leading: s.Leading, Corrupt: s.Damaged}, ok && !s.Failed
 }
 
 func (c nodeCore) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }

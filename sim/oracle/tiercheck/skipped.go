@@ -1,0 +1,36 @@
+package tiercheck
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/sim/oracle"
+)
+
+// CheckSkippedOffsets verifies that an upload leaves out offsets only if the leader's log is corrupt, and
+// that it never moves the start of the backup past them (oracle O2). These offsets then count as a lost object.
+func (o *Objects) CheckSkippedOffsets(s *oracle.Step, core Core) {
+	for i := range s.Effects.Jobs {
+		job := s.Effects.Jobs[i].Tier
+		if s.Effects.Jobs[i].Kind != contract.JobTier || job.Kind != contract.TierUpload || len(job.Ranges) == 0 {
+			continue
+		}
+		t, exists := o.Image.TopicByID(job.Stream.Topic)
+		local, _ := core.Replica(job.Stream)
+		from, to := max(local.LocalStart, local.LogStart), job.Ranges[0].From
+		if !job.All {
+			from = max(from, job.Pointer.End)
+		}
+		if !exists || to <= from {
+			continue
+		}
+		if job.All || !local.Corrupt {
+			o.run.Broken("O2", fmt.Sprintf("an upload of %s-%d leaves out the offsets %d to %d", t.Name,
+				job.Stream.Partition, from, to-1))
+		}
+		o.skipped = true
+		if l := o.byID[job.Stream]; l != nil {
+			l.lost = append(l.lost, lostRange{from, to})
+		}
+	}
+}
