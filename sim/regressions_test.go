@@ -183,6 +183,10 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 4349, "two operators reassign one partition at the same time"},
 		{scenario.Tier, 4860, "a follower on a full disk fills the gap before a transaction marker"},
 		{scenario.Tier, 9946, "a power loss removes the marker of a transaction whose records are in the store"},
+		{scenario.Swarm, 1501, "the only replica has corrupt batches before and at the end of a closed segment"},
+		{scenario.Swarm, 1000000, "the first batch of the only replica is corrupt before its upload"},
+		{scenario.Swarm, 868, "a follower's log grows while it serves no consumer"},
+		{scenario.Swarm, 1975, "compaction leaves a consumer group's tombstone directly before a classic group"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -30,6 +30,7 @@ type PeerLane struct {
 	armed Time // of the evPeer that is coming; 0: none
 
 	transfer  transfer
+	dequeued  Time // when a response last let a waiting request go out
 	slowMoved Time // when bytes last arrived on any of its connections with limited bandwidth
 }
 
@@ -149,6 +150,9 @@ func (l *PeerLane) Arrived(ch *Channel, p []byte) {
 	l.m.Received(l.n.mono(), p, &l.fx)
 	if ch.throttled {
 		l.slowMoved = l.n.W.Now
+	}
+	if len(l.fx.Answers) > 0 && len(l.fx.Write) > 0 {
+		l.dequeued = l.n.W.Now
 	}
 	l.transfer.received(l.n.W.Now, l.fx.Up ||
 		slices.ContainsFunc(l.fx.Answers, func(a wire.PeerAnswer) bool { return !a.Receiving }))

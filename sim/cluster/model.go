@@ -76,6 +76,9 @@ func (c *serverConn) modelRequest(f *wire.Frame) {
 		return
 	}
 	c.arrivedAt, x.Controller.Before = w.Now, n.newestImage()
+	if !w.Alone() && !n.Forked {
+		x.Controller.Voters = w.Quorum.ReplicaOf(n.Self()).Voters
+	}
 	for _, other := range w.Nodes {
 		if other.activeEpoch() != record.NoEpoch && !other.Forked && other.P.View.Image != nil &&
 			other.P.View.Image.Offset() < x.Controller.Before.Offset() {

@@ -75,12 +75,12 @@ func (l *PeerLane) checkTimeout() {
 	}
 }
 
-// lastForwardProgress returns when a request that this node forwards last made progress on a slow link. The request's
-// timeout restarts whenever it makes progress.
+// lastForwardProgress returns when a request that this node forwards last made progress on a slow link, or left the
+// queue. As in Kafka, a broker forwards one request at a time, and the request's timeout starts at the controller.
 func lastForwardProgress(n *Node) (moved Time) {
 	for _, l := range n.P.Peers {
 		if l.Lane == contract.LaneForward {
-			moved = max(moved, l.slowMoved)
+			moved = max(moved, l.slowMoved, l.dequeued)
 		}
 	}
 	return moved

@@ -107,7 +107,8 @@ func (v *view) matchDecision() kmsg.Response {
 		return nil
 	}
 	img := v.arrival.image
-	candidates := []*Decision{{Node: v.broker, Before: img, After: img, Committed: img}} // the broker rejects it alone
+	// In the first candidate, the broker rejects the request alone.
+	candidates := []*Decision{{Node: v.broker, Before: img, After: img, Committed: img, Voters: v.Controller.Voters}}
 	for d := v.began.(*Decision).next; d != nil; d = d.next {
 		switch {
 		case d.Request.Key() != v.request.Key():

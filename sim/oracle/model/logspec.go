@@ -376,6 +376,9 @@ func (r *replicaView) led(c *errorCauses, epoch int32) bool {
 	c.must(epoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
 	c.must(!r.leads(), errcode.NotLeaderOrFollower)
 	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected(), errcode.NotLeaderOrFollower)
+	if m := r.image.Mirrored(r.topic.ID); m.ReadOnly() { // after a rejoin, the leader first truncates its log
+		c.may(len(m.Partition(r.id.Partition).Cuts) > 0, errcode.NotLeaderOrFollower)
+	}
 	return c.required == errcode.None
 }
 

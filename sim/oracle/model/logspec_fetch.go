@@ -280,8 +280,9 @@ func (r *replicaView) readPosition(c *errorCauses, p *kmsg.FetchRequestTopicPart
 		want.DivergingEpoch = kmsg.FetchResponseTopicPartitionDivergingEpoch{Epoch: epoch, EndOffset: end}
 	}
 	// A broker may remember how far the epochs of deleted records reached.
-	if d := got.DivergingEpoch; p.LastFetchedEpoch >= 0 && !unknown && (r.suspect || end <= r.Start &&
-		d.Epoch <= p.LastFetchedEpoch && d.EndOffset <= r.Start && (d.Epoch >= 0 || p.FetchOffset <= r.Start)) {
+	if d := got.DivergingEpoch; p.LastFetchedEpoch >= 0 && !unknown && (r.suspect || end <= r.LocalStart &&
+		d.Epoch <= p.LastFetchedEpoch && d.EndOffset <= r.LocalStart &&
+		(d.Epoch >= 0 || p.FetchOffset <= r.LocalStart)) {
 		want.DivergingEpoch, diverges = d, d.Epoch >= 0
 	}
 	beyond := unknown || p.FetchOffset > r.End && !diverges

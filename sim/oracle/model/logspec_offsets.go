@@ -30,6 +30,11 @@ func (r *replicaView) leaderEpochs() []stream.EpochStart {
 	return r.epochs
 }
 
+// isTiered reports whether only the object store has the epochs around an offset. Oracle O1 checks those.
+func (r *replicaView) isTiered(offset int64) bool {
+	return r.Start < r.LocalStart && r.Start <= offset && offset <= r.LocalStart
+}
+
 // epochAt returns the leader epoch of an offset, or -1.
 func (r *replicaView) epochAt(offset int64) int32 {
 	for _, e := range slices.Backward(r.leaderEpochs()) {
@@ -84,6 +89,9 @@ func (x *LogExchange) offsetForLeaderEpoch() kmsg.Response {
 				} else if want.ErrorCode == 0 {
 					want.LeaderEpoch, want.EndOffset = r.epochEnd(p.LeaderEpoch, got.LeaderEpoch)
 				}
+				if r.isTiered(want.EndOffset) && r.isTiered(got.EndOffset) {
+					return got
+				}
 				return want
 			}))
 		}
@@ -126,7 +134,9 @@ func (x *LogExchange) listOffsets() kmsg.Response {
 					c.must(p.CurrentLeaderEpoch != -1 && p.CurrentLeaderEpoch < int32(r.part.LeaderEpoch),
 						errcode.FencedLeaderEpoch)
 					c.must(p.CurrentLeaderEpoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
-					c.may(r.part.Leader == record.NoNode || r.rewritten(), errcode.NotLeaderOrFollower)
+					// A replica outside the ISR may not have compared its log with the leader's yet.
+					c.may(r.part.Leader == record.NoNode || r.rewritten() ||
+						!slices.Contains(r.part.Isr, record.NodeID(r.broker.ID)), errcode.NotLeaderOrFollower)
 					r.lookUp(&c, p.Timestamp, &got, &want)
 				case r.led(&c, p.CurrentLeaderEpoch):
 					r.lookUp(&c, p.Timestamp, &got, &want)
@@ -185,7 +195,8 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 		c.must(lagging && want.Offset < 0, unavailable)
 	}
 	// A follower may have led an epoch without records.
-	if got.Offset == want.Offset && (r.suspect || !r.leads() && want.Offset == r.End && at != latestTime) {
+	if got.Offset == want.Offset && (r.suspect || r.isTiered(want.Offset+1) ||
+		!r.leads() && want.Offset == r.End && at != latestTime) {
 		want.LeaderEpoch = got.LeaderEpoch
 	}
 }

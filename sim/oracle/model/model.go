@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/image"
+	"odradek/sim/oracle"
 )
 
 // spec is the model of one API. It names fields without their path.
@@ -124,7 +125,8 @@ type Exchange struct {
 
 // Controller describes what has happened between a request that the controller serves and its response.
 type Controller struct {
-	Before    *image.Image // the oldest metadata of any active controller at the request; nil if it is unknown
+	Before    *image.Image  // the oldest metadata of any active controller at the request; nil if it is unknown
+	Voters    oracle.Voters // as the broker knows them
 	ElapsedMs int64
 }
 

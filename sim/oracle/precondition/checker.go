@@ -132,8 +132,8 @@ func (c *Checker) precedes(img *image.Image, offset record.Offset) bool {
 		return false
 	}
 	next := img.Offset() + 1
-	for _, b := range c.controls {
-		if b.Base <= next && next < b.Next {
+	for _, b := range c.controls { // a corrupt batch below the snapshot can have any base offset
+		if next < offset && b.Base <= next && next < b.Next {
 			next = b.Next
 		}
 	}
