@@ -153,7 +153,9 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 		if c.latest, err = c.latest.Replay(records[i:i+1], image.At{Offset: e.offset}); err != nil {
 			return fmt.Errorf("the record at offset %d is not allowed: %w", e.offset, err)
 		}
-		e.after = c.latest
+		if e.after = c.latest; e.after.NextProducerID() < e.before.NextProducerID() && !e.aborts {
+			return fmt.Errorf("the record at offset %d breaks the rule that no producer ID is used twice", e.offset)
+		}
 		c.change = append(c.change, e)
 	}
 	if c.inTransaction() {

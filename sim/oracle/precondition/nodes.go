@@ -15,6 +15,9 @@ func registerBroker(d *decision, r *image.RegisterBrokerRecord) {
 		d.require(old.Incarnation == r.IncarnationID, "a new process gets a new broker epoch")
 		d.require(old.Fenced == r.Fenced && old.InControlledShutdown == r.InControlledShutdown,
 			"an amended registration keeps the broker's state")
+		// It gains log directories only when metadata.version starts to support them, as in Kafka.
+		d.require(len(old.LogDirs) == 0 || subset(r.LogDirs, old.LogDirs), "only a new process adds a log directory")
+		d.require(slices.Equal(old.Endpoints, r.EndPoints), "only a new process has other listeners")
 	} else {
 		d.require(!registered || r.BrokerEpoch > old.Epoch, "broker epochs increase")
 		d.require(r.Fenced && !r.InControlledShutdown, "a new process starts fenced")

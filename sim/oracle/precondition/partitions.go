@@ -18,6 +18,7 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 	t, _ := d.after.TopicByID(r.TopicID)
 	was, is := partitionOf(d.before, r.TopicID, r.PartitionID), t.Partitions[r.PartitionID]
 	d.requireWellFormed(was, is)
+	d.requireEpochs(was, is, t, r.PartitionID)
 	if is.Leader != record.NoNode && (is.Leader != was.Leader || is.RecoveryState > was.RecoveryState) {
 		d.requireElectable(t.Name, was, is)
 	} else {
@@ -38,6 +39,23 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 	}
 	if d.broken != "" {
 		d.broken += fmt.Sprintf("; the partition was %+v", *was)
+	}
+}
+
+// requireEpochs states how a change affects the epochs, on which Kafka's nodes rely.
+func (d *decision) requireEpochs(was, is *image.Partition, t *image.Topic, index int32) {
+	named, _ := d.after.Topic(t.Name)
+	d.require(named == t, "a topic's name and its ID find the same topic")
+	d.require(is.PartitionEpoch == was.PartitionEpoch+1, "each change raises the partition epoch by one")
+	d.require(is.LeaderEpoch == was.LeaderEpoch+1 || is.LeaderEpoch == was.LeaderEpoch && is.Leader == was.Leader,
+		"a new leader starts the next leader epoch")
+	final, kept := d.end.TopicByID(t.ID)
+	for _, id := range was.Replicas {
+		if kept && is.DirectoryOf(id) == image.DirLost && was.DirectoryOf(id) != image.DirLost {
+			end := final.Partitions[index]
+			d.require(end.Leader == record.NoNode || end.LeaderEpoch > was.LeaderEpoch,
+				"the loss of replica %d starts a leader epoch, so that its earlier fetches do not count", id)
+		}
 	}
 }
 
@@ -67,6 +85,9 @@ func (d *decision) mayServe(p *image.Partition, id record.NodeID) bool {
 
 func (d *decision) requireWellFormed(was, is *image.Partition) {
 	d.require(len(is.Replicas) > 0 && distinct(is.Replicas), "the replicas are distinct")
+	d.require(len(is.Directories) == 0 || len(is.Directories) == len(is.Replicas), "each replica has one directory")
+	d.require(distinct(is.LastKnownElr) && distinct(is.Unflushed), "no list names a replica twice")
+	d.require(is.RecoveryState == 0 || is.RecoveryState == 1, "the leader recovery state is defined")
 	// Kafka keeps a removed replica in the last known ELR.
 	for _, list := range [][]record.NodeID{slices.Concat(is.Isr, is.Elr), is.Adding, is.Removing,
 		without(is.LastKnownElr, was.LastKnownElr)} {

@@ -23,6 +23,7 @@ func setPointer(d *decision, r *image.TierPointerRecord) {
 	was, is := d.before.TierPointer(r.TopicID, r.PartitionID), r.Pointer
 	d.require(is.Sequence == was.Sequence+1, "each commit takes the next sequence number, which is %d", was.Sequence+1)
 	d.require(is.LogStart <= is.End, "the objects do not end before the log start offset")
+	d.require(!is.Tiered || is.End > 0 || is.LastEpoch == record.NoEpoch, "no leader epoch precedes offset 0")
 	d.require(0 <= is.Borrowed && is.Borrowed <= is.Bytes && is.Damaged >= 0, "the sizes are consistent")
 	if was.Tiered && is.Tiered {
 		d.require(is.LogStart >= was.LogStart, "deleted records do not return; the log started at %d", was.LogStart)

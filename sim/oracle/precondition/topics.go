@@ -29,8 +29,9 @@ func createTopic(d *decision, r *image.TopicRecord) {
 }
 
 func removeTopic(d *decision, r *image.RemoveTopicRecord) {
-	_, ok := d.start.TopicByID(r.TopicID)
-	d.require(ok, "the topic exists")
+	if t, ok := d.start.TopicByID(r.TopicID); d.require(ok, "the topic exists") {
+		d.require(len(d.after.Config(image.ResourceTopic, t.Name)) == 0, "a deleted topic has no properties")
+	}
 }
 
 // KIP-631, and KIP-841 for the initial ISR.
