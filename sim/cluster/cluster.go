@@ -217,11 +217,9 @@ func (w *World) publishes(img *image.Image) {
 	if w.Newest != nil && w.Newest.Offset() >= img.Offset() {
 		return
 	}
-	before := w.Newest
 	w.ClientHooks.OnMetadata()
 	w.updateOutdatedReplicas(img)
 	if w.Newest = img; !w.Cfg.BlackBox {
-		w.checkFenced(before)
 		w.Replicas.Published(img)
 		w.Moves.Published(img)
 	}

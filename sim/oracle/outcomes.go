@@ -19,12 +19,6 @@ type Outcomes struct {
 	Disk func(record.NodeID) *Disk
 }
 
-// ActsOnOutcomes reports whether a topic's own configuration enables compaction or tiered storage. Both act
-// irreversibly on the outcomes of transactions.
-func ActsOnOutcomes(img *image.Image, topic string) bool {
-	return Compacts(img, topic) || configOf(img, topic, "remote.storage.enable") == "true"
-}
-
 // Observe checks the jobs that a step starts.
 func (o Outcomes) Observe(s *Step) {
 	for i := range s.Effects.Jobs {

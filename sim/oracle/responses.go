@@ -22,7 +22,6 @@ const lossySlack = clock.Second
 // Responses checks the responses of one broker process.
 type Responses struct {
 	findings
-	rules      Rules
 	singleNode bool // the cluster has a single node
 	logs       *Logs
 	replicas   *Replicas
@@ -33,8 +32,7 @@ type Responses struct {
 
 // NewResponses returns the response checker of a process. It queries the given oracles for the state of the logs.
 func NewResponses(run Run, logs *Logs, replicas *Replicas) *Responses {
-	return &Responses{findings: findings{run}, rules: logs.rules, singleNode: logs.singleNode, logs: logs,
-		replicas: replicas}
+	return &Responses{findings: findings{run}, singleNode: logs.singleNode, logs: logs, replicas: replicas}
 }
 
 // Conditions describes the conditions of a process at one point in time.

@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,7 +82,7 @@ func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
 	for i := range req.Transactions {
 		ids = append(ids, req.Transactions[i].TransactionalID)
 	}
-	if !distinct(ids) {
+	if len(slices.Compact(slices.Sorted(slices.Values(ids)))) < len(ids) {
 		c.fail("calls", "an AddPartitionsToTxn request has the transactional IDs %v", ids)
 	}
 }

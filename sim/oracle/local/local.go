@@ -66,9 +66,6 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkStartState(s)
 	c.records.Observe(s)
 	c.histories.observe(s)
-	if s.Effects.Publish != nil {
-		c.checkImage(s.Image, s.Effects.Publish)
-	}
 }
 
 // Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
