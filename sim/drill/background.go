@@ -80,7 +80,7 @@ func (d *Drill) fillSegments() *topic {
 	d.alterTopic(t.name, "internal.segment.bytes", "100")
 	for i := range oldRecords {
 		value := fmt.Sprint("v", i)
-		req := keyedRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, []byte("k"), value)
+		req := produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, []byte("k"), value)
 		d.do(step{to: d.leader(t.name, 0), req: req})
 		t.values[0] = append(t.values[0], value)
 	}

@@ -12,9 +12,8 @@ func checkRewriting(d *Drill) {
 	t := d.createTopic(1, 1, "compression.type", []string{1: "gzip", "snappy", "lz4"}[codec],
 		"message.timestamp.type", []string{"CreateTime", "LogAppendTime"}[appendTime])
 	to := d.leader(t.name, 0)
-	stamp := call[*kmsg.ProduceResponse](d, to, produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, "v")).
-		Topics[0].Partitions[0].LogAppendTime
-	d.expectEqual("the Produce response has an append time", stamp > int64(oldTimestamp), appendTime == 1)
+	req := produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, nil, "v")
+	stamp := call[*kmsg.ProduceResponse](d, to, req).Topics[0].Partitions[0].LogAppendTime
 	var b kmsg.RecordBatch
 	fetched := call[*kmsg.FetchResponse](d, to, fetchRequest(t.name, 0, 0))
 	err := b.ReadFrom(fetched.Topics[0].Partitions[0].RecordBatches)

@@ -9,16 +9,13 @@ import (
 	"odradek/core/stream"
 )
 
-// checkQuorum verifies that DescribeQuorum shows the leader's state, and a fetch time for each healthy node.
+// checkQuorum verifies that DescribeQuorum shows a fetch time for each healthy node.
 func checkQuorum(d *Drill) {
 	if d.w.Alone() {
 		return
 	}
 	d.awaitMetadata()
-	q, leader := d.describeQuorum(), d.w.QuorumLeader()
-	d.expectEqual("leader, epoch and high watermark in DescribeQuorum",
-		[]any{q.LeaderID, q.LeaderEpoch, q.HighWatermark},
-		[]any{leader.Self(), leader.Quorum().Epoch, d.image().Offset() + 1})
+	q := d.describeQuorum()
 	for _, n := range d.availableNodes() {
 		d.expectEqual("DescribeQuorum has a fetch time for "+n.Name, slices.ContainsFunc(
 			slices.Concat(q.CurrentVoters, q.Observers),

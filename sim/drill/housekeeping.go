@@ -8,6 +8,7 @@ import (
 	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
+	"odradek/sim/requests"
 )
 
 // snapshotPeriodMs is the longest metadata.log.max.snapshot.interval.ms for which the drill waits.
@@ -97,7 +98,7 @@ func (d *Drill) preparePurge() func() string {
 	}
 	t := d.fillSegments()
 	d.alterTopic(t.name, "file.delete.delay.ms", fmt.Sprint(deleteDelayMs))
-	d.do(step{to: d.leader(t.name, 0), req: deleteRecordsRequest(t.name, 0, oldRecords-1),
+	d.do(step{to: d.leader(t.name, 0), req: requests.DeleteRecords(t.name, 0, oldRecords-1, timeoutMs),
 		allowedWait: 2 * d.followerDelay()})
 	d.sleep(Time(d.config().RetentionCheckMs) * millisecond)
 	return func() string {

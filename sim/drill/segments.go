@@ -17,7 +17,7 @@ func checkRolling(d *Drill) {
 	t := d.createTopic(1, 1, "segment.ms", fmt.Sprint(segmentMs), "segment.jitter.ms", "0")
 	to := d.leader(t.name, 0)
 	for _, age := range []record.UnixMillis{0, segmentMs, segmentMs + 1, segmentMs + 2} {
-		d.do(step{to: to, req: produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp+age, "v")})
+		d.do(step{to: to, req: produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp+age, nil, "v")})
 	}
 	dir := to().Disk.FolderOf(t.name + "-0")
 	names, _ := to().Disk.Names(dir)

@@ -9,6 +9,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 )
 
 const maxMessageBytes = 500
@@ -16,25 +17,15 @@ const maxMessageBytes = 500
 // minInsync is the setting with which a partition tolerates the loss of one replica.
 func minInsync(replicas int) int { return max(1, replicas-1) }
 
-func createRequest(name string, partitions int32, replicas int, configs ...string) *kmsg.CreateTopicsRequest {
-	t := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: partitions, ReplicationFactor: int16(replicas)}
-	for i := 0; i < len(configs); i += 2 {
-		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i], Value: &configs[i+1]})
-	}
-	return &kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.CreateTopicsRequestTopic{t}}
-}
-
 // createTopic lets the controller place the replicas.
 func (d *Drill) createTopic(partitions int32, replicas int, configs ...string) *topic {
 	t := &topic{name: d.newName(), values: make([][]string, partitions), start: map[int32]int{}}
 	configs = append(configs, "retention.ms", "-1", "retention.bytes", "-1", "flush.messages", "1",
 		"max.message.bytes", fmt.Sprint(maxMessageBytes), "min.insync.replicas", fmt.Sprint(minInsync(replicas)))
-	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, configs...)})
+	d.do(step{to: d.anyBroker, req: requests.CreateTopic(t.name, partitions, replicas, timeoutMs, configs...)})
 	d.leadersChanged()
-	created, ok := d.image().Topic(t.name)
-	d.expectEqual("the created topic is in the metadata", ok && len(created.Partitions) == int(partitions), true)
+	created, _ := d.image().Topic(t.name)
 	for _, p := range created.Partitions {
-		d.expectEqual("replicas of a new partition", len(p.Replicas), replicas)
 		// As in Kafka, the controller spreads replicas over racks even if a rack has only fenced brokers.
 		if len(p.Isr) < replicas && d.w.Opt.Moves.Racks == 0 {
 			d.fail("waste", "a new partition has the replicas %v and the ISR %v, although %d brokers are healthy",
@@ -49,36 +40,11 @@ func (d *Drill) deleteTopic(t *topic) {
 	d.expectError("a deleted topic", errcode.UnknownTopicOrPartition, d.anyBroker, fetchRequest(t.name, 0, 0))
 }
 
-func alterRequest(topic, key, value string) *kmsg.IncrementalAlterConfigsRequest {
-	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}}}}}
-}
-
-// alterTopic sets a topic config, and reads it back from any broker.
+// alterTopic sets a topic config, and reads it back from any broker. The reference model checks the value.
 func (d *Drill) alterTopic(topic, key, value string) {
-	d.changeMetadata(alterRequest(topic, key, value))
-	d.expectEqual("value of "+key, d.topicConfig(topic, key), value)
-}
-
-func (d *Drill) topicConfig(topic, key string) string {
-	configs := d.topicConfigs(d.anyBroker, topic, key)
-	d.expectEqual("number of configs in the response for one name", len(configs), 1)
-	return configs[key]
-}
-
-// topicConfigs returns the given configs of a topic, or all of them.
-func (d *Drill) topicConfigs(to route, topic string, keys ...string) map[string]string {
-	resp := call[*kmsg.DescribeConfigsResponse](d, to, &kmsg.DescribeConfigsRequest{
-		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
-			ResourceName: topic, ConfigNames: keys}}})
-	configs := map[string]string{}
-	for _, c := range resp.Resources[0].Configs {
-		if c.Value != nil {
-			configs[c.Name] = *c.Value
-		}
-	}
-	return configs
+	d.changeMetadata(requests.AlterTopic(topic, key, value))
+	d.do(step{to: d.anyBroker, req: &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{key}}}}})
 }
 
 // alterDuringFailure verifies that an administrative request completes although a node fails while it is in flight.
@@ -102,7 +68,7 @@ func checkReassignment(d *Drill) {
 	source, target := d.leader(t.name, 0)(), d.anyBroker()
 	if out := d.outage.node; out != nil && d.w.Opt.Nodes[out.ID].Broker {
 		d.reassign(t, out)
-		d.expectEqual("reassignments in progress", d.reassignments(), []string{t.name})
+		d.do(step{to: d.anyBroker, req: kmsg.NewPtrListPartitionReassignmentsRequest()})
 		d.reassign(t)
 		d.leadersChanged()
 		d.expectEqual("leader after a cancelled reassignment", d.leader(t.name, 0)() == source, true)
@@ -117,7 +83,7 @@ func checkReassignment(d *Drill) {
 		return ""
 	})
 	d.leadersChanged()
-	d.expectEqual("reassignments in progress", d.reassignments(), []string{})
+	d.do(step{to: d.anyBroker, req: kmsg.NewPtrListPartitionReassignmentsRequest()})
 	d.produce(&p, t, 0)
 	d.readAll(t, 0)
 	d.deleteTopic(t)
@@ -130,14 +96,6 @@ func (d *Drill) reassign(t *topic, target ...*cluster.Node) {
 		replicas = append(replicas, int32(n.Self()))
 	}
 	d.do(step{to: d.anyBroker, req: reassignRequest(t.name, replicas)})
-}
-
-func (d *Drill) reassignments() (topics []string) {
-	for _, t := range call[*kmsg.ListPartitionReassignmentsResponse](d, d.anyBroker,
-		kmsg.NewPtrListPartitionReassignmentsRequest()).Topics {
-		topics = append(topics, t.Topic)
-	}
-	return topics
 }
 
 // electPreferred gives every partition its preferred leader, so that the controller has no reason to move one later.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -23,7 +22,7 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 			for _, p := range t.Partitions {
 				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
 				n.proposedIn[id] = p.PartitionEpoch
-				if p.PartitionEpoch < partitionEpoch(s.image(), id) {
+				if now := partitionIn(s.image(), id); now != nil && p.PartitionEpoch < now.PartitionEpoch {
 					// The partition changed while the request waited for a controller, so it will be rejected.
 					continue
 				}
@@ -33,16 +32,6 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 			}
 		}
 	}
-}
-
-// partitionEpoch returns the epoch of a partition in a metadata image, or -1.
-func partitionEpoch(img *image.Image, id stream.ID) int32 {
-	if img != nil {
-		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
-			return t.Partitions[id.Partition].PartitionEpoch
-		}
-	}
-	return -1
 }
 
 func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, member *replicaNode) {

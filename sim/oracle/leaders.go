@@ -73,10 +73,6 @@ func flushMessages(img *image.Image, topic string) string { return configOf(img,
 
 // configOf returns the value of a topic property in the metadata, or "" if it is not set.
 func configOf(img *image.Image, topic, key string) string {
-	for _, e := range img.Config(image.ResourceTopic, topic) {
-		if e.Name == key {
-			return e.Value
-		}
-	}
-	return ""
+	value, _ := img.ConfigValue(image.ResourceTopic, topic, key)
+	return value
 }

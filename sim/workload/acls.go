@@ -38,14 +38,12 @@ type aclEntry struct {
 
 // aclAdmin changes one ACL at a time.
 type aclAdmin struct {
+	pacing
 	client       *Client
-	line         *Line
 	rng          prng.Source
 	changesLeft  int
-	nextAt       Time
 	acls         []aclEntry
 	pendingIndex int // index of the ACL that the request in flight changes
-	busy         bool
 }
 
 func newACLAdmin(c *Client) *aclAdmin {
@@ -63,7 +61,7 @@ func newACLAdmin(c *Client) *aclAdmin {
 }
 
 func (g *aclAdmin) Poll(now Time) kmsg.Request {
-	if g.busy || now < g.nextAt || !g.client.known || g.changesLeft == 0 || g.client.W.Phase != cluster.PhaseSafety {
+	if g.waits(now) || !g.client.known || g.changesLeft == 0 || g.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	g.changesLeft--
@@ -81,6 +79,7 @@ func (g *aclAdmin) Poll(now Time) kmsg.Request {
 		ResourcePatternType: pattern, Principal: "User:" + guestName, Host: "*", Operation: kmsg.ACLOperationDescribe,
 		PermissionType: permission})
 	if !a.exists {
+		g.client.W.guestMayHaveACL = g.client.W.guestMayHaveACL || !a.deny
 		return &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{acl}}
 	}
 	return &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: acl.ResourceType,
@@ -95,26 +94,20 @@ func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	g.busy = false
 }
 
-func (g *aclAdmin) Lost() { g.busy = false }
-
 func (g *aclAdmin) Deadline(now Time) (Time, bool) {
 	return g.nextAt, g.nextAt > now && g.changesLeft > 0
 }
 
-func (g *aclAdmin) Unfinished() string { return "" }
-
 // guestClient requests the start offset of the topic's first partition as the guest. The reference model
 // checks the authorization.
 type guestClient struct {
+	pacing
 	client *Client
-	line   *Line
 	admin  *aclAdmin
-	nextAt Time
-	busy   bool
 }
 
 func (v *guestClient) Poll(now Time) kmsg.Request {
-	if v.busy || now < v.nextAt || !v.client.known || v.client.W.Phase != cluster.PhaseSafety {
+	if v.waits(now) || !v.client.known || v.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	v.busy, v.nextAt = true, now+Time(v.admin.rng.N(uint64(v.client.W.Opt.Safety)/uint64(2*v.client.opt.Rights)))
@@ -122,18 +115,20 @@ func (v *guestClient) Poll(now Time) kmsg.Request {
 	return t.look()
 }
 
-func (v *guestClient) Answered(kmsg.Request, kmsg.Response) { v.busy = false }
-
-func (v *guestClient) Lost() { v.busy = false }
-
-func (v *guestClient) Deadline(now Time) (Time, bool) { return v.nextAt, v.nextAt > now }
-
-func (v *guestClient) Unfinished() string { return "" }
+// Answered checks that the guest has no access before the first ALLOW rule. Black-box runs have no model for that.
+func (v *guestClient) Answered(_ kmsg.Request, resp kmsg.Response) {
+	v.busy = false
+	w, cfg := v.client.W, v.client.W.Nodes[0].Cfg
+	allowed := resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode == 0
+	if allowed && w.Cfg.BlackBox && !w.guestMayHaveACL && cfg != nil && cfg.Authorizer && !cfg.AllowEveryone {
+		w.Fail(cluster.Correctness, "authorization",
+			"the guest has read an offset of topic "+v.client.topic.Name+", although no ACL allows that")
+	}
+}
 
 // addACLClients adds the connections of the ACL admin and the guest.
 func (c *Client) addACLClients() {
 	g := newACLAdmin(c)
-	g.line = c.add("r", g)
-	v := &guestClient{client: c, admin: g}
-	v.line = c.add(guestName, v)
+	c.add("r", g)
+	c.add(guestName, &guestClient{client: c, admin: g})
 }

@@ -12,13 +12,14 @@ import (
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
 // admin creates, alters and deletes topics at the active controller, which it finds by trying one voter after another.
 type admin struct {
+	pacing
 	w       *Driver
-	id      int32
 	name    string
 	opt     *scenario.AdminOptions
 	rng     prng.Source
@@ -26,10 +27,8 @@ type admin struct {
 	line    *Line
 	actor   cluster.ActorID
 	armed   Time // of the evWake that is coming; 0: none
-	again   Time
-	at      int // the voter that it asks
+	at      int  // the voter that it asks
 	left    int
-	busy    bool
 	creates bool              // the request in flight creates a topic
 	topic   int               // that the request in flight is about
 	exists  [adminTopics]bool // as far as it knows
@@ -40,7 +39,7 @@ type admin struct {
 const adminTopics = 4
 
 func newAdmin(w *Driver, id int32) *admin {
-	a := &admin{w: w, id: id, name: fmt.Sprintf("a%d", id), opt: &w.Opt.Admins[id],
+	a := &admin{w: w, name: fmt.Sprintf("a%d", id), opt: &w.Opt.Admins[id],
 		rng:    scenario.Source(w.Opt.Seed, scenario.ForAdmin+scenario.Purpose(id)),
 		levels: scenario.Source(w.Opt.Seed, scenario.ForLevels+scenario.Purpose(id))}
 	a.actor, a.left = w.AddActor(a), a.opt.Requests
@@ -88,13 +87,13 @@ const doneAfter = 2
 func (a *admin) finished() bool { return a.done >= doneAfter && !a.busy }
 
 func (a *admin) Poll(now Time) kmsg.Request {
-	if a.busy || now < a.again || a.w.Phase == cluster.PhaseSafety && a.left == 0 ||
+	if a.waits(now) || a.w.Phase == cluster.PhaseSafety && a.left == 0 ||
 		a.w.Phase == cluster.PhaseDrain && a.done >= doneAfter {
 		return nil
 	}
 	if a.w.Phase == cluster.PhaseSafety {
 		a.left--
-		a.again = now + Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Requests)))
+		a.nextAt = now + Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Requests)))
 	}
 	if a.creates = false; a.opt.Levels && a.w.Phase == cluster.PhaseSafety && a.levels.IntN(4) == 0 {
 		a.busy = true
@@ -107,24 +106,16 @@ func (a *admin) Poll(now Time) kmsg.Request {
 	if a.w.Phase == cluster.PhaseSafety && a.rng.IntN(2) == 0 {
 		return a.allow()
 	}
-	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.SetVersion(5)
-	req.TimeoutMillis, req.TopicNames = a.opt.TimeoutMs, []string{a.topicName(a.topic)}
-	return req
+	return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: a.opt.TimeoutMs,
+		TopicNames: []string{a.topicName(a.topic)}}
 }
 
 func (a *admin) create() kmsg.Request {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.SetVersion(7)
-	req.TimeoutMillis = a.opt.TimeoutMs
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = a.topicName(a.topic), int32(scenario.Between(&a.rng, 1, 3)),
-		int16(scenario.Between(&a.rng, 1, min(3, len(a.w.Bootstrap()))))
-	if a.w.Phase != cluster.PhaseSafety { // it must be made, however few brokers serve
-		t.ReplicationFactor = 1
+	partitions, replicas := scenario.Between(&a.rng, 1, 3), scenario.Between(&a.rng, 1, min(3, len(a.w.Bootstrap())))
+	if a.w.Phase != cluster.PhaseSafety { // the creation must succeed, however few brokers serve
+		replicas = 1
 	}
-	req.Topics = append(req.Topics, t)
-	return req
+	return requests.Version(7, requests.CreateTopic(a.topicName(a.topic), int32(partitions), replicas, a.opt.TimeoutMs))
 }
 
 // allow says whether replicas that may lack records may lead a topic: nobody writes to it.
@@ -151,7 +142,7 @@ func (a *admin) raise() kmsg.Request {
 }
 
 func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
-	a.busy, a.again = false, max(a.again, a.w.Now+10*Millisecond)
+	a.busy, a.nextAt = false, max(a.nextAt, a.w.Now+10*Millisecond)
 	code := request.FirstErrorCode(resp)
 	switch req := req.(type) {
 	case *kmsg.UpdateFeaturesRequest:
@@ -179,7 +170,7 @@ func (a *admin) settled(creates bool, code errcode.Code) {
 	case isUncertain(code):
 		a.exists[a.topic] = true // it may exist
 	case code == errcode.InvalidReplicationFactor: // no broker serves
-		a.again = a.w.Now + 100*Millisecond
+		a.nextAt = a.w.Now + 100*Millisecond
 	default:
 		if a.exists[a.topic] = creates; a.w.Phase == cluster.PhaseDrain && a.w.Now > a.w.Healed {
 			a.done++
@@ -189,7 +180,7 @@ func (a *admin) settled(creates bool, code errcode.Code) {
 
 // elsewhere asks another voter next, after a while.
 func (a *admin) elsewhere() {
-	a.again = max(a.again, a.w.Now+20*Millisecond)
+	a.nextAt = max(a.nextAt, a.w.Now+20*Millisecond)
 	if a.line.Ch != nil {
 		a.line.drop("another controller is asked")
 	}
@@ -202,7 +193,3 @@ func (a *admin) Lost() {
 	}
 	a.busy = false
 }
-
-func (a *admin) Deadline(now Time) (Time, bool) { return a.again, a.again > now }
-
-func (a *admin) Unfinished() string { return "" }

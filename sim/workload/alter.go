@@ -14,12 +14,10 @@ import (
 // altering changes the properties of its client's topic while others produce and read, reads them back, and adds
 // partitions to the topic. The oracle durable follows flush.messages as it is published at each acknowledgement.
 type altering struct {
+	pacing
 	c      *Client
-	line   *Line
 	rng    prng.Source
 	left   int
-	again  Time
-	busy   bool
 	asks   bool  // the next request reads back
 	count  int32 // partitions that there are at least
 	wanted int32 // of the request under way
@@ -31,10 +29,10 @@ func newAltering(c *Client) *altering {
 }
 
 func (a *altering) Poll(now Time) kmsg.Request {
-	if a.busy || now < a.again || !a.c.known || a.left == 0 || a.c.W.Phase != cluster.PhaseSafety {
+	if a.waits(now) || !a.c.known || a.left == 0 || a.c.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	a.busy, a.again = true, now+Time(a.rng.N(uint64(a.c.W.Opt.Safety)/uint64(a.c.opt.Alters)))
+	a.busy, a.nextAt = true, now+Time(a.rng.N(uint64(a.c.W.Opt.Safety)/uint64(a.c.opt.Alters)))
 	if a.asks {
 		a.asks = false
 		return a.describe()
@@ -73,11 +71,8 @@ func (a *altering) draw() (string, string) {
 }
 
 func (a *altering) alter() kmsg.Request {
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.SetVersion(1)
-	of := kmsg.NewIncrementalAlterConfigsRequestResource()
-	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, a.c.topic.Name
-	named := map[string]bool{}
+	req := alterTopic(a.c.topic.Name)
+	of, named := &req.Resources[0], map[string]bool{}
 	for range scenario.Between(&a.rng, 1, 3) {
 		key, value := a.draw()
 		if named[key] {
@@ -90,7 +85,6 @@ func (a *altering) alter() kmsg.Request {
 		}
 		of.Configs = append(of.Configs, c)
 	}
-	req.Resources = append(req.Resources, of)
 	return req
 }
 
@@ -117,8 +111,4 @@ func (a *altering) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-func (a *altering) Lost() { a.busy = false }
-
-func (a *altering) Deadline(now Time) (Time, bool) { return a.again, a.again > now && a.left > 0 }
-
-func (a *altering) Unfinished() string { return "" }
+func (a *altering) Deadline(now Time) (Time, bool) { return a.nextAt, a.nextAt > now && a.left > 0 }

@@ -8,20 +8,20 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
 // churning makes a topic, produces a little to it and deletes it, again and again under one name, so that folders go while they are written and
 // synced.
 type churning struct {
+	pacing
 	c      *Client
 	line   *Line
 	there  bool        // believed
 	id     record.UUID // of the topic; zero: not known
 	sure   bool        // the belief rests on an answer, and nothing was asked since whose answer was lost
 	left   int         // batches to produce before it is deleted
-	busy   bool
-	again  Time
 	rounds int
 	trim   trimming
 
@@ -35,7 +35,7 @@ type churning struct {
 
 func (r *churning) Poll(now Time) kmsg.Request {
 	r.asked = r.line.Ch.Life
-	if r.busy || now < r.again || r.c.W.Phase != cluster.PhaseSafety || r.rounds >= r.c.opt.Churn {
+	if r.waits(now) || r.c.W.Phase != cluster.PhaseSafety || r.rounds >= r.c.opt.Churn {
 		return nil
 	}
 	switch {
@@ -55,33 +55,21 @@ func (r *churning) Poll(now Time) kmsg.Request {
 
 // remove deletes the topic, every second one by its id, if that is known (KIP-516).
 func (r *churning) remove() kmsg.Request {
-	req := kmsg.NewPtrDeleteTopicsRequest()
 	if r.id != (record.UUID{}) && r.rounds%4 == 1 {
-		req.SetVersion(6)
-		t := kmsg.NewDeleteTopicsRequestTopic()
-		t.TopicID = r.id
-		req.TimeoutMillis, req.Topics = r.c.opt.TimeoutMs, append(req.Topics, t)
-		return req
+		return &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: r.c.opt.TimeoutMs,
+			Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: r.id}}}
 	}
-	req.SetVersion(5)
-	req.TimeoutMillis, req.TopicNames = r.c.opt.TimeoutMs, []string{cluster.ChurnTopic}
-	return req
+	return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: r.c.opt.TimeoutMs,
+		TopicNames: []string{cluster.ChurnTopic}}
 }
 
 func (r *churning) create() kmsg.Request {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.SetVersion(7)
 	r.id = record.UUID{}
-	req.TimeoutMillis = r.c.opt.TimeoutMs
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = cluster.ChurnTopic, 1, 1
-	size := "300"
-	t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: "internal.segment.bytes", Value: &size})
+	configs := []string{"internal.segment.bytes", "300"}
 	if r.recreation != nil {
-		t.Configs = r.recreation.configs()
+		configs = r.recreation.configs()
 	}
-	req.Topics = append(req.Topics, t)
-	return req
+	return requests.Version(7, requests.CreateTopic(cluster.ChurnTopic, 1, 1, r.c.opt.TimeoutMs, configs...))
 }
 
 func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
@@ -98,9 +86,9 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 		r.settled(false, errcode.Code(a.Topics[0].ErrorCode), gone)
 	case *kmsg.DeleteRecordsResponse:
 		r.trim.deleted(&a.Topics[0].Partitions[0])
-		r.again = r.c.W.Now + Millisecond
+		r.nextAt = r.c.W.Now + Millisecond
 	case *kmsg.ListOffsetsResponse:
-		r.again = r.c.W.Now + Millisecond
+		r.nextAt = r.c.W.Now + Millisecond
 		if found := r.trim.listed(&a.Topics[0].Partitions[0]); found != "" && r.sure &&
 			r.line.Ch.Life > max(r.doubt, r.trims) {
 			r.c.W.Fail(cluster.Correctness, "start", found)
@@ -113,7 +101,7 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 			}
 			r.trim.end = max(r.trim.end, record.Offset(p.BaseOffset)+1)
 		case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError:
-			r.again = r.c.W.Now + 100*Millisecond
+			r.nextAt = r.c.W.Now + 100*Millisecond
 		default:
 			r.c.W.Fail(cluster.Correctness, "churn",
 				fmt.Sprintf("a batch was rejected with a non-retriable error: %v", errcode.Code(p.ErrorCode)))
@@ -129,14 +117,7 @@ func (r *churning) produce() kmsg.Request {
 	if err != nil {
 		panic("invariant: cannot build a batch: " + err.Error())
 	}
-	req := kmsg.NewPtrProduceRequest()
-	req.SetVersion(8)
-	req.Acks, req.TimeoutMillis = 1, r.c.opt.TimeoutMs
-	t := kmsg.NewProduceRequestTopic()
-	t.Topic = cluster.ChurnTopic
-	t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Records: b.Data})
-	req.Topics = append(req.Topics, t)
-	return req
+	return requests.Version(8, requests.Produce(cluster.ChurnTopic, 0, 1, r.c.opt.TimeoutMs, b.Data))
 }
 
 // settled takes the answer to Create (there) or Delete. already is the code that says it was so before.
@@ -150,7 +131,7 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 		}
 	case errcode.RequestTimedOut, errcode.NotController: // it was appended and may yet commit, before whatever is asked next
 		r.sure = false
-		r.again = w.Now + 50*Millisecond
+		r.nextAt = w.Now + 50*Millisecond
 	}
 }
 
@@ -172,7 +153,3 @@ func (r *churning) Lost() {
 	}
 	r.busy, r.trim.busy = false, false
 }
-
-func (r *churning) Deadline(now Time) (Time, bool) { return r.again, r.again > now }
-
-func (r *churning) Unfinished() string { return "" }

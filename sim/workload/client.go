@@ -76,8 +76,7 @@ func (c *Client) start() {
 		t.line = c.add("t", t)
 	}
 	if c.opt.Alters > 0 && (e == nil || !e.NoAlters) {
-		t := newAltering(c)
-		t.line = c.add("a", t)
+		c.add("a", newAltering(c))
 	}
 	if c.opt.Trims > 0 && (e == nil || !e.NoTrims) {
 		t := newTrimmer(c)

@@ -16,12 +16,11 @@ import (
 // offsetCommitter commits and fetches offsets for a group member on a separate connection. A commit can therefore
 // arrive after the group has moved on without the member.
 type offsetCommitter struct {
+	pacing
 	member         *subscriber
 	line           *Line
 	rng            prng.Source
 	hasCoordinator bool
-	busy           bool
-	nextAt         Time
 	delayedCommit  *kmsg.OffsetCommitRequest // a commit that is sent later
 	request        oracle.GroupRequest
 	fetchedFinal   bool                      // it has fetched the committed offsets since the faults stopped
@@ -30,7 +29,7 @@ type offsetCommitter struct {
 
 func (r *offsetCommitter) Poll(now Time) kmsg.Request {
 	w := r.member.client.W
-	if r.busy || now < r.nextAt || !r.member.client.known || w.Phase > cluster.PhaseDrain {
+	if r.waits(now) || !r.member.client.known || w.Phase > cluster.PhaseDrain {
 		return nil
 	}
 	r.nextAt = now + Time(r.rng.N(uint64(r.member.opt.Session/2))) + Millisecond
@@ -48,10 +47,7 @@ func (r *offsetCommitter) Poll(now Time) kmsg.Request {
 func (r *offsetCommitter) next() kmsg.Request {
 	switch held := r.delayedCommit; {
 	case !r.hasCoordinator:
-		req := kmsg.NewPtrFindCoordinatorRequest()
-		req.SetVersion(3)
-		req.CoordinatorKey = r.member.group.group
-		return req
+		return &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: r.member.group.group}
 	case held != nil:
 		r.delayedCommit = nil
 		return held
@@ -234,8 +230,6 @@ func (r *offsetCommitter) Lost() {
 	past.ops = append(past.ops, r.pending()...)
 	r.busy, r.inFlight = false, nil
 }
-
-func (r *offsetCommitter) Deadline(now Time) (Time, bool) { return r.nextAt, r.nextAt > now }
 
 func (r *offsetCommitter) Unfinished() string {
 	if !r.fetchedFinal {

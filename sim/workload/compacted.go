@@ -11,6 +11,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -18,13 +19,12 @@ import (
 // markers itself, in place of a transaction coordinator. It has one request in flight at a time, and retries each until
 // it has a definite result. It therefore knows the whole log, and checks everything that it reads (T2, T3, T7).
 type compactionClient struct {
+	pacing
 	client      *Client
 	line        *Line
 	rng         prng.Source
 	opsLeft     int  // operations left in the fault phase
 	topicExists bool // the topic exists
-	nextAt      Time
-	busy        bool
 	readDue     bool // compaction has just replaced a segment, so a read is due
 
 	request   func() kmsg.Request // builds the current request; kept until it has a definite result
@@ -76,7 +76,7 @@ func newCompactionClient(c *Client) *compactionClient {
 
 func (k *compactionClient) Poll(now Time) kmsg.Request {
 	w := k.client.W
-	if k.busy || now < k.nextAt || w.Phase > cluster.PhaseDrain || k.finished {
+	if k.waits(now) || w.Phase > cluster.PhaseDrain || k.finished {
 		return nil
 	}
 	if k.topicExists && w.redirectToLeader(k.line, KeptTopic, 0) {
@@ -138,27 +138,14 @@ func (k *compactionClient) onCompacted() {
 }
 
 func (k *compactionClient) create() kmsg.Request {
-	w := k.client.W
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.SetVersion(7)
-	req.TimeoutMillis = k.client.opt.TimeoutMs
-	t := kmsg.NewCreateTopicsRequestTopic()
-	brokers := 0
-	for i := range w.Opt.Nodes {
-		if w.Opt.Nodes[i].Broker {
-			brokers++
-		}
-	}
-	t.Topic, t.NumPartitions, t.ReplicationFactor = KeptTopic, 1, int16(min(3, brokers))
-	configs := [][2]string{{"cleanup.policy", "compact"}, {"internal.segment.bytes", "700"}, {"flush.messages", "1"}, {"min.cleanable.dirty.ratio", "0.1"}, {"delete.retention.ms", "86400000"}}
+	tombstonesMs := "86400000"
 	if k.losesTombstones() {
-		configs[4][1] = "0"
+		tombstonesMs = "0"
 	}
-	for _, c := range configs {
-		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: c[0], Value: &c[1]})
-	}
-	req.Topics = append(req.Topics, t)
-	return req
+	replicas := min(3, len(k.client.W.Bootstrap()))
+	return requests.Version(7, requests.CreateTopic(KeptTopic, 1, replicas, k.client.opt.TimeoutMs,
+		"cleanup.policy", "compact", "internal.segment.bytes", "700", "flush.messages", "1",
+		"min.cleanable.dirty.ratio", "0.1", "delete.retention.ms", tombstonesMs))
 }
 
 // losesTombstones reports whether compaction removes tombstones immediately. This is enabled only on a single node,
@@ -189,17 +176,10 @@ func (k *compactionClient) produce(p *modelProducer, transactional bool) func() 
 	}
 	data := slices.Clone(b.Data)
 	return func() kmsg.Request {
-		req := kmsg.NewPtrProduceRequest()
-		req.SetVersion(8)
-		req.Acks, req.TimeoutMillis = -1, k.client.opt.TimeoutMs
+		req := requests.Version(8, requests.Produce(KeptTopic, 0, -1, k.client.opt.TimeoutMs, slices.Clone(data)))
 		if transactional {
-			id := "keeper"
-			req.TransactionID = &id
+			req.TransactionID = new("keeper")
 		}
-		t := kmsg.NewProduceRequestTopic()
-		t.Topic = KeptTopic
-		t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Records: slices.Clone(data)})
-		req.Topics = append(req.Topics, t)
 		return req
 	}
 }
@@ -317,27 +297,10 @@ func (k *compactionClient) Lost() {
 	k.busy = false
 }
 
-func (k *compactionClient) Deadline(now Time) (Time, bool) { return k.nextAt, k.nextAt > now }
-
 func (k *compactionClient) Unfinished() string {
 	if k.finished {
 		return ""
 	}
 	return fmt.Sprintf("the consumer of the compacted topic has not finished; it has read only up to offset %d",
 		k.all.next)
-}
-
-// redirectToLeader reports whether a request must wait because the connection does not go to the partition's leader. If
-// there is a leader, it reconnects to it.
-func (w *Driver) redirectToLeader(l *Line, topic string, partition int32) bool {
-	if w.Alone() {
-		return false
-	}
-	leader, _, ok := w.Leads(topic, partition)
-	if !ok || l.Ch != nil && leader == l.Ch.Node {
-		return !ok
-	}
-	l.to = func() string { return leader.Address(false) }
-	l.drop("another node leads")
-	return true
 }

@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/requests"
 )
 
 // readCursor is the state of one read of the compacted log: either a full scan or a single fetch.
@@ -25,14 +26,8 @@ func (k *compactionClient) read() kmsg.Request {
 	if len(k.reads.seen) == 0 {
 		k.reads.swaps = k.client.W.Swaps
 	}
-	req := kmsg.NewPtrFetchRequest()
-	req.SetVersion(11)
-	req.MaxWaitMillis, req.MaxBytes, req.IsolationLevel, req.SessionEpoch = 0, 1<<20, k.reads.isolation, -1
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.CurrentLeaderEpoch, p.FetchOffset, p.PartitionMaxBytes = -1, int64(k.reads.next), 2000
-	t := kmsg.NewFetchRequestTopic()
-	t.Topic, t.Partitions = KeptTopic, append(t.Partitions, p)
-	req.Topics = append(req.Topics, t)
+	req := requests.Version(11, requests.Fetch(KeptTopic, 0, int64(k.reads.next), 2000))
+	req.MaxBytes, req.IsolationLevel = 1<<20, k.reads.isolation
 	return req
 }
 

@@ -10,30 +10,21 @@ import (
 // configChanger sends the configuration changes of a swarm run, at even intervals during the faults. The reference
 // model checks the responses.
 type configChanger struct {
+	pacing
 	client *Client
 	left   []scenario.ConfigChange
-	nextAt Time
-	busy   bool
 }
 
 func (c *configChanger) Poll(now Time) kmsg.Request {
 	w := c.client.W
-	if c.busy || now < c.nextAt || len(c.left) == 0 || !c.client.known || w.Phase != cluster.PhaseSafety {
+	if c.waits(now) || len(c.left) == 0 || !c.client.known || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	change := c.left[0]
 	c.busy, c.left, c.nextAt = true, c.left[1:], now+w.Opt.Safety/Time(2*len(w.Opt.Changes))
-	req := alterTopic(change.Name, change.Key, change.Value).(*kmsg.IncrementalAlterConfigsRequest)
+	req := alterTopic(change.Name, change.Key, change.Value)
 	if change.Group {
 		req.Resources[0].ResourceType = kmsg.ConfigResourceTypeGroupConfig
 	}
 	return req
 }
-
-func (c *configChanger) Answered(kmsg.Request, kmsg.Response) { c.busy = false }
-
-func (c *configChanger) Lost() { c.busy = false }
-
-func (c *configChanger) Deadline(now Time) (Time, bool) { return c.nextAt, c.nextAt > now }
-
-func (c *configChanger) Unfinished() string { return "" }

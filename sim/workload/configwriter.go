@@ -14,11 +14,10 @@ import (
 // configWriter repeatedly changes an irrelevant topic property while a broker starts or leaves. Several run
 // concurrently, so that the controller always has uncommitted records.
 type configWriter struct {
+	pacing
 	client *Client
 	first  int // base of the values that it sets
 	count  int
-	nextAt Time
-	busy   bool
 }
 
 const (
@@ -40,7 +39,7 @@ func (c *Client) addConfigWriters() {
 
 func (s *configWriter) Poll(now Time) kmsg.Request {
 	w := s.client.W
-	if s.busy || now < s.nextAt || !s.client.known || w.Phase > cluster.PhaseDrain {
+	if s.waits(now) || !s.client.known || w.Phase > cluster.PhaseDrain {
 		return nil
 	}
 	if w.Phase == cluster.PhaseSafety && s.count >= maxConfigWrites ||
@@ -64,7 +63,3 @@ func (s *configWriter) Lost() {
 	}
 	s.busy = false
 }
-
-func (s *configWriter) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
-
-func (s *configWriter) Unfinished() string { return "" }

@@ -17,10 +17,10 @@ import (
 //
 // The model checks the responses. Other clients must make progress, and no request may be left waiting at the end.
 type coordinatorFuzzer struct {
+	pacing
 	client *Client
 	line   *Line
 	rng    prng.Source
-	nextAt Time
 	burst  int // remaining requests of the current burst
 
 	member     string
@@ -144,7 +144,3 @@ func (s *coordinatorFuzzer) Answered(_ kmsg.Request, resp kmsg.Response) {
 }
 
 func (s *coordinatorFuzzer) Lost() { s.burst = 0 }
-
-func (s *coordinatorFuzzer) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
-
-func (s *coordinatorFuzzer) Unfinished() string { return "" }

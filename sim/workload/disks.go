@@ -15,12 +15,11 @@ import (
 // logDirMover is an operator that moves replicas between the log directories of one broker after another, and sometimes
 // redirects a move in progress. It also corrupts batches if the scenario asks for that.
 type logDirMover struct {
+	pacing
 	driver *Driver
 	client *Client
 	line   *Line
 	rng    prng.Source
-	nextAt Time
-	busy   bool
 	done   bool // finished with the current broker
 }
 
@@ -32,7 +31,7 @@ func (c *Client) addLogDirMover() {
 
 func (s *logDirMover) Poll(now Time) kmsg.Request {
 	w := s.driver
-	if s.busy || now < s.nextAt || w.Phase != cluster.PhaseSafety {
+	if s.waits(now) || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	if s.done {
@@ -73,9 +72,3 @@ func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
 		}
 	}
 }
-
-func (s *logDirMover) Lost() { s.busy = false }
-
-func (s *logDirMover) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
-
-func (s *logDirMover) Unfinished() string { return "" }

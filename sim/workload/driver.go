@@ -21,7 +21,8 @@ type Driver struct {
 	PartLater        bool // a voter is to be disconnected from the leader only, once there is a leader
 	SteadyFrom       Time // from this time on, no new leader may be elected; 0 disables the check
 	steadyEpoch      record.Epoch
-	offsetsSent      int // number of offsets that offset senders have sent
+	offsetsSent      int  // number of offsets that offset senders have sent
+	guestMayHaveACL  bool // a client has requested an ALLOW rule for the guest or one of its groups
 	Past             history
 	allowedAnomalies map[linearizability.Anomaly]int
 	checkedOps       int

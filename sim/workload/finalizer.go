@@ -17,17 +17,16 @@ import (
 // finalizer is an operator who requests higher feature levels without waiting until all nodes are upgraded. The
 // controller must reject the request while a node runs a release that lacks a level, because that node would halt.
 type finalizer struct {
+	pacing
 	driver       *Driver
 	rng          prng.Source
 	targetLevels []scenario.Level
-	nextAt       Time
-	busy         bool
 	done         bool
 }
 
 func (c *Client) addFinalizer() {
 	f := &finalizer{driver: c.W, rng: scenario.Source(c.W.Opt.Seed, scenario.ForFinalizer),
-		nextAt:       c.W.Opt.Upgrade.Asks,
+		pacing:       pacing{nextAt: c.W.Opt.Upgrade.Asks},
 		targetLevels: []scenario.Level{{Name: image.MetadataVersion, To: image.MetadataVersionLatest}}}
 	if spec := c.W.Opt.Profile.Own; spec != nil {
 		f.targetLevels = slices.DeleteFunc(slices.Clone(spec.Levels),
@@ -84,10 +83,6 @@ func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
 			fmt.Sprintf("an UpdateFeatures request returned the unexpected error %v", code))
 	}
 }
-
-func (f *finalizer) Lost() { f.busy = false }
-
-func (f *finalizer) Deadline(now Time) (Time, bool) { return f.nextAt, f.nextAt > now }
 
 // Unfinished implements the final check. If all nodes are upgraded, the levels must be finalized once faults have
 // stopped, and every node must have them.

@@ -192,17 +192,26 @@ func (l *Line) due() (Time, bool) {
 // SendsInvalid implements cluster.Fuzzer.
 func (l *Line) SendsInvalid() bool { return l.Hears != nil }
 
-// elsewhere reports whether another node coordinates a group than a line leads to: then the line goes
-// there.
+// elsewhere is redirectToLeader for the coordinator of a group.
 func (w *Driver) elsewhere(l *Line, group string) bool {
+	return w.redirectToLeader(l, config.GroupsTopic, coordinator.PartitionFor(group, w.Coordinators()))
+}
+
+// redirectToLeader reports whether a request must wait because the connection does not go to the partition's leader. If
+// there is a leader, it reconnects to it.
+func (w *Driver) redirectToLeader(l *Line, topic string, partition int32) bool {
 	if w.Alone() {
 		return false
 	}
-	leader, _, ok := w.Leads(config.GroupsTopic, coordinator.PartitionFor(group, w.Coordinators()))
+	leader, _, ok := w.Leads(topic, partition)
 	if !ok || leader == l.Ch.Node {
 		return !ok
 	}
 	l.to = func() string { return leader.Address(false) }
-	l.drop("another node coordinates")
+	if topic == config.GroupsTopic {
+		l.drop("another node coordinates")
+	} else {
+		l.drop("another node leads")
+	}
 	return true
 }

@@ -15,12 +15,11 @@ import (
 // some of the old leader's records, and the old one stays in the ISR with an uncommitted tail. For a topic without
 // fsync, the operator also turns fsync on and off while the topic has a leader.
 type operator struct {
+	pacing
 	client      *Client
 	line        *Line
 	rng         prng.Source
-	nextAt      Time
 	interval    Time
-	busy        bool
 	untilToggle int  // requests until fsync is toggled; 0 means never
 	fsyncOn     bool // fsync is currently turned on
 }
@@ -34,7 +33,7 @@ func newOperator(c *Client) *operator {
 }
 
 func (o *operator) Poll(now Time) kmsg.Request {
-	if o.busy || now < o.nextAt || !o.client.known || o.client.W.Phase != cluster.PhaseSafety {
+	if o.waits(now) || !o.client.known || o.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	o.busy, o.nextAt = true, now+Time(o.rng.N(uint64(o.interval)))
@@ -86,14 +85,6 @@ func (o *operator) alter() kmsg.Request {
 	}
 	return alterTopic(o.client.topic.Name, oracle.FlushMessages, value)
 }
-
-func (o *operator) Answered(kmsg.Request, kmsg.Response) { o.busy = false }
-
-func (o *operator) Lost() { o.busy = false }
-
-func (o *operator) Deadline(now Time) (Time, bool) { return o.nextAt, o.nextAt > now }
-
-func (o *operator) Unfinished() string { return "" }
 
 // anyBroker returns the address of a random broker.
 func (o *operator) anyBroker() string {

@@ -12,6 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -136,30 +137,22 @@ func (p *producing) message(number uint64) proto.Message {
 }
 
 func (p *producing) createTopic() kmsg.Request {
-	o := p.c.topic
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = p.c.opt.TimeoutMs
-	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = o.Name, o.Partitions, int16(max(o.Replicas, 1))
-	stamp := "CreateTime"
+	o, stamp := p.c.topic, "CreateTime"
 	if o.AppendTime {
 		stamp = "LogAppendTime"
 	}
-	configs := [][2]string{{"internal.segment.bytes", strconv.Itoa(int(o.SegmentBytes))}, {"message.timestamp.type", stamp}, {"compression.type", o.Compression}}
+	configs := []string{"internal.segment.bytes", strconv.Itoa(int(o.SegmentBytes)), "message.timestamp.type", stamp,
+		"compression.type", o.Compression}
 	if o.FlushMs > 0 {
-		configs = append(configs, [2]string{"flush.ms", strconv.FormatInt(o.FlushMs, 10)})
+		configs = append(configs, "flush.ms", strconv.FormatInt(o.FlushMs, 10))
 	}
 	if o.MinInsync > 0 {
-		configs = append(configs, [2]string{"min.insync.replicas", strconv.Itoa(o.MinInsync)})
+		configs = append(configs, "min.insync.replicas", strconv.Itoa(o.MinInsync))
 	}
 	if !o.Inherits {
-		configs = append(configs, [2]string{"flush.messages", strconv.FormatInt(o.FlushMessages, 10)})
+		configs = append(configs, "flush.messages", strconv.FormatInt(o.FlushMessages, 10))
 	}
-	for _, kv := range configs {
-		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: kv[0], Value: &kv[1]})
-	}
-	req.Topics = append(req.Topics, t)
-	return req
+	return requests.CreateTopic(o.Name, o.Partitions, max(o.Replicas, 1), p.c.opt.TimeoutMs, configs...)
 }
 
 func createCode(resp kmsg.Response) errcode.Code {

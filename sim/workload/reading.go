@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -46,8 +47,7 @@ type cursor struct {
 	told    record.Offset // highest high watermark
 	behind  Time          // since when that is below what was acknowledged; 0: it is not
 
-	latest record.Offset // by ListOffsets
-	end    record.Offset // final: where to stop; NoOffset: not known yet
+	end record.Offset // final: where to stop; NoOffset: not known yet
 }
 
 // sought is what an application sought.
@@ -251,38 +251,25 @@ func (r *reading) pause(i int, paused bool) {
 
 // listLatest asks for the latest offset of a partition.
 func (r *reading) listLatest(i int) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	t := kmsg.NewListOffsetsRequestTopic()
-	t.Topic = r.c.topic.Name
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.Timestamp = int32(i), latest
-	t.Partitions = append(t.Partitions, p)
-	req.Topics = append(req.Topics, t)
+	req, leader := requests.ListOffsets(r.c.topic.Name, int32(i), latest), proto.Leader(r.c.topic.Name, int32(i))
 	r.asks = true
-	floor, call := r.floor(i), r.c.W.Past.event()
-	r.c.do(proto.Operation{Request: req, Target: proto.Leader(t.Topic, p.Partition), MaxVersion: -1}, func(resp kmsg.Response) {
+	call := r.c.W.Past.event()
+	r.c.do(proto.Operation{Request: req, Target: leader, MaxVersion: -1}, func(resp kmsg.Response) {
 		r.asks = false
-		r.listed(i, floor, call, &resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0])
+		r.listed(i, call, &resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0])
 	})
 }
 
 // latest is ListOffsets' timestamp for the end.
 const latest = -1
 
-// listed takes a latest offset. It may be wanting for a while, but it is never behind what was acknowledged when it was asked, nor behind an earlier one.
-func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.ListOffsetsResponseTopicPartition) {
+// listed records a latest offset, which the history checker compares with the acknowledged and earlier ones.
+func (r *reading) listed(i int, call int64, told *kmsg.ListOffsetsResponseTopicPartition) {
 	w, p := r.c.W, &r.parts[i]
 	at := record.Offset(told.Offset)
 	if told.ErrorCode != 0 { // the reference model checks the cause
 		return
 	}
-	if least := max(floor, p.latest); r.c.topic.Durable() && at < least && w.Alone() {
-		w.Fail(cluster.Correctness, "watermark",
-			fmt.Sprintf("%s-%d: ListOffsets returned the latest offset %d, but the highest offset already "+
-				"acknowledged or returned was %d", r.c.topic.Name, i, at,
-				least))
-	}
-	p.latest = at
 	w.Past.latest(r.c, int32(i), call, at)
 	if r.final {
 		p.end = at

@@ -18,11 +18,10 @@ import (
 // reassigner is an operator who reassigns partitions, changes or cancels reassignments in progress, and drains and
 // removes brokers. It reads the newest metadata directly, as if it had just requested it.
 type reassigner struct {
+	pacing
 	driver  *Driver
 	client  *Client
 	rng     prng.Source
-	nextAt  Time
-	busy    bool
 	drained record.NodeID // the broker that is being drained, or 0
 }
 
@@ -32,7 +31,7 @@ func (c *Client) addReassigner() {
 }
 
 func (m *reassigner) Poll(now Time) kmsg.Request {
-	if m.busy || now < m.nextAt || m.driver.Phase != cluster.PhaseSafety {
+	if m.waits(now) || m.driver.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	m.nextAt = now + 1 + Time(m.rng.N(uint64(m.driver.Opt.Moves.Every)))
@@ -158,11 +157,3 @@ func throttle(topic string, on bool) kmsg.Request {
 	}
 	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{of}}
 }
-
-func (m *reassigner) Answered(kmsg.Request, kmsg.Response) { m.busy = false }
-
-func (m *reassigner) Lost() { m.busy = false }
-
-func (m *reassigner) Deadline(now Time) (Time, bool) { return m.nextAt, m.nextAt > now }
-
-func (m *reassigner) Unfinished() string { return "" }

@@ -24,13 +24,12 @@ const (
 func Recovery(w *Driver) Workload { return &recovery{driver: w} }
 
 type recovery struct {
+	pacing
 	Defaults
 	driver *Driver
 	rng    prng.Source
 	line   *Line
 	actor  cluster.ActorID
-	due    Time // time of the next election request
-	busy   bool
 }
 
 func (r *recovery) Enter(p cluster.Phase) {
@@ -39,7 +38,7 @@ func (r *recovery) Enter(p cluster.Phase) {
 	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, outdated) {
 		return
 	}
-	r.rng, r.actor, r.due = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryDelay
+	r.rng, r.actor, r.nextAt = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryDelay
 	r.line = &Line{W: w, C: r, Name: "recovery", Talk: r, Patient: 2 * Second}
 	w.WakeAt(w.Now, r.actor)
 }
@@ -64,7 +63,7 @@ func (r *recovery) Wake() {
 		return
 	}
 	if !r.allBrokersUp() {
-		r.due = w.Now + recoveryDelay
+		r.nextAt = w.Now + recoveryDelay
 	}
 	r.line.Work()
 	w.WakeAt(w.Now+recoveryEvery, r.actor)
@@ -80,8 +79,9 @@ func (r *recovery) allBrokersUp() bool {
 	})
 }
 
+// Poll repeats the command while partitions are offline, so the operator can ignore errors.
 func (r *recovery) Poll(now Time) kmsg.Request {
-	if r.busy || now < r.due {
+	if r.waits(now) {
 		return nil
 	}
 	req := kmsg.NewPtrElectLeadersRequest()
@@ -102,18 +102,9 @@ func (r *recovery) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	r.driver.Reach(mark.OperatorElected)
-	r.busy, r.due = true, now+recoveryDelay
+	r.busy, r.nextAt = true, now+recoveryDelay
 	return req
 }
-
-// Answered ignores errors: the operator repeats the command while partitions are offline.
-func (r *recovery) Answered(kmsg.Request, kmsg.Response) { r.busy = false }
-
-func (r *recovery) Lost() { r.busy = false }
-
-func (r *recovery) Deadline(Time) (Time, bool) { return 0, false }
-
-func (r *recovery) Unfinished() string { return "" }
 
 func (r *recovery) poke() {} // the operator polls instead
 

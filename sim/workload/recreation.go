@@ -1,8 +1,6 @@
 package workload
 
 import (
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
@@ -30,9 +28,8 @@ func newRecreation(w *Driver) *recreationFault {
 
 // configs returns topic configs with which most appends go through the journal. Segments must hold several batches,
 // because the first append to a segment bypasses the journal.
-func (*recreationFault) configs() []kmsg.CreateTopicsRequestTopicConfig {
-	return []kmsg.CreateTopicsRequestTopicConfig{{Name: "flush.messages", Value: new("1")},
-		{Name: "internal.segment.bytes", Value: new("2000")}}
+func (*recreationFault) configs() []string {
+	return []string{"flush.messages", "1", "internal.segment.bytes", "2000"}
 }
 
 // onTopicFilled is called when the last record of a topic has been acknowledged.

@@ -27,6 +27,7 @@ type consumerGroup struct {
 // as the leader and sends heartbeats, in random request versions. It sometimes leaves, crashes, hangs or exceeds its
 // session timeout. An offsetCommitter commits its offsets.
 type subscriber struct {
+	pacing
 	client         *Client
 	line           *Line
 	rng            prng.Source
@@ -34,11 +35,9 @@ type subscriber struct {
 	opt            *scenario.SubscriberOptions
 	name           string
 	hasCoordinator bool
-	busy           bool
 	fenced         bool // another member has taken over its instance ID
 	groupWasFull   bool // the group was full
 	staleRequests  int  // remaining requests that it sends to a former coordinator
-	nextAt         Time
 
 	id         string
 	generation int32 // -1 if it has none
@@ -84,7 +83,7 @@ func (m *subscriber) heartbeatInterval() Time { return min(m.opt.Session, m.opt.
 
 func (m *subscriber) Poll(now Time) kmsg.Request {
 	w := m.client.W
-	if m.busy || now < m.nextAt || !m.client.known || w.Phase > cluster.PhaseDrain || m.fenced {
+	if m.waits(now) || !m.client.known || w.Phase > cluster.PhaseDrain || m.fenced {
 		return nil
 	}
 	m.nextAt = now + m.heartbeatInterval()
@@ -118,10 +117,7 @@ func (m *subscriber) next(erratic bool) kmsg.Request {
 	}
 	switch {
 	case !m.hasCoordinator:
-		req := kmsg.NewPtrFindCoordinatorRequest()
-		req.SetVersion(3)
-		req.CoordinatorKey = m.group.group
-		return req
+		return &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: m.group.group}
 	case m.generation < 0:
 		return m.join()
 	case m.hangs && m.joinedAt != m.coordinatorTerm():

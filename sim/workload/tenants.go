@@ -10,6 +10,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/quota"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -34,15 +35,14 @@ func (c *Client) addTenants() {
 
 // quotaAdmin sets, changes and removes quotas.
 type quotaAdmin struct {
+	pacing
 	client  *Client
 	rng     prng.Source
 	clients []string // the tenants' client IDs
-	nextAt  Time
-	busy    bool
 }
 
 func (l *quotaAdmin) Poll(now Time) kmsg.Request {
-	if l.busy || now < l.nextAt || l.client.W.Phase != cluster.PhaseSafety {
+	if l.waits(now) || l.client.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	l.busy, l.nextAt = true, now+1+Time(l.rng.N(uint64(l.client.W.Opt.Quotas.Every)))
@@ -68,24 +68,15 @@ func (l *quotaAdmin) Poll(now Time) kmsg.Request {
 	return req
 }
 
-func (l *quotaAdmin) Answered(kmsg.Request, kmsg.Response) { l.busy = false }
-
-func (l *quotaAdmin) Lost() { l.busy = false }
-
-func (l *quotaAdmin) Deadline(now Time) (Time, bool) { return l.nextAt, l.nextAt > now }
-
-func (l *quotaAdmin) Unfinished() string { return "" }
-
 // tenant uses as much bandwidth as it can. It repeatedly reads a topic from the start, or produces to a topic that does
 // not exist. Those bytes count against the quota without affecting the record oracles.
 type tenant struct {
+	pacing
 	client    *Client
 	rng       prng.Source
 	reads     bool
 	backsOff  bool // it honors the throttle time
-	nextAt    Time
-	busy      bool
-	responses int // responses since the faults stopped
+	responses int  // responses since the faults stopped
 }
 
 const (
@@ -96,22 +87,15 @@ const (
 )
 
 func (t *tenant) Poll(now Time) kmsg.Request {
-	if t.busy || now < t.nextAt || t.responses >= tenantMinResponses {
+	if t.waits(now) || t.responses >= tenantMinResponses {
 		return nil
 	}
 	t.busy = true
 	if t.reads {
-		p := kmsg.NewFetchRequestTopicPartition()
-		p.PartitionMaxBytes = 3000
-		req := kmsg.NewPtrFetchRequest()
-		req.Version, req.SessionEpoch = 11, -1
-		req.Topics = []kmsg.FetchRequestTopic{{Topic: t.client.topic.Name,
-			Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-		return req
+		return requests.Version(11, requests.Fetch(t.client.topic.Name, 0, 0, 3000))
 	}
-	return &kmsg.ProduceRequest{Version: 8, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
-		Topic:      tenantName,
-		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, scenario.Between(&t.rng, 100, 6000))}}}}}
+	records := make([]byte, scenario.Between(&t.rng, 100, 6000))
+	return requests.Version(8, requests.Produce(tenantName, 0, 1, 1000, records))
 }
 
 func (t *tenant) Answered(_ kmsg.Request, resp kmsg.Response) {
@@ -123,10 +107,6 @@ func (t *tenant) Answered(_ kmsg.Request, resp kmsg.Response) {
 		t.responses++
 	}
 }
-
-func (t *tenant) Lost() { t.busy = false }
-
-func (t *tenant) Deadline(now Time) (Time, bool) { return t.nextAt, t.nextAt > now }
 
 func (t *tenant) Unfinished() string {
 	if t.responses < tenantMinResponses {

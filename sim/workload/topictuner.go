@@ -9,15 +9,15 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/request"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 )
 
 // internalTopicTuner gives the coordinator topics small segments as soon as they exist. They are then compacted while
 // groups and transactional IDs come and go, and coordinators load logs with gaps.
 type internalTopicTuner struct {
+	pacing
 	client *Client
 	topics []string // topics that have not been altered yet
-	nextAt Time
-	busy   bool
 }
 
 func (c *Client) addTopicTuner() {
@@ -30,7 +30,7 @@ func (c *Client) addTopicTuner() {
 
 func (s *internalTopicTuner) Poll(now Time) kmsg.Request {
 	w := s.client.W
-	if s.busy || now < s.nextAt || len(s.topics) == 0 || !s.client.known || w.Phase != cluster.PhaseSafety {
+	if s.waits(now) || len(s.topics) == 0 || !s.client.known || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	s.busy, s.nextAt = true, now+200*Millisecond
@@ -43,16 +43,8 @@ func (s *internalTopicTuner) Poll(now Time) kmsg.Request {
 }
 
 // alterTopic builds a request that sets topic properties. set alternates keys and values.
-func alterTopic(topic string, set ...string) kmsg.Request {
-	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	req.SetVersion(1)
-	of := kmsg.NewIncrementalAlterConfigsRequestResource()
-	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, topic
-	for i := 0; i < len(set); i += 2 {
-		of.Configs = append(of.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: set[i], Value: &set[i+1]})
-	}
-	req.Resources = append(req.Resources, of)
-	return req
+func alterTopic(topic string, set ...string) *kmsg.IncrementalAlterConfigsRequest {
+	return requests.Version(1, requests.AlterTopic(topic, set...))
 }
 
 func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
@@ -60,9 +52,3 @@ func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
 		s.topics = s.topics[1:]
 	}
 }
-
-func (s *internalTopicTuner) Lost() { s.busy = false }
-
-func (s *internalTopicTuner) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
-
-func (s *internalTopicTuner) Unfinished() string { return "" }

@@ -9,6 +9,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/sim/requests"
 )
 
 // trimming deletes records of a partition and asks where its log begins: not below what was answered, not above what was asked for, and at 0 in a topic
@@ -38,15 +39,7 @@ func (t *trimming) request(rng *prng.Source, timeoutMs int32) kmsg.Request {
 
 // look asks where the log begins.
 func (t *trimming) look() kmsg.Request {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.SetVersion(5)
-	topic := kmsg.NewListOffsetsRequestTopic()
-	topic.Topic = t.topic
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.Timestamp = t.partition, earliest
-	topic.Partitions = append(topic.Partitions, p)
-	req.Topics = append(req.Topics, topic)
-	return req
+	return requests.Version(5, requests.ListOffsets(t.topic, t.partition, earliest))
 }
 
 // toTheWatermark has DeleteRecords delete all that is committed.
@@ -57,16 +50,7 @@ func (t *trimming) delete(offset record.Offset, timeoutMs int32) kmsg.Request {
 	if t.asked = max(t.asked, offset); offset == toTheWatermark {
 		t.asked = math.MaxInt64 // wherever that is
 	}
-	req := kmsg.NewPtrDeleteRecordsRequest()
-	req.SetVersion(1)
-	req.TimeoutMillis = timeoutMs
-	topic := kmsg.NewDeleteRecordsRequestTopic()
-	topic.Topic = t.topic
-	p := kmsg.NewDeleteRecordsRequestTopicPartition()
-	p.Partition, p.Offset = t.partition, int64(offset)
-	topic.Partitions = append(topic.Partitions, p)
-	req.Topics = append(req.Topics, topic)
-	return req
+	return requests.Version(1, requests.DeleteRecords(t.topic, t.partition, int64(offset), timeoutMs))
 }
 
 // earliest is ListOffsets' timestamp for the log start.

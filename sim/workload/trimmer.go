@@ -16,16 +16,14 @@ import (
 // trimmer deletes records of its client's topic while others produce and read. The topic lives as long as the world, so what was answered must hold over every
 // crash: it asks for each start once more when the power has failed for the last time.
 type trimmer struct {
+	pacing
 	c     *Client
 	line  *Line
 	rng   prng.Source
 	parts []trimming
 	at    int // the partition that the request under way is of
 	left  int
-	again Time
-	busy  bool
-	to    *cluster.Node // of several: who led the partition that the line is for
-	last  []bool        // by partition: whether its start was told after the last power loss
+	last  []bool // by partition: whether its start was told after the last power loss
 }
 
 func newTrimmer(c *Client) *trimmer {
@@ -40,14 +38,14 @@ func newTrimmer(c *Client) *trimmer {
 
 func (t *trimmer) Poll(now Time) kmsg.Request {
 	w := t.c.W
-	if t.busy || now < t.again || !t.c.known {
+	if t.waits(now) || !t.c.known {
 		return nil
 	}
 	if w.Phase == cluster.PhaseDrain {
 		if t.at = slices.Index(t.last, false); t.at < 0 {
 			return nil
 		}
-		if t.again = now + 100*Millisecond; t.elsewhere() {
+		if t.nextAt = now + 100*Millisecond; w.redirectToLeader(t.line, t.c.topic.Name, t.parts[t.at].partition) {
 			return nil
 		}
 		t.busy = true
@@ -56,12 +54,12 @@ func (t *trimmer) Poll(now Time) kmsg.Request {
 	if w.Phase != cluster.PhaseSafety || t.left == 0 {
 		return nil
 	}
-	if t.elsewhere() {
-		t.again = now + 100*Millisecond
+	if w.redirectToLeader(t.line, t.c.topic.Name, t.parts[t.at].partition) {
+		t.nextAt = now + 100*Millisecond
 		return nil
 	}
 	t.left--
-	t.busy, t.again = true, now+Time(t.rng.N(uint64(w.Opt.Safety)/uint64(t.c.opt.Trims)))
+	t.busy, t.nextAt = true, now+Time(t.rng.N(uint64(w.Opt.Safety)/uint64(t.c.opt.Trims)))
 	if w.Alone() { // of several it was drawn before: the line leads to its leader
 		t.at = t.rng.IntN(len(t.parts))
 	}
@@ -91,30 +89,10 @@ func (t *trimmer) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-// elsewhere reports whether the partition is led by a node that the line does not lead to, or by nobody: then the line goes there.
-func (t *trimmer) elsewhere() bool {
-	w := t.c.W
-	if w.Alone() {
-		return false
-	}
-	leader, _, ok := w.Leads(t.c.topic.Name, t.parts[t.at].partition)
-	if !ok || leader == t.line.Ch.Node {
-		return !ok
-	}
-	t.to = leader
-	t.line.to = func() string { return t.to.Address(false) }
-	t.line.drop("another node leads")
-	return true
-}
-
 // hurt reports whether damage has hit the partition: its log may begin behind what was hit.
 func (t *trimmer) hurt() bool {
 	return len(t.c.W.Ledger.Part(t.c.opt.Topic, t.parts[t.at].partition).Damaged) > 0
 }
-
-func (t *trimmer) Lost() { t.busy = false }
-
-func (t *trimmer) Deadline(now Time) (Time, bool) { return t.again, t.again > now }
 
 func (t *trimmer) Unfinished() string {
 	if i := slices.Index(t.last, false); i >= 0 {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -162,16 +163,8 @@ func (t *txnPipeline) work() {
 }
 
 func (t *txnPipeline) createTopicRequest(s *txnStage) kmsg.Request {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = 1000
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = s.outputTopic, s.opt.Partitions,
-		int16(max(t.driver.Opt.Topics[0].Replicas, 1))
-	for _, kv := range [][2]string{{"internal.segment.bytes", "1000"}, {"flush.messages", "1"}} {
-		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: kv[0], Value: &kv[1]})
-	}
-	req.Topics = append(req.Topics, topic)
-	return req
+	return requests.CreateTopic(s.outputTopic, s.opt.Partitions, max(t.driver.Opt.Topics[0].Replicas, 1), 1000,
+		"internal.segment.bytes", "1000", "flush.messages", "1")
 }
 
 func (t *txnPipeline) done(d *proto.Completion) {

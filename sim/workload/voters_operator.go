@@ -17,16 +17,15 @@ import (
 // voterOperator adds and removes voters carelessly: it also targets nodes that are down and the leader, and runs
 // concurrently with another operator.
 type voterOperator struct {
+	pacing
 	*voterScenario
 	id              int32
 	rng             prng.Source
 	line            *Line
 	target          *cluster.Node // the node that it sends requests to
 	wakeAt          Time          // time of the scheduled wake-up, or 0
-	nextAt          Time
-	busy            bool
-	voter           oracle.Voter // the voter that the request in flight is about
-	voterSetsAtSend int          // number of committed voter sets when it was sent
+	voter           oracle.Voter  // the voter that the request in flight is about
+	voterSetsAtSend int           // number of committed voter sets when it was sent
 }
 
 func newVoterOperator(c *voterScenario, id int32) *voterOperator {
@@ -69,7 +68,7 @@ func (a *voterOperator) Wake() {
 }
 
 func (a *voterOperator) Poll(now Time) kmsg.Request {
-	if a.busy || now < a.nextAt || a.opt.Static && !a.opt.Raised {
+	if a.waits(now) || a.opt.Static && !a.opt.Raised {
 		return nil
 	}
 	a.busy, a.nextAt = true, now+Time(a.rng.N(2*uint64(a.driver.Opt.Safety)/uint64(a.opt.Changes)))
@@ -167,12 +166,6 @@ func (a *voterOperator) wantCommitted(isVoter bool) {
 				"committed since then contains the change: %v", oracle.Voters{a.voter}, isVoter, since))
 	}
 }
-
-func (a *voterOperator) Lost() { a.busy = false }
-
-func (a *voterOperator) Deadline(now Time) (Time, bool) { return a.nextAt, a.nextAt > now }
-
-func (a *voterOperator) Unfinished() string { return "" }
 
 // These are the purposes of an EvVoters event.
 const (

@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 	"odradek/sim/workload"
 )
@@ -95,9 +96,7 @@ func (x *side) deleteRecords(s *workload.Script) {
 	l := x.anyLog(s, ordersTopic, ledgerTopic)
 	if target, ok := x.leaderOf(l); ok {
 		offset := max(l.End-record.Offset(s.Random().IntN(4)), 0)
-		s.Call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
-			Topic: l.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{
-				{Partition: l.ID.Partition, Offset: int64(offset)}}}}})
+		s.Call(target, requests.DeleteRecords(l.Topic, l.ID.Partition, int64(offset), 1000))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/sim/oracle/mirrorcheck"
+	"odradek/sim/requests"
 	"odradek/sim/workload"
 )
 
@@ -36,11 +37,8 @@ func (x *side) fetch(s *workload.Script, l *mirrorcheck.Log, offset record.Offse
 	if !ok {
 		return nil
 	}
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = l.ID.Partition, int64(offset), 1<<20
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxBytes, req.SessionEpoch, req.IsolationLevel = 1<<20, -1, 1
-	req.Topics = []kmsg.FetchRequestTopic{{TopicID: l.ID.Topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	req := requests.Fetch("", l.ID.Partition, int64(offset), 1<<20)
+	req.Topics[0].TopicID, req.MaxBytes, req.IsolationLevel = l.ID.Topic, 1<<20, 1
 	if resp, _ := s.Call(target, req).(*kmsg.FetchResponse); resp != nil && len(resp.Topics) > 0 {
 		return &resp.Topics[0].Partitions[0]
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/sim/clock"
+	"odradek/sim/requests"
 )
 
 const schemasTopic = "_schemas"
@@ -131,11 +132,8 @@ func (n *node) read(next, end int64, records []schemasRecord, then func(error)) 
 		then(nil)
 		return
 	}
-	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	partition.FetchOffset, partition.PartitionMaxBytes = next, 4000
+	req := requests.Fetch(schemasTopic, 0, next, 4000)
 	req.MinBytes, req.MaxWaitMillis = 1, 100
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: schemasTopic,
-		Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	result := func(r kmsg.Response) *kmsg.FetchResponseTopicPartition {
 		return &r.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 	}
