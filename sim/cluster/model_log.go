@@ -173,7 +173,8 @@ func (h *logHost) Trouble() (t model.LogTrouble) {
 	n, w := h.n, h.n.W
 	for i, applies := range [...]bool{n.anyDirFailed(), w.Findings().WasFull(),
 		n.Wiped || len(n.Outdated) > 0 || !w.Alone() && w.Replicas.HasNewDisk(n.Self()),
-		!w.Alone() && w.Now-h.p.answered > n.session/2, h.p.Stopping} { // in the order of the constants
+		!w.Alone() && w.Now-h.p.answered > Time(n.Cfg.Replication.SessionMs/2)*Millisecond,
+		h.p.Stopping} { // in the order of the constants
 		if applies {
 			t |= 1 << i
 		}

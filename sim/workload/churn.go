@@ -46,11 +46,25 @@ func (r *churning) Poll(now Time) kmsg.Request {
 		r.busy = true
 		return r.produce()
 	case r.trim.steps > 0:
-		r.busy, r.trim.busy = true, true
+		r.busy, r.trim.busy, r.trim.stale = true, true, r.trim.stale || r.brokerLags()
 		return r.trim.request(&r.c.RNG, r.c.opt.TimeoutMs)
 	}
 	r.busy = true
 	return r.remove()
+}
+
+// brokerLags reports whether the client's broker may still serve an earlier topic of the same name.
+func (r *churning) brokerLags() bool {
+	w, p := r.c.W, r.line.Ch.Node.P
+	if w.Alone() {
+		return false
+	}
+	newest, exists := w.Newest.Topic(cluster.ChurnTopic)
+	if !exists || p == nil || p.View.Image == nil {
+		return true
+	}
+	_, known := p.View.Image.TopicByID(newest.ID)
+	return !known
 }
 
 // remove deletes the topic, every second one by its id, if that is known (KIP-516).
@@ -89,7 +103,7 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 		r.nextAt = r.c.W.Now + Millisecond
 	case *kmsg.ListOffsetsResponse:
 		r.nextAt = r.c.W.Now + Millisecond
-		if found := r.trim.listed(&a.Topics[0].Partitions[0]); found != "" && r.sure &&
+		if found := r.trim.listed(&a.Topics[0].Partitions[0]); found != "" && r.sure && !r.trim.stale &&
 			r.line.Ch.Life > max(r.doubt, r.trims) {
 			r.c.W.Fail(cluster.Correctness, "start", found)
 		}

@@ -19,6 +19,7 @@ type trimming struct {
 	partition int32
 	steps     int // requests still to make
 	busy      bool
+	stale     bool // a request may have reached an earlier topic of the same name
 	loose     bool // others delete, too: the start may be above what was asked for
 
 	// Of several replicas one that was fenced meanwhile has not heard of it, and may come to lead (Kafka waits for those that live).

@@ -270,6 +270,11 @@ func (x *LogExchange) views(name partitionName, try func(*replicaView) bool) boo
 			if try(&r) {
 				return true
 			}
+			if r.Offline && !own[0].Offline { // it may have reached these offsets before it went offline
+				if r.Offline = false; try(&r) {
+					return true
+				}
+			}
 		}
 	}
 	return false

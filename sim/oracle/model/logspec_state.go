@@ -337,6 +337,7 @@ func (s *replicaSample) highWatermark() int64 { return s.HighWatermark }
 func (s *replicaSample) readable() int64 { return min(s.HighWatermark, s.Written) }
 
 // lastStable returns the first offset of the earliest transaction whose marker is not readable (KIP-98).
+// Transactions in the object store are final.
 func (s *replicaSample) lastStable() int64 {
 	end := s.readable()
 	stable := end
@@ -345,7 +346,7 @@ func (s *replicaSample) lastStable() int64 {
 			stable = min(stable, t.first)
 		}
 	}
-	return max(stable, min(s.Start, end))
+	return max(stable, min(s.LocalStart, end))
 }
 
 // visibleEnd returns the end of the records that a consumer with an isolation level may see.
