@@ -3,9 +3,10 @@ package cluster
 import (
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
-// trackAppends counts how often leaders have appended each offset of the clients' partitions.
+// trackAppends records the batches that leaders append at each offset of the clients' partitions.
 func trackAppends(n *Node) {
 	for i := range n.P.Fx.Disk {
 		op := &n.P.Fx.Disk[i]
@@ -17,10 +18,10 @@ func trackAppends(n *Node) {
 			continue
 		}
 		if p.appends == nil {
-			p.appends = map[record.Offset]int{}
+			p.appends = map[record.Offset][]oracle.Batch{}
 		}
 		for offset := op.Batch.BaseOffset; offset < op.Batch.NextOffset(); offset++ {
-			p.appends[offset]++
+			p.appends[offset] = append(p.appends[offset], oracle.BatchOf(&op.Batch))
 		}
 	}
 }
@@ -30,5 +31,5 @@ func trackAppends(n *Node) {
 func (w *World) Overwritten(topic string, partition int32, offset record.Offset) bool {
 	p := w.Ledger.OraclePartition(topic, partition)
 	_, log, led := w.Leads(topic, partition)
-	return p == nil || !led || offset >= log.LogEnd || p.appends[offset] > 1
+	return p == nil || !led || offset >= log.LogEnd || len(p.appends[offset]) > 1
 }

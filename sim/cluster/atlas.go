@@ -129,6 +129,9 @@ func (w *World) mended(topic int, partition int32) {
 	w.Replicas.ReplicaRecopied(part.HurtBy.Self(), name)
 	w.Note(part.HurtBy.Name, "all corrupt data has been repaired in this node's replica of partition "+name)
 	w.Reach(mark.ReplicaMended)
+	if part.LedDamaged {
+		part.Unserved = append(part.Unserved, part.Damaged...)
+	}
 	part.Damaged, part.Posed, part.WasHurt, part.MendedAt, part.HurtBy = nil, nil, true, w.Now, nil
 }
 
@@ -240,12 +243,6 @@ func (n *Node) leadsHurt(id stream.ID) bool {
 	p.LedDamaged = true
 	n.W.Reach(mark.HurtLeads)
 	return true
-}
-
-// LedHurt reports whether a damaged replica has led a partition, there being nobody else: what it had lost, and what it knew of its producers, is gone, and nobody promises more.
-func (l *ledger) LedHurt(topic string, partition int32) bool {
-	p := l.OraclePartition(topic, partition)
-	return p != nil && p.LedDamaged
 }
 
 // onlyHurt reports whether the one copy of a partition is damaged: what is damaged is refused for good, followers, who need it, do not come to be in sync, and where two must be

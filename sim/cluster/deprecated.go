@@ -20,6 +20,14 @@ func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
 	l.RecordCorruption(topic, partition, s)
 }
 
+// LedHurt reports whether a corrupt replica has led a partition.
+//
+// Deprecated: Use the field LedDamaged of OraclePartition.
+func (l *ledger) LedHurt(topic string, partition int32) bool {
+	p := l.OraclePartition(topic, partition)
+	return p != nil && p.LedDamaged
+}
+
 // HurtFrom is the former name of CorruptedFrom.
 //
 // Deprecated: Use CorruptedFrom.

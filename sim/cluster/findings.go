@@ -52,6 +52,22 @@ func (f findings) LogStart(topic string, partition int32) record.Offset {
 	return f.w.Beginning(topic, partition)
 }
 
+// Deletable returns the offset below which retention or a DeleteRecords request covers a partition's records.
+func (f findings) Deletable(topic string, partition int32) record.Offset {
+	if f.w.Cfg.BlackBox && f.w.Opt.Deletes { // clients cannot see which segments retention may delete
+		return f.LogStart(topic, partition)
+	}
+	return max(f.Partition(topic, partition).Expired, f.w.ClientHooks.DeletedBelow(topic, partition))
+}
+
+// Uncommitted reports whether a leader has appended a batch at an offset that is not in the committed log.
+func (f findings) Uncommitted(topic string, partition int32, offset record.Offset) bool {
+	at := slices.IndexFunc(f.w.Opt.Topics, func(t scenario.TopicOptions) bool { return t.Name == topic })
+	id, _ := f.w.streamOf(at, partition) // a partition that does not exist has no committed batches
+	return slices.ContainsFunc(f.w.Ledger.Part(at, partition).appends[offset],
+		func(b oracle.Batch) bool { return !f.w.Replicas.Committed(id, b) })
+}
+
 // Unclear reports whether a client has a batch with an unknown outcome.
 func (f findings) Unclear(client int, partition int32) bool {
 	return f.w.ClientHooks.HasUnknownOutcome(client, partition)

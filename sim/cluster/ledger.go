@@ -22,7 +22,9 @@ type partLedger struct {
 	WasHurt  bool   // some was mended: bytes of it may still be on their way to readers
 	MendedAt Time   // last
 
-	appends map[record.Offset]int // how often leaders have appended each offset
+	Unserved []oracle.Span // offsets that a corrupt leader could not serve, and whose corruption is gone
+
+	appends map[record.Offset][]oracle.Batch // the batches that leaders have appended at each offset
 }
 
 func (l *ledger) Init(w *World) {

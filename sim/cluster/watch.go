@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"odradek/core/config"
 	"odradek/core/contract"
@@ -19,7 +17,6 @@ type livenessState struct {
 	Registered Time               // since when the process has known that it is registered, or 0
 	Cleans     Time               // when its log cleaner last made progress or had no work
 	markers    []markerCall
-	lowOnSpace map[stream.DirID]bool // the free space last reported to the core is too little for compaction
 	Races      raceState
 
 	truncated map[stream.ID][]producer.Entry // producer state of each log that is being truncated
@@ -51,10 +48,6 @@ func (n *Node) anyDirFailed() bool {
 func (n *Node) trackCompaction(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvSpace:
-		if n.P.Watched.lowOnSpace == nil {
-			n.P.Watched.lowOnSpace = map[stream.DirID]bool{}
-		}
-		n.P.Watched.lowOnSpace[ev.Dir] = ev.Free < 2*FullAt
 		n.P.Watched.Cleans = n.W.Now
 	case contract.EvSwapped:
 		n.compacted[ev.Stream] = n.compacted[ev.Stream] || ev.Swapped.Last != record.NoOffset
@@ -70,17 +63,14 @@ func (n *Node) trackCompaction(ev *contract.Event) {
 	}
 }
 
-// CleanerBlocked reports whether compaction on this node has a reason to wait: a log directory lacks space, or a
-// replica is being moved between log directories.
+// CleanerBlocked reports whether compaction of some log on this node has a reason to wait.
 func (n *Node) CleanerBlocked() bool {
-	for i, d := range n.P.Dirs {
-		names, _ := n.Disk.Names(strings.TrimSuffix(d.root, "/"))
-		if n.P.Watched.lowOnSpace[stream.DirID(i)] ||
-			slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "-future") }) {
+	for id := range n.P.Where { // any order: one suffices
+		if !n.MayCompact(id) {
 			return true
 		}
 	}
-	return n.RoomAt > 0
+	return false
 }
 
 // Coordinates reports whether a log belongs to an internal topic of a coordinator.

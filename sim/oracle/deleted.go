@@ -35,6 +35,7 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 		l.reach(mark.Trimmed)
 	case now.Leading || l.singleNode:
 		l.checkRetention(op, o, &now, &keep)
+		o.part.Expired = max(o.part.Expired, op.To)
 	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // Otherwise the leader has deleted them too.
 		l.fail("R6", "%s: a follower deleted records below offset %d, but must not delete past the leader's log "+
 			"start offset, %d",

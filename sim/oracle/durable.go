@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"strings"
 
 	"odradek/core/api"
 	"odradek/core/record"
@@ -17,6 +18,8 @@ type Acknowledgement struct {
 	Single   bool          // it is the only batch in its request
 	Durable  bool          // its topic uses fsync, or has just been configured to
 	LogStart record.Offset // the leader's log start offset
+
+	Compacted func(record.Offset) bool // reports whether compaction has removed a record; nil if it removes none
 }
 
 // Acknowledged verifies that an acknowledged batch of a topic with fsync is on disk, whatever the core believes. It
@@ -47,8 +50,8 @@ func (a *Responses) Acknowledged(m *Conditions, k *Acknowledgement, d *Directory
 		dir = l.node.Disk.FolderOf(dir[len(d.Root):])
 		names, _ = l.node.Disk.DurableNames(dir)
 	}
-	for _, path := range LogFiles(dir, names) {
-		if BaseOffset(path) <= r.BaseOffset {
+	for _, path := range pathsOf(dir, names, ".log", ".log.swap") {
+		if BaseOffset(strings.TrimSuffix(path, ".swap")) <= r.BaseOffset {
 			file = path
 		}
 	}
@@ -60,13 +63,38 @@ func (a *Responses) Acknowledged(m *Conditions, k *Acknowledgement, d *Directory
 		if err := b.CheckCRC(); err != nil {
 			a.fail("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", dir, r.BaseOffset,
 				err)
-		} else if !isSame(b, k.Sent) {
+		} else if !isSame(b, k.Sent) && !k.compactedTo(b, l.codec) {
 			a.fail("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
 				dir, r.BaseOffset)
 		}
 		return
 	}
-	a.fail("durable", "%s: the batch acknowledged at offset %d is not on disk", dir, r.BaseOffset)
+	if !k.compactedTo(&record.Batch{}, l.codec) {
+		a.fail("durable", "%s: the batch acknowledged at offset %d is not on disk", dir, r.BaseOffset)
+	}
+}
+
+// compactedTo reports whether a stored batch is the sent one without some records that compaction has removed.
+func (k *Acknowledgement) compactedTo(stored *record.Batch, codec record.Codec) bool {
+	if k.Compacted == nil || stored.Count >= k.Sent.Count {
+		return false
+	}
+	kept := map[int32]bool{}
+	if stored.Count > 0 {
+		whole := *stored
+		if whole.Count = stored.LastOffsetDelta + 1; k.Sent.Idempotent() && !isSame(&whole, k.Sent) {
+			return false
+		}
+		for it := stored.Records(codec, nil); it.Next(); {
+			kept[it.Record.OffsetDelta] = true
+		}
+	}
+	for i := range k.Sent.Count {
+		if !kept[i] && !k.Compacted(k.Result.BaseOffset+record.Offset(i)) {
+			return false
+		}
+	}
+	return true
 }
 
 // isSame reports whether a stored batch is the one that was sent. A retry of an idempotent producer may have a new

@@ -17,21 +17,22 @@ import (
 // Logs checks the logs of one node across all its restarts. It keeps only a few numbers for each log.
 type Logs struct {
 	findings
-	rules        Rules
-	node         Node
-	singleNode   bool // the cluster has a single node
-	ledger       Ledger
-	codec        record.Codec
-	logs         map[stream.ID]*log
-	powerLosses  int               // number of power losses so far
-	wall, latest record.UnixMillis // the node's clock at its last step, and the highest value it has shown
-	dirs         []contract.Dir    // log directories at the last startup
+	producerClock
+	rules       Rules
+	node        Node
+	singleNode  bool // the cluster has a single node
+	ledger      Ledger
+	codec       record.Codec
+	logs        map[stream.ID]*log
+	powerLosses int            // number of power losses so far
+	dirs        []contract.Dir // log directories at the last startup
 }
 
 // log is the oracle's state of one log.
 type log struct {
 	lookedUp string // the topic name for which name, topic and part were set
 
+	id        stream.ID
 	name      string
 	partition int32
 	topic     *Topic     // nil if it is not a client topic
@@ -39,10 +40,8 @@ type log struct {
 
 	// These fields describe the current process.
 	hw, start          record.Offset
-	durable            record.Offset // offset that the runtime reported as durable, or recovery as committed
-	producers          map[record.ProducerID]producerTail
-	appended           map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
-	generation         stream.Generation                       // the latest generation in a disk operation
+	durable            record.Offset     // offset that the runtime reported as durable, or recovery as committed
+	generation         stream.Generation // the latest generation in a disk operation
 	truncating         bool
 	durableBefore      record.Offset     // durable offset before the last truncation
 	truncateGeneration stream.Generation // generation of the last truncation; events of earlier ones are ignored
@@ -53,14 +52,6 @@ type log struct {
 	lastBatches             map[record.ProducerID]lastBatch
 	powerLossesAtCheckpoint int // number of power losses before its last checkpoint
 	deleted                 bool
-
-	unexpired map[record.ProducerID]record.Offset // last offsets of the producers that the previous process had kept
-}
-
-// producerTail describes the last batch of a producer.
-type producerTail struct {
-	last record.Offset
-	open bool // it has an open transaction, so it cannot expire
 }
 
 // NewLogs returns the log checker for one node of a cluster with the given number of nodes.
@@ -90,7 +81,7 @@ func (l *Logs) log(id stream.ID) *log {
 	}
 	o := l.logs[id]
 	if o == nil {
-		o = &log{name: id.String(), partition: id.Partition}
+		o = &log{id: id, name: id.String(), partition: id.Partition}
 		l.logs[id] = o
 	}
 	return o
@@ -114,7 +105,8 @@ func (l *Logs) damaged(o *log) bool {
 
 // Observe checks one step of the node.
 func (l *Logs) Observe(s *Step) {
-	l.wall, l.latest = s.Wall, max(l.latest, s.Wall)
+	l.advance(s.Wall)
+	l.noteLoaded(s.Event)
 	l.observeEvent(s)
 	l.checkHandovers(s)
 	for i := range s.Effects.Disk {
@@ -183,13 +175,12 @@ func (o *log) truncate(op *contract.DiskOp) {
 	}
 	o.durableBefore = o.durable
 	o.everDurable, o.durable = min(o.everDurable, op.To), min(o.durable, op.To)
-	o.appended = nil
-	o.producers, o.lastBatches, o.truncating, o.truncateGeneration = nil, nil, true, op.Generation
+	o.lastBatches, o.truncating, o.truncateGeneration = nil, true, op.Generation
 }
 
 // drop records that a log is deleted. It may later be recreated.
 func (o *log) drop() {
-	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root,
+	*o = log{id: o.id, name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root,
 		deleted: true, generation: o.generation, truncateGeneration: o.generation + 1}
 }
 

@@ -67,6 +67,7 @@ type Step struct {
 	Effects *contract.Effects
 	Core    Core         // state after the event
 	Image   *image.Image // metadata published before the event, or nil
+	Logs    *Logs        // the checker of the node's logs
 
 	Released bool // the core is from an earlier release, so its known limitations are exempt
 }

@@ -21,6 +21,8 @@ type Partition struct {
 	LedDamaged bool // a corrupt replica has led, so its lost records and their producer state are gone
 	Doubts     int  // number of faulty reads whose outcome has not been observed yet
 
+	Expired record.Offset // retention has deleted the segments below this offset on a leader
+
 	Damaged []Span // offsets affected by corruption
 	Posed   []Span // offsets that corrupt headers claim
 	Passed  []Span // offsets that the final reader skipped because they were corrupt

@@ -266,10 +266,12 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		if q.dynamic != nil && q.dynamic.written[b] != nil {
 			q.dynamic.committed = append(q.dynamic.committed, b)
 		}
+		keeps := func(v Voter) bool { return q.voterKeeps(v, b) }
 		confirmed := func(v Voter) bool {
-			return q.voterKeeps(v, b) || slices.Contains(q.rolledBack, confirmation{v.ID, now.Epoch, b})
+			return keeps(v) || slices.Contains(q.rolledBack, confirmation{v.ID, now.Epoch, b})
 		}
-		if voters := q.votersOf(n); !voters.Majority(confirmed) {
+		if voters := q.votersOf(n); !voters.Majority(keeps) &&
+			!q.exempt(voters.Majority(confirmed), mark.ExemptRestoredVoter) {
 			q.fail(q.oracleName("Q3", "V3"),
 				"%s considers metadata offset %d committed, but no majority of the voters %v has it on disk",
 				n.Name, b.Base, voters)

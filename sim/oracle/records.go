@@ -52,6 +52,10 @@ type Cluster interface {
 	Overrun(topic string, partition int32) bool
 	// LogStart returns a partition's log start offset.
 	LogStart(topic string, partition int32) record.Offset
+	// Deletable returns the offset below which retention or a DeleteRecords request covers a partition's records.
+	Deletable(topic string, partition int32) record.Offset
+	// Uncommitted reports whether a leader has appended a batch at an offset that is not in the committed log.
+	Uncommitted(topic string, partition int32, offset record.Offset) bool
 	// Unclear reports whether a client has a batch with an unknown outcome.
 	Unclear(client int, partition int32) bool
 	// WasFull reports whether any disk has run out of space.

@@ -22,9 +22,7 @@ type Recovery struct {
 // Started resets the per-process state when a new process starts.
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: the logs are independent
-		l.noteUnexpired(o)
-		o.hw, o.start, o.durable, o.producers, o.truncating, o.truncateGeneration = 0, 0, 0, nil, false, 0
-		o.appended = nil
+		o.hw, o.start, o.durable, o.truncating, o.truncateGeneration = 0, 0, 0, false, 0
 		o.generation = 0
 	}
 }
@@ -53,12 +51,6 @@ func (l *Logs) Recovered(r *Recovery) {
 	for producer, was := range o.lastBatches { // any order: the producers are independent
 		if was.offset >= opened.LogEnd {
 			delete(o.lastBatches, producer)
-		}
-	}
-	o.producers, o.appended = map[record.ProducerID]producerTail{}, nil
-	for j := range opened.Producers {
-		if e := &opened.Producers[j]; e.Count > 0 {
-			o.producers[e.ID] = producerTail{e.Last().Offset, e.Open}
 		}
 	}
 	if !l.damaged(o) {
@@ -197,7 +189,7 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 	lowest := record.NoOffset
 	for id, b := range last { // any order: a minimum
 		if at := b.LastOffset(); !known[id] && b.NextOffset() > r.Opened.LogStart &&
-			!l.expiredBeforeRestart(o, id, at) && (lowest < 0 || at < lowest) {
+			!l.mayHaveExpired(o.id, id, at) && (lowest < 0 || at < lowest) {
 			lowest = at
 		}
 	}

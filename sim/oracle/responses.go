@@ -9,6 +9,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
+	"odradek/sim/mark"
 )
 
 // responseSlack is how long after the client's timeout the core may respond if it was not paused. It is short because
@@ -152,12 +153,13 @@ func (a *Responses) Answered(c *Conn, m *Conditions, r *contract.Reply, extents 
 }
 
 func (a *Responses) checkResponse(c *Conn, m *Conditions, h *request, r *contract.Reply) {
-	// A transactional batch may wait for its verification, which does not depend on the directory.
-	if r.Body != nil || h.request.Produce == nil || h.request.Produce.TransactionalID != "" {
+	if r.Body != nil || h.request.Produce == nil {
 		return
 	}
 	for i := range r.Produce.Partitions {
-		if p := &r.Produce.Partitions[i]; p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
+		// A transactional batch may wait for its verification, which does not depend on the directory.
+		if p := &r.Produce.Partitions[i]; p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) &&
+			!a.exempt(h.request.Produce.TransactionalID != "", mark.ExemptOfflineTransaction) {
 			a.fail("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
 				"because the partition's log directory is offline", c.Name, p.Topic, p.Partition, p.Err)
 		}
