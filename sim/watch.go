@@ -7,7 +7,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
-	"odradek/sim/mark"
 	"odradek/sim/workload"
 )
 
@@ -112,19 +111,17 @@ func checkCleaned(n *cluster.Node) {
 	dirty := ""
 	for t := range p.View.Image.Topics() {
 		for i := 0; i < len(t.Partitions) && (t.Name == workload.KeptTopic || config.InternalTopic(t.Name)); i++ {
-			s, here := p.Core.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			s, here := p.Core.Look(id)
 			// A replica that is catching up syncs rarely, and compaction must wait for its markers to be durable.
 			here = here && slices.Contains(t.Partitions[i].Isr, n.Self())
-			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable {
+			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable &&
+				n.MayCompact(id) {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
 		}
 	}
 	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *cluster.LogDir) bool { return d.Swap != nil })
-	if dirty != "" && !busy && n.CleanerBlocked() {
-		w.Reach(mark.ExemptCleanerBlocked)
-		busy = true
-	}
 	if dirty == "" || busy || p.Watched.Cleans == 0 {
 		p.Watched.Cleans = w.Now
 	}

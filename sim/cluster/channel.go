@@ -465,9 +465,8 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		own, _ := n.P.Core.logState(k.ID) // another may lead by now, who has deleted less
 		k.LogStart = max(led, own.LogStart)
 	}
-	if w := n.W; w.Shares != nil && w.Swaps > 0 && k.Durable { // a retry can arrive after compaction
-		k.Durable = !w.Exempt(w.Shares.Compactable(r.Topic, r.Partition, r.BaseOffset, sent.Count),
-			mark.ExemptCompactedBatch)
+	if shares := n.W.Shares; shares != nil { // a retry can arrive after compaction
+		k.Compacted = func(offset record.Offset) bool { return shares.Compactable(r.Topic, r.Partition, offset, 1) }
 	}
 	n.P.answers.Acknowledged(n.moment(), &k, known)
 }

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -16,11 +18,42 @@ import (
 // cleaner is a compaction in progress. Its steps are interleaved with other events.
 type cleaner struct {
 	job      contract.JobID
+	log      stream.ID
 	dir      *LogDir
 	cleaning *segment.Cleaning
 
 	check  *cleancheck.Pass
 	faults int // the node's data faults when the pass began
+}
+
+// minFreeForCleaner is the free space that compaction must leave, in bytes.
+const minFreeForCleaner = 4 << 20
+
+// MayCompact reports whether a log meets the preconditions of a compaction: its log directory has space for a copy,
+// and the log is not moving to another log directory.
+func (n *Node) MayCompact(id stream.ID) bool {
+	var names []string
+	for _, d := range n.P.Dirs {
+		found, _ := n.Disk.Names(strings.TrimSuffix(d.root, "/")) // a missing directory has no copy
+		names = append(names, found...)
+	}
+	s, _ := n.P.Core.Look(id)
+	d := n.P.Where[id]
+	return d != nil &&
+		mayCompact(fmt.Sprintf("%s-%d", s.Topic, id.Partition), s.Bytes, n.P.knownFree[d.Dir.ID()], names)
+}
+
+// mayCompact is MayCompact for a partition of the given size. names lists the entries of all log directories.
+func mayCompact(partition string, size, free int64, names []string) bool {
+	return free-size >= minFreeForCleaner && !slices.ContainsFunc(names, func(name string) bool {
+		return strings.HasPrefix(name, partition+".") && strings.HasSuffix(name, "-future")
+	})
+}
+
+// folderOf returns the path of a log's directory. ok is false if the core no longer has the log.
+func (d *LogDir) folderOf(id stream.ID) (path string, ok bool) {
+	t, ok := d.n.P.Core.logState(id)
+	return fmt.Sprintf("%s%s-%d", d.root, t.Topic, id.Partition), ok
 }
 
 // compact starts a compaction of the log's current segments.
@@ -35,9 +68,8 @@ func (n *Node) compact(job *contract.Job) {
 			return
 		}
 		if err == nil {
-			n.P.Cleaner = &cleaner{job: job.ID, dir: d, cleaning: c, faults: n.W.dataFaults[n.Name]}
-			if t, ok := n.P.Core.logState(job.Stream); ok && !n.W.Cfg.BlackBox {
-				dir := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
+			n.P.Cleaner = &cleaner{job: job.ID, log: job.Stream, dir: d, cleaning: c, faults: n.W.dataFaults[n.Name]}
+			if dir, ok := d.folderOf(job.Stream); ok && !n.W.Cfg.BlackBox {
 				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, dir, job.Compact, n.codec(),
 					n.P.Cleaner.faults > 0)
 			}
@@ -60,14 +92,19 @@ func (n *Node) cleanStep() {
 	if notify {
 		events := x.dir.Dir.Keep(x.job, x.cleaning, nil)
 		x.dir.checkPassedOver()
+		last := events[len(events)-1].Compacted
 		// After a fault, the cleaner may have read other bytes than its oracle copied.
 		if !n.W.Exempt(x.check != nil && n.W.dataFaults[n.Name] != x.faults, mark.ExemptCorruptCompaction) {
-			x.check.Report(events[len(events)-1].Compacted, x.dir.syncFailed)
+			x.check.Report(last)
+		}
+		if dir, ok := x.dir.folderOf(x.log); ok && n.W.Shares != nil && last.File != record.NoOffset {
+			file, _ := n.Disk.Peek(fmt.Sprintf("%s/%020d.log.cleaned", dir, last.File)) // none if the pass has failed
+			n.W.Shares.Compacted(x.log, last.File, file)
 		}
 		for i := range events {
 			n.Tell(laneOf(&events[i]), events[i])
 		}
-		if last := events[len(events)-1].Compacted; last.Done || last.Err != errcode.None {
+		if last.Done || last.Err != errcode.None {
 			n.P.Cleaner = nil
 			return
 		}
@@ -96,6 +133,9 @@ func (d *LogDir) swapStep() {
 	more := s.Step()
 	if d.n.Cut {
 		return
+	}
+	if dir, ok := d.folderOf(s.ID()); ok && !d.n.W.Cfg.BlackBox {
+		cleancheck.CheckSwap(findings{d.n.W}, d.n.Disk, dir)
 	}
 	if more {
 		d.later(EvSwap)

@@ -4,23 +4,22 @@ import (
 	"fmt"
 
 	"odradek/core/contract"
-	"odradek/sim/mark"
 )
 
 // checkOrigin fails the run if a node treats another node's request as a client's, because client
-// quotas would then throttle it.
+// quotas would then throttle it. For Produce, the opposite holds: as in Kafka, quotas also apply to dead letters.
 func (c *serverConn) checkOrigin(r *contract.Request) {
-	if r == nil || r.FromNode || c.ch.From == nil {
+	if r == nil || c.ch.From == nil || r.FromNode == (r.Produce == nil) {
+		return
+	}
+	if r.FromNode {
+		c.n.W.Fail(Correctness, "origin", c.ch.Name+": the broker exempted a Produce request from client quotas")
 		return
 	}
 	// Earlier releases neither mark their repair requests nor classify requests. A sender that has exited may have
 	// run one.
 	if c.n.W.Mixed() && (c.n.P.Core.Released() || c.ch.orphaned() || c.ch.From.P.Core.Released()) {
 		return
-	}
-	if lane, ok := c.ch.End.(*PeerLane); ok && lane.Lane == contract.LaneDeadLetters {
-		c.n.W.Reach(mark.ExemptDeadLetterOrigin)
-		return // as in Kafka, dead letters are ordinary Produce requests
 	}
 	if _, registered := c.n.P.env.Image.Broker(c.ch.From.Cfg.NodeID); registered {
 		c.n.W.Fail(Correctness, "origin",

@@ -54,18 +54,17 @@ func MeasureSpace(n *Node) {
 	n.settle()
 }
 
-// These are the free space limits from the manual, in bytes. Below them, a broker stops writing transaction markers,
-// producers' records as a leader, and producers' records as a follower.
+// These are the free space limits, in bytes. Below them, a leader stops writing transaction markers and producers'
+// records, and a follower stops copying them.
 const (
-	minFreeForMarkers  = 2 << 20
-	minFreeForLeader   = 16 << 20
-	minFreeForFollower = 6 << 20
+	minFreeForMarkers       = 2 << 20
+	minFreeForLeader        = 16 << 20
+	minFreeForCopiedMarkers = 1 << 20
+	minFreeForFollower      = 6 << 20
 )
 
-// checkReservedSpace verifies that a step writes no producer records into the space that is reserved for coordinators,
-// transaction markers and metadata.
-func checkReservedSpace(n *Node, ev *contract.Event) {
-	p := n.P
+// trackFreeSpace records the free space that the core receives.
+func (p *process) trackFreeSpace(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvBoot:
 		for _, d := range ev.Boot.Dirs {
@@ -74,35 +73,53 @@ func checkReservedSpace(n *Node, ev *contract.Event) {
 	case contract.EvSpace:
 		p.knownFree[ev.Dir] = ev.Free
 	}
+}
+
+// checkReservedSpace verifies that each append and each compaction of a step respects its free space limit.
+func checkReservedSpace(n *Node) {
+	p := n.P
+	for i := range p.Fx.Jobs {
+		job := &p.Fx.Jobs[i]
+		if d := p.Where[job.Stream]; job.Kind == contract.JobCompact && d != nil &&
+			p.knownFree[d.Dir.ID()] < minFreeForCleaner {
+			n.W.Fail(Correctness, "space", fmt.Sprintf("%s started to compact %v with %d bytes of free space", n.Name,
+				job.Stream, p.knownFree[d.Dir.ID()]))
+		}
+	}
 	for i := range p.Fx.Disk {
 		op := &p.Fx.Disk[i]
 		d := p.Where[op.Stream]
-		if op.Kind != contract.DiskAppend || d == nil || p.knownFree[d.Dir.ID()] >= minFreeForLeader {
+		if op.Kind != contract.DiskAppend || d == nil || op.Stream == stream.Metadata ||
+			p.knownFree[d.Dir.ID()] >= minFreeForLeader {
 			continue
 		}
 		log, _ := p.Core.Look(op.Stream)
-		switch free := p.knownFree[d.Dir.ID()]; {
-		case op.Stream == stream.Metadata:
-		case config.InternalTopic(log.Topic) || op.Batch.Control():
+		free, limit := p.knownFree[d.Dir.ID()], minFreeFor(p.Fx.Disk[i:], config.InternalTopic(log.Topic))
+		if free < limit {
+			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a batch to %s-%d with %d bytes of free space, but "+
+				"that batch requires %d", n.Name, log.Topic, op.Stream.Partition, free, limit))
+		} else if limit < minFreeForFollower {
 			n.W.Reach(mark.ReserveUsed)
-		case !op.Copied || free < minFreeForFollower &&
-			!n.W.Exempt(fillsGapBeforeMarker(p.Fx.Disk[i:]), mark.ExemptGapBeforeMarker):
-			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a producer's batch to %s-%d, although the log "+
-				"directory has only %d bytes free", n.Name, log.Topic, op.Stream.Partition, free))
 		}
 	}
 }
 
-// fillsGapBeforeMarker reports whether the first operation appends an empty batch, and the next batch with records in
-// that log is a marker. A follower fills the offsets that compaction has removed before it can copy the marker.
-func fillsGapBeforeMarker(ops []contract.DiskOp) bool {
-	for i := range ops {
-		op := &ops[i]
-		if op.Kind == contract.DiskAppend && op.Stream == ops[0].Stream && (op.Batch.Control() || op.Batch.Count > 0) {
-			return op.Batch.Control()
-		}
+// minFreeFor returns the free space limit of the append ops[0]. Empty batches, with which a follower fills the offsets
+// that compaction has removed, have the limit of the batch that follows them.
+func minFreeFor(ops []contract.DiskOp, internal bool) int64 {
+	next := slices.IndexFunc(ops, func(op contract.DiskOp) bool {
+		return op.Kind == contract.DiskAppend && op.Stream == ops[0].Stream &&
+			(op.Batch.Control() || op.Batch.Count > 0)
+	})
+	switch reserved := internal || next >= 0 && ops[next].Batch.Control(); {
+	case reserved && ops[0].Copied:
+		return minFreeForCopiedMarkers
+	case reserved:
+		return 0 // the limits differ by coordinator, and the promotion of a mirror has none
+	case ops[0].Copied:
+		return minFreeForFollower
 	}
-	return false
+	return minFreeForLeader
 }
 
 // fullReplica is a replica in a full log directory.

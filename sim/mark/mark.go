@@ -107,22 +107,13 @@ const (
 	DrillFailover
 	PermanentSurvived
 	PermanentInsufficient
-	ExemptCleanerBlocked
 	ExemptShortenedFollower
-	ExemptExpiredProducer
-	ExemptRepeatedMarker
-	ExemptLeaderOnlyAck
-	ExemptDeletedRecord
 	ExemptReordered
-	ExemptHistory
 	ExemptRemovedReplica
 	ExemptRestoredReplica
 	HistoryRolledBack
-	ExemptDeadLetterOrigin
-	ExemptDeletedTransaction
 	ExemptForkedLog
 	ExemptRestartState
-	ExemptGapBeforeMarker
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -162,12 +153,9 @@ const (
 	ShareDeposedWrite
 	SharePruned
 	ShareReset
-	ExemptShareRemoved
 	ExemptShareReset
 	ExemptShareUnassigned
-	ExemptCompactedBatch
 	ExemptShareDeposedLeader
-	ExemptShareDeposedCoordinator
 	StoreResponseLost
 	StoreAppliedLate
 	TierLocalDeleted
@@ -210,8 +198,10 @@ const (
 	MirrorTruncated
 	MirrorRecreated
 	ExemptReplicaNeedsStore
-	ExemptCompactedAfterFailedSync
 	ExemptCorruptCompaction
+	ExemptCorruptOrphan
+	ExemptOfflineTransaction
+	ExemptRestoredVoter
 	Kinds
 )
 
@@ -305,45 +295,36 @@ var Names = [Kinds]string{
 	DirMoveGivenUp:  "a replica's move to another log directory was aborted",
 	HandoverCut: "log recovery found that a crash had interrupted the last step of a replica's move between " +
 		"log directories",
-	ScrubFound:           "a scrub found corruption",
-	RangeMended:          "a corrupt segment was repaired from the leader",
-	NotMended:            "a corrupt replica could not be repaired, so the broker deleted it to replicate it again",
-	TwoReleases:          "two releases ran together",
-	WentBack:             "a node rolled back to the previous release",
-	ReleaseLeads:         "a follower on the new release replicated from a leader on the previous release",
-	TodayLeads:           "a follower on the previous release replicated from a leader on the new release",
-	ReleaseControls:      "a node on the new release replicated metadata from a controller on the previous release",
-	TodayControls:        "a node on the previous release replicated metadata from a controller on the new release",
-	LevelRefused:         "the new metadata.version was rejected during an upgrade",
-	LevelRaised:          "higher feature levels were finalized after an upgrade",
-	StayedUp:             "a broker process kept running, without a restart, after fault injection ended",
-	DrillSkipped:         "the final drill was skipped, because of an offline replica or a cordoned broker",
-	DrillOutage:          "a node was out for a long time during the final drill",
-	DrillFailover:        "the active controller was out for a long time during the final drill",
-	ExemptCleanerBlocked: "exemption from L10: compaction waited for disk space or for a move between log directories",
+	ScrubFound:      "a scrub found corruption",
+	RangeMended:     "a corrupt segment was repaired from the leader",
+	NotMended:       "a corrupt replica could not be repaired, so the broker deleted it to replicate it again",
+	TwoReleases:     "two releases ran together",
+	WentBack:        "a node rolled back to the previous release",
+	ReleaseLeads:    "a follower on the new release replicated from a leader on the previous release",
+	TodayLeads:      "a follower on the previous release replicated from a leader on the new release",
+	ReleaseControls: "a node on the new release replicated metadata from a controller on the previous release",
+	TodayControls:   "a node on the previous release replicated metadata from a controller on the new release",
+	LevelRefused:    "the new metadata.version was rejected during an upgrade",
+	LevelRaised:     "higher feature levels were finalized after an upgrade",
+	StayedUp:        "a broker process kept running, without a restart, after fault injection ended",
+	DrillSkipped:    "the final drill was skipped, because of an offline replica or a cordoned broker",
+	DrillOutage:     "a node was out for a long time during the final drill",
+	DrillFailover:   "the active controller was out for a long time during the final drill",
 
 	PermanentSurvived:     "the workloads finished while some nodes had permanent faults",
 	PermanentInsufficient: "permanent faults ended early, because a metadata change made one of their nodes necessary",
 
 	ExemptShortenedFollower: "exemption from R3: a restored follower has an uncommitted batch, and awaits repair",
-	ExemptExpiredProducer:   "exemption from P1 to P4 and memory: a producer's ID may have expired on that node",
-	ExemptRepeatedMarker:    "exemption from T5: a marker that ends no transaction repeats, and producer IDs expire",
-	ExemptLeaderOnlyAck:     "exemption from R9: a record with acks=1 was lost in a leader change",
-	ExemptDeletedRecord:     "exemption from R9: an acknowledged record is below the log start offset",
 	ExemptReordered:         "exemption from order: the producer's settings allow records to be reordered",
-	ExemptHistory:           "exemption from the history checker: a partition has had a corrupt leader",
 	ExemptRemovedReplica:    "exemption from R1: a reassignment removed a replica of a batch without fsync",
 	ExemptRestoredReplica:   "exemption from M1, R2, R5 and R9: a replica confirmed a batch before it was restored",
 
-	HistoryRolledBack:        "the history checker continued past records whose loss the guarantees allow",
-	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
-	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
+	HistoryRolledBack: "the history checker continued past records whose loss the guarantees allow",
 
-	ExemptForkedLog:       "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
-	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
-	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",
-	LoadedCompacted:       "a coordinator loaded a compacted log",
-	RecordGivenUp:         "a transactional producer's record exceeded its delivery timeout",
+	ExemptForkedLog:    "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
+	ExemptRestartState: "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
+	LoadedCompacted:    "a coordinator loaded a compacted log",
+	RecordGivenUp:      "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",
@@ -388,13 +369,10 @@ var Names = [Kinds]string{
 	ShareDeposedWrite:    "a write of a deposed leader reached a share coordinator",
 	SharePruned:          "the share state log was pruned",
 	ShareReset:           "an operator reset or deleted a share partition",
-	ExemptShareRemoved:   "exemption from H4 and H6: the record was deleted, or compaction may have removed it",
 	ExemptShareReset:     "exemption from H2 and H3: a leader delivered from the state before a reset",
 
-	ExemptShareUnassigned:         "exemption from H2 and H4: a partition was fetched before its first assignment",
-	ExemptCompactedBatch:          "exemption from durable: compaction may have changed an acknowledged batch",
-	ExemptShareDeposedLeader:      "exemption from H2 and H3: a deposed leader delivered a record",
-	ExemptShareDeposedCoordinator: "exemption from H5: a deposed share coordinator returned earlier state",
+	ExemptShareUnassigned:    "exemption from H2 and H4: a partition was fetched before its first assignment",
+	ExemptShareDeposedLeader: "exemption from H2 and H3: a deposed leader delivered a record",
 
 	StoreResponseLost:    "the object store applied a request whose response was lost",
 	StoreAppliedLate:     "the object store applied a request after its timeout",
@@ -441,6 +419,8 @@ var Names = [Kinds]string{
 
 	ExemptReplicaNeedsStore: "exemption from O5: producers wait for a replica that must start from the object store",
 
-	ExemptCorruptCompaction:        "exemption from cleaner: the log was corrupt, or a fault hit data during the pass",
-	ExemptCompactedAfterFailedSync: "exemption from cleaner: a failed sync has discarded the pages of a compacted file",
+	ExemptCorruptCompaction:  "exemption from cleaner: the log was corrupt, or a fault hit data during the pass",
+	ExemptCorruptOrphan:      "exemption from O4: an unlisted object stays, and a replica of its partition is corrupt",
+	ExemptOfflineTransaction: "exemption from refused: a transactional batch for an offline directory timed out",
+	ExemptRestoredVoter:      "exemption from Q3 and V3: a voter confirmed a batch before it was restored",
 }

@@ -47,9 +47,9 @@ func (l *Records) checkRecord(client int, g *producedRecord) {
 	if c.Idempotent && g.lossesAtSend < l.powerLosses && l.cluster.Overrun(t.Name, g.partition) {
 		return // The response to a retry may refer to a batch that was committed before another node lost power.
 	}
-	if c.Acks == 1 && l.replicated(t) && g.epoch != l.cluster.LeaderEpoch(t.Name, g.partition) {
-		l.exempt(last.hash != g.hash, mark.ExemptLeaderOnlyAck)
-		return // A new leader need not have what only its predecessor had.
+	if c.Acks == 1 && g.epoch != l.cluster.LeaderEpoch(t.Name, g.partition) &&
+		l.cluster.Uncommitted(t.Name, g.partition, g.offset) {
+		return // With acks=1, a record survives a leader change only once it is committed.
 	}
 	_, hit := part.DamagedAt(g.offset)
 	if _, passed := spanEnd(part.Passed, g.offset); passed { // It may have been repaired since.
@@ -57,8 +57,12 @@ func (l *Records) checkRecord(client int, g *producedRecord) {
 	}
 	start := l.cluster.LogStart(t.Name, g.partition)
 	switch {
-	case l.exempt(g.offset < start && l.rules.Deletes && last.hash == 0, mark.ExemptDeletedRecord):
 	case last.hash == g.hash || hit && last.hash == 0: // The record is intact, or unreadable because of corruption.
+	case g.offset < start && last.hash == 0:
+		if limit := l.cluster.Deletable(t.Name, g.partition); g.offset >= limit {
+			l.fail("R9", "%s-%d: record %s at offset %d is below the log start offset %d, but retention and "+
+				"DeleteRecords cover only the offsets below %d", t.Name, g.partition, g.name, g.offset, start, limit)
+		}
 	case last.hash == 0:
 		l.fail("R9", "%s-%d: record %s was acknowledged at offset %d but is missing from the log",
 			t.Name, g.partition, g.name, g.offset)

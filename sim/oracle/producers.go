@@ -1,9 +1,14 @@
 package oracle
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
+	"odradek/core/contract"
+	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/mark"
 )
 
@@ -19,58 +24,75 @@ func isResetMarker(b *record.Batch) bool { return b.Control() && b.ProducerID ==
 // trackProducer records a producer's batch, for the checks that its state survives (oracle P4).
 func (l *Logs) trackProducer(o *log, b *record.Batch) {
 	if isResetMarker(b) {
-		o.producers, o.lastBatches, o.appended = nil, nil, nil
+		o.lastBatches = nil
 	}
-	if o.appended == nil {
-		o.appended = map[record.ProducerID]record.UnixMillis{}
-	}
-	expired := !o.producers[b.ProducerID].open && l.mayHaveExpired(o, b.ProducerID)
-	if !expired || !b.Control() { // A marker does not restore the sequence of an expired producer.
-		o.appended[b.ProducerID] = l.wall
-	}
-	if was, known := o.producers[b.ProducerID]; known && b.Control() {
-		was.open = false
-		o.producers[b.ProducerID] = was
+	if b.Idempotent() {
+		l.noteUse(o.id, b.ProducerID, b.LastOffset(), b.Attributes&record.AttrTransactional != 0 && !b.Control())
 	}
 	// Coordinators write transactional offsets without a sequence number.
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
 		return
 	}
-	if o.producers == nil {
-		o.producers = map[record.ProducerID]producerTail{}
-	}
 	if record.AddSequence(b.LastSequence(), 1) < b.BaseSequence {
 		l.reach(mark.SequenceWrapped)
 	}
-	o.producers[b.ProducerID] = producerTail{b.LastOffset(), b.Attributes&record.AttrTransactional != 0}
 	if o.lastBatches == nil {
 		o.lastBatches = map[record.ProducerID]lastBatch{}
 	}
 	o.lastBatches[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
 }
 
-// mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has
-// appended the producer's last batch, that takes producer.id.expiration.ms on the node's clock. State that was loaded
-// from the disk may be older than it looks.
-func (l *Logs) mayHaveExpired(o *log, id record.ProducerID) bool {
-	at, appended := o.appended[id]
-	return l.rules.Forgets && (!appended || int64(l.latest-at) >= l.rules.ExpiryMs)
+// producerClock records when a node has used the state of each producer, across restarts and truncations.
+type producerClock struct {
+	wall    record.UnixMillis // the node's clock at its last step
+	elapsed int64             // the sum of the forward movements of that clock, in milliseconds
+	uses    map[producerKey][]producerUse
 }
 
-// noteUnexpired records, when a process has ended, which producers it cannot have expired.
-func (l *Logs) noteUnexpired(o *log) {
-	o.unexpired = map[record.ProducerID]record.Offset{}
-	for id, at := range o.producers { // any order: the loop only fills a map
-		if at.open || !l.mayHaveExpired(o, id) {
-			o.unexpired[id] = at.last
-		}
+type producerKey struct {
+	log stream.ID
+	id  record.ProducerID
+}
+
+// producerUse is a batch or marker of a producer that the node has appended, or whose state it has loaded.
+type producerUse struct {
+	last    record.Offset
+	open    bool // the producer has an open transaction afterwards
+	elapsed int64
+}
+
+func (c *producerClock) advance(wall record.UnixMillis) {
+	c.wall, c.elapsed = wall, c.elapsed+max(int64(wall-c.wall), 0)
+}
+
+func (c *producerClock) noteUse(log stream.ID, id record.ProducerID, last record.Offset, open bool) {
+	if c.uses == nil {
+		c.uses = map[producerKey][]producerUse{}
+	}
+	c.uses[producerKey{log, id}] = append(c.uses[producerKey{log, id}], producerUse{last, open, c.elapsed})
+}
+
+// noteLoaded records the producers that a start or a truncation has loaded, for example from the object store.
+func (c *producerClock) noteLoaded(ev *contract.Event) {
+	if ev.Kind != contract.EvOpened && ev.Kind != contract.EvTruncated {
+		return
+	}
+	for i := range ev.Opened.Producers {
+		e := &ev.Opened.Producers[i]
+		c.noteUse(ev.Stream, e.ID, e.Last().Offset, e.Open)
 	}
 }
 
-// expiredBeforeRestart reports whether an earlier process may have expired a producer after the given batch.
-func (l *Logs) expiredBeforeRestart(o *log, id record.ProducerID, last record.Offset) bool {
-	at, kept := o.unexpired[id]
-	return l.exempt(l.rules.Forgets && (!kept || at != last), mark.ExemptExpiredProducer)
+// mayHaveExpired reports whether this node may drop the state that a producer had after its batch at an offset. That
+// takes producer.id.expiration.ms on the node's clock, from that batch or from the end of its transaction.
+func (l *Logs) mayHaveExpired(log stream.ID, id record.ProducerID, last record.Offset) bool {
+	uses := l.uses[producerKey{log, id}]
+	i := slices.IndexFunc(uses, func(u producerUse) bool { return u.last == last })
+	if !l.rules.Forgets || i < 0 {
+		return l.rules.Forgets // A batch without a use is older than the run.
+	}
+	ended := slices.IndexFunc(uses[i:], func(u producerUse) bool { return !u.open })
+	return ended >= 0 && l.elapsed-uses[i+ended].elapsed >= cmp.Or(l.rules.ExpiryMs, producer.DefaultExpiryMs)
 }
 
 // checkProducersSurvive verifies that every later process knows a producer whose last batch was durable, with that
@@ -84,15 +106,15 @@ func (l *Logs) checkProducersSurvive(r *Recovery, o *log) {
 		known[last.ID] = lastBatch{last.Epoch, last.Offset}
 	}
 	lost := record.Offset(-1)
-	for producer, was := range o.lastBatches { // any order: a maximum, and independent deletions
-		switch now, ok := known[producer]; {
+	for id, was := range o.lastBatches { // any order: a maximum, and independent deletions
+		switch now, ok := known[id]; {
 		case was.offset >= o.everDurable:
-			delete(o.lastBatches, producer)
+			delete(o.lastBatches, id)
 		case !ok || now.epoch < was.epoch || now.epoch == was.epoch && now.offset < was.offset:
-			if !l.expiredBeforeRestart(o, producer, was.offset) {
+			if !l.mayHaveExpired(o.id, id, was.offset) {
 				lost = max(lost, was.offset)
 			}
-			delete(o.lastBatches, producer) // Once the producer may have been forgotten, it stays forgotten.
+			delete(o.lastBatches, id) // Once the producer may have been forgotten, it stays forgotten.
 		}
 	}
 	if lost >= 0 && o.powerLossesAtCheckpoint == l.powerLosses && !l.node.Disk.hasCorruptFile(r.Folder) {

@@ -6,7 +6,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/producer"
 	"odradek/core/stream"
-	"odradek/sim/mark"
 )
 
 // CheckTruncatedProducers checks that a truncation has kept each producer whose last batch is before the new log
@@ -23,7 +22,7 @@ func (l *Logs) CheckTruncatedProducers(id stream.ID, before []producer.Entry, af
 		last := was.Last()
 		kept := func(e producer.Entry) bool { return e.ID == was.ID && e.Last().Offset == last.Offset }
 		if was.Count == 0 || last.Offset >= after.LogEnd || slices.ContainsFunc(after.Producers, kept) ||
-			l.exempt(!was.Open && l.mayHaveExpired(o, was.ID), mark.ExemptExpiredProducer) {
+			!was.Open && l.mayHaveExpired(id, was.ID, last.Offset) {
 			continue
 		}
 		l.fail("P4", "%s: after a truncation to offset %d, %s has forgotten producer %d, whose last record is at "+

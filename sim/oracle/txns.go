@@ -47,11 +47,10 @@ type Programs interface {
 // txnLog is one partition of __transaction_state, of __consumer_offsets, or of a topic that the applications write.
 type txnLog struct {
 	groupLog
-	id           stream.ID
-	topic        string
-	isStateLog   bool                          // it belongs to __transaction_state
-	open         map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
-	markerCounts map[txnEpoch]int              // number of markers
+	id         stream.ID
+	topic      string
+	isStateLog bool                          // it belongs to __transaction_state
+	open       map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
 }
 
 // txnOpen is a transaction that has records in a partition but no marker yet.
@@ -92,6 +91,7 @@ func (l *Txns) Observe(s *Step) {
 		if p := l.log(s, op.Stream); p != nil {
 			if m, ends := op.Batch.Marker(); ends && !op.Copied && !p.isStateLog {
 				l.checkDecided(p, &op.Batch, m.Commit)
+				l.checkRepeated(s, p, &op.Batch)
 			}
 			p.append(s.Node, op.Batch)
 		}
@@ -116,7 +116,7 @@ func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 		return nil
 	}
 	p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{}}, id: id, topic: now.Topic,
-		isStateLog: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}, markerCounts: map[txnEpoch]int{}}
+		isStateLog: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}}
 	l.logs = append(l.logs, p)
 	return p
 }
@@ -279,8 +279,7 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 		v.State, v.ProducerID, v.ProducerEpoch, txnPartitions(v))
 }
 
-// checkDecided verifies that a marker is written only after its outcome is committed, and once in each partition
-// (oracles T6 and T5). With transaction.version 1, a late marker is taken for that of the next transaction.
+// checkDecided verifies that a marker is written only after its outcome is committed (oracle T6).
 func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 	of, at := txnEpoch{b.ProducerID, b.ProducerEpoch}, proto.TopicPartition{Topic: p.topic, Partition: p.id.Partition}
 	times := 0
@@ -297,6 +296,28 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 	}
 }
 
+// checkRepeated verifies that a leader stores a marker again only after the producer's state has expired there, and
+// never inside a transaction (oracle T5). With transaction.version 1, a leader cannot recognize a repeated marker.
+func (l *Txns) checkRepeated(s *Step, p *txnLog, marker *record.Batch) {
+	stored, last, open := 0, record.NoOffset, false
+	for i := range p.batches[s.Node] {
+		b := &p.batches[s.Node][i]
+		if b.ProducerID != marker.ProducerID || b.BaseOffset >= marker.BaseOffset {
+			continue
+		}
+		if open = !b.Control(); b.Control() && b.ProducerEpoch == marker.ProducerEpoch {
+			stored, last = stored+1, b.BaseOffset
+		}
+	}
+	if l.rules.First || stored < len(l.decisions[txnEpoch{marker.ProducerID, marker.ProducerEpoch}]) {
+		return
+	}
+	if s.Logs.advance(s.Wall); open || !l.rules.Forgets || !s.Logs.mayHaveExpired(p.id, marker.ProducerID, last) {
+		l.fail("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
+			p.id.Partition, marker.ProducerID, marker.ProducerEpoch, marker.BaseOffset)
+	}
+}
+
 // readData verifies that the records between a producer's first record and its marker belong to one transaction (oracle
 // T5).
 func (l *Txns) readData(p *txnLog, b *record.Batch) {
@@ -304,15 +325,9 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 	if m, ends := b.Marker(); ends {
 		open, was := p.open[b.ProducerID]
 		delete(p.open, b.ProducerID)
-		if p.markerCounts[of]++; l.rules.First {
-			if was && !l.isEndOf(open, b.ProducerID, m.Commit) {
-				l.reach(mark.TxnOverlap)
-				l.programs.EndedLate(open.name)
-			}
-		} else if p.markerCounts[of] > len(l.decisions[of]) &&
-			!l.exempt(!was && l.rules.Forgets, mark.ExemptRepeatedMarker) {
-			l.fail("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
-				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
+		if l.rules.First && was && !l.isEndOf(open, b.ProducerID, m.Commit) {
+			l.reach(mark.TxnOverlap)
+			l.programs.EndedLate(open.name)
 		}
 		return
 	}

@@ -10,7 +10,6 @@ import (
 	"odradek/core/record"
 	"odradek/linearizability"
 	"odradek/sim/cluster"
-	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -234,9 +233,7 @@ func (h *history) judge() {
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
 	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
-		return op.ID != "" && !h.w.pipeline.isChecked(op.ID) || op.Topic != "" && op.Group == "" &&
-			h.w.Exempt(h.w.Ledger.LedHurt(op.Topic, op.Partition), mark.ExemptHistory) ||
-			op.Op == linearizability.Latest && !h.w.Alone()
+		return op.ID != "" && !h.w.pipeline.isChecked(op.ID) || op.Op == linearizability.Latest && !h.w.Alone()
 	})
 	all = withoutLost(h.withoutAllowedLosses(all))
 	v, err := linearizability.Check(all, linearizability.Options{Draw: h.w.Cfg.Draw})
@@ -260,7 +257,7 @@ func (h *history) judge() {
 func (h *history) end(topic int, partition int32) {
 	part := h.w.Ledger.Part(topic, partition)
 	at := linearizability.Operation{Op: linearizability.Damaged, Call: h.event(), Return: h.event()}
-	for _, s := range slices.Concat(part.Damaged, part.Passed) { // what was passed over may have been mended since
+	for _, s := range slices.Concat(part.Damaged, part.Passed, part.Unserved) {
 		if at.Offset, at.Next = int64(s.From), int64(s.To); s.To > s.From {
 			h.add(at, topic, partition)
 		}

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -136,17 +137,17 @@ func (p *Pass) checkSegmentChanged(f *segmentFile) {
 	}
 }
 
-// checkDurable verifies that a compacted segment and its indexes are on the disk before they replace anything.
-func (p *Pass) checkDurable(base record.Offset, syncFailed bool) {
-	for _, kind := range []string{"log", "index", "timeindex", "txnindex"} {
-		path := fmt.Sprintf("%s/%020d.%s.cleaned", p.folder, base, kind)
-		data, err := p.disk.Peek(path)
-		if durable, ok := p.disk.DurableData(path); err == nil && (!ok || !bytes.Equal(durable, data)) {
-			if syncFailed {
-				p.run.Reach(mark.ExemptCompactedAfterFailedSync)
-				return
-			}
-			p.reportViolation("%s is ready to replace a file, but a power loss would change it", path)
+// CheckSwap verifies that the files that are replacing segments of the log in dir are on the disk. Recovery completes
+// the swap as soon as their new names are durable.
+func CheckSwap(run oracle.Run, disk *oracle.Disk, dir string) {
+	names, _ := disk.DurableNames(dir) // a missing directory has no files
+	for _, name := range names {
+		if !strings.HasSuffix(name, formats.SwapSuffix) {
+			continue
+		}
+		data, err := disk.Peek(dir + "/" + name)
+		if durable, _ := disk.DurableData(dir + "/" + name); err == nil && !bytes.Equal(durable, data) {
+			run.Broken("cleaner", dir+"/"+name+" is replacing a file, but a power loss would change it")
 		}
 	}
 }
@@ -165,14 +166,13 @@ func (p *Pass) reportViolation(format string, args ...any) {
 }
 
 // Report checks a result of the cleaner. Call it before the core can replace any segment with the file that the result
-// names. syncFailed is set after a failed sync in the log directory, which can discard the pages of that file.
-func (p *Pass) Report(result *contract.Compacted, syncFailed bool) {
+// names.
+func (p *Pass) Report(result *contract.Compacted) {
 	switch {
 	case p == nil || result.Err != errcode.None:
 	case result.File != record.NoOffset:
 		path := fmt.Sprintf("%s/%020d.log.cleaned", p.folder, result.File)
 		p.files = append(p.files, segmentFile{result.File, p.read(path)})
-		p.checkDurable(result.File, syncFailed)
 		p.checkSize(&p.files[len(p.files)-1])
 		p.checkSegmentChanged(&p.files[len(p.files)-1])
 	case result.Done:

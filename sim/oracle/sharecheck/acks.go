@@ -196,7 +196,8 @@ func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
 		}
 	}
 	// A leader ignores offsets below its start offset, which may not be stored yet after a reset.
-	if c.reachIf(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
+	if c.reachIf(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0 &&
+		(p.group.OffsetReset != "earliest" || offset < p.source.deletedBelow), mark.ExemptShareReset) {
 		return
 	}
 	c.fail("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)

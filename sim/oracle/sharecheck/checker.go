@@ -99,6 +99,7 @@ type process struct {
 	mustFail map[requestID][]*partition // writes that must fail
 	sessions map[sessionID]contract.ConnID
 	leaders  map[*partition]*leaderState
+	tracked  map[stream.ID][]record.Offset // see followTransactions
 }
 
 type sentCall struct {
@@ -111,8 +112,7 @@ func New(run oracle.Run, rules Rules, codec record.Codec) *Checker {
 	c := &Checker{run: run, rules: rules, codec: codec, processes: map[record.NodeID]*process{},
 		resets: map[string]int{}}
 	for index := range rules.Partitions {
-		s := &source{index: index, compacted: rules.Compacted, lastOfKey: map[string]int64{},
-			open: map[record.ProducerID]int64{}}
+		s := &source{index: index, lastOfKey: map[string]int64{}, open: map[record.ProducerID]int64{}}
 		c.sources = append(c.sources, s)
 		for i := range rules.Groups {
 			c.partitions = append(c.partitions, &partition{group: &rules.Groups[i], source: s})
@@ -156,10 +156,11 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 		proc = &process{node: s.Node, life: s.Life, calls: map[contract.CallID]sentCall{},
 			mustFail: map[requestID][]*partition{},
 			requests: map[requestID]*request{}, sessions: map[sessionID]contract.ConnID{},
-			leaders: map[*partition]*leaderState{}}
+			leaders: map[*partition]*leaderState{}, tracked: map[stream.ID][]record.Offset{}}
 		c.processes[s.Node] = proc
 	}
 	c.followLogs(s)
+	proc.followTransactions(s)
 	switch ev := s.Event; ev.Kind {
 	case contract.EvRequest:
 		c.onRequest(proc, ev.Request)

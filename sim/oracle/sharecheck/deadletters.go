@@ -36,14 +36,14 @@ func (c *Checker) onDeadLetter(target int32, r *record.Record) {
 			expected, h.deadLetter = true, true
 		}
 	}
-	// The leader cannot know that a deleted offset was a transaction marker.
+	// Every deleted offset gets a dead letter without a key or value, because the leader cannot tell what it held.
 	if !c.reachIf(expected, mark.ShareDeadLetter) ||
-		p.source.records[offset].control && !c.reachIf(offset < p.source.deletedBelow, mark.ExemptShareRemoved) {
+		p.source.records[offset].control && offset >= p.source.deletedBelow {
 		c.fail("H6", p, "offset %d has a dead letter with count %d, but was not rejected or exhausted", offset, count)
 		return
 	}
 	var want sourceRecord
-	if p.group.CopyRecords && !c.reachIf(r.Value == nil && p.source.removable(offset), mark.ExemptShareRemoved) {
+	if p.group.CopyRecords && !p.source.records[offset].control && (r.Value != nil || !p.source.removed(offset)) {
 		want = p.source.records[offset]
 	}
 	if string(r.Key) != want.key || string(r.Value) != want.value || headers["topic"] != SourceTopic ||

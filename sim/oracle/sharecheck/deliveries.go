@@ -98,11 +98,10 @@ func (c *Checker) checkDelivery(l *leaderState, offset int64, member string, cou
 // checkEligible checks the isolation level, the window, the back-off and the delay.
 func (c *Checker) checkEligible(l *leaderState, offset int64, count int16, wall record.UnixMillis) {
 	p, g, r := l.partition, l.partition.group, &l.partition.source.records[offset]
-	if g.ReadCommitted && (r.aborted || p.source.unstable(offset) && !c.hasMarker(l.node, p.source)) {
-		c.fail("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
-			offset, r.aborted, p.source.unstable(offset))
+	if g.ReadCommitted && (r.aborted || p.source.unstable(c.processes[l.node], offset)) {
+		c.fail("H7", p, "node %d delivered offset %d, which is in or after an open transaction or aborted (aborted: %t)",
+			l.node, offset, r.aborted)
 	}
-	c.reachIf(g.ReadCommitted && p.source.followsOpen(offset), mark.ExemptDeletedTransaction)
 	used := r.batchStart - l.generation.start
 	if g.WindowUnfinished || g.Backoff > 0 {
 		used -= int64(l.generation.completed)

@@ -15,6 +15,9 @@ type committedLog struct {
 	topic      string
 	tails      [][]record.Batch // for each node ID, the batches at or after the offset end
 	start, end record.Offset
+
+	committedIn map[record.Offset]int64         // the event in which the batch at each offset was committed
+	ledTo       map[record.NodeID]record.Offset // each node's high watermark when it last led
 }
 
 func (c *Checker) log(s *oracle.Step, id stream.ID) *committedLog {
@@ -30,7 +33,11 @@ func (c *Checker) log(s *oracle.Step, id stream.ID) *committedLog {
 	if state.Topic != SourceTopic && state.Topic != DeadLetterTopic && state.Topic != stateTopic {
 		return nil
 	}
-	l := &committedLog{id: id, topic: state.Topic}
+	l := &committedLog{id: id, topic: state.Topic, committedIn: map[record.Offset]int64{},
+		ledTo: map[record.NodeID]record.Offset{}}
+	if l.topic == SourceTopic {
+		c.sources[id.Partition].log = l
+	}
 	c.logs = append(c.logs, l)
 	return l
 }
@@ -51,7 +58,9 @@ func (c *Checker) followLogs(s *oracle.Step) {
 		if !ok || !state.Leading && len(l.tails[s.Node]) == 0 {
 			continue
 		}
-		c.commit(l, &l.tails[s.Node], state.HighWatermark)
+		if c.commit(l, &l.tails[s.Node], state.HighWatermark); state.Leading {
+			l.ledTo[s.Node] = state.HighWatermark
+		}
 		if state.LogStart <= l.start {
 			continue
 		}
@@ -79,7 +88,7 @@ func (c *Checker) commit(l *committedLog, tail *[]record.Batch, highWatermark re
 		if b.BaseOffset != l.end {
 			continue
 		}
-		l.end = b.NextOffset()
+		l.end, l.committedIn[b.BaseOffset] = b.NextOffset(), c.run.Event()
 		for records := b.Records(c.codec, nil); records.Next(); {
 			switch r := &records.Record; l.topic {
 			case SourceTopic:
@@ -96,7 +105,7 @@ func (c *Checker) commit(l *committedLog, tail *[]record.Batch, highWatermark re
 // source holds every record that was ever committed to a partition of the source topic.
 type source struct {
 	index        int32
-	compacted    bool
+	log          *committedLog
 	records      []sourceRecord // by offset
 	lastOfKey    map[string]int64
 	open         map[record.ProducerID]int64 // the first offsets of the open transactions
@@ -109,6 +118,7 @@ type sourceRecord struct {
 	batchStart       int64
 	batchTime        record.UnixMillis
 	control, aborted bool
+	compacted        bool // a replica has written a compacted segment without it
 }
 
 func (s *source) end() int64 { return int64(len(s.records)) }
@@ -130,12 +140,36 @@ func (s *source) add(b *record.Batch, r *record.Record) {
 		batchStart: int64(b.BaseOffset), batchTime: b.MaxTimestamp, control: b.Control()})
 }
 
-// unstable reports whether an offset is in or after an open transaction. Deleted records do not hold
-// back later ones, because a replica whose log begins after them has never seen them.
-func (s *source) unstable(offset int64) bool {
+// followTransactions records the transactional batches that a node has appended, or has loaded as open. Its last stable
+// offset stays below them until their marker is committed, even if they are deleted.
+func (proc *process) followTransactions(s *oracle.Step) {
+	if ev := s.Event; ev.Kind == contract.EvOpened || ev.Kind == contract.EvTruncated && len(ev.Opened.Lost) == 0 {
+		proc.tracked[ev.Stream] = nil
+		for i := range ev.Opened.Producers {
+			if e := &ev.Opened.Producers[i]; e.Open {
+				proc.tracked[ev.Stream] = append(proc.tracked[ev.Stream], e.TxnFirst)
+			}
+		}
+	}
+	for i := range s.Effects.Disk {
+		switch op := &s.Effects.Disk[i]; {
+		case op.Kind == contract.DiskCreate:
+			proc.tracked[op.Stream] = nil
+		case op.Kind == contract.DiskAppend && op.Batch.Attributes&record.AttrTransactional != 0:
+			proc.tracked[op.Stream] = append(proc.tracked[op.Stream], op.Batch.BaseOffset)
+		}
+	}
+}
+
+// unstable reports whether an offset is in or after a transaction that is open on a node. As in Kafka, a replica that
+// has not tracked the transaction knows it only from its log, in which it may be deleted or already have a marker.
+func (s *source) unstable(proc *process, offset int64) bool {
 	for producer, first := range s.open { // any order: one suffices
-		for o := max(first, min(s.deletedBelow, offset)); o <= offset; o++ {
-			if s.records[o].producer == producer {
+		marked := int(proc.node) < len(s.log.tails) && slices.ContainsFunc(s.log.tails[proc.node],
+			func(b record.Batch) bool { return b.Control() && b.ProducerID == producer })
+		for o := first; o <= offset; o++ {
+			if s.records[o].producer == producer && (o >= min(s.deletedBelow, offset) && !marked ||
+				slices.Contains(proc.tracked[s.log.id], record.Offset(o))) {
 				return true
 			}
 		}
@@ -143,42 +177,38 @@ func (s *source) unstable(offset int64) bool {
 	return false
 }
 
-// hasMarker reports whether a node has an uncommitted marker for a source partition. The outcome of that transaction is
-// final, and a leader that has restarted does not wait for the marker's commit, as in Kafka.
-func (c *Checker) hasMarker(node record.NodeID, s *source) bool {
-	return slices.ContainsFunc(c.logs, func(l *committedLog) bool {
-		return l.topic == SourceTopic && l.id.Partition == s.index && int(node) < len(l.tails) &&
-			slices.ContainsFunc(l.tails[node], func(b record.Batch) bool {
-				_, open := s.open[b.ProducerID]
-				return open && b.Control()
-			})
-	})
-}
-
-// followsOpen reports whether an open transaction began at or before an offset, even with deleted records.
-func (s *source) followsOpen(offset int64) bool {
-	for _, first := range s.open { // any order: one suffices
-		if first <= offset {
-			return true
+// Compacted records which records are missing in a compacted segment that begins at an offset.
+func (c *Checker) Compacted(id stream.ID, base record.Offset, file []byte) {
+	at := slices.IndexFunc(c.sources, func(s *source) bool { return s.log != nil && s.log.id == id })
+	if at < 0 {
+		return
+	}
+	s, kept, end := c.sources[at], map[record.Offset]bool{}, base
+	for it := record.Batches(file); it.Next(); end = it.Batch.NextOffset() {
+		for records := it.Batch.Records(c.codec, nil); records.Next(); {
+			kept[it.Batch.BaseOffset+record.Offset(records.Record.OffsetDelta)] = true
 		}
 	}
-	return false
+	for o := int64(base); o < min(int64(end), s.end()); o++ {
+		if r := &s.records[o]; !kept[record.Offset(o)] && (r.aborted || s.lastOfKey[r.key] > o) {
+			r.compacted = true
+		}
+	}
 }
 
-// removable reports whether deletion has removed a record, or compaction may have.
-func (s *source) removable(offset int64) bool {
-	r := &s.records[offset]
-	return offset < s.deletedBelow || s.compacted && (r.aborted || s.lastOfKey[r.key] > offset)
+// removed reports whether deletion or compaction has removed a record.
+func (s *source) removed(offset int64) bool {
+	return offset < s.deletedBelow || s.records[offset].compacted
 }
 
-// Compactable reports whether compaction may have changed a committed batch of the source topic.
+// Compactable reports whether a batch of a compacted source topic has lost a record to compaction or deletion.
 func (c *Checker) Compactable(topic string, partition int32, base record.Offset, records int32) bool {
 	if topic != SourceTopic || !c.rules.Compacted {
 		return false
 	}
 	s := c.sources[partition]
 	for o := int64(base); o < min(int64(base)+int64(records), s.end()); o++ {
-		if s.removable(o) {
+		if s.removed(o) {
 			return true
 		}
 	}

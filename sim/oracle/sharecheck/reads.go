@@ -91,13 +91,16 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	}
 }
 
-// findRead returns the generation whose state a coordinator has returned, or nil.
+// findRead returns the generation whose state a coordinator has returned, or nil. For a deposed coordinator, the state
+// is that of its own log, which was current until its successor committed the next batch.
 func (c *Checker) findRead(p *partition, call sentCall, matches func(*generation, *stateVersion) bool) *generation {
-	g := p.find(call.event, matches)
-	if g == nil && c.reachIf(c.deposed(p, call.Node), mark.ExemptShareDeposedCoordinator) {
-		return p.find(0, matches)
+	since := call.event
+	for _, l := range c.logs {
+		if end, led := l.ledTo[call.Node]; l.id == p.stateLog && led && end < l.end && c.deposed(p, call.Node) {
+			since = min(since, l.committedIn[end])
+		}
 	}
-	return g
+	return p.find(since, matches)
 }
 
 func (c *Checker) deposed(p *partition, coordinator record.NodeID) bool {

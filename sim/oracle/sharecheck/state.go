@@ -209,7 +209,7 @@ func (c *Checker) checkFinished(p *partition, h *history, offset int64) {
 		c.fail("H6", p, "offset %d was archived before its dead letter was committed", offset)
 	case h.acks.has(ackAccept), h.failed(p.group) && !p.group.DeadLetters:
 	case c.reachIf(r.aborted && p.group.ReadCommitted, mark.ShareAbortedSkipped):
-	case c.reachIf(p.source.removable(offset), mark.ExemptShareRemoved):
+	case p.source.removed(offset):
 	case h.failed(p.group):
 		c.fail("H6", p, "offset %d was rejected or exhausted, but was archived without a dead letter", offset)
 	default:

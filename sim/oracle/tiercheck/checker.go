@@ -1,7 +1,6 @@
 package tiercheck
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -45,9 +44,9 @@ type Checker struct {
 	lastState map[replicaKey]Replica
 	// beforeDelete holds the state of each replica before its latest deletion of segments.
 	beforeDelete map[replicaKey]Replica
-	// earliest and latest are the lowest and the highest time that any node's clock has shown. As in Kafka, retention
-	// and the expiry of producers depend on the leader's clock.
-	earliest, latest record.UnixMillis
+	// latest is the highest time that any node's clock has shown. As in Kafka, retention depends on
+	// the leader's clock.
+	latest record.UnixMillis
 	// restarts holds the truncations in progress that restart a log with producer state from the object store.
 	restarts map[replicaKey]stream.Generation
 }
@@ -88,7 +87,7 @@ func (c *Checker) Logs(topic string) (list []*Log) {
 
 // Observe checks one step of a node.
 func (c *Checker) Observe(s *oracle.Step, core Core) {
-	c.earliest, c.latest = min(cmp.Or(c.earliest, s.Wall), s.Wall), max(c.latest, s.Wall)
+	c.latest = max(c.latest, s.Wall)
 	if img := s.Effects.Publish; img != nil && img.Offset() > c.Image.Offset() {
 		c.onMetadata(img)
 	}
@@ -311,11 +310,8 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	}
 	for _, id := range ids {
 		at, e := slices.IndexFunc(o.Producers, func(e producer.Entry) bool { return e.ID == id }), want[id]
-		expired := !e.Open && int64(c.latest-c.earliest) >= producer.DefaultExpiryMs
 		if at < 0 {
-			if !c.exempt(expired, mark.ExemptExpiredProducer) {
-				differs("a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
-			}
+			differs("a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
 			continue
 		}
 		got := &o.Producers[at]

@@ -73,12 +73,13 @@ func (o *Objects) keepSuperseded(keep map[string]bool, id stream.ID, p *tier.Poi
 // because they may then belong to a diverged version of the log.
 func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool {
 	p, l := o.Image.TierPointer(id.Topic, id.Partition), o.byID[id]
-	switch t, exists := o.Image.TopicByID(id.Topic); {
+	t, exists := o.Image.TopicByID(id.Topic)
+	switch {
 	case !exists:
 		return false
 	case oracle.Compacts(o.Image, t.Name): // a diverged version of a user's topic may not have been compacted
 		return name.Epoch < p.Fence && !config.InternalTopic(t.Name)
-	case o.removed[key], o.CorruptLog(t.Name, id.Partition):
+	case o.removed[key]:
 		return true
 	}
 	start := p.LogStart
@@ -99,5 +100,5 @@ func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool
 			list = dropBatches(list, o.batchesIn(o.store, n.key))
 		}
 	}
-	return len(list) > 0
+	return len(list) > 0 || o.exempt(o.CorruptLog(t.Name, id.Partition), mark.ExemptCorruptOrphan)
 }

@@ -1,0 +1,43 @@
+package oracle
+
+import (
+	"testing"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+func expiringLogs() *Logs {
+	return NewLogs(&watched{}, Node{}, 1, Rules{Forgets: true, ExpiryMs: 100}, &watched{}, nil)
+}
+
+func TestProducerExpiresOnlyAfterItsTransaction(t *testing.T) {
+	l, id := expiringLogs(), stream.ID{Partition: 1}
+	expect := func(wall record.UnixMillis, want bool) {
+		t.Helper()
+		if l.advance(wall); l.mayHaveExpired(id, 7, 0) != want {
+			t.Errorf("at time %d, the producer may have expired: %t, want %t", wall, !want, want)
+		}
+	}
+	l.noteUse(id, 7, 0, true)
+	expect(1000, false)
+	l.noteUse(id, 7, 1, false)
+	l.Started() // A restart does not make the producer older.
+	expect(1099, false)
+	expect(1100, true)
+}
+
+func TestMarkerRepeatsOnlyAfterExpiry(t *testing.T) {
+	for wall, want := range map[record.UnixMillis]string{99: "T5", 100: ""} {
+		run, logs := &watched{}, expiringLogs()
+		l := NewTxns(run, TxnRules{Forgets: true}, nil)
+		l.decisions[txnEpoch{7, 1}] = []txnDecision{{}}
+		marker := record.NewMarker(7, 1, record.Marker{}, 0)
+		p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{1: {marker}}}}
+		logs.noteUse(p.id, 7, 0, false)
+		marker.BaseOffset = 1
+		if l.checkRepeated(&Step{Node: 1, Wall: wall, Logs: logs}, p, &marker); run.fired != want {
+			t.Errorf("after %d ms: found %q, want %q", wall, run.fired, want)
+		}
+	}
+}
