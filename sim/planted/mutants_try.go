@@ -27,22 +27,25 @@ const (
 // brief is how many of the seeds are of that profile.
 func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.duel - f.cluster }
 
-// pool returns the seeds of the test, with the profiles evenly interleaved. Runs that end with a drill come first,
+// pool returns the seeds of the test, with the profiles evenly interleaved. Runs with probers or a drill come first,
 // because they apply the most oracles.
 func (f *mutantFlags) pool() (seeds []seedRun) {
 	counts := map[string]int{scenario.Brief: f.brief(), scenario.Single: f.single, scenario.Quorum: f.quorum,
 		scenario.Duel: f.duel, scenario.Cluster: f.cluster}
+	thorough := map[string]bool{}
 	for _, name := range scenario.GeneratedProfiles() {
 		if _, own := counts[name]; !own {
 			counts[name] = f.others
 		}
 		for seed := range counts[name] {
-			seeds = append(seeds, seedRun{Profile: name, Seed: seed})
+			r, o := seedRun{Profile: name, Seed: seed}, scenario.Draw(uint64(seed), scenario.Profile{Name: name,
+				Rate: scenario.Usual})
+			seeds, thorough[r.String()] = append(seeds, r), o.Drills() || o.Probes()
 		}
 	}
 	rank := func(r seedRun) float64 {
 		rank := float64(r.Seed+1) / float64(counts[r.Profile])
-		if o := (scenario.Options{Seed: uint64(r.Seed), Profile: scenario.Profile{Name: r.Profile}}); !o.Drills() {
+		if !thorough[r.String()] {
 			rank++
 		}
 		return rank
