@@ -69,7 +69,7 @@ func TestStrangeRequests(t *testing.T) {
 
 func runRandomClients(t *testing.T, shared *cluster.Codec, seed uint64, responses map[api.Key]int) {
 	s := newStranger(t, shared)
-	s.w.Cfg.Silenced = []string{"model"} // it defines no response to repeated or empty entries in most requests
+	s.w.Cfg.DescriptionsOnly = true
 	left, generator := 600, strange.New(seed, api.Served)
 	var lines []*workload.Line
 	for i := range 5 {

@@ -96,8 +96,15 @@ func (c *serverConn) modelResponse(frame []byte) {
 	if c.exchange = nil; x.Forwarded() {
 		x.Controller.ElapsedMs = int64((n.W.Now - c.arrivedAt) / Millisecond)
 	}
-	if err := x.Check(frame); err != nil {
+	if err := x.Check(frame); err != nil && (x.Describes() || !n.W.Cfg.DescriptionsOnly) {
 		n.W.Fail(Correctness, "model", n.Name+" responded to "+c.ch.Name+": "+err.Error())
+	}
+}
+
+// failModel reports a difference from the model of logs, groups or changes of the metadata.
+func (w *World) failModel(outcome Outcome, found string) {
+	if !w.Cfg.DescriptionsOnly {
+		w.Fail(outcome, "model", found)
 	}
 }
 

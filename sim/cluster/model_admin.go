@@ -125,7 +125,7 @@ func (c *controllerModel) checkReplies(n *Node) {
 		if d, ok := c.pending[key]; ok {
 			delete(c.pending, key)
 			if err := d.Check(r.Body, c.quorum, int64((n.W.Now-d.at)/Millisecond)); err != nil {
-				n.W.Fail(Correctness, "model", "controller "+n.Name+" responded to "+err.Error())
+				n.W.failModel(Correctness, "controller "+n.Name+" responded to "+err.Error())
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func (c *controllerModel) checkReplies(n *Node) {
 	}
 	for _, d := range c.pending { // any order: the message is the same
 		if d.Quorum.Active && d.logEnd <= c.quorum.HighWatermark && d.AwaitsCommit() {
-			n.W.Fail(Liveness, "model", "controller "+n.Name+" has committed a decision, but has not responded")
+			n.W.failModel(Liveness, "controller "+n.Name+" has committed a decision, but has not responded")
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 		return
 	}
 	if err := p.model.StepGroups(in); err != nil {
-		n.W.Fail(Correctness, "model", n.Name+": "+err.Error())
+		n.W.failModel(Correctness, n.Name+": "+err.Error())
 	}
 }
 

@@ -86,7 +86,7 @@ func (m *logModel) step(n *Node, ev *contract.Event) {
 	}
 	changed, err := h.state.Step(ev, &h.p.Fx, h.p.Core.currentCore.Committed, int64(n.wall()))
 	if err != nil {
-		n.W.Fail(Correctness, "model", n.Name+": "+err.Error())
+		n.W.failModel(Correctness, n.Name+": "+err.Error())
 	}
 	if ev.Kind == contract.EvConnClosed {
 		h.requests = slices.DeleteFunc(h.requests, func(r logRequest) bool { return r.conn.ID == ev.Conn })
@@ -122,14 +122,14 @@ func (m *logModel) respond(c *serverConn, frame []byte) {
 		return
 	}
 	if err := h.requests[i].Check(frame, h.p.did.Event == &timeout); err != nil {
-		c.n.W.Fail(Correctness, "model", c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
+		c.n.W.failModel(Correctness, c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
 	}
 	h.requests = slices.Delete(h.requests, i, i+1)
 }
 
 func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 	s, here := h.p.Core.logState(id)
-	r := model.ReplicaState{Present: here, Offline: s.Failed, Corrupt: s.Damaged,
+	r := model.ReplicaState{Present: here, Offline: s.Failed, Corrupt: s.Damaged, Truncating: s.Truncating,
 		Changing: h.truncating[id] > 0 || h.p.swapping[id] > 0 || h.p.handover != nil,
 		Start:    int64(s.LogStart), LocalStart: int64(max(s.LocalStart, s.LogStart)),
 		HighWatermark: int64(s.HighWatermark),

@@ -57,6 +57,9 @@ type Config struct {
 	JudgesOnly bool
 	// Silenced are oracles whose findings end no run.
 	Silenced []string
+	// DescriptionsOnly limits the reference model to the requests that describe the cluster. It defines no response to
+	// repeated or empty entries in most other requests.
+	DescriptionsOnly bool
 	// Panic lets a panic through, for a debugger.
 	Panic bool
 

@@ -380,7 +380,7 @@ func (r *replicaView) led(c *errorCauses, epoch int32) bool {
 	c.must(epoch != -1 && epoch < int32(r.part.LeaderEpoch), errcode.FencedLeaderEpoch)
 	c.must(epoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
 	c.must(!r.leads(), errcode.NotLeaderOrFollower)
-	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected(), errcode.NotLeaderOrFollower)
+	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected() || r.Truncating, errcode.NotLeaderOrFollower)
 	if m := r.image.Mirrored(r.topic.ID); m.ReadOnly() { // after a rejoin, the leader first truncates its log
 		c.may(len(m.Partition(r.id.Partition).Cuts) > 0, errcode.NotLeaderOrFollower)
 	}
@@ -416,7 +416,8 @@ func (r *replicaView) within(got int64, offset func(*replicaSample) int64) int64
 // rewritten reports whether the replica has changed during the request in any other way than by appends.
 func (r *replicaView) rewritten() bool {
 	return r.reelected() || slices.ContainsFunc(r.samples, func(s replicaSample) bool {
-		return s.Changing || s.rewrites != r.rewrites || s.Start != r.Start || s.LocalStart != r.LocalStart
+		return s.Changing || s.Truncating || s.rewrites != r.rewrites || s.Start != r.Start ||
+			s.LocalStart != r.LocalStart
 	})
 }
 

@@ -134,9 +134,7 @@ func (x *LogExchange) listOffsets() kmsg.Response {
 					c.must(p.CurrentLeaderEpoch != -1 && p.CurrentLeaderEpoch < int32(r.part.LeaderEpoch),
 						errcode.FencedLeaderEpoch)
 					c.must(p.CurrentLeaderEpoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
-					// A replica outside the ISR may not have compared its log with the leader's yet.
-					c.may(r.part.Leader == record.NoNode || r.rewritten() ||
-						!slices.Contains(r.part.Isr, record.NodeID(r.broker.ID)), errcode.NotLeaderOrFollower)
+					c.may(r.part.Leader == record.NoNode || r.rewritten(), errcode.NotLeaderOrFollower)
 					r.lookUp(&c, p.Timestamp, &got, &want)
 				case r.led(&c, p.CurrentLeaderEpoch):
 					r.lookUp(&c, p.Timestamp, &got, &want)

@@ -35,6 +35,7 @@ type ReplicaState struct {
 	Present, Offline bool
 	Corrupt          bool // a fault has corrupted the partition, or a read of it
 	Changing         bool // its files are being replaced
+	Truncating       bool // it takes its next role only after a truncation
 
 	Start, LocalStart, HighWatermark, Written, End, Bytes int64
 }

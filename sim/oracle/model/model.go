@@ -157,6 +157,9 @@ func (b *Broker) Request(client Client, frame []byte) *Exchange {
 // Forwarded reports whether the controller serves the request.
 func (x *Exchange) Forwarded() bool { return x.forwarded }
 
+// Describes reports whether the response depends only on the metadata.
+func (x *Exchange) Describes() bool { return x.begin == nil }
+
 // view is one evaluation of the model, for one metadata image.
 type view struct {
 	*Exchange
