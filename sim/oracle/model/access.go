@@ -195,3 +195,9 @@ func distinct(names []string) []string {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// isUnknownToAuthorizer reports whether the authorizer rejects a topic ID, because it cannot find the topic's name.
+func (v *view) isUnknownToAuthorizer(id [16]byte) bool {
+	_, known := v.arrival.image.TopicByID(id)
+	return v.broker.Authorizer && id != [16]byte{} && !known
+}

@@ -35,12 +35,8 @@ func (r *groupRequest) partitionError(op kmsg.ACLOperation, name string, id reco
 }
 
 // isUnknownToAuthorizer reports whether the authorizer rejects a topic ID before the coordinator sees the request.
-func (r *groupRequest) isUnknownToAuthorizer(id record.UUID) bool {
-	if r.filtered || !r.broker.Authorizer || id.IsZero() {
-		return false
-	}
-	_, known := r.arrival.image.TopicByID(id)
-	return !known
+func (t *groupTurn) isUnknownToAuthorizer(id record.UUID) bool {
+	return !t.filtered && t.view.isUnknownToAuthorizer(id)
 }
 
 // asCommit returns an OffsetCommit request, or converts a TxnOffsetCommit request to the version with the same errors.
@@ -303,7 +299,7 @@ func (r *groupRequest) committedTopics(version int16) (topics []kmsg.OffsetFetch
 			id = t.ID
 		}
 		if o.producer != record.NoProducer || !o.belongsTo(id) || id.IsZero() && version >= 10 ||
-			!r.permits(describe, onTopic, o.of) {
+			version >= 10 && r.isUnknownToAuthorizer(id) || !r.permits(describe, onTopic, o.of) {
 			continue
 		}
 		i := slices.IndexFunc(topics, func(t kmsg.OffsetFetchRequestGroupTopic) bool { return t.Topic == o.of })

@@ -380,7 +380,8 @@ func (r *replicaView) led(c *errorCauses, epoch int32) bool {
 	c.must(epoch != -1 && epoch < int32(r.part.LeaderEpoch), errcode.FencedLeaderEpoch)
 	c.must(epoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
 	c.must(!r.leads(), errcode.NotLeaderOrFollower)
-	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected() || r.Truncating, errcode.NotLeaderOrFollower)
+	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected(), errcode.NotLeaderOrFollower)
+	c.may(r.Truncating, errcode.NotLeaderOrFollower, errcode.UnknownLeaderEpoch)
 	if m := r.image.Mirrored(r.topic.ID); m.ReadOnly() { // after a rejoin, the leader first truncates its log
 		c.may(len(m.Partition(r.id.Partition).Cuts) > 0, errcode.NotLeaderOrFollower)
 	}

@@ -234,7 +234,8 @@ func (r *replicaView) read(p *fetchedPartition, got *fetchResult, room fetchRoom
 	}
 	returned := false // a follower sends the consumer back to the leader
 	switch {
-	case c.must(!r.mayRead(p.name), errcode.TopicAuthorizationFailed):
+	case c.must(!r.mayRead(p.name) || r.topic != nil && !r.may(kmsg.ACLOperationRead, onTopic, r.topic.Name),
+		errcode.TopicAuthorizationFailed):
 	case c.must(r.topic == nil && req.Version >= 13, errcode.UnknownTopicID):
 	case r.part != nil && !r.leads() && (req.Version >= 11 || req.ReplicaID == -2):
 		returned = r.hosted(&c) && r.readFollower(&c, &p.asked, got)
@@ -308,7 +309,7 @@ func (r *replicaView) readFollower(c *errorCauses, p *kmsg.FetchRequestTopicPart
 	if n := len(r.batches); n > 0 && r.End > r.HighWatermark && int32(r.batches[n-1].LeaderEpoch) < current {
 		doubts = true
 	}
-	c.may(doubts, errcode.NotLeaderOrFollower)
+	c.may(doubts || r.image.Restoring(r.topic.ID) != nil, errcode.NotLeaderOrFollower)
 	return rack != "" && !other && r.part.Leader != record.NoNode && (rejects || doubts) &&
 		got.PreferredReadReplica >= 0
 }

@@ -135,6 +135,7 @@ func (x *LogExchange) listOffsets() kmsg.Response {
 						errcode.FencedLeaderEpoch)
 					c.must(p.CurrentLeaderEpoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
 					c.may(r.part.Leader == record.NoNode || r.rewritten(), errcode.NotLeaderOrFollower)
+					c.may(r.Truncating, errcode.UnknownLeaderEpoch)
 					r.lookUp(&c, p.Timestamp, &got, &want)
 				case r.led(&c, p.CurrentLeaderEpoch):
 					r.lookUp(&c, p.Timestamp, &got, &want)

@@ -107,14 +107,17 @@ func (r *replicaView) validate(c *errorCauses, b *record.Batch, got *produceResu
 		b.Idempotent() && (b.BaseSequence < 0 || b.ProducerEpoch < 0) || isTransactional(b) && !b.Idempotent(),
 		errcode.InvalidRecord)
 	c.must(b.Attributes&record.AttrLogAppendTime != 0 && !rules.LogAppendTime, errcode.InvalidTimestamp)
-	if codec != record.CodecNone && got.ErrorCode == 0 {
-		return nil // decompression is expensive, and only probers send invalid records
+	isOutside := func(at int64) bool {
+		return !rules.LogAppendTime && at != -1 &&
+			(r.from.Wall-at > rules.TimestampBeforeMaxMs || at-r.from.Wall > rules.TimestampAfterMaxMs)
+	}
+	if codec != record.CodecNone && got.ErrorCode == 0 && !rules.Compacted && !isOutside(int64(b.BaseTimestamp)) &&
+		!isOutside(int64(b.MaxTimestamp)) {
+		return nil // decompression is expensive
 	}
 	i, malformed := int32(0), c.required != errcode.None
 	for it := b.Records(r.logs.codec, nil); it.Next(); i++ {
-		at := int64(b.BaseTimestamp) + it.Record.TimestampDelta
-		outside := !rules.LogAppendTime && at != -1 &&
-			(r.from.Wall-at > rules.TimestampBeforeMaxMs || at-r.from.Wall > rules.TimestampAfterMaxMs)
+		outside := isOutside(int64(b.BaseTimestamp) + it.Record.TimestampDelta)
 		if c.must(rules.Compacted && it.Record.Key == nil, errcode.InvalidRecord) ||
 			c.must(outside, errcode.InvalidTimestamp) {
 			invalid = append(invalid, kmsg.ProduceResponseTopicPartitionErrorRecord{RelativeOffset: i})

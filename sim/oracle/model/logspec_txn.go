@@ -107,8 +107,8 @@ func (r *replicaView) coordinates(c *errorCauses) bool {
 	}
 	served, ok := r.logs.loaded[r.term()]
 	c.may(!ok || served >= r.from.Ms || r.reelected(), errcode.CoordinatorLoadInProgress)
-	c.may(r.reelected() || r.has(Stopping|DirFailed|DiskFull), errcode.NotCoordinator)
-	c.may(r.underMinISR(len(r.part.Replicas)) || r.has(DirFailed|DiskFull) ||
+	c.may(r.reelected() || r.Truncating || r.has(Stopping|DirFailed|DiskFull), errcode.NotCoordinator)
+	c.may(r.underMinISR(len(r.part.Replicas)) || r.has(DirFailed|DiskFull) || r.suspect ||
 		r.elapsedMs() >= r.logs.host.Settings(r.image).CommitTimeoutMs,
 		errcode.CoordinatorNotAvailable)
 	if !ok && c.got == 0 && !r.reelected() {

@@ -70,7 +70,7 @@ func (v *view) metadata() kmsg.Response {
 	}
 	for _, id := range ids {
 		entry := kmsg.MetadataResponseTopic{TopicID: id, AuthorizedOperations: omitted}
-		if t, ok := v.image.TopicByID(id); !ok {
+		if t, ok := v.image.TopicByID(id); !ok || v.isUnknownToAuthorizer(id) {
 			entry.ErrorCode = int16(errcode.UnknownTopicID)
 		} else if !v.may(describe, onTopic, t.Name) {
 			entry.ErrorCode = int16(errcode.TopicAuthorizationFailed)
