@@ -76,7 +76,7 @@ func (c *Checker) stands() bool {
 // mayBeUnattached: a voter gives up its role only for a later epoch, when it votes, or when its log has no address of
 // the leader that it knew before its restart.
 func (c *Checker) mayBeUnattached() string {
-	unlisted := c.was.Role == follower && c.step.Event.Kind == contract.EvLoaded &&
+	unlisted := c.was.Role == follower && c.votersAt == c.now &&
 		!slices.ContainsFunc(c.replica().Voters, func(v oracle.Voter) bool { return v.ID == c.was.Leader })
 	if c.is.Epoch > c.was.Epoch || c.is.Voted != c.was.Voted || unlisted || !c.stands() {
 		return ""
