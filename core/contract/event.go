@@ -169,7 +169,14 @@ type OffsetRange struct {
 	From, To record.Offset
 	Why      string // for people
 	Gap      bool   // between two segments: in a compacted topic nothing is lost there
+
+	// LostMarker is not 0 if the batches are intact, but include a transaction whose outcome is unknown. It is the first
+	// lost offset that may have held the transaction's marker.
+	LostMarker record.Offset
 }
+
+// Undecided reports whether the range is lost only because the outcome of a transaction is unknown.
+func (r OffsetRange) Undecided() bool { return r.LostMarker != 0 }
 
 // Request is one request of a client, decoded and, where it carries batches, prepared by its connection.
 type Request struct {

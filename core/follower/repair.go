@@ -86,6 +86,8 @@ func (f *Follower) beginRepair(rep *replica.Replica) {
 	switch {
 	case i < 0 || segments[i].Base == rep.Ends.Log:
 		f.abandonRepair(rep, "the segment file that held the corrupt offsets no longer exists")
+	case rep.HasUndecided(): // a repair does not rebuild the transaction state
+		f.abandonRepair(rep, "the corrupt offsets may have held a transaction marker")
 	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
 		f.abandonRepair(rep, "the log directory has too little free space to rewrite the corrupt segment")
 	default:

@@ -191,7 +191,11 @@ func (f *Follower) onTruncationFailed(rep *replica.Replica, o *contract.Opened) 
 	// Corruption below the log start would be forgotten, and would then fail every retry.
 	lost := o.Lost[0]
 	lost.To = max(lost.To, rep.Start+1)
-	f.replica.TakeLost(rep, &contract.Opened{Lost: []contract.OffsetRange{lost}}, false)
+	if rep.HasUndecided() { // those ranges are intact on disk, so no read would find them again
+		f.replica.AddLost(rep, lost)
+	} else {
+		f.replica.TakeLost(rep, &contract.Opened{Lost: []contract.OffsetRange{lost}}, false)
+	}
 	f.state(rep.ID).reapply = false
 	if f.Stop == env.Serving {
 		f.delayFetch(rep)

@@ -55,6 +55,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 		overlaps := x.From < lost.To && lost.From < x.To
 		if overlaps {
 			all.From, all.To = min(all.From, x.From), max(all.To, x.To)
+			all.LostMarker = max(all.LostMarker, x.LostMarker)
 		}
 		return overlaps
 	})
@@ -100,6 +101,11 @@ func (r *Replica) IsLost(offset record.Offset) bool {
 	return false
 }
 
+// HasUndecided reports whether recovery has ended a transaction without knowing its outcome.
+func (r *Replica) HasUndecided() bool {
+	return slices.ContainsFunc(r.Lost, contract.OffsetRange.Undecided)
+}
+
 // Shortened reports whether the log has lost its last records. It may be an earlier copy of the partition's directory,
 // so the records that remain may include some that were never committed.
 func (r *Replica) Shortened() bool { return len(r.Lost) > 0 && r.Lost[len(r.Lost)-1].To == r.Ends.Log }
@@ -134,7 +140,7 @@ func (r *Replica) limitToIntact(point record.Offset) record.Offset {
 // ForgetLostAbove clears the lost ranges above the end of a truncated log, because those offsets are fetched again.
 func (r *Replica) ForgetLostAbove(end record.Offset) {
 	r.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(x contract.OffsetRange) bool {
-		return x.From >= end || r.Start >= end
+		return max(x.From, x.LostMarker) >= end || r.Start >= end
 	})
 	r.Incomplete = r.Incomplete && len(r.Lost) > 0
 }

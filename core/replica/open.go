@@ -45,6 +45,9 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep.UpdateReadable()
 	l.TakeLost(rep, o, cfg.Compacted)
 	rep.Floor, rep.Point = rep.HighWatermark(), rep.limitToIntact(min(o.RecoveryPoint, o.LogEnd))
+	if rep.HasUndecided() { // only a recovery that scans the transaction finds that again
+		l.logdir.Files.Want(o.Dir, checkpoint.RecoveryPoints)
+	}
 	if startNeedsCheckpoint(o) {
 		l.CheckpointLogStart(id, o.LogStart)
 	}

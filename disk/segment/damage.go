@@ -48,21 +48,24 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 		return false, err
 	}
 	if b != nil && (next == record.NoOffset || b.BaseOffset < next) {
-		r.lose(b.BaseOffset, story)
+		if err := r.loseBatches(sc, pos, at, b.BaseOffset, story); err != nil {
+			return false, err
+		}
 		s.size, s.next = stream.Pos(at), l.next
 		s.leaps = append(s.leaps, leap{b.BaseOffset, s.size})
 		r.closes = r.closes || next == record.NoOffset
 		return true, nil
 	}
 	if next != record.NoOffset {
-		r.lose(max(next, l.next), story)
-		return false, nil
+		return false, r.loseBatches(sc, pos, 0, max(next, l.next), story)
 	}
 	span, err := r.span(sc, pos)
 	if err != nil {
 		return false, err
 	}
-	r.lose(max(r.floor, l.next+span), story)
+	if err := r.loseBatches(sc, pos, 0, max(r.floor, l.next+span), story); err != nil {
+		return false, err
+	}
 	return false, r.goOn()
 }
 

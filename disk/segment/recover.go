@@ -68,7 +68,7 @@ type Scratch struct{ window []byte }
 
 func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
 	r := &recovery{dir: d, scratch: scratch, log: &Log{id: id, topic: folder.topic, folder: folder.Name},
-		epoch: record.NoEpoch, producers: formats.ProducerWindows{},
+		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names,
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	err := r.run(names)
 	if err != nil {
@@ -91,6 +91,9 @@ type recovery struct {
 	cleaned      record.Offset // likewise
 
 	distrusts bool // the files of the log's state are not used
+
+	names        []string // the files of the partition's directory at startup
+	staleAborted bool     // the current segment's transaction index has entries that the scan replaces
 
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
@@ -135,9 +138,12 @@ func (r *recovery) run(names []string) error {
 	if err != nil {
 		return err
 	}
-	if r.log.next < r.floor {
+	if end := r.log.next; end < r.floor {
 		r.lose(r.floor, fmt.Sprintf("the log ends at offset %d, but offsets below %d had been synced to disk",
 			r.log.next, r.floor))
+		if err := r.settleTransactions(end, r.floor, false); err != nil {
+			return err
+		}
 		if len(bases) > 0 {
 			if err := r.goOn(); err != nil {
 				return err
@@ -202,6 +208,9 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 			Why: fmt.Sprintf("segment %s begins at offset %d, but the previous segment ends at offset %d",
 				l.path(base), base,
 				l.next)})
+		if err := r.settleTransactions(max(l.next, r.cleaned), base, false); err != nil { // compaction leaves gaps
+			return err
+		}
 		l.next = base
 	}
 	if base > r.from && len(l.segs) > 1 {

@@ -60,9 +60,7 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 	if closed := next != record.NoOffset && next <= r.from; err != nil || size%formats.TxnEntry != 0 || closed && more {
 		return fmt.Errorf("%w: %s", errState, name)
 	}
-	if s.txns.count = int32(kept); more {
-		return file.Truncate(int64(kept) * formats.TxnEntry)
-	}
+	s.txns.count, r.staleAborted = int32(kept), more // until writeAborted, they are evidence of lost markers
 	return nil
 }
 
@@ -108,8 +106,17 @@ func (r *recovery) writeAborted(i int, names []string) error {
 		}
 		return fs.SyncDir(l.folder)
 	}
-	if err := r.dir.addAborted(l, s, list); err != nil || len(list) == 0 || s.next > r.point {
+	if err := r.dir.addAborted(l, s, list); err != nil {
 		return err
+	}
+	if r.staleAborted {
+		r.staleAborted = false
+		if err := s.txns.file.Truncate(int64(s.txns.count) * formats.TxnEntry); err != nil {
+			return err
+		}
+	}
+	if len(list) == 0 || s.next > r.point {
+		return nil
 	}
 	return errors.Join(s.txns.file.SyncData(), fs.SyncDir(l.folder))
 }

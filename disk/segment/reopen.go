@@ -17,6 +17,9 @@ import (
 // left. Everything it reads was checked before or written by this process: batches are known by their headers.
 func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
 	r := &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
+	l.lostMarkers = slices.DeleteFunc(l.lostMarkers, func(m lostMarker) bool {
+		return m.offset >= l.next || len(l.segs) == 0 || m.offset < l.segs[0].base
+	})
 	if err := r.stateBefore(); err != nil {
 		return nil, err
 	}
@@ -27,6 +30,7 @@ func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
 			}
 		}
 	}
+	r.applyLostMarkers(l.next)
 	var err error
 	if r.first, err = l.firstTimestamp(); err != nil {
 		return nil, err
@@ -90,6 +94,7 @@ func (r *recovery) headers(s *segment) error {
 		if err := sc.ReadMarker(pos, &b); err != nil {
 			return err
 		}
+		r.applyLostMarkers(b.BaseOffset)
 		r.note(&b)
 		pos += int64(b.Size)
 	}

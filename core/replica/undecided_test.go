@@ -1,0 +1,20 @@
+package replica
+
+import (
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/partition"
+	"odradek/core/record"
+)
+
+// A transaction is undecided until a truncation removes the offsets that may have held its marker.
+func TestTruncationReopensUndecidedTransaction(t *testing.T) {
+	for end, want := range map[record.Offset]bool{2: false, 4: false, 6: false, 7: true} {
+		rep := Replica{Partition: &partition.Partition{}}
+		rep.Lost = []contract.OffsetRange{{From: 2, To: 4, LostMarker: 6}, {From: 6, To: 7}}
+		if rep.ForgetLostAbove(end); rep.HasUndecided() != want || rep.IsLost(2) != want {
+			t.Errorf("after a truncation to offset %d, the lost ranges are %+v", end, rep.Lost)
+		}
+	}
+}
