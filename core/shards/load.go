@@ -47,6 +47,7 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 			lost := s.Rep.Lost[i]
 			h.Note(s.of.damaged, env.Number("partition", s.Rep.ID.Partition), env.Number("from", lost.From),
 				env.Number("to", lost.To), env.Text("meaning", s.of.lost))
+			h.discardPending(s)
 			s.loadedTo = lost.To
 			return true
 		}
@@ -99,6 +100,7 @@ func replayBatch(s *Shard, b *record.Batch, owner *[]byte) error {
 	by := coordinator.NoProducer
 	if b.Attributes&record.AttrTransactional != 0 {
 		by = coordinator.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}
+		s.trackPending(b, by)
 	}
 	records := b.Records(nil, nil)
 	for records.Next() {
