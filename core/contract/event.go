@@ -170,8 +170,8 @@ type OffsetRange struct {
 	Why      string // for people
 	Gap      bool   // between two segments: in a compacted topic nothing is lost there
 
-	// LostMarker is not 0 if the batches are intact, but include a transaction whose outcome is unknown. It is the first
-	// lost offset that may have held the transaction's marker.
+	// LostMarker is not 0 if the batches are intact, but include a transaction whose outcome is unknown. It is the
+	// first lost offset that may have held the transaction's marker.
 	LostMarker record.Offset
 }
 

@@ -26,8 +26,9 @@ type markerLog struct {
 	opened *contract.Opened
 }
 
-// newMarkerLog writes a log from a script. The words are "plain", "roll", "point" (a checkpoint and its recovery point),
-// "snapshot" (only the checkpoint), and a producer ID after "d" (transactional data), "c" (commit) or "a" (abort).
+// newMarkerLog writes a log from a script. The words are "plain", "roll", "point" (a checkpoint and its recovery
+// point), "snapshot" (only the checkpoint), and a producer ID after "d" (transactional data), "c" (commit) or "a"
+// (abort).
 func newMarkerLog(t *testing.T, script string) *markerLog {
 	m := &markerLog{t: t, disk: memory.New(), starts: []int64{0}}
 	m.txnLog.opened, m.dir = map[record.ProducerID]record.Offset{}, openDir(m.disk.Mount())
@@ -142,8 +143,8 @@ func (m *markerLog) expectAfterRestarts(want string) {
 	}
 }
 
-// A transaction whose marker is corrupt keeps its outcome, or its offsets are reported as lost. It never stays open, and
-// never affects the next transaction.
+// A transaction whose marker is corrupt keeps its outcome, or its offsets are reported as lost. It never stays open,
+// and never affects the next transaction.
 func TestCorruptMarker(t *testing.T) {
 	for c := range 1 << 7 {
 		commit, last, noIndex, snapshot := c&1 != 0, c&2 != 0, c&4 != 0, c&8 != 0
@@ -260,7 +261,8 @@ func TestRandomCorruptionKeepsOutcomes(t *testing.T) {
 			m.restart()
 			m.outcomes() // checks the order of the lost ranges
 			for at, word := range batches {
-				if got, want := m.outcomeOf(record.Offset(at), word), outcomeIn(batches[at:]); got != want && got != 'x' {
+				got, want := m.outcomeOf(record.Offset(at), word), outcomeIn(batches[at:])
+				if got != want && got != 'x' {
 					t.Fatalf("seed %d, %s: offset %d is %c, want %c: %s", seed, script, at, got, want, m.outcomes())
 				}
 			}
