@@ -114,6 +114,9 @@ func (r *recovery) span(sc *batchscan.Scanner, pos int64) (record.Offset, error)
 // lose enters offsets from the log's end up to but not including to as lost. The log goes on there.
 func (r *recovery) lose(to record.Offset, why string) {
 	l := r.log
+	if s := l.last(); s != nil && to > l.next {
+		s.lost = append(s.lost, contract.OffsetRange{From: l.next, To: to, Why: why})
+	}
 	if n := len(r.lost); n > 0 && r.lost[n-1].To == l.next && !r.lost[n-1].Gap {
 		r.lost[n-1].To = to
 	} else if to > l.next {
