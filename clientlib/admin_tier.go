@@ -60,7 +60,7 @@ type BackupStatus struct {
 	Enabled  bool
 	Interval time.Duration
 	Age      time.Duration // the age of Complete, or the broker's uptime if there is none
-	Blocked  string        // coordinator only: why no restore point can start, or why the last one was abandoned
+	Blocked  string        // why no restore point can start, or why the last one was abandoned; see BackupDelay
 	Newest   RestorePoint  // zero if there is none
 	Complete RestorePoint  // the newest restore point that is not partial
 
@@ -217,6 +217,22 @@ func restorePointOf(s tier.Stored, b *tier.Backup) RestorePoint {
 	}
 	return RestorePoint{Number: s.Number, Time: time.UnixMilli(int64(s.Time)).UTC(), Partial: s.Partial,
 		Damaged: s.Number <= b.Damaged}
+}
+
+// BackupDelay returns why the brokers cannot create a restore point, or "". If the coordinator does not know the cause,
+// it is that of the broker that has abandoned the latest attempt.
+func BackupDelay(brokers []TierStatus) (why string) {
+	for i := range brokers {
+		b := &brokers[i]
+		switch blocked := b.Backup.Blocked; {
+		case blocked == "":
+		case b.Broker == b.Coordinator && blocked != tiermsg.AbandonedElsewhere:
+			return blocked
+		case why == "" || why == tiermsg.AbandonedElsewhere:
+			why = blocked
+		}
+	}
+	return why
 }
 
 // TierPartitions returns the partitions of all brokers, sorted by topic and partition. During a leader change, two

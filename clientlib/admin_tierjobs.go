@@ -254,8 +254,9 @@ type pointWait struct {
 	failing, delayed *stallTimer
 	askedAt          time.Time
 	cause, blocked   string
-	number           int64 // the number of the latest attempted restore point
-	remaining        int64 // the bytes to upload plus the partitions to verify
+	elsewhere        string // the result of BackupDelay at askedAt
+	number           int64  // the number of the latest attempted restore point
+	remaining        int64  // the bytes to upload plus the partitions to verify
 }
 
 func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number int64) (string, error) {
@@ -264,6 +265,7 @@ func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number 
 	} else if time.Since(w.askedAt) >= min(time.Second, a.c.timeout/4) {
 		brokers, _ := a.TierStatus(ctx) // the restore point is abandoned if a broker is down
 		w.askedAt, w.cause, w.remaining = time.Now(), "", 0
+		w.elsewhere = BackupDelay(brokers)
 		for i := range brokers {
 			b := &brokers[i]
 			if w.cause = cmp.Or(w.cause, b.obstacle("point", "upload", "audit")); !b.Backup.Enabled {
@@ -280,6 +282,9 @@ func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number 
 		}
 	}
 	w.blocked = cmp.Or(blocked, w.blocked) // the coordinator clears the reason at each attempt
+	if w.blocked == tiermsg.AbandonedElsewhere {
+		w.blocked = cmp.Or(w.elsewhere, w.blocked)
+	}
 	status := poll.Because("waiting for the restore point", cmp.Or(w.cause, w.blocked))
 	if blocked != "" || number != w.number { // a single attempt may take long without being stuck
 		w.number = number

@@ -135,7 +135,8 @@ func (a *assessment) storedPartitions() {
 			continue
 		}
 		t := Trouble{Urgency: Now, Broker: -1, Key: "store-damage " + topic, Next: "odradek tier verify " + topic,
-			Text:   fmt.Sprintf("the object store has lost %s of topic %s", trouble.Plural(damaged, "offset"), topic),
+			Text: fmt.Sprintf("the object store lacks %s of topic %s, because objects were lost or the only replica "+
+				"was corrupt before the upload", trouble.Plural(damaged, "offset"), topic),
 			Effect: "consumers get CORRUPT_MESSAGE for these offsets"}
 		if !tiered {
 			t.Urgency, t.Effect = Soon, "the topic's backup is incomplete"
@@ -149,7 +150,7 @@ func (a *assessment) storedPartitions() {
 	}
 }
 
-// backup reports a backup that is damaged or has fallen behind. It takes the cause from the coordinator's status.
+// backup reports a backup that is damaged or has fallen behind.
 func (a *assessment) backup() {
 	var b *clientlib.BackupStatus
 	for i := range a.Tier {
@@ -171,8 +172,8 @@ func (a *assessment) backup() {
 	if b.Complete.Number == 0 {
 		t.Effect = "there is no complete restore point"
 	}
-	if b.Blocked != "" {
-		t.Text += ": " + b.Blocked
+	if why := clientlib.BackupDelay(a.Tier); why != "" {
+		t.Text += ": " + why
 	}
 	a.add(t)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/core/tier/tiermsg"
 )
 
 func TestObjectStoreTroubles(t *testing.T) {
@@ -26,9 +27,11 @@ func TestObjectStoreTroubles(t *testing.T) {
 			"cannot use the object store: 403; pending uploads: 4"},
 		{[]clientlib.TierStatus{{Conflict: true, StoreError: "conflict"}}, Soon, "odradek tier claim"},
 		{[]clientlib.TierStatus{{Partitions: []clientlib.TierPartition{{Tiered: true, DamagedOffsets: 3}}}}, Now,
-			"lost 3 offsets"},
+			"lacks 3 offsets of topic , because objects were lost or the only replica was corrupt"},
 		{[]clientlib.TierStatus{{Broker: 2, Coordinator: 1, Backup: backup(time.Hour, "")},
 			{Broker: 1, Coordinator: 1, Backup: backup(time.Hour, "a cause")}}, Soon, "fallen behind: a cause"},
+		{[]clientlib.TierStatus{{Broker: 1, Coordinator: 1, Backup: backup(time.Hour, tiermsg.AbandonedElsewhere)},
+			{Broker: 2, Coordinator: 1, Backup: backup(time.Hour, "a cause")}}, Soon, "fallen behind: a cause"},
 	} {
 		s := &State{Tier: c.brokers}
 		a := &assessment{State: s, report: &Report{State: s}}

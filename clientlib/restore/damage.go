@@ -27,8 +27,9 @@ func (r *restoreRun) damageError(outcome string, details error) error {
 		t := &r.plan.Topics[i]
 		names = append(names, "the topic with ID "+t.Restore.Source.Topic.String(), "topic "+t.From)
 	}
-	return kindError{fmt.Errorf("restore point %d is damaged, so %s; put the objects back, select another point "+
-		"with --point or other topics with --topic, or restore what is left with --allow-loss:\n%s", r.point.Number,
+	return kindError{fmt.Errorf("restore point %d is damaged, so %s; objects were lost, or a broker's log was corrupt "+
+		"before the upload; put lost objects back, select another point with --point or other topics with --topic, "+
+		"or restore what is left with --allow-loss:\n%s", r.point.Number,
 		outcome, strings.NewReplacer(names...).Replace(details.Error())), errors.Join(ErrDamaged, details)}
 }
 

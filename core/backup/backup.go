@@ -86,6 +86,7 @@ func (h *Host) BatchCommitted(old *image.Image) {
 		h.updateCompleteTime()
 	}
 	if after.Newest != before.Newest {
+		h.blockedReason = ""
 		h.remote.Resolve(contract.TierPack)
 		h.remote.Resolve(contract.TierWritePoint)
 	}

@@ -93,8 +93,7 @@ func (h *Host) phaseChanged(b *tier.Backup) {
 		} else {
 			c.retryAt = h.NowMs() + min(int64(retryMs)<<min(c.failures, 20), h.Config.Tier.BackupIntervalMs)
 			if c.failures++; h.blockedReason == "" {
-				h.noteDelay("the latest point was abandoned: a leader has changed, or another broker could not " +
-					"take part")
+				h.noteDelay(tiermsg.AbandonedElsewhere)
 			}
 		}
 		if b.Newest.Number == b.Number && b.Newest.Partial {

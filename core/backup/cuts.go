@@ -107,7 +107,7 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	for _, id := range h.replica.SortedReplicas() {
 		if rep := h.replica.Replicas[id]; why == "" && h.backsUp(rep) {
 			if why = h.remote.BehindWithUploads(rep); why != "" {
-				why = fmt.Sprintf("partition %s-%d is not ready: %s", rep.Topic, id.Partition, why)
+				why = notReady(rep, why)
 			}
 		}
 	}
@@ -126,6 +126,10 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	h.shards.PauseTransactions()
 	h.After(env.Key(env.TimerBackup, timerPause), maxPauseMs)
 	return true
+}
+
+func notReady(rep *replica.Replica, why string) string {
+	return fmt.Sprintf("partition %s-%d is not ready: %s", rep.Topic, rep.ID.Partition, why)
 }
 
 func (h *Host) backsUp(rep *replica.Replica) bool {
@@ -160,8 +164,13 @@ func (h *Host) cut(phase tier.Phase) {
 		if !rep.Ready() || rep.ReadEnd() < max(end, rep.HighWatermark()) {
 			return
 		}
+		c := h.cutOf(rep, end)
+		if why := h.remote.Unpackable(rep, c.From, c.End); why != "" {
+			h.abandon(notReady(rep, why))
+			return
+		}
 		rep.Hold(true)
-		p.cuts = append(p.cuts, h.cutOf(rep, end))
+		p.cuts = append(p.cuts, c)
 	}
 	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Report, Number: p.number, Phase: phase})
 }

@@ -48,7 +48,8 @@ const (
 	// TierAudit compares the partition's prefix with its manifest. It reads the whole object that holds Offset, unless
 	// that is NoOffset. It uploads missing and corrupt objects again if Ranges, which the local log has, cover them,
 	// and otherwise records them as damaged. It rebuilds a lost manifest from the objects that agree with Epochs. With
-	// Review, it first adopts the objects that continue the log. It deletes nothing.
+	// Review, it first adopts the objects that continue the log. It deletes nothing. It stores empty objects for the
+	// offsets in Accepted that no object covers.
 	// Result: Pointer (zero if the manifest has not changed), Lost, Audit.
 	TierAudit
 	// TierDropTopic deletes the objects of the topic Stream.Topic. Result: Count.
@@ -113,8 +114,9 @@ const (
 	TierTrim
 	// TierCheckExpiry checks some of the points from Point up to Purged, beginning at the cut with the index Excess.
 	// The records of tiered partitions that a point has in packs, and its successor does not, must be in readable
-	// objects of Image's pointers. It reads their footers or, with All, their content. It skips Streams in Point,
-	// and points without a configured key if Streams has the zero ID.
+	// objects of Image's pointers. It reads their footers or, with All, their content. In other partitions, those
+	// records must not be recorded as damaged. It skips Streams in Point, and points without a configured key if
+	// Streams has the zero ID.
 	// Result: Point and Count, the point and the cut at which to continue. A failure names its partition in Stream.
 	TierCheckExpiry
 )
@@ -151,6 +153,8 @@ type TierJob struct {
 	Tokens  []record.UUID
 	Review  *Review
 	Discard *Discard
+
+	Accepted []OffsetRange // corrupt offsets whose loss the operator has accepted
 
 	Pack    tier.Pack
 	Cuts    []Cut

@@ -30,6 +30,8 @@ type auditState struct {
 	damagedAudits int  // audits in a row that have found damage
 	repaired      bool // the proposed pointer results from an audit or a forced sweep
 
+	acceptedLoss []contract.OffsetRange // see acceptableLoss; nil once an audit has applied it
+
 	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
 	// behind is set if the local log starts above the pointer's end offset, which suggests that the metadata is
 	// outdated.
@@ -83,6 +85,8 @@ func (h *Host) auditJob(p *partitionState) *contract.TierJob {
 		if lead.behind {
 			job.Review.Scope |= tier.Behind
 		}
+	case lead.acceptedLoss != nil:
+		job.Accepted = lead.acceptedLoss
 	case !lead.audit:
 		return nil
 	}
@@ -123,7 +127,9 @@ func (h *Host) onAudited(p *partitionState, r *runningJob, done *contract.TierDo
 		lead.audit = true
 		return
 	}
-	h.noteFindings(p, r, done)
+	if h.noteFindings(p, r, done); r.acceptsLoss {
+		lead.acceptedLoss = nil
+	}
 	if done.Audit.Repaired && rep.BackedUp {
 		h.ReportDamage(h.Committed.Backup().Number, false)
 	}
@@ -151,9 +157,7 @@ func (h *Host) noteFindings(p *partitionState, r *runningJob, done *contract.Tie
 	for _, lost := range done.Lost {
 		if !slices.Contains(lead.missing, lost) {
 			h.Note(contract.NoteObjectsMissing, topic, partition, env.Number("from", lost.From),
-				env.Number("to", lost.To), env.Text("reason", lost.Why), env.Text("remedy", "restore the objects and "+
-					"run odradek tier verify, look for *.rescued files on the replicas, or accept the loss by "+
-					"deleting the records up to there"))
+				env.Number("to", lost.To), env.Text("reason", lost.Why), env.Text("remedy", lossRemedy(p.rep, lost)))
 		}
 	}
 	keeps := r.review != nil && r.review.Scope&tier.Behind != 0 && found.Unknown > 0
@@ -245,7 +249,8 @@ func (h *Host) verifying(p *partitionState) bool {
 	}
 	lead := &p.lead
 	return lead.audit || lead.repaired || lead.dryRunRequest != nil || lead.deleteUnknown || lead.scrub.urgent ||
-		h.needsReview(p) || h.replacesDamaged(p) || p.rep.Tiering.On && !p.rep.Pointer.Tiered && p.rep.Pointer.InUse()
+		lead.acceptedLoss != nil || h.needsReview(p) || h.replacesDamaged(p) ||
+		p.rep.Tiering.On && !p.rep.Pointer.Tiered && p.rep.Pointer.InUse()
 }
 
 // describeFindings reports the latest dry run if compared is true, and otherwise the latest audit.

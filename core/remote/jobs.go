@@ -37,6 +37,8 @@ type runningJob struct {
 	reviewID  uint64 // tier.Store.Review when the job started
 	dryRun    bool
 
+	acceptsLoss bool // the job has Accepted ranges
+
 	download *download
 	lookup   *lookup
 }
@@ -145,7 +147,7 @@ func (h *Host) startJob(job *contract.TierJob, r *runningJob) contract.JobID {
 	r.sequence, r.manifest, r.offset, r.token = job.Pointer.Sequence, job.Pointer.Manifest, job.Offset, job.Token
 	r.ranges, r.purged, r.leftovers = int64(len(job.Ranges)), job.Purged, job.Pointer.Leftovers
 	r.review, r.reviewID, r.dryRun = job.Review, h.Committed.TierStore().Review, job.Review != nil && job.Review.DryRun
-	h.jobs[id], r.discard = r, job.Discard
+	h.jobs[id], r.discard, r.acceptsLoss = r, job.Discard, job.Accepted != nil
 	h.Effects.Jobs = append(h.Effects.Jobs, contract.Job{Kind: contract.JobTier, ID: id, Stream: job.Stream, Tier: job})
 	return id
 }

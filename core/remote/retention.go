@@ -45,6 +45,8 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 	case p.lead.diverged:
 		job.Pointer, job.All = rep.Pointer, true
 		return job
+	case oldest == tier.Oldest{} && pointer.Damaged > 0 && pointer.Empty(): // all offsets were corrupt, and are deleted
+		return job
 	case oldest == tier.Oldest{}:
 		return nil
 	case pointer.Tiered && !h.DeletionsPaused():

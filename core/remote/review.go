@@ -144,7 +144,7 @@ func (lead *leadership) separateBackoff(kind contract.TierKind, review *contract
 func (h *Host) startNextJob(p *partitionState) {
 	rep, lead := p.rep, &p.lead
 	if !rep.Pointer.InUse() && !rep.Stored() || rep.Pointer.Sequence == 0 {
-		lead.audit, lead.dryRunRequest, lead.deleteUnknown = false, nil, false
+		lead.audit, lead.dryRunRequest, lead.deleteUnknown, lead.acceptedLoss = false, nil, false, nil
 		h.resolveAll(p)
 		return
 	}

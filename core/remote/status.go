@@ -126,6 +126,9 @@ func (h *Host) managePartition(p *partitionState, req *tiermsg.ManageTierRequest
 		if lead.audit, lead.deleteUnknown = true, req.DeleteUnknown; req.ReadData {
 			h.beginPass(p, true)
 		}
+		if req.DeleteUnknown && !req.AllTopics {
+			lead.acceptedLoss = acceptableLoss(p.rep)
+		}
 	case tiermsg.Compare:
 		lead.dryRunRequest = &contract.Review{Scope: scopeOf(req.Options), DryRun: true}
 	default:

@@ -152,12 +152,19 @@ func segmentEnd(segments []stream.Segment, i int, logEnd record.Offset) record.O
 	return logEnd
 }
 
-// BehindWithUploads returns why a restore point cannot include a partition yet, or "".
-func (h *Host) BehindWithUploads(rep *replica.Replica) string {
-	p := h.parts[rep.ID]
-	if p == nil {
-		return ""
+// BehindWithUploads returns why a restore point cannot include a partition yet, or "". It queues a partition that is
+// behind, which might otherwise stay idle until the next interval.
+func (h *Host) BehindWithUploads(rep *replica.Replica) (why string) {
+	if p := h.parts[rep.ID]; p != nil {
+		if why = h.whyBehind(p); why != "" {
+			h.queue(p)
+		}
 	}
+	return why
+}
+
+func (h *Host) whyBehind(p *partitionState) string {
+	rep := p.rep
 	if p.lead.diverged || !rep.Pointer.Tiered && !rep.HasTierEnd() {
 		return "its backup has records that the leader lacks, and is being replaced"
 	}

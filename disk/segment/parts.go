@@ -94,8 +94,29 @@ func (v *View) Aborted(from, to record.Offset) ([]stream.AbortedTxn, error) {
 	return v.aborted(from, to)
 }
 
+// Lost returns the first range that overlaps a range of offsets and that recovery has found to be corrupt. Recovery
+// excludes corrupt bytes from the end of a segment, so a Part cannot distinguish their offsets from compacted ones.
+func (v *View) Lost(from, to record.Offset) (lost contract.OffsetRange, found bool) {
+	for i := range v.count() {
+		for _, r := range v.segment(i).lost {
+			if max(r.From, from) < min(r.To, to) {
+				return r, true
+			}
+		}
+	}
+	return lost, false
+}
+
 // Damage verifies the segments of a range of offsets, and returns the first corrupt range that overlaps or adjoins it.
 func (v *View) Damage(from, to record.Offset) (lost contract.OffsetRange, found bool) {
+	lost, found = v.firstHole(from, to)
+	if known, ok := v.Lost(from, to); ok && (!found || known.From < lost.From) {
+		return known, true
+	}
+	return lost, found
+}
+
+func (v *View) firstHole(from, to record.Offset) (lost contract.OffsetRange, found bool) {
 	for i := range v.count() {
 		s := v.segment(i)
 		w := segmentReader{s: s, path: v.path(s), next: s.base, buf: new([]byte)}

@@ -310,7 +310,7 @@ func (c *consoleSession) checkBackupPage() {
 	_, err = c.admin.VerifyTier(c.ctx, nil, "history")
 	c.must(err)
 	c.reloadUntil("The newest complete restore point is damaged.", "/backup")
-	c.expectPageText("backup-damaged", "The object store has lost", "partition 0: offsets 0 to", "--allow-loss")
+	c.expectPageText("backup-damaged", "The object store lacks", "partition 0: offsets 0 to", "--allow-loss")
 }
 
 // checkLockoutWarnings signs in as a user whose permission to manage ACLs comes from a single ACL. It checks that the

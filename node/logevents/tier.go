@@ -23,8 +23,8 @@ var tierEvents = []Event{
 			"belong to this cluster",
 		Action: "Follow the advice in the `reason` field."},
 	{Msg: "objects-missing", Level: slog.LevelError, Fields: "topic partition from to reason remedy",
-		Description: "an audit has found that objects are missing or corrupt, and the leader does not have their " +
-			"records; fetches of these offsets fail with CORRUPT_MESSAGE",
+		Description: "an audit has found offsets that no object has, because objects were lost or the only replica " +
+			"was corrupt before the upload; fetches of these offsets fail with CORRUPT_MESSAGE",
 		Action: "Follow the advice in the `remedy` field, and check the bucket's lifecycle rules."},
 	{Msg: "replica-restarted", Level: slog.LevelInfo, Fields: "topic partition logEnd offset meaning",
 		Description: "a replica has discarded its local log and continues after the records in the object store"},

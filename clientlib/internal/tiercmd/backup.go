@@ -72,7 +72,7 @@ func List() Command {
 		s.logPointRanges(list,
 			"belong to a history that the cluster has left after a restore of its metadata, or that a "+
 				"clone has written", func(p clientlib.RestorePoint) bool { return p.Abandoned })
-		s.logPointRanges(list, "are damaged: they lack records whose objects were lost",
+		s.logPointRanges(list, "are damaged: they lack records that were lost in the store or corrupt on a broker",
 			func(p clientlib.RestorePoint) bool { return p.Damaged })
 		s.logPointRanges(list, "are corrupt, or need an encryption key that --key-file does not have",
 			func(p clientlib.RestorePoint) bool { return p.Time.UnixMilli() == 0 })

@@ -54,7 +54,7 @@ func TestVerifyFindsLostObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.expect(10, "topic a, partition 0: offsets 0-", "tier verify a")
-	if out := c.expect(10, "not healthy", "cluster health"); !strings.Contains(out, "the object store has lost") {
+	if out := c.expect(10, "not healthy", "cluster health"); !strings.Contains(out, "the object store lacks") {
 		t.Errorf("health printed %q", out)
 	}
 }

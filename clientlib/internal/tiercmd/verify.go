@@ -40,7 +40,8 @@ func Verify() Command {
 	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
 	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
 		"delete the objects that tier claim has kept and the expired restore point that cluster health names, "+
-			"although they may have the only copy of some records")
+			"although they may have the only copy of some records; for a compacted TOPIC, also accept the loss of "+
+			"records that are corrupt in its only replica")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
@@ -107,14 +108,16 @@ func lossError(partitions []clientlib.TierPartition) error {
 	if len(losses) == 0 {
 		return nil
 	}
-	return exitError{fmt.Errorf("objects are missing or corrupt; restore them in the store and run odradek tier "+
-		"verify, or restore the topic from a point before their upload, or look for *.rescued files on the "+
-		"replicas, or else accept the loss by deleting these records:\n%s", strings.Join(losses, "\n")), exitDamaged}
+	return exitError{fmt.Errorf("objects are missing or corrupt, or the only replica was corrupt before the upload; "+
+		"restore lost objects in the store and run odradek tier verify, or restore the topic from a point before the "+
+		"upload, or look for *.rescued files on the replicas, or else accept the loss by deleting these records (in "+
+		"a compacted topic, with odradek tier verify TOPIC --delete-unknown):\n%s", strings.Join(losses, "\n")),
+		exitDamaged}
 }
 
 func damagedPoint(p clientlib.RestorePoint) error {
-	return exitError{fmt.Errorf("restore point %d lacks records whose objects are lost: odradek tier verify lists them",
-		p.Number), exitDamaged}
+	return exitError{fmt.Errorf("restore point %d lacks records that were lost in the store or corrupt on a broker: "+
+		"odradek tier verify lists them", p.Number), exitDamaged}
 }
 
 func missingRanges(p *clientlib.TierPartition) (ranges []rangeJSON, text string) {

@@ -38,7 +38,7 @@ func (t *task) audit() error {
 	a := t.newAuditor()
 	err := runSteps(a.listPartition, a.readManifest, a.readPages, a.findOrphans, a.adopt, a.reachLocalLog)
 	if err == nil && (t.job.Pointer.Manifest != tier.Name{} || a.adopted) {
-		err = runSteps(a.checkEntries, a.fillGaps, a.repair, a.bridgeExpired, a.finish)
+		err = runSteps(a.checkEntries, a.fillGaps, a.repair, a.bridgeExpired, a.bridgeAccepted, a.finish)
 	}
 	if a.countOrphans(); err == nil && a.reviewsScope(tier.Behind) {
 		err = a.findFence()

@@ -5,13 +5,15 @@ import (
 	"slices"
 
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/disk/object"
 )
 
 // A restore point stores the end offset of each partition (its cut), and objects with the records that were not yet
 // uploaded as segments (its packs). Later restore points have those records only in segment objects. If such an object
-// is lost after the replicas have deleted their local segments, the earlier restore point holds the last copy of the
-// records. The check in this file prevents it from expiring.
+// is lost after the replicas have deleted their local segments, or if the only replica becomes corrupt before the
+// upload, the earlier restore point holds the last copy of the records. The check in this file prevents it from
+// expiring.
 
 // maxSuccessorLookups limits the search for the next restore point. If none is found, the check covers more offsets
 // than necessary, which is safe.
@@ -68,7 +70,7 @@ func (x *expiryCheck) readsContent() bool {
 func (x *expiryCheck) checkCuts() error {
 	p, err := x.fetchPoint(x.result.Point)
 	if object.IsUnknownKey(err) && x.keepsUndecryptablePoint() {
-		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of tiered records, and "+
+		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of some records, and "+
 			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.result.Point, err)
 	}
 	if err = ignoreUnreadable(err); err != nil {
@@ -104,13 +106,17 @@ func (x *expiryCheck) keepsUndecryptablePoint() bool {
 	}
 	for topic := range x.job.Image.Topics() {
 		for i := range topic.Partitions {
-			if pointer := x.job.Image.TierPointer(topic.ID, int32(i)); pointer.Tiered && !pointer.Empty() {
+			if pointer := x.job.Image.TierPointer(topic.ID, int32(i)); mayLackLocalCopy(&pointer) {
 				return true
 			}
 		}
 	}
 	return false
 }
+
+// mayLackLocalCopy reports whether the replicas may lack some offsets of a pointer. The replicas of a partition that is
+// not tiered keep all records, and repair the backup from them, so they can lack only the offsets that stay damaged.
+func mayLackLocalCopy(p *tier.Pointer) bool { return (p.Tiered || p.Damaged > 0) && !p.Empty() }
 
 // fetchPoint bypasses the cache, which would hide the loss of a restore point. If the restore point cannot be read, the
 // result has no cuts.
@@ -144,17 +150,20 @@ func offsetsLeavingPacks(c, next *object.PointCut) object.Range {
 }
 
 // checkUploaded verifies the segment objects for a range. It checks only the offsets that the partition still retains
-// and that the replicas may have deleted locally.
+// and that the replicas may lack.
 func (x *expiryCheck) checkUploaded(point int64, c *object.PointCut, r object.Range) error {
 	topic, exists := x.job.Image.TopicByID(c.Stream.Topic)
 	pointer := x.job.Image.TierPointer(c.Stream.Topic, c.Stream.Partition)
 	r.From, r.To = max(r.From, pointer.LogStart), min(r.To, pointer.End)
-	if !exists || !pointer.Tiered || r.From >= r.To {
+	if !exists || !mayLackLocalCopy(&pointer) || r.From >= r.To {
 		return nil
 	}
 	part := x.root.Partition(c.Stream)
 	index, err := x.bucket.Index(x.ctx, part, &pointer)
-	for err == nil && r.From < r.To {
+	if err == nil && !pointer.Tiered {
+		err, x.objects = index.Intact(r), x.objects+1
+	}
+	for err == nil && pointer.Tiered && r.From < r.To {
 		var e *object.Entry
 		if e, err = index.Find(x.ctx, r.From); err == nil {
 			err = index.Intact(object.Range{From: r.From, To: min(e.End, r.To)})

@@ -47,8 +47,12 @@ func (p *piece) bytes() int64 { return p.End - p.Pos }
 
 func (p *piece) offsets() object.Range { return object.Range{From: p.From, To: p.To} }
 
-// pieces splits a range of a local log into one piece per segment file.
+// pieces splits a range of a local log into one piece per segment file. Every pack and segment object is made of
+// pieces, so this function rejects lost offsets: an object would cover them like offsets that compaction has removed.
 func (r *Runner) pieces(v *segment.View, id stream.ID, offsets object.Range) (pieces []*piece, err error) {
+	if lost, found := v.Lost(offsets.From, offsets.To); found {
+		return nil, errors.New(lost.Why)
+	}
 	parts, err := v.Parts(offsets.From, offsets.To)
 	size := r.Limits.Bytes(chunkBytes)
 	for _, part := range parts {

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/disk/object"
 	"odradek/disk/segment"
 )
@@ -187,6 +188,21 @@ func (a *auditor) repair() error {
 		}
 		if err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// bridgeAccepted covers the gaps whose loss the operator has accepted with empty objects. These offsets then look like
+// those that compaction has removed. An object that was uploaded before the corruption keeps its records.
+func (a *auditor) bridgeAccepted() error {
+	for _, lost := range a.job.Accepted {
+		for _, gap := range clampRanges(a.gaps(), &tier.Pointer{LogStart: lost.From, End: lost.To}) {
+			entry, err := a.putGap(gap, a.job.Now)
+			if err != nil {
+				return err
+			}
+			a.insert(entry)
 		}
 	}
 	return nil
