@@ -76,8 +76,8 @@ func (c *LastCopyChecker) CheckRemoval(node record.NodeID, key string) {
 }
 
 // checkPointDeletion is called before a node deletes a restore point. A restore can read a pack only through a restore
-// point. If a batch's segment object was destroyed, the last restore point whose packs contain the batch is therefore
-// its last copy.
+// point. If a batch's segment object was destroyed, or if the upload has left the batch out, the last restore point
+// whose packs contain the batch is therefore its last copy.
 func (c *LastCopyChecker) checkPointDeletion(node record.NodeID, number int64) {
 	ranges := c.inPacks[number]
 	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.LossAccepted {
@@ -90,7 +90,8 @@ func (c *LastCopyChecker) checkPointDeletion(node record.NodeID, number int64) {
 			destroyed := func(d damage) bool {
 				return strings.HasSuffix(d.key, ".segment") && slices.Contains(d.batches, id)
 			}
-			if ranges.contains(id) && slices.ContainsFunc(c.damages, destroyed) && !c.inRestorePoint(id, false) {
+			if ranges.contains(id) && (c.wasSkipped(id) || slices.ContainsFunc(c.damages, destroyed)) &&
+				!c.inRestorePoint(id, false) {
 				needed = append(needed, id)
 			}
 		}
@@ -152,12 +153,13 @@ func (c *LastCopyChecker) checkOtherCopyExists(node record.NodeID, key string, h
 	}
 }
 
-// isPackUnreachable reports whether a pack no longer counts as a copy of a batch whose segment object was destroyed,
+// isPackUnreachable reports whether a pack no longer counts as a copy of a batch that has no intact segment object,
 // because the restore points that refer to the pack have expired. checkPointDeletion has already checked their
 // deletion.
 func (c *LastCopyChecker) isPackUnreachable(b batchID, key string) bool {
+	destroyed := func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) }
 	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.mayDiscard != nil || !c.inRestorePoint(b, true)) &&
-		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })
+		(c.wasSkipped(b) || slices.ContainsFunc(c.damages, destroyed))
 }
 
 // dropBatchesInStore removes from list the batches that exist in any object other than key. A fault can destroy such an

@@ -93,7 +93,7 @@ func (o *Objects) replace(key string, data []byte, silent bool) {
 // HasIrreparableLoss reports whether a batch of a backed-up topic is neither on a disk nor in a segment object that is
 // intact.
 func (c *LastCopyChecker) HasIrreparableLoss(excluded string) bool {
-	if c.skipped { // the only replica was corrupt before the upload
+	if len(c.skipped) > 0 { // the only replica was corrupt before the upload
 		return true
 	}
 	for _, l := range c.logs {

@@ -23,7 +23,7 @@ type Objects struct {
 	prefix string
 	// removed are the keys of the objects that the simulator has removed or corrupted.
 	removed map[string]bool
-	skipped bool // an upload has left out corrupt batches
+	skipped []skippedRange
 	damages []damage
 	readers map[string][]record.NodeID // the nodes that have read each key
 	decoded map[string]decodedObject   // the decoded batches of each key
@@ -53,7 +53,7 @@ func (o *Objects) Root() object.Root {
 }
 
 // Removed reports whether the simulator has removed or corrupted any object, or a batch before its upload.
-func (o *Objects) Removed() bool { return len(o.removed) > 0 || o.skipped }
+func (o *Objects) Removed() bool { return len(o.removed) > 0 || len(o.skipped) > 0 }
 
 // requiredObjects returns a pointer's manifest, followed by the objects that the manifest refers to. ok is false if the
 // manifest cannot be read.

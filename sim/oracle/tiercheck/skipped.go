@@ -2,10 +2,25 @@ package tiercheck
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
+
+// skippedRange is a range of offsets that an upload has left out.
+type skippedRange struct {
+	stream   stream.ID
+	from, to record.Offset
+}
+
+func (o *Objects) wasSkipped(b batchID) bool {
+	return slices.ContainsFunc(o.skipped, func(r skippedRange) bool {
+		return r.stream == b.stream && r.from < b.next && b.base < r.to
+	})
+}
 
 // CheckSkippedOffsets verifies that an upload leaves out offsets only if the leader's log is corrupt, and
 // that it never moves the start of the backup past them (oracle O2). These offsets then count as a lost object.
@@ -28,7 +43,7 @@ func (o *Objects) CheckSkippedOffsets(s *oracle.Step, core Core) {
 			o.run.Broken("O2", fmt.Sprintf("an upload of %s-%d leaves out the offsets %d to %d", t.Name,
 				job.Stream.Partition, from, to-1))
 		}
-		o.skipped = true
+		o.skipped = append(o.skipped, skippedRange{job.Stream, from, to})
 		if l := o.byID[job.Stream]; l != nil {
 			l.lost = append(l.lost, lostRange{from, to})
 		}
