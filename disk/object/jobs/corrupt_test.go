@@ -139,7 +139,8 @@ func TestLastCopyOfCorruptBatchDoesNotExpire(t *testing.T) {
 				t.Fatalf("tiered %t: the oldest point is %d, want 1: %s", tiered, l.backup.Oldest, done.Reason)
 			}
 			if done := end(l); l.backup.Oldest != 2 {
-				t.Errorf("%s, tiered %t: the oldest point is %d, want 2: %s", name, tiered, l.backup.Oldest, done.Reason)
+				t.Errorf("%s, tiered %t: the oldest point is %d, want 2: %s", name, tiered, l.backup.Oldest,
+					done.Reason)
 			}
 		}
 	}
