@@ -66,6 +66,10 @@ type Checker struct {
 	processes  map[record.NodeID]*process
 	resets     map[string]int // for each group, the number of requests that may discard its state
 
+	// TopicID is the ID of the source topic. Set it before the first share consumer starts.
+	TopicID record.UUID
+	// Arrived is the last request that a node has received.
+	Arrived *Request
 	// StoredWrites are the successful Write and Initialize requests.
 	StoredWrites []contract.Call
 	// LostWrites are the Write requests that ended without a response.
@@ -95,8 +99,8 @@ type process struct {
 	node     record.NodeID
 	life     uint32
 	calls    map[contract.CallID]sentCall
-	requests map[requestID]*request
-	mustFail map[requestID][]*partition // writes that must fail
+	requests map[requestID]*Request
+	failures []failure
 	sessions map[sessionID]contract.ConnID
 	leaders  map[*partition]*leaderState
 	tracked  map[stream.ID][]record.Offset // see followTransactions
@@ -154,8 +158,7 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 	proc := c.processes[s.Node]
 	if proc == nil || proc.life != s.Life {
 		proc = &process{node: s.Node, life: s.Life, calls: map[contract.CallID]sentCall{},
-			mustFail: map[requestID][]*partition{},
-			requests: map[requestID]*request{}, sessions: map[sessionID]contract.ConnID{},
+			requests: map[requestID]*Request{}, sessions: map[sessionID]contract.ConnID{},
 			leaders: map[*partition]*leaderState{}, tracked: map[stream.ID][]record.Offset{}}
 		c.processes[s.Node] = proc
 	}
@@ -163,7 +166,7 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 	proc.followTransactions(s)
 	switch ev := s.Event; ev.Kind {
 	case contract.EvRequest:
-		c.onRequest(proc, ev.Request)
+		c.onRequest(proc, ev.Request, s.Effects.Replies)
 	case contract.EvConnClosed:
 		for id, conn := range proc.sessions { // any order: sessions are independent
 			if conn == ev.Conn {

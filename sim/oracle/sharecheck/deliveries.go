@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/clock"
 	"odradek/sim/mark"
 )
@@ -15,6 +16,8 @@ type leaderState struct {
 	node       record.NodeID
 	epoch      int32
 	loaded     stateVersion
+	start      int64           // the last start offset that the share coordinator has confirmed to this leader
+	reloaded   bool            // the leader may have discarded its locks
 	locks      map[int64]*lock // the latest lock of each offset
 }
 
@@ -27,17 +30,22 @@ type lock struct {
 	member     string
 	count      int16
 	deadline   clock.Time
-	ackedAt    int64 // the event of the holder's first acknowledgement other than a renewal, or 0
-	orphanedAt int64 // the event in which the holder's session ended, or 0
-	written    bool  // the leader has sent a write that ends the lock
+	latest     clock.Time // the deadline if all renewals have succeeded
+	storedAt   clock.Time // when the share coordinator confirmed the write that ends the lock, or 0
+	ackedAt    int64      // the event of the holder's first acknowledgement other than a renewal, or 0
+	orphanedAt int64      // the event in which the holder's session ended, or 0
+	written    bool       // the leader has sent a write that ends the lock
 }
 
-func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request, resp *kmsg.ShareFetchResponse) {
+func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *Request, resp *kmsg.ShareFetchResponse) {
 	var total int64
 	for _, t := range resp.Topics {
 		for _, r := range t.Partitions {
+			c.onAcknowledged(proc, req, stream.ID{Topic: t.TopicID, Partition: r.Partition}, r.AcknowledgeErrorCode)
+			if len(r.AcquiredRecords) == 0 {
+				continue
+			}
 			p := c.partition(req.group, r.Partition)
-			c.onAcknowledged(proc, req, p, r.AcknowledgeErrorCode)
 			for _, a := range r.AcquiredRecords {
 				l := proc.leaders[p]
 				if l == nil || l.generation.start < 0 {
@@ -52,7 +60,8 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request,
 				for o := a.FirstOffset; o <= a.LastOffset; o, total = o+1, total+1 {
 					c.checkDelivery(l, o, req.member, a.DeliveryCount)
 					c.checkEligible(l, o, a.DeliveryCount, wall)
-					l.locks[o] = &lock{member: req.member, count: a.DeliveryCount, deadline: c.now + p.group.Lock}
+					l.locks[o] = &lock{member: req.member, count: a.DeliveryCount, deadline: c.now + p.group.Lock,
+						latest: c.now + p.group.Lock}
 					h := l.generation.history(o)
 					h.deliveries = max(h.deliveries, a.DeliveryCount)
 				}

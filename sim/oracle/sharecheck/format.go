@@ -31,14 +31,17 @@ func (s deliveryState) outranks(o deliveryState) bool {
 
 // stateRecord is a ShareSnapshot or a ShareUpdate.
 type stateRecord struct {
-	group      string
-	partition  int32
-	snapshot   bool
-	stateEpoch int32
-	start      int64
-	created    int64 // for a snapshot, the time at which the state was initialized
-	completed  int32
-	batches    []stateBatch
+	group       string
+	topic       [16]byte
+	partition   int32
+	leaderEpoch int32
+	fence       string
+	snapshot    bool
+	stateEpoch  int32
+	start       int64
+	created     int64 // for a snapshot, the time at which the state was initialized
+	completed   int32
+	batches     []stateBatch
 }
 
 // fieldReader reads Kafka's encoding. It panics at a truncated record, which fails the run.
@@ -62,7 +65,7 @@ func (f *fieldReader) uvarint() int {
 func parseStateRecord(key, value fieldReader) stateRecord {
 	r := stateRecord{snapshot: key.int16() == 0, completed: -1}
 	r.group = string(key.take(int(key.int16())))
-	key.take(16) // topic ID
+	r.topic = [16]byte(key.take(16))
 	if r.partition = key.int32(); value == nil {
 		return r
 	}
@@ -70,7 +73,7 @@ func parseStateRecord(key, value fieldReader) stateRecord {
 	if r.snapshot {
 		r.stateEpoch = value.int32()
 	}
-	value.take(4) // leader epoch
+	r.leaderEpoch = value.int32()
 	if r.start = value.int64(); r.snapshot {
 		r.created = value.int64()
 		value.take(8) // write timestamp
@@ -83,6 +86,8 @@ func parseStateRecord(key, value fieldReader) stateRecord {
 	for range value.uvarint() {
 		if tag, field := value.uvarint(), value.take(value.uvarint()); tag == 0 {
 			r.completed = field.int32()
+		} else if tag == 10_000 {
+			r.fence = string(field)
 		}
 	}
 	return r

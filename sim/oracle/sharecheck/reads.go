@@ -22,6 +22,7 @@ func (p *partition) find(since int64, matches func(*generation, *stateVersion) b
 // onStateResponse checks a share coordinator's response when the requesting node receives it.
 func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Response) {
 	succeeded := false
+	c.followCall(proc, call.Body, response)
 	switch resp := response.(type) {
 	case *kmsg.ReadShareGroupStateResponse:
 		for _, t := range resp.Topics {
@@ -66,7 +67,7 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	req := call.Body.(*kmsg.ReadShareGroupStateRequest)
 	p := c.partition(req.GroupID, r.Partition)
 	l := &leaderState{partition: p, node: proc.node, loaded: stateVersion{start: r.StartOffset},
-		locks: map[int64]*lock{}}
+		start: r.StartOffset, locks: map[int64]*lock{}}
 	for _, t := range req.Topics {
 		for _, asked := range t.Partitions {
 			if asked.Partition == r.Partition {
@@ -87,7 +88,9 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 			"committed state during the request", call.Node, r.StateEpoch, r.StartOffset, r.StateBatches)
 	} else if old := proc.leaders[p]; old == nil || old.epoch < l.epoch ||
 		old.epoch == l.epoch && old.generation != l.generation {
-		proc.leaders[p], l.generation.loadedEpoch = l, max(l.generation.loadedEpoch, l.epoch)
+		proc.leaders[p] = l
+	} else if old.epoch == l.epoch && (old.start != l.start || !slices.Equal(l.loaded.offsets, l.generation.offsets)) {
+		old.reloaded = true
 	}
 }
 

@@ -49,8 +49,7 @@ type generation struct {
 	versions      []*stateVersion
 	stateEpoch    int32
 	created       int64
-	loadedEpoch   int32 // the highest leader epoch that has received the state
-	assigned      bool  // the group coordinator has assigned the partition to a member
+	assigned      bool // the group coordinator has assigned the partition to a member
 	histories     map[int64]*history
 }
 

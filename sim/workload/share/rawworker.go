@@ -62,7 +62,14 @@ func (r *rawWorker) step() {
 		fetch.MaxRecords, fetch.BatchSize = int32(r.MaxRecords), scenario.Pick[int32](r.Random(), 1, 500)
 		fetch.ShareAcquireMode = int8(r.Random().IntN(2))
 	}
-	r.call(proto.Operation{Request: fetch, Target: proto.Broker(r.broker), OneTry: true}, r.onResponse)
+	if r.oneIn(3) {
+		r.vary(fetch)
+	}
+	var req kmsg.Request = fetch
+	if r.oneIn(4) {
+		req = asAcknowledge(fetch)
+	}
+	r.call(proto.Operation{Request: req, Target: proto.Broker(r.broker), OneTry: true}, r.onResponse)
 }
 
 // addAcks acknowledges one range with a type for each offset, and reports whether it renews a lock.
@@ -97,6 +104,12 @@ func (r *rawWorker) onResponse(d *proto.Completion) {
 	}
 	r.after(pause, r.step)
 	resp, _ := d.Response.(*kmsg.ShareFetchResponse)
+	if ack, ok := d.Response.(*kmsg.ShareAcknowledgeResponse); ok {
+		resp = &kmsg.ShareFetchResponse{ErrorCode: ack.ErrorCode}
+	}
+	if resp != nil && resp.ErrorCode != 0 && r.oneIn(2) { // a rejected request leaves the session as it was
+		return
+	}
 	if r.epoch++; resp == nil || resp.ErrorCode != 0 {
 		r.epoch = 0
 		return

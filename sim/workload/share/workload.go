@@ -53,6 +53,7 @@ func (q *shareWorkload) Start() {
 
 // startClients is called once the topics and the group configs exist.
 func (q *shareWorkload) startClients() {
+	q.w.Shares.TopicID = q.topicID
 	q.startProducer("")
 	if q.opt.Transactions {
 		q.startProducer("transactional")
@@ -66,6 +67,9 @@ func (q *shareWorkload) startClients() {
 	}
 	if q.opt.LateWrites {
 		q.startLateWrites()
+	}
+	if q.rng.IntN(4) == 0 { // the prober's records suspend the check of pruning
+		q.startStateProber()
 	}
 }
 
