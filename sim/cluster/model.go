@@ -33,6 +33,7 @@ func (n *Node) stepModels(ev *contract.Event) {
 		m.log.step(n, ev)
 		m.group.step(n, ev)
 		m.admin.step(n, ev)
+		n.stepCoordinatorModels(ev)
 	}
 }
 

@@ -51,7 +51,7 @@ func specOf(key kmsg.Key) spec {
 			{"ConfigSynonyms", "the model does not know the synonyms in other units"},
 			{"IsDefault", "only version 0 has it, which the broker does not serve"}}}
 	}
-	for _, area := range []func(kmsg.Key) spec{logSpec, groupSpec, adminSpec} {
+	for _, area := range []func(kmsg.Key) spec{logSpec, groupSpec, adminSpec, shareSpec} {
 		if s := area(key); s.expect != nil {
 			return s
 		}
@@ -75,6 +75,9 @@ type Broker struct {
 	Logs   LogState
 	Groups GroupState
 	Admin  AdminState
+
+	shares shareState
+	txns   txnTimers
 
 	latest *published
 }
