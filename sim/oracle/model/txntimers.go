@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/stream"
 )
@@ -30,6 +31,7 @@ type txnTimers struct {
 	requests      []txnRequest
 	markers       []contract.CallID  // the WriteTxnMarkers requests in flight
 	markedAt      int64              // the last time at which there was one
+	fenced        bool               // a partition has reported a newer coordinator
 	knownSince    map[txnStart]int64 // when the process began or replicated a transaction
 	dueSince      map[txnDuty]int64
 	auditedAt     int64
@@ -71,6 +73,18 @@ func txnIDsOf(body kmsg.Request) (ids []string) {
 	return nil
 }
 
+func fencesCoordinator(response kmsg.Response) (fenced bool) {
+	resp, ok := response.(*kmsg.WriteTxnMarkersResponse)
+	for i := 0; ok && i < len(resp.Markers); i++ {
+		for _, t := range resp.Markers[i].Topics {
+			for _, p := range t.Partitions {
+				fenced = fenced || p.ErrorCode == int16(errcode.TransactionCoordinatorFenced)
+			}
+		}
+	}
+	return fenced
+}
+
 func (b *Broker) stepTxns(step *CoordinatorStep) (err error) {
 	t, ev, fx, now := &b.txns, step.Event, step.Effects, b.Groups.step.Now
 	if t.knownSince == nil {
@@ -86,6 +100,7 @@ func (b *Broker) stepTxns(step *CoordinatorStep) (err error) {
 		}
 	} else if ev.Kind == contract.EvAnswered {
 		t.markers = slices.DeleteFunc(t.markers, func(id contract.CallID) bool { return id == ev.Call })
+		t.fenced = t.fenced || fencesCoordinator(ev.Answer)
 	}
 	for i := range fx.Calls {
 		if _, ok := fx.Calls[i].Body.(*kmsg.WriteTxnMarkersRequest); ok {
@@ -94,7 +109,8 @@ func (b *Broker) stepTxns(step *CoordinatorStep) (err error) {
 	}
 	for i := range fx.Disk {
 		op := &fx.Disk[i]
-		if op.Kind != contract.DiskAppend || op.Stream == stream.Metadata {
+		if op.Kind != contract.DiskAppend || op.Stream == stream.Metadata ||
+			b.Logs.image.Restoring(op.Stream.Topic) != nil {
 			continue
 		}
 		log := b.Logs.logs[op.Stream]
@@ -183,7 +199,7 @@ func (b *Broker) auditTxns(step *CoordinatorStep) (err error) {
 					what = "abort"
 				}
 			case isEnding(v):
-				if !step.Pauses && log.HighWatermark >= log.End && now > t.markedAt+txnAuditMs &&
+				if !step.Pauses && !t.fenced && log.HighWatermark >= log.End && now > t.markedAt+txnAuditMs &&
 					!slices.ContainsFunc(txnPartitions(v), func(p partitionName) bool { return lacksLeader(img, p) }) {
 					what = "completion"
 				}
