@@ -108,7 +108,7 @@ func (c *Checker) checkDelivery(l *leaderState, offset int64, member string, cou
 func (c *Checker) checkEligible(l *leaderState, offset int64, count int16, wall record.UnixMillis) {
 	p, g, r := l.partition, l.partition.group, &l.partition.source.records[offset]
 	if g.ReadCommitted && (r.aborted || p.source.unstable(c.processes[l.node], offset)) {
-		c.fail("H7", p, "node %d delivered offset %d, which is in or after an open transaction or aborted (aborted: %t)",
+		c.fail("H7", p, "node %d delivered offset %d, which is aborted (%t) or not below the last stable offset",
 			l.node, offset, r.aborted)
 	}
 	used := r.batchStart - l.generation.start
