@@ -58,6 +58,18 @@ func (r *recovery) loseBatches(sc *batchscan.Scanner, pos, end int64, to record.
 	return r.settleTransactions(from, to, true)
 }
 
+// settleAtGap settles the open transactions at a gap between two segments. Compaction also leaves such gaps, and the
+// cleaner checkpoint may be missing or stale. Only the snapshot at the end of the gap shows that a marker was in it.
+func (r *recovery) settleAtGap(from, to record.Offset) error {
+	if from = max(from, r.cleaned, r.from); from >= to || r.txns.Len() == 0 {
+		return nil
+	}
+	if _, at, err := r.nextSnapshot(to); at != to || err != nil {
+		return err
+	}
+	return r.settleTransactions(from, to, false)
+}
+
 // settleTransactions applies rules 2 to 4 to lost offsets of which nothing is known. inSegment reports whether they
 // belong to the segment that is being scanned, whose transaction index has not been rewritten yet.
 func (r *recovery) settleTransactions(from, to record.Offset, inSegment bool) (err error) {
@@ -70,7 +82,7 @@ func (r *recovery) settleTransactions(from, to record.Offset, inSegment bool) (e
 			return err
 		}
 	}
-	later, err := r.nextSnapshot(to)
+	later, _, err := r.nextSnapshot(to)
 	if err != nil {
 		return err
 	}
@@ -166,19 +178,20 @@ func (r *recovery) previouslyAborted() (list []stream.AbortedTxn, err error) {
 	return list, err
 }
 
-// nextSnapshot returns the first valid producer snapshot at or after an offset, or nil.
-func (r *recovery) nextSnapshot(from record.Offset) ([]producer.Entry, error) {
+// nextSnapshot returns the first valid producer snapshot at or after an offset, and its own offset or NoOffset.
+func (r *recovery) nextSnapshot(from record.Offset) ([]producer.Entry, record.Offset, error) {
 	for _, name := range r.names { // sorted
-		if at, ok := formats.ParseSnapshotName(name); !ok || at < from {
+		at, ok := formats.ParseSnapshotName(name)
+		if !ok || at < from {
 			continue
 		}
 		text, err := readSmall(r.dir.fs, r.log.folder+"/"+name, false)
 		if err != nil {
-			return nil, err
+			return nil, record.NoOffset, err
 		}
 		if entries, err := formats.ParseSnapshot(text); err == nil {
-			return entries, nil
+			return entries, at, nil
 		}
 	}
-	return nil, nil
+	return nil, record.NoOffset, nil
 }

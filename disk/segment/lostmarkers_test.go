@@ -221,6 +221,23 @@ func TestMarkerInMissingSegment(t *testing.T) {
 	}
 }
 
+// A compacted log may have neither a cleaner checkpoint nor a snapshot at the end of a gap. The gap itself is reported,
+// and the core ignores it in a compacted topic.
+func TestTransactionAcrossCompactedGap(t *testing.T) {
+	for script, want := range map[string]string{
+		"d1 plain roll d1 c1 snapshot": ".x..", "d1 plain roll d1 a1": "axa.", "d1 plain roll d1": "ox.",
+	} {
+		t.Run(script, func(t *testing.T) {
+			m := newMarkerLog(t, script)
+			check(t, m.dir.onFile("orders-0/"+formats.LogName(0), func(file vfs.File) error {
+				return file.Truncate(m.starts[1])
+			}))
+			check(t, m.disk.Mount().Remove("orders-0/"+formats.SnapshotName(2)))
+			m.expectAfterRestarts(want)
+		})
+	}
+}
+
 // A truncation rebuilds the producer state. The transaction stays ended unless its marker is truncated.
 func TestTruncationAfterLostMarker(t *testing.T) {
 	for to, want := range map[record.Offset]record.Offset{1: 0, 3: record.NoOffset, 4: 3} {

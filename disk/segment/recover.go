@@ -208,7 +208,7 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 			Why: fmt.Sprintf("segment %s begins at offset %d, but the previous segment ends at offset %d",
 				l.path(base), base,
 				l.next)})
-		if err := r.settleTransactions(max(l.next, r.cleaned), base, false); err != nil { // compaction leaves gaps
+		if err := r.settleAtGap(l.next, base); err != nil {
 			return err
 		}
 		l.next = base
