@@ -28,6 +28,10 @@ func load(job *contract.Job, views Views, codec Decompressor) *contract.Loaded {
 	}
 	defer done()
 	l := v.Load(job.From, v.load)
+	// A coordinator skips to the end of the lost range after an error, so it needs the earlier batches first.
+	for size := v.load / 2; job.Plain && l.Err == errcode.CorruptMessage && size > 0; size /= 2 {
+		l = v.Load(job.From, size)
+	}
 	if job.Plain && l.Err == errcode.None {
 		l = plain(l.Bytes, codec)
 	}
