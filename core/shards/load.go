@@ -44,11 +44,8 @@ func (h *Host) OnLoaded(s *Shard, loaded *contract.Loaded) {
 func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 	if loaded.Err != errcode.None {
 		if i := slices.IndexFunc(s.Rep.Lost, func(r contract.OffsetRange) bool { return r.To > s.loadedTo }); i >= 0 {
-			lost := s.Rep.Lost[i]
-			h.Note(s.of.damaged, env.Number("partition", s.Rep.ID.Partition), env.Number("from", lost.From),
-				env.Number("to", lost.To), env.Text("meaning", s.of.lost))
-			h.discardPending(s)
-			s.loadedTo = lost.To
+			h.onLostRange(s, s.Rep.Lost[i])
+			s.loadedTo = s.Rep.Lost[i].To
 			return true
 		}
 		if !s.complete { // the read may have overtaken the creation of the partition's directory
@@ -61,11 +58,13 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 		if !s.complete { // the last batches may have been written after the read
 			return s.Rep.Ends.Written >= s.from
 		}
+		h.onSkipped(s, s.from)
 		s.loadedTo = s.from // compaction has left nothing at the end
 		return true
 	}
 	it := record.Batches(loaded.Bytes)
 	for it.Next() && s.loadedTo < s.from {
+		h.onSkipped(s, it.Batch.BaseOffset)
 		var owner []byte
 		var err error
 		if f := fault.Catch(func() { err = replayBatch(s, &it.Batch, &owner) }); f != nil {

@@ -3,6 +3,7 @@ package shards
 import (
 	"slices"
 
+	"odradek/core/contract"
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/record"
@@ -25,6 +26,23 @@ func (s *Shard) trackPending(b *record.Batch, by coordinator.Producer) {
 	case !b.Control():
 		s.pendingTxns = append(s.pendingTxns, pendingTxn{by, b.BaseOffset, b.NextOffset()})
 	}
+}
+
+// onSkipped handles the corrupt ranges that a read has skipped on its way to an offset. Recovery excludes corrupt bytes
+// from the end of a segment, so a read passes their offsets without an error, like compacted ones.
+func (h *Host) onSkipped(s *Shard, to record.Offset) {
+	for _, lost := range s.Rep.Lost {
+		if !lost.Undecided() && max(lost.From, s.loadedTo) < min(lost.To, to) {
+			h.onLostRange(s, lost)
+		}
+	}
+}
+
+// onLostRange logs a corrupt range that the load skips, and discards the transactions that may have ended in it.
+func (h *Host) onLostRange(s *Shard, lost contract.OffsetRange) {
+	h.Note(s.of.damaged, env.Number("partition", s.Rep.ID.Partition), env.Number("from", lost.From),
+		env.Number("to", lost.To), env.Text("meaning", s.of.lost))
+	h.discardPending(s)
 }
 
 // discardPending discards and logs the records of each transaction whose marker may be in a corrupt range that the load

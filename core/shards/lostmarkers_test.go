@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"encoding/binary"
 	"slices"
 	"testing"
 
@@ -46,5 +47,22 @@ func TestLoadDiscardsTransactionsAtCorruptRange(t *testing.T) {
 	h.replayShard(s, &contract.Loaded{Err: errcode.CorruptMessage})
 	if !slices.Equal(machine.aborted, []record.ProducerID{3}) || s.loadedTo != 5 {
 		t.Errorf("the load aborted the producers %v and continues at offset %d", machine.aborted, s.loadedTo)
+	}
+}
+
+// A read does not fail at a corrupt range that ends a segment. It returns the next batch, or nothing at the log end.
+func TestLoadDiscardsTransactionsAtCorruptEndOfSegment(t *testing.T) {
+	next := record.NewMarker(1, 0, record.Marker{Commit: true}, 0).Data
+	binary.BigEndian.PutUint64(next, 2)
+	for end, read := range map[record.Offset][]byte{2: nil, 3: next} {
+		h, machine := &Host{Env: &env.Env{Effects: &contract.Effects{}}}, &abortRecorder{}
+		s := &Shard{Machine: machine, of: &coordinators{coordinatorKind: kinds[config.GroupCoordinator]}, loadedTo: 1,
+			from: end, complete: true, Rep: &replica.Replica{Partition: &partition.Partition{}}}
+		s.Rep.Lost = []contract.OffsetRange{{From: 0, To: 1, LostMarker: 1}, {From: 1, To: 2}}
+		s.trackPending(&record.Batch{}, coordinator.Producer{ID: 1})
+		h.replayShard(s, &contract.Loaded{Bytes: read})
+		if !slices.Equal(machine.aborted, []record.ProducerID{1}) || s.loadedTo != end {
+			t.Errorf("log end %d: aborted the producers %v, and continues at %d", end, machine.aborted, s.loadedTo)
+		}
 	}
 }
