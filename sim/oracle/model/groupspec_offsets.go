@@ -162,7 +162,7 @@ func (r *groupRequest) commitInTransaction() {
 	if !r.remote {
 		r.remote, r.rejections = true, append(r.invalid(), errcode.InvalidTxnState, errcode.InvalidProducerEpoch,
 			errcode.InvalidProducerIDMapping, errcode.TransactionAbortable, errcode.CoordinatorNotAvailable,
-			errcode.CoordinatorLoadInProgress)
+			errcode.CoordinatorLoadInProgress, errcode.NotCoordinator)
 	}
 	allow := func(codes ...errcode.Code) {
 		for _, code := range codes {
