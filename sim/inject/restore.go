@@ -49,7 +49,7 @@ type restore struct {
 
 	copied       bool
 	backup       memory.Backup
-	corrupt      []string // the files that were corrupt when the node was copied
+	corrupt      []string      // the files that were corrupt when the node was copied
 	incarnations int           // how many processes the node had started when it was copied
 	registeredAt record.Offset // metadata offset by which a later controller process has registered, or 0
 	due          Time
