@@ -245,8 +245,10 @@ func (l *Leader) RoleRecorded(rep *replica.Replica) {
 // appendEnded carries on that an end of a log has moved.
 func (l *Leader) appendEnded(rep *replica.Replica) {
 	l.CompleteDelayed(rep, &l.facts)
-	if rep.Following() { // also while it serves nobody, or a later fetch would be woken for these records
+	if l.followerServes(rep) {
 		l.readable(rep) // it may have heard of the high watermark before
+	} else if rep.Following() {
+		rep.UpdateReadable() // otherwise a later fetch would be woken for these records
 	}
 	if rep.Following() && rep.Settled() {
 		l.replica.Fetchers.Settled(rep.ID)

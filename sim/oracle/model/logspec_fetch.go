@@ -147,6 +147,9 @@ func (x *LogExchange) fetch() kmsg.Response {
 			same := kmsg.NewFetchResponseTopicPartition()
 			same.HighWatermark, same.LastStableOffset, same.LogStartOffset = p.watermark, p.watermark, p.start
 			want, q := r.read(&p, &same, fetchRoom{total, total == 0}), p
+			if r.part != nil && r.leads() { // unlike Kafka, Odradek redirects a consumer only with the next news
+				want.PreferredReadReplica = -1
+			}
 			return incremental && !q.update(&want)
 		}) {
 			want := x.fetchPartition(&p, kmsg.NewFetchResponseTopicPartition(), fetchRoom{total, total == 0}, resp)

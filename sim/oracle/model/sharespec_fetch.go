@@ -269,7 +269,7 @@ func (f *shareFetch) respond(response kmsg.Response) kmsg.Response {
 		f.violation = fmt.Errorf("the response has no records and no new error, expected a wait of %d ms",
 			f.MaxWaitMillis)
 	} else if offered && !news {
-		f.violation = fmt.Errorf("AcquiredRecords is empty, expected the records that are available")
+		f.violation = fmt.Errorf("the field AcquiredRecords is empty, expected the records that are available")
 	}
 	if !isFetch {
 		return fetchedAsAcknowledge(resp)
@@ -345,13 +345,13 @@ func (v *view) withRecords(want *kmsg.ShareFetchResponse) kmsg.Response {
 			for it := record.Batches(got); it.Next(); batches++ {
 				n := count(int64(it.Batch.BaseOffset), int64(it.Batch.LastOffset()))
 				if n == 0 || covered >= int64(req.MaxRecords) {
-					v.violation = fmt.Errorf("Records has the batch at offset %d, expected only the batches of the "+
+					v.violation = fmt.Errorf("the field Records has a batch at offset %d, expected only those of the "+
 						"first %d records of %s", it.Batch.BaseOffset, req.MaxRecords, format(p.AcquiredRecords))
 				}
 				covered += n
 			}
 			if size += len(got); covered != count(0, 1<<62) || batches > 1 && size > int(req.MaxBytes) {
-				v.violation = fmt.Errorf("Records has %d acquired records in %d bytes, expected %s in at most %d bytes",
+				v.violation = fmt.Errorf("the response has %d records in %d bytes, expected %s in at most %d bytes",
 					covered, size, format(p.AcquiredRecords), req.MaxBytes)
 			}
 		}
