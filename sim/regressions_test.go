@@ -187,6 +187,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 1000000, "the first batch of the only replica is corrupt before its upload"},
 		{scenario.Swarm, 868, "a follower's log grows while it serves no consumer"},
 		{scenario.Swarm, 1975, "compaction leaves a consumer group's tombstone directly before a classic group"},
+		{scenario.Share, 1400300, "a producer with an open transaction sends a non-transactional batch in a new epoch"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

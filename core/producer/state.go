@@ -92,7 +92,7 @@ func (s *State) Check(b *record.Batch) Verdict {
 				"producer %d started epoch %d with sequence number %d, expected 0",
 				b.ProducerID, b.ProducerEpoch, b.BaseSequence)
 		}
-		return Verdict{Kind: Append}
+		return e.checkTransactional(b)
 	}
 	first, last := b.BaseSequence, b.LastSequence()
 	for i := range e.Batches[:e.Count] {
@@ -104,6 +104,11 @@ func (s *State) Check(b *record.Batch) Verdict {
 		return refused(errcode.OutOfOrderSequenceNumber, "producer %d (epoch %d) sent sequence number %d, expected %d",
 			b.ProducerID, b.ProducerEpoch, first, next)
 	}
+	return e.checkTransactional(b)
+}
+
+// checkTransactional rejects a batch outside the producer's open transaction, even if the batch starts a new epoch.
+func (e *Entry) checkTransactional(b *record.Batch) Verdict {
 	if e.Open && b.Attributes&record.AttrTransactional == 0 {
 		return refused(errcode.InvalidTxnState, "producer %d sent a non-transactional batch while it has an open "+
 			"transaction on this partition: commit or abort the transaction first", b.ProducerID)

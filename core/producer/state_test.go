@@ -41,6 +41,8 @@ func TestCheck(t *testing.T) {
 		{"lower epoch", []b{batch(1, 2, 0, 1)}, batch(1, 1, 1, 1), Refused, errcode.InvalidProducerEpoch, 0},
 		{"lower epoch, same sequence", []b{batch(1, 2, 0, 1)}, batch(1, 1, 0, 1), Refused, errcode.InvalidProducerEpoch, 0},
 		{"higher epoch at 0", []b{batch(1, 2, 0, 1)}, batch(1, 3, 0, 1), Append, 0, 0},
+		{"higher epoch in an open transaction", []b{{ProducerID: 1, ProducerEpoch: 2, Count: 1,
+			Attributes: record.AttrTransactional}}, batch(1, 3, 0, 1), Refused, errcode.InvalidTxnState, 0},
 		{"higher epoch at 1", []b{batch(1, 2, 0, 1)}, batch(1, 3, 1, 1), Refused, errcode.OutOfOrderSequenceNumber, 0},
 		{"old epoch is forgotten", []b{batch(1, 2, 0, 1), batch(1, 3, 0, 1)}, batch(1, 3, 0, 1), Duplicate, 0, 1},
 		{"wraps at the batch's end", []b{batch(1, 0, top, 1)}, batch(1, 0, 0, 1), Append, 0, 0},
