@@ -50,7 +50,7 @@ func (l *LogState) producer(log *replicaLog, id int64) []producerState {
 
 // orExpired adds the unknown state if the producer has no open transaction, and has been idle for long enough.
 func (l *LogState) orExpired(v producerVersion) []producerState {
-	if v.states[0].first < 0 && l.latestWall-v.usedAt >= l.expiryMs {
+	if v.states[0].first < 0 && l.elapsed-v.usedAt >= l.expiryMs {
 		return append(slices.Clip(v.states), unknownProducer())
 	}
 	return v.states

@@ -96,9 +96,9 @@ type LogState struct {
 	cluster *LogCluster
 	codec   record.Codec
 
-	image      *image.Image // the metadata that the core uses
-	latestWall int64        // the highest value of the wall clock
-	expiryMs   int64        // the lowest value of producer.id.expiration.ms
+	image         *image.Image // the metadata that the core uses
+	wall, elapsed int64        // the wall clock, and the sum of its forward movements
+	expiryMs      int64        // the lowest value of producer.id.expiration.ms
 
 	logs     map[stream.ID]*replicaLog
 	appends  []appendedBatch
@@ -146,16 +146,16 @@ func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState
 // has changed, and returns an error if the core has appended a batch that it must reject.
 func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Image, wall int64) (bool, error) {
 	changed := img != nil && img != l.image
-	if l.latestWall = max(l.latestWall, wall); changed {
+	if l.wall, l.elapsed = wall, l.elapsed+max(wall-l.wall, 0); changed {
 		l.image = img
 		l.expiryMs = min(l.expiryMs, l.host.Settings(img).ProducerExpiryMs)
 	}
 	switch log := l.logs[ev.Stream]; {
 	case ev.Kind == contract.EvOpened:
-		l.open(ev.Stream, &replicaLog{topic: ev.Opened.Topic, dir: int(ev.Opened.Dir)}, ev.Opened, wall)
+		l.open(ev.Stream, &replicaLog{topic: ev.Opened.Topic, dir: int(ev.Opened.Dir)}, ev.Opened)
 	case log == nil:
 	case ev.Kind == contract.EvTruncated && len(ev.Opened.Lost) == 0:
-		l.open(ev.Stream, &replicaLog{topic: log.topic, dir: log.dir, rewrites: log.rewrites + 1}, ev.Opened, wall)
+		l.open(ev.Stream, &replicaLog{topic: log.topic, dir: log.dir, rewrites: log.rewrites + 1}, ev.Opened)
 	case ev.Kind == contract.EvSwapped && ev.Swapped.Last != record.NoOffset:
 		l.swap(ev.Stream, log, ev.Swapped.Segment.Base)
 	}
@@ -167,7 +167,7 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 			name := partitionName{topic: op.Topic, partition: op.Stream.Partition}
 			l.cluster.created[name] = cmp.Or(l.cluster.created[name], op.Stream.Topic)
 		case op.Kind == contract.DiskAppend:
-			if err := l.append(op, wall); err != nil {
+			if err := l.append(op); err != nil {
 				return changed, err
 			}
 		}
@@ -183,7 +183,7 @@ func (l *LogState) Moved(id stream.ID, dir int) {
 }
 
 // open reads a log after a start or a truncation.
-func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened, wall int64) {
+func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened) {
 	l.logs[id], log.epochs, log.suspect = log, slices.Clone(o.Epochs), len(o.Lost) > 0 || l.host.Replica(id).Corrupt
 	_, files := l.host.Segments(id, log.topic)
 	for _, data := range files {
@@ -206,7 +206,7 @@ func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened, wall 
 			p.first = int64(e.TxnFirst)
 			log.spans = append(log.spans, txnSpan{int64(e.ID), p.first, math.MaxInt64})
 		}
-		log.producers = append(log.producers, producerVersion{int64(e.ID), wall, []producerState{p}})
+		log.producers = append(log.producers, producerVersion{int64(e.ID), l.elapsed, []producerState{p}})
 	}
 }
 
@@ -229,7 +229,7 @@ func batchesIn(data []byte) (list []*record.Batch) {
 	return list
 }
 
-func (l *LogState) append(op *contract.DiskOp, wall int64) error {
+func (l *LogState) append(op *contract.DiskOp) error {
 	log, b := l.logs[op.Stream], op.Batch
 	b.Data = bytes.Clone(b.Data)
 	b.Stamp()
@@ -247,7 +247,7 @@ func (l *LogState) append(op *contract.DiskOp, wall int64) error {
 			}
 			before = admitting
 		}
-		after = producerVersion{id: id, usedAt: wall}
+		after = producerVersion{id: id, usedAt: l.elapsed}
 		for _, p := range before {
 			if p.apply(&b); !slices.Contains(after.states, p) {
 				after.states = append(after.states, p)
