@@ -49,7 +49,7 @@ type restore struct {
 
 	copied       bool
 	backup       memory.Backup
-	corrupt      []string      // the files that were corrupt when the node was copied
+	corrupt      []string      // the files that are corrupt in the copy
 	incarnations int           // how many processes the node had started when it was copied
 	registeredAt record.Offset // metadata offset by which a later controller process has registered, or 0
 	due          Time
@@ -169,7 +169,9 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 func (w *Injector) recordCopy(r *restore, backup memory.Backup, what string) {
 	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.node.Incarnations), w.Now+r.backupAge
 	for file := range r.node.Disk.Rotten { // any order: the list only fills a map
-		r.corrupt = append(r.corrupt, file)
+		if r.path() == "" || strings.HasPrefix(file, r.path()+"/") {
+			r.corrupt = append(r.corrupt, file)
+		}
 	}
 	r.lastBatches = w.Replicas.LastBatches(r.node.Self())
 	w.Note(r.node.Name, "operator: "+what+r.scope())
