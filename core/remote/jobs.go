@@ -18,6 +18,7 @@ type runningJob struct {
 	kind    contract.TierKind
 	part    *partitionState // nil if the job belongs to no partition
 	stream  stream.ID
+	store   record.UUID
 	foreign bool // another component handles the result
 
 	epoch    record.Epoch
@@ -148,6 +149,7 @@ func (h *Host) startJob(job *contract.TierJob, r *runningJob) contract.JobID {
 	r.ranges, r.purged, r.leftovers = int64(len(job.Ranges)), job.Purged, job.Pointer.Leftovers
 	r.review, r.reviewID, r.dryRun = job.Review, h.Committed.TierStore().Review, job.Review != nil && job.Review.DryRun
 	h.jobs[id], r.discard, r.acceptsLoss = r, job.Discard, job.Accepted != nil
+	r.store = job.Store
 	h.Effects.Jobs = append(h.Effects.Jobs, contract.Job{Kind: contract.JobTier, ID: id, Stream: job.Stream, Tier: job})
 	return id
 }
@@ -180,6 +182,7 @@ func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool)
 		h.onLookedUp(r, done)
 	case r.kind == contract.TierDropTopic:
 		h.onDropped(r, done)
+	case r.part == nil && r.store != h.storeID: // see followStoreID
 	case r.part == nil:
 		h.onOwnerJob(r, done)
 	default:

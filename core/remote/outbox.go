@@ -30,6 +30,8 @@ type outbox struct {
 	dirty bool                     // next is not empty
 	sent  *tiermsg.AlterTierRequest
 	retry backoff
+	// sentIsObsolete is set if sent refers to an earlier store ID.
+	sentIsObsolete bool
 	// refusal is why the controller has rejected the latest request.
 	refusal string
 	since   int64 // when the oldest uncommitted request was sent, or 0
@@ -100,8 +102,8 @@ func (h *Host) sendOutbox() {
 // OnAltered handles the controller's response, which is nil if the request failed.
 func (h *Host) OnAltered(resp kmsg.Response) {
 	o := &h.outbox
-	sent := o.sent
-	o.sent = nil
+	sent, obsolete := o.sent, o.sentIsObsolete
+	o.sent, o.sentIsObsolete = nil, false
 	r, _ := resp.(*tiermsg.AlterTierResponse)
 	ok := r != nil && r.ErrorCode == errcode.None && len(r.Results) == len(sent.Pointers)
 	if o.refusal = ""; r != nil && !ok {
@@ -122,10 +124,10 @@ func (h *Host) OnAltered(resp kmsg.Response) {
 			p.problem, o.parts, again = o.refusal, append(o.parts, p), true
 		}
 	}
-	if ok && sent.Verify {
+	if ok && sent.Verify && !obsolete {
 		h.onVerified(r.Tokens)
 	}
-	if !ok {
+	if !ok && !obsolete {
 		h.restoreUnsent(sent)
 	}
 	if !again {

@@ -26,8 +26,9 @@ type Host struct {
 	queued    []*partitionState          // to be reviewed
 	jobs      map[contract.JobID]*runningJob
 	started   bool
-	reviewing uint64 // tier.Store.Review
-	readsAt   int64  // when timerReads fires
+	storeID   record.UUID // tier.Store.ID
+	reviewing uint64      // tier.Store.Review
+	readsAt   int64       // when timerReads fires
 
 	gate      jobLimiter
 	owner     ownerCheck
@@ -181,6 +182,7 @@ func (h *Host) intervalDue() {
 
 // MetadataChanged is called when the store's state, the tombstones or the brokers may have changed.
 func (h *Host) MetadataChanged() {
+	h.followStoreID()
 	h.owner.changed, h.deletions.changed, h.scrubs.changed = true, true, true
 	if review := h.Committed.TierStore().Review; review != h.reviewing {
 		h.reviewing = review
