@@ -194,6 +194,9 @@ func TestSeedsThatFailed(t *testing.T) {
 			o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
 			// The smaller seeds failed on the inline write path.
 			o.ParallelWrites = o.ParallelWrites && (c.seed >= 9_000_000 || c.profile == scenario.Swarm)
+			if c.seed < firstSeedWithTails {
+				o.Tails = scenario.Tails{}
+			}
 			o.PermanentFaults = o.PermanentFaults && c.profile == scenario.Swarm // The others failed without them.
 			if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 				t.Errorf("where %s: %s: %s", c.shows, r.Oracle, r.Found)
@@ -201,3 +204,6 @@ func TestSeedsThatFailed(t *testing.T) {
 		})
 	}
 }
+
+// firstSeedWithTails is above the regression seeds that failed without write-behind.
+const firstSeedWithTails = 100_000_000

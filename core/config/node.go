@@ -143,6 +143,7 @@ type Node struct {
 	Shares               Shares
 	Streams              Streams
 	RetentionCheckMs     int64
+	WriteBehind          bool  // log.write.behind.enable
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
 	HighWatermarkMs      int64 // replica.high.watermark.checkpoint.interval.ms
@@ -170,6 +171,9 @@ type Node struct {
 	given           []Entry             // as ParseNode got them
 	dynamic         dynamic             // as At found it
 }
+
+// WriteBehindKey is the setting that lets a broker keep the tails of its logs in memory (design record 89).
+const WriteBehindKey = "log.write.behind.enable"
 
 // ParseNode reads a node's entries. A later entry of a key wins over an earlier one. The error names the key and what to do.
 func ParseNode(entries []Entry) (*Node, error) {
@@ -336,7 +340,7 @@ func (n *Node) identify(v *values) error {
 	if err := n.setVoters(v.text("controller.quorum.voters")); err != nil {
 		return err
 	}
-	n.ScrubMs = scrubMs(v)
+	n.ScrubMs, n.WriteBehind = scrubMs(v), v.flag(WriteBehindKey)
 	if n.LogDirs = splitList(v.text("log.dirs")); len(n.LogDirs) == 0 {
 		n.LogDirs = splitList(v.text("log.dir"))
 	}

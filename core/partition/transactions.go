@@ -20,6 +20,7 @@ func (p *Partition) OpenTransactions() (n int, oldest record.Offset) {
 // RestoreTransactions rebuilds the open transactions after a log was opened or truncated.
 func (p *Partition) RestoreTransactions(entries []producer.Entry) {
 	p.txns, p.aborted, p.markers = producer.Transactions{}, nil, unsyncedMarkers{}
+	p.deferredEnd = 0 // a truncation syncs what it keeps
 	for i := range entries {
 		if entries[i].Marked {
 			p.markers.end = p.Ends.Log // recovery does not report where the markers are

@@ -46,6 +46,8 @@ func (d *Decision) take(fx *contract.Effects, from Mark) {
 			d.Metadata = AppendRecords(d.Metadata, b)
 		}
 		b.Data, b.CRC = nil, 0 // masked data has a different CRC
+		// Earlier releases do not record these hints.
+		d.Disk[i].Deferrable, d.Disk[i].Silent = false, false
 	}
 }
 

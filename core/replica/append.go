@@ -30,6 +30,9 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	} else {
 		op.Sync = rep.SyncNow()
 	}
+	if op.Sync {
+		op.Deferrable, op.Silent = rep.DeferWrite()
+	}
 	l.Effects.Disk = append(l.Effects.Disk, op)
 	l.FlushLater(rep)
 }

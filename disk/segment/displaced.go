@@ -105,10 +105,14 @@ func (d *Dir) restoreSegment(l *Log) error {
 }
 
 // CheckJournal replaces the journal if its file or its hard link has been removed. It syncs the logs that depend on the
-// journal, and the next group commit creates a new one. No group commit may be in flight.
+// journal, and the next group commit creates a new one. No Round may be in flight.
 func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
 	j := &d.journal
-	if j.file == nil || d.fenced != nil || !j.displaced() {
+	creating := len(d.commits) > 0 && d.commits[0].creates
+	if creating || j.file == nil || d.fenced != nil || !j.displaced() && !d.guardRemoved() {
+		return events
+	}
+	if events = d.finishCommits(events); d.fenced != nil {
 		return events
 	}
 	if err := d.dropJournal(); err != nil {
@@ -134,12 +138,10 @@ func (j *journal) displaced() bool {
 // dropJournal syncs the logs that depend on the journal, and then removes the journal.
 func (d *Dir) dropJournal() error {
 	j := &d.journal
-	var logs []*Log
+	logs := j.allLiveLogs()
 	var files []vfs.File
-	for part := range uint64(journalParts) {
-		for _, l := range j.liveLogs(part) {
-			logs, files = append(logs, l), append(files, l.dirty...)
-		}
+	for _, l := range logs {
+		files = append(files, l.dirty...)
 	}
 	if err := errors.Join(vfs.SyncFiles(d.fs, files)...); err != nil {
 		return err
@@ -147,14 +149,12 @@ func (d *Dir) dropJournal() error {
 	for _, l := range logs {
 		l.since = 0
 	}
-	_ = j.file.Close() // nothing depends on it any more
-	marked := j.hasLinkFile
-	j.reset()
-	return d.removeJournal(marked)
+	_ = j.close() // nothing depends on it any more
+	marked, guarded := j.hasLinkFile, j.isGuarded
+	d.resetJournal()
+	return d.removeJournal(marked, guarded)
 }
 
-// reset prepares for a new journal file. It advances the part number, so that no log appears to have entries in the new
-// file.
-func (j *journal) reset() {
-	*j = journal{seq: j.seq, size: j.size, growStep: j.growStep, part: (j.part/journalParts + 3) * journalParts}
-}
+// resetJournal prepares for a new journal file. It advances the part number, so that no log appears to have entries in
+// the new file.
+func (d *Dir) resetJournal() { d.journal = newJournal(d.journal.seq, d.journal.part+2, &d.options) }

@@ -12,6 +12,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/tail"
 	"odradek/disk/vfs"
 )
 
@@ -25,13 +26,24 @@ type Options struct {
 	JournalLeast  int   // a round of fewer logs syncs their files. (2: one file is synced as fast as the journal)
 	FillStep      int64 // a busy durable log's file grows by so many zeros at a time, or fewer (fill.go)
 
+	// Tails enables write-behind (commit.go), and provides its memory. If it is nil, every append is written to its
+	// segment before it is reported.
+	Tails *tail.Pool
+	// JournalPerLog is the journal space in bytes for each log that depends on the journal; see adjustPartCount.
+	JournalPerLog int64
+	// JournalStart is the sequence number of the first journal record. It should be random, so that a producer cannot
+	// make its data look like a record.
+	JournalStart uint64
+	// OverlapCommits allows two commits in flight even without direct I/O. The caller must then run one at a time.
+	OverlapCommits bool
+
 	Limits limit.Scale // shrinks the buffers of loads and compaction, for tests
 }
 
 // DefaultOptions are Kafka's.
 func DefaultOptions() Options {
 	return Options{IndexInterval: 4096, IndexBytes: 10 << 20, SealAbove: 1 << 20, SyncAllAbove: 16,
-		FillStep: stream.ZerosMost, JournalPart: 16 << 20, JournalLeast: 2}
+		FillStep: stream.ZerosMost, JournalPart: 16 << 20, JournalLeast: 2, JournalPerLog: 256 << 10}
 }
 
 // Sizes of an entry of .index (relative offset i32, position i32) and of .timeindex (timestamp i64, relative offset i32), big-endian.

@@ -3,7 +3,6 @@ package segment
 import (
 	"bytes"
 	"errors"
-	"slices"
 
 	"odradek/core/limit"
 	"odradek/core/record"
@@ -14,8 +13,8 @@ import (
 
 // The journal makes small appends to many logs durable with one write and one sync (design record 19). A group commit
 // writes each log's new bytes to the journal. The logs' own files are synced later: at a checkpoint, at a roll, or when
-// the journal needs to reuse its space. The journal is read only after a power loss, when startup replays it into the
-// logs before it recovers any of them.
+// the journal needs to reuse its space. The journal is read only after a crash, when startup replays it into the logs
+// before it recovers any of them. commit.go describes its use with write-behind. Without that, it works as follows:
 //
 //	append → <base>.log (page cache) ─ BeginSync ─ Write: appended bytes → journal ─ journal sync → Durable
 //	                                 … sync of the .log file: its journal entries become obsolete
@@ -45,10 +44,6 @@ const (
 // they cover few. Those logs' files have no preallocated zeros, and still hold unsynced data from earlier commits.
 const journalLinger = 16
 
-// journalParts is the number of parts that the journal uses in rotation. A log's file is synced once in the time that
-// it takes to fill all parts but one.
-const journalParts = 4
-
 // Each group commit writes one record: a header, followed by an entry for each log.
 //
 //	record: magic 4 | CRC-32C of the rest 4 | length of the entries 4 | sequence number 8 | entries
@@ -63,24 +58,33 @@ const (
 
 // journal is the journal of one Dir. A group commit in flight has exclusive use of it.
 type journal struct {
-	file vfs.File // nil until a group commit first needs it
-	seq  uint64   // sequence number of the next record
-	size int64    // size of one part
-	// The current part. Parts are numbered from 1, and each is stored in the slot given by its number modulo
-	// journalParts.
-	part           uint64
-	writePos       int64                // position of the next record within the part
-	lastRecordSize int64                // size of the last record
-	partialBlock   []byte               // contents of the last block, up to writePos
-	length         int64                // file size
-	growStep       int64                // number of zero bytes by which the file grows
-	linger         int                  // remaining group commits that use the journal even for few logs
-	hasLinkFile    bool                 // journalLink exists
-	isHardLinked   bool                 // journalLink is a hard link
-	voids          int                  // number of void entries written
-	buf            []byte               // buffer of the last write, unless it was large
-	aligned        func(int) []byte     // allocates buffers if the file uses direct I/O
-	live           [journalParts][]*Log // logs with live entries, by the slot of their Log.since
+	file           vfs.File                // nil until a group commit first needs it
+	seq            uint64                  // sequence number of the next record
+	size           int64                   // size of one part
+	second         vfs.File                // the same file, for a commit that overlaps another one; nil if commits do not overlap
+	isGuarded      bool                    // the guards of journalguard.go may exist
+	abandoned      bool                    // a commit could not write its record
+	part           uint64                  // number of the current part, which is never 0
+	slots          []int64                 // slot of each part, oldest first
+	partCount      int                     // number of slots that the journal may use
+	writePos       int64                   // position of the next record within the part
+	lastRecordSize int64                   // size of the last record
+	partialBlock   []byte                  // contents of the last block, up to writePos
+	length         int64                   // file size
+	growStep       int64                   // number of zero bytes by which the file grows
+	linger         int                     // remaining group commits that use the journal even for few logs
+	hasLinkFile    bool                    // journalLink exists
+	isHardLinked   bool                    // journalLink is a hard link
+	voids          int                     // number of void entries written
+	buf            []byte                  // buffer of the last write, unless it was large
+	aligned        func(int) []byte        // allocates buffers if the file uses direct I/O
+	live           [maxJournalParts][]*Log // logs with live entries, by Log.since modulo maxJournalParts
+}
+
+// newJournal returns a journal without a file.
+func newJournal(seq, part uint64, o *Options) journal {
+	return journal{seq: seq, part: part, size: o.JournalPart, growStep: o.FillStep, slots: []int64{0},
+		partCount: journalParts}
 }
 
 // journalSlice is the range of one log that a group commit writes to the journal.
@@ -110,10 +114,10 @@ func (l *Log) nextJournalSlice() (part journalSlice, can bool) {
 }
 
 // requestSyncs schedules syncs of the logs that have live entries in the next part, so that the part is free when the
-// current one is full. An entry is live until the log's own file has been synced.
+// current one is full.
 func (d *Dir) requestSyncs() {
 	j := &d.journal
-	left := j.liveLogs(j.part + 1)
+	left := j.blockingLogs()
 	if len(left) == 0 || j.writePos < j.size/4 {
 		return
 	}
@@ -124,34 +128,13 @@ func (d *Dir) requestSyncs() {
 	}
 }
 
-// liveLogs returns the logs whose oldest live entry is in the slot of the given part. No live entry is older than the
-// oldest part, so that slot holds no other live entries.
-func (j *journal) liveLogs(part uint64) []*Log {
-	place := part % journalParts
-	j.live[place] = slices.DeleteFunc(j.live[place], func(l *Log) bool { return l.since == 0 || l.since%journalParts != place })
-	return j.live[place]
-}
-
-// reserve reports whether a record fits. If the current part is full, it advances to the next one, provided that it has
-// no live entries.
-func (j *journal) reserve(size int64) bool {
-	if j.writePos+size <= j.size {
-		return true
-	}
-	if next := j.part + 1; len(j.liveLogs(next)) == 0 {
-		j.part, j.writePos, j.partialBlock = next, 0, j.partialBlock[:0]
-		return true
-	}
-	return false
-}
-
 // inUse reports whether small appends currently go to the journal.
 func (j *journal) inUse() bool { return j.linger > 0 }
 
 // journalRound returns the journal write for the next group commit, or nil if the group commit should sync the logs
 // directly.
 func (d *Dir) journalRound() *journalWrite {
-	if d.options.JournalPart < 0 || d.closes || d.scarce {
+	if d.options.JournalPart < 0 || d.options.Tails != nil || d.closes || d.scarce {
 		return nil
 	}
 	logs, size := 0, int64(recordHeader)
@@ -197,27 +180,6 @@ func (w *journalWrite) markDurable() {
 	j.seq++
 }
 
-// track records that the journal covers the log's active segment up to upTo.
-func (j *journal) track(l *Log, upTo int64) {
-	l.safe = upTo
-	if l.since != 0 {
-		return
-	}
-	l.since = j.part
-	if place := j.part % journalParts; !slices.Contains(j.live[place], l) {
-		j.live[place] = append(j.live[place], l)
-	}
-}
-
-// retainsPart reports whether entries of the given part can still be read.
-func (j *journal) retainsPart(part uint64) bool {
-	first := j.part - journalParts + 1
-	if j.writePos == 0 {
-		first-- // The oldest part has not been overwritten yet.
-	}
-	return part != 0 && part >= first
-}
-
 // voidEntries invalidates a log's journal entries before the log is truncated, so that a replay cannot restore the
 // truncated data. It must not be called while a group commit is in flight.
 func (d *Dir) voidEntries(l *Log) error {
@@ -229,12 +191,13 @@ func (d *Dir) voidEntries(l *Log) error {
 	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
 		return err
 	}
+	if d.options.Tails != nil {
+		return d.commitVoid(l)
+	}
 	w := &journalWrite{journal: j, fs: d.fs, size: recordHeader + entryHeader + int64(len(l.folder)), voids: true,
 		parts: []journalSlice{{log: l, id: l.id, folder: l.folder}}}
-	for !j.reserve(w.size) {
-		if err := d.seal(j.liveLogs(j.part + 1)[0]); err != nil {
-			return err
-		}
+	if err := d.makeJournalRoom(w.size); err != nil {
+		return err
 	}
 	if err := errors.Join(w.write(), j.file.SyncData()); err != nil {
 		return err
@@ -244,26 +207,28 @@ func (d *Dir) voidEntries(l *Log) error {
 	return nil
 }
 
-// hasLiveEntries reports whether any log has data that is durable only in the journal.
-func (j *journal) hasLiveEntries() bool {
-	for part := range uint64(journalParts) {
-		if len(j.liveLogs(part)) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // EndJournal closes the journal and removes it, unless some log's data is durable only there. Call it before
 // CloseIndexes, after which the Dir removes no files.
 func (d *Dir) EndJournal() error {
 	j := &d.journal
-	if j.file == nil {
+	if j.file == nil && !j.isGuarded {
 		return nil
 	}
-	err := j.file.Close()
-	if j.file = nil; err != nil || d.fenced != nil || j.hasLiveEntries() {
+	if err := j.close(); err != nil || d.fenced != nil || j.hasLiveEntries() {
 		return err
 	}
-	return d.removeJournal(j.hasLinkFile)
+	guarded := j.isGuarded
+	j.isGuarded = false
+	return d.removeJournal(j.hasLinkFile, guarded)
+}
+
+func (j *journal) close() error {
+	var errs []error
+	for _, file := range []vfs.File{j.file, j.second} {
+		if file != nil {
+			errs = append(errs, file.Close())
+		}
+	}
+	j.file, j.second = nil, nil
+	return errors.Join(errs...)
 }

@@ -278,7 +278,7 @@ func TestJournalWritesWholeBlocks(t *testing.T) {
 		appendRound(d, next, n, "a", "b")
 		next, records = next+record.Offset(n), records+int(d.journal.seq-before)
 	}
-	entries, err := d.readJournalAt(journalFile)
+	entries, err := d.readJournalAt(journalFile, false)
 	if err != nil || len(entries) < records || entries[len(entries)-1].seq != uint64(records) || writes != records {
 		t.Fatalf("%d entries of %d records in %d writes: %v", len(entries), records, writes, err)
 	}
@@ -327,7 +327,7 @@ func TestJournalSkipsUnreadableData(t *testing.T) {
 		{Kind: contract.DiskAppend, Stream: sid("b"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1})}})
 	check(t, writeWhole(s.file, []byte("rot"), at+100))
 	d.syncAll()
-	if entries, err := d.readJournalAt(journalFile); err != nil || len(entries) != 1 || entries[0].id != sid("b") {
+	if entries, err := d.readJournalAt(journalFile, false); err != nil || len(entries) != 1 || entries[0].id != sid("b") {
 		t.Errorf("the journal has %d entries: %v", len(entries), err)
 	}
 }

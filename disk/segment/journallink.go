@@ -61,8 +61,16 @@ func touch(fs vfs.FS, path string) error {
 	return file.Close()
 }
 
-// removeJournal durably removes all files of the journal. hasLink is false if the journal is known to have no link.
-func (d *Dir) removeJournal(hasLink bool) error {
+// removeJournal durably removes all files of the journal, and then its guards. hasLink and isGuarded are false if the
+// journal is known to have no link or no guards.
+func (d *Dir) removeJournal(hasLink, isGuarded bool) error {
+	if err := d.removeJournalFiles(hasLink); err != nil || !isGuarded {
+		return err
+	}
+	return d.removeGuards()
+}
+
+func (d *Dir) removeJournalFiles(hasLink bool) error {
 	if hasLink {
 		for _, name := range []string{journalSentinel, journalLink} {
 			if err := d.fs.Remove(name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
@@ -81,7 +89,7 @@ func (d *Dir) removeJournal(hasLink bool) error {
 func (d *Dir) warnIfJournalLost() {
 	if text, err := readSmall(d.fs, journalSentinel, false); err == nil && len(text) == 0 {
 		d.warn(Warning{Message: "the journal was removed while the node was down", Path: journalLink,
-			Hint: "if the machine lost power or the disk failed, the last acknowledged records may be lost; " +
+			Hint: "the last acknowledged records may be lost; " +
 				"exclude odradek-journal* from cleanup jobs"})
 	}
 }
@@ -89,7 +97,7 @@ func (d *Dir) warnIfJournalLost() {
 // orphanedEntries handles a journal of which only journalLink remains. names lists the log directory. It returns the
 // entries that are safe to replay, or ErrJournalRemoved.
 func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEntry, error) {
-	entries, err := d.readJournalAt(journalLink)
+	entries, err := d.readJournalAt(journalLink, logs.guarded)
 	if err != nil {
 		return nil, err
 	}
@@ -116,8 +124,7 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEn
 		return nil, nil
 	case len(entries) == 0:
 		w.Hint = "no remaining hard link to the write-ahead journal contains records; if this file system does not " +
-			"support hard links " +
-			"and the machine lost power, the last acknowledged records may be lost"
+			"support hard links, the last acknowledged records may be lost"
 	default:
 		w.Hint = "no records are lost; exclude the journal directory from cleanup jobs, unless Apache Kafka removed " +
 			"that directory"

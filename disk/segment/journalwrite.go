@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/vfs"
 )
@@ -46,10 +47,7 @@ func (w *journalWrite) write() error {
 	}
 	r := b[head:]
 	w.size = int64(len(r))
-	binary.BigEndian.PutUint32(r, journalMagic)
-	binary.BigEndian.PutUint32(r[8:], uint32(len(r)-recordHeader))
-	binary.BigEndian.PutUint64(r[12:], j.seq)
-	binary.BigEndian.PutUint32(r[4:], crc32.Checksum(r[8:], batchscan.Castagnoli))
+	finishRecord(r, j.seq)
 	w.partialBlock = b[int64(len(b))/j.block()*j.block():]
 	b = b[:length]
 	clear(b[head+w.size:])
@@ -75,9 +73,6 @@ func (w *journalWrite) end() int64 {
 	return min((end+j.block()-1)/j.block()*j.block(), j.size)
 }
 
-// partStart returns the file position of the current part.
-func (j *journal) partStart() int64 { return int64(j.part%journalParts) * j.size }
-
 // block returns the unit of journal writes. It is scaled down so that the small parts in tests also have several
 // blocks.
 func (j *journal) block() int64 { return max(min(vfs.Block, j.size/8), 1) }
@@ -102,21 +97,11 @@ func (j *journal) buffer(size int64) []byte {
 // appendEntry appends a log's entry to the record. Data that was not copied is read back from the log's file, where it
 // was just written and is still in the page cache. If that data is not intact, the entry is skipped.
 func (w *journalWrite) appendEntry(b []byte, p *journalSlice) []byte {
+	if w.voids {
+		return appendEntryHeader(b, p.id, p.base, p.from, voidLength, p.folder)
+	}
 	before := len(b)
-	b = append(b, p.id.Topic[:]...)
-	b = binary.BigEndian.AppendUint32(b, uint32(p.id.Partition))
-	b = binary.BigEndian.AppendUint64(b, uint64(p.base))
-	b = binary.BigEndian.AppendUint64(b, uint64(p.from))
-	if w.voids {
-		b = binary.BigEndian.AppendUint32(b, voidLength)
-	} else {
-		b = binary.BigEndian.AppendUint32(b, uint32(p.to-p.from))
-	}
-	b = binary.BigEndian.AppendUint16(b, uint16(len(p.folder)))
-	b = append(b, p.folder...)
-	if w.voids {
-		return b
-	}
+	b = appendEntryHeader(b, p.id, p.base, p.from, uint32(p.to-p.from), p.folder)
 	if p.copied != nil {
 		b = append(b, p.copied.Bytes()...)
 		p.copied.Reset()
@@ -130,6 +115,25 @@ func (w *journalWrite) appendEntry(b []byte, p *journalSlice) []byte {
 		return b[:before]
 	}
 	return b
+}
+
+// appendEntryHeader appends the part of an entry that precedes its data.
+func appendEntryHeader(b []byte, id stream.ID, base record.Offset, pos int64, length uint32, folder string) []byte {
+	b = append(b, id.Topic[:]...)
+	b = binary.BigEndian.AppendUint32(b, uint32(id.Partition))
+	b = binary.BigEndian.AppendUint64(b, uint64(base))
+	b = binary.BigEndian.AppendUint64(b, uint64(pos))
+	b = binary.BigEndian.AppendUint32(b, length)
+	b = binary.BigEndian.AppendUint16(b, uint16(len(folder)))
+	return append(b, folder...)
+}
+
+// finishRecord fills in the header of a record that has all its entries.
+func finishRecord(r []byte, seq uint64) {
+	binary.BigEndian.PutUint32(r, journalMagic)
+	binary.BigEndian.PutUint32(r[8:], uint32(len(r)-recordHeader))
+	binary.BigEndian.PutUint64(r[12:], seq)
+	binary.BigEndian.PutUint32(r[4:], crc32.Checksum(r[8:], batchscan.Castagnoli))
 }
 
 func areBatches(b []byte) bool {

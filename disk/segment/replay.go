@@ -1,16 +1,12 @@
 package segment
 
 import (
-	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
@@ -24,128 +20,57 @@ type journalEntry struct {
 	pos    int64
 	bytes  []byte
 	void   bool
+	// doubtful is set if a later record is corrupt. That record may have voided the entry.
+	doubtful bool
 }
 
 // Replay writes the journal's data back into the logs, removes the journal, and returns the number of bytes written.
-// Unless there was a power loss, the files already have that data and do not change. Call Replay before reading
-// anything else in the log directory. Repeated calls are safe.
+// Call Replay before reading anything else in the log directory. Repeated calls are safe.
 //
 // others are the node's log directories, to which partitions may have been moved in the meantime.
 func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	names, err := d.fs.List("")
 	d.clearErrors(names)
-	marked := slices.Contains(names, journalLink)
-	if err != nil || !marked && !slices.Contains(names, journalFolder) {
+	if err != nil {
 		return 0, err
 	}
-	entries, readErr := d.readJournalAt(journalFile)
-	if readErr != nil && !errors.Is(readErr, vfs.ErrNotExist) {
-		return 0, readErr
+	marked, guarded := slices.Contains(names, journalLink), slices.Contains(names, JournalGuard)
+	if !marked && !slices.Contains(names, journalFolder) {
+		if guarded {
+			err = d.removeGuards()
+		}
+		return 0, err
 	}
 	text, err := readSmall(d.fs, formats.StreamsFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
-	logs := &journalTargets{dir: d, others: others}
+	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text)}
 	logs.listed, _, _, _ = formats.ParseStreamMap(text) // A corrupt list fails the startup later.
-	if readErr != nil && marked {
-		if entries, err = d.orphanedEntries(names, logs); err != nil {
-			return 0, err
+	entries, err := d.readJournalAt(journalFile, logs.guarded)
+	if errors.Is(err, vfs.ErrNotExist) {
+		if err = nil; marked {
+			entries, err = d.orphanedEntries(names, logs)
 		}
 	}
-	if bytes, err = logs.apply(entries); err != nil {
+	if err == nil {
+		bytes, err = logs.apply(entries)
+	}
+	if err != nil {
 		return bytes, err
 	}
-	return bytes, d.removeJournal(marked || slices.Contains(names, journalSentinel))
-}
-
-// readJournalAt returns the entries of the journal at a path, oldest first.
-func (d *Dir) readJournalAt(path string) ([]journalEntry, error) {
-	file, err := d.fs.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	size, err := file.Size()
-	if err != nil {
-		return nil, err
-	}
-	data := make([]byte, size)
-	if _, err := file.ReadAt(data, 0); err != nil && size > 0 {
-		return nil,
-			fmt.Errorf("cannot read the write-ahead journal %s: %w; the journal may hold the only copy of the last "+
-				"acknowledged records",
-				path, err)
-	}
-	var parts [][]journalEntry
-	for part := range slices.Chunk(data, int(d.journal.size)) {
-		if entries := parsePart(part); len(entries) > 0 {
-			parts = append(parts, entries)
-		}
-	}
-	slices.SortStableFunc(parts, func(a, b []journalEntry) int { return cmp.Compare(a[0].seq, b[0].seq) })
-	return slices.Concat(withoutTornPart(parts)...), nil
-}
-
-// withoutTornPart drops the oldest part if its reuse had started. The blocks of that write reach the disk in any order,
-// so the part may keep an old entry and lose the later one that voids it. Such a part is recognized by a gap in the
-// sequence numbers before the next part. Its logs were synced before the reuse, so they do not need it.
-func withoutTornPart(parts [][]journalEntry) [][]journalEntry {
-	if len(parts) == journalParts && parts[0][len(parts[0])-1].seq+1 < parts[1][0].seq {
-		return parts[1:]
-	}
-	return parts
-}
-
-// parsePart reads the records of a part until one is invalid or does not have the next sequence number.
-func parsePart(data []byte) (entries []journalEntry) {
-	for next := uint64(0); len(data) >= recordHeader; {
-		length, seq := int64(binary.BigEndian.Uint32(data[8:])), binary.BigEndian.Uint64(data[12:])
-		if binary.BigEndian.Uint32(data) != journalMagic || length > int64(len(data)-recordHeader) || next != 0 && seq != next ||
-			crc32.Checksum(data[8:recordHeader+length], batchscan.Castagnoli) != binary.BigEndian.Uint32(data[4:]) {
-			break
-		}
-		found, ok := parseRecord(seq, data[recordHeader:recordHeader+length])
-		if !ok {
-			break
-		}
-		entries = append(entries, found...)
-		next, data = seq+1, data[recordHeader+length:]
-	}
-	return entries
-}
-
-func parseRecord(seq uint64, b []byte) (entries []journalEntry, ok bool) {
-	for len(b) > 0 {
-		if len(b) < entryHeader {
-			return nil, false
-		}
-		e := journalEntry{seq: seq, base: record.Offset(binary.BigEndian.Uint64(b[20:])),
-			pos: int64(binary.BigEndian.Uint64(b[28:]))}
-		copy(e.id.Topic[:], b)
-		e.id.Partition = int32(binary.BigEndian.Uint32(b[16:]))
-		length, name := int64(binary.BigEndian.Uint32(b[36:])), int(binary.BigEndian.Uint16(b[40:]))
-		if e.void = length == voidLength; e.void {
-			length = 0
-		}
-		if b = b[entryHeader:]; int64(len(b)) < int64(name)+length || e.pos < 0 {
-			return nil, false
-		}
-		e.folder, e.bytes = string(b[:name]), b[name:int64(name)+length]
-		b = b[int64(name)+length:]
-		entries = append(entries, e)
-	}
-	return entries, true
+	return bytes, d.removeJournal(marked || slices.Contains(names, journalSentinel), logs.guarded)
 }
 
 func (e *journalEntry) path() string { return e.folder + "/" + formats.LogName(e.base) }
 
 // journalTargets finds the segment files that the entries of a journal belong to.
 type journalTargets struct {
-	dir    *Dir
-	others []*Dir
-	listed map[stream.ID]string
-	open   []vfs.File
+	dir     *Dir
+	others  []*Dir
+	listed  map[stream.ID]string
+	open    []vfs.File
+	guarded bool // the journal was written with write-behind
 }
 
 // each visits the entries that have not been voided, each with its open file. first is true for the first entry of each
@@ -209,28 +134,72 @@ func (t *journalTargets) close() {
 	t.open = nil
 }
 
+// replayRun is a sequence of adjacent entries of one file, which are written together.
+type replayRun struct {
+	file     vfs.File
+	path     string
+	bufs     [][]byte
+	pos, end int64
+}
+
 // apply writes the valid entries to their segment files and syncs those files.
 func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) {
 	defer t.close()
+	var runs []*replayRun
+	last := map[vfs.File]*replayRun{}
 	err = t.each(entries, func(e *journalEntry, file vfs.File, first bool) error {
 		if first {
 			if _, err := t.dir.reconcile(file, e.path(), e.pos); err != nil {
 				return err
 			}
 		}
-		if n, err := file.WriteAt([][]byte{e.bytes}, e.pos); err != nil || n != int64(len(e.bytes)) {
-			return fmt.Errorf("%s: short write during write-ahead journal replay, %d of %d bytes written: %w",
-				e.path(), n,
-				len(e.bytes), errors.Join(err, vfs.ErrIO))
+		if len(e.bytes) == 0 || e.doubtful && isOverwritten(e, file) {
+			return nil
 		}
-		bytes += int64(len(e.bytes))
+		run := last[file]
+		if run == nil || run.end != e.pos {
+			run = &replayRun{file: file, path: e.path(), pos: e.pos, end: e.pos}
+			last[file], runs = run, append(runs, run)
+		}
+		run.bufs, run.end = append(run.bufs, e.bytes), run.end+int64(len(e.bytes))
 		return nil
 	})
+	for i := 0; i < len(runs) && err == nil; i++ {
+		if err = t.dir.replayRun(runs[i]); err == nil {
+			bytes += runs[i].end - runs[i].pos
+		}
+	}
 	if err != nil {
 		return bytes, err
 	}
 	// This also works for files in other log directories, because each file knows its own file system.
 	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
+}
+
+func (d *Dir) replayRun(r *replayRun) error {
+	if size, err := r.file.Size(); err == nil && size < r.pos {
+		d.warn(Warning{Message: "acknowledged records are in neither the journal nor the segment", Path: r.path,
+			Hint: fmt.Sprintf("the bytes from %d to %d are lost; the broker copies the partition from another "+
+				"replica if there is one", size, r.pos)})
+	}
+	if n, err := r.file.WriteAt(r.bufs, r.pos); err != nil || n != r.end-r.pos {
+		return fmt.Errorf("%s: short write during write-ahead journal replay, %d of %d bytes written: %w", r.path, n,
+			r.end-r.pos, errors.Join(err, vfs.ErrIO))
+	}
+	return nil
+}
+
+// isOverwritten reports whether a file has data in an entry's range that is neither the entry's nor zeros. The log has
+// then been truncated after the entry was written.
+func isOverwritten(e *journalEntry, file vfs.File) bool {
+	found := make([]byte, len(e.bytes))
+	n, _ := file.ReadAt(found, e.pos)
+	for i, b := range found[:n] {
+		if b != 0 && b != e.bytes[i] {
+			return true
+		}
+	}
+	return false
 }
 
 // openJournaled opens the segment file of an entry. It returns nil if the file no longer exists or its directory

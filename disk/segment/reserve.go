@@ -5,6 +5,15 @@ import (
 	"odradek/disk/segment/prewrite"
 )
 
+// GatherRuns collects the appends in ops that will not go to tails. It needs no exclusive access to the Dir.
+func (d *Dir) GatherRuns(set *prewrite.Set, ops []contract.DiskOp) {
+	if d.hasTailSpace() {
+		set.GatherExcept(ops, IsBufferable)
+	} else {
+		set.Gather(ops)
+	}
+}
+
 // Reserve assigns each run a position at the end of its log's active segment. It skips a log that has no segment or
 // that still has prewritten batches.
 func (d *Dir) Reserve(runs []prewrite.Run) {

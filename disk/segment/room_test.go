@@ -18,6 +18,7 @@ import (
 // ahead is how much more a file of the system has on the disk than its length.
 func ahead(t *testing.T, f vfs.File) int64 {
 	t.Helper()
+	f, _ = vfs.Stored(f, 0, 0)
 	fd, _ := f.Hold()
 	defer f.Drop()
 	var st unix.Stat_t

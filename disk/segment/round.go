@@ -18,7 +18,10 @@ type Round struct {
 	failed  *atomic.Bool // of its Dir
 	steps   []roundStep
 	streams []roundStream
-	journal *journalWrite // what is written first; nil: every file is synced
+	drains  []vfs.File // files whose tails a SyncAll must write first
+	// The journal's part and its next sequence number when the round began.
+	part, seq uint64
+	journal   *journalWrite // what is written first; nil: every file is synced
 }
 
 // roundStep syncs a file that is open, or one by its path, or a folder, or everything.
@@ -62,11 +65,10 @@ func (d *Dir) WantAll() {
 
 // BeginSync starts a round over the streams that asked for one; nil if none did or the directory is fenced. One round at a time: EndSync first.
 func (d *Dir) BeginSync() *Round {
-	if d.fenced != nil || d.round != nil || len(d.want) == 0 {
+	if d.fenced != nil || d.round != nil || !d.collectRound() {
 		return nil
 	}
-	d.requestSyncs()
-	r := &Round{fs: d.fs, failed: &d.failed, journal: d.journalRound()}
+	r := &Round{fs: d.fs, failed: &d.failed, journal: d.journalRound(), part: d.journal.part, seq: d.journal.seq}
 	if r.journal != nil {
 		r.steps = append(r.steps, roundStep{})
 	}
@@ -111,6 +113,7 @@ func (d *Dir) BeginSync() *Round {
 		}
 	}
 	if d.syncsAll(len(r.steps)) {
+		r.drains = r.files()
 		r.steps, r.journal = []roundStep{{all: true}}, nil // a failure is the directory's, whichever stream is named
 		for i := range r.streams {
 			r.streams[i].journalled = false
@@ -120,6 +123,36 @@ func (d *Dir) BeginSync() *Round {
 	d.want = d.want[:0]
 	d.round = r
 	return r
+}
+
+// collectRound completes Dir.want, and reports whether a round has any work.
+func (d *Dir) collectRound() bool {
+	if d.options.Tails != nil {
+		d.assignWaiting()
+		d.freeOldParts()
+	} else if len(d.want) > 0 {
+		d.requestSyncs()
+	}
+	return len(d.want) > 0
+}
+
+// files returns the open files that the round syncs.
+func (r *Round) files() (files []vfs.File) {
+	for i := range r.steps {
+		if f := r.steps[i].file; f != nil {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+func (r *Round) syncAll() error {
+	for _, f := range r.drains {
+		if _, err := vfs.Drain(f); err != nil {
+			return err
+		}
+	}
+	return r.fs.SyncAll()
 }
 
 // besideMax is how many bytes for each file of a round a SyncAll may have to write besides. With more of them it takes longer than to sync each file.
@@ -186,7 +219,7 @@ func (r *Round) Step(i int) bool {
 	s := &r.steps[i]
 	switch {
 	case s.all:
-		s.err = r.fs.SyncAll()
+		s.err = r.syncAll()
 	case s.file != nil:
 		s.err = s.file.SyncData()
 	case s.path != "":
@@ -302,7 +335,7 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 				return d.fence(s.log.id, err, events)
 			}
 		}
-		d.safe(s)
+		d.safe(r, s)
 		events = append(events, contract.Event{Kind: contract.EvDurable, Stream: s.log.id, Generation: s.gen, UpTo: s.upTo})
 		if !s.checkpoint {
 			continue
@@ -314,18 +347,25 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 			return d.fence(s.log.id, err, events)
 		}
 	}
-	return events
+	return d.dropAbandonedJournal(events)
 }
 
 // safe notes how far a log's last file is durable, by itself or by the journal.
-func (d *Dir) safe(s *roundStream) {
+func (d *Dir) safe(r *Round, s *roundStream) {
 	l := s.log
 	if s.journalled {
 		d.journal.track(l, s.size)
 		return
 	}
-	l.since = 0
-	if l.safeIn, l.safe = nil, 0; !s.seals && l.last() != nil && l.last().file == s.file {
+	if l.since != 0 && l.lastEntry >= r.seq { // a commit has added entries during the round
+		d.journal.setOldestEntry(l, max(l.since, r.part))
+	} else {
+		l.since = 0
+	}
+	switch {
+	case s.seals || l.last() == nil || l.last().file != s.file:
+		l.safeIn, l.safe = nil, 0
+	case l.safeIn != s.file || l.safe < s.size:
 		l.safeIn, l.safe = s.file, s.size
 	}
 }

@@ -51,10 +51,10 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 // dropIdleJournal removes the journal, unless a log or the group commit in flight still depends on it.
 func (d *Dir) dropIdleJournal() error {
 	j := &d.journal
-	if j.file == nil || j.hasLiveEntries() || d.round != nil && d.round.journal != nil {
+	if len(d.commits) > 0 || j.file == nil || j.hasLiveEntries() || d.round != nil && d.round.journal != nil {
 		return nil
 	}
 	err := d.EndJournal()
-	j.reset()
+	d.resetJournal()
 	return err
 }

@@ -1,5 +1,7 @@
 package segment
 
+import "slices"
+
 // One request can carry a record for each of a thousand partitions. Sequential system calls then take half of its time
 // while other CPU cores are idle. The batches of many logs are therefore written to their files in parallel, and their
 // appends only update the logs' state, as in catchup.go.
@@ -13,7 +15,7 @@ func (d *Dir) SpreadWrites(minLogs int, spread Spread) { d.spreadLeast, d.spread
 // writeTouched writes the buffered batches of the touched logs in parallel. It returns one error for each entry of
 // d.touched, or nil if there are too few logs to do so.
 func (d *Dir) writeTouched() []error {
-	if d.spread == nil || len(d.touched) < d.spreadLeast {
+	if d.spread == nil || len(d.touched) < d.spreadLeast || !slices.ContainsFunc(d.touched, (*Log).writesFile) {
 		return nil
 	}
 	errs := make([]error, len(d.touched))
@@ -21,11 +23,13 @@ func (d *Dir) writeTouched() []error {
 	return errs
 }
 
+func (l *Log) writesFile() bool { return len(l.pending) > 0 && !l.buffers }
+
 // writePending writes the buffered batches to the active segment, if there is one. It touches neither other logs nor
 // the Dir.
 func (l *Log) writePending() error {
 	s := l.last()
-	if s == nil || len(l.pending) == 0 || l.placed > 0 {
+	if s == nil || !l.writesFile() || l.placed > 0 {
 		return nil
 	}
 	l.markDirty(s.file) // Mark first, because a failed write may also have modified the file.

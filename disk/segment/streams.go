@@ -55,7 +55,8 @@ func (d *Dir) readList() error {
 	if l.streams, l.lines, l.size, err = formats.ParseStreamMap(text); err != nil {
 		return err
 	}
-	l.torn = l.size < int64(len(text))
+	// The version is still guarded if another process has removed all files of the journal. Enlist resets it.
+	l.torn = l.size < int64(len(text)) || hasGuardedVersion(text)
 	d.list = l
 	return nil
 }

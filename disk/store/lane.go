@@ -20,7 +20,8 @@ type lane struct {
 	dir   *segment.Dir
 	inFly bool  // a round is with the sync stage
 	asked int64 // batches written that the next round will cover
-	flown int64 // batches of the round in flight
+
+	behind *writeBehind // nil without write-behind
 
 	parallel bool      // the writers prewrite appends, and Do writes none itself
 	writers  []*writer // the write stage
@@ -81,14 +82,13 @@ func (l *lane) submit() {
 	for i := range l.fresh {
 		op := &l.fresh[i]
 		// FIFO: nothing of the stream is queued or being carried out, so nothing can come after this that was asked before.
-		if !l.parallel && op.Kind == contract.DiskAppend && !op.Sync && !op.CatchesUp && l.pending[op.Stream] == 0 &&
-			l.folders.pendingByStream[op.Stream] == 0 {
+		if l.writesInline(op) && l.pending[op.Stream] == 0 && l.folders.pendingByStream[op.Stream] == 0 {
 			l.inline = append(l.inline, *op)
 			continue
 		}
 		l.push(op)
 	}
-	if len(l.inline) > 0 && !l.dirMu.TryLock() { // somebody writes or creates: do not wait for it
+	if len(l.inline) > 0 && !l.lockForInline() { // somebody writes or creates: do not wait for it
 		l.unshiftInline()
 	}
 	l.stores = append(l.stores, l.freshStores...)
@@ -108,6 +108,9 @@ func (l *lane) submit() {
 	}
 	_, events := l.dir.Write(l.inline, l.inlined[:0]) // appends only: always all of them
 	l.publishOps(l.inline)
+	if l.countAsked(l.inline) {
+		l.begin()
+	}
 	l.dirMu.Unlock()
 	l.releaseFrames(l.inline)
 	clear(l.inline)
@@ -174,11 +177,7 @@ func (l *lane) storeStage() {
 // write has the directory do ops, as many as it can. Caller holds dirMu.
 func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []contract.Event) {
 	done, events := l.dir.Write(ops, events)
-	for i := range ops[:done] {
-		if ops[i].Kind == contract.DiskAppend && ops[i].Sync {
-			l.asked++
-		}
-	}
+	l.countAsked(ops[:done])
 	l.publishOps(ops[:done])
 	l.resumeHeldStreams(ops[:done])
 	l.queueMu.Lock()
@@ -198,6 +197,17 @@ func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []con
 	return done, events
 }
 
+// countAsked counts the appends that ask for a sync, and reports whether there are any. The caller holds dirMu.
+func (l *lane) countAsked(ops []contract.DiskOp) bool {
+	before := l.asked
+	for i := range ops {
+		if ops[i].Kind == contract.DiskAppend && ops[i].Sync {
+			l.asked++
+		}
+	}
+	return l.asked > before
+}
+
 // releaseFrames gives back the frames of batches that are in the file, or that a fenced directory will never write.
 func (l *lane) releaseFrames(ops []contract.DiskOp) {
 	for i := range ops {
@@ -207,8 +217,14 @@ func (l *lane) releaseFrames(ops []contract.DiskOp) {
 	}
 }
 
-// begin hands a round to the sync stage, if there is something to sync and none is in flight. Caller holds dirMu.
+// begin starts the work that a change of the segment.Dir has made due. The caller holds dirMu.
 func (l *lane) begin() {
+	l.wakeWriteBehind()
+	l.beginRound()
+}
+
+// beginRound hands a round to the sync stage, if there is something to sync and none is in flight. Caller holds dirMu.
+func (l *lane) beginRound() {
 	if l.inFly || l.resuming > 0 {
 		return
 	}
@@ -226,12 +242,17 @@ func (l *lane) begin() {
 // take notes a round as in flight. Caller holds dirMu.
 func (l *lane) take(r *segment.Round) {
 	l.inFly = true
-	l.flown, l.asked = l.asked, 0
-	s := l.store
+	l.countSyncs(r.Steps())
+}
+
+// countSyncs adds a round or a commit to the store's Stats. The caller holds dirMu.
+func (l *lane) countSyncs(calls int) {
+	s, batches := l.store, l.asked
+	l.asked = 0
 	s.rounds.Add(1)
-	s.fsyncs.Add(int64(r.Steps()))
-	s.synced.Add(l.flown)
-	for w := s.widest.Load(); l.flown > w && !s.widest.CompareAndSwap(w, l.flown); w = s.widest.Load() {
+	s.fsyncs.Add(int64(calls))
+	s.synced.Add(batches)
+	for w := s.widest.Load(); batches > w && !s.widest.CompareAndSwap(w, batches); w = s.widest.Load() {
 	}
 }
 
@@ -258,6 +279,7 @@ func (l *lane) endRound(r *segment.Round) (next *segment.Round, events []contrac
 	events = l.dir.EndSync(r, l.synced[:0])
 	l.inFly = false
 	events = l.checkJournal(events)
+	l.wakeWriteBehind()
 	// What waited for this round goes first, and then begins the next one.
 	if !l.unblock() {
 		if next = l.dir.BeginSync(); next != nil {
@@ -285,6 +307,9 @@ func (l *lane) unblock() bool {
 func (l *lane) lastRound() {
 	l.dirMu.Lock()
 	l.dir.WantAll()
+	l.dirMu.Unlock()
+	l.stopWriteBehind()
+	l.dirMu.Lock()
 	l.begin() // if a round is in flight, the next one takes it in
 	l.dirMu.Unlock()
 	close(l.rounds)

@@ -17,6 +17,7 @@ type lowSpaceState struct {
 // spaceMeasured makes the log directory free its journal and preallocated space while disk space is low. It does not
 // block, because a write that waits for disk space holds dirMu.
 func (l *lane) spaceMeasured(free int64) {
+	l.dir.SetFreeSpace(free)
 	s := &l.scarcity
 	if !s.working.CompareAndSwap(false, true) {
 		return

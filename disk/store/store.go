@@ -15,6 +15,7 @@
 //	   └─ small files → store stage → Stored
 //
 // With Options.Writers, the write stage has that many goroutines, and nothing is written inline (writer.go).
+// Write-behind adds two stages, and lets the caller of Do execute small appends that need a sync (writebehind.go).
 //
 // Locks, in the order they may be taken: lane.dirMu (a segment.Dir), Store.routeMu, lane.queueMu, Store.mu (files and views; never held over a system call but munmap).
 // Queues are not bounded here, because Do must not block: what bounds them is the bytes in flight and the requests that the connections admit
@@ -133,6 +134,9 @@ func Open(o Options) (*Store, []Recovered, error) {
 	s.lanes = append([]*lane{s.metadata}, s.dirs...)
 	for _, l := range s.lanes {
 		l.publish(l.dir.Streams())
+		if l.dir.Tails() != nil {
+			l.startWriteBehind()
+		}
 		for _, w := range l.writers {
 			s.lanesWG.Go(w.run)
 		}
@@ -253,8 +257,19 @@ func (s *Store) laneOfSlot(slot *contract.Slot) *lane {
 	return s.dirs[slot.Dir]
 }
 
-// Free returns the bytes that a directory may still take.
-func (s *Store) Free(dir stream.DirID) (int64, error) { return s.dirs[dir].dir.FS().Free() }
+// Free returns the bytes that a directory may still take, after the tails have been written.
+func (s *Store) Free(dir stream.DirID) (int64, error) {
+	d := s.dirs[dir].dir
+	free, err := d.FS().Free()
+	return max(free-d.TailBytes(), min(free, vfs.Block)), err // 0 means that the metadata log waits for space
+}
+
+// trimTails releases the memory of write-behind that has been unused since the previous call.
+func (s *Store) trimTails() {
+	if pool := s.dirs[0].dir.Tails(); pool != nil {
+		pool.Trim()
+	}
+}
 
 // PollFree tells the core of every directory's free space, at once and then at each interval, until ctx ends.
 func (s *Store) PollFree(ctx context.Context, interval time.Duration) {
@@ -312,5 +327,7 @@ func (s *Store) Close(ctx context.Context) error {
 	}
 	errs = append(errs, s.closeHandles())
 	s.janitor.end()
+	s.trimTails()
+	s.trimTails()
 	return errors.Join(errs...)
 }

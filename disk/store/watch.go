@@ -34,6 +34,7 @@ func (s *Store) watch() {
 		for i, l := range s.lanes {
 			due[i] = l.watch(due[i])
 		}
+		s.trimTails()
 	}
 }
 
@@ -45,6 +46,7 @@ func (l *lane) watch(due []stream.ID) []stream.ID {
 	}
 	l.journalDue = true
 	events := l.checkJournal(nil)
+	l.ageTails()
 	l.dirMu.Unlock()
 	count := min(len(due), segmentsPerInterval)
 	for batch := range slices.Chunk(due[:count], segmentsPerLock) {

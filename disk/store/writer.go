@@ -72,7 +72,7 @@ func (w *writer) run() {
 
 // prewrite writes the batches of ops without holding dirMu.
 func (w *writer) prewrite(ops []contract.DiskOp) {
-	w.appends.Gather(ops)
+	w.dir.GatherRuns(&w.appends, ops)
 	if len(w.appends.Runs) == 0 {
 		return
 	}

@@ -53,18 +53,6 @@ type FilesSyncer interface {
 	SyncFiles(files []File) []error
 }
 
-// SyncFiles makes several files of fs durable. It returns what SyncData of each would have, in their order.
-func SyncFiles(fs FS, files []File) []error {
-	if s, ok := fs.(FilesSyncer); ok {
-		return s.SyncFiles(files)
-	}
-	errs := make([]error, len(files))
-	for i, f := range files {
-		errs[i] = f.SyncData()
-	}
-	return errs
-}
-
 // File is an open file. ReadAt may run beside anything else.
 type File interface {
 	// WriteAt writes all of the vector bufs, one behind the other, from off on, in one call where the system can. It returns the bytes written.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/access"
+	"odradek/disk/vfs"
 )
 
 const (
@@ -208,11 +209,15 @@ func writeSome(fd int, it item) (rest item, full bool, err error) {
 // writeFile sends part of a file. If the file has a descriptor, it uses sendfile with an explicit offset, because
 // writers and other readers share the descriptor. Otherwise it copies through memory.
 func writeFile(fd int, it *item) (int, error) {
-	src, ok := it.pin.File().Hold()
-	if ok {
+	file, stored := vfs.Stored(it.pin.File(), it.off, min(it.n, sendfileStep))
+	if stored == 0 {
+		if handled, err := writeTail(fd, it); handled {
+			return 0, err
+		}
+	} else if src, ok := file.Hold(); ok {
 		off := it.off
-		n, err := unix.Sendfile(fd, int(src), &off, int(min(it.n, sendfileStep)))
-		it.pin.File().Drop()
+		n, err := unix.Sendfile(fd, int(src), &off, int(stored))
+		file.Drop()
 		if err != nil {
 			return 0, err
 		}

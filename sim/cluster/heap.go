@@ -46,6 +46,9 @@ const (
 	EvCutShort                    // life: the process ends between two of them
 	EvWatch                       // running processes are looked at
 	EvObject                      // life, n: a job on the object store continues
+	EvCommit                      // life: the next step of the commit stage
+	EvTail                        // life: the next step of the tail stage
+	EvAgeTails                    // life
 )
 
 // Event is one entry of the heap.

@@ -249,7 +249,7 @@ func (n *Node) readExtents() [][][]byte {
 					x.Base, x.Stream))
 			}
 			b := make([]byte, x.Len)
-			if _, err := file.ReadAt(b, int64(x.Pos)); err != nil {
+			if _, err := readExtent(file, b, int64(x.Pos)); err != nil {
 				if n.Cut {
 					return out
 				}

@@ -54,6 +54,8 @@ type LogDir struct {
 
 	taken   int // operations at the front of queue whose batches are prewritten
 	appends prewrite.Set
+
+	behind behindStages
 }
 
 // later schedules an event of the directory after a drawn delay.
@@ -86,6 +88,12 @@ func (d *LogDir) handle(k Kind) {
 		d.store()
 	case EvSwap:
 		d.swapStep()
+	case EvCommit:
+		d.commitStep()
+	case EvTail:
+		d.tailStep()
+	case EvAgeTails:
+		d.ageTails()
 	}
 }
 
@@ -264,7 +272,13 @@ func (d *LogDir) checkPassedOver() {
 	n.injected = ""
 }
 
+// armSync schedules the work that a change of the segment.Dir may have made due.
 func (d *LogDir) armSync() {
+	d.armBehind()
+	d.armRound()
+}
+
+func (d *LogDir) armRound() {
 	if d.round == nil && !d.syncing {
 		d.syncing = true
 		d.later(EvSyncBegin)

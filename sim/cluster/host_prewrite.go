@@ -28,7 +28,7 @@ func (d *LogDir) prewrite() {
 	d.queue, d.taken = slices.Concat(ops, d.queue), len(ops)
 	// Catch-up appends are written through Ahead instead.
 	if !slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.CatchesUp }) {
-		d.appends.Gather(ops)
+		d.Dir.GatherRuns(&d.appends, ops)
 	}
 	d.Dir.Reserve(d.appends.Runs)
 	other := n.injected

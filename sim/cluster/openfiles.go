@@ -38,6 +38,7 @@ func CheckOpenFiles(n *Node) (done bool) {
 		}
 		done = done && d.round == nil
 		n.deliverUpkeep(events)
+		d.armBehind()
 	}
 	n.settle()
 	return done

@@ -112,7 +112,7 @@ func (n *Node) readQuorum(boot *contract.Boot) (err error) {
 
 // openDirs opens and identifies the directories: the whole disk if there is one, else a folder for each. Clean marks go before anything is written.
 func (n *Node) openDirs(boot *contract.Boot) error {
-	disk := n.Disk.Mount()
+	disk, tails := n.Disk.Mount(), newTailPool(n.W.Opt.Tails)
 	for i := range n.W.Opt.Dirs {
 		d := &LogDir{n: n}
 		var fs vfs.FS = disk
@@ -132,7 +132,8 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
 			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
-			JournalLeast: n.W.Opt.Journal.Least, Limits: n.W.Opt.Limits})
+			JournalLeast: n.W.Opt.Journal.Least, Limits: n.W.Opt.Limits, Tails: tails,
+			JournalPerLog: n.W.Opt.Tails.PerLog, OverlapCommits: true})
 		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
 		if n.W.Opt.Ahead() {
 			d.Dir.RemoveLater()

@@ -43,6 +43,7 @@ func MeasureSpace(n *Node) {
 	for i, d := range n.P.Dirs {
 		free := freeSpaceIn(n, i)
 		n.Tell(Lane{Kind: contract.EvSpace}, contract.Event{Kind: contract.EvSpace, Dir: d.Dir.ID(), Free: free})
+		d.Dir.SetFreeSpace(free)
 		d.Dir.SetScarce(free < logdir.ScarceSpace)
 		events := d.Dir.Reclaim(func(stream.ID) bool { return false }, nil)
 		if n.Cut {

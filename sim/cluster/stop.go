@@ -82,6 +82,7 @@ func (n *Node) finishStop(clean bool) {
 // finish carries out what a directory has queued, and syncs what is left.
 func (d *LogDir) finish(clean bool) {
 	d.confirmPrewrites()
+	d.finishCommits()
 	for d.endRound(); len(d.queue) > 0; d.endRound() {
 		ops := d.queue
 		done, _ := d.Dir.Write(ops, nil)

@@ -134,6 +134,7 @@ const (
 	ReserveUsed
 	JournalRestored
 	CacheRewritten
+	CommitOvertook
 	SlowMetadataTransfer
 	WrongNodeReached
 	RolledOut
@@ -349,6 +350,7 @@ var Names = [Kinds]string{
 	ReserveUsed:          "a node with a full disk wrote a transaction marker or a record of an internal topic",
 	JournalRestored:      "a node did not start until the operator restored the journal that a cleanup job had removed",
 	CacheRewritten:       "recovery rewrote data that a failed fsync had left only in the page cache",
+	CommitOvertook:       "a journal write became durable before the one that preceded it",
 	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
 	WrongNodeReached:     "a node reached another node than the one whose address it used",
 	RolledOut:            "a rolling restart that waits for readiness has restarted every node",

@@ -18,6 +18,18 @@ type Disk struct {
 	journalPart int             // size of a journal part in bytes
 	logs        map[string]*durableLog
 	journals    map[string]durableJournal // by the root of the log directory
+
+	// WithTail adds the bytes that the running process has not written yet to the contents of a file. It may be nil.
+	WithTail func(path string, data []byte) []byte
+}
+
+// Peek returns the contents of a file as the running process sees them.
+func (d *Disk) Peek(path string) ([]byte, error) {
+	data, err := d.Disk.Peek(path)
+	if err == nil && d.WithTail != nil {
+		data = d.WithTail(path, data)
+	}
+	return data, err
 }
 
 // durableLog caches the durable state of a log's directory until that changes, because oracles ask about the same batch

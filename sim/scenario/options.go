@@ -36,6 +36,7 @@ const (
 	ForFill     Purpose = 14    // zeros that files grow by
 	ForDuel     Purpose = 16    // a duel, whole
 	ForJournal  Purpose = 19    // the room of journals
+	ForTails    Purpose = 26    // write-behind
 	ForAims     Purpose = 17    // what aimed blows do
 	ForOperator Purpose = 18    // what an operator asks for
 	ForGroups   Purpose = 0xc00 // of the options; + 1: what the client does
@@ -121,6 +122,7 @@ type Options struct {
 	Operated    bool   // the run has the faults of operators and hostile environments
 	FirstBoot   string // the flag that formats a dynamic quorum in such a run; "": the quorum is static
 
+	Tails          Tails
 	ParallelWrites bool // batches are prewritten, as on a node with four or more processors
 
 	PermanentFaults bool // after the fault phase, the workloads must finish on a sufficient subset of the nodes
@@ -266,7 +268,10 @@ func Between(rng *prng.Source, lo, hi int) int { return lo + rng.IntN(hi-lo+1) }
 // Draw returns the options of a seed.
 func Draw(seed uint64, p Profile) Options {
 	o := drawAll(seed, p)
-	o.ParallelWrites = seed%1000 >= 500
+	o.ParallelWrites, o.Tails = seed%1000 >= 500, drawTails(seed)
+	if p.Release != nil {
+		o.Tails = Tails{} // the previous release must be able to start after a crash
+	}
 	return o
 }
 
@@ -558,6 +563,10 @@ func (o *Options) Lines() []string {
 	}
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
 	out = append(out, fmt.Sprintf("disk delay=%s..%s..%s slow=%d sync-all>%d seal>%d fill=%d journal=%d/%d", o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
+	if t := o.Tails; t.Budget > 0 {
+		out = append(out, fmt.Sprintf("tails budget=%d page=%d block=%d age=%s per-log=%d", t.Budget, t.Page, t.Block,
+			t.Age, t.PerLog))
+	}
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {
 		out = append(out, fmt.Sprintf("targeted fault %d: %v", i, a))

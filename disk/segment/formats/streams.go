@@ -35,6 +35,11 @@ const StreamsFile = "odradek-streams"
 // FormatVersion is the log directory format that this code writes, and the newest that it reads.
 const FormatVersion = 1
 
+// GuardedVersion is the format of a log directory whose journal may have records that the logs lack even without a
+// power loss. The directory returns to FormatVersion when the journal is removed. The versions 2 and 3 concern only the
+// metadata log.
+const GuardedVersion = 4
+
 const StreamsHeader = "odradek "
 
 // ListedStream is one entry of StreamsFile.
@@ -62,9 +67,9 @@ func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, valid
 		return nil, 0, 0, fmt.Errorf("%s: the file does not begin with a format version: restore the file, or remove "+
 			"it if no partition directory is missing", StreamsFile)
 	}
-	if n > FormatVersion {
-		return nil, 0, 0, fmt.Errorf("%s: the log directory has format version %d, but this release supports up to "+
-			"%d: run the newer Odradek release that wrote it", StreamsFile, n, FormatVersion)
+	if n > FormatVersion && n != GuardedVersion {
+		return nil, 0, 0, fmt.Errorf("%s: the log directory has format version %d, but this release supports only "+
+			"%d and %d: run the newer Odradek release that wrote it", StreamsFile, n, FormatVersion, GuardedVersion)
 	}
 	streams, validBytes = map[stream.ID]string{}, int64(len(first)+1)
 	sawInvalid := false

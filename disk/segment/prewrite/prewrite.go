@@ -66,7 +66,10 @@ const closed = -1
 
 // Gather replaces the set's runs with the appends in ops. For each log, it stops at the first operation that is not
 // an append.
-func (s *Set) Gather(ops []contract.DiskOp) {
+func (s *Set) Gather(ops []contract.DiskOp) { s.GatherExcept(ops, nil) }
+
+// GatherExcept is like Gather, but also stops at the appends for which skip returns true.
+func (s *Set) GatherExcept(ops []contract.DiskOp, skip func(*contract.DiskOp) bool) {
 	s.Reset()
 	if s.open == nil {
 		s.open = map[stream.ID]int{}
@@ -75,7 +78,7 @@ func (s *Set) Gather(ops []contract.DiskOp) {
 		op := &ops[i]
 		at, seen := s.open[op.Stream]
 		if op.Kind != contract.DiskAppend || at == closed || int(op.Batch.Size) != len(op.Batch.Data) ||
-			op.Batch.Size < op.Batch.MinSize() {
+			op.Batch.Size < op.Batch.MinSize() || skip != nil && skip(op) {
 			s.open[op.Stream] = closed
 			continue
 		}

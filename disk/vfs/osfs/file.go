@@ -20,8 +20,10 @@ const iovecMax = 1024
 
 // File is an open file. It is a bare descriptor: whoever closes it makes sure that no other call is under way, for the number is used anew.
 type File struct {
-	fd   int
-	path string
+	fd     int
+	path   string
+	aio    *aio
+	direct bool // O_DIRECT is set
 }
 
 var _ vfs.File = (*File)(nil)
@@ -38,7 +40,7 @@ func (f *FS) open(path string, flags int, verb string) (*File, error) {
 	if err != nil {
 		return nil, failed(verb, full, err)
 	}
-	return &File{fd: fd, path: full}, nil
+	return &File{fd: fd, path: full, aio: &f.aio}, nil
 }
 
 // SyncDir makes the names in a directory durable.
@@ -195,6 +197,7 @@ func (f *File) Uncache() func(int) []byte {
 		_, _ = unix.FcntlInt(uintptr(f.fd), unix.F_SETFL, flags) // if this fails, the next write says so
 		return nil
 	}
+	f.direct = true
 	return aligned
 }
 

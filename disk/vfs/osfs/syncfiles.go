@@ -83,18 +83,28 @@ func (a *aio) sync(files []vfs.File, errs []error) int {
 		return 0
 	}
 	begun, err := c.submit(files)
+	a.rejected(err)
+	for ended := 0; ended < begun; {
+		ended += c.collect(files, errs, begun-ended)
+	}
+	a.put(c)
+	return begun
+}
+
+// rejected stops the use of asynchronous I/O if the error of a submission shows that the system does not allow it.
+func (a *aio) rejected(err error) {
 	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EPERM) {
 		a.mu.Lock()
 		a.never = true
 		a.mu.Unlock()
 	}
-	for ended := 0; ended < begun; {
-		ended += c.collect(files, errs, begun-ended)
-	}
+}
+
+// put takes back a context that has no operation in progress.
+func (a *aio) put(c *aioContext) {
 	a.mu.Lock()
 	a.free = append(a.free, c)
 	a.mu.Unlock()
-	return begun
 }
 
 // take returns a context; nil if there can be none.
@@ -150,6 +160,15 @@ func (c *aioContext) submit(files []vfs.File) (int, error) {
 
 // collect waits until the bell rings, and returns how many of left files are synced since the last time: none if it rang for those of last time.
 func (c *aioContext) collect(files []vfs.File, errs []error, left int) int {
+	n := c.await(left)
+	for _, e := range c.events[:n] {
+		errs[e.data] = e.failure(files)
+	}
+	return n
+}
+
+// await waits for the eventfd, and returns the number of results that it has stored in events, at most left.
+func (c *aioContext) await(left int) int {
 	least, now := 0, new(unix.Timespec)
 	var rung [8]byte
 	if _, err := c.bell.Read(rung[:]); err != nil {
@@ -163,10 +182,7 @@ func (c *aioContext) collect(files []vfs.File, errs []error, left int) int {
 		return int(n), nil
 	})
 	if err != nil {
-		panic("invariant: cannot collect the results of submitted fsync operations from the kernel: " + err.Error())
-	}
-	for _, e := range c.events[:n] {
-		errs[e.data] = e.failure(files)
+		panic("invariant: cannot collect the results of submitted disk operations from the kernel: " + err.Error())
 	}
 	return n
 }

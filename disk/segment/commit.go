@@ -1,0 +1,320 @@
+package segment
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+
+	"odradek/core/contract"
+	"odradek/core/limit"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment/tail"
+	"odradek/disk/vfs"
+)
+
+// With write-behind (Options.Tails), small appends become durable through commits, which write only the journal. A
+// Round then syncs only files, concurrently with the commits (design record 89).
+//
+//	append → tail in memory ─ BeginCommit → Commit.Run → EndCommit → Durable
+//	              └─ TailWrite → <base>.log ─ Round: the log's journal entries become obsolete
+//
+// Invariants, in addition to those in journal.go:
+//   - Log.safe includes the commits in flight, so commits are reported in the order in which they began.
+//   - Each record fills whole blocks, so no write touches a block of an earlier record.
+//   - A commit that creates or extends the journal file, or begins a part, overlaps no other commit. A replay therefore
+//     finds at most one record behind a record that a power loss has interrupted.
+
+const (
+	// maxCommits is the number of commits that can be in flight.
+	maxCommits = 2
+	// commitMaxPerLog limits the bytes of one log that a commit takes from its tail. Above it, one write to the segment
+	// is cheaper than two writes, even with its sync.
+	commitMaxPerLog = 1 << 20
+)
+
+// Commit is one write to the journal.
+type Commit struct {
+	dir     *Dir
+	logs    []committedLog
+	buffer  *tail.Block
+	record  []byte // in buffer, padded to whole blocks
+	zeros   int64  // bytes to preallocate behind the record
+	seq     uint64
+	at      int64 // position in the journal file
+	handle  int   // index in journal.handles
+	creates bool  // the journal file does not exist yet
+	extends bool  // the write makes the file longer
+
+	once       sync.Once
+	notWritten error // the journal cannot take the record, but has not failed
+	err        error
+	ended      bool // the caller has passed it to EndCommit
+}
+
+type committedLog struct {
+	log  *Log
+	gen  stream.Generation
+	upTo record.Offset
+}
+
+// usesCommits reports whether appends can currently become durable through commits.
+func (d *Dir) usesCommits() bool {
+	return d.options.Tails != nil && d.journal.size > 0 && !d.closes && !d.scarce && !d.journal.abandoned
+}
+
+// canCommit reports whether a journal entry can make everything durable that was appended to a log.
+func (d *Dir) canCommit(l *Log) bool {
+	s := l.last()
+	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
+		return false
+	}
+	size := int64(s.size) - l.safe
+	fits := d.paddedSize(recordHeader+l.entrySize()) <= d.commitCapacity()
+	return fits && (size <= journalMaxPerLog || size <= commitMaxPerLog && s.directEnd <= l.safe)
+}
+
+func (l *Log) entrySize() int64 {
+	return entryHeader + int64(len(l.folder)) + int64(l.last().size) - l.safe
+}
+
+func (d *Dir) commitCapacity() int64 { return min(d.journal.size, int64(d.options.Tails.BlockSize())) }
+
+// paddedSize returns the size of a record after padding. The padding is an entry, so it has a minimum size.
+func (d *Dir) paddedSize(size int64) int64 {
+	block := d.journal.block()
+	return (size + entryHeader + block - 1) / block * block
+}
+
+// assignWaiting decides for each log that waits for durability whether a commit or a Round provides it.
+func (d *Dir) assignWaiting() {
+	if !d.usesCommits() {
+		d.due = slices.DeleteFunc(d.due, func(l *Log) bool {
+			l.due = false
+			d.wantSync(l)
+			return true
+		})
+		return
+	}
+	d.want = slices.DeleteFunc(d.want, func(l *Log) bool {
+		if !l.asked || !d.canCommit(l) || int64(l.last().size) == l.safe {
+			return false
+		}
+		if !l.due {
+			l.due, d.due = true, append(d.due, l)
+		}
+		l.asked, l.wanted = false, l.checkpoint || l.presses || l.names
+		return !l.wanted
+	})
+}
+
+// CommitDue reports whether BeginCommit may have work. Check it after every other call that changes the Dir.
+func (d *Dir) CommitDue() bool {
+	d.assignWaiting()
+	if n := len(d.commits); n > 0 && (n == maxCommits || d.commits[0].extends || d.journal.second == nil) {
+		return false
+	}
+	return len(d.due) > 0 && d.fenced == nil
+}
+
+// BeginCommit copies the waiting appends into a journal record. It returns nil if there are none, or if they must wait
+// for the end of a commit or a Round. Call BeginSync afterwards, because it can leave logs to a Round.
+func (d *Dir) BeginCommit() *Commit {
+	if !d.CommitDue() {
+		return nil
+	}
+	count, size := d.selectDue()
+	if count == 0 || !d.reserveCommit(d.paddedSize(size)) {
+		return nil
+	}
+	c := d.newCommit(count)
+	for _, l := range d.due[:count] {
+		l.due = false
+		d.addEntry(c, l)
+	}
+	d.due = slices.Delete(d.due, 0, count)
+	d.launch(c)
+	return c
+}
+
+// selectDue returns how many logs at the front of Dir.due fit into one record, and the size of that record.
+func (d *Dir) selectDue() (count int, size int64) {
+	d.due = slices.DeleteFunc(d.due, func(l *Log) bool {
+		if l.due = d.canCommit(l); !l.due {
+			d.wantSync(l)
+		}
+		return !l.due
+	})
+	size = recordHeader
+	for _, l := range d.due {
+		if d.paddedSize(size+l.entrySize()) > d.commitCapacity() {
+			break
+		}
+		count, size = count+1, size+l.entrySize()
+	}
+	return count, size
+}
+
+// reserveCommit reports whether a record of the given size can be written now.
+func (d *Dir) reserveCommit(size int64) bool {
+	j := &d.journal
+	if len(d.commits) > 0 {
+		return j.writePos+size <= j.size && j.partStart()+j.writePos+size <= j.length
+	}
+	if d.options.Limits.Chooses(limit.NextJournalPart, j.writePos) {
+		size = j.size
+	}
+	if j.writePos+size > j.size {
+		d.adjustPartCount()
+	}
+	return j.reserve(size)
+}
+
+func (d *Dir) newCommit(logs int) *Commit {
+	c := &Commit{dir: d, buffer: d.options.Tails.Borrow(), logs: make([]committedLog, 0, logs)}
+	c.record = c.buffer.Bytes[:recordHeader]
+	return c
+}
+
+// addEntry copies what was appended to a log since its last entry. If the tail no longer has that data, it is read from
+// the file and verified, and a Round syncs the log after a mismatch.
+func (d *Dir) addEntry(c *Commit, l *Log) {
+	s := l.last()
+	size := int64(s.size) - l.safe
+	b := appendEntryHeader(c.record, l.id, s.base, l.safe, uint32(size), l.folder)
+	data := b[len(b) : len(b)+int(size)]
+	if !s.buffered().ReadTail(data, l.safe) {
+		if n, _ := s.file.ReadAt(data, l.safe); n < len(data) || !areBatches(data) {
+			l.safeIn = nil
+			d.wantSync(l)
+			return
+		}
+	}
+	c.record, c.logs = b[:len(b)+len(data)], append(c.logs, committedLog{l, l.gen, l.next})
+	d.queueFullSteps(l, l.safe)
+	d.journal.track(l, int64(s.size))
+	l.entered, l.lastEntry = d.journal.part, d.journal.seq
+}
+
+// launch pads a commit's record and assigns it the next position in the journal.
+func (d *Dir) launch(c *Commit) {
+	j := &d.journal
+	size, padded := len(c.record), d.paddedSize(int64(len(c.record)))
+	// The padding is an entry that voids the zero topic ID, with a directory name of zeros.
+	c.record = c.record[:padded]
+	clear(c.record[size:])
+	binary.BigEndian.PutUint32(c.record[size+entryHeader-6:], voidLength)
+	binary.BigEndian.PutUint16(c.record[size+entryHeader-2:], uint16(int(padded)-size-entryHeader))
+
+	c.seq, c.at, c.creates = j.seq, j.partStart()+j.writePos, j.file == nil
+	if c.extends = c.at+padded > j.length; c.extends && padded <= j.growStep/fillLarge {
+		c.zeros = min(j.growStep, j.size-j.writePos-padded, d.commitCapacity()-padded) / j.block() * j.block()
+	}
+	if len(d.commits) > 0 {
+		c.handle = 1 - d.commits[0].handle
+	}
+	j.seq, j.writePos = j.seq+1, j.writePos+padded
+	d.commits = append(d.commits, c)
+}
+
+// Run writes the record and makes it durable. It needs no exclusive access to the Dir. If it is called again, it waits
+// for the first call.
+func (c *Commit) Run() { c.once.Do(c.write) }
+
+func (c *Commit) write() {
+	j := &c.dir.journal
+	if c.creates {
+		if c.err = c.dir.createGuardedJournal(); errors.Is(c.err, vfs.ErrNoSpace) && j.file == nil {
+			c.notWritten, c.err = c.err, nil
+		}
+	}
+	if c.err == nil && c.notWritten == nil {
+		finishRecord(c.record, c.seq)
+		b := c.record[:int64(len(c.record))+c.zeros]
+		clear(b[len(c.record):])
+		c.notWritten, c.err = vfs.WriteDurable([]vfs.File{j.file, j.second}[c.handle], b, c.at)
+	}
+	if c.err != nil {
+		c.dir.failed.Store(true)
+	}
+}
+
+// EndCommit appends Durable for the logs of a commit that has run, once all earlier commits have ended too. After a
+// failure, it appends IOFailed.
+func (d *Dir) EndCommit(c *Commit, events []contract.Event) []contract.Event {
+	c.ended = true
+	for len(d.commits) > 0 && d.commits[0].ended {
+		first := d.commits[0]
+		d.commits = slices.Delete(d.commits, 0, 1)
+		events = d.reportCommit(first, events)
+		d.options.Tails.Return(first.buffer)
+	}
+	return events
+}
+
+func (d *Dir) reportCommit(c *Commit, events []contract.Event) []contract.Event {
+	j := &d.journal
+	if c.err != nil {
+		return d.fence(c.anyStream(), c.err, events)
+	} else if d.failed.Load() {
+		return events
+	}
+	// A replay stops at a missing record, so the journal cannot take any later ones.
+	if j.abandoned = j.abandoned || c.notWritten != nil; !j.abandoned {
+		j.length = max(j.length, c.at+int64(len(c.record))+c.zeros)
+	}
+	for _, x := range c.logs {
+		switch {
+		case d.logs[x.log.id] != x.log: // it has been deleted
+		case j.abandoned:
+			d.wantSync(x.log)
+		default:
+			events = append(events,
+				contract.Event{Kind: contract.EvDurable, Stream: x.log.id, Generation: x.gen, UpTo: x.upTo})
+		}
+	}
+	return events
+}
+
+func (c *Commit) anyStream() stream.ID {
+	if len(c.logs) == 0 {
+		return stream.ID{}
+	}
+	return c.logs[0].log.id
+}
+
+// finishCommits ends the commits in flight, for an operation that needs exclusive use of the journal. A later call of
+// EndCommit for them has no effect.
+func (d *Dir) finishCommits(events []contract.Event) []contract.Event {
+	for len(d.commits) > 0 {
+		c := d.commits[0]
+		c.Run()
+		events = d.EndCommit(c, events)
+	}
+	return events
+}
+
+// commitVoid durably voids all journal entries of a log. No commit or Round may be in flight.
+func (d *Dir) commitVoid(l *Log) error {
+	j := &d.journal
+	size := d.paddedSize(recordHeader + entryHeader + int64(len(l.folder)))
+	if j.abandoned || size > d.commitCapacity() {
+		return d.dropJournal()
+	}
+	if err := d.makeJournalRoom(size); err != nil {
+		return err
+	}
+	c := d.newCommit(0)
+	c.record = appendEntryHeader(c.record, l.id, 0, 0, voidLength, l.folder)
+	d.launch(c)
+	c.Run()
+	if c.err != nil {
+		return c.err
+	}
+	if d.EndCommit(c, nil); c.notWritten != nil {
+		return d.dropJournal()
+	}
+	l.entered = j.part
+	return nil
+}
