@@ -206,7 +206,7 @@ func (x *index) grows() bool { return x.files != nil && x.files.grows }
 func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error {
 	x := &s.index
 	n = min(n, int(int64(end-x.indexed())/max(s.limit.IndexInterval, 1)))
-	if n == 0 {
+	if n == 0 || x.hasSpace(n) {
 		return nil
 	}
 	if err := d.claim(&x.files.offsets, folder+"/"+formats.IndexName(x.base), &x.offsets, n*offsetEntry,

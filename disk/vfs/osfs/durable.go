@@ -12,10 +12,14 @@ import (
 
 const iocbWrite = 1 // IOCB_CMD_PWRITE
 
+// minAsyncWrite is the size in bytes from which a write uses asynchronous I/O. A smaller one means that few requests
+// are waiting. The blocked thread then delays no other work, and it resumes sooner than a goroutine in the poller.
+const minAsyncWrite = 32 << 10
+
 // WriteDurable implements vfs.DurableWriter with asynchronous I/O and RWF_DSYNC. It requires direct I/O, because the
 // kernel executes a buffered write in the calling thread.
 func (f *File) WriteDurable(b []byte, at int64) error {
-	if !f.direct {
+	if !f.direct || len(b) < minAsyncWrite {
 		return errors.ErrUnsupported
 	}
 	c := f.aio.take()
