@@ -194,7 +194,7 @@ func (d *Dir) addEntry(c *Commit, l *Log) {
 	c.record, c.logs = b[:len(b)+len(data)], append(c.logs, committedLog{l, l.gen, l.next})
 	d.queueFullSteps(l, l.safe)
 	d.journal.track(l, int64(s.size))
-	l.entered, l.lastEntry = d.journal.part, d.journal.seq
+	l.entered, l.lastEntry, l.lastEntryEnd = d.journal.part, d.journal.seq, l.safe
 }
 
 // launch pads a commit's record and assigns it the next position in the journal.

@@ -51,10 +51,9 @@ func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 // moveMustWait reports whether a move must wait for a group commit. That is the case if a group commit still involves
 // the log, or must end before the log's journal entries can be invalidated.
 func (d *Dir) moveMustWait(l *Log) bool {
-	if l.due {
-		l.safeIn = nil // a Round takes the place of the commit, because the end of a commit resumes no operation
-		l.due, d.due = false, slices.DeleteFunc(d.due, func(w *Log) bool { return w == l })
-		d.wantSync(l)
+	if l.due || l.wanted {
+		l.presses = true // only the end of a Round resumes the operation, so a commit must not take its place
+		d.wantRound(l)
 	}
 	if l.wanted || l.unsealed || d.swapping(l) {
 		return true

@@ -57,7 +57,7 @@ type roundStream struct {
 func (d *Dir) WantAll() {
 	d.closes = true
 	for _, id := range d.Streams() {
-		if l := d.logs[id]; len(l.dirty) > 0 || l.names {
+		if l := d.logs[id]; len(l.dirty) > 0 || l.names || l.since != 0 {
 			d.wantSync(l)
 		}
 	}
@@ -357,7 +357,7 @@ func (d *Dir) safe(r *Round, s *roundStream) {
 		d.journal.track(l, s.size)
 		return
 	}
-	if l.since != 0 && l.lastEntry >= r.seq { // a commit has added entries during the round
+	if l.since != 0 && l.lastEntry >= r.seq && l.lastEntryEnd > s.size { // a commit has taken later appends
 		d.journal.setOldestEntry(l, max(l.since, r.part))
 	} else {
 		l.since = 0

@@ -101,7 +101,7 @@ func (d *LogDir) finish(clean bool) {
 	if !d.n.Cut && d.Dir.Err() == nil {
 		d.Dir.WantAll()
 		if d.round = d.Dir.BeginSync(); d.round != nil {
-			if clean {
+			if clean && d.round.Steps() > 0 {
 				d.n.W.Fail(Crash, "stop",
 					fmt.Sprintf("a graceful shutdown should sync all logs to disk, but left %d logs unsynced",
 						d.round.Streams()))
