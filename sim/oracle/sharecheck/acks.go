@@ -82,7 +82,7 @@ func (c *Checker) onRequest(proc *process, r *contract.Request, replies []contra
 				add(t.TopicID, p.Partition).Batches = p.AcknowledgementBatches
 			}
 		}
-		if !rejects(replies, r) {
+		if isValid(body.GroupID, body.MemberID) && !rejects(replies, r) {
 			c.admit(proc, r, sessionID{*body.GroupID, *body.MemberID}, body.ShareSessionEpoch, body.IsRenewAck)
 		}
 	case *kmsg.ShareAcknowledgeRequest:
@@ -94,7 +94,7 @@ func (c *Checker) onRequest(proc *process, r *contract.Request, replies []contra
 				}
 			}
 		}
-		if !rejects(replies, r) {
+		if isValid(body.GroupID, body.MemberID) && !rejects(replies, r) {
 			c.admit(proc, r, sessionID{*body.GroupID, *body.MemberID}, body.ShareSessionEpoch, body.IsRenewAck)
 		}
 	case *kmsg.ShareGroupHeartbeatRequest:
@@ -109,6 +109,9 @@ func (c *Checker) onRequest(proc *process, r *contract.Request, replies []contra
 		}
 	}
 }
+
+// isValid reports whether a request names a session. A node that is stopping ignores one that does not.
+func isValid(group, member *string) bool { return group != nil && member != nil }
 
 // rejects reports whether a step rejects its request as a whole. The reference model demands the cause.
 func rejects(replies []contract.Reply, r *contract.Request) bool {
