@@ -188,6 +188,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 868, "a follower's log grows while it serves no consumer"},
 		{scenario.Swarm, 1975, "compaction leaves a consumer group's tombstone directly before a classic group"},
 		{scenario.Share, 1400300, "a producer with an open transaction sends a non-transactional batch in a new epoch"},
+		{scenario.Swarm, 100000473, "a move between log directories waits for a log that a commit then makes durable"},
+		{scenario.Operator, 100000852, "a log waits for a commit when a checkpoint has already synced it"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -239,7 +240,8 @@ func (l *Txns) invalidTransition(last, next *kmsg.TxnMetadataValue) string {
 			return "a partition was removed from the ongoing transaction, which may only gain partitions"
 		}
 	case txnPrepareCommit, txnPrepareAbort:
-		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && bumped) || !same && !bumped {
+		fences := bumped || same && next.ProducerEpoch == math.MaxInt16 // then the producer ID changes instead
+		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && fences) || !same && !bumped {
 			return "the coordinator began a commit or abort, but the producer has no ongoing transaction in that epoch"
 		}
 		if last.State == txnOngoing && !slices.Equal(txnPartitions(last), txnPartitions(next)) {
