@@ -16,13 +16,18 @@ import (
 // Recover returns the command `odradek recover`.
 func Recover() *cobra.Command {
 	return &cobra.Command{
-		Use: "recover DIR...", Short: "Replay the journal after a power loss, before you roll back to Apache Kafka",
-		Long: `Writes records that exist only in the write-ahead journal into the partition logs. After a power
-loss, run this command before you start Apache Kafka on the log directories, because Kafka deletes
-the journal without reading it.
+		Use: "recover DIR...", Short: "Replay the journal after a crash, before you roll back or read segment files",
+		Long: `Writes the acknowledged records that exist only in the write-ahead journal into the partition logs,
+and removes the journal. Run this command if a node did not shut down gracefully, and you want to
+start Apache Kafka or an earlier Odradek release on its log directories, or read its segment files.
+Pass all log directories of the node, and run the command as the user who owns them.
 
-You do not need this command to restart Odradek, which replays the journal at startup, or if only
-the process was killed.`,
+Until then, Kafka and earlier releases do not start. With log.write.behind.enable=false they start
+without this command, but you must still run it after a power loss or a disk error, because Kafka
+deletes the journal without reading it.
+
+You do not need this command to restart this release, which replays the journal at startup. It is
+safe to run on a directory that has no journal.`,
 		Example: "  odradek recover /var/lib/odradek/data",
 		RunE: func(cmd *cobra.Command, dirs []string) error {
 			if len(dirs) == 0 {

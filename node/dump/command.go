@@ -35,7 +35,8 @@ func Command() *cobra.Command {
 .timeindex, .txnindex, .snapshot, partition.metadata, meta.properties, quorum-state and the text
 checkpoint files. If you name a directory, the command reads all such files below it. It does not
 write or lock anything. It reads a .truncated or .rescued file, which has batches that a replica has
-removed from its log, only if you name that file.
+removed from its log, only if you name that file. It does not read the write-ahead journal, and
+warns if the segments may lack acknowledged records. After a crash, run "odradek recover" first.
 
 On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind and fields. With -o
 json, each line is one JSON object.
@@ -127,6 +128,7 @@ func run(f *flags, args []string, out, said io.Writer) error {
 	if err != nil {
 		return err
 	}
+	warnOfJournals(said, files)
 	for _, u := range unread {
 		j.path = u.path
 		j.problem(-1, "%v", u.err)

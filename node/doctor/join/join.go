@@ -31,6 +31,7 @@ func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Find
 		out = append(out, r.checkInternalTopics(n)...)
 		out = append(out, r.checkListeners(n)...)
 		out = append(out, r.adviseMigrationOrder(n)...)
+		out = append(out, n.adviseRollback()...)
 	}
 	out = append(out, r.checkBrokers(n)...)
 	out = append(out, r.checkReassignments()...)

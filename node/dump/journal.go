@@ -1,0 +1,31 @@
+package dump
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"odradek/disk/segment"
+)
+
+// warnOfJournals prints one warning for each log directory whose segments may lack acknowledged records. The metadata
+// log never uses the journal.
+func warnOfJournals(stderr io.Writer, files []string) {
+	checked := map[string]bool{}
+	for _, file := range files {
+		path, err := filepath.Abs(file)
+		partition := filepath.Dir(path)
+		dir := filepath.Dir(partition)
+		if err != nil || filepath.Ext(path) != ".log" || filepath.Base(partition) == "__cluster_metadata-0" ||
+			checked[dir] {
+			continue
+		}
+		checked[dir] = true
+		if _, err := os.Stat(filepath.Join(dir, segment.JournalGuard)); err == nil {
+			fmt.Fprintf(stderr, "warning: the newest acknowledged records in %s may exist only in its journal, "+
+				"which dump does not read; if the node is not running, first run odradek recover on its log "+
+				"directories\n", dir)
+		}
+	}
+}
