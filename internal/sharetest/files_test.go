@@ -20,10 +20,13 @@ func TestCorruptBatchIsNotDelivered(t *testing.T) {
 			r := newFixture(t, 1)
 			r.produceBatches(100, 2, 0) // more than the in-memory cache of the newest batches holds
 			path := r.dir + "/data/jobs-0/00000000000000000000.log"
-			log, err := os.ReadFile(path)
-			r.must(err)
-			first, err := record.ParseHeader(log)
-			r.must(err)
+			var first record.Batch
+			r.await("the segment file has the batches", func() bool { // write-behind writes them later
+				log, err := os.ReadFile(path)
+				r.must(err)
+				first, err = record.ParseHeader(log)
+				return err == nil && len(log) >= 100*int(first.Size)
+			})
 			file, err := os.OpenFile(path, os.O_WRONLY, 0)
 			r.must(err)
 			defer file.Close()

@@ -46,8 +46,8 @@ var defaultRows = []Check{
 	{Name: "mirror", Features: features("mirroring"), Needs: needs(kafka), Takes: minute,
 		Command: "scripts/e2e mirror-check $ODRADEK manual"},
 
-	{Name: "kafka-directory", Features: features("migration"), Needs: needs(kafka), Takes: minute,
-		Command: "scripts/e2e kafka-dir-check $ODRADEK clean"},
+	{Name: "kafka-directory", Features: features("migration"), Needs: needs(kafka), Takes: 90 * second,
+		Command: "scripts/e2e kafka-dir-check $ODRADEK clean,journal"},
 	{Name: "differ", Features: features("protocol"), Needs: needs(kafka), Takes: 25 * second,
 		Command: "scripts/e2e differ $ODRADEK --requests 800 --seed 1"},
 	{Name: "compatibility", Features: features("compatibility"), Needs: needs(releases), Takes: 90 * second,

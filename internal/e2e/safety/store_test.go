@@ -103,15 +103,24 @@ func (r *storeScenario) expectNoDataLoss(t *testing.T) {
 	for _, id := range r.brokers {
 		disks = append(disks, r.original.nodes[id].Data)
 	}
-	// Read the disks first, because records move from there to the store.
-	copies := slices.Collect(maps.Values(filesBelow(".log", disks...)))
-	for _, suffix := range []string{".segment", ".pack"} {
-		copies = slices.AppendSeq(copies, maps.Values(filesBelow(suffix, filepath.Dir(r.storeDir))))
-	}
-	for _, value := range r.orders {
-		if !slices.ContainsFunc(copies, func(data []byte) bool { return bytes.Contains(data, []byte(value)) }) {
-			t.Errorf("the record %s has no copy left", strings.Fields(value)[0])
+	readCopies := func() [][]byte {
+		// Read the disks first, because records move from there to the store.
+		copies := slices.Collect(maps.Values(filesBelow(".log", disks...)))
+		for _, suffix := range []string{".segment", ".pack"} {
+			copies = slices.AppendSeq(copies, maps.Values(filesBelow(suffix, filepath.Dir(r.storeDir))))
 		}
+		return copies
+	}
+	copies := readCopies()
+	for _, value := range r.orders {
+		// With write-behind, a new record reaches its segment after the acknowledgement.
+		eventually(t, "the record "+strings.Fields(value)[0]+" has a copy", func() bool {
+			found := slices.ContainsFunc(copies, func(data []byte) bool { return bytes.Contains(data, []byte(value)) })
+			if !found {
+				copies = readCopies()
+			}
+			return found
+		})
 	}
 	for path, data := range r.restorePoints {
 		if now, err := os.ReadFile(filepath.Join(r.storeDir, path)); err != nil || !bytes.Equal(now, data) {

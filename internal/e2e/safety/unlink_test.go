@@ -50,7 +50,8 @@ func TestJournalCleanup(t *testing.T) {
 	n.awaitLog("another process removed or replaced the journal")
 	writeThroughJournal(c, "second")
 	n.kill()
-	n.runInDataDir("truncate -s -10 orders-0/*.log; rm -r ./*-delete") // the last record was synced only in the journal
+	// The last record was synced only in the journal. With write-behind, the segment usually lacks it already.
+	n.runInDataDir("if grep -q second orders-0/*.log; then truncate -s -10 orders-0/*.log; fi; rm -r ./*-delete")
 	n.start()
 	n.awaitExit("")
 	_, advice, _ := strings.Cut(n.log(), "`")

@@ -44,6 +44,15 @@ func (c *cluster) launch(m *member, flags ...string) error {
 	return m.Start()
 }
 
+// killAndRecover kills a member. If it ran Odradek, its journal is then replayed, so that its segments are complete and
+// Kafka can start.
+func (c *cluster) killAndRecover(ctx context.Context, m *member) error {
+	if err := m.Kill(); err != nil || !m.isOdradek {
+		return err
+	}
+	return testcluster.Recover(ctx, c.binary, filepath.Join(filepath.Dir(m.Properties), "data"))
+}
+
 func (m *member) hasRole(role string) bool { return strings.Contains(m.roles, role) }
 
 type cluster struct {

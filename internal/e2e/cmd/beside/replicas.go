@@ -25,7 +25,7 @@ func (c *cluster) compareReplicas(ctx context.Context) error {
 		return err
 	}
 	for _, m := range c.members {
-		if err := m.Kill(); err != nil {
+		if err := c.killAndRecover(ctx, m); err != nil {
 			return err
 		}
 	}

@@ -69,7 +69,7 @@ func (m *member) implementation() string {
 func (c *cluster) replace(ctx context.Context, m *member, odradek bool) error {
 	end := func() error { return m.Stop(time.Minute) }
 	if c.kill {
-		end = m.Kill
+		end = func() error { return c.killAndRecover(ctx, m) }
 	}
 	if err := end(); err != nil {
 		return err

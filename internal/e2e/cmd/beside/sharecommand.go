@@ -128,7 +128,8 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 		newPhase("Odradek continues them and sets its own group configs", stop, odradek, round, extend, round),
 		newPhase("Kafka continues them and changes their configs", stop, kafka, round, reconfigure, c.checkLogs),
 		newPhase("Odradek continues them after Kafka was killed", m.Kill, odradek, extend, round),
-		newPhase("Kafka continues them after Odradek was killed", m.Kill, kafka, round, c.checkLogs),
+		newPhase("Kafka continues them after Odradek was killed", func() error { return c.killAndRecover(ctx, m) },
+			kafka, round, c.checkLogs),
 	}
 	if short {
 		list = list[:3]

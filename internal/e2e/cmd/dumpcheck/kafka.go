@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,6 +23,7 @@ type kafka struct {
 	release    string // "" for its own
 	dynamic    bool   // kraft.version 1: the voters are in the log
 	snapshots  bool   // of the metadata, often
+	twoDirs    bool   // dir/data2 is a second log directory
 	address    string
 	controller string
 }
@@ -29,6 +31,13 @@ type kafka struct {
 func (k *kafka) config() string { return filepath.Join(k.dir, "server.properties") }
 
 func (k *kafka) data() string { return filepath.Join(k.dir, "data") }
+
+func (k *kafka) logDirs() []string {
+	if k.twoDirs {
+		return []string{k.data(), k.data() + "2"}
+	}
+	return []string{k.data()}
+}
 
 // configure writes the configuration; format has Kafka format the directory.
 func (k *kafka) configure() error {
@@ -52,7 +61,7 @@ offsets.topic.compression.codec=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 transaction.state.log.num.partitions=2
-`, k.controller, k.address, k.data(), k.quorum())
+`, k.controller, k.address, strings.Join(k.logDirs(), ","), k.quorum())
 	if k.snapshots {
 		text += "metadata.log.max.record.bytes.between.snapshots=2000\n"
 	}

@@ -31,6 +31,9 @@ type dirCase struct {
 	journal   bool // likewise, and ours was killed while its journal held records
 	tiered    bool // ours has used and disabled tiered storage and backup before Kafka opens the directory
 	orders    bool // ours, released mains and Kafka follow one another
+
+	twoDirs       bool // the node and Kafka have two log directories
+	noWriteBehind bool // the node has log.write.behind.enable=false
 }
 
 var dirCases = []dirCase{
@@ -46,6 +49,8 @@ var dirCases = []dirCase{
 	{name: "ours", ours: true},
 	{name: "tiered", ours: true, tiered: true},
 	{name: "journal", ours: true, journal: true},
+	{name: "journal-dirs", ours: true, journal: true, twoDirs: true},
+	{name: "journal-off", ours: true, journal: true, noWriteBehind: true},
 	{name: "compacted", compact: true, last: syscall.SIGTERM},
 	{name: "swap", compact: true, swap: true, last: syscall.SIGKILL},
 	{name: "orders", orders: true},
@@ -85,10 +90,12 @@ func checkKafka(binary string, tool *tool, root, released, names string) error {
 
 func (c *dirCase) run(binary string, tool *tool, dir string) error {
 	k := &kafka{tool: tool, dir: dir, release: c.release, dynamic: c.dynamic, snapshots: c.snapshots, address: brokers.FreeAddress(), controller: brokers.FreeAddress()}
+	k.twoDirs = c.twoDirs
 	defer func() { _ = end(&k.Broker, syscall.SIGKILL) }()
 	// Little of the metadata log stays, so that Kafka has to go on from a snapshot of ours.
 	n, err := newNode(binary, k.data(), "internal.metadata.log.segment.bytes=500", "metadata.max.retention.bytes=1",
-		"metadata.log.max.record.bytes.between.snapshots=100", "log.cleaner.backoff.ms=200")
+		"metadata.log.max.record.bytes.between.snapshots=100", "log.cleaner.backoff.ms=200",
+		"log.dirs="+strings.Join(k.logDirs(), ","), fmt.Sprint("log.write.behind.enable=", !c.noWriteBehind))
 	if err != nil {
 		return err
 	}
@@ -127,7 +134,7 @@ func (c *dirCase) run(binary string, tool *tool, dir string) error {
 		return err
 	}
 	if c.journal {
-		return overJournal(k, n, after)
+		return c.afterKill(k, n, after)
 	}
 	if c.tiered {
 		return c.afterTiering(k, binary)
@@ -218,12 +225,15 @@ func (c *contents) worked(compact bool) error {
 }
 
 // openOurs opens the directory with our node, compares, writes to it and stops it in order. It returns what clients saw last.
+// In the journal cases, the node keeps running.
 func (c *dirCase) openOurs(k *kafka, n *node, before *contents) (*contents, error) {
 	if err := n.start(); err != nil {
 		return nil, err
 	}
-	if err := k.checkLockedOut(); err != nil {
-		return nil, err
+	if !c.journal { // these cases start Kafka often enough
+		if err := k.checkLockedOut(); err != nil {
+			return nil, err
+		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
 	defer cancel()
@@ -258,54 +268,7 @@ func (c *dirCase) openOurs(k *kafka, n *node, before *contents) (*contents, erro
 	if !c.journal {
 		return after, end(&n.Broker, syscall.SIGTERM)
 	}
-	return after, end(&n.Broker, syscall.SIGKILL)
-}
-
-// overJournal has Kafka run on a directory whose journal a killed node of ours has left, and ours after it: the journal must do nothing to what Kafka has changed.
-func overJournal(k *kafka, n *node, after *contents) error {
-	left := func() int {
-		found, _ := filepath.Glob(filepath.Join(k.data(), "odradek-journal-*", "journal.deleted"))
-		return len(found)
-	}
-	if left() == 0 {
-		return errors.New("the killed node left no journal, so this looks at nothing")
-	}
-	if err := k.start(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
-	defer cancel()
-	now, err := see(ctx, k.address, true)
-	if err == nil {
-		err = now.same(after, true)
-	}
-	if err != nil {
-		return fmt.Errorf("Kafka on the directory of a killed node: %w\n%s", err, tail(k.Said()))
-	}
-	if err := produceSome(ctx, k.address, "plain", 100); err != nil {
-		return err
-	}
-	if now, err = see(ctx, k.address, true); err != nil {
-		return err
-	}
-	if err := end(&k.Broker, syscall.SIGKILL); err != nil {
-		return err
-	}
-	if left() > 0 {
-		return errors.New("Kafka has left the journal there")
-	}
-	if err := n.start(); err != nil {
-		return err
-	}
-	last, err := see(ctx, n.Clients, false)
-	if err == nil {
-		err = last.same(now, true)
-	}
-	if err != nil {
-		return fmt.Errorf("our node after Kafka: %w\n%s", err, tail(once(n.Said())))
-	}
-	fmt.Printf("  Odradek after Kafka: %d topics, %d records\n", len(last.ids), last.count())
-	return end(&n.Broker, syscall.SIGTERM)
+	return after, nil
 }
 
 // saysWhatIsLeft demands the lines that name what is not taken over.

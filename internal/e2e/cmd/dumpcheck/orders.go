@@ -41,7 +41,8 @@ type server struct {
 	start   func() error
 }
 
-// checkOrders runs handoverOrder for each release, once with kills and once with graceful shutdowns.
+// checkOrders runs handoverOrder for each release, with graceful shutdowns and with kills. After a kill, a node
+// with write-behind needs `odradek recover`, and a node without write-behind leaves its journal to its successor.
 func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	releases, _ := os.ReadDir(releasedDir)
 	if len(releases) == 0 {
@@ -49,17 +50,21 @@ func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	}
 	for _, entry := range releases {
 		release := filepath.Join(releasedDir, entry.Name())
-		for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-			dir := filepath.Join(root, fmt.Sprintf("%s-%d", filepath.Base(release), signal))
-			if err := runHandovers(binary, release, tool, dir, signal); err != nil {
-				return fmt.Errorf("with %s, each %s: %w", filepath.Base(release), signal, err)
+		for i, c := range []struct {
+			signal      syscall.Signal
+			writeBehind bool
+		}{{syscall.SIGKILL, true}, {syscall.SIGKILL, false}, {syscall.SIGTERM, true}} {
+			dir := filepath.Join(root, fmt.Sprintf("%s-%d", filepath.Base(release), i))
+			if err := runHandovers(binary, release, tool, dir, c.signal, c.writeBehind); err != nil {
+				return fmt.Errorf("with %s, each %s, write-behind %t: %w", filepath.Base(release), c.signal,
+					c.writeBehind, err)
 			}
 		}
 	}
 	return nil
 }
 
-func runHandovers(binary, release string, tool *tool, dir string, signal syscall.Signal) error {
+func runHandovers(binary, release string, tool *tool, dir string, signal syscall.Signal, writeBehind bool) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -67,7 +72,7 @@ func runHandovers(binary, release string, tool *tool, dir string, signal syscall
 	if err := k.configure(); err != nil {
 		return err
 	}
-	now, err := newNode(binary, k.data())
+	now, err := newNode(binary, k.data(), fmt.Sprint("log.write.behind.enable=", writeBehind))
 	if err != nil {
 		return err
 	}
@@ -89,9 +94,16 @@ func runHandovers(binary, release string, tool *tool, dir string, signal syscall
 		if seen, err = s.takeOver(seen, signal); err != nil {
 			return fmt.Errorf("in the order %v: %w\n%s", names, err, tail(s.broker.Said()))
 		}
-		left, _ := filepath.Glob(filepath.Join(k.data(), "odradek-journal-*", "journal.deleted"))
-		if which == implCurrent {
-			journals += len(left)
+		if which != implCurrent {
+			continue
+		}
+		if hasJournal(k.data()) {
+			journals++
+		}
+		if signal == syscall.SIGKILL && writeBehind {
+			if err := testcluster.Recover(context.Background(), binary, k.data()); err != nil {
+				return err
+			}
 		}
 	}
 	if signal == syscall.SIGKILL && journals == 0 {

@@ -53,7 +53,10 @@ CASES is a comma-separated list or "all"; the default is clean,kill,4.2. DIR kee
   formatted        Kafka only formats the directory
   standalone       the same, with --standalone
   ours             a node of BINARY creates the directory
-  journal          the same, and the node is killed while its journal holds records
+  journal          the same, and the node is killed while records exist only in its journal; Kafka
+                   must fail to start until odradek recover has run
+  journal-dirs     the same, with two log directories
+  journal-off      the node is killed with log.write.behind.enable=false; Kafka must start
   tiered           a node of BINARY enables and then disables tiered storage and backup
   compacted        Kafka's cleaner has compacted a topic
   swap             the same, and Kafka stops while it swaps in a compacted segment

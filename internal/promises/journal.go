@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"odradek/core/config"
+	"odradek/internal/testcluster"
+)
+
+// journalCheck passes the two log directories of a node between the current build and an earlier release.
+type journalCheck struct {
+	node         *node
+	dirs         []string
+	old, current string   // programs
+	values       []string // the acknowledged records of testcluster.TailTopic
+}
+
+// checkJournal tests format 4. It kills the current build while acknowledged records exist only in the journal. The
+// earlier release must reject the directories until `odradek recover` has run, and no step may lose a record.
+func checkJournal(ctx context.Context, r *run) error {
+	dir := filepath.Join(r.work, "journal")
+	n, err := single(dir, 2)
+	old, errOld := r.released.program(ctx, ".")
+	current, errNew := r.today.program(ctx, ".")
+	if err = errors.Join(err, errOld, errNew); err != nil {
+		return err
+	}
+	defer testcluster.Cluster{n}.Kill()
+	j := &journalCheck{node: n, dirs: []string{filepath.Join(dir, "d1"), filepath.Join(dir, "d2")}, old: old,
+		current: current}
+	if err := errors.Join(serve(ctx, old, n), end(n, syscall.SIGTERM)); err != nil {
+		return fmt.Errorf("previous release: %w", err)
+	}
+	type steps = []func(context.Context) error
+	for _, c := range []struct {
+		name  string
+		steps steps
+	}{
+		{"a rejected rollback", steps{j.crash, j.expectRejection, j.expectRejection, j.readWith(current)}},
+		{"odradek recover", steps{j.crash, j.recover, j.readWith(old)}},
+		{"odradek recover after a rejected rollback", steps{j.crash, j.expectRejection, j.recover, j.readWith(old)}},
+		{"a graceful shutdown after a crash", steps{j.crash, j.readWith(current), j.readWith(old)}},
+		{"disabling write-behind after a crash", steps{j.crash, j.crashWithoutWriteBehind, j.readWith(old)}},
+		{"enabling write-behind after a crash", steps{j.crashWithoutWriteBehind, j.crash, j.readWith(current)}},
+	} {
+		for i, step := range c.steps {
+			if err := step(ctx); err != nil {
+				r.broken("journal", "%s, step %d: %v", c.name, i+1, err)
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+func (j *journalCheck) crash(ctx context.Context) error {
+	if err := serve(ctx, j.current, j.node); err != nil {
+		return err
+	}
+	values, err := j.node.KillWithUnwrittenTail(ctx, j.dirs...)
+	j.values = append(j.values, values...)
+	return err
+}
+
+func (j *journalCheck) crashWithoutWriteBehind(ctx context.Context) error {
+	j.node.Flags = []string{"--set", config.WriteBehindKey + "=false"}
+	defer func() { j.node.Flags = nil }() // earlier releases reject the key
+	if err := serve(ctx, j.current, j.node); err != nil {
+		return err
+	}
+	value, inSegment, err := j.node.ProduceAndKill(ctx, j.dirs...)
+	if j.values = append(j.values, value); err == nil && !inSegment {
+		return errors.New("the segment lacks an acknowledged record, although write-behind is disabled")
+	}
+	return err
+}
+
+func (j *journalCheck) recover(ctx context.Context) error {
+	return testcluster.Recover(ctx, j.current, j.dirs...)
+}
+
+// formatRejected matches the error of each release for format 4.
+var formatRejected = regexp.MustCompile(`odradek-streams: .* has format (version )?4\b`)
+
+// expectRejection checks that the earlier release exits because of the format version.
+func (j *journalCheck) expectRejection(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, j.old, j.node.Args()...).CombinedOutput()
+	if err == nil || ctx.Err() != nil || !formatRejected.Match(out) {
+		return fmt.Errorf("the previous release does not reject format 4: %v: %s", err, last(string(out), 2000))
+	}
+	return nil
+}
+
+// readWith returns a step that starts a program, checks that it has every record, and shuts it down gracefully.
+func (j *journalCheck) readWith(program string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := serve(ctx, program, j.node); err != nil {
+			return err
+		}
+		out, err := output(ctx, ".", j.current, "consume", testcluster.TailTopic, "--from", "earliest", "--exit",
+			"--bootstrap", j.node.Clients)
+		if got := strings.Fields(out); err == nil && !slices.Equal(got, j.values) {
+			err = fmt.Errorf("the node has the records %v, but %v were acknowledged", got, j.values)
+		}
+		return errors.Join(err, end(j.node, syscall.SIGTERM))
+	}
+}

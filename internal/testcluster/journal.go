@@ -1,0 +1,66 @@
+package testcluster
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// TailTopic is the topic that ProduceAndKill writes to. It has one partition.
+const TailTopic = "tail"
+
+// Recover runs `odradek recover`, which a killed node's log directories need before Apache Kafka or an earlier release
+// opens them, and before you read their segment files.
+func Recover(ctx context.Context, binary string, dirs ...string) error {
+	cmd := exec.CommandContext(ctx, binary, append([]string{"recover"}, dirs...)...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("odradek recover: %w: %s", err, out)
+	}
+	return nil
+}
+
+// ProduceAndKill produces one record to TailTopic, and kills the node directly after the acknowledgement. It returns
+// the record's value, and whether a segment file in one of the node's log directories contains it.
+func (n *Node) ProduceAndKill(ctx context.Context, dirs ...string) (value string, inSegment bool, err error) {
+	value = rand.Text()
+	if err = (Cluster{n}).retry(ctx, "", "topic", "create", TailTopic, "-p", "1", "--if-not-exists"); err == nil {
+		_, err = Cluster{n}.Command(ctx, value+"\n", "produce", TailTopic, "-z", "none")
+	}
+	if err = errors.Join(err, n.Kill()); err != nil {
+		return "", false, err
+	}
+	var segments []string
+	for _, dir := range dirs {
+		segments = append(segments, filesBelow(filepath.Join(dir, TailTopic+"-0"), ".log")...)
+	}
+	if len(segments) == 0 {
+		return "", false, fmt.Errorf("the log directories %v have no segment of the topic %s", dirs, TailTopic)
+	}
+	for _, path := range segments {
+		if data, err := os.ReadFile(path); err != nil || bytes.Contains(data, []byte(value)) {
+			return value, true, err
+		}
+	}
+	return value, false, nil
+}
+
+// KillWithUnwrittenTail kills the node while an acknowledged record exists only in its journal. If the node has written
+// the segment first, it restarts the node and tries again. It returns the values of all records that it has produced.
+func (n *Node) KillWithUnwrittenTail(ctx context.Context, dirs ...string) (values []string, err error) {
+	const attempts = 20
+	for range attempts {
+		value, inSegment, err := n.ProduceAndKill(ctx, dirs...)
+		if values = append(values, value); err != nil || !inSegment {
+			return values, err
+		}
+		if err := (Cluster{n}).Start(ctx, tierTimeout); err != nil {
+			return nil, err
+		}
+	}
+	return nil, fmt.Errorf("write-behind is not active: the segment was complete after all %d kills", attempts)
+}
