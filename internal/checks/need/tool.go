@@ -24,6 +24,7 @@ var debianPackages = map[string]string{
 	"mkfs.btrfs":     "btrfs-progs",
 	"mkfs.ext4":      "e2fsprogs",
 	"mkfs.xfs":       "xfsprogs",
+	"strace":         "strace",
 	"mkntfs":         "ntfs-3g",
 	"mvn":            "maven",
 	"node":           "nodejs",

@@ -111,6 +111,8 @@ var longClusterRows = []Check{
 		Command: "CGO_ENABLED=1 scripts/e2e history-check $ODRADEK"},
 	{Name: "power-loss", Features: features("power-loss"), Needs: needs(root, xfs), Takes: 30 * second,
 		Command: "scripts/e2e power-loss $ODRADEK"},
+	diskFaults("default"), diskFaults("no-write-behind"), diskFaults("no-aio"), diskFaults("no-direct-io"),
+	diskFaults("no-huge-pages"),
 	{Name: "stalls", Features: features("latency"), Takes: minute,
 		Command: "scripts/e2e stalls $ODRADEK -partitions 100"},
 	{Name: "reassignment", Features: features("reassignment"), Takes: 2 * minute,
@@ -134,6 +136,14 @@ var longClusterRows = []Check{
 		Command: "scripts/e2e recording-check planted"},
 }
 
+// diskFaults runs the tests for power loss, failed writes and full disks on one write path, on ext4 and on XFS.
+func diskFaults(path string) Check {
+	return Check{Name: "disk-faults-" + path, Features: features("power-loss", "full-disk"),
+		Needs: needs(root, xfs, strace), Takes: 4 * minute, Command: "scripts/e2e write-path " + path +
+			" 'for fs in ext4 xfs; do scripts/e2e power-loss -fs $fs $ODRADEK; " + e2eTest + "-parallel 6 ./safety " +
+			`-run "FailedFsync|FailedTailWrite|FullDisk" -failed-fsync-fs $fs -full-disk-fs $fs; done'`}
+}
+
 // longKafkaRows compare Odradek with Apache Kafka, or run the two together.
 func longKafkaRows() []Check {
 	rows := []Check{
@@ -148,6 +158,8 @@ func longKafkaRows() []Check {
 			"scripts/e2e differ $ODRADEK --rights --requests 800 && "+
 			"scripts/e2e differ $ODRADEK --share --requests 800"),
 		withKafka("kafka-directory-long", "migration", 2*minute, "scripts/e2e kafka-dir-check $ODRADEK kill,tiered"),
+		withKafka("kafka-journal", "migration", 3*minute,
+			"scripts/e2e kafka-dir-check $ODRADEK journal-dirs,journal-off"),
 		withKafka("share-migration", "share-groups", minute, "scripts/e2e share-migration $ODRADEK directory -short"),
 		withKafka("beside-kafka", "migration", 3*minute, "scripts/e2e beside-kafka $ODRADEK 1"),
 		withKafka("voters-kafka", "quorum", 5*minute, "scripts/e2e voters-check $ODRADEK ours formats static"),

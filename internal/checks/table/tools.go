@@ -44,6 +44,7 @@ var (
 	debootstrap = program("debootstrap")
 	nspawn      = program("systemd-nspawn")
 	xfs         = program("mkfs.xfs")
+	strace      = program("strace")
 
 	helm      = conda("helm", "helm", "kubernetes-helm")
 	seaweedFS = conda("weed", "seaweedfs", "seaweedfs=4.18")

@@ -37,6 +37,7 @@ import (
 	"odradek/internal/e2e/cmd/tiercheck"
 	"odradek/internal/e2e/cmd/toolscheck"
 	"odradek/internal/e2e/cmd/torture"
+	"odradek/internal/e2e/cmd/writepath"
 	"odradek/internal/e2e/harness"
 )
 
@@ -48,6 +49,7 @@ var commands = []harness.Command{
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
 	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium, mirrorcheck.Command,
+	writepath.Command,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }

@@ -3,6 +3,7 @@ package safety
 import (
 	"context"
 	"crypto/rand"
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+var thinType = flag.String("failed-fsync-fs", "ext4", "file system of the failed-fsync tests: ext4 or xfs")
+
 // thinDisk is a file system at $D/disk on a thin-provisioned loop device. When the backing pool has no space,
 // write-back of new blocks fails, and the kernel marks the unwritten pages as clean in the page cache.
 type thinDisk struct{ *privateMounts }
@@ -18,9 +21,10 @@ type thinDisk struct{ *privateMounts }
 func newThinDisk(t *testing.T, fs string) thinDisk {
 	d := thinDisk{newPrivateMounts(t, "mkfs."+fs, "fstrim", "fallocate")}
 	d.needDevice("/dev/loop-control")
-	size, mkfs := 96, "mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0"
+	// A smaller file system would not have enough free space for write-behind.
+	size, mkfs := 320, "mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0"
 	if fs == "xfs" {
-		size, mkfs = 300, "mkfs.xfs -q"
+		size, mkfs = 360, "mkfs.xfs -q"
 	}
 	d.sh(fmt.Sprintf(`cd $D; mkdir pool disk; mount -t tmpfs -o size=%dM pool pool; truncate -s %[2]dM pool/image
 		%s pool/image; fallocate -l %[2]dM pool/image`, size+1, size, mkfs))
@@ -69,17 +73,20 @@ func (n *node) startAndAwaitReady() {
 func TestRestartAfterFailedFsync(t *testing.T) {
 	t.Parallel()
 	large := strings.Repeat(rand.Text(), 4000)
+	huge := large + large // too large for the journal
+	fs := *thinType
 	for _, f := range []struct {
 		name, fs       string
 		partitions     int32
 		isSecondLogDir bool // if set, the node survives the failure and shuts down gracefully
 		triggerFailure func(c *cluster)
 	}{
-		{"segment", "ext4", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
-		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
-		{"second log directory", "ext4", 1, true, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
-		{"journal", "ext4", 20, false, func(c *cluster) { _ = c.produceOnce("orders", 20, large) }},
-		{"metadata log", "ext4", 1, false, func(c *cluster) {
+		{"segment", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, huge) }},
+		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, huge) }},
+		{"one small append", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
+		{"second log directory", fs, 1, true, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
+		{"journal", fs, 20, false, func(c *cluster) { _ = c.produceOnce("orders", 20, large) }},
+		{"metadata log", fs, 1, false, func(c *cluster) {
 			c.nodes[1].cli("topic", "create", "wide", "--timeout", "1s", "-c",
 				"leader.replication.throttled.replicas="+strings.Repeat("0:1,", 5000)+"0:1")
 		}},
@@ -118,7 +125,8 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			n.kill()
 			disk.remount()
 			n.startAndAwaitReady()
-			got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return v == large || v == "x" })
+			got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return strings.HasPrefix(v, large) })
+			got = slices.DeleteFunc(got, func(v string) bool { return v == "x" })
 			if !slices.Equal(got, []string{"before", "after", "last"}) || strings.Contains(n.log(), "damaged") {
 				t.Errorf("orders holds %q", got)
 			}

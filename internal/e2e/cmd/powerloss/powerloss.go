@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
 )
 
 const topic = "written"
@@ -34,7 +35,7 @@ func (a *acked) copy() []int64 {
 	return append([]int64(nil), a.upTo...)
 }
 
-func run(binary, dir string, partitions, rounds int) error {
+func run(binary, dir, fs string, partitions, rounds int) error {
 	home := filepath.Join(dir, "disk", "node")
 	if err := os.Mkdir(home, 0o755); err != nil {
 		return err
@@ -65,7 +66,7 @@ func run(binary, dir string, partitions, rounds int) error {
 			return fmt.Errorf("a producer: %w", err)
 		case <-time.After(2 * time.Second):
 		}
-		if err := checkCopy(binary, dir, a, round); err != nil {
+		if err := checkCopy(binary, dir, fs, a, round); err != nil {
 			return fmt.Errorf("copy %d: %w", round+1, err)
 		}
 	}
@@ -92,15 +93,22 @@ func write(ctx context.Context, address string, partition int32, a *acked) error
 	}
 }
 
+// value returns a record's value. Some are large, so that their commits use asynchronous I/O.
 func value(partition int32, i int64) []byte {
-	return fmt.Appendf(nil, "%d/%d %s", partition, i, strings.Repeat("x", 200))
+	size := 200
+	if partition == 0 && i%4 == 0 {
+		size = 40 << 10
+	}
+	return fmt.Appendf(nil, "%d/%d %s", partition, i, strings.Repeat("x", size))
 }
 
 // checkCopy copies the disk image, recovers a node from the copy, and compares its records with the acknowledged ones.
-func checkCopy(binary, dir string, a *acked, round int) error {
+func checkCopy(binary, dir, fs string, a *acked, round int) error {
 	acknowledged := a.copy()
 	image, at := filepath.Join(dir, "copy.img"), filepath.Join(dir, "copy")
-	if err := commands([]string{"cp", "--reflink=always", filepath.Join(dir, "disk.img"), image}, []string{"mount", "-o", "loop", image, at}); err != nil {
+	options := map[string]string{"ext4": "loop", "xfs": "loop,nouuid"}[fs] // the copy has the UUID of the original
+	if err := commands([]string{"cp", "--reflink=always", filepath.Join(dir, "disk.img"), image},
+		[]string{"mount", "-o", options, image, at}); err != nil {
 		return err
 	}
 	defer func() {
@@ -112,10 +120,10 @@ func checkCopy(binary, dir string, a *acked, round int) error {
 		}
 		_ = os.Remove(image)
 	}()
-	data := filepath.Join(at, "node", "data")
-	recovered, err := exec.Command(binary, "recover", data).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("recover: %w: %s", err, recovered)
+	if round%2 == 1 {
+		if err := testcluster.Recover(context.Background(), binary, filepath.Join(at, "node", "data")); err != nil {
+			return err
+		}
 	}
 	n, err := brokers.StartOdradek(binary, filepath.Join(at, "node"), nil)
 	if err != nil {
@@ -155,7 +163,7 @@ func checkCopy(binary, dir string, a *acked, round int) error {
 	if errs != nil {
 		return errs
 	}
-	fmt.Printf("copy %d: all of %d acknowledged records are there; %s", round+1, sum, recovered[strings.IndexByte(string(recovered), '\t')+1:])
+	fmt.Printf("copy %d: all of %d acknowledged records are there\n", round+1, sum)
 	return nil
 }
 
