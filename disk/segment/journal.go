@@ -61,7 +61,7 @@ type journal struct {
 	file           vfs.File                // nil until a group commit first needs it
 	seq            uint64                  // sequence number of the next record
 	size           int64                   // size of one part
-	second         vfs.File                // the same file, for a commit that overlaps another one; nil if commits do not overlap
+	second         vfs.File                // the same file for an overlapping commit, or nil
 	isGuarded      bool                    // the guards of journalguard.go may exist
 	abandoned      bool                    // a commit could not write its record
 	part           uint64                  // number of the current part, which is never 0

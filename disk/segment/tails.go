@@ -105,7 +105,8 @@ func (d *Dir) OnlyCopies(ops []contract.DiskOp) bool {
 
 // hasSpace reports whether n more entries need no change of the index files.
 func (x *index) hasSpace(n int) bool {
-	return x.grows() && x.files.offsets.hasSpace(x.offsets, n*offsetEntry) && x.files.times.hasSpace(x.times, n*timeEntry)
+	return x.grows() && x.files.offsets.hasSpace(x.offsets, n*offsetEntry) &&
+		x.files.times.hasSpace(x.times, n*timeEntry)
 }
 
 func (f *indexFile) hasSpace(entries []byte, more int) bool {

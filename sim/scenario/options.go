@@ -562,11 +562,7 @@ func (o *Options) Lines() []string {
 		out = append(out, fmt.Sprintf("admin a%d requests=%d timeout.ms=%d patience=%s levels=%t", i, a.Requests, a.TimeoutMs, a.Patience, a.Levels))
 	}
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
-	out = append(out, fmt.Sprintf("disk delay=%s..%s..%s slow=%d sync-all>%d seal>%d fill=%d journal=%d/%d", o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
-	if t := o.Tails; t.Budget > 0 {
-		out = append(out, fmt.Sprintf("tails budget=%d page=%d block=%d age=%s per-log=%d", t.Budget, t.Page, t.Block,
-			t.Age, t.PerLog))
-	}
+	out = append(out, o.diskLine())
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {
 		out = append(out, fmt.Sprintf("targeted fault %d: %v", i, a))

@@ -33,7 +33,8 @@ func (f *File) WriteDurable(b []byte, at int64) error {
 	cb.opcode, cb.rwFlags, cb.fd = iocbWrite, unix.RWF_DSYNC, uint32(f.fd)
 	cb.buf, cb.bytes, cb.offset = uint64(uintptr(unsafe.Pointer(unsafe.SliceData(b)))), uint64(len(b)), at
 	defer runtime.KeepAlive(b)
-	if n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, c.id, 1, uintptr(unsafe.Pointer(&c.list))); errno != 0 || n != 1 {
+	n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, c.id, 1, uintptr(unsafe.Pointer(&c.list)))
+	if errno != 0 || n != 1 {
 		f.aio.rejected(errno)
 		return errors.ErrUnsupported // the kernel has not attempted the write
 	}
