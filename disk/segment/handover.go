@@ -51,8 +51,10 @@ func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 // moveMustWait reports whether a move must wait for a group commit. That is the case if a group commit still involves
 // the log, or must end before the log's journal entries can be invalidated.
 func (d *Dir) moveMustWait(l *Log) bool {
+	if d.options.Tails != nil {
+		l.safeIn = nil // a Round takes the place of any commit, because the end of a commit resumes no operation
+	}
 	if l.due {
-		l.safeIn = nil // a Round takes the place of the commit, because the end of a commit resumes no operation
 		l.due, d.due = false, slices.DeleteFunc(d.due, func(w *Log) bool { return w == l })
 		d.wantSync(l)
 	}
