@@ -57,7 +57,7 @@ type roundStream struct {
 func (d *Dir) WantAll() {
 	d.closes = true
 	for _, id := range d.Streams() {
-		if l := d.logs[id]; len(l.dirty) > 0 || l.names {
+		if l := d.logs[id]; len(l.dirty) > 0 || l.names || l.since != 0 {
 			d.wantSync(l)
 		}
 	}
