@@ -185,7 +185,8 @@ func (w *journalWrite) markDurable() {
 func (d *Dir) voidEntries(l *Log) error {
 	l.safeIn = nil
 	j := &d.journal
-	if !j.retainsPart(l.entered) {
+	// The commit that abandoned the journal may have failed to overwrite a part that is no longer retained.
+	if !j.retainsPart(l.entered) && !j.abandoned {
 		return nil
 	}
 	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
