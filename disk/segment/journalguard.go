@@ -35,7 +35,7 @@ func (d *Dir) createGuardedJournal() error {
 		return err
 	}
 	if file, err := d.fs.Create(guardReadme); err == nil {
-		if err := errors.Join(writeWhole(file, []byte(guardText), 0), file.Close()); err != nil {
+		if err := errors.Join(writeWhole(file, []byte(guardText), 0), file.SyncData(), file.Close()); err != nil {
 			return err
 		}
 	} else if !errors.Is(err, vfs.ErrExist) {
