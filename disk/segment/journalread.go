@@ -62,6 +62,9 @@ func (j *journal) parse(data []byte, aligned bool) (records []journalRecord, cor
 	chunks := slices.Collect(slices.Chunk(data, int(j.size)))
 	parts, ends := make([][]journalRecord, len(chunks)), make([]int64, len(chunks))
 	known := uint64(0) // a sequence number that no producer can have forged
+	if len(data) >= recordHeader {
+		known = binary.BigEndian.Uint64(data[12:]) // for a journal whose only part begins with a corrupt record
+	}
 	for i, chunk := range chunks {
 		if parts[i], ends[i] = parseChain(chunk); len(parts[i]) > 0 {
 			known = parts[i][0].seq
@@ -73,11 +76,12 @@ func (j *journal) parse(data []byte, aligned bool) (records []journalRecord, cor
 		parts[i], skipped = j.appendDetached(parts[i], chunks[i], ends[i], known)
 		untrusted += skipped
 	}
-	records = slices.Concat(withoutTornPart(withoutEarlyCommit(parts))...)
+	records = slices.Concat(withoutTornPart(withoutEarlyCommit(parts), len(chunks))...)
 	if len(records) == 0 {
 		return nil, untrusted > 1
 	}
-	return records, records[len(records)-1].seq-records[0].seq >= uint64(len(records))
+	lacksFirst := ends[0] == 0 && len(chunks) < journalParts // no slot has been reused yet
+	return records, lacksFirst || records[len(records)-1].seq-records[0].seq >= uint64(len(records))
 }
 
 // parseChain reads the records of a part until one is invalid or does not have the next sequence number. It returns the
@@ -132,9 +136,11 @@ func withoutEarlyCommit(parts [][]journalRecord) [][]journalRecord {
 
 // withoutTornPart drops the oldest part if its reuse had started. The blocks of that write reach the disk in any order,
 // so the part may keep an old entry and lose the later one that voids it. Such a part is recognized by a gap in the
-// sequence numbers before the next part. Its logs were synced before the reuse, so they do not need it.
-func withoutTornPart(parts [][]journalRecord) [][]journalRecord {
-	if len(parts) >= journalParts && parts[0][0].seq+uint64(len(parts[0])) < parts[1][0].seq {
+// sequence numbers before the next part. Its logs were synced before the reuse, so they do not need it. If a slot
+// has no records, or the next part lacks its first one, corruption explains the gap instead.
+func withoutTornPart(parts [][]journalRecord, slots int) [][]journalRecord {
+	if len(parts) >= max(slots, journalParts) && !parts[1][0].detached &&
+		parts[0][0].seq+uint64(len(parts[0])) < parts[1][0].seq {
 		return parts[1:]
 	}
 	return parts
