@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -177,7 +178,8 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 }
 
 func (d *Dir) replayRun(r *replayRun) error {
-	if size, err := r.file.Size(); err == nil && size < r.pos {
+	deleted := strings.Contains(r.path, formats.DeleteSuffix+"/") // its earlier entries have the former directory name
+	if size, err := r.file.Size(); err == nil && size < r.pos && !deleted {
 		d.warn(Warning{Message: "acknowledged records are in neither the journal nor the segment", Path: r.path,
 			Hint: fmt.Sprintf("the bytes from %d to %d are lost; the broker copies the partition from another "+
 				"replica if there is one", size, r.pos)})
