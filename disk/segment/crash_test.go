@@ -55,10 +55,14 @@ type world struct {
 	epoch  record.Epoch
 	points map[string]record.Offset // recovery points, as the core would store them
 	zeros  int                      // files that ended with a step of zeros when recovery came
+	stages *stages                  // nil without write-behind
 }
 
 // open opens the disk. Files are filled with zeros in three seeds of four.
 func (w *world) open() *Dir {
+	if w.stages != nil {
+		return w.openBehind()
+	}
 	return OpenDirWith(w.disk.Mount(), 0, Options{IndexInterval: 400, IndexBytes: 8000, FillStep: []int64{0, 2000, 4000, 8000}[w.seed%4],
 		SealAbove: []int64{1, 500, 0}[w.rng.IntN(3)], JournalPart: w.journalPart()})
 }
@@ -185,6 +189,9 @@ func (w *world) write(ops ...contract.DiskOp) bool {
 
 // seals runs the round that a waiting operation waits for.
 func (w *world) seals() bool {
+	if w.stages != nil {
+		return w.awaitRound()
+	}
 	r := w.dir.BeginSync()
 	if r == nil {
 		w.fatalf("an operation waits and no round is due")
@@ -349,6 +356,7 @@ func (w *world) append(m *model) bool {
 	for range 1 + w.rng.IntN(3) {
 		b := build(spec{base: m.next(), n: 1 + w.rng.IntN(3), epoch: w.epoch, pid: record.ProducerID(w.rng.IntN(4) - 1), seq: int32(len(m.batches)), pad: w.rng.IntN(3) * w.rng.IntN(1500), ts: record.UnixMillis(w.made)})
 		ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: m.id, Generation: m.gen, Batch: b, Sync: w.rng.IntN(3) > 0})
+		ops[len(ops)-1].Deferrable = ops[len(ops)-1].Sync
 		m.batches = append(m.batches, modelBatch{base: b.BaseOffset, next: b.NextOffset(), data: b.Data})
 	}
 	return w.write(ops...)

@@ -18,8 +18,8 @@ func TestJournalDisplacedWhileRunning(t *testing.T) {
 		"cp " + journalFile + " copy; mv copy " + journalFile,
 		": > " + journalFile,
 	}, cleanupCommands...) {
-		t.Run(command, func(t *testing.T) {
-			d := newRealDir(t, withFileCache)
+		onBothPaths(t, command, func(t *testing.T, o Options) {
+			d := newRealDirWith(t, withFileCache, o)
 			if d.CheckJournal(nil); len(d.warnings) > 0 || !d.journal.hasLiveEntries() {
 				t.Fatalf("an intact journal is dropped: %+v", d.warnings)
 			}
@@ -62,8 +62,8 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 		"rm -r a-0; mkdir a-0; cp b-0/* a-0/": 0,
 	} {
 		for name, run := range checks { // any order: independent
-			t.Run(command+"/"+name, func(t *testing.T) {
-				d := newRealDir(t, withFileCache)
+			onBothPaths(t, command+"/"+name, func(t *testing.T, o Options) {
+				d := newRealDirWith(t, withFileCache, o)
 				if events := checks["periodic"](d.Dir); len(events) > 0 {
 					t.Fatalf("intact segments: %+v", events)
 				}

@@ -187,13 +187,17 @@ func (d *Dir) writeAll(ops []contract.DiskOp) []contract.Event {
 	return events
 }
 
-func (d *Dir) syncAll() []contract.Event {
+func (d *Dir) syncAll() (events []contract.Event) {
+	for c := d.BeginCommit(); c != nil; c = d.BeginCommit() {
+		c.Run()
+		events = d.EndCommit(c, events)
+	}
 	r := d.BeginSync()
 	if r == nil {
-		return nil
+		return events
 	}
 	r.Run()
-	return d.EndSync(r, nil)
+	return d.EndSync(r, events)
 }
 
 // openDir opens a directory whose indexes are small.

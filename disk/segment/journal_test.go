@@ -179,6 +179,7 @@ func appendRound(d *Dir, offset record.Offset, records int, topics ...string) {
 			ops = append(ops, contract.DiskOp{Kind: contract.DiskCreate, Stream: sid(topic), Topic: topic})
 		}
 		ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: sid(topic), Batch: build(spec{base: offset, n: records, pid: -1}), Sync: true})
+		ops[len(ops)-1].Deferrable = true
 	}
 	d.writeAll(ops)
 	d.syncAll()

@@ -24,11 +24,16 @@ type realDir struct {
 	*Dir
 	t        *testing.T
 	root     string
+	options  Options
 	warnings []Warning
 }
 
 func newRealDir(t *testing.T, wrap func(*osfs.FS) vfs.FS) *realDir {
-	d := &realDir{t: t, root: t.TempDir()}
+	return newRealDirWith(t, wrap, Options{})
+}
+
+func newRealDirWith(t *testing.T, wrap func(*osfs.FS) vfs.FS, o Options) *realDir {
+	d := &realDir{t: t, root: t.TempDir(), options: o}
 	_, err := d.open(wrap(osfs.New(d.root)))
 	check(t, err)
 	for offset := range record.Offset(3) {
@@ -41,7 +46,7 @@ func withFileCache(fs *osfs.FS) vfs.FS { return filecache.New(fs, filecache.Limi
 
 // open recovers the directory as a new process would, and returns the end of log a.
 func (d *realDir) open(fs vfs.FS) (record.Offset, error) {
-	d.Dir, d.warnings = OpenDir(fs, 0), nil
+	d.Dir, d.warnings = OpenDirWith(fs, 0, d.options), nil
 	d.OnWarning(func(w Warning) { d.warnings = append(d.warnings, w) })
 	if _, err := recoverAll(d.Dir); err != nil || d.logs[sid("a")] == nil {
 		return 0, err

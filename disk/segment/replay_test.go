@@ -24,16 +24,17 @@ func TestReplayIntoAReusedDirectory(t *testing.T) {
 		"a directory that is used once": {sid("x")},
 	} {
 		for _, growth := range []int{-1, 1} {
-			t.Run(fmt.Sprint(name, growth), func(t *testing.T) { replayReused(t, ids, growth) })
+			onBothPaths(t, fmt.Sprint(name, growth), func(t *testing.T, o Options) { replayReused(t, o, ids, growth) })
 		}
 	}
 }
 
 // replayReused creates the logs in ids one after another in the directory a-0, and checks the replay after a power
 // loss. The batches of each log have growth more records than those of the previous log.
-func replayReused(t *testing.T, ids []stream.ID, growth int) {
+func replayReused(t *testing.T, o Options, ids []stream.ID, growth int) {
 	disk := memory.New()
-	d := OpenDirWith(disk.Mount(), 0, Options{JournalLeast: 1})
+	o.JournalLeast = 1
+	d := OpenDirWith(disk.Mount(), 0, o)
 	if _, err := recoverAll(d); err != nil {
 		t.Fatal(err)
 	}
@@ -44,14 +45,15 @@ func replayReused(t *testing.T, ids []stream.ID, growth int) {
 		}
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}})
 		for round, records := 0, 5+i*growth; round < 3; round++ { // only the first group commit syncs the segment
-			d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Sync: true,
+			d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Sync: true, Deferrable: true,
 				Batch: build(spec{base: record.Offset(round * records), n: records, pid: -1})}})
 			d.syncAll()
 		}
 	}
 	path := "a-0/" + formats.LogName(0)
 	written, _ := disk.Data(path)
-	written = bytes.Clone(written)
+	_, unwritten := d.TailOf(path)
+	written = append(written, unwritten...)
 	disk.PowerLoss(func(int) int { return 0 })
 	if left, _ := disk.Data(path); bytes.Equal(left, written) {
 		t.Fatal("the power loss has removed nothing")

@@ -78,7 +78,8 @@ func (w *world) put(n int, sync bool) bool {
 	for range n {
 		b := build(spec{base: m.next(), n: 2, epoch: w.epoch, pid: 5, seq: int32(m.next()), pad: 150, ts: record.UnixMillis(m.next())})
 		m.batches = append(m.batches, modelBatch{base: b.BaseOffset, next: b.NextOffset(), data: b.Data})
-		if !w.write(contract.DiskOp{Kind: contract.DiskAppend, Stream: m.id, Generation: m.gen, Batch: b, Sync: sync}) {
+		if !w.write(contract.DiskOp{Kind: contract.DiskAppend, Stream: m.id, Generation: m.gen, Batch: b, Sync: sync,
+			Deferrable: sync}) {
 			return false
 		}
 	}
@@ -86,6 +87,9 @@ func (w *world) put(n int, sync bool) bool {
 }
 
 func (w *world) sync() bool {
+	if w.stages != nil {
+		return w.quiesce()
+	}
 	if r := w.dir.BeginSync(); r != nil {
 		r.Run()
 		w.take(w.dir.EndSync(r, nil))
@@ -212,17 +216,22 @@ func (w *world) reopen() bool {
 // TestEveryCrashSubset lets the power fail before each file operation of each scene, with every subset of what was pending kept that the order of
 // dependencies allows, and checks what the next process finds, twice.
 func TestEveryCrashSubset(t *testing.T) {
+	t.Run("direct", func(t *testing.T) { crashScenes(t, scenes(), false) })
+	t.Run("write-behind", func(t *testing.T) { crashScenes(t, append(scenes(), behindScenes()...), true) })
+}
+
+func crashScenes(t *testing.T, scenes []scene, behind bool) {
 	limit, torn := *thorough, 20 // combinations of one place, and crashes that tear writes
 	if !need.IsLong() {
 		limit, torn = max(1, limit/10), 2
 	}
-	for _, s := range scenes() {
+	for _, s := range scenes {
 		points, all, drawn := 0, 0, 0
 		for at, more := 1, true; more; at++ {
 			o := &odometer{}
 			n := 0
 			for again := true; again; n++ {
-				more = s.run(t, at, o.choose(false))
+				more = s.run(t, at, behind, o.choose(false))
 				again = o.turn()
 				if n == limit && again {
 					drawn++
@@ -231,7 +240,7 @@ func TestEveryCrashSubset(t *testing.T) {
 			}
 			rng := rand.New(rand.NewPCG(uint64(at), 9))
 			for range torn { // writes of which some sectors stay
-				s.run(t, at, rng.IntN)
+				s.run(t, at, behind, rng.IntN)
 			}
 			points, all = points+1, all+n
 		}
@@ -240,8 +249,11 @@ func TestEveryCrashSubset(t *testing.T) {
 }
 
 // run plays a scene up to operation at of its second part; false if that has fewer.
-func (s *scene) run(t *testing.T, at int, choose func(int) int) bool {
+func (s *scene) run(t *testing.T, at int, behind bool, choose func(int) int) bool {
 	w := &world{t: t, seed: uint64(at), rng: rand.New(rand.NewPCG(1, 1)), disk: memory.New(), points: map[string]record.Offset{}}
+	if behind {
+		w.stages = &stages{}
+	}
 	w.dir = w.open()
 	_, err := recoverAll(w.dir)
 	check(t, err)
@@ -266,6 +278,9 @@ func (s *scene) run(t *testing.T, at int, choose func(int) int) bool {
 		w.disk.PowerLoss(choose)
 	}
 	for i := range 2 {
+		if behind {
+			w.checkGuards()
+		}
 		w.dir = w.open()
 		all, err := recoverAll(w.dir)
 		if err != nil {
