@@ -25,14 +25,18 @@ func TestInlineAppendKeepsItsPlace(t *testing.T) {
 		"deletion":        {Kind: contract.DiskDelete, Stream: id, All: true},
 		"stray":           {Kind: contract.DiskDelete, Stream: id, All: true, Stray: true},
 	} {
-		t.Run(name, func(t *testing.T) {
+		onBothPaths(t, name, func(t *testing.T, o segment.Options) {
 			fs, k := osfs.New(t.TempDir()), newSink(t)
 			s, _ := open(t, fs, k)
 			s.Do([]contract.DiskOp{createOp(id, "orders"), appendOp(t, id, 0, 1, true)}, nil, nil)
 			closeStore(t, s)
-			s, _ = open(t, fs, k) // now nothing of the log is queued
+			// Now nothing of the log is queued.
+			s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDirWith(fs, 0, o)}, Complete: k.complete})
+			if err != nil {
+				t.Fatal(err)
+			}
 			s.dirs[0].dirMu.Lock()
-			s.Do([]contract.DiskOp{appendOp(t, id, 1, 1, false), next}, nil, nil)
+			s.Do([]contract.DiskOp{appendOp(t, id, 1, 1, o.Tails != nil), next}, nil, nil)
 			s.dirs[0].dirMu.Unlock()
 			if err := s.Close(context.Background()); err != nil {
 				t.Error(err)
@@ -67,16 +71,18 @@ func TestTruncationIsNotOvertaken(t *testing.T) {
 		"truncation": {catchingUp, {Kind: contract.DiskTruncate, Stream: id, To: 3}},
 		"swap":       {{Kind: contract.DiskSwap, Stream: id}},
 	} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { truncateBefore(t, next) }) })
+		onBothPaths(t, name, func(t *testing.T, o segment.Options) {
+			synctest.Test(t, func(t *testing.T) { truncateBefore(t, o, next) })
+		})
 	}
 }
 
 // truncateBefore issues a truncation followed by next, delays the report of the truncation, and checks the order of
 // events.
-func truncateBefore(t *testing.T, next []contract.DiskOp) {
+func truncateBefore(t *testing.T, o segment.Options, next []contract.DiskOp) {
 	k, id := newSink(t), sid(0)
 	first := func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated && ev.Opened.LogEnd == 4 }
-	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)},
+	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDirWith(osfs.New(t.TempDir()), 0, o)},
 		Complete: func(events []contract.Event) {
 			if slices.ContainsFunc(events, first) {
 				time.Sleep(time.Minute) // virtual time: waits until all other work has finished

@@ -13,6 +13,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/tail"
 	"odradek/internal/seeded"
 )
 
@@ -24,7 +25,8 @@ const seededTimeout = 2 * time.Minute
 func TestSeeded(t *testing.T) {
 	seeded.Suite{Package: "./disk/store", Short: 10, Scenario: storeScenario,
 		Reaches: []string{"durable", "truncated", "swapped", "moved", "stored", "pinned reads", "recovered records",
-			"failed directories", "end: power loss", "end: close", "parallel: true", "parallel: false"},
+			"failed directories", "end: power loss", "end: close", "parallel: true", "parallel: false",
+			"write-behind: true", "write-behind: false", "starts with a guarded journal"},
 	}.Test(t)
 }
 
@@ -34,6 +36,8 @@ type storeHarness struct {
 	disks   []*seeded.Disk
 	options segment.Options
 	writers int
+	tails   tail.Config // the budget is 0 without write-behind
+	blocks  *poisonedMemory
 	store   *Store
 	readers sync.WaitGroup // holders of pins
 
@@ -69,6 +73,7 @@ func storeScenario(r *seeded.Run) {
 	plan := r.Rand("plan")
 	w.options = segment.Options{IndexBytes: 1 << 14, SealAbove: seeded.Pick[int64](plan, 0, 500, 10_000),
 		SyncAllAbove: seeded.Pick(plan, 0, 2), JournalPart: seeded.Pick[int64](plan, 0, 0, 64<<10, -1)}
+	w.drawWriteBehind(r.Rand("tails"))
 	w.logs = []*logModel{{id: stream.Metadata, topic: "__cluster_metadata"}}
 	for i := range seeded.Pick(plan, 1, 2, 3, 6, 20) {
 		w.logs = append(w.logs, &logModel{id: sid(i), topic: fmt.Sprint("topic", i)})
@@ -83,6 +88,38 @@ func storeScenario(r *seeded.Run) {
 	w.end("close")
 }
 
+// drawWriteBehind enables write-behind in two of three seeds, often with a budget and a journal that fill up.
+func (w *storeHarness) drawWriteBehind(rng *rand.Rand) {
+	enabled := rng.IntN(3) > 0
+	if w.Count(fmt.Sprint("write-behind: ", enabled)); enabled {
+		w.tails = tail.Config{Budget: seeded.Pick[int64](rng, 3000, 40_000, 1<<20), PageSize: 256, BlockSize: 32 << 10}
+		w.options.JournalPart = seeded.Pick[int64](rng, 4<<10, 4<<10, 64<<10)
+		w.options.JournalPerLog = seeded.Pick[int64](rng, 1, 0)
+		w.options.OverlapCommits = rng.IntN(2) == 0
+	}
+}
+
+// faults returns the disk faults that the store must handle. The simulated disk reports a failed sync to only one of a
+// file's handles, whereas overlapping commits need it reported to both.
+func (w *storeHarness) faults() []seeded.Fault {
+	if w.options.OverlapCommits {
+		return []seeded.Fault{seeded.FailedCall, seeded.ShortWrite, seeded.NoSpace}
+	}
+	return seeded.Faults
+}
+
+// checkWriteBehindEnded checks that a clean Close leaves neither a guarded journal nor memory.
+func (w *storeHarness) checkWriteBehindEnded() {
+	for i, d := range w.disks {
+		if _, err := d.Mount().List(segment.JournalGuard); err == nil {
+			w.Errorf("directory %d is still guarded after Close", i)
+		}
+	}
+	if pool := w.options.Tails; pool.Used() != 0 || w.blocks.mapped.Load() != 0 {
+		w.Errorf("%d bytes of tails and %d blocks are in use after Close", pool.Used(), w.blocks.mapped.Load())
+	}
+}
+
 func (w *storeHarness) locked(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -91,8 +128,16 @@ func (w *storeHarness) locked(do func()) {
 
 // open starts a process and checks what it recovers.
 func (w *storeHarness) open() {
+	if w.tails.Budget > 0 {
+		w.blocks = &poisonedMemory{}
+		w.tails.Memory = w.blocks
+		w.options.Tails = tail.NewPool(w.tails)
+	}
 	var dirs []*segment.Dir
 	for i, d := range w.disks {
+		if _, err := d.Mount().List(segment.JournalGuard); err == nil {
+			w.Count("starts with a guarded journal")
+		}
 		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), w.options))
 	}
 	w.stopping, w.moveInProgress, w.dead, w.failed = false, false, false, false
@@ -119,7 +164,7 @@ func (w *storeHarness) load(plan *rand.Rand) {
 	defer poller.Wait()
 	defer cancel()
 	if plan.IntN(3) == 0 {
-		seeded.Pick(plan, w.disks...).Arm(seeded.Pick(plan, seeded.Faults...), plan.IntN(80))
+		seeded.Pick(plan, w.disks...).Arm(seeded.Pick(plan, w.faults()...), plan.IntN(80))
 	}
 	pace := seeded.Pick(plan, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond, 40*time.Millisecond)
 	for range 10 + plan.IntN(60) {
@@ -163,6 +208,9 @@ func (w *storeHarness) end(how string) {
 	w.Within(seededTimeout, "Close", func() { err = w.store.Close(context.Background()) })
 	w.Within(seededTimeout, "release of all pins", w.readers.Wait)
 	w.locked(func() { w.checkAfterClose(err) })
+	if w.tails.Budget > 0 && !w.faultInjected() {
+		w.checkWriteBehindEnded()
+	}
 	for _, d := range w.disks {
 		w.Await(time.Second, "leak check", d.Leaks)
 		if how == "close" {

@@ -102,6 +102,7 @@ func (w *storeHarness) append(l *logModel) {
 	w.frames[built.Frame] = built.Data
 	op := contract.DiskOp{Kind: contract.DiskAppend, Batch: built, Sync: w.rng.IntN(2) == 0,
 		CatchesUp: w.rng.IntN(12) == 0 && l.id != stream.Metadata}
+	op.Deferrable = op.Sync && w.serial%8 > 0
 	w.op(l, "append", op)
 	if l.add(value); op.Sync {
 		l.syncRequested = l.end()

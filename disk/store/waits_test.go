@@ -32,15 +32,17 @@ func TestSwapIsNotOvertaken(t *testing.T) {
 		"sync":   appendOp(t, id, 3, 1, true),
 		"folder": catchingUp,
 	} {
-		t.Run(stage, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { swapBefore(t, op) }) })
+		onBothPaths(t, stage, func(t *testing.T, o segment.Options) {
+			synctest.Test(t, func(t *testing.T) { swapBefore(t, o, op) })
+		})
 	}
 }
 
 // swapBefore delays the report of a swap, and meanwhile submits an operation and a truncation.
-func swapBefore(t *testing.T, op contract.DiskOp) {
+func swapBefore(t *testing.T, o segment.Options, op contract.DiskOp) {
 	k, id := newSink(t), sid(0)
 	swapped := func(ev contract.Event) bool { return ev.Kind == contract.EvSwapped }
-	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)}, Writers: 2,
+	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDirWith(osfs.New(t.TempDir()), 0, o)}, Writers: 2,
 		Complete: func(events []contract.Event) {
 			if slices.ContainsFunc(events, swapped) {
 				time.Sleep(time.Minute) // virtual time: waits until all other work has finished

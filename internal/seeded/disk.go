@@ -178,7 +178,8 @@ func mayHoldMutex() bool {
 			name, _, _ = strings.Cut(name, ".func")
 			return !slices.Contains(lockFree, name)
 		}
-		if !more || strings.HasPrefix(frame.Function, "odradek/net/") {
+		writesTail := strings.HasSuffix(frame.Function, "/tail.(*File).WriteOut") // it holds the tail's mutex
+		if !more || writesTail || strings.HasPrefix(frame.Function, "odradek/net/") {
 			return true
 		}
 	}
