@@ -322,7 +322,7 @@ func TestNewerFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n, err := d.start(); err == nil ||
-		!strings.Contains(err.Error(), "format version 2, but this release supports up to 1") {
+		!strings.Contains(err.Error(), "format version 2, but this release supports only 1 and 4") {
 		if err == nil {
 			n.Kill()
 		}

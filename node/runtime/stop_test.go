@@ -20,6 +20,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/disk/segment"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 	"odradek/node/loglevel"
@@ -132,7 +133,9 @@ func TestStopMarks(t *testing.T) {
 	marked := false
 	disk.with(func(d *memory.Disk) {
 		d.Before = func(op memory.Op) error {
-			if marked && (op.Kind == memory.OpSyncData || op.Kind == memory.OpWrite) && !strings.HasSuffix(op.Path, "index") {
+			unguards := op.Path == segment.StreamsFile // the journal and its guards are removed after the mark
+			if marked && !unguards && (op.Kind == memory.OpSyncData || op.Kind == memory.OpWrite) &&
+				!strings.HasSuffix(op.Path, "index") {
 				late = append(late, fmt.Sprint(op.Kind, " ", op.Path))
 			}
 			marked = marked || op.Kind == memory.OpRename && strings.HasPrefix(op.Path, contract.CleanMark)
@@ -206,14 +209,23 @@ func TestStopWithDeafClient(t *testing.T) {
 
 // After a failed fsync nothing more is acknowledged, the fsync is not tried again, and the node gives itself up with its reason and its last events.
 func TestFailedSync(t *testing.T) {
+	t.Run("segment", func(t *testing.T) {
+		failSync(t, "broken-0/00000000000000000000.log", "log.write.behind.enable=false")
+	})
+	t.Run("journal", func(t *testing.T) {
+		failSync(t, "odradek-journal-0.ffffffffffffffffffffffffffffffff-delete/journal.deleted")
+	})
+}
+
+// failSync fails the next fsync of the file on which acknowledgements depend.
+func failSync(t *testing.T, file string, settings ...string) {
 	events := filepath.Join(t.TempDir(), "events")
-	n, disk := running(t, setup{events: events})
+	n, disk := running(t, setup{events: events, set: settings})
 	c := mustDial(t, n)
 	if err := c.createTopic("broken", 1); err != nil {
 		t.Fatal(err)
 	}
 	produceAll(t, c, "broken", 0, 20)
-	const file = "broken-0/00000000000000000000.log"
 	syncs := 0
 	disk.with(func(d *memory.Disk) {
 		d.FailSync(file)
