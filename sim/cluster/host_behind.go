@@ -31,7 +31,11 @@ type behindStages struct {
 type simulatedCommit struct {
 	*segment.Commit
 	hasRun bool
+	delay  int // number of steps that pass before it runs
 }
+
+// One commit in slowCommitOdds takes slowCommitSteps more steps, so that the next one has time to overtake it.
+const slowCommitOdds, slowCommitSteps = 8, 10
 
 // newTailPool returns the memory for the tails of a process, or nil without write-behind.
 func newTailPool(t scenario.Tails) *tail.Pool {
@@ -67,7 +71,9 @@ func (d *LogDir) commitStep() {
 	b.committing = false
 	if len(b.commits) == 0 || d.n.RNG.IntN(2) == 0 {
 		if c := d.Dir.BeginCommit(); c != nil {
-			b.commits = append(b.commits, simulatedCommit{Commit: c})
+			if b.commits = append(b.commits, simulatedCommit{Commit: c}); d.n.RNG.IntN(slowCommitOdds) == 0 {
+				b.commits[len(b.commits)-1].delay = slowCommitSteps
+			}
 			d.armSync()
 			return
 		}
@@ -78,6 +84,8 @@ func (d *LogDir) commitStep() {
 	}
 	if i := d.n.RNG.IntN(len(b.commits)); b.commits[i].hasRun {
 		d.endCommit(i)
+	} else if b.commits[i].delay > 0 {
+		b.commits[i].delay--
 	} else {
 		d.runCommit(i)
 	}
