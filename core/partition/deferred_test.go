@@ -14,9 +14,8 @@ func stopUsingFsync(p *Partition) {
 }
 
 func TestOnlyTopicsWithFsyncDeferWrites(t *testing.T) {
-	replicated := leader(t, 1)
-	replicated.Assign(Assignment{Leader: 1, LeaderEpoch: 4, Replicas: []record.NodeID{1, 2}, ISR: []record.NodeID{1, 2}},
-		0, &Facts{})
+	replicated, nodes := leader(t, 1), []record.NodeID{1, 2}
+	replicated.Assign(Assignment{Leader: 1, LeaderEpoch: 4, Replicas: nodes, ISR: nodes}, 0, &Facts{})
 	for name, c := range map[string]struct {
 		p                  *Partition
 		deferrable, silent bool
@@ -45,7 +44,8 @@ func TestDeferredAppendWaitsAfterTheTopicStopsUsingFsync(t *testing.T) {
 		if p.OnWritten(p.Generation, later, facts); len(facts.Acked) > 0 || p.HighWatermark() > 0 || !p.Syncs() {
 			t.Fatalf("acks=%d: before the commit, %v are acknowledged up to %d", acks, facts.Acked, p.HighWatermark())
 		}
-		if p.OnDurable(p.Generation, deferred, facts); len(facts.Acked) != 2 || p.HighWatermark() != later || p.Syncs() {
+		p.OnDurable(p.Generation, deferred, facts)
+		if len(facts.Acked) != 2 || p.HighWatermark() != later || p.Syncs() {
 			t.Errorf("acks=%d: after the commit, %v are acknowledged up to %d", acks, facts.Acked, p.HighWatermark())
 		}
 	}

@@ -328,7 +328,8 @@ func TestJournalSkipsUnreadableData(t *testing.T) {
 		{Kind: contract.DiskAppend, Stream: sid("b"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1})}})
 	check(t, writeWhole(s.file, []byte("rot"), at+100))
 	d.syncAll()
-	if entries, err := d.readJournalAt(journalFile, false); err != nil || len(entries) != 1 || entries[0].id != sid("b") {
+	entries, err := d.readJournalAt(journalFile, false)
+	if err != nil || len(entries) != 1 || entries[0].id != sid("b") {
 		t.Errorf("the journal has %d entries: %v", len(entries), err)
 	}
 }

@@ -137,7 +137,8 @@ func batch(t testing.TB, base record.Offset, n int) record.Batch {
 }
 
 func appendOp(t *testing.T, id stream.ID, base record.Offset, n int, sync bool) contract.DiskOp {
-	return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch(t, base, n), Sync: sync, Deferrable: sync}
+	return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch(t, base, n), Sync: sync,
+		Deferrable: sync}
 }
 
 func createOp(id stream.ID, topic string) contract.DiskOp {

@@ -74,7 +74,9 @@ func (f *stallingFile) SyncData() error {
 func TestDoDoesNotBlockOnAStalledDisk(t *testing.T) {
 	for name, suffix := range map[string]string{"all files": "", "segments": ".log", "journal": ".deleted"} {
 		for _, writers := range []int{0, 2} {
-			t.Run(fmt.Sprint(name, ", writers: ", writers), func(t *testing.T) { appendDuringStall(t, suffix, writers) })
+			t.Run(fmt.Sprint(name, ", writers: ", writers), func(t *testing.T) {
+				appendDuringStall(t, suffix, writers)
+			})
 		}
 	}
 }

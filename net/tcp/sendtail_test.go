@@ -3,7 +3,9 @@ package tcp
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,21 +13,43 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment/tail"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
 
-// tailedFile is a segment whose end is in memory. It calls beforeLend each time that the server turns to the tail.
+// tailedFile is a vfs.Buffered segment whose end is only in memory.
 type tailedFile struct {
-	*tail.File
-	beforeLend func(at int64)
+	vfs.File
+	content    []byte
+	written    atomic.Int64
+	beforeLend func(at int64) // called each time that the server turns to the tail
 	pins       sync.WaitGroup
 }
 
+func (f *tailedFile) Hold() (uintptr, bool) { return 0, false }
+
+func (f *tailedFile) ReadAt(p []byte, at int64) (int, error) { return copy(p, f.content[at:]), nil }
+
+func (f *tailedFile) Stored(at, length int64) (vfs.File, int64) {
+	return f.File, min(max(f.written.Load()-at, 0), length)
+}
+
+func (f *tailedFile) Drain() (vfs.File, error) { return f.File, f.writeUpTo(int64(len(f.content))) }
+
+func (f *tailedFile) writeUpTo(end int64) error {
+	at := f.written.Load()
+	_, err := f.WriteAt([][]byte{f.content[at:end]}, at)
+	f.written.Store(end)
+	return err
+}
+
+// Lend uses small pages, so that a large range needs more than IOV_MAX buffers.
 func (f *tailedFile) Lend(at, length int64, use func([][]byte)) bool {
-	f.beforeLend(at)
-	return f.File.Lend(at, length, use)
+	if f.beforeLend(at); at < f.written.Load() {
+		return false
+	}
+	use(slices.Collect(slices.Chunk(f.content[at:at+length], 128)))
+	return true
 }
 
 type tailedPin struct {
@@ -38,17 +62,14 @@ func (p tailedPin) Off() int64     { return p.off }
 func (p tailedPin) Len() int64     { return p.n }
 func (p tailedPin) Release()       { p.f.pins.Done() }
 
-// newTailedFile returns a file with the given content, of which only the first stored bytes are written. No two of its
-// pages are adjacent in memory, so a range of it needs more than IOV_MAX buffers.
+// newTailedFile returns a file with the given content, of which only the first stored bytes are written.
 func newTailedFile(t *testing.T, content []byte, stored int64) *tailedFile {
 	under, err := osfs.New(t.TempDir()).Create("segment")
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &tailedFile{File: tail.Wrap(under), beforeLend: func(int64) {}}
-	f.Append(&tail.Account{Pool: tail.NewPool(tail.Config{PageSize: 512, BlockSize: 512})}, [][]byte{content[:1]}, 0)
-	f.Append(nil, [][]byte{content[1:]}, 1)
-	if err := f.WriteOut(tail.Write{UpTo: stored}); err != nil {
+	f := &tailedFile{File: under, content: content, beforeLend: func(int64) {}}
+	if err := f.writeUpTo(stored); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
