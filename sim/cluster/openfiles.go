@@ -60,10 +60,13 @@ func ActiveFiles(n *Node, dir string) []string {
 // AnyDirFailed reports whether a log directory of the running process is offline.
 func AnyDirFailed(n *Node) bool { return n.anyDirFailed() }
 
-// noteWarning sets the coverage marks for the warnings of a log directory.
+// noteWarning checks the warnings of a log directory, and sets their coverage marks.
 func noteWarning(n *Node, w segment.Warning) {
 	if strings.Contains(w.Message, "page cache") {
 		n.W.Reach(mark.CacheRewritten)
+	}
+	if strings.Contains(w.Message, "journal is corrupt") { // no fault corrupts a journal
+		n.W.Fail(Correctness, "damage", n.Name+" reported its journal as corrupt, but no fault had corrupted it")
 	}
 }
 

@@ -58,9 +58,10 @@ func (n *Node) finishStop(clean bool) {
 		if d.Dir.Err() != nil {
 			continue
 		}
-		if err := d.Dir.CloseFiles(); err != nil && !n.Cut {
+		if err := d.Dir.CloseFiles(); err != nil && !n.Cut && n.injected == "" {
 			w.Fail(Crash, "stop", err.Error())
 		}
+		n.injected = "" // the process reports the error as it exits
 		if n.Cut {
 			return
 		}
