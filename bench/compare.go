@@ -46,7 +46,7 @@ const (
 	compareWarm        = time.Minute
 	compareWarmLimit   = 4 * time.Minute
 	compareMessages    = 500_000
-	compareWithin      = time.Hour - time.Minute // cells of a minute are over within the hour
+	compareWithin      = 75 * time.Minute // a little more than all cells take
 	quickMessages      = 100_000
 )
 
@@ -123,8 +123,7 @@ func (f *compareFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.reread, "reread", "1G",
 		"bytes of data to read in the workloads in which consumers catch up from\nthe earliest offset")
 	flags.Int64Var(&f.plan.Messages, "messages", compareMessages,
-		"number of messages in each run of the Kafka and librdkafka performance\ntools; runs with fsync use a fifth "+
-			"of this number, and --quick uses\n100000")
+		"number of messages in each run of the Kafka and librdkafka performance\ntools; --quick uses 100000")
 	flags.StringVar(&f.side, "side", "", "measure only one broker: odradek or kafka (default: both)")
 	flags.StringVar(&f.profiles, "profiles", "", "profile Odradek's CPU usage in each workload that misses its "+
 		"performance\ntarget, and write the profiles to this directory")

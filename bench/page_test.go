@@ -66,7 +66,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// The list tells what each cell takes, and what all do; the plain command's hour is held to its flags as they are.
+// The list tells what each cell takes, and what all do; the plain command's duration is held to its flags as they are.
 func TestListed(t *testing.T) {
 	cmd := compareCommand()
 	var out bytes.Buffer
@@ -80,7 +80,7 @@ func TestListed(t *testing.T) {
 		t.Errorf("%d lines for %d cells", len(lines), len(comparison.Cells()))
 	}
 	last := strings.Fields(lines[len(lines)-1])
-	if sum, err := time.ParseDuration(last[1]); last[0] != "total" || err != nil || sum > time.Hour || sum < 30*time.Minute {
+	if sum, err := time.ParseDuration(last[1]); last[0] != "total" || err != nil || sum > 70*time.Minute || sum < 30*time.Minute {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 }

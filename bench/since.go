@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,10 +13,12 @@ import (
 )
 
 func sinceCommand() *cobra.Command {
-	var dir, kafkaDir string
+	var dir, kafkaDir, binary string
+	var nativeWarm time.Duration
+	var o comparison.SinceOptions
 	var aims []int
 	var names []string
-	rounds, plan := 0, comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages,
+	plan := comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages,
 		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // the same values as in the compare command
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
@@ -26,9 +29,10 @@ func sinceCommand() *cobra.Command {
 			"3, 4\nand 5.",
 		Args: oneOf(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if rounds < 0 || plan.Warm < 0 {
-				return usageError{errors.New("--rounds and --warm must not be negative")}
+			if o.Rounds < 0 || min(plan.Warm, nativeWarm, plan.Length) < 0 {
+				return usageError{errors.New("--rounds, --warm, --warm-odradek and --length must not be negative")}
 			}
+			plan.Quick = plan.Length > 0
 			if len(aims)+len(names) == 0 {
 				aims = []int{1, 3, 4, 5}
 			}
@@ -36,16 +40,15 @@ func sinceCommand() *cobra.Command {
 			if err != nil {
 				return usageError{err}
 			}
-			earlier, err := filepath.Abs(args[0])
-			if err == nil {
-				_, err = exec.LookPath(earlier)
+			a := &comparison.Arena{Plan: plan, NativeWarm: nativeWarm, Cells: cells, Says: cmd.ErrOrStderr()}
+			if a.Earlier, err = executable("BINARY", args[0]); err == nil && binary != "" {
+				a.Binary, err = executable("--binary", binary)
 			}
 			if err != nil {
-				return usageError{fmt.Errorf("BINARY must be an executable build of odradek: %w", err)}
+				return err
 			}
-			a := &comparison.Arena{Earlier: earlier, Plan: plan, Cells: cells, Says: cmd.ErrOrStderr()}
 			return withScratchArena(cmd.Context(), a, dir, kafkaDir, func() error {
-				return comparison.Since(cmd.Context(), a, rounds, cmd.OutOrStdout())
+				return comparison.Since(cmd.Context(), a, o, cmd.OutOrStdout())
 			})
 		},
 	}
@@ -58,8 +61,27 @@ func sinceCommand() *cobra.Command {
 		"run only the workloads of this numbered performance goal; compare --list\nshows the numbers (repeatable)")
 	f.StringArrayVar(&names, "cells", nil,
 		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
-	f.IntVar(&rounds, "rounds", 0,
+	f.IntVar(&o.Rounds, "rounds", 0,
 		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
 	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
+	f.DurationVar(&nativeWarm, "warm-odradek", 0, "longest warm-up of each Odradek build (default: --warm, at most 45s)")
+	f.DurationVar(&plan.Length, "length", 0, "duration of each measurement (default: as shown by compare --list)")
+	f.StringVar(&binary, "binary", "", binaryUsage)
+	f.BoolVar(&o.FsyncOnly, "fsync-only", false, "measure both builds only with fsync")
+	f.BoolVar(&o.WithKafka, "with-kafka", false, "also measure Kafka with its default settings in every workload")
 	return cmd
+}
+
+const binaryUsage = "odradek executable to measure (default: a build of this source tree)"
+
+// executable returns the absolute path of a program. source names the argument or flag, for the error message.
+func executable(source, path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err == nil {
+		_, err = exec.LookPath(path)
+	}
+	if err != nil {
+		return "", usageError{fmt.Errorf("%s must be an executable build of odradek: %w", source, err)}
+	}
+	return path, nil
 }

@@ -31,6 +31,12 @@ type Arena struct {
 	Until     time.Time // no cell is begun later; zero: all are
 	Profiles  string    // directory for CPU profiles of Odradek; empty: none. Set by Profile
 
+	// NativeWarm lowers the time limit for the warm-up of brokers without a JIT compiler; 0: it does not.
+	NativeWarm time.Duration
+
+	// kept holds the topics that last for all rounds of a cell. It is not nil only during runInterleaved.
+	kept map[Entrant]*stage
+
 	teams map[team]*standing
 	stays map[string]bool // folders that have not left the disk
 	needs map[string]need // of the last run, by cell and entrant
@@ -196,14 +202,14 @@ func (a *Arena) load(ctx context.Context, c *Cell, e Entrant) (_ Values, _ measu
 		defer func() { err = errors.Join(err, apart()) }()
 	}
 	o := &run.Options{Target: b, Plan: a.loadPlan(c.Nodes, a.Plan.Warmup, a.length(c)), Scratch: a.Dir, Configs: e.Configs()}
-	needs := a.need(c, e)
-	reserve, err := measure.Hold(needs.bytes)
+	o.Uncalibrated = a.interleaved()
+	begin, free, err := a.provideMemory(ctx, c, e)
 	if err != nil {
 		return nil, measure.Machine{}, err
 	}
-	lent := reserve.Free
-	o.Loading = func() { lent = reserve.Lend(needs.long) }
-	defer func() { err = errors.Join(err, lent()) }()
+	defer func() { err = errors.Join(err, free()) }()
+	o.Loading = begin
+	onDisk := a.timeUntilOnDisk(c, o)
 	var profile func()
 	o.Measuring = func() { profile = beside(func() { a.profiled(b, c, e, a.length(c)) }) }
 	r := run.One(ctx, o, *c.Load, 0)
@@ -215,6 +221,9 @@ func (a *Arena) load(ctx context.Context, c *Cell, e Entrant) (_ Values, _ measu
 	}
 	a.noteNeed(c, e, r)
 	values, err := report.Values(r)
+	if err == nil {
+		err = onDisk(r, values)
+	}
 	a.settle(b)
 	return values, r.Machine, err
 }

@@ -44,7 +44,7 @@ func Cells() []*Cell {
 	var out []*Cell
 	out = append(out, produce()...)
 	out = append(out, small()...)
-	out = append(out, paced(), synchronous(1), synchronous(64), spread())
+	out = append(out, paced(), openMessaging(), synchronous(1), synchronous(64), spread(100), spread(manyPartitions))
 	out = append(out, apart()...)
 	out = append(out, footprint()...)
 	out = append(out, rereads()...)
@@ -75,6 +75,7 @@ func produce() []*Cell {
 		c.Questions = append(c.Questions, uneven.ratio(1, "records_rate", "records/s", false, 1), uneven.ratio(0, "cpu_per_gb", "s/GB", true, 0))
 		c.Questions = append(c.Questions, told("ack_p99", "ms", true, bothFlushed, bothRelaxed)...)
 		c.Questions = append(c.Questions, told("cpu_per_gb_kernel", "s/GB", true, bothFlushed, bothRelaxed)...)
+		c.Questions = append(c.Questions, onDiskQuestions(batch)...)
 		out = append(out, c)
 	}
 	d := cell.Default()
@@ -128,6 +129,20 @@ func paced() *Cell {
 	return c
 }
 
+// openMessaging is the workload 1-topic-16-partitions-1kb of the OpenMessaging benchmark. Every broker sustains its
+// rate, so it measures latency. The target is a p99 of at most 1.5 times Kafka's.
+func openMessaging() *Cell {
+	return &Cell{Name: "e2e/50Kx1KB", About: "OpenMessaging's load: 50 000 records/s of 1 KB on 16 partitions, one " +
+		"producer with linger 1 ms, one consumer", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: 5,
+		Length: latencyLength, Around: time.Second,
+		Load: kilobyte(func(c *cell.Cell) {
+			c.Mode, c.Batch, c.Linger = cell.Client, 128<<10, time.Millisecond
+			c.Producers, c.Partitions, c.Rate = 1, 16, 50_000
+		}),
+		Questions: []Question{uneven.ratio(0, "e2e_p50", "ms", true, 0), uneven.ratio(4, "e2e_p99", "ms", true, 1/1.5),
+			{Metric: "stolen", Unit: "%", Lower: true, Ours: Durable}}}
+}
+
 // apart are cells of the first, third and fourth aim once more, with a processor for the brokers and one for the generator: neither takes time from the other. Nothing
 // is asked of them.
 func apart() []*Cell {
@@ -160,15 +175,18 @@ func synchronous(partitions int) *Cell {
 			bothFlushed.ratio(0, "ack_p50", "ms", true, 0), bothFlushed.ratio(0, "ack_p99", "ms", true, 0)}}
 }
 
-// spread is one record for each of a thousand partitions a request. Kafka with flush.messages=1 takes seconds for one.
-func spread() *Cell {
-	c := &Cell{Name: "rounds/p1000", About: "one request in flight, with a 1 KB record for each of 1 000 partitions",
+// spread is one record for each of many partitions a request. Kafka with flush.messages=1 takes seconds for one.
+// The mean throughput includes the stalls that the median request hides.
+func spread(partitions int) *Cell {
+	c := &Cell{Name: fmt.Sprint("rounds/p", partitions), Spread: partitions,
+		About: fmt.Sprintf("one request in flight, with a 1 KB record for each of %d partitions", partitions),
 		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: 3, Length: rateLength,
-		Around: 11 * time.Second, Do: rounds, Quick: true}
+		Around: time.Duration(partitions) * 11 * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
 	for _, p := range []pair{uneven, bothRelaxed} {
-		c.Questions = append(c.Questions, p.ratio(0, "round_p50", "ms", true, 0), p.ratio(0, "round_p99", "ms", true, 0))
+		c.Questions = append(c.Questions, p.ratio(0, "records_rate", "records/s", false, 0),
+			p.ratio(0, "round_p50", "ms", true, 0), p.ratio(0, "round_p99", "ms", true, 0))
 	}
-	c.Questions[0].Aim, c.Questions[1].Aim = 5, 5
+	c.Questions[0].Aim, c.Questions[1].Aim, c.Questions[2].Aim = 5, 5, 5
 	return c
 }
 
@@ -236,6 +254,7 @@ func three() []*Cell {
 			c.Questions = append(c.Questions, p.ratio(9, "records_rate", "records/s", false, 3), p.ratio(0, "cpu_per_gb", "s/GB", true, 0), p.ratio(0, "ack_p99", "ms", true, 0))
 		}
 		c.Questions = append(c.Questions, uneven.ratio(0, "records_rate", "records/s", false, 0))
+		c.Questions = append(c.Questions, onDiskQuestions(batch)...)
 		out = append(out, c)
 	}
 	return out

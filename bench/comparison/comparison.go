@@ -24,6 +24,7 @@ const (
 	Kafka   Side = "kafka"
 	Bare    Side = "bare"    // for Limit alone
 	Earlier Side = "earlier" // another build of Odradek, for Since alone
+	Disk    Side = "disk"    // no broker, but measure.Twice; for Limit alone
 )
 
 // Entrant is a broker with the way in which it makes records durable.
@@ -52,6 +53,8 @@ func (e Entrant) String() string {
 		return "kafka flush.messages=1"
 	case minimalServer:
 		return "bare"
+	case diskAlone:
+		return "disk alone"
 	case Entrant{Earlier, true}:
 		return "earlier durable"
 	case Entrant{Earlier, false}:
@@ -96,6 +99,7 @@ type Cell struct {
 	Entrants  []Entrant
 	Load      *cell.Cell    // of the generator; nil: Do measures otherwise
 	Rate      float64       // records per second that Do produces on a schedule; 0: it has none
+	Spread    int           // partitions of each request of rounds
 	Rounds    int           // how often each entrant is measured, if nothing else is said
 	Length    time.Duration // of each measurement; a longer one may be asked for, and a shorter one with --quick
 	Around    time.Duration // what a run takes besides, on two processors: starts, filling, cleaning up; for Expected

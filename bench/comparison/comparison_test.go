@@ -166,7 +166,7 @@ func TestLength(t *testing.T) {
 	}
 }
 
-// The whole race is over in an hour; what is asked for is counted, and longer runs and more rounds take longer.
+// The whole race is over in 70 minutes; what is asked for is counted, and longer runs and more rounds take longer.
 func TestExpected(t *testing.T) {
 	p := Plan{Warm: 4 * time.Minute, Warmup: 500 * time.Millisecond}
 	all := func(p Plan, rounds int) time.Duration {
@@ -176,7 +176,7 @@ func TestExpected(t *testing.T) {
 		}
 		return sum
 	}
-	if sum := all(p, 0); sum > time.Hour || sum < 40*time.Minute {
+	if sum := all(p, 0); sum > 70*time.Minute || sum < 40*time.Minute {
 		t.Errorf("all takes %v", sum)
 	}
 	longer := p

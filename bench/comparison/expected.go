@@ -6,11 +6,17 @@ import "time"
 // the topic, what the machine can do, what is deleted.
 const overheadPerRun = 800 * time.Millisecond
 
+// pageReportingWait is the usual wait for free page reporting before a run with a fixed rate.
+const pageReportingWait = 4 * time.Second
+
 // Expected is how long a cell takes on a machine with two processors that has nothing else to do; rounds 0: as many as it says itself.
 func (p *Plan) Expected(c *Cell, rounds int) time.Duration {
 	run := overheadPerRun + c.Around
 	if c.Length > 0 {
 		run += p.Warmup + p.LengthOf(c)
+	}
+	if c.hasFixedRate() {
+		run += pageReportingWait
 	}
 	return run * time.Duration(len(c.Entrants)*c.repeated(rounds))
 }

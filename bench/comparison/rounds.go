@@ -14,9 +14,17 @@ const manyPartitions = 1000
 
 const roundTimeout = 2 * time.Minute
 
-// rounds sends a record to each of a thousand partitions in one request, waits until all are acknowledged, and does so again: a client that writes a little to everything.
+// roundsBytesPerSecond is a generous estimate of the rate of rounds, for which it prepares memory.
+const roundsBytesPerSecond = 120e6
+
+// rounds sends a record to each of the cell's partitions in one request, waits until all are acknowledged, and does so again: a client that writes a little to everything.
 func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
-	return a.staged(ctx, c, e, manyPartitions, nil, func(s *stage) (Values, error) {
+	return a.stagedOnce(ctx, c, e, c.Spread, func(s *stage) (Values, error) {
+		reserve, err := a.scatter(c, roundsBytesPerSecond)
+		if err != nil {
+			return nil, err
+		}
+		defer reserve.Free()
 		conn, err := kafka.Dial(s.addresses[0], roundTimeout)
 		if err != nil {
 			return nil, err
@@ -26,16 +34,19 @@ func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 		if err != nil {
 			return nil, err
 		}
-		frame := kafka.Spread(s.topic, manyPartitions, -1, batch)
+		frame := kafka.Spread(s.topic, c.Spread, -1, batch)
 		h := measure.NewHistogram()
 		profile := func() {}
 		var before measure.Usage
+		var steal measure.StealTime
+		var from time.Time
 		begun := time.Now()
 		for n, warm := 0, true; !enough(time.Since(begun)-a.Plan.Warmup, a.length(c), h.Count()); n++ {
 			if warm && n > 0 && time.Since(begun) >= a.Plan.Warmup {
 				warm = false
 				before, _ = s.broker.Usage() // a broker that has ended fails the exchange
 				profile = beside(func() { a.profiled(s.broker, c, e, a.length(c)) })
+				steal, from = measure.WatchSteal(), time.Now()
 			}
 			sent := time.Now()
 			reply, err := conn.Exchange(frame, roundTimeout)
@@ -45,13 +56,15 @@ func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 			if took := time.Since(sent); !warm {
 				h.Record(int64(took))
 			}
-			if err := kafka.Check(reply, manyPartitions); err != nil {
+			if err := kafka.Check(reply, c.Spread); err != nil {
 				return nil, err
 			}
 		}
+		seconds, stolen := time.Since(from).Seconds(), steal.Stolen()
 		after, err := s.broker.Usage()
 		profile()
-		values, used, appends := percentiles(h, "round", nil), after.Sub(before), float64(h.Count()*manyPartitions)
+		values, used, appends := percentiles(h, "round", nil), after.Sub(before), float64(h.Count())*float64(c.Spread)
+		values["records_rate"], values["stolen"] = appends/seconds, 100*stolen
 		values["cpu_per_partition"] = float64(used.CPU.Microseconds()) / appends
 		values["calls_per_partition"] = float64(used.Reads+used.Writes+max(used.Fsyncs, 0)) / appends
 		return values, err

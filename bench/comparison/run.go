@@ -73,8 +73,12 @@ func (a *Arena) one(ctx context.Context, c *Cell, e Entrant, round int) *Record 
 	r := &Record{Cell: c.Name, Entrant: e.String(), Round: round, Begun: time.Now().UTC()}
 	var err error
 	if err = a.able(c); err != nil {
+	} else if e == diskAlone {
+		r.Values, err = a.writeTwice(c)
 	} else if c.Load != nil {
 		r.Values, r.Machine, err = a.load(ctx, c, e)
+	} else if a.interleaved() {
+		r.Values, err = c.Do(ctx, a, c, e)
 	} else if r.Machine, err = measure.Calibrate(a.Dir); err == nil {
 		if r.Values, err = c.Do(ctx, a, c, e); r.Values != nil {
 			r.Values["fdatasync_p50"], r.Values["fdatasync_p99"] = r.Machine.FsyncP50.Seconds()*1e3, r.Machine.FsyncP99.Seconds()*1e3

@@ -37,6 +37,12 @@ func (a *Arena) besides(ctx context.Context, c *Cell, e Entrant, w cell.Cell, co
 		if err := load.Fill(s.topic, s.leaders, bytes, load.Filling(w.Partitions)); err != nil {
 			return nil, err
 		}
+		reserve, err := a.scatter(c, w.Rate*float64(w.Record))
+		if err != nil {
+			return nil, err
+		}
+		defer reserve.Free()
+		a.awaitPageReporting(ctx, c)
 		l, err := load.New(load.Config{Cell: w, Topic: s.topic, Leaders: s.leaders, Warmup: a.Plan.Warmup, Length: a.length(c), Workers: 1, Seed: a.Plan.Seed})
 		if err != nil {
 			return nil, err
@@ -48,13 +54,15 @@ func (a *Arena) besides(ctx context.Context, c *Cell, e Entrant, w cell.Cell, co
 				rate, failure = meanwhile(s.topic, s.leaders)
 			}
 		})
+		steal := measure.WatchSteal()
 		r, err := l.Run(measure.Now() + int64(20*time.Millisecond))
+		stolen := steal.Stolen()
 		wait()
 		if err = errors.Join(err, failure); err != nil {
 			return nil, err
 		}
 		values := percentiles(r.Due, "ack", Values{"throughput": float64(r.Values) / 1e6 / r.Seconds()})
-		values["records_rate"] = float64(r.Records) / r.Seconds()
+		values["records_rate"], values["stolen"] = float64(r.Records)/r.Seconds(), 100*stolen
 		percentiles(r.Late, "late", values)
 		if meanwhile != nil {
 			values["drained"] = rate

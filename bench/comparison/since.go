@@ -8,11 +8,23 @@ import (
 	"text/tabwriter"
 )
 
+// SinceOptions select what Since runs.
+type SinceOptions struct {
+	Rounds    int  // 0: as many as each benchmark case specifies
+	FsyncOnly bool // skip both builds without fsync
+	WithKafka bool // run Kafka without fsync in every benchmark case, not only in those of LimitCells
+}
+
 // Since runs the benchmark cases of a alternately on this build and an earlier one, and prints the improvement factor
-// of each metric. The cases of LimitCells also run on Kafka without fsync.
-func Since(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
+// of each metric.
+func Since(ctx context.Context, a *Arena, o SinceOptions, out io.Writer) error {
 	for _, c := range a.Cells {
-		runs, err := a.runInterleaved(ctx, c, entrantsSince(c), c.repeated(rounds))
+		entrants := o.entrants(c)
+		if len(entrants) == 0 {
+			fmt.Fprintf(a.Says, "skipping %s, which runs only without fsync\n", c.Name)
+			continue
+		}
+		runs, err := a.runInterleaved(ctx, c, entrants, c.repeated(o.Rounds))
 		if err == nil {
 			err = printSince(out, c, runs)
 		}
@@ -23,40 +35,50 @@ func Since(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	return nil
 }
 
-func entrantsSince(c *Cell) (out []Entrant) {
+func (o SinceOptions) entrants(c *Cell) (out []Entrant) {
 	for _, e := range c.Entrants {
-		if e.Side == Odradek {
+		if e.Side == Odradek && (e.Flushed || !o.FsyncOnly) {
 			out = append(out, e, Entrant{Earlier, e.Flushed})
 		}
 	}
-	if slices.ContainsFunc(LimitCells(), func(other *Cell) bool { return other.Name == c.Name }) {
+	limited := slices.ContainsFunc(LimitCells(), func(other *Cell) bool { return other.Name == c.Name })
+	if len(out) > 0 && (limited || o.WithKafka) {
 		out = slices.Insert(out, 2, KafkaDefault)
 	}
 	return out
 }
 
-// printSince prints one line for each metric of the benchmark case, and one for the p99 acknowledgement latency.
+// printSince prints one line for each metric of the benchmark case, and one each for the p99 acknowledgement latency
+// and the stolen CPU time. The last columns compare the current build with Kafka, and show the medians.
 func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(table, "%s: speed-up over the earlier build\twith fsync\twithout fsync\n", c.Name)
-	var printed []string
+	fmt.Fprintf(table, "%s: speed-up over the earlier build\twith fsync\twithout fsync\twith fsync, over Kafka\t"+
+		"current\tearlier\tKafka\n", c.Name)
+	ours := Durable
+	if runs[ours] == nil {
+		ours = Relaxed
+	}
+	medians := func(metric string) string {
+		return median(runs[ours], metric) + "\t" + median(runs[Entrant{Earlier, ours.Flushed}], metric) + "\t" +
+			median(runs[KafkaDefault], metric)
+	}
+	printed := []string{"stolen"}
 	for _, q := range append(slices.Clone(c.Questions), Question{Metric: "ack_p99", Lower: true}) {
-		metric := func(v Values) float64 { return v[q.Metric] }
 		if slices.Contains(printed, q.Metric) || c.Load == nil && q.Ours.Side == "" {
 			continue
 		}
 		printed = append(printed, q.Metric)
 		fmt.Fprintf(table, "  %s", q.Metric)
-		for _, e := range []Entrant{Durable, Relaxed} {
-			current, earlier := runs[e], runs[Entrant{Earlier, e.Flushed}]
+		for _, p := range []pair{{Durable, Entrant{Earlier, true}}, {Relaxed, Entrant{Earlier, false}}, uneven} {
 			if q.Lower {
-				current, earlier = earlier, current
+				p = pair{p.theirs, p.ours}
 			}
-			fmt.Fprintf(table, "\t%s", ratios(current, earlier, metric))
+			fmt.Fprintf(table, "\t%s", ratios(runs[p.ours], runs[p.theirs], func(v Values) float64 { return v[q.Metric] }))
 		}
-		fmt.Fprintln(table)
+		fmt.Fprintf(table, "\t%s\n", medians(q.Metric))
 	}
-	if kafka := runs[KafkaDefault]; kafka != nil {
+	fmt.Fprintf(table, "  stolen CPU time, %%\t\t\t\t%s\n", medians("stolen"))
+	if kafka := runs[KafkaDefault]; kafka != nil && !c.hasFixedRate() {
 		fmt.Fprintf(table, "  speed-up of the current build over Kafka (Kafka without fsync)\t%s\n",
 			ratios(runs[Durable], kafka, speed))
 		fmt.Fprintf(table, "  speed-up of the earlier build over Kafka (Kafka without fsync)\t%s\n",

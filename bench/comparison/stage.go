@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"odradek/bench/kafka"
+	"odradek/bench/measure"
 	"odradek/bench/target"
 )
 
@@ -22,6 +24,20 @@ type stage struct {
 
 // staged makes a topic on an entrant's brokers, has something measured with it, and removes it.
 func (a *Arena) staged(ctx context.Context, c *Cell, e Entrant, partitions int, configs map[string]string, measured func(*stage) (Values, error)) (_ Values, err error) {
+	s, err := a.newStage(ctx, c, e, partitions, configs)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		err = errors.Join(err, s.deleteTopic())
+		a.settle(s.broker)
+	}()
+	return measured(s)
+}
+
+func (a *Arena) newStage(
+	ctx context.Context, c *Cell, e Entrant, partitions int, configs map[string]string,
+) (_ *stage, err error) {
 	s := &stage{topic: fmt.Sprintf("race-%d-%d", os.Getpid(), time.Now().UnixNano())}
 	if s.broker, err = a.on(ctx, e.Side, c.Nodes); err != nil {
 		return nil, err
@@ -39,12 +55,62 @@ func (a *Arena) staged(ctx context.Context, c *Cell, e Entrant, partitions int, 
 	if err = admin.CreateTopic(s.topic, partitions, 1, all); err != nil {
 		return nil, err
 	}
-	defer func() {
-		err = errors.Join(err, admin.DeleteTopic(s.topic))
-		a.settle(s.broker)
-	}()
 	if s.leaders, err = admin.Leaders(s.topic, partitions); err != nil {
+		return nil, errors.Join(err, s.deleteTopic())
+	}
+	return s, nil
+}
+
+func (s *stage) deleteTopic() error {
+	admin, err := kafka.DialAny(s.addresses)
+	if err != nil {
+		return err
+	}
+	return errors.Join(admin.DeleteTopic(s.topic), admin.Close())
+}
+
+// interleaved reports whether all rounds of one cell are running back to back.
+func (a *Arena) interleaved() bool { return a.kept != nil }
+
+// stagedOnce is like staged, but interleaved rounds share their topic, because creating and deleting many partitions
+// takes longer than the measurement.
+func (a *Arena) stagedOnce(
+	ctx context.Context, c *Cell, e Entrant, partitions int, measured func(*stage) (Values, error),
+) (_ Values, err error) {
+	if !a.interleaved() {
+		return a.staged(ctx, c, e, partitions, nil, measured)
+	}
+	s := a.kept[e]
+	if s == nil {
+		s, err = a.newStage(ctx, c, e, partitions, nil)
+	} else {
+		_, err = a.on(ctx, e.Side, c.Nodes)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return measured(s)
+	a.kept[e] = s
+	values, err := measured(s)
+	return values, errors.Join(err, measure.SyncDisk(a.Dir)) // no write-back during the next broker's run
+}
+
+// deleteKept deletes the topics of stagedOnce, and waits until they have left the disk.
+func (a *Arena) deleteKept(ctx context.Context, c *Cell) (err error) {
+	kept := a.kept
+	a.kept = nil
+	for _, side := range []Side{Odradek, Earlier, Kafka, Bare} {
+		stages := slices.DeleteFunc([]*stage{kept[Entrant{side, true}], kept[Entrant{side, false}]},
+			func(s *stage) bool { return s == nil })
+		if len(stages) == 0 {
+			continue
+		}
+		if _, err := a.on(ctx, side, c.Nodes); err != nil {
+			return err
+		}
+		for _, s := range stages {
+			err = errors.Join(err, s.deleteTopic())
+		}
+		a.settle(stages[0].broker)
+	}
+	return err
 }

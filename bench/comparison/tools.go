@@ -118,17 +118,9 @@ func numbers(out, pattern string) ([]float64, error) {
 // MB of Kafka's tools are of 1 048 576 bytes.
 const toolMB = 1.048576
 
-// messages is how many a tool sends: where each batch is synced, which Kafka does one after another, a fifth.
-func (a *Arena) messages(e Entrant) int64 {
-	if e.Flushed {
-		return a.Plan.Messages / 5
-	}
-	return a.Plan.Messages
-}
-
 // producerPerf is kafka-producer-perf-test.
 func producerPerf(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
-	messages := a.messages(e)
+	messages := a.Plan.Messages
 	n := strconv.FormatInt(messages, 10)
 	return a.tool(ctx, c, e, tool{gb: float64(messages) * 1000 / 1e9,
 		command: func(ctx context.Context, address, topic string) *exec.Cmd {
@@ -175,7 +167,7 @@ func (a *Arena) rdkafka(ctx context.Context, c *Cell, e Entrant, consume bool, a
 		return nil, Unable{"rdkafka_performance not found; build it with scripts/rdkafka-performance and pass its " +
 			"path to --rdkafka"}
 	}
-	n := a.messages(e)
+	n := a.Plan.Messages
 	if consume {
 		n /= toolPartitions
 	}

@@ -71,11 +71,3 @@ func TestServed(t *testing.T) {
 		t.Errorf("nobody there: %v", err)
 	}
 }
-
-// Where each batch is synced a tool sends a fifth, on both sides alike.
-func TestMessages(t *testing.T) {
-	a := &Arena{Plan: Plan{Messages: 1000}}
-	if a.messages(Durable) != 200 || a.messages(KafkaFlushed) != 200 || a.messages(Relaxed) != 1000 || a.messages(KafkaDefault) != 1000 {
-		t.Error("messages of entrants differ otherwise")
-	}
-}

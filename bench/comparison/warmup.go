@@ -58,6 +58,9 @@ type warmer struct {
 // warm puts load on a cluster until its throughput is stable or the time limit has passed.
 func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup, error) {
 	start, limit := time.Now(), a.Plan.warm(which.side)
+	if which.side != Kafka && a.NativeWarm > 0 {
+		limit = min(limit, a.NativeWarm)
+	}
 	w := &warmer{Arena: a, team: which, brokers: b, until: start.Add(limit)}
 	w.chooseLoads()
 	fmt.Fprintf(a.Says, "warming up %s until it is stable, for at most %v\n", b.Name(), limit)

@@ -22,7 +22,9 @@ const (
 )
 
 // Hold takes memory and touches all of it; size is in bytes. The caller must have Lend called, or Free.
-func Hold(size int64) (*Reserve, error) {
+func Hold(size int64) (*Reserve, error) { return hold(size, unix.MADV_HUGEPAGE) }
+
+func hold(size int64, advice int) (*Reserve, error) {
 	if size <= 0 {
 		return &Reserve{}, nil
 	}
@@ -30,7 +32,7 @@ func Hold(size int64) (*Reserve, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot reserve %d MB of memory: %w", size>>20, err)
 	}
-	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // where there are none small ones serve
+	_ = unix.Madvise(memory, advice) // where there are none small ones serve
 	for at := 0; at < len(memory); at += reservePage {
 		memory[at] = 1
 	}

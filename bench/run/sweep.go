@@ -27,8 +27,12 @@ type Options struct {
 	Scratch string
 	// Configs are those of each topic besides the cell's.
 	Configs map[string]string
-	// Loading, if not nil, is called when the load of a run begins. It must not wait.
+	// Loading, if not nil, is called before the load of a run. The load begins when it returns.
 	Loading func()
+	// Loaded, if not nil, is called after the last acknowledgement, with the load's start on the monotonic clock.
+	Loaded func(start int64)
+	// Uncalibrated skips the measurement of the machine before each run.
+	Uncalibrated bool
 	// Measuring, if not nil, is called when the measured part of a run begins. It must not wait.
 	Measuring func()
 	// Done is told after each run; total counts those left at the begin.
@@ -113,6 +117,9 @@ func attempt(ctx context.Context, o *Options, c cell.Cell, r *Record) (err error
 	}
 	cfg := load.Config{Cell: c, Topic: topic, Leaders: leaders, Warmup: o.Plan.Warmup, Length: o.Plan.Length, Workers: o.Plan.Workers,
 		Poisson: o.Plan.Poisson, Spin: o.Plan.Spin, Seed: o.Plan.Seed, ValuesMax: valuesMax}
+	if o.Uncalibrated {
+		return drive(o, cfg, r)
+	}
 	if r.Machine, err = measure.Calibrate(o.Scratch); err != nil {
 		return fmt.Errorf("calibration: %w", err)
 	}
@@ -162,6 +169,9 @@ func drive(o *Options, cfg load.Config, r *Record) error {
 		used := after.Sub(*b)
 		used.Kernel = measure.KernelSince(kernel)
 		r.Usage = &used
+	}
+	if o.Loaded != nil {
+		o.Loaded(start)
 	}
 	if pid := o.Target.Process(); pid != 0 {
 		r.Memory, r.MemoryMax = measure.Memory(pid)

@@ -17,7 +17,7 @@ var metricLabels = map[string]string{
 	"partitions": "memory, 1 000 partitions",
 	"loaded":     "memory, 100 000 records/s", "start": "startup", "start_formatted": "startup with format",
 	"recovery": "startup after kill -9", "read": "MB/s read",
-	"read_cpu_per_gb": "CPU per GB read", "drained": "backlog MB/s",
+	"read_cpu_per_gb": "CPU per GB read", "drained": "backlog MB/s", "on_disk_rate": "records/s until on disk",
 }
 
 // caseLabels maps the names of benchmark cases to their labels in charts. An empty label means that the metric's label
@@ -27,6 +27,7 @@ var caseLabels = map[string]string{
 	"e2e/10Kx1KB": "end to end", "synchronous/p1": "1 partition", "synchronous/p64": "64 partitions", "rounds/p1000": "1 000 partitions", "memory": "", "start": "",
 	"recovery": "", "catchup/16K": "16 KB batches", "catchup/1M": "1 MB batches", "three/16Kx1KB": "16 KB batches", "three/1Mx1KB": "1 MB batches",
 	"shape/50-keyed": "50 keyed producers", "shape/retention": "retention limit", "shape/drain": "backlog reads",
+	"rounds/p100": "100 partitions", "e2e/50Kx1KB": "OpenMessaging",
 	"tool/producer-perf": "producer-perf-test",
 	"tool/consumer-perf": "consumer-perf-test", "tool/rdkafka-produce": "rdkafka -P", "tool/rdkafka-consume": "rdkafka -C",
 }

@@ -50,12 +50,13 @@ func (c *Comparison) sectionOf(r *Row) int {
 	if r.Aim != 0 {
 		return r.Aim - 1
 	}
+	metric := strings.Replace(r.Metric, "on_disk_rate", "records_rate", 1)
 	last := -1
 	for _, cell := range c.cells {
 		for _, q := range cell.Questions {
 			switch {
 			case cell.Name != r.Cell || q.Aim == 0:
-			case strings.HasPrefix(r.Metric, q.Metric):
+			case strings.HasPrefix(metric, q.Metric):
 				return q.Aim - 1
 			default:
 				last = q.Aim - 1

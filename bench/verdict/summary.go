@@ -14,6 +14,7 @@ type headline struct{ label, cell, metric string }
 var headlines = []headline{
 	{"Produce, 1 KB records in 16 KB batches", "produce/16Kx1KB", "records_rate"},
 	{"Produce, 1 KB records in 1 MB batches", "produce/1Mx1KB", "records_rate"},
+	{"Produce, 1 MB batches, until on disk", "produce/1Mx1KB", "on_disk_rate"},
 	{"Produce, 100 B records in 16 KB batches", "produce/16Kx100B", "records_rate"},
 	{"64 synchronous producers on 1 partition", "synchronous/p1", "batches_rate"},
 	{"64 synchronous producers on 4 partitions", "unbatched/64", "batches_rate"},

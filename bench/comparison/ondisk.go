@@ -1,0 +1,45 @@
+package comparison
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/bench/measure"
+	"odradek/bench/run"
+)
+
+// onDiskRate is the metric for loads that exceed the disk's bandwidth, where the rate of acknowledgements only measures
+// the page cache. It divides all records of a run, including its warm-up, by the time until they are on the disk.
+const onDiskRate = "on_disk_rate"
+
+// onDiskQuestions returns the questions about onDiskRate, if the batches of a load are that large.
+func onDiskQuestions(batch int) []Question {
+	if batch < 1<<20 {
+		return nil
+	}
+	return told(onDiskRate, "records/s", false, allPairs...)
+}
+
+// timeUntilOnDisk makes a run sync the file system before and after its load, if the cell asks for onDiskRate. The
+// returned function adds that metric.
+func (a *Arena) timeUntilOnDisk(c *Cell, o *run.Options) (add func(*run.Record, Values) error) {
+	if !slices.ContainsFunc(c.Questions, func(q Question) bool { return q.Metric == onDiskRate }) {
+		return func(*run.Record, Values) error { return nil }
+	}
+	var took time.Duration
+	var before, after error
+	begin := o.Loading
+	o.Loading = func() {
+		before = measure.SyncDisk(a.Dir)
+		begin()
+	}
+	o.Loaded = func(start int64) {
+		after = measure.SyncDisk(a.Dir)
+		took = time.Duration(measure.Now() - start)
+	}
+	return func(r *run.Record, to Values) error {
+		to[onDiskRate] = float64(r.DiskOf) / took.Seconds()
+		return errors.Join(before, after)
+	}
+}
