@@ -71,7 +71,8 @@ func (l *Load) delayed(ctx context.Context, o *Options, workers int) (rate float
 	return l.run([]string{nodes[0].Address()}, o.Length, nil)
 }
 
-// delayedFS delays each write to a file that it has created.
+// delayedFS delays each write to a file that it has created. Its files offer no direct I/O, so journal commits do not
+// overlap. With fsync, appends reach a file only through commits and writes of tails.
 type delayedFS struct {
 	vfs.FS
 	wait func()

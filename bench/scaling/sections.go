@@ -18,7 +18,17 @@ const (
 	endFunc       = "odradek/disk/store.(*lane).endRound"
 	syncFunc      = "odradek/disk/store.(*lane).syncStage"
 	writebackFunc = "odradek/disk/store.(*lane).writebackStage"
+	commitFunc    = "odradek/disk/store.(*lane).commitStage"
 )
+
+// lockingFuncs run with the lock of a log directory. execute copies appends into tails, and beginCommit copies them
+// from there into a journal record.
+var lockingFuncs = []string{reserveFunc, executeFunc, endFunc, "odradek/disk/store.(*lane).beginCommit",
+	"odradek/disk/segment.(*Dir).EndCommit", "odradek/disk/store.(*lane).begin",
+	"odradek/disk/store.(*lane).takeTailWrites"}
+
+// commitGoroutines is the number of goroutines that share the work of the commit stage.
+const commitGoroutines = 2
 
 // shares holds the percentage of a node's CPU time that is spent in each serial section. A serial section is code that
 // only one goroutine can run at a time.
@@ -28,9 +38,12 @@ type shares struct {
 	locked    float64 // code that holds the lock of a log directory
 	sync      float64 // the log directory's sync stage, including its time under the lock
 	writeback float64 // the log directory's writeback stage
+	commit    float64 // the log directory's commit stage, including its time under the lock
 }
 
-func (s shares) largest() float64 { return max(s.coreLoop, s.locked, s.sync, s.writeback) }
+func (s shares) largest() float64 {
+	return max(s.coreLoop, s.locked, s.sync, s.writeback, s.commit/commitGoroutines)
+}
 
 // sharesOf assigns the samples of a profile to the sections.
 func sharesOf(p *profile.Summary) (s shares, err error) {
@@ -50,6 +63,7 @@ func sharesOf(p *profile.Summary) (s shares, err error) {
 		add(&s.locked, holdsLock(stack.Functions))
 		add(&s.sync, in(syncFunc))
 		add(&s.writeback, in(writebackFunc))
+		add(&s.commit, in(commitFunc))
 	}
 	if s.coreLoop == 0 {
 		return s, errors.New("the CPU profile has no samples of the core; raise --length")
@@ -59,6 +73,6 @@ func sharesOf(p *profile.Summary) (s shares, err error) {
 
 // holdsLock reports whether a stack is in a function that locks the directory, and is not still waiting for that lock.
 func holdsLock(stack []string) bool {
-	at := slices.IndexFunc(stack, func(f string) bool { return f == reserveFunc || f == executeFunc || f == endFunc })
+	at := slices.IndexFunc(stack, func(f string) bool { return slices.Contains(lockingFuncs, f) })
 	return at == 0 || at > 0 && !strings.HasSuffix(stack[at-1], "sync.(*Mutex).Lock")
 }

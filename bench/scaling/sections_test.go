@@ -26,15 +26,18 @@ func TestSharesOf(t *testing.T) {
 	add(16, "sync.(*Mutex).Lock", "publish", endFunc, syncFunc)
 	add(32, "fdatasync", syncFunc)
 	add(5, writebackFunc)
+	add(3, "memmove", "odradek/disk/store.(*lane).beginCommit", commitFunc)
+	add(7, "io_submit", commitFunc)
 	got, err := sharesOf(p)
-	if want := (shares{coreLoop: 3, step: 1, locked: 20, sync: 48, writeback: 5}); got != want || err != nil {
+	want := shares{coreLoop: 3, step: 1, locked: 23, sync: 48, writeback: 5, commit: 10}
+	if got != want || err != nil {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 
 // TestFunctionsExist detects a renamed function, whose section would otherwise silently have no samples.
 func TestFunctionsExist(t *testing.T) {
-	for _, name := range []string{attendFunc, stepFunc, reserveFunc, executeFunc, endFunc, syncFunc, writebackFunc} {
+	for _, name := range append([]string{attendFunc, stepFunc, syncFunc, writebackFunc, commitFunc}, lockingFuncs...) {
 		parts := regexp.MustCompile(`^odradek/(.*)\.\(\*(\w+)\)\.(\w+)$`).FindStringSubmatch(name)
 		declaration := regexp.MustCompile(`(?m)^func \(\w+ \*` + parts[2] + `\) ` + parts[3] + `\(`)
 		files, _ := filepath.Glob(filepath.Join("../..", parts[1], "*.go"))

@@ -30,7 +30,7 @@ type sample struct {
 func Serial(ctx context.Context, o *Options, profiles string, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table, "load\tGOMAXPROCS\tturn, %\tCore.Step, %\tdirectory lock, %\tsync stage, %\twrite-back, %\t"+
-		"largest section, µs per batch\tall CPU, µs per batch\tbatches/s")
+		"largest section, µs per batch\tall CPU, µs per batch\tbatches/s\tcommit stage, %")
 	for _, l := range o.Loads {
 		samples, err := l.compare(ctx, o, profiles)
 		if err != nil {
@@ -46,7 +46,9 @@ func Serial(ctx context.Context, o *Options, profiles string, out io.Writer) err
 
 func printSamples(out io.Writer, samples []sample) {
 	var columns [8][]float64
+	var commits []float64
 	for _, s := range samples {
+		commits = append(commits, s.commit)
 		largest := s.largest() / 100 * s.cpu
 		for i, v := range []float64{s.coreLoop, s.step, s.locked, s.sync, s.writeback, largest, s.cpu, s.rate} {
 			columns[i] = append(columns[i], v)
@@ -55,7 +57,7 @@ func printSamples(out io.Writer, samples []sample) {
 	for _, values := range columns[:len(columns)-1] {
 		fmt.Fprint(out, "\t", interval("%.1f", values))
 	}
-	fmt.Fprint(out, "\t", interval("%.0f", columns[len(columns)-1]), "\n")
+	fmt.Fprint(out, "\t", interval("%.0f", columns[len(columns)-1]), "\t", interval("%.1f", commits), "\n")
 }
 
 // compare returns the samples of the inline path and those of the parallel path.
