@@ -19,3 +19,9 @@ func ResetPeak(pid int) (now int64, err error) {
 	now, _ = Memory(pid)
 	return now, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }
+
+// AnonymousMemory returns the resident bytes of a process that no file backs, or 0 if that is unavailable.
+func AnonymousMemory(pid int) int64 {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	return field(string(text), "RssAnon:") << 10
+}

@@ -137,7 +137,8 @@ func (n *Node) Profile(length time.Duration) (string, error) {
 }
 
 // Extents are the node's counters of the bytes of files in responses: sent by the kernel, read into memory because they were small, and although they were not.
-type Extents struct{ Kernel, Small, Large int64 }
+// Tail counts the bytes that were sent from the memory of write-behind.
+type Extents struct{ Kernel, Small, Large, Tail int64 }
 
 // Extents reads them.
 func (n *Node) Extents() (Extents, error) {
@@ -147,6 +148,17 @@ func (n *Node) Extents() (Extents, error) {
 		err = json.Unmarshal([]byte(text), &stats)
 	}
 	return stats.Extents, err
+}
+
+// GroupCommits returns the number of journal commits and rounds of file syncs since the node started.
+func (n *Node) GroupCommits() (count int64, err error) {
+	stats, err := n.get("/debug/stats")
+	if err != nil {
+		return 0, err
+	}
+	_, after, _ := strings.Cut(stats, `"Rounds":`)
+	_, err = fmt.Sscan(after, &count)
+	return count, err
 }
 
 // Allocations is how many objects the node has put on its heap since it began.
