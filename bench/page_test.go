@@ -80,7 +80,8 @@ func TestListed(t *testing.T) {
 		t.Errorf("%d lines for %d cells", len(lines), len(comparison.Cells()))
 	}
 	last := strings.Fields(lines[len(lines)-1])
-	if sum, err := time.ParseDuration(last[1]); last[0] != "total" || err != nil || sum > 70*time.Minute || sum < 30*time.Minute {
+	if sum, err := time.ParseDuration(last[1]); last[0] != "total" || err != nil ||
+		sum > 70*time.Minute || sum < 30*time.Minute {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 }

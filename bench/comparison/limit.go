@@ -30,8 +30,8 @@ func LimitCells() []*Cell { return []*Cell{produce()[0], produce()[1], spread(ma
 func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table,
-		"cell\tOdradek (fsync) ÷ Kafka (no fsync)\tminimal server ÷ Kafka (no fsync)\tOdradek (fsync) ÷ minimal server"+
-			"\twriting twice, MB/s\tOdradek (fsync) ÷ writing twice")
+		"cell\tOdradek (fsync) ÷ Kafka (no fsync)\tminimal server ÷ Kafka (no fsync)\tOdradek (fsync) ÷ "+
+			"minimal server\twriting twice, MB/s\tOdradek (fsync) ÷ writing twice")
 	for _, c := range a.Cells {
 		entrants := []Entrant{Durable, KafkaDefault, minimalServer}
 		if c.Load == nil || c.Load.Batch <= maxJournaledBatch {

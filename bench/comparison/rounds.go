@@ -17,7 +17,8 @@ const roundTimeout = 2 * time.Minute
 // roundsBytesPerSecond is a generous estimate of the rate of rounds, for which it prepares memory.
 const roundsBytesPerSecond = 120e6
 
-// rounds sends a record to each of the cell's partitions in one request, waits until all are acknowledged, and does so again: a client that writes a little to everything.
+// rounds sends a record to each of the cell's partitions in one request, waits until all are acknowledged, and
+// does so again: a client that writes a little to everything.
 func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 	return a.stagedOnce(ctx, c, e, c.Spread, func(s *stage) (Values, error) {
 		reserve, err := a.scatter(c, roundsBytesPerSecond)

@@ -68,12 +68,13 @@ func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 			continue
 		}
 		printed = append(printed, q.Metric)
+		metric := func(v Values) float64 { return v[q.Metric] }
 		fmt.Fprintf(table, "  %s", q.Metric)
 		for _, p := range []pair{{Durable, Entrant{Earlier, true}}, {Relaxed, Entrant{Earlier, false}}, uneven} {
 			if q.Lower {
 				p = pair{p.theirs, p.ours}
 			}
-			fmt.Fprintf(table, "\t%s", ratios(runs[p.ours], runs[p.theirs], func(v Values) float64 { return v[q.Metric] }))
+			fmt.Fprintf(table, "\t%s", ratios(runs[p.ours], runs[p.theirs], metric))
 		}
 		fmt.Fprintf(table, "\t%s\n", medians(q.Metric))
 	}

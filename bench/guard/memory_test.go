@@ -27,7 +27,7 @@ const (
 	tailBudget = 64 << 20
 	// maxWriteBehindMemory is the limit for tails, plus two commit buffers and one partly used block.
 	maxWriteBehindMemory = tailBudget*3/2 + 3*(2<<20)
-	requestMemory        = 256 << 20 // the default of queued.max.request.bytes
+	requestMemory        = 100 << 20 // queued.max.request.bytes
 	// idleTolerance covers the differences between two processes. It is less than one block of write-behind.
 	idleTolerance = 1536 << 10
 )
@@ -118,7 +118,8 @@ func TestMemoryWithAStalledDisk(t *testing.T) {
 	need.Long(t)
 	const topics, partitions = 20, 500 // each request fits into a buffer of 1 MiB
 	disk, memory := new(stallingFS), new(countedMemory)
-	config := testcluster.Config{Path: testcluster.ByCores}
+	config := testcluster.Config{Path: testcluster.ByCores,
+		Settings: append(withoutCheckpoints(), fmt.Sprint("queued.max.request.bytes=", requestMemory))}
 	address := testcluster.InProcess(t, config, func(_ int, o *runtime.Options) {
 		disk.FS = o.FS[0]
 		o.FS[0], o.Memory = disk, memory
@@ -134,35 +135,36 @@ func TestMemoryWithAStalledDisk(t *testing.T) {
 		must(t, err)
 		frames = append(frames, kafka.Spread(name, partitions, -1, batchOf(t, 1)))
 	}
-	produceToAll := func() {
-		for _, frame := range frames {
-			exchange(t, conn, frame, partitions)
-		}
+	for _, frame := range frames {
+		exchange(t, conn, frame, partitions)
 	}
-	produceToAll()
 	idle := liveHeap()
-	for _, gates := range [][]*sync.RWMutex{{&disk.segments}, {&disk.journal, &disk.segments}} {
-		for _, gate := range gates {
-			gate.Lock()
-		}
-		sent, hangUp, err := flood(address, frames, func() bool { return memory.used.Load() >= tailBudget })
-		heap := liveHeap() - idle
-		used, peak := memory.used.Load(), memory.peak.Load()
-		hangUp()
-		for _, gate := range gates {
-			gate.Unlock()
-		}
+	disk.segments.Lock()
+	resumeSegments := sync.OnceFunc(disk.segments.Unlock)
+	defer resumeSegments()
+	for i := 0; memory.used.Load() < tailBudget*5/4; i++ { // the journal still acknowledges
+		exchange(t, conn, frames[i%topics], partitions)
+	}
+	disk.journal.Lock()
+	sent, hangUp, err := flood(address, frames)
+	heap, peak := liveHeap()-idle, memory.peak.Load()
+	hangUp()
+	disk.journal.Unlock()
+	resumeSegments()
+	must(t, err)
+	t.Logf("sent %d MiB more; write-behind had %d MiB; the heap grew by %d MiB", sent>>20, peak>>20, heap>>20)
+	if peak > maxWriteBehindMemory {
+		t.Errorf("write-behind had %d MiB, want at most %d", peak>>20, maxWriteBehindMemory>>20)
+	}
+	if limit := int64(requestMemory + maxMiBAboveIdle<<20); heap+peak > limit {
+		t.Errorf("the node has %d MiB more than before the stall, want at most %d", (heap+peak)>>20, limit>>20)
+	}
+	for deadline := time.Now().Add(3 * time.Minute); ; { // requests can time out behind the backlog
+		reply, err := conn.Exchange(frames[0], time.Until(deadline))
 		must(t, err)
-		t.Logf("journal stalled too: %v; sent %d MiB; write-behind has %d MiB (peak %d); the heap grew by %d MiB",
-			len(gates) > 1, sent>>20, used>>20, peak>>20, heap>>20)
-		if used < tailBudget || peak > maxWriteBehindMemory {
-			t.Errorf("write-behind had %d to %d MiB, want %d to %d", used>>20, peak>>20,
-				tailBudget>>20, maxWriteBehindMemory>>20)
+		if kafka.Check(reply, partitions) == nil {
+			return
 		}
-		if limit := int64(requestMemory + maxMiBAboveIdle<<20); heap+used > limit {
-			t.Errorf("the node has %d MiB more than before the stall, want at most %d", (heap+used)>>20, limit>>20)
-		}
-		produceToAll()
 	}
 }
 
@@ -173,10 +175,9 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-// flood sends requests on many connections, without waiting for responses, until the node reads none of them. A
-// slow node looks the same, so flood also waits for saturated, but for at most a minute.
-func flood(address string, frames [][]byte, saturated func() bool) (sent int64, hangUp func(), err error) {
-	const connections, maxSent, blockedAfter = 64, 2 << 30, 3 * time.Second
+// flood sends requests on many connections, without waiting for responses, until the node reads none of them.
+func flood(address string, frames [][]byte) (sent int64, hangUp func(), err error) {
+	const connections, maxSent, blockedAfter = 32, 1 << 30, 3 * time.Second
 	var total atomic.Int64
 	var conns []net.Conn
 	var senders sync.WaitGroup
@@ -203,9 +204,8 @@ func flood(address string, frames [][]byte, saturated func() bool) (sent int64, 
 			}
 		})
 	}
-	deadline := time.Now().Add(time.Minute)
 	for changed := time.Now(); time.Since(changed) < blockedAfter; time.Sleep(50 * time.Millisecond) {
-		if now := total.Load(); now != sent || !saturated() && time.Now().Before(deadline) {
+		if now := total.Load(); now != sent {
 			sent, changed = now, time.Now()
 		}
 	}
