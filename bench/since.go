@@ -64,7 +64,8 @@ func sinceCommand() *cobra.Command {
 	f.IntVar(&o.Rounds, "rounds", 0,
 		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
 	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
-	f.DurationVar(&nativeWarm, "warm-odradek", 0, "longest warm-up of each Odradek build (default: --warm, at most 45s)")
+	f.DurationVar(&nativeWarm, "warm-odradek", 0,
+		"longest warm-up of each Odradek build (default: --warm, at most 45s)")
 	f.DurationVar(&plan.Length, "length", 0, "duration of each measurement (default: as shown by compare --list)")
 	f.StringVar(&binary, "binary", "", binaryUsage)
 	f.BoolVar(&o.FsyncOnly, "fsync-only", false, "measure both builds only with fsync")

@@ -96,7 +96,8 @@ func endToEnd(v Values) string {
 	if _, ok := v["e2e_p99"]; !ok {
 		return ""
 	}
-	return fmt.Sprintf("\tp50 %.2f ms, p99 %.2f ms, %.1f %% of CPU time stolen", v["e2e_p50"], v["e2e_p99"], v["stolen"])
+	return fmt.Sprintf("\tp50 %.2f ms, p99 %.2f ms, %.1f %% of CPU time stolen",
+		v["e2e_p50"], v["e2e_p99"], v["stolen"])
 }
 
 // perPartition describes the cost of a request to many partitions, or is empty.

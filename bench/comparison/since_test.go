@@ -34,7 +34,8 @@ func TestSincePrintsSpeedups(t *testing.T) {
 
 func TestSinceSelectsEntrants(t *testing.T) {
 	o := SinceOptions{FsyncOnly: true, WithKafka: true}
-	if got, want := o.entrants(three()[0]), []Entrant{Durable, {Earlier, true}, KafkaDefault}; !slices.Equal(got, want) {
+	want := []Entrant{Durable, {Earlier, true}, KafkaDefault}
+	if got := o.entrants(three()[0]); !slices.Equal(got, want) {
 		t.Errorf("entrants = %v, want %v", got, want)
 	}
 	if got := o.entrants(codecs()[0]); len(got) > 0 {
