@@ -60,13 +60,18 @@ func IsBufferable(op *contract.DiskOp) bool {
 	return op.Kind == contract.DiskAppend && op.Deferrable && !op.CatchesUp && op.Batch.Size <= journalMaxPerLog
 }
 
-// admitToTail reports whether an append of the current Write goes to its log's tail.
-func (d *Dir) admitToTail(op *contract.DiskOp) bool {
+// admitToTail reports whether an append of the current Write goes to its log's tail. first is false if it
+// directly follows another one, whose cost includes the partly used pages.
+func (d *Dir) admitToTail(op *contract.DiskOp, first bool) bool {
 	if !IsBufferable(op) || !d.usesTails() {
 		return false
 	}
 	pool := d.options.Tails
-	d.tails.gathered += pool.Cost(int64(op.Batch.Size))
+	if size := int64(op.Batch.Size); first {
+		d.tails.gathered += pool.Cost(size)
+	} else {
+		d.tails.gathered += size
+	}
 	return pool.Used()+d.tails.gathered <= pool.Limit()
 }
 
