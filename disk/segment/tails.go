@@ -135,14 +135,23 @@ func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
 
 // queueFullSteps schedules the write of each writebackStep that a log has completed since position from.
 func (d *Dir) queueFullSteps(l *Log, from int64) {
-	step := d.options.Limits.Bytes(writebackStep)
-	if end := int64(l.last().size) / step * step; end > from {
+	steps := d.writebackSteps(l)
+	if end := steps.Boundary(int64(l.last().size)); end > from {
 		d.tails.full = append(d.tails.full, d.tailWrite(queuedTail{l, l.last().buffered()}, end))
 	}
 }
 
+// writebackSteps shifts the steps of each log by a different amount. The partitions of a topic often grow at the same
+// rate, and would otherwise all be written at once, which delays the commits on the same disk.
+func (d *Dir) writebackSteps(l *Log) tail.Write {
+	const shifts, stride = 16, 7 // the stride is coprime to shifts
+	step, n := d.options.Limits.Bytes(writebackStep), int64(l.id.Partition)+int64(l.id.Topic[len(l.id.Topic)-1])
+	return tail.Write{Step: step, Shift: step / shifts * (n * stride % shifts)}
+}
+
 func (d *Dir) tailWrite(t queuedTail, upTo int64) TailWrite {
-	w := TailWrite{Stream: t.log.id, file: t.file, write: tail.Write{UpTo: upTo, Step: writebackStep}}
+	w := TailWrite{Stream: t.log.id, file: t.file, write: d.writebackSteps(t.log)}
+	w.write.UpTo = upTo
 	if s := t.log.last(); s != nil && s.file == t.file && t.log.placed == 0 && d.usesTails() {
 		if room := s.roomFor(int64(s.size)); room > 0 {
 			s.gotRoom(room, true)

@@ -184,9 +184,13 @@ func (f *File) Drain() (vfs.File, error) {
 type Write struct {
 	UpTo int64 // the bytes from this position on stay in memory
 	Room int64 // the position up to which the file's blocks are first preallocated, or 0
-	// Step is the size of the aligned ranges whose writeback starts once they are complete, or 0.
-	Step int64
+	// Step is the size of the ranges whose writeback starts once they are complete, or 0. Their boundaries are Shift
+	// bytes before the multiples of Step.
+	Step, Shift int64
 }
+
+// Boundary returns the last boundary of the ranges that is not after a position.
+func (w *Write) Boundary(at int64) int64 { return max((at+w.Shift)/w.Step*w.Step-w.Shift, 0) }
 
 // WriteOut writes the beginning of the tail to the file, and releases its memory.
 func (f *File) WriteOut(w Write) error {
@@ -213,9 +217,8 @@ func (f *File) writeOut(w Write) error {
 		return err
 	}
 	f.releaseBelow(end)
-	if w.Step > 0 && t.start/w.Step < end/w.Step {
-		from := t.start / w.Step * w.Step
-		f.Hasten(from, end/w.Step*w.Step-from)
+	if w.Step > 0 && w.Boundary(end) > t.start {
+		f.Hasten(w.Boundary(t.start), w.Boundary(end)-w.Boundary(t.start))
 	}
 	return nil
 }
