@@ -176,10 +176,11 @@ func (d *Dir) oldestTailDue() bool {
 // their records do not depend on the journal alone and their memory becomes free.
 func (d *Dir) TailWrites(dst []TailWrite) []TailWrite {
 	q := &d.tails
-	n := min(len(q.full), maxTailWrites)
+	most := d.options.Limits.Of(maxTailWrites)
+	n := min(len(q.full), most)
 	dst = append(dst, q.full[:n]...)
 	clear(q.full[:n])
-	for q.full = q.full[n:]; n < maxTailWrites && d.oldestTailDue(); n++ {
+	for q.full = q.full[n:]; n < most && d.oldestTailDue(); n++ {
 		t := q.byAge[0]
 		q.byAge[0] = queuedTail{}
 		q.byAge, q.expired, q.seen = q.byAge[1:], max(q.expired-1, 0), max(q.seen-1, 0)
