@@ -46,7 +46,7 @@ const (
 	compareWarm        = time.Minute
 	compareWarmLimit   = 4 * time.Minute
 	compareMessages    = 500_000
-	compareWithin      = 75 * time.Minute // a little more than all cells take
+	compareWithin      = time.Hour - time.Minute // cells of a minute are over within the hour
 	quickMessages      = 100_000
 )
 
