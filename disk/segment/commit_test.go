@@ -415,3 +415,21 @@ func TestGuardRemovedDuringACommit(t *testing.T) {
 		t.Errorf("the next append has not used the journal: %v", w.dir.Err())
 	}
 }
+
+// A move removes an abandoned journal, on which the logs of the round in flight still depend.
+func TestMoveKeepsAnAbandonedJournalDuringARound(t *testing.T) {
+	w := newBehindWorld(t, 2)
+	m, moved := w.models[0], w.models[1]
+	w.write(w.smallAppend(m))
+	w.quiesce()
+	acknowledged := m.next()
+	w.dir.journal.abandoned = true
+	if w.dir.BeginSync() == nil {
+		t.Fatal("test setup: no round frees the journal")
+	}
+	w.dir.Write([]contract.DiskOp{{Kind: contract.DiskMove, Stream: moved.id}}, nil)
+	w.disk.Crash()
+	if !w.reopen() || m.next() != acknowledged {
+		t.Fatalf("the log ends at %d, want %d", m.next(), acknowledged)
+	}
+}

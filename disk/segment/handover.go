@@ -59,7 +59,7 @@ func (d *Dir) moveMustWait(l *Log) bool {
 		return true
 	}
 	covers := func(s roundStream) bool { return s.log == l }
-	return d.round != nil && (l.entered != 0 || slices.ContainsFunc(d.round.streams, covers))
+	return d.round != nil && (l.entered != 0 || d.journal.abandoned || slices.ContainsFunc(d.round.streams, covers))
 }
 
 // Step runs the next step and reports whether another follows.
