@@ -18,7 +18,7 @@ type File struct {
 	used    bool     // since the hand's last visit
 	changes uint64   // raised when a write begins and when it has ended
 	synced  uint64   // what changes was when the last sync began that went well
-	spoiled bool     // a sync failed, or it is mapped: never clean again
+	spoiled bool     // a sync failed, or it is mapped or uses direct I/O: never clean again
 	closed  bool
 	lost    error // why it has neither descriptor nor name
 
@@ -171,8 +171,8 @@ func (f *File) Hasten(off, length int64) {
 	}
 }
 
-// Uncache has the file below written past the page cache, if it can. That ends when the descriptor
-// is closed for lack of use.
+// Uncache has the file below written past the page cache, if it can. The file then keeps its descriptor, because a new
+// one would not use direct I/O.
 func (f *File) Uncache() func(int) []byte {
 	room, _ := change(f, func(under vfs.File) (func(int) []byte, error) {
 		if u, ok := under.(vfs.Uncacher); ok {
@@ -180,6 +180,12 @@ func (f *File) Uncache() func(int) []byte {
 		}
 		return nil, nil
 	})
+	if room != nil {
+		f.mu.Lock()
+		f.spoiled = true
+		f.settle()
+		f.mu.Unlock()
+	}
 	return room
 }
 
