@@ -47,7 +47,9 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 		return 0, err
 	}
 	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text)}
-	logs.listed, _, _, _ = formats.ParseStreamMap(text) // A corrupt list fails the startup later.
+	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
+		return 0, err // A corrupt list fails the startup later.
+	}
 	entries, err := d.readJournalAt(journalFile, logs.guarded)
 	if errors.Is(err, vfs.ErrNotExist) {
 		if err = nil; marked {

@@ -65,3 +65,13 @@ func replayReused(t *testing.T, o Options, ids []stream.ID, growth int) {
 		t.Errorf("%d bytes were acknowledged, but the segment has %d after the replay", len(written), len(now))
 	}
 }
+
+// A newer release may write its journal differently, so this one must not replay and remove it.
+func TestReplayRejectsANewerFormat(t *testing.T) {
+	d := newRealDirWith(t, withFileCache, withTails(Options{}, 1<<20))
+	d.sh("{ echo odradek 5; tail -n +2 odradek-streams; } > new && mv new odradek-streams")
+	if _, err := OpenDir(d.fs, 0).Replay(nil); err == nil {
+		t.Error("the replay has accepted the format version 5")
+	}
+	d.sh("test -s " + journalFile)
+}

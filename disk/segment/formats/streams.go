@@ -40,6 +40,9 @@ const FormatVersion = 1
 // metadata log.
 const GuardedVersion = 4
 
+// ErrNewerFormat is wrapped by the error for a format version that this release does not know.
+var ErrNewerFormat = errors.New("run the newer Odradek release that wrote it")
+
 const StreamsHeader = "odradek "
 
 // ListedStream is one entry of StreamsFile.
@@ -69,7 +72,7 @@ func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, valid
 	}
 	if n > FormatVersion && n != GuardedVersion {
 		return nil, 0, 0, fmt.Errorf("%s: the log directory has format version %d, but this release supports only "+
-			"%d and %d: run the newer Odradek release that wrote it", StreamsFile, n, FormatVersion, GuardedVersion)
+			"%d and %d: %w", StreamsFile, n, FormatVersion, GuardedVersion, ErrNewerFormat)
 	}
 	streams, validBytes = map[stream.ID]string{}, int64(len(first)+1)
 	sawInvalid := false
