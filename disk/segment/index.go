@@ -36,6 +36,8 @@ type Options struct {
 	JournalStart uint64
 	// OverlapCommits allows two commits in flight even without direct I/O. The caller must then run one at a time.
 	OverlapCommits bool
+	// KeepsUnappliedJournal makes Replay fail instead of discarding the entries of a partition that it cannot find.
+	KeepsUnappliedJournal bool
 
 	Limits limit.Scale // shrinks the buffers of loads and compaction, for tests
 }

@@ -149,28 +149,35 @@ func abbreviateList(names []string) string {
 func (t *journalTargets) compare(entries []journalEntry) (incomplete []string, overwritten bool, err error) {
 	defer t.close()
 	err = t.each(entries, func(e *journalEntry, file vfs.File, _ bool) error {
-		size, err := file.Size()
-		if err != nil {
-			return err
-		}
-		found := make([]byte, min(max(size-e.pos, 0), int64(len(e.bytes))))
-		if n, err := file.ReadAt(found, e.pos); n < len(found) {
-			return err
-		}
-		at := 0
-		for it := record.StoredBatches(e.bytes); it.Next(); at += int(it.Batch.Size) {
-			end := at + int(it.Batch.Size)
-			if end <= len(found) && bytes.Equal(found[at:end], e.bytes[at:end]) {
-				continue
-			}
-			other, err := batchscan.New(file, e.path(), size, batchscan.ReaderChunk).Batch(e.pos + int64(at))
-			// A torn write can change the offset and the epoch, which the CRC does not cover.
-			overwritten = overwritten || err == nil && other.CRC != it.Batch.CRC
+		lacks, differs, err := e.compare(file)
+		if overwritten = overwritten || differs; lacks {
 			incomplete = append(incomplete, e.folder)
-			break
 		}
-		return nil
+		return err
 	})
 	slices.Sort(incomplete)
 	return slices.Compact(incomplete), overwritten, err
+}
+
+// compare reports whether a file lacks one of the entry's batches, and whether it has another valid batch in its place.
+func (e *journalEntry) compare(file vfs.File) (lacks, overwritten bool, err error) {
+	size, err := file.Size()
+	if err != nil {
+		return false, false, err
+	}
+	found := make([]byte, min(max(size-e.pos, 0), int64(len(e.bytes))))
+	if n, err := file.ReadAt(found, e.pos); n < len(found) {
+		return false, false, err
+	}
+	at := 0
+	for it := record.StoredBatches(e.bytes); it.Next(); at += int(it.Batch.Size) {
+		end := at + int(it.Batch.Size)
+		if end <= len(found) && bytes.Equal(found[at:end], e.bytes[at:end]) {
+			continue
+		}
+		other, err := batchscan.New(file, e.path(), size, batchscan.ReaderChunk).Batch(e.pos + int64(at))
+		// A torn write can change the offset and the epoch, which the CRC does not cover.
+		return true, err == nil && other.CRC != it.Batch.CRC, nil
+	}
+	return false, false, nil
 }

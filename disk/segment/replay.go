@@ -46,7 +46,8 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
-	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text)}
+	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text),
+		moved: map[vfs.File]bool{}}
 	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
 		return 0, err // A corrupt list fails the startup later.
 	}
@@ -58,6 +59,9 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	}
 	if err == nil {
 		bytes, err = logs.apply(entries)
+	}
+	if err == nil {
+		err = logs.reportAbsent()
 	}
 	if err != nil {
 		return bytes, err
@@ -74,6 +78,9 @@ type journalTargets struct {
 	listed  map[stream.ID]string
 	open    []vfs.File
 	guarded bool // the journal was written with write-behind
+
+	moved  map[vfs.File]bool // the files in other log directories; true if their entries are outdated
+	absent []string          // see noteAbsent
 }
 
 // each visits the entries that have not been voided, each with its open file. first is true for the first entry of each
@@ -123,10 +130,14 @@ func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 		if file != nil {
 			t.open = append(t.open, file)
 		}
+		if file != nil && in != t.dir {
+			t.moved[file] = false
+		}
 		if file != nil || err != nil {
 			return file, err
 		}
 	}
+	t.noteAbsent(e)
 	return nil, nil
 }
 
@@ -158,6 +169,9 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 		}
 		if len(e.bytes) == 0 || e.doubtful && isOverwritten(e, file) {
 			return nil
+		}
+		if outdated, err := t.isOutdated(e, file); outdated || err != nil {
+			return err
 		}
 		run := last[file]
 		if run == nil || run.end != e.pos {

@@ -45,7 +45,7 @@ safe to run on a directory that has no journal.`,
 func recoverDirs(out io.Writer, paths []string) error {
 	var dirs []*segment.Dir
 	for _, path := range paths {
-		dir := segment.OpenDir(osfs.New(path), 0)
+		dir := segment.OpenDirWith(osfs.New(path), 0, segment.Options{KeepsUnappliedJournal: true})
 		if _, err := dir.ReadProperties(); errors.Is(err, vfs.ErrNotExist) {
 			return fmt.Errorf("%s is not a log directory: it has no meta.properties", path)
 		} else if err != nil {

@@ -32,6 +32,10 @@ var storageEvents = []Event{
 		Description: "a record of the write-ahead journal is corrupt; the broker replays the other records, and " +
 			"acknowledged records may be lost",
 		Action: "See [Corrupt journal](../operations/troubleshooting.md#corrupt-journal)."},
+	{Msg: "the journal has records that cannot be replayed", Level: slog.LevelWarn, Fields: "path hint",
+		Description: "a partition directory was moved or removed after a crash; its last acknowledged records may " +
+			"be lost",
+		Action: "After a crash, run `odradek recover` before you move a partition directory."},
 	{Msg: "acknowledged records are in neither the journal nor the segment", Level: slog.LevelWarn,
 		Fields:      "path hint",
 		Description: "the journal replay found a gap in a segment; the hint gives the range of the lost bytes",

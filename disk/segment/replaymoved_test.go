@@ -1,0 +1,59 @@
+package segment
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs/osfs"
+)
+
+// crashAndMove returns a crashed log directory, and another one to which an operator has then moved its log a.
+func crashAndMove(t *testing.T) (from, to *realDir) {
+	from = newRealDirWith(t, withFileCache, withTails(Options{}, 1<<20))
+	from.losePower()
+	to = &realDir{t: t, root: t.TempDir()}
+	from.sh("mv a-0 " + to.root)
+	return from, to
+}
+
+// If the node has run without the former log directory of a partition, that directory's journal is outdated.
+func TestReplayKeepsTheNewerRecordsOfAMovedLog(t *testing.T) {
+	from, to := crashAndMove(t)
+	_, err := to.restart()
+	check(t, err)
+	appendRound(to.Dir, 1, 2, "a")
+	path := filepath.Join(to.root, "a-0", formats.LogName(0))
+	want, err := os.ReadFile(path)
+	check(t, err)
+
+	from.Dir = OpenDir(osfs.New(from.root), 0)
+	from.OnWarning(func(w Warning) { from.warnings = append(from.warnings, w) })
+	_, err = from.Replay([]*Dir{OpenDir(osfs.New(to.root), 1)})
+	check(t, err)
+	if got, _ := os.ReadFile(path); !bytes.Equal(got, want) {
+		t.Error("the replay has overwritten newer records")
+	}
+	from.wantWarning("has newer records")
+}
+
+// odradek recover must keep the journal if it was not given the log directory to which a partition has moved.
+func TestReplayWithoutTheDirectoryOfAMovedLog(t *testing.T) {
+	from, to := crashAndMove(t)
+	d := OpenDirWith(osfs.New(from.root), 0, Options{KeepsUnappliedJournal: true})
+	if _, err := d.Replay(nil); err == nil {
+		t.Error("the replay has discarded the records of a-0")
+	}
+	_, err := d.Replay([]*Dir{OpenDir(osfs.New(to.root), 1)})
+	check(t, err)
+	if end, err := to.restart(); end != 3 {
+		t.Errorf("the log ends at %d, want 3: %v", end, err)
+	}
+
+	from, _ = crashAndMove(t)
+	_, err = from.restart()
+	check(t, err)
+	from.wantWarning("no online log directory contains a-0")
+}
