@@ -279,7 +279,7 @@ func TestJournalWritesWholeBlocks(t *testing.T) {
 		appendRound(d, next, n, "a", "b")
 		next, records = next+record.Offset(n), records+int(d.journal.seq-before)
 	}
-	entries, err := d.readJournalAt(journalFile, false)
+	entries, err := journalEntries(d)
 	if err != nil || len(entries) < records || entries[len(entries)-1].seq != uint64(records) || writes != records {
 		t.Fatalf("%d entries of %d records in %d writes: %v", len(entries), records, writes, err)
 	}
@@ -328,8 +328,17 @@ func TestJournalSkipsUnreadableData(t *testing.T) {
 		{Kind: contract.DiskAppend, Stream: sid("b"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1})}})
 	check(t, writeWhole(s.file, []byte("rot"), at+100))
 	d.syncAll()
-	entries, err := d.readJournalAt(journalFile, false)
+	entries, err := journalEntries(d)
 	if err != nil || len(entries) != 1 || entries[0].id != sid("b") {
 		t.Errorf("the journal has %d entries: %v", len(entries), err)
 	}
+}
+
+// journalEntries returns the entries of a journal. Their data is no longer valid.
+func journalEntries(d *Dir) (all []journalEntry, err error) {
+	c, err := d.readJournalAt(journalFile, false)
+	if err == nil {
+		err = c.eachPart(func(entries []journalEntry) error { all = append(all, entries...); return nil })
+	}
+	return all, err
 }

@@ -96,21 +96,21 @@ func (d *Dir) warnIfJournalLost() {
 
 // orphanedEntries handles a journal of which only journalLink remains. names lists the log directory. It returns the
 // entries that are safe to replay, or ErrJournalRemoved.
-func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEntry, error) {
+func (d *Dir) orphanedEntries(names []string, logs *journalTargets) (none journalContents, _ error) {
 	entries, err := d.readJournalAt(journalLink, logs.guarded)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	incomplete, overwritten, err := logs.compare(entries)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	otherBroker := overwritten || d.clean || slices.Contains(names, contract.CleanMark) ||
 		!slices.Contains(names, journalSentinel)
 	w := Warning{Message: "the journal directory was removed while the node was down", Path: journalFolder}
 	switch {
 	case len(incomplete) > 0 && !otherBroker:
-		return nil, fmt.Errorf("%w, and the logs of %s lack acknowledged records that it held. The file %s still "+
+		return none, fmt.Errorf("%w, and the logs of %s lack acknowledged records that it held. The file %s still "+
 			"has them. If no other broker has run on this log directory since, restore them: in the log directory, "+
 			"run `mkdir -p %s && ln %s %s`. Otherwise, or to accept the loss, run `rm %s` there. Then start the "+
 			"node again, and exclude %s from cleanup jobs", ErrJournalRemoved, abbreviateList(incomplete), journalLink,
@@ -121,8 +121,8 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEn
 			"from the write-ahead journal; if that broker started after a power loss without odradek recover, the " +
 			"last records of those logs are lost"
 	case otherBroker:
-		return nil, nil
-	case len(entries) == 0:
+		return none, nil
+	case len(entries.records) == 0:
 		w.Hint = "no remaining hard link to the write-ahead journal contains records; if this file system does not " +
 			"support hard links, the last acknowledged records may be lost"
 	default:
@@ -132,7 +132,7 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEn
 		return entries, nil // the logs may have them in the page cache only
 	}
 	d.warn(w)
-	return nil, nil
+	return none, nil
 }
 
 // abbreviateList lists the first few names, followed by the number of remaining ones.
@@ -146,17 +146,22 @@ func abbreviateList(names []string) string {
 
 // compare returns the partition directories whose logs lack data that the entries contain. overwritten is true if a log
 // has a different valid batch at that position, which a power loss cannot cause.
-func (t *journalTargets) compare(entries []journalEntry) (incomplete []string, overwritten bool, err error) {
+func (t *journalTargets) compare(c journalContents) (incomplete []string, overwritten bool, err error) {
 	defer t.close()
-	err = t.each(entries, func(e *journalEntry, file vfs.File, _ bool) error {
+	visit := func(e *journalEntry, file vfs.File, _ bool) error {
 		lacks, differs, err := e.compare(file)
 		if overwritten = overwritten || differs; lacks {
 			incomplete = append(incomplete, e.folder)
 		}
 		return err
+	}
+	err = c.eachPart(func(entries []journalEntry) error {
+		err := t.each(entries, visit)
+		slices.Sort(incomplete)
+		incomplete = slices.Compact(incomplete)
+		return err
 	})
-	slices.Sort(incomplete)
-	return slices.Compact(incomplete), overwritten, err
+	return incomplete, overwritten, err
 }
 
 // compare reports whether a file lacks one of the entry's batches, and whether it has another valid batch in its place.

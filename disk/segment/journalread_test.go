@@ -61,6 +61,12 @@ func drawJournal(t *rapid.T) *journalImage {
 
 func drawBlocks(t *rapid.T) int { return rapid.SampledFrom([]int{1, 1, 2, 3, 8}).Draw(t, "blocks") }
 
+func (j *journal) parse(data []byte, aligned bool) (records []journalRecord, corrupt bool) {
+	parts := slices.Collect(slices.Chunk(data, int(j.size)))
+	records, corrupt, _ = j.findRecords(len(parts), func(slot int) ([]byte, error) { return parts[slot], nil }, aligned)
+	return records, corrupt
+}
+
 func hasSeq(records []journalRecord, seq uint64) bool {
 	return slices.ContainsFunc(records, func(r journalRecord) bool { return r.seq == seq })
 }
@@ -177,9 +183,30 @@ func FuzzParseJournal(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, aligned bool) {
 		records, _ := g.parse(data, aligned)
 		for _, r := range records {
-			if slices.ContainsFunc(r.entries, func(e journalEntry) bool { return !bytes.Contains(data, e.bytes) }) {
+			if found, _ := parseRecordAt(data, int64(r.slot)*testPart+r.at, nil); found.seq != r.seq {
 				t.Fatalf("record %d has data that is not in the file", r.seq)
 			}
 		}
 	})
+}
+
+// The journal can be larger than the memory of a small container.
+func TestReplayReadsOnePartAtATime(t *testing.T) {
+	w := newBehindWorld(t, 2)
+	for len(w.dir.journal.slots) < journalParts {
+		w.write(w.smallAppend(w.models[0]), w.smallAppend(w.models[1]))
+		w.quiesce()
+	}
+	w.disk.Crash()
+	d := OpenDirWith(w.disk.Mount(), 0, Options{JournalPart: testPart})
+	c, err := d.readJournalAt(journalFile, true)
+	check(t, err)
+	buffers := map[*byte]bool{}
+	for _, r := range c.records {
+		part, err := c.read(r.slot)
+		check(t, err)
+		if buffers[&part[0]] = true; cap(part) > testPart || len(buffers) > 1 {
+			t.Fatalf("the reader uses %d buffers, one of %d bytes", len(buffers), cap(part))
+		}
+	}
 }

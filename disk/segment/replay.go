@@ -47,7 +47,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 		return 0, err
 	}
 	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text),
-		moved: map[vfs.File]bool{}}
+		files: map[target]vfs.File{}, moved: map[vfs.File]bool{}}
 	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
 		return 0, err // A corrupt list fails the startup later.
 	}
@@ -76,6 +76,7 @@ type journalTargets struct {
 	dir     *Dir
 	others  []*Dir
 	listed  map[stream.ID]string
+	files   map[target]vfs.File // nil if the file no longer exists
 	open    []vfs.File
 	guarded bool // the journal was written with write-behind
 
@@ -83,26 +84,17 @@ type journalTargets struct {
 	absent []string          // see noteAbsent
 }
 
-// each visits the entries that have not been voided, each with its open file. first is true for the first entry of each
-// file.
+type target struct {
+	id   stream.ID // a recreated topic has the same paths as the deleted one
+	path string
+}
+
+// each visits entries, each with its open file. first is true if this entry has opened the file.
 func (t *journalTargets) each(
 	entries []journalEntry, visit func(e *journalEntry, file vfs.File, first bool) error,
 ) error {
-	void := map[stream.ID]uint64{}
+	files := t.files
 	for _, e := range entries {
-		if e.void {
-			void[e.id] = e.seq
-		}
-	}
-	type target struct {
-		id   stream.ID // a recreated topic has the same paths as the deleted one
-		path string
-	}
-	files := map[target]vfs.File{} // nil if the file no longer exists
-	for _, e := range entries {
-		if e.void || e.seq < void[e.id] {
-			continue
-		}
 		file, known := files[target{e.id, e.path()}]
 		if !known {
 			var err error
@@ -146,6 +138,7 @@ func (t *journalTargets) close() {
 		_ = file.Close() // The file was synced or only read, or an error is already being returned.
 	}
 	t.open = nil
+	clear(t.files)
 }
 
 // replayRun is a sequence of adjacent entries of one file, which are written together.
@@ -157,8 +150,20 @@ type replayRun struct {
 }
 
 // apply writes the valid entries to their segment files and syncs those files.
-func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) {
+func (t *journalTargets) apply(c journalContents) (bytes int64, err error) {
 	defer t.close()
+	if err := c.eachPart(func(entries []journalEntry) error {
+		n, err := t.applyPart(entries)
+		bytes += n
+		return err
+	}); err != nil {
+		return bytes, err
+	}
+	// This also works for files in other log directories, because each file knows its own file system.
+	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
+}
+
+func (t *journalTargets) applyPart(entries []journalEntry) (bytes int64, err error) {
 	var runs []*replayRun
 	last := map[vfs.File]*replayRun{}
 	err = t.each(entries, func(e *journalEntry, file vfs.File, first bool) error {
@@ -186,11 +191,7 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 			bytes += runs[i].end - runs[i].pos
 		}
 	}
-	if err != nil {
-		return bytes, err
-	}
-	// This also works for files in other log directories, because each file knows its own file system.
-	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
+	return bytes, err
 }
 
 func (d *Dir) replayRun(r *replayRun) error {
