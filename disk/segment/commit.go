@@ -70,6 +70,9 @@ func (d *Dir) canCommit(l *Log) bool {
 	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
 		return false
 	}
+	if l.since == 0 && d.hasTooManyLiveLogs() {
+		return false
+	}
 	size := int64(s.size) - l.safe
 	fits := d.paddedSize(recordHeader+l.entrySize()) <= d.commitCapacity()
 	return fits && (size <= journalMaxPerLog || size <= commitMaxPerLog && s.directEnd <= l.safe)

@@ -36,6 +36,9 @@ type Options struct {
 	JournalStart uint64
 	// OverlapCommits allows two commits in flight even without direct I/O. The caller must then run one at a time.
 	OverlapCommits bool
+	// MaxUnsyncedFiles limits the segments that commits or a replay leave unsynced, each of which keeps a file
+	// descriptor. 0 means no limit.
+	MaxUnsyncedFiles int
 	// KeepsUnappliedJournal makes Replay fail instead of discarding the entries of a partition that it cannot find.
 	KeepsUnappliedJournal bool
 

@@ -51,6 +51,16 @@ func (j *journal) allLiveLogs() (logs []*Log) {
 // hasLiveEntries reports whether any log has data that is durable only in the journal.
 func (j *journal) hasLiveEntries() bool { return len(j.allLiveLogs()) > 0 }
 
+// hasTooManyLiveLogs reports whether Options.MaxUnsyncedFiles is reached. It may still count logs that have been
+// synced, until freeOldParts removes those from the lists.
+func (d *Dir) hasTooManyLiveLogs() bool {
+	n := 0
+	for i := range d.journal.live {
+		n += len(d.journal.live[i])
+	}
+	return d.options.MaxUnsyncedFiles > 0 && n >= d.options.MaxUnsyncedFiles
+}
+
 // blockingLogs returns the logs that must be synced before the next part can begin.
 func (j *journal) blockingLogs() []*Log {
 	if len(j.slots) < j.partCount {
@@ -127,7 +137,7 @@ func (d *Dir) adjustPartCount() {
 func (d *Dir) freeOldParts() {
 	j := &d.journal
 	young, room := uint64(j.partCount/2), d.options.Limits.Of(maxFreeingSyncs)
-	if j.abandoned {
+	if j.abandoned || d.hasTooManyLiveLogs() {
 		young = 0
 	}
 	for part := j.oldestPart(); len(j.slots) > 0 && part+young <= j.part && room > 0; part++ {

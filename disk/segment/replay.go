@@ -47,7 +47,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 		return 0, err
 	}
 	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text),
-		files: map[target]vfs.File{}, moved: map[vfs.File]bool{}}
+		files: map[target]vfs.File{}, moved: map[vfs.File]bool{}, isUnsynced: map[vfs.File]bool{}}
 	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
 		return 0, err // A corrupt list fails the startup later.
 	}
@@ -82,6 +82,9 @@ type journalTargets struct {
 
 	moved  map[vfs.File]bool // the files in other log directories; true if their entries are outdated
 	absent []string          // see noteAbsent
+
+	unsynced   []vfs.File // in the order in which they were opened or written
+	isUnsynced map[vfs.File]bool
 }
 
 type target struct {
@@ -159,8 +162,26 @@ func (t *journalTargets) apply(c journalContents) (bytes int64, err error) {
 	}); err != nil {
 		return bytes, err
 	}
+	return bytes, t.sync()
+}
+
+// markUnsynced adds a file to the next sync, which it runs if Options.MaxUnsyncedFiles is reached.
+func (t *journalTargets) markUnsynced(file vfs.File) error {
+	if !t.isUnsynced[file] {
+		t.isUnsynced[file], t.unsynced = true, append(t.unsynced, file)
+	}
+	if len(t.unsynced) == t.dir.options.MaxUnsyncedFiles {
+		return t.sync()
+	}
+	return nil
+}
+
+func (t *journalTargets) sync() error {
+	files := t.unsynced
+	t.unsynced = nil
+	clear(t.isUnsynced)
 	// This also works for files in other log directories, because each file knows its own file system.
-	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
+	return errors.Join(vfs.SyncFiles(t.dir.fs, files)...)
 }
 
 func (t *journalTargets) applyPart(entries []journalEntry) (bytes int64, err error) {
@@ -169,6 +190,9 @@ func (t *journalTargets) applyPart(entries []journalEntry) (bytes int64, err err
 	err = t.each(entries, func(e *journalEntry, file vfs.File, first bool) error {
 		if first {
 			if _, err := t.dir.reconcile(file, e.path(), e.pos); err != nil {
+				return err
+			}
+			if err := t.markUnsynced(file); err != nil {
 				return err
 			}
 		}
@@ -189,6 +213,7 @@ func (t *journalTargets) applyPart(entries []journalEntry) (bytes int64, err err
 	for i := 0; i < len(runs) && err == nil; i++ {
 		if err = t.dir.replayRun(runs[i]); err == nil {
 			bytes += runs[i].end - runs[i].pos
+			err = t.markUnsynced(runs[i].file)
 		}
 	}
 	return bytes, err

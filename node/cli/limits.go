@@ -36,6 +36,15 @@ func fileLimits(dirs int) (limits filecache.Limits, sockets int) {
 	return filecache.Limits{Files: max(files/dirs, fewestFiles), Maps: mapsMax() / 10 * 9 / dirs}, sockets
 }
 
+// maxUnsyncedFiles returns how many unsynced segments each log directory may keep open: together, two thirds of the
+// process's descriptors. It returns 0 if the limit is unknown.
+func maxUnsyncedFiles(dirs int) int {
+	if most := system.OpenFiles(); most > 0 {
+		return max(int(min(most, math.MaxInt32))/3*2/dirs, fewestFiles)
+	}
+	return 0
+}
+
 // mapsMax is vm.max_map_count, 0 where it cannot be read.
 func mapsMax() int {
 	text, err := os.ReadFile("/proc/sys/vm/max_map_count")

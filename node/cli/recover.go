@@ -9,6 +9,7 @@ import (
 
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
+	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
 	"odradek/node/system"
 )
@@ -44,8 +45,10 @@ safe to run on a directory that has no journal.`,
 // recoverDirs locks all directories first, because a partition may have been moved from one to another.
 func recoverDirs(out io.Writer, paths []string) error {
 	var dirs []*segment.Dir
+	limits, _ := fileLimits(len(paths))
+	options := segment.Options{KeepsUnappliedJournal: true, MaxUnsyncedFiles: maxUnsyncedFiles(len(paths))}
 	for _, path := range paths {
-		dir := segment.OpenDirWith(osfs.New(path), 0, segment.Options{KeepsUnappliedJournal: true})
+		dir := segment.OpenDirWith(filecache.New(osfs.New(path), limits), 0, options)
 		if _, err := dir.ReadProperties(); errors.Is(err, vfs.ErrNotExist) {
 			return fmt.Errorf("%s is not a log directory: it has no meta.properties", path)
 		} else if err != nil {

@@ -256,7 +256,7 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) (*slog.Lo
 // openDirs opens the directories. One that cannot be made or reached is given up while the others serve, but for the first, which holds the metadata log.
 func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.Logger) error {
 	limits, sockets := fileLimits(len(dirs))
-	o.Sockets, o.Memory = sockets, osfs.Memory{}
+	o.Sockets, o.Memory, o.Index.MaxUnsyncedFiles = sockets, osfs.Memory{}, maxUnsyncedFiles(len(dirs))
 	for i, dir := range dirs {
 		fs, err := openDir(dir)
 		if err != nil && i == 0 {
