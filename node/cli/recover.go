@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -37,18 +38,21 @@ safe to run on a directory that has no journal.`,
 			if err := system.KeepsLogs(); err != nil {
 				return err
 			}
-			return recoverDirs(cmd.OutOrStdout(), dirs)
+			return recoverDirs(cmd.OutOrStdout(), cmd.ErrOrStderr(), dirs)
 		},
 	}
 }
 
 // recoverDirs locks all directories first, because a partition may have been moved from one to another.
-func recoverDirs(out io.Writer, paths []string) error {
+func recoverDirs(out, stderr io.Writer, paths []string) error {
 	var dirs []*segment.Dir
 	limits, _ := fileLimits(len(paths))
 	options := segment.Options{KeepsUnappliedJournal: true, MaxUnsyncedFiles: maxUnsyncedFiles(len(paths))}
 	for _, path := range paths {
 		dir := segment.OpenDirWith(filecache.New(osfs.New(path), limits), 0, options)
+		dir.OnWarning(func(w segment.Warning) {
+			fmt.Fprintf(stderr, "warning: %s: %s: %s\n", filepath.Join(path, w.Path), w.Message, w.Hint)
+		})
 		if _, err := dir.ReadProperties(); errors.Is(err, vfs.ErrNotExist) {
 			return fmt.Errorf("%s is not a log directory: it has no meta.properties", path)
 		} else if err != nil {
