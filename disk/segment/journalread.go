@@ -60,7 +60,8 @@ func (d *Dir) partReader(path string, size int64) partReader {
 		}
 		at := int64(slot) * d.journal.size
 		part, loaded = part[:min(size-at, d.journal.size)], -1
-		if err := d.onFile(path, func(file vfs.File) error { _, err := file.ReadAt(part, at); return err }); err != nil {
+		err := d.onFile(path, func(file vfs.File) error { _, err := file.ReadAt(part, at); return err })
+		if err != nil {
 			return nil, fmt.Errorf("cannot read the write-ahead journal %s: %w; the journal may hold the only copy "+
 				"of the last acknowledged records", path, err)
 		}
