@@ -51,9 +51,12 @@ func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 // moveMustWait reports whether a move must wait for a group commit. That is the case if a group commit still involves
 // the log, or must end before the log's journal entries can be invalidated.
 func (d *Dir) moveMustWait(l *Log) bool {
-	if l.due || l.wanted {
+	if l.due { // a Round does not reset due, so the move would begin one Round after another until the next commit
+		l.due, d.due = false, slices.DeleteFunc(d.due, func(w *Log) bool { return w == l })
+		d.wantSync(l)
+	}
+	if l.wanted {
 		l.presses = true // only the end of a Round resumes the operation, so a commit must not take its place
-		d.wantRound(l)
 	}
 	if l.wanted || l.unsealed || d.swapping(l) {
 		return true
