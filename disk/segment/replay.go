@@ -46,8 +46,11 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
-	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text)}
-	logs.listed, _, _, _ = formats.ParseStreamMap(text) // A corrupt list fails the startup later.
+	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text),
+		files: map[target]vfs.File{}, moved: map[vfs.File]bool{}, isUnsynced: map[vfs.File]bool{}}
+	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
+		return 0, err // A corrupt list fails the startup later.
+	}
 	entries, err := d.readJournalAt(journalFile, logs.guarded)
 	if errors.Is(err, vfs.ErrNotExist) {
 		if err = nil; marked {
@@ -56,6 +59,9 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	}
 	if err == nil {
 		bytes, err = logs.apply(entries)
+	}
+	if err == nil {
+		err = logs.reportAbsent()
 	}
 	if err != nil {
 		return bytes, err
@@ -70,30 +76,28 @@ type journalTargets struct {
 	dir     *Dir
 	others  []*Dir
 	listed  map[stream.ID]string
+	files   map[target]vfs.File // nil if the file no longer exists
 	open    []vfs.File
 	guarded bool // the journal was written with write-behind
+
+	moved  map[vfs.File]bool // the files in other log directories; true if their entries are outdated
+	absent []string          // see noteAbsent
+
+	unsynced   []vfs.File // in the order in which they were opened or written
+	isUnsynced map[vfs.File]bool
 }
 
-// each visits the entries that have not been voided, each with its open file. first is true for the first entry of each
-// file.
+type target struct {
+	id   stream.ID // a recreated topic has the same paths as the deleted one
+	path string
+}
+
+// each visits entries, each with its open file. first is true if this entry has opened the file.
 func (t *journalTargets) each(
 	entries []journalEntry, visit func(e *journalEntry, file vfs.File, first bool) error,
 ) error {
-	void := map[stream.ID]uint64{}
+	files := t.files
 	for _, e := range entries {
-		if e.void {
-			void[e.id] = e.seq
-		}
-	}
-	type target struct {
-		id   stream.ID // a recreated topic has the same paths as the deleted one
-		path string
-	}
-	files := map[target]vfs.File{} // nil if the file no longer exists
-	for _, e := range entries {
-		if e.void || e.seq < void[e.id] {
-			continue
-		}
 		file, known := files[target{e.id, e.path()}]
 		if !known {
 			var err error
@@ -121,10 +125,14 @@ func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 		if file != nil {
 			t.open = append(t.open, file)
 		}
+		if file != nil && in != t.dir {
+			t.moved[file] = false
+		}
 		if file != nil || err != nil {
 			return file, err
 		}
 	}
+	t.noteAbsent(e)
 	return nil, nil
 }
 
@@ -133,6 +141,7 @@ func (t *journalTargets) close() {
 		_ = file.Close() // The file was synced or only read, or an error is already being returned.
 	}
 	t.open = nil
+	clear(t.files)
 }
 
 // replayRun is a sequence of adjacent entries of one file, which are written together.
@@ -144,8 +153,38 @@ type replayRun struct {
 }
 
 // apply writes the valid entries to their segment files and syncs those files.
-func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) {
+func (t *journalTargets) apply(c journalContents) (bytes int64, err error) {
 	defer t.close()
+	if err := c.eachPart(func(entries []journalEntry) error {
+		n, err := t.applyPart(entries)
+		bytes += n
+		return err
+	}); err != nil {
+		return bytes, err
+	}
+	return bytes, t.sync()
+}
+
+// markUnsynced adds a file to the next sync, which it runs if Options.MaxUnsyncedFiles is reached.
+func (t *journalTargets) markUnsynced(file vfs.File) error {
+	if !t.isUnsynced[file] {
+		t.isUnsynced[file], t.unsynced = true, append(t.unsynced, file)
+	}
+	if len(t.unsynced) == t.dir.options.MaxUnsyncedFiles {
+		return t.sync()
+	}
+	return nil
+}
+
+func (t *journalTargets) sync() error {
+	files := t.unsynced
+	t.unsynced = nil
+	clear(t.isUnsynced)
+	// This also works for files in other log directories, because each file knows its own file system.
+	return errors.Join(vfs.SyncFiles(t.dir.fs, files)...)
+}
+
+func (t *journalTargets) applyPart(entries []journalEntry) (bytes int64, err error) {
 	var runs []*replayRun
 	last := map[vfs.File]*replayRun{}
 	err = t.each(entries, func(e *journalEntry, file vfs.File, first bool) error {
@@ -153,9 +192,15 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 			if _, err := t.dir.reconcile(file, e.path(), e.pos); err != nil {
 				return err
 			}
+			if err := t.markUnsynced(file); err != nil {
+				return err
+			}
 		}
 		if len(e.bytes) == 0 || e.doubtful && isOverwritten(e, file) {
 			return nil
+		}
+		if outdated, err := t.isOutdated(e, file); outdated || err != nil {
+			return err
 		}
 		run := last[file]
 		if run == nil || run.end != e.pos {
@@ -168,13 +213,10 @@ func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) 
 	for i := 0; i < len(runs) && err == nil; i++ {
 		if err = t.dir.replayRun(runs[i]); err == nil {
 			bytes += runs[i].end - runs[i].pos
+			err = t.markUnsynced(runs[i].file)
 		}
 	}
-	if err != nil {
-		return bytes, err
-	}
-	// This also works for files in other log directories, because each file knows its own file system.
-	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
+	return bytes, err
 }
 
 func (d *Dir) replayRun(r *replayRun) error {
