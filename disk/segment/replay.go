@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -228,7 +229,7 @@ func (d *Dir) replayRun(r *replayRun) error {
 	}
 	if n, err := r.file.WriteAt(r.bufs, r.pos); err != nil || n != r.end-r.pos {
 		return fmt.Errorf("%s: short write during write-ahead journal replay, %d of %d bytes written: %w", r.path, n,
-			r.end-r.pos, errors.Join(err, vfs.ErrIO))
+			r.end-r.pos, cmp.Or(err, vfs.ErrIO))
 	}
 	return nil
 }

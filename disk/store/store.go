@@ -151,8 +151,7 @@ func Open(o Options) (*Store, []Recovered, error) {
 		go s.read()
 	}
 	s.closing, s.stopWatch = context.WithCancel(context.Background())
-	s.watcher.Add(1)
-	go s.watch()
+	s.startWatching()
 	return s, found, nil
 }
 

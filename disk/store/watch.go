@@ -19,22 +19,26 @@ const (
 	segmentsPerLock = 8
 )
 
-// watch checks journals and active segments until the store closes.
-func (s *Store) watch() {
-	defer s.watcher.Done()
+// startWatching checks journals and active segments until the store closes. Each log directory has its own goroutine,
+// because a write that waits for the disk holds dirMu.
+func (s *Store) startWatching() {
+	for _, l := range s.lanes {
+		var due []stream.ID
+		s.watcher.Go(func() { s.periodically(func() { due = l.watch(due) }) })
+	}
+	s.watcher.Go(func() { s.periodically(s.trimTails) })
+}
+
+func (s *Store) periodically(do func()) {
 	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
-	due := make([][]stream.ID, len(s.lanes))
 	for {
 		select {
 		case <-tick.C:
+			do()
 		case <-s.closing.Done():
 			return
 		}
-		for i, l := range s.lanes {
-			due[i] = l.watch(due[i])
-		}
-		s.trimTails()
 	}
 }
 
