@@ -327,20 +327,21 @@ func behindScenes() []scene {
 		}
 	}
 	begin := func(w *world) bool { return w.put(1, true) && (w.beginCommit() || w.dir.Err() == nil) }
+	beginTwo := func(w *world) bool { first := begin(w); return first && begin(w) }
 	cut := func(w *world) bool {
 		m := w.models[0]
 		m.before, m.batches, m.durable, m.gen = m.batches, m.batches[:1:1], 2, m.gen+1
 		return w.write(contract.DiskOp{Kind: contract.DiskTruncate, Stream: m.id, Generation: m.gen, To: 2})
 	}
 	return []scene{
-		{"commits out of order", commits(1), func(w *world) bool { return begin(w) && begin(w) && w.sync() }},
+		{"commits out of order", commits(1), func(w *world) bool { return beginTwo(w) && w.sync() }},
 		{"truncation during a commit", commits(1), func(w *world) bool {
 			return begin(w) && cut(w) && begin(w) && w.sync()
 		}},
 		{"roll during a commit", commits(1), func(w *world) bool {
 			return begin(w) && w.roll() && begin(w) && w.sync()
 		}},
-		{"reuse of a slot", commits(8), func(w *world) bool { return begin(w) && begin(w) && w.sync() }},
+		{"reuse of a slot", commits(8), func(w *world) bool { return beginTwo(w) && w.sync() }},
 		{"graceful shutdown", commits(1), func(w *world) bool { return begin(w) && w.put(1, true) && w.shutDown() }},
 		{"replay", commits(2), func(w *world) bool { w.disk.Crash(); return w.reopen() }},
 	}
