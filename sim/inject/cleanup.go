@@ -63,6 +63,7 @@ func (w *Injector) removeSegment(b *cluster.Strike) bool {
 	w.Note(n.Name, "operator: a cleanup job removes "+files[len(files)-1])
 	asAnotherProcess(n, func() error {
 		err := errors.Join(n.Disk.Unlink(files[len(files)-1]), n.Disk.Mount().SyncDir(dir))
+		n.Disk.SetQuota(-1) // in production, the write that restores the segment waits until there is space
 		cluster.CheckOpenFiles(n)
 		return err
 	})

@@ -1,6 +1,7 @@
 package inject
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -379,7 +380,9 @@ func (w *Injector) removeDuplicates(r *restore) {
 	for _, name := range names {
 		if _, err := disk.Peek(disk.Root(1-r.dir) + name + "/partition.metadata"); err == nil {
 			w.Note(r.node.Name, "operator: the outdated copy of "+name+" is removed")
-			asAnotherProcess(r.node, func() error { return disk.Unlink(disk.Root(r.dir) + name) })
+			asAnotherProcess(r.node, func() error { // a power loss must not bring a part of it back
+				return errors.Join(disk.Unlink(disk.Root(r.dir)+name), disk.Mount().SyncDir(r.path()))
+			})
 		}
 	}
 }
