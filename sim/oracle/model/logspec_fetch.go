@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/record"
 )
 
@@ -360,8 +361,8 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	due := r.samples[min(1, len(r.samples)-1)].visibleEnd(req.IsolationLevel) // when the core received the request
 	for _, b := range r.batches[r.seek(p.FetchOffset):] {
 		fits := size+len(b.Data) <= limit
-		wanted := size < len(got.RecordBatches) ||
-			size == 0 && int64(b.NextOffset()) <= due && (fits || room.used == 0) && !r.disturbed()
+		wanted := size < len(got.RecordBatches) || size == 0 && int64(b.NextOffset()) <= due && !r.disturbed() &&
+			(room.used == 0 || fits && !hasFetchQuota(r.image))
 		if !wanted || int64(b.NextOffset()) > end || !fits && (size > 0 || !room.first) {
 			break
 		}
@@ -376,6 +377,16 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	if want.RecordBatches = got.RecordBatches[:size]; req.IsolationLevel == 1 {
 		want.AbortedTransactions = r.aborted(p.FetchOffset, next, got.AbortedTransactions)
 	}
+}
+
+// hasFetchQuota reports whether a quota may limit the size of a response to what it allows in one window.
+func hasFetchQuota(img *image.Image) bool {
+	for q := range img.Quotas() {
+		if slices.ContainsFunc(q.Values, func(v image.QuotaValue) bool { return v.Key == "consumer_byte_rate" }) {
+			return true
+		}
+	}
+	return false
 }
 
 type abortedTxn = kmsg.FetchResponseTopicPartitionAbortedTransaction
