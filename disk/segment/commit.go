@@ -70,7 +70,7 @@ func (d *Dir) canCommit(l *Log) bool {
 	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
 		return false
 	}
-	if l.since == 0 && d.hasTooManyLiveLogs() {
+	if l.id == stream.Metadata || l.since == 0 && d.hasTooManyLiveLogs() {
 		return false
 	}
 	size := int64(s.size) - l.safe
