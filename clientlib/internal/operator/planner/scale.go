@@ -100,7 +100,12 @@ func (s *State) unregisterRemoved(id int32) Decision {
 	if _, exists := s.pod(id); exists || s.Survey.broker(id).Online {
 		return wait("Scaling", "waiting for node %d to stop", id)
 	}
+	if s.Progress.Settled > id { // stored first, so that a restarted operator knows that the node would return empty
+		d := s.act(Record, nil, "preparing to unregister node %d", id)
+		d.Action.Progress.Settled = id
+		return d
+	}
 	d := s.act(Unregister, []int32{id}, "unregistering node %d", id)
-	d.Action.Progress.Registered, d.Action.Progress.Settled = id, min(id, s.Progress.Settled)
+	d.Action.Progress.Registered = id
 	return d
 }
