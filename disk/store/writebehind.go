@@ -11,20 +11,20 @@ import (
 // writes tails to their segment files. Both follow one wait protocol:
 //
 //  1. Only the segment.Dir knows whether a stage has work. The stages have no queues.
-//  2. Whoever has changed the Dir calls lane.begin before it releases dirMu. That rings the bell of each stage that has
+//  2. Whoever has changed the Dir calls lane.begin before it releases dirMu. That signals each stage that has
 //     work.
 //  3. A goroutine of a stage takes work while it holds dirMu, and does that work without the lock. It waits for its
-//     bell only after the Dir has returned no work.
+//     signal only after the Dir has returned no work.
 //
-// A bell keeps one ring until a goroutine waits, so no wake-up is lost between steps 3 and 2.
+// A signal stays pending until a goroutine waits, so no wake-up is lost between steps 3 and 2.
 
 // commitGoroutines is the number of goroutines of the commit stage, one for each commit that can be in flight.
 const commitGoroutines = 2
 
-// bell wakes one goroutine of a stage.
-type bell chan struct{}
+// signal wakes one goroutine of a stage.
+type signal chan struct{}
 
-func (b bell) ring() {
+func (b signal) notify() {
 	select {
 	case b <- struct{}{}:
 	default:
@@ -33,13 +33,13 @@ func (b bell) ring() {
 
 // writeBehind holds the goroutines of both stages.
 type writeBehind struct {
-	commits, tails bell
+	commits, tails signal
 	stop           chan struct{}
 	running        sync.WaitGroup
 }
 
 // wait returns false when the stage must end.
-func (w *writeBehind) wait(b bell) bool {
+func (w *writeBehind) wait(b signal) bool {
 	select {
 	case <-b:
 		return true
@@ -50,7 +50,7 @@ func (w *writeBehind) wait(b bell) bool {
 
 // startWriteBehind starts both stages, with as many goroutines for tails as there are writers.
 func (l *lane) startWriteBehind() {
-	w := &writeBehind{commits: make(bell, 1), tails: make(bell, 1), stop: make(chan struct{})}
+	w := &writeBehind{commits: make(signal, 1), tails: make(signal, 1), stop: make(chan struct{})}
 	l.behind = w
 	for range commitGoroutines {
 		w.running.Go(l.commitStage)
@@ -74,10 +74,10 @@ func (l *lane) wakeWriteBehind() {
 		return
 	}
 	if l.dir.CommitDue() {
-		l.behind.commits.ring()
+		l.behind.commits.notify()
 	}
 	if l.dir.TailsDue() {
-		l.behind.tails.ring()
+		l.behind.tails.notify()
 	}
 }
 
@@ -100,7 +100,7 @@ func (l *lane) beginCommit() *segment.Commit {
 	defer l.dirMu.Unlock()
 	c := l.dir.BeginCommit()
 	if c == nil {
-		l.beginRound() // ringing would wake this stage in a loop while the journal is full
+		l.beginRound() // a signal would wake this stage in a loop while the journal is full
 		return nil
 	}
 	l.countSyncs(1)
@@ -127,7 +127,7 @@ func (l *lane) takeTailWrites(done []segment.TailWrite) []segment.TailWrite {
 	defer l.dirMu.Unlock()
 	writes := l.dir.TailWrites(done[:0])
 	if l.dir.TailsDue() {
-		l.behind.tails.ring()
+		l.behind.tails.notify()
 	}
 	return writes
 }
