@@ -95,6 +95,8 @@ type indexFile struct {
 	claimed int64       // mapped: bytes, from the start, that a write has given a place on the disk
 	written int         // on the heap: bytes of entries that the file has
 	most    int         // likewise: up to so many bytes they stay there; 0: heapIndex
+
+	private vfs.PrivateMapping // the mapping, if stores to it do not reach the file; written then applies too
 }
 
 // add tells the index of the next batch, which starts at pos and ends at last. Of all batches up to it maxTS is the largest timestamp, and maxAt the
@@ -214,6 +216,9 @@ func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error
 	if n == 0 || x.hasSpace(n) {
 		return nil
 	}
+	if _, err := vfs.Drain(s.file); err != nil { // the index files must not point behind the end of the log file
+		return err
+	}
 	if err := d.claim(&x.files.offsets, folder+"/"+formats.IndexName(x.base), &x.offsets, n*offsetEntry,
 		s.limit.room(x.offsets, offsetEntry)); err != nil {
 		return err
@@ -243,8 +248,15 @@ func (d *Dir) claim(f *indexFile, path string, entries *[]byte, more int, room i
 	if end <= f.claimed {
 		return nil
 	}
-	err := d.onFile(path, func(file vfs.File) error { return writeWhole(file, make([]byte, end-f.claimed), f.claimed) })
-	f.claimed = end
+	err := d.onFile(path, func(file vfs.File) error {
+		if err := writeWhole(file, make([]byte, end-f.claimed), f.claimed); err != nil || f.isShared() {
+			return err
+		}
+		return f.write(file, *entries)
+	})
+	if f.claimed = end; err == nil {
+		f.touchClaimed(*entries)
+	}
 	return err
 }
 
@@ -307,7 +319,7 @@ func (x *index) release() []vfs.Mapping {
 		for _, f := range []*indexFile{&x.files.offsets, &x.files.times} {
 			if f.mapping != nil {
 				maps = append(maps, f.mapping)
-				f.mapping = nil
+				f.mapping, f.private = nil, nil
 			}
 		}
 	}

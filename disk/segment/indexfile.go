@@ -48,7 +48,9 @@ func (d *Dir) growIndex(l *Log, s *segment) error {
 
 // regrow maps a file anew that was mapped, with room behind its entries. Where it cannot be, they go on on the heap.
 func (d *Dir) regrow(f, was *indexFile, path string, entries *[]byte, room int64) error {
-	f.written = len(*entries)
+	if f.written = len(*entries); was.private != nil {
+		f.written = was.written
+	}
 	if was.mapping == nil {
 		return nil
 	}
@@ -69,7 +71,7 @@ func (d *Dir) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (m
 		if err := file.Truncate(room); err != nil {
 			return err
 		}
-		if err := f.mapIn(file, room, entries); err != nil || f.mapping != nil {
+		if err := d.mapGrowing(f, file, room, entries); err != nil || f.mapping != nil {
 			return err
 		}
 		return file.Truncate(int64(f.written))
@@ -78,6 +80,7 @@ func (d *Dir) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (m
 		return false, err
 	}
 	f.claimed = min((int64(f.written)+indexPage-1)/indexPage*indexPage, room) // the page that the last entry lies in has its place
+	f.touchClaimed(*entries)
 	return true, nil
 }
 
@@ -90,20 +93,23 @@ func (f *indexFile) write(file vfs.File, entries []byte) error {
 	if err == nil {
 		f.written = len(entries)
 	}
+	if err == nil && f.private != nil {
+		f.private.Release(int64(f.written))
+	}
 	return err
 }
 
 // writeIndex gives a segment's files what is on the heap.
 func (d *Dir) writeIndex(folder string, s *segment) error {
 	x := &s.index
-	if f := &x.files.offsets; f.mapping == nil && f.written < len(x.offsets) {
+	if f := &x.files.offsets; !f.isShared() && f.written < len(x.offsets) {
 		if err := d.onFile(folder+"/"+formats.IndexName(s.base),
 			func(file vfs.File) error { return f.write(file, x.offsets) }); err != nil {
 			return err
 		}
 	}
 	f := &x.files.times
-	if f.mapping != nil || f.written == len(x.times) {
+	if f.isShared() || f.written == len(x.times) {
 		return nil
 	}
 	return d.onFile(folder+"/"+formats.TimeIndexName(s.base),

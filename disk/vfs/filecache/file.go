@@ -307,10 +307,8 @@ func (f *File) Map(length int64) (vfs.Mapping, error) {
 	if length == 0 {
 		return f.mapped(0)
 	}
-	if n := fs.maps.Add(1); fs.limits.Maps > 0 && n > int64(fs.limits.Maps) {
-		fs.maps.Add(-1)
-		return nil, fmt.Errorf("cannot memory-map a file: %w: %d files are already mapped; raise the sysctl "+
-			"vm.max_map_count, or use fewer, larger segments", vfs.ErrTooMany, n-1)
+	if err := fs.countMapping(); err != nil {
+		return nil, err
 	}
 	m, err := f.mapped(length)
 	if err != nil {
@@ -318,6 +316,16 @@ func (f *File) Map(length int64) (vfs.Mapping, error) {
 		return nil, err
 	}
 	return &mapping{Mapping: m, fs: fs}, nil
+}
+
+// countMapping counts a new mapping, unless Limits.Maps is reached.
+func (fs *FS) countMapping() error {
+	if n := fs.maps.Add(1); fs.limits.Maps > 0 && n > int64(fs.limits.Maps) {
+		fs.maps.Add(-1)
+		return fmt.Errorf("cannot memory-map a file: %w: %d files are already mapped; raise the sysctl "+
+			"vm.max_map_count, or use fewer, larger segments", vfs.ErrTooMany, n-1)
+	}
+	return nil
 }
 
 func (f *File) mapped(length int64) (vfs.Mapping, error) {
