@@ -212,10 +212,11 @@ func (d *Dir) voidEntries(l *Log) error {
 // CloseIndexes, after which the Dir removes no files.
 func (d *Dir) EndJournal() error {
 	j := &d.journal
-	if j.file == nil && !j.isGuarded {
-		return nil
-	}
+	exists := j.file != nil || j.isGuarded
 	if err := j.close(); err != nil || d.fenced != nil || j.hasLiveEntries() {
+		return err
+	}
+	if err := d.unmarkLogs(); err != nil || !exists {
 		return err
 	}
 	guarded := j.isGuarded

@@ -67,6 +67,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil {
 		return bytes, err
 	}
+	d.replayed = true
 	return bytes, d.removeJournal(marked || slices.Contains(names, journalSentinel), logs.guarded)
 }
 

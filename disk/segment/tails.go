@@ -94,7 +94,7 @@ func (d *Dir) OnlyCopies(ops []contract.DiskOp) bool {
 			continue
 		}
 		l := d.logs[op.Stream]
-		if !d.usesTails() || l == nil || l.last() == nil || op.Aborted != nil {
+		if !d.usesTails() || l == nil || l.last() == nil || !l.marked || op.Aborted != nil {
 			return false
 		}
 		if l.probe != d.probes {
@@ -123,6 +123,11 @@ func (f *indexFile) hasSpace(entries []byte, more int) bool {
 
 // appendGathered adds the gathered batches of a log to its tail, or writes them to its active segment.
 func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
+	if l.buffers {
+		if err := d.markJournaled(l); err != nil {
+			return err
+		}
+	}
 	if !l.buffers || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
 		s.directEnd = int64(s.size) + size
 		return l.writeBuffered(s, size)
@@ -133,10 +138,11 @@ func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
 	return nil
 }
 
-// queueFullSteps schedules the write of each writebackStep that a log has completed since position from.
+// queueFullSteps schedules a write if a log has completed a writebackStep since position from. The write ends with a
+// whole batch, so that programs that read the file do not see a part of one.
 func (d *Dir) queueFullSteps(l *Log, from int64) {
 	steps := d.writebackSteps(l)
-	if end := steps.Boundary(int64(l.last().size)); end > from {
+	if end := int64(l.last().size); steps.Boundary(end) > from {
 		d.tails.full = append(d.tails.full, d.tailWrite(queuedTail{l, l.last().buffered()}, end))
 	}
 }

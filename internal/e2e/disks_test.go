@@ -254,13 +254,9 @@ func corruptAndAwaitRepair(t *testing.T, m *brokers.Member) {
 		return increaseOf("odradek_mended_segments_total") > 0 && now["odradek_damaged_replicas"] == 0
 	})
 	repaired, _ := os.ReadFile(logs[1])
-	if !bytes.Equal(repaired, original) {
-		t.Error("the repaired segment differs from the original")
+	if ok, output := verifyDump(t, dir); !ok || !bytes.Equal(repaired, original) {
+		t.Errorf("the segment is restored: %t; dump --verify printed: %s", bytes.Equal(repaired, original), output)
 	}
-	until(t, "dump --verify accepts the partition", func() bool { // the active segment lacks its tail at first
-		ok, _ := verifyDump(t, dir)
-		return ok
-	})
 	if fetched := increaseOf("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(original))/8 ||
 		increaseOf("odradek_scrub_damaged_ranges_total") == 0 || now["odradek_damaged_replicas_copied_total"] > 0 {
 		t.Errorf("%v bytes were fetched for a segment of %d:\n%s", fetched, len(original), m.Tail())

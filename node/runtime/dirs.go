@@ -278,7 +278,8 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 				}
 			}
 			return found, n.readQuorum(dirs[0], boot)
-		case errors.As(err, &failed) && errors.Is(err, segment.ErrJournalRemoved):
+		case errors.As(err, &failed) &&
+			(errors.Is(err, segment.ErrJournalRemoved) || errors.Is(err, segment.ErrJournalAbsent)):
 			return nil, n.dirs[failed.Dir].wrong(err)
 		case !errors.As(err, &failed) || failed.Dir == 0 || !broken(failed.Err):
 			return nil, err
