@@ -54,7 +54,10 @@ func (d *Dir) Folders() ([]Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	listed := d.listedFolders()
+	listed := map[string]stream.ID{}
+	for id, topic := range d.list.streams { // any order: a struck name is free before another stream is listed by it
+		listed[formats.FolderName(topic, id.Partition)] = id
+	}
 	var folders []Folder
 	for _, name := range names {
 		if name == journalSentinel {
@@ -81,15 +84,6 @@ func (d *Dir) Folders() ([]Folder, error) {
 		}
 	}
 	return folders, nil
-}
-
-// listedFolders returns the logs of StreamsFile by the names of their directories.
-func (d *Dir) listedFolders() map[string]stream.ID {
-	listed := map[string]stream.ID{}
-	for id, topic := range d.list.streams { // any order: a struck name is free before another stream is listed by it
-		listed[formats.FolderName(topic, id.Partition)] = id
-	}
-	return listed
 }
 
 // readMarks reads the checkpoint files. Log starts must be good: without them deleted records would come back. The others only say what need not be read again,
@@ -135,7 +129,7 @@ func (d *Dir) removeLeftovers(folder string, names []string) ([]string, error) {
 	for _, name := range names {
 		switch {
 		case strings.HasSuffix(name, formats.DeletedSuffix), strings.HasSuffix(name, formats.CleanedSuffix),
-			strings.HasSuffix(name, formats.TmpSuffix), isJournalMarker(name):
+			strings.HasSuffix(name, formats.TmpSuffix):
 			if err := d.fs.Remove(folder + "/" + name); err != nil {
 				return nil, err
 			}

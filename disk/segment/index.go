@@ -299,6 +299,8 @@ func (d *Dir) closeIndex(l *Log, s *segment) error {
 	if err := d.writeIndex(l.folder, s); err != nil {
 		return err
 	}
+	x.files.offsets.releaseAll()
+	x.files.times.releaseAll()
 	if x.files.offsets.mapping != nil {
 		if err := d.onFile(l.folder+"/"+formats.IndexName(x.base),
 			func(file vfs.File) error { return file.Truncate(int64(len(x.offsets))) }); err != nil {

@@ -37,3 +37,10 @@ func (f *indexFile) touchClaimed(entries []byte) {
 		entries[:f.claimed][at] = 0
 	}
 }
+
+// releaseAll frees the private pages of an index that gets no more entries. The file must have all of them.
+func (f *indexFile) releaseAll() {
+	if f.private != nil {
+		f.private.Release(int64(len(f.private.Bytes())))
+	}
+}

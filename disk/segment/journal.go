@@ -212,16 +212,18 @@ func (d *Dir) voidEntries(l *Log) error {
 // CloseIndexes, after which the Dir removes no files.
 func (d *Dir) EndJournal() error {
 	j := &d.journal
-	exists := j.file != nil || j.isGuarded
-	if err := j.close(); err != nil || d.fenced != nil || j.hasLiveEntries() {
+	exists, guarded, marker := j.file != nil || j.isGuarded, j.isGuarded, d.marker
+	err := j.close()
+	if err != nil || d.fenced != nil || j.hasLiveEntries() {
 		return err
 	}
-	if err := d.unmarkLogs(); err != nil || !exists {
-		return err
+	if j.isGuarded, d.marker = false, ""; exists {
+		err = d.removeJournal(j.hasLinkFile, guarded)
 	}
-	guarded := j.isGuarded
-	j.isGuarded = false
-	return d.removeJournal(j.hasLinkFile, guarded)
+	if err == nil && marker != "" {
+		err = d.endRun(marker, nil)
+	}
+	return err
 }
 
 func (j *journal) close() error {

@@ -11,151 +11,144 @@ import (
 )
 
 // The guards (journalguard.go) protect a log directory, but an operator can also take single partition directories out
-// of it. Before its first append to a tail, a log therefore gets a marker: an empty file whose name has the ID of the
-// log directory. A graceful shutdown and the replay remove it. The node does not start with a marker whose journal it
-// has not replayed.
+// of it. Before its first append to a tail, a log therefore gets a marker: an empty file whose name is unique to the
+// process and the log directory. The log directory itself durably gets a file of that name first, the run file.
 //
-// Markers are never synced. One that returns after a power loss names its own log directory, and is removed again.
+// A graceful shutdown and a replay durably remove the markers of the logs that have received the journal's records, and
+// then the run file. Recovery rejects any marker that remains. A new marker is not synced, so a power loss in the
+// following seconds can remove it.
 
-const journalMarkerPrefix = "odradek-journal-in-"
+// MarkerPrefix begins the names of markers and run files.
+const MarkerPrefix = "odradek-unreplayed-"
 
 // ErrJournalAbsent is the error of a recovery that would lose the records in the journal of another log directory.
-var ErrJournalAbsent = errors.New("partition directories were moved or copied after a crash without their journal")
+var ErrJournalAbsent = errors.New("a partition directory was moved or copied without its journal")
 
-func isJournalMarker(name string) bool { return strings.HasPrefix(name, journalMarkerPrefix) }
+func isMarker(name string) bool { return strings.HasPrefix(name, MarkerPrefix) }
 
-// journalMarker returns the name of the markers that point to this log directory.
-func (d *Dir) journalMarker() (string, error) {
-	if d.marker == "" {
-		p, err := d.ReadProperties()
-		if errors.Is(err, vfs.ErrIO) {
-			return "", err
-		}
-		d.marker = journalMarkerPrefix + p.DirectoryID.String()
-	}
-	return d.marker, nil
-}
-
-// markJournaled creates the marker of a log unless it exists.
+// markJournaled creates the marker of a log. The log stays unmarked if there is no space for that.
 func (d *Dir) markJournaled(l *Log) error {
-	if l.marked {
+	err := d.createRunFile()
+	if err == nil {
+		err = touch(d.fs, l.folder+"/"+d.marker)
+	}
+	if l.marked = err == nil; errors.Is(err, vfs.ErrNoSpace) {
 		return nil
 	}
-	name, err := d.journalMarker()
-	if err == nil {
-		err = touch(d.fs, l.folder+"/"+name)
-	}
-	l.marked = err == nil
 	return err
 }
 
-// unmarkLogs removes the markers that this process has created. No log may depend on the journal.
-func (d *Dir) unmarkLogs() error {
-	for _, id := range d.Streams() {
-		if l := d.logs[id]; l.marked {
-			if err := d.fs.Remove(l.folder + "/" + d.marker); err != nil && !errors.Is(err, vfs.ErrNotExist) {
-				return err
-			}
-			l.marked = false
-		}
-	}
-	return nil
-}
-
-// checkMarkers returns ErrJournalAbsent if a partition directory that is new to this log directory has a marker that
-// points to none of dirs. Their journals must have been replayed.
-func (d *Dir) checkMarkers(dirs []*Dir, folders []Folder) error {
-	var incomplete, origins []string
-	for _, f := range folders {
-		if f.listed || f.doomed {
-			continue
-		}
-		markers, err := d.markersIn(f.Name)
-		if err != nil {
-			return err
-		}
-		for _, marker := range markers {
-			if replayed, err := d.hasOrigin(dirs, f.Name, marker); err != nil {
-				return err
-			} else if !replayed {
-				incomplete = append(incomplete, f.Name)
-				origins = append(origins, strings.TrimPrefix(marker, journalMarkerPrefix))
-			}
-		}
-	}
-	if len(incomplete) == 0 {
+func (d *Dir) createRunFile() error {
+	if d.marker != "" {
 		return nil
 	}
-	slices.Sort(origins)
-	return fmt.Errorf("%w: %s may lack acknowledged records. The log directory whose meta.properties has "+
-		"directory.id=%s holds them. If that log directory has its own copy of a partition, run `odradek recover` "+
-		"on it and copy the partition again. Otherwise, pass both log directories to one `odradek recover`. To "+
-		"accept the loss instead, run `rm ./*/%s*` in this log directory", ErrJournalAbsent,
-		abbreviateList(slices.Compact(incomplete)), strings.Join(slices.Compact(origins), " or "), journalMarkerPrefix)
-}
-
-func (d *Dir) markersIn(folder string) ([]string, error) {
-	names, err := d.fs.List(folder)
-	if errors.Is(err, vfs.ErrNotDir) {
-		return nil, nil
+	name := fmt.Sprintf("%s%x-%d", MarkerPrefix, d.options.JournalStart, d.id)
+	if err := touch(d.fs, name); err != nil {
+		return err
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return !isJournalMarker(name) }), err
-}
-
-// hasOrigin reports whether a partition directory has received the journal that its marker points to. It has not if the
-// origin has its own copy of the partition, or if it only has the meta.properties of the real origin.
-func (d *Dir) hasOrigin(dirs []*Dir, folder, marker string) (bool, error) {
-	for _, origin := range dirs {
-		if own, err := origin.journalMarker(); err != nil {
-			return false, err
-		} else if own != marker || !origin.list.known && !origin.replayed {
-			continue
-		}
-		if _, err := origin.fs.List(folder); origin == d || errors.Is(err, vfs.ErrNotExist) {
-			return true, nil
-		}
+	if err := d.fs.SyncDir(""); err != nil {
+		return notRetriable(err)
 	}
-	return false, nil
-}
-
-// RemoveMarkers removes the markers from all partition directories, so that they can be moved by hand. Call it after
-// Replay of each of dirs, if no recovery follows. It returns a DirError.
-func RemoveMarkers(dirs []*Dir) error {
-	for _, d := range dirs {
-		_ = d.readList() // Without it, every partition directory counts as new.
-	}
-	for _, d := range dirs {
-		if err := d.removeMarkers(dirs); err != nil {
-			return &DirError{d.id, err}
-		}
-	}
+	d.marker = name
 	return nil
 }
 
-func (d *Dir) removeMarkers(dirs []*Dir) error {
+// endRun removes the markers of a run, and its run file. No log may depend on the journal. others are the log
+// directories to which partitions may have been moved.
+func (d *Dir) endRun(marker string, others []*Dir) error {
 	names, err := d.fs.List("")
 	if err != nil {
 		return err
 	}
-	var folders []Folder
-	listed := d.listedFolders()
-	for _, name := range names {
-		if _, _, ok := formats.ParseFolder(name); ok {
-			_, is := listed[name]
-			folders = append(folders, Folder{Name: name, listed: is})
-		}
-	}
-	if err := d.checkMarkers(dirs, folders); err != nil {
+	if err := d.removeMarkers(marker, names); err != nil {
 		return err
 	}
-	for _, f := range folders {
-		markers, err := d.markersIn(f.Name)
-		for i := 0; i < len(markers) && err == nil; i++ {
-			err = d.fs.Remove(f.Name + "/" + markers[i])
+	moved, err := d.missingFolders(names, others)
+	for i := 0; i < len(others) && len(moved) > 0 && err == nil; i++ {
+		err = others[i].removeMarkers(marker, moved)
+	}
+	if err != nil {
+		return err
+	}
+	if err := d.fs.Remove(marker); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		return err
+	}
+	return d.fs.SyncDir("")
+}
+
+// missingFolders returns the partition directories that StreamsFile lists, but that are not among names.
+func (d *Dir) missingFolders(names []string, others []*Dir) (missing []string, _ error) {
+	if len(others) == 0 {
+		return nil, nil
+	}
+	text, err := readSmall(d.fs, formats.StreamsFile, false)
+	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		return nil, err
+	}
+	listed, _, _, _ := formats.ParseStreamMap(text) // A corrupt list fails the startup later.
+	for _, id := range formats.SortedStreams(listed) {
+		folder := formats.FolderName(listed[id], id.Partition)
+		if _, found := slices.BinarySearch(names, folder); !found {
+			missing = append(missing, folder)
 		}
-		if err != nil {
+	}
+	return missing, nil
+}
+
+// removeMarkers durably removes a marker from each of the named directories that has it. It also syncs the others,
+// because a process that crashed may have removed their marker only in the page cache.
+func (d *Dir) removeMarkers(marker string, names []string) error {
+	var folders []string
+	for _, name := range names {
+		if _, _, ok := formats.ParseFolder(name); !ok && !strings.HasSuffix(name, formats.StraySuffix) {
+			continue
+		}
+		if err := d.fs.Remove(name + "/" + marker); err == nil || errors.Is(err, vfs.ErrNotExist) {
+			folders = append(folders, name)
+		} else if !errors.Is(err, vfs.ErrNotDir) {
+			return err
+		}
+	}
+	if len(folders) > d.options.SyncAllAbove && d.fs.SyncsAll() {
+		return d.fs.SyncAll()
+	}
+	for _, folder := range folders {
+		if err := d.fs.SyncDir(folder); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
 	}
 	return nil
+}
+
+// checkMarker returns ErrJournalAbsent if the names in a partition directory include a marker. All journals must have
+// been replayed.
+func checkMarker(folder string, names []string) error {
+	i := slices.IndexFunc(names, isMarker)
+	if i < 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s may lack its last acknowledged records, because it was taken from a running or crashed "+
+		"node. If the original still exists, run `odradek recover` on its log directory, delete this copy, and copy "+
+		"the partition again. Otherwise, find the log directory that has the file %s, and pass it to "+
+		"`odradek recover` together with this one. To accept the loss for all such partitions instead, run "+
+		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], MarkerPrefix)
+}
+
+// CheckReplayed reports the problems that a recovery would find with the journal: it warns if the journal was removed,
+// and returns ErrJournalAbsent for a marker. Call it after Replay of all log directories.
+func (d *Dir) CheckReplayed() error {
+	names, err := d.fs.List("")
+	if slices.Contains(names, journalSentinel) {
+		d.warnIfJournalLost()
+	}
+	for i := 0; i < len(names) && err == nil; i++ {
+		if _, _, ok := formats.ParseFolder(names[i]); !ok {
+			continue
+		}
+		var files []string
+		if files, err = d.fs.List(names[i]); err == nil || errors.Is(err, vfs.ErrNotDir) {
+			err = checkMarker(names[i], files)
+		}
+	}
+	return err
 }

@@ -3,21 +3,19 @@ package segment
 import (
 	"errors"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
 
-// formattedDir returns a running log directory with a directory ID of its own.
-func formattedDir(t *testing.T, id byte) *realDir {
+// runningDir returns an empty log directory whose process has its own markers.
+func runningDir(t *testing.T, run uint64) *realDir {
 	d := &realDir{t: t, root: t.TempDir(), options: withTails(Options{}, 1<<20)}
-	props := formats.Properties{ClusterID: record.UUID{9}.String(), NodeID: 1, DirectoryID: record.UUID{id}}
-	check(t, OpenDir(osfs.New(d.root), 0).WriteProperties(props))
+	d.options.JournalStart += run
 	_, err := d.restart()
 	check(t, err)
 	return d
@@ -38,11 +36,15 @@ func recoverCommand(dirs ...*realDir) error {
 			return err
 		}
 	}
-	return RemoveMarkers(opened)
+	return opened[0].CheckReplayed()
 }
 
 func startNode(dirs ...*realDir) error {
-	_, err := AllFolders(reopenAll(dirs...))
+	opened := reopenAll(dirs...)
+	if _, err := AllFolders(opened); err != nil {
+		return err
+	}
+	_, err := recoverAll(opened[0])
 	return err
 }
 
@@ -50,6 +52,8 @@ func startNode(dirs ...*realDir) error {
 func TestPartitionMovedByHand(t *testing.T) {
 	kill := func(*realDir) {}
 	restart := func(d *realDir) { _, err := d.restart(); check(t, err) }
+	copyAndRestart := func(d *realDir) { d.sh("cp -r a-0 copy"); restart(d) }
+	moveAndRestart := func(d *realDir) { d.sh("mv a-0 copy"); restart(d) }
 	recovered := func(d *realDir) { check(t, recoverCommand(d)) }
 	shutDown := func(d *realDir) {
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCheckpoint, Stream: sid("a"), Close: true}})
@@ -65,10 +69,13 @@ func TestPartitionMovedByHand(t *testing.T) {
 		"moved":                 {kill, "mv a-0 $TO", false, 0},
 		"copied":                {kill, "cp -r a-0 $TO", false, 0},
 		"copied, with both":     {kill, "cp -r a-0 $TO", true, 0},
-		"with meta.properties":  {kill, "cp -r a-0 meta.properties $TO; rm $TO/odradek-streams", false, 0},
+		"with its list":         {kill, "cp -r a-0 odradek-streams $TO", false, 0},
+		"without its list":      {kill, "cp -r . $TO; rm $TO/odradek-streams", false, 3},
+		"original deleted":      {copyAndRestart, "rm -r a-0; mv copy $TO/a-0", true, 0},
+		"returned too late":     {moveAndRestart, "mv copy $TO/a-0", true, 0},
 		"moved, with both":      {kill, "mv a-0 $TO", true, 3},
 		"whole directory":       {kill, "cp -r . $TO", false, 3},
-		"loss accepted":         {kill, "mv a-0 $TO; cd $TO; rm ./*/odradek-journal-in-*", false, 1},
+		"loss accepted":         {kill, "mv a-0 $TO; cd $TO; rm ./*/odradek-unreplayed-*", false, 1},
 		"after a restart":       {restart, "mv a-0 $TO", false, 3},
 		"after odradek recover": {recovered, "mv a-0 $TO", false, 3},
 		"after a shutdown":      {shutDown, "mv a-0 $TO", false, 3},
@@ -76,7 +83,7 @@ func TestPartitionMovedByHand(t *testing.T) {
 	for name, c := range cases {
 		for program, open := range map[string]func(...*realDir) error{"serve": startNode, "recover": recoverCommand} {
 			t.Run(name+"/"+program, func(t *testing.T) {
-				from, to := formattedDir(t, 1), formattedDir(t, 2)
+				from, to := runningDir(t, 1), runningDir(t, 2)
 				for offset := range record.Offset(3) {
 					appendRound(from.Dir, offset, 1, "a")
 				}
@@ -92,7 +99,7 @@ func TestPartitionMovedByHand(t *testing.T) {
 					return
 				}
 				end, err := to.restart()
-				left, _ := filepath.Glob(filepath.Join(to.root, "a-0", journalMarkerPrefix+"*"))
+				left, _ := filepath.Glob(filepath.Join(to.root, "a-0", MarkerPrefix+"*"))
 				if end != c.end || err != nil || len(left) > 0 {
 					t.Errorf("the log ends at %d, want %d; markers: %v; error: %v", end, c.end, left, err)
 				}
@@ -101,18 +108,21 @@ func TestPartitionMovedByHand(t *testing.T) {
 	}
 }
 
-// A marker must not stop a node from starting on its own log directory, whichever other file that has lost.
-func TestMarkerInItsOwnDirectory(t *testing.T) {
-	for _, command := range []string{"rm meta.properties", "rm odradek-streams"} {
-		d := formattedDir(t, 1)
-		appendRound(d.Dir, 0, 1, "a")
-		appendRound(d.Dir, 1, 1, "a")
-		names, err := d.fs.List("a-0")
-		if check(t, err); !slices.ContainsFunc(names, isJournalMarker) {
-			t.Fatalf("the partition directory has no marker: %v", names)
-		}
-		if d.sh(command); startNode(d) != nil {
-			t.Errorf("the node does not start after %s", command)
-		}
+// noInodesFS has no space for markers.
+type noInodesFS struct{ vfs.FS }
+
+func (fs noInodesFS) Create(path string) (vfs.File, error) {
+	if isMarker(filepath.Base(path)) {
+		return nil, vfs.ErrNoSpace
+	}
+	return fs.FS.Create(path)
+}
+
+func TestAppendsBypassTheTailWithoutAMarker(t *testing.T) {
+	d := newRealDirWith(t, func(fs *osfs.FS) vfs.FS { return noInodesFS{fs} }, withTails(Options{}, 1<<20))
+	to := runningDir(t, 1)
+	d.sh("mv a-0 " + to.root)
+	if end, err := to.restart(); end != 3 || d.Err() != nil {
+		t.Errorf("the log ends at %d, want 3: %v, %v", end, err, d.Err())
 	}
 }

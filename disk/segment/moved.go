@@ -35,11 +35,6 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 			return nil, &DirError{d.id, err}
 		}
 	}
-	for i, d := range dirs {
-		if err := d.checkMarkers(dirs, all[i]); err != nil {
-			return nil, &DirError{d.id, err}
-		}
-	}
 	if err := dropDuplicates(dirs, all); err != nil {
 		return nil, err
 	}

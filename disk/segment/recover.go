@@ -42,6 +42,9 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := checkMarker(folder.Name, names); err != nil {
+		return nil, nil, err
+	}
 	id, exists, err := d.identify(folder, names)
 	if err != nil || !exists {
 		return nil, nil, err

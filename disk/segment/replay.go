@@ -36,6 +36,17 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	bytes, err = d.replayJournal(names, others)
+	for _, name := range names {
+		if isMarker(name) && err == nil {
+			err = d.endRun(name, others)
+		}
+	}
+	return bytes, err
+}
+
+// replayJournal is Replay without the markers. names lists the log directory.
+func (d *Dir) replayJournal(names []string, others []*Dir) (bytes int64, err error) {
 	marked, guarded := slices.Contains(names, journalLink), slices.Contains(names, JournalGuard)
 	if !marked && !slices.Contains(names, journalFolder) {
 		if guarded {
@@ -67,7 +78,6 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil {
 		return bytes, err
 	}
-	d.replayed = true
 	return bytes, d.removeJournal(marked || slices.Contains(names, journalSentinel), logs.guarded)
 }
 

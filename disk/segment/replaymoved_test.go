@@ -22,7 +22,8 @@ func crashAndMove(t *testing.T) (from, to *realDir) {
 // If the node has run without the former log directory of a partition, that directory's journal is outdated.
 func TestReplayKeepsTheNewerRecordsOfAMovedLog(t *testing.T) {
 	from, to := crashAndMove(t)
-	_, err := to.restart() // as if the operator had accepted the loss
+	to.sh("rm a-0/" + MarkerPrefix + "*") // the operator accepts the loss
+	_, err := to.restart()
 	check(t, err)
 	appendRound(to.Dir, 1, 2, "a")
 	path := filepath.Join(to.root, "a-0", formats.LogName(0))

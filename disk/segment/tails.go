@@ -123,12 +123,12 @@ func (f *indexFile) hasSpace(entries []byte, more int) bool {
 
 // appendGathered adds the gathered batches of a log to its tail, or writes them to its active segment.
 func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
-	if l.buffers {
+	if l.buffers && !l.marked {
 		if err := d.markJournaled(l); err != nil {
 			return err
 		}
 	}
-	if !l.buffers || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
+	if !l.buffers || !l.marked || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
 		s.directEnd = int64(s.size) + size
 		return l.writeBuffered(s, size)
 	}
@@ -139,7 +139,7 @@ func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
 }
 
 // queueFullSteps schedules a write if a log has completed a writebackStep since position from. The write ends with a
-// whole batch, so that programs that read the file do not see a part of one.
+// whole batch, so that the file is valid between two writes.
 func (d *Dir) queueFullSteps(l *Log, from int64) {
 	steps := d.writebackSteps(l)
 	if end := int64(l.last().size); steps.Boundary(end) > from {

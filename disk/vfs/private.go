@@ -12,7 +12,7 @@ type PrivateMapper interface {
 // the file.
 type PrivateMapping interface {
 	Mapping
-	// Release frees the memory of the pages that end at or before a position. The file must have the same bytes, so
-	// concurrent readers see no change.
+	// Release frees the memory of the pages that end at or before a position. The last page ends with the mapping. The
+	// file must have the same bytes, so concurrent readers see no change.
 	Release(before int64)
 }

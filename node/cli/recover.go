@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
@@ -49,8 +48,8 @@ func recoverDirs(out, stderr io.Writer, paths []string) error {
 	var dirs []*segment.Dir
 	limits, _ := fileLimits(len(paths))
 	options := segment.Options{KeepsUnappliedJournal: true, MaxUnsyncedFiles: maxUnsyncedFiles(len(paths))}
-	for i, path := range paths {
-		dir := segment.OpenDirWith(filecache.New(osfs.New(path), limits), stream.DirID(i), options)
+	for _, path := range paths {
+		dir := segment.OpenDirWith(filecache.New(osfs.New(path), limits), 0, options)
 		dir.OnWarning(func(w segment.Warning) {
 			fmt.Fprintf(stderr, "warning: %s: %s: %s\n", filepath.Join(path, w.Path), w.Message, w.Hint)
 		})
@@ -75,8 +74,10 @@ func recoverDirs(out, stderr io.Writer, paths []string) error {
 		}
 		fmt.Fprintf(out, "%s\t%d bytes were in the journal\n", path, bytes)
 	}
-	if failed := new(segment.DirError); errors.As(segment.RemoveMarkers(dirs), &failed) {
-		return fmt.Errorf("%s: %w", paths[failed.Dir], failed.Err)
+	for i, path := range paths {
+		if err := dirs[i].CheckReplayed(); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package dump
 import (
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,14 +19,21 @@ func warnOfJournals(stderr io.Writer, files []string) {
 		partition := filepath.Dir(path)
 		dir := filepath.Dir(partition)
 		if err != nil || filepath.Ext(path) != ".log" || filepath.Base(partition) == "__cluster_metadata-0" ||
-			checked[dir] {
+			checked[dir] || checked[partition] {
 			continue
 		}
-		checked[dir] = true
-		if _, err := os.Stat(filepath.Join(dir, segment.JournalGuard)); err == nil {
+		checked[partition] = true
+		if _, err := os.Stat(filepath.Join(dir, segment.JournalGuard)); err == nil || hasMarker(partition) {
+			checked[dir] = true
 			fmt.Fprintf(stderr, "warning: the newest acknowledged records in %s may exist only in its journal, "+
 				"which dump does not read; if the node is not running, first run odradek recover on its log "+
 				"directories\n", dir)
 		}
 	}
+}
+
+// hasMarker reports whether a partition directory depends on a journal, possibly that of another log directory.
+func hasMarker(partition string) bool {
+	markers, _ := fs.Glob(os.DirFS(partition), segment.MarkerPrefix+"*")
+	return len(markers) > 0
 }

@@ -9,6 +9,7 @@ import (
 	"odradek/core/logdir"
 	"odradek/core/stream"
 	"odradek/disk/object/jobs"
+	"odradek/disk/segment"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
@@ -20,6 +21,9 @@ func isMetadata(path string) bool { return strings.HasPrefix(path, stream.Metada
 
 // isCache reports whether a path belongs to the read cache of tiered storage.
 func isCache(path string) bool { return strings.HasPrefix(path+"/", jobs.CacheDir+"/") }
+
+// isMarker reports whether a path is a marker of write-behind. Appends continue without one, so it must not wait.
+func isMarker(path string) bool { return strings.HasPrefix(filepath.Base(path), segment.MarkerPrefix) }
 
 // isTemporaryName reports whether path is the temporary output of a compaction, a repair or a move between log
 // directories. Writes to these files may not use the reserve. They fail, and the files are deleted.
@@ -41,7 +45,7 @@ func (f *FS) isTemporary(path string) bool {
 // create runs an operation that creates path.
 func (f *FS) create(path string, op func() error) error {
 	err := op()
-	if !outOfSpace(err) || isTemporaryName(path) {
+	if !outOfSpace(err) || isTemporaryName(path) || isMarker(path) {
 		return err
 	}
 	return f.retry(path, err, op)
