@@ -458,7 +458,7 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		k.ID, k.All = stream.ID{Topic: t.ID, Partition: r.Partition}, acks < 0
 	}
 	if d := n.DirOf(r.Topic, r.Partition); d != nil {
-		known = d.oracleView()
+		known, k.Buffered = d.oracleView(), d.Dir.TailBytes() > 0
 	}
 	if k.Durable = n.W.Durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
 		led, _ := n.W.LogStart(r.Topic, r.Partition)

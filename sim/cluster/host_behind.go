@@ -104,6 +104,9 @@ func (d *LogDir) runCommit(i int) {
 		b.commits[i].Run()
 	}
 	b.commits[i].hasRun, b.failedPath, n.injected = true, b.failedPath+n.injected, other
+	if !n.Cut && !n.W.Cfg.BlackBox {
+		n.Logs.CheckJournal(d.oracleView())
+	}
 }
 
 func (d *LogDir) endCommit(i int) {
@@ -112,6 +115,9 @@ func (d *LogDir) endCommit(i int) {
 	if b.commits = slices.Delete(b.commits, i, i+1); len(b.commits) == 0 && b.failedPath != "" {
 		d.n.Logs.CheckIOErrorHandled(d.oracleView(), b.failedPath)
 		b.failedPath = ""
+	}
+	if !d.n.W.Cfg.BlackBox {
+		d.n.Logs.CheckReported(d.oracleView(), events)
 	}
 	d.tellAll(events)
 }

@@ -195,6 +195,7 @@ func (d *LogDir) write() {
 		n.Logs.CheckViewMatchesFiles(d.oracleView(), CoreView{n.P.Core},
 			slices.DeleteFunc(slices.Clone(ops[:done]), n.hasHeldOps),
 			d.queue, n.P.swapping)
+		n.Logs.CheckReported(d.oracleView(), events)
 	}
 	for i := range events {
 		ev := events[i]

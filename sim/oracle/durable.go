@@ -17,6 +17,7 @@ type Acknowledgement struct {
 	All      bool          // acks=all
 	Single   bool          // it is the only batch in its request
 	Durable  bool          // its topic uses fsync, or has just been configured to
+	Buffered bool          // its log directory has appends that are not in their files yet
 	LogStart record.Offset // the leader's log start offset
 
 	Compacted func(record.Offset) bool // reports whether compaction has removed a record; nil if it removes none
@@ -37,6 +38,9 @@ func (a *Responses) Acknowledged(m *Conditions, k *Acknowledgement, d *Directory
 		a.fail("directory", "%s-%d: the broker acknowledged offset %d, but should have rejected the write because "+
 			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
+	}
+	if !k.Durable && k.Single && k.Buffered {
+		l.checkSurvivesCrash(d, k.ID, r.BaseOffset)
 	}
 	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.leads(r.Topic, r.Partition) {
 		return

@@ -47,7 +47,7 @@ func (d *Disk) DurableLog(path string) []byte {
 	}) {
 		return data // The journal applies only to the last segment.
 	}
-	entries := d.journalOf(root)[path[len(root):]]
+	entries := d.journalOf(root).files[path[len(root):]]
 	if len(entries) == 0 {
 		return data
 	}
@@ -77,24 +77,29 @@ func (d *Disk) hasTopic(root, dir string, topic record.UUID) bool {
 
 // durableJournal caches a parsed journal until its file changes.
 type durableJournal struct {
-	at    memory.Stamp
-	files map[string][]journalEntry
+	at      memory.Stamp
+	files   map[string][]journalEntry // the entries of each file, oldest first, without voided entries
+	missing uint64                    // the record that is missing before the newest part, or 0
 }
 
-// journalOf returns the durable journal entries of each file in a log directory, oldest first, without voided entries.
-func (d *Disk) journalOf(root string) map[string][]journalEntry {
+// journalOf returns the durable journal of a log directory.
+func (d *Disk) journalOf(root string) durableJournal {
 	path := root + JournalFile
 	if _, ok := d.DurableData(path); !ok {
 		path = root + JournalLink
 	}
 	at := d.DurableStamp(path)
 	if j := d.journals[root]; j.at == at {
-		return j.files
+		return j
 	}
 	text, _ := d.DurableData(path)
 	var entries []journalEntry
+	var newestPart uint64 // its first sequence number
 	for part := range slices.Chunk(text, max(d.journalPart, 1)) {
-		entries = appendJournalPart(entries, part)
+		first := len(entries)
+		if entries = appendJournalPart(entries, part); len(entries) > first {
+			newestPart = max(newestPart, entries[first].seq)
+		}
 	}
 	slices.SortStableFunc(entries, func(a, b journalEntry) int { return int(int64(a.seq - b.seq)) })
 	voided := map[string]int{} // index after the last void entry of each partition
@@ -103,14 +108,17 @@ func (d *Disk) journalOf(root string) map[string][]journalEntry {
 			voided[e.partitionKey] = i + 1
 		}
 	}
-	files := map[string][]journalEntry{}
+	j := durableJournal{at: at, files: map[string][]journalEntry{}}
 	for i, e := range entries {
 		if i >= voided[e.partitionKey] {
-			files[e.path] = append(files[e.path], e)
+			j.files[e.path] = append(j.files[e.path], e)
+		}
+		if i > 0 && e.seq == newestPart && e.seq > entries[i-1].seq+1 {
+			j.missing = e.seq - 1
 		}
 	}
-	d.journals[root] = durableJournal{at, files}
-	return files
+	d.journals[root] = j
+	return j
 }
 
 func appendJournalPart(entries []journalEntry, b []byte) []journalEntry {
