@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -362,7 +363,7 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	for _, b := range r.batches[r.seek(p.FetchOffset):] {
 		fits := size+len(b.Data) <= limit
 		wanted := size < len(got.RecordBatches) || size == 0 && int64(b.NextOffset()) <= due && !r.disturbed() &&
-			(room.used == 0 || fits && !hasFetchQuota(r.image))
+			(room.used == 0 || fits && !r.client.hasFetchQuota(r.image))
 		if !wanted || int64(b.NextOffset()) > end || !fits && (size > 0 || !room.first) {
 			break
 		}
@@ -379,10 +380,15 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	}
 }
 
-// hasFetchQuota reports whether a quota may limit the size of a response to what it allows in one window.
-func hasFetchQuota(img *image.Image) bool {
+// hasFetchQuota reports whether a quota may limit the size of the client's responses to what it allows in one window.
+func (c *Client) hasFetchQuota(img *image.Image) bool {
+	_, user, _ := strings.Cut(c.Principal, ":")
+	namesAnother := func(e image.QuotaEntity) bool {
+		return e.Name != nil && (e.Type == "user" && *e.Name != user || e.Type == "client-id" && *e.Name != c.id)
+	}
 	for q := range img.Quotas() {
-		if slices.ContainsFunc(q.Values, func(v image.QuotaValue) bool { return v.Key == "consumer_byte_rate" }) {
+		if slices.ContainsFunc(q.Values, func(v image.QuotaValue) bool { return v.Key == "consumer_byte_rate" }) &&
+			!slices.ContainsFunc(q.Entity, namesAnother) {
 			return true
 		}
 	}

@@ -111,6 +111,7 @@ func (b *Broker) Publish(img *image.Image) {
 type Client struct {
 	Principal, Host string
 	Groups          []string // from its credential
+	id              string   // the client ID in the request header
 }
 
 // Exchange is a request that waits for its response.
@@ -143,7 +144,9 @@ func (b *Broker) Request(client Client, frame []byte) *Exchange {
 	}
 	req := kmsg.RequestForKey(key)
 	req.SetVersion(int16(binary.BigEndian.Uint16(frame[2:])))
-	body := frame[10+max(int(int16(binary.BigEndian.Uint16(frame[8:]))), 0):] // follows the client ID
+	idEnd := 10 + max(int(int16(binary.BigEndian.Uint16(frame[8:]))), 0)
+	body := frame[idEnd:]
+	client.id = string(frame[10:idEnd])
 	if req.IsFlexible() {
 		body = body[1:] // simulated clients put no tagged fields in the header
 	}
