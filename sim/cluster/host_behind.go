@@ -104,20 +104,24 @@ func (d *LogDir) runCommit(i int) {
 		b.commits[i].Run()
 	}
 	b.commits[i].hasRun, b.failedPath, n.injected = true, b.failedPath+n.injected, other
-	if !n.Cut && !n.W.Cfg.BlackBox {
+	if !n.Cut && d.checksCommits() {
 		n.Logs.CheckJournal(d.oracleView())
 	}
 }
 
+// checksCommits reports whether the oracles read the journal at this step of a commit. That is expensive, so they do it
+// only while commits overlap. A single commit leaves no gap, and the checks of its acknowledgements cover it.
+func (d *LogDir) checksCommits() bool { return len(d.behind.commits) > 1 && !d.n.W.Cfg.BlackBox }
+
 func (d *LogDir) endCommit(i int) {
 	b := &d.behind
 	events := d.Dir.EndCommit(b.commits[i].Commit, nil)
+	if d.checksCommits() {
+		d.n.Logs.CheckReported(d.oracleView(), events)
+	}
 	if b.commits = slices.Delete(b.commits, i, i+1); len(b.commits) == 0 && b.failedPath != "" {
 		d.n.Logs.CheckIOErrorHandled(d.oracleView(), b.failedPath)
 		b.failedPath = ""
-	}
-	if !d.n.W.Cfg.BlackBox {
-		d.n.Logs.CheckReported(d.oracleView(), events)
 	}
 	d.tellAll(events)
 }

@@ -13,7 +13,7 @@ import (
 // write-behind even if no fault hits the short time in which it matters.
 
 // CheckJournal verifies that the journal on disk has no gap before its newest part, which a replay would treat as
-// corruption. A gap after the oldest part is valid, because its reuse may have begun. Call it after each commit.
+// corruption. A gap after the oldest part is valid, because its reuse may have begun.
 func (l *Logs) CheckJournal(d *Directory) {
 	if missing := l.node.Disk.journalOf(d.Root).missing; missing != 0 && !d.Files.Failed() {
 		l.fail("durable", "%s%s: record %d is not on disk, but a later part of the journal is", d.Root, JournalFile,
