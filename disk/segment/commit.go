@@ -23,8 +23,9 @@ import (
 // Invariants, in addition to those in journal.go:
 //   - Log.safe includes the commits in flight, so commits are reported in the order in which they began.
 //   - Each record fills whole blocks, so no write touches a block of an earlier record.
-//   - A commit that creates or extends the journal file, or begins a part, overlaps no other commit. A replay therefore
-//     finds at most one record behind a record that a power loss has interrupted.
+//   - A commit that creates or extends the journal file overlaps no other commit, and one that begins a part overlaps
+//     no earlier one. A replay therefore finds at most one record behind a record that a power loss has interrupted,
+//     and finds it in the same part.
 
 const (
 	// maxCommits is the number of commits that can be in flight.
