@@ -40,8 +40,22 @@ type Key struct {
 	Doc      string
 }
 
+// keyPositions holds the index of each key in NodeKeys or TopicKeys. Find uses it as a hint, to avoid a linear search.
+var keyPositions = func() map[string]int {
+	positions := map[string]int{}
+	for _, table := range [][]Key{TopicKeys, NodeKeys} {
+		for i := range table {
+			positions[table[i].Name] = i
+		}
+	}
+	return positions
+}()
+
 // Find returns the key of that name in a table.
 func Find(table []Key, name string) (*Key, bool) {
+	if i, ok := keyPositions[name]; ok && i < len(table) && table[i].Name == name {
+		return &table[i], true
+	}
 	for i := range table {
 		if table[i].Name == name {
 			return &table[i], true

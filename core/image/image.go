@@ -245,7 +245,12 @@ func (img *Image) NextProducerID() record.ProducerID { return img.nextProducerID
 func (img *Image) Quotas() iter.Seq[*Quota] { return values(&img.quotas) }
 
 // Quota finds the quotas of an entity, whose parts are sorted by type.
-func (img *Image) Quota(entity []QuotaEntity) (*Quota, bool) { return img.quotas.get(quotaKey(entity)) }
+func (img *Image) Quota(entity []QuotaEntity) (*Quota, bool) {
+	if img.quotas.n == 0 {
+		return nil, false
+	}
+	return img.quotas.get(quotaKey(entity))
+}
 
 // QuotaKey returns a text that is the same for equal entities alone.
 func QuotaKey(entity []QuotaEntity) string { return string(quotaKey(entity)) }

@@ -20,6 +20,7 @@ const fewMost = 16
 
 // key is what a table is sorted and hashed by.
 type key[K any] interface {
+	comparable
 	bucket() uint8
 	compare(other K) int
 }
@@ -89,6 +90,14 @@ func (t *table[K, V]) get(k K) (value V, ok bool) {
 	bucket := t.few
 	if t.top != nil {
 		bucket = t.top[k.bucket()]
+	}
+	if len(bucket) <= fewMost { // in a short list, testing for equality is faster than a binary search
+		for i := range bucket {
+			if bucket[i].key == k {
+				return bucket[i].value, true
+			}
+		}
+		return value, false
 	}
 	i, ok := find(bucket, k)
 	if ok {
