@@ -67,7 +67,7 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uin
 
 // idleHeap is memory that a sweep holds and never touches. Worlds are small and short: without it
 // the collector begins several times in each, which takes up to a fifth of the time.
-const idleHeap = 24 << 20
+const idleHeap = 96 << 20
 
 // runSeeds runs several seeds at once. Failing ones are told as they are found, with the command
 // that runs each again.
@@ -90,6 +90,10 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last 
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 		defer runtime.KeepAlive(make([]byte, idleHeap))
+	}
+	if os.Getenv("GOMAXPROCS") == "" && f.jobs < runtime.GOMAXPROCS(0) {
+		runtime.GOMAXPROCS(f.jobs) // the collector uses more CPU time when it runs on otherwise idle cores
+		defer runtime.SetDefaultGOMAXPROCS()
 	}
 	var workers sync.WaitGroup
 	for range f.jobs {
