@@ -524,8 +524,8 @@ func (c *serverConn) Close() {
 
 // Spoil overwrites memory that the machine gets back, or has to give back: whoever still reads it finds bytes that fail every check.
 func Spoil(p []byte) []byte {
-	for i := range p {
-		p[i] = poison
+	for done := copy(p, []byte{poison}); done < len(p); done *= 2 {
+		copy(p[done:], p[:done])
 	}
 	return p
 }

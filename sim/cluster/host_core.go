@@ -118,6 +118,7 @@ func (n *Node) carryOut() {
 		n.publishToModel(fx.Publish)
 		p.View.Image = fx.Publish
 		view := p.View
+		view.Config = p.configAt(view.Image)
 		before := p.env
 		p.env = wire.NewEnv(&view, n.prepare, nil)
 		if !n.W.Cfg.Broken.Unjudged {

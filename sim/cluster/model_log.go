@@ -76,8 +76,8 @@ func (m *logModel) step(n *Node, ev *contract.Event) {
 	if ev.Kind == contract.EvTruncated && h.truncating[ev.Stream] > 0 {
 		h.truncating[ev.Stream]--
 	}
-	if d := h.p.Where[ev.Stream]; ev.Kind == contract.EvMoved && ev.Moved.Swapped && d != nil {
-		h.state.Moved(ev.Stream, int(d.Dir.ID()))
+	if ev.Kind == contract.EvMoved && ev.Moved.Swapped && h.p.Where[ev.Stream] != nil {
+		h.state.Moved(ev.Stream, int(h.p.Where[ev.Stream].Dir.ID()))
 	}
 	for i := range h.p.Fx.Disk {
 		if op := &h.p.Fx.Disk[i]; op.Kind == contract.DiskTruncate {
@@ -145,7 +145,7 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 
 func (h *logHost) Settings(img *image.Image) *model.LogSettings {
 	if h.image != img {
-		cfg := h.p.View.Config.At(img)
+		cfg := h.p.configAt(img)
 		h.image, h.topics = img, nil
 		h.settings = &model.LogSettings{Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
 			Verifies: cfg.VerifiesTransactions, FetchMaxBytes: cfg.FetchMaxBytes, SessionSlots: cfg.FetchSessions,
@@ -160,7 +160,7 @@ func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
 		h.topics = map[string]*model.LogTopicRules{}
 	}
 	if h.topics[name] == nil {
-		node := h.p.View.Config.At(img)
+		node := h.p.configAt(img)
 		t, _ := config.StoredTopic(node, config.Entries(img, image.ResourceTopic, name))
 		h.topics[name] = &model.LogTopicRules{Policy: t.Policy, MinISR: int(t.MinInsync), Deletes: t.Deletes,
 			Tiered: t.Tiering.On, Schemas: name == node.Registry.Topic,
@@ -189,7 +189,7 @@ func (h *logHost) Clock() model.LogClock {
 func (h *logHost) Dirs(img *image.Image) (list []model.LogDirState) {
 	for i, d := range h.p.Dirs {
 		list = append(list, model.LogDirState{Path: DirPath(i), Offline: d.Lost || d.Dir.Err() != nil,
-			Cordoned: h.p.View.Config.At(img).Cordoned(DirPath(i))})
+			Cordoned: h.p.configAt(img).Cordoned(DirPath(i))})
 	}
 	return list
 }

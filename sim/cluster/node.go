@@ -96,6 +96,7 @@ type process struct {
 	pool        *pool
 	prepare     record.Preparer
 	View        query.View
+	config      configCache
 	env         *wire.Env
 	meter       *meter           // nil: no metadata yet
 	rights      *access.Settings // nil: everybody may do everything

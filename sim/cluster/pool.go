@@ -48,9 +48,7 @@ func (p *pool) Release(id record.FrameID) {
 	if f.refs--; f.refs > 0 {
 		return
 	}
-	for i := range f.bytes {
-		f.bytes[i] = poison
-	}
+	Spoil(f.bytes)
 	delete(p.live, id)
 	p.free = append(p.free, f.bytes)
 }

@@ -18,7 +18,7 @@ func (n *Node) durableNow(topic string) bool {
 	if topic == ChurnTopic || topic == ProbedLogTopic || img == nil {
 		return false
 	}
-	cfg, _ := config.StoredTopic(n.P.View.Config.At(img), config.Entries(img, image.ResourceTopic, topic))
+	cfg, _ := config.StoredTopic(n.P.configAt(img), config.Entries(img, image.ResourceTopic, topic))
 	return cfg.Durable()
 }
 

@@ -17,6 +17,8 @@ type trace struct {
 	lanes    [2]*xxhash.Digest
 	line     []byte
 	unsummed []byte
+	at       Time              // of the last line
+	stamp    []byte            // that time as text
 	sink     func(line []byte) // nil: nobody reads it
 }
 
@@ -26,8 +28,10 @@ func newTrace(sink func([]byte)) trace {
 
 // begin starts a line; what follows is appended to t.line, and end closes it.
 func (t *trace) begin(at Time, who string) {
-	t.line = strconv.AppendInt(t.line[:0], int64(at), 10)
-	t.line = append(t.line, ' ')
+	if at != t.at || t.stamp == nil {
+		t.at, t.stamp = at, append(strconv.AppendInt(t.stamp[:0], int64(at), 10), ' ')
+	}
+	t.line = append(t.line[:0], t.stamp...)
 	t.line = append(t.line, who...)
 	t.line = append(t.line, ' ')
 }

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"odradek/core/contract"
@@ -13,7 +14,7 @@ import (
 var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
 	contract.HighWatermarkCheckpoint}
 
-func entryOf(topic string, partition int32) string { return fmt.Sprintf("%s %d", topic, partition) }
+func entryOf(topic string, partition int32) string { return topic + " " + strconv.Itoa(int(partition)) }
 
 // checkpoint reads a checkpoint file from the disk, keyed by topic and partition.
 func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {

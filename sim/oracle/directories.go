@@ -2,8 +2,8 @@ package oracle
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/contract"
@@ -113,7 +113,7 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	if !here || !exists || now.Failed {
 		return
 	}
-	name := fmt.Sprintf("%s-%d", now.Topic, id.Partition)
+	name := now.Topic + "-" + strconv.Itoa(int(id.Partition))
 	dir := d.Root + name // This also works for a topic that was deleted during the shutdown.
 	names, _ := l.node.Disk.Names(dir)
 	var size int64

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/record"
@@ -55,7 +56,7 @@ func (d *Disk) Root(dir int) string {
 	if d.dirs == 1 {
 		return ""
 	}
-	return fmt.Sprintf("d%d/", dir)
+	return "d" + strconv.Itoa(dir) + "/"
 }
 
 // FolderOf returns the path of a partition's directory, in whichever log directory has it.

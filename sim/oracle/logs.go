@@ -112,7 +112,7 @@ func (l *Logs) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		if op.Kind == contract.DiskAppend {
-			l.checkTimestamps(op.Stream.String(), &op.Batch)
+			l.checkTimestamps(op.Stream, &op.Batch)
 		}
 		o := l.log(op.Stream)
 		if o == nil {
@@ -227,7 +227,7 @@ func (l *Logs) checkOffsets(s *Step, id stream.ID, o *log) {
 
 // checkTimestamps verifies that a batch's first record has the base timestamp, and that no record exceeds the maximum
 // timestamp.
-func (l *Logs) checkTimestamps(log string, b *record.Batch) {
+func (l *Logs) checkTimestamps(log stream.ID, b *record.Batch) {
 	it := b.Records(l.codec, nil)
 	_, horizon := b.Horizon()
 	// Compaction has neither removed records nor replaced the base timestamp.

@@ -37,7 +37,7 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 // not know that this change is committed.
 func (q *Quorum) votesBeforeOpenChange(n *quorumNode) bool {
 	for i, b := range slices.Backward(n.batches) {
-		if _, changes := q.dynamic.written[b]; changes {
+		if _, changes := q.dynamic.writtenBy(b); changes {
 			before := quorumNode{batches: n.batches[:i], start: n.start}
 			return n.hw < b.Next && q.votersOf(&before).Has(n.disk())
 		}

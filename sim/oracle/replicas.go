@@ -242,6 +242,9 @@ func (r *Replicas) Observe(s *Step) {
 	r.checkFetchOffsets(n, s)
 	r.checkProposals(n, s)
 	for _, l := range n.logs {
+		if l.part == nil && l.lookedUpIn == r.newest {
+			continue // No client topic has this replica, so checkReplica would ignore it.
+		}
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
 			r.checkReplica(n, l, s, &now)
 		}

@@ -57,7 +57,8 @@ func (s Voters) String() (text string) {
 type voterHistory struct {
 	first        Voters
 	written      map[Batch]Voters
-	committed    []Batch // the committed keys of written, sorted by offset
+	writtenEnd   record.Offset // no key of written starts at or after this offset
+	committed    []Batch       // the committed keys of written, sorted by offset
 	removedDisks map[Voter]*Disk
 }
 
@@ -135,9 +136,18 @@ func (q *Quorum) PossibleVoterSets() []Voters {
 	return sets
 }
 
+// writtenBy returns the voter set that a batch contains, if it contains one.
+func (h *voterHistory) writtenBy(b Batch) (voters Voters, ok bool) {
+	if b.Base < h.writtenEnd {
+		voters, ok = h.written[b]
+	}
+	return voters, ok
+}
+
 // votersOf returns the voter set according to a node's log.
 func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
 	if q.dynamic == nil {
+		voters = make(Voters, 0, len(q.nodes))
 		for _, v := range q.nodes {
 			if v.Voter {
 				voters = append(voters, Voter{ID: v.ID})
@@ -146,7 +156,7 @@ func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
 		return voters
 	}
 	for _, b := range slices.Backward(n.batches) {
-		if voters, ok := q.dynamic.written[b]; ok {
+		if voters, ok := q.dynamic.writtenBy(b); ok {
 			return voters
 		}
 	}
@@ -196,7 +206,7 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	open := slices.ContainsFunc(n.batches, func(earlier Batch) bool {
 		return q.dynamic.written[earlier] != nil && !slices.Contains(q.dynamic.committed, earlier)
 	})
-	q.dynamic.written[b] = next
+	q.dynamic.written[b], q.dynamic.writtenEnd = next, max(q.dynamic.writtenEnd, b.Base+1)
 	for _, v := range next {
 		if !before.Has(v) {
 			differ++

@@ -291,6 +291,7 @@ func (d *Disk) Names(path string) ([]string, error) {
 		return nil, err
 	}
 	if n.listed == nil {
+		n.listed = slices.Grow(n.listed, len(n.names))
 		for name := range n.names { // any order: sorted below
 			n.listed = append(n.listed, name)
 		}

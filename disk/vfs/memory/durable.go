@@ -50,9 +50,11 @@ func (d *Disk) DurableStamp(path string) Stamp {
 func (n *node) durable(path string) *node {
 	at := n
 	for path != "" && at != nil {
-		var name string
-		name, path, _ = strings.Cut(path, "/")
-		at = at.stable[name]
+		end := strings.IndexByte(path, '/')
+		if end < 0 {
+			return at.stable[path]
+		}
+		at, path = at.stable[path[:end]], path[end+1:]
 	}
 	return at
 }

@@ -75,7 +75,7 @@ func (d *Decision) Check(resp kmsg.Response, now oracle.QuorumState, elapsedMs i
 	node.Authorizer = false // the connection has removed the parts that the client may not request
 	x := &Exchange{spec: specOf(kmsg.Key(d.Request.Key())), broker: &node, request: d.Request,
 		arrival: &published{image: d.Committed}}
-	v := &view{Exchange: x, image: d.Committed, actual: x.decode(resp.AppendTo(nil))}
+	v := &view{Exchange: x, image: d.Committed, actual: x.decode(resp.AppendTo(make([]byte, 0, 64)))}
 	deposed := !d.Quorum.Active || !now.Active || now.Epoch != d.Quorum.Epoch
 	err := v.follows(d, atController)
 	if d.confirmed = err == nil; !d.confirmed {

@@ -210,7 +210,8 @@ func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 // compare compares both responses as a client decodes them, so a field that the version lacks has its default value.
 func (v *view) compare(expected kmsg.Response) error {
 	expected.SetVersion(v.request.GetVersion())
-	want, got := expected.AppendTo(nil), v.actual.AppendTo(nil)
+	want := expected.AppendTo(make([]byte, 0, 256))
+	got := v.actual.AppendTo(make([]byte, 0, len(want)))
 	if bytes.Equal(want, got) {
 		return nil
 	}

@@ -58,7 +58,7 @@ func (q *Quotas) fail(oracle, format string, args ...any) {
 // entity returns the entity that is charged for the request, and its rate. The rate is 0 if no quota applies.
 func (u *Use) entity() (quotaEntity, int64) {
 	users, clients := []*string{&u.User, nil}, []*string{&u.Client, nil}
-	var entities [][]image.QuotaEntity
+	entities := make([][]image.QuotaEntity, 0, 8)
 	for _, user := range users {
 		of := image.QuotaEntity{Type: "user", Name: user}
 		for _, client := range clients {
