@@ -190,6 +190,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Share, 1400300, "a producer with an open transaction sends a non-transactional batch in a new epoch"},
 		{scenario.Swarm, 100000473, "a move between log directories waits for a log that a commit then makes durable"},
 		{scenario.Operator, 100000852, "a log waits for a commit when a checkpoint has already synced it"},
+		{scenario.Single, 132000696, "the model ignored a prefixed ACL whose prefix a literal ACL denies"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -211,7 +211,7 @@ func (x *LogExchange) initProducerID() kmsg.Response {
 	switch {
 	case id != nil && !x.may(kmsg.ACLOperationWrite, onTxnID, *id):
 		want = txnError(errcode.TxnIDAuthorizationFailed)
-	case id == nil && !x.may(kmsg.ACLOperationIdempotentWrite, onCluster, clusterName) && x.mayWriteNothing(got):
+	case id == nil && !x.may(kmsg.ACLOperationIdempotentWrite, onCluster, clusterName) && x.mayWriteNothing():
 		want = txnError(errcode.ClusterAuthorizationFailed)
 	case id != nil && *id == "", (req.ProducerID == -1) != (req.ProducerEpoch == -1):
 		want = txnError(errcode.InvalidRequest)
@@ -230,15 +230,19 @@ func (x *LogExchange) initProducerID() kmsg.Response {
 	return &kmsg.InitProducerIDResponse{ErrorCode: want.ErrorCode, ProducerID: want.Producer, ProducerEpoch: want.Epoch}
 }
 
-// mayWriteNothing reports whether the client may write to no topic. If an ACL on topics allows anything, the model
-// accepts either decision.
-func (x *LogExchange) mayWriteNothing(got txnResult) bool {
-	for a := range x.images[0].ACLs() {
-		if a.ResourceType == int8(onTopic) && x.may(kmsg.ACLOperationWrite, onTopic, a.ResourceName) {
+// mayWriteNothing reports whether the client may write to no topic. As in Kafka, the name "hardcode" stands for the
+// topics without ACLs. A prefix stands for a longer name, which a literal ACL for the prefix itself does not cover.
+func (x *LogExchange) mayWriteNothing() bool {
+	for a := range x.arrival.image.ACLs() {
+		name := a.ResourceName
+		if a.PatternType == int8(kmsg.ACLResourcePatternTypePrefixed) {
+			name += "\x00"
+		}
+		if a.ResourceType == int8(onTopic) && x.may(kmsg.ACLOperationWrite, onTopic, name) {
 			return false
 		}
 	}
-	return !x.broker.AllowEveryone || got.ErrorCode == int16(errcode.ClusterAuthorizationFailed)
+	return !x.may(kmsg.ACLOperationWrite, onTopic, "hardcode")
 }
 
 func (r *replicaView) initTransaction(req *kmsg.InitProducerIDRequest, last, next *txnValue, got txnResult,
