@@ -191,6 +191,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 100000473, "a move between log directories waits for a log that a commit then makes durable"},
 		{scenario.Operator, 100000852, "a log waits for a commit when a checkpoint has already synced it"},
 		{scenario.Single, 132000696, "the model ignored a prefixed ACL whose prefix a literal ACL denies"},
+		{scenario.Txn, 140000351, "the timeout aborts a transaction whose epoch cannot be raised"},
+		{scenario.Swarm, 140000052, "a backup of one log directory has a partition without its journal"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

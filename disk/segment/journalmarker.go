@@ -18,13 +18,14 @@ import (
 // then the run file. Recovery rejects any marker that remains. A new marker is not synced, so a power loss in the
 // following seconds can remove it.
 
-// MarkerPrefix begins the names of markers and run files.
-const MarkerPrefix = "odradek-unreplayed-"
+// markerPrefix begins the names of markers and run files.
+const markerPrefix = "odradek-unreplayed-"
 
 // ErrJournalAbsent is the error of a recovery that would lose the records in the journal of another log directory.
 var ErrJournalAbsent = errors.New("a partition directory was moved or copied without its journal")
 
-func isMarker(name string) bool { return strings.HasPrefix(name, MarkerPrefix) }
+// IsMarker reports whether a file name is that of a marker or a run file.
+func IsMarker(name string) bool { return strings.HasPrefix(name, markerPrefix) }
 
 // markJournaled creates the marker of a log. The log stays unmarked if there is no space for that.
 func (d *Dir) markJournaled(l *Log) error {
@@ -42,7 +43,7 @@ func (d *Dir) createRunFile() error {
 	if d.marker != "" {
 		return nil
 	}
-	name := fmt.Sprintf("%s%x-%d", MarkerPrefix, d.options.JournalStart, d.id)
+	name := fmt.Sprintf("%s%x-%d", markerPrefix, d.options.JournalStart, d.id)
 	if err := touch(d.fs, name); err != nil {
 		return err
 	}
@@ -123,7 +124,7 @@ func (d *Dir) removeMarkers(marker string, names []string) error {
 // checkMarker returns ErrJournalAbsent if the names in a partition directory include a marker. All journals must have
 // been replayed.
 func checkMarker(folder string, names []string) error {
-	i := slices.IndexFunc(names, isMarker)
+	i := slices.IndexFunc(names, IsMarker)
 	if i < 0 {
 		return nil
 	}
@@ -131,7 +132,7 @@ func checkMarker(folder string, names []string) error {
 		"node. If the original still exists, run `odradek recover` on its log directory, delete this copy, and copy "+
 		"the partition again. Otherwise, find the log directory that has the file %s, and pass it to "+
 		"`odradek recover` together with this one. To accept the loss for all such partitions instead, run "+
-		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], MarkerPrefix)
+		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], markerPrefix)
 }
 
 // CheckReplayed reports the problems that a recovery would find with the journal: it warns if the journal was removed,

@@ -99,7 +99,7 @@ func TestPartitionMovedByHand(t *testing.T) {
 					return
 				}
 				end, err := to.restart()
-				left, _ := filepath.Glob(filepath.Join(to.root, "a-0", MarkerPrefix+"*"))
+				left, _ := filepath.Glob(filepath.Join(to.root, "a-0", markerPrefix+"*"))
 				if end != c.end || err != nil || len(left) > 0 {
 					t.Errorf("the log ends at %d, want %d; markers: %v; error: %v", end, c.end, left, err)
 				}
@@ -112,7 +112,7 @@ func TestPartitionMovedByHand(t *testing.T) {
 type noInodesFS struct{ vfs.FS }
 
 func (fs noInodesFS) Create(path string) (vfs.File, error) {
-	if isMarker(filepath.Base(path)) {
+	if IsMarker(filepath.Base(path)) {
 		return nil, vfs.ErrNoSpace
 	}
 	return fs.FS.Create(path)

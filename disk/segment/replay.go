@@ -38,7 +38,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	}
 	bytes, err = d.replayJournal(names, others)
 	for _, name := range names {
-		if isMarker(name) && err == nil {
+		if IsMarker(name) && err == nil {
 			err = d.endRun(name, others)
 		}
 	}

@@ -22,7 +22,7 @@ func crashAndMove(t *testing.T) (from, to *realDir) {
 // If the node has run without the former log directory of a partition, that directory's journal is outdated.
 func TestReplayKeepsTheNewerRecordsOfAMovedLog(t *testing.T) {
 	from, to := crashAndMove(t)
-	to.sh("rm a-0/" + MarkerPrefix + "*") // the operator accepts the loss
+	to.sh("rm a-0/" + markerPrefix + "*") // the operator accepts the loss
 	_, err := to.restart()
 	check(t, err)
 	appendRound(to.Dir, 1, 2, "a")

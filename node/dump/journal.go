@@ -3,9 +3,9 @@ package dump
 import (
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"odradek/disk/segment"
 )
@@ -34,6 +34,6 @@ func warnOfJournals(stderr io.Writer, files []string) {
 
 // hasMarker reports whether a partition directory depends on a journal, possibly that of another log directory.
 func hasMarker(partition string) bool {
-	markers, _ := fs.Glob(os.DirFS(partition), segment.MarkerPrefix+"*")
-	return len(markers) > 0
+	files, _ := os.ReadDir(partition)
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return segment.IsMarker(f.Name()) })
 }

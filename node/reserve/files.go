@@ -22,9 +22,6 @@ func isMetadata(path string) bool { return strings.HasPrefix(path, stream.Metada
 // isCache reports whether a path belongs to the read cache of tiered storage.
 func isCache(path string) bool { return strings.HasPrefix(path+"/", jobs.CacheDir+"/") }
 
-// isMarker reports whether a path is a marker of write-behind. Appends continue without one, so it must not wait.
-func isMarker(path string) bool { return strings.HasPrefix(filepath.Base(path), segment.MarkerPrefix) }
-
 // isTemporaryName reports whether path is the temporary output of a compaction, a repair or a move between log
 // directories. Writes to these files may not use the reserve. They fail, and the files are deleted.
 func isTemporaryName(path string) bool {
@@ -45,7 +42,8 @@ func (f *FS) isTemporary(path string) bool {
 // create runs an operation that creates path.
 func (f *FS) create(path string, op func() error) error {
 	err := op()
-	if !outOfSpace(err) || isTemporaryName(path) || isMarker(path) {
+	// Appends continue without a marker of write-behind, so it must not wait.
+	if !outOfSpace(err) || isTemporaryName(path) || segment.IsMarker(filepath.Base(path)) {
 		return err
 	}
 	return f.retry(path, err, op)

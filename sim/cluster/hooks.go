@@ -18,6 +18,9 @@ type FaultHooks interface {
 	BeforeRecovery(n *Node)
 	// RestoreJournals is called when a node does not start because its journal was removed.
 	RestoreJournals(n *Node)
+	// AcceptsLoss is called when a node does not start because a partition directory lacks its journal. It reports
+	// whether a fault explains that, and the operator has accepted the loss.
+	AcceptsLoss(n *Node) bool
 	// Intercepts reports whether the injector ended the process instead of letting it see the event.
 	Intercepts(n *Node, ev *contract.Event) bool
 	// AfterStep is called after each step of a core, before the oracles see its outputs.

@@ -357,6 +357,10 @@ func (n *Node) start() {
 		n.Down("halted: " + segment.ErrJournalRemoved.Error())
 		return
 	}
+	if errors.Is(err, segment.ErrJournalAbsent) && n.W.FaultHooks.AcceptsLoss(n) {
+		n.Down("halted: " + segment.ErrJournalAbsent.Error())
+		return
+	}
 	if err != nil && n.W.Refusal.recordHalt(err.Error()) {
 		n.refused(err.Error())
 		return
