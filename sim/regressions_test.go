@@ -193,6 +193,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 132000696, "the model ignored a prefixed ACL whose prefix a literal ACL denies"},
 		{scenario.Txn, 140000351, "the timeout aborts a transaction whose epoch cannot be raised"},
 		{scenario.Swarm, 140000052, "a backup of one log directory has a partition without its journal"},
+		{scenario.Txn, 141005951, "a client aborts with an epoch that cannot be raised"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

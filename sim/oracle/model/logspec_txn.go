@@ -85,6 +85,9 @@ func txnPartitions(v *txnValue) (list []partitionName) {
 	return list
 }
 
+// bumpedEpoch returns the epoch of a transaction that ends with a bump. The highest epoch cannot be raised.
+func bumpedEpoch(v *txnValue) int16 { return min(v.ProducerEpoch, lastTxnEpoch) + 1 }
+
 func isEnding(v *txnValue) bool { return v.State == txnPrepareCommit || v.State == txnPrepareAbort }
 
 // partitionOfKey returns the partition of an internal topic to which Java's hash code of a key maps.
@@ -262,7 +265,7 @@ func (r *replicaView) initTransaction(req *kmsg.InitProducerIDRequest, last, nex
 		return txnError(errcode.ConcurrentTransactions), nil
 	case last.State == txnOngoing:
 		abort := *last
-		abort.State, abort.ProducerEpoch = txnPrepareAbort, last.ProducerEpoch+1
+		abort.State, abort.ProducerEpoch = txnPrepareAbort, bumpedEpoch(last)
 		return txnError(errcode.ConcurrentTransactions), &abort
 	case id != -1 && epoch != last.ProducerEpoch:
 		previous := id == last.ProducerID && epoch == last.ProducerEpoch-1 || id != last.ProducerID &&
@@ -450,8 +453,8 @@ func endTransaction(req *kmsg.EndTxnRequest, last, next *txnValue) (txnResult, *
 	}
 	change := *last
 	if change.State = prepared; bumps {
-		change.ProducerEpoch++
-		if result.Epoch++; result.Epoch > lastTxnEpoch {
+		change.ProducerEpoch = bumpedEpoch(last)
+		if result.Epoch = change.ProducerEpoch; result.Epoch > lastTxnEpoch {
 			result = txnResult{Producer: next.NextProducerID}
 		}
 	}

@@ -162,8 +162,7 @@ func (b *Broker) checkTxnRecord(id stream.ID, earlier []txnRecord, r txnRecord) 
 			found = fmt.Sprintf("it is complete, but the decision at offset %d is not committed", last.offset)
 		}
 	case requested && (is.State != txnPrepareAbort || b.Groups.step.Event.Kind != contract.EvTimeout):
-	case is.State != txnPrepareAbort || was.State != txnOngoing ||
-		is.ProducerEpoch <= min(was.ProducerEpoch, lastTxnEpoch): // the highest epoch cannot be raised
+	case is.State != txnPrepareAbort || was.State != txnOngoing || is.ProducerEpoch < bumpedEpoch(was):
 		found = fmt.Sprintf("no request has caused the record %s", format(is))
 	default:
 		// A coordinator that has loaded the transaction waits for at most its timeout, whatever its clock shows.
