@@ -194,6 +194,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Txn, 140000351, "the timeout aborts a transaction whose epoch cannot be raised"},
 		{scenario.Swarm, 140000052, "a backup of one log directory has a partition without its journal"},
 		{scenario.Txn, 141005951, "a client aborts with an epoch that cannot be raised"},
+		{scenario.Quorum, 141006387, "a follower ignores an old fetch response while it downloads a snapshot"},
+		{scenario.Cluster, 141007726, "the high watermark rises between two samples, and the replica is then removed"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -30,6 +30,7 @@ type Checker struct {
 	votedAt   clock.Time         // when it last cast a vote, which restarts its election timeout
 	votersAt  clock.Time         // when the voters in its log last changed
 	storedAt  clock.Time         // when its quorum-state last became durable
+	fetchedAt clock.Time         // when it last received a successful fetch response
 	overdueAt clock.Time         // when it first ran a timer although a change of its role was due, or 0
 	loads     []contract.JobID   // the pending reads of its metadata log and snapshots
 	voters    oracle.Voters

@@ -159,8 +159,10 @@ func (c *Checker) receiveResponse(call *sentCall, answer kmsg.Response) {
 			c.learn(p.CurrentLeader.LeaderEpoch, p.CurrentLeader.LeaderID)
 			// A node may ignore a response if it has acted on another one since its request.
 			current := record.Epoch(asked.CurrentLeaderEpoch) == c.was.Epoch &&
-				record.Offset(asked.FetchOffset) == c.was.LogEnd && call.at >= c.contacts[call.Node].certain
+				record.Offset(asked.FetchOffset) == c.was.LogEnd &&
+				call.at >= max(c.contacts[call.Node].certain, c.fetchedAt)
 			if p.ErrorCode == 0 {
+				c.fetchedAt = c.now
 				c.touch(call.Node, current && !c.stopping)
 			}
 		}

@@ -158,9 +158,22 @@ func (x *LogExchange) Sample() {
 	}
 	for _, w := range x.windows {
 		if t, p := w.name.in(l.image); p != nil {
-			w.samples = append(w.samples, l.sample(stream.ID{Topic: t.ID, Partition: w.name.partition}))
+			x.addSample(w, l.sample(stream.ID{Topic: t.ID, Partition: w.name.partition}))
 		}
 	}
+}
+
+// addSample adds a sample to a window. A replica that is removed has grown unobserved since the previous sample, so a
+// waiting fetch may have seen any high watermark up to the end of its log.
+func (x *LogExchange) addSample(w *replicaWindow, s replicaSample) {
+	n, log := len(w.samples), x.logs.logs[s.id]
+	if n > 1 && !s.Present && w.samples[n-1].Present && w.samples[n-1].id == s.id && log != nil &&
+		len(log.batches) > 0 && x.request().Key() == int16(kmsg.Fetch) {
+		last, end := w.samples[n-1], int64(log.batches[len(log.batches)-1].NextOffset())
+		last.replicaLog, last.End, last.Written, last.HighWatermark = *log, end, end, end
+		w.samples = append(w.samples, last)
+	}
+	w.samples = append(w.samples, s)
 }
 
 // Check compares a response frame, with its size field, with the model. byTimer is set if a timer has caused the
