@@ -116,7 +116,7 @@ func checkCleaned(n *cluster.Node) {
 			// A replica that is catching up syncs rarely, and compaction must wait for its markers to be durable.
 			here = here && slices.Contains(t.Partitions[i].Isr, n.Self())
 			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable &&
-				n.MayCompact(id) {
+				n.MayCompact(id) && !n.AwaitsSwap(id) {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
 		}

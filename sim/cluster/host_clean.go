@@ -204,3 +204,11 @@ func (p *process) orderEventsAfterSwaps(op *contract.DiskOp) {
 		p.told[lane] = max(p.told[lane], p.told[Lane{Kind: contract.EvTruncated, stream: op.Stream}])
 	}
 }
+
+// AwaitsSwap reports whether the disk has not finished a swap that the core has requested for a log.
+func (n *Node) AwaitsSwap(id stream.ID) bool {
+	d := n.P.Where[id]
+	return d != nil && (d.Dir.Swapping(id) || slices.ContainsFunc(d.queue, func(op contract.DiskOp) bool {
+		return op.Kind == contract.DiskSwap && op.Stream == id
+	}))
+}
