@@ -80,9 +80,18 @@ func (d *Dir) markStray(l *Log) error {
 	return err
 }
 
-// closeLog finalizes a log that gets no more appends. It trims preallocated space, writes the last index entries, and
-// syncs.
+// closeLog finalizes a log that gets no more appends. It removes temporary files and deleted segments, trims
+// preallocated space, writes the last index entries, and syncs.
 func (d *Dir) closeLog(l *Log) error {
+	if l.mended != nil || len(l.kept)+len(l.cleaned) > 0 {
+		names, err := d.fs.List(l.folder)
+		if err == nil {
+			_, err = d.removeLeftovers(l.folder, names)
+		}
+		if l.names = true; err != nil {
+			return err
+		}
+	}
 	if err := l.trim(); err != nil {
 		return err
 	}
