@@ -198,6 +198,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Cluster, 141007726, "the high watermark rises between two samples, and the replica is then removed"},
 		{scenario.Single, 141003352, "the swaps of a compaction wait in the queue of a slow disk"},
 		{scenario.Swarm, 141000558, "a log becomes a stray while it keeps deleted segments"},
+		{scenario.Voters, 141004861, "a wiped voter catches up, and restarts before it has registered again"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -40,6 +40,9 @@ type History struct {
 	TracksRoles bool
 	// LossAccepted is set in the metadata directory after the operator has chosen its metadata log over a newer one.
 	LossAccepted bool
+	// CaughtUpWith is set in the metadata directory of a restored or wiped controller that has caught up. It is the
+	// registered incarnation that never ran on this disk, and whose records the metadata log has regained.
+	CaughtUpWith record.UUID
 }
 
 // ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
@@ -64,6 +67,8 @@ func ParseHistory(text []byte) (h History) {
 			}
 		case key == "loss.accepted":
 			h.LossAccepted = value == "true"
+		case key == "caught.up.with":
+			h.CaughtUpWith, _ = record.ParseUUID(value)
 		case key == "role":
 			roles.parse(value)
 			sum = crc32.Update(sum, crc32.IEEETable, []byte(line))
@@ -91,6 +96,9 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	if h.LossAccepted {
 		dst = append(dst, "loss.accepted=true\n"...)
+	}
+	if !h.CaughtUpWith.IsZero() {
+		dst = fmt.Appendf(dst, "caught.up.with=%v\n", h.CaughtUpWith)
 	}
 	if h.Stopped {
 		dst = fmt.Appendf(dst, "stopped.in=%d\n", h.StoppedIn)

@@ -129,6 +129,15 @@ func (l *Dirs) RanAs(incarnation record.UUID) bool {
 	return len(l.histories) > 0 && slices.Contains(l.histories[contract.MetadataDir].Incarnations, incarnation)
 }
 
+// CaughtUpWith returns the incarnation that SetCaughtUpWith has last stored.
+func (l *Dirs) CaughtUpWith() record.UUID { return l.histories[contract.MetadataDir].CaughtUpWith }
+
+// SetCaughtUpWith stores that the metadata log has regained the records of an incarnation that ran on a lost disk.
+func (l *Dirs) SetCaughtUpWith(incarnation record.UUID) {
+	l.histories[contract.MetadataDir].CaughtUpWith = incarnation
+	l.storeHistory(contract.MetadataDir)
+}
+
 // Missed reports whether the previous process of this node ran without the directory.
 func (l *Dirs) Missed(dir stream.DirID) bool { return l.histories[dir].missed }
 

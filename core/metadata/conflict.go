@@ -381,6 +381,9 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 		if s.conflict == evidence.Behind && !f.Replaced {
 			l.Note(contract.NoteVotesAgain, env.Number("committed", q.HighWatermark()))
 		}
+		if s.conflict == evidence.Behind || s.conflict == evidence.Discarded {
+			l.rememberCatchUp()
+		}
 		s.reported, s.recovered = nil, s.recovered || s.conflict == evidence.Behind
 		l.setConflict(evidence.NoConflict, "")
 	}

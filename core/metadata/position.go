@@ -132,7 +132,8 @@ func (l *Log) checkOwnRegistration() {
 		return
 	}
 	r := l.registration(l.Self)
-	if r == nil || evidence.Level(r.Features) == 0 || l.logdir.RanAs(r.IncarnationID) {
+	if r == nil || evidence.Level(r.Features) == 0 || l.logdir.RanAs(r.IncarnationID) ||
+		l.logdir.CaughtUpWith() == r.IncarnationID {
 		return
 	}
 	directory := evidence.Level(r.Features)
@@ -140,6 +141,14 @@ func (l *Log) checkOwnRegistration() {
 	moved := l.stale.noHistory && l.stale.bootEnd.End > 0 && directory != l.fingerprint()
 	if !moved && l.matchesFingerprint(directory, false) {
 		l.abstainUntilCaughtUp(l.Self)
+	}
+}
+
+// rememberCatchUp keeps checkOwnRegistration from making this controller abstain again, if it restarts before its new
+// registration is in the log. A quorum that needs its vote could then elect no leader to catch up with.
+func (l *Log) rememberCatchUp() {
+	if r := l.registration(l.Self); r != nil && !l.logdir.RanAs(r.IncarnationID) {
+		l.logdir.SetCaughtUpWith(r.IncarnationID)
 	}
 }
 
