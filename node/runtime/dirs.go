@@ -278,10 +278,9 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 				}
 			}
 			return found, n.readQuorum(dirs[0], boot)
-		case errors.As(err, &failed) && errors.Is(err, segment.ErrJournalRemoved):
-			return nil, n.dirs[failed.Dir].wrong(err)
-		case failed != nil && errors.Is(failed, segment.ErrJournalAbsent): // err repeats it for each partition
-			return nil, n.dirs[failed.Dir].wrong(failed)
+		case errors.As(err, &failed) &&
+			(errors.Is(failed, segment.ErrJournalRemoved) || errors.Is(failed, segment.ErrJournalAbsent)):
+			return nil, n.dirs[failed.Dir].wrong(failed) // err repeats it for each partition
 		case !errors.As(err, &failed) || failed.Dir == 0 || !broken(failed.Err):
 			return nil, err
 		}
