@@ -75,6 +75,8 @@ func (d *Dir) Folders() ([]Folder, error) {
 			d.recordUnused(name,
 				"this stray directory holds a partition that is not in the cluster metadata: delete it if "+
 					"you do not need its records")
+		} else if strings.HasPrefix(name, savedPrefix) {
+			d.recordUnused(name, savedReason)
 		} else if formats.IsDeletedName(name) {
 			folders = append(folders, Folder{Name: name, doomed: true})
 		} else if topic, partition, ok := formats.ParseFolder(name); ok {

@@ -39,7 +39,7 @@ type Options struct {
 	// MaxUnsyncedFiles limits the segments that commits or a replay leave unsynced, each of which keeps a file
 	// descriptor. 0 means no limit.
 	MaxUnsyncedFiles int
-	// KeepsUnappliedJournal makes Replay fail instead of discarding the entries of a partition that it cannot find.
+	// KeepsUnappliedJournal makes Replay fail instead of saving the entries of a partition that it cannot find.
 	KeepsUnappliedJournal bool
 
 	Limits limit.Scale // shrinks the buffers of loads and compaction, for tests

@@ -130,9 +130,9 @@ func checkMarker(folder string, names []string) error {
 	}
 	return fmt.Errorf("%w: %s may lack its last acknowledged records, because it was taken from a running or crashed "+
 		"node. If the original still exists, run `odradek recover` on its log directory, delete this copy, and copy "+
-		"the partition again. Otherwise, find the log directory that has the file %s, and pass it to "+
+		"the partition again. Otherwise, find the log directory that has the file %s or %s, and pass it to "+
 		"`odradek recover` together with this one. To accept the loss for all such partitions instead, run "+
-		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], markerPrefix)
+		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], savedName(names[i]), markerPrefix)
 }
 
 // CheckReplayed reports the problems that a recovery would find with the journal: it warns if the journal was removed,

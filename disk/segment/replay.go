@@ -42,7 +42,11 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 			err = d.endRun(name, others)
 		}
 	}
-	return bytes, err
+	if err != nil {
+		return bytes, err
+	}
+	restored, err := d.restoreSaved(names, others)
+	return bytes + restored, err
 }
 
 // replayJournal is Replay without the markers. names lists the log directory.
@@ -58,8 +62,10 @@ func (d *Dir) replayJournal(names []string, others []*Dir) (bytes int64, err err
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
-	logs := &journalTargets{dir: d, others: others, guarded: guarded || hasGuardedVersion(text),
-		files: map[target]vfs.File{}, moved: map[vfs.File]bool{}, isUnsynced: map[vfs.File]bool{}}
+	logs := newJournalTargets(d, others)
+	if logs.guarded = guarded || hasGuardedVersion(text); logs.guarded {
+		logs.runs = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !IsMarker(name) })
+	}
 	if logs.listed, _, _, err = formats.ParseStreamMap(text); errors.Is(err, formats.ErrNewerFormat) {
 		return 0, err // A corrupt list fails the startup later.
 	}
@@ -73,7 +79,7 @@ func (d *Dir) replayJournal(names []string, others []*Dir) (bytes int64, err err
 		bytes, err = logs.apply(entries)
 	}
 	if err == nil {
-		err = logs.reportAbsent()
+		err = logs.saveAbsent(entries, names)
 	}
 	if err != nil {
 		return bytes, err
@@ -94,9 +100,17 @@ type journalTargets struct {
 
 	moved  map[vfs.File]bool // the files in other log directories; true if their entries are outdated
 	absent []string          // see noteAbsent
+	runs   []string          // the markers of the directories that the entries belong to
+	// restored has the log directory of each partition that has received saved records. It is nil for a journal.
+	restored map[string]*Dir
 
 	unsynced   []vfs.File // in the order in which they were opened or written
 	isUnsynced map[vfs.File]bool
+}
+
+func newJournalTargets(d *Dir, others []*Dir) *journalTargets {
+	return &journalTargets{dir: d, others: others, files: map[target]vfs.File{}, moved: map[vfs.File]bool{},
+		isUnsynced: map[vfs.File]bool{}}
 }
 
 type target struct {
@@ -131,20 +145,30 @@ func (t *journalTargets) each(
 // find opens an entry's file in whichever log directory has it. It returns nil if none does.
 func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 	topic, is := t.listed[e.id]
+	present := false
 	for _, in := range append([]*Dir{t.dir}, t.others...) {
+		if has, err := t.hasFolder(in, e.folder); err != nil {
+			return nil, err
+		} else if !has {
+			continue
+		}
+		present = true
 		file, err := in.openJournaled(e, e.path(), in == t.dir && is &&
 			formats.FolderName(topic, e.id.Partition) == e.folder)
 		if file != nil {
 			t.open = append(t.open, file)
 		}
-		if file != nil && in != t.dir {
+		if file != nil && (in != t.dir || t.restored != nil) {
 			t.moved[file] = false
+		}
+		if file != nil && t.restored != nil {
+			t.restored[e.folder] = in
 		}
 		if file != nil || err != nil {
 			return file, err
 		}
 	}
-	t.noteAbsent(e)
+	t.noteAbsent(e, present)
 	return nil, nil
 }
 

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -27,30 +28,50 @@ func (t *journalTargets) isOutdated(e *journalEntry, file vfs.File) (bool, error
 	return outdated, err
 }
 
-// noteAbsent records an entry's partition if it is in none of the log directories, although it has not been deleted.
-func (t *journalTargets) noteAbsent(e *journalEntry) {
-	has := func(d *Dir) bool { _, err := d.fs.List(e.folder); return err == nil }
+// hasFolder reports whether a log directory has the partition directory for which the entries were written. One with
+// only the marker of another run has taken its place. Saved records require their marker, because the node may have
+// created the partition again.
+func (t *journalTargets) hasFolder(in *Dir, folder string) (bool, error) {
+	names, err := in.fs.List(folder)
+	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
+		return false, nil
+	}
+	marked := slices.ContainsFunc(t.runs, func(marker string) bool { return slices.Contains(names, marker) })
+	return marked || t.restored == nil && (len(t.runs) == 0 || !slices.ContainsFunc(names, IsMarker)), err
+}
+
+// noteAbsent records the partition of an entry that has no file, unless the node has deleted that file itself. present
+// is set if a log directory has the partition.
+func (t *journalTargets) noteAbsent(e *journalEntry, present bool) {
 	topic, listed := t.listed[e.id]
-	if t.guarded && listed && formats.FolderName(topic, e.id.Partition) == e.folder && !has(t.dir) &&
-		!slices.ContainsFunc(t.others, has) {
+	if t.restored != nil || t.guarded && !present && listed && formats.FolderName(topic, e.id.Partition) == e.folder {
 		t.absent = append(t.absent, e.folder)
 	}
 }
 
-// reportAbsent reports the partitions whose entries the removal of the journal would discard.
-func (t *journalTargets) reportAbsent() error {
-	if len(t.absent) == 0 {
-		return nil
-	}
+// saveAbsent saves the entries that the removal of the journal would discard. names lists the log directory.
+func (t *journalTargets) saveAbsent(c journalContents, names []string) (err error) {
 	slices.Sort(t.absent)
-	names := abbreviateList(slices.Compact(t.absent))
-	if t.dir.options.KeepsUnappliedJournal {
+	t.absent = slices.Compact(t.absent)
+	if len(t.absent) > 0 && t.dir.options.KeepsUnappliedJournal {
 		return fmt.Errorf("the write-ahead journal has records of %s, which none of the given directories contains; "+
 			"pass all log directories of the node in one command. If you have deleted those partition directories, "+
-			"start the node instead, which discards their records", names)
+			"start the node instead, which sets their records aside", abbreviateList(t.absent))
 	}
-	t.dir.warn(Warning{Message: "the journal has records that cannot be replayed", Path: journalFile,
-		Hint: "no online log directory contains " + names + "; if you have moved those partition directories since " +
-			"the crash, they may lack their last acknowledged records"})
-	return nil
+	isAbsent := func(e *journalEntry) bool { _, found := slices.BinarySearch(t.absent, e.folder); return found }
+	outcome := "they may lack their last acknowledged records"
+	for i := 0; i < len(t.runs) && err == nil; i++ {
+		if name := savedName(t.runs[i]); len(t.absent) > 0 {
+			err = t.dir.saveEntries(t.runs[i], c, isAbsent)
+			outcome = "stop the node and move them back, and it restores their last records from " + name
+		} else if len(c.records) > 0 && slices.Contains(names, name) { // An earlier replay was interrupted.
+			err = t.dir.removeSaved(t.runs[i])
+		}
+	}
+	if len(t.absent) > 0 && err == nil {
+		t.dir.warn(Warning{Message: "the journal has records that cannot be replayed", Path: journalFile,
+			Hint: "no online log directory contains " + abbreviateList(t.absent) + "; if you have moved those " +
+				"partition directories since the crash, " + outcome})
+	}
+	return err
 }

@@ -33,9 +33,13 @@ var storageEvents = []Event{
 			"acknowledged records may be lost",
 		Action: "See [Corrupt journal](../operations/troubleshooting.md#corrupt-journal)."},
 	{Msg: "the journal has records that cannot be replayed", Level: slog.LevelWarn, Fields: "path hint",
-		Description: "a partition directory was moved or removed after a crash; its last acknowledged records may " +
-			"be lost",
-		Action: "After a crash, run `odradek recover` before you move a partition directory."},
+		Description: "a partition directory was moved or removed after a crash, and lacks its last acknowledged " +
+			"records",
+		Action: "Follow the hint. After a crash, run `odradek recover` before you move a partition directory."},
+	{Msg: "the saved records are corrupt", Level: slog.LevelWarn, Fields: "path hint",
+		Description: "the broker cannot restore the last records of a partition directory that was missing after a " +
+			"crash",
+		Action: "Check the disk, and delete the file."},
 	{Msg: "acknowledged records are in neither the journal nor the segment", Level: slog.LevelWarn,
 		Fields:      "path hint",
 		Description: "the journal replay found a gap in a segment; the hint gives the range of the lost bytes",
