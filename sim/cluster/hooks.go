@@ -20,7 +20,7 @@ type FaultHooks interface {
 	RestoreJournals(n *Node)
 	// AcceptsLoss is called when a node does not start because a partition directory lacks its journal. It reports
 	// whether a fault explains that, and the operator has accepted the loss.
-	AcceptsLoss(n *Node) bool
+	AcceptsLoss(n *Node, refusal error) bool
 	// Intercepts reports whether the injector ended the process instead of letting it see the event.
 	Intercepts(n *Node, ev *contract.Event) bool
 	// AfterStep is called after each step of a core, before the oracles see its outputs.

@@ -66,6 +66,7 @@ type Node struct {
 	Outdated      []stream.ID         // replicas that were restored or wiped, and have not been in sync since
 	StaleCopy     stream.ID           // the one of Outdated whose directory alone was restored
 	RestoredAt    *image.Image        // the newest metadata at the restore; nil once the broker has registered again
+	Separated     []string            // the journal markers that it had after a restore or a new log directory
 	MayFork       bool                // it was wiped and has --standalone
 	Forked        bool                // it has started a second cluster
 	ForkHalted    bool                // it has noticed that and halted
@@ -357,7 +358,7 @@ func (n *Node) start() {
 		n.Down("halted: " + segment.ErrJournalRemoved.Error())
 		return
 	}
-	if errors.Is(err, segment.ErrJournalAbsent) && n.W.FaultHooks.AcceptsLoss(n) {
+	if errors.Is(err, segment.ErrJournalAbsent) && n.W.FaultHooks.AcceptsLoss(n, err) {
 		n.Down("halted: " + segment.ErrJournalAbsent.Error())
 		return
 	}

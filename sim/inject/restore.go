@@ -11,7 +11,6 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment"
 	"odradek/disk/vfs/memory"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
@@ -349,6 +348,7 @@ func (w *Injector) replaceFiles(r *restore) {
 	if r.dir != wholeDisk {
 		w.removeDuplicates(r)
 	}
+	noteSeparatedMarkers(n)
 	if r.kind == scenario.WipedInService && w.firstBoot != nil {
 		w.firstBoot.onDiskWiped(n)
 	}
@@ -437,31 +437,5 @@ func (w *Injector) caughtUp(r *restore) bool {
 		return false
 	}
 	w.restoring, w.Quorum.Forked = nil, 0
-	return true
-}
-
-// AcceptsLoss implements cluster.FaultHooks. A restore or a new disk can separate a partition directory from its
-// journal, while other replicas have the records. The operator then runs the command that the node has printed.
-func (w *Injector) AcceptsLoss(n *cluster.Node) bool {
-	if !slices.ContainsFunc([]scenario.FaultKind{scenario.RestoredBackup, scenario.RestoredSnapshot,
-		scenario.RestoredPartition, scenario.WipedInService, scenario.WipeDir},
-		func(k scenario.FaultKind) bool { return w.Counts[k] > 0 }) {
-		return false
-	}
-	n.Disk.Crash()
-	asAnotherProcess(n, func() (err error) {
-		for dir := range w.Opt.Dirs {
-			root := n.Disk.Root(dir)
-			folders, _ := n.Disk.Names(strings.TrimSuffix(root, "/"))
-			for _, folder := range folders {
-				files, _ := n.Disk.Names(root + folder) // The result is empty for a plain file.
-				if i := slices.IndexFunc(files, segment.IsMarker); i >= 0 {
-					err = errors.Join(err, n.Disk.Unlink(root+folder+"/"+files[i]))
-				}
-			}
-		}
-		return err
-	})
-	w.Note(n.Name, "operator: the markers of a missing journal are removed")
 	return true
 }

@@ -87,6 +87,7 @@ func replaceDir(n *cluster.Node) {
 		n.W.Fail(cluster.Crash, "wipe", err.Error())
 		return
 	}
+	noteSeparatedMarkers(n)
 	n.W.Note(n.Name, "has an empty directory")
 	n.W.Reach(mark.DirReplaced)
 }

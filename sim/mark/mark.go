@@ -133,6 +133,7 @@ const (
 	OperatorElected
 	ReserveUsed
 	JournalRestored
+	MarkersRemoved
 	CacheRewritten
 	CommitOvertook
 	SlowMetadataTransfer
@@ -349,6 +350,7 @@ var Names = [Kinds]string{
 	OperatorElected:      "a partition stayed offline after a restore until the operator elected a leader",
 	ReserveUsed:          "a node with a full disk wrote a transaction marker or a record of an internal topic",
 	JournalRestored:      "a node did not start until the operator restored the journal that a cleanup job had removed",
+	MarkersRemoved:       "a node refused a restored partition without its journal, and the operator accepted the loss",
 	CacheRewritten:       "recovery rewrote data that a failed fsync had left only in the page cache",
 	CommitOvertook:       "a journal write became durable before the one that preceded it",
 	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
