@@ -44,6 +44,14 @@ func (d thinDisk) freePool() { d.sh("rm $D/pool/filler") }
 // remount flushes dirty pages and drops the page cache, as a reboot would.
 func (d thinDisk) remount() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
 
+// remountIfAborted remounts a file system that has shut itself down, because the fault has also hit a new block of its
+// own metadata. No program can use it before that.
+func (d thinDisk) remountIfAborted() {
+	if d.command("touch $D/disk/probe && rm $D/disk/probe").Run() != nil {
+		d.remount()
+	}
+}
+
 // produceOnce sends one value to each of the first partitions of a topic in one request, without
 // retries.
 func (c *cluster) produceOnce(topic string, partitions int32, value string) error {
@@ -118,6 +126,7 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			} else {
 				n.awaitExit("")
 			}
+			disk.remountIfAborted()
 			n.startAndAwaitReady()
 			c.createTopic("later", 1)
 			c.produce("orders", "after", "last")

@@ -3,6 +3,8 @@
 # DIR/x is an XFS with reflinks. Its file disk.img holds a file system of the type FS, mounted at DIR/x/disk.
 #   mounts.sh PROGRAM DIR BINARY COPIES FS
 set -euo pipefail
+# A private mount namespace keeps other checks from copying the mounts into theirs, where they would stay busy.
+if [ -z "${POWER_LOSS_UNSHARED:-}" ]; then POWER_LOSS_UNSHARED=1 exec unshare --mount bash "$0" "$@"; fi
 program=$1 work=$2 binary=$3 copies=$4 fs=$5 pid=
 clean() {
   if [ -n "$pid" ]; then kill "$pid" 2>/dev/null || true; wait "$pid" || true; fi
