@@ -21,6 +21,9 @@ import (
 // markerPrefix begins the names of markers and run files.
 const markerPrefix = "odradek-unreplayed-"
 
+// markerSuffix keeps Apache Kafka from loading a marked partition, because it expects an offset before that suffix.
+const markerSuffix = ".snapshot"
+
 // ErrJournalAbsent is the error of a recovery that would lose the records in the journal of another log directory.
 var ErrJournalAbsent = errors.New("a partition directory was moved or copied without its journal")
 
@@ -43,7 +46,7 @@ func (d *Dir) createRunFile() error {
 	if d.marker != "" {
 		return nil
 	}
-	name := fmt.Sprintf("%s%x-%d", markerPrefix, d.options.JournalStart, d.id)
+	name := fmt.Sprintf("%s%x-%d%s", markerPrefix, d.options.JournalStart, d.id, markerSuffix)
 	if err := touch(d.fs, name); err != nil {
 		return err
 	}
@@ -135,14 +138,17 @@ func checkMarker(folder string, names []string) error {
 		"`rm ./*/%s*` in this log directory", ErrJournalAbsent, folder, names[i], savedName(names[i]), markerPrefix)
 }
 
-// CheckReplayed reports the problems that a recovery would find with the journal: it warns if the journal was removed,
-// and returns ErrJournalAbsent for a marker. Call it after Replay of all log directories.
+// CheckReplayed reports the problems that a recovery would find with the journal: it warns of a removed journal and
+// of saved records, and returns ErrJournalAbsent for a marker. Call it after Replay of all log directories.
 func (d *Dir) CheckReplayed() error {
 	names, err := d.fs.List("")
 	if slices.Contains(names, journalSentinel) {
 		d.warnIfJournalLost()
 	}
 	for i := 0; i < len(names) && err == nil; i++ {
+		if strings.HasPrefix(names[i], savedPrefix) {
+			d.warn(Warning{Message: "the journal has records that cannot be replayed", Path: names[i], Hint: savedReason})
+		}
 		if _, _, ok := formats.ParseFolder(names[i]); !ok {
 			continue
 		}

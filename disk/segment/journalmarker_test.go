@@ -14,7 +14,7 @@ import (
 
 // runningDir returns an empty log directory whose process has its own markers.
 func runningDir(t *testing.T, run uint64) *realDir {
-	d := &realDir{t: t, root: t.TempDir(), options: withTails(Options{}, 1<<20)}
+	d := &realDir{t: t, root: t.TempDir(), options: withTails(Options{JournalPart: 10_000}, 1<<20)}
 	d.options.JournalStart += run
 	_, err := d.restart()
 	check(t, err)
@@ -54,6 +54,13 @@ func TestPartitionMovedByHand(t *testing.T) {
 	restart := func(d *realDir) { _, err := d.restart(); check(t, err) }
 	copyAndRestart := func(d *realDir) { d.sh("cp -r a-0 copy"); restart(d) }
 	moveAndRestart := func(d *realDir) { d.sh("mv a-0 copy"); restart(d) }
+	emptyAndRestart := func(d *realDir) { d.sh("mv a-0 copy; mkdir a-0"); restart(d) }
+	idleAndRestart := func(d *realDir) {
+		for offset := range record.Offset(200) { // The journal reuses the parts with the entries of a.
+			appendRound(d.Dir, offset, 1, "b")
+		}
+		moveAndRestart(d)
+	}
 	recovered := func(d *realDir) { check(t, recoverCommand(d)) }
 	shutDown := func(d *realDir) {
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCheckpoint, Stream: sid("a"), Close: true}})
@@ -73,6 +80,8 @@ func TestPartitionMovedByHand(t *testing.T) {
 		"without its list":      {kill, "cp -r . $TO; rm $TO/odradek-streams", false, 3},
 		"original deleted":      {copyAndRestart, "rm -r a-0; mv copy $TO/a-0", true, 0},
 		"after the next start":  {moveAndRestart, "mv copy $TO/a-0", true, 3},
+		"idle, after a start":   {idleAndRestart, "mv copy $TO/a-0; test $(cat odradek-saved-* | wc -c) -lt 70", true, 3},
+		"left empty":            {emptyAndRestart, "rm -rf a-0; mv copy $TO/a-0", true, 3},
 		"without saved records": {moveAndRestart, "mv copy $TO/a-0", false, 0},
 		"corrupt saved records": {moveAndRestart, "mv copy $TO/a-0; truncate -s -1 odradek-saved-*", true, 0},
 		"moved, with both":      {kill, "mv a-0 $TO", true, 3},

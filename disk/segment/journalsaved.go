@@ -20,13 +20,26 @@ import (
 const savedPrefix = "odradek-saved-records-"
 
 // savedReason explains the file to the operator.
-const savedReason = "this file has the last acknowledged records of partition directories that were missing after a " +
-	"crash: the node restores them if those directories return; delete it if you do not need them"
+const savedReason = "this file completes the partition directories that were missing after a crash, if they return: " +
+	"delete it if they will not, or if the node has copied those partitions from other replicas"
 
-func savedName(marker string) string { return savedPrefix + strings.TrimPrefix(marker, markerPrefix) }
+// noEntries is the base offset of a placeholder: an entry that shows that its partition needs nothing from the journal.
+const noEntries = -1
 
-// saveEntries durably replaces a run's saved records with the entries for which keep is true. It requires one.
-func (d *Dir) saveEntries(marker string, c journalContents, keep func(*journalEntry) bool) error {
+func savedName(marker string) string {
+	return savedPrefix + strings.TrimSuffix(strings.TrimPrefix(marker, markerPrefix), markerSuffix)
+}
+
+// hasTopic reports whether the partition directory of an entry belongs to the entry's topic.
+func (d *Dir) hasTopic(e *journalEntry) bool {
+	text, _ := readSmall(d.fs, e.folder+"/"+formats.MetadataFile, false) // The parser rejects an unreadable file.
+	topic, err := formats.ParsePartitionMetadata(text)
+	return err == nil && topic == e.id.Topic
+}
+
+// saveEntries durably replaces a run's saved records with the entries for which keep is true, and the placeholders.
+// There must be at least one.
+func (d *Dir) saveEntries(marker string, c journalContents, keep func(*journalEntry) bool, idle []journalEntry) error {
 	tmp := savedName(marker) + formats.TmpSuffix
 	if err := d.fs.Remove(tmp); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
@@ -37,6 +50,9 @@ func (d *Dir) saveEntries(marker string, c journalContents, keep func(*journalEn
 	}
 	w := savedWriter{file: file}
 	if err = c.eachPart(func(entries []journalEntry) error { return w.write(entries, keep) }); err == nil {
+		err = w.write(idle, func(*journalEntry) bool { return true })
+	}
+	if err == nil {
 		err = file.SyncData()
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
@@ -116,7 +132,7 @@ func (d *Dir) restoreSaved(names []string, others []*Dir) (bytes int64, err erro
 		if is && strings.HasSuffix(name, formats.TmpSuffix) {
 			err = d.fs.Remove(name)
 		} else if is {
-			n, err = d.restoreRun(markerPrefix+run, others)
+			n, err = d.restoreRun(markerPrefix+run+markerSuffix, others)
 		}
 		if bytes += n; err != nil && !errors.Is(err, vfs.ErrNotExist) { // The replay may have removed the file.
 			return bytes, err
@@ -154,7 +170,7 @@ func (d *Dir) restoreRun(marker string, others []*Dir) (bytes int64, err error) 
 	}
 	remains := func(folder string) bool { return logs.restored[folder] == nil }
 	if slices.ContainsFunc(logs.absent, remains) {
-		return bytes, d.saveEntries(marker, entries, func(e *journalEntry) bool { return remains(e.folder) })
+		return bytes, d.saveEntries(marker, entries, func(e *journalEntry) bool { return remains(e.folder) }, nil)
 	}
 	return bytes, d.removeSaved(marker)
 }

@@ -37,14 +37,17 @@ func TestSavedRecordsReachOnlyTheirOwnDirectory(t *testing.T) {
 	d.syncAll()
 	appendRound(d.Dir, 0, 5, "a")
 	appendRound(d.Dir, 5, 5, "a")
-	restart("mv a-0 out/new; mv out/a-0 .", 3, 0, 2)
-	restart("rm -r a-0; mv out/new a-0", 10, 0, 1)
-	restart("mv out/b-0 .", 10, 3, 0)
+	restart("mv out/b-0 .", 10, 3, 1)
+	appendRound(d.Dir, 10, 2, "a")
+	appendRound(d.Dir, 12, 3, "a")
+	restart("mv a-0 out/new; mv out/a-0 .", 3, 3, 1)
+	restart("rm -r a-0; mv out/new a-0", 15, 3, 0)
 }
 
 // A power loss before any file operation of the start that saves the records, or of the one that restores them.
 func TestSavedRecordsSurviveAPowerLoss(t *testing.T) {
-	for _, interrupted := range []string{"save", "restore"} {
+	for _, name := range []string{"save", "save, and no other start without the directory", "restore"} {
+		interrupted, _, returnsAtOnce := strings.Cut(name, ",")
 		for stop, reached := 1, true; reached; stop++ {
 			for _, keep := range []func(int) int{func(int) int { return 0 }, func(n int) int { return n - 1 }} {
 				disk, want := diskWithTails(t)
@@ -62,6 +65,9 @@ func TestSavedRecordsSurviveAPowerLoss(t *testing.T) {
 						_, _ = OpenDir(fs, 0).Replay(nil) // It fails if the power loss has happened.
 						reached, disk.Before = disk.Ops() >= at, nil
 					}
+					if step == interrupted && returnsAtOnce {
+						return
+					}
 					_, err := OpenDir(disk.Mount(), 0).Replay(nil)
 					check(t, err)
 					disk.PowerLoss(keep)
@@ -71,7 +77,7 @@ func TestSavedRecordsSurviveAPowerLoss(t *testing.T) {
 				got, _ := disk.Data("a-0/" + formats.LogName(0))
 				names, _ := disk.Names("a-0")
 				if !bytes.Equal(got, want) || slices.ContainsFunc(names, IsMarker) {
-					t.Fatalf("%s, operation %d: %d bytes, want %d; files: %v", interrupted, stop, len(got), len(want), names)
+					t.Fatalf("%s, operation %d: %d bytes, want %d; files: %v", name, stop, len(got), len(want), names)
 				}
 			}
 		}

@@ -36,16 +36,15 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	bytes, err = d.replayJournal(names, others)
+	if bytes, err = d.replayJournal(names, others); err != nil {
+		return bytes, err
+	}
+	restored, err := d.restoreSaved(names, others) // It needs the markers.
 	for _, name := range names {
 		if IsMarker(name) && err == nil {
 			err = d.endRun(name, others)
 		}
 	}
-	if err != nil {
-		return bytes, err
-	}
-	restored, err := d.restoreSaved(names, others)
 	return bytes + restored, err
 }
 
@@ -145,14 +144,18 @@ func (t *journalTargets) each(
 // find opens an entry's file in whichever log directory has it. It returns nil if none does.
 func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 	topic, is := t.listed[e.id]
-	present := false
+	rolled := false
 	for _, in := range append([]*Dir{t.dir}, t.others...) {
-		if has, err := t.hasFolder(in, e.folder); err != nil {
+		names, has, err := t.listFolder(in, e.folder)
+		if err != nil {
 			return nil, err
 		} else if !has {
 			continue
 		}
-		present = true
+		if e.base == noEntries && t.restored != nil && in.hasTopic(e) {
+			t.restored[e.folder] = in
+		}
+		rolled = rolled || hasSegmentAfter(names, e.base)
 		file, err := in.openJournaled(e, e.path(), in == t.dir && is &&
 			formats.FolderName(topic, e.id.Partition) == e.folder)
 		if file != nil {
@@ -168,7 +171,7 @@ func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 			return file, err
 		}
 	}
-	t.noteAbsent(e, present)
+	t.noteAbsent(e, rolled)
 	return nil, nil
 }
 
@@ -305,8 +308,7 @@ func (d *Dir) openJournaled(e *journalEntry, path string, listed bool) (vfs.File
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil || slices.ContainsFunc(names,
-		func(name string) bool { base, is := formats.ParseLog(name); return is && base > e.base }) {
+	if err != nil || hasSegmentAfter(names, e.base) {
 		return nil, err
 	}
 	file, err := d.fs.Open(path)
@@ -314,4 +316,8 @@ func (d *Dir) openJournaled(e *journalEntry, path string, listed bool) (vfs.File
 		return nil, nil
 	}
 	return file, err
+}
+
+func hasSegmentAfter(names []string, base record.Offset) bool {
+	return slices.ContainsFunc(names, func(name string) bool { b, is := formats.ParseLog(name); return is && b > base })
 }

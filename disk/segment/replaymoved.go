@@ -28,25 +28,39 @@ func (t *journalTargets) isOutdated(e *journalEntry, file vfs.File) (bool, error
 	return outdated, err
 }
 
-// hasFolder reports whether a log directory has the partition directory for which the entries were written. One with
+// listFolder lists the partition directory for which the entries were written, if a log directory has it. One with
 // only the marker of another run has taken its place. Saved records require their marker, because the node may have
 // created the partition again.
-func (t *journalTargets) hasFolder(in *Dir, folder string) (bool, error) {
-	names, err := in.fs.List(folder)
+func (t *journalTargets) listFolder(in *Dir, folder string) (names []string, has bool, err error) {
+	names, err = in.fs.List(folder)
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
-		return false, nil
+		return nil, false, nil
 	}
 	marked := slices.ContainsFunc(t.runs, func(marker string) bool { return slices.Contains(names, marker) })
-	return marked || t.restored == nil && (len(t.runs) == 0 || !slices.ContainsFunc(names, IsMarker)), err
+	return names, marked || t.restored == nil && (len(t.runs) == 0 || !slices.ContainsFunc(names, IsMarker)), err
 }
 
-// noteAbsent records the partition of an entry that has no file, unless the node has deleted that file itself. present
-// is set if a log directory has the partition.
-func (t *journalTargets) noteAbsent(e *journalEntry, present bool) {
+// noteAbsent records the partition of an entry that has no file, unless the node has deleted that file itself. rolled
+// is set if a log directory has a later segment of the partition.
+func (t *journalTargets) noteAbsent(e *journalEntry, rolled bool) {
 	topic, listed := t.listed[e.id]
-	if t.restored != nil || t.guarded && !present && listed && formats.FolderName(topic, e.id.Partition) == e.folder {
+	if t.restored != nil || t.guarded && !rolled && listed && formats.FolderName(topic, e.id.Partition) == e.folder {
 		t.absent = append(t.absent, e.folder)
 	}
+}
+
+// idleAbsent returns a placeholder for each partition that has no entries, and is in none of the log directories.
+func (t *journalTargets) idleAbsent(names []string) (idle []journalEntry) {
+	for _, id := range formats.SortedStreams(t.listed) {
+		folder := formats.FolderName(t.listed[id], id.Partition)
+		_, present := slices.BinarySearch(names, folder)
+		_, saved := slices.BinarySearch(t.absent, folder)
+		has := func(d *Dir) bool { _, err := d.fs.List(folder); return err == nil }
+		if !present && !saved && !slices.ContainsFunc(t.others, has) {
+			idle = append(idle, journalEntry{id: id, folder: folder, base: noEntries})
+		}
+	}
+	return idle
 }
 
 // saveAbsent saves the entries that the removal of the journal would discard. names lists the log directory.
@@ -60,11 +74,12 @@ func (t *journalTargets) saveAbsent(c journalContents, names []string) (err erro
 	}
 	isAbsent := func(e *journalEntry) bool { _, found := slices.BinarySearch(t.absent, e.folder); return found }
 	outcome := "they may lack their last acknowledged records"
-	for i := 0; i < len(t.runs) && err == nil; i++ {
-		if name := savedName(t.runs[i]); len(t.absent) > 0 {
-			err = t.dir.saveEntries(t.runs[i], c, isAbsent)
+	idle := t.idleAbsent(names)
+	for i := 0; i < len(t.runs) && len(c.records) > 0 && err == nil; i++ {
+		if name := savedName(t.runs[i]); len(t.absent)+len(idle) > 0 {
+			err = t.dir.saveEntries(t.runs[i], c, isAbsent, idle)
 			outcome = "stop the node and move them back, and it restores their last records from " + name
-		} else if len(c.records) > 0 && slices.Contains(names, name) { // An earlier replay was interrupted.
+		} else if slices.Contains(names, name) { // An earlier replay was interrupted.
 			err = t.dir.removeSaved(t.runs[i])
 		}
 	}

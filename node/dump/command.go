@@ -108,6 +108,8 @@ func kindOf(name string) string {
 	switch {
 	case name == "partition.metadata" || name == "meta.properties" || name == "quorum-state" || name == segment.StreamsFile:
 		return name
+	case segment.IsMarker(name):
+		return ""
 	case strings.HasSuffix(name, "-checkpoint"):
 		return "checkpoint"
 	}

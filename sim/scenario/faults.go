@@ -137,7 +137,7 @@ func (k FaultKind) CorruptsFile(name string) bool {
 	case IndexRot:
 		return strings.HasSuffix(name, ".index") || strings.HasSuffix(name, ".timeindex")
 	case StateRot:
-		return strings.HasSuffix(name, ".snapshot") || name == "leader-epoch-checkpoint"
+		return strings.HasSuffix(name, ".snapshot") && name[0] == '0' || name == "leader-epoch-checkpoint"
 	case CheckpointRot:
 		return name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint ||
 			name == contract.CleanMark

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -33,7 +34,7 @@ func (c *dirCase) afterKill(k *kafka, n *node, before *contents) error {
 	steps := []func(context.Context) error{s.killWithoutWriteBehind, s.handOver}
 	if !c.noWriteBehind {
 		steps = []func(context.Context) error{s.kill, k.expectGuard, s.restart, s.kill, k.expectGuard,
-			s.recover, s.handOver}
+			s.recoverAndExpectMarker, s.handOver}
 	}
 	for i, step := range steps {
 		if err := step(ctx); err != nil {
@@ -57,8 +58,24 @@ func (s *killedNode) killWithoutWriteBehind(ctx context.Context) error {
 	return err
 }
 
-func (s *killedNode) recover(ctx context.Context) error {
-	return testcluster.Recover(ctx, s.n.Binary, s.k.logDirs()...)
+// recoverAndExpectMarker runs `odradek recover`. It then checks that Kafka also refuses a partition directory that has
+// only its marker, like one that an operator has moved away from its journal.
+func (s *killedNode) recoverAndExpectMarker(ctx context.Context) error {
+	var markers []string
+	for _, dir := range s.k.logDirs() {
+		found, _ := filepath.Glob(filepath.Join(dir, testcluster.TailTopic+"-0", "odradek-unreplayed-*"))
+		markers = append(markers, found...)
+	}
+	if len(markers) != 1 {
+		return fmt.Errorf("the partition with a tail has the markers %v, want one", markers)
+	}
+	if err := testcluster.Recover(ctx, s.n.Binary, s.k.logDirs()...); err != nil {
+		return err
+	}
+	if err := os.WriteFile(markers[0], nil, 0o644); err != nil {
+		return err
+	}
+	return errors.Join(s.k.expectRefusal(ctx, "odradek-unreplayed-"), os.Remove(markers[0]))
 }
 
 func (s *killedNode) restart(ctx context.Context) error {
@@ -123,15 +140,18 @@ func hasJournal(dir string) bool {
 
 // expectGuard checks that Kafka fails to start, and that its error names the directory that guards the journal.
 func (k *kafka) expectGuard(ctx context.Context) error {
+	return k.expectRefusal(ctx, segment.JournalGuard)
+}
+
+func (k *kafka) expectRefusal(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	cmd := brokers.Java(k.tool.classpath, "kafka.Kafka", k.config())
 	cmd = exec.CommandContext(ctx, cmd.Path, cmd.Args[1:]...)
 	cmd.Dir = k.dir
 	out, err := cmd.CombinedOutput()
-	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), segment.JournalGuard) {
-		return fmt.Errorf("Kafka exited with %v, want an error that names %s\n%s", err, segment.JournalGuard,
-			tail(string(out)))
+	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), name) {
+		return fmt.Errorf("Kafka exited with %v, want an error that names %s\n%s", err, name, tail(string(out)))
 	}
 	return nil
 }
