@@ -64,6 +64,7 @@ func (s *Fetchers) addPartition(req *kmsg.FetchRequest, at Position, maxBytes in
 		p.fetcher.sessionSize++
 	}
 	p.changed, p.inSession, p.offset, p.generation = false, true, at.End, at.Generation
+	p.epoch = at.LeaderEpoch
 	if last := len(req.Topics) - 1; last < 0 || req.Topics[last].TopicID != at.ID.Topic {
 		t := kmsg.NewFetchRequestTopic()
 		t.TopicID = at.ID.Topic
@@ -117,6 +118,14 @@ func (s *Fetchers) Counts(f *Fetcher, at Position) bool {
 	p := s.partitions[at.ID]
 	return p != nil && p.fetcher == f && p.inSession && !p.changed &&
 		p.generation == at.Generation && p.offset == at.End && !at.Truncating
+}
+
+// Lags reports whether a response is for an earlier fetch offset of a log that has only grown since. That happens
+// while the partition waits for its turn in a request.
+func (s *Fetchers) Lags(f *Fetcher, at Position) bool {
+	p := s.partitions[at.ID]
+	return p != nil && p.fetcher == f && p.inSession && p.generation == at.Generation && p.epoch == at.LeaderEpoch &&
+		p.offset <= at.End && !at.Truncating && !at.Damaged
 }
 
 // Continue schedules the next fetch after a response has been processed. The argument session is the leader's session
