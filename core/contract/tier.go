@@ -34,7 +34,8 @@ const (
 
 	// TierUpload stores each of Ranges as one object, and adds them to the manifest with Epochs. Now is their time if
 	// they have no timestamps. With All, they replace all earlier objects, and the first range begins the log. Offsets
-	// between Pointer.End and the first range count as damaged. Result: Pointer, Bytes.
+	// between Pointer.End and the first range count as damaged. With Alone, the producer state omits corrupt batches.
+	// Result: Pointer, Bytes.
 	TierUpload
 	// TierExpire drops the first object repeatedly, as long as it is older than Before or the dropped sizes add up to
 	// at most Excess. The log start moves to the end of the last dropped object. If All is set, it drops all objects.
@@ -139,6 +140,7 @@ type TierJob struct {
 	Random  uint64
 
 	All     bool
+	Alone   bool // no other replica can repair the log
 	Token   record.UUID
 	Ranges  []OffsetRange // ascending. Each ends at the end of a local segment
 	Epochs  []stream.EpochStart

@@ -46,7 +46,7 @@ func (h *Host) uploadJob(p *partitionState) *contract.TierJob {
 	}
 	job := &contract.TierJob{Kind: contract.TierUpload, Pointer: h.pointerForNextManifest(rep),
 		Epochs: rep.Epochs.Entries(),
-		Now:    h.Now.Wall}
+		Now:    h.Now.Wall, Alone: !repairable(rep)}
 	if start := h.localStart(rep); needsFullUpload(p) {
 		// The new objects must reach the old tier end, because other replicas have removed tombstones up to that
 		// offset.

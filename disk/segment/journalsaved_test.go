@@ -28,7 +28,8 @@ func TestSavedRecordsReachOnlyTheirOwnDirectory(t *testing.T) {
 		}
 		files, _ := filepath.Glob(filepath.Join(d.root, savedPrefix+"*"))
 		if a != wantA || b != wantB || len(files) != wantFiles {
-			t.Fatalf("after %s, the logs end at %d and %d, want %d and %d; saved: %v", command, a, b, wantA, wantB, files)
+			t.Fatalf("after %s, the logs end at %d and %d, want %d and %d; saved: %v",
+				command, a, b, wantA, wantB, files)
 		}
 	}
 	restart("mkdir out; mv a-0 b-0 out", 0, 0, 1)
@@ -77,7 +78,8 @@ func TestSavedRecordsSurviveAPowerLoss(t *testing.T) {
 				got, _ := disk.Data("a-0/" + formats.LogName(0))
 				names, _ := disk.Names("a-0")
 				if !bytes.Equal(got, want) || slices.ContainsFunc(names, IsMarker) {
-					t.Fatalf("%s, operation %d: %d bytes, want %d; files: %v", name, stop, len(got), len(want), names)
+					t.Fatalf("%s, operation %d: %d bytes, want %d; files: %v",
+						name, stop, len(got), len(want), names)
 				}
 			}
 		}

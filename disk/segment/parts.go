@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sort"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -132,12 +131,6 @@ func (v *View) firstHole(from, to record.Offset) (lost contract.OffsetRange, fou
 		}
 	}
 	return lost, false
-}
-
-// BeginsSegment reports whether an offset is the base offset of a segment.
-func (v *View) BeginsSegment(offset record.Offset) bool {
-	i := sort.Search(v.count(), func(i int) bool { return v.segment(i).base >= offset })
-	return i < v.count() && v.segment(i).base == offset
 }
 
 // Snapshot returns the newest valid producer snapshot at or below an offset, and its own offset. If there is none, it

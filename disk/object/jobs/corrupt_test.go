@@ -33,7 +33,7 @@ func TestUploadPassesCorruptBatches(t *testing.T) {
 				}
 				for _, r := range c.uploads {
 					job := l.job(contract.TierUpload)
-					job.Ranges = ranges{r}
+					job.Ranges, job.Alone = ranges{r}, true
 					l.commit(job)
 				}
 				if l.upload(); l.pointer.End != 20 || l.pointer.Damaged != 2*int64(len(c.corrupt)) {

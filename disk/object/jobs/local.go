@@ -161,13 +161,13 @@ func (p *piece) batchAt(w *fileWindow, c *object.Chunk) (b record.Batch, err err
 
 // producerSnapshot returns the producer snapshot at an offset. If there is no valid snapshot file for that offset, it
 // replays the log from the newest earlier snapshot, or from the first segment.
-func producerSnapshot(v *segment.View, at record.Offset) ([]byte, error) {
+func producerSnapshot(v *segment.View, at record.Offset, alone bool) ([]byte, error) {
 	state, from, err := v.Snapshot(at)
 	if err != nil {
 		return nil, err
 	}
-	// A range ends inside a segment only at corruption that no replica can repair. The state then omits lost batches.
-	for !v.BeginsSegment(at) && from < at {
+	// If no other replica can repair corruption, the state omits the lost batches.
+	for alone && from < at {
 		lost, found := v.Damage(from, at)
 		if !found || lost.To > at {
 			break

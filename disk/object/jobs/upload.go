@@ -80,7 +80,7 @@ func (t *task) putSegment(r object.Range) (object.Entry, error) {
 		if f.Aborted, err = v.Aborted(r.From, r.To); err != nil {
 			return err
 		}
-		f.Producers, err = producerSnapshot(v, r.To)
+		f.Producers, err = producerSnapshot(v, r.To, t.job.Alone)
 		return err
 	}); err != nil {
 		return object.Entry{}, err
