@@ -199,6 +199,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 141003352, "the swaps of a compaction wait in the queue of a slow disk"},
 		{scenario.Swarm, 141000558, "a log becomes a stray while it keeps deleted segments"},
 		{scenario.Voters, 141004861, "a wiped voter catches up, and restarts before it has registered again"},
+		{scenario.Swarm, 150000046, "a follower ignored the only response with the new high watermark"},
+		{scenario.Swarm, 150000806, "uploads stopped at a missing snapshot behind corruption"},
+		{scenario.Single, 150001565, "a session and the sync phase ended in the same step"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

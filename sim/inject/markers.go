@@ -38,7 +38,8 @@ func noteSeparatedMarkers(n *cluster.Node) {
 // AcceptsLoss implements cluster.FaultHooks. Other replicas have the records of a separated partition directory, so
 // the operator runs the command that the node has printed.
 func (w *Injector) AcceptsLoss(n *cluster.Node, refusal error) bool {
-	if !slices.ContainsFunc(n.Separated, func(marker string) bool { return strings.Contains(refusal.Error(), marker) }) {
+	isNamed := func(marker string) bool { return strings.Contains(refusal.Error(), marker) }
+	if !slices.ContainsFunc(n.Separated, isNamed) {
 		return false
 	}
 	n.Disk.Crash()

@@ -436,10 +436,11 @@ func (c *groupCoordinator) classicTimers(g *storedGroup) {
 	seen := c.Coordinator.Membership(g.id)
 	gone := func(m *classicMember) bool { return !slices.Contains(seen.IDs, m.id) }
 	expired := func(m *classicMember) bool { return gone(m) && now >= m.expiresAt && m.join == nil && m.sync == nil }
-	if unused := l.removePending(expired); l.remove(expired) || unused && l.state == classicPreparing {
-		c.rebalance(g)
+	// If a session and the sync phase end in the same step, either timer may have fired first.
+	left := func(m *classicMember) bool {
+		return expired(m) || gone(m) && !m.synced && l.syncBy != 0 && now >= l.syncBy
 	}
-	if l.syncBy != 0 && now >= l.syncBy && l.remove(func(m *classicMember) bool { return gone(m) && !m.synced }) {
+	if unused := l.removePending(expired); l.remove(left) || unused && l.state == classicPreparing {
 		c.rebalance(g)
 	}
 	if l.state == classicPreparing && now >= l.joinAfter && (seen.Generation != l.generation ||
