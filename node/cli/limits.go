@@ -27,13 +27,15 @@ const (
 // fileLimits raises the process's limit of descriptors as far as it may and returns what each log directory gets: of descriptors a third, for sockets want theirs;
 // of mappings nine tenths, for without any the Go runtime cannot go on. sockets is what is left for connections; 0: nobody knows.
 func fileLimits(dirs int) (limits filecache.Limits, sockets int) {
-	files := openFilesMax
+	files, group := openFilesMax, &filecache.Group{}
 	if most := system.OpenFiles(); most > 0 {
 		files = int(min(most/3, openFilesMax))
 		sockets = int(min(most, math.MaxInt32)) - files - filesApart
 		sockets = max(sockets, fewestFiles)
+		// This is above maxUnsyncedFiles, which the log directories keep without blocking their writes.
+		group.Files = int(min(most, math.MaxInt32)) / 4 * 3
 	}
-	return filecache.Limits{Files: max(files/dirs, fewestFiles), Maps: mapsMax() / 10 * 9 / dirs}, sockets
+	return filecache.Limits{Files: max(files/dirs, fewestFiles), Maps: mapsMax() / 10 * 9 / dirs, Group: group}, sockets
 }
 
 // maxUnsyncedFiles returns how many unsynced segments each log directory may keep open: together, two thirds of the

@@ -1,6 +1,7 @@
 package filecache
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -21,6 +22,7 @@ type File struct {
 	spoiled bool     // a sync failed, or it is mapped or uses direct I/O: never clean again
 	closed  bool
 	lost    error // why it has neither descriptor nor name
+	syncErr error // the error of an early sync; see Group
 
 	// Guarded by FS.mu and, for writers, mu.
 	node       *node // nil: it has no name any more
@@ -213,8 +215,13 @@ func (f *File) beginSync() (under vfs.File, upTo uint64, err error) {
 		return nil, 0, err
 	}
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	return under, f.changes, nil
+	upTo, err = f.changes, f.syncErr
+	f.mu.Unlock()
+	if err != nil {
+		f.done()
+		return nil, 0, err
+	}
+	return under, upTo, nil
 }
 
 // syncedUpTo takes note of how a sync ended that began when changes was upTo.
@@ -365,7 +372,7 @@ func (f *File) Close() error {
 	if f.users > 0 {
 		panic("invariant: a file is closed while it is in use")
 	}
-	under := f.file
+	under, syncErr := f.file, f.syncErr
 	f.file, f.closed = nil, true
 	f.fs.mu.Lock()
 	f.fs.unlink(f)
@@ -379,5 +386,5 @@ func (f *File) Close() error {
 	}
 	err := under.Close()
 	f.fs.open.Add(-1)
-	return err
+	return cmp.Or(syncErr, err)
 }

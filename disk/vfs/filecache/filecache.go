@@ -5,6 +5,7 @@
 //
 //   - Only a clean file is closed. After a write, fsync tells of a lost page once, and to descriptors that were open before: a file with bytes or a length that no
 //     sync covers keeps its descriptor, as does one whose sync failed, and one that is mapped (what is stored through memory is not seen here).
+//     A Group syncs such files early if they would take all descriptors.
 //   - A path names the file it was opened by until this FS renames or removes it. Files hang in a tree of names, so renaming a folder moves all in it at once.
 //   - A file whose name is removed, or taken by another in a rename, is opened first if it is closed, and keeps its descriptor until Close. So it stays
 //     readable, and a later file of that name is never taken for it.
@@ -12,14 +13,17 @@
 //
 // Who is closed: about the least recently used, found by second chance: files lie in a ring, the hand passes those used since its last visit.
 //
-// Locks, in the order they may be taken: FS.names, File.mu, FS.mu. FS.names is held shared while a path is opened, else by renames and removals alone; File.mu
-// only over the opening of its own file; FS.mu over no system call. Whoever uses a file that is open takes its File.mu for a moment, and FS.mu only when
-// the file turns clean or dirty.
+// Locks, in the order they may be taken: FS.names, File.mu, Group.mu, FS.mu. FS.names is held shared while a path is
+// opened, else by renames and removals alone; File.mu only over the opening or the early sync of its own file; FS.mu
+// over no system call. Whoever uses a file that is open takes its File.mu for a moment, and FS.mu only when the file
+// turns clean or dirty.
 package filecache
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -30,6 +34,8 @@ import (
 type Limits struct {
 	Files int // descriptors; more only while more files than that are in use, unsynced or without a name
 	Maps  int // mappings; one more is refused, before the system refuses them to the whole process
+
+	Group *Group // if nil, the FS never syncs a file early
 }
 
 // FS is another FS through a cache of open files. Locks pass through: they are open as long as they are held.
@@ -55,7 +61,11 @@ var (
 
 // New returns under through a cache. Everything that happens to files of the tree must go through the same FS.
 func New(under vfs.FS, limits Limits) *FS {
-	return &FS{FS: under, limits: limits, dirt: map[*File]struct{}{}}
+	fs := &FS{FS: under, limits: limits, dirt: map[*File]struct{}{}}
+	if g := limits.Group; g != nil {
+		g.caches = append(g.caches, fs)
+	}
+	return fs
 }
 
 // Stats are counters and gauges of an FS.
@@ -110,13 +120,14 @@ func (fs *FS) SyncAll() error {
 		marks = append(marks, mark{file: f})
 	}
 	fs.mu.Unlock()
+	var earlier error
 	for i := range marks {
 		f := marks[i].file
 		f.mu.Lock()
-		marks[i].upTo = f.changes
+		marks[i].upTo, earlier = f.changes, cmp.Or(earlier, f.syncErr)
 		f.mu.Unlock()
 	}
-	err := fs.FS.SyncAll()
+	err := cmp.Or(fs.FS.SyncAll(), earlier)
 	for _, m := range marks {
 		m.file.syncedUpTo(m.upTo, err)
 	}
@@ -126,6 +137,17 @@ func (fs *FS) SyncAll() error {
 
 // SyncFiles makes bytes and lengths of files of this FS durable; as with SyncData, each is clean then if nothing was written to it meanwhile.
 func (fs *FS) SyncFiles(files []vfs.File) []error {
+	if fs.limits.Files == 0 {
+		return fs.syncTogether(files)
+	}
+	errs := make([]error, 0, len(files))
+	for some := range slices.Chunk(files, (fs.limits.Files+1)/2) { // Each file needs a descriptor during its sync.
+		errs = append(errs, fs.syncTogether(some)...)
+	}
+	return errs
+}
+
+func (fs *FS) syncTogether(files []vfs.File) []error {
 	errs := make([]error, len(files))
 	under, of, upTo := make([]vfs.File, 0, len(files)), make([]int, 0, len(files)), make([]uint64, 0, len(files))
 	for i, file := range files {
@@ -227,17 +249,21 @@ func (fs *FS) orphan(path string) {
 
 // withRoom makes a call that takes a descriptor. While the system has none left, idle ones are closed and the call is made again.
 func withRoom[T any](fs *FS, call func() (T, error)) (T, error) {
+	group := fs.limits.Group
+	for group.isFull() && group.release() {
+	}
 	for {
+		evicted := fs.evicted.Load()
 		got, err := call()
 		if !errors.Is(err, vfs.ErrTooMany) {
 			return got, err
 		}
 		fs.full.Add(1)
-		closed := false
 		for range 16 { // some room for the sockets of the same process too
-			closed = fs.evict() || closed
+			fs.evict()
 		}
-		if !closed {
+		// Another goroutine may close the last idle descriptors while this one waits for the group.
+		if fs.evicted.Load() == evicted && !group.release() && fs.evicted.Load() == evicted {
 			return got, err
 		}
 	}
