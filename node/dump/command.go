@@ -1,5 +1,5 @@
 // Package dump is `odradek dump`: it reads the files of a log directory, Odradek's or Apache Kafka's, and says what is in them or what is wrong with
-// them. It writes nothing, takes no lock, and may run beside a node; then the last batch of a log may look cut short.
+// them. It writes nothing, takes no lock, and may run beside a node; see live.go.
 //
 // Every kind of file has a reader that prints rows and reports problems, each with its place. Without --verify only what keeps a file from being
 // read any further is a problem; with it, rows give way to one line per file, and everything that one file says is held against the others.
@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -27,7 +28,7 @@ import (
 
 // Command returns the command `odradek dump`.
 func Command() *cobra.Command {
-	var f flags
+	f := flags{sleep: time.Sleep}
 	cmd := &cobra.Command{
 		Use:   "dump FILE...",
 		Short: "Print or verify the files of a log directory",
@@ -42,7 +43,9 @@ On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind
 json, each line is one JSON object.
 
 With --verify, the command checks CRCs, offsets, leader epochs, record counts and indexes, and
-prints one line per file. If it finds a problem, it describes the problem and exits with code 1.`,
+prints one line per file. If it finds a problem, it describes the problem and exits with code 1.
+If a node is running in the log directory and has recently changed the file, the command reads the
+file again for up to 5 seconds, so that it does not report a write in progress as a problem.`,
 		Example: `  odradek dump odradek-data/greetings-0/00000000000000000000.log --records
   odradek dump odradek-data/__cluster_metadata-0 --records -o json
   odradek dump --verify odradek-data`,
@@ -81,6 +84,7 @@ type flags struct {
 	records, verify, metadata bool
 	output                    string
 	files                     []string
+	sleep                     func(time.Duration) // waits between two attempts
 }
 
 // job is one run over all files.
@@ -94,6 +98,7 @@ type job struct {
 	problems int
 	before   int // problems before this file
 	bad      int // files with problems
+	attempt  attempt
 }
 
 // readers by kind of file; sorts out what a name stands for.
@@ -136,16 +141,10 @@ func run(f *flags, args []string, out, said io.Writer) error {
 	}
 	for _, j.path = range files {
 		j.before = j.problems
-		err := readers[kindOf(filepath.Base(j.path))](j)
-		if errors.Is(err, errStop) {
-			err = nil // it was reported
-		}
-		if _, statErr := os.Lstat(j.path); errors.Is(err, fs.ErrNotExist) && errors.Is(statErr, fs.ErrNotExist) &&
-			!slices.Contains(args, j.path) {
-			err = nil // a running node has deleted the file since its directory was listed
-		}
-		if err != nil {
-			j.problem(-1, "%v", err)
+		if read := func() { j.readFile(slices.Contains(args, j.path)) }; j.verify {
+			j.verifyFile(read)
+		} else {
+			read()
 		}
 		if j.problems > j.before {
 			j.bad++
@@ -159,6 +158,21 @@ func run(f *flags, args []string, out, said io.Writer) error {
 		return fmt.Errorf("%s in %s", count(j.problems, "problem"), count(j.bad, "file"))
 	}
 	return nil
+}
+
+// readFile prints or verifies the current file. named is set if the file is an argument of the command.
+func (j *job) readFile(named bool) {
+	err := readers[kindOf(filepath.Base(j.path))](j)
+	if errors.Is(err, errStop) {
+		err = nil // it was reported
+	}
+	if _, statErr := os.Lstat(j.path); errors.Is(err, fs.ErrNotExist) && errors.Is(statErr, fs.ErrNotExist) &&
+		!named {
+		err = nil // a running node has deleted the file since its directory was listed
+	}
+	if err != nil {
+		j.problem(-1, "%v", err)
+	}
 }
 
 func count(n int, what string) string {
@@ -220,8 +234,18 @@ var errStop = errors.New("stop")
 
 // problem reports what is wrong with the file being read, at a byte position; -1 for none.
 func (j *job) problem(position int64, format string, args ...any) {
+	if !j.attempt.isNew(j.path, position) {
+		j.report(position, fmt.Sprintf(format, args...))
+	}
+}
+
+func (j *job) report(position int64, text string) {
 	j.problems++
-	text := fmt.Sprintf(format, args...)
+	j.attempt.noteProblem(j.path, position)
+	j.emit(func() { j.printProblem(position, text) })
+}
+
+func (j *job) printProblem(position int64, text string) {
 	if j.json {
 		fields := []field{{"problem", text}}
 		if position >= 0 {
@@ -239,7 +263,7 @@ func (j *job) problem(position int64, format string, args ...any) {
 
 // stop reports a problem that ends the reading.
 func (j *job) stop(position int64, format string, args ...any) error {
-	j.problem(position, format, args...)
+	j.report(position, fmt.Sprintf(format, args...))
 	return errStop
 }
 
@@ -266,5 +290,5 @@ func (j *job) sum(what string, fields ...field) {
 	if j.problems > j.before {
 		kind = "damaged"
 	}
-	j.row(j.path, kind, append([]field{{"what", what}}, fields...)...)
+	j.emit(func() { j.row(j.path, kind, append([]field{{"what", what}}, fields...)...) })
 }

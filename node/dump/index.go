@@ -45,10 +45,11 @@ func (j *job) places() ([]place, error) {
 	for {
 		at := r.pos
 		b, err := r.next()
-		if err == io.EOF || errors.Is(err, errPadding) {
+		if err == io.EOF || errors.Is(err, errPadding) || err != nil && j.attempt.isNew(path, at) {
 			return all, nil
 		}
 		if err != nil {
+			j.attempt.noteProblem(path, at)
 			return nil, fmt.Errorf("%s: position %d: %w", path, at, err)
 		}
 		soFar = max(soFar, b.MaxTimestamp)
@@ -66,7 +67,7 @@ func (j *job) entries(size int) ([][]byte, error) {
 	for at := 0; at+size <= len(data); at += size {
 		all = append(all, data[at:at+size])
 	}
-	if rest := len(data) % size; rest != 0 {
+	if rest := len(data) % size; rest != 0 && !j.attempt.isNew(j.path, int64(len(data)-rest)) {
 		return all, j.stop(int64(len(data)-rest), "the last %d bytes are an incomplete entry; an entry has %d bytes",
 			rest, size)
 	}

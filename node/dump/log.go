@@ -146,8 +146,9 @@ func (j *job) log() error {
 		at := r.pos
 		b, err := r.next()
 		switch {
-		case err == io.EOF:
-			j.sum("log", field{"batches", batches}, field{"records", records}, field{"offsets", fmt.Sprintf("%d..%d", first, t.next-1)}, field{"bytes", r.pos})
+		case err == io.EOF || j.attempt.isNew(j.path, at):
+			j.sum("log", field{"batches", batches}, field{"records", records},
+				field{"offsets", fmt.Sprintf("%d..%d", first, t.next-1)}, field{"bytes", at})
 			return nil
 		case errors.Is(err, errPadding):
 			j.show("padding", field{"position", at}, field{"bytes", r.size - at})

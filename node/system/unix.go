@@ -53,6 +53,17 @@ func HeldByAnother(f *os.File) bool {
 	return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK
 }
 
+// IsLocked reports whether a process holds an fcntl lock on a file. It takes no lock itself.
+func IsLocked(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	lock := unix.Flock_t{Type: unix.F_RDLCK}
+	return unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}
+
 // Terminal opens the user's controlling terminal, even if the standard streams are redirected.
 func Terminal() (in, out *os.File, err error) {
 	in, err = os.OpenFile("/dev/tty", os.O_RDWR, 0)

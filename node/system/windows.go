@@ -56,6 +56,9 @@ func HeldByAnother(f *os.File) bool {
 	return err == windows.ERROR_LOCK_VIOLATION
 }
 
+// IsLocked returns false, because Windows cannot test a lock without taking it.
+func IsLocked(string) bool { return false }
+
 // Terminal opens the user's console, even if the standard streams are redirected.
 func Terminal() (in, out *os.File, err error) {
 	if in, err = os.OpenFile("CONIN$", os.O_RDWR, 0); err != nil {
