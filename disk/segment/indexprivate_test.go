@@ -4,6 +4,7 @@ package segment
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,6 +12,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/memory"
 )
 
 // An append on the core's goroutine changes no index file, because that would wait for a frozen file system. The files
@@ -53,5 +56,53 @@ func TestAppendToTailChangesNoIndexFile(t *testing.T) {
 	check(t, d.CloseFiles())
 	if got := indexFile(); !bytes.Equal(got, want) {
 		t.Errorf("the closed index file has %d bytes and differs from the %d bytes of entries", len(got), len(want))
+	}
+}
+
+// failingMapFS is a file system whose private mappings fail.
+type failingMapFS struct {
+	vfs.FS
+	err error
+}
+
+type failingMapFile struct {
+	vfs.File
+	err error
+}
+
+func (fs failingMapFS) Open(path string) (vfs.File, error) {
+	file, err := fs.FS.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	return failingMapFile{file, fs.err}, nil
+}
+
+func (f failingMapFile) MapPrivate(int64) (vfs.PrivateMapping, error) { return nil, f.err }
+
+// Without private mappings, an index is mapped shared. Without any mappings left, it stays on the heap.
+func TestIndexWithoutPrivateMapping(t *testing.T) {
+	const entries = indexPage/offsetEntry + 9
+	for _, failure := range []error{errors.ErrUnsupported, vfs.ErrTooMany} {
+		disk := memory.New()
+		options := withTails(Options{IndexInterval: 1, IndexBytes: 5 * indexPage}, 1<<20)
+		d := OpenDirWith(failingMapFS{disk.Mount(), failure}, 0, options)
+		_, err := recoverAll(d)
+		check(t, err)
+		for offset := range record.Offset(entries + 1) {
+			appendRound(d, offset, 1, "a")
+		}
+		check(t, d.Err())
+		x := &d.logs[sid("a")].last().index
+		if f := &x.files.offsets; f.private != nil || f.isShared() != (failure == errors.ErrUnsupported) {
+			t.Errorf("%v: the index has a shared mapping: %t", failure, f.isShared())
+		}
+		want := bytes.Clone(x.offsets)
+		check(t, d.CloseFiles())
+		got, _ := disk.Data("a-0/" + formats.IndexName(0))
+		if len(want) != entries*offsetEntry || !bytes.Equal(got, want) {
+			t.Errorf("%v: the index file has %d bytes and differs from the %d bytes of entries", failure, len(got),
+				len(want))
+		}
 	}
 }
