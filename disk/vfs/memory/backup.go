@@ -55,12 +55,7 @@ func (n *node) clone(path string, synced bool, seen map[*node]*node) *node {
 	if path != "" {
 		path += "/"
 	}
-	sorted := make([]string, 0, len(names))
-	for name := range names { // any order: sorted below
-		sorted = append(sorted, name)
-	}
-	slices.Sort(sorted) // a file with several names keeps the first as its path
-	for _, name := range sorted {
+	for _, name := range sortedNames(names) { // a file with several names keeps the first as its path
 		c.names[name] = names[name].clone(path+name, synced, seen)
 		c.stable[name] = c.names[name]
 	}

@@ -37,12 +37,7 @@ func (c *change) apply() {
 	switch c.kind {
 	case changeNames:
 		for _, l := range c.links {
-			l.dir.carried++
-			if l.node == nil {
-				delete(l.dir.stable, l.name)
-			} else {
-				l.dir.stable[l.name] = l.node
-			}
+			l.dir.setStable(l.name, l.node)
 		}
 	case changeBytes:
 		c.put(c.off, c.bytes)
@@ -88,6 +83,9 @@ func (d *Disk) add(c *change) {
 			c.node.dirty = true
 			d.dirty = append(d.dirty, c.node)
 		}
+	}
+	if *list == nil { // A write adds at least a length and a page.
+		*list = make([]*change, 0, 4)
 	}
 	for _, p := range *list {
 		if depends(c, p) {

@@ -18,6 +18,7 @@
 package memory
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -89,18 +90,18 @@ type node struct {
 	lock    bool
 	path    string // as it was last named, for messages and faults
 	names   map[string]*node
-	listed  []string         // names, sorted; nil when they have changed
+	listed  []string         // names, sorted; nil until they are first needed
 	stable  map[string]*node // names on the platter
 	data    []byte
 	disk    []byte    // bytes on the platter
 	carried int       // how often bytes, length or names on the platter have changed
-	sorted  []string  // the names on the platter, as of sortedAt
+	sorted  []string  // stable, sorted; nil until it is first needed
 	waiting []*change // pending changes of bytes and length, in the order they were made
 	dirty   bool      // in Disk.dirty
 	failed  bool      // a failed sync has dropped pending changes
 
 	unlinked int    // how often Unlink has removed one of its names
-	sortedAt int    // carried, when sorted was made
+	sortedAt int    // carried, when DurableNames last returned sorted
 	mappings int    // open ones; their memory is data
 	captured []byte // what data was when stores through mappings were last made pending changes; nil: not mapped
 }
@@ -206,10 +207,13 @@ func keepSome(changes []*change, chance int, rng func(n int) int) {
 func (n *node) forget() {
 	n.lock, n.failed = false, false
 	if !n.dir {
-		n.data = slices.Clone(n.disk)
+		if !bytes.Equal(n.data, n.disk) {
+			n.data = slices.Clone(n.disk)
+		}
 		return
 	}
-	n.names, n.listed = map[string]*node{}, nil
+	clear(n.names)
+	n.listed = slices.Clone(n.sorted)
 	for name, child := range n.stable { // any order: a copy of a map
 		n.names[name] = child
 		child.forget()
@@ -245,7 +249,7 @@ func (d *Disk) Wipe(path string) error {
 	if len(d.naming)+len(d.dirty) > 0 || !n.dir {
 		return fmt.Errorf("wipe %s: the path has unsynced changes or is not a directory", path)
 	}
-	n.names, n.listed, n.stable = map[string]*node{}, nil, map[string]*node{}
+	n.names, n.listed, n.stable, n.sorted = map[string]*node{}, nil, map[string]*node{}, nil
 	n.carried++
 	return nil
 }
@@ -290,24 +294,22 @@ func (d *Disk) Names(path string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.listed == nil {
-		n.listed = slices.Grow(n.listed, len(n.names))
-		for name := range n.names { // any order: sorted below
-			n.listed = append(n.listed, name)
-		}
-		slices.Sort(n.listed)
+	if len(n.names) == 0 {
+		return nil, nil
 	}
-	return slices.Clone(n.listed), nil
+	return n.list(), nil
 }
 
 func (n *node) find(path string) (*node, error) {
 	at := n
-	if path == "" {
-		return at, nil
-	}
-	for name := range strings.SplitSeq(path, "/") {
+	for rest, more := path, path != ""; more; {
+		name := rest
+		end := strings.IndexByte(rest, '/')
+		if more = end >= 0; more {
+			name, rest = rest[:end], rest[end+1:]
+		}
 		if at = at.names[name]; at == nil {
-			return nil, fmt.Errorf("%s: %w", path, vfs.ErrNotExist)
+			return nil, missingError(path)
 		}
 	}
 	return at, nil

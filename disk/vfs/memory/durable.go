@@ -1,9 +1,6 @@
 package memory
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // DurableNames returns the names that a directory would have after a power loss that kept nothing pending, sorted; for oracles. ok is false if the
 // directory itself would not be there. The names must not be changed.
@@ -12,14 +9,10 @@ func (d *Disk) DurableNames(path string) (names []string, ok bool) {
 	if n == nil || !n.dir {
 		return nil, false
 	}
-	if n.sorted == nil || n.sortedAt != n.carried {
-		names = make([]string, 0, len(n.stable))
-		for name := range n.stable { // any order: sorted below
-			names = append(names, name)
-		}
-		slices.Sort(names)
-		n.sorted, n.sortedAt = names, n.carried
+	if n.sorted == nil {
+		n.sorted = sortedNames(n.stable)
 	}
+	n.sortedAt = n.carried
 	return n.sorted, true
 }
 

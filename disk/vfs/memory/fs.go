@@ -64,7 +64,7 @@ func (f *FS) link(path string, n *node) (*node, error) {
 		return nil, fmt.Errorf("%s: %w", path, vfs.ErrExist)
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{dir, name, n}}, covers: dir})
-	dir.names[name], dir.listed = n, nil
+	dir.set(name, n)
 	return n, nil
 }
 
@@ -89,8 +89,8 @@ func (f *FS) Rename(from, to string) error {
 		return fmt.Errorf("rename %s to %s: %w", from, to, vfs.ErrExist)
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{fromDir, fromName, nil}, {toDir, toName, n}}, covers: toDir})
-	delete(fromDir.names, fromName)
-	toDir.names[toName], fromDir.listed, toDir.listed = n, nil, nil
+	fromDir.set(fromName, nil)
+	toDir.set(toName, n)
 	n.rename(to)
 	return nil
 }
@@ -113,14 +113,13 @@ func (f *FS) Remove(path string) error {
 	}
 	n := dir.names[name]
 	if n == nil {
-		return fmt.Errorf("remove %s: %w", path, vfs.ErrNotExist)
+		return missingError("remove " + path)
 	}
 	if len(n.names) > 0 {
 		return fmt.Errorf("remove %s: %w: the directory is not empty", path, vfs.ErrExist)
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{dir, name, nil}}, covers: dir})
-	delete(dir.names, name)
-	dir.listed = nil
+	dir.set(name, nil)
 	return nil
 }
 
@@ -136,12 +135,7 @@ func (f *FS) List(path string) ([]string, error) {
 	if !n.dir {
 		return nil, fmt.Errorf("list %s: %w", path, vfs.ErrNotDir)
 	}
-	names := make([]string, 0, len(n.names))
-	for name := range n.names { // any order: sorted below
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names, nil
+	return n.list(), nil
 }
 
 // SyncDir carries the names of a directory over to the platter.
