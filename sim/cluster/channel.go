@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"strconv"
 
 	"github.com/cespare/xxhash/v2"
@@ -83,7 +82,7 @@ func (w *World) Dial(end clientEnd, name, addr string) *Channel {
 		to = w.Nodes[0]
 	}
 	ch := &Channel{w: w, ID: int32(len(w.Links)), End: end, Node: to, control: control}
-	ch.Name = fmt.Sprintf("%s/%d", name, ch.ID)
+	ch.Name = name + "/" + strconv.Itoa(int(ch.ID))
 	w.Links = append(w.Links, ch)
 	w.After(Time(w.Opt.Network.Delay(&w.network)), Event{Kind: EvConnect, Who: ch.ID})
 	return ch

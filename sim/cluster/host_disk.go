@@ -14,9 +14,9 @@ import (
 
 // Lane names events that must not overtake one another: the Written of a stream, its Durable, the requests of a connection.
 type Lane struct {
-	Kind   contract.EventKind
+	conn   contract.ConnID // In this order, the fields have no padding between them, so a map hashes them in one call.
 	stream stream.ID
-	conn   contract.ConnID
+	Kind   contract.EventKind
 }
 
 func laneOf(ev *contract.Event) Lane {

@@ -91,8 +91,8 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 	for _, at := range p.Core.Coordinates() {
 		in.Logs = append(in.Logs, m.replica(n, at.Stream).serve(at.Machine, at.End, in.Image))
 	}
-	for _, r := range m.replicas {
-		r.written = 0
+	for i := 0; len(p.Fx.Disk) > 0 && i < len(m.replicas); i++ {
+		m.replicas[i].written = 0
 	}
 	if p.model == nil {
 		return

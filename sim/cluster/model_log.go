@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"odradek/core/api"
-	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -124,6 +123,7 @@ func (m *logModel) respond(c *serverConn, frame []byte) {
 	if err := h.requests[i].Check(frame, h.p.did.Event == &timeout); err != nil {
 		c.n.W.failModel(Correctness, c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
 	}
+	h.requests[i].Release()
 	h.requests = slices.Delete(h.requests, i, i+1)
 }
 
@@ -160,8 +160,7 @@ func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
 		h.topics = map[string]*model.LogTopicRules{}
 	}
 	if h.topics[name] == nil {
-		node := h.p.configAt(img)
-		t, _ := config.StoredTopic(node, config.Entries(img, image.ResourceTopic, name))
+		node, t := h.p.configAt(img), h.p.topicAt(img, name)
 		h.topics[name] = &model.LogTopicRules{Policy: t.Policy, MinISR: int(t.MinInsync), Deletes: t.Deletes,
 			Tiered: t.Tiering.On, Schemas: name == node.Registry.Topic,
 			Protected: node.Registry.Stores(name) || node.DeletionPaused}

@@ -328,7 +328,7 @@ func (n *Node) needsRestart() bool {
 func (n *Node) start() {
 	n.Life++
 	p := &process{Core: n.newMachine(), started: n.W.Now, Conns: map[contract.ConnID]*serverConn{},
-		told: map[Lane]Time{}, Where: map[stream.ID]*LogDir{}}
+		told: map[Lane]Time{}, Where: map[stream.ID]*LogDir{}, config: configCache{topics: map[string]*topicConfig{}}}
 	p.pool, p.shadow = newPool(&n.RNG), n.newShadowReplay(p.Core)
 	p.answers = oracle.NewResponses(findings{n.W}, n.Logs, n.W.Replicas)
 	p.answers.Stable = p.Core.lastStable

@@ -3,7 +3,6 @@ package cluster
 import (
 	"strconv"
 
-	"odradek/core/config"
 	"odradek/core/image"
 )
 
@@ -18,8 +17,7 @@ func (n *Node) durableNow(topic string) bool {
 	if topic == ChurnTopic || topic == ProbedLogTopic || img == nil {
 		return false
 	}
-	cfg, _ := config.StoredTopic(n.P.configAt(img), config.Entries(img, image.ResourceTopic, topic))
-	return cfg.Durable()
+	return n.P.topicAt(img, topic).Durable()
 }
 
 func (w *World) Durable(topic string) bool {

@@ -190,12 +190,14 @@ func (d *Directory) streamOf(img *image.Image, topic string, partition int32) (s
 // offset of its last segment. Without segments, any end is valid.
 func (l *Logs) durableEnd(d *Directory, dir string, id stream.ID) record.Offset {
 	names, _ := l.node.Disk.DurableNames(dir)
-	files := LogFiles(dir, names)
-	if len(files) == 0 {
+	for len(names) > 0 && !strings.HasSuffix(names[len(names)-1], ".log") {
+		names = names[:len(names)-1]
+	}
+	if len(names) == 0 {
 		view, _ := d.Files.View(id)
 		return view.Next()
 	}
-	last := files[len(files)-1]
+	last := dir + "/" + names[len(names)-1]
 	end := BaseOffset(last)
 	for it := record.Batches(l.node.Disk.DurableLog(last)); it.Next(); {
 		end = it.Batch.NextOffset()

@@ -18,7 +18,7 @@ type Disk struct {
 	dirs        int             // number of log directories
 	journalPart int             // size of a journal part in bytes
 	logs        map[string]*durableLog
-	journals    map[string]durableJournal // by the root of the log directory
+	journals    map[string]*durableJournal // by the root of the log directory
 
 	// WithTail adds the bytes that the running process has not written yet to the contents of a file. It may be nil.
 	WithTail func(path string, data []byte) []byte
@@ -48,7 +48,7 @@ type durableLog struct {
 // NewDisk returns a disk with the given number of log directories and journal part size.
 func NewDisk(disk *memory.Disk, dirs, journalPart int) *Disk {
 	return &Disk{Disk: disk, Rotten: map[string]bool{}, dirs: dirs, journalPart: journalPart,
-		logs: map[string]*durableLog{}, journals: map[string]durableJournal{}}
+		logs: map[string]*durableLog{}, journals: map[string]*durableJournal{}}
 }
 
 // Root returns the path prefix of a log directory. It is empty if there is only one, and otherwise ends with a slash.
@@ -128,8 +128,10 @@ func WrittenFiles(dir string, names []string) []string {
 
 func pathsOf(dir string, names []string, suffixes ...string) (paths []string) {
 	for _, name := range names {
-		if slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) }) {
-			paths = append(paths, dir+"/"+name)
+		for _, suffix := range suffixes {
+			if strings.HasSuffix(name, suffix) {
+				paths = append(paths, dir+"/"+name)
+			}
 		}
 	}
 	return paths

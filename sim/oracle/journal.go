@@ -25,8 +25,8 @@ const (
 // journalEntry is a range of a log file that the journal holds.
 type journalEntry struct {
 	seq          uint64
-	partitionKey string // topic ID and partition
-	path         string // relative to the log directory
+	partitionKey [20]byte // topic ID and partition
+	path         string   // relative to the log directory
 	pos          int
 	bytes        []byte
 	void         bool
@@ -42,18 +42,22 @@ func (d *Disk) DurableLog(path string) []byte {
 	data, _ := d.DurableData(path)
 	dir, file, _ := strings.Cut(strings.TrimPrefix(path, root), "/")
 	names, _ := d.DurableNames(root + dir)
-	if slices.ContainsFunc(names, func(name string) bool {
-		return len(name) == len(file) && strings.HasSuffix(name, ".log") && name > file
-	}) {
-		return data // The journal applies only to the last segment.
+	for i := len(names) - 1; i >= 0 && names[i] > file; i-- {
+		if len(names[i]) == len(file) && strings.HasSuffix(names[i], ".log") {
+			return data // The journal applies only to the last segment.
+		}
 	}
-	entries := d.journalOf(root).files[path[len(root):]]
+	entries := d.journalOf(root).entriesOf(path[len(root):])
 	if len(entries) == 0 {
 		return data
 	}
 	data = slices.Clone(data)
-	for _, e := range entries {
-		if !d.hasTopic(root, dir, record.UUID([]byte(e.partitionKey[:16]))) {
+	var current bool
+	for i, e := range entries {
+		if i == 0 || e.partitionKey != entries[i-1].partitionKey {
+			current = d.hasTopic(root, dir, record.UUID(e.partitionKey[:16]))
+		}
+		if !current {
 			continue // The entry belongs to an earlier topic of the same name.
 		}
 		if end := e.pos + len(e.bytes); end > len(data) {
@@ -78,72 +82,92 @@ func (d *Disk) hasTopic(root, dir string, topic record.UUID) bool {
 // durableJournal caches a parsed journal until its file changes.
 type durableJournal struct {
 	at      memory.Stamp
-	files   map[string][]journalEntry // the entries of each file, oldest first, without voided entries
-	missing uint64                    // the record that is missing before the newest part, or 0
+	parts   []journalPart
+	entries []*journalEntry // oldest first
+	missing uint64          // the record that is missing before the newest part, or 0
+}
+
+// journalPart holds the valid records at the start of a part of the journal.
+type journalPart struct {
+	text    []byte // a copy of the records
+	last    uint64 // the sequence number of the last one
+	entries []*journalEntry
+}
+
+// entriesOf returns the entries of a file, oldest first, without voided entries.
+func (j *durableJournal) entriesOf(path string) (list []*journalEntry) {
+	for _, e := range j.entries {
+		if e.void {
+			list = slices.DeleteFunc(list, func(o *journalEntry) bool { return o.partitionKey == e.partitionKey })
+		} else if e.path == path {
+			list = append(list, e)
+		}
+	}
+	return list
 }
 
 // journalOf returns the durable journal of a log directory.
-func (d *Disk) journalOf(root string) durableJournal {
+func (d *Disk) journalOf(root string) *durableJournal {
 	path := root + JournalFile
 	if _, ok := d.DurableData(path); !ok {
 		path = root + JournalLink
 	}
-	at := d.DurableStamp(path)
-	if j := d.journals[root]; j.at == at {
+	if d.journals[root] == nil {
+		d.journals[root] = &durableJournal{}
+	}
+	j, at := d.journals[root], d.DurableStamp(path)
+	if j.at == at {
 		return j
 	}
+	j.at, j.entries, j.missing = at, j.entries[:0], 0
 	text, _ := d.DurableData(path)
-	var entries []journalEntry
 	var newestPart uint64 // its first sequence number
-	for part := range slices.Chunk(text, max(d.journalPart, 1)) {
-		first := len(entries)
-		if entries = appendJournalPart(entries, part); len(entries) > first {
-			newestPart = max(newestPart, entries[first].seq)
+	for i, size := 0, max(d.journalPart, 1); i*size < len(text); i++ {
+		if i == len(j.parts) {
+			j.parts = append(j.parts, journalPart{})
+		}
+		p := &j.parts[i]
+		if p.parse(text[i*size : min((i+1)*size, len(text))]); len(p.entries) > 0 {
+			j.entries, newestPart = append(j.entries, p.entries...), max(newestPart, p.entries[0].seq)
 		}
 	}
-	slices.SortStableFunc(entries, func(a, b journalEntry) int { return int(int64(a.seq - b.seq)) })
-	voided := map[string]int{} // index after the last void entry of each partition
-	for i, e := range entries {
-		if e.void {
-			voided[e.partitionKey] = i + 1
-		}
-	}
-	j := durableJournal{at: at, files: map[string][]journalEntry{}}
-	for i, e := range entries {
-		if i >= voided[e.partitionKey] {
-			j.files[e.path] = append(j.files[e.path], e)
-		}
-		if i > 0 && e.seq == newestPart && e.seq > entries[i-1].seq+1 {
+	slices.SortStableFunc(j.entries, func(a, b *journalEntry) int { return int(int64(a.seq - b.seq)) })
+	for i, e := range j.entries {
+		if i > 0 && e.seq == newestPart && e.seq > j.entries[i-1].seq+1 {
 			j.missing = e.seq - 1
 		}
 	}
-	d.journals[root] = j
 	return j
 }
 
-func appendJournalPart(entries []journalEntry, b []byte) []journalEntry {
+// parse updates a part from its current bytes. If the known records are unchanged, it parses only what follows them.
+func (p *journalPart) parse(b []byte) {
+	b, unchanged := bytes.CutPrefix(b, p.text)
+	if !unchanged {
+		*p = journalPart{text: p.text[:0]}
+	}
 	u32 := func(at int) int { return int(binary.BigEndian.Uint32(b[at:])) }
-	for last := uint64(0); len(b) >= 20 && u32(0) == 0x6f646a31 && u32(8) <= len(b)-20; {
+	for len(b) >= 20 && u32(0) == 0x6f646a31 && u32(8) <= len(b)-20 {
 		end, seq := 20+u32(8), binary.BigEndian.Uint64(b[12:])
-		if last != 0 && seq != last+1 ||
+		if p.last != 0 && seq != p.last+1 ||
 			int(crc32.Checksum(b[8:end], crc32.MakeTable(crc32.Castagnoli))) != u32(4) {
-			return entries
+			return
 		}
+		start := len(p.text)
+		p.text = append(p.text, b[:end]...)
 		for at := 20; at < end; {
 			length, name := u32(at+36), int(binary.BigEndian.Uint16(b[at+40:]))
-			e := journalEntry{seq: seq, partitionKey: string(b[at : at+20]), void: length == 1<<32-1,
+			e := &journalEntry{seq: seq, partitionKey: [20]byte(b[at:]), void: length == 1<<32-1,
 				pos: int(binary.BigEndian.Uint64(b[at+28:]))}
 			if e.void {
 				length = 0
 			}
-			base := binary.BigEndian.Uint64(b[at+20:])
-			e.path = string(b[at+42:at+42+name]) + fmt.Sprintf("/%020d.log", base)
+			e.path = fmt.Sprintf("%s/%020d.log", b[at+42:at+42+name], binary.BigEndian.Uint64(b[at+20:]))
 			at += 42 + name
-			e.bytes = b[at : at+length]
+			e.bytes = p.text[start+at : start+at+length]
 			at += length
-			entries = append(entries, e)
+			p.entries = append(p.entries, e)
 		}
-		last, b = seq, b[end:]
+		p.last, b = seq, b[end:]
 	}
-	return entries
 }

@@ -3,7 +3,7 @@ package oracle
 import (
 	"bytes"
 	"cmp"
-	"fmt"
+	"encoding/binary"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -315,12 +315,19 @@ func (l *Records) hash(t *Topic, key, value []byte, headers []record.Header, at 
 	if t.AppendTime {
 		at = 0 // The broker sets the timestamp.
 	}
-	b := fmt.Appendf(l.scratch[:0], "%d %t %t %d %d %d|", at, key == nil, value == nil, len(key), len(value),
-		len(headers))
-	b = append(append(b, key...), value...)
+	b := binary.AppendVarint(l.scratch[:0], int64(at))
+	b = appendField(appendField(b, key), value)
 	for _, h := range headers {
-		b = fmt.Appendf(b, "|%t %d %d|%s%s", h.Value == nil, len(h.Key), len(h.Value), h.Key, h.Value)
+		b = appendField(append(binary.AppendVarint(b, int64(len(h.Key))), h.Key...), h.Value)
 	}
 	l.scratch = b
 	return xxhash.Sum64(b) | 1
+}
+
+// appendField appends a field with its length, which is -1 if the field is null.
+func appendField(b, field []byte) []byte {
+	if field == nil {
+		return binary.AppendVarint(b, -1)
+	}
+	return append(binary.AppendVarint(b, int64(len(field))), field...)
 }

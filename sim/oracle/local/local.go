@@ -34,6 +34,10 @@ type Checker struct {
 	storeFailureLogged bool // the process has logged that the object store fails
 
 	storedEpoch record.Epoch // the epoch of the last quorum state that the node stored
+
+	listedText string // the list of partitions that checkListed parsed last, followed by the results
+	listed     map[stream.ID]string
+	listedErr  error
 }
 
 // New returns the checker for a new process of a node.

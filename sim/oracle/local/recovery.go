@@ -51,7 +51,11 @@ func (c *Checker) checkListed(r *oracle.Recovery) {
 	if err != nil || c.node.Disk.Rotten[path] || r.Dir.Files.Err() != nil {
 		return
 	}
-	if listed, _, _, err := formats.ParseStreamMap(text); err == nil && listed[r.ID] == "" {
+	if c.listed == nil || c.listedText != string(text) {
+		c.listedText = string(text)
+		c.listed, _, _, c.listedErr = formats.ParseStreamMap(text)
+	}
+	if c.listedErr == nil && c.listed[r.ID] == "" {
 		c.fail("recovered", "recovery found %s, but %s does not list it", r.Folder, path)
 	}
 }

@@ -29,7 +29,11 @@ func (c *comparison) responses(want, got kmsg.Response) error {
 
 func (c *comparison) structs(path string, want, got reflect.Value) (found []difference) {
 	for i := range want.NumField() {
-		name, w, g := want.Type().Field(i).Name, want.Field(i), got.Field(i)
+		w, g := want.Field(i), got.Field(i)
+		if (w.CanInt() || w.Kind() == reflect.String) && w.Equal(g) { // This is much cheaper than the general case.
+			continue
+		}
+		name := want.Type().Field(i).Name
 		others, relaxed := c.allowed[name]
 		switch at := path + "." + name; {
 		case relaxed && (others == nil || slices.Contains(others, g.Interface())):

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -191,9 +190,9 @@ type ruling struct {
 	viaBroker bool
 
 	changes    []factChange
-	anyRecords bool   // the package precondition checks the records that the request causes
-	broken     string // the first requirement that does not hold
-	choices    uint   // the results of either, from the lowest bit
+	anyRecords bool  // the package precondition checks the records that the request causes
+	broken     error // the first requirement that does not hold
+	choices    uint  // the results of either, from the lowest bit
 	chosen     int
 }
 
@@ -210,8 +209,8 @@ func (v *view) follows(d *Decision, from vantage) (first error) {
 		if from != effectOnly {
 			err = r.compare(expected)
 		}
-		if r.checkEffect(); err == nil && r.broken != "" {
-			err = errors.New(r.broken)
+		if r.checkEffect(); err == nil {
+			err = r.broken
 		}
 		if err == nil {
 			return nil
@@ -230,10 +229,15 @@ func (r *ruling) either() bool {
 }
 
 func (r *ruling) require(holds bool, format string, args ...any) {
-	if !holds && r.broken == "" {
-		r.broken = fmt.Sprintf(format, args...)
+	if !holds && r.broken == nil {
+		r.broken = lazyError(func() string { return fmt.Sprintf(format, args...) })
 	}
 }
+
+// lazyError formats its message on demand, because follows discards most errors.
+type lazyError func() string
+
+func (e lazyError) Error() string { return e() }
 
 // current returns the metadata from which the controller decides. A result that needs it is not the broker's to give.
 func (r *ruling) current() *image.Image {

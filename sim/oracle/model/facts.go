@@ -122,7 +122,7 @@ func (r *ruling) discardIf(validateOnly bool) {
 // checkEffect requires that the decision has made exactly the expected changes.
 func (r *ruling) checkEffect() {
 	d := r.decision
-	if r.anyRecords || r.broken != "" {
+	if r.anyRecords || r.broken != nil {
 		return
 	}
 	if len(r.changes) == 0 {

@@ -63,7 +63,8 @@ func detectsChange(row api.Range, index int) bool {
 		actual, fields := filledResponse(row.Key)
 		actual.SetVersion(version)
 		change(fields[index].value)
-		v := &view{Exchange: &Exchange{spec: specOf(kmsg.Key(row.Key)), request: req}, actual: actual,
+		v := &view{Exchange: &Exchange{spec: specOf(kmsg.Key(row.Key)), request: req, broker: &Broker{}},
+			actual:  actual,
 			allowed: map[string][]any{}}
 		if err := v.compare(expected); err != nil && strings.HasPrefix("."+err.Error(), fields[index].path+" is ") {
 			return true

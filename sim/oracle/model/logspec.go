@@ -215,9 +215,17 @@ func (x *LogExchange) window(name partitionName) *replicaWindow {
 			return w
 		}
 	}
-	x.windows = append(x.windows, &replicaWindow{name: name})
-	return x.windows[len(x.windows)-1]
+	if len(x.logs.spare) == 0 {
+		x.logs.spare = append(x.logs.spare, &replicaWindow{})
+	}
+	w := x.logs.spare[len(x.logs.spare)-1]
+	w.name, w.samples = name, w.samples[:0]
+	x.windows, x.logs.spare = append(x.windows, w), x.logs.spare[:len(x.logs.spare)-1]
+	return w
 }
+
+// Release lets later exchanges reuse the memory of one that has ended.
+func (x *LogExchange) Release() { x.logs.spare, x.windows = append(x.logs.spare, x.windows...), nil }
 
 // eachPartition lists the partitions on which the response depends.
 func (x *LogExchange) eachPartition(visit func(partitionName)) {
@@ -278,9 +286,9 @@ func (x *LogExchange) views(name partitionName, try func(*replicaView) bool) boo
 		if len(own) == 0 {
 			own = []replicaSample{{id: stream.ID{Partition: name.partition}}}
 		}
+		suspect := slices.ContainsFunc(r.samples, func(s replicaSample) bool { return s.suspect })
 		for _, r.replicaSample = range slices.Backward(own) {
-			r.suspect = slices.ContainsFunc(r.samples, func(s replicaSample) bool { return s.suspect })
-			if try(&r) {
+			if r.suspect = suspect; try(&r) {
 				return true
 			}
 			if r.Offline && !own[0].Offline { // it may have reached these offsets before it went offline

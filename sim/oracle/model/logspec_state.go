@@ -106,6 +106,7 @@ type LogState struct {
 	opened   int                 // number of requests for a fetch session
 	loaded   map[txnTerm]int64   // when a transaction coordinator first served a request
 	bumps    map[string]txnRetry // by transactional ID
+	spare    []*replicaWindow    // see LogExchange.Release
 }
 
 // replicaLog is the content of a replica. Its lists only grow or are replaced, so a copy is a snapshot.

@@ -79,7 +79,8 @@ type Broker struct {
 	shares shareState
 	txns   txnTimers
 
-	latest *published
+	latest    *published
+	want, got []byte // buffers of view.compare
 }
 
 // published is a node in the list of a broker's metadata images, which leads from older to newer ones.
@@ -213,8 +214,8 @@ func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 // compare compares both responses as a client decodes them, so a field that the version lacks has its default value.
 func (v *view) compare(expected kmsg.Response) error {
 	expected.SetVersion(v.request.GetVersion())
-	want := expected.AppendTo(make([]byte, 0, 256))
-	got := v.actual.AppendTo(make([]byte, 0, len(want)))
+	want, got := expected.AppendTo(v.broker.want[:0]), v.actual.AppendTo(v.broker.got[:0])
+	v.broker.want, v.broker.got = want, got
 	if bytes.Equal(want, got) {
 		return nil
 	}

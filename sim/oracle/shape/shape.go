@@ -18,8 +18,21 @@ func Asked(req kmsg.Request) []string {
 	case kmsg.ListPartitionReassignments, kmsg.Fetch: // these list only the partitions with something to report
 		return nil
 	}
+	if int(req.Key()) < len(lacksTopics) && lacksTopics[req.Key()] {
+		return nil
+	}
 	return partitionsOf(reflect.ValueOf(req).Elem())
 }
+
+// lacksTopics marks the API keys whose request has no Topics field. Searching a struct for a missing field is slow.
+var lacksTopics = func() (table [kmsg.MaxKey + 1]bool) {
+	for key := range table {
+		if req := kmsg.RequestForKey(int16(key)); req != nil {
+			table[key] = !reflect.ValueOf(req).Elem().FieldByName("Topics").IsValid()
+		}
+	}
+	return table
+}()
 
 // Mismatch describes how the partitions of a response differ from those that were asked for, or returns "". A
 // response with a top-level error needs no partitions.
