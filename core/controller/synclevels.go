@@ -32,13 +32,7 @@ type syncLevels struct {
 func (s *State) syncLevels(before, after *image.Image) syncLevels {
 	var flushDefaults []bool
 	for b := range before.Brokers() {
-		flushes := s.Config.FlushesEach()
-		for _, f := range b.Features {
-			if f.Name == image.FlushesEach {
-				flushes = f.Max > 0
-			}
-		}
-		if !slices.Contains(flushDefaults, flushes) {
+		if flushes := flushesEach(b); !slices.Contains(flushDefaults, flushes) {
 			flushDefaults = append(flushDefaults, flushes)
 		}
 	}
