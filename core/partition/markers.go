@@ -9,7 +9,9 @@ import "odradek/core/record"
 
 // unsyncedMarkers is the offset range that may hold transaction markers that are not durable. All markers below first
 // are durable, and there is no marker at or above end.
-type unsyncedMarkers struct{ first, end record.Offset }
+// Recovery does not report which transactions end below recovered, so they count as ended even if their markers are not
+// committed.
+type unsyncedMarkers struct{ first, end, recovered record.Offset }
 
 // MarkerAppended records that the last batch of the log is a transaction marker.
 func (p *Partition) MarkerAppended(base record.Offset) {
@@ -36,6 +38,8 @@ func (p *Partition) markedEnd() record.Offset {
 	return p.Written
 }
 
-// CommittedMarkersDurable reports whether this replica has synced every marker that consumers can read. It may not
-// have done so after a restart, while it catches up, or just after SyncsMarkers was set.
-func (p *Partition) CommittedMarkersDurable() bool { return p.markedEnd() >= p.ReadEnd() }
+// CommittedMarkersDurable reports whether every marker that the last stable offset depends on is committed, and synced
+// on this replica. That may not hold after a restart, while it catches up, or just after SyncsMarkers was set.
+func (p *Partition) CommittedMarkersDurable() bool {
+	return p.markedEnd() >= p.ReadEnd() && p.ReadEnd() >= p.markers.recovered
+}
