@@ -202,6 +202,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 150000046, "a follower ignored the only response with the new high watermark"},
 		{scenario.Swarm, 150000806, "uploads stopped at a missing snapshot behind corruption"},
 		{scenario.Single, 150001565, "a session and the sync phase ended in the same step"},
+		{scenario.Cluster, 150007540, "a Kafka broker stayed eligible after it lost unsynced records"},
+		{scenario.Duel, 150004510, "a restarted follower compacted up to an uncommitted marker"},
+		{scenario.Txns, 150003798, "the marker of an old client is repeated with transaction.version 2"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -70,6 +70,7 @@ type txnEpoch struct {
 type txnDecision struct {
 	commit     bool
 	partitions []proto.TopicPartition
+	oldClient  bool // it uses transaction.version 1, whatever the cluster's level is
 }
 
 const txnTopic = "__transaction_state"
@@ -205,7 +206,7 @@ func (l *Txns) checkTransition(id string, next *kmsg.TxnMetadataValue) {
 	}
 	if next.State == txnPrepareCommit || next.State == txnPrepareAbort {
 		of := txnEpoch{record.ProducerID(next.ProducerID), next.ProducerEpoch}
-		d := txnDecision{next.State == txnPrepareCommit, txnPartitions(next)}
+		d := txnDecision{next.State == txnPrepareCommit, txnPartitions(next), next.ClientTransactionVersion < 2}
 		l.decisions[of], l.ended[of.producer] = append(l.decisions[of], d), append(l.ended[of.producer], d)
 	}
 }
@@ -311,7 +312,8 @@ func (l *Txns) checkRepeated(s *Step, p *txnLog, marker *record.Batch) {
 			stored, last = stored+1, b.BaseOffset
 		}
 	}
-	if l.rules.First || stored < len(l.decisions[txnEpoch{marker.ProducerID, marker.ProducerEpoch}]) {
+	decisions := l.decisions[txnEpoch{marker.ProducerID, marker.ProducerEpoch}]
+	if l.rules.First || stored < len(decisions) || len(decisions) > 0 && decisions[len(decisions)-1].oldClient {
 		return
 	}
 	if s.Logs.advance(s.Wall); open || !l.rules.Forgets || !s.Logs.mayHaveExpired(p.id, marker.ProducerID, last) {
