@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/stream"
 )
 
 // A wiped voter that has started a second cluster must stop when the original quorum reaches it. The second log is the
@@ -53,6 +54,75 @@ func TestAcceptedSecondClusterKeepsRunningWithoutTheFlag(t *testing.T) {
 	if v.run(20_000); v.nodes[wiped].halted != "" {
 		t.Errorf("the cluster that the operator has chosen has halted: %s", v.nodes[wiped].halted)
 	}
+}
+
+// Both clusters write in epoch 1 at the same time, so the end of the broker's copy fits into the original log by its
+// offset, its epoch and its timestamp.
+func TestBrokerDoesNotContinueCopyOfSecondCluster(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("broker restarts ", restarts), func(t *testing.T) {
+			v, leader, wiped := newSecondCluster(t, false)
+			broker := v.addBroker(wiped)
+			v.kill(wiped)
+			for k := range 40 {
+				v.create(leader, fmt.Sprint("original-", k))
+				v.run(100)
+			}
+			v.kill(leader)
+			v.settings = nil
+			v.start(leader)
+			v.run(10_000)
+			want := broker.bytes()
+			if clear(v.apart); restarts {
+				v.kill(broker.id)
+				v.startBroker()
+			}
+			if v.run(20_000); !broker.core.metadata.Diverged() {
+				t.Error("the broker reports no conflict with the original cluster")
+			}
+			if !bytes.Equal(broker.bytes(), want) {
+				t.Error("the broker has changed its copy of the second cluster's log")
+			}
+		})
+	}
+}
+
+func TestBrokerFollowsSoleVoterIntoNewEpoch(t *testing.T) {
+	v, _, sole := newSecondCluster(t, false)
+	settings := v.settings
+	broker := v.addBroker(sole)
+	v.kill(sole)
+	v.settings = settings
+	v.start(sole)
+	v.run(5000)
+	v.create(sole, "later")
+	v.run(2000)
+	if _, ok := broker.core.metadata.Committed.Topic("later"); !ok || broker.core.metadata.Diverged() {
+		t.Error("the broker does not follow its controller after that controller's restart")
+	}
+}
+
+// addBroker starts a fourth node with an empty log. It reaches only the second cluster, and copies that cluster's log.
+func (v *voters) addBroker(second int) *voterNode {
+	broker := &voterNode{id: 3, history: map[stream.DirID][]byte{}}
+	v.nodes = append(v.nodes, broker)
+	v.isolate(broker.id)
+	delete(v.apart, NodePair{broker.id, second})
+	delete(v.apart, NodePair{second, broker.id})
+	v.startBroker()
+	if v.run(5000); len(broker.log) == 0 || !bytes.HasPrefix(v.nodes[second].bytes(), broker.bytes()) {
+		v.t.Fatal("the broker has not copied the second cluster's log")
+	}
+	return broker
+}
+
+func (v *voters) startBroker() {
+	v.settings = func(int) []contract.KeyValue {
+		return []contract.KeyValue{{Key: "node.id", Value: "3"}, {Key: "process.roles", Value: "broker"},
+			{Key: "controller.quorum.bootstrap.servers", Value: "h0:9093,h1:9093,h2:9093"},
+			{Key: "listeners", Value: "PLAINTEXT://h3:9092"}, {Key: "controller.listener.names", Value: "CONTROLLER"}}
+	}
+	v.start(3)
 }
 
 // newSecondCluster starts a quorum of three voters. It then isolates a follower, and restarts that node with an empty

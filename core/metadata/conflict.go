@@ -230,6 +230,12 @@ func (l *Log) joinsOtherCluster(f *quorum.Facts) bool {
 	return l.leadsOwnCluster() && f.Records != nil || f.Empty != nil && l.Quorum.Alone() && l.committedEnd() > 0
 }
 
+// mayHaveCopiedSecondCluster reports whether this node is an observer of a dynamic quorum whose founder has always been
+// the only voter. That founder may be a wiped controller of another quorum.
+func (l *Log) mayHaveCopiedSecondCluster() bool {
+	return !l.stale.lineage.Founder.IsZero() && l.Quorum.Observer()
+}
+
 // stopForked stops this node permanently, because it has appended records to outdated metadata.
 func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
 	if s := &l.stale; s.stopReason == "" {
@@ -350,6 +356,10 @@ func (l *Log) rejectTruncation(at record.Offset) {
 	}
 	description := fmt.Sprintf("this node has committed metadata up to offset %d that the leader, controller %d, "+
 		"lacks; it keeps its metadata and does not follow that leader", l.committedEnd(), q.LeaderID())
+	if l.mayHaveCopiedSecondCluster() {
+		description += "; one of the two logs may belong to a second cluster that a wiped controller has started " +
+			"with --standalone"
+	}
 	if !slices.Contains(s.reported, q.LeaderID()) {
 		s.reported = append(s.reported, q.LeaderID())
 		l.Note(contract.NoteMetadataConflict, env.Number("node", q.LeaderID()), env.Number("from", at),

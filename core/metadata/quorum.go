@@ -41,6 +41,9 @@ func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
 // QuorumStep runs one operation of the quorum state machine and executes its outputs.
 func (l *Log) QuorumStep(do func(q *quorum.Quorum, now int64, f *quorum.Facts)) {
 	var f quorum.Facts
+	if l.Quorum.VerifyTime = 0; l.mayHaveCopiedSecondCluster() {
+		l.Quorum.VerifyTime = l.pointAt(l.Quorum.Ends.Log).Time
+	}
 	do(l.Quorum, int64(l.Now.Mono), &f)
 	l.applyQuorumFacts(&f)
 }

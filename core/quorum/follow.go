@@ -59,8 +59,10 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 	if !q.mayBeCandidate() && !q.pull.failed && !q.pull.ended { // the time that its own disk took is not the leader's
 		q.wait(now, q.fetchTime())
 	}
-	q.pull.busy, q.pull.asked = true, q.fetchRequest()
-	q.call(f, q.leader, q.pull.asked)
+	req := q.fetchRequest()
+	req.Topics[0].Partitions[0].FetchOffset = int64(q.fetchOffset())
+	q.pull.busy, q.pull.asked = true, req
+	q.call(f, q.leader, req)
 }
 
 func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
@@ -107,7 +109,8 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		return
 	}
 	p := &r.Topics[0].Partitions[0]
-	if errcode.Code(p.ErrorCode) != errcode.None || q.role != Follower || record.Offset(asked.FetchOffset) != q.Ends.Log {
+	if errcode.Code(p.ErrorCode) != errcode.None || q.role != Follower ||
+		record.Offset(asked.FetchOffset) != q.fetchOffset() {
 		q.backOff(now)
 		return
 	}
@@ -117,13 +120,18 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		q.wait(now, q.fetchTime())
 	}
 	switch {
+	case q.mustVerify() && p.SnapshotID.EndOffset >= 0 && record.Offset(p.SnapshotID.EndOffset) < q.Ends.Log:
+		q.markVerified() // there is no batch to compare, and this snapshot would take the log backwards
 	case p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0:
+		q.markVerified()
 		q.cutting = true
 		f.Empty = &SnapshotID{End: record.Offset(p.SnapshotID.EndOffset), Epoch: record.Epoch(p.SnapshotID.Epoch)}
 	case p.DivergingEpoch.Epoch >= 0 && p.DivergingEpoch.EndOffset >= 0:
 		q.diverged(record.Epoch(p.DivergingEpoch.Epoch), record.Offset(p.DivergingEpoch.EndOffset), f)
+	case q.mustVerify():
+		q.verifyLastBatch(now, p, f)
 	default:
-		if len(p.RecordBatches) > 0 {
+		if q.markVerified(); len(p.RecordBatches) > 0 {
 			f.Records = p.RecordBatches
 		}
 		q.refused = false
@@ -198,7 +206,7 @@ func (q *Quorum) Accept(b *record.Batch) (rolled bool, err error) {
 
 // Abandoned ends a wish for a snapshot that could not be had: the log stays as it is.
 func (q *Quorum) Abandoned(now int64, f *Facts) {
-	q.cutting, q.refused = false, true
+	q.cutting, q.refused, q.verified = false, true, leadership{}
 	q.backOff(now)
 }
 

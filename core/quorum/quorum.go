@@ -69,6 +69,8 @@ func (r Role) String() string {
 type Quorum struct {
 	stream.Log
 	RollNext bool // the next batch of Append or Accept begins a segment
+	// VerifyTime is the timestamp of the log's last batch if the log may be a copy of a second cluster's, or else 0.
+	VerifyTime record.UnixMillis
 
 	cfg    Config
 	sets   []voterSet // by rising offset; never empty
@@ -115,6 +117,8 @@ type Quorum struct {
 	refused bool         // what the leader sent last was not taken
 	cutting bool         // the log is being cut or replaced: Reopened ends it
 	below   record.Epoch // of the last record that only a snapshot has
+
+	verified leadership // the last leader whose log is known to continue this one: see mustVerify
 }
 
 // never is a time that does not come.
