@@ -202,6 +202,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 150000046, "a follower ignored the only response with the new high watermark"},
 		{scenario.Swarm, 150000806, "uploads stopped at a missing snapshot behind corruption"},
 		{scenario.Single, 150001565, "a session and the sync phase ended in the same step"},
+		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original one in time"},
+		{scenario.Operator, 150007223, "a broker with an empty metadata log copies the log of a second cluster"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

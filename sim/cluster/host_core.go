@@ -224,7 +224,7 @@ func (n *Node) obeyHalts() (lives bool) {
 			n.W.Reach(mark.DirLost)
 		}
 	}
-	return true
+	return !stopDivergedCopy(n)
 }
 
 // readExtents reads what replies name, before the next Step: the host's pins last no longer.

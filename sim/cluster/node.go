@@ -68,8 +68,9 @@ type Node struct {
 	RestoredAt    *image.Image        // the newest metadata at the restore; nil once the broker has registered again
 	Separated     []string            // the journal markers that it had after a restore or a new log directory
 	MayFork       bool                // it was wiped and has --standalone
-	Forked        bool                // it has started a second cluster
-	ForkHalted    bool                // it has noticed that and halted
+	Forked        bool                // it has started a second cluster, or has copied that cluster's log
+	CopiedFork    bool                // it is Forked because it has copied the log
+	ForkHalted    bool                // it has noticed that, and has halted or was stopped
 	emptyLog      bool                // while it may fork: its metadata log was empty after its last step
 	forkCommitted bool                // that cluster has committed a record
 	outdatedBy    int                 // how many Incarnations there were at the last restore

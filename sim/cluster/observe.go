@@ -65,6 +65,8 @@ func (n *Node) observe(ev *contract.Event) {
 		w.Replicas.Observe(n.lastStep())
 		w.Moves.Observe(n.lastStep())
 		n.catchUp.Observe(n.lastStep(), w.Now)
+	} else if n.Forked && n.P.Booted && n.P.election != nil && !n.halts() {
+		n.P.election.Track(n.lastStep(), n.mono())
 	}
 	if n.P.local != nil {
 		n.P.local.Observe(n.lastStep())

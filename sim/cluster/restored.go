@@ -1,9 +1,13 @@
 package cluster
 
 import (
+	"bytes"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/quorum"
 	"odradek/core/record"
@@ -65,9 +69,12 @@ func (w *World) AwaitsOperator(p PartitionState) bool {
 }
 
 // detectSecondCluster detects that a wiped controller with --standalone has started a second cluster. It may do that if
-// no other controller responds. Until that node halts, the quorum oracles ignore it, and check that no other node
-// follows it.
+// no other controller responds. Until that node halts, the quorum oracles ignore it, and check that no node with the
+// original cluster's records follows it.
 func detectSecondCluster(n *Node) {
+	if trackSecondClusterCopy(n); n.CopiedFork {
+		return
+	}
 	// A core that halts during startup has no quorum state.
 	if !n.MayFork && !n.Forked || !n.P.Booted || n.lastStep().Event.Kind == contract.EvBoot && n.halts() {
 		return
@@ -89,6 +96,47 @@ func detectSecondCluster(n *Node) {
 		n.W.Quorum.Forked = n.Self()
 		n.W.Reach(mark.SecondCluster)
 	}
+}
+
+// trackSecondClusterCopy detects that a node with an empty metadata log copies the log of a second cluster. The node
+// then belongs to that cluster, and must not append the original cluster's records to the copy.
+func trackSecondClusterCopy(n *Node) {
+	w := n.W
+	if !n.CopiedFork && (w.Quorum == nil || w.Quorum.Forked == 0 || n.Forked) || !n.P.Booted || n.halts() {
+		return
+	}
+	q := n.Quorum()
+	if q.Role != quorum.Follower {
+		return
+	}
+	appends := slices.ContainsFunc(n.P.Fx.Disk, func(op contract.DiskOp) bool {
+		return op.Stream == stream.Metadata && op.Kind == contract.DiskAppend
+	})
+	_, fetchesSnapshot := n.lastStep().Event.Answer.(*kmsg.FetchSnapshotResponse)
+	switch second := w.Nodes[q.Leader-1].Forked; {
+	case !n.CopiedFork:
+		n.CopiedFork = second && (appends || fetchesSnapshot) && w.Quorum.EndOf(n.Self()) == 0
+		n.Forked = n.CopiedFork
+	case second:
+	case q.LogEnd == 0 || fetchesSnapshot: // the original cluster's log replaces the copy
+		n.Forked, n.CopiedFork = false, false
+	case appends:
+		findings{w}.Broken("precondition", n.Name+" appended the original cluster's metadata to a second cluster's log")
+	}
+}
+
+// stopDivergedCopy stops a node that reports that its copy of a second cluster's log conflicts with the leader's log,
+// as an operator would. It reports whether it has stopped the node.
+func stopDivergedCopy(n *Node) bool {
+	if !n.CopiedFork || !slices.ContainsFunc(n.P.Fx.Stores, func(s contract.Store) bool {
+		return s.Slot == contract.ConflictSlot && bytes.HasPrefix(s.Bytes, []byte(evidence.Diverged))
+	}) {
+		return false
+	}
+	n.ForkHalted = true
+	n.Disk.Crash()
+	n.Down("operator: stopped, because the node reports a metadata conflict")
+	return true
 }
 
 // hasStaleCopy reports whether a node's replica is a restored partition directory that has not caught up.

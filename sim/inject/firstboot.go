@@ -85,14 +85,14 @@ func (f *firstBoot) onDiskWiped(n *cluster.Node) {
 	n.MayFork = f.isStandaloneFounder(n)
 }
 
-// prepare formats an empty disk according to the flags. If the node has halted because it had started a second cluster,
+// prepare formats an empty disk according to the flags. If the node is down because it belonged to a second cluster,
 // the operator follows its instructions and discards the metadata.
 func (f *firstBoot) prepare(n *cluster.Node) {
 	asAnotherProcess(n, func() error {
 		dir := segment.OpenDir(n.Disk.Mount(), contract.MetadataDir)
 		if n.ForkHalted {
 			f.w.Note(n.Name, "operator: the node starts with --discard-metadata --accept-data-loss")
-			n.Forked, n.ForkHalted, f.discard[n.ID] = false, false, true
+			n.Forked, n.CopiedFork, n.ForkHalted, f.discard[n.ID] = false, false, false, true
 			_, err := dir.DiscardMetadata()
 			return errors.Join(err, dir.WriteSlot(contract.Store{Slot: contract.ConflictSlot,
 				Bytes: evidence.Discarded.File("")}))

@@ -43,11 +43,11 @@ func (r *recovery) Enter(p cluster.Phase) {
 	w.WakeAt(w.Now, r.actor)
 }
 
-// Pending keeps the run going until a controller that has started a second cluster has halted.
+// Pending keeps the run going until each node of a second cluster has halted or has reported a conflict.
 func (r *recovery) Pending() string {
 	for _, n := range r.driver.Nodes {
 		if n.Forked && !r.driver.IsOut(n) {
-			return "controller " + n.Name + " has started a second cluster and has not halted"
+			return "node " + n.Name + " belongs to a second cluster and has neither halted nor reported a conflict"
 		}
 	}
 	return ""

@@ -37,6 +37,7 @@ type Checker struct {
 	step      *oracle.Step
 	started   bool
 	stopping  bool
+	unchecked bool // the current step is only tracked
 
 	messages
 	ballots map[requestID]ballot // the Vote requests that have no response yet
@@ -76,8 +77,18 @@ func (c *Checker) Observe(s *oracle.Step, now contract.Instant) {
 	} else if s.Event.Kind == contract.EvTimeout {
 		c.checkDue()
 	}
-	c.checkVotes()
+	if !c.unchecked {
+		c.checkVotes()
+	}
 	c.send()
+}
+
+// Track follows a step without checking it. The node belongs to a second cluster, whose voters the oracles do not know,
+// but what it learns there still counts if it joins the original cluster.
+func (c *Checker) Track(s *oracle.Step, now contract.Instant) {
+	c.unchecked = true
+	c.Observe(s, now)
+	c.unchecked = false
 }
 
 // trackTimeouts notes the local events that start or restart a timeout.
@@ -129,5 +140,7 @@ func (c *Checker) isMajority(holds func(record.NodeID) bool) bool {
 }
 
 func (c *Checker) fail(format string, args ...any) {
-	c.run.Broken("precondition", c.name+" "+fmt.Sprintf(format, args...))
+	if !c.unchecked {
+		c.run.Broken("precondition", c.name+" "+fmt.Sprintf(format, args...))
+	}
 }
