@@ -204,7 +204,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 150001565, "a session and the sync phase ended in the same step"},
 		{scenario.Cluster, 150007540, "a Kafka broker stayed eligible after it lost unsynced records"},
 		{scenario.Duel, 150004510, "a restarted follower compacted up to an uncommitted marker"},
-		{scenario.Txns, 150003798, "the marker of an old client is repeated with transaction.version 2"},
+		{scenario.Txns, 150003798, "an old client has its marker repeated with transaction.version 2"},
 		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original one in time"},
 		{scenario.Operator, 150007223, "a broker with an empty metadata log copies the log of a second cluster"},
 	} {

@@ -23,7 +23,7 @@ func (p *Partition) RestoreTransactions(entries []producer.Entry) {
 	p.deferredEnd = 0 // a truncation syncs what it keeps
 	for i := range entries {
 		if entries[i].Marked {
-			p.markers.end, p.markers.recovered = p.Ends.Log, p.Ends.Log // recovery does not report where the markers are
+			p.markers.end, p.markers.recovered = p.Ends.Log, p.Ends.Log // the markers may be anywhere
 		}
 		if entries[i].Open {
 			p.txns.Begin(entries[i].TxnFirst)

@@ -75,3 +75,19 @@ func TestFollowerConfirmsOnlyDurableMarkers(t *testing.T) {
 		}
 	}
 }
+
+// Recovery ends a transaction at its marker, even if that is the uncommitted offset 2.
+func TestCompactionWaitsForRecoveredMarkersToBeCommitted(t *testing.T) {
+	p := parts.New(t)
+	p.Log.HighWatermark, p.Log.Producers = 2, []producer.Entry{{ID: 7, Marked: true}}
+	both := []record.NodeID{1, 2}
+	p.Assigned = partition.Assignment{Leader: 2, LeaderEpoch: 1, Replicas: both, ISR: both}
+	l := New(p.Env, p.Dirs, p.Metadata)
+	rep := openCompactedReplica(l, p, 0)
+	if decided := l.Decided(rep); decided != 0 {
+		t.Errorf("with an uncommitted marker, the offsets below %d are decided", decided)
+	}
+	if rep.Learn(3, &partition.Facts{}); l.Decided(rep) != 3 {
+		t.Errorf("after the commit, the offsets below %d are decided, want 3", l.Decided(rep))
+	}
+}

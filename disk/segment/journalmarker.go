@@ -147,7 +147,8 @@ func (d *Dir) CheckReplayed() error {
 	}
 	for i := 0; i < len(names) && err == nil; i++ {
 		if strings.HasPrefix(names[i], savedPrefix) {
-			d.warn(Warning{Message: "the journal has records that cannot be replayed", Path: names[i], Hint: savedReason})
+			d.warn(Warning{Message: "the journal has records that cannot be replayed", Path: names[i],
+				Hint: savedReason})
 		}
 		if _, _, ok := formats.ParseFolder(names[i]); !ok {
 			continue

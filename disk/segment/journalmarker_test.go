@@ -80,7 +80,7 @@ func TestPartitionMovedByHand(t *testing.T) {
 		"without its list":      {kill, "cp -r . $TO; rm $TO/odradek-streams", false, 3},
 		"original deleted":      {copyAndRestart, "rm -r a-0; mv copy $TO/a-0", true, 0},
 		"after the next start":  {moveAndRestart, "mv copy $TO/a-0", true, 3},
-		"idle, after a start":   {idleAndRestart, "mv copy $TO/a-0; test $(cat odradek-saved-* | wc -c) -lt 70", true, 3},
+		"idle, after a start":   {idleAndRestart, "mv copy $TO/a-0; [ $(cat *-saved-* | wc -c) -lt 70 ]", true, 3},
 		"left empty":            {emptyAndRestart, "rm -rf a-0; mv copy $TO/a-0", true, 3},
 		"without saved records": {moveAndRestart, "mv copy $TO/a-0", false, 0},
 		"corrupt saved records": {moveAndRestart, "mv copy $TO/a-0; truncate -s -1 odradek-saved-*", true, 0},

@@ -54,17 +54,7 @@ func (n *Node) observe(ev *contract.Event) {
 		checkReservedSpace(n)
 	}
 	if detectSecondCluster(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
-		if !n.halts() {
-			if w.Quorum.Observe(n.lastStep()); n.P.election != nil {
-				n.P.election.Observe(n.lastStep(), n.mono())
-			}
-		}
-		if n.P.Fx.Publish != nil { // The new metadata already takes effect within this step.
-			w.publishes(n.P.Fx.Publish)
-		}
-		w.Replicas.Observe(n.lastStep())
-		w.Moves.Observe(n.lastStep())
-		n.catchUp.Observe(n.lastStep(), w.Now)
+		n.observeReplication()
 	} else if n.Forked && n.P.Booted && n.P.election != nil && !n.halts() {
 		n.P.election.Track(n.lastStep(), n.mono())
 	}
@@ -230,4 +220,20 @@ func (p *process) Overdue() string {
 		return ""
 	}
 	return p.local.Overdue(p.View.Image, p.CoreView())
+}
+
+// observeReplication passes the last step to the oracles of the quorum and the replicas.
+func (n *Node) observeReplication() {
+	w := n.W
+	if !n.halts() {
+		if w.Quorum.Observe(n.lastStep()); n.P.election != nil {
+			n.P.election.Observe(n.lastStep(), n.mono())
+		}
+	}
+	if n.P.Fx.Publish != nil { // The new metadata already takes effect within this step.
+		w.publishes(n.P.Fx.Publish)
+	}
+	w.Replicas.Observe(n.lastStep())
+	w.Moves.Observe(n.lastStep())
+	n.catchUp.Observe(n.lastStep(), w.Now)
 }
