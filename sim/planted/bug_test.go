@@ -158,3 +158,16 @@ func TestPreconditionsCanBeDisabled(t *testing.T) {
 		}
 	}
 }
+
+// Almost every bug runs with these edits.
+func TestEditsThatDisablePreconditionsFitTheTree(t *testing.T) {
+	for _, e := range noPreconditions {
+		text, err := os.ReadFile(filepath.Join("..", "..", e.path))
+		if err == nil {
+			_, err = e.apply(string(text))
+		}
+		if err != nil {
+			t.Errorf("%s: %v", e.path, err)
+		}
+	}
+}
