@@ -20,6 +20,9 @@ import (
 // JournalGuard is the directory that keeps Apache Kafka from starting. Kafka's error message shows its name.
 const JournalGuard = "odradek-journal-run_odradek_recover"
 
+// JournalPath is the journal file, relative to its log directory.
+const JournalPath = journalFile
+
 const (
 	guardReadme = JournalGuard + "/README"
 	guardText   = "Odradek's write-ahead journal may have acknowledged records that the partition logs lack. This\n" +

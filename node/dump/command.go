@@ -37,7 +37,8 @@ func Command() *cobra.Command {
 checkpoint files. If you name a directory, the command reads all such files below it. It does not
 write or lock anything. It reads a .truncated or .rescued file, which has batches that a replica has
 removed from its log, only if you name that file. It does not read the write-ahead journal, and
-warns if the segments may lack acknowledged records. After a crash, run "odradek recover" first.
+warns if the segments may lack acknowledged records. After a crash, run "odradek recover" first. If
+a node is running, the command waits up to 3 seconds for it to write the records in its memory.
 
 On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind and fields. With -o
 json, each line is one JSON object.
@@ -135,7 +136,9 @@ func run(f *flags, args []string, out, said io.Writer) error {
 	if err != nil {
 		return err
 	}
-	warnOfJournals(said, files)
+	if wait := warnOfJournals(said, files); wait > 0 {
+		f.sleep(wait)
+	}
 	for _, u := range unread {
 		j.path = u.path
 		j.problem(-1, "%v", u.err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"odradek/core/record"
+	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/osfs"
 )
@@ -99,6 +100,32 @@ func TestProblemThatPersistsIsReported(t *testing.T) {
 			if err == nil || !strings.Contains(stderr, want) || (waits > 0) != running {
 				t.Errorf("running %t: want %q, got %v after %d waits\n%s", running, want, err, waits, stderr)
 			}
+		}
+	}
+}
+
+// A script that produces a record and then dumps its segment must see it, although the node writes it later.
+func TestWaitsForTheRecordsInMemory(t *testing.T) {
+	for name, c := range map[string]struct {
+		running bool
+		idle    time.Duration // since the last write to the journal
+		batches int
+	}{
+		"busy": {true, 0, 40}, "idle": {true, time.Hour, 1}, "killed": {false, 0, 1},
+	} {
+		s := newGrowingSegment(t, c.running)
+		s.store(s.log[:s.batch], nil)
+		journal := filepath.Join(s.root, segment.JournalPath)
+		check(t, os.Mkdir(filepath.Join(s.root, segment.JournalGuard), 0o700))
+		check(t, os.Mkdir(filepath.Dir(journal), 0o700))
+		check(t, os.WriteFile(journal, nil, 0o600))
+		// The time is in the future, so that a slow test does not make a busy node idle.
+		check(t, os.Chtimes(journal, time.Time{}, time.Now().Add(30*time.Minute-c.idle)))
+		var out, stderr bytes.Buffer
+		f := &flags{sleep: func(time.Duration) { s.store(s.log, nil) }}
+		check(t, run(f, []string{filepath.Join(s.root, "a-0", formats.LogName(0))}, &out, &stderr))
+		if got := strings.Count(out.String(), "\tbatch\t"); got != c.batches {
+			t.Errorf("%s: dump printed %d batches, want %d", name, got, c.batches)
 		}
 	}
 }
