@@ -135,7 +135,7 @@ func (u *upgrade) replace(ctx context.Context) error {
 		if err := endAll(u.of.signal, u.nodes...); err != nil {
 			return err
 		}
-		return serve(ctx, u.new, u.nodes...)
+		return u.serveAll(ctx)
 	}
 	for _, n := range u.nodes {
 		if err := end(n, u.of.signal); err != nil {
@@ -149,6 +149,15 @@ func (u *upgrade) replace(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// serveAll starts all nodes with the current build. A node can be ready before the others know that.
+func (u *upgrade) serveAll(ctx context.Context) error {
+	err := serve(ctx, u.new, u.nodes...)
+	if err == nil && len(u.nodes) > 1 {
+		_, err = output(ctx, ".", u.witness, "await", "-bootstrap", u.where)
+	}
+	return err
 }
 
 // refuses demands that a program does not start on the directories of a node alone while that one runs, and says why.
@@ -179,7 +188,7 @@ func (u *upgrade) again(ctx context.Context, first []string) error {
 		err = endAll(other[u.of.signal], u.nodes...)
 	}
 	if err == nil {
-		err = serve(ctx, u.new, u.nodes...)
+		err = u.serveAll(ctx)
 	}
 	if err != nil {
 		u.broken("data", "%s: after producing more records: %v", u.of.name, err)
