@@ -43,6 +43,10 @@ func TestSavedRecordsReachOnlyTheirOwnDirectory(t *testing.T) {
 	appendRound(d.Dir, 12, 3, "a")
 	restart("mv a-0 out/new; mv out/a-0 .", 3, 3, 1)
 	restart("rm -r a-0; mv out/new a-0", 15, 3, 0)
+	appendRound(d.Dir, 15, 1, "a")
+	appendRound(d.Dir, 16, 1, "a")
+	restart("mv b-0 out", 17, 0, 1) // This run has not written to b, so that has no marker.
+	restart("mv out/b-0 .", 17, 3, 0)
 }
 
 // A power loss before any file operation of the start that saves the records, or of the one that restores them.

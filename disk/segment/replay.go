@@ -146,14 +146,14 @@ func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 	topic, is := t.listed[e.id]
 	rolled := false
 	for _, in := range append([]*Dir{t.dir}, t.others...) {
+		if e.base == noEntries && t.restored != nil && in.hasTopic(e) { // The partition may never have had a marker.
+			t.restored[e.folder] = in
+		}
 		names, has, err := t.listFolder(in, e.folder)
 		if err != nil {
 			return nil, err
 		} else if !has {
 			continue
-		}
-		if e.base == noEntries && t.restored != nil && in.hasTopic(e) {
-			t.restored[e.folder] = in
 		}
 		rolled = rolled || hasSegmentAfter(names, e.base)
 		file, err := in.openJournaled(e, e.path(), in == t.dir && is &&
