@@ -42,7 +42,9 @@ func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
 func (l *Log) QuorumStep(do func(q *quorum.Quorum, now int64, f *quorum.Facts)) {
 	var f quorum.Facts
 	if l.Quorum.VerifyTime = 0; l.mayHaveCopiedSecondCluster() {
-		l.Quorum.VerifyTime = l.pointAt(l.Quorum.Ends.Log).Time
+		if p := l.pointAt(l.Quorum.Ends.Log); p.End == l.Quorum.Ends.Log { // not inside a transaction
+			l.Quorum.VerifyTime = p.Time
+		}
 	}
 	do(l.Quorum, int64(l.Now.Mono), &f)
 	l.applyQuorumFacts(&f)
