@@ -91,3 +91,21 @@ func TestCompactionWaitsForRecoveredMarkersToBeCommitted(t *testing.T) {
 		t.Errorf("after the commit, the offsets below %d are decided, want 3", l.Decided(rep))
 	}
 }
+
+func TestOnlyAnOdradekLeaderConfirmsUnflushedReplicas(t *testing.T) {
+	for want, features := range map[record.Offset][]image.FeatureRange{0: {{Name: image.FlushesEach}}, 3: nil} {
+		p := parts.New(t)
+		change := image.NewPartitionChange()
+		change.TopicID, change.Leader, change.Unflushed = p.ID.Topic, 2, []record.NodeID{2}
+		img, err := p.Committed.Replay([]image.Record{&image.RegisterBrokerRecord{BrokerID: 2, Features: features},
+			change}, image.At{Offset: 10})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Committed, p.Log.Producers = img, []producer.Entry{{ID: 7, Marked: true}}
+		l := New(p.Env, p.Dirs, p.Metadata)
+		if got := l.Decided(openCompactedReplica(l, p, 0)); got != want {
+			t.Errorf("the leader has the features %v: the offsets below %d are decided, want %d", features, got, want)
+		}
+	}
+}
