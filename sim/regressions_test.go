@@ -205,7 +205,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Cluster, 150007540, "a Kafka broker stayed eligible after it lost unsynced records"},
 		{scenario.Duel, 150004510, "a restarted follower compacted up to an uncommitted marker"},
 		{scenario.Txns, 150003798, "an old client has its marker repeated with transaction.version 2"},
-		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original one in time"},
+		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original in time"},
 		{scenario.Operator, 150007223, "a broker with an empty metadata log copies the log of a second cluster"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
