@@ -15,8 +15,8 @@
 //
 // Locks, in the order they may be taken: FS.names, File.mu, Group.mu, FS.mu. FS.names is held shared while a path is
 // opened, else by renames and removals alone; File.mu only over the opening or the early sync of its own file; FS.mu
-// over no system call. Whoever uses a file that is open takes its File.mu for a moment, and FS.mu only when the file
-// turns clean or dirty.
+// over no system call. An operation on an open file holds its File.mu briefly, and FS.mu only when the file
+// becomes clean or dirty.
 package filecache
 
 import (
