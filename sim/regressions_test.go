@@ -207,6 +207,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Txns, 150003798, "an old client has its marker repeated with transaction.version 2"},
 		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original in time"},
 		{scenario.Operator, 150007223, "a broker with an empty metadata log copies the log of a second cluster"},
+		{scenario.Tier, 160000655, "tiering is disabled while a follower waits for its restart from the store"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -76,7 +76,7 @@ func (h *Host) newLeadership(rep *replica.Replica) leadership {
 }
 
 // PointerChanged is called when a partition's pointer was committed. It returns false if the replica must be assigned
-// again instead: it may have to restart at the tier end, or it is not in its role yet.
+// again instead: it may have to restart at the tier end or no longer has to, or it is not in its role yet.
 func (h *Host) PointerChanged(id stream.ID) bool {
 	rep := h.replica.Replicas[id]
 	if rep == nil || !h.Enabled() {
@@ -84,6 +84,10 @@ func (h *Host) PointerChanged(id stream.ID) bool {
 	}
 	was := rep.LogStart()
 	h.Follow(rep)
+	if p := h.parts[id]; p != nil && p.restart.wanted {
+		p.restart.wanted = rep.Pointer.Tiered && !rep.HasTierEnd() // until MustRestart decides again
+		return false
+	}
 	if c := h.replica.CommittedPartition(rep); c == nil || c.LeaderEpoch != rep.Assigned().LeaderEpoch ||
 		rep.Cutting() || rep.Pointer.Tiered && !rep.HasTierEnd() {
 		return false
