@@ -279,6 +279,11 @@ func (l *Log) snapshotRead() {
 		l.bootstrap = r.records
 	}
 	l.stale.lineage = r.lineage
+	for i := range l.snaps.kept {
+		if s := &l.snaps.kept[i]; s.End == r.snapshot.End {
+			s.Last = r.last // only the header has the time of a fetched snapshot, which retention needs
+		}
+	}
 	m.Quorum.Restore(r.snapshot.End, r.controls)
 	m.Replayer.Controls(r.controls)
 	if r.snapshot.End > 0 {
