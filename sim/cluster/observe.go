@@ -169,7 +169,7 @@ func (n *Node) observeStart(opened []contract.Event) {
 	n.Logs.Started()
 	if !n.P.Core.Released() {
 		n.P.local = local.New(findings{w}, n.oracleView())
-		n.P.election = election.New(findings{w}, n.oracleView(), w.Quorum)
+		n.P.election = election.New(findings{w}, n.oracleView(), n.Cfg, w.Quorum)
 	}
 	for i := range opened {
 		id, o := opened[i].Stream, opened[i].Opened
@@ -227,7 +227,7 @@ func (n *Node) observeReplication() {
 	w := n.W
 	if !n.halts() {
 		if w.Quorum.Observe(n.lastStep()); n.P.election != nil {
-			n.P.election.Observe(n.lastStep(), n.mono())
+			n.P.election.Observe(n.lastStep(), n.mono(), n.wakeUp())
 		}
 	}
 	if n.P.Fx.Publish != nil { // The new metadata already takes effect within this step.

@@ -4,12 +4,21 @@ import (
 	"fmt"
 
 	"odradek/core"
+	"odradek/core/contract"
 	"odradek/core/quorum"
 	"odradek/core/record"
 )
 
 // Quorum returns the node's state in the metadata quorum.
 func (n *Node) Quorum() core.QuorumState { return n.P.Core.Quorum() }
+
+// wakeUp returns the time of the next timeout that the core has requested.
+func (n *Node) wakeUp() contract.Instant {
+	if at, ok := n.P.Core.Deadline(); ok {
+		return at
+	}
+	return n.mono() + contract.Instant(3600*Second)
+}
 
 // Leads reports whether a node considers itself the quorum leader.
 func Leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }

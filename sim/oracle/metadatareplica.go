@@ -1,9 +1,14 @@
 package oracle
 
 import (
+	"bytes"
 	"slices"
+	"sort"
 
+	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
 // MetadataReplica describes a node's copy of the metadata log.
@@ -15,6 +20,10 @@ type MetadataReplica struct {
 	Votes     bool         // the node is one of Voters
 	MayStand  bool         // it is one of Voters, or was a voter before a change that may be uncommitted (KIP-853)
 	Replaced  bool         // its disk has been wiped or restored in this run, so it may abstain
+
+	AnyReplaced bool // Replaced is true for some node, so logs may conflict
+	Untracked   bool // a sole controller has created a dynamic quorum, although Voters is static
+	Downgraded  bool // a leader has disabled tiered storage or mirrors, whose records every node must then delete
 }
 
 // ReplicaOf returns the current state of a node's metadata log.
@@ -24,7 +33,8 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 	}
 	n := q.node(id)
 	r := MetadataReplica{Voters: q.votersOf(n), Directory: n.directory, End: q.EndOf(id), LastEpoch: record.NoEpoch,
-		Replaced: slices.Contains(q.replaced, id)}
+		Replaced: slices.Contains(q.replaced, id), AnyReplaced: len(q.replaced) > 0 || q.Forked != 0,
+		Untracked: q.untracked, Downgraded: q.downgraded}
 	if k := len(n.batches); k > 0 {
 		r.LastEpoch = n.batches[k-1].Epoch
 	}
@@ -43,4 +53,38 @@ func (q *Quorum) votesBeforeOpenChange(n *quorumNode) bool {
 		}
 	}
 	return false
+}
+
+// HostOf returns the host name of a node.
+func (q *Quorum) HostOf(id record.NodeID) string { return q.node(id).Name }
+
+// VotersEnd returns the end offset of the last voter set in a node's log, or 0 if the log has none.
+func (q *Quorum) VotersEnd(id record.NodeID) record.Offset {
+	for _, b := range slices.Backward(q.node(id).batches) {
+		if q.dynamic != nil && q.dynamic.written[b] != nil {
+			return b.Next
+		}
+	}
+	return 0
+}
+
+// LastBatchUpTo returns the last batch in a node's log whose epoch is at most the given one, or the zero Batch.
+func (q *Quorum) LastBatchUpTo(id record.NodeID, epoch record.Epoch) Batch {
+	batches := q.node(id).batches
+	if i := sort.Search(len(batches), func(i int) bool { return batches[i].Epoch > epoch }); i > 0 {
+		return batches[i-1]
+	}
+	return Batch{}
+}
+
+// trackFeatures notes the changes of feature levels in a new batch that MetadataReplica reports.
+func (q *Quorum) trackFeatures(b *record.Batch) {
+	q.untracked = q.untracked || q.dynamic == nil && b.Control() && votersIn(b) != nil
+	if !bytes.Contains(b.Data, []byte(tier.Feature)) && !bytes.Contains(b.Data, []byte(mirror.Feature)) {
+		return
+	}
+	for records := b.Records(nil, nil); records.Next(); {
+		r, _, _ := image.ParseRecord(records.Record.Value) // nil if it is invalid
+		q.downgraded = q.downgraded || image.EndsOwnRecords(r)
+	}
 }

@@ -32,6 +32,8 @@ type Quorum struct {
 	rolledBack  []confirmation  // the batches that voters had when they were restored or wiped
 	replaced    []record.NodeID // the nodes whose disk has been wiped or restored
 	dynamic     *voterHistory   // nil if the voters never change
+
+	untracked, downgraded bool // see MetadataReplica
 }
 
 // quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.
@@ -140,7 +142,9 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		if q.dynamic != nil {
 			q.checkChangeOfVoters(n, &op.Batch)
 		}
-		n.batches = append(n.batches, b)
+		if n.batches = append(n.batches, b); !op.Copied {
+			q.trackFeatures(&op.Batch)
+		}
 		if op.Batch.Control() {
 			if !q.controlBatches[b] && !op.Copied {
 				q.checkLeaderChange(n, &op.Batch)

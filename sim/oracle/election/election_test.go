@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/quorum"
 	"odradek/core/record"
@@ -19,6 +20,7 @@ import (
 type script struct {
 	oracle.Run
 	oracle.Core
+	Logs
 	checker *Checker
 	state   oracle.QuorumState
 	now     clock.Time
@@ -37,8 +39,11 @@ func (*script) ReplicaOf(record.NodeID) oracle.MetadataReplica {
 
 func startAs(role string) *script {
 	s := &script{now: clock.Second}
-	s.checker = New(s, oracle.Node{ID: 1, Name: "n0"}, s)
-	s.become(role, 4).step(contract.Event{Kind: contract.EvBoot}, contract.Effects{})
+	cfg := &config.Node{Controller: true, Quorum: config.Quorum{ElectionMs: 1000, FetchMs: 1000, BackoffMs: 1000}}
+	s.checker = New(s, oracle.Node{ID: 1, Name: "n0"}, cfg, s)
+	s.become(role, 4).step(contract.Event{Kind: contract.EvBoot, Boot: &contract.Boot{Dirs: []contract.Dir{{}}}},
+		contract.Effects{})
+	s.found = "" // a script may start as the leader
 	return s
 }
 
@@ -57,18 +62,24 @@ func (s *script) become(role string, epoch record.Epoch) *script {
 }
 
 func (s *script) step(ev contract.Event, fx contract.Effects) {
-	s.checker.Observe(&oracle.Step{Event: &ev, Effects: &fx, Core: s}, contract.Instant(s.now))
+	s.checker.Observe(&oracle.Step{Event: &ev, Effects: &fx, Core: s}, contract.Instant(s.now),
+		contract.Instant(s.now+clock.Millisecond))
 }
 
 func (s *script) timeoutAfter(ms clock.Time) {
 	s.now += ms * clock.Millisecond
 	s.step(contract.Event{Kind: contract.EvTimeout}, contract.Effects{})
-	s.now += timerBacklog
-	s.step(contract.Event{Kind: contract.EvTimeout}, contract.Effects{})
+}
+
+// sleep requests the next timeout after some milliseconds.
+func (s *script) sleep(ms clock.Time) {
+	s.checker.Observe(&oracle.Step{Event: &contract.Event{Kind: contract.EvSpace}, Effects: &contract.Effects{},
+		Core: s}, contract.Instant(s.now), contract.Instant(s.now+ms*clock.Millisecond))
 }
 
 func voteRequest(p kmsg.VoteRequestTopicPartition) *kmsg.VoteRequest {
-	return &kmsg.VoteRequest{Topics: []kmsg.VoteRequestTopic{{Partitions: []kmsg.VoteRequestTopicPartition{p}}}}
+	return &kmsg.VoteRequest{ClusterID: new(string), VoterID: 2,
+		Topics: []kmsg.VoteRequestTopic{{Partitions: []kmsg.VoteRequestTopicPartition{p}}}}
 }
 
 func voteResponse(granted bool) *kmsg.VoteResponse {
@@ -78,7 +89,8 @@ func voteResponse(granted bool) *kmsg.VoteResponse {
 
 // elected asks node 2 for a vote in epoch 4, and takes a role with the response.
 func (s *script) elected(pre, granted bool, role string, epoch record.Epoch) {
-	req := voteRequest(kmsg.VoteRequestTopicPartition{CandidateEpoch: 4, PreVote: pre})
+	req := voteRequest(kmsg.VoteRequestTopicPartition{CandidateID: 1, CandidateEpoch: 4, LastOffsetEpoch: 4,
+		LastOffset: 10, PreVote: pre})
 	s.step(contract.Event{Kind: contract.EvSpace},
 		contract.Effects{Calls: []contract.Call{{ID: 1, Node: 2, Lane: contract.LaneQuorum, Body: req}}})
 	s.become(role, epoch).step(contract.Event{Kind: contract.EvAnswered, Call: 1, Answer: voteResponse(granted)},
@@ -97,6 +109,7 @@ func (s *script) asked(epoch int32, end int64, pre, granted bool) {
 func (s *script) fetchedAfter(ms clock.Time) *script {
 	s.now += ms * clock.Millisecond
 	s.step(contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Fetch: &api.FetchRequest{ReplicaID: 2,
+		MaxWaitMs:  9000,
 		Partitions: []api.FetchPartition{{TopicID: stream.MetadataTopic, CurrentEpoch: 4}}}}}, contract.Effects{})
 	return s
 }
@@ -126,6 +139,9 @@ var cases = []struct {
 	{follower, func(s *script) { s.become(follower, 5).timeoutAfter(1) }, "no other node has named"},
 	{follower, func(s *script) { s.become(resigned, 4).timeoutAfter(1) }, "did not lead"},
 	{follower, func(s *script) { s.asked(4, 10, false, true) }, "knows that node 2 leads"},
+	{follower, func(s *script) { s.sleep(900) }, ""},
+	{follower, func(s *script) { s.sleep(1100) }, "requests no timeout"},
+	{follower, func(s *script) { s.elected(true, false, follower, 4) }, "it is not prospective"},
 	{unattached, func(s *script) { s.timeoutAfter(1900) }, ""},
 	{unattached, func(s *script) { s.timeoutAfter(2100) }, "has had no leader"},
 	{unattached, func(s *script) { s.asked(4, 10, true, true) }, ""},
@@ -168,6 +184,18 @@ func TestEveryRoleHasRule(t *testing.T) {
 	for ; roles <= 255; roles++ {
 		if r := rules[quorum.Role(roles).String()]; r.allowed == nil || r.due == nil {
 			t.Errorf("the role %s has no rule", quorum.Role(roles))
+		}
+	}
+}
+
+func TestEveryQuorumAPIHasRules(t *testing.T) {
+	for key := range kmsg.Key(kmsg.MaxKey + 1) {
+		name := key.Name()
+		if !strings.Contains(name, "Quorum") && !strings.Contains(name, "Vote") && name != "FetchSnapshot" {
+			continue
+		}
+		if responseRules[api.Key(key)] == nil || requestRules[api.Key(key)] == nil {
+			t.Errorf("%s needs a rule for its request and one for its response", name)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
+	"odradek/sim/oracle"
 )
 
 // leadership is a leader and its epoch.
@@ -56,6 +57,8 @@ func newMessages() messages {
 func (c *Checker) forgetRole() {
 	clear(c.contacts)
 	clear(c.grants)
+	clear(c.progress)
+	c.inRole = roleRequests{sent: map[oracle.Voter]clock.Time{}}
 }
 
 // leaderResigned reports whether the node has received EndQuorumEpoch in its current role.
@@ -67,6 +70,19 @@ func (c *Checker) leaderResigned() bool {
 func (c *Checker) learn(epoch, leader int32) {
 	c.epochs[record.Epoch(epoch)] = true
 	c.leaders[leadership{record.Epoch(epoch), record.NodeID(leader)}] = true
+}
+
+// checkFollows verifies that a node moves to a later epoch that a message names, and follows its leader if that is one
+// of the voters.
+func (c *Checker) checkFollows(namedEpoch, namedLeader int32) {
+	epoch, id := record.Epoch(namedEpoch), record.NodeID(namedLeader)
+	if epoch <= c.was.Epoch {
+		return
+	}
+	if _, listed := c.voter(id); c.is.Epoch < epoch || listed && id != c.self && c.knowsVoters() && c.is.Leader != id {
+		c.fail("has learned of leader %d in quorum epoch %d, but has leader %d in epoch %d", id, epoch, c.is.Leader,
+			c.is.Epoch)
+	}
 }
 
 func (c *Checker) touch(node record.NodeID, certain bool) {
@@ -98,6 +114,7 @@ func (c *Checker) receive() {
 		if delete(c.calls, ev.Call); ev.Answer != nil {
 			c.receiveResponse(call, ev.Answer)
 		}
+		c.requestEnded(call, ev.Answer)
 	}
 	for i := range c.step.Effects.Replies {
 		id := requestID{c.step.Effects.Replies[i].Conn, c.step.Effects.Replies[i].Correlation}
@@ -152,6 +169,7 @@ func (c *Checker) receiveResponse(call *sentCall, answer kmsg.Response) {
 			if c.learn(p.LeaderEpoch, p.LeaderID); p.VoteGranted {
 				c.grants[grant{record.Epoch(asked.CandidateEpoch), call.Node, asked.PreVote}] = true
 			}
+			c.checkFollows(p.LeaderEpoch, p.LeaderID)
 		}
 	case *kmsg.FetchResponse:
 		for _, t := range resp.Topics {
@@ -161,8 +179,13 @@ func (c *Checker) receiveResponse(call *sentCall, answer kmsg.Response) {
 			current := record.Epoch(asked.CurrentLeaderEpoch) == c.was.Epoch &&
 				record.Offset(asked.FetchOffset) == c.was.LogEnd &&
 				call.at >= max(c.contacts[call.Node].certain, c.fetchedAt)
+			if current && !c.stopping && call.at > c.since && (c.was.Role == follower && call.Node == c.was.Leader ||
+				c.was.Role == unattached && !c.replica().MayStand) {
+				c.checkFollows(p.CurrentLeader.LeaderEpoch, p.CurrentLeader.LeaderID)
+			}
 			if p.ErrorCode == 0 {
 				c.fetchedAt = c.now
+				c.trackCatchUp(p, current && call.Node == c.was.Leader)
 				c.touch(call.Node, current && !c.stopping)
 			}
 		}
@@ -172,6 +195,7 @@ func (c *Checker) receiveResponse(call *sentCall, answer kmsg.Response) {
 				c.touch(call.Node, false)
 			}
 			c.learn(t.Partitions[0].LeaderEpoch, t.Partitions[0].LeaderID)
+			c.checkFollows(t.Partitions[0].LeaderEpoch, t.Partitions[0].LeaderID)
 		}
 	case *kmsg.EndQuorumEpochResponse:
 		for _, t := range resp.Topics {

@@ -20,18 +20,14 @@ const (
 	resigned    = "resigned"
 )
 
-const (
-	// timerSlack allows for timers that are rounded to milliseconds.
-	timerSlack = 2 * clock.Millisecond
-	// timerBacklog is how long a node may take to run all the timers that have expired during a pause.
-	timerBacklog = 10 * clock.Millisecond
-)
+// timerSlack allows for timers that are rounded to milliseconds.
+const timerSlack = 2 * clock.Millisecond
 
 // rule describes one role. Each function returns what is wrong, or "".
 type rule struct {
 	// allowed is called when a node has taken the role, or has moved to another epoch in it.
 	allowed func(*Checker) string
-	// due is called when a node still has the role after it has run its timers.
+	// due is called with the time of the node's next timeout.
 	due func(*Checker) string
 }
 
@@ -56,21 +52,10 @@ func (c *Checker) checkChange() {
 	}
 }
 
-func (c *Checker) checkDue() {
-	switch why := rules[c.is.Role].due(c); {
-	case why == "" || c.stopping:
-		c.overdueAt = 0
-	case c.overdueAt == 0:
-		c.overdueAt = c.now
-	case c.now >= c.overdueAt+timerBacklog:
-		c.fail("is still %s in quorum epoch %d, although %s", c.is.Role, c.is.Epoch, why)
-	}
-}
-
 // stands reports whether the node must take part in elections. It knows the voters only when it has read its log.
 func (c *Checker) stands() bool {
 	r := c.replica()
-	return r.Votes && !r.Replaced && r.End > 0 && len(c.loads) == 0
+	return r.Votes && !r.Replaced && r.End > 0 && r.End == c.is.LogEnd && len(c.loads) == 0
 }
 
 // mayBeUnattached: a voter gives up its role only for a later epoch, when it votes, or when its log has no address of
@@ -135,14 +120,19 @@ func (c *Checker) mayFollow() string {
 // quorumTimeout is how long a leader continues without fetches from a majority (KAFKA-15489).
 func (c *Checker) quorumTimeout() clock.Time { return c.fetchTimeout * 3 / 2 }
 
-// mayResign: a leader resigns when it stops, cannot write, is removed from the voters, or has lost its majority.
+// mayHandOver reports whether a leader stops, cannot write, or has been removed from the voters.
+func (c *Checker) mayHandOver() bool {
+	kind := c.step.Event.Kind
+	return c.stopping || kind == contract.EvSpace || kind == contract.EvIOFailed || !c.replica().Votes
+}
+
+// mayResign: a leader resigns to hand over, or when it has lost its majority.
 func (c *Checker) mayResign() string {
-	full := slices.Contains([]contract.EventKind{contract.EvSpace, contract.EvIOFailed}, c.step.Event.Kind)
 	recent := func(at clock.Time) bool { return c.now-at+timerSlack < c.quorumTimeout() }
 	switch {
 	case c.was.Role != leader || c.is.Epoch != c.was.Epoch:
 		return "it did not lead that epoch"
-	case c.stopping, full, !c.replica().Votes:
+	case c.mayHandOver():
 	case c.isMajority(func(id record.NodeID) bool { return recent(max(c.since, c.contacts[id].certain)) }):
 		return fmt.Sprintf("a majority has fetched from it within %s", c.quorumTimeout())
 	}
@@ -156,7 +146,8 @@ func (c *Checker) electionDue() string {
 	if c.is.Role == candidate {
 		limit += c.backoff
 	}
-	if waited := c.now - max(c.since, c.votedAt, c.votersAt); waited > limit && c.stands() {
+	observed := c.now-c.votersAt <= c.fetchTimeout+timerSlack // it may still run the timer of an observer
+	if waited := c.now - max(c.since, c.votedAt, c.votersAt); waited > limit && !observed && c.stands() {
 		return fmt.Sprintf("it has had no leader for %s", waited)
 	}
 	return ""

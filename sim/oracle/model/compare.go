@@ -18,6 +18,9 @@ type comparison struct {
 // difference is one field that has a wrong value.
 type difference struct{ path, expected, actual string }
 
+// Difference returns an error that describes the first field in which two responses differ, or nil.
+func Difference(want, got kmsg.Response) error { return new(comparison).responses(want, got) }
+
 // responses returns an error that describes the first difference, or nil.
 func (c *comparison) responses(want, got kmsg.Response) error {
 	found := c.structs("", reflect.ValueOf(want).Elem(), reflect.ValueOf(got).Elem())

@@ -1,0 +1,195 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/limit"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/clock"
+)
+
+// snapshotHold is how long retention spares a snapshot after the node has sent a part of it.
+const snapshotHold = 30 * clock.Second
+
+// snapshot is a metadata snapshot on the node's disk.
+type snapshot struct {
+	contract.Snapshot
+	doubtful  bool // recovery found it, and the node may have rejected it
+	fetched   bool
+	heldUntil clock.Time
+}
+
+// batchSize is the size of a metadata batch, and its end offset.
+type batchSize struct {
+	next  record.Offset
+	bytes int64
+}
+
+// snapshots tracks a node's metadata snapshots (KIP-630).
+type snapshots struct {
+	kept      []snapshot // durable, and sorted by end offset
+	writing   []snapshot
+	offered   []record.Offset // the end offsets of the snapshots that leaders have offered
+	fetching  bool
+	logStart  record.Offset // a lower bound
+	changedAt clock.Time    // when kept or logStart last changed
+
+	appended   []batchSize       // since its last own snapshot; the recovered log counts as one batch at offset 0
+	logBytes   int64             // an upper bound of the size of the log
+	counted    record.Offset     // the high watermark when it last stored a snapshot
+	durable    record.Offset     // a lower bound
+	generation stream.Generation // of the last append or truncation
+	byTime     int64             // the number of snapshots that only the interval justifies
+	owed       bool              // it has committed enough bytes for a snapshot
+}
+
+// find returns the snapshot with an end offset, or an empty one.
+func (s *snapshots) find(end record.Offset) *snapshot {
+	if i := slices.IndexFunc(s.kept, func(k snapshot) bool { return k.End == end }); i >= 0 {
+		return &s.kept[i]
+	}
+	return &snapshot{}
+}
+
+// oldestValid returns the oldest snapshot that the node certainly uses, or else the newest one.
+func (s *snapshots) oldestValid() (found contract.Snapshot) {
+	for i := range s.kept {
+		if found = s.kept[i].Snapshot; !s.kept[i].doubtful {
+			break
+		}
+	}
+	return found
+}
+
+// bytesIn returns the size of the batches that end after one offset, up to another.
+func (s *snapshots) bytesIn(after, upTo record.Offset) (sum int64) {
+	for _, b := range s.appended {
+		if b.next > after && b.next <= upTo {
+			sum += b.bytes
+		}
+	}
+	return sum
+}
+
+func (c *Checker) checkSnapshots() {
+	s, ev, fx := &c.snapshots, c.step.Event, c.step.Effects
+	c.trackLog()
+	stored := slices.IndexFunc(s.writing, func(w snapshot) bool {
+		return ev.Kind == contract.EvStored && ev.Slot == w.Slot()
+	})
+	if stored >= 0 {
+		w := s.writing[stored]
+		s.kept = append(slices.DeleteFunc(s.kept, func(k snapshot) bool { return k.End == w.End }), w)
+		slices.SortFunc(s.kept, func(a, b snapshot) int { return int(a.End - b.End) })
+		s.writing, s.changedAt = slices.Delete(s.writing, stored, stored+1), c.now
+	}
+	for i := range fx.Stores {
+		store, w := &fx.Stores[i], snapshot{}
+		if !strings.HasSuffix(store.Slot.Name, ".checkpoint") {
+			continue
+		}
+		if store.Remove {
+			c.checkDeletion(store.Slot)
+		} else if n, _ := fmt.Sscanf(store.Slot.Name, contract.SnapshotFolder+"/%d-%d", &w.End, &w.Epoch); n == 2 {
+			c.checkNewSnapshot(w, store.Bytes)
+		}
+	}
+	if oldest := first(s.kept); stored >= 0 && len(s.kept) > 1 && !s.fetching && !c.stopping && !oldest.doubtful &&
+		c.now >= oldest.heldUntil && c.exceedsRetention(oldest, 0) {
+		c.fail("keeps the metadata snapshot at offset %d beyond its retention limits", oldest.End)
+	}
+	if end := c.is.Applied + 1; fx.Publish != nil && c.life.readyAt > 0 && len(s.writing) == 0 && !s.fetching &&
+		s.durable >= end && s.bytesIn(s.counted, end) >= max(c.config.Metadata.SnapshotBytes, 1) {
+		s.owed = true
+	}
+}
+
+func (c *Checker) trackLog() {
+	s, ev := &c.snapshots, c.step.Event
+	if ev.Kind == contract.EvBoot {
+		for _, found := range ev.Boot.Snapshots {
+			s.kept = append(s.kept, snapshot{Snapshot: found, doubtful: true})
+		}
+		for _, segment := range ev.Boot.Metadata.Segments {
+			s.logBytes += int64(segment.Size)
+		}
+		s.appended = []batchSize{{0, s.logBytes}}
+	} else if ev.Kind == contract.EvDurable && ev.Stream == stream.Metadata && ev.Generation == s.generation &&
+		(c.was.Role != leader || c.was.Active) {
+		s.durable = min(ev.UpTo, c.is.LogEnd)
+	}
+	for i := range c.step.Effects.Disk {
+		switch op := &c.step.Effects.Disk[i]; {
+		case op.Stream != stream.Metadata:
+		case op.Kind == contract.DiskAppend:
+			s.appended = append(s.appended, batchSize{op.Batch.NextOffset(), int64(op.Batch.Size)})
+			s.logBytes, s.generation = s.logBytes+int64(op.Batch.Size), op.Generation
+		case op.Kind == contract.DiskDelete:
+			s.logStart, s.changedAt = op.To, c.now
+		case op.Kind == contract.DiskTruncate: // the removed batches must not make a snapshot due
+			s.logStart, s.durable, s.counted, s.generation = 0, 0, max(s.counted, c.was.LogEnd), op.Generation
+		}
+	}
+}
+
+// checkNewSnapshot: a ready node writes a snapshot after enough bytes of the log, and once in each interval.
+func (c *Checker) checkNewSnapshot(w snapshot, file []byte) {
+	s, limits := &c.snapshots, &c.config.Metadata
+	w.Bytes, w.fetched = int64(len(file)), s.fetching && slices.Contains(s.offered, w.End)
+	if it := record.Batches(file); it.Next() {
+		if records := it.Batch.Records(nil, nil); records.Next() {
+			header, _ := image.ParseControl(record.ControlSnapshotHeader, records.Record.Value)
+			w.Last = header.(*image.SnapshotHeader).LastContainedTimestamp
+		}
+	}
+	s.writing, s.owed, s.counted = append(s.writing, w), false, max(s.counted, c.is.HighWatermark)
+	if w.fetched {
+		return
+	}
+	if s.bytesIn(record.NoOffset, c.is.HighWatermark) < limits.SnapshotBytes && !c.replica().Downgraded &&
+		!c.config.Limits.Chooses(limit.EarlySnapshot, int64(w.End-1)) {
+		if s.byTime++; limits.SnapshotMs <= 0 || s.byTime > int64((c.now-c.life.readyAt)/millis(limits.SnapshotMs)) {
+			c.fail("writes the metadata snapshot at offset %d before its size limit or interval", w.End)
+		}
+	}
+	s.appended = slices.DeleteFunc(s.appended, func(b batchSize) bool { return b.next <= w.End })
+}
+
+func (c *Checker) snapshotDue() string {
+	return unless(!c.snapshots.owed, "it must have written a metadata snapshot")
+}
+
+func (c *Checker) exceedsRetention(oldest *snapshot, total int64) bool {
+	for i := range c.snapshots.kept {
+		if k := &c.snapshots.kept[i]; !k.doubtful || total > 0 {
+			total += k.Bytes
+		}
+	}
+	limits := &c.config.Metadata
+	return limits.RetentionBytes >= 0 && total > limits.RetentionBytes ||
+		limits.RetentionMs >= 0 && int64(c.step.Wall-oldest.Last) > limits.RetentionMs
+}
+
+// checkDeletion: retention deletes the oldest snapshot, unless it is the only one or is being downloaded. A fetched
+// snapshot replaces all others.
+func (c *Checker) checkDeletion(slot contract.Slot) {
+	s := &c.snapshots
+	i := slices.IndexFunc(s.kept, func(k snapshot) bool { return k.Slot() == slot })
+	if i < 0 {
+		return
+	}
+	switch k := &s.kept[i]; {
+	case c.step.Event.Kind == contract.EvTruncated && len(s.kept) > 1:
+	case k.heldUntil > c.now:
+		c.fail("deletes the metadata snapshot at offset %d while another node downloads it", k.End)
+	case k.doubtful && len(s.kept) > 1:
+	case i == len(s.kept)-1 || !c.replica().Downgraded && !c.exceedsRetention(k, s.logBytes+1):
+		c.fail("deletes the metadata snapshot at offset %d, which its retention limits cover", k.End)
+	}
+	s.kept, s.changedAt = slices.Delete(s.kept, i, i+1), c.now
+}
