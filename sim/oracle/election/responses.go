@@ -93,7 +93,8 @@ func first[T any](list []T) *T {
 func (c *Checker) checkResponses() {
 	if r := c.step.Event.Request; c.step.Event.Kind == contract.EvRequest && responseRules[r.Key] != nil {
 		fromClient := c.config.Broker && r.Conn != contract.LoopbackConn && !c.config.ControllerListener(r.Listener)
-		if c.forwarded[r.Body] = fromClient; !fromClient || c.was.Active && c.is.Active {
+		c.forwarded[r.Body] = c.forwarded[r.Body] || fromClient // a broker can forward a request to itself
+		if !fromClient || c.was.Active && c.is.Active {
 			c.expected[requestID{r.Conn, r.Correlation}] = responseRules[r.Key](c, r)
 		}
 	}
