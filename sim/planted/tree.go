@@ -118,7 +118,7 @@ func (t *tree) isolate(b *bug) error {
 }
 
 var noPreconditions = []edit{{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"},
-	{path: "sim/cluster/observe.go", old: "\t\t\tn.P.election.Observe(n.lastStep(), n.mono())\n"},
+	{path: "sim/cluster/observe.go", old: "\t\t\tn.P.election.Observe(n.lastStep(), n.mono(), n.wakeUp())\n"},
 	{path: "sim/cluster/observe.go", old: "\t\tn.P.election.Track(n.lastStep(), n.mono())\n"}}
 
 // buildFor makes the simulator that can run a bug's profile.
