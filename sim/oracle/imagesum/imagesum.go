@@ -4,6 +4,7 @@ package imagesum
 import (
 	"encoding/binary"
 	"fmt"
+	"reflect"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -60,13 +61,13 @@ func (h *Hasher) Sum(img *image.Image) uint64 {
 		}
 	}
 	for acl := range img.ACLs() {
-		b.ids(acl.ID)
-		b.string(acl.Principal)
-		b.string(acl.ResourceName)
+		b.fields(reflect.ValueOf(acl))
 	}
 	for user := range img.ScramCredentials() {
-		b.string(user.Name)
-		b.string(string(user.StoredKey))
+		b.fields(reflect.ValueOf(user))
+	}
+	for token := range img.Tokens() {
+		b.fields(reflect.ValueOf(token))
 	}
 	b.tier(img)
 	b.mirrors(img)
@@ -152,26 +153,44 @@ func (b *imageText) tier(img *image.Image) {
 	if store.ID.IsZero() {
 		return
 	}
-	b.ids(store.Tokens...)
-	b.bool(store.Claimed)
-	b.nodes(backup.Brokers, backup.Reported)
-	for _, n := range [...]int64{backup.Number, int64(backup.Phase), int64(backup.Time), backup.Oldest,
-		backup.Newest.Number, backup.Complete.Number, int64(len(backup.Sources)), backup.Fork, backup.Damaged,
-		backup.Clock, int64(store.Review), int64(len(store.Keys))} {
-		b.number(n)
-	}
+	b.fields(reflect.ValueOf(store))
+	b.fields(reflect.ValueOf(backup))
 	for t := range img.Tombstones() {
-		b.ids(t.Topic)
+		b.fields(reflect.ValueOf(t))
 	}
 	for t := range img.Topics() {
-		b.bool(img.Restoring(t.ID) != nil)
+		b.fields(reflect.ValueOf(img.Restoring(t.ID)))
 		for i := range t.Partitions {
-			p := img.TierPointer(t.ID, int32(i))
-			for _, n := range [...]int64{p.Sequence, int64(p.Manifest.Random), int64(p.LogStart), int64(p.End),
-				p.Bytes} {
-				b.number(n)
-			}
+			b.fields(reflect.ValueOf(img.TierPointer(t.ID, int32(i))))
 		}
+	}
+}
+
+// fields adds every field of a value. The controller applies the records that it has built, and other nodes apply the
+// decoded ones, so their hashes differ if the encoding loses a field.
+func (b *imageText) fields(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Pointer:
+		if b.bool(v.IsNil()); !v.IsNil() {
+			b.fields(v.Elem())
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			b.fields(v.Field(i))
+		}
+	case reflect.Slice, reflect.Array:
+		b.number(int64(v.Len()))
+		for i := range v.Len() {
+			b.fields(v.Index(i))
+		}
+	case reflect.String:
+		b.string(v.String())
+	case reflect.Bool:
+		b.bool(v.Bool())
+	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+		b.number(int64(v.Uint()))
+	default:
+		b.number(v.Int())
 	}
 }
 
