@@ -91,6 +91,10 @@ func typeBehind(name string) Type {
 	return Password
 }
 
+// KafkaDefinitions returns Kafka's broker properties, one per line, each with its type and its default. The simulator
+// compares DescribeConfigs responses with them.
+func KafkaDefinitions() string { return kafkaKeys }
+
 // inertKeys is kafkaKeys as a table.
 var inertKeys = func() map[string]Key {
 	keys := make(map[string]Key, strings.Count(kafkaKeys, "\n"))

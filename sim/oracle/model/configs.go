@@ -13,59 +13,30 @@ import (
 
 type configEntry = kmsg.DescribeConfigsResponseResourceConfig
 
-// describeConfigs models the errors and all properties of a topic. Of other resources, it models the dynamic entries.
 func (v *view) describeConfigs() kmsg.Response {
 	req, resp := v.request.(*kmsg.DescribeConfigsRequest), &kmsg.DescribeConfigsResponse{}
-	for _, r := range req.Resources {
+	actual := v.actual.(*kmsg.DescribeConfigsResponse).Resources
+	for i := range req.Resources {
+		r := &req.Resources[i]
 		entry := kmsg.DescribeConfigsResponseResource{ResourceType: r.ResourceType, ResourceName: r.ResourceName,
 			ErrorCode: int16(v.configError(r.ResourceType, r.ResourceName))}
-		add := func(resource string, source kmsg.ConfigSource) {
-			for _, e := range v.image.Config(image.ResourceType(r.ResourceType), resource) {
-				overridden := slices.ContainsFunc(entry.Configs, func(c configEntry) bool { return c.Name == e.Name })
-				if !overridden && (len(r.ConfigNames) == 0 || slices.Contains(r.ConfigNames, e.Name)) {
-					entry.Configs = append(entry.Configs, configEntry{Name: e.Name, Value: &e.Value, Source: source})
-				}
+		if entry.ErrorCode == 0 {
+			// A resource can be repeated, and denied ones may change their place.
+			var got kmsg.DescribeConfigsResponseResource
+			if at := slices.IndexFunc(actual, func(got kmsg.DescribeConfigsResponseResource) bool {
+				return got.ResourceType == r.ResourceType && got.ResourceName == r.ResourceName
+			}); at >= 0 {
+				got, actual = actual[at], actual[at+1:]
 			}
-		}
-		sources := dynamicSources(r.ResourceType)
-		if entry.ErrorCode == 0 && r.ResourceType == kmsg.ConfigResourceTypeTopic {
-			entry.Configs = slices.DeleteFunc(
-				v.broker.topicSettings(v.image, ownConfigs(v.image, r.ResourceType, r.ResourceName)),
+			entry.Configs = slices.DeleteFunc(v.describeProperties(r, got.Configs),
 				func(c configEntry) bool { return len(r.ConfigNames) > 0 && !slices.Contains(r.ConfigNames, c.Name) })
-		} else if entry.ErrorCode == 0 && r.ResourceName != "" && len(sources) > 0 {
-			add(r.ResourceName, sources[0])
 		}
-		if entry.ErrorCode == 0 && r.ResourceType == kmsg.ConfigResourceTypeBroker {
-			add("", sources[1])
+		for j := 0; j < len(entry.Configs) && !req.IncludeSynonyms; j++ {
+			entry.Configs[j].ConfigSynonyms = nil
 		}
 		resp.Resources = append(resp.Resources, entry)
 	}
-	actual := v.actual.(*kmsg.DescribeConfigsResponse).Resources
-	for i, r := range actual {
-		if r.ResourceType == kmsg.ConfigResourceTypeTopic {
-			continue
-		}
-		actual[i].Configs = slices.DeleteFunc(r.Configs, func(c configEntry) bool {
-			return r.ErrorCode == 0 && !slices.Contains(dynamicSources(r.ResourceType), c.Source)
-		})
-		for j := range actual[i].Configs {
-			actual[i].Configs[j].ConfigType = 0 // the model knows only the types of topic properties
-		}
-	}
 	return resp
-}
-
-// dynamicSources returns the sources of the entries that the metadata holds for a type of resource.
-func dynamicSources(kind kmsg.ConfigResourceType) []kmsg.ConfigSource {
-	switch kind {
-	case kmsg.ConfigResourceTypeBroker:
-		return []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
-	case kmsg.ConfigResourceTypeClientMetrics:
-		return []kmsg.ConfigSource{kmsg.ConfigSourceClientMetricsConfig}
-	case kmsg.ConfigResourceTypeGroupConfig:
-		return []kmsg.ConfigSource{kmsg.ConfigSourceGroupConfig}
-	}
-	return nil
 }
 
 func (v *view) configError(kind kmsg.ConfigResourceType, name string) errcode.Code {

@@ -48,7 +48,6 @@ func specOf(key kmsg.Key) spec {
 	case kmsg.DescribeConfigs:
 		return spec{expect: (*view).describeConfigs, unchecked: [][2]string{
 			{"Documentation", "the text is Odradek's own"},
-			{"ConfigSynonyms", "the model does not know the synonyms in other units"},
 			{"IsDefault", "only version 0 has it, which the broker does not serve"}}}
 	}
 	for _, area := range []func(kmsg.Key) spec{logSpec, groupSpec, adminSpec, shareSpec} {

@@ -1,0 +1,32 @@
+package model
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/image"
+	"odradek/core/query"
+)
+
+// Few seeds describe all properties of a broker, so this test reports a changed default sooner than a sweep does.
+func TestDescribeConfigsMatchesDefinitions(t *testing.T) {
+	node, err := config.ParseNode([]config.Entry{{Key: "log.dirs", Value: "/data"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	img, b := image.Empty(), &Broker{ID: 1, Admin: AdminState{Static: map[string]string{"log.dirs": "/data"}}}
+	for _, kind := range []kmsg.ConfigResourceType{kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeGroupConfig,
+		kmsg.ConfigResourceTypeClientMetrics} {
+		req := &kmsg.DescribeConfigsRequest{Version: 4, IncludeSynonyms: true,
+			Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: "1"}}}
+		v := &view{Exchange: &Exchange{broker: b}, image: img}
+		resp := query.DescribeConfigs(&query.View{Image: img, Self: 1, Config: node}, req)
+		for _, got := range resp.Resources[0].Configs {
+			if want := v.describeProperty(&req.Resources[0], got); format(want) != format(got) {
+				t.Errorf("got %s\nwant %s", format(got), format(want))
+			}
+		}
+	}
+}
