@@ -39,6 +39,7 @@ type Request struct {
 	Partitions  []*Acks // the partitions that the request names
 	arrivedAt   clock.Time
 	strictLimit int64
+	batchSize   int64
 }
 
 // Acks holds a request's acknowledgements for one partition, and what their result must be.
@@ -74,7 +75,7 @@ func (c *Checker) onRequest(proc *process, r *contract.Request, replies []contra
 	}
 	switch body := r.Body.(type) {
 	case *kmsg.ShareFetchRequest:
-		if body.ShareAcquireMode == 1 {
+		if req.batchSize = int64(body.BatchSize); body.ShareAcquireMode == 1 {
 			req.strictLimit = int64(body.MaxRecords)
 		}
 		for _, t := range body.Topics {

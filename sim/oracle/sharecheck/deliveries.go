@@ -19,6 +19,7 @@ type leaderState struct {
 	start      int64           // the last start offset that the share coordinator has confirmed to this leader
 	reloaded   bool            // the leader may have discarded its locks
 	locks      map[int64]*lock // the latest lock of each offset
+	units      map[int64]unit
 }
 
 // superseded reports whether a later leader has requested the partition's state. Acquisitions are not stored, so this
@@ -39,6 +40,7 @@ type lock struct {
 
 func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *Request, resp *kmsg.ShareFetchResponse) {
 	var total int64
+	var acquired []acquisition
 	for _, t := range resp.Topics {
 		for _, r := range t.Partitions {
 			c.onAcknowledged(proc, req, stream.ID{Topic: t.TopicID, Partition: r.Partition}, r.AcknowledgeErrorCode)
@@ -66,11 +68,15 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *Request,
 					h.deliveries = max(h.deliveries, a.DeliveryCount)
 				}
 			}
+			acquired = append(acquired, acquisition{proc.leaders[p], r.AcquiredRecords})
 			if req.strictLimit > 0 && total > req.strictLimit {
 				c.fail("share-limits", p, "a fetch with a strict limit of %d acquired %d records", req.strictLimit,
 					total)
 			}
 		}
+	}
+	for _, a := range acquired {
+		c.checkAcquisition(a, req, total)
 	}
 }
 

@@ -118,14 +118,23 @@ func (c *Checker) Deliverable(node record.NodeID, group string, id stream.ID, st
 	}
 	// A delivery delay follows the wall clock, which may have jumped since the leader set its timer.
 	for o, to := max(start, l.start), min(end(isolation), s.end(), l.start+g.Window); o < to && g.Delay == 0; o++ {
-		r, held := &s.records[o], l.locks[o]
-		switch {
-		case r.control || r.aborted && g.ReadCommitted || l.generation.isUndeliverable(o):
-		case c.rules.Compacted && (r.aborted || s.lastOfKey[r.key] > o):
-		case held == nil && (g.Backoff == 0 || l.loaded.at(o).count == 0),
-			held != nil && held.storedAt != 0 && (g.Backoff == 0 || c.now > held.storedAt+g.BackoffMax):
+		if c.deliverable(l, o) {
 			return l.epoch, true
 		}
 	}
 	return l.epoch, false
+}
+
+// deliverable reports whether a record that the leader has in its log is certainly available.
+func (c *Checker) deliverable(l *leaderState, offset int64) bool {
+	g, s := l.partition.group, l.partition.source
+	switch r, held := &s.records[offset], l.locks[offset]; {
+	case r.control || r.aborted && g.ReadCommitted || l.generation.isUndeliverable(offset),
+		c.rules.Compacted && (r.aborted || s.lastOfKey[r.key] > offset):
+		return false
+	case held == nil:
+		return g.Backoff == 0 || l.loaded.at(offset).count == 0
+	default:
+		return held.storedAt != 0 && (g.Backoff == 0 || c.now > held.storedAt+g.BackoffMax)
+	}
 }

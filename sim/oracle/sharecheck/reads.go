@@ -67,7 +67,7 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	req := call.Body.(*kmsg.ReadShareGroupStateRequest)
 	p := c.partition(req.GroupID, r.Partition)
 	l := &leaderState{partition: p, node: proc.node, loaded: stateVersion{start: r.StartOffset},
-		start: r.StartOffset, locks: map[int64]*lock{}}
+		start: r.StartOffset, locks: map[int64]*lock{}, units: map[int64]unit{}}
 	for _, t := range req.Topics {
 		for _, asked := range t.Partitions {
 			if asked.Partition == r.Partition {
@@ -91,6 +91,11 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 		proc.leaders[p] = l
 	} else if old.epoch == l.epoch && (old.start != l.start || !slices.Equal(l.loaded.offsets, l.generation.offsets)) {
 		old.reloaded = true
+	}
+	for _, b := range r.StateBatches {
+		if current := proc.leaders[p]; current != nil && b.DeliveryState == available {
+			current.addUnit(unit{b.FirstOffset, b.LastOffset + 1})
+		}
 	}
 }
 
