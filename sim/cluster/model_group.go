@@ -77,7 +77,8 @@ func (m *groupModel) start(n *Node) {
 func (m *groupModel) step(n *Node, ev *contract.Event) {
 	p, in := n.P, &m.input
 	*in = model.GroupStep{Now: int64(n.W.Now / Millisecond), Wall: int64(n.wall()), Event: ev, Replies: p.Fx.Replies,
-		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0]}
+		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0],
+		Calls: p.Fx.Calls}
 	for i := range p.Fx.Disk {
 		// Truncations are ignored: a power loss may undo one, and the next append replaces the data.
 		if op := &p.Fx.Disk[i]; op.Kind == contract.DiskAppend && op.Stream != stream.Metadata {
@@ -106,7 +107,8 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img *image.Image) model.GroupLog {
 	n, batches := r.node, r.below(end)
 	s, _ := n.P.Core.logState(r.id)
-	if r.coordinator != machine {
+	loaded := r.coordinator != machine
+	if loaded {
 		r.coordinator, r.reported = machine, 0
 	}
 	for ; n.W.Groups != nil && r.reported < len(r.below(s.HighWatermark)); r.reported++ {
@@ -118,7 +120,7 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 	older := len(batches) - r.written
 	log := model.GroupLog{Partition: r.id.Partition, Coordinator: machine.(model.ClassicObserver),
 		Older: batches[:older], Written: batches[older:], Committed: s.HighWatermark, Damaged: s.Damaged,
-		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id)}
+		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id), KeepsOrphans: loaded && n.P.Core.Upkeep().DeletionsPaused}
 	if t, ok := img.TopicByID(r.id.Topic); ok && log.Refuses {
 		p := t.Partitions[r.id.Partition]
 		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) || findings{n.W}.WasFull()

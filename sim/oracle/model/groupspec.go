@@ -38,6 +38,9 @@ type GroupState struct {
 	arrived      map[contract.ConnID]*Exchange // the last request of each connection
 	open         []*groupTurn                  // the requests that the core has not responded to
 	coordinators []*groupCoordinator
+	calls        []contract.Call // the requests for share groups that have no response yet
+	results      []shareResult
+	statelessAt  int64 // the last time at which a request was open while the share state topic did not exist
 	stopped      bool
 	clockOffset  int64 // the wall clock minus the monotonic clock
 	err          error
@@ -50,6 +53,7 @@ type GroupStep struct {
 	Image     *image.Image
 	Event     *contract.Event
 	Replies   []contract.Reply
+	Calls     []contract.Call
 	Logs      []GroupLog // the partitions that the broker serves after the event
 }
 
@@ -61,6 +65,7 @@ type GroupLog struct {
 	Committed      record.Offset
 	Refuses        bool // the log accepts no writes
 	MayRefuse      bool // too few replicas are in sync, or a disk has been full
+	KeepsOrphans   bool // deletions were paused at the load, so the offsets of unknown topics may stay
 	Damaged        bool // corruption has destroyed records, so the state is unknown
 }
 
@@ -72,22 +77,12 @@ func groupSpec(key kmsg.Key) spec {
 			g.arrived = map[contract.ConnID]*Exchange{g.Conn: x}
 		}
 	}}
-	const layout, settings = "the model derives no tasks from a topology", "the model has no table of properties"
 	switch key {
-	case kmsg.StreamsGroupHeartbeat:
-		s.unchecked = [][2]string{{"Status", layout}, {"EndpointInformationEpoch", layout},
-			{"PartitionsByUserEndpoint", layout}, {"TaskOffsetIntervalMillis", settings},
-			{"AcceptableRecoveryLag", settings}}
-	case kmsg.StreamsGroupDescribe:
-		s.unchecked = [][2]string{{"NumPartitions", layout}, {"TaskOffsets", "they are not stored"},
-			{"TaskEndOffsets", "they are not stored"}}
-	case kmsg.DescribeShareGroupOffsets:
-		const delivery = "oracle H5 compares it with the share coordinator's log"
-		s.unchecked = [][2]string{{"StartOffset", delivery}, {"LeaderEpoch", delivery}, {"Lag", delivery}}
 	case kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.JoinGroup, kmsg.SyncGroup,
 		kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.DescribeGroups, kmsg.ListGroups, kmsg.DeleteGroups,
 		kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupHeartbeat, kmsg.ShareGroupDescribe,
-		kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets, kmsg.StreamsGroupTopologyDescriptionUpdate:
+		kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets, kmsg.DescribeShareGroupOffsets,
+		kmsg.StreamsGroupHeartbeat, kmsg.StreamsGroupDescribe, kmsg.StreamsGroupTopologyDescriptionUpdate:
 	default:
 		return spec{}
 	}
@@ -122,6 +117,7 @@ func (b *Broker) StepGroups(step *GroupStep) error {
 		x.began, s.open = t, append(s.open, t)
 		t.start()
 	}
+	s.followShareCalls()
 	for _, t := range s.open {
 		if t.request.Key() == int16(kmsg.TxnOffsetCommit) && len(t.parts[0].denied()) == 0 {
 			t.parts[0].commitInTransaction()

@@ -183,15 +183,20 @@ func (r *groupRequest) advance(was *modernMember, isNew bool, next *records.Memb
 	}
 	a, resubscribed := r.g.as(consumerType), !slices.Equal(was.Topics, m.Topics) || was.Regex != m.Regex
 	cause := isNew || len(a.members) < size || resubscribed || assignor != a.assignor(c.Config.Groups.Assignors)
-	c.require(cause == (a.epoch > before.epoch) || a.hash != before.hash && !cause, r.id,
-		"a request of member %s has changed the group epoch from %d to %d (a new epoch was due: %t)", m.id,
-		before.epoch, a.epoch, cause)
+	r.checkEpoch(a, &before, cause)
 	r.checkTarget(a)
 	if want := a.reconcile(r.image, m, was.memberAssignment, owned, reported); !m.equal(&want) {
 		c.require(false, r.id, "member %s with the target %q went from %+v to %+v, expected %+v", m.id, m.target,
 			was.memberAssignment, m.memberAssignment, want)
 	}
 	return m
+}
+
+// checkEpoch verifies that a heartbeat starts a group epoch exactly if it has a cause or the topics have changed.
+func (r *groupRequest) checkEpoch(a, before *modernGroup, cause bool) {
+	r.c.require(cause == (a.epoch > before.epoch) || a.hash != before.hash && !cause, r.id,
+		"a request of member %s has changed the group epoch from %d to %d (a new epoch was due: %t)", r.c.sender,
+		before.epoch, a.epoch, cause)
 }
 
 // reconcile returns the next assignment of a member. The member revokes partitions before it gets a new epoch, and gets

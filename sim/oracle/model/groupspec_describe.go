@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -184,9 +185,11 @@ func (r *groupRequest) describeStreams(q *kmsg.StreamsGroupDescribeRequest) {
 	if q.IncludeTopologyDescription {
 		e.TopologyDescriptionStatus = 1 // not stored
 	}
+	counts := layoutOf(r.image, &a.topology).counts
 	internal := func(topics []streams.InternalTopic) (list []kmsg.TopicInfo) {
 		for _, t := range topics {
-			info := kmsg.TopicInfo{Topic: t.Name, ReplicationFactor: t.Replicas}
+			info := kmsg.TopicInfo{Topic: t.Name, ReplicationFactor: t.Replicas,
+				NumPartitions: cmp.Or(counts[t.Name], t.Partitions)}
 			for _, c := range t.Configs {
 				info.Configs = append(info.Configs, kmsg.TopicInfoConfig{Key: c.Key, Value: c.Value})
 			}
@@ -209,7 +212,8 @@ func (r *groupRequest) describeStreams(q *kmsg.StreamsGroupDescribeRequest) {
 		s := &m.streams
 		d := kmsg.StreamsGroupDescribeResponseGroupMember{MemberID: m.id, MemberEpoch: m.epoch, RackID: s.RackID,
 			InstanceID: s.InstanceID, ClientID: s.ClientID, ClientHost: s.ClientHost, ProcessID: s.ProcessID,
-			TopologyEpoch: s.TopologyEpoch, Assignment: tasks(m.tasks.Assigned), TargetAssignment: tasks(m.targetTasks)}
+			TopologyEpoch: s.TopologyEpoch, Assignment: tasks(m.tasks.Assigned), TargetAssignment: tasks(m.targetTasks),
+			TaskOffsets: m.taskOffsets, TaskEndOffsets: m.taskEndOffsets}
 		if s.Endpoint != nil {
 			d.UserEndpoint = &kmsg.StreamsGroupDescribeResponseGroupMemberUserEndpoint{Host: s.Endpoint.Host,
 				Port: s.Endpoint.Port}

@@ -380,7 +380,12 @@ func (r *groupRequest) deleteGroup() {
 	switch entry := (&kmsg.DeleteGroupsResponseGroup{Group: r.id}); {
 	case r.rejectIf(r.g.kind() == "", errcode.GroupIDNotFound), r.rejectIf(!r.g.empty(), errcode.NonEmptyGroup):
 	case r.g.kind() == shareType:
-		r.acceptAfterShareState(entry)
+		topics := r.g.as(shareType).shareTopics()
+		r.acceptAfterShareState(entry, func() {
+			for i := 0; i < len(topics) && len(r.parts) == 1; i++ { // a group that waits for its turn can change
+				r.stateDeleted(topics[i].ID)
+			}
+		})
 	case !r.cannotWrite():
 		r.c.deletes, r.c.deleted = append(r.c.deletes, r.g.offsets...), append(r.c.deleted, r.g)
 		r.accept(entry)

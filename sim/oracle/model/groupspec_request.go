@@ -27,6 +27,8 @@ type groupRequest struct {
 	rejections []errcode.Code
 	remote     bool // the result also depends on another broker, so the response has no deadline
 
+	changesShares bool // it alters or deletes the offsets of a share group
+
 	decided   bool
 	decidedAt int64
 	code      errcode.Code
@@ -207,6 +209,9 @@ func (r *groupRequest) outcome(actual kmsg.Response) (code errcode.Code, replace
 	if r.c != nil && (r.decided || len(r.rejections) > 0) && s.step.Now >= r.decidedAt+s.Config.Groups.CommitMs-1 {
 		allowed = append(allowed, errcode.CoordinatorNotAvailable) // the commit has timed out
 	}
+	if r.changesShares && (r.c.disturbedAt >= r.decidedAt || s.step.Now >= r.decidedAt+shareRetryMs-1) {
+		allowed = append(allowed, errcode.CoordinatorNotAvailable) // a write has failed, or the retries have ended
+	}
 	for _, code := range allowed {
 		if slices.Contains(reported, code) || code == errcode.None && len(reported) == 0 {
 			return code, true
@@ -262,6 +267,9 @@ func (r *groupRequest) result(empty any, actual kmsg.Response) any {
 		return r.entry
 	}
 	empty.(interface{ Default() }).Default()
+	if resp, ok := empty.(*kmsg.StreamsGroupHeartbeatResponse); ok {
+		resp.Status = []streamsStatus{}
+	}
 	entry := reflect.ValueOf(empty).Elem()
 	entry.FieldByName("ErrorCode").SetInt(int64(code))
 	if name := groupField(entry); name.IsValid() {

@@ -2,6 +2,7 @@ package model
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -52,6 +53,9 @@ func loadGroups(s *GroupState, log GroupLog) *groupCoordinator {
 	}
 	for _, g := range c.groups {
 		c.startDeadlines(g)
+		for _, o := range g.offsets {
+			o.inherited = !log.KeepsOrphans && c.orphaned(o) && !g.hasPending(o.groupPartition)
+		}
 		if g.kind() == classicType && g.classic != nil && !c.Damaged {
 			c.restore(g, nil)
 		}
@@ -111,10 +115,12 @@ func (c *groupCoordinator) apply(n int) {
 		var g *storedGroup
 		var was storedGroup
 		var members []modernMember
+		var shares modernGroup
 		c.fold(b, func(owner *storedGroup, r *record.Record) {
 			if g == nil {
 				g, was = owner, *owner
 				was.modern = slices.Clone(g.modern)
+				shares = *cmp.Or(g.as(shareType), &shares)
 				for _, m := range g.members() {
 					members = append(members, *m)
 				}
@@ -126,6 +132,9 @@ func (c *groupCoordinator) apply(n int) {
 		if g != nil {
 			c.checkMembers(g, &was, members)
 			c.checkClassicRecord(g, &was, members)
+			if shares.kind == shareType {
+				c.checkShareRecords(g, &shares)
+			}
 			c.startDeadlines(g)
 			g.changedAt, c.touched = c.step.Now, append(c.touched, g)
 		}
@@ -335,7 +344,7 @@ func (c *groupCoordinator) audit() {
 		}
 		for _, o := range g.offsets {
 			switch {
-			case !c.removable(g, o) || o.topicID.IsZero() || c.ClockJumped && !c.orphaned(o) ||
+			case !c.removable(g, o) || o.topicID.IsZero() && !o.inherited || c.ClockJumped && !c.orphaned(o) ||
 				g.hasPending(o.groupPartition):
 				o.dueSince = 0
 			case o.dueSince == 0:
@@ -346,7 +355,25 @@ func (c *groupCoordinator) audit() {
 				due(max(o.dueSince, g.changedAt)+c.Config.Groups.RetentionCheckMs, "the expiry of an offset of", o.of)
 			}
 		}
+		if !c.obsolete(g) {
+			g.dueSince = 0
+		} else {
+			g.dueSince = cmp.Or(g.dueSince, now)
+			due(max(g.dueSince, g.changedAt)+c.Config.Groups.RetentionCheckMs, "the cleanup of the group", g.kind())
+		}
 	}
+}
+
+// obsolete reports whether the periodic check must delete a group that has neither members nor offsets. A share group
+// never expires, but must forget deleted topics.
+func (c *groupCoordinator) obsolete(g *storedGroup) bool {
+	if a := g.as(shareType); a != nil {
+		return slices.ContainsFunc(a.shareTopics(), func(t records.ShareTopic) bool {
+			_, exists := c.step.Image.TopicByID(t.ID)
+			return !exists
+		})
+	}
+	return g.kind() != "" && g.empty() && len(g.offsets)+len(g.live.pending) == 0
 }
 
 // writtenMember returns the last member for which this step stores metadata. The coordinator chooses some IDs.

@@ -33,6 +33,7 @@ type storedGroup struct {
 
 	downgraded bool  // classic was written in place of a consumer group
 	changedAt  int64 // the time of its last record or rebalance
+	dueSince   int64 // since when a periodic check could have removed the group or its deleted topics, or 0
 }
 
 // groupPartition is a partition of a topic name or ID, or a task of a subtopology.
@@ -44,10 +45,11 @@ type groupPartition struct {
 type storedOffset struct {
 	groupPartition
 	kmsg.OffsetCommitValue
-	at       record.Offset
-	producer record.ProducerID // NoProducer if the offset is committed
-	topicID  record.UUID       // the ID of the topic, if the coordinator has seen it exist
-	dueSince int64             // since when the offset could have been removed, or 0
+	at        record.Offset
+	producer  record.ProducerID // NoProducer if the offset is committed
+	topicID   record.UUID       // the ID of the topic, if the coordinator has seen it exist
+	inherited bool              // its topic was already deleted when the coordinator loaded it
+	dueSince  int64             // since when the offset could have been removed, or 0
 }
 
 // modernGroup is a group in which the coordinator assigns the partitions or tasks.
@@ -60,6 +62,14 @@ type modernGroup struct {
 	shares             records.SharePartitions
 	topology           streams.Topology
 	validatedEpoch     int32
+	assignmentConfigs  []streams.KeyValue
+
+	// The remaining fields are not stored.
+	assignedAt     int64            // when a heartbeat last computed the target of a share group
+	initializing   bool             // the coordinator may be initializing subscribed partitions
+	delayedUntil   int64            // the end of the initial rebalance delay of a streams group
+	shutdown       bool             // a member has asked the application to shut down
+	endpointEpochs map[int32]string // the endpoints that each returned epoch stands for
 }
 
 type modernMember struct {
@@ -70,9 +80,10 @@ type modernMember struct {
 	since  map[groupPartition]int32 // the epoch in which it received each partition that it holds (KIP-1251)
 
 	// A member of a streams group also has these. The fields above have its active tasks.
-	streams     records.StreamsMember
-	tasks       streams.Current
-	targetTasks streams.Assignment
+	streams                     records.StreamsMember
+	tasks                       streams.Current
+	targetTasks                 streams.Assignment
+	taskOffsets, taskEndOffsets []kmsg.TaskOffset // as last reported
 
 	expiresAt, revokeBy int64 // its deadlines; revokeBy is 0 if it has nothing to revoke
 }
@@ -214,10 +225,15 @@ func (g *storedGroup) foldModern(kind string, recordType int16, r *record.Record
 			g.modern = slices.DeleteFunc(g.modern, isKind)
 		} else if kind == consumerType {
 			read(&v)
-		} else if read((*records.Epoch)(&v.Epoch)); kind == streamsType {
+		} else if kind == shareType {
+			var s records.ShareGroup
+			read(&s)
+			v.Epoch, v.Hash = s.Epoch, s.Hash
+		} else {
 			var s records.StreamsGroup
 			read(&s)
-			a.validatedEpoch = s.ValidatedEpoch
+			v.Epoch, v.Hash = s.Epoch, s.Hash
+			a.validatedEpoch, a.assignmentConfigs = s.ValidatedEpoch, s.AssignmentConfigs
 		}
 		a.epoch, a.hash = v.Epoch, v.Hash
 	case records.TypeTargetMetadata, records.TypeShareTargetMetadata, records.TypeStreamsTargetMetadata:
