@@ -62,8 +62,8 @@ func New(env *env.Env, replica *replica.Logs, remote *remote.Host, shards *shard
 
 // Start is called when the broker is ready.
 func (h *Host) Start() {
+	h.updateCompleteTime() // a starting broker reads old metadata, so it has not observed that point in progress
 	h.started, h.changed, h.readyAt = h.remote.Enabled(), true, h.NowMs()
-	h.updateCompleteTime()
 }
 
 // updateCompleteTime sets completeAt. It uses the wall clock only for a restore point that this process did not observe
@@ -78,8 +78,8 @@ func (h *Host) updateCompleteTime() {
 // Changed is called when a timer has fired, or the metadata image has changed.
 func (h *Host) Changed() { h.changed = true }
 
-// BatchCommitted is called for each committed batch that changes the state of the store.
-func (h *Host) BatchCommitted(old *image.Image) {
+// MetadataChanged is called when a batch or a snapshot has replaced the metadata image old.
+func (h *Host) MetadataChanged(old *image.Image) {
 	h.changed = true
 	before, after := old.Backup(), h.Committed.Backup()
 	if after.Complete != before.Complete {
@@ -90,6 +90,12 @@ func (h *Host) BatchCommitted(old *image.Image) {
 		h.remote.Resolve(contract.TierPack)
 		h.remote.Resolve(contract.TierWritePoint)
 	}
+}
+
+// BatchCommitted is called for each committed batch that changes the state of the store.
+func (h *Host) BatchCommitted(old *image.Image) {
+	h.MetadataChanged(old)
+	before, after := old.Backup(), h.Committed.Backup()
 	if after.Fork != before.Fork && after.Fork != 0 && h.started {
 		h.remote.NoteFork(after.Newest.Number, after.Fork)
 	}
