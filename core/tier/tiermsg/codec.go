@@ -157,7 +157,8 @@ func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
 	c.String(&p.Error)
 	c.Bool(&p.Restoring)
 	c.Bool(&p.Restored)
-	tier.Tagged(c, p.Adopted == Range{} && p.Unknown == 0, func() {
+	noFindings := p.Adopted == Range{} && p.Expiring == 0 && p.Unknown == 0 && p.UnknownFrom == 0 && !p.Kept
+	tier.Tagged(c, noFindings, func() {
 		coder.Int64(c, &p.Adopted.From)
 		coder.Int64(c, &p.Adopted.To)
 		coder.Int64(c, &p.Expiring)
