@@ -1,9 +1,14 @@
 package precondition
 
 import (
+	"fmt"
+	"math"
+	"slices"
+
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
 )
 
 // The rules of this file come from design records 71 and 72.
@@ -16,6 +21,19 @@ func setStore(d *decision, r *image.TierStoreRecord) {
 	d.require(len(without(r.Tokens, old.Tokens)) <= 1, "owner tokens are added one at a time")
 	d.require(old.Newest() == record.UUID{} || r.Has(old.Newest()) || r.Claim != old.Claim,
 		"only a claim invalidates the previous owner token")
+	req, ok := d.request.(*tiermsg.AlterTierRequest)
+	if !ok || old.ID.IsZero() {
+		return
+	}
+	adds := !req.Token.IsZero() && !old.Has(req.Token) && (req.After.IsZero() || req.After == old.Newest())
+	d.require(adds && r.Newest() == req.Token && (r.Claim == req.Token) == req.Claim ||
+		!adds && slices.Equal(r.Tokens, old.Tokens) && r.Claim == old.Claim, "a token that follows the newest is added")
+	d.require(r.Claimed == (old.Claimed || req.Claimed), "the store is claimed once its owner object is written")
+	d.require(req.SetKeys && slices.Equal(r.Keys, req.Keys) || !req.SetKeys && slices.Equal(r.Keys, old.Keys),
+		"the keys are those that the coordinator has reported")
+	d.require(req.Review != 0 && r.Review == req.Review && (r.Scope == req.Scope || r.Review == old.Review) ||
+		r.Review == old.Review && req.Review == 0 || req.Ahead > d.start.Backup().Number,
+		"a review starts on request, or if the store has later restore points")
 }
 
 func setPointer(d *decision, r *image.TierPointerRecord) {
@@ -68,6 +86,30 @@ func startRestore(d *decision, r *image.RestoreRecord) {
 		d.require(p.LogStart <= p.Start && p.Start <= p.End, "the offsets of partition %d are in order", i)
 	}
 	d.require(r.Restore.Salvage || len(r.Restore.Lost) == 0, "only the operator accepts a loss")
+	if req, isRestore := d.request.(*tiermsg.RestoreBackupRequest); isRestore && ok && !existed {
+		restoresRequest(d, req, t, &r.Restore)
+	}
+}
+
+// restoresRequest checks that a new topic and the cluster have what a restore has requested.
+func restoresRequest(d *decision, req *tiermsg.RestoreBackupRequest, t *image.Topic, r *tier.Restore) {
+	at := slices.IndexFunc(req.Topics, func(x tiermsg.RestoreTopic) bool { return x.Name == t.Name })
+	if d.require(at >= 0 && req.Action == tiermsg.RestoreCreate && !req.ValidateOnly, "it was requested"); at < 0 {
+		return
+	}
+	want := &req.Topics[at]
+	d.require(fmt.Sprint(*r) == fmt.Sprint(want.Restore), "it has the requested source, offsets and transactions")
+	for _, p := range t.Partitions {
+		d.require(p.LeaderEpoch == want.LeaderEpoch, "its leader epochs continue those of the source")
+		d.require(want.ReplicationFactor < 0 || len(p.Replicas) == int(want.ReplicationFactor),
+			"it has the requested replication factor")
+	}
+	for _, c := range want.Configs {
+		value, _ := d.end.ConfigValue(image.ResourceTopic, t.Name, c.Name)
+		d.require(value == c.Value, "it has the property %s of the source", c.Name)
+	}
+	d.require(req.NextProducerID <= 0 || d.end.NextProducerID() > req.NextProducerID+math.MaxInt32,
+		"new producer IDs are far above those of the source, whose producers may still run")
 }
 
 func endRestore(d *decision, r *image.EndRestoreRecord) {
