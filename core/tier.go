@@ -6,6 +6,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/metadata"
+	"odradek/core/record"
 	"odradek/core/remote"
 	"odradek/core/stream"
 	"odradek/core/tier/tiermsg"
@@ -114,6 +115,15 @@ func (c *Core) TierStats() TierStats {
 	blocked, _ := c.remote.Blocked()
 	s.Failing = blocked || len(s.Failures) > 0
 	return s
+}
+
+// Segments returns a replica's segments and its leader epoch. It is called between steps, and the caller must not
+// modify or keep the slice.
+func (c *Core) Segments(id stream.ID) ([]stream.Segment, record.Epoch) {
+	if rep, ok := c.replica.Replicas[id]; ok {
+		return rep.Segments(), rep.Assigned().LeaderEpoch
+	}
+	return nil, record.NoEpoch
 }
 
 // Epochs returns a replica's leader epochs. It is called between steps.

@@ -34,7 +34,7 @@ var purePackages = []pureGroup{
 	{"clientlib/internal/operator/planner", ""},
 	{"internal/mirroring", "maps"},
 	// Reflection checks responses of any type.
-	{"sim/drill sim/oracle/shape sim/oracle/model", "io path reflect maps encoding/json"},
+	{"sim/drill sim/oracle/shape sim/oracle/model sim/oracle/tierrules", "io path reflect maps encoding/json"},
 	{"sim", "io path context"},
 }
 

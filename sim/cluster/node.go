@@ -93,6 +93,7 @@ type process struct {
 	local       *local.Checker    // nil for a released core and in black-box runs
 	election    *election.Checker // likewise
 	model       *model.Broker     // likewise, and before the first metadata
+	tier        *tierModel        // nil until the first step of a broker with an object store
 	moment      oracle.Conditions
 	started     Time
 	pool        *pool

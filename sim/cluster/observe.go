@@ -61,6 +61,9 @@ func (n *Node) observe(ev *contract.Event) {
 	if n.P.local != nil {
 		n.P.local.Observe(n.lastStep())
 	}
+	if w.Opt.Tier.Enabled {
+		n.observeTier(ev)
+	}
 	if w.OnStep != nil {
 		w.OnStep(n, &n.P.Fx)
 	}
@@ -219,7 +222,7 @@ func (p *process) Overdue() string {
 	if p.local == nil || p.View.Image == nil {
 		return ""
 	}
-	return p.local.Overdue(p.View.Image, p.CoreView())
+	return p.local.Overdue()
 }
 
 // observeReplication passes the last step to the oracles of the quorum and the replicas.

@@ -103,9 +103,14 @@ func (t *tree) build(ctx context.Context) error {
 	return t.run(ctx, "build", "-trimpath", "-o", simulator, "./sim/planted")
 }
 
-// isolate disables the oracle precondition unless the bug names it. That oracle detects most bugs of the controller at
-// once, so no run would reach the oracles that such a bug is meant to test.
+// isolate disables the oracles precondition, O9 and O10 unless the bug names them. They detect most bugs of the
+// controller and of tiered storage at once, so no run would reach the oracles that such a bug is meant to test.
 func (t *tree) isolate(b *bug) error {
+	if b.class != harmless && b.profile == scenario.Tier && !b.allowed("O9") && !b.allowed("O10") {
+		if err := t.change(noTierRules.path, noTierRules.apply); err != nil {
+			return fmt.Errorf("disabling the oracles O9 and O10: %w", err)
+		}
+	}
 	if b.class == harmless || b.allowed("precondition") {
 		return nil
 	}
@@ -116,6 +121,8 @@ func (t *tree) isolate(b *bug) error {
 	}
 	return nil
 }
+
+var noTierRules = edit{path: "sim/cluster/observe.go", old: "\t\tn.observeTier(ev)\n"}
 
 var noPreconditions = []edit{{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\t\tn.P.election.Observe(n.lastStep(), n.mono())\n"},

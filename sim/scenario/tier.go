@@ -51,6 +51,7 @@ type TierOptions struct {
 	DamagesObjects bool // objects of every kind are removed, truncated or corrupted
 	ClockJumps     bool // wall clocks are wrong by days
 	RunsClone      bool // a second cluster starts from copies of the disks, on the same store
+	ProbesStatus   bool // a client asks the brokers for their status during the faults
 	Rollback       Rollback
 }
 
@@ -127,6 +128,7 @@ func generateTierEvents(o *Options) {
 		o.set("tier.scrub.interval.ms", Pick(&rng, "700", "3000"))
 		o.set("tier.scrub.bytes.per.second", Pick(&rng, "0", "5000", "4194304"))
 	}
+	t.ProbesStatus = rng.IntN(2) == 0
 }
 
 // forTierVariant is the PRNG stream of generateTierVariant.

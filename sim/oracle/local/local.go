@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/oracle"
@@ -73,6 +72,6 @@ func (c *Checker) Observe(s *oracle.Step) {
 }
 
 // Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
-func (c *Checker) Overdue(img *image.Image, core oracle.Core) string {
-	return c.overdueHistory() + c.overdueSegment(img, core)
+func (c *Checker) Overdue() string {
+	return c.overdueHistory()
 }

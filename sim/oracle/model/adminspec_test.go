@@ -10,5 +10,5 @@ const adminsNotModelled = " " +
 	"Vote BeginQuorumEpoch EndQuorumEpoch FetchSnapshot UpdateRaftVoter " +
 	// The model checks the request inside an envelope, and the package precondition checks a controller's record.
 	"Envelope ControllerRegistration " +
-	// The packages tiercheck and mirrorcheck are the models of Odradek's own requests.
+	// The packages tierrules and mirrorcheck are the models of Odradek's own requests.
 	"AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors "

@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/oracle/tierrules"
 	"odradek/sim/scenario"
 )
 
@@ -143,8 +144,12 @@ func (s *script) manageTier(broker int, action tiermsg.Action) *tiermsg.ManageTi
 func (s *script) manageTierWithOptions(
 	broker int, action tiermsg.Action, o tiermsg.Options,
 ) *tiermsg.ManageTierResponse {
-	resp, _ := s.Call(proto.Broker(int32(broker)),
-		&tiermsg.ManageTierRequest{Action: action, AllTopics: true, Options: o}).(*tiermsg.ManageTierResponse)
+	return s.sendManageTier(broker, &tiermsg.ManageTierRequest{Action: action, AllTopics: true, Options: o})
+}
+
+func (s *script) sendManageTier(broker int, req *tiermsg.ManageTierRequest) *tiermsg.ManageTierResponse {
+	tierrules.CheckEncoding(s.w.Findings(), req)
+	resp, _ := s.Call(proto.Broker(int32(broker)), req).(*tiermsg.ManageTierResponse)
 	if resp == nil || resp.ErrorCode != errcode.None {
 		return nil
 	}

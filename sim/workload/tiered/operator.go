@@ -42,6 +42,9 @@ func (r *run) operate(s *script) {
 		r.background("tier-restorer", r.restoreIntoSameCluster)
 	}
 	r.background("tier-auditor", r.audit)
+	if r.opt.ProbesStatus {
+		r.background("tier-status", r.probeStatus)
+	}
 	if r.opt.ClockJumps {
 		r.background("tier-clocks", r.jumpClocks)
 	}
@@ -72,6 +75,19 @@ func (r *run) audit(s *script) {
 	}
 	for ; r.inFaultPhase(); s.SleepUpTo(200 * millisecond) {
 		s.manageTier(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), tiermsg.Verify)
+	}
+}
+
+// probeStatus sends the ManageTier actions that other scripts rarely use to random brokers, for oracle O10.
+func (r *run) probeStatus(s *script) {
+	for ; r.inFaultPhase(); s.SleepUpTo(150 * millisecond) {
+		req := &tiermsg.ManageTierRequest{AllTopics: !s.OneIn(4), Topics: []string{scenario.Pick(s.rng, r.topics()...)},
+			Options: tiermsg.Options{Compared: s.OneIn(4)}}
+		if s.OneIn(12) {
+			req.Action = scenario.Pick(s.rng, tiermsg.Compare, tiermsg.CreatePoint, tiermsg.Verify)
+			req.ReadData, req.KeepLogEnd = s.OneIn(2), s.OneIn(2)
+		}
+		s.sendManageTier(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), req)
 	}
 }
 

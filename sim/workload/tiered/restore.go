@@ -16,6 +16,7 @@ import (
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/oracle/tierrules"
 	"odradek/sim/scenario"
 )
 
@@ -71,6 +72,7 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBack
 }
 
 func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
+	tierrules.CheckEncoding(t.w.Findings(), req)
 	t.Insist(func() bool {
 		resp, _ = t.Call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
 		if resp != nil && resp.ErrorCode != errcode.None {
