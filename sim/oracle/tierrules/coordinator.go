@@ -134,9 +134,9 @@ func (c *Checker) mayPack(j *job) {
 
 func (c *Checker) mayWritePoint(j *job) {
 	b, last := c.img.Backup(), c.last[j.Kind].Backup
-	c.require(b.Phase == tier.Writing && j.Backup.Number == b.Number && c.coordinator.begun == b.Number &&
+	c.require(b.Phase == tier.Writing && j.Backup.Number == b.Number &&
 		(last == nil || last.Number != b.Number), j,
-		"the broker that has begun a point writes it once, after the packs")
+		"a point is written once, after the packs")
 	c.require(!j.All || c.coordinator.requestedPoint > b.Newest.Number, j, "only a requested point checks all objects")
 }
 

@@ -49,37 +49,33 @@ type rule struct {
 	allowed   func(*Checker, *job)
 }
 
-var rules [contract.TierCheckExpiry + 1]rule
-
-func init() {
-	rules = [...]rule{
-		contract.TierCheck:        {"owner", owning, anyBroker, reads, (*Checker).mayCheck},
-		contract.TierOwn:          {"owner", owning, anyBroker, reads, (*Checker).mayOwn},
-		contract.TierConflict:     {"owner", owning, anyBroker, reads, (*Checker).mayWriteConflict},
-		contract.TierSurvey:       {"", owning, anyBroker, reads, (*Checker).maySurvey},
-		contract.TierUpload:       {"upload", writer, leader, writes, (*Checker).mayUpload},
-		contract.TierExpire:       {"retention", writer, leader, writes, (*Checker).mayExpire},
-		contract.TierTrim:         {"retention", writer, leader, writes, (*Checker).mayTrim},
-		contract.TierPurge:        {"delete", writer, leader, deletes, (*Checker).mayPurge},
-		contract.TierSweep:        {"delete", writer, leader, deletes, (*Checker).maySweep},
-		contract.TierAudit:        {"audit", writer, leader, writes, (*Checker).mayAudit},
-		contract.TierConfirm:      {"audit", writer, replica, writes, (*Checker).mayConfirm},
-		contract.TierAdopt:        {"restore", writer, leader, writes, (*Checker).mayRestore},
-		contract.TierRestore:      {"restore", writer, leader, reads, (*Checker).mayRestore},
-		contract.TierCopy:         {"copy", writer, leader, writes, (*Checker).mayCopy},
-		contract.TierLoadState:    {"download", writer, replica, reads, (*Checker).mayLoadState},
-		contract.TierRead:         {"download", reader, replica, reads, (*Checker).mayRead},
-		contract.TierFindTime:     {"download", reader, replica, reads, (*Checker).mayFindTime},
-		contract.TierEvict:        {"", other, anyBroker, reads, (*Checker).mayEvict},
-		contract.TierScrub:        {"audit", scrubber, leader, writes, (*Checker).mayScrub},
-		contract.TierCheckPoint:   {"audit", scrubber, storeCoordinator, writes, (*Checker).mayCheckPoint},
-		contract.TierCountKeys:    {"audit", scrubber, storeCoordinator, writes, (*Checker).mayCountKeys},
-		contract.TierDropTopic:    {"delete", other, anyBroker, deletes, (*Checker).mayDropTopic},
-		contract.TierPack:         {"point", other, anyBroker, writes, (*Checker).mayPack},
-		contract.TierWritePoint:   {"point", other, storeCoordinator, reads, (*Checker).mayWritePoint},
-		contract.TierCheckExpiry:  {"expiry", other, storeCoordinator, writes, (*Checker).mayCheckExpiry},
-		contract.TierExpirePoints: {"delete", other, storeCoordinator, deletes, (*Checker).mayExpirePoints},
-	}
+var rules = [...]rule{
+	contract.TierCheck:        {"owner", owning, anyBroker, reads, (*Checker).mayCheck},
+	contract.TierOwn:          {"owner", owning, anyBroker, reads, (*Checker).mayOwn},
+	contract.TierConflict:     {"owner", owning, anyBroker, reads, (*Checker).mayWriteConflict},
+	contract.TierSurvey:       {"", owning, anyBroker, reads, (*Checker).maySurvey},
+	contract.TierUpload:       {"upload", writer, leader, writes, (*Checker).mayUpload},
+	contract.TierExpire:       {"retention", writer, leader, writes, (*Checker).mayExpire},
+	contract.TierTrim:         {"retention", writer, leader, writes, (*Checker).mayTrim},
+	contract.TierPurge:        {"delete", writer, leader, deletes, (*Checker).mayPurge},
+	contract.TierSweep:        {"delete", writer, leader, deletes, (*Checker).maySweep},
+	contract.TierAudit:        {"audit", writer, leader, writes, (*Checker).mayAudit},
+	contract.TierConfirm:      {"audit", writer, replica, writes, (*Checker).mayConfirm},
+	contract.TierAdopt:        {"restore", writer, leader, writes, (*Checker).mayRestore},
+	contract.TierRestore:      {"restore", writer, leader, reads, (*Checker).mayRestore},
+	contract.TierCopy:         {"copy", writer, leader, writes, (*Checker).mayCopy},
+	contract.TierLoadState:    {"download", writer, replica, reads, (*Checker).mayLoadState},
+	contract.TierRead:         {"download", reader, replica, reads, (*Checker).mayRead},
+	contract.TierFindTime:     {"download", reader, replica, reads, (*Checker).mayFindTime},
+	contract.TierEvict:        {"", other, anyBroker, reads, (*Checker).mayEvict},
+	contract.TierScrub:        {"audit", scrubber, leader, writes, (*Checker).mayScrub},
+	contract.TierCheckPoint:   {"audit", scrubber, storeCoordinator, writes, (*Checker).mayCheckPoint},
+	contract.TierCountKeys:    {"audit", scrubber, storeCoordinator, writes, (*Checker).mayCountKeys},
+	contract.TierDropTopic:    {"delete", other, anyBroker, deletes, (*Checker).mayDropTopic},
+	contract.TierPack:         {"point", other, anyBroker, writes, (*Checker).mayPack},
+	contract.TierWritePoint:   {"point", other, storeCoordinator, reads, (*Checker).mayWritePoint},
+	contract.TierCheckExpiry:  {"expiry", other, storeCoordinator, writes, (*Checker).mayCheckExpiry},
+	contract.TierExpirePoints: {"delete", other, storeCoordinator, deletes, (*Checker).mayExpirePoints},
 }
 
 // onStarted checks a new job against the rule of its kind.
