@@ -11,8 +11,8 @@ import (
 	"odradek/core/api"
 )
 
-// notModelled lists the served APIs that have no model yet. Other oracles check some fields of their responses. The
-// model also covers no API on a controller listener.
+// notModelled lists the served APIs that have no model yet. Other oracles check some fields of their responses.
+// Package election models the APIs of the metadata quorum, and package tierrules the status of tiered storage.
 const notModelled = logsNotModelled + groupsNotModelled + adminsNotModelled
 
 func TestEveryAPIIsModelledOrListed(t *testing.T) {
