@@ -138,8 +138,13 @@ func (l *Log) SnapshotStored(slot contract.Slot) {
 	if s.writing == nil || slot != s.writing.snapshot.Slot() {
 		return
 	}
-	s.kept = append(s.kept, s.writing.snapshot)
+	written := s.writing.snapshot
 	s.writing = nil
+	if n := len(s.kept); n > 0 && s.kept[n-1].End > written.End { // a fetched snapshot has replaced the log meanwhile
+		l.removeSnapshot(written)
+		return
+	}
+	s.kept = append(s.kept, written)
 	for _, bad := range s.bad {
 		if bad.Slot() != slot {
 			l.removeSnapshot(bad)

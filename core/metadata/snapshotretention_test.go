@@ -25,3 +25,16 @@ func TestRetentionKeepsRecentFetchedSnapshot(t *testing.T) {
 		t.Error("retention deleted a snapshot that is 500 ms old, although its limit is 1000 ms")
 	}
 }
+
+// A node can finish its own snapshot after it has fetched a later one, which alone covers the start of its log.
+func TestOvertakenSnapshotDoesNotDisplaceFetchedOne(t *testing.T) {
+	own, fetched := contract.Snapshot{End: 50, Epoch: 1}, contract.Snapshot{End: 100, Epoch: 1}
+	l := &Log{Env: &env.Env{Config: &config.Node{}, Effects: &contract.Effects{}}, Quorum: &quorum.Quorum{}}
+	l.Now.Wall, l.Quorum.Start = 1000, fetched.End
+	l.snaps = snapshots{kept: []contract.Snapshot{fetched}, writing: &snapshotWriter{snapshot: own, stored: true}}
+	l.SnapshotStored(own.Slot())
+	if stores := l.Effects.Stores; len(stores) != 1 || stores[0].Slot != own.Slot() || !stores[0].Remove ||
+		len(l.snaps.kept) != 1 || l.snaps.kept[0] != fetched {
+		t.Errorf("the node keeps %+v after the file operations %+v", l.snaps.kept, stores)
+	}
+}
