@@ -42,9 +42,14 @@ func Settle(fs vfs.FS, path string) (size int64, last record.UnixMillis, err err
 		return 0, 0, err
 	}
 	last = record.NoTimestamp
-	buf := make([]byte, min(size, 4<<10)) // the header's batch is small
+	buf := make([]byte, min(size, 4<<10))
 	if n, err := file.ReadAt(buf, 0); err != nil && !(err == io.EOF && n == len(buf)) {
 		return size, last, nil
+	}
+	if first, err := record.ParseHeader(buf); err == nil && int(first.Size) > len(buf) { // it lists many epochs
+		if buf, err = Load(fs, path, 0, int64(first.Size)); err != nil {
+			return size, last, nil
+		}
 	}
 	it := record.Batches(buf)
 	if !it.Next() || it.Batch.CheckCRC() != nil || !it.Batch.Control() {
