@@ -12,6 +12,10 @@ func (f *Follower) Restart(r remote.Restart) {
 	if rep == nil || rep.Cutting() || rep.Leading() || rep.Failed() != errcode.None {
 		return
 	}
+	if !rep.Pointer.Tiered { // tiering was disabled in the same step, and the replica has no role yet
+		f.replica.QueueChanges(rep.ID)
+		return
+	}
 	f.cancelRepair(rep.ID)
 	f.state(rep.ID).unrepairableReason = ""
 	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State, rescued: r.Rescue})
