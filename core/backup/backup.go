@@ -35,8 +35,8 @@ type Host struct {
 	blockedLoggedAt int64 // when the blockedReason was last logged
 
 	// completeAt is when the latest complete restore point was taken, on this process's monotonic clock. pointTakenAt
-	// is when the restore point pointImageNumber was taken.
-	completeAt, pointTakenAt int64
+	// is when the restore point pointTakenNumber was taken, the latest one in which this process took part.
+	completeAt, pointTakenAt, pointTakenNumber int64
 
 	// pointImage is the metadata image at the time of the restore point pointImageNumber.
 	pointImage       *image.Image
@@ -62,15 +62,15 @@ func New(env *env.Env, replica *replica.Logs, remote *remote.Host, shards *shard
 
 // Start is called when the broker is ready.
 func (h *Host) Start() {
-	h.updateCompleteTime() // a starting broker reads old metadata, so it has not observed that point in progress
+	h.updateCompleteTime()
 	h.started, h.changed, h.readyAt = h.remote.Enabled(), true, h.NowMs()
 }
 
-// updateCompleteTime sets completeAt. It uses the wall clock only for a restore point that this process did not observe
-// in progress.
+// updateCompleteTime sets completeAt. It uses the wall clock only for a restore point in which this process took no
+// part, because it may have read the records of that point at any later time.
 func (h *Host) updateCompleteTime() {
 	complete := h.Committed.Backup().Complete
-	if h.completeAt = h.pointTakenAt; complete.Number != h.pointImageNumber || !h.started {
+	if h.completeAt = h.pointTakenAt; complete.Number != h.pointTakenNumber {
 		h.completeAt = h.NowMs() - max(int64(h.Now.Wall-complete.Time), 0)
 	}
 }
@@ -90,17 +90,19 @@ func (h *Host) MetadataChanged(old *image.Image) {
 		h.remote.Resolve(contract.TierPack)
 		h.remote.Resolve(contract.TierWritePoint)
 	}
+	if after.Fork != before.Fork && after.Fork != 0 && h.started {
+		h.remote.NoteFork(after.Newest.Number, after.Fork)
+	}
 }
 
 // BatchCommitted is called for each committed batch that changes the state of the store.
 func (h *Host) BatchCommitted(old *image.Image) {
 	h.MetadataChanged(old)
 	before, after := old.Backup(), h.Committed.Backup()
-	if after.Fork != before.Fork && after.Fork != 0 && h.started {
-		h.remote.NoteFork(after.Newest.Number, after.Fork)
-	}
 	if after.Phase >= tier.Packing && (before.Phase < tier.Packing || before.Number != after.Number) {
-		h.pointImage, h.pointImageNumber, h.pointTakenAt = h.Committed, after.Number, h.NowMs()
+		if h.pointImage, h.pointImageNumber = h.Committed, after.Number; h.point.number == after.Number {
+			h.pointTakenNumber, h.pointTakenAt = after.Number, h.NowMs()
+		}
 	} else if after.Phase < tier.Packing {
 		h.pointImage = nil
 	}

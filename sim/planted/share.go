@@ -28,7 +28,7 @@ func (t *tree) measureDetectionRate(ctx context.Context, v *verdict, f *flags) (
 	found, err := t.seeds(ctx, seedRange{b.profile, 0, f.share, b.allowed("D1") || b.allowed("D2")}, f.jobs,
 		func(finding) bool { return false })
 	for _, each := range found {
-		if b.allowed(each.oracle) {
+		if b.detectedBy(each.oracle) {
 			s.detected++
 		}
 	}

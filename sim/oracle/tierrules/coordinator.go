@@ -1,6 +1,8 @@
 package tierrules
 
 import (
+	"slices"
+
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -22,7 +24,7 @@ type coordination struct {
 	counting, count map[uint64]int64 // the objects of each key, in the running and in the latest complete count
 	countedAt       int64
 
-	packing, packingAt int64    // the latest point that has reached Packing, and when
+	packing, packingAt int64    // the latest point that has reached Packing with this broker, and when
 	completeAt         [2]int64 // when the latest complete point was taken, by the monotonic and by the wall clock
 }
 
@@ -76,11 +78,12 @@ func (c *Checker) followCoordinator() {
 		x.causes, x.changedAt, x.begunAt, x.verify = x.causes+1, c.now, 0, false
 	}
 	if is.Complete != was.Complete {
-		if x.completeAt = [2]int64{c.now, c.completeByWallClock()}; x.packing == is.Complete.Number {
+		x.completeAt = [2]int64{c.completeByWallClock(), c.completeByWallClock()}
+		if x.packing == is.Complete.Number {
 			x.completeAt[0] = x.packingAt
 		}
 	}
-	if is.Number != x.packing && is.Phase >= tier.Packing {
+	if is.Number != x.packing && is.Phase >= tier.Packing && slices.Contains(is.Brokers, c.self) {
 		x.packing, x.packingAt = is.Number, c.now
 	}
 	x.verify = x.verify && is.Newest.Number != 0 && !is.NewestIsDamaged()
