@@ -208,6 +208,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 150003391, "a wiped controller starts a second cluster, but joins the original in time"},
 		{scenario.Operator, 150007223, "a broker with an empty metadata log copies the log of a second cluster"},
 		{scenario.Tier, 160000655, "tiering is disabled while a follower waits for its restart from the store"},
+		{scenario.Tier, 160000465,
+			"a broker uploads segments of a deleted topic, and loses power before it learns of that"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -310,6 +310,7 @@ func (a *Assigner) dropStrays() {
 		}
 		if a.deletedTopics[id.Topic] {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()))
+			a.remote.DeletedWhileDown(id.Topic)
 		}
 		a.dropDirectory(id, o.Topic, o.Dir)
 	}

@@ -112,3 +112,11 @@ func (h *Host) cleanUpIfDeleted(topic record.UUID) {
 		d.late, d.changed = append(d.late, topic), true
 	}
 }
+
+// DeletedWhileDown is called for a recovered log whose topic has been deleted. The previous process may have uploaded
+// its segments before it learned of the deletion.
+func (h *Host) DeletedWhileDown(topic record.UUID) {
+	if h.Enabled() && !h.Committed.TierStore().ID.IsZero() {
+		h.cleanUpIfDeleted(topic)
+	}
+}
