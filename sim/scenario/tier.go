@@ -52,6 +52,7 @@ type TierOptions struct {
 	ClockJumps     bool // wall clocks are wrong by days
 	RunsClone      bool // a second cluster starts from copies of the disks, on the same store
 	ProbesStatus   bool // a client asks the brokers for their status during the faults
+	PausesUploads  bool // the operator sets and removes remote.log.copy.disable
 	Rollback       Rollback
 }
 
@@ -129,6 +130,7 @@ func generateTierEvents(o *Options) {
 		o.set("tier.scrub.bytes.per.second", Pick(&rng, "0", "5000", "4194304"))
 	}
 	t.ProbesStatus = rng.IntN(2) == 0
+	t.PausesUploads = rng.IntN(4) == 0 && !t.Backup // the oracles of restore points expect a fixed set of topics
 }
 
 // forTierVariant is the PRNG stream of generateTierVariant.

@@ -92,6 +92,26 @@ func (r *run) setTiering(s *script, l *tiercheck.Log, on bool) {
 			{Name: "remote.log.delete.on.disable", Value: new("true")}}}}})
 }
 
+// setCopyDisabled sets remote.log.copy.disable for the tiered topic. As in Kafka, a topic without uploads cannot have a
+// separate local retention.
+func (r *run) setCopyDisabled(s *script, disabled bool) {
+	localBytes, localMs := r.opt.LocalBytes, r.opt.LocalMs
+	if disabled {
+		localBytes, localMs = -2, -2
+	}
+	s.Insist(func() bool {
+		resp, _ := s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
+			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: eventsTopic,
+				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+					{Name: "remote.log.copy.disable", Value: new(fmt.Sprint(disabled))},
+					{Name: "local.retention.bytes", Value: new(fmt.Sprint(localBytes))},
+					{Name: "local.retention.ms", Value: new(fmt.Sprint(localMs))}}}},
+		}).(*kmsg.IncrementalAlterConfigsResponse)
+		return resp != nil && resp.Resources[0].ErrorCode == 0
+	})
+}
+
 // leaderOf returns a partition's leader and epoch according to the newest metadata. ok is false if it has no leader.
 func (r *run) leaderOf(l *tiercheck.Log) (target proto.Target, epoch int32, ok bool) {
 	t, exists := r.check.Image.TopicByID(l.ID.Topic)

@@ -45,6 +45,9 @@ func (r *run) operate(s *script) {
 	if r.opt.ProbesStatus {
 		r.background("tier-status", r.probeStatus)
 	}
+	if r.opt.PausesUploads {
+		r.background("tier-pauses", r.pauseUploads)
+	}
 	if r.opt.ClockJumps {
 		r.background("tier-clocks", r.jumpClocks)
 	}
@@ -88,6 +91,20 @@ func (r *run) probeStatus(s *script) {
 			req.ReadData, req.KeepLogEnd = s.OneIn(2), s.OneIn(2)
 		}
 		s.sendManageTier(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), req)
+	}
+}
+
+// pauseUploads repeatedly stops and resumes the uploads of the tiered topic. During half of the pauses it deletes
+// records, so that the uploads must often resume from a log start above the tier end.
+func (r *run) pauseUploads(s *script) {
+	for s.SleepUpTo(second); r.inFaultPhase(); s.SleepUpTo(2 * second) {
+		r.setCopyDisabled(s, true)
+		if s.SleepUpTo(second); s.OneIn(2) {
+			l := r.anyLog(s, eventsTopic)
+			r.deleteRecords(s, l, scenario.Pick(s.rng, l.End, s.randomOffset(l.Start, l.End)))
+			s.SleepUpTo(second / 2)
+		}
+		r.setCopyDisabled(s, false)
 	}
 }
 
