@@ -13,7 +13,7 @@ import (
 type tierModel struct {
 	n       *Node
 	checker *tierrules.Checker
-	scarce  bool
+	scarce  map[stream.DirID]bool // the log directories that have little free space
 }
 
 // observeTier passes the last step of a broker to the oracles O9 and O10.
@@ -23,10 +23,14 @@ func (n *Node) observeTier(ev *contract.Event) {
 		return
 	}
 	if p.tier == nil {
-		p.tier = &tierModel{n: n}
+		p.tier = &tierModel{n: n, scarce: map[stream.DirID]bool{}}
 		p.tier.checker = tierrules.New(findings{n.W}, n.Name, p.tier)
 	}
-	p.tier.scarce = p.tier.scarce || ev.Kind == contract.EvSpace && ev.Free < 2*logdir.ScarceSpace
+	if ev.Kind == contract.EvSpace && ev.Free < 2*logdir.ScarceSpace {
+		p.tier.scarce[ev.Dir] = true
+	} else if ev.Kind == contract.EvSpace {
+		delete(p.tier.scarce, ev.Dir)
+	}
 	p.tier.checker.Observe(n.lastStep(), int64(Time(n.mono())/Millisecond))
 }
 
@@ -62,7 +66,9 @@ func (m *tierModel) Newest() *image.Image {
 
 func (m *tierModel) DeletionsPaused() bool { return m.n.P.Core.DeletionsPaused() }
 
-func (m *tierModel) Scarce() bool { return m.scarce }
+func (m *tierModel) Scarce() bool { return len(m.scarce) > 0 }
+
+func (m *tierModel) Stopping() bool { return m.n.P.Ends() }
 
 func (m *tierModel) HasController() bool { return m.n.P.Core.Quorum().Led }
 

@@ -222,6 +222,9 @@ func (p *process) Overdue() string {
 	if p.local == nil || p.View.Image == nil {
 		return ""
 	}
+	if p.tier != nil {
+		return p.local.Overdue() + p.tier.checker.Overdue()
+	}
 	return p.local.Overdue()
 }
 

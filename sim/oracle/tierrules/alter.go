@@ -16,6 +16,7 @@ type outbox struct {
 	sent               *tiermsg.AlterTierRequest // nil unless a request is in flight
 	call               contract.CallID
 	sentAt, acceptedAt int64
+	rejected           bool // the latest response has an error
 }
 
 // onAlter checks the changes that a broker asks of the controller.
@@ -36,7 +37,10 @@ func (c *Checker) onAlter(call contract.CallID, req *tiermsg.AlterTierRequest) {
 		}
 		c.require(empty, subject, "a tombstone stays until a second pass, after the grace period, finds no objects")
 	}
-	c.require(!req.Claim || c.owner.claimed, subject, "only the operator claims the store")
+	if owner := &c.owner; req.Claim && req.Token != owner.claimToken {
+		c.require(owner.mayClaim, subject, "a broker claims the store once for each request, after a survey")
+		owner.mayClaim, owner.claimToken = false, req.Token
+	}
 	if step := req.Step; step.Kind == tiermsg.Finish {
 		w := &c.last[contract.TierWritePoint]
 		c.require(w.Backup != nil && w.Backup.Number == step.Number && w.done.Stored.Partial == step.Partial, subject,
@@ -59,7 +63,13 @@ func (c *Checker) onAltered(ev *contract.Event) {
 		return
 	}
 	resp, _ := ev.Answer.(*tiermsg.AlterTierResponse)
-	if o.sent = nil; resp == nil || resp.ErrorCode != errcode.None {
+	o.sent, o.rejected = nil, resp != nil && resp.ErrorCode != errcode.None
+	for i := range req.Pointers {
+		if p := c.partition(req.Pointers[i].Stream); p != nil && o.rejected {
+			p.lead.troubled = true
+		}
+	}
+	if resp == nil || o.rejected {
 		c.onAlterFailed()
 		return
 	}

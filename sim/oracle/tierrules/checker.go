@@ -35,9 +35,10 @@ type Process interface {
 	// Newest returns the newest metadata that the cluster has committed.
 	Newest() *image.Image
 	DeletionsPaused() bool
-	// Scarce reports whether a disk has had so little free space that the read cache may shrink.
+	// Scarce reports whether a disk has so little free space that the read cache may shrink.
 	Scarce() bool
 	HasController() bool
+	Stopping() bool
 	// Disturbed reports whether a fault delays the process, or it is stopping.
 	Disturbed() bool
 }
@@ -65,6 +66,7 @@ type Checker struct {
 	failing map[failureKey]*failedSince // the jobs whose latest attempt has failed
 
 	lastDownload int64
+	storeFails   bool // no job has shown that the store works since one has found it unavailable
 
 	owner       ownership
 	coordinator coordination
@@ -79,11 +81,11 @@ type partition struct {
 	name      string
 	was, is   Replica // before and after the step
 	pointer   tier.Pointer
-	settledAt int64                // when the replica has followed the latest change of its topic's configuration
-	unsynced  bool                 // some replica has yet to sync its log after a change of the topic's settings
-	lagging   bool                 // some replica is out of sync
-	confirmed record.Offset        // the replica has found the objects below this offset
-	findings  []*contract.TierDone // the results of its audits and sweeps
+	settledAt int64         // when the replica has followed the latest change of its topic's configuration
+	unsynced  bool          // some replica has yet to sync its log after a change of the topic's settings
+	lagging   bool          // some replica is out of sync
+	confirmed record.Offset // the replica has found the objects below this offset
+	findings  []finding     // one of these is what its audits and sweeps have found
 	lead      leadership
 }
 
@@ -98,13 +100,15 @@ type leadership struct {
 	auditCauses, audits, scrubJumps int64
 	verify, compare                 bool              // the operator waits for an audit or a dry run
 	compared                        contract.TierDone // the result of the latest dry run
-	readRequests                    int64
-	rewrites                        int64 // full uploads
-	purged                          int64 // the highest sequence that a purge has reached
-	reviewed                        bool  // a review may have lowered the log start
-	deletesUnknown                  bool
-	surplus                         int64 // the stored bytes beyond the local ones after the latest full upload
-	compacted                       bool  // the surplus has changed since
+	rewrites                        int64             // full uploads
+	purged                          int64             // the highest sequence that a purge has reached
+	reviewed                        bool              // a review may have lowered the log start
+	surplus                         int64             // the result of Checker.surplus after the latest full upload
+	compacted                       bool              // the surplus has changed since
+
+	troubled bool // a job or a request has failed since the leader's latest successful job
+	requests requests
+	losses   losses
 }
 
 // job is a job and its result.
@@ -113,7 +117,8 @@ type job struct {
 	id             contract.JobID
 	part           *partition // nil if the job belongs to no partition
 	started, ended int64
-	claimed        bool // tier.Store.Claimed when a check started
+	claimed        bool    // tier.Store.Claimed when a check started
+	replica        Replica // the state of its partition when it started
 	done           contract.TierDone
 }
 
@@ -155,7 +160,8 @@ func (c *Checker) Observe(s *oracle.Step, now int64) {
 	}
 	for i, p := range c.parts {
 		if p.was.Here && !p.is.Here { // jobs that still run keep the state of the removed replica
-			c.parts[i] = &partition{id: p.id, topic: p.topic, name: p.name, pointer: p.pointer}
+			c.parts[i] = &partition{id: p.id, topic: p.topic, name: p.name, pointer: p.pointer,
+				findings: []finding{{}}}
 		}
 		p.was = p.is
 	}
@@ -185,6 +191,8 @@ func (c *Checker) Observe(s *oracle.Step, now int64) {
 		CheckEncoding(c.run, call.Body)
 	}
 	c.checkDeadlines()
+	x := &c.coordinator
+	x.hindered = x.hindered || c.storeFails || c.owner.blocked || c.outbox.rejected
 }
 
 // followMetadata updates the metadata, the configuration and the replicas to their state after a step.
@@ -218,7 +226,7 @@ func (c *Checker) followPartitions() {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
 			p := c.partition(id)
 			if p == nil {
-				p = &partition{id: id, name: t.Name}
+				p = &partition{id: id, name: t.Name, findings: []finding{{}}}
 				c.parts = append(c.parts, p)
 			}
 			if slices.Contains(t.Partitions[i].Replicas, c.self) && !slices.Contains(c.hosted, t.ID) {
@@ -296,30 +304,29 @@ func (c *Checker) onDone(id contract.JobID, done *contract.TierDone) {
 func (c *Checker) onPartitionResult(j *job, p *partition) {
 	l, done := &p.lead, &j.done
 	if done.Failure == contract.TierMissing || done.UnknownKey || len(done.Lost) > 0 || done.Pointer.Damaged > 0 ||
-		j.Kind == contract.TierAudit && (max(p.pointer.Sequence, l.proposed) != j.Pointer.Sequence ||
-			c.outbox.sent != nil || c.now <= c.deadlines.controllerAt) {
+		j.Kind == contract.TierAudit && c.mayBeOutdated(j) {
 		l.auditCauses += 2 // one audit may already be running
 	}
 	if j.Kind == contract.TierConfirm && done.Failure == contract.TierOK && !j.All && j.Discard == nil {
 		p.confirmed = done.Offset
 	}
-	if j.Kind == contract.TierAudit || j.Kind == contract.TierSweep {
-		p.findings = append(p.findings, done)
-	}
+	l.troubled = l.troubled || done.Failure != contract.TierOK
 	if j.started < l.since || j.Epoch != p.is.Epoch || !p.is.Leading {
 		return
 	}
-	if done.Failure != contract.TierOK {
+	if l.requests.onResult(j, !c.mayBeOutdated(j)); done.Failure != contract.TierOK {
 		if l.failed == nil || l.failed.Kind != j.Kind {
 			l.failures = 0
 		}
 		l.failed, l.failures = j, l.failures+1
 		return
 	}
+	l.troubled = l.troubled && (rules[j.Kind].class != writer || rules[j.Kind].role != leader)
 	if l.failed = nil; j.dryRun() {
 		l.compare, l.compared = false, j.done
 		return
 	}
+	c.noteFindings(j, p)
 	if last := &l.last[j.Kind]; j.Kind == contract.TierScrub && (last.id == 0 || j.Offset != last.done.Offset) {
 		l.scrubJumps++
 	}

@@ -14,6 +14,8 @@ type coordination struct {
 	verify          bool  // the operator waits for a check of the newest point
 	changedAt       int64 // when the broker's role, or whether the cluster borrows objects, last changed
 	verifiedAt      int64
+	checking, reads bool  // the requested check may be unfinished; it reads all data
+	hindered        bool  // the store, the controller or a broker's configuration may have delayed the next point
 	requestedPoint  int64 // the lowest point that satisfies the operator's request
 	begun, begunAt  int64 // the latest point that the broker has begun. begunAt is 0 if its request was delayed
 	checkedBelow    int64 // the points below this one do not have the last copy of a record
@@ -83,6 +85,7 @@ func (c *Checker) followCoordinator() {
 	if is.Number != x.packing && is.Phase >= tier.Packing {
 		x.packing, x.packingAt = is.Number, c.now
 	}
+	x.hindered = x.hindered && is.Newest == was.Newest || c.img.BrokerWithoutBackup() != nil
 	x.verify = x.verify && is.Newest.Number != 0 && !is.NewestIsDamaged()
 }
 
@@ -95,6 +98,8 @@ func (c *Checker) onCoordinatorResult(j *job) {
 	case contract.TierCheckPoint:
 		if j.done.Purged == 0 {
 			x.checks, x.verify = x.checks+1, false
+			// The requested check starts from the beginning, whatever job is running.
+			x.checking = x.checking && (j.All != x.reads || j.Purged != 0 && j.started <= x.verifiedAt)
 		}
 	case contract.TierCountKeys:
 		if j.Cursor == "" {
@@ -114,7 +119,7 @@ func (c *Checker) mayCheckPoint(j *job) {
 	c.require(j.Point == b.Newest.Number && j.Point != 0 && !b.NewestIsDamaged(), j,
 		"the newest point exists and is not known to be damaged")
 	c.require(x.checks < x.causes+c.scrubPasses(c.readyAt), j, "a new coordinator, a request or a scrub causes it")
-	c.require(!j.All || x.verifiedAt != 0 || c.now >= c.scrubResumesAt(), j,
+	c.require(!j.All || x.checking && x.reads || c.now >= c.scrubResumesAt(), j,
 		"only requested work exceeds the scrub rate")
 }
 

@@ -126,7 +126,7 @@ var duties = []duty{
 			int64(c.last[contract.TierOwn].id), 0}
 	}},
 	{"report a conflict", kinds(contract.TierConflict), anyBroker, onStore, func(c *Checker, _ *partition) need {
-		return need{c.owner.foreign && c.owner.conflict && !c.owner.claimed && !c.owner.survey, 0, 0}
+		return need{c.owner.unreported && c.owner.conflict && !c.owner.claimed && !c.owner.survey, 0, 0}
 	}},
 	{"survey the store", kinds(contract.TierSurvey), anyBroker, onStore, func(c *Checker, _ *partition) need {
 		return need{c.owner.survey && c.owner.surveyDue, 0, 0}
@@ -151,7 +151,7 @@ var duties = []duty{
 		}},
 	{"begin a restore point", nil, storeCoordinator, onOwnership, func(c *Checker, _ *partition) need {
 		b, ms := c.img.Backup(), c.cfg.BackupIntervalMs
-		if c.deadlines.failedAt != 0 { // the coordinator probes the store once in each interval
+		if c.coordinator.hindered { // the coordinator probes the store once in each interval
 			ms *= 3
 		}
 		return need{c.cfg.Backup && b.Phase == tier.Idle && c.img.BrokerWithoutBackup() == nil &&
@@ -180,9 +180,11 @@ var duties = []duty{
 		}},
 }
 
-// uploadsAtOnce reports whether only open transactions can delay the uploads of a log.
+// uploadsAtOnce reports whether only open transactions can delay the uploads of a log. An upload also waits
+// for a compaction, which cannot finish before the log end is committed.
 func (c *Checker) uploadsAtOnce(p *partition) bool {
-	return c.uploads(p) && p.is.Syncs && !p.unsynced && !p.is.Corrupt
+	return c.uploads(p) && p.is.Syncs && !p.unsynced && !p.is.Corrupt &&
+		(!p.topic.Compacted || p.is.Committed == p.is.End)
 }
 
 // storedStart returns the first offset that the store must keep.
@@ -263,6 +265,18 @@ func (c *Checker) checkDeadlines() {
 			}
 		}
 	}
+}
+
+// Overdue describes a segment that a leader has yet to delete locally, or returns "". A run must not end before that
+// deletion, because it has no deadline while restore points keep starting.
+func (c *Checker) Overdue() string {
+	deletion := slices.IndexFunc(duties, func(d duty) bool { return slices.Contains(d.kinds, contract.TierConfirm) })
+	for _, p := range c.parts {
+		if _, pending := c.deadlines.pending[needKey{deletion, p}]; pending && p.is.Leading {
+			return fmt.Sprintf("%s keeps an uploaded segment of %s beyond its local retention; ", c.name, p.name)
+		}
+	}
+	return ""
 }
 
 func (c *Checker) checkDuty(key needKey, earlier map[needKey]pendingNeed) {

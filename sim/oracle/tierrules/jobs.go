@@ -87,6 +87,7 @@ func (c *Checker) onStarted(j *job) {
 			c.require(false, j, "the broker has a replica")
 			return
 		}
+		j.replica = p.is
 		c.require(r.role != leader || p.is.Leading && j.Epoch == p.is.Epoch || p.was.Leading && j.Epoch == p.was.Epoch,
 			j, "only the leader starts it, in its leader epoch")
 	}
@@ -185,7 +186,8 @@ func (c *Checker) maySweep(j *job) {
 	c.require(c.protectsPoints(j), j, "the oldest restore point limits deletion")
 	c.require(audit.id > sweep.id && audit.done.Audit.Leftovers || sweep.done.Audit.Deferred, j,
 		"an audit has found leftovers, or a sweep has deferred them")
-	c.require(!j.All || l.deletesUnknown || p.topic.Compacted, j, "a deletion needs evidence or the operator's request")
+	c.require(!j.All || l.requests.deletesUnknown || p.topic.Compacted, j,
+		"a deletion needs evidence or the operator's request")
 }
 
 func (c *Checker) mayAudit(j *job) {
@@ -198,7 +200,7 @@ func (c *Checker) mayAudit(j *job) {
 		c.require(review == j.Pointer.Review || j.Review.Scope|tier.Behind == c.img.TierStore().Scope|tier.Behind, j,
 			"a review has the scope that the metadata specifies")
 	case j.Accepted != nil:
-		c.require(l.deletesUnknown, j, "only the operator accepts a loss")
+		c.require(l.requests.acceptsLoss, j, "only the operator accepts a loss")
 	default:
 		c.require(j.Pointer.Damaged+j.Pointer.Unknown > 0 || j.part.lagging ||
 			l.audits <= l.auditCauses+c.scrubPasses(l.since), j,
@@ -301,7 +303,7 @@ func (c *Checker) mayScrub(j *job) {
 	l := &j.part.lead
 	c.require(l.scrubJumps <= 2*c.scrubPasses(l.since)+l.auditCauses, j,
 		"a partition is scrubbed once in each interval or request")
-	c.require(l.readRequests > 0 || c.cfg.ScrubRate > 0 && c.now >= c.scrubResumesAt(), j,
+	c.require(l.requests.reads || c.cfg.ScrubRate > 0 && c.now >= c.scrubResumesAt(), j,
 		"only requested work exceeds the scrub rate")
 }
 

@@ -25,12 +25,19 @@ type ownership struct {
 	checkedAt         int64
 	absent, foreign   bool // the store has no owner object; the controller does not know the token
 	conflict, blocked bool
+	unreported        bool // the broker must write the conflict object
 	suspect           bool // a job has failed since the latest write
 	replaced          bool // the store ID has changed while the process ran
 
-	survey    bool // the operator may wait for a survey
-	surveyDue bool // no attempt at that survey has ended
-	claimed   bool // the operator has claimed the store on this broker
+	survey     bool           // the operator may wait for a survey
+	surveyDue  bool           // no attempt at that survey has ended
+	claimed    bool           // the operator's claim on this broker may be unfinished
+	allowEmpty bool           // the request has that option
+	found      tiermsg.Survey // the result of the latest survey
+
+	mayClaim     bool // a claim has surveyed the store, and has not proposed its token yet
+	claimToken   record.UUID
+	claimWritten bool // the owner object has had that token
 }
 
 func (c *Checker) watchMs() int64 { return min(max(c.cfg.IntervalMs, 100), 5000) }
@@ -95,11 +102,12 @@ func (c *Checker) onOwnerResult(j *job) {
 	case rules[j.Kind].class != owning || j.Store != store.ID:
 	case j.Kind == contract.TierSurvey:
 		o.survey, o.surveyDue = o.survey && !ok, false
+		o.found, o.mayClaim = c.surveyOf(done), o.mayClaim || o.claimed
 	case done.UnknownKey || done.Failure == contract.TierMissing && j.Kind == contract.TierCheck || done.Conflict:
 		o.checked, o.blocked, o.conflict = false, true, o.conflict || done.Conflict
 	case !ok:
 	case j.Kind == contract.TierConflict:
-		o.foreign = false
+		o.foreign, o.unreported = false, false
 	case j.Kind == contract.TierCheck && done.Token.IsZero():
 		o.checked, o.absent, o.blocked = false, true, o.blocked || j.claimed
 	case j.Kind == contract.TierCheck && !store.Has(done.Token):
@@ -110,6 +118,10 @@ func (c *Checker) onOwnerResult(j *job) {
 			if o.freshAt != 0 {
 				o.provenMs = max(o.provenMs, j.started-o.freshAt)
 			}
+			o.claimed = o.claimed && !(o.claimWritten && o.provenMs > c.waitMs(deletes) && !store.Claim.IsZero())
+		} else {
+			o.unreported = false
+			o.claimWritten = o.claimWritten || j.All && j.Token == o.claimToken && !o.survey && !o.mayClaim
 		}
 		o.checked, o.checkedAt, o.absent, o.conflict, o.blocked = true, c.now, false, false, false
 		if o.freshAt == 0 && !slices.Contains(o.inherited, o.token) {
@@ -128,6 +140,7 @@ func (c *Checker) onOwnerResult(j *job) {
 func (c *Checker) onVerified(resp *tiermsg.AlterTierResponse) {
 	if o := &c.owner; !slices.Contains(resp.Tokens, o.token) {
 		o.foreign, o.conflict, o.blocked, c.deadlines.failedAt = true, true, true, c.now
+		o.unreported = !o.claimed && !o.survey
 	}
 }
 

@@ -8,36 +8,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/stream"
 	"odradek/core/tier/tiermsg"
 )
-
-type failureKey struct {
-	kind contract.TierKind
-	part *partition
-}
-
-type failedSince struct {
-	reason string
-	since  int64
-}
-
-// noteOutcome keeps each failure until the same job succeeds. The broker forgets it earlier if the job is obsolete.
-func (c *Checker) noteOutcome(j *job) {
-	key := failureKey{j.Kind, j.part}
-	if j.Kind == contract.TierFindTime {
-		key.kind = contract.TierRead
-	}
-	switch f := c.failing[key]; {
-	case j.dryRun():
-	case j.done.Failure == contract.TierUnavailable && f == nil:
-		c.failing[key] = &failedSince{j.done.Reason, c.now}
-	case j.done.Failure == contract.TierUnavailable:
-		f.reason = j.done.Reason
-	case j.Kind != contract.TierFindTime:
-		delete(c.failing, key)
-	}
-}
 
 // verdicts maps each field of a response to whether the model allows its value. A test fails if a field is missing.
 type verdicts map[string]bool
@@ -65,11 +37,16 @@ func (c *Checker) onManaged(req *tiermsg.ManageTierRequest, resp *tiermsg.Manage
 	switch a := req.Action; {
 	case (a == tiermsg.Claim || a == tiermsg.Compare && leads) && !c.img.TierStore().ID.IsZero():
 		o.surveyDue, o.survey, o.claimed = a == tiermsg.Claim || !o.claimed, true, o.claimed || a == tiermsg.Claim
+		o.claimWritten, o.allowEmpty = o.claimWritten && a != tiermsg.Claim, o.allowEmpty || req.AllowEmpty
 		c.awaitOwnership()
 	case a == tiermsg.Verify && leads:
 		x.causes, x.verifiedAt, x.verify = x.causes+1, c.now, b.Newest.Number != 0 && !b.NewestIsDamaged()
+		x.checking, x.reads = true, req.ReadData
 	case a == tiermsg.CreatePoint:
 		x.requestedPoint = b.Number + 1
+	}
+	if c.process.Stopping() { // the broker ignores the results of its jobs
+		return
 	}
 	for _, p := range c.parts {
 		at := slices.IndexFunc(resp.Partitions, func(s tiermsg.PartitionStatus) bool {
@@ -81,7 +58,7 @@ func (c *Checker) onManaged(req *tiermsg.ManageTierRequest, resp *tiermsg.Manage
 		uses := p.topic.Tiering.On || c.backsUp(p) || p.pointer.InUse() || c.img.Restoring(p.id.Topic) != nil
 		wanted := p.is.Leading && uses && (req.AllTopics || slices.Contains(req.Topics, p.name))
 		if at >= 0 && p.is.Leading && !resp.Partitions[at].Restoring {
-			p.lead.onRequest(req)
+			c.onRequest(p, req)
 		}
 		if c.now > c.deadlines.changedAt+tickMs && p.is.Here { // replicas follow the metadata in slices
 			c.report(verdicts{"Partitions": wanted == (at >= 0)}, *resp)
@@ -91,18 +68,8 @@ func (c *Checker) onManaged(req *tiermsg.ManageTierRequest, resp *tiermsg.Manage
 			c.report(c.partitionVerdicts(req, p, &s[at]), s[at])
 		}
 	}
-	c.report(c.brokerVerdicts(req, resp), *resp)
-}
-
-func (l *leadership) onRequest(req *tiermsg.ManageTierRequest) {
-	switch req.Action {
-	case tiermsg.Verify:
-		l.verify, l.failed, l.auditCauses = true, nil, l.auditCauses+2
-		if l.deletesUnknown = l.deletesUnknown || req.DeleteUnknown; req.ReadData {
-			l.readRequests++
-		}
-	case tiermsg.Compare:
-		l.compare, l.failed = true, nil
+	if c.report(c.brokerVerdicts(req, resp), *resp); !resp.Claiming {
+		o.survey, o.claimed = false, false
 	}
 }
 
@@ -129,53 +96,21 @@ func (c *Checker) brokerVerdicts(req *tiermsg.ManageTierRequest, r *tiermsg.Mana
 		"FailingMs":  r.FailingMs == oldest.Ms, "Failures": c.allowsFailures(r.Failures),
 		"Conflict":         r.Conflict == o.conflict,
 		"Claiming":         r.Claiming && (o.survey || o.claimed) || !r.Claiming && !(o.survey && o.surveyDue),
-		"Survey":           c.allowsSurvey(&r.Survey),
+		"Survey":           c.allowsSurvey(r),
 		"BackupEnabled":    r.BackupEnabled == c.cfg.Backup,
 		"BackupIntervalMs": r.BackupIntervalMs == c.cfg.BackupIntervalMs,
 		"Backup":           reflect.DeepEqual(r.Backup, *b),
 		"BackupAgeMs": b.Complete.Number == 0 && near(c.readyAt) ||
 			b.Complete.Number != 0 && (near(x.completeAt[0]) || near(x.completeAt[1])),
-		"BackupBlocked": r.BackupBlocked == "" || b.Newest.Number < b.Number || b.Newest.Partial ||
-			c.deadlines.failedAt != 0 || c.img.BrokerWithoutBackup() != nil,
+		"BackupBlocked": r.BackupBlocked == "" || b.Newest.Number < b.Number || b.Newest.Partial || x.hindered,
 		"Partitions": slices.IsSortedFunc(r.Partitions, func(a, b tiermsg.PartitionStatus) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		}),
 		"Stalled": r.Stalled == "" && !unanswered ||
 			r.Stalled != "" && c.now-max(c.outbox.acceptedAt, c.readyAt) > 2000,
-		"Checking": r.Checking && x.verifiedAt != 0 && b.Newest.Number != 0 || !r.Checking && !x.verify,
+		"Checking": r.Checking && x.checking && b.Newest.Number != 0 || !r.Checking && !x.verify,
 		"Keys":     c.allowsKeys(r.Keys), "KeysMs": r.Keys == nil || r.KeysMs == c.now-x.countedAt,
 	}
-}
-
-// allowsFailures reports whether a list has only operations that are failing, once each and oldest first.
-func (c *Checker) allowsFailures(list []tiermsg.Failure) bool {
-	seen := map[string]bool{}
-	for i, f := range list {
-		caused := false
-		for key, x := range c.failing { // any order: any match counts
-			caused = caused || rules[key.kind].operation == f.Operation && x.reason == f.Reason &&
-				0 < f.Ms && f.Ms <= max(c.now-x.since, 1)
-		}
-		if !caused || seen[f.Operation] || i > 0 && f.Ms > list[i-1].Ms {
-			return false
-		}
-		seen[f.Operation] = true
-	}
-	return seen["owner"] || c.failing[failureKey{kind: contract.TierCheck}] == nil
-}
-
-func (c *Checker) allowsSurvey(s *tiermsg.Survey) bool {
-	j := &c.last[contract.TierSurvey]
-	for _, topic := range s.UnknownTopics {
-		if !slices.ContainsFunc(j.done.Streams, func(id stream.ID) bool { return id.Topic == topic }) ||
-			slices.Contains(c.hosted, topic) && c.img.HasTombstone(topic) {
-			return false
-		}
-	}
-	return (s.Error == "" || c.failing[failureKey{kind: j.Kind}] != nil || c.owner.survey) &&
-		(!s.Empty || j.id != 0 && j.done.Count == 0 || c.owner.survey) &&
-		len(s.UnknownPartitions) <= len(j.done.Streams) &&
-		(s.LaterPoints == tiermsg.Points{} || s.LaterPoints.Last == j.done.Point && s.LaterPoints.First > j.Point)
 }
 
 // allowsKeys reports whether a list has the configured keys in order, and then the other keys of the latest count.
@@ -212,17 +147,15 @@ func (c *Checker) partitionVerdicts(req *tiermsg.ManageTierRequest, p *partition
 	if req.Compared {
 		unknown, awaited = l.compared.Audit.Unknown, req.Action == tiermsg.Compare && restore == nil
 	}
-	found := func(matches func(*contract.TierDone) bool) bool {
-		return matches(&contract.TierDone{}) || slices.ContainsFunc(p.findings, matches)
+	findings, lost := p.findings, l.losses
+	if req.Compared {
+		a := &l.compared.Audit
+		findings = []finding{{adopted: a.Adopted, expiring: a.Expiring, unknownFrom: a.UnknownFrom}}
+		lost = losses{[][]contract.OffsetRange{l.compared.Lost}, true}
 	}
-	missing := true
-	for _, m := range s.Missing {
-		missing = missing && found(func(d *contract.TierDone) bool {
-			return slices.ContainsFunc(d.Lost, func(r contract.OffsetRange) bool {
-				return m == tiermsg.Range{From: max(r.From, p.pointer.LogStart), To: r.To} && m.From < m.To
-			})
-		})
-	}
+	found := func(matches func(finding) bool) bool { return slices.ContainsFunc(findings, matches) }
+	missing := lost.allows(s.Missing, p.pointer.LogStart) ||
+		len(s.Missing) == 0 && !req.Compared && p.pointer.Damaged == 0
 	return verdicts{
 		"Topic": s.Topic == p.name, "Partition": s.Partition == p.id.Partition,
 		"Tiered":   s.Tiered == (p.pointer.Tiered || p.topic.Tiering.On),
@@ -234,11 +167,12 @@ func (c *Checker) partitionVerdicts(req *tiermsg.ManageTierRequest, p *partition
 		"Restoring": s.Restoring == (restore != nil), "Restored": s.Restored == restored,
 		"Unknown": s.Unknown == unknown, "Kept": s.Kept == p.pointer.Keeps(),
 		"Auditing": s.Auditing || !awaited, // oracle O4 demands that it ends
-		"Error":    s.Error == "" || c.deadlines.failedAt != 0 || restore != nil || c.process.Scarce(),
-		"Adopted": found(func(d *contract.TierDone) bool {
-			return s.Adopted == tiermsg.Range{From: d.Audit.Adopted.From, To: d.Audit.Adopted.To}
+		"Error": s.Error == "" || l.troubled || c.failing[failureKey{contract.TierAudit, p}] != nil || c.storeFails ||
+			c.owner.blocked || restore != nil,
+		"Adopted": found(func(f finding) bool {
+			return s.Adopted == tiermsg.Range{From: f.adopted.From, To: f.adopted.To}
 		}),
-		"Expiring":    found(func(d *contract.TierDone) bool { return s.Expiring == d.Audit.Expiring }),
-		"UnknownFrom": found(func(d *contract.TierDone) bool { return s.UnknownFrom == d.Audit.UnknownFrom }),
+		"Expiring":    found(func(f finding) bool { return s.Expiring == f.expiring }),
+		"UnknownFrom": found(func(f finding) bool { return s.UnknownFrom == f.unknownFrom }),
 	}
 }
