@@ -210,6 +210,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 160000655, "tiering is disabled while a follower waits for its restart from the store"},
 		{scenario.Tier, 160000465,
 			"a broker uploads segments of a deleted topic, and loses power before it learns of that"},
+		{scenario.Tier, 1021, "an upload waits for a compaction while the high watermark is stalled"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()
