@@ -33,9 +33,9 @@ type Checker struct {
 	since                clock.Time               // when the node took its role in its epoch
 	votedAt              clock.Time               // when it last cast a vote, which restarts its election timeout
 	votersAt             clock.Time               // when the voters in its log last changed
+	learnedAt            clock.Time               // when it may have learned of new voters, from a change or from a read
 	storedAt             clock.Time               // when its quorum-state last became durable
 	fetchedAt            clock.Time               // when it last received a successful fetch response
-	wakeUp               clock.Time               // the time of the next timeout that the core has requested
 	storing              map[contract.Slot]uint64 // the versions of the small files that are not durable yet
 	own                  oracle.MetadataReplica   // the result of replica in this step, if Voters is not nil
 	loads                []contract.JobID         // the pending reads of its metadata log and snapshots
@@ -98,25 +98,24 @@ func (c *Checker) Observe(s *oracle.Step, now, wakeUp contract.Instant) {
 		c.checkVotes()
 	}
 	c.send()
-	if at := clock.Time(wakeUp); at > c.now && at != c.wakeUp {
-		c.wakeUp = at
-		c.checkWakeUp()
+	if at := clock.Time(wakeUp); at > c.now {
+		c.checkWakeUp(at)
 	}
 }
 
 // checkWakeUp verifies that nothing becomes overdue before the next timeout that the core has requested. The check
 // fails even if another event would wake the core in time. Pauses need no allowance, because a core with an expired
 // timer requests a timeout at once.
-func (c *Checker) checkWakeUp() {
+func (c *Checker) checkWakeUp(wakeUp clock.Time) {
 	now := c.now
-	c.now = c.wakeUp
+	c.now = wakeUp
 	why := c.shutdownDue()
 	if !c.stopping {
 		why = cmp.Or(why, rules[c.is.Role].due(c), c.responseDue(), c.requestDue(), c.lifeCycleDue(), c.snapshotDue())
 	}
 	if c.now = now; why != "" {
 		c.fail("is %s in quorum epoch %d and requests no timeout for %s, although by then %s", c.is.Role, c.is.Epoch,
-			c.wakeUp-now, why)
+			wakeUp-now, why)
 	}
 }
 
@@ -135,7 +134,7 @@ func (c *Checker) trackTimeouts(s *oracle.Step) {
 	}
 	if c.is.LogEnd != c.was.LogEnd || c.voters == nil {
 		if voters := c.replica().Voters; !slices.Equal(voters, c.voters) {
-			c.voters, c.votersAt = voters, c.now
+			c.voters, c.votersAt, c.learnedAt = voters, c.now, c.now
 		}
 	}
 	if s.Event.Kind == contract.EvStored && s.Event.Slot == contract.QuorumStateSlot {
@@ -148,11 +147,11 @@ func (c *Checker) trackTimeouts(s *oracle.Step) {
 		c.storing[s.Effects.Stores[i].Slot] = s.Effects.Stores[i].Version
 	}
 	if i := slices.Index(c.loads, s.Event.Job); i >= 0 && s.Event.Kind == contract.EvLoaded {
-		c.loads, c.votersAt = slices.Delete(c.loads, i, i+1), c.now
+		c.loads, c.learnedAt = slices.Delete(c.loads, i, i+1), c.now
 	}
 	for i := range s.Effects.Jobs {
-		job := &s.Effects.Jobs[i]
-		if job.Kind == contract.JobLoad && (job.Stream == stream.Metadata || job.Slot.Name != "") {
+		job := &s.Effects.Jobs[i] // an active controller reads only to serve other nodes
+		if job.Kind == contract.JobLoad && !c.is.Active && (job.Stream == stream.Metadata || job.Slot.Name != "") {
 			c.loads = append(c.loads, job.ID)
 		}
 	}

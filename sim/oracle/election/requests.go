@@ -175,7 +175,7 @@ func (c *Checker) mayBeginEpoch(call *contract.Call) string {
 			"it names another node"),
 		unless(c.releasesMessages() || c.replica().Untracked || listed && v.Directory == p.VoterDirectoryID,
 			"that is not a voter"),
-		unless(c.releasesMessages() || c.replica().Untracked || last <= max(c.since, c.votersAt, c.storedAt) ||
+		unless(c.releasesMessages() || c.replica().Untracked || last <= max(c.since, c.learnedAt, c.storedAt) ||
 			c.now+timerSlack >= last+c.fetchTimeout/2, "that voter has fetched or been notified recently"))
 }
 
@@ -281,7 +281,7 @@ func (c *Checker) requestDue() string {
 		return ""
 	}
 	for _, v := range c.voters {
-		last := max(c.inRole.sent[v], c.contacts[v.ID].possible, c.since, c.votersAt)
+		last := max(c.inRole.sent[v], c.contacts[v.ID].possible, c.since, c.learnedAt)
 		switch {
 		case v.ID == c.self:
 		case c.is.Role == candidate && c.inRole.sent[v] == 0:

@@ -61,7 +61,7 @@ func (c *Checker) stands() bool {
 // mayBeUnattached: a voter gives up its role only for a later epoch, when it votes, or when its log has no address of
 // the leader that it knew before its restart.
 func (c *Checker) mayBeUnattached() string {
-	unlisted := c.was.Role == follower && c.votersAt == c.now &&
+	unlisted := c.was.Role == follower && c.learnedAt == c.now &&
 		!slices.ContainsFunc(c.replica().Voters, func(v oracle.Voter) bool { return v.ID == c.was.Leader })
 	if c.is.Epoch > c.was.Epoch || c.is.Voted != c.was.Voted || unlisted || !c.stands() {
 		return ""
@@ -146,8 +146,8 @@ func (c *Checker) electionDue() string {
 	if c.is.Role == candidate {
 		limit += c.backoff
 	}
-	observed := c.now-c.votersAt <= c.fetchTimeout+timerSlack // it may still run the timer of an observer
-	if waited := c.now - max(c.since, c.votedAt, c.votersAt); waited > limit && !observed && c.stands() {
+	observed := c.now-c.learnedAt <= c.fetchTimeout+timerSlack // it may still run the timer of an observer
+	if waited := c.now - max(c.since, c.votedAt, c.learnedAt); waited > limit && !observed && c.stands() {
 		return fmt.Sprintf("it has had no leader for %s", waited)
 	}
 	return ""
@@ -156,12 +156,12 @@ func (c *Checker) electionDue() string {
 // lossOfLeaderDue: a voter leaves a silent leader after its fetch timeout. After EndQuorumEpoch, it waits at most a
 // quarter of the election timeout for each successor ahead of it.
 func (c *Checker) lossOfLeaderDue() string {
-	silent := c.now - max(c.since, c.contacts[c.is.Leader].possible, c.votersAt)
+	silent := c.now - max(c.since, c.contacts[c.is.Leader].possible, c.learnedAt)
 	backoff := clock.Time(c.successors) * c.electionTimeout / 4
 	switch ended := c.now - c.ended[c.is.Epoch]; {
 	case !c.leaderResigned() && silent > c.fetchTimeout+timerSlack && c.stands():
 		return fmt.Sprintf("its leader has not responded for %s", silent)
-	case c.leaderResigned() && ended > backoff+timerSlack && c.now-c.votersAt > c.fetchTimeout && c.stands():
+	case c.leaderResigned() && ended > backoff+timerSlack && c.now-c.learnedAt > c.fetchTimeout && c.stands():
 		return fmt.Sprintf("its leader resigned %s ago", ended)
 	}
 	return ""
@@ -171,7 +171,7 @@ func (c *Checker) lossOfLeaderDue() string {
 // again for a new set of voters (KIP-853).
 func (c *Checker) resignationDue() string {
 	if !c.isMajority(func(id record.NodeID) bool {
-		return c.now-max(c.since, c.storedAt, c.votersAt, c.contacts[id].possible) <= c.quorumTimeout()+timerSlack
+		return c.now-max(c.since, c.storedAt, c.learnedAt, c.contacts[id].possible) <= c.quorumTimeout()+timerSlack
 	}) {
 		return fmt.Sprintf("it has had no contact with a majority for %s", c.quorumTimeout())
 	}
