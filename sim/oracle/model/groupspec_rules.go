@@ -132,7 +132,7 @@ func (c *groupCoordinator) apply(n int) {
 		if g != nil {
 			c.checkMembers(g, &was, members)
 			c.checkClassicRecord(g, &was, members)
-			if shares.kind == shareType {
+			if shares.kind == shareType || g.as(shareType) != nil {
 				c.checkShareRecords(g, &shares)
 			}
 			c.startDeadlines(g)

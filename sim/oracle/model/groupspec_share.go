@@ -262,8 +262,7 @@ func (r *groupRequest) deleteShareOffsets(q *kmsg.DeleteShareGroupOffsetsRequest
 		topic, code := r.partitionError(kmsg.ACLOperationRead, t.Topic, record.UUID{}, 0)
 		result := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: t.Topic,
 			ErrorCode: int16(cmp.Or(code, errcode.UnknownTopicOrPartition))}
-		if code == errcode.None &&
-			slices.ContainsFunc(stored, func(s records.ShareTopic) bool { return s.ID == topic.ID }) {
+		if code == errcode.None && listsTopic(stored, topic.ID) {
 			result.TopicID, result.ErrorCode = topic.ID, 0
 		}
 		resp.Topics = append(resp.Topics, result)

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,6 +28,12 @@ type shareResult struct {
 
 	offset                 int64 // the start offset, or the end offset for ListOffsets
 	leaderEpoch, completed int32
+}
+
+// shareIntent is the start of an initialization or a deletion of a topic's state. Earlier confirmations do not count.
+type shareIntent struct {
+	at         int64
+	partitions int32 // of the topic at that time
 }
 
 // followShareCalls records the results that the broker receives in this step.
@@ -108,7 +115,7 @@ func (s *GroupState) confirmed(key kmsg.Key, group string, id stream.ID, since i
 	_, exists := s.step.Image.TopicByID(id.Topic)
 	done := slices.ContainsFunc(s.received(key, group, id, since, 0),
 		func(r shareResult) bool { return start == nil || r.offset == start[0] })
-	s.require(done || !exists || key == kmsg.DeleteShareGroupState && max(since, 1) <= s.statelessAt, group,
+	s.require(done || !exists || key == kmsg.DeleteShareGroupState && since <= s.statelessAt, group,
 		"no share coordinator has confirmed %s of %v (start offset %v)", key.Name(), id, start)
 }
 
@@ -135,7 +142,7 @@ func (c *groupCoordinator) checkShareRecords(g *storedGroup, was *modernGroup) {
 	}
 	for _, p := range partitionsOutside(initialized(&a.shares), initialized(&was.shares)) {
 		id := stream.ID{Topic: record.UUID([]byte(p.of)), Partition: p.number}
-		c.confirmed(kmsg.InitializeShareGroupState, g.id, id, 0)
+		c.confirmed(kmsg.InitializeShareGroupState, g.id, id, was.intents[id.Topic].at)
 		a.initializing = false
 	}
 	for _, p := range partitionsOutside(initialized(&was.shares), initialized(&a.shares)) {
@@ -143,10 +150,34 @@ func (c *groupCoordinator) checkShareRecords(g *storedGroup, was *modernGroup) {
 		c.require(!exists || c.changing(g, nil), g.id, "%q is no longer initialized, without a request", p)
 	}
 	for _, t := range was.shareTopics() {
-		if !slices.ContainsFunc(a.shareTopics(), func(kept records.ShareTopic) bool { return kept.ID == t.ID }) {
-			c.confirmed(kmsg.DeleteShareGroupState, g.id, stream.ID{Topic: t.ID}, 0)
+		if listsTopic(a.shareTopics(), t.ID) {
+			continue
+		}
+		intent := cmp.Or(was.intents[t.ID], shareIntent{c.step.Now, 1})
+		for number := range intent.partitions {
+			c.confirmed(kmsg.DeleteShareGroupState, g.id, stream.ID{Topic: t.ID, Partition: number}, intent.at)
 		}
 	}
+	c.trackIntents(a, &was.shares)
+}
+
+// trackIntents notes when a topic enters the list Initializing or Deleting. After a load, the coordinator resumes a
+// change by writing the lists again.
+func (c *groupCoordinator) trackIntents(a *modernGroup, was *records.SharePartitions) {
+	if a.intents == nil {
+		a.intents = map[record.UUID]shareIntent{}
+	}
+	for _, t := range a.shareTopics() {
+		if _, known := a.intents[t.ID]; !known ||
+			listsTopic(a.shares.Initializing, t.ID) && !listsTopic(was.Initializing, t.ID) ||
+			listsTopic(a.shares.Deleting, t.ID) && !listsTopic(was.Deleting, t.ID) {
+			a.intents[t.ID] = shareIntent{c.step.Now, partitionCount(c.step.Image, t.Name)}
+		}
+	}
+}
+
+func listsTopic(list []records.ShareTopic, id record.UUID) bool {
+	return slices.ContainsFunc(list, func(t records.ShareTopic) bool { return t.ID == id })
 }
 
 // changing reports whether a request, other than the given one, is altering or deleting the offsets of a share group.

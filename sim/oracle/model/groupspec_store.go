@@ -65,11 +65,12 @@ type modernGroup struct {
 	assignmentConfigs  []streams.KeyValue
 
 	// The remaining fields are not stored.
-	assignedAt     int64            // when a heartbeat last computed the target of a share group
-	initializing   bool             // the coordinator may be initializing subscribed partitions
-	delayedUntil   int64            // the end of the initial rebalance delay of a streams group
-	shutdown       bool             // a member has asked the application to shut down
-	endpointEpochs map[int32]string // the endpoints that each returned epoch stands for
+	assignedAt     int64                       // when a heartbeat last computed the target of a share group
+	initializing   bool                        // the coordinator may be initializing subscribed partitions
+	intents        map[record.UUID]shareIntent // the last change that began for each topic of a share group
+	delayedUntil   int64                       // the end of the initial rebalance delay of a streams group
+	shutdown       bool                        // a member has asked the application to shut down
+	endpointEpochs map[int32]string            // the endpoints that each returned epoch stands for
 }
 
 type modernMember struct {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -78,6 +80,12 @@ func (r *groupRequest) checkTasks(a, before *modernGroup, l *taskLayout, setting
 	c := r.c
 	c.require((a.validatedEpoch == a.topology.Epoch) == (l.obstacle == nil), r.id,
 		"the validated topology epoch is %d, and the topics have the status %v", a.validatedEpoch, l.obstacle)
+	configs := []streams.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
+	if tags := strings.Join(settings.RackTags, ","); tags != "" {
+		configs = append(configs, streams.KeyValue{Key: "rack.aware.assignment.tags", Value: tags})
+	}
+	c.require(slices.Equal(a.assignmentConfigs, configs), r.id, "epoch %d has the assignment configs %v, expected %v",
+		a.epoch, a.assignmentConfigs, configs)
 	if a.epoch > a.targetEpoch {
 		c.require(c.step.Now <= a.delayedUntil || len(a.members) > c.Config.Groups.LargeAbove, r.id,
 			"epoch %d has no target assignment", a.epoch)

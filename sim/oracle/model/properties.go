@@ -56,6 +56,20 @@ match LIST
 metrics LIST
 `
 
+// listedProperties holds the properties that a resource must list, even if they are not set.
+var listedProperties = map[kmsg.ConfigResourceType]string{
+	kmsg.ConfigResourceTypeClientMetrics: "interval.ms match metrics",
+	kmsg.ConfigResourceTypeGroupConfig: `
+		consumer.assignment.interval.ms consumer.heartbeat.interval.ms consumer.session.timeout.ms
+		errors.deadletterqueue.copy.record.enable errors.deadletterqueue.topic.name
+		share.assignment.interval.ms share.auto.offset.reset share.delivery.count.limit share.heartbeat.interval.ms
+		share.isolation.level share.partition.max.record.locks share.record.lock.duration.ms
+		share.renew.acknowledge.enable share.session.timeout.ms
+		streams.assignment.interval.ms streams.assignor.name streams.heartbeat.interval.ms
+		streams.initial.rebalance.delay.ms streams.num.standby.replicas streams.rack.aware.assignment.tags
+		streams.session.timeout.ms`,
+}
+
 // definitions holds the properties that Kafka defines. Its broker properties come from Kafka's own ConfigDef.
 var definitions = func() map[string]definition {
 	types := strings.Fields("UNKNOWN BOOLEAN STRING INT SHORT LONG DOUBLE LIST CLASS PASSWORD")
@@ -198,6 +212,9 @@ func (v *view) describeProperties(r *kmsg.DescribeConfigsRequestResource, got []
 			own[p.broker] = ""
 		}
 		delete(own, "")
+	}
+	for _, name := range strings.Fields(listedProperties[r.ResourceType]) {
+		own[name] = ""
 	}
 	for _, e := range got {
 		list = append(list, v.describeProperty(r, e))

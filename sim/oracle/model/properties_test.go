@@ -23,9 +23,12 @@ func TestDescribeConfigsMatchesDefinitions(t *testing.T) {
 			Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kind, ResourceName: "1"}}}
 		v := &view{Exchange: &Exchange{broker: b}, image: img}
 		resp := query.DescribeConfigs(&query.View{Image: img, Self: 1, Config: node}, req)
-		for _, got := range resp.Resources[0].Configs {
-			if want := v.describeProperty(&req.Resources[0], got); format(want) != format(got) {
-				t.Errorf("got %s\nwant %s", format(got), format(want))
+		got := resp.Resources[0].Configs
+		for i, want := range v.describeProperties(&req.Resources[0], got) {
+			if i >= len(got) {
+				t.Errorf("%v lacks %s", kind, want.Name)
+			} else if format(want) != format(got[i]) {
+				t.Errorf("got %s\nwant %s", format(got[i]), format(want))
 			}
 		}
 	}
