@@ -34,6 +34,7 @@ type ShareOptions struct {
 	DeletesRecords bool
 	Resets         bool // an operator resets and deletes offsets and groups
 	LateWrites     bool // state writes arrive again later, as timed-out requests can
+	Guest          bool // a user who may read the first group, but no topic, also sends requests
 }
 
 // ShareWorker describes one consumer.
@@ -79,6 +80,9 @@ func generateShare(seed uint64, p Profile) Options {
 	}
 	generateShareSettings(&rng, &o)
 	o.Shares.AddsPartition = o.Shares.Partitions > 1 && rng.IntN(2) == 0
+	if o.Shares.Guest = rng.IntN(8) == 0; o.Shares.Guest {
+		o.enableAuthorizer()
+	}
 	return o
 }
 

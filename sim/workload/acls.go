@@ -28,6 +28,14 @@ func (l *Line) User() access.Principal {
 	return access.Anonymous()
 }
 
+// User implements cluster.Authenticated.
+func (l *programLink) User() access.Principal {
+	if strings.HasSuffix(l.program.name, guestName) {
+		return access.Principal{Type: "User", Name: guestName}
+	}
+	return access.Anonymous()
+}
+
 // aclEntry is an ACL for the guest on its client's topic.
 type aclEntry struct {
 	deny, prefixed bool

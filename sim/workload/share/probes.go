@@ -73,10 +73,21 @@ func asAcknowledge(q *kmsg.ShareFetchRequest) kmsg.Request {
 			{TopicID: q.Topics[0].TopicID, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{p}}}}
 }
 
+// guest is the user without super-user permissions. A client connects as this user if its name ends with it.
+const guest = "guest"
+
+// startGuest starts clients whose requests the brokers must deny: for the cluster, for the group, or for the topic.
+func (q *shareWorkload) startGuest() {
+	q.startStateProber("state" + guest)
+	r := &rawWorker{ShareWorker: q.opt.Workers[0], broker: 1}
+	r.launch(q, guest, proto.Config{}, r)
+	r.after(clock.Second, r.step)
+}
+
 // startStateProber sends random requests to the share coordinators, for a group without members.
-func (q *shareWorkload) startStateProber() {
+func (q *shareWorkload) startStateProber(name string) {
 	s := &script{}
-	s.launch(q, "stateprober", proto.Config{}, s)
+	s.launch(q, name, proto.Config{}, s)
 	var step func()
 	wait := func(*proto.Completion) { s.after(100*clock.Millisecond, step) }
 	step = func() {

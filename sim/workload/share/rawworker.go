@@ -65,6 +65,9 @@ func (r *rawWorker) step() {
 	if r.oneIn(3) {
 		r.vary(fetch)
 	}
+	if r.name == guest && r.oneIn(4) {
+		fetch.GroupID = new("forbidden")
+	}
 	var req kmsg.Request = fetch
 	if r.oneIn(4) {
 		req = asAcknowledge(fetch)

@@ -20,9 +20,22 @@ type setting struct {
 	value any
 }
 
-// setUp creates the topics and the group configs. It creates the source topic last, so that a broker that knows this
-// topic also knows the group configs.
+// setUp creates the guest's ACL, the topics and the group configs. It creates the source topic last, so that a broker
+// that knows this topic also knows the ACL and the group configs.
 func (o *operator) setUp() {
+	if !o.opt.Guest {
+		o.createTopicsAndGroups()
+		return
+	}
+	req := &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{Principal: "User:" + guest, Host: "*",
+		ResourceType: kmsg.ACLResourceTypeGroup, ResourceName: o.opt.Groups[0].ID, Operation: kmsg.ACLOperationRead,
+		ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, PermissionType: kmsg.ACLPermissionTypeAllow}}}
+	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
+		return r.(*kmsg.CreateACLsResponse).Results[0].ErrorCode == 0
+	}, o.createTopicsAndGroups)
+}
+
+func (o *operator) createTopicsAndGroups() {
 	policy := "delete"
 	if o.opt.Compacted {
 		policy = "compact,delete"

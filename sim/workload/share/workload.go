@@ -69,7 +69,10 @@ func (q *shareWorkload) startClients() {
 		q.startLateWrites()
 	}
 	if q.rng.IntN(4) == 0 { // the prober's records suspend the check of pruning
-		q.startStateProber()
+		q.startStateProber("stateprober")
+	}
+	if q.opt.Guest {
+		q.startGuest()
 	}
 }
 
