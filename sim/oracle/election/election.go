@@ -33,7 +33,7 @@ type Checker struct {
 	since                clock.Time               // when the node took its role in its epoch
 	votedAt              clock.Time               // when it last cast a vote, which restarts its election timeout
 	votersAt             clock.Time               // when the voters in its log last changed
-	learnedAt            clock.Time               // when it may have learned of new voters, from a change or from a read
+	learnedAt            clock.Time               // when a change or a read may have shown it new voters
 	storedAt             clock.Time               // when its quorum-state last became durable
 	fetchedAt            clock.Time               // when it last received a successful fetch response
 	storing              map[contract.Slot]uint64 // the versions of the small files that are not durable yet

@@ -182,7 +182,9 @@ func (c *Checker) trackRejections() {
 	for _, note := range c.step.Effects.Notes {
 		for i := 0; note.Kind == contract.NoteBadSnapshot && i < len(c.snapshots.kept); i++ {
 			k := &c.snapshots.kept[i]
-			k.doubtful = k.doubtful || slices.Contains(note.Fields, contract.KeyValue{Key: "file", Value: k.Slot().Name})
+			if slices.Contains(note.Fields, contract.KeyValue{Key: "file", Value: k.Slot().Name}) {
+				k.doubtful = true
+			}
 		}
 	}
 }
