@@ -141,6 +141,12 @@ func (c *Checker) sentAs(role string, epoch, sender int32, cluster *string) stri
 			c.releasesMessages() && c.tenures[tenure{role, record.Epoch(epoch)}], "it is not "+role+" in that epoch"))
 }
 
+// abandonsPreVote reports whether the node could start a pre-vote in this step, and then found its disk outdated.
+func (c *Checker) abandonsPreVote() bool {
+	behind := func(n contract.Note) bool { return n.Kind == contract.NoteVoterBehind }
+	return c.is.Role == unattached && slices.ContainsFunc(c.step.Effects.Notes, behind) && c.mayBeProspective() == ""
+}
+
 func (c *Checker) mayAskForVote(call *contract.Call) string {
 	req := call.Body.(*kmsg.VoteRequest)
 	p, role := &req.Topics[0].Partitions[0], candidate
@@ -149,8 +155,11 @@ func (c *Checker) mayAskForVote(call *contract.Call) string {
 	} else if p.CandidateEpoch == int32(c.is.Epoch) {
 		c.inRole.sent[oracle.Voter{ID: call.Node, Directory: p.VoterDirectoryID}] = c.now
 	}
-	own := c.replica()
-	return cmp.Or(c.sentAs(role, p.CandidateEpoch, p.CandidateID, req.ClusterID),
+	own, sender := c.replica(), role
+	if p.PreVote && c.abandonsPreVote() {
+		sender = unattached
+	}
+	return cmp.Or(c.sentAs(sender, p.CandidateEpoch, p.CandidateID, req.ClusterID),
 		unless(p.CandidateDirectoryID == c.disk().Directory && req.VoterID == int32(call.Node),
 			"it names another node"),
 		unless(c.is.Role != role || c.is.Epoch != record.Epoch(p.CandidateEpoch) || own.LastEpoch == record.NoEpoch ||
