@@ -211,6 +211,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 160000465,
 			"a broker uploads segments of a deleted topic, and loses power before it learns of that"},
 		{scenario.Tier, 1021, "an upload waits for a compaction while the high watermark is stalled"},
+		{scenario.Quorum, 168, "a wiped voter starts a pre-vote and finds its disk outdated in the same step"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()
