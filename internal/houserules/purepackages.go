@@ -33,8 +33,9 @@ var purePackages = []pureGroup{
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
 	{"clientlib/internal/operator/planner", ""},
 	{"internal/mirroring", "maps"},
-	// Reflection checks responses of any type.
-	{"sim/drill sim/oracle/shape sim/oracle/model sim/oracle/tierrules", "io path reflect maps encoding/json"},
+	// Reflection checks responses and metadata of any type.
+	{"sim/drill sim/oracle/shape sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
+		"io path reflect maps encoding/json"},
 	{"sim", "io path context"},
 }
 

@@ -130,7 +130,9 @@ func (r *groupRequest) checkShareTargets(a, before *modernGroup, ready []groupPa
 	}
 	subscribers := func(p groupPartition) []*modernMember {
 		t, _ := r.image.TopicByID(record.UUID([]byte(p.of)))
-		return slices.DeleteFunc(slices.Clone(a.members), func(m *modernMember) bool { return !a.subscribes(m, t.Name) })
+		return slices.DeleteFunc(slices.Clone(a.members), func(m *modernMember) bool {
+			return !a.subscribes(m, t.Name)
+		})
 	}
 	valid := slices.Equal(ready, a.targets())
 	for _, p := range ready {

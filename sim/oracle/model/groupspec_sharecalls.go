@@ -58,7 +58,8 @@ func (s *GroupState) followShareCalls() {
 	request := s.calls[i].Body
 	s.calls = slices.Delete(s.calls, i, i+1)
 	add := func(group string, topic record.UUID, number int32, r shareResult) {
-		r.key, r.group, r.id, r.at = kmsg.Key(request.Key()), group, stream.ID{Topic: topic, Partition: number}, step.Now
+		r.key, r.at = kmsg.Key(request.Key()), step.Now
+		r.group, r.id = group, stream.ID{Topic: topic, Partition: number}
 		s.results = append(s.results, r)
 	}
 	switch resp := step.Event.Answer.(type) {

@@ -145,7 +145,8 @@ func (r *groupRequest) acceptStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatReque
 	for _, code := range l.obstacle {
 		applies[code] = true
 	}
-	imminent := delayed || now == a.delayedUntil || m.state == memberUnreleased || applies[streams.MissingInternalTopics]
+	imminent := delayed || now == a.delayedUntil || m.state == memberUnreleased ||
+		applies[streams.MissingInternalTopics]
 	endpoints, delayEnds := a.endpoints(r.image, l), now == a.delayedUntil
 	r.choose = func(actual kmsg.Response) {
 		got := actual.(*kmsg.StreamsGroupHeartbeatResponse)

@@ -1,7 +1,9 @@
 package model
 
 import (
+	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -137,8 +139,8 @@ func (v *view) describeProperty(r *kmsg.DescribeConfigsRequestResource, got conf
 		want.ConfigSynonyms = append(want.ConfigSynonyms, v.broker.brokerSynonyms(v.image, name)...)
 	}
 	for i, s := range want.ConfigSynonyms {
-		if n, err := strconv.ParseFloat(*s.Value, 64); err == nil && want.ConfigType == kmsg.ConfigTypeDouble {
-			want.ConfigSynonyms[i].Value = new(javaDouble(n))
+		if want.ConfigType == kmsg.ConfigTypeDouble {
+			want.ConfigSynonyms[i].Value = new(javaDouble(*s.Value))
 		}
 	}
 	if want.Value = d.fallback; len(want.ConfigSynonyms) > 0 {
@@ -162,19 +164,29 @@ func (v *view) describeProperty(r *kmsg.DescribeConfigsRequestResource, got conf
 	return want
 }
 
-// javaDouble formats a number as Java's Double.toString does.
-func javaDouble(n float64) string {
-	digits, exponent := strconv.FormatFloat(n, 'f', -1, 64), ""
-	if n != 0 && (n < 1e-3 || n >= 1e7) {
-		digits, exponent, _ = strings.Cut(strconv.FormatFloat(n, 'e', -1, 64), "e")
-		power, _ := strconv.Atoi(exponent) // FormatFloat has written it
-		exponent = "E" + strconv.Itoa(power)
+// javaDouble formats a decimal number of at most 15 significant digits as Java's Double.toString does. It returns any
+// other text unchanged.
+func javaDouble(text string) string {
+	m := decimal.FindStringSubmatch(text)
+	if m == nil || m[2]+m[3] == "" {
+		return text
 	}
-	if !strings.Contains(digits, ".") {
-		digits += ".0"
+	sign, significant := m[1], strings.TrimLeft(m[2]+m[3], "0")
+	power, _ := strconv.Atoi(m[4]) // 0 without an exponent
+	digits, point := strings.TrimRight(significant, "0"), len(significant)-len(m[3])+power
+	switch {
+	case digits == "":
+		return sign + "0.0"
+	case point < -2 || point > 7:
+		return sign + digits[:1] + "." + cmp.Or(digits[1:], "0") + "E" + strconv.Itoa(point-1)
+	case point <= 0:
+		return sign + "0." + strings.Repeat("0", -point) + digits
 	}
-	return digits + exponent
+	digits += strings.Repeat("0", max(point-len(digits), 0))
+	return sign + digits[:point] + "." + cmp.Or(digits[point:], "0")
 }
+
+var decimal = regexp.MustCompile(`^(-?)(\d*)\.?(\d*)(?:[eE]([-+]?\d+))?$`)
 
 // dynamicSource returns the source of the entries that the metadata holds for a resource other than a topic.
 func dynamicSource(kind kmsg.ConfigResourceType, name string) kmsg.ConfigSource {

@@ -33,3 +33,13 @@ func TestDescribeConfigsMatchesDefinitions(t *testing.T) {
 		}
 	}
 }
+
+func TestJavaDouble(t *testing.T) {
+	for text, want := range map[string]string{"0": "0.0", "1": "1.0", "-1": "-1.0", "0.50": "0.5", ".001": "0.001",
+		"0.0001": "1.0E-4", "9999999": "9999999.0", "10000000": "1.0E7", "12.5e9": "1.25E10", "100": "100.0",
+		"1.7976931348623157E308": "1.7976931348623157E308", "NaN": "NaN", "": ""} {
+		if got := javaDouble(text); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+}
