@@ -406,6 +406,10 @@ func (r *replicaView) led(c *errorCauses, epoch int32) bool {
 	if m := r.image.Mirrored(r.topic.ID); m.ReadOnly() { // after a rejoin, the leader first truncates its log
 		c.may(len(m.Partition(r.id.Partition).Cuts) > 0, errcode.NotLeaderOrFollower)
 	}
+	if p := r.image.TierPointer(r.topic.ID, r.id.Partition); p.Tiered { // it first restarts from the object store
+		end := int64(p.End)
+		c.may(r.End < end || r.LocalStart < end && r.epochAt(end-1) != int32(p.LastEpoch), errcode.NotLeaderOrFollower)
+	}
 	return c.required == errcode.None
 }
 
