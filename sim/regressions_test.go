@@ -212,6 +212,8 @@ func TestSeedsThatFailed(t *testing.T) {
 			"a broker uploads segments of a deleted topic, and loses power before it learns of that"},
 		{scenario.Tier, 1021, "an upload waits for a compaction while the high watermark is stalled"},
 		{scenario.Quorum, 168, "a wiped voter starts a pre-vote and finds its disk outdated in the same step"},
+		{scenario.Swarm, 150000233, "a starting broker with an object store finds the log of a deleted topic"},
+		{scenario.Swarm, 150000523, "an upload waits for the jobs of many other partitions"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

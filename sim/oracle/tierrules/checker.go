@@ -58,7 +58,7 @@ type Checker struct {
 	cfg          *config.Tier
 
 	parts   []*partition
-	hosted  []record.UUID // the topics of which the process has had a replica
+	hosted  []record.UUID // the topics of which the process has had a replica or recovered a log
 	running map[contract.JobID]*job
 	last    jobHistory                  // the jobs that belong to no partition
 	cache   map[uint32]*job             // the downloads whose files are in the read cache
@@ -146,6 +146,9 @@ func (j *job) dryRun() bool { return j.Review != nil && j.Review.DryRun }
 // Observe checks one step.
 func (c *Checker) Observe(s *oracle.Step, now int64) {
 	c.self, c.now, c.wall, c.event, c.before = s.Node, now, s.Wall, s.Event.Kind, c.img
+	if s.Event.Kind == contract.EvOpened && !slices.Contains(c.hosted, s.Event.Stream.Topic) {
+		c.hosted = append(c.hosted, s.Event.Stream.Topic)
+	}
 	if c.node == nil && s.Effects.Publish == nil {
 		return
 	}

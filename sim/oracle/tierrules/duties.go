@@ -250,6 +250,9 @@ func (c *Checker) checkDeadlines() {
 			c.delay(0)
 		}
 	}
+	if c.count(writer, nil) >= c.node.Limits.Of(maxWriters) { // the partitions take turns
+		c.delay(0)
+	}
 	earlier := d.pending
 	d.tickedAt, d.newest, d.calm = c.now, c.process.Newest().Offset(), c.now > d.controllerAt
 	d.pending = make(map[needKey]pendingNeed, len(earlier))
