@@ -72,22 +72,23 @@ var listedProperties = map[kmsg.ConfigResourceType]string{
 		streams.session.timeout.ms`,
 }
 
-// definitions holds the properties that Kafka defines. Its broker properties come from Kafka's own ConfigDef.
-var definitions = func() map[string]definition {
+// definitionOf returns Kafka's definition of a property. Those of the broker come from Kafka's own ConfigDef.
+func definitionOf(name string) (d definition, known bool) {
 	types := strings.Fields("UNKNOWN BOOLEAN STRING INT SHORT LONG DOUBLE LIST CLASS PASSWORD")
-	all := map[string]definition{}
-	for line := range strings.Lines(config.KafkaDefinitions() + changedDefaults + ownDefinitions) {
-		if fields := append(strings.Fields(line), ""); len(fields) > 2 {
-			kind, _, _ := strings.Cut(fields[1], ":")
-			d := definition{kind: kmsg.ConfigType(slices.Index(types, kind))}
-			if fields[2] != "null" {
-				d.fallback = &fields[2]
+	for _, text := range [...]string{ownDefinitions, changedDefaults, config.KafkaDefinitions()} {
+		for at := strings.LastIndex(text, name); at >= 0 && name != ""; at = strings.LastIndex(text[:at], name) {
+			line, _, _ := strings.Cut(text[strings.LastIndexByte(text[:at], '\n')+1:], "\n")
+			if fields := append(strings.Fields(line), ""); len(fields) > 2 && fields[0] == name {
+				kind, _, _ := strings.Cut(fields[1], ":")
+				if d.kind = kmsg.ConfigType(slices.Index(types, kind)); fields[2] != "null" {
+					d.fallback = &fields[2]
+				}
+				return d, true
 			}
-			all[fields[0]] = d
 		}
 	}
-	return all
-}()
+	return d, false
+}
 
 // coarserProperty is the property whose default applies if a property in milliseconds is not set.
 var coarserProperty = map[string]string{"log.flush.interval.ms": "log.flush.scheduler.interval.ms",
@@ -107,7 +108,8 @@ func (b *Broker) brokerSynonyms(img *image.Image, name string) (list []configSyn
 	add(kmsg.ConfigSourceDynamicDefaultBrokerConfig, value, ok)
 	value, ok = b.Admin.Static[name]
 	add(kmsg.ConfigSourceStaticBrokerConfig, value, ok)
-	add(kmsg.ConfigSourceDefaultConfig, orBlank(definitions[name].fallback), definitions[name].fallback != nil)
+	d, _ := definitionOf(name)
+	add(kmsg.ConfigSourceDefaultConfig, orBlank(d.fallback), d.fallback != nil)
 	if coarser := coarserProperty[name]; coarser != "" && len(list) > 0 {
 		list = append(list, b.brokerSynonyms(img, coarser)...)
 	}
@@ -124,10 +126,11 @@ func (v *view) describeProperty(r *kmsg.DescribeConfigsRequestResource, got conf
 		want.ConfigSynonyms = []configSynonym{{Name: name, Value: new(strings.TrimSpace(value)),
 			Source: dynamicSource(r.ResourceType, r.ResourceName)}}
 	}
-	if _, inherits := definitions["group."+name]; inherits && r.ResourceType == kmsg.ConfigResourceTypeGroupConfig {
+	_, inherits := definitionOf("group." + name)
+	if inherits && r.ResourceType == kmsg.ConfigResourceTypeGroupConfig {
 		name = "group." + name
 	}
-	d, known := definitions[name]
+	d, known := definitionOf(name)
 	if known {
 		want.ConfigType = d.kind
 	} else if got.ConfigType == 0 && got.IsSensitive { // versions below 3 have no types
