@@ -214,6 +214,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Quorum, 168, "a wiped voter starts a pre-vote and finds its disk outdated in the same step"},
 		{scenario.Swarm, 150000233, "a starting broker with an object store finds the log of a deleted topic"},
 		{scenario.Swarm, 150000523, "an upload waits for the jobs of many other partitions"},
+		{scenario.Swarm, 200000274, "a replica continued to scrub its objects after its log directory had failed"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -134,8 +134,10 @@ func (h *Host) scheduleCoordinator() {
 func (h *Host) nextScrub() (job *contract.TierJob, p *partitionState, urgent bool) {
 	s := &h.scrubs
 	s.parts = slices.DeleteFunc(s.parts, func(p *partitionState) bool { return !p.lead.scrub.active })
-	// An audit repairs one suspect object at a time.
-	ready := func(p *partitionState) bool { return !p.lead.audit && !p.lead.repaired && !h.needsReview(p) }
+	// A replica whose log directory has failed keeps its pass. An audit repairs one suspect object at a time.
+	ready := func(p *partitionState) bool {
+		return p.rep.Leading() && !p.lead.audit && !p.lead.repaired && !h.needsReview(p)
+	}
 	i := slices.IndexFunc(s.parts, func(p *partitionState) bool { return p.lead.scrub.urgent && ready(p) })
 	if urgent = i >= 0; !urgent {
 		i = slices.IndexFunc(s.parts, ready)
