@@ -18,6 +18,8 @@ type deletions struct {
 	// late lists the deleted topics for which this broker may have written objects after the coordinator's last pass.
 	// The broker deletes their objects itself, once their tombstones are gone.
 	late []record.UUID
+	// hadObjects holds the topics whose deletion left a tombstone while this broker was starting.
+	hadObjects map[record.UUID]bool
 }
 
 // deletion is the progress of one topic tombstone. The tombstone is kept until a second pass, one grace period after
@@ -51,7 +53,7 @@ func (h *Host) runDeletions() {
 func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	d, b := &h.deletions, h.Committed.Backup()
 	for _, t := range d.late {
-		if !h.hasTombstone(t) && !b.Forked() {
+		if !h.Committed.HasTombstone(t) && !b.Forked() {
 			return t, 0, true
 		}
 	}
@@ -94,15 +96,6 @@ func (h *Host) onDropped(r *runningJob, done *contract.TierDone) {
 	}
 }
 
-func (h *Host) hasTombstone(topic record.UUID) bool {
-	for t := range h.Committed.Tombstones() {
-		if t.Topic == topic {
-			return true
-		}
-	}
-	return false
-}
-
 // cleanUpIfDeleted is called for a removed replica that may have written objects which no committed pointer refers to.
 // A broker with outdated metadata can do that for any length of time after the topic's deletion. While deletions are
 // paused, the topic may instead be missing because the metadata is older than the store.
@@ -113,10 +106,21 @@ func (h *Host) cleanUpIfDeleted(topic record.UUID) {
 	}
 }
 
+// DeletionReplayed is called for each deletion of a topic that a broker applies before it has assigned its logs.
+func (h *Host) DeletionReplayed(topic record.UUID) {
+	if d := &h.deletions; h.Committed.HasTombstone(topic) {
+		if d.hadObjects == nil {
+			d.hadObjects = map[record.UUID]bool{}
+		}
+		d.hadObjects[topic] = true
+	}
+}
+
 // DeletedWhileDown is called for a recovered log whose topic has been deleted. The previous process may have uploaded
-// its segments before it learned of the deletion.
+// its segments before it learned of the deletion. If the deletion left no tombstone, any objects of the topic are newer
+// than the metadata, which has been restored. Only the operator may delete those.
 func (h *Host) DeletedWhileDown(topic record.UUID) {
-	if h.Enabled() && !h.Committed.TierStore().ID.IsZero() {
+	if h.Enabled() && !h.Committed.TierStore().ID.IsZero() && h.deletions.hadObjects[topic] {
 		h.cleanUpIfDeleted(topic)
 	}
 }
