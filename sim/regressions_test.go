@@ -215,6 +215,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 150000233, "a starting broker with an object store finds the log of a deleted topic"},
 		{scenario.Swarm, 150000523, "an upload waits for the jobs of many other partitions"},
 		{scenario.Swarm, 200000274, "a replica continued to scrub its objects after its log directory had failed"},
+		{scenario.Swarm, 200000451,
+			"only a restore point whose coordinator was replaced still has records of an expired one"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/object"
 	"odradek/disk/object/memstore"
+	"odradek/disk/object/points"
 	"odradek/sim/oracle"
 )
 
@@ -79,6 +80,7 @@ func (c *LastCopyChecker) CheckRemoval(node record.NodeID, key string) {
 // point. If a batch's segment object was destroyed, or if the upload has left the batch out, the last restore point
 // whose packs contain the batch is therefore its last copy.
 func (c *LastCopyChecker) checkPointDeletion(node record.NodeID, number int64) {
+	c.addUncommittedPoints()
 	ranges := c.inPacks[number]
 	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.LossAccepted {
 		return
@@ -104,6 +106,28 @@ func (c *LastCopyChecker) checkPointDeletion(node record.NodeID, number int64) {
 
 // packedRanges are the offsets that a restore point has in packs.
 type packedRanges map[stream.ID]object.Range
+
+func rangesInPacks(point *points.Point) packedRanges {
+	ranges := packedRanges{}
+	for _, id := range point.Streams() {
+		part, _ := point.Partition(id)
+		ranges[id] = object.Range{From: part.ObjectsEnd(), To: part.End}
+	}
+	return ranges
+}
+
+// addUncommittedPoints adds the restore points whose coordinator was replaced before it could report them to the
+// controller. A restore reads only the store, so these points are copies too.
+func (c *LastCopyChecker) addUncommittedPoints() {
+	for n := max(c.Image.Backup().Oldest, 1); n < c.Image.Backup().Number; n++ {
+		if _, stored := c.store.Bytes(c.Root().PointKey(n)); !stored || c.inPacks[n] != nil {
+			continue
+		}
+		if point, err := c.Open(n); err == nil {
+			c.inPacks[n] = rangesInPacks(point)
+		}
+	}
+}
 
 func (p packedRanges) contains(b batchID) bool {
 	return p[b.stream].From <= b.base && b.next <= p[b.stream].To

@@ -65,8 +65,8 @@ func NewPoints(o *Objects, retainsMs int64) *Points {
 }
 
 // Open reads a restore point with an empty cache.
-func (p *Points) Open(number int64) (*points.Point, error) {
-	return points.New(p.store, p.prefix, p.bucket.Keys).Open(context.Background(), p.Root().Store, number)
+func (o *Objects) Open(number int64) (*points.Point, error) {
+	return points.New(o.store, o.prefix, o.bucket.Keys).Open(context.Background(), o.Root().Store, number)
 }
 
 // Published is called when new metadata has been committed. before is the previous metadata image.
@@ -179,11 +179,7 @@ func (p *Points) checkPoint(x *Point) {
 	point, err := repository.Open(context.Background(), p.Root().Store, x.Number)
 	var restorePlan *plan.Plan
 	if err == nil {
-		p.inPacks[x.Number] = packedRanges{}
-		for _, id := range point.Streams() {
-			part, _ := point.Partition(id)
-			p.inPacks[x.Number][id] = object.Range{From: part.ObjectsEnd(), To: part.End}
-		}
+		p.inPacks[x.Number] = rangesInPacks(point)
 		restorePlan, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
 	}
 	if err != nil {
