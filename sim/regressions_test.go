@@ -217,6 +217,10 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 200000274, "a replica continued to scrub its objects after its log directory had failed"},
 		{scenario.Swarm, 200000451,
 			"only a restore point whose coordinator was replaced still has records of an expired one"},
+		{scenario.Brief, 606, "a producer retries a batch whose only copy is corrupt"},
+		{scenario.Change, 374,
+			"the destination of a move fails, and the core has not yet learned that the log has moved"},
+		{scenario.Txn, 369, "delayed batches of a committed transaction arrive after their producer ID has expired"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -408,6 +408,7 @@ func (c *serverConn) remember(r *contract.Request) {
 func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 	if r.Produce != nil {
 		c.inspect(r)
+		c.n.W.Ledger.noteRejectedRetries(r.Produce)
 	}
 	if !c.n.W.Cfg.BlackBox {
 		c.n.P.answers.Answered(&c.asked, c.n.moment(), r, extents)

@@ -78,6 +78,7 @@ func (n *Node) handoverStep() {
 	}
 	id, dir, events := p.handover.End()
 	p.router.Found(id, dir)
+	p.handoverUnreported = true
 	if p.Where[id], p.handover = p.Dirs[dir], nil; dir == p.handsOver.Dir {
 		n.Logs.HandedOver(&p.handsOver, p.Dirs[dir].oracleView())
 		n.W.mendedAll()

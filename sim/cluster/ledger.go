@@ -24,6 +24,8 @@ type partLedger struct {
 
 	Unserved []oracle.Span // offsets that a corrupt leader could not serve, and whose corruption is gone
 
+	rejectedRetry bool // a leader has rejected a duplicate because the original batch is corrupt
+
 	appends map[record.Offset][]oracle.Batch // the batches that leaders have appended at each offset
 }
 

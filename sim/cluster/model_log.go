@@ -75,6 +75,7 @@ func (m *logModel) step(n *Node, ev *contract.Event) {
 	if ev.Kind == contract.EvTruncated && h.truncating[ev.Stream] > 0 {
 		h.truncating[ev.Stream]--
 	}
+	h.p.handoverUnreported = h.p.handoverUnreported && ev.Kind != contract.EvMoved
 	if ev.Kind == contract.EvMoved && ev.Moved.Swapped && h.p.Where[ev.Stream] != nil {
 		h.state.Moved(ev.Stream, int(h.p.Where[ev.Stream].Dir.ID()))
 	}
@@ -134,8 +135,9 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 		Start:    int64(s.LogStart), LocalStart: int64(max(s.LocalStart, s.LogStart)),
 		HighWatermark: int64(s.HighWatermark),
 		Written:       int64(s.Written), End: int64(s.LogEnd), Bytes: s.Bytes}
-	if d := h.p.Where[id]; d != nil && d.Lost && !r.Changing { // the core has taken the directory offline
-		r.Offline = true
+	moving := h.p.handoverUnreported && h.p.handsOver.Stream == id
+	if d := h.p.Where[id]; d != nil && d.Lost && !r.Changing && !moving {
+		r.Offline = true // the core has taken the directory offline
 	}
 	if p := h.n.W.Ledger.OraclePartition(s.Topic, id.Partition); p != nil {
 		r.Corrupt = r.Corrupt || p.Doubts > 0 || h.n.isCorrupted(s.Topic, id.Partition)

@@ -132,6 +132,8 @@ type process struct {
 	awaited   []awaitedCall
 	comeback  readinessTarget
 	knownFree []int64 // by DirID: the free space that the core last received
+
+	handoverUnreported bool // a handover has ended, but the core has not received its result
 }
 
 func newNode(w *World, id int32) *Node {

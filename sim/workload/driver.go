@@ -83,7 +83,7 @@ func (w *Driver) PauseProducer(transactionalID string, d Time) {
 // HasUnknownOutcome implements cluster.ClientHooks.
 func (w *Driver) HasUnknownOutcome(client int, partition int32) bool {
 	c := w.clients[client]
-	return c.p.p.Unclear(c.topic.Name, partition) > 0
+	return c.p.awaitsTimeout(partition)
 }
 
 // DeletedBelow implements cluster.ClientHooks.

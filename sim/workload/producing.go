@@ -228,6 +228,22 @@ func (p *producing) due() (Time, bool) {
 	return p.next, p.c.known && len(p.rest) == 0 && p.wants()
 }
 
+// awaitsTimeout reports whether only delivery.timeout.ms can decide the first batch for a partition.
+func (p *producing) awaitsTimeout(partition int32) bool {
+	part := p.c.W.Ledger.OraclePartition(p.c.topic.Name, partition)
+	return p.p.Unclear(p.c.topic.Name, partition) > 0 || p.c.opt.Idempotent && part != nil && part.BlocksRetry()
+}
+
+// onlyAwaitsTimeouts reports whether the producer has undelivered records, and awaitsTimeout holds for all of them.
+func (p *producing) onlyAwaitsTimeouts() bool {
+	blocked, others := false, false
+	p.c.W.Records.Pending(int(p.c.id), func(_ int, partition int32) {
+		awaits := p.awaitsTimeout(partition)
+		blocked, others = blocked || awaits, others || !awaits
+	})
+	return blocked && !others
+}
+
 func (p *producing) unfinished() string {
 	var unclear int64 // their time would be up, outside
 	for partition := range p.c.topic.Partitions {
@@ -239,6 +255,7 @@ func (p *producing) unfinished() string {
 	switch n := p.p.Buffered() - unclear; {
 	case !p.c.known:
 		return "the client is still waiting for its topic to be created"
+	case n > 0 && p.onlyAwaitsTimeouts():
 	case n > 0:
 		return fmt.Sprintf("the producer has not yet delivered %d buffered bytes", n)
 	case len(p.rest) > 0 && unclear == 0:

@@ -101,6 +101,7 @@ func (l *programLink) Arrives(correlation int32) {
 // to the next one.
 func (a *txnWorker) arrivedLate(of *txnAttempt) {
 	w := a.program.w
+	of.mayRepeat = w.Opt.Rules().ExpiryMs > 0 && Time(w.Opt.Rules().ExpiryMs)*Millisecond < maxRequestDelay
 	if a.attempt == of {
 		a.affectedByDelay = true
 		return
@@ -126,7 +127,9 @@ func (t *txnPipeline) markAffected(x *txnAttempt) {
 }
 
 // isExempt reports whether a transaction is exempt from the checks.
-func (t *txnPipeline) isExempt(x *txnAttempt) bool { return t.isV1() && x.affectedByDelay }
+func (t *txnPipeline) isExempt(x *txnAttempt) bool {
+	return t.isV1() && (x.affectedByDelay || x.mayRepeat && x.recordsRead > len(x.sources))
+}
 
 // EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
 func (t *txnPipeline) EndedLate(txn string) {
