@@ -170,6 +170,15 @@ func (n *Node) LosePower() {
 	n.W.ClientHooks.OnPowerLoss()
 }
 
+// WallSpread returns the largest difference between the wall clocks of two nodes.
+func (w *World) WallSpread() Time {
+	earliest, latest := w.Nodes[0].wall(), w.Nodes[0].wall()
+	for _, n := range w.Nodes {
+		earliest, latest = min(earliest, n.wall()), max(latest, n.wall())
+	}
+	return Time(latest-earliest) * Millisecond
+}
+
 func (n *Node) wall() record.UnixMillis {
 	passed := record.UnixMillis(n.W.Now / Millisecond)
 	return scenario.WallBase + passed*record.UnixMillis(max(n.W.Opt.Groups.WallSpeed, 1)) + n.Skew + n.drifted()

@@ -217,7 +217,8 @@ func (d *Drill) prepareAbandonedTransaction() func() string {
 		return nil
 	}
 	partition, offset := d.begin(p)
-	return d.expiryCheck("the open transaction of "+*p.transactionalID, abandonedTxnTimeoutMs*millisecond, func() bool {
+	timeout := abandonedTxnTimeoutMs*millisecond - d.w.WallSpread() // the next coordinator's clock may be ahead
+	return d.expiryCheck("the open transaction of "+*p.transactionalID, timeout, func() bool {
 		ended := d.lastStable(partition) > int64(offset)
 		if ended {
 			d.awaitMarker(partition, offset, 0)

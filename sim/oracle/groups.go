@@ -23,6 +23,8 @@ type Groups struct {
 	rules    GroupRules
 	terms    [][]leaderTerm // indexed by partition
 	assigned map[storedGeneration]bool
+	// converted holds the generations in which a consumer group became a classic group.
+	converted map[storedGeneration]bool
 }
 
 // GroupRules describes the group settings of a run.
@@ -63,7 +65,7 @@ type CoordinatorTerm struct {
 // NewGroups returns an empty record.
 func NewGroups(run Run, rules GroupRules) *Groups {
 	return &Groups{findings: findings{run}, rules: rules, terms: make([][]leaderTerm, rules.Partitions),
-		assigned: map[storedGeneration]bool{}}
+		assigned: map[storedGeneration]bool{}, converted: map[storedGeneration]bool{}}
 }
 
 func (l *Groups) partitionOf(group string) int32 {
@@ -77,10 +79,15 @@ func (l *Groups) CoordinatorTermOf(node record.NodeID, life uint32, group string
 
 // Committed is called for each committed batch of __consumer_offsets.
 func (l *Groups) Committed(b *record.Batch) {
+	const classicGroupKey, consumerGroupKey = 2, 3
+	converts := false
 	for it := b.Records(nil, nil); !b.Control() && it.Next(); {
 		var v kmsg.GroupMetadataValue
-		if r := &it.Record; r.Key[1] == 2 && r.Value != nil && v.ReadFrom(r.Value) == nil {
-			l.assigned[storedGeneration{string(coordinator.Owner(r.Key)), v.Generation}] = true
+		r := &it.Record
+		converts = converts || r.Key[1] == consumerGroupKey && r.Value == nil
+		if r.Key[1] == classicGroupKey && r.Value != nil && v.ReadFrom(r.Value) == nil {
+			stored := storedGeneration{string(coordinator.Owner(r.Key)), v.Generation}
+			l.assigned[stored], l.converted[stored] = true, l.converted[stored] || converts
 		}
 	}
 	if l.OnCommitted != nil {
@@ -91,6 +98,11 @@ func (l *Groups) Committed(b *record.Batch) {
 // Assigned reports whether a generation may have received its assignment.
 func (l *Groups) Assigned(group string, generation int32) bool {
 	return l.assigned[storedGeneration{group, generation}]
+}
+
+// Converted reports whether a consumer group became a classic group in a generation.
+func (l *Groups) Converted(group string, generation int32) bool {
+	return l.converted[storedGeneration{group, generation}]
 }
 
 // Observe records the leaders of __consumer_offsets in the newest metadata, which is nil in a single-node cluster.

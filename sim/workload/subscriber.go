@@ -120,8 +120,8 @@ func (m *subscriber) next(erratic bool) kmsg.Request {
 		return &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: m.group.group}
 	case m.generation < 0:
 		return m.join()
-	case m.hangs && m.joinedAt != m.coordinatorTerm():
-		m.resetGeneration() // A new coordinator cannot know that the member never sent SyncGroup.
+	case m.hangs && (m.joinedAt != m.coordinatorTerm() || m.client.W.Groups.Converted(m.group.group, m.generation)):
+		m.resetGeneration() // Neither a new coordinator nor a converted group knows that it never sent SyncGroup.
 		return m.join()
 	case m.hangs:
 		return m.heartbeat()
