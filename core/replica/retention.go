@@ -60,5 +60,7 @@ func (l *Logs) deleteOldSegments(rep *Replica) {
 // StartMoved must be called when a log start offset may have advanced.
 func (l *Logs) StartMoved(rep *Replica) {
 	rep.forgetLost()
+	// The last stable offset follows the log start. The records in between are gone, so they must not wake a fetch.
+	rep.readable.Stable = max(rep.readable.Stable, min(rep.LogStart(), rep.LastStable()))
 	l.MarkSessions(rep.ID)
 }
