@@ -224,6 +224,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 893, "a consumer group becomes a classic group while a member has not sent SyncGroup"},
 		{scenario.Change, 200007089,
 			"DeleteRecords moves the last stable offset, which later woke a fetch without records"},
+		{scenario.Change, 200008420,
+			"an operator moves a partition into a log directory whose checkpoints list a deleted replica"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -40,7 +40,7 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 	}
 	for i, d := range dirs {
 		for j := range all[i] {
-			if err := d.inheritLogStart(dirs, &all[i][j]); err != nil {
+			if err := d.inheritCheckpoints(dirs, &all[i][j]); err != nil {
 				return nil, &DirError{d.id, err}
 			}
 		}
@@ -57,42 +57,63 @@ type DirError struct {
 func (e *DirError) Error() string { return e.Err.Error() }
 func (e *DirError) Unwrap() error { return e.Err }
 
-// inheritLogStart copies a partition's log start offset from the log directory that still lists the same log.
-func (d *Dir) inheritLogStart(dirs []*Dir, f *Folder) error {
+// inheritCheckpoints corrects the checkpoint entries of a partition that another log directory still lists. The log
+// start offset moves with the partition. After a crash, this log directory can also have entries of a deleted log with
+// the same name, which would hide records or report them as lost.
+func (d *Dir) inheritCheckpoints(dirs []*Dir, f *Folder) error {
+	mayBeStale := !f.listed && !d.clean && max(f.start, f.point, f.watermark, f.cleaned) > 0
 	for _, from := range dirs {
 		start := from.marks.starts[f.Name]
-		if from == d || f.doomed || start <= f.start {
+		if from == d || f.doomed || start <= f.start && !mayBeStale || !d.isListedIn(from, f) {
 			continue
 		}
-		text, err := readSmall(d.fs, f.Name+"/"+formats.MetadataFile, false)
-		if err != nil {
-			return nil // Recover reports the problem.
-		}
-		topic, err := formats.ParsePartitionMetadata(text)
-		if err != nil || from.list.streams[stream.ID{Topic: topic, Partition: f.partition}] != f.topic {
-			continue
-		}
-		if err := d.checkpointLogStart(f, start); err != nil {
-			return err
+		for _, e := range []struct {
+			file   string
+			offset *record.Offset
+			source record.Offset
+		}{
+			{contract.RecoveryPointCheckpoint, &f.point, from.marks.points[f.Name]},
+			{contract.HighWatermarkCheckpoint, &f.watermark, from.marks.watermarks[f.Name]},
+			{contract.CleanerCheckpoint, &f.cleaned, from.marks.cleaned[f.Name]},
+			{contract.LogStartCheckpoint, &f.start, start},
+		} {
+			if mayBeStale && *e.offset > e.source || e.offset == &f.start && start > f.start {
+				*e.offset = e.source
+				if err := d.replaceEntry(e.file, f, e.source); err != nil {
+					return err
+				}
+			}
 		}
 	}
 	return nil
 }
 
-// checkpointLogStart writes a log start offset to the log directory's checkpoint file.
-func (d *Dir) checkpointLogStart(f *Folder, start record.Offset) error {
+// isListedIn reports whether another log directory lists the log that is in f.
+func (d *Dir) isListedIn(other *Dir, f *Folder) bool {
+	text, err := readSmall(d.fs, f.Name+"/"+formats.MetadataFile, false)
+	if err != nil {
+		return false // Recover reports the problem.
+	}
+	topic, err := formats.ParsePartitionMetadata(text)
+	return err == nil && other.list.streams[stream.ID{Topic: topic, Partition: f.partition}] == f.topic
+}
+
+// replaceEntry durably sets a partition's offset in one of the log directory's checkpoint files.
+func (d *Dir) replaceEntry(file string, f *Folder, offset record.Offset) error {
 	var entries []contract.CheckpointEntry
-	text, err := d.ReadSlot(contract.LogStartCheckpoint)
+	text, err := d.ReadSlot(file)
 	if err == nil {
 		entries, err = contract.ParseCheckpoint(text)
 	}
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	entries = slices.DeleteFunc(entries, func(e contract.CheckpointEntry) bool { return e.Topic == f.topic && e.Partition == f.partition })
-	entries = append(entries, contract.CheckpointEntry{Topic: f.topic, Partition: f.partition, Offset: start})
-	f.start = start
-	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: contract.LogStartCheckpoint}, Bytes: contract.FormatCheckpoint(entries)})
+	entries = slices.DeleteFunc(entries, func(e contract.CheckpointEntry) bool {
+		return e.Topic == f.topic && e.Partition == f.partition
+	})
+	entries = append(entries, contract.CheckpointEntry{Topic: f.topic, Partition: f.partition, Offset: offset})
+	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: file},
+		Bytes: contract.FormatCheckpoint(entries)})
 }
 
 // Moved removes from each StreamsFile the logs that are now in another log directory. Call it after the last Add and
