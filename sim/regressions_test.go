@@ -226,6 +226,8 @@ func TestSeedsThatFailed(t *testing.T) {
 			"DeleteRecords moves the last stable offset, which later woke a fetch without records"},
 		{scenario.Change, 200008420,
 			"an operator moves a partition into a log directory whose checkpoints list a deleted replica"},
+		{scenario.Operator, 200011269,
+			"a replica returns in another log directory before its old log has been deleted"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

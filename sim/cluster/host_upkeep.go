@@ -53,6 +53,14 @@ func (n *Node) hasHeldOps(op contract.DiskOp) bool {
 	return segment.Holds(&op) || n.P.router.Holding(op.Stream)
 }
 
+// settledDir returns the log directory of a log, or nil while the core and the disk may disagree about it.
+func (p *process) settledDir(id stream.ID) *LogDir {
+	if p.router.Holding(id) || p.handoverUnreported && p.handsOver.Stream == id {
+		return nil
+	}
+	return p.Where[id]
+}
+
 // resumeStream queues the operations of a log that were held back.
 func (n *Node) resumeStream(id stream.ID) {
 	ops := n.P.router.Release(id)

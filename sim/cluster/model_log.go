@@ -135,9 +135,8 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 		Start:    int64(s.LogStart), LocalStart: int64(max(s.LocalStart, s.LogStart)),
 		HighWatermark: int64(s.HighWatermark),
 		Written:       int64(s.Written), End: int64(s.LogEnd), Bytes: s.Bytes}
-	moving := h.p.handoverUnreported && h.p.handsOver.Stream == id
-	if d := h.p.Where[id]; d != nil && d.Lost && !r.Changing && !moving {
-		r.Offline = true // the core has taken the directory offline
+	if d := h.p.settledDir(id); d != nil && d.Lost && !r.Changing { // the core has taken the directory offline
+		r.Offline = true
 	}
 	if p := h.n.W.Ledger.OraclePartition(s.Topic, id.Partition); p != nil {
 		r.Corrupt = r.Corrupt || p.Doubts > 0 || h.n.isCorrupted(s.Topic, id.Partition)

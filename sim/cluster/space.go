@@ -81,7 +81,7 @@ func checkReservedSpace(n *Node) {
 	p := n.P
 	for i := range p.Fx.Jobs {
 		job := &p.Fx.Jobs[i]
-		if d := p.Where[job.Stream]; job.Kind == contract.JobCompact && d != nil &&
+		if d := p.settledDir(job.Stream); job.Kind == contract.JobCompact && d != nil &&
 			p.knownFree[d.Dir.ID()] < minFreeForCleaner {
 			n.W.Fail(Correctness, "space", fmt.Sprintf("%s started to compact %v with %d bytes of free space", n.Name,
 				job.Stream, p.knownFree[d.Dir.ID()]))
@@ -89,7 +89,7 @@ func checkReservedSpace(n *Node) {
 	}
 	for i := range p.Fx.Disk {
 		op := &p.Fx.Disk[i]
-		d := p.Where[op.Stream]
+		d := p.settledDir(op.Stream)
 		if op.Kind != contract.DiskAppend || d == nil || op.Stream == stream.Metadata ||
 			p.knownFree[d.Dir.ID()] >= minFreeForLeader {
 			continue
