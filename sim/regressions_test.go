@@ -228,6 +228,11 @@ func TestSeedsThatFailed(t *testing.T) {
 			"an operator moves a partition into a log directory whose checkpoints list a deleted replica"},
 		{scenario.Operator, 200011269,
 			"a replica returns in another log directory before its old log has been deleted"},
+		{scenario.Voters, 200014108, "a removed voter times out while it replaces its log with a snapshot"},
+		{scenario.Change, 200015067, "a fetch fails while a metadata snapshot is transferred"},
+		{scenario.Swarm, 200003759, "a broker sends several early heartbeats with reports on its replicas"},
+		{scenario.Single, 200014651,
+			"a new partition waits for the checkpoint entries of a smaller topic with its name"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -32,6 +32,7 @@ type lifeCycle struct {
 	pending     contract.CallID // its registration or heartbeat to the current leader, or 0
 	nextAt      clock.Time      // when the next one is due, or 0 if that is unknown
 	early       int             // the number of consecutive heartbeats that a timer has sent before nextAt
+	reported    int             // the size of the reports on its replicas in the last heartbeat
 	respondedAt clock.Time      // when a controller last accepted a heartbeat
 	granted     bool            // the controller has allowed the shutdown
 }
@@ -106,8 +107,11 @@ func (c *Checker) mayContactController(call *contract.Call) string {
 	if !ok {
 		return why
 	}
-	if l.early++; c.step.Event.Kind != contract.EvTimeout || c.now >= l.nextAt || l.leaveAt > 0 {
-		l.early = 0
+	reported := 0
+	req.UnknownTags.Each(func(_ uint32, value []byte) { reported += len(value) })
+	if l.early++; c.step.Event.Kind != contract.EvTimeout || c.now >= l.nextAt || l.leaveAt > 0 ||
+		reported != l.reported {
+		l.early, l.reported = 0, reported
 	}
 	offset := record.Offset(req.CurrentMetadataOffset)
 	return cmp.Or(why, unless(l.early < earlyHeartbeats, "its heartbeat interval has not ended"),

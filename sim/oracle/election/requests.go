@@ -219,6 +219,7 @@ func (c *Checker) mayFetch(call *contract.Call) string {
 	if why != "" || c.releasesMessages() || call.Node < 0 || c.is.Role != c.was.Role || c.is.Epoch != c.was.Epoch {
 		return why
 	}
+	afterSnapshot := c.snapshots.fetching
 	c.snapshots.fetching = false
 	own, toLeader := c.replica(), c.is.Role == follower && call.Node == c.is.Leader
 	switch {
@@ -228,7 +229,8 @@ func (c *Checker) mayFetch(call *contract.Call) string {
 		return fmt.Sprintf("its log ends in epoch %d", own.LastEpoch)
 	case !toLeader:
 		return unless(!own.Votes || own.AnyReplaced || !c.knowsVoters(), "a voter must not look for a leader that way")
-	case c.inRole.failedAt > c.fetchedAt && c.now+timerSlack < c.inRole.failedAt+millis(c.config.Quorum.RetryMs):
+	case !afterSnapshot && c.inRole.failedAt > c.fetchedAt &&
+		c.now+timerSlack < c.inRole.failedAt+millis(c.config.Quorum.RetryMs):
 		return "its back-off has not ended"
 	}
 	return unless(!c.inFlight(api.Fetch, call.Node, max(c.since, c.storedAt)), "another fetch is in flight")

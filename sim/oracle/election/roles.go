@@ -72,8 +72,9 @@ func (c *Checker) mayBeUnattached() string {
 // mayBeProspective: a voter starts an election when its timeout has expired, or when the last election is lost.
 func (c *Checker) mayBeProspective() string {
 	waited, timeout := c.now-c.since, c.electionTimeout
+	installing := c.snapshots.fetching && c.replica().LastEpoch == record.NoEpoch // it knows only the earlier voters
 	switch {
-	case !c.replica().MayStand && len(c.loads) == 0:
+	case !c.replica().MayStand && len(c.loads) == 0 && !installing:
 		return "it is not a voter"
 	case c.is.Epoch != c.was.Epoch:
 		return "a pre-vote must not change the epoch"

@@ -384,7 +384,7 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 		return !c.must(r.Offline, errcode.KafkaStorageError) && !c.must(!assigned, errcode.NotLeaderOrFollower)
 	}
 	// A new replica waits until the files of an earlier topic of its name are gone, and until its metadata is durable.
-	earlier, recreated := r.logs.cluster.created[partitionName{topic: r.topic.Name, partition: r.id.Partition}]
+	earlier, recreated := r.logs.cluster.created[r.topic.Name]
 	waits := recreated && earlier != r.topic.ID || len(r.images) > 1 || !r.logs.cluster.Alone
 	c.must(!assigned || waits || !r.has(DiskFull), errcode.NotLeaderOrFollower)
 	c.must(assigned && r.has(DirFailed|DiskFull|DiskReplaced), errcode.KafkaStorageError)

@@ -85,9 +85,9 @@ type LogCluster struct {
 	Partial bool // some brokers have no model
 	Alone   bool // it has a single node
 
-	issued  map[int64]bool                // producer IDs in responses
-	created map[partitionName]record.UUID // the first topic that had a name
-	joined  map[txnMember]bool            // partitions that a coordinator has added to a transaction
+	issued  map[int64]bool         // producer IDs in responses
+	created map[string]record.UUID // the first topic that had a name
+	joined  map[txnMember]bool     // partitions that a coordinator has added to a transaction
 }
 
 // LogState is the model's state of the partition logs, producers and transactions of one process.
@@ -136,7 +136,7 @@ type appendedBatch struct {
 func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState {
 	if cluster.issued == nil {
 		cluster.issued, cluster.joined = map[int64]bool{}, map[txnMember]bool{}
-		cluster.created = map[partitionName]record.UUID{}
+		cluster.created = map[string]record.UUID{}
 	}
 	return LogState{host: host, cluster: cluster, codec: codec, image: image.Empty(), expiryMs: math.MaxInt64,
 		logs: map[stream.ID]*replicaLog{}, sessions: map[int32]*fetchSession{}, loaded: map[txnTerm]int64{},
@@ -165,8 +165,7 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskCreate:
 			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir)}
-			name := partitionName{topic: op.Topic, partition: op.Stream.Partition}
-			l.cluster.created[name] = cmp.Or(l.cluster.created[name], op.Stream.Topic)
+			l.cluster.created[op.Topic] = cmp.Or(l.cluster.created[op.Topic], op.Stream.Topic)
 		case op.Kind == contract.DiskAppend:
 			if err := l.append(op); err != nil {
 				return changed, err
