@@ -233,6 +233,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 200003759, "a broker sends several early heartbeats with reports on its replicas"},
 		{scenario.Single, 200014651,
 			"a new partition waits for the checkpoint entries of a smaller topic with its name"},
+		{scenario.Swarm, 200004173, "the faults become permanent before the third controller has joined the quorum"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -108,7 +108,15 @@ func (w *Injector) IsActiveBroker(n *cluster.Node) bool {
 // they were chosen can change that, for example one that shrinks an ISR or creates a topic.
 func (w *Injector) StillSuffices() bool {
 	eligible := func(p *image.Partition) []record.NodeID { return slices.Concat(p.Isr, p.Elr) }
-	return suffices(w.brokerRequirements(eligible), w.Out)
+	list := w.brokerRequirements(eligible)
+	for _, set := range w.Quorum.PossibleVoterSets() { // a controller may not have joined the quorum yet
+		var voters []record.NodeID
+		for _, v := range set {
+			voters = append(voters, v.ID)
+		}
+		list = append(list, quorumRequirement(voters, nil))
+	}
+	return suffices(list, w.Out)
 }
 
 // brokerRequirements returns the brokers that the workloads need, according to the newest metadata. eligible returns

@@ -118,8 +118,11 @@ func (q *Quorum) CommittedSince(changed int) (sets []Voters) {
 func (q *Quorum) StoredEpoch(id record.NodeID) record.Epoch { return q.durableState(q.node(id)).Epoch }
 
 // PossibleVoterSets returns the voter sets under which a leader may still be elected: the latest committed set,
-// followed by the uncommitted sets in any log, newest first.
+// followed by the uncommitted sets in any log, newest first. It returns nil if the voters are static.
 func (q *Quorum) PossibleVoterSets() []Voters {
+	if q.dynamic == nil {
+		return nil
+	}
 	var open []Batch
 	for _, n := range q.nodes {
 		for _, b := range n.batches {
