@@ -37,6 +37,8 @@ var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointChe
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {
 	starts, points, watermarks, cleaned map[string]record.Offset
+
+	movedIn []string // the partitions whose move into this log directory recovery has completed
 }
 
 // Folders lists the root's partition folders, sorted by name, doomed ones included. Other names are not ours to touch.

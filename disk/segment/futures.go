@@ -103,6 +103,7 @@ func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 	if err != nil || id != f.Stream || id.Topic.IsZero() {
 		return false, err
 	}
+	d.marks.movedIn = append(d.marks.movedIn, name)
 	return true, d.fs.SyncDir("")
 }
 

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"odradek/core/contract"
@@ -59,29 +60,41 @@ func (e *DirError) Unwrap() error { return e.Err }
 
 // inheritCheckpoints corrects the checkpoint entries of a partition that another log directory still lists. The log
 // start offset moves with the partition. After a crash, this log directory can also have entries of a deleted log with
-// the same name, which would hide records or report them as lost.
+// the same name, which would hide records or report them as lost. The broker's own moves remove such entries first.
 func (d *Dir) inheritCheckpoints(dirs []*Dir, f *Folder) error {
-	mayBeStale := !f.listed && !d.clean && max(f.start, f.point, f.watermark, f.cleaned) > 0
+	mayBeStale := d.list.known && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) &&
+		max(f.start, f.point, f.watermark, f.cleaned) > 0
+	var source Folder
+	found := false
 	for _, from := range dirs {
-		start := from.marks.starts[f.Name]
-		if from == d || f.doomed || start <= f.start && !mayBeStale || !d.isListedIn(from, f) {
-			continue
+		m := &from.marks
+		if from != d && !f.doomed && (mayBeStale || m.starts[f.Name] > f.start) && d.isListedIn(from, f) {
+			found, source = true, Folder{start: max(source.start, m.starts[f.Name]), point: m.points[f.Name],
+				watermark: m.watermarks[f.Name], cleaned: m.cleaned[f.Name]}
 		}
-		for _, e := range []struct {
-			file   string
-			offset *record.Offset
-			source record.Offset
-		}{
-			{contract.RecoveryPointCheckpoint, &f.point, from.marks.points[f.Name]},
-			{contract.HighWatermarkCheckpoint, &f.watermark, from.marks.watermarks[f.Name]},
-			{contract.CleanerCheckpoint, &f.cleaned, from.marks.cleaned[f.Name]},
-			{contract.LogStartCheckpoint, &f.start, start},
-		} {
-			if mayBeStale && *e.offset > e.source || e.offset == &f.start && start > f.start {
-				*e.offset = e.source
-				if err := d.replaceEntry(e.file, f, e.source); err != nil {
-					return err
-				}
+	}
+	if !found {
+		return nil
+	}
+	if source.start < f.start {
+		d.warn(Warning{Message: "a moved partition takes the log start offset of its former log directory",
+			Path: f.Name, Hint: fmt.Sprintf("the offset is %d, and this log directory had %d, probably for a deleted "+
+				"topic of that name: if the latter was correct, delete the records again", source.start, f.start)})
+	}
+	for _, e := range []struct {
+		file   string
+		offset *record.Offset
+		source record.Offset
+	}{
+		{contract.RecoveryPointCheckpoint, &f.point, source.point},
+		{contract.HighWatermarkCheckpoint, &f.watermark, source.watermark},
+		{contract.CleanerCheckpoint, &f.cleaned, source.cleaned},
+		{contract.LogStartCheckpoint, &f.start, source.start},
+	} {
+		if mayBeStale && *e.offset > e.source || e.offset == &f.start && e.source > f.start {
+			*e.offset = e.source
+			if err := d.replaceEntry(e.file, f, e.source); err != nil {
+				return err
 			}
 		}
 	}

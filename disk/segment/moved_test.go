@@ -97,3 +97,19 @@ func TestMovedFolderIgnoresEntriesOfADeletedLog(t *testing.T) {
 		})
 	}
 }
+
+// As is usual with Kafka, an operator may move a partition's checkpoint entry to a new log directory too.
+func TestMovedFolderKeepsItsEntryInANewLogDirectory(t *testing.T) {
+	disks := [2]*memory.Disk{memory.New(), memory.New()}
+	d := openDir(disks[0].Mount())
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"},
+		{Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 2, pid: -1})}})
+	d.syncAll()
+	check(t, OpenDir(disks[1].Mount(), 1).WriteSlot(contract.Store{
+		Slot:  contract.Slot{Dir: 1, Name: contract.LogStartCheckpoint},
+		Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 1}})}))
+	moveByHand(t, disks)
+	if _, o := openBoth(t, disks); o.LogStart != 1 {
+		t.Errorf("recovered %s, want a log start of 1", printOpened(o))
+	}
+}

@@ -133,6 +133,7 @@ func (w *World) mended(topic int, partition int32) {
 		part.Unserved = append(part.Unserved, part.Damaged...)
 	}
 	part.Damaged, part.Posed, part.WasHurt, part.MendedAt, part.HurtBy = nil, nil, true, w.Now, nil
+	part.rejectedRetry = false
 }
 
 // movedAway reports whether damage lies in a folder from which a copy in another directory has

@@ -170,13 +170,13 @@ func (n *Node) LosePower() {
 	n.W.ClientHooks.OnPowerLoss()
 }
 
-// WallSpread returns the largest difference between the wall clocks of two nodes.
-func (w *World) WallSpread() Time {
-	earliest, latest := w.Nodes[0].wall(), w.Nodes[0].wall()
-	for _, n := range w.Nodes {
-		earliest, latest = min(earliest, n.wall()), max(latest, n.wall())
+// WallLag returns how far the node's wall clock is behind the fastest one in the cluster.
+func (n *Node) WallLag() Time {
+	latest := n.wall()
+	for _, other := range n.W.Nodes {
+		latest = max(latest, other.wall())
 	}
-	return Time(latest-earliest) * Millisecond
+	return Time(latest-n.wall()) * Millisecond
 }
 
 func (n *Node) wall() record.UnixMillis {

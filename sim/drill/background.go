@@ -217,14 +217,23 @@ func (d *Drill) prepareAbandonedTransaction() func() string {
 		return nil
 	}
 	partition, offset := d.begin(p)
-	timeout := abandonedTxnTimeoutMs*millisecond - d.w.WallSpread() // the next coordinator's clock may be ahead
-	return d.expiryCheck("the open transaction of "+*p.transactionalID, timeout, func() bool {
+	hasEnded := func() bool {
 		ended := d.lastStable(partition) > int64(offset)
 		if ended {
 			d.awaitMarker(partition, offset, 0)
 		}
 		return ended
-	})
+	}
+	what, coordinator := "the open transaction of "+*p.transactionalID, p.to()
+	check := d.expiryCheck(what, abandonedTxnTimeoutMs*millisecond, hasEnded)
+	// The clock of the next coordinator may be ahead.
+	afterFailover := d.expiryCheck(what, abandonedTxnTimeoutMs*millisecond-coordinator.WallLag(), hasEnded)
+	return func() string {
+		if d.outage.node == coordinator {
+			check = afterFailover
+		}
+		return check()
+	}
 }
 
 // expiryCheck returns a function that checks the expiry of a member or transaction that the last requests created. It

@@ -70,7 +70,7 @@ type txnAttempt struct {
 	commitSent      bool // the application requested the commit
 	finished        bool // the application has moved on
 	affectedByDelay bool // a delayed request may have affected it
-	mayRepeat       bool // one of its requests was delayed, possibly for longer than producer.id.expiration.ms
+	mayRepeat       bool // one of its requests was delayed for longer than producer.id.expiration.ms
 	outcome         txnOutcome
 }
 

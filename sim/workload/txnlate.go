@@ -31,6 +31,7 @@ const (
 type txnRequest struct {
 	correlation int32
 	attempt     *txnAttempt
+	sentAt      Time
 }
 
 // txnKeys lists the requests that add to a transaction or end it.
@@ -50,7 +51,7 @@ func (a *txnWorker) onSend(l *programLink, key api.Key, correlation int32) {
 	if a.attempt == nil || !slices.Contains(txnKeys, key) {
 		return
 	}
-	l.inFlight = append(l.inFlight, txnRequest{correlation, a.attempt})
+	l.inFlight = append(l.inFlight, txnRequest{correlation, a.attempt, a.program.w.Now})
 	w, t := a.program.w, a.slot.pipeline
 	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != endTxnKey || w.Phase != cluster.PhaseSafety ||
 		l.delayed || t.delayRNG.IntN(n) > 0 {
@@ -90,9 +91,11 @@ func (l *programLink) Arrives(correlation int32) {
 	if i < 0 {
 		return
 	}
-	of := l.inFlight[i].attempt
+	w, of, sentAt := l.program.w, l.inFlight[i].attempt, l.inFlight[i].sentAt
 	l.inFlight = slices.Delete(l.inFlight, i, i+1)
 	if a := l.program.app.(*txnWorker); of.finished {
+		expiry := Time(w.Opt.Rules().ExpiryMs) * Millisecond
+		of.mayRepeat = of.mayRepeat || expiry > 0 && (w.Now-sentAt)*Time(max(w.Opt.Groups.WallSpeed, 1)) >= expiry
 		a.arrivedLate(of)
 	}
 }
@@ -101,7 +104,6 @@ func (l *programLink) Arrives(correlation int32) {
 // to the next one.
 func (a *txnWorker) arrivedLate(of *txnAttempt) {
 	w := a.program.w
-	of.mayRepeat = w.Opt.Rules().ExpiryMs > 0 && Time(w.Opt.Rules().ExpiryMs)*Millisecond < maxRequestDelay
 	if a.attempt == of {
 		a.affectedByDelay = true
 		return
