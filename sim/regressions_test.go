@@ -220,7 +220,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Brief, 606, "a producer retries a batch whose only copy is corrupt"},
 		{scenario.Change, 374,
 			"the destination of a move fails, and the core has not yet learned that the log has moved"},
-		{scenario.Txn, 369, "delayed batches of a committed transaction arrive after their producer ID has expired"},
+		{scenario.Txns, 369, "delayed batches of a committed transaction arrive after their producer ID has expired"},
 		{scenario.Single, 893, "a consumer group becomes a classic group while a member has not sent SyncGroup"},
 		{scenario.Change, 200007089,
 			"DeleteRecords moves the last stable offset, which later woke a fetch without records"},
