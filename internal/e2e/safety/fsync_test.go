@@ -31,8 +31,18 @@ func newThinDisk(t *testing.T, fs string) thinDisk {
 	if out, err := d.command("mount -o loop $D/pool/image $D/disk").CombinedOutput(); err != nil {
 		t.Skipf("cannot mount %s: %s", fs, out)
 	}
+	t.Cleanup(d.logKernelErrors)
 	d.sh("fstrim $D/disk") // trim now, because a later fstrim skips preallocated blocks
 	return d
+}
+
+// logKernelErrors shows what the kernel has logged about loop devices if the test has failed, because an I/O error
+// does not say whether the device or the file system caused it.
+func (d thinDisk) logKernelErrors() {
+	if d.t.Failed() {
+		out, _ := d.command("findmnt -no SOURCE $D/disk; dmesg | grep loop | tail -n 40").CombinedOutput()
+		d.t.Logf("the device and the kernel log:\n%s", out)
+	}
 }
 
 func (d thinDisk) exhaustPool() {
@@ -44,10 +54,12 @@ func (d thinDisk) freePool() { d.sh("rm $D/pool/filler") }
 // remount flushes dirty pages and drops the page cache, as a reboot would.
 func (d thinDisk) remount() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
 
-// remountIfAborted remounts a file system that has shut itself down, because the fault has also hit a new block of its
-// own metadata. No program can use it before that.
-func (d thinDisk) remountIfAborted() {
-	if d.command("touch $D/disk/probe && rm $D/disk/probe").Run() != nil {
+// remountIfUnusable remounts a file system that rejects writes or reads, for example because the fault has also hit a
+// new block of its own metadata. No program can use it before that. The reads leave the unwritten pages in the cache.
+func (d thinDisk) remountIfUnusable() {
+	const probe = "cd $D/disk; touch probe; rm probe; find data -type f -exec cat {} + > /dev/null"
+	if out, err := d.command(probe).CombinedOutput(); err != nil {
+		d.t.Logf("remounting the file system: %s", out)
 		d.remount()
 	}
 }
@@ -126,7 +138,7 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			} else {
 				n.awaitExit("")
 			}
-			disk.remountIfAborted()
+			disk.remountIfUnusable()
 			n.startAndAwaitReady()
 			c.createTopic("later", 1)
 			c.produce("orders", "after", "last")
