@@ -3,6 +3,7 @@ package segment
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"odradek/core/contract"
@@ -58,47 +59,54 @@ type DirError struct {
 func (e *DirError) Error() string { return e.Err.Error() }
 func (e *DirError) Unwrap() error { return e.Err }
 
-// inheritCheckpoints corrects the checkpoint entries of a partition that another log directory still lists. The log
-// start offset moves with the partition. After a crash, this log directory can also have entries of a deleted log with
-// the same name, which would hide records or report them as lost. The broker's own moves remove such entries first.
+// inheritCheckpoints corrects the checkpoint entries of a partition that an operator has moved into this log directory.
+// The log start offset moves with the partition.
 func (d *Dir) inheritCheckpoints(dirs []*Dir, f *Folder) error {
-	mayBeStale := d.list.known && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) &&
-		max(f.start, f.point, f.watermark, f.cleaned) > 0
-	var source Folder
-	found := false
+	if f.doomed {
+		return nil
+	}
+	if d.mayHaveStaleEntries(f) {
+		return d.replaceStaleEntries(f, d.formerEntries(dirs, f))
+	}
+	// This test is cheap, and formerEntries reads a file.
+	if !slices.ContainsFunc(dirs, func(from *Dir) bool { return from.marks.starts[f.Name] > f.start }) {
+		return nil
+	}
+	return d.setEntry(contract.LogStartCheckpoint, f, &f.start, max(f.start, d.formerEntries(dirs, f).start))
+}
+
+// mayHaveStaleEntries reports whether the checkpoint entries of f can belong to a removed log with the same name. A
+// crash leaves such entries behind. They would hide the records of f, or report them as lost. The broker removes them
+// before it creates a partition or moves one itself.
+func (d *Dir) mayHaveStaleEntries(f *Folder) bool {
+	_, wasRemoved := d.list.removed[f.Name]
+	return wasRemoved && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) && d.marks.has(f.Name)
+}
+
+// formerEntries returns the checkpoint entries of the other log directories that still list the log in f. They are
+// zero if none does.
+func (d *Dir) formerEntries(dirs []*Dir, f *Folder) (former Folder) {
 	for _, from := range dirs {
-		m := &from.marks
-		if from != d && !f.doomed && (mayBeStale || m.starts[f.Name] > f.start) && d.isListedIn(from, f) {
-			found, source = true, Folder{start: max(source.start, m.starts[f.Name]), point: m.points[f.Name],
+		if m := &from.marks; from != d && d.isListedIn(from, f) {
+			former = Folder{start: max(former.start, m.starts[f.Name]), point: m.points[f.Name],
 				watermark: m.watermarks[f.Name], cleaned: m.cleaned[f.Name]}
 		}
 	}
-	if !found {
-		return nil
-	}
-	if source.start < f.start {
+	return former
+}
+
+// replaceStaleEntries takes the log start offset from former, and limits the other entries to those of former.
+func (d *Dir) replaceStaleEntries(f *Folder, former Folder) error {
+	if former.start < f.start {
 		d.warn(Warning{Message: "a moved partition takes the log start offset of its former log directory",
 			Path: f.Name, Hint: fmt.Sprintf("the offset is %d, and this log directory had %d, probably for a deleted "+
-				"topic of that name: if the latter was correct, delete the records again", source.start, f.start)})
+				"topic of that name: if the latter was correct, delete the records again", former.start, f.start)})
 	}
-	for _, e := range []struct {
-		file   string
-		offset *record.Offset
-		source record.Offset
-	}{
-		{contract.RecoveryPointCheckpoint, &f.point, source.point},
-		{contract.HighWatermarkCheckpoint, &f.watermark, source.watermark},
-		{contract.CleanerCheckpoint, &f.cleaned, source.cleaned},
-		{contract.LogStartCheckpoint, &f.start, source.start},
-	} {
-		if mayBeStale && *e.offset > e.source || e.offset == &f.start && e.source > f.start {
-			*e.offset = e.source
-			if err := d.replaceEntry(e.file, f, e.source); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return errors.Join(
+		d.setEntry(contract.RecoveryPointCheckpoint, f, &f.point, min(f.point, former.point)),
+		d.setEntry(contract.HighWatermarkCheckpoint, f, &f.watermark, min(f.watermark, former.watermark)),
+		d.setEntry(contract.CleanerCheckpoint, f, &f.cleaned, min(f.cleaned, former.cleaned)),
+		d.setEntry(contract.LogStartCheckpoint, f, &f.start, former.start))
 }
 
 // isListedIn reports whether another log directory lists the log that is in f.
@@ -111,8 +119,13 @@ func (d *Dir) isListedIn(other *Dir, f *Folder) bool {
 	return err == nil && other.list.streams[stream.ID{Topic: topic, Partition: f.partition}] == f.topic
 }
 
-// replaceEntry durably sets a partition's offset in one of the log directory's checkpoint files.
-func (d *Dir) replaceEntry(file string, f *Folder, offset record.Offset) error {
+// setEntry durably sets a partition's offset in one of the log directory's checkpoint files. current is the field of f
+// that holds the entry.
+func (d *Dir) setEntry(file string, f *Folder, current *record.Offset, offset record.Offset) error {
+	if *current == offset {
+		return nil
+	}
+	*current = offset
 	var entries []contract.CheckpointEntry
 	text, err := d.ReadSlot(file)
 	if err == nil {
@@ -135,9 +148,28 @@ func Moved(dirs []*Dir) {
 	for _, from := range dirs {
 		for _, id := range formats.SortedStreams(from.list.streams) {
 			if to := slices.IndexFunc(dirs, func(d *Dir) bool { return d.logs[id] != nil }); to >= 0 && dirs[to] != from {
+				topic := from.list.streams[id]
+				from.list.removed[formats.FolderName(topic, id.Partition)] = formats.RemovedStream{ID: id, Topic: topic}
 				delete(from.list.streams, id)
 				from.list.torn = true // Force a rewrite of the list.
 			}
 		}
 	}
+}
+
+// has reports whether a checkpoint file had an offset above 0 for a partition directory when recovery began.
+func (m *marks) has(folder string) bool {
+	return max(m.starts[folder], m.points[folder], m.watermarks[folder], m.cleaned[folder]) > 0
+}
+
+// appendRemovals appends the removals that a rewritten StreamsFile must keep for mayHaveStaleEntries, because the node
+// can crash again before it has rewritten the checkpoint files.
+func (d *Dir) appendRemovals(text []byte) []byte {
+	for _, folder := range slices.Sorted(maps.Keys(d.list.removed)) {
+		if r := d.list.removed[folder]; d.marks.has(folder) && d.folders[folder] == nil && d.logs[r.ID] == nil {
+			text = formats.AppendStreamLine(text, "-", r.ID, r.Topic)
+			d.list.lines++
+		}
+	}
+	return text
 }

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"strings"
 	"testing"
 
 	"odradek/core/contract"
@@ -76,26 +77,85 @@ func moveByHand(t *testing.T, disks [2]*memory.Disk) {
 func TestMovedFolderIgnoresEntriesOfADeletedLog(t *testing.T) {
 	for _, file := range []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
 		contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint} {
-		t.Run(file, func(t *testing.T) {
-			disks := [2]*memory.Disk{memory.New(), memory.New()}
-			d := openDir(disks[0].Mount())
-			d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"},
-				{Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 2, pid: -1})}})
-			d.syncAll()
-			destination := OpenDir(disks[1].Mount(), 1)
-			_, err := destination.Enlist()
-			check(t, err)
-			check(t, destination.WriteSlot(contract.Store{Slot: contract.Slot{Dir: 1, Name: file},
-				Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 50}})}))
-			moveByHand(t, disks)
-			for range 2 { // The second time, only the destination lists the partition.
-				_, o := openBoth(t, disks)
-				if o.LogStart != 0 || o.LogEnd != 2 || len(o.Lost) > 0 || o.HighWatermark > 0 || o.Cleaned > 0 {
-					t.Errorf("recovered %s, want the offsets 0 and 1 and no checkpoint", printOpened(o))
+		for _, c := range []struct {
+			name                       string
+			lacksSource, crashesBefore bool
+		}{
+			{"with the former log directory", false, false},
+			{"without the former log directory", true, false},
+			{"after a second crash", false, true},
+			{"after a second crash and without the former log directory", true, true},
+		} {
+			t.Run(file+"/"+c.name, func(t *testing.T) {
+				disks := disksWithEntry(t, file, 50, true)
+				if c.crashesBefore {
+					rewriteList(t, disks[1])
 				}
-			}
-		})
+				if moveByHand(t, disks); c.lacksSource {
+					disks[0] = memory.New()
+				}
+				for range 2 { // The second time, only the destination lists the partition.
+					_, o := openBoth(t, disks)
+					if o.LogStart != 0 || o.LogEnd != 2 || len(o.Lost) > 0 || o.HighWatermark > 0 || o.Cleaned > 0 {
+						t.Errorf("recovered %s, want the offsets 0 and 1 and no checkpoint", printOpened(o))
+					}
+				}
+			})
+		}
 	}
+}
+
+// Apache Kafka does not update the StreamsFile when it moves a partition, but it writes correct checkpoint entries.
+func TestMovedFolderKeepsAnEntryThatNoDeletedLogExplains(t *testing.T) {
+	disks := disksWithEntry(t, contract.LogStartCheckpoint, 1, false)
+	moveByHand(t, disks)
+	if _, o := openBoth(t, disks); o.LogStart != 1 {
+		t.Errorf("recovered %s, want a log start of 1", printOpened(o))
+	}
+}
+
+func TestStaleLogStartIsReported(t *testing.T) {
+	disks := disksWithEntry(t, contract.LogStartCheckpoint, 50, true)
+	moveByHand(t, disks)
+	destination := OpenDir(disks[1].Mount(), 1)
+	var warnings []Warning
+	destination.report = func(w Warning) { warnings = append(warnings, w) }
+	_, err := AllFolders([]*Dir{destination})
+	check(t, err)
+	const want = "the offset is 0, and this log directory had 50"
+	if len(warnings) != 1 || warnings[0].Path != testFolder || !strings.HasPrefix(warnings[0].Hint, want) {
+		t.Errorf("got the warnings %v, want one that begins with %q", warnings, want)
+	}
+}
+
+// disksWithEntry returns two log directories after a crash. The first holds a partition with two records. The second
+// has a checkpoint entry for that name, and optionally the removal of another topic's partition with that name.
+func disksWithEntry(t *testing.T, file string, offset record.Offset, hadDeletedLog bool) [2]*memory.Disk {
+	t.Helper()
+	disks := [2]*memory.Disk{memory.New(), memory.New()}
+	d := openDir(disks[0].Mount())
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"},
+		{Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 2, pid: -1})}})
+	d.syncAll()
+	destination := openDir(disks[1].Mount())
+	_, err := destination.Enlist()
+	check(t, err)
+	if hadDeletedLog {
+		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("b"), Topic: "orders"}})
+		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("b"), All: true}})
+	}
+	check(t, destination.WriteSlot(contract.Store{Slot: contract.Slot{Name: file},
+		Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: offset}})}))
+	return disks
+}
+
+// rewriteList recovers a log directory without partitions, and rewrites its StreamsFile but not its checkpoint files.
+func rewriteList(t *testing.T, disk *memory.Disk) {
+	t.Helper()
+	d := OpenDir(disk.Mount(), 1)
+	_, err := d.Folders()
+	check(t, err)
+	check(t, d.writeList())
 }
 
 // As is usual with Kafka, an operator may move a partition's checkpoint entry to a new log directory too.

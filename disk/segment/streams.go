@@ -18,10 +18,11 @@ type streamList struct {
 
 	known   bool // the file was there: the directory is ours
 	streams map[stream.ID]string
-	lines   int   // in the file
-	size    int64 // bytes of good lines
-	torn    bool  // something follows them
-	failed  error // of an append; a further line would follow a gap
+	removed map[string]formats.RemovedStream // by partition directory, as recovery found them
+	lines   int                              // in the file
+	size    int64                            // bytes of good lines
+	torn    bool                             // something follows them
+	failed  error                            // of an append; a further line would follow a gap
 }
 
 // CheckFormat refuses a directory that a newer binary wrote. It touches nothing.
@@ -55,6 +56,7 @@ func (d *Dir) readList() error {
 	if l.streams, l.lines, l.size, err = formats.ParseStreamMap(text); err != nil {
 		return err
 	}
+	l.removed = formats.RemovedStreams(text[:l.size])
 	// The version is still guarded if another process has removed all files of the journal. Enlist resets it.
 	l.torn = l.size < int64(len(text)) || hasGuardedVersion(text)
 	d.list = l
@@ -113,7 +115,9 @@ func (d *Dir) writeList() error {
 		text = formats.AppendStreamLine(text, "+", id, d.logs[id].topic)
 		d.list.streams[id] = d.logs[id].topic
 	}
-	d.list.lines, d.list.size = len(d.logs), int64(len(text))
+	d.list.lines = len(d.logs)
+	text = d.appendRemovals(text)
+	d.list.size = int64(len(text))
 	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: text})
 }
 

@@ -96,6 +96,26 @@ func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, valid
 	return streams, lines, validBytes, nil
 }
 
+// RemovedStream is a stream that a StreamsFile records as removed.
+type RemovedStream struct {
+	ID    stream.ID
+	Topic string
+}
+
+// RemovedStreams returns the last removal for each partition directory. text is the valid part of a StreamsFile.
+func RemovedStreams(text []byte) map[string]RemovedStream {
+	removed := map[string]RemovedStream{}
+	for line := range bytes.Lines(text) {
+		if line[0] != '-' {
+			continue
+		}
+		if id, topic, _, err := parseStreamLine(bytes.TrimSuffix(line, []byte("\n"))); err == nil {
+			removed[FolderName(topic, id.Partition)] = RemovedStream{id, topic}
+		}
+	}
+	return removed
+}
+
 func parseStreamLine(line []byte) (id stream.ID, topic string, add bool, err error) {
 	f := strings.Split(string(line), " ")
 	if len(f) != 5 || f[0] != "+" && f[0] != "-" {
