@@ -66,57 +66,87 @@ func (d *Dir) inheritCheckpoints(dirs []*Dir, f *Folder) error {
 		return nil
 	}
 	if d.mayHaveStaleEntries(f) {
-		return d.replaceStaleEntries(f, d.formerEntries(dirs, f))
+		if err := d.replaceStaleEntries(dirs, f); err != nil {
+			return err
+		}
 	}
 	// This test is cheap, and formerEntries reads a file.
-	if !slices.ContainsFunc(dirs, func(from *Dir) bool { return from.marks.starts[f.Name] > f.start }) {
-		return nil
+	if slices.ContainsFunc(dirs, func(from *Dir) bool { return from.marks.starts[f.Name] > f.start }) {
+		former, _ := d.formerEntries(dirs, f)
+		if err := d.setEntry(contract.LogStartCheckpoint, f, &f.start, max(f.start, former.start)); err != nil {
+			return err
+		}
 	}
-	return d.setEntry(contract.LogStartCheckpoint, f, &f.start, max(f.start, d.formerEntries(dirs, f).start))
+	return d.cancelRemoval(f)
 }
 
-// mayHaveStaleEntries reports whether the checkpoint entries of f can belong to a removed log with the same name. A
+// mayHaveStaleEntries reports whether the checkpoint entries of f can belong to an earlier log with the same name. A
 // crash leaves such entries behind. They would hide the records of f, or report them as lost. The broker removes them
 // before it creates a partition or moves one itself.
 func (d *Dir) mayHaveStaleEntries(f *Folder) bool {
-	_, wasRemoved := d.list.removed[f.Name]
-	return wasRemoved && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) && d.marks.has(f.Name)
+	return d.list.known && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) && d.marks.has(f.Name)
 }
 
-// formerEntries returns the checkpoint entries of the other log directories that still list the log in f. They are
-// zero if none does.
-func (d *Dir) formerEntries(dirs []*Dir, f *Folder) (former Folder) {
-	for _, from := range dirs {
-		if m := &from.marks; from != d && d.isListedIn(from, f) {
-			former = Folder{start: max(former.start, m.starts[f.Name]), point: m.points[f.Name],
-				watermark: m.watermarks[f.Name], cleaned: m.cleaned[f.Name]}
+// replaceStaleEntries limits the entries of f to those of its former log directory. If no directory lists the log, it
+// resets the entries that a removal explains, and keeps others, because Apache Kafka may have written them.
+func (d *Dir) replaceStaleEntries(dirs []*Dir, f *Folder) error {
+	former, found := d.formerEntries(dirs, f)
+	origin := ""
+	if !found {
+		origin = "; no log directory lists the partition, so its former offset is unknown"
+		removed, wasRemoved := d.list.removed[f.Name]
+		if !wasRemoved {
+			return nil
+		}
+		if id, _ := d.streamIn(f.Name, f.partition); id == removed.ID {
+			former.start = f.start // DeleteRecords applies to every copy of a partition.
 		}
 	}
-	return former
-}
-
-// replaceStaleEntries takes the log start offset from former, and limits the other entries to those of former.
-func (d *Dir) replaceStaleEntries(f *Folder, former Folder) error {
 	if former.start < f.start {
 		d.warn(Warning{Message: "a moved partition takes the log start offset of its former log directory",
 			Path: f.Name, Hint: fmt.Sprintf("the offset is %d, and this log directory had %d, probably for a deleted "+
-				"topic of that name: if the latter was correct, delete the records again", former.start, f.start)})
+				"topic of that name: if the latter was correct, delete the records again%s",
+				former.start, f.start, origin)})
 	}
 	return errors.Join(
 		d.setEntry(contract.RecoveryPointCheckpoint, f, &f.point, min(f.point, former.point)),
 		d.setEntry(contract.HighWatermarkCheckpoint, f, &f.watermark, min(f.watermark, former.watermark)),
 		d.setEntry(contract.CleanerCheckpoint, f, &f.cleaned, min(f.cleaned, former.cleaned)),
-		d.setEntry(contract.LogStartCheckpoint, f, &f.start, former.start))
+		d.setEntry(contract.LogStartCheckpoint, f, &f.start, min(f.start, former.start)))
+}
+
+// cancelRemoval lists the log in f before its former log directory stops listing it. After a crash in between, the
+// removal of another topic's log would otherwise make its log start offset look stale.
+func (d *Dir) cancelRemoval(f *Folder) error {
+	removed, wasRemoved := d.list.removed[f.Name]
+	if !wasRemoved || f.listed || f.start == 0 {
+		return nil
+	}
+	id, err := d.streamIn(f.Name, f.partition)
+	if err != nil || id == removed.ID || id.Topic == (record.UUID{}) {
+		return nil // Recover reports the error.
+	}
+	d.list.mu.Lock()
+	defer d.list.mu.Unlock()
+	d.list.streams[id] = f.topic
+	return d.enlist(formats.AppendStreamLine(nil, "+", id, f.topic), 1)
+}
+
+// formerEntries returns the checkpoint entries of the other log directories that still list the log in f.
+func (d *Dir) formerEntries(dirs []*Dir, f *Folder) (former Folder, found bool) {
+	for _, from := range dirs {
+		if m := &from.marks; from != d && d.isListedIn(from, f) {
+			found, former = true, Folder{start: max(former.start, m.starts[f.Name]), point: m.points[f.Name],
+				watermark: m.watermarks[f.Name], cleaned: m.cleaned[f.Name]}
+		}
+	}
+	return former, found
 }
 
 // isListedIn reports whether another log directory lists the log that is in f.
 func (d *Dir) isListedIn(other *Dir, f *Folder) bool {
-	text, err := readSmall(d.fs, f.Name+"/"+formats.MetadataFile, false)
-	if err != nil {
-		return false // Recover reports the problem.
-	}
-	topic, err := formats.ParsePartitionMetadata(text)
-	return err == nil && other.list.streams[stream.ID{Topic: topic, Partition: f.partition}] == f.topic
+	id, err := d.streamIn(f.Name, f.partition)
+	return err == nil && other.list.streams[id] == f.topic
 }
 
 // setEntry durably sets a partition's offset in one of the log directory's checkpoint files. current is the field of f
@@ -162,7 +192,7 @@ func (m *marks) has(folder string) bool {
 	return max(m.starts[folder], m.points[folder], m.watermarks[folder], m.cleaned[folder]) > 0
 }
 
-// appendRemovals appends the removals that a rewritten StreamsFile must keep for mayHaveStaleEntries, because the node
+// appendRemovals appends the removals that a rewritten StreamsFile must keep for replaceStaleEntries, because the node
 // can crash again before it has rewritten the checkpoint files.
 func (d *Dir) appendRemovals(text []byte) []byte {
 	for _, folder := range slices.Sorted(maps.Keys(d.list.removed)) {

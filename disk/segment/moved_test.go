@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -87,7 +88,7 @@ func TestMovedFolderIgnoresEntriesOfADeletedLog(t *testing.T) {
 			{"after a second crash and without the former log directory", true, true},
 		} {
 			t.Run(file+"/"+c.name, func(t *testing.T) {
-				disks := disksWithEntry(t, file, 50, true)
+				disks := disksWithEntry(t, file, 50, "b")
 				if c.crashesBefore {
 					rewriteList(t, disks[1])
 				}
@@ -105,17 +106,67 @@ func TestMovedFolderIgnoresEntriesOfADeletedLog(t *testing.T) {
 	}
 }
 
-// Apache Kafka does not update the StreamsFile when it moves a partition, but it writes correct checkpoint entries.
-func TestMovedFolderKeepsAnEntryThatNoDeletedLogExplains(t *testing.T) {
-	disks := disksWithEntry(t, contract.LogStartCheckpoint, 1, false)
+// An aborted move leaves a log start offset in a log directory that never listed the log.
+func TestMovedFolderIgnoresAnEntryOfAnAbortedMove(t *testing.T) {
+	disks := disksWithEntry(t, contract.LogStartCheckpoint, 50, "")
 	moveByHand(t, disks)
-	if _, o := openBoth(t, disks); o.LogStart != 1 {
-		t.Errorf("recovered %s, want a log start of 1", printOpened(o))
+	if _, o := openBoth(t, disks); o.LogStart != 0 || o.LogEnd != 2 {
+		t.Errorf("recovered %s, want the offsets 0 and 1", printOpened(o))
+	}
+}
+
+// No log directory lists a partition that Apache Kafka has created, or whose former log directory is offline.
+func TestUnlistedFolderKeepsACorrectLogStart(t *testing.T) {
+	for name, removed := range map[string]string{"no removal": "", "removal of the same partition": "a"} {
+		t.Run(name, func(t *testing.T) {
+			disks := disksWithEntry(t, contract.LogStartCheckpoint, 1, removed)
+			moveByHand(t, disks)
+			disks[0] = memory.New()
+			if _, o := openBoth(t, disks); o.LogStart != 1 {
+				t.Errorf("recovered %s, want a log start of 1", printOpened(o))
+			}
+		})
+	}
+}
+
+// The node crashes after the former log directory has stopped listing the partition, and before the new one rewrites
+// its list.
+func TestMovedFolderKeepsItsLogStartIfRecoveryCrashes(t *testing.T) {
+	for _, removed := range []string{"", "a", "b"} {
+		disks := disksWithEntry(t, contract.LogStartCheckpoint, 0, removed)
+		check(t, OpenDir(disks[0].Mount(), 0).WriteSlot(contract.Store{
+			Slot:  contract.Slot{Name: contract.LogStartCheckpoint},
+			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 1}})}))
+		moveByHand(t, disks)
+		dirs := []*Dir{OpenDir(disks[0].Mount(), 0), OpenDir(disks[1].Mount(), 1)}
+		_, err := AllFolders(dirs)
+		check(t, err)
+		check(t, dirs[0].writeList())
+		if _, o := openBoth(t, disks); o.LogStart != 1 {
+			t.Errorf("after the removal of %q: recovered %s, want a log start of 1", removed, printOpened(o))
+		}
+	}
+}
+
+// The destination was offline when the topic was recreated, so it still lists the earlier topic's partition.
+func TestDeletionKeepsTheDirectoryOfAnotherTopic(t *testing.T) {
+	disks := disksWithEntry(t, contract.LogStartCheckpoint, 0, "")
+	list := formats.AppendStreamLine([]byte(formats.StreamsHeader+"1\n"), "+", sid("b"), "orders")
+	check(t, OpenDir(disks[1].Mount(), 1).WriteSlot(contract.Store{Slot: contract.Slot{Name: formats.StreamsFile},
+		Bytes: list}))
+	moveByHand(t, disks)
+	d := openDir(disks[1].Mount())
+	_, err := recoverAll(d)
+	check(t, err)
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("b"), All: true}})
+	check(t, disks[1].Mount().Rename(formats.AsideName("orders", sid("a"), formats.StraySuffix), testFolder))
+	if in, o := openBoth(t, disks); in != 1 || o.LogEnd != 2 {
+		t.Errorf("recovered %s in directory %d, want the offsets 0 and 1", printOpened(o), in)
 	}
 }
 
 func TestStaleLogStartIsReported(t *testing.T) {
-	disks := disksWithEntry(t, contract.LogStartCheckpoint, 50, true)
+	disks := disksWithEntry(t, contract.LogStartCheckpoint, 50, "b")
 	moveByHand(t, disks)
 	destination := OpenDir(disks[1].Mount(), 1)
 	var warnings []Warning
@@ -129,8 +180,9 @@ func TestStaleLogStartIsReported(t *testing.T) {
 }
 
 // disksWithEntry returns two log directories after a crash. The first holds a partition with two records. The second
-// has a checkpoint entry for that name, and optionally the removal of another topic's partition with that name.
-func disksWithEntry(t *testing.T, file string, offset record.Offset, hadDeletedLog bool) [2]*memory.Disk {
+// has a checkpoint entry for that name, and has removed the log with that name whose topic ID is removed, unless that
+// is empty. The partition's own topic ID is "a".
+func disksWithEntry(t *testing.T, file string, offset record.Offset, removed string) [2]*memory.Disk {
 	t.Helper()
 	disks := [2]*memory.Disk{memory.New(), memory.New()}
 	d := openDir(disks[0].Mount())
@@ -140,9 +192,9 @@ func disksWithEntry(t *testing.T, file string, offset record.Offset, hadDeletedL
 	destination := openDir(disks[1].Mount())
 	_, err := destination.Enlist()
 	check(t, err)
-	if hadDeletedLog {
-		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("b"), Topic: "orders"}})
-		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("b"), All: true}})
+	if removed != "" {
+		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid(removed), Topic: "orders"}})
+		destination.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid(removed), All: true}})
 	}
 	check(t, destination.WriteSlot(contract.Store{Slot: contract.Slot{Name: file},
 		Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: offset}})}))

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 )
@@ -57,6 +58,25 @@ func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
 		return err
 	}
 	return errors.Join(d.fs.Rename(dir, name), d.fs.SyncDir(""))
+}
+
+// keepOtherTopic renames the directory that has the name of a missing log if it belongs to another topic, so that the
+// deletion of the log does not delete it. An operator may have moved it here.
+func (d *Dir) keepOtherTopic(l *Log) error {
+	if d.folders[l.folder] != l {
+		return nil
+	}
+	id, err := d.streamIn(l.folder, l.id.Partition)
+	if err != nil || id == l.id || id.Topic == (record.UUID{}) {
+		return nil // A missing log usually has no directory, or no valid topic ID.
+	}
+	name, err := d.strayName(l.topic, id)
+	if err != nil {
+		return err
+	}
+	d.warn(Warning{Message: "a partition directory of another topic was renamed instead of deleted", Path: name,
+		Hint: fmt.Sprintf("to use its records, stop the node and rename it to %s; otherwise delete it", l.folder)})
+	return errors.Join(d.fs.Rename(l.folder, name), d.fs.SyncDir(""))
 }
 
 // markStray removes a log but keeps its complete directory. It gives the directory Kafka's name for stray
