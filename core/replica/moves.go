@@ -50,6 +50,8 @@ func (l *Logs) WithdrawMove(m *relocate.Move) {
 		var listed checkpoint.Set
 		listed.Add(checkpoint.LogStarts)
 		l.logdir.Files.Removed(m.Dir, m.Topic, listed)
+		// The target never listed the log, so recovery could not tell that its entry is stale.
+		l.logdir.Files.WantOutdated(m.Dir, checkpoint.LogStarts)
 	}
 	l.Moves.Withdraw(m)
 }

@@ -75,8 +75,8 @@ func (d *Dir) Folders() ([]Folder, error) {
 				"until the cluster has recovered")
 		} else if strings.HasSuffix(name, formats.StraySuffix) {
 			d.recordUnused(name,
-				"this stray directory holds a partition that is not in the cluster metadata: delete it if "+
-					"you do not need its records")
+				"this stray directory holds a partition that the broker did not expect here: check its topic ID, "+
+					"and delete it if you do not need its records")
 		} else if strings.HasPrefix(name, savedPrefix) {
 			d.recordUnused(name, savedReason)
 		} else if formats.IsDeletedName(name) {

@@ -62,22 +62,26 @@ func (e *DirError) Unwrap() error { return e.Err }
 // inheritCheckpoints corrects the checkpoint entries of a partition that an operator has moved into this log directory.
 // The log start offset moves with the partition.
 func (d *Dir) inheritCheckpoints(dirs []*Dir, f *Folder) error {
-	if f.doomed {
+	_, wasRemoved := d.list.removed[f.Name]
+	mayBeStale := d.mayHaveStaleEntries(f)
+	mayBeLow := slices.ContainsFunc(dirs, func(from *Dir) bool { return from.marks.starts[f.Name] > f.start })
+	if f.doomed || !mayBeStale && !mayBeLow && (!wasRemoved || f.listed || f.start == 0) {
 		return nil
 	}
-	if d.mayHaveStaleEntries(f) {
-		if err := d.replaceStaleEntries(dirs, f); err != nil {
+	id, err := d.streamIn(f.Name, f.partition)
+	if err != nil {
+		return err
+	}
+	former, found := d.formerEntries(dirs, f, id)
+	if mayBeStale && (found || wasRemoved) { // Other entries stay, because Apache Kafka may have written them.
+		if err := d.replaceStaleEntries(f, id, former, found); err != nil {
 			return err
 		}
 	}
-	// This test is cheap, and formerEntries reads a file.
-	if slices.ContainsFunc(dirs, func(from *Dir) bool { return from.marks.starts[f.Name] > f.start }) {
-		former, _ := d.formerEntries(dirs, f)
-		if err := d.setEntry(contract.LogStartCheckpoint, f, &f.start, max(f.start, former.start)); err != nil {
-			return err
-		}
+	if err := d.setEntry(contract.LogStartCheckpoint, f, &f.start, max(f.start, former.start)); err != nil {
+		return err
 	}
-	return d.cancelRemoval(f)
+	return d.cancelRemoval(f, id)
 }
 
 // mayHaveStaleEntries reports whether the checkpoint entries of f can belong to an earlier log with the same name. A
@@ -87,18 +91,12 @@ func (d *Dir) mayHaveStaleEntries(f *Folder) bool {
 	return d.list.known && !d.clean && !f.listed && !slices.Contains(d.marks.movedIn, f.Name) && d.marks.has(f.Name)
 }
 
-// replaceStaleEntries limits the entries of f to those of its former log directory. If no directory lists the log, it
-// resets the entries that a removal explains, and keeps others, because Apache Kafka may have written them.
-func (d *Dir) replaceStaleEntries(dirs []*Dir, f *Folder) error {
-	former, found := d.formerEntries(dirs, f)
+// replaceStaleEntries limits the entries of f to those of its former log directory, which are zero unless it was found.
+func (d *Dir) replaceStaleEntries(f *Folder, id stream.ID, former Folder, found bool) error {
 	origin := ""
 	if !found {
 		origin = "; no log directory lists the partition, so its former offset is unknown"
-		removed, wasRemoved := d.list.removed[f.Name]
-		if !wasRemoved {
-			return nil
-		}
-		if id, _ := d.streamIn(f.Name, f.partition); id == removed.ID {
+		if id == d.list.removed[f.Name].ID {
 			former.start = f.start // DeleteRecords applies to every copy of a partition.
 		}
 	}
@@ -117,14 +115,10 @@ func (d *Dir) replaceStaleEntries(dirs []*Dir, f *Folder) error {
 
 // cancelRemoval lists the log in f before its former log directory stops listing it. After a crash in between, the
 // removal of another topic's log would otherwise make its log start offset look stale.
-func (d *Dir) cancelRemoval(f *Folder) error {
+func (d *Dir) cancelRemoval(f *Folder, id stream.ID) error {
 	removed, wasRemoved := d.list.removed[f.Name]
-	if !wasRemoved || f.listed || f.start == 0 {
+	if !wasRemoved || f.listed || f.start == 0 || id == removed.ID || id.Topic.IsZero() {
 		return nil
-	}
-	id, err := d.streamIn(f.Name, f.partition)
-	if err != nil || id == removed.ID || id.Topic == (record.UUID{}) {
-		return nil // Recover reports the error.
 	}
 	d.list.mu.Lock()
 	defer d.list.mu.Unlock()
@@ -133,20 +127,14 @@ func (d *Dir) cancelRemoval(f *Folder) error {
 }
 
 // formerEntries returns the checkpoint entries of the other log directories that still list the log in f.
-func (d *Dir) formerEntries(dirs []*Dir, f *Folder) (former Folder, found bool) {
+func (d *Dir) formerEntries(dirs []*Dir, f *Folder, id stream.ID) (former Folder, found bool) {
 	for _, from := range dirs {
-		if m := &from.marks; from != d && d.isListedIn(from, f) {
+		if m := &from.marks; from != d && from.list.streams[id] == f.topic {
 			found, former = true, Folder{start: max(former.start, m.starts[f.Name]), point: m.points[f.Name],
 				watermark: m.watermarks[f.Name], cleaned: m.cleaned[f.Name]}
 		}
 	}
 	return former, found
-}
-
-// isListedIn reports whether another log directory lists the log that is in f.
-func (d *Dir) isListedIn(other *Dir, f *Folder) bool {
-	id, err := d.streamIn(f.Name, f.partition)
-	return err == nil && other.list.streams[id] == f.topic
 }
 
 // setEntry durably sets a partition's offset in one of the log directory's checkpoint files. current is the field of f

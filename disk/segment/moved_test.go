@@ -150,6 +150,16 @@ func TestMovedFolderKeepsItsLogStartIfRecoveryCrashes(t *testing.T) {
 
 // The destination was offline when the topic was recreated, so it still lists the earlier topic's partition.
 func TestDeletionKeepsTheDirectoryOfAnotherTopic(t *testing.T) {
+	for name, op := range map[string]contract.DiskOp{
+		"deletion": {Kind: contract.DiskDelete, Stream: sid("b"), All: true},
+		"stray":    {Kind: contract.DiskDelete, Stream: sid("b"), All: true, Stray: true},
+		"creation": {Kind: contract.DiskCreate, Stream: sid("c"), Topic: "orders"},
+	} {
+		t.Run(name, func(t *testing.T) { testKeepsOtherTopic(t, op) })
+	}
+}
+
+func testKeepsOtherTopic(t *testing.T, op contract.DiskOp) {
 	disks := disksWithEntry(t, contract.LogStartCheckpoint, 0, "")
 	list := formats.AppendStreamLine([]byte(formats.StreamsHeader+"1\n"), "+", sid("b"), "orders")
 	check(t, OpenDir(disks[1].Mount(), 1).WriteSlot(contract.Store{Slot: contract.Slot{Name: formats.StreamsFile},
@@ -158,8 +168,17 @@ func TestDeletionKeepsTheDirectoryOfAnotherTopic(t *testing.T) {
 	d := openDir(disks[1].Mount())
 	_, err := recoverAll(d)
 	check(t, err)
-	d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("b"), All: true}})
-	check(t, disks[1].Mount().Rename(formats.AsideName("orders", sid("a"), formats.StraySuffix), testFolder))
+	var warnings []Warning
+	d.OnWarning(func(w Warning) { warnings = append(warnings, w) })
+	d.writeAll([]contract.DiskOp{op})
+	stray := formats.AsideName("orders", sid("a"), formats.StraySuffix)
+	if len(warnings) != 1 || warnings[0].Path != stray {
+		t.Errorf("got the warnings %v, want one about %s", warnings, stray)
+	}
+	if op.Kind == contract.DiskCreate {
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: op.Stream, All: true}})
+	}
+	check(t, disks[1].Mount().Rename(stray, testFolder))
 	if in, o := openBoth(t, disks); in != 1 || o.LogEnd != 2 {
 		t.Errorf("recovered %s in directory %d, want the offsets 0 and 1", printOpened(o), in)
 	}
@@ -170,7 +189,7 @@ func TestStaleLogStartIsReported(t *testing.T) {
 	moveByHand(t, disks)
 	destination := OpenDir(disks[1].Mount(), 1)
 	var warnings []Warning
-	destination.report = func(w Warning) { warnings = append(warnings, w) }
+	destination.OnWarning(func(w Warning) { warnings = append(warnings, w) })
 	_, err := AllFolders([]*Dir{destination})
 	check(t, err)
 	const want = "the offset is 0, and this log directory had 50"

@@ -155,6 +155,11 @@ func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 		} else if !has {
 			continue
 		}
+		if other, err := t.holdsOtherTopic(in, e, names); err != nil {
+			return nil, err
+		} else if other {
+			continue
+		}
 		rolled = rolled || hasSegmentAfter(names, e.base)
 		file, err := in.openJournaled(e, e.path(), in == t.dir && is &&
 			formats.FolderName(topic, e.id.Partition) == e.folder)

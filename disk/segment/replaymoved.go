@@ -40,6 +40,29 @@ func (t *journalTargets) listFolder(in *Dir, folder string) (names []string, has
 	return names, marked || t.restored == nil && (len(t.runs) == 0 || !slices.ContainsFunc(names, IsMarker)), err
 }
 
+// holdsOtherTopic reports whether an operator has replaced an entry's partition directory, which contains names, with
+// that of a recreated topic. No checksum covers partition.metadata. However, corruption changes few bytes of a topic
+// ID, whereas two random IDs differ in almost all of them.
+func (t *journalTargets) holdsOtherTopic(in *Dir, e *journalEntry, names []string) (bool, error) {
+	if _, listed := t.listed[e.id]; in != t.dir || !listed {
+		return false, nil // openJournaled compares the IDs.
+	}
+	if slices.ContainsFunc(t.runs, func(marker string) bool { return slices.Contains(names, marker) }) {
+		return false, nil
+	}
+	found, err := in.streamIn(e.folder, e.id.Partition)
+	if err != nil || found.Topic.IsZero() {
+		return false, err
+	}
+	different := 0
+	for i, b := range found.Topic {
+		if b != e.id.Topic[i] {
+			different++
+		}
+	}
+	return different > len(found.Topic)/2, nil
+}
+
 // noteAbsent records the partition of an entry that has no file, unless the node has deleted that file itself. rolled
 // is set if a log directory has a later segment of the partition.
 func (t *journalTargets) noteAbsent(e *journalEntry, rolled bool) {

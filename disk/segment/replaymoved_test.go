@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"odradek/core/record"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/osfs"
 )
@@ -57,4 +58,35 @@ func TestReplayWithoutTheDirectoryOfAMovedLog(t *testing.T) {
 	_, err = from.restart()
 	check(t, err)
 	from.wantWarning("no online log directory contains a-0")
+}
+
+// The log directory was offline while its topic was recreated, and an operator has moved the new partition into it.
+func TestReplayTellsAnotherTopicFromACorruptID(t *testing.T) {
+	corrupt := sid("a").Topic
+	corrupt[3]++
+	for name, c := range map[string]struct {
+		topic       record.UUID
+		wantsReplay bool
+	}{
+		"another topic": {record.UUID(bytes.Repeat([]byte{7}, len(corrupt))), false},
+		"corrupt ID":    {corrupt, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newRealDirWith(t, withFileCache, withTails(Options{}, 1<<20))
+			d.losePower()
+			d.sh("rm a-0/" + markerPrefix + "*")
+			folder := filepath.Join(d.root, "a-0")
+			metadata := formats.PartitionMetadata(c.topic)
+			check(t, os.WriteFile(filepath.Join(folder, formats.MetadataFile), metadata, 0o600))
+			before, err := os.ReadFile(filepath.Join(folder, formats.LogName(0)))
+			check(t, err)
+			_, err = OpenDir(osfs.New(d.root), 0).Replay(nil)
+			check(t, err)
+			after, err := os.ReadFile(filepath.Join(folder, formats.LogName(0)))
+			check(t, err)
+			if replayed := !bytes.Equal(before, after); replayed != c.wantsReplay {
+				t.Errorf("the replay changed the segment: %t, want %t", replayed, c.wantsReplay)
+			}
+		})
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"odradek/core/contract"
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 )
@@ -67,15 +66,16 @@ func (d *Dir) keepOtherTopic(l *Log) error {
 		return nil
 	}
 	id, err := d.streamIn(l.folder, l.id.Partition)
-	if err != nil || id == l.id || id.Topic == (record.UUID{}) {
-		return nil // A missing log usually has no directory, or no valid topic ID.
+	if err != nil || id == l.id || id.Topic.IsZero() {
+		return err
 	}
 	name, err := d.strayName(l.topic, id)
 	if err != nil {
 		return err
 	}
 	d.warn(Warning{Message: "a partition directory of another topic was renamed instead of deleted", Path: name,
-		Hint: fmt.Sprintf("to use its records, stop the node and rename it to %s; otherwise delete it", l.folder)})
+		Hint: fmt.Sprintf("to use its records, stop the node, move any directory %s away, and give it that name",
+			l.folder)})
 	return errors.Join(d.fs.Rename(l.folder, name), d.fs.SyncDir(""))
 }
 
@@ -90,7 +90,9 @@ func (d *Dir) markStray(l *Log) error {
 		return err
 	}
 	if l.missing {
-		err = d.setAside(l, name)
+		if err = d.keepOtherTopic(l); err == nil {
+			err = d.setAside(l, name)
+		}
 	} else if err = d.closeLog(l); err == nil {
 		err = d.rename(l, name)
 	}

@@ -29,7 +29,7 @@ var storageEvents = []Event{
 	{Msg: "a partition directory of another topic was renamed instead of deleted", Level: slog.LevelWarn,
 		Fields:      "path hint",
 		Description: "the directory of a deleted partition had another topic ID, so the broker kept it as a stray",
-		Action:      "If you had moved it there, stop the node and restore its name. Otherwise delete it."},
+		Action:      "If you had moved it there, follow the `hint` field. Otherwise delete it."},
 	{Msg: "the journal was removed while the node was down", Level: slog.LevelWarn, Fields: "path hint",
 		Description: "the write-ahead journal is missing; the last acknowledged records may be lost",
 		Action:      "Exclude `odradek-journal*` from cleanup jobs."},
