@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"odradek/core/contract"
@@ -183,11 +182,16 @@ func (m *marks) has(folder string) bool {
 // appendRemovals appends the removals that a rewritten StreamsFile must keep for replaceStaleEntries, because the node
 // can crash again before it has rewritten the checkpoint files.
 func (d *Dir) appendRemovals(text []byte) []byte {
-	for _, folder := range slices.Sorted(maps.Keys(d.list.removed)) {
-		if r := d.list.removed[folder]; d.marks.has(folder) && d.folders[folder] == nil && d.logs[r.ID] == nil {
-			text = formats.AppendStreamLine(text, "-", r.ID, r.Topic)
-			d.list.lines++
+	var folders []string
+	for folder, r := range d.list.removed { // any order: sorted below
+		if d.marks.has(folder) && d.folders[folder] == nil && d.logs[r.ID] == nil {
+			folders = append(folders, folder)
 		}
 	}
+	slices.Sort(folders)
+	for _, folder := range folders {
+		text = formats.AppendStreamLine(text, "-", d.list.removed[folder].ID, d.list.removed[folder].Topic)
+	}
+	d.list.lines += len(folders)
 	return text
 }
