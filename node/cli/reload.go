@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"odradek/core/config"
-	"odradek/node/runtime"
 	"odradek/node/settings"
 )
 
@@ -24,14 +23,14 @@ func catchSIGHUP() (hangup chan os.Signal, end func()) {
 
 // reloadOnSIGHUP reloads the certificates on each SIGHUP. It does not reload the configuration, and warns if that has
 // changed, because an old password would remain valid.
-func reloadOnSIGHUP(ctx context.Context, hangup <-chan os.Signal, node *runtime.Node, f *serveFlags,
+func reloadOnSIGHUP(ctx context.Context, hangup <-chan os.Signal, renew func(), f *serveFlags,
 	given *settings.Settings, log *slog.Logger) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-hangup:
-			node.RenewCertificates()
+			renew()
 			now, _, err := f.gather()
 			if err != nil {
 				log.Warn("the node would not start again: its configuration has changed", "reason", err.Error())

@@ -185,6 +185,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	watchHaltLog(ctx, options.Events, log)
 	adm.Recording(options.Recorder)
 	serves := notifyStart(systemdStartTimeout, watchStart(&options, adm).text)
+	options.Reloadable = func(renew func()) { go reloadOnSIGHUP(ctx, hangup, renew, f, given, log) }
 	node, err := runtime.Start(ctx, options)
 	if err != nil && ctx.Err() != nil {
 		log.Info("stopped before it served")
@@ -206,7 +207,6 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	reportReady(out, given, log, node, cfg, adm, beside)
 	serves()
 	go releaseStartupMemory()
-	go reloadOnSIGHUP(ctx, hangup, node, f, given, log)
 	return awaitShutdown(ctx, stop, node, adm, beside, log)
 }
 

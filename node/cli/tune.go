@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"odradek/internal/membudget"
 	"odradek/node/system"
 )
 
@@ -16,10 +17,6 @@ const limitsInterval = 5 * time.Second
 
 // minProcs is 2 because a goroutine in fdatasync occupies a P until the runtime notices.
 const minProcs = 2
-
-// memoryShare is the fraction of a memory limit that the Go runtime may use. The rest is for kernel memory that is
-// charged to the process: mappings, sockets and dirty file pages.
-const memoryShare = 0.8
 
 // tuneProcess configures the Go runtime. It lets the heap grow somewhat between collections, because most memory is
 // pooled buffers and there is little garbage. It lowers GOGC when the live heap is large, as with many consumer groups,
@@ -70,7 +67,7 @@ func (t *tuner) tune() {
 	}
 	bytes := int64(math.MaxInt64)
 	if limit.memory > 0 {
-		bytes = int64(float64(limit.memory) * memoryShare)
+		bytes = int64(float64(limit.memory) * membudget.HeapFraction)
 	}
 	if bytes != debug.SetMemoryLimit(-1) {
 		debug.SetMemoryLimit(bytes)

@@ -65,3 +65,6 @@ func Reserve(int) []byte { return nil }
 
 // GiveBack does nothing.
 func GiveBack([]byte) {}
+
+// PhysicalMemory returns 0, which means that the size of the machine's memory is unknown.
+func PhysicalMemory() int64 { return 0 }

@@ -50,3 +50,12 @@ func Reserve(size int) []byte {
 
 // GiveBack frees memory that Reserve returned.
 func GiveBack(memory []byte) { _ = unix.Munmap(memory) }
+
+// PhysicalMemory returns the size of the machine's memory in bytes, or 0 if it is unknown.
+func PhysicalMemory() int64 {
+	var info unix.Sysinfo_t
+	if unix.Sysinfo(&info) != nil {
+		return 0
+	}
+	return int64(info.Totalram) * int64(info.Unit)
+}
