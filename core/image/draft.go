@@ -67,7 +67,7 @@ func (t *Topic) whole() error {
 
 // firstGap names the gap in the first topic by name: the same error whatever the order of a map.
 func (d *Draft) firstGap() error {
-	for _, t := range d.img.topics.all() {
+	for _, t := range entriesOf(&d.img.topics) {
 		if err := t.whole(); err != nil {
 			return err
 		}
@@ -102,12 +102,12 @@ func (d *Draft) replay(r Record) error {
 	case *ConfigRecord:
 		d.config(r)
 	case *RegisterBrokerRecord:
-		d.img.brokers.put(&d.own.brokers, nodeKey(r.BrokerID), brokerOf(r))
+		put(&d.img.brokers, &d.own.brokers, nodeKey(r.BrokerID), brokerOf(r))
 	case *UnregisterBrokerRecord:
 		if _, err := d.broker(r.BrokerID, r.BrokerEpoch); err != nil {
 			return err
 		}
-		d.img.brokers.remove(&d.own.brokers, nodeKey(r.BrokerID))
+		remove(&d.img.brokers, &d.own.brokers, nodeKey(r.BrokerID))
 	case *FenceBrokerRecord:
 		return d.brokerChange(&BrokerRegistrationChangeRecord{BrokerID: r.BrokerID, BrokerEpoch: r.BrokerEpoch, Fenced: 1})
 	case *UnfenceBrokerRecord:
@@ -115,9 +115,9 @@ func (d *Draft) replay(r Record) error {
 	case *BrokerRegistrationChangeRecord:
 		return d.brokerChange(r)
 	case *RegisterControllerRecord:
-		d.img.controllers.put(&d.own.controllers, nodeKey(r.ControllerID), r)
+		put(&d.img.controllers, &d.own.controllers, nodeKey(r.ControllerID), r)
 	case *UnregisterControllerRecord:
-		d.img.controllers.remove(&d.own.controllers, nodeKey(r.ControllerID))
+		remove(&d.img.controllers, &d.own.controllers, nodeKey(r.ControllerID))
 	case *FeatureLevelRecord:
 		return d.feature(r)
 	case *ProducerIDsRecord:
@@ -134,24 +134,24 @@ func (d *Draft) replayAccess(r Record) error {
 	case *ClientQuotaRecord:
 		d.quota(r)
 	case *AccessControlEntryRecord:
-		if _, found := d.img.acls.get(uuidKey(r.ID)); found {
+		if _, found := lookup(&d.img.acls, uuidKey(r.ID)); found {
 			return inconsistent("an ACL with ID %s already exists", r.ID)
 		}
-		d.img.acls.put(&d.own.acls, uuidKey(r.ID), r)
+		put(&d.img.acls, &d.own.acls, uuidKey(r.ID), r)
 	case *RemoveAccessControlEntryRecord:
-		if !d.img.acls.remove(&d.own.acls, uuidKey(r.ID)) {
+		if !remove(&d.img.acls, &d.own.acls, uuidKey(r.ID)) {
 			return inconsistent("no ACL with ID %s exists", r.ID)
 		}
 	case *UserScramCredentialRecord:
-		d.img.credentials.put(&d.own.credentials, credentialKey{r.Name, r.Mechanism}, r)
+		put(&d.img.credentials, &d.own.credentials, credentialKey{r.Name, r.Mechanism}, r)
 	case *RemoveUserScramCredentialRecord:
-		if !d.img.credentials.remove(&d.own.credentials, credentialKey{r.Name, r.Mechanism}) {
+		if !remove(&d.img.credentials, &d.own.credentials, credentialKey{r.Name, r.Mechanism}) {
 			return inconsistent("user %q has no credential for SCRAM mechanism %d", r.Name, r.Mechanism)
 		}
 	case *DelegationTokenRecord:
-		d.img.tokens.put(&d.own.tokens, nameKey(r.TokenID), r)
+		put(&d.img.tokens, &d.own.tokens, nameKey(r.TokenID), r)
 	case *RemoveDelegationTokenRecord:
-		d.img.tokens.remove(&d.own.tokens, nameKey(r.TokenID))
+		remove(&d.img.tokens, &d.own.tokens, nameKey(r.TokenID))
 	case *NoOpRecord, *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
 	default:
 		return d.replayMirror(r)
@@ -160,10 +160,10 @@ func (d *Draft) replayAccess(r Record) error {
 }
 
 func (d *Draft) topic(r *TopicRecord) error {
-	if _, found := d.img.topics.get(nameKey(r.Name)); found {
+	if _, found := lookup(&d.img.topics, nameKey(r.Name)); found {
 		return inconsistent("a topic named %q already exists", r.Name)
 	}
-	if t, found := d.img.topicIDs.get(uuidKey(r.ID)); found {
+	if t, found := lookup(&d.img.topicIDs, uuidKey(r.ID)); found {
 		return inconsistent("ID %s of topic %q is already used by topic %q", r.ID, r.Name, t.Name)
 	}
 	d.setTopic(&Topic{Name: r.Name, ID: r.ID})
@@ -173,8 +173,8 @@ func (d *Draft) topic(r *TopicRecord) error {
 
 // setTopic puts a topic that belongs to this draft alone in both tables.
 func (d *Draft) setTopic(t *Topic) {
-	d.img.topics.put(&d.own.topics, nameKey(t.Name), t)
-	d.img.topicIDs.put(&d.own.topicIDs, uuidKey(t.ID), t)
+	put(&d.img.topics, &d.own.topics, nameKey(t.Name), t)
+	put(&d.img.topicIDs, &d.own.topicIDs, uuidKey(t.ID), t)
 	if d.fresh == nil {
 		d.fresh = map[record.UUID]*Topic{}
 	}
@@ -186,7 +186,7 @@ func (d *Draft) editTopic(id record.UUID) (*Topic, error) {
 	if t := d.fresh[id]; t != nil {
 		return t, nil
 	}
-	old, found := d.img.topicIDs.get(uuidKey(id))
+	old, found := lookup(&d.img.topicIDs, uuidKey(id))
 	if !found {
 		return nil, inconsistent("no topic with ID %s exists", id)
 	}
@@ -196,13 +196,13 @@ func (d *Draft) editTopic(id record.UUID) (*Topic, error) {
 }
 
 func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
-	t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
+	t, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID))
 	if !found {
 		return inconsistent("no topic with ID %s exists", r.TopicID)
 	}
-	d.img.topics.remove(&d.own.topics, nameKey(t.Name))
-	d.img.topicIDs.remove(&d.own.topicIDs, uuidKey(t.ID))
-	d.img.configs.remove(&d.own.configs, resourceKey{ResourceTopic, t.Name})
+	remove(&d.img.topics, &d.own.topics, nameKey(t.Name))
+	remove(&d.img.topicIDs, &d.own.topicIDs, uuidKey(t.ID))
+	remove(&d.img.configs, &d.own.configs, resourceKey{ResourceTopic, t.Name})
 	delete(d.fresh, t.ID)
 	d.removeFromTier(t)
 	d.removeMirrored(t)
@@ -213,7 +213,7 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 // config sets or deletes one config. Entries are sorted; a resource without any is forgotten.
 func (d *Draft) config(r *ConfigRecord) {
 	k := resourceKey{r.ResourceType, r.ResourceName}
-	old, _ := d.img.configs.get(k)
+	old, _ := lookup(&d.img.configs, k)
 	i, found := slices.BinarySearchFunc(old, r.Name, func(e ConfigEntry, name string) int { return strings.Compare(e.Name, name) })
 	if r.Value == nil && !found {
 		return
@@ -228,10 +228,10 @@ func (d *Draft) config(r *ConfigRecord) {
 		entries = slices.Insert(entries, i, ConfigEntry{r.Name, *r.Value})
 	}
 	if len(entries) == 0 {
-		d.img.configs.remove(&d.own.configs, k)
+		remove(&d.img.configs, &d.own.configs, k)
 		return
 	}
-	d.img.configs.put(&d.own.configs, k, entries)
+	put(&d.img.configs, &d.own.configs, k, entries)
 }
 
 func (d *Draft) feature(r *FeatureLevelRecord) error {
@@ -240,14 +240,14 @@ func (d *Draft) feature(r *FeatureLevelRecord) error {
 	case r.Level == 0 && r.Name == MetadataVersion:
 		return inconsistent("metadata.version cannot be removed")
 	case r.Level == 0:
-		d.img.features.remove(&d.own.features, nameKey(r.Name))
+		remove(&d.img.features, &d.own.features, nameKey(r.Name))
 		if EndsTier(r) {
 			d.img.tier = tierState{}
 		} else if EndsOwnRecords(r) {
 			d.img.mirror, d.own.mirrors, d.own.mirrored = mirrorState{}, owner{}, owner{}
 		}
 	default:
-		d.img.features.put(&d.own.features, nameKey(r.Name), r.Level)
+		put(&d.img.features, &d.own.features, nameKey(r.Name), r.Level)
 	}
 	return nil
 }
@@ -266,7 +266,7 @@ func (d *Draft) quota(r *ClientQuotaRecord) {
 	slices.SortStableFunc(entity, func(a, b QuotaEntity) int { return strings.Compare(a.Type, b.Type) })
 	k := quotaKey(entity)
 	q := &Quota{Entity: entity}
-	if old, found := d.img.quotas.get(k); found {
+	if old, found := lookup(&d.img.quotas, k); found {
 		q.Values = slices.Clone(old.Values)
 	}
 	i, found := slices.BinarySearchFunc(q.Values, r.Key, func(v QuotaValue, key string) int { return strings.Compare(v.Key, key) })
@@ -280,8 +280,8 @@ func (d *Draft) quota(r *ClientQuotaRecord) {
 		q.Values = slices.Insert(q.Values, i, QuotaValue{r.Key, r.ValueBits})
 	}
 	if len(q.Values) == 0 {
-		d.img.quotas.remove(&d.own.quotas, k)
+		remove(&d.img.quotas, &d.own.quotas, k)
 		return
 	}
-	d.img.quotas.put(&d.own.quotas, k, q)
+	put(&d.img.quotas, &d.own.quotas, k, q)
 }

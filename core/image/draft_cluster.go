@@ -24,7 +24,7 @@ func brokerOf(r *RegisterBrokerRecord) *Broker {
 
 // broker finds the registration that a record names by id and epoch.
 func (d *Draft) broker(id record.NodeID, epoch int64) (*Broker, error) {
-	b, found := d.img.brokers.get(nodeKey(id))
+	b, found := lookup(&d.img.brokers, nodeKey(id))
 	if !found {
 		return nil, inconsistent("broker %d is not registered", id)
 	}
@@ -56,7 +56,7 @@ func (d *Draft) brokerChange(r *BrokerRegistrationChangeRecord) error {
 	if r.CordonedLogDirs != nil {
 		b.CordonedLogDirs = r.CordonedLogDirs
 	}
-	d.img.brokers.put(&d.own.brokers, nodeKey(b.ID), &b)
+	put(&d.img.brokers, &d.own.brokers, nodeKey(b.ID), &b)
 	return nil
 }
 
@@ -152,13 +152,13 @@ func replace(field *[]record.NodeID, with []record.NodeID) {
 // clearElr empties the ELR of a topic or of all, which counts as a change of each partition that has one.
 func (d *Draft) clearElr(r *ClearElrRecord) error {
 	if r.TopicName != "" {
-		t, found := d.img.topics.get(nameKey(r.TopicName))
+		t, found := lookup(&d.img.topics, nameKey(r.TopicName))
 		if !found {
 			return inconsistent("no topic named %q exists", r.TopicName)
 		}
 		return d.clearTopicElr(t)
 	}
-	for _, t := range d.img.topics.all() {
+	for _, t := range entriesOf(&d.img.topics) {
 		if err := d.clearTopicElr(t); err != nil {
 			return err
 		}

@@ -18,19 +18,19 @@ func (d *Draft) replayTier(r Record) error {
 		return d.replayTierPointer(r)
 	case *TierTombstoneRecord:
 		if !r.Remove {
-			s.tombstones.put(&d.own.tombstones, uuidKey(r.Topic), r.Tombstone)
-		} else if !s.tombstones.remove(&d.own.tombstones, uuidKey(r.Topic)) {
+			put(&s.tombstones, &d.own.tombstones, uuidKey(r.Topic), r.Tombstone)
+		} else if !remove(&s.tombstones, &d.own.tombstones, uuidKey(r.Topic)) {
 			return inconsistent("topic %s has no tombstone", r.Topic)
 		}
 	case *RestoreRecord:
-		if _, found := d.img.topicIDs.get(uuidKey(r.TopicID)); !found {
+		if _, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID)); !found {
 			return inconsistent("no topic with ID %s exists", r.TopicID)
 		}
-		s.restores.put(&d.own.restores, uuidKey(r.TopicID), &r.Restore)
+		put(&s.restores, &d.own.restores, uuidKey(r.TopicID), &r.Restore)
 		d.addSource(r.Restore.Source)
 	case *EndRestoreRecord:
 		for _, id := range r.TopicIDs {
-			if !s.restores.remove(&d.own.restores, uuidKey(id)) {
+			if !remove(&s.restores, &d.own.restores, uuidKey(id)) {
 				return inconsistent("topic %s is not being restored", id)
 			}
 		}
@@ -50,18 +50,18 @@ func (d *Draft) addSource(source tier.Source) {
 }
 
 func (d *Draft) replayTierPointer(r *TierPointerRecord) error {
-	t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
+	t, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID))
 	if !found || r.PartitionID < 0 || int(r.PartitionID) >= len(t.Partitions) || t.Partitions[r.PartitionID] == nil {
 		return inconsistent("no topic with ID %s and partition %d exists", r.TopicID, r.PartitionID)
 	}
 	s, k := &d.img.tier, partitionKey{uuidKey(r.TopicID), r.PartitionID}
-	if old, ok := s.pointers.get(k); ok && old.Borrowed > 0 {
+	if old, ok := lookup(&s.pointers, k); ok && old.Borrowed > 0 {
 		s.borrowers--
 	}
 	if r.Pointer.Borrowed > 0 {
 		s.borrowers++
 	}
-	s.pointers.put(&d.own.pointers, k, &r.Pointer)
+	put(&s.pointers, &d.own.pointers, k, &r.Pointer)
 	return nil
 }
 
@@ -72,17 +72,17 @@ func (d *Draft) removeFromTier(t *Topic) {
 	s, stored := &d.img.tier, false
 	for i := 0; i < len(t.Partitions) && s.pointers.n > 0; i++ {
 		k := partitionKey{uuidKey(t.ID), int32(i)}
-		p, ok := s.pointers.get(k)
+		p, ok := lookup(&s.pointers, k)
 		if !ok {
 			continue
 		}
 		if p.Borrowed > 0 {
 			s.borrowers--
 		}
-		stored = s.pointers.remove(&d.own.pointers, k)
+		stored = remove(&s.pointers, &d.own.pointers, k)
 	}
-	if restoring := s.restores.remove(&d.own.restores, uuidKey(t.ID)); stored || restoring {
-		s.tombstones.put(&d.own.tombstones, uuidKey(t.ID), tier.Tombstone{Topic: t.ID, Point: d.img.Backup().Number})
+	if restoring := remove(&s.restores, &d.own.restores, uuidKey(t.ID)); stored || restoring {
+		put(&s.tombstones, &d.own.tombstones, uuidKey(t.ID), tier.Tombstone{Topic: t.ID, Point: d.img.Backup().Number})
 	}
 }
 

@@ -153,10 +153,10 @@ func (img *Image) Offset() record.Offset { return img.at.Offset }
 func (img *Image) Epoch() record.Epoch { return img.at.Epoch }
 
 // Topic finds a topic by name.
-func (img *Image) Topic(name string) (*Topic, bool) { return img.topics.get(nameKey(name)) }
+func (img *Image) Topic(name string) (*Topic, bool) { return lookup(&img.topics, nameKey(name)) }
 
 // TopicByID finds a topic by id.
-func (img *Image) TopicByID(id record.UUID) (*Topic, bool) { return img.topicIDs.get(uuidKey(id)) }
+func (img *Image) TopicByID(id record.UUID) (*Topic, bool) { return lookup(&img.topicIDs, uuidKey(id)) }
 
 // TopicCount is the number of topics.
 func (img *Image) TopicCount() int { return img.topics.n }
@@ -165,20 +165,20 @@ func (img *Image) TopicCount() int { return img.topics.n }
 func (img *Image) Topics() iter.Seq[*Topic] { return values(&img.topics) }
 
 // Broker finds a broker's registration, fenced or not.
-func (img *Image) Broker(id record.NodeID) (*Broker, bool) { return img.brokers.get(nodeKey(id)) }
+func (img *Image) Broker(id record.NodeID) (*Broker, bool) { return lookup(&img.brokers, nodeKey(id)) }
 
 // Brokers yields all registrations by rising id.
 func (img *Image) Brokers() iter.Seq[*Broker] { return values(&img.brokers) }
 
 // HasController reports whether a controller is registered.
 func (img *Image) HasController(id record.NodeID) bool {
-	_, ok := img.controllers.get(nodeKey(id))
+	_, ok := lookup(&img.controllers, nodeKey(id))
 	return ok
 }
 
 // Controller returns the registration of a controller; nil: it has none.
 func (img *Image) Controller(id record.NodeID) *RegisterControllerRecord {
-	r, _ := img.controllers.get(nodeKey(id))
+	r, _ := lookup(&img.controllers, nodeKey(id))
 	return r
 }
 
@@ -187,7 +187,7 @@ func (img *Image) Controllers() iter.Seq[*RegisterControllerRecord] { return val
 
 // Config returns what is set for a resource, sorted by name of the config; nil if nothing is.
 func (img *Image) Config(kind ResourceType, name string) []ConfigEntry {
-	entries, _ := img.configs.get(resourceKey{kind, name})
+	entries, _ := lookup(&img.configs, resourceKey{kind, name})
 	return entries
 }
 
@@ -203,7 +203,7 @@ func (img *Image) ConfigValue(kind ResourceType, resource, name string) (string,
 
 // ConfigCount returns how many configs are set for resources of a kind.
 func (img *Image) ConfigCount(kind ResourceType) (n int) {
-	for k, entries := range img.configs.all() {
+	for k, entries := range entriesOf(&img.configs) {
 		if k.kind == kind {
 			n += len(entries)
 		}
@@ -213,7 +213,7 @@ func (img *Image) ConfigCount(kind ResourceType) (n int) {
 
 // Configured returns the names of the resources of a kind for which something is set, sorted.
 func (img *Image) Configured(kind ResourceType) (names []string) {
-	for k := range img.configs.all() {
+	for k := range entriesOf(&img.configs) {
 		if k.kind == kind {
 			names = append(names, k.name)
 		}
@@ -223,14 +223,14 @@ func (img *Image) Configured(kind ResourceType) (names []string) {
 
 // Feature returns the finalized level of a feature, 0 if there is none.
 func (img *Image) Feature(name string) int16 {
-	level, _ := img.features.get(nameKey(name))
+	level, _ := lookup(&img.features, nameKey(name))
 	return level
 }
 
 // Features yields the finalized features in order of name.
 func (img *Image) Features() iter.Seq2[string, int16] {
 	return func(yield func(string, int16) bool) {
-		for name, level := range img.features.all() {
+		for name, level := range entriesOf(&img.features) {
 			if !yield(string(name), level) {
 				return
 			}
@@ -249,24 +249,24 @@ func (img *Image) Quota(entity []QuotaEntity) (*Quota, bool) {
 	if img.quotas.n == 0 {
 		return nil, false
 	}
-	return img.quotas.get(quotaKey(entity))
+	return lookup(&img.quotas, quotaKey(entity))
 }
 
 // QuotaKey returns a text that is the same for equal entities alone.
 func QuotaKey(entity []QuotaEntity) string { return string(quotaKey(entity)) }
 
 // SameQuotas reports whether two images share their quotas: none changed in between.
-func (img *Image) SameQuotas(other *Image) bool { return img.quotas.same(&other.quotas) }
+func (img *Image) SameQuotas(other *Image) bool { return sameTable(&img.quotas, &other.quotas) }
 
 // SameACLs reports whether two images share their access control entries: nothing about them changed in between.
-func (img *Image) SameACLs(other *Image) bool { return img.acls.same(&other.acls) }
+func (img *Image) SameACLs(other *Image) bool { return sameTable(&img.acls, &other.acls) }
 
 // ACLs yields all access control entries by rising id.
 func (img *Image) ACLs() iter.Seq[*AccessControlEntryRecord] { return values(&img.acls) }
 
 // ScramCredential finds a user's credential for a mechanism.
 func (img *Image) ScramCredential(user string, mechanism int8) (*UserScramCredentialRecord, bool) {
-	return img.credentials.get(credentialKey{user, mechanism})
+	return lookup(&img.credentials, credentialKey{user, mechanism})
 }
 
 // ScramCredentials yields all credentials in order of user and mechanism.
@@ -275,14 +275,16 @@ func (img *Image) ScramCredentials() iter.Seq[*UserScramCredentialRecord] {
 }
 
 // Token finds a delegation token by its id.
-func (img *Image) Token(id string) (*DelegationTokenRecord, bool) { return img.tokens.get(nameKey(id)) }
+func (img *Image) Token(id string) (*DelegationTokenRecord, bool) {
+	return lookup(&img.tokens, nameKey(id))
+}
 
 // Tokens yields all delegation tokens in order of id.
 func (img *Image) Tokens() iter.Seq[*DelegationTokenRecord] { return values(&img.tokens) }
 
 func values[K key[K], V any](t *table[K, V]) iter.Seq[V] {
 	return func(yield func(V) bool) {
-		for _, v := range t.all() {
+		for _, v := range entriesOf(t) {
 			if !yield(v) {
 				return
 			}

@@ -77,14 +77,14 @@ func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 // Restored is called after a metadata image was decoded from a recording. It rebuilds the tables that are keyed by user
 // name, using the masked names.
 func (img *Image) Restored() {
-	credentials, quotas := img.credentials.sorted(), img.quotas.sorted()
+	credentials, quotas := sortedPairs(&img.credentials), sortedPairs(&img.quotas)
 	img.credentials, img.quotas = table[credentialKey, *UserScramCredentialRecord]{}, table[nameKey, *Quota]{}
 	var ownsCredentials, ownsQuotas owner
 	for _, p := range credentials {
-		img.credentials.put(&ownsCredentials, credentialKey{p.value.Name, p.value.Mechanism}, p.value)
+		put(&img.credentials, &ownsCredentials, credentialKey{p.value.Name, p.value.Mechanism}, p.value)
 	}
 	for _, p := range quotas {
-		img.quotas.put(&ownsQuotas, quotaKey(p.value.Entity), p.value)
+		put(&img.quotas, &ownsQuotas, quotaKey(p.value.Entity), p.value)
 	}
 }
 

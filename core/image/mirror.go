@@ -79,7 +79,7 @@ type mirrorState struct {
 
 // Mirror returns a mirror, or nil. The caller must not modify it.
 func (img *Image) Mirror(name string) *mirror.Mirror {
-	m, _ := img.mirror.mirrors.get(nameKey(name))
+	m, _ := lookup(&img.mirror.mirrors, nameKey(name))
 	return m
 }
 
@@ -94,15 +94,15 @@ func (img *Image) Mirrored(topic record.UUID) *mirror.Topic {
 	if img.mirror.topics.n == 0 {
 		return nil
 	}
-	t, _ := img.mirror.topics.get(uuidKey(topic))
+	t, _ := lookup(&img.mirror.topics, uuidKey(topic))
 	return t
 }
 
 // MirroredTopics yields the topics of a mirror in a fixed order, or the released topics for an empty name.
 func (img *Image) MirroredTopics(name string) iter.Seq2[*Topic, *mirror.Topic] {
 	return func(yield func(*Topic, *mirror.Topic) bool) {
-		for id, state := range img.mirror.topics.all() {
-			if t, _ := img.topicIDs.get(id); state.Mirror == name && !yield(t, state) {
+		for id, state := range entriesOf(&img.mirror.topics) {
+			if t, _ := lookup(&img.topicIDs, id); state.Mirror == name && !yield(t, state) {
 				return
 			}
 		}
@@ -115,7 +115,7 @@ func (img *Image) mirrorRecords(yield func(Record) bool) bool {
 			return false
 		}
 	}
-	for id, t := range img.mirror.topics.all() {
+	for id, t := range entriesOf(&img.mirror.topics) {
 		if !yield(&MirrorTopicRecord{record.UUID(id), *t}) {
 			return false
 		}
@@ -131,7 +131,7 @@ func (d *Draft) replayMirror(r Record) error {
 		if r.Remove {
 			d.removeMirror(r.Mirror.Name)
 		} else {
-			s.mirrors.put(&d.own.mirrors, nameKey(r.Mirror.Name), &r.Mirror)
+			put(&s.mirrors, &d.own.mirrors, nameKey(r.Mirror.Name), &r.Mirror)
 		}
 	case *MirrorPointRecord:
 		old := d.img.Mirror(r.Name)
@@ -140,9 +140,9 @@ func (d *Draft) replayMirror(r Record) error {
 		}
 		next := *old
 		next.Point = r.Point
-		s.mirrors.put(&d.own.mirrors, nameKey(r.Name), &next)
+		put(&s.mirrors, &d.own.mirrors, nameKey(r.Name), &next)
 	case *MirrorTopicRecord:
-		if _, found := d.img.topicIDs.get(uuidKey(r.TopicID)); !found {
+		if _, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID)); !found {
 			return inconsistent("no topic with ID %s exists", r.TopicID)
 		}
 		if r.Topic.Mirror != "" && d.img.Mirror(r.Topic.Mirror) == nil {
@@ -160,9 +160,9 @@ func (d *Draft) replayMirror(r Record) error {
 
 func (d *Draft) setMirrored(id uuidKey, t *mirror.Topic) {
 	if t.State == mirror.Released && len(t.Partitions) == 0 {
-		d.img.mirror.topics.remove(&d.own.mirrored, id)
+		remove(&d.img.mirror.topics, &d.own.mirrored, id)
 	} else {
-		d.img.mirror.topics.put(&d.own.mirrored, id, t)
+		put(&d.img.mirror.topics, &d.own.mirrored, id, t)
 	}
 }
 
@@ -170,14 +170,14 @@ func (d *Draft) setMirrored(id uuidKey, t *mirror.Topic) {
 // Otherwise the next round would create the topic again as a read-only copy of the source's outdated records.
 func (d *Draft) removeMirrored(t *Topic) {
 	state := d.img.Mirrored(t.ID)
-	d.img.mirror.topics.remove(&d.own.mirrored, uuidKey(t.ID))
+	remove(&d.img.mirror.topics, &d.own.mirrored, uuidKey(t.ID))
 	if state == nil || state.State != mirror.Promoted {
 		return
 	}
 	m := *d.img.Mirror(state.Mirror)
 	at, _ := slices.BinarySearch(m.Retired, t.Name)
 	m.Retired = slices.Concat(m.Retired[:at], []string{t.Name}, m.Retired[at:])
-	d.img.mirror.mirrors.put(&d.own.mirrors, nameKey(m.Name), &m)
+	put(&d.img.mirror.mirrors, &d.own.mirrors, nameKey(m.Name), &m)
 }
 
 func (d *Draft) removeMirror(name string) {
@@ -189,7 +189,7 @@ func (d *Draft) removeMirror(name string) {
 	for _, p := range released {
 		d.setMirrored(p.key, p.value)
 	}
-	d.img.mirror.mirrors.remove(&d.own.mirrors, nameKey(name))
+	remove(&d.img.mirror.mirrors, &d.own.mirrors, nameKey(name))
 }
 
 // EndsOwnRecords reports whether a record disables tiered storage or mirroring by lowering the feature to 0. These are

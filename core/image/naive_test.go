@@ -307,7 +307,7 @@ func dump(img *Image) string {
 	for b := range img.Brokers() {
 		out = append(out, brokerText(b))
 	}
-	for k, entries := range img.configs.all() {
+	for k, entries := range entriesOf(&img.configs) {
 		for _, e := range entries {
 			out = append(out, fmt.Sprintf("config %d %s %s = %s", k.kind, k.name, e.Name, e.Value))
 		}

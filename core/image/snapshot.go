@@ -77,7 +77,7 @@ func (p *Partition) record(topic record.UUID, id int32, level int16) *PartitionR
 }
 
 func (img *Image) otherRecords(yield func(Record) bool) bool {
-	for k, entries := range img.configs.all() {
+	for k, entries := range entriesOf(&img.configs) {
 		for i := range entries {
 			if !yield(&ConfigRecord{ResourceType: k.kind, ResourceName: k.name, Name: entries[i].Name, Value: &entries[i].Value}) {
 				return false

@@ -65,6 +65,9 @@ type pair[K, V any] struct {
 // table is a persistent map: a copy of it is a snapshot, and who changes one says through an owner which parts of it nobody else sees
 // yet. Invariants: up to fewMost entries are in few, more in buckets; each list is sorted by key; an empty one is nil; a table without
 // entries is the zero table, so that equal tables are deeply equal.
+//
+// Do not give table methods. The compiler would instantiate all of them again in every package that mentions an Image,
+// whereas it instantiates a function only where it is called.
 type table[K key[K], V any] struct {
 	few []pair[K, V]
 	top *[buckets][]pair[K, V] // nil: there are few
@@ -81,12 +84,12 @@ func find[K key[K], V any](bucket []pair[K, V], k K) (int, bool) {
 	return slices.BinarySearchFunc(bucket, k, func(p pair[K, V], k K) int { return p.key.compare(k) })
 }
 
-// same reports whether two tables are copies of one that nobody has changed since.
-func (t *table[K, V]) same(other *table[K, V]) bool {
+// sameTable reports whether two tables are copies of one that nobody has changed since.
+func sameTable[K key[K], V any](t, other *table[K, V]) bool {
 	return t.n == other.n && t.top == other.top && (len(t.few) == 0 || len(other.few) == len(t.few) && &t.few[0] == &other.few[0])
 }
 
-func (t *table[K, V]) get(k K) (value V, ok bool) {
+func lookup[K key[K], V any](t *table[K, V], k K) (value V, ok bool) {
 	bucket := t.few
 	if t.top != nil {
 		bucket = t.top[k.bucket()]
@@ -106,8 +109,8 @@ func (t *table[K, V]) get(k K) (value V, ok bool) {
 	return value, ok
 }
 
-// own makes the list that k belongs to writable and returns it.
-func (t *table[K, V]) own(o *owner, k K) *[]pair[K, V] {
+// ownBucket makes the list that k belongs to writable and returns it.
+func ownBucket[K key[K], V any](t *table[K, V], o *owner, k K) *[]pair[K, V] {
 	if t.top == nil {
 		if !o.top {
 			t.few, *o = slices.Clone(t.few), owner{top: true}
@@ -126,15 +129,15 @@ func (t *table[K, V]) own(o *owner, k K) *[]pair[K, V] {
 	return &t.top[i]
 }
 
-func (t *table[K, V]) put(o *owner, k K, v V) {
-	bucket := t.own(o, k)
+func put[K key[K], V any](t *table[K, V], o *owner, k K, v V) {
+	bucket := ownBucket(t, o, k)
 	i, found := find(*bucket, k)
 	if found {
 		(*bucket)[i].value = v
 		return
 	}
 	if t.top == nil && t.n == fewMost {
-		t.spread(o)
+		spread(t, o)
 		bucket = &t.top[k.bucket()]
 		i, _ = find(*bucket, k)
 	}
@@ -143,7 +146,7 @@ func (t *table[K, V]) put(o *owner, k K, v V) {
 }
 
 // spread makes buckets of few, all of them writable.
-func (t *table[K, V]) spread(o *owner) {
+func spread[K key[K], V any](t *table[K, V], o *owner) {
 	top := new([buckets][]pair[K, V])
 	for _, p := range t.few {
 		i := p.key.bucket()
@@ -156,11 +159,11 @@ func (t *table[K, V]) spread(o *owner) {
 }
 
 // remove says whether k was there.
-func (t *table[K, V]) remove(o *owner, k K) bool {
-	if _, found := t.get(k); !found {
+func remove[K key[K], V any](t *table[K, V], o *owner, k K) bool {
+	if _, found := lookup(t, k); !found {
 		return false
 	}
-	bucket := t.own(o, k)
+	bucket := ownBucket(t, o, k)
 	i, _ := find(*bucket, k)
 	*bucket = slices.Delete(*bucket, i, i+1)
 	if len(*bucket) == 0 {
@@ -169,28 +172,52 @@ func (t *table[K, V]) remove(o *owner, k K) bool {
 	if t.n--; t.n == 0 {
 		*t = table[K, V]{}
 	} else if t.top != nil && t.n == fewMost {
-		t.few, t.top = t.sorted(), nil
+		t.few, t.top = sortedPairs(t), nil
 	}
 	return true
 }
 
-// sorted returns the entries by rising key. Where there are many it sorts them first: O(n log n).
-func (t *table[K, V]) sorted() []pair[K, V] {
+// sortedPairs returns the entries in ascending order of their keys. It merges the buckets, which are sorted. With
+// slices.SortFunc, each package that iterates over a table would compile its own copy of the sorting algorithm.
+func sortedPairs[K key[K], V any](t *table[K, V]) []pair[K, V] {
 	if t.top == nil {
 		return t.few
 	}
-	sorted := make([]pair[K, V], 0, t.n)
+	both := make([]pair[K, V], 2*t.n)
+	from, to := both[:t.n:t.n], both[t.n:]
+	var starts [buckets + 1]int // of the sorted runs in from
+	runs := 0
 	for _, bucket := range t.top {
-		sorted = append(sorted, bucket...)
+		if len(bucket) > 0 {
+			starts[runs+1] = starts[runs] + copy(from[starts[runs]:], bucket)
+			runs++
+		}
 	}
-	slices.SortFunc(sorted, func(a, b pair[K, V]) int { return a.key.compare(b.key) })
-	return sorted
+	for width := 1; width < runs; width *= 2 {
+		for i := 0; i < runs; i += 2 * width {
+			start, middle, end := starts[i], starts[min(i+width, runs)], starts[min(i+2*width, runs)]
+			mergePairs(to[start:end], from[start:middle], from[middle:end])
+		}
+		from, to = to, from
+	}
+	return from
 }
 
-// all yields the entries by rising key. Meanwhile none may come or go.
-func (t *table[K, V]) all() iter.Seq2[K, V] {
+// mergePairs fills merged with the entries of two sorted lists.
+func mergePairs[K key[K], V any](merged, a, b []pair[K, V]) {
+	for i := range merged {
+		if len(b) == 0 || len(a) > 0 && a[0].key.compare(b[0].key) <= 0 {
+			merged[i], a = a[0], a[1:]
+		} else {
+			merged[i], b = b[0], b[1:]
+		}
+	}
+}
+
+// entriesOf yields the entries by rising key. Meanwhile none may come or go.
+func entriesOf[K key[K], V any](t *table[K, V]) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		for _, p := range t.sorted() {
+		for _, p := range sortedPairs(t) {
 			if !yield(p.key, p.value) {
 				return
 			}

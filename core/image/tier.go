@@ -47,7 +47,7 @@ func (img *Image) TierStore() *tier.Store { return cmp.Or(img.tier.store, &noSto
 // TierPointer returns the pointer that describes a partition's data in the object store. It returns the zero value if
 // the partition has none.
 func (img *Image) TierPointer(topic record.UUID, partition int32) tier.Pointer {
-	if p, ok := img.tier.pointers.get(partitionKey{uuidKey(topic), partition}); ok {
+	if p, ok := lookup(&img.tier.pointers, partitionKey{uuidKey(topic), partition}); ok {
 		return *p
 	}
 	return tier.Pointer{}
@@ -58,7 +58,7 @@ func (img *Image) Tombstones() iter.Seq[tier.Tombstone] { return values(&img.tie
 
 // HasTombstone reports whether a deleted topic may still have objects.
 func (img *Image) HasTombstone(topic record.UUID) bool {
-	_, ok := img.tier.tombstones.get(uuidKey(topic))
+	_, ok := lookup(&img.tier.tombstones, uuidKey(topic))
 	return ok
 }
 
@@ -69,15 +69,15 @@ func (img *Image) Backup() *tier.Backup { return cmp.Or(img.tier.backup, &noBack
 // Restoring returns the state of a topic's restore, or nil if the topic is not being restored. The caller must not
 // modify it.
 func (img *Image) Restoring(topic record.UUID) *tier.Restore {
-	r, _ := img.tier.restores.get(uuidKey(topic))
+	r, _ := lookup(&img.tier.restores, uuidKey(topic))
 	return r
 }
 
 // Restores yields the topics that are being restored, by ID.
 func (img *Image) Restores() iter.Seq2[*Topic, *tier.Restore] {
 	return func(yield func(*Topic, *tier.Restore) bool) {
-		for id, r := range img.tier.restores.all() {
-			if t, _ := img.topicIDs.get(id); !yield(t, r) {
+		for id, r := range entriesOf(&img.tier.restores) {
+			if t, _ := lookup(&img.topicIDs, id); !yield(t, r) {
 				return
 			}
 		}
@@ -91,8 +91,8 @@ func (img *Image) Borrows() bool { return img.tier.restores.n > 0 || img.tier.bo
 // SameTier reports whether two metadata images share all state of the object store, apart from the pointers.
 func (img *Image) SameTier(other *Image) bool {
 	a, b := &img.tier, &other.tier
-	return a.store == b.store && a.backup == b.backup && a.tombstones.same(&b.tombstones) &&
-		a.restores.same(&b.restores)
+	return a.store == b.store && a.backup == b.backup && sameTable(&a.tombstones, &b.tombstones) &&
+		sameTable(&a.restores, &b.restores)
 }
 
 // BrokerWithoutBackup returns an unfenced broker that has registered without backup.enable, or nil.
@@ -117,7 +117,7 @@ func Offers(features []FeatureRange, name string) bool {
 func (img *Image) tierRecords(yield func(Record) bool) bool {
 	s := &img.tier
 	// The restores come first, so that replaying them cannot add to Backup.Sources.
-	for id, r := range s.restores.all() {
+	for id, r := range entriesOf(&s.restores) {
 		if !yield(&RestoreRecord{record.UUID(id), *r}) {
 			return false
 		}
@@ -125,7 +125,7 @@ func (img *Image) tierRecords(yield func(Record) bool) bool {
 	if s.store != nil && !yield(&TierStoreRecord{*s.store}) || s.backup != nil && !yield(&BackupRecord{*s.backup}) {
 		return false
 	}
-	for k, p := range s.pointers.all() {
+	for k, p := range entriesOf(&s.pointers) {
 		if !yield(&TierPointerRecord{record.UUID(k.topic), k.partition, *p}) {
 			return false
 		}

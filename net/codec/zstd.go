@@ -28,7 +28,8 @@ func zstdLevel(level int) zstd.EncoderLevel {
 	return min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression)
 }
 
-func (c *Codec) zstdReader() (*zstd.Decoder, error) {
+// zstdReader is not a method, because each package that mentions a Codec would then compile the generic types of zstd.
+func zstdReader(c *Codec) (*zstd.Decoder, error) {
 	if d, _ := c.zstdReaders.Get().(*zstd.Decoder); d != nil {
 		return d, nil
 	}
@@ -41,7 +42,7 @@ func (c *Codec) unzstd(dst, src []byte, max int) ([]byte, error) {
 	if len(src) == 0 {
 		return dst, errors.New("the data contains no zstd frame")
 	}
-	d, err := c.zstdReader()
+	d, err := zstdReader(c)
 	if err != nil {
 		return dst, err
 	}
