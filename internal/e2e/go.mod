@@ -82,3 +82,7 @@ require (
 )
 
 replace odradek => ../..
+
+// With another version than the product's, this module would compile most of the broker again. Later versions have the
+// same API, and reject strings that are too long for their length prefix.
+replace github.com/twmb/franz-go/pkg/kmsg => github.com/twmb/franz-go/pkg/kmsg v1.15.0
