@@ -45,6 +45,8 @@ type DirState struct {
 	pendingPartitions int         // partitions that are placed here but not created yet
 	Pass              Pass
 	appended          int64 // bytes since the last checkpoint pass began
+
+	intervalOver bool // see EndInterval
 }
 
 // Boot initializes the directories from the results of recovery.

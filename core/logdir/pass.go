@@ -9,10 +9,11 @@ import (
 // Pass is one iteration over the partitions of a directory that requests a Checkpoint of each. The final pass, during a
 // graceful shutdown, covers all online logs and closes them.
 type Pass struct {
-	Running bool
-	Closing bool
-	left    []stream.ID // not visited yet
-	waits   int         // the number of Checkpoints in progress
+	Running  bool
+	Closing  bool
+	Periodic bool        // it also covers the partitions without fsync
+	left     []stream.ID // not visited yet
+	waits    int         // the number of Checkpoints in progress
 }
 
 // BeginPass starts a pass, unless one is running or the directory has failed.
@@ -21,9 +22,16 @@ func (d *DirState) BeginPass(closing bool) (begun bool) {
 		return false
 	}
 	d.appended = 0
-	d.Pass = Pass{Running: true, Closing: closing, left: slices.Clone(d.Replicas)}
+	d.Pass = Pass{Running: true, Closing: closing, Periodic: d.intervalOver, left: slices.Clone(d.Replicas)}
+	d.intervalOver = false
 	return true
 }
+
+// EndInterval makes the next pass a periodic one.
+func (d *DirState) EndInterval() { d.intervalOver = true }
+
+// InProgress returns the number of Checkpoints that have not completed.
+func (p *Pass) InProgress() int { return p.waits }
 
 // Next returns the next partition to visit, or false if there is none.
 func (p *Pass) Next() (id stream.ID, ok bool) {

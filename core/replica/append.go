@@ -22,6 +22,7 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	if b.Control() {
 		rep.MarkerAppended(b.BaseOffset)
 	}
+	rep.newBytes += int64(b.Size)
 	l.countAppendedBytes(rep.Dir, int64(b.Size))
 	op := contract.DiskOp{Kind: contract.DiskAppend, Stream: rep.ID, Generation: rep.Generation, Batch: *b,
 		Index: rep.Indexing(), Copied: rep.Following(), CatchesUp: l.catchesUp(rep), Aborted: aborted}

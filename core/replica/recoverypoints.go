@@ -11,7 +11,7 @@ import (
 )
 
 // All data below a recovery point is durable, along with the state that recovery would otherwise rebuild from the log
-// (decision 4). A pass requests a Checkpoint of each durable partition that has new records. When all of them have
+// (decision 4). A pass requests a Checkpoint of each partition that has new records. When all of them have
 // completed, the directory's checkpoint file is stored.
 
 const (
@@ -23,6 +23,13 @@ const (
 	// checkpointBytes is the amount of appended data that triggers a pass before its timer. It limits the data that
 	// recovery must read.
 	checkpointBytes = 2 << 30
+	// maxCheckpoints is the number of Checkpoints in progress in one directory. A partition's appends wait for the
+	// beginning of its Checkpoint, so few of those may be queued.
+	maxCheckpoints = 64
+	// manyProducers is the number of producers from which their snapshot dominates the cost of a Checkpoint.
+	manyProducers = 32
+	// snapshotBytesPerProducer is the size of a producer's five entries in a snapshot.
+	snapshotBytesPerProducer = 230
 )
 
 // StartCheckpoints schedules the first passes. It is called when all logs are recovered and the node starts to serve.
@@ -34,6 +41,7 @@ func (l *Logs) StartCheckpoints() {
 // PointsDue starts a pass in each directory that has none running.
 func (l *Logs) PointsDue() {
 	for i := range l.logdir.Dirs {
+		l.logdir.Dirs[i].EndInterval()
 		l.BeginPass(&l.logdir.Dirs[i], false)
 	}
 	l.After(env.Key(env.TimerPoints, 0), l.Config.RecoveryPointMs)
@@ -62,15 +70,35 @@ func (l *Logs) PassSlice(n int) {
 	l.passesPending = false
 	for i := range l.logdir.Dirs {
 		p := &l.logdir.Dirs[i].Pass
-		for n > 0 && !p.Done() {
+		for n > 0 && l.canAdvance(p) {
 			n -= 1 + l.maybeCheckpoint(stream.DirID(i))/checkpointProducers
 		}
-		if !p.Done() {
+		if l.canAdvance(p) {
 			l.passesPending = true
 			return
 		}
 		l.maybeEndPass(stream.DirID(i))
 	}
+}
+
+// canAdvance reports whether a pass may visit another partition now.
+func (l *Logs) canAdvance(p *logdir.Pass) bool {
+	return !p.Done() && (p.Closing || p.InProgress() < l.Config.Limits.Of(maxCheckpoints))
+}
+
+// needsCheckpoint reports whether a Checkpoint would advance the recovery point, and would write less producer state
+// than it saves a recovery from reading. Only periodic passes sync the partitions without fsync.
+func (r *Replica) needsCheckpoint(periodic bool) bool {
+	end := r.Ends.Durable
+	if !r.Durable() {
+		end = r.Ends.Written
+	}
+	if r.Cutting() || !r.Durable() && !periodic || r.limitToIntact(end) <= r.Point {
+		return false
+	}
+	producers := int64(r.Producers.Len())
+	return producers < manyProducers || int64(end-r.Point) >= producers ||
+		r.newBytes >= producers*snapshotBytesPerProducer
 }
 
 // maybeCheckpoint requests a Checkpoint of the next partition if that would advance its recovery point. It returns the
@@ -79,14 +107,14 @@ func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 	p := &l.logdir.Dirs[dir].Pass
 	id, _ := p.Next()
 	rep, ok := l.Replicas[id]
-	if !ok || !p.Closing && !rep.checkpointWouldAdvance() || !rep.isOnline() || rep.Dir != dir ||
+	if !ok || !p.Closing && !rep.needsCheckpoint(p.Periodic) || !rep.isOnline() || rep.Dir != dir ||
 		l.Moves.Of(id).Swaps() {
 		return 0
 	}
 	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),
 		Close: p.Closing}
 	l.Effects.Disk = append(l.Effects.Disk, op)
-	rep.checkpointing = true
+	rep.checkpointing, rep.newBytes = true, 0
 	p.Await()
 	return len(op.State.Producers)
 }
@@ -112,6 +140,7 @@ func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Off
 func (l *Logs) maybeEndPass(dir stream.DirID) {
 	d := &l.logdir.Dirs[dir]
 	if !d.EndPass() {
+		l.passesPending = l.passesPending || l.canAdvance(&d.Pass)
 		return
 	}
 	l.logdir.Files.WantOutdated(dir, checkpoint.RecoveryPoints)

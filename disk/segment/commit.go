@@ -71,7 +71,7 @@ func (d *Dir) canCommit(l *Log) bool {
 	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
 		return false
 	}
-	if l.id == stream.Metadata || l.since == 0 && d.hasTooManyLiveLogs() {
+	if l.id == stream.Metadata || l.use == logDetached || l.since == 0 && d.hasTooManyLiveLogs() {
 		return false
 	}
 	size := int64(s.size) - l.safe
@@ -136,6 +136,7 @@ func (d *Dir) BeginCommit() *Commit {
 	for _, l := range d.due[:count] {
 		l.due = false
 		d.addEntry(c, l)
+		d.wake(l.id)
 	}
 	d.due = slices.Delete(d.due, 0, count)
 	d.launch(c)
@@ -299,26 +300,16 @@ func (d *Dir) finishCommits(events []contract.Event) []contract.Event {
 	return events
 }
 
-// commitVoid durably voids all journal entries of a log. No commit or Round may be in flight.
-func (d *Dir) commitVoid(l *Log) error {
-	j := &d.journal
-	size := d.paddedSize(recordHeader + entryHeader + int64(len(l.folder)))
-	if j.abandoned || size > d.commitCapacity() {
-		return d.dropJournal()
-	}
-	if err := d.makeJournalRoom(size); err != nil {
-		return err
-	}
+// commitVoids is writeVoidRecord with write-behind.
+func (d *Dir) commitVoids(logs []*Log) error {
 	c := d.newCommit(0)
-	c.record = appendEntryHeader(c.record, l.id, 0, 0, voidLength, l.folder)
+	for _, l := range logs {
+		c.record = appendEntryHeader(c.record, l.id, 0, 0, voidLength, l.folder)
+	}
 	d.launch(c)
 	c.Run()
-	if c.err != nil {
-		return c.err
+	if c.err == nil {
+		d.EndCommit(c, nil)
 	}
-	if d.EndCommit(c, nil); c.notWritten != nil {
-		return d.dropJournal()
-	}
-	l.entered = j.part
-	return nil
+	return c.err
 }

@@ -55,22 +55,35 @@ func (d *Dir) checkSegment(l *Log) error {
 		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
 			"the partition from another replica or reports it as corrupt", err)
 	}
+	d.restoreOthers(l)
+	return fmt.Errorf("another process removed or replaced the active segment %s; %s", l.path(l.last().base), outcome)
+}
+
+// restoreOthers restores the displaced segments of all logs but one. Detached logs follow when their tasks end.
+func (d *Dir) restoreOthers(except *Log) {
+	d.foundDisplaced = true
 	for _, id := range d.Streams() {
-		if other := d.logs[id]; other != l && other.displaced() {
-			w := Warning{Message: "another process removed or replaced an active segment",
-				Path: other.path(other.last().base), Hint: "the broker restored the segment from its open file handle"}
-			if err := d.restoreSegment(other); err != nil {
-				w.Hint = "the broker could not restore the segment: " + err.Error()
-			}
-			d.warn(w)
+		if l := d.logs[id]; l != except {
+			d.restoreIfDisplaced(l)
 		}
 	}
-	return fmt.Errorf("another process removed or replaced the active segment %s; %s", l.path(l.last().base), outcome)
+}
+
+func (d *Dir) restoreIfDisplaced(l *Log) {
+	if !l.displaced() {
+		return
+	}
+	w := Warning{Message: "another process removed or replaced an active segment",
+		Path: l.path(l.last().base), Hint: "the broker restored the segment from its open file handle"}
+	if err := d.restoreSegment(l); err != nil {
+		w.Hint = "the broker could not restore the segment: " + err.Error()
+	}
+	d.warn(w)
 }
 
 func (l *Log) displaced() bool {
 	s := l.last()
-	return s != nil && displaced(s.file, int64(s.size))
+	return s != nil && l.use != logDetached && displaced(s.file, int64(s.size))
 }
 
 // restoreSegment durably copies the open file of an active segment to its path. If another file has that path,
@@ -112,6 +125,10 @@ func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
 	if creating || j.file == nil || d.fenced != nil || !j.displaced() && !d.guardRemoved() {
 		return events
 	}
+	if d.tasks.running > 0 {
+		d.tasks.journalLost = true
+		return events
+	}
 	if events = d.finishCommits(events); d.fenced != nil {
 		return events
 	}
@@ -121,6 +138,15 @@ func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
 	d.warn(Warning{Message: "another process removed or replaced the journal", Path: journalFolder,
 		Hint: "the broker has synced the logs and no records are lost; exclude odradek-journal* from cleanup jobs"})
 	return events
+}
+
+// retryJournalCheck completes a CheckJournal that had to wait for tasks.
+func (d *Dir) retryJournalCheck(events []contract.Event) []contract.Event {
+	if !d.tasks.journalLost || d.tasks.running > 0 || d.round != nil {
+		return events
+	}
+	d.tasks.journalLost = false
+	return d.CheckJournal(events)
 }
 
 func (j *journal) displaced() bool {
@@ -157,4 +183,7 @@ func (d *Dir) dropJournal() error {
 
 // resetJournal prepares for a new journal file. It advances the part number, so that no log appears to have entries in
 // the new file.
-func (d *Dir) resetJournal() { d.journal = newJournal(d.journal.seq, d.journal.part+2, &d.options) }
+func (d *Dir) resetJournal() {
+	d.journal = newJournal(d.journal.seq, d.journal.part+2, &d.options)
+	d.tasks.voids.retry()
+}

@@ -212,8 +212,7 @@ func (x *index) grows() bool { return x.files != nil && x.files.grows }
 // claimIndex makes sure that a full disk fails here and not at a store to memory, which nobody survives: n further batches, ending at end, may add entries.
 func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error {
 	x := &s.index
-	n = min(n, int(int64(end-x.indexed())/max(s.limit.IndexInterval, 1)))
-	if n == 0 || x.hasSpace(n) {
+	if n = s.entriesToClaim(n, end); n == 0 {
 		return nil
 	}
 	if _, err := vfs.Drain(s.file); err != nil { // the index files must not point behind the end of the log file
@@ -224,6 +223,15 @@ func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error
 		return err
 	}
 	return d.claimTime(folder, s, n)
+}
+
+// entriesToClaim returns how many entries n further batches may add, or 0 if the index has space for them.
+func (s *segment) entriesToClaim(n int, end stream.Pos) int {
+	n = min(n, int(int64(end-s.index.indexed())/max(s.limit.IndexInterval, 1)))
+	if s.index.hasSpace(n) {
+		return 0
+	}
+	return n
 }
 
 func (d *Dir) claimTime(folder string, s *segment, n int) error {

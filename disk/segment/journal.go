@@ -192,20 +192,17 @@ func (d *Dir) voidEntries(l *Log) error {
 	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
 		return err
 	}
-	if d.options.Tails != nil {
-		return d.commitVoid(l)
+	count, size := d.fitVoids([]*Log{l})
+	if j.abandoned || count == 0 {
+		return d.dropJournal()
 	}
-	w := &journalWrite{journal: j, fs: d.fs, size: recordHeader + entryHeader + int64(len(l.folder)), voids: true,
-		parts: []journalSlice{{log: l, id: l.id, folder: l.folder}}}
-	if err := d.makeJournalRoom(w.size); err != nil {
+	if err := d.makeJournalRoom(size); err != nil {
 		return err
 	}
-	if err := errors.Join(w.write(), j.file.SyncData()); err != nil {
+	if err := d.writeVoidRecord([]*Log{l}, size); err != nil || !j.abandoned {
 		return err
 	}
-	w.markDurable()
-	j.voids++
-	return nil
+	return d.dropJournal()
 }
 
 // EndJournal closes the journal and removes it, unless some log's data is durable only there. Call it before

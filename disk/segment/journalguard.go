@@ -77,8 +77,8 @@ func (j *journal) openSecond(fs vfs.FS, always bool) error {
 // setStreamsVersion durably overwrites the version in StreamsFile, which is a single digit.
 func (d *Dir) setStreamsVersion(version int) error {
 	l := d.list
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.writing.Lock()
+	defer l.writing.Unlock()
 	if l.failed == nil {
 		l.failed = d.onFile(formats.StreamsFile, func(file vfs.File) error {
 			if err := writeWhole(file, []byte(strconv.Itoa(version)), int64(len(formats.StreamsHeader))); err != nil {

@@ -142,9 +142,11 @@ func (d *Dir) freeOldParts() {
 	}
 	for part := j.oldestPart(); len(j.slots) > 0 && part+young <= j.part && room > 0; part++ {
 		logs := j.liveLogs(part)
-		for _, l := range logs[:min(len(logs), room)] {
-			l.presses, room = true, room-1
-			d.wantRound(l)
+		for i := 0; i < len(logs) && room > 0; i++ {
+			if l := logs[i]; l.use == logIdle {
+				l.presses, room = true, room-1
+				d.wantRound(l)
+			}
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 // reopened tells what recovery would find of a log that has just been cut: its segments, and from the newest good snapshot on the epochs and producers of what is
 // left. Everything it reads was checked before or written by this process: batches are known by their headers.
 func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
-	r := &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
+	r := d.newReplay(l)
 	l.lostMarkers = slices.DeleteFunc(l.lostMarkers, func(m lostMarker) bool {
 		return m.offset >= l.next || len(l.segs) == 0 || m.offset < l.segs[0].base
 	})
@@ -37,6 +37,10 @@ func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
 	}
 	r.point = l.next
 	return r.opened(), nil
+}
+
+func (d *Dir) newReplay(l *Log) *recovery {
+	return &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
 }
 
 // stateBefore takes up the newest good snapshot that is left and that the file of epochs goes with, and the epochs before it.
@@ -77,7 +81,11 @@ func (r *recovery) stateBefore() error {
 func (r *recovery) headers(s *segment) error {
 	path := r.log.path(s.base)
 	sc := batchscan.New(s.file, path, int64(s.size), batchscan.ReaderChunk)
-	for pos := int64(0); pos < int64(s.size); {
+	pos, err := s.seek(sc, r.from)
+	if err != nil {
+		return err
+	}
+	for pos < int64(s.size) {
 		b, err := sc.Header(pos)
 		var f batchscan.Flaw
 		if errors.As(err, &f) {

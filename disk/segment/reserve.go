@@ -14,11 +14,14 @@ func (d *Dir) GatherRuns(set *prewrite.Set, ops []contract.DiskOp) {
 	}
 }
 
-// Reserve assigns each run a position at the end of its log's active segment. It skips a log that has no segment or
-// that still has prewritten batches.
+// Reserve assigns each run a position at the end of its log's active segment. It skips a log that has no segment, a
+// backlog, or prewritten batches.
 func (d *Dir) Reserve(runs []prewrite.Run) {
 	for i := range runs {
 		r := &runs[i]
+		if d.HasBacklog(r.Stream) {
+			continue
+		}
 		if l := d.logs[r.Stream]; d.fenced == nil && l != nil && l.last() != nil && l.placed == 0 {
 			s := l.last()
 			l.placed = int64(s.size) + r.Size // from now on, Reclaim does not truncate the file

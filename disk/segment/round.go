@@ -8,6 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -15,6 +16,7 @@ import (
 // before it began. Its steps are system calls of their own and touch nothing of the Dir, so writes go on beside them.
 type Round struct {
 	fs      vfs.FS
+	shared  *sharedSyncs
 	failed  *atomic.Bool // of its Dir
 	steps   []roundStep
 	streams []roundStream
@@ -68,61 +70,87 @@ func (d *Dir) BeginSync() *Round {
 	if d.fenced != nil || d.round != nil || !d.collectRound() {
 		return nil
 	}
-	r := &Round{fs: d.fs, failed: &d.failed, journal: d.journalRound(), part: d.journal.part, seq: d.journal.seq}
-	if r.journal != nil {
-		r.steps = append(r.steps, roundStep{})
-	}
-	for _, l := range d.want {
-		l.forgetCopy()
-		at := len(r.streams)
-		r.streams = append(r.streams, roundStream{log: l, gen: l.gen, upTo: l.next, folder: l.folder, checkpoint: l.checkpoint, seals: l.unsealed, asked: l.asked})
-		r.streams[at].stateAt = l.stateAt
-		if s := l.last(); s != nil {
-			r.streams[at].file, r.streams[at].size = s.file, int64(s.size)
+	var busy []*Log // a task has them, so they wait for a later round
+	d.want = slices.DeleteFunc(d.want, func(l *Log) bool {
+		if l.use != logIdle {
+			busy = append(busy, l)
 		}
-		if _, can := l.nextJournalSlice(); can && r.journal != nil {
-			r.streams[at].journalled = true
-			l.wanted, l.asked = false, false
-			continue // its file stays dirty: whoever needs that durable itself syncs it
+		return l.use != logIdle
+	})
+	if len(d.want) > 0 {
+		d.round = d.newRound(d.journalRound())
+		for _, l := range d.want {
+			d.addToRound(d.round, l)
 		}
-		l.presses = false
-		files := l.dirty
-		if l.unsealed {
-			r.streams[at].upTo = l.last().base
-			files = slices.DeleteFunc(slices.Clone(files), func(f vfs.File) bool { return f == l.last().file })
-		}
-		// All of the stream's dirty files, older segments too: the end counts only if everything before it does.
-		for _, file := range files {
-			r.steps = append(r.steps, roundStep{file: file, stream: at})
-		}
-		if l.checkpoint {
-			for _, name := range l.unsynced {
-				r.steps = append(r.steps, roundStep{path: l.folder + "/" + name, stream: at})
-			}
-			l.unsynced = nil
-		}
-		if l.names {
-			r.steps = append(r.steps, roundStep{folder: l.folder, stream: at})
-		}
-		// What is written from here on is dirty anew.
-		clear(l.dirty)
-		l.dirty, l.names, l.wanted, l.asked, l.checkpoint = l.dirty[:0], false, false, false, false
-		d.covered(l)
-		if l.unsealed {
-			d.uncovered(l)
-		}
-	}
-	if d.syncsAll(len(r.steps)) {
-		r.drains = r.files()
-		r.steps, r.journal = []roundStep{{all: true}}, nil // a failure is the directory's, whichever stream is named
-		for i := range r.streams {
-			r.streams[i].journalled = false
+		if d.syncsAll(d.round.Steps()) {
+			d.round.useSyncAll()
 		}
 	}
 	clear(d.want)
-	d.want = d.want[:0]
-	d.round = r
+	d.want = append(d.want[:0], busy...)
+	return d.round
+}
+
+func (d *Dir) newRound(journal *journalWrite) *Round {
+	r := &Round{fs: d.fs, shared: &d.shared, failed: &d.failed, journal: journal, part: d.journal.part,
+		seq: d.journal.seq}
+	if journal != nil {
+		r.steps = append(r.steps, roundStep{})
+	}
 	return r
+}
+
+// addToRound adds the steps that make a log durable.
+func (d *Dir) addToRound(r *Round, l *Log) {
+	l.use, l.syncsIndexes = logSyncing, l.checkpoint
+	l.forgetCopy()
+	at := len(r.streams)
+	r.streams = append(r.streams, roundStream{log: l, gen: l.gen, upTo: l.next, folder: l.folder,
+		checkpoint: l.checkpoint, seals: l.unsealed, asked: l.asked})
+	r.streams[at].stateAt = l.stateAt
+	if s := l.last(); s != nil {
+		r.streams[at].file, r.streams[at].size = s.file, int64(s.size)
+	}
+	if _, can := l.nextJournalSlice(); can && r.journal != nil {
+		r.streams[at].journalled = true
+		l.wanted, l.asked = false, false
+		return // its file stays dirty: whoever needs that durable itself syncs it
+	}
+	l.presses = false
+	files := l.dirty
+	if l.unsealed {
+		r.streams[at].upTo = l.last().base
+		files = slices.DeleteFunc(slices.Clone(files), func(f vfs.File) bool { return f == l.last().file })
+	}
+	// All of the stream's dirty files, older segments too: the end counts only if everything before it does.
+	for _, file := range files {
+		r.steps = append(r.steps, roundStep{file: file, stream: at})
+	}
+	if l.checkpoint {
+		for _, name := range l.unsynced {
+			r.steps = append(r.steps, roundStep{path: l.folder + "/" + name, stream: at})
+		}
+		l.unsynced = nil
+	}
+	if l.names {
+		r.steps = append(r.steps, roundStep{folder: l.folder, stream: at})
+	}
+	// What is written from here on is dirty anew.
+	clear(l.dirty)
+	l.dirty, l.names, l.wanted, l.asked, l.checkpoint = l.dirty[:0], false, false, false, false
+	d.covered(l)
+	if l.unsealed {
+		d.uncovered(l)
+	}
+}
+
+// useSyncAll replaces all steps with one SyncAll.
+func (r *Round) useSyncAll() {
+	r.drains = r.files()
+	r.steps, r.journal = []roundStep{{all: true}}, nil // a failure is the directory's, whichever stream is named
+	for i := range r.streams {
+		r.streams[i].journalled = false
+	}
 }
 
 // collectRound completes Dir.want, and reports whether a round has any work.
@@ -152,7 +180,7 @@ func (r *Round) syncAll() error {
 			return err
 		}
 	}
-	return r.fs.SyncAll()
+	return r.shared.all.Do(r.fs.SyncAll)
 }
 
 // besideMax is how many bytes for each file of a round a SyncAll may have to write besides. With more of them it takes longer than to sync each file.
@@ -238,11 +266,6 @@ func (r *Round) Step(i int) bool {
 	return false
 }
 
-// syncsIndexes reports whether a round that is under way, if one is, syncs index files of a log by their names.
-func (r *Round) syncsIndexes(l *Log) bool {
-	return r != nil && slices.ContainsFunc(r.streams, func(s roundStream) bool { return s.log == l && s.checkpoint })
-}
-
 // StepFiles makes all steps that sync an open file, at a time where the file system can.
 func (r *Round) StepFiles() {
 	files, of := make([]vfs.File, 0, len(r.steps)), make([]*roundStep, 0, len(r.steps))
@@ -273,7 +296,7 @@ func syncPath(fs vfs.FS, path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(file.SyncData(), file.Close())
+	return errors.Join(syncFile(fs, file), file.Close())
 }
 
 // errMoved is the failure to find a folder, or a file in it: harmless if it was moved aside meanwhile, which EndSync knows.
@@ -298,6 +321,35 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 		return events
 	}
 	d.round = nil
+	events = d.endRound(r, events, d.afterSync)
+	if d.options.Tails == nil { // The next round will use the journal again.
+		events = d.writeVoids(events)
+	}
+	return d.retryJournalCheck(events)
+}
+
+// afterSync changes the files that had to wait for a log's sync.
+func (d *Dir) afterSync(l *Log, s *roundStream) error {
+	if s.seals {
+		base := l.last().base
+		if err := d.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
+			return err
+		}
+	}
+	if s.checkpoint {
+		return d.checkpointed(l, min(s.upTo, s.stateAt))
+	}
+	return nil
+}
+
+// endRound reports the result of a round. It calls afterSync for each log that has become durable.
+func (d *Dir) endRound(r *Round, events []contract.Event, afterSync func(*Log, *roundStream) error) []contract.Event {
+	for i := range r.streams {
+		l := r.streams[i].log
+		l.use, l.syncsIndexes = logIdle, false
+		d.wake(l.id)
+	}
+	d.tasks.voids.retry()
 	if d.fenced != nil {
 		return events // a write failed meanwhile: what is not said is not promised
 	}
@@ -330,10 +382,11 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 		if s.moved || d.logs[s.log.id] != s.log {
 			continue // moved, or deleted meanwhile
 		}
+		if err := afterSync(s.log, s); err != nil {
+			return d.fence(s.log.id, err, events)
+		}
 		if s.seals {
-			if err := d.sealed(s.log, s.asked); err != nil {
-				return d.fence(s.log.id, err, events)
-			}
+			d.sealed(s.log, s.asked)
 		}
 		d.safe(r, s)
 		events = append(events, contract.Event{Kind: contract.EvDurable, Stream: s.log.id, Generation: s.gen, UpTo: s.upTo})
@@ -343,9 +396,6 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 		point := min(s.upTo, s.stateAt)
 		events = append(events,
 			contract.Event{Kind: contract.EvCheckpointed, Stream: s.log.id, Generation: s.gen, UpTo: point})
-		if err := d.checkpointed(s.log, point); err != nil {
-			return d.fence(s.log.id, err, events)
-		}
 	}
 	return d.dropAbandonedJournal(events)
 }

@@ -35,7 +35,7 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 			l.presses = true
 			d.wantRound(l)
 		}
-		if l.placed > 0 || busy(id) || d.swapping(l) {
+		if l.placed > 0 || busy(id) || d.HasBacklog(id) || d.swapping(l) {
 			continue
 		}
 		if err := l.trim(); err != nil {
@@ -52,6 +52,9 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 func (d *Dir) dropIdleJournal() error {
 	j := &d.journal
 	if len(d.commits) > 0 || j.file == nil || j.hasLiveEntries() || d.round != nil && d.round.journal != nil {
+		return nil
+	}
+	if d.tasks.running > 0 { // A task may create a marker, or rename a directory that has one.
 		return nil
 	}
 	err := d.EndJournal()

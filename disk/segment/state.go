@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -61,7 +62,7 @@ func (d *Dir) checkpoint(l *Log, op *contract.DiskOp) error {
 		return err
 	}
 	l.gen = op.Generation
-	l.checkpoint = true
+	l.checkpoint, l.closed = true, op.Close
 	d.wantSync(l)
 	if s := l.last(); s != nil {
 		if op.Close {
@@ -96,28 +97,46 @@ func (l *Log) forgetUnsynced(gone func(name string) bool) {
 
 // dropSnapshots removes the snapshots that are gone for good.
 func (d *Dir) dropSnapshots(l *Log, gone func(record.Offset) bool) error {
-	var kept []record.Offset
 	for _, at := range l.snapshots {
 		if !gone(at) {
-			kept = append(kept, at)
 			continue
 		}
 		if err := d.fs.Remove(l.folder + "/" + formats.SnapshotName(at)); err != nil &&
 			!errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
-		l.forgetUnsynced(func(name string) bool { return name == formats.SnapshotName(at) })
 	}
-	l.snapshots = kept
+	l.forgetSnapshots(gone)
 	return nil
 }
 
-// checkpointed forgets the snapshots that the one at upTo, which is durable now, makes superfluous: those that are neither newer nor at a segment's base.
+func (l *Log) forgetSnapshots(gone func(record.Offset) bool) {
+	var kept []record.Offset
+	for _, at := range l.snapshots {
+		if gone(at) {
+			l.forgetUnsynced(func(name string) bool { return name == formats.SnapshotName(at) })
+		} else {
+			kept = append(kept, at)
+		}
+	}
+	l.snapshots = kept
+}
+
+// checkpointed removes the snapshots that the durable one at upTo replaces, except those at the base of a segment. An
+// open log also keeps the previous one. Without it, a truncation to just below upTo, or a crash before the new recovery
+// point is stored, would read the active segment from its start.
 func (d *Dir) checkpointed(l *Log, upTo record.Offset) error {
-	if !slices.Contains(l.snapshots, upTo) {
+	i := slices.Index(l.snapshots, upTo)
+	if i <= 0 {
 		return nil
 	}
+	if !l.closed {
+		upTo = min(upTo, l.snapshots[i-1])
+	}
 	return d.dropSnapshots(l, func(at record.Offset) bool {
-		return at < upTo && !slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
+		_, isBase := slices.BinarySearchFunc(l.segs, at, func(s segment, at record.Offset) int {
+			return cmp.Compare(s.base, at)
+		})
+		return at < upTo && !isBase
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/internal/sharedcall"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
@@ -15,6 +16,11 @@ import (
 // streamList is the file as it stands. Dirs that Part made share it.
 type streamList struct {
 	mu sync.Mutex // guards it from Enlist on
+
+	writing   sync.Mutex // guards the file, size and failed; taken before mu
+	flush     sharedcall.Call
+	queued    []byte // lines that wait for flush
+	compacted int64  // the size after the last compactList
 
 	known   bool // the file was there: the directory is ours
 	streams map[stream.ID]string
@@ -121,23 +127,41 @@ func (d *Dir) writeList() error {
 	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: text})
 }
 
-// enlist adds lines to the file, durably. Caller holds list.mu.
+// enlist adds lines to the file, durably. The caller holds list.mu, which enlist releases while it waits, so that
+// concurrent callers share one sync.
 func (d *Dir) enlist(lines []byte, n int) error {
 	if !d.list.known {
 		return d.writeList() // a directory that was never recovered: tests and tools
 	}
-	if d.list.failed != nil {
-		return d.list.failed
+	d.list.queued, d.list.lines = append(d.list.queued, lines...), d.list.lines+n
+	d.list.mu.Unlock()
+	defer d.list.mu.Lock()
+	return d.list.flush.Do(d.flushList)
+}
+
+// flushList durably appends the queued lines.
+func (d *Dir) flushList() error {
+	l := d.list
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	l.mu.Lock()
+	lines := l.queued
+	l.queued = nil
+	l.mu.Unlock()
+	if l.failed != nil || len(lines) == 0 {
+		return l.failed
 	}
-	err := d.onFile(formats.StreamsFile, func(file vfs.File) error {
-		if err := writeWhole(file, lines, d.list.size); err != nil {
+	l.failed = d.onFile(formats.StreamsFile, func(file vfs.File) error {
+		if err := writeWhole(file, lines, l.size); err != nil {
 			return err
 		}
 		return file.SyncData()
 	})
-	d.list.lines, d.list.size = d.list.lines+n, d.list.size+int64(len(lines))
-	d.list.failed = err
-	return err
+	l.size += int64(len(lines))
+	if l.failed == nil {
+		l.failed = d.compactList()
+	}
+	return l.failed
 }
 
 // strike takes a stream out of the list, durably.

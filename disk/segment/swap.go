@@ -82,13 +82,14 @@ func (d *Dir) swapping(l *Log) bool {
 // before theirs.
 func (d *Dir) BeginSwap() *Swap {
 	if d.swap != nil && d.swap.ended {
+		d.wake(d.swap.log.id)
 		d.swap = nil
 	}
 	if d.fenced != nil || d.failed.Load() || d.swap != nil || len(d.coming) == 0 {
 		return nil
 	}
 	l, file := d.coming[0].log, d.coming[0].file
-	if l.unsealed || d.round.syncsIndexes(l) {
+	if l.unsealed || l.syncsIndexes {
 		return nil
 	}
 	d.coming = d.coming[1:]

@@ -84,16 +84,23 @@ func (d *Dir) hasTailSpace() bool {
 // safeTailLimit leaves a margin for what other log directories add to the pool in the meantime.
 func (d *Dir) safeTailLimit() int64 { return (d.options.Tails.Budget() + d.options.Tails.Limit()) / 2 }
 
-// OnlyCopies reports whether Write would execute all bufferable appends in ops without a system call.
+// OnlyCopies reports whether Write would execute all bufferable appends in ops without a system call. It also
+// returns false for any other append to a log without recent writes, which may have to read the file's last page.
 func (d *Dir) OnlyCopies(ops []contract.DiskOp) bool {
 	d.probes++
 	memory := int64(0)
 	for i := range ops {
 		op := &ops[i]
-		if !IsBufferable(op) {
+		if d.HasBacklog(op.Stream) {
 			continue
 		}
 		l := d.logs[op.Stream]
+		if !IsBufferable(op) {
+			if op.Aborted != nil || l != nil && l.beside == 0 && l.last() != nil && l.last().size > 0 {
+				return false
+			}
+			continue
+		}
 		if !d.usesTails() || l == nil || l.last() == nil || !l.marked || op.Aborted != nil {
 			return false
 		}
@@ -158,7 +165,8 @@ func (d *Dir) writebackSteps(l *Log) tail.Write {
 func (d *Dir) tailWrite(t queuedTail, upTo int64) TailWrite {
 	w := TailWrite{Stream: t.log.id, file: t.file, write: d.writebackSteps(t.log)}
 	w.write.UpTo = upTo
-	if s := t.log.last(); s != nil && s.file == t.file && t.log.placed == 0 && d.usesTails() {
+	if s := t.log.last(); s != nil && s.file == t.file && t.log.placed == 0 && d.usesTails() &&
+		t.log.use != logDetached {
 		if room := s.roomFor(int64(s.size)); room > 0 {
 			s.gotRoom(room, true)
 			w.write.Room = s.room

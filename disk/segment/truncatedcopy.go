@@ -62,7 +62,11 @@ func (l *Log) spansFrom(from record.Offset, limit int64) (spans []fileSpan, firs
 			continue
 		}
 		sc := batchscan.New(s.file, l.path(s.base), int64(s.size), batchscan.ReaderChunk)
-		spans = append(spans, fileSpan{file: s.file})
+		pos, err := s.seek(sc, from)
+		if err != nil {
+			return nil, first, 0, err
+		}
+		spans = append(spans, fileSpan{s.file, pos, pos})
 		for span := &spans[len(spans)-1]; span.to < int64(s.size); {
 			b, err := sc.Header(span.to)
 			var flaw batchscan.Flaw
@@ -120,7 +124,7 @@ func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
 			at, written = at+int64(len(chunk)), written+int64(len(chunk))
 		}
 	}
-	return file.SyncData()
+	return syncFile(d.fs, file)
 }
 
 // pruneTruncated removes the copies that begin below the given offset, and all copies except the keep copies with the

@@ -162,7 +162,9 @@ func (r *recovery) mapWhole(f *indexFile, path string, entries *[]byte, entry in
 		if size > heapIndex {
 			err = f.mapIn(file, size, entries)
 		}
-		if f.mapping == nil && err == nil {
+		if f.mapping != nil {
+			*entries, f.written = (*entries)[:size], int(size)
+		} else if err == nil {
 			if *entries, f.written = make([]byte, size), int(size); size > 0 {
 				_, err = file.ReadAt(*entries, 0)
 			}

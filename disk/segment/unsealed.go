@@ -38,18 +38,13 @@ func (d *Dir) sealsLater(l *Log, base record.Offset) bool {
 	return l.beside > d.options.SealAbove && base == l.next
 }
 
-// sealed gives the segment that grows its name: everything before it is durable. The name is not, so a round that someone asked for meanwhile has to be followed
-// by another one.
-func (d *Dir) sealed(l *Log, asked bool) error {
-	base := l.last().base
-	if err := d.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
-		return err
-	}
+// sealed records that the active segment has its final name. That name is not durable yet, so a requested sync needs
+// another round.
+func (d *Dir) sealed(l *Log, asked bool) {
 	l.unsealed, l.names = false, true
 	if asked {
 		d.wantSync(l)
 	}
-	return nil
 }
 
 // waitsForSeal reports whether an operation cannot be carried out before the log's last segment has its name.

@@ -27,7 +27,7 @@ func (s *Store) compact(job *contract.Job) {
 	}
 	began, total := time.Now(), int64(0)
 	for {
-		if s.jobs.ended() {
+		if s.jobs[backgroundReaders].ended() {
 			c.End("the node is shutting down")
 			return
 		}
@@ -37,7 +37,7 @@ func (s *Store) compact(job *contract.Job) {
 			// Pause for as long as the flush took, so that other work gets half of the disk time.
 			time.Sleep(min(time.Since(flushed), maxCompactionPause))
 		}
-		for wait := job.Compact.Rate < 1<<40; wait && !s.jobs.ended(); {
+		for wait := job.Compact.Rate < 1<<40; wait && !s.jobs[backgroundReaders].ended(); {
 			left := total/job.Compact.Rate*1000 + total%job.Compact.Rate*1000/job.Compact.Rate - time.Since(began).Milliseconds()
 			if wait = left > 0; wait {
 				time.Sleep(min(time.Duration(left)*time.Millisecond, 100*time.Millisecond))

@@ -1,29 +1,23 @@
 package store
 
 import (
-	"errors"
-	"sync"
-
 	"odradek/core/contract"
 	"odradek/core/stream"
 )
 
-// maxDirsPerBatch is the number of partition directories that are created or removed at a time.
-const maxDirsPerBatch = 16
+// maxDirOpsPerBatch is the number of operations that the directory stage submits while it holds dirMu.
+const maxDirOpsPerBatch = 256
 
 // dirQueue holds the operations that create and remove partition directories, and all later operations on the same
-// logs. They run in their own stage because each takes several syncs, which writers of other partitions must not
-// wait for. Operations are ordered only within a log. Appends of catching-up replicas use this queue too, because
-// they are large and no client waits for them.
+// logs. Different logs can have the same directory name, so these operations must reach the segment.Dir in the order in
+// which the core issued them, which parallel writers would not keep. Appends of catching-up replicas use this queue
+// too, so that no writer prewrites them.
 type dirQueue struct {
 	ops             []contract.DiskOp
 	head            int               // index of the first operation that has not been taken
-	pendingByStream map[stream.ID]int // per log, the operations not yet executed and reported
+	pendingByStream map[stream.ID]int // per log, the operations not yet submitted
 	// waits is true while the directory stage waits for the other stages.
 	waits bool
-	// blocked is true while the directory stage waits for the group commit in flight. When that commit ends, the
-	// directory stage runs first and starts the next one.
-	blocked bool
 }
 
 // push queues op if it belongs in this queue, and reports whether it did.
@@ -45,19 +39,13 @@ func isDirOp(op *contract.DiskOp) bool {
 
 func (q *dirQueue) len() int { return len(q.ops) - q.head }
 
-// take appends the next operations to ops, for at most maxDirsPerBatch directories. It leaves the first Roll of a
-// catching-up replica until its directory exists, so that the Roll can also be prepared in advance.
+// take appends the next operations to ops.
 func (q *dirQueue) take(ops []contract.DiskOp) []contract.DiskOp {
-	for dirs := 0; q.head < len(q.ops); q.head++ {
-		op := &q.ops[q.head]
-		if op.CatchesUp && op.Kind == contract.DiskRoll && dirs > 0 {
+	for ; q.head < len(q.ops); q.head++ {
+		if len(ops) == maxDirOpsPerBatch {
 			return ops
 		}
-		if isDirOp(op) {
-			if dirs++; dirs > maxDirsPerBatch {
-				return ops
-			}
-		}
+		op := &q.ops[q.head]
 		ops = append(ops, *op)
 		*op = contract.DiskOp{}
 	}
@@ -68,7 +56,7 @@ func (q *dirQueue) take(ops []contract.DiskOp) []contract.DiskOp {
 	return ops
 }
 
-// done forgets executed operations. Later operations on their logs may use the other queue again.
+// done forgets submitted operations. Later operations on their logs may use the other queue again.
 func (q *dirQueue) done(ops []contract.DiskOp) {
 	for i := range ops {
 		if q.pendingByStream[ops[i].Stream]--; q.pendingByStream[ops[i].Stream] == 0 {
@@ -77,7 +65,7 @@ func (q *dirQueue) done(ops []contract.DiskOp) {
 	}
 }
 
-// dirStage creates and removes partition directories until the log directory's queue closes. No other stage does so.
+// dirStage submits the operations of the dirQueue until the log directory's queue closes.
 func (l *lane) dirStage() {
 	defer l.store.lanesWG.Done()
 	var ops []contract.DiskOp
@@ -95,16 +83,11 @@ func (l *lane) dirStage() {
 		ops = l.folders.take(ops[:0])
 		l.await(func() bool { return l.earlierOpsDone(ops) })
 		l.queueMu.Unlock()
-		l.awaitTruncations()
-		l.prepare(ops)
-		for rest := ops; len(rest) > 0; {
-			n := 1
-			for n < len(rest) && !isDirOp(&rest[n]) {
-				n++
-			}
-			rest = rest[l.executeDirOps(rest[:n]):]
-		}
-		l.removeDeletedDirs(ops[0].Stream)
+		l.dirMu.Lock()
+		l.queueMu.Lock()
+		l.folders.done(ops) // Later operations need dirMu, so they cannot overtake these.
+		l.queueMu.Unlock()
+		l.unlockAndReport(l.write(ops, nil))
 		clear(ops)
 	}
 }
@@ -118,7 +101,7 @@ func (l *lane) await(ready func() bool) {
 	l.folders.waits = false
 }
 
-// earlierOpsDone reports whether all earlier operations on the logs of ops have been executed. The caller holds
+// earlierOpsDone reports whether all earlier operations on the logs of ops have been submitted. The caller holds
 // queueMu.
 func (l *lane) earlierOpsDone(ops []contract.DiskOp) bool {
 	for i := range ops {
@@ -127,69 +110,4 @@ func (l *lane) earlierOpsDone(ops []contract.DiskOp) bool {
 		}
 	}
 	return true
-}
-
-// prepare does the part of ops that can run without blocking other writers.
-func (l *lane) prepare(ops []contract.DiskOp) {
-	l.dirMu.Lock()
-	a := l.dir.Ahead(ops)
-	l.dirMu.Unlock()
-	if a == nil {
-		return
-	}
-	parallel(a.Steps(), a.Step)
-	l.dirMu.Lock()
-	events := l.dir.Take(a, nil)
-	l.dirMu.Unlock()
-	l.tell(events)
-}
-
-// parallel runs n functions concurrently, so that the file system can merge their journal commits. n is at most
-// maxDirsPerBatch plus one.
-func parallel(n int, do func(i int)) {
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() { do(i) })
-	}
-	wg.Wait()
-}
-
-// removeDeletedDirs removes the directories of deleted logs without blocking other writers.
-func (l *lane) removeDeletedDirs(id stream.ID) {
-	l.dirMu.Lock()
-	names := l.dir.Doomed()
-	l.dirMu.Unlock()
-	errs := make([]error, len(names))
-	parallel(len(names), func(i int) { errs[i] = l.dir.Remove(names[i]) })
-	if err := errors.Join(errs...); err != nil {
-		l.dirMu.Lock()
-		events := l.dir.GiveUp(id, err, nil)
-		l.dirMu.Unlock()
-		l.tell(events)
-	}
-}
-
-// executeDirOps executes the operations on one directory and returns how many are done. If a group commit in flight
-// blocks the rest, it returns once that commit has ended.
-func (l *lane) executeDirOps(ops []contract.DiskOp) (done int) {
-	l.dirMu.Lock()
-	done, events := l.write(ops, nil)
-	l.queueMu.Lock()
-	ended := l.ended
-	l.queueMu.Unlock()
-	l.begin()
-	l.beginSwap()
-	l.dirMu.Unlock()
-	l.releaseFrames(ops[:done])
-	l.reportWriteEvents(events)
-	l.queueMu.Lock()
-	defer l.queueMu.Unlock()
-	// Only after the events are delivered, so that the events of later operations cannot overtake them.
-	l.folders.done(ops[:done])
-	if done < len(ops) {
-		l.folders.blocked = true
-		l.await(func() bool { return l.ended > ended })
-		l.folders.blocked = false
-	}
-	return done
 }

@@ -25,7 +25,9 @@ type lane struct {
 
 	parallel bool      // the writers prewrite appends, and Do writes none itself
 	writers  []*writer // the write stage
-	resuming int       // writers that go before the next round; guarded by dirMu
+
+	tasks     int // goroutines that run a maintenance task; guarded by dirMu
+	taskEnded *sync.Cond
 
 	journalDue bool // the journal is to be checked when no round is in flight
 	swapping   bool // the swap goroutine runs, and only it begins the next swap; guarded by dirMu
@@ -33,7 +35,6 @@ type lane struct {
 	queueMu    sync.Mutex
 	folders    dirQueue
 	making     *sync.Cond // for the folder stage
-	ended      int        // rounds and swaps that have
 	slots      *sync.Cond // for the store stage
 	stores     []contract.Store
 	pending    map[stream.ID]int // operations of a stream in queue or being carried out
@@ -41,9 +42,6 @@ type lane struct {
 	foldersEnd bool // the folder stage has ended
 
 	writersEnded int
-
-	unreported int        // results of write with a Truncated event that is not delivered yet (order.go)
-	reported   *sync.Cond // signals that it has fallen
 
 	scarcity lowSpaceState
 
@@ -62,7 +60,6 @@ type lane struct {
 }
 
 func newLane(s *Store, d *segment.Dir, writers int) *lane {
-	d.RemoveLater()
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
 		unwritten: make(chan Pin, writebackQueueSize)}
 	if l.parallel = writers > 0; !l.parallel {
@@ -72,7 +69,7 @@ func newLane(s *Store, d *segment.Dir, writers int) *lane {
 		l.writers = append(l.writers, &writer{lane: l, wake: sync.NewCond(&l.queueMu)})
 	}
 	l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
-	l.reported = sync.NewCond(&l.queueMu)
+	l.taskEnded = sync.NewCond(&l.dirMu)
 	return l
 }
 
@@ -106,13 +103,15 @@ func (l *lane) submit() {
 	if len(l.inline) == 0 {
 		return
 	}
-	_, events := l.dir.Write(l.inline, l.inlined[:0]) // appends only: always all of them
-	l.publishOps(l.inline)
-	if l.countAsked(l.inline) {
+	done, events := l.dir.Submit(l.inline, l.inlined[:0])
+	l.publishOps(done)
+	if l.countAsked(done) {
 		l.begin()
+	} else {
+		l.beginTasks()
 	}
 	l.dirMu.Unlock()
-	l.releaseFrames(l.inline)
+	l.releaseFrames(done)
 	clear(l.inline)
 	l.inline = l.inline[:0]
 	l.inlined = l.tell(events)
@@ -167,6 +166,7 @@ func (l *lane) storeStage() {
 		err := l.dir.WriteSlot(s)
 		l.dirMu.Lock()
 		ev, ok := l.dir.EndStore(s, err)
+		l.beginTasks() // after a failure, they discard the backlogs
 		l.dirMu.Unlock()
 		if ok {
 			l.store.complete([]contract.Event{ev})
@@ -174,18 +174,11 @@ func (l *lane) storeStage() {
 	}
 }
 
-// write has the directory do ops, as many as it can. Caller holds dirMu.
-func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []contract.Event) {
-	done, events := l.dir.Write(ops, events)
-	l.countAsked(ops[:done])
-	l.publishOps(ops[:done])
-	l.resumeHeldStreams(ops[:done])
+// write passes queued operations to the segment.Dir, which keeps their order from then on. It returns those that are
+// complete, and overwrites ops. The caller holds dirMu.
+func (l *lane) write(ops []contract.DiskOp, events []contract.Event) ([]contract.DiskOp, []contract.Event) {
 	l.queueMu.Lock()
-	defer l.queueMu.Unlock()
-	if hasTruncated(events) {
-		l.unreported++
-	}
-	for i := range ops[:done] {
+	for i := range ops {
 		id := ops[i].Stream
 		if l.pending[id]--; l.pending[id] == 0 {
 			delete(l.pending, id)
@@ -194,7 +187,21 @@ func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []con
 	if l.folders.waits {
 		l.making.Signal()
 	}
-	return done, events
+	l.queueMu.Unlock()
+	return l.dir.Submit(ops, events)
+}
+
+// unlockAndReport publishes the results of complete operations, starts the work that has become due, releases dirMu,
+// and delivers the events. It returns their slice for reuse.
+func (l *lane) unlockAndReport(done []contract.DiskOp, events []contract.Event) []contract.Event {
+	l.countAsked(done)
+	l.publishOps(done)
+	l.resumeHeldStreams(done)
+	l.begin()
+	l.beginSwap()
+	l.dirMu.Unlock()
+	l.releaseFrames(done)
+	return l.tell(events)
 }
 
 // countAsked counts the appends that ask for a sync, and reports whether there are any. The caller holds dirMu.
@@ -220,19 +227,17 @@ func (l *lane) releaseFrames(ops []contract.DiskOp) {
 // begin starts the work that a change of the segment.Dir has made due. The caller holds dirMu.
 func (l *lane) begin() {
 	l.wakeWriteBehind()
+	l.beginTasks()
 	l.beginRound()
 }
 
 // beginRound hands a round to the sync stage, if there is something to sync and none is in flight. Caller holds dirMu.
 func (l *lane) beginRound() {
-	if l.inFly || l.resuming > 0 {
+	if l.inFly {
 		return
 	}
 	r := l.dir.BeginSync()
 	if r == nil {
-		if l.dir.Err() != nil { // no round will end, so release the stages that wait for one
-			l.unblock()
-		}
 		return
 	}
 	l.take(r)
@@ -280,32 +285,19 @@ func (l *lane) endRound(r *segment.Round) (next *segment.Round, events []contrac
 	l.inFly = false
 	events = l.checkJournal(events)
 	l.wakeWriteBehind()
-	// What waited for this round goes first, and then begins the next one.
-	if !l.unblock() {
-		if next = l.dir.BeginSync(); next != nil {
-			l.take(next)
-		}
-	}
+	l.publish(nil) // before the next round, during which deleted files stay open
 	l.beginSwap()
-	l.publish(nil)
-	return next, events
-}
-
-// unblock lets the write stage go on with what waited for a round or a swap; it reports whether anything did.
-func (l *lane) unblock() bool {
-	l.queueMu.Lock()
-	defer l.queueMu.Unlock()
-	l.resumeWriters()
-	l.ended++
-	if l.folders.waits {
-		l.making.Signal()
+	l.beginTasks()
+	if next = l.dir.BeginSync(); next != nil {
+		l.take(next)
 	}
-	return l.resuming > 0 || l.folders.blocked
+	return next, events
 }
 
 // lastRound syncs what no round has covered and ends the sync stage.
 func (l *lane) lastRound() {
 	l.dirMu.Lock()
+	l.awaitTasks()
 	l.dir.WantAll()
 	l.dirMu.Unlock()
 	l.stopWriteBehind()

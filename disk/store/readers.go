@@ -19,16 +19,11 @@ type jobQueue struct {
 
 func (q *jobQueue) init() { q.wake = sync.NewCond(&q.mu) }
 
-func (q *jobQueue) add(jobs []contract.Job) {
-	if len(jobs) == 0 {
-		return
-	}
+func (q *jobQueue) add(job *contract.Job) {
 	q.mu.Lock()
-	q.jobs = append(q.jobs, jobs...)
+	q.jobs = append(q.jobs, *job)
 	q.mu.Unlock()
-	for range jobs { // not all readers for each: those that find nothing take others' processors
-		q.wake.Signal()
-	}
+	q.wake.Signal()
 }
 
 func (q *jobQueue) close() {
@@ -64,9 +59,8 @@ func (q *jobQueue) take() (contract.Job, bool) {
 }
 
 // read serves jobs until the queue closes. Each completes exactly once.
-func (s *Store) read() {
-	defer s.readers.Done()
-	for job, ok := s.jobs.take(); ok; job, ok = s.jobs.take() {
+func (s *Store) read(q *jobQueue) {
+	for job, ok := q.take(); ok; job, ok = q.take() {
 		if job.Kind == contract.JobCompact {
 			s.compact(&job)
 			continue

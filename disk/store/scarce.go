@@ -1,11 +1,9 @@
 package store
 
 import (
-	"maps"
 	"sync/atomic"
 
 	"odradek/core/logdir"
-	"odradek/core/stream"
 )
 
 // lowSpaceState tracks whether a log directory is low on free disk space.
@@ -36,14 +34,14 @@ func (l *lane) spaceMeasured(free int64) {
 func (l *lane) reclaim(scarce bool) {
 	l.dirMu.Lock()
 	l.queueMu.Lock()
-	closing, busy := l.closing, maps.Clone(l.folders.pendingByStream)
+	closing := l.closing
 	l.queueMu.Unlock()
 	if closing { // if not closing, lastRound has not run yet and will wait for dirMu
 		l.dirMu.Unlock()
 		return
 	}
 	l.dir.SetScarce(scarce)
-	events := l.dir.Reclaim(func(id stream.ID) bool { return busy[id] > 0 }, nil)
+	events := l.dir.Reclaim(l.dir.HasBacklog, nil)
 	l.begin()
 	l.dirMu.Unlock()
 	l.tell(events)

@@ -1,17 +1,17 @@
 // Package store runs log directories in production: it moves what core decided to segment.Dir and back, and decides nothing.
 //
-// Each directory has five goroutines, and so has the metadata log, which lies in the first one: a commit of metadata, and the vote and snapshots beside it, wait for no
-// partition's folder to be made, nor for a round over many files. The write stage takes what is queued and writes it; the folder stage makes and removes the folders of partitions, and writes what replicas get that catch up; the store stage replaces small files; the sync stage runs one
-// round after another, each over exactly what was written before it began, with no timer, while further writes go on. So everything that is written during
-// one round shares the next. The write-behind stage sends to the disk what the journal has taken (writeback.go).
-// Compacted files take their places beside all of them (swap.go). Appends that need no sync are written by the caller
-// of Do, if nothing of their stream is queued. A few readers serve Locate and Load.
+// Each log directory has its own stages, and so has the metadata log. The write stage submits queued operations to the
+// segment.Dir, which executes appends at once and turns all maintenance into tasks (tasks.go). The directory stage
+// does the same for creations and deletions. The store stage replaces small files. The sync stage runs one round after
+// another, each for what was written before it began. The writeback stage starts the writeback of journaled data, and
+// swaps run concurrently with all of these (swap.go). The caller of Do writes appends that need no sync, if nothing of
+// their log is queued. Readers serve the jobs (readers.go).
 //
 //	Do ─┬─ inline ────────────────────────┐
 //	    └─ queue → write stage ─ BeginSync → sync stage ─┐
 //	        ▲   Written ↓                   Durable ↓    │ EndSync, BeginSync, …
 //	        └───────────────── leftovers ────────────────┘
-//	   ├─ folders → folder stage, which makes them beside all this
+//	   ├─ maintenance → backlog of its log → task
 //	   └─ small files → store stage → Stored
 //
 // With Options.Writers, the write stage has that many goroutines, and nothing is written inline (writer.go).
@@ -38,9 +38,6 @@ import (
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
 )
-
-// readersCount is how many jobs run at once. One each may compact, move, scrub and mend a log.
-const readersCount = 8
 
 // Options say what a Store runs on.
 type Options struct {
@@ -82,7 +79,7 @@ type Store struct {
 	upkeep  *segment.Upkeep
 	futures []contract.Future
 
-	jobs    jobQueue
+	jobs    [readerPools]jobQueue
 	readers sync.WaitGroup
 	lanesWG sync.WaitGroup
 
@@ -111,7 +108,6 @@ func (s *Store) Stats() Stats {
 func Open(o Options) (*Store, []Recovered, error) {
 	s := &Store{complete: o.Complete, codec: o.Codec, release: o.Release, streams: map[stream.ID]*held{}, handles: map[vfs.File]*handle{}}
 	s.readCache = o.ReadCache
-	s.jobs.init()
 	for _, d := range o.Dirs {
 		d.FS().SyncsAll() // before the first write, so that SyncAll hears of every later write-back error
 	}
@@ -146,10 +142,7 @@ func Open(o Options) (*Store, []Recovered, error) {
 		go l.storeStage()
 		go l.writebackStage()
 	}
-	for range readersCount {
-		s.readers.Add(1)
-		go s.read()
-	}
+	s.startReaders()
 	s.closing, s.stopWatch = context.WithCancel(context.Background())
 	s.startWatching()
 	return s, found, nil
@@ -245,7 +238,9 @@ func (s *Store) Do(ops []contract.DiskOp, stores []contract.Store, jobs []contra
 			l.submit()
 		}
 	}
-	s.jobs.add(jobs)
+	for i := range jobs {
+		s.jobs[poolOf(&jobs[i])].add(&jobs[i])
+	}
 }
 
 // laneOfSlot finds who replaces a small file: what lies in the metadata log's folder goes with it.
@@ -297,7 +292,9 @@ func (s *Store) PollFree(ctx context.Context, interval time.Duration) {
 // Close carries out what is queued, syncs everything that was written, relaxed streams too, cuts indexes to what they hold and closes the files that nobody
 // pins. Do must not be called any more. A directory that has failed is a DirError. If ctx ends first, the goroutines are left to end by themselves and nothing is closed.
 func (s *Store) Close(ctx context.Context) error {
-	s.jobs.close()
+	for i := range s.jobs {
+		s.jobs[i].close()
+	}
 	s.stopWatch()
 	done := make(chan struct{})
 	go func() {

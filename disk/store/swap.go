@@ -28,12 +28,11 @@ func (l *lane) swap(s *segment.Swap) {
 		events = l.dir.EndSwap(s, events[:0])
 		l.publish([]stream.ID{s.ID()})
 		l.dirMu.Unlock()
-		l.awaitTruncations()
 		events = l.tell(events)
 		l.dirMu.Lock()
 		s = l.dir.BeginSwap() // Only now may the operations that waited for the finished swap continue.
 		l.swapping = s != nil
-		l.unblock()
+		l.beginTasks()
 		l.dirMu.Unlock()
 	}
 }

@@ -100,6 +100,7 @@ func (l *lane) beginCommit() *segment.Commit {
 	defer l.dirMu.Unlock()
 	c := l.dir.BeginCommit()
 	if c == nil {
+		l.beginTasks()
 		l.beginRound() // a signal would wake this stage in a loop while the journal is full
 		return nil
 	}

@@ -15,11 +15,8 @@ type writer struct {
 	*lane
 
 	// Guarded by queueMu.
-	wake    *sync.Cond
-	queue   []contract.DiskOp
-	blocked bool // the first queued operation waits for a group commit or a swap to end
-
-	resumed bool // counted in lane.resuming; guarded by dirMu
+	wake  *sync.Cond
+	queue []contract.DiskOp
 
 	appends prewrite.Set
 	events  []contract.Event // reused
@@ -45,7 +42,7 @@ func (w *writer) run() {
 	var ops []contract.DiskOp
 	for {
 		w.queueMu.Lock()
-		for (len(w.queue) == 0 || w.blocked) && !(w.foldersEnd && len(w.queue) == 0) {
+		for len(w.queue) == 0 && !w.foldersEnd {
 			w.wake.Wait()
 		}
 		if len(w.queue) == 0 {
@@ -62,10 +59,9 @@ func (w *writer) run() {
 		if w.parallel {
 			w.prewrite(ops)
 		}
-		done, events := w.execute(ops)
+		w.dirMu.Lock()
+		w.events = w.unlockAndReport(w.write(ops, w.dir.Confirm(w.appends.Runs, w.events[:0])))
 		w.appends.Reset()
-		w.releaseFrames(ops[:done])
-		w.events = w.reportWriteEvents(events)
 		clear(ops)
 	}
 }
@@ -86,36 +82,4 @@ func (w *writer) reserve() {
 	w.dirMu.Lock()
 	defer w.dirMu.Unlock()
 	w.dir.Reserve(w.appends.Runs)
-}
-
-// execute applies as many of ops as it can, and starts a group commit for them if none is in flight.
-func (w *writer) execute(ops []contract.DiskOp) (done int, events []contract.Event) {
-	w.dirMu.Lock()
-	defer w.dirMu.Unlock()
-	done, events = w.write(ops, w.dir.Confirm(w.appends.Runs, w.events[:0]))
-	if done < len(ops) { // requeue the remaining operations until the group commit has ended
-		w.queueMu.Lock()
-		w.queue = append(append([]contract.DiskOp(nil), ops[done:]...), w.queue...)
-		w.blocked = true
-		w.queueMu.Unlock()
-	}
-	if w.resumed {
-		w.resumed = false
-		w.resuming--
-	}
-	w.begin()
-	w.beginSwap()
-	return done, events
-}
-
-// resumeWriters wakes the writers that waited for a group commit or a swap. No group commit begins until each of them
-// has run, because the other writers could otherwise starve them. The caller holds dirMu and queueMu.
-func (l *lane) resumeWriters() {
-	for _, w := range l.writers {
-		if w.blocked {
-			w.blocked, w.resumed = false, true
-			l.resuming++
-			w.wake.Signal()
-		}
-	}
 }

@@ -49,6 +49,7 @@ const (
 	EvCommit                      // life: the next step of the commit stage
 	EvTail                        // life: the next step of the tail stage
 	EvAgeTails                    // life
+	EvTask                        // life: a maintenance task runs
 )
 
 // Event is one entry of the heap.

@@ -149,8 +149,9 @@ func (d *LogDir) swapStep() {
 		d.n.delaySwapEvent(&events[i])
 		d.n.Tell(laneOf(&events[i]), events[i])
 	}
-	d.Swap, d.blocked = nil, false
+	d.Swap = nil
 	d.scheduleSwap()
+	d.beginTasks()
 	d.arm()
 }
 
@@ -208,7 +209,7 @@ func (p *process) orderEventsAfterSwaps(op *contract.DiskOp) {
 // AwaitsSwap reports whether the disk has not finished a swap that the core has requested for a log.
 func (n *Node) AwaitsSwap(id stream.ID) bool {
 	d := n.P.Where[id]
-	return d != nil && (d.Dir.Swapping(id) || slices.ContainsFunc(d.queue, func(op contract.DiskOp) bool {
+	return d != nil && (d.Dir.Swapping(id) || slices.ContainsFunc(d.pendingOps(), func(op contract.DiskOp) bool {
 		return op.Kind == contract.DiskSwap && op.Stream == id
 	}))
 }

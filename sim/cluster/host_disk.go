@@ -38,13 +38,13 @@ type LogDir struct {
 	failed bool // at the end of a stop: it has failed, whether the core knows or not
 
 	queue    []contract.DiskOp
-	writing  bool // an evWrite is coming
-	blocked  bool // the first of queue waits for the round in flight
+	writing  bool            // an evWrite is coming
+	tasks    []*segment.Task // in progress; an EvTask is scheduled for each
 	stores   []contract.Store
 	storing  bool
 	round    *segment.Round
 	unsynced string        // the path of a step that was made to fail; "": none was
-	early    string        // likewise of a folder that was made ahead of its Create, which says so
+	early    string        // likewise of a prewrite, which is reported with its operations
 	steps    []int         // of the round, still to be made
 	syncing  bool          // an evSyncBegin is coming
 	Swap     *segment.Swap // under way; an evSwap is coming
@@ -88,6 +88,8 @@ func (d *LogDir) handle(k Kind) {
 		d.store()
 	case EvSwap:
 		d.swapStep()
+	case EvTask:
+		d.taskStep()
 	case EvCommit:
 		d.commitStep()
 	case EvTail:
@@ -131,7 +133,7 @@ func (n *Node) queueDisk() {
 
 // arm has the stages run that have something to do.
 func (d *LogDir) arm() {
-	if len(d.queue) > 0 && !d.blocked && !d.writing {
+	if len(d.queue) > 0 && !d.writing {
 		d.scheduleWrite()
 	}
 	if len(d.stores) > 0 && !d.storing {
@@ -148,30 +150,18 @@ func (d *LogDir) write() {
 		return
 	}
 	d.writing = false
-	ops, events := d.takeNextOps()
-	if a := d.Dir.Ahead(ops); a != nil && n.W.Opt.Ahead() {
-		other := n.injected
-		n.injected = ""
-		for i := range a.Steps() {
-			if a.Step(i); n.Cut {
-				return
-			}
-		}
-		d.early, n.injected = d.early+n.injected, other
-		events = d.Dir.Take(a, events)
-	}
-	n.Recovers = slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.Kind == contract.DiskTruncate })
-	done, events := d.Dir.Write(ops, events)
-	n.Recovers = false
-	for _, name := range d.Dir.Doomed() {
-		if err := d.Dir.Remove(name); err != nil && !n.Cut {
-			events = d.Dir.GiveUp(ops[0].Stream, err, events)
-		}
-	}
+	done, events := d.Dir.Submit(d.takeNextOps())
+	n.injected, d.early = n.injected+d.early, ""
+	d.report(done, events)
+}
+
+// report checks the operations that the disk has completed, delivers their events, and schedules further work.
+func (d *LogDir) report(ops []contract.DiskOp, events []contract.Event) {
+	n := d.n
 	if n.Cut {
 		return
 	}
-	for i := range ops[:done] {
+	for i := range ops {
 		if op := &ops[i]; op.Kind == contract.DiskCreate {
 			n.W.ClientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
 		}
@@ -181,20 +171,13 @@ func (d *LogDir) write() {
 			n.P.pool.Release(f)
 		}
 	}
-	if done < len(ops) {
-		d.queue = append(append([]contract.DiskOp(nil), ops[done:]...), d.queue...)
-		d.blocked = true
-	}
-	if !slices.ContainsFunc(d.queue, func(op contract.DiskOp) bool { return op.Kind == contract.DiskCreate }) {
-		n.injected, d.early = n.injected+d.early, ""
-	}
 	d.takeChanges()
 	d.checkPassedOver()
-	d.releaseHeldOps(ops[:done])
+	d.releaseHeldOps(ops)
 	if !n.W.Cfg.BlackBox {
 		n.Logs.CheckViewMatchesFiles(d.oracleView(), CoreView{n.P.Core},
-			slices.DeleteFunc(slices.Clone(ops[:done]), n.hasHeldOps),
-			d.queue, n.P.swapping)
+			slices.DeleteFunc(slices.Clone(ops), n.hasHeldOps),
+			d.pendingOps(), n.P.swapping)
 		n.Logs.CheckReported(d.oracleView(), events)
 	}
 	for i := range events {
@@ -280,6 +263,7 @@ func (d *LogDir) armSync() {
 }
 
 func (d *LogDir) armRound() {
+	d.beginTasks()
 	if d.round == nil && !d.syncing {
 		d.syncing = true
 		d.later(EvSyncBegin)
@@ -338,7 +322,7 @@ func (d *LogDir) syncStep() {
 func (d *LogDir) endSync() {
 	events := d.Dir.EndSync(d.round, nil)
 	d.n.injected += d.unsynced
-	d.round, d.blocked, d.unsynced = nil, false, ""
+	d.round, d.unsynced = nil, ""
 	d.checkPassedOver()
 	d.takeChanges()
 	for i := range events {

@@ -36,9 +36,10 @@ func CheckOpenFiles(n *Node) (done bool) {
 		if n.Cut {
 			break
 		}
-		done = done && d.round == nil
+		done = done && d.round == nil && len(d.tasks) == 0
 		n.deliverUpkeep(events)
 		d.armBehind()
+		d.beginTasks()
 	}
 	n.settle()
 	return done

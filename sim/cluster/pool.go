@@ -61,7 +61,7 @@ func (n *Node) CheckFrames() {
 		return
 	}
 	for _, d := range p.Dirs {
-		if len(d.queue) > 0 {
+		if len(d.pendingOps()) > 0 {
 			return
 		}
 	}

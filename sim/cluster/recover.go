@@ -135,10 +135,6 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			JournalLeast: n.W.Opt.Journal.Least, Limits: n.W.Opt.Limits, Tails: tails,
 			JournalPerLog: n.W.Opt.Tails.PerLog, OverlapCommits: true})
 		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
-		if n.W.Opt.Ahead() {
-			d.Dir.RemoveLater()
-			d.Dir.SpreadWrites(2, backwards)
-		}
 		n.P.Dirs = append(n.P.Dirs, d)
 		if _, err := d.Dir.Lock(); err != nil {
 			return err

@@ -84,21 +84,10 @@ func (n *Node) finishStop(clean bool) {
 func (d *LogDir) finish(clean bool) {
 	d.confirmPrewrites()
 	d.finishCommits()
-	for d.endRound(); len(d.queue) > 0; d.endRound() {
-		ops := d.queue
-		done, _ := d.Dir.Write(ops, nil)
-		d.queue = ops[done:]
-		if d.n.Cut || d.Dir.Err() != nil {
-			break
-		}
-		if done < len(ops) { // what is left waits for a round (segment.Dir.Write)
-			if d.round = d.Dir.BeginSync(); d.round != nil {
-				d.round.Run()
-				d.Dir.EndSync(d.round, nil)
-				d.round = nil
-			}
-		}
-	}
+	d.endRound()
+	d.Dir.Submit(d.queue, nil)
+	d.queue = nil
+	d.finishMaintenance()
 	if !d.n.Cut && d.Dir.Err() == nil {
 		d.Dir.WantAll()
 		if d.round = d.Dir.BeginSync(); d.round != nil {

@@ -131,9 +131,6 @@ type Options struct {
 	Changes []ConfigChange // in the order in which an operator makes them
 }
 
-// Ahead reports whether folders are made ahead of their Creates and removed behind their Deletes, as the production store has it; else these do it all.
-func (o *Options) Ahead() bool { return o.Seed%2 == 0 }
-
 // LeavesFirst reports whether a node that is to stop serves on until others have taken over what it leads, as the production host has it; else a Stop does it all.
 func (o *Options) LeavesFirst() bool { return o.Seed%3 > 0 }
 

@@ -53,9 +53,7 @@ func (f *File) use(changing bool) (vfs.File, error) {
 
 // openAgain opens a file that the cache closed. It returns holding mu if err is nil. No rename can come between the path and its opening.
 func (f *File) openAgain() error {
-	fs := f.fs
-	fs.names.RLock()
-	defer fs.names.RUnlock()
+	defer f.lockName().RUnlock()
 	f.mu.Lock()
 	err := f.lost
 	switch {

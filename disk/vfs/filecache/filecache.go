@@ -43,7 +43,7 @@ type FS struct {
 	vfs.FS
 	limits Limits
 
-	names sync.RWMutex
+	names nameLocks
 
 	mu   sync.Mutex
 	root node               // of the tree of names
@@ -169,10 +169,11 @@ func (fs *FS) syncTogether(files []vfs.File) []error {
 
 // enter opens a path and gives it a File. Holding names, so that no rename comes between the opening and the place in the tree.
 func (fs *FS) enter(path string, open func(string) (vfs.File, error)) (vfs.File, error) {
-	fs.names.RLock()
+	name := fs.names.of(path)
+	name.RLock()
 	under, err := withRoom(fs, func() (vfs.File, error) { return open(path) })
 	if err != nil {
-		fs.names.RUnlock()
+		name.RUnlock()
 		return nil, err
 	}
 	f := &File{fs: fs, file: under, used: true}
@@ -183,7 +184,7 @@ func (fs *FS) enter(path string, open func(string) (vfs.File, error)) (vfs.File,
 	f.node.files = append(f.node.files, f)
 	fs.link(f)
 	fs.mu.Unlock()
-	fs.names.RUnlock()
+	name.RUnlock()
 	fs.trim()
 	return f, nil
 }
@@ -191,8 +192,7 @@ func (fs *FS) enter(path string, open func(string) (vfs.File, error)) (vfs.File,
 // Rename gives a file or directory another name. What is open below it is found under the new one from then on.
 func (fs *FS) Rename(from, to string) error {
 	defer fs.trim() // when names is free again
-	fs.names.Lock()
-	defer fs.names.Unlock()
+	defer fs.names.lockBoth(from, to)()
 	if from != to {
 		fs.orphan(to)
 	}
@@ -210,13 +210,13 @@ func (fs *FS) Rename(from, to string) error {
 // Remove removes a file or an empty directory.
 func (fs *FS) Remove(path string) error {
 	defer fs.trim()
-	fs.names.Lock()
+	fs.names.of(path).Lock()
 	fs.orphan(path)
 	// A file's blocks go with its last descriptor, which takes long for a large one. So one is kept
 	// until others can open files again. What cannot be opened is removed all the same.
 	last, unopened := fs.FS.Open(path)
 	err := fs.FS.Remove(path)
-	fs.names.Unlock()
+	fs.names.of(path).Unlock()
 	if unopened == nil {
 		_ = last.Close() // nothing was written through it
 	}

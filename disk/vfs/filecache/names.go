@@ -22,8 +22,7 @@ func (f *File) Displaced(size int64) bool {
 	if !ok {
 		return false
 	}
-	f.fs.names.RLock()
-	defer f.fs.names.RUnlock()
+	defer f.lockName().RUnlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.node == nil {

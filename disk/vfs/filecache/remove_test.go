@@ -52,11 +52,11 @@ func TestFilesAreOpenedWhileOneIsFreed(t *testing.T) {
 	under := &freeingFS{FS: osfs.New(dir), references: 1}
 	cache, freed := New(under, Limits{}), false
 	under.onFree = func() {
-		if freed = true; !cache.names.TryRLock() {
+		if freed = true; !cache.names.of("old").TryRLock() {
 			t.Error("the cache blocks Open while a removed file's blocks are freed")
 			return
 		}
-		cache.names.RUnlock()
+		cache.names.of("old").RUnlock()
 	}
 	if err := cache.Remove("old"); err != nil || !freed {
 		t.Errorf("%v; freed: %t", err, freed)

@@ -1,0 +1,75 @@
+package segment
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs/memory"
+)
+
+func enlistedDir(t *testing.T) *Dir {
+	d := OpenDir(memory.New().Mount(), 0)
+	_, err := d.Enlist()
+	check(t, err)
+	return d
+}
+
+// runTasks runs all tasks, one at a time, and returns the logs of the completed operations.
+func (d *Dir) runTasks() (order []stream.ID) {
+	for task := d.BeginTask(); task != nil; task = d.BeginTask() {
+		task.Run()
+		done, _ := d.EndTask(task, nil)
+		d.Resume(task, nil)
+		if len(done) > 0 {
+			order = append(order, task.Stream())
+		}
+	}
+	return order
+}
+
+// A log for which a client waits overtakes background work, and the many urgent logs of another topic.
+func TestTopicsTakeTurns(t *testing.T) {
+	d := enlistedDir(t)
+	for _, topic := range []string{"background", "urgent", "last"} {
+		for i := range int32(50) {
+			id := stream.ID{Topic: sid(topic).Topic, Partition: i}
+			d.Submit([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: topic}}, nil)
+			if topic != "background" {
+				d.Submit([]contract.DiskOp{{Kind: contract.DiskSync, Stream: id}}, nil)
+			}
+		}
+	}
+	order := d.runTasks()
+	if at := slices.Index(order, sid("last")); at != 2 || len(order) != 150 || d.Busy() {
+		t.Errorf("the last topic got task %d of %d; busy: %t", at, len(order), d.Busy())
+	}
+}
+
+func TestStreamsFileDoesNotGrowWithChurn(t *testing.T) {
+	d := enlistedDir(t)
+	check(t, d.listNew(&Log{id: sid("kept"), topic: "kept"}))
+	check(t, d.setStreamsVersion(formats.GuardedVersion))
+	var topic string
+	for round := range 50 {
+		var lines []byte
+		for i := 0; len(lines) < listGrowth/10; i++ {
+			topic = fmt.Sprint(strings.Repeat("t", 200), round, "_", i)
+			lines = formats.AppendStreamLine(formats.AppendStreamLine(lines, "+", sid("t"), topic), "-", sid("t"), topic)
+		}
+		d.list.queued = lines
+		check(t, d.flushList())
+	}
+	text, err := d.ReadSlot(formats.StreamsFile)
+	check(t, err)
+	check(t, d.readList())
+	_, removed := d.list.removed[topic+"-0"]
+	if len(text) > 3*listGrowth || !hasGuardedVersion(text) || len(d.list.streams) != 1 || !removed {
+		t.Errorf("%d bytes with the header %.30q list %v; last removal kept: %t", len(text), text, d.list.streams,
+			removed)
+	}
+}

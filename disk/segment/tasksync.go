@@ -1,0 +1,80 @@
+package segment
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+)
+
+// logSync is a Round for one log, which completes its roll or checkpoint, or precedes its void entry. It runs
+// concurrently with the group commits of the other logs, and with the log's own appends and commits.
+type logSync struct {
+	log    *Log
+	shares bool
+
+	private *Dir
+	round   *Round // nil if the log directory has failed
+	copy    Log    // has the fields that the steps after the sync need
+	err     error
+}
+
+func (d *Dir) queueLogSync(l *Log, shares bool) {
+	l.use = logSyncing
+	d.tasks.syncs = append(d.tasks.syncs, &logSync{log: l, shares: shares})
+}
+
+func (d *Dir) beginLogSync() *Task {
+	w := d.tasks.syncs[0]
+	d.tasks.syncs = slices.Delete(d.tasks.syncs, 0, 1)
+	l := w.log
+	if d.fenced != nil {
+		return &Task{work: w}
+	}
+	d.assignWaiting() // A commit acknowledges small appends sooner.
+	if l.wanted {
+		d.want = slices.DeleteFunc(d.want, func(other *Log) bool { return other == l })
+	}
+	w.private, w.round = d.private(false), d.newRound(nil)
+	w.copy = Log{folder: l.folder, unsealed: l.unsealed, segs: slices.Clone(l.segs), snapshots: l.snapshots}
+	d.addToRound(w.round, l)
+	if w.shares && w.round.Steps() > 0 {
+		w.round.useSyncAll()
+	}
+	return &Task{work: w}
+}
+
+func (w *logSync) run() {
+	r := w.round
+	if r == nil || r.failed.Load() {
+		return
+	}
+	r.Run()
+	if !r.failed.Load() && !slices.ContainsFunc(r.steps, func(s roundStep) bool { return s.err != nil }) {
+		w.err = w.private.afterSync(&w.copy, &r.streams[0])
+	}
+}
+
+func (w *logSync) end(t *Task, events []contract.Event) []contract.Event {
+	d, l := t.dir, w.log
+	if w.round == nil {
+		l.use = logIdle
+		return events
+	}
+	return d.endRound(w.round, events, func(*Log, *roundStream) error {
+		kept := map[record.Offset]bool{}
+		for _, at := range w.copy.snapshots {
+			kept[at] = true
+		}
+		l.forgetSnapshots(func(at record.Offset) bool { return !kept[at] })
+		return w.err
+	})
+}
+
+// Round returns the round that the task runs, or nil. It is only for statistics.
+func (t *Task) Round() *Round {
+	if w, ok := t.work.(*logSync); ok {
+		return w.round
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+package segment
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+)
+
+// Before a log is truncated or moved, its files are synced, and then a void entry invalidates its journal entries. The
+// void entries of all waiting logs share one journal record, which delays other logs like one commit.
+
+// voidQueue lists the logs that wait for a void entry.
+type voidQueue struct {
+	logs  []*Log
+	state voidState
+}
+
+type voidState uint8
+
+const (
+	voidsParked voidState = iota // there are none, or the journal cannot take them before some sync has ended
+	voidsDue
+	voidsRunning
+)
+
+func (q *voidQueue) retry() {
+	if q.state == voidsParked && len(q.logs) > 0 {
+		q.state = voidsDue
+	}
+}
+
+// needsVoid reports whether a replay of the journal could undo an operation.
+func (d *Dir) needsVoid(l *Log, op *contract.DiskOp) bool { return voidsEntries(op) && l.entered != 0 }
+
+func (d *Dir) queueVoid(l *Log) {
+	q := &d.tasks.voids
+	if !slices.Contains(q.logs, l) {
+		q.logs = append(q.logs, l)
+	}
+	q.retry()
+}
+
+// voidWrite writes the waiting void entries. It needs exclusive use of the journal, so it does that in end.
+type voidWrite struct{}
+
+func (voidWrite) run() {}
+
+func (voidWrite) end(t *Task, events []contract.Event) []contract.Event {
+	t.dir.tasks.voids.state = voidsParked
+	return t.dir.writeVoids(events)
+}
+
+// writeVoids writes as many of the waiting void entries as fit into one record.
+func (d *Dir) writeVoids(events []contract.Event) []contract.Event {
+	q, j := &d.tasks.voids, &d.journal
+	if len(q.logs) == 0 || d.Failed() || d.options.Tails == nil && d.round != nil {
+		return events
+	}
+	if events = d.finishCommits(events); d.Failed() {
+		return events
+	}
+	if events = d.dropAbandonedJournal(events); d.Failed() || j.abandoned {
+		return events
+	}
+	d.endVoids(func(_ int, l *Log) bool { return !j.retainsPart(l.entered) })
+	if len(q.logs) == 0 {
+		return events
+	}
+	count, size := d.fitVoids(q.logs)
+	if count == 0 { // Only the removal of the journal can void these entries.
+		j.abandoned = true
+	} else if !j.reserve(size) {
+		for _, l := range j.blockingLogs() {
+			l.presses = true
+			d.wantRound(l)
+		}
+		return events
+	} else if err := d.writeVoidRecord(q.logs[:count], size); err != nil {
+		return d.fence(stream.ID{}, err, events)
+	}
+	d.endVoids(func(i int, _ *Log) bool { return i < count && !j.abandoned && !d.Failed() })
+	q.retry()
+	return events
+}
+
+// endVoids resumes the logs that have no valid journal entries left.
+func (d *Dir) endVoids(isVoid func(i int, l *Log) bool) {
+	var left []*Log
+	for i, l := range d.tasks.voids.logs {
+		if isVoid(i, l) {
+			l.entered = 0
+			d.wake(l.id)
+		} else {
+			left = append(left, l)
+		}
+	}
+	d.tasks.voids.logs = left
+}
+
+// fitVoids returns for how many of the logs one record has space, and the size of that record.
+func (d *Dir) fitVoids(logs []*Log) (count int, size int64) {
+	unpadded := int64(recordHeader)
+	for _, l := range logs {
+		unpadded += entryHeader + int64(len(l.folder))
+		next, capacity := unpadded, d.journal.size
+		if d.options.Tails != nil {
+			next, capacity = d.paddedSize(unpadded), d.commitCapacity()
+		}
+		if next > capacity {
+			break
+		}
+		count, size = count+1, next
+	}
+	return count, size
+}
+
+// writeVoidRecord durably writes a record for which the journal has space, or abandons the journal. Nothing else may
+// be writing the journal.
+func (d *Dir) writeVoidRecord(logs []*Log, size int64) error {
+	if d.options.Tails != nil {
+		return d.commitVoids(logs)
+	}
+	j := &d.journal
+	w := &journalWrite{journal: j, fs: d.fs, size: size, voids: true}
+	for _, l := range logs {
+		w.parts = append(w.parts, journalSlice{log: l, id: l.id, folder: l.folder})
+	}
+	if err := w.write(); err != nil {
+		return err
+	}
+	if err := j.file.SyncData(); err != nil {
+		return err
+	}
+	w.markDurable()
+	j.voids += len(logs)
+	return nil
+}
