@@ -22,7 +22,8 @@ type pureGroup struct {
 var purePackages = []pureGroup{
 	{"core/fault", "path runtime"}, // records the call stack of an error
 	{"disk/vfs/memory", "io"},
-	{"core disk/vfs net/wire clientlib/proto clientlib/balance clientlib/internal/retention", ""},
+	{"net/wire", "weak"}, // only compares weak pointers with live ones, which garbage collection cannot affect
+	{"core disk/vfs clientlib/proto clientlib/balance clientlib/internal/retention", ""},
 	// Needs sync, because two Dir values share a list of logs, and a segment swap and a group commit report failures
 	// to each other.
 	{"disk/segment", "io path sync sync/atomic"},

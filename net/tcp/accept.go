@@ -72,9 +72,6 @@ func (p *pace) delay(now time.Time) time.Duration {
 	return max(0, p.next.Sub(now))
 }
 
-// insideMax bounds the connections of nodes among themselves: each has four or five with each other one.
-const insideMax = 1000
-
 // keepPace waits until the connection just accepted may be taken; false when Shutdown begins.
 func (s *Server) keepPace(l listener) bool {
 	if slices.Contains(s.cfg.Inside, l.name) {
@@ -93,20 +90,23 @@ func (s *Server) keepPace(l listener) bool {
 
 // place is what a connection takes of the limits.
 type place struct {
-	host   string
-	inside bool // it is one that nodes use among themselves
-	files  int  // descriptors
+	host      string
+	inside    bool       // it counts only against MaxSockets
+	probation *probation // nil within the limits, and once a node has passed
 }
 
 // take starts a connection, or closes it where it is one too many.
 func (s *Server) take(l listener, nc net.Conn) {
 	host, _, _ := net.SplitHostPort(nc.RemoteAddr().String())
-	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name), files: 1}
+	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name)}
 	if s.closeIfOverRate(l, nc, p) {
 		return
 	}
 	by := l.by
 	k, err := s.admit(p)
+	if err != nil && s.servesNodes(l.name) {
+		err = s.admitOnProbation(l, &p, k, err)
+	}
 	switch {
 	case err != nil:
 	case by != nil && by.TLS != nil:
@@ -128,7 +128,7 @@ func (s *Server) take(l listener, nc net.Conn) {
 	if errors.Is(err, errStopping) || errors.Is(err, errListenerRemoved) {
 		return // a shutdown closes every other connection without a warning too
 	}
-	s.lines.write(slog.LevelWarn, k, "connection refused: "+err.Error(), "peer", nc.RemoteAddr().String(), "listener", l.name)
+	s.logRefusal(k, err, nc.RemoteAddr().String(), l.name)
 }
 
 // admit gives a connection its place. It counts until vacate, and in conns until Done.
@@ -144,14 +144,11 @@ func (s *Server) admit(p place) (kind, error) {
 	}
 	n, ours := s.outside, s.perIP[p.host]
 	switch {
-	case p.inside && s.inside >= insideMax:
-		return kindLimit, fmt.Errorf("the limit of %d connections between nodes is reached", s.inside)
-	case p.inside:
-		s.inside++
-	case n >= s.cfg.MaxConnections:
+	case !p.inside && n >= s.cfg.MaxConnections:
 		return kindLimit, fmt.Errorf("%d connections are open; raise max.connections or close unused connections", n)
-	case s.files+p.files > s.cfg.MaxSockets:
-		return kindLimit, errSockets(n)
+	case s.files >= s.cfg.MaxSockets-s.reservedSockets():
+		return kindLimit, errSockets(s.files)
+	case p.inside:
 	case ours >= most && override:
 		return kindAddress, fmt.Errorf("%d connections from this address are open; raise its limit in "+
 			"max.connections.per.ip.overrides or close unused connections", ours)
@@ -159,13 +156,18 @@ func (s *Server) admit(p place) (kind, error) {
 		return kindAddress, fmt.Errorf("%d connections from this address are open; raise max.connections.per.ip or "+
 			"close unused connections", ours)
 	}
+	s.occupy(p)
+	return "", nil
+}
+
+// occupy counts a connection. The caller holds mu.
+func (s *Server) occupy(p place) {
+	s.files++
 	if !p.inside {
 		s.outside++
-		s.files += p.files
 		s.perIP[p.host]++
 	}
 	s.conns.Add(1) // under mu, and Shutdown takes mu after closing stop: never beside its Wait
-	return "", nil
 }
 
 func errSockets(n int) error {
@@ -201,12 +203,14 @@ func (s *Server) enter(l listener, c *conn) error {
 func (s *Server) vacate(p place) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.files--
+	if p.probation != nil {
+		s.endProbation(p.probation)
+	}
 	if p.inside {
-		s.inside--
 		return
 	}
 	s.outside--
-	s.files -= p.files
 	if s.perIP[p.host]--; s.perIP[p.host] == 0 {
 		delete(s.perIP, p.host)
 	}

@@ -41,31 +41,41 @@ type conn struct {
 	by      *Security     // of its listener; nil: none
 	login   *time.Timer   // ends the connection of a client that does not log in; nil: it has, or need not
 	partial int64         // charged for the frame that is coming
-	coming  atomic.Int64  // since when, in Unix nanoseconds; 0: none is
+	coming  atomic.Int64  // when it last made progress, in nanoseconds; 0: none is
 	claimed atomic.Int64  // its size
 	heard   atomic.Int64  // when bytes came last, or when the loop got it back; in Unix nanoseconds
 	inLoop
 
-	mu       sync.Mutex
-	turn     sync.Cond // broadcast when something changes that run may wait for
-	away     bool      // run owns it, not the loop
-	users    int       // of the socket, besides those under mu: its owner, and writeQueue. The last one closes it
-	closed   bool
-	draining bool
-	ending   atomic.Bool // closed or draining, for who cannot take mu
-	muted    time.Time
-	charged  int64 // bytes of the cold request in flight
-	answered bool  // answer is going to be called
-	pins     []Pin // of replies that the machine holds, in order
-	underWay []underWay
+	control     bool         // its listener is one of the controller's
+	servesNodes bool         // its listener does
+	peer        atomic.Int32 // a peerKind
+	produces    bool         // its next request is expected to be a Produce, and so waits while the budget is exhausted
+	reservation *reservation // for the frame that is coming, or nil
+	received    int          // bytes of that frame when it last made progress
+
+	mu        sync.Mutex
+	turn      sync.Cond // broadcast when something changes that run may wait for
+	away      bool      // run owns it, not the loop
+	users     int       // of the socket, besides those under mu: its owner, and writeQueue. The last one closes it
+	closed    bool
+	draining  bool
+	ending    atomic.Bool // closed or draining, for who cannot take mu
+	muted     time.Time
+	charged   int64 // bytes of the cold request in flight
+	answered  bool  // answer is going to be called
+	pins      []Pin // of replies that the machine holds, in order
+	underWay  []underWay
+	leaveBulk func() // returns the slot of the request in flight, or is nil
 	sender
 }
 
 // socket is how the bytes of a connection travel: by a descriptor in a loop's poll set, or by a
-// stream. No call waits. All but write are called under the connection's mu.
+// stream. No call waits. All but write and peerClosed are called under the connection's mu.
 type socket interface {
 	// write writes until it is done or the socket is full, and returns the rest.
 	write(it item) (rest item, full bool, err error)
+	// peerClosed reports whether the peer is known to have closed the connection.
+	peerClosed() bool
 	// awaitRoom has the connection's writable called when the socket takes more.
 	awaitRoom()
 	// resume has what comes told again, after the connection was away.
@@ -93,6 +103,8 @@ func (s *Server) newConn(l listener, p place, nc net.Conn, who access.Subject,
 	c := &conn{by: by, s: s, id: id, place: p, name: listener, frames: frames,
 		in: wire.NewFrameReader(frames, s.cfg.FrameMax), machine: wire.NewConn(info), done: make(chan struct{}), users: 1}
 	c.turn.L = &c.mu
+	c.control, c.servesNodes = info.Control, s.servesNodes(listener)
+	c.produces = !c.servesNodes
 	c.socket = open(c)
 	c.heard.Store(clock(time.Now()))
 	s.lines.log.Debug("connection-opened", "peer", peer, "listener", listener)
@@ -104,6 +116,7 @@ func (s *Server) newConn(l listener, p place, nc net.Conn, who access.Subject,
 		c.socket.release()
 		return nil, err
 	}
+	c.watchProbation()
 	return c, nil
 }
 
@@ -126,7 +139,7 @@ func (c *conn) run() bool {
 	if c.login != nil {
 		c.login.Stop()
 	}
-	c.account(false, time.Now())
+	c.account(true, time.Now())
 	c.s.lines.log.Debug("connection-ended", "peer", c.machine.Info().Peer, "listener", c.name)
 	c.s.forget(c)
 	c.s.broker.Submit([]contract.Event{{Kind: contract.EvConnClosed, Conn: c.id}})
@@ -138,6 +151,10 @@ func faultFor(err error) fault {
 	f := fault{kindRequest, err.Error(), "update or reconfigure the client"}
 	var unserved wire.NotServedError
 	switch {
+	case errors.Is(err, errRefused):
+		return fault{}
+	case errors.Is(err, wire.ErrColdFrame):
+		f.kind, f.hint = kindFrame, "no property changes this limit; send fewer items in each request"
 	case errors.Is(err, wire.ErrLogin):
 		f.kind, f.hint = kindLogin, "set security.protocol and sasl.mechanism in the client"
 	case errors.Is(err, wire.ErrFrame):
@@ -161,8 +178,8 @@ func (c *conn) catchUp() error {
 	f, ok := c.held, c.holds
 	c.held, c.holds = wire.Frame{}, false
 	if !ok {
-		if c.waitFor(api.Produce) && !c.in.Partial() && !c.inside {
-			c.frames.wait(c.over)
+		if c.waitFor(api.Produce) {
+			c.awaitRequestMemory()
 		}
 		return nil
 	}
@@ -222,13 +239,23 @@ func (c *conn) serve(f wire.Frame) error {
 		c.drop(f.ID)
 		return nil
 	}
+	var v wire.Verdict
 	var ev contract.Event
 	var submit bool
 	var err error
-	if !wire.CarriesBatches(f.Key) && len(f.Data) > lightMax {
-		c.s.cfg.Heavy.Do(c.machine.Principal().Name, func() { ev, submit, err = c.decide(f, arrived) })
-	} else {
-		ev, submit, err = c.decide(f, arrived)
+	c.schedule(f, func() {
+		if v, _, err = c.decode(f, false); err != nil {
+			c.drop(f.ID)
+		} else if !v.Refused {
+			ev, submit = c.enter(f, v, arrived)
+		}
+	})
+	if err == nil && v.Refused {
+		c.delayRefusal() // without a slot, so that wrong passwords do not slow other clients
+		ev, submit = c.enter(f, v, arrived)
+	}
+	if c.login != nil && c.machine.LoggedIn() {
+		c.authenticated()
 	}
 	if submit {
 		c.s.broker.Submit([]contract.Event{ev})
@@ -252,32 +279,21 @@ func (c *conn) light(f wire.Frame) bool {
 			size = spec.LightBytes
 		}
 	}
-	return len(f.Data) <= size && c.admits(f.Key)
+	return len(f.Data) <= size && !c.lacksResponseMemory(f) && c.admits(f.Key)
 }
 
-// decide decodes a request and begins it. It returns what the core must get, if so.
-func (c *conn) decide(f wire.Frame, arrived time.Time) (ev contract.Event, submit bool, err error) {
-	v, _, err := c.decode(f, false)
-	if err != nil {
-		c.drop(f.ID)
-		return ev, false, err
+// delayRefusal slows down a client that guesses passwords.
+func (c *conn) delayRefusal() {
+	select {
+	case <-c.done:
+	case <-c.s.stop:
+	case <-time.After(c.by.RefusedAfter):
 	}
-	if v.Refused {
-		select {
-		case <-c.done:
-		case <-c.s.stop:
-		case <-time.After(c.by.RefusedAfter):
-		}
-	}
-	if c.login != nil && c.machine.LoggedIn() {
-		c.authenticated()
-	}
-	ev, submit = c.enter(f, v, arrived)
-	return ev, submit, nil
 }
 
 // enter gives a decoded request its place among the answers.
 func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contract.Event, submit bool) {
+	c.produces = wire.CarriesBatches(f.Key)
 	if f.Key == api.Produce {
 		c.s.cfg.Heavy.noteProduce(arrived)
 	}
@@ -294,7 +310,7 @@ func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contra
 	}
 	c.mu.Lock()
 	if f.ID == record.NoFrame && v.Submit {
-		c.charged = int64(len(f.Data))
+		c.charged = decodedFactor * int64(len(f.Data))
 		c.frames.charge(c.charged)
 	}
 	c.machine.Begin(&v)
@@ -348,7 +364,7 @@ func (c *conn) waitFor(key api.Key) bool {
 
 // begins reports whether a request of that key may begin, leaving mutes aside. The caller holds mu.
 func (c *conn) begins(key api.Key) bool {
-	return c.machine.Admits(key) && c.queued < readAhead && len(c.queue) < wire.ProducesMax
+	return c.machine.Admits(key) && c.queued.Load() < readAhead && len(c.queue) < wire.ProducesMax
 }
 
 // stopping reports whether Shutdown has begun: a muted connection must not spin until drain reaches it.
@@ -453,6 +469,7 @@ func (c *conn) flush() {
 			c.closeLocked(*err)
 		}
 	}
+	c.releaseBulk()
 	c.turn.Broadcast()
 }
 
@@ -504,7 +521,9 @@ func (c *conn) closeLocked(f fault) {
 	c.machine.Close()
 	release(c.pins)
 	c.pins = nil
-	c.s.unread.Add(-c.sender.discard())
+	c.discard(c.queue)
+	c.queue = nil
+	c.releaseBulk()
 	if c.charged > 0 {
 		c.frames.charge(-c.charged)
 		c.charged = 0

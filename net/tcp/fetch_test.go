@@ -89,7 +89,7 @@ func TestFetchSendsExtents(t *testing.T) {
 						t.Fatalf("fetch %d: %d bytes, want %d", i, len(got), len(want))
 					}
 				}
-				if got, want := b.server.Extents(), countedExtents(3, noFd); got != want {
+				if got, want := b.server.Extents(), countedExtents(3, noFd || cfg.Security != nil); got != want {
 					t.Errorf("the counters say %+v, want %+v", got, want)
 				}
 			})
@@ -159,6 +159,7 @@ func TestQueuedResponsesKeepTheirBytes(t *testing.T) {
 func TestQueueOverflowCloses(t *testing.T) {
 	seg, _ := newSegment(t, 32<<20, false)
 	b, log := start(t, Config{QueueMax: 10}, 0)
+	b.server.stallAfter = 50 * time.Millisecond
 	serveExtents(b, seg, [][2]int{{0, 32 << 20}, {0, 32 << 20}, {0, 100}, {0, 100}})
 	c := dial(t, b.server)
 	c.send(1, fetch())

@@ -2,47 +2,53 @@ package tcp
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"odradek/core/record"
 )
 
-// Buffers come in classes, four times as large from one to the next; a larger frame gets a buffer of its own that is not kept.
+// Buffers come in classes, with four sizes from one power of two to the next. A larger frame gets a buffer of its own
+// that is not kept.
 const (
-	classFirst  = 4 << 10
-	classCount  = 7 // 4 KiB to 16 MiB
+	classFirst = 4 << 10
+	classCount = 49 // 4 KiB to 16 MiB
+	// While memory is plentiful, frames up to coarseMax use only the powers of four. Their buffers are then reused more
+	// often, and rarely have to grow.
+	coarseStep  = 8
+	coarseMax   = 4 << 20
 	chunkFrames = 256
 	chunksMax   = 4096 // a million frames at once
 
 	// FramesBudget is the default budget: bytes that frames may hold before connections stop reading new ones.
 	FramesBudget = 512 << 20
-	// framesIdle bounds the bytes of buffers kept for later.
+	// framesIdle is the default limit for the bytes of buffers kept for later.
 	framesIdle = 64 << 20
 )
 
 // Frames is the pool of the buffers that Produce frames are read into, and the budget of bytes in flight. Buffers are counted: whoever reads a frame
 // has one reference; a holder that passes bytes on takes one more for them; with the last Release the buffer may be overwritten.
 //
-// The budget stops frames that have not begun. One that has begun is read to its end, since only whole frames are ever released; so the bytes held
-// may exceed the budget by what connections had under way.
+// The budget stops frames that have not begun. A small one that has begun is read to its end, since only whole frames
+// are ever released. A large one needs a reservation.
 type Frames struct {
 	budget int64
 	poison bool
 	used   atomic.Int64
+	large  reservations
 
 	chunks [chunksMax]atomic.Pointer[[chunkFrames]frame]
 
-	mu     sync.Mutex
-	freed  sync.Cond // broadcast when used falls below budget, and by wake
-	free   [classCount][]uint32
-	bare   []uint32 // frames without a buffer
-	next   uint32   // frames ever made
-	idle   int64
-	waiter int
-	short  func() // called now and then while somebody waits
-	timer  *time.Timer
+	mu      sync.Mutex
+	freed   sync.Cond // broadcast when used falls below budget, and by wake
+	free    [classCount][]uint32
+	bare    []uint32 // frames without a buffer
+	next    uint32   // frames ever made
+	idle    int64
+	waiter  int
+	idleMax int64
+	unused  [classCount]int // the smallest length of each free list since the last trim
 }
 
 type frame struct {
@@ -57,20 +63,14 @@ func NewFrames(budget int64, poison bool) *Frames {
 	if budget == 0 {
 		budget = FramesBudget
 	}
-	p := &Frames{budget: budget, poison: poison}
+	p := &Frames{budget: budget, poison: poison, idleMax: framesIdle}
 	p.freed.L = &p.mu
 	return p
 }
 
 // Get returns a buffer of size bytes or more, with one reference. It never waits.
 func (p *Frames) Get(size int) ([]byte, record.FrameID) {
-	class, bytes := -1, size
-	for c, n := 0, classFirst; c < classCount; c, n = c+1, 4*n {
-		if size <= n {
-			class, bytes = c, n
-			break
-		}
-	}
+	class, bytes := p.classOf(size)
 	p.mu.Lock()
 	index, fresh := p.slot(class)
 	p.mu.Unlock()
@@ -85,12 +85,27 @@ func (p *Frames) Get(size int) ([]byte, record.FrameID) {
 	return f.buf, record.FrameID(f.turn)<<32 | record.FrameID(index+1)
 }
 
+// classOf returns the class of a frame, or -1, and the size of its buffer.
+func (p *Frames) classOf(size int) (class, bytes int) {
+	step := 1
+	if size <= coarseMax && p.used.Load() < p.budget/2 {
+		step = coarseStep
+	}
+	for ; class < classCount; class += step {
+		if bytes = (4 + class%4) * (classFirst / 4) << (class / 4); size <= bytes {
+			return class, bytes
+		}
+	}
+	return -1, size
+}
+
 // slot returns a frame for a class; fresh: without a buffer. The caller holds mu.
 func (p *Frames) slot(class int) (index uint32, fresh bool) {
 	if class >= 0 {
 		if l := p.free[class]; len(l) > 0 {
 			index = l[len(l)-1]
 			p.free[class] = l[:len(l)-1]
+			p.unused[class] = min(p.unused[class], len(l)-1)
 			p.idle -= int64(len(p.at(index).buf))
 			return index, false
 		}
@@ -151,7 +166,7 @@ func (p *Frames) Release(id record.FrameID) {
 		}
 	}
 	p.mu.Lock()
-	if f.class >= 0 && p.idle+size <= framesIdle {
+	if f.class >= 0 && p.idle+size <= p.idleMax {
 		p.free[f.class] = append(p.free[f.class], index)
 		p.idle += size
 	} else {
@@ -171,6 +186,9 @@ func (p *Frames) charge(n int64) {
 	if n < 0 && before >= p.budget && before+n < p.budget {
 		p.wake()
 	}
+	if n < 0 && p.large.queued.Load() > 0 {
+		p.grant()
+	}
 }
 
 // wake lets everybody in wait look again.
@@ -189,9 +207,7 @@ func (p *Frames) wait(stop func() bool) {
 		return
 	}
 	p.mu.Lock()
-	if p.waiter++; p.waiter == 1 && p.short != nil {
-		p.timer = time.AfterFunc(lookEvery, p.look)
-	}
+	p.waiter++
 	for !p.room() && !stop() {
 		p.freed.Wait()
 	}
@@ -199,31 +215,32 @@ func (p *Frames) wait(stop func() bool) {
 	p.mu.Unlock()
 }
 
-// onShort sets what is called now and then while frames wait for room.
-func (p *Frames) onShort(short func()) {
+// LimitIdle sets how many bytes of buffers the pool keeps for reuse.
+func (p *Frames) LimitIdle(bytes int64) {
 	p.mu.Lock()
-	p.short = short
-	p.mu.Unlock()
+	defer p.mu.Unlock()
+	p.idleMax = bytes
 }
 
-func (p *Frames) look() {
+// trim releases the buffers that have not been used since its last call.
+func (p *Frames) trim() {
 	p.mu.Lock()
-	short, wanted := p.short, p.waiter > 0
-	p.mu.Unlock()
-	if !wanted {
-		return
+	defer p.mu.Unlock()
+	for class, unused := range p.unused {
+		for _, index := range p.free[class][:unused] {
+			f := p.at(index)
+			p.idle -= int64(len(f.buf))
+			f.buf = nil
+			p.bare = append(p.bare, index)
+		}
+		p.free[class] = slices.Delete(p.free[class], 0, unused)
+		p.unused[class] = len(p.free[class])
 	}
-	short()
-	p.mu.Lock()
-	if p.waiter > 0 {
-		p.timer.Reset(lookEvery)
-	}
-	p.mu.Unlock()
 }
 
 // waiting is the number of connections that wait for room.
 func (p *Frames) waiting() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.waiter
+	return p.waiter + int(p.large.queued.Load())
 }

@@ -3,10 +3,12 @@ package tcp
 import (
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"odradek/core/access"
@@ -29,15 +31,91 @@ type Security struct {
 // a connection slot for long.
 const handshakeTimeout = 10 * time.Second
 
-// handshake performs the TLS handshake of t, which wraps nc, and returns the client's identity.
-func (s *Server) handshake(nc net.Conn, t *tls.Conn, sec *Security) (subject access.Subject, err error) {
-	stop := context.AfterFunc(s.stopping, func() { _ = nc.Close() })
-	defer stop()
-	_ = nc.SetDeadline(time.Now().Add(max(handshakeTimeout, s.cfg.SetupMax)))
-	if err := t.Handshake(); err != nil {
-		return subject, err
+// secure performs the TLS handshake and serves the connection as a stream.
+func (s *Server) secure(l listener, nc net.Conn, p place, sec *Security) error {
+	t, err := s.handshake(l, nc, p, sec)
+	if err != nil {
+		return err
 	}
+	user, err := subjectOf(t, sec)
+	if err != nil {
+		return err
+	}
+	return s.serveStream(l, p, &streamSocket{nc: t, rawConn: nc}, user)
+}
+
+// handshake performs a TLS handshake. Except on the controller's listeners, the expensive response to the ClientHello
+// takes a slot. The wait for it does not count against the client's time.
+func (s *Server) handshake(l listener, nc net.Conn, p place, sec *Security) (*tls.Conn, error) {
+	abort := func() { _ = nc.Close() }
+	defer context.AfterFunc(s.stopping, abort)()
+	if p.probation != nil {
+		defer context.AfterFunc(p.probation.ended, abort)()
+	}
+	timeout := max(handshakeTimeout, s.cfg.SetupMax)
+	_ = nc.SetDeadline(time.Now().Add(timeout))
+	hello, err := readFirstRecord(nc)
+	if err != nil {
+		return nil, err
+	}
+	under := &helloConn{Conn: nc, hello: hello}
+	defer under.leaveGate()
+	if !slices.Contains(s.cfg.Controllers, l.name) {
+		var waited bool
+		under.leave, waited = s.gates.handshakes.enter(workLease, nil, s.stop)
+		if under.leave == nil {
+			return nil, errStopping
+		}
+		if waited && peerClosed(nc) {
+			s.abandoned.Add(1)
+			return nil, io.EOF
+		}
+		_ = nc.SetDeadline(time.Now().Add(timeout))
+	}
+	t := tls.Server(under, sec.TLS.Server())
+	err = t.Handshake()
 	_ = nc.SetDeadline(time.Time{})
+	return t, err
+}
+
+// readFirstRecord reads a TLS handshake record. Of anything else, it reads only enough for crypto/tls to reject it.
+func readFirstRecord(nc net.Conn) ([]byte, error) {
+	const headerBytes, handshakeType, maxPayload = 5, 0x16, 16 << 10
+	record := make([]byte, headerBytes)
+	_, err := io.ReadFull(nc, record)
+	if size := binary.BigEndian.Uint16(record[3:]); err == nil && record[0] == handshakeType && size <= maxPayload {
+		record = append(record, make([]byte, size)...)
+		_, err = io.ReadFull(nc, record[headerBytes:])
+	}
+	return record, err
+}
+
+// helloConn replays the first record of a connection. It returns the handshake's slot before it waits for the client.
+type helloConn struct {
+	net.Conn
+	hello []byte
+	leave func() // nil without a slot
+}
+
+func (c *helloConn) Read(p []byte) (int, error) {
+	if len(c.hello) == 0 {
+		c.leaveGate()
+		return c.Conn.Read(p)
+	}
+	n := copy(p, c.hello)
+	c.hello = c.hello[n:]
+	return n, nil
+}
+
+func (c *helloConn) leaveGate() {
+	if c.leave != nil {
+		c.leave()
+		c.leave, c.hello = nil, nil
+	}
+}
+
+// subjectOf returns the identity that a TLS handshake has established.
+func subjectOf(t *tls.Conn, sec *Security) (subject access.Subject, err error) {
 	state := t.ConnectionState()
 	// With SASL, the certificate does not identify the user.
 	if subject.Principal, err = secure.User(&state, sec.Names); err == nil && sec.Logins == nil {

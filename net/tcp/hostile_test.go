@@ -1,11 +1,9 @@
 package tcp
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -196,33 +194,4 @@ func TestUnfinishedRequestsCount(t *testing.T) {
 	eventually(t, "charge", func() bool { return b.frames.InUse() == 4*wire.ColdFrameMax })
 	b.server.each(func(c *conn) { c.close(fault{}) })
 	eventually(t, "end of the charge", func() bool { return b.frames.InUse() == 0 })
-}
-
-// What all peers together leave unread is bounded: whoever adds to it is closed.
-func TestUnreadOfAllIsBounded(t *testing.T) {
-	b, log := start(t, Config{UnreadMax: 12 << 20}, 0)
-	cluster := string(bytes.Repeat([]byte{'x'}, 8<<20))
-	b.answer = func(req *contract.Request) {
-		big := kmsg.NewPtrMetadataResponse() // of this connection alone: it writes its version into it
-		big.ClusterID = &cluster
-		b.server.Reply(&contract.Reply{Conn: req.Conn, Correlation: req.Correlation, Key: req.Key, Body: big}, nil)
-	}
-	var all []*client
-	for range 6 {
-		c := dial(t, b.server)
-		_ = c.nc.(*net.TCPConn).SetReadBuffer(4096)
-		c.send(1, metadata())
-		all = append(all, c)
-	}
-	eventually(t, "refusals", func() bool { return len(log.all()) >= 3 })
-	if got := log.all()[0]; !strings.Contains(got, "across all connections") {
-		t.Error(got)
-	}
-	if n := b.server.unread.Load(); n > 12<<20 {
-		t.Errorf("%d bytes wait", n)
-	}
-	for _, c := range all {
-		_ = c.nc.Close()
-	}
-	eventually(t, "end of what waits", func() bool { return b.server.unread.Load() == 0 })
 }

@@ -16,6 +16,7 @@ func (s *countingSocket) write(it item) (item, bool, error) {
 // TestLargeFileResponsesAreNotSentInline checks that large responses are sent by the connection's goroutine. The
 // goroutine that delivers a response may also run the core, and a large send must not block it.
 func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
+	file := newTailedFile(t, make([]byte, inlineMax), 0) // all of it is in memory
 	for _, want := range []struct{ extents, each, inline int64 }{
 		{1, inlineMax - 1, inlineMax - 1},
 		{3, inlineMax / 4, 3 * inlineMax / 4},
@@ -28,7 +29,8 @@ func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
 		c.turn.L = &c.mu
 		var items []item
 		for range want.extents {
-			items = append(items, item{b: []byte("head"), more: true}, item{n: want.each})
+			file.pins.Add(1)
+			items = append(items, item{b: []byte("head"), more: true}, item{n: want.each, pin: tailedPin{f: file}})
 		}
 		c.mu.Lock() // The connection's goroutine waits for this lock.
 		failed, inline := c.sendItems(items), out.inFiles

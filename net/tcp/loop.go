@@ -143,6 +143,9 @@ func (l *loop) read(c *conn) bool {
 	}
 	l.heavy = l.heavy || c.heavy
 	for c.bytesRead < shareBytes/2 { // a read for less than half of it is not worth its while
+		if c.bytesRead > 0 && !c.hasRequestMemory() {
+			return false
+		}
 		buf := c.in.Buffer()
 		if c.bytesRead > 0 {
 			buf = buf[:min(len(buf), shareBytes-c.bytesRead)]

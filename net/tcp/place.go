@@ -44,6 +44,9 @@ func (c *conn) weigh(took time.Duration) bool {
 
 // home is the loop that shall have the connection: light ones share every other loop; heavy ones go to each in turn.
 func (c *conn) home() *loop {
+	if c.control {
+		return c.s.controlLoop
+	}
 	loops := c.s.loops
 	if c.heavy {
 		return loops[int(c.s.heavyConns.Add(1)%uint64(len(loops)))]

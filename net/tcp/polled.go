@@ -31,11 +31,12 @@ const (
 
 // poller holds the event loops of a server. There are none if connections are served as streams (stream.go).
 type poller struct {
-	loops      []*loop
-	heavyConns atomic.Uint64 // number of connections that have become expensive to decode
+	loops       []*loop
+	controlLoop *loop         // reads the controller's listeners, so that heartbeats never wait behind clients
+	heavyConns  atomic.Uint64 // number of connections that have become expensive to decode
 }
 
-func (s *Server) openLoops() error {
+func (s *Server) openLoops() (err error) {
 	for s.cfg.Bind == nil && len(s.loops) < runtime.GOMAXPROCS(0) {
 		l, err := newLoop(s)
 		if err != nil {
@@ -43,16 +44,25 @@ func (s *Server) openLoops() error {
 		}
 		s.loops = append(s.loops, l)
 	}
-	return nil
+	if len(s.loops) > 0 && len(s.cfg.Controllers) > 0 {
+		s.controlLoop, err = newLoop(s)
+	}
+	return err
 }
 
 func (s *Server) runLoops() {
+	if s.controlLoop != nil {
+		go s.controlLoop.run()
+	}
 	for _, l := range s.loops {
 		go l.run()
 	}
 }
 
 func (s *Server) closeLoops() {
+	if s.controlLoop != nil {
+		s.controlLoop.close()
+	}
 	for _, l := range s.loops {
 		l.close()
 	}
@@ -102,6 +112,7 @@ func polledAt(fd int) func(*conn) socket {
 
 func (p polledSocket) write(it item) (item, bool, error) { return writeSome(p.c.fd, it) }
 func (p polledSocket) awaitRoom()                        { p.c.watch(p.c.interest | unix.EPOLLOUT) }
+func (p polledSocket) peerClosed() bool                  { return hungUp(p.c.fd) }
 func (p polledSocket) resume()                           { p.c.watch(p.c.interest | unix.EPOLLIN) }
 func (p polledSocket) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
 func (p polledSocket) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
@@ -127,6 +138,8 @@ func (cfg *Config) sizeBuffers(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentMax)
 	}
 }
+
+func (cfg *Config) sizeStreamBuffers(nc net.Conn) { controlSocket(nc, cfg.sizeBuffers) }
 
 // descriptor duplicates the socket's file descriptor. The original is registered with the Go runtime's poller, which
 // would wake up for all of the event loop's traffic.

@@ -22,6 +22,15 @@ func (*lowWater) expect(int) error { return nil }
 
 func (s *Server) plain(l listener, nc net.Conn, p place) error { return s.plainStream(l, nc, p) }
 
-func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
-	return s.secureStream(l, nc, p, by)
+// sizeStreamBuffers applies the configured socket buffer sizes.
+func (cfg *Config) sizeStreamBuffers(nc net.Conn) {
+	// Ignore errors, because the socket also works with its default buffers.
+	if t, ok := nc.(*net.TCPConn); ok {
+		if cfg.ReceiveBuffer > 0 {
+			_ = t.SetReadBuffer(cfg.ReceiveBuffer)
+		}
+		if cfg.SendBuffer > 0 {
+			_ = t.SetWriteBuffer(cfg.SendBuffer)
+		}
+	}
 }

@@ -4,10 +4,7 @@ package tcp
 
 import "syscall"
 
-const (
-	sendsFiles            = false
-	descriptorsPerTLSConn = 1
-)
+const sendsFiles = false
 
 func descriptorOf(c *conn) (fd int) {
 	raw, _ := c.socket.(*streamSocket).rawConn.(syscall.Conn).SyscallConn()

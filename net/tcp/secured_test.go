@@ -70,7 +70,7 @@ func TestSilentHandshakes(t *testing.T) {
 	eventually(t, "the connection slots to be released", func() bool {
 		b.server.mu.RLock()
 		defer b.server.mu.RUnlock()
-		return b.server.outside == 1 && b.server.files == descriptorsPerTLSConn
+		return b.server.outside == 1 && b.server.files == 1
 	})
 }
 

@@ -119,7 +119,7 @@ func TestFetchSpansFileAndTail(t *testing.T) {
 				cfg = overTLS(t)
 			}
 			switch {
-			case c.name == "small" || !sendsFiles:
+			case c.name == "small" || c.name == "TLS" || !sendsFiles:
 				wantTail = func(n int64) bool { return n == 0 }
 			case c.name == "written before the call":
 				f.beforeLend = func(int64) { _, _ = f.Drain() }

@@ -6,7 +6,7 @@
 // whoever brings them, as far as the socket takes them at once; the rest waits until the poll set tells that it takes more, and is written by a goroutine. While
 // responses wait, nothing more is read.
 //
-// Loops need Linux. Elsewhere, with the build tag portable, and for connections in memory a goroutine
+// Loops need Linux. Elsewhere, with the build tag portable, with TLS, and for connections in memory a goroutine
 // reads each connection in the loop's place (see streamSocket).
 package tcp
 
@@ -63,12 +63,16 @@ type Config struct {
 	CreationRate        int                  // max.connection.creation.rate: connections taken in a second [no limit]
 	Idle                time.Duration        // connections.max.idle.ms [10 minutes]
 	SetupMax            time.Duration        // socket.connection.setup.timeout.max.ms, if handshakes need longer [0]
-	QueueMax            int64                // bytes of responses that a connection's peer may leave unread [16 MiB]
-	UnreadMax           int64                // the same, of all connections together [256 MiB]
+	QueueMax            int64                // bytes of responses above which a stalled reader is closed [16 MiB]
+	UnreadMax           int64                // memory budget for the responses of all connections [256 MiB]
 	Heavy               *Turn                // for requests that cost much: shared with whatever else does [its own]
 	Security            map[string]*Security // of listeners, by name; none: plain
 	Quotas              Quotas               // [nobody has any]
 	Log                 *slog.Logger         // [slog.Default()]
+
+	// InterBroker names the listener that other brokers connect to. Like those of Inside, it admits nodes when clients
+	// have reached a limit.
+	InterBroker string
 
 	// Bind makes the listeners; their connections may be of any kind, and are streams [TCP].
 	Bind func(address string) (net.Listener, error)
@@ -115,8 +119,16 @@ type Server struct {
 	byID    map[contract.ConnID]*conn
 	perIP   map[string]int // connections of clients, also those that are being made
 	outside int            // all of them
-	files   int            // their descriptors
-	inside  int            // connections of nodes among themselves
+	files   int            // descriptors of all connections, also on the listeners of Config.Inside
+
+	probations map[string][]*probation // by listener
+
+	gates     gates
+	shared    sharedResponses
+	writers   atomic.Int64  // goroutines in writeFromDisk
+	coldReads chan struct{} // a semaphore; see coldReaders
+
+	refusedConns, evicted, abandoned atomic.Int64 // see Usage
 
 	responders []responder
 	responding sync.WaitGroup
@@ -153,6 +165,8 @@ func Listen(cfg Config, broker Broker) (*Server, error) {
 	s.hurried, s.cut = context.WithCancel(context.Background())
 	s.lines.init(cfg.Log)
 	s.pace.rate, s.stallAfter = cfg.CreationRate, stallAfter
+	s.probations, s.coldReads = map[string][]*probation{}, make(chan struct{}, coldReaders)
+	s.initGates()
 	s.ended = make(chan struct{})
 	s.responders = make([]responder, cfg.Responders)
 	err := s.openLoops()
@@ -254,7 +268,6 @@ func (s *Server) Endpoints() []Endpoint {
 
 // Serve starts accepting and returns at once.
 func (s *Server) Serve() {
-	s.broker.Frames().onShort(s.relieve)
 	s.startResponders()
 	s.runLoops()
 	go s.watchIdle(s.ended)

@@ -2,7 +2,6 @@ package tcp
 
 import (
 	"context"
-	"crypto/tls"
 	"io"
 	"net"
 	"sync"
@@ -13,16 +12,11 @@ import (
 )
 
 const (
-	// streamBufferBytes is how much output a stream buffers while the same amount is being written.
-	streamBufferBytes = 128 << 10
 	// streamIdleBytes is the size of the buffer with which a stream waits for a request.
 	streamIdleBytes = 4 << 10
 	// lingerTimeout is how long a peer may take to read the remaining output of a closed connection.
 	lingerTimeout = 10 * time.Second
 )
-
-// streamBuffers pools the output buffers, so that an idle stream holds none.
-var streamBuffers = sync.Pool{New: func() any { return new([streamBufferBytes]byte) }}
 
 // streamSocket implements socket on any net.Conn, with one goroutine that reads it. A net.Conn has no non-blocking
 // write, so write fills a buffer as the kernel would, and another goroutine drains it.
@@ -32,8 +26,7 @@ type streamSocket struct {
 	rawConn net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
 
 	mu              sync.Mutex
-	buf             *[streamBufferBytes]byte // buffered output, or nil
-	filled          int
+	buf             []byte // buffered output, or nil; counts as response memory
 	flushing        bool
 	waitingForSpace bool   // the connection waits for buffer space
 	released        func() // closes the stream; nil while it is in use
@@ -44,25 +37,8 @@ func (s *Server) plainStream(l listener, nc net.Conn, p place) error {
 	return s.serveStream(l, p, &streamSocket{nc: nc, rawConn: nc}, access.Subject{Principal: access.Anonymous()})
 }
 
-func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) error {
-	t := tls.Server(nc, sec.TLS.Server())
-	user, err := s.handshake(nc, t, sec)
-	if err != nil {
-		return err
-	}
-	return s.serveStream(l, p, &streamSocket{nc: t, rawConn: nc}, user)
-}
-
 func (s *Server) serveStream(l listener, p place, st *streamSocket, user access.Subject) error {
-	// Ignore errors, because the socket also works with its default buffers.
-	if t, ok := st.rawConn.(*net.TCPConn); ok {
-		if s.cfg.ReceiveBuffer > 0 {
-			_ = t.SetReadBuffer(s.cfg.ReceiveBuffer)
-		}
-		if s.cfg.SendBuffer > 0 {
-			_ = t.SetWriteBuffer(s.cfg.SendBuffer)
-		}
-	}
+	s.cfg.sizeStreamBuffers(st.rawConn)
 	_, err := s.newConn(l, p, st.rawConn, user, func(c *conn) socket { st.c = c; return st })
 	if err == nil {
 		go st.read()
@@ -129,17 +105,20 @@ func (st *streamSocket) write(it item) (rest item, full bool, err error) {
 	if st.failed != nil {
 		return it, false, st.failed
 	}
-	if st.buf == nil {
-		st.buf = streamBuffers.Get().(*[streamBufferBytes]byte)
+	if size := min(len(st.buf)+len(it.b)+int(it.n), st.c.bufferLimit()); size > cap(st.buf) {
+		old := st.buf
+		st.buf = append(getBuffer(size), old...)
+		st.c.s.chargeResponses(int64(cap(st.buf) - cap(old)))
+		putBuffer(old)
 	}
-	n := copy(st.buf[st.filled:], it.b)
-	st.filled, it.b = st.filled+n, it.b[n:]
-	if free := st.buf[st.filled:]; it.n > 0 && len(free) > 0 {
+	n := min(len(it.b), cap(st.buf)-len(st.buf))
+	st.buf, it.b = append(st.buf, it.b[:n]...), it.b[n:]
+	if free := st.buf[len(st.buf):cap(st.buf)]; it.n > 0 && len(free) > 0 {
 		free = free[:min(int64(len(free)), it.n)]
 		if n, err = it.pin.File().ReadAt(free, it.off); n == len(free) {
 			err = nil
 			it.sent.large.Add(int64(n))
-			st.filled, it.off, it.n = st.filled+n, it.off+int64(n), it.n-int64(n)
+			st.buf, it.off, it.n = st.buf[:len(st.buf)+n], it.off+int64(n), it.n-int64(n)
 		} else if err == nil || err == io.EOF {
 			err = errShort
 		}
@@ -160,8 +139,8 @@ func (st *streamSocket) startFlush() {
 func (st *streamSocket) flush() {
 	for {
 		st.mu.Lock()
-		buf, filled, awaited, released := st.buf, st.filled, st.waitingForSpace, st.released
-		st.buf, st.filled, st.waitingForSpace = nil, 0, false
+		buf, awaited, released := st.buf, st.waitingForSpace, st.released
+		st.buf, st.waitingForSpace = nil, false
 		st.flushing = buf != nil || awaited
 		st.mu.Unlock()
 		if awaited {
@@ -171,8 +150,9 @@ func (st *streamSocket) flush() {
 		}
 		switch {
 		case buf != nil:
-			st.send(buf[:filled])
-			streamBuffers.Put(buf)
+			st.send(buf)
+			st.c.s.chargeResponses(-int64(cap(buf)))
+			putBuffer(buf)
 		case awaited:
 		case released != nil:
 			released()
@@ -187,6 +167,8 @@ func (st *streamSocket) send(b []byte) {
 	if len(b) == 0 {
 		return
 	}
+	st.c.flushBegan.Store(clock(time.Now()))
+	defer st.c.flushBegan.Store(0)
 	if _, err := st.nc.Write(b); err != nil {
 		_ = st.rawConn.Close()
 		st.mu.Lock()
@@ -204,6 +186,8 @@ func (st *streamSocket) awaitRoom() {
 }
 
 func (st *streamSocket) resume() {}
+
+func (st *streamSocket) peerClosed() bool { return peerClosed(st.rawConn) }
 
 func (st *streamSocket) endReading() { _ = st.rawConn.SetReadDeadline(time.Unix(1, 0)) }
 

@@ -14,7 +14,7 @@ import (
 const HeavyWorkers = 2
 
 // Turn limits work that costs far more than the bytes that ask for it: a batch that decompresses to a hundred times
-// its size, or a request that names thousands of partitions. A principal does one piece at a time. While producers
+// its size, or a request that is larger than heavyBytes. A principal does one piece at a time. While producers
 // are active, it also rests between two pieces, so that few of their requests meet one. The zero value is ready.
 type Turn struct {
 	once    sync.Once
@@ -77,6 +77,11 @@ func (t *Turn) noteProduce(arrived time.Time) {
 
 // Do does a principal's work in its turn.
 func (t *Turn) Do(principal string, work func()) {
+	t.DoChecked(principal, func() bool { work(); return false })
+}
+
+// DoChecked is Do for work that may turn out to be ordinary. No rest follows in that case.
+func (t *Turn) DoChecked(principal string, work func() (ordinary bool)) {
 	t.init()
 	u := t.join(principal)
 	u.gate <- struct{}{}
@@ -85,8 +90,10 @@ func (t *Turn) Do(principal string, work func()) {
 	_ = t.workers.Acquire(context.Background(), principal) // fails only if the context ends
 	defer t.workers.Release(principal)
 	u.began = time.Now()
-	work()
-	u.took = time.Since(u.began)
+	u.took = 0
+	if !work() {
+		u.took = time.Since(u.began)
+	}
 }
 
 // rest ends when it is over, when the turn is closed, or when no producer has come for as long as the work took.

@@ -23,7 +23,7 @@ func TestHeavyRequestsTakeTurns(t *testing.T) {
 		answer(req)
 	}
 	many := metadata().(*kmsg.MetadataRequest)
-	for range 10_000 {
+	for range 50_000 {
 		topic := kmsg.NewMetadataRequestTopic()
 		name := "a-topic"
 		topic.Topic = &name

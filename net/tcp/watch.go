@@ -22,16 +22,16 @@ func (c *conn) back() bool {
 	}
 	c.away = false
 	c.heard.Store(clock(time.Now()))
+	if c.coming.Load() != 0 { // the time in which the server did not read is not a stall
+		c.coming.Store(c.heard.Load())
+	}
 	c.socket.resume()
 	return true
 }
 
-// free reports whether more may be read without waiting: what waitFor and Frames.wait wait for is there.
+// free reports whether more may be read without waiting: see waitFor and awaitRequestMemory.
 func (c *conn) free() bool {
-	if !c.inside && !c.in.Partial() && !c.frames.room() {
-		return false
-	}
-	return c.admits(api.Produce) || c.watchesForClose()
+	return (c.admits(api.Produce) || c.watchesForClose()) && c.hasRequestMemory()
 }
 
 // watchesForClose reports whether to read although no request may begin. A share consumer that exits
@@ -59,14 +59,22 @@ func (c *conn) letGo() {
 // idleParts is how often in connections.max.idle.ms the server looks for connections that are idle.
 const idleParts = 16
 
-// watchIdle closes connections that are idle, until Shutdown has ended them all.
+// watchIdle closes idle and stalled connections and releases unused buffers, until Shutdown has ended them all.
 func (s *Server) watchIdle(ended <-chan struct{}) {
 	tick := time.NewTicker(max(s.cfg.Idle/idleParts, time.Millisecond))
 	defer tick.Stop()
+	look, trim := time.NewTicker(lookEvery), time.NewTicker(trimEvery)
+	defer look.Stop()
+	defer trim.Stop()
 	for {
 		select {
 		case <-ended:
 			return
+		case now := <-look.C:
+			s.relieve(now)
+		case <-trim.C:
+			s.trim()
+			s.reportPressure()
 		case now := <-tick.C:
 			s.each(func(c *conn) { c.checkIdle(now) })
 		}

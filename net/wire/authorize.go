@@ -2,6 +2,7 @@ package wire
 
 import (
 	"slices"
+	"weak"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -27,9 +28,10 @@ func (env *Env) Authorize(settings *access.Settings, before *Env, loaded bool) {
 	}
 }
 
-// aclCache caches a connection's authorization results until the rules or the principal change.
+// aclCache caches a connection's authorization results until the rules or the principal change. Its pointers are
+// weak, because each idle connection could otherwise keep another version of all ACLs in memory.
 type aclCache struct {
-	rules *access.Rules
+	rules weak.Pointer[access.Rules]
 	user  access.Principal
 	write map[string]bool // by topic
 	read  map[string]bool
@@ -38,13 +40,13 @@ type aclCache struct {
 	// The response path sets these fields: the session of the last fetch response, and the rules that authorized its
 	// partitions.
 	session      int32
-	authorizedBy *access.Rules
+	authorizedBy weak.Pointer[access.Rules]
 }
 
 func (c *Conn) aclCacheFor(rules *access.Rules) *aclCache {
 	r := &c.rights
-	if r.rules != rules || r.user != c.subject.Principal || len(r.write)+len(r.read) >= namesMax {
-		r.rules, r.user, r.write, r.read = rules, c.subject.Principal, map[string]bool{}, map[string]bool{}
+	if r.rules.Value() != rules || r.user != c.subject.Principal || len(r.write)+len(r.read) >= namesMax {
+		r.rules, r.user, r.write, r.read = weak.Make(rules), c.subject.Principal, map[string]bool{}, map[string]bool{}
 		r.txn = ""
 	}
 	return r
@@ -168,7 +170,7 @@ func (c *Conn) authorizeFetch(env *Env, req *api.FetchRequest, fromNode bool, v 
 		return false
 	}
 	incremental := req.SessionEpoch > api.InitialSessionEpoch
-	if incremental && (c.rights.session != req.SessionID || c.rights.authorizedBy != rules) {
+	if incremental && (c.rights.session != req.SessionID || c.rights.authorizedBy.Value() != rules) {
 		return answer(errcode.InvalidFetchSessionEpoch)
 	}
 	kept := slices.DeleteFunc(req.Partitions, func(p api.FetchPartition) bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"weak"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -127,6 +128,8 @@ type Conn struct {
 	out    []byte
 	cuts   []cut
 	pieces []Piece
+
+	outLimit int // the capacity up to which out is kept for the next response
 }
 
 // NewConn returns the machine of a new connection.
@@ -389,7 +392,10 @@ func (c *Conn) Reply(r *contract.Reply) error {
 	s.done, s.reply = true, *r
 	s.applyAuthorization()
 	if s.rules != nil && r.Fetch != nil {
-		c.rights.session, c.rights.authorizedBy = r.Fetch.SessionID, s.rules
+		c.rights.session = r.Fetch.SessionID
+		if c.rights.authorizedBy.Value() != s.rules {
+			c.rights.authorizedBy = weak.Make(s.rules)
+		}
 	}
 	return nil
 }
@@ -407,6 +413,7 @@ type Outgoing struct {
 // Next returns the next response in the order of requests, if it is there. Answers to acks=0 are dropped; a failure of one closes the connection,
 // because the client has no other way to learn of it.
 func (c *Conn) Next() (Outgoing, bool) {
+	c.releaseResponse()
 	if c.ends != "" && !c.closed {
 		c.closed = true
 		return Outgoing{Close: true, Login: true, Reason: c.ends}, true
@@ -458,9 +465,7 @@ const outKept = 64 << 10
 
 // encode writes the response of s into c.pieces.
 func (c *Conn) encode(s *slot) {
-	if cap(c.out) > outKept {
-		c.out = nil
-	}
+	c.outLimit = outKept
 	clear(c.pieces)
 	clear(c.cuts)
 	out := appendResponseHeader(c.out[:0], s.correlation, s.tags)
@@ -483,11 +488,12 @@ func (c *Conn) encode(s *slot) {
 		if s.envelope != nil {
 			r.Body = s.envelope.wrap(r.Body)
 		}
-		out = r.Body.AppendTo(out)
+		c.outLimit = scratchSize
+		out = r.Body.AppendTo(slices.Grow(out, sizeHint(r.Body)))
 	}
 	c.out = sealSize(out, 0, beyond)
 	c.cuts = cuts
-	c.pieces = splice(c.pieces[:0], c.out, cuts)
+	c.pieces = splice(slices.Grow(c.pieces[:0], 2*len(cuts)+1), c.out, cuts)
 }
 
 // Close ends the machine: nothing more is admitted or sent.

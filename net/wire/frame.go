@@ -37,6 +37,9 @@ const (
 // ErrFrame is wrapped by every error about a frame's size.
 var ErrFrame = errors.New("bad frame")
 
+// ErrColdFrame is the ErrFrame of a request that exceeds ColdFrameMax.
+var ErrColdFrame = fmt.Errorf("%w", ErrFrame)
+
 // CarriesBatches reports whether frames of a key are treated like those of Produce: they come from the pool, and may
 // be as large as socket.request.max.bytes.
 func CarriesBatches(key api.Key) bool { return key == api.Produce || key == api.MirrorAppend }
@@ -214,7 +217,7 @@ func (r *FrameReader) begin(in []byte) error {
 	}
 	if !CarriesBatches(key) && size > ColdFrameMax {
 		return fmt.Errorf("%w: %v request of %d bytes exceeds the limit of %d for requests other than Produce",
-			ErrFrame, key, size, ColdFrameMax)
+			ErrColdFrame, key, size, ColdFrameMax)
 	}
 	r.size, r.key = 4+int(size), key
 	return nil
@@ -283,6 +286,33 @@ func (r *FrameReader) Claimed() int {
 		return r.w - r.r
 	}
 	return 0
+}
+
+// Progress returns the bytes that have arrived and are not taken, and the size of the buffer allocated for them.
+func (r *FrameReader) Progress() (received, buffer int) {
+	if r.err != nil || r.inScratch() {
+		return r.w - r.r, 0
+	}
+	return r.w - r.r, len(r.buf)
+}
+
+// ReadsBatches reports whether the incomplete frame carries record batches.
+func (r *FrameReader) ReadsBatches() bool { return r.size > 0 && CarriesBatches(r.key) }
+
+// Outgrows returns the size of an incomplete large frame that needs a larger buffer, or else 0. With proof, it returns
+// 0 until the first part of the frame has arrived, so that a false length field alone reserves no memory.
+func (r *FrameReader) Outgrows(proof bool) int {
+	if r.size <= frameFirst || r.r+r.size <= len(r.buf) || proof && r.w-r.r < frameFirst {
+		return 0
+	}
+	return r.size
+}
+
+// ExpectSmall keeps the reader from allocating a large buffer only because earlier frames were large.
+func (r *FrameReader) ExpectSmall() {
+	if r.last > frameFirst {
+		r.last = 0
+	}
 }
 
 // Partial reports whether a frame has begun and is not complete.

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"bytes"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
@@ -32,4 +34,15 @@ func (c *Conn) isBroker(env *Env, id record.NodeID) bool {
 func (c *Conn) mayActAsNode(env *Env) bool {
 	return env.Rules == nil ||
 		env.Rules.Allows(&c.subject, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, access.ClusterName)
+}
+
+// HasNodeClientID reports whether a request has a client ID of the form that Odradek's and Kafka's nodes use among
+// themselves: node-1-fetch, broker-1-fetcher-0, raft-client-1 or 1. Any client can send such an ID.
+func HasNodeClientID(f Frame) bool {
+	id := readHeader(&cursor{b: f.Data}, false)
+	for _, prefix := range []string{"node-", "broker-", "raft-client-"} {
+		id = bytes.TrimPrefix(id, []byte(prefix))
+	}
+	number, _, _ := bytes.Cut(id, []byte("-"))
+	return len(number) > 0 && len(bytes.Trim(number, "0123456789")) == 0
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"weak"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -24,7 +25,7 @@ type saslState struct {
 	mechanism       string                           // empty until the client has authenticated
 	authenticatedAt int64                            // the time of the last authentication
 	expiresAt       int64                            // the deadline for re-authentication, or 0
-	checkedImage    *image.Image                     // the metadata image in which the credential was last checked
+	checkedImage    weak.Pointer[image.Image]        // the metadata image in which the credential was last checked
 	scramCredential *image.UserScramCredentialRecord // the SCRAM credential of the user, or nil
 	token           *image.DelegationTokenRecord     // the delegation token that was used, or nil
 }
@@ -51,16 +52,16 @@ func (c *Conn) checkSession(env *Env, key api.Key) error {
 		return fmt.Errorf(
 			"%w: the client did not re-authenticate within connections.max.reauth.ms or before its token expired",
 			ErrLogin)
-	case l.checkedImage != env.Image && l.token != nil:
-		l.checkedImage = env.Image
+	case l.checkedImage.Value() != env.Image && l.token != nil:
+		l.checkedImage = weak.Make(env.Image)
 		now, ok := env.Image.Token(l.token.TokenID)
 		if !ok {
 			return fmt.Errorf("%w: the client's delegation token has expired or was revoked", ErrLogin)
 		}
 		remainingMs := min(int64(security.Ends(now)-c.info.Wall()), maxSessionMs)
 		l.expiresAt = min(l.expiresAt, c.info.Now()+max(remainingMs, 0)*1_000_000)
-	case l.checkedImage != env.Image && l.scramCredential != nil:
-		l.checkedImage = env.Image
+	case l.checkedImage.Value() != env.Image && l.scramCredential != nil:
+		l.checkedImage = weak.Make(env.Image)
 		switch now, ok := env.Image.ScramCredential(l.scramCredential.Name, l.scramCredential.Mechanism); {
 		case !ok:
 			return fmt.Errorf("%w: the client's user %q was deleted", ErrLogin, l.scramCredential.Name)

@@ -35,7 +35,7 @@ var byPrefix = []struct {
 	{loglevel.Config, "config-changed,topic-config-ignored,dynamic-config-"},
 	{loglevel.Controller, "fenced,registration-refused,topic-,partitions-created,unclean-election"},
 	{loglevel.Group, "group-,groups-,share-,streams-,dead-letters-"},
-	{loglevel.Network, "connection-"},
+	{loglevel.Network, "connection-,memory-pressure"},
 	{loglevel.Quorum, "vote,left-quorum,stays-voter,snapshot-,metadata-conflict,deletions-paused"},
 	{loglevel.Node, "ready,left,stopped,cannot-join,fault,not-taken-over"},
 	{loglevel.Replica, "replica-decision"},

@@ -6,6 +6,9 @@ import "log/slog"
 var securityEvents = []Event{
 	{Msg: "change", Level: slog.LevelInfo, Fields: "user host listener request on more outcome",
 		Description: "audit record of an administrative request"},
+	{Msg: "memory-pressure", Level: slog.LevelWarn, Fields: "pool limit waiting hint",
+		Description: "clients are waiting because a share of the memory budget is exhausted",
+		Action:      "Follow the `hint` field. See [Memory](../operations/sizing.md#memory)."},
 	{Msg: "console change", Level: slog.LevelInfo, Fields: "user host request command outcome",
 		Description: "audit record of a change that a user attempted in the web console"},
 	{Msg: "refused by the ACLs", Level: slog.LevelInfo, Fields: "user host listener request lacks",

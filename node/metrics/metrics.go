@@ -110,6 +110,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.maintenance()
 	s.metadataLog()
 	s.peers()
+	s.memory()
 	c.recent.send(&s)
 	s.groups(&look.Groups, c.whole)
 	s.transactions(&look.Transactions)

@@ -28,12 +28,17 @@ func (n *Node) listen(sockets int) (err error) {
 	if len(n.cfg.Listeners) > 1 { // the only one is the clients', too
 		inside = append(slices.Clone(controllers), n.cfg.InterBroker)
 	}
+	interBroker := n.cfg.InterBroker
+	if n.cfg.Controller && len(controllers) == 0 { // no other node can join
+		interBroker = ""
+	}
 	n.server, err = tcp.Listen(tcp.Config{Heavy: &n.heavy, Listeners: addresses(n.cfg.Controllers), Controllers: controllers, Inside: inside, FrameMax: int(n.cfg.RequestMaxBytes),
 		ReceiveBuffer: n.cfg.SocketReceive, SendBuffer: n.cfg.SocketSend,
 		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: n.perIP,
 		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
 		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
 		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: secured,
+		InterBroker: interBroker, UnreadMax: n.budget.Responses, QueueMax: n.budget.Responses,
 		Responders: n.workers, BeforeWrite: n.around.BeforeSocketWrite,
 		Bind: n.around.Bind, Quotas: n, Log: n.log, RequestLevel: n.levels.Of(loglevel.Request)}, n)
 	return unbound(err)

@@ -14,6 +14,7 @@ import (
 // newEnv returns the state that connections use until the next view of the metadata is published.
 func (n *Node) newEnv(view *query.View) *wire.Env {
 	env := wire.NewEnv(view, n.prepare, n.prepareLight)
+	env.Query = (&allTopicsCache{query: env.Query}).answer
 	env.Local, env.Telemetry = n.serveLocally, n.cfg.Telemetry.Enabled
 	return env
 }

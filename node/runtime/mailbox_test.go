@@ -6,8 +6,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 )
 
@@ -192,4 +194,32 @@ func TestLane(t *testing.T) {
 	if cap(l.events) > laneKept {
 		t.Errorf("room for %d events is kept by an empty lane", cap(l.events))
 	}
+}
+
+// A backlog of ten seconds delays neither the heartbeats of other nodes nor the timers that send this node's.
+func TestMailboxReservesStepsForTheCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m mailbox
+		client := contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Conn: 1, Key: api.Fetch}}
+		node := contract.Event{Kind: contract.EvRequest,
+			Request: &contract.Request{Conn: 2, Key: api.BrokerHeartbeat, FromNode: true}}
+		timeout, closed := contract.Event{Kind: contract.EvTimeout}, contract.Event{Kind: contract.EvConnClosed}
+		m.put(slices.Repeat([]contract.Event{node}, 99))
+		m.put([]contract.Event{closed})
+		m.put(slices.Repeat([]contract.Event{client}, 10_000))
+		m.put([]contract.Event{timeout, node})
+		var order []contract.Event
+		for batch := m.take(turnEvents); len(batch) > 0; batch = m.take(turnEvents) {
+			order = append(order, batch...)
+			time.Sleep(turnEvents * time.Millisecond) // simulated
+		}
+		if at := slices.Index(order, client); len(order) != 10_102 || at >= turnEvents {
+			t.Errorf("%d steps, and the first for a client is number %d", len(order), at)
+		}
+		for _, ev := range []contract.Event{timeout, closed} {
+			if at := slices.Index(order, ev); at > 5*turnEvents || slices.Contains(order[at:], node) {
+				t.Errorf("%v is step %d, want it soon after the last heartbeat", ev.Kind, at)
+			}
+		}
+	})
 }

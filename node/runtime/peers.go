@@ -3,6 +3,7 @@ package runtime
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"slices"
 	"sync"
@@ -19,8 +20,6 @@ import (
 
 // The limits of connections to other nodes.
 const (
-	// laneCallsMax is how many calls may wait on a lane. The core asks for one thing at a time of most kinds; forwarded requests are what piles up.
-	laneCallsMax = 256
 	// laneReasonsMax is how many different reasons are logged during one outage of a lane.
 	laneReasonsMax = 8
 	// laneBackoff and laneBackoffMax are those of Kafka's own connections among nodes.
@@ -141,8 +140,9 @@ func (n *Node) newLane(id laneID) *peerLane {
 	return l
 }
 
+// laneLimits sets no limit on the queue, because the core already limits its calls of each kind.
 func laneLimits(cfg *config.Node, lane contract.Lane) wire.PeerLimits {
-	return wire.PeerLimits{QueueMax: laneCallsMax, AnswerMax: answerMax(cfg, lane),
+	return wire.PeerLimits{QueueMax: math.MaxInt, AnswerMax: answerMax(cfg, lane),
 		SetupMs: int64(cfg.Timeouts.Setup.FirstMs), SetupMaxMs: int64(cfg.Timeouts.Setup.MaxMs),
 		TimeoutMaxMs: env.LaneTimeoutMaxMs(cfg, lane), IdleMs: min(cfg.MaxIdleMs, maxIdleMs),
 		BackoffMs: laneBackoff.Milliseconds(), BackoffMaxMs: laneBackoffMax.Milliseconds()}

@@ -41,6 +41,7 @@ type preparation struct {
 	most   int
 	light  bool // it does not compress, whatever the ratio
 	beyond bool // it has stopped
+	size   int  // of the latest batch after decompression
 }
 
 func newPreparation(c *codec.Codec, most int) *preparation {
@@ -66,6 +67,7 @@ func (p *preparation) Decompress(dst, src []byte, id record.CodecID, max int) ([
 		most = min(max, ratio)
 	}
 	out, err := p.codec.DecompressSent(dst, src, id, most)
+	p.size = len(out)
 	p.beyond = most < max && errors.Is(err, record.ErrTooLarge)
 	return out, err
 }
@@ -112,10 +114,9 @@ func (n *Node) lockLarge() *large {
 	return &n.large[0]
 }
 
-// prepare prepares one batch, and unlocks the worker.
+// prepare prepares one batch. The caller has locked the worker.
 func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, now record.UnixMillis, data []byte,
 	frame record.FrameID) (record.Batch, *record.Refusal) {
-	defer l.mu.Unlock()
 	if l.memory == nil {
 		l.memory = system.Reserve(largeBuffer) // without it the heap serves
 	}
@@ -138,8 +139,11 @@ func (n *Node) prepareOnce(p *record.Policy, data []byte, frame record.FrameID) 
 	if !beyond {
 		return b, refusal
 	}
-	n.heavy.Do(p.Producer, func() {
-		b, refusal = n.lockLarge().prepare(p, n.checkerFor(p, false), n.wall(), data, frame)
+	n.heavy.DoChecked(p.Producer, func() (ordinary bool) {
+		worker := n.lockLarge()
+		defer worker.mu.Unlock()
+		b, refusal = worker.prepare(p, n.checkerFor(p, false), n.wall(), data, frame)
+		return refusal == nil && worker.work.size <= int(p.MaxMessageBytes) // the topic would take it uncompressed
 	})
 	return b, refusal
 }

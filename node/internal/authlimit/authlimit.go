@@ -12,7 +12,8 @@ const (
 	// MaxFailures is the number of failed attempts per minute after which an address is blocked.
 	MaxFailures = 5
 	window      = time.Minute
-	maxHosts    = 1000 // while this many addresses have recent failures, all other addresses are blocked
+	maxHosts    = 10_000      // while this many addresses have recent failures, all other addresses are blocked
+	sweepEvery  = time.Second // how often expired addresses are removed
 )
 
 type failure struct {
@@ -24,6 +25,7 @@ type failure struct {
 type Limiter struct {
 	mu       sync.Mutex
 	failures map[string][]failure
+	swept    time.Time
 }
 
 // Allows reports whether an address may make another attempt.
@@ -31,7 +33,8 @@ func (l *Limiter) Allows(host string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expire(host)
-	if len(l.failures) >= maxHosts {
+	if time.Since(l.swept) >= sweepEvery {
+		l.swept = time.Now()
 		for other := range l.failures {
 			l.expire(other)
 		}

@@ -35,6 +35,7 @@ type UserLimiter struct {
 
 	mu       sync.Mutex
 	failures map[string][]userFailure // by address
+	swept    time.Time
 }
 
 // NewUserLimiter returns a limiter without failures.
@@ -52,7 +53,8 @@ func (f userFailure) expired() bool { return time.Since(f.at) > window }
 func (l *UserLimiter) Allows(host, user string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.failures) >= maxHosts {
+	if time.Since(l.swept) >= sweepEvery {
+		l.swept = time.Now()
 		maps.DeleteFunc(l.failures, func(_ string, list []userFailure) bool { return list[len(list)-1].expired() })
 	}
 	key, userFailures, hostFailures := newUserAtHost(host, user), 0, 0

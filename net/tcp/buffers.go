@@ -1,0 +1,41 @@
+package tcp
+
+import "sync"
+
+// The sizes of output buffers. The small one holds any extent that is copied into a response.
+const (
+	smallBufferBytes = sendfileMin
+	largeBufferBytes = 128 << 10
+)
+
+// Output buffers are pooled, so that an idle connection holds none.
+var (
+	smallBuffers = sync.Pool{New: func() any { return new([smallBufferBytes]byte) }}
+	largeBuffers = sync.Pool{New: func() any { return new([largeBufferBytes]byte) }}
+)
+
+// bufferLimit returns the largest output buffer that a connection may fill. A client that stops reading keeps those
+// bytes, so the limit drops when half of the response memory is in use.
+func (c *conn) bufferLimit() int {
+	if c.s.unread.Load() > c.s.cfg.UnreadMax/2 && c.origin() != fromNode {
+		return smallBufferBytes
+	}
+	return largeBufferBytes
+}
+
+// getBuffer returns an empty buffer for up to largeBufferBytes.
+func getBuffer(size int) []byte {
+	if size <= smallBufferBytes {
+		return smallBuffers.Get().(*[smallBufferBytes]byte)[:0]
+	}
+	return largeBuffers.Get().(*[largeBufferBytes]byte)[:0]
+}
+
+func putBuffer(b []byte) {
+	switch b = b[:cap(b)]; len(b) {
+	case smallBufferBytes:
+		smallBuffers.Put((*[smallBufferBytes]byte)(b))
+	case largeBufferBytes:
+		largeBuffers.Put((*[largeBufferBytes]byte)(b))
+	}
+}

@@ -1,0 +1,156 @@
+package tcp
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"odradek/core/api"
+	"odradek/net/wire"
+)
+
+// This file reserves connections for other nodes, also on a listener that they share with clients. A connection that
+// exceeds a limit is admitted on probation, and stays only if its requests show that it comes from a node.
+
+// peerKind is what a connection's requests have shown about its peer.
+type peerKind int32
+
+const (
+	fromClient  peerKind = iota
+	claimedNode          // has a node's client ID, and has sent only ApiVersions and SASL requests
+	fromNode             // the latest request was one that only nodes may send
+)
+
+const (
+	// maxReservedSockets is enough for eight connections to and from each of 128 nodes.
+	maxReservedSockets = 2048
+	// probationGrace is how long a silent connection keeps its place on probation while others wait for one.
+	probationGrace = 500 * time.Millisecond
+	probationPoll  = 2 * time.Millisecond
+)
+
+// probation is the state of a connection that a limit would have refused.
+type probation struct {
+	listener string
+	began    time.Time
+	kind     kind
+	refusal  error
+	claimed  atomic.Bool     // see claimedNode
+	ended    context.Context // closes the connection, unless it has passed
+	end      context.CancelFunc
+	pass     func() bool // detaches the connection from ended
+}
+
+// errRefused closes a connection whose refusal has been logged.
+var errRefused = errors.New("the connection exceeds a limit")
+
+func (c *conn) origin() peerKind { return peerKind(c.peer.Load()) }
+
+// servesNodes reports whether other nodes connect to a listener.
+func (s *Server) servesNodes(name string) bool {
+	return name == s.cfg.InterBroker || slices.Contains(s.cfg.Inside, name)
+}
+
+// reservedSockets returns how many of MaxSockets are not available to clients.
+func (s *Server) reservedSockets() int {
+	if s.cfg.InterBroker == "" && len(s.cfg.Inside) == 0 {
+		return 0
+	}
+	return min(s.cfg.MaxSockets/8, maxReservedSockets)
+}
+
+// admitOnProbation gives a refused connection a reserved place. It waits while the listener's places on probation are
+// taken, which leaves later connections in the backlog in their order. It fails if nodes have used up the reserve, or
+// if the server stops.
+func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) error {
+	quarter := s.reservedSockets() / 4
+	limit := s.cfg.MaxSockets
+	if !slices.Contains(s.cfg.Controllers, l.name) {
+		limit -= quarter // replication must not displace the quorum
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.isStopping() {
+		waiting := s.probations[l.name]
+		if len(waiting) < max(quarter, 1) && s.files < limit {
+			next := &probation{listener: l.name, began: time.Now(), kind: k, refusal: refusal}
+			next.ended, next.end = context.WithTimeout(context.Background(), max(handshakeTimeout, s.cfg.SetupMax))
+			p.inside, p.probation = true, next
+			s.probations[l.name] = append(waiting, next)
+			s.occupy(*p)
+			return nil
+		}
+		if len(waiting) == 0 {
+			return refusal
+		}
+		for _, other := range waiting {
+			if !other.claimed.Load() && time.Since(other.began) > probationGrace {
+				other.end()
+			}
+		}
+		s.mu.Unlock()
+		s.sleep(probationPoll)
+		s.mu.Lock()
+	}
+	return errStopping
+}
+
+// endProbation frees a place on probation. The caller holds mu.
+func (s *Server) endProbation(p *probation) {
+	p.end()
+	s.probations[p.listener] = slices.DeleteFunc(s.probations[p.listener], func(q *probation) bool { return q == p })
+}
+
+// watchProbation closes the connection when its probation ends.
+func (c *conn) watchProbation() {
+	if p := c.probation; p != nil {
+		p.pass = context.AfterFunc(p.ended, func() {
+			if !c.over() {
+				c.logRefusal(p)
+				c.close(fault{})
+			}
+		})
+	}
+}
+
+func (c *conn) logRefusal(p *probation) {
+	c.s.logRefusal(p.kind, p.refusal, c.machine.Info().Peer, c.name)
+}
+
+func (s *Server) logRefusal(k kind, refusal error, peer, listener string) {
+	s.refusedConns.Add(1)
+	s.lines.write(slog.LevelWarn, k, "connection refused: "+refusal.Error(), "peer", peer, "listener", listener)
+}
+
+// identify classifies the peer by a decoded request. It returns an error if the connection has failed its probation.
+func (c *conn) identify(f wire.Frame, v *wire.Verdict) error {
+	peer := fromClient
+	switch {
+	case v.Request != nil && v.Request.FromNode:
+		peer = fromNode
+	case f.Key != api.ApiVersions && f.Key != api.SASLHandshake && f.Key != api.SASLAuthenticate:
+	case wire.HasNodeClientID(f):
+		peer = claimedNode
+	}
+	if peer != c.origin() {
+		c.peer.Store(int32(peer))
+	}
+	switch p := c.probation; {
+	case p == nil:
+	case peer == fromClient:
+		c.logRefusal(p)
+		return errRefused
+	case peer == claimedNode:
+		p.claimed.Store(true)
+	default:
+		p.pass()
+		c.probation = nil
+		c.s.mu.Lock()
+		c.s.endProbation(p)
+		c.s.mu.Unlock()
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package tcp
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/net/wire"
+)
+
+// connectFollower connects as another broker does, and sends a Fetch of 4,000 partitions.
+func connectFollower(t *testing.T, s *Server) {
+	t.Helper()
+	c, versions, req := dial(t, s), kmsg.NewPtrApiVersionsRequest(), fetch()
+	_, _ = c.nc.Write(wire.AppendRequest(nil, 0, "node-2-fetch", versions))
+	c.mustReceive(versions)
+	req.ReplicaID = 2
+	req.Topics = []kmsg.FetchRequestTopic{{Topic: "t", Partitions: make([]kmsg.FetchRequestTopicPartition, 4000)}}
+	c.roundTrip(req)
+}
+
+func TestFollowersPassTheLimitsOfASharedListener(t *testing.T) {
+	const clients = 56
+	onEachPath(t, func(t *testing.T, cfg Config) {
+		for advice, limits := range map[string]Config{ // any order
+			"raise max.connections or":     {MaxConnections: clients, MaxSockets: 100},
+			"raise max.connections.per.ip": {MaxConnectionsPerIP: clients, MaxSockets: 100},
+			"ulimit":                       {MaxSockets: 64},
+		} {
+			limits.InterBroker, limits.Security, limits.Responders = "PLAINTEXT", cfg.Security, cfg.Responders
+			b, log := start(t, limits, 0)
+			for range clients {
+				dial(t, b.server).roundTrip(metadata())
+			}
+			for id, req := range map[string]kmsg.Request{"app": kmsg.NewPtrApiVersionsRequest(),
+				"node-2-fetch": produce(10, 1)} { // any order
+				c := dial(t, b.server)
+				_, _ = c.nc.Write(wire.AppendRequest(nil, 0, id, req))
+				if _, _, err := c.receive(req); err == nil {
+					t.Errorf("the client %s is served beyond the limit", id)
+				}
+			}
+			if lines := strings.Join(log.all(), "\n"); strings.Count(lines, advice) != 2 {
+				t.Errorf("the log does not say %q twice: %s", advice, lines)
+			}
+			for range 2 { // at the limit of descriptors, silent clients take all places on probation
+				dial(t, b.server)
+			}
+			b.frames.charge(FramesBudget)
+			b.server.chargeResponses(defaultUnread)
+			for range 3 {
+				connectFollower(t, b.server)
+			}
+			b.frames.charge(-FramesBudget)
+		}
+	})
+}
+
+func TestInterBrokerListenerHasNoLimitOfItsOwn(t *testing.T) {
+	b, _ := start(t, Config{Inside: []string{"PLAINTEXT"}, MaxConnections: 1}, 0)
+	for range 1100 {
+		dial(t, b.server)
+	}
+	dial(t, b.server).roundTrip(metadata())
+}
