@@ -41,7 +41,10 @@ func (*allFeaturesNode) Peers() []runtime.PeerState {
 func (*allFeaturesNode) Latencies() map[api.Key]tcp.LatencyCounts {
 	return map[api.Key]tcp.LatencyCounts{api.Produce: {}}
 }
-func (*allFeaturesNode) Telemetry() *telemetry.Receiver { return new(telemetry.Receiver) }
+func (*allFeaturesNode) Telemetry() *telemetry.Receiver    { return new(telemetry.Receiver) }
+func (*allFeaturesNode) MemoryLimit() int64                { return 1 << 30 }
+func (*allFeaturesNode) NetworkUsage() tcp.Usage           { return tcp.Usage{} }
+func (*allFeaturesNode) WriteBehindMemory() (int64, int64) { return 0, 0 }
 
 func newAllFeaturesNode(t *testing.T) *allFeaturesNode {
 	id := record.UUID{1}
