@@ -86,6 +86,7 @@ func assignUniform(readers []*assignorMember, topics []assignorTopic) {
 		u.assignRemaining()
 	} else {
 		u.keepAll()
+		u.loads = newLoadIndex(readers, len(topics))
 		u.assignToLeastLoaded()
 		u.balance()
 	}
@@ -99,7 +100,8 @@ type uniformAssignor struct {
 	members             []*assignorMember
 	topics              []assignorTopic
 	taken               map[partitionID]bool
-	minPerMember, extra int // the minimum per member, and the number of members that get one more
+	loads               *loadIndex // only if the subscriptions differ
+	minPerMember, extra int        // the minimum per member, and the number of members that get one more
 }
 
 // exists reports whether a partition exists and belongs to a subscribed topic.
@@ -192,21 +194,17 @@ func (u *uniformAssignor) assignToLeastLoaded() {
 		}
 		for n := range u.topics[i].partitions {
 			if p := (partitionID{u.topics[i].id, n}); !u.taken[p] {
-				r := u.leastLoaded(i)
-				r.newTarget = append(r.newTarget, p)
+				u.give(u.loads.leastLoaded(i), p)
 			}
 		}
 	}
 }
 
-// leastLoaded returns the first subscriber of a topic with the fewest partitions.
-func (u *uniformAssignor) leastLoaded(topic int) (lightest *assignorMember) {
-	for _, r := range u.members {
-		if r.subscribesTo(topic) && (lightest == nil || len(r.newTarget) < len(lightest.newTarget)) {
-			lightest = r
-		}
-	}
-	return lightest
+// give adds a partition to the target of a member.
+func (u *uniformAssignor) give(member int, p partitionID) {
+	r := u.members[member]
+	u.loads.move(member, len(r.newTarget), len(r.newTarget)+1)
+	r.newTarget = append(r.newTarget, p)
 }
 
 // balanceRounds limits the number of passes over all members.
@@ -217,11 +215,12 @@ func (u *uniformAssignor) balance() {
 	moved := true
 	for round := 0; moved && round < balanceRounds; round++ {
 		moved = false
-		for _, r := range u.members {
+		for from, r := range u.members {
 			for i := len(r.newTarget) - 1; i >= 0; i-- {
 				topic, _ := u.exists(r.newTarget[i])
-				if to := u.leastLoaded(topic); len(to.newTarget)+1 < len(r.newTarget) {
-					to.newTarget = append(to.newTarget, r.newTarget[i])
+				if to := u.loads.leastLoaded(topic); len(u.members[to].newTarget)+1 < len(r.newTarget) {
+					u.give(to, r.newTarget[i])
+					u.loads.move(from, len(r.newTarget), len(r.newTarget)-1)
 					r.newTarget = slices.Delete(r.newTarget, i, i+1)
 					moved = true
 				}

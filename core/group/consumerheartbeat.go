@@ -437,11 +437,8 @@ func (cg *consumerGroup) topicsHash(img *image.Image) int64 {
 
 // subscribed returns the sorted names of all subscribed topics.
 func (cg *consumerGroup) subscribed() (names []string) {
-	var last []string
-	for _, m := range cg.members {
-		if !slices.Equal(m.topics, last) {
-			names, last = append(names, m.topics...), m.topics
-		}
+	for name := range cg.lists.topics { // any order: sorted below
+		names = append(names, name)
 	}
 	used := cg.usedPatterns(nil)
 	for _, p := range cg.patterns {
@@ -492,16 +489,28 @@ func (cg *consumerGroup) assignorInput(img *image.Image) (readers []*assignorMem
 			place[t.Name] = i
 		}
 	}
+	type subscriptionKey struct {
+		list    *topicList
+		pattern string
+	}
+	resolved := map[subscriptionKey][]int{}
 	for _, m := range cg.members {
-		r := &assignorMember{id: m.id, instance: text(m.instanceID), previousTarget: m.target}
-		for _, name := range cg.topicsOfMember(m) {
-			if i, ok := place[name]; ok {
-				r.topics = append(r.topics, i)
-				topics[i].subscribers++
+		key := subscriptionKey{m.list, m.pattern}
+		indexes, known := resolved[key]
+		if !known {
+			for _, name := range cg.topicsOfMember(m) {
+				if i, ok := place[name]; ok {
+					indexes = append(indexes, i)
+				}
 			}
+			slices.Sort(indexes)
+			resolved[key] = indexes
 		}
-		slices.Sort(r.topics)
-		readers = append(readers, r)
+		for _, i := range indexes {
+			topics[i].subscribers++
+		}
+		readers = append(readers,
+			&assignorMember{id: m.id, instance: text(m.instanceID), topics: indexes, previousTarget: m.target})
 	}
 	return readers, topics
 }

@@ -24,6 +24,7 @@ type shareGroup struct {
 	unreadable bool
 
 	// The remaining fields are not stored.
+	lists        topicLists      // the members' subscriptions
 	view         *shareView      // cached; reset to nil when the group changes
 	operation    *shareOperation // the change of delivery state that is in progress
 	unusedEpoch  int32           // a group epoch that has never been used as a state epoch
@@ -35,7 +36,8 @@ type shareGroup struct {
 const firstShareEpoch = 1
 
 type shareMember struct {
-	records.ShareMember // its topics are sorted
+	records.ShareMember            // its topics are sorted
+	list                *topicList // the shared list that Topics refers to, or nil
 	id                  string
 	epoch, previous     int32
 	assigned, target    []partitionID
@@ -117,7 +119,12 @@ func (sg *shareGroup) replay(recordType int16, member string, value []byte) erro
 	switch recordType {
 	case records.TypeShareMember:
 		sg.view = nil
-		return apply(value, func(r *records.ShareMember) { m.ShareMember, m.Topics = *r, sortedNames(r.Topics) })
+		return apply(value, func(r *records.ShareMember) {
+			list := sg.lists.acquire(sortedNames(r.Topics))
+			sg.lists.release(m.list)
+			m.ShareMember = *r
+			m.list, m.Topics = list, list.names
+		})
 	case records.TypeShareTarget:
 		return apply(value, func(r *records.TargetAssignment) { m.target = partitionsFromStored(r.Topics) })
 	}
@@ -133,6 +140,7 @@ func (sg *shareGroup) replayTombstone(recordType int16, member string) {
 		sg.sharePartitions = sharePartitions{}
 	case !found:
 	case recordType == records.TypeShareMember:
+		sg.lists.release(sg.members[i].list)
 		sg.members = slices.Delete(sg.members, i, i+1)
 	case recordType == records.TypeShareTarget:
 		sg.members[i].target = nil

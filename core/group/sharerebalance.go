@@ -28,10 +28,12 @@ type shareView struct {
 // partition counts.
 func subscribedShareTopics(img *image.Image, members []*shareMember) (ids []record.UUID, hash int64) {
 	seen := map[record.UUID]bool{}
-	for i, m := range members {
-		if i > 0 && slices.Equal(m.Topics, members[i-1].Topics) {
+	visited := map[*topicList]bool{}
+	for _, m := range members {
+		if visited[m.list] {
 			continue
 		}
+		visited[m.list] = m.list != nil
 		for _, name := range m.Topics {
 			if t, ok := img.Topic(name); ok && !seen[t.ID] {
 				seen[t.ID], ids = true, append(ids, t.ID)
