@@ -58,7 +58,7 @@ var Coordinators = [...]Coordinator{
 		},
 		TopicConfigs: func(*Node, int16) [][2]string {
 			return [][2]string{{"cleanup.policy", "compact"}, {"compression.type", "producer"},
-				{"segment.bytes", "16777216"}, {"max.message.bytes", "8388608"}, {"delete.retention.ms", "604800000"}}
+				{"segment.bytes", "16777216"}, {"max.message.bytes", "8388608"}}
 		},
 	},
 	TransactionCoordinator: {
@@ -73,7 +73,7 @@ var Coordinators = [...]Coordinator{
 			return [][2]string{{"cleanup.policy", "compact"}, {"compression.type", "uncompressed"},
 				{"unclean.leader.election.enable", "false"},
 				{"min.insync.replicas", strconv.Itoa(int(min(n.Transactions.InSync, int32(replicas))))},
-				{"segment.bytes", "16777216"}, {"delete.retention.ms", "604800000"}}
+				{"segment.bytes", "16777216"}}
 		},
 	},
 	ShareCoordinator: {
