@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,10 +20,11 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 	if response.Results = s.rejectGroupACLs(img, req); response.Results != nil {
 		return nil, response
 	}
-	existing := map[image.AccessControlEntryRecord]bool{}
-	for a := range img.ACLs() {
-		existing[withoutID(a)] = true
+	asked := make([]image.AccessControlEntryRecord, len(req.Creations))
+	for i := range asked {
+		asked[i] = recordOfACL(&req.Creations[i])
 	}
+	existing := img.ExistingACLs(asked)
 	var records []image.Record
 	for i := range req.Creations {
 		c := &req.Creations[i]
@@ -39,7 +39,7 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 			continue
 		}
 		response.Results = append(response.Results, out)
-		a := recordOfACL(c)
+		a := asked[i]
 		if existing[a] {
 			continue
 		}
@@ -88,7 +88,7 @@ func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 // DeleteACLs returns the records that delete the ACLs that match the filters.
 func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]image.Record, *kmsg.DeleteACLsResponse) {
 	response := req.ResponseKind().(*kmsg.DeleteACLsResponse)
-	all := slices.Collect(img.ACLs())
+	named := aclsNamedBy(img, req)
 	deleted := map[record.UUID]bool{}
 	var records []image.Record
 	for i := range req.Filters {
@@ -101,7 +101,13 @@ func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]ima
 			response.Results = append(response.Results, out)
 			continue
 		}
-		for _, a := range all {
+		var candidates []*image.AccessControlEntryRecord
+		if namesOneResource(q) {
+			candidates = named[*q.ResourceName]
+		} else {
+			candidates = img.SelectACLs(f.Matches)
+		}
+		for _, a := range candidates {
 			if !f.Matches(a) {
 				continue
 			}
@@ -132,4 +138,22 @@ func rejectedDeletions(req *kmsg.DeleteACLsRequest) *kmsg.DeleteACLsResponse {
 		response.Results = append(response.Results, out)
 	}
 	return response
+}
+
+func namesOneResource(q *kmsg.DeleteACLsRequestFilter) bool {
+	return q.ResourceName != nil && q.ResourcePatternType != kmsg.ACLResourcePatternTypeMatch
+}
+
+// aclsNamedBy returns the ACLs of the resources that the filters name. Tools send one filter for each ACL.
+func aclsNamedBy(img *image.Image, req *kmsg.DeleteACLsRequest) map[string][]*image.AccessControlEntryRecord {
+	names, named := map[string]bool{}, map[string][]*image.AccessControlEntryRecord{}
+	for i := range req.Filters {
+		if q := &req.Filters[i]; namesOneResource(q) {
+			names[*q.ResourceName] = true
+		}
+	}
+	for _, a := range img.SelectACLs(func(a *image.AccessControlEntryRecord) bool { return names[a.ResourceName] }) {
+		named[a.ResourceName] = append(named[a.ResourceName], a)
+	}
+	return named
 }

@@ -28,12 +28,7 @@ func aclChangePending(img *image.Image, req kmsg.Request, response kmsg.Response
 	if len(acls) == 0 {
 		return false
 	}
-	present := map[image.AccessControlEntryRecord]bool{}
-	for a := range img.ACLs() {
-		key := *a
-		key.ID = [16]byte{}
-		present[key] = true
-	}
+	present := img.ExistingACLs(acls)
 	for _, a := range acls {
 		if present[a] != isCreation {
 			return true

@@ -60,10 +60,7 @@ func describeACLs(v *View, req *kmsg.DescribeACLsRequest, response *kmsg.Describ
 		pattern int8
 	}
 	indexes := map[resource]int{}
-	for a := range v.Image.ACLs() {
-		if !f.Matches(a) {
-			continue
-		}
+	for _, a := range v.Image.SelectACLs(f.Matches) {
 		of := resource{a.ResourceType, a.ResourceName, a.PatternType}
 		at, ok := indexes[of]
 		if !ok {

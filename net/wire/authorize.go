@@ -16,13 +16,13 @@ import (
 )
 
 // Authorize loads the ACLs of the metadata image into env. Nil settings disable authorization. It reuses the rules of
-// the previous Env if the ACLs have not changed. Until loaded is true, the node may lack some ACLs, so only super users
+// the previous Env for the unchanged resources. Until loaded is true, the node may lack some ACLs, so only super users
 // are allowed.
 func (env *Env) Authorize(settings *access.Settings, before *Env, loaded bool) {
 	switch {
 	case settings == nil:
-	case before != nil && before.Rules != nil && before.Image.SameACLs(env.Image) && before.Rules.Loaded() == loaded:
-		env.Rules = before.Rules
+	case before != nil && before.Rules != nil && before.Rules.Loaded() == loaded:
+		env.Rules = before.Rules.Updated(before.Image, env.Image)
 	default:
 		env.Rules = access.NewRules(settings, env.Image, loaded)
 	}
