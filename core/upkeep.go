@@ -40,10 +40,12 @@ type Upkeep struct {
 	Truncations evidence.Truncations
 	// DeletionsPaused is set while this broker applies neither retention nor compaction.
 	DeletionsPaused bool
+
+	Producers replica.ProducerStats
 }
 
 // Upkeep returns the current counters. It must be called between Steps.
 func (c *Core) Upkeep() Upkeep {
 	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations(),
-		c.Trouble().Paused}
+		c.Trouble().Paused, c.replica.ProducerStats()}
 }

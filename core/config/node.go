@@ -105,6 +105,10 @@ type Transactions struct {
 // Node is a node's configuration.
 type Node struct {
 	Live
+
+	ProducerStateBytes     int64 // producer.state.max.bytes
+	ProducerMinRetentionMs int64 // producer.id.min.retention.ms
+
 	NodeID               record.NodeID
 	Broker, Controller   bool // process.roles
 	Limits               limit.Scale
@@ -189,6 +193,9 @@ func ParseNode(entries []Entry) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
+		ProducerStateBytes:     v.long("producer.state.max.bytes"),
+		ProducerMinRetentionMs: v.long("producer.id.min.retention.ms"),
+
 		given:             entries,
 		machine:           v.text(machineKey),
 		NodeID:            record.NodeID(v.long("node.id")),

@@ -439,6 +439,12 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "producer.id.expiration.ms", Type: Int, Default: "86400000", Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds without a write after which a partition discards the state of a producer ID. " +
 			"Jumps of the wall clock do not count."},
+	{Name: "producer.id.min.retention.ms", Type: Int, Default: "900000", Internal: true, Min: 1, Max: math.MaxInt32,
+		Doc: "Time in milliseconds without a write after which a broker that is short of memory may evict the state " +
+			"of a producer ID. Keep it above the delivery.timeout.ms of your producers."},
+	{Name: "producer.state.max.bytes", Type: Long, Default: "0", Internal: true, Min: 0, Max: math.MaxInt64 / 2,
+		Doc: "Maximum memory in bytes for the state of idempotent producers. Above half of it, the broker evicts " +
+			"idle producers. At the limit, it delays new ones. 0 derives the value from the node's memory limit."},
 	{Name: "queued.max.request.bytes", Type: Long, Default: "268435456", Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Maximum bytes of requests held in memory. At the limit, the broker stops reading new requests. 0 or " +
 			"less means no limit."},

@@ -125,7 +125,8 @@ type Boot struct {
 	Users       []*image.UserScramCredentialRecord // whom a new cluster begins with
 	Bootstrap   bool                               // bootstrap.checkpoint is there: what kafka-storage format wants a new cluster to begin with
 
-	ValidatesSchemas bool // the host can validate records against the schema registry
+	ValidatesSchemas bool  // the host can validate records against the schema registry
+	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
 }
 
 // KeyValue is one configuration entry as it was given.

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/limit"
 	"odradek/core/record"
 )
 
@@ -20,6 +21,7 @@ type Out struct {
 	// Obsolete, if not 0, is an offset below which the log can be deleted, because later records have replaced all of
 	// its records.
 	Obsolete record.Offset
+	Limit    limit.Reached // the limit that has rejected a request, if any
 
 	machine Machine
 	next    record.Offset

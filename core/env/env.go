@@ -53,6 +53,8 @@ type Env struct {
 	leadership  leadership // the leaders at the last call of CancelDeposed
 	loads       map[contract.JobID]Continuation
 	faultsNoted map[string]contract.Instant // when each internal error was last logged
+
+	limitsQuietUntil map[string]int64 // when NoteLimit may log each limit again
 }
 
 // WorkPerStep limits the background work of one Step, such as records replayed or partitions visited.

@@ -160,8 +160,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.LogEnd, o.Segments, epochs.Entries())
 	start := rep.Start
 	rep.Reopened(log)
-	rep.Producers.Restore(o.Producers, f.Now.Wall)
-	rep.RestoreTransactions(o.Producers)
+	f.replica.RestoreProducers(rep, o.Producers)
 	f.appendFirstBatch(rep, start)
 	s := f.state(id)
 	if o.LogEnd < start && !s.truncatesAll {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/request"
 )
@@ -106,6 +107,7 @@ func (s *Shard) addShareOperation(in *coordinator.In, op *shareOperation) {
 func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *coordinator.Out,
 	intent ...coordinator.Pair) *rejection {
 	if len(s.operations) >= maxShareOperations {
+		out.Limit = shareOperationsLimit()
 		return shareBusy()
 	}
 	if why := writeBatch(in, op.group, out, intent...); why != nil {
@@ -206,4 +208,9 @@ func (s *Shard) resignShareOperations(out *coordinator.Out) {
 			reply(out, c.token, coordinator.NoWait, request.CoordinatorError(c.request, errcode.NotCoordinator))
 		}
 	}
+}
+
+func shareOperationsLimit() limit.Reached {
+	return limit.Reached{Name: "pending share group operations of a coordinator", Value: maxShareOperations,
+		Remedy: "check with odradek cluster health that __share_group_state is online"}
 }

@@ -5,6 +5,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/fetch"
+	"odradek/core/limit"
 )
 
 // askedBy finds out what a fetch asks for, or the code with which it is refused.
@@ -93,6 +94,10 @@ func (l *Leader) makeSession(req *api.FetchRequest, response *api.FetchResponse)
 	sessions := &l.replica.Audience(req).Sessions
 	evicted, ok := sessions.Make(len(req.Partitions), req.ReplicaID >= 0, now)
 	if !ok {
+		if sessions.Stats().Partitions+len(req.Partitions) > fetch.PartitionsMax {
+			l.NoteLimit(limit.Reached{Name: "partitions in fetch sessions", Value: fetch.PartitionsMax,
+				Remedy: "further consumers send full fetch requests; if that costs too much CPU time, add brokers"})
+		}
 		return
 	}
 	if evicted != nil {

@@ -10,6 +10,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/limit"
 	"odradek/core/metadata"
 	"odradek/core/record"
 )
@@ -93,6 +94,8 @@ func (l *Lifecycle) Send(r *contract.Request, body kmsg.Request, timeoutMs int32
 	f := &Forwarded{Then: then, Request: r, body: body,
 		until: l.Now.Mono + contract.Instant(max(timeoutMs, 0))*1_000_000}
 	if len(l.forwards) >= maxForwarded {
+		l.NoteLimit(limit.Reached{Name: "requests that wait for the controller", Value: maxForwarded,
+			Remedy: "check the controllers with odradek cluster health, or send fewer admin requests at a time"})
 		return f, l.Refusal(body, errcode.RequestTimedOut)
 	}
 	id := l.NewID()

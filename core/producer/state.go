@@ -1,7 +1,6 @@
 package producer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,8 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// MaxIDs bounds the producer ids that one partition remembers. The one idle longest makes room for a new one: Kafka has no bound, and
-// a client that draws a new id for each record could take all memory.
+// MaxIDs bounds the producers that have an open transaction in one partition.
 const MaxIDs = 1 << 16
 
 // DefaultExpiryMs is producer.id.expiration.ms: 24 hours.
@@ -39,7 +37,7 @@ type Verdict struct {
 // State is what one partition knows of its idempotent producers. The zero value knows none.
 //
 // Invariants: byID[id] is the place in slots of the entry of that id; the slots of those without an open transaction form one list from oldest to newest by last
-// use, and lastUse does not fall along it. Others are not forgotten: what ends their transactions would not be known for it. At most MaxIDs are used, or as many as have one open.
+// use, and lastUse does not fall along it. A producer with an open transaction is never forgotten.
 type State struct {
 	slots          []slot
 	byID           map[record.ProducerID]int32
@@ -205,6 +203,12 @@ func (s *State) Longest() (e Entry, since record.UnixMillis, ok bool) {
 // Len is the number of producer ids known.
 func (s *State) Len() int { return len(s.byID) }
 
+// Knows reports whether the partition has the state of a producer.
+func (s *State) Knows(id record.ProducerID) bool {
+	_, known := s.byID[id]
+	return known
+}
+
 // Lookup returns what is known of one producer id.
 func (s *State) Lookup(id record.ProducerID) (Entry, bool) {
 	at, known := s.byID[id]
@@ -216,18 +220,22 @@ func (s *State) Lookup(id record.ProducerID) (Entry, bool) {
 
 // Entries returns all that is known, by rising producer id: what a snapshot holds.
 func (s *State) Entries() []Entry {
-	entries := make([]Entry, 0, len(s.byID))
-	for _, at := range s.byID { // any order: sorted below
-		entries = append(entries, s.slots[at].entry)
+	ids := make([]record.ProducerID, 0, len(s.byID))
+	for id := range s.byID { // any order: sorted below
+		ids = append(ids, id)
 	}
-	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.ID, b.ID) })
+	slices.Sort(ids)
+	entries := make([]Entry, len(ids))
+	for i, id := range ids {
+		entries[i] = s.slots[s.byID[id]].entry
+	}
 	return entries
 }
 
 // Restore forgets everything and takes entries as what is known. They count as used at wall: a restart gives an idle producer a new
 // term, where Kafka goes by the timestamps in its batches, which a producer may set as it likes.
 func (s *State) Restore(entries []Entry, wall record.UnixMillis) {
-	*s = State{}
+	*s = State{slots: make([]slot, 0, len(entries))}
 	for i := range entries {
 		at := s.take(entries[i].ID)
 		s.slots[at].entry = entries[i]
@@ -241,12 +249,7 @@ func (s *State) Restore(entries []Entry, wall record.UnixMillis) {
 // Expire forgets the producers that have appended nothing for afterMs or longer at the time wall, and says how many those were. A
 // clock set back expires nobody.
 func (s *State) Expire(wall record.UnixMillis, afterMs int64) int {
-	forgotten := 0
-	for s.listed > 0 && int64(wall-s.slots[s.oldest].lastUse) >= afterMs {
-		s.forget(s.oldest)
-		forgotten++
-	}
-	return forgotten
+	return s.Evict(wall-record.UnixMillis(afterMs), s.Len())
 }
 
 // NextExpiry returns the time at which Expire(…, afterMs) will forget something, if there is anything to forget.
@@ -257,7 +260,7 @@ func (s *State) NextExpiry(afterMs int64) (record.UnixMillis, bool) {
 	return s.slots[s.oldest].lastUse + record.UnixMillis(afterMs), true
 }
 
-// take returns the place of an id, which is out of the list until it is entered there. For a new one the oldest id gives way if there are too many.
+// take returns the slot of a producer, and adds one if necessary. The caller must call list afterwards.
 func (s *State) take(id record.ProducerID) int32 {
 	if at, known := s.byID[id]; known {
 		s.unlink(at)
@@ -266,16 +269,12 @@ func (s *State) take(id record.ProducerID) int32 {
 	if s.byID == nil {
 		s.byID = map[record.ProducerID]int32{}
 	}
-	if len(s.byID) >= MaxIDs && s.listed > 0 {
-		s.forget(s.oldest)
-	}
 	var at int32
 	if n := len(s.free); n > 0 {
 		at = s.free[n-1]
 		s.free = s.free[:n-1]
 	} else {
-		s.slots = append(s.slots, slot{})
-		at = int32(len(s.slots) - 1)
+		at = s.newSlot()
 	}
 	s.slots[at] = slot{entry: Entry{ID: id, Epoch: record.NoProducerEpoch}}
 	s.byID[id] = at

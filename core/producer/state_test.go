@@ -247,20 +247,6 @@ func TestExpire(t *testing.T) {
 	}
 }
 
-func TestMaxIDs(t *testing.T) {
-	var s State
-	for i := range record.ProducerID(MaxIDs + 10) {
-		b := batch(i, 0, 0, 1)
-		s.Appended(&b, 0)
-	}
-	if _, known := s.Lookup(9); s.Len() != MaxIDs || known {
-		t.Errorf("%d ids are remembered", s.Len())
-	}
-	if _, known := s.Lookup(10); !known || len(s.slots) > MaxIDs {
-		t.Error("forgot more than the oldest, or kept their memory")
-	}
-}
-
 func BenchmarkCheckAppended(b *testing.B) {
 	var s State
 	b.ReportAllocs()

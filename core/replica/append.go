@@ -2,6 +2,7 @@ package replica
 
 import (
 	"odradek/core/contract"
+	"odradek/core/env"
 	"odradek/core/record"
 )
 
@@ -17,8 +18,9 @@ func (l *Logs) AppendTo(rep *Replica, b *record.Batch) {
 
 // Appended issues the disk write for a batch that already has its offsets, and updates the producer state.
 func (l *Logs) Appended(rep *Replica, b *record.Batch) {
-	l.expireProducers(rep)
+	l.expireProducers(rep, env.WorkPerStep)
 	aborted := rep.Transacted(rep.Producers.Appended(b, l.Now.Wall))
+	l.producersChanged(rep)
 	if b.Control() {
 		rep.MarkerAppended(b.BaseOffset)
 	}

@@ -22,6 +22,7 @@ func (l *Logs) add(rep *Replica) {
 // Remove takes out a replica that is gone.
 func (l *Logs) Remove(rep *Replica) {
 	delete(l.Replicas, rep.ID)
+	l.producers.Entries -= rep.countedProducers
 	delete(l.LogStartCheckpoints, rep.ID)
 	delete(l.roleWaits, rep.ID)
 	l.logdir.ForgetRole(rep.ID)

@@ -40,8 +40,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	} else {
 		l.logdir.Dirs[o.Dir].Spend(newPartitionBytes)
 	}
-	rep.Producers.Restore(o.Producers, l.Now.Wall)
-	rep.RestoreTransactions(o.Producers)
+	l.RestoreProducers(rep, o.Producers)
 	rep.UpdateReadable()
 	l.TakeLost(rep, o, cfg.Compacted)
 	rep.Floor, rep.Point = rep.HighWatermark(), rep.limitToIntact(min(o.RecoveryPoint, o.LogEnd))

@@ -9,6 +9,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/limit"
 	"odradek/core/record"
 )
 
@@ -186,6 +187,8 @@ func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer
 		return errNone
 	}
 	if isNew && s.open >= s.config.MaxOpen {
+		out.Limit = limit.Reached{Name: "open transactions of a coordinator", Value: s.config.MaxOpen,
+			Remedy: "list them with odradek txn list, and lower the transaction.timeout.ms of their producers"}
 		return errcode.ConcurrentTransactions // retriable, because other transactions will end
 	}
 	d := t.storedState

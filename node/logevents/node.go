@@ -9,6 +9,10 @@ var nodeEvents = []Event{
 	{Msg: "Odradek is ready", Level: slog.LevelInfo,
 		Fields:      "clients controllers data durable admin console registry proxy",
 		Description: "the node accepts connections at the listed addresses"},
+	{Msg: "slow-step", Level: slog.LevelInfo, Fields: "ms event request client",
+		Description: "the node spent over 100 ms on one event, and all requests waited meanwhile",
+		Action: "If the events vary, the node lacks CPU time. If the event is `effects`, also check the disk. If " +
+			"one request recurs, the `client` field names its sender."},
 	{Msg: "stopping", Level: slog.LevelInfo,
 		Description: "graceful shutdown has begun"},
 	{Msg: "stopped before it served", Level: slog.LevelInfo,

@@ -40,6 +40,17 @@ var stateEvents = []Event{
 	{Msg: "not-compacted", Level: slog.LevelWarn, Fields: "topic partition reason meaning",
 		Description: "log compaction of a partition is blocked, so the partition keeps growing",
 		Action:      "See [Log compaction is blocked](../operations/troubleshooting.md#log-compaction-is-blocked)."},
+	{Msg: "limit-reached", Level: slog.LevelWarn, Fields: "limit value remedy",
+		Description: "a fixed limit has delayed or rejected a request",
+		Action:      "Follow the advice in the `remedy` field. See [Limits](limits.md)."},
+	{Msg: "producers-evicted", Level: slog.LevelWarn, Fields: "topic partition producers bytes limit remedy",
+		Description: "the broker is forgetting producers that have been idle for producer.id.min.retention.ms, to " +
+			"free memory; it cannot deduplicate a retry that arrives even later",
+		Action: "See [Producer state](../operations/sizing.md#producer-state)."},
+	{Msg: "producers-delayed", Level: slog.LevelWarn, Fields: "topic partition producers bytes limit remedy",
+		Description: "the memory for producer state is full, so new producers of the partition get the retriable " +
+			"error NOT_ENOUGH_REPLICAS",
+		Action: "See [Producer state](../operations/sizing.md#producer-state)."},
 	{Msg: "disk-full", Level: slog.LevelError, Fields: "path free meaning",
 		Description: "a log directory is almost out of space and rejects writes from producers",
 		Action:      "See [Disk full](../operations/troubleshooting.md#disk-full)."},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"odradek/core"
 	"odradek/core/api"
@@ -49,6 +50,8 @@ type Look struct {
 
 	Objects *objects.Traffic // nil without tier.url
 	Tier    core.TierStats
+
+	LongestStep time.Duration // of the last one to two minutes
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -104,6 +107,7 @@ func (n *Node) inspect() {
 		i.out.Quorum, i.out.ISR, i.out.Upkeep = n.core.Quorum(), n.core.ISRChanges(), n.core.Upkeep()
 		i.out.ShareCoordinators = n.core.InspectShareCoordinators()
 		i.out.Objects, i.out.Tier = n.objectTraffic(), n.core.TierStats()
+		i.out.LongestStep = n.stepTimes.longest()
 		i.done <- i.out
 		n.inspecting = nil
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -151,7 +152,7 @@ func (h *logHost) Settings(img *image.Image) *model.LogSettings {
 		h.settings = &model.LogSettings{Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
 			Verifies: cfg.VerifiesTransactions, FetchMaxBytes: cfg.FetchMaxBytes, SessionSlots: cfg.FetchSessions,
 			MaxTxnTimeoutMs: cfg.Transactions.MaxTimeoutMs, FirstEpoch: cfg.Transactions.FirstEpoch,
-			ProducerExpiryMs: cfg.ProducerExpirationMs, CommitTimeoutMs: cfg.Groups.CommitMs}
+			ProducerExpiryMs: producerLifetimeMs(cfg), CommitTimeoutMs: cfg.Groups.CommitMs}
 	}
 	return h.settings
 }
@@ -211,4 +212,12 @@ func (h *logHost) Segments(id stream.ID, topic string) (bases []record.Offset, d
 		bases, data = append(bases, oracle.BaseOffset(path)), append(data, contents)
 	}
 	return bases, data
+}
+
+// producerLifetimeMs returns how long a broker must remember an idle producer.
+func producerLifetimeMs(cfg *config.Node) int64 {
+	if cfg.ProducerStateBytes > 0 {
+		return min(cfg.ProducerExpirationMs, cfg.ProducerMinRetentionMs)
+	}
+	return cfg.ProducerExpirationMs
 }

@@ -12,7 +12,7 @@ func (o *Options) Rules() oracle.Rules {
 		Moves: o.Moves.Every > 0 || o.Tier.Moves}
 	r.Forgets = o.Hardships.Forgets || o.Tier.ClockJumps
 	for _, setting := range o.Node {
-		if setting.Key == "producer.id.expiration.ms" {
+		if setting.Key == "producer.id.expiration.ms" || setting.Key == "producer.id.min.retention.ms" {
 			r.ExpiryMs, _ = strconv.ParseInt(setting.Value, 10, 64) // generated values are always numeric
 		}
 	}

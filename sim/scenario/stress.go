@@ -79,7 +79,12 @@ func generateTxnStress(rng *prng.Source, o *Options) {
 		o.set("transaction.remove.expired.transaction.cleanup.interval.ms", "250")
 	}
 	if h.Forgets = rng.IntN(4) == 0; h.Forgets {
-		o.set("producer.id.expiration.ms", Pick(rng, "200", "1000"))
+		expiryMs := Pick(rng, "200", "1000")
+		o.set("producer.id.expiration.ms", expiryMs)
+		if expiryMs == "1000" && h.Hands == 0 { // memory is short, so the brokers evict producers before they expire
+			o.set("producer.state.max.bytes", "1")
+			o.set("producer.id.min.retention.ms", "600")
+		}
 		o.set("producer.id.expiration.check.interval.ms", "250")
 		o.Clients[0].Idempotent = false // As in Kafka, a retry of an expired producer would be stored twice.
 	}
