@@ -40,6 +40,7 @@ var pages = []string{
 // generatedPages are written by tests, from the program's own descriptions.
 var generatedPages = []string{
 	"reference/cli.md", "reference/configuration.md", "reference/log-events.md", "reference/metrics.md",
+	"reference/limits.md",
 }
 
 // forwardingPages have the names that released binaries print.
