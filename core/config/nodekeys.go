@@ -283,7 +283,7 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Time in milliseconds that the log cleaner waits before it checks again when no log needs compaction."},
 	{Name: "log.cleaner.dedupe.buffer.size", Type: Long, Default: "134217728", Min: 1 << 10, Max: math.MaxInt64,
 		Doc: "Maximum bytes of memory for the keys of a log during compaction, at 24 bytes per key. If the keys do " +
-			"not fit, compaction takes several passes."},
+			"not fit, compaction takes several passes. The node uses at most 1/16 of its memory limit."},
 	{Name: "log.cleaner.delete.retention.ms", Type: Long, Default: "86400000", Min: 0, Max: math.MaxInt64,
 		Doc: "Default time in milliseconds for which compacted topics keep tombstones and transaction markers."},
 	{Name: "log.cleaner.enable", Type: Bool, Default: "true", Doc: "Whether log compaction is enabled on this broker."},

@@ -127,6 +127,7 @@ type Boot struct {
 
 	ValidatesSchemas bool  // the host can validate records against the schema registry
 	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
+	CompactionBytes  int64 // the share for the key map of log compaction; 0 means no limit
 }
 
 // KeyValue is one configuration entry as it was given.

@@ -172,3 +172,12 @@ func TestTombstonesWaitForReplicas(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyMapStaysWithinItsShare(t *testing.T) {
+	for share, want := range map[int64]int64{0: 128 << 20, 1 << 20: 1 << 20, 1 << 30: 128 << 20} {
+		l, _ := newCompactedLog(t)
+		if l.LimitKeyMap(share); l.keyMapBytes() != want {
+			t.Errorf("with a share of %d bytes, the key map has %d", share, l.keyMapBytes())
+		}
+	}
+}

@@ -35,8 +35,8 @@ func Divide(limit int64) Budget {
 		Requests:    limit / 4,
 		Responses:   limit / 8,
 		IdleBuffers: min(limit/32, maxCache),
-		Producers:   limit / 8,
-		Compaction:  limit / 8,
+		Producers:   limit / 16 * 3,
+		Compaction:  limit / 16,
 		Tails:       min(limit/20, maxCache),
 	}
 }
