@@ -38,10 +38,23 @@ func (c *conn) awaitAuth() {
 	}
 	c.in.Limit(c.by.Logins.MessageMax, false)
 	limit := max(authTimeout, c.s.cfg.SetupMax)
+	c.loginDeadline = time.Now().Add(limit)
 	c.login = time.AfterFunc(limit, func() {
 		c.close(fault{kindLogin, "the client did not authenticate within " + limit.String(),
 			"no action is needed if the peer is a TCP health check"})
 	})
+}
+
+// pauseAuthTimeout stops the clock while the server makes the client wait, until resume is called.
+func (c *conn) pauseAuthTimeout() (resume func()) {
+	if c.login == nil || !c.login.Stop() {
+		return func() {}
+	}
+	left := time.Until(c.loginDeadline)
+	return func() {
+		c.loginDeadline = time.Now().Add(left)
+		c.login.Reset(left)
+	}
 }
 
 func (c *conn) authenticated() {

@@ -46,6 +46,8 @@ type conn struct {
 	heard   atomic.Int64  // when bytes came last, or when the loop got it back; in Unix nanoseconds
 	inLoop
 
+	loginDeadline time.Time // when login fires
+
 	control     bool         // its listener is one of the controller's
 	servesNodes bool         // its listener does
 	peer        atomic.Int32 // a peerKind

@@ -62,20 +62,35 @@ func (s *Server) reservedSockets() int {
 	return min(s.cfg.MaxSockets/8, maxReservedSockets)
 }
 
+// freeSockets returns the number of unused descriptors, including the reserved ones. The caller holds mu.
+func (s *Server) freeSockets() int {
+	if s.cfg.Borrowed == nil {
+		return s.cfg.MaxSockets - s.files
+	}
+	return s.cfg.MaxSockets - s.files - s.cfg.Borrowed()
+}
+
+// SocketsExhausted reports whether only reserved descriptors are left.
+func (s *Server) SocketsExhausted() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.freeSockets() <= s.reservedSockets()
+}
+
 // admitOnProbation gives a refused connection a reserved place. It waits while the listener's places on probation are
 // taken, which leaves later connections in the backlog in their order. It fails if nodes have used up the reserve, or
 // if the server stops.
 func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) error {
 	quarter := s.reservedSockets() / 4
-	limit := s.cfg.MaxSockets
+	keepFree := 0
 	if !slices.Contains(s.cfg.Controllers, l.name) {
-		limit -= quarter // replication must not displace the quorum
+		keepFree = quarter // replication must not displace the quorum
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.isStopping() {
 		waiting := s.probations[l.name]
-		if len(waiting) < max(quarter, 1) && s.files < limit {
+		if len(waiting) < max(quarter, 1) && s.freeSockets() > keepFree {
 			next := &probation{listener: l.name, began: time.Now(), kind: k, refusal: refusal}
 			next.ended, next.end = context.WithTimeout(context.Background(), max(handshakeTimeout, s.cfg.SetupMax))
 			p.inside, p.probation = true, next

@@ -26,7 +26,7 @@ func TestFollowersPassTheLimitsOfASharedListener(t *testing.T) {
 		for advice, limits := range map[string]Config{ // any order
 			"raise max.connections or":     {MaxConnections: clients, MaxSockets: 100},
 			"raise max.connections.per.ip": {MaxConnectionsPerIP: clients, MaxSockets: 100},
-			"ulimit":                       {MaxSockets: 64},
+			"ulimit":                       {MaxSockets: 70, Borrowed: func() int { return 6 }},
 		} {
 			limits.InterBroker, limits.Security, limits.Responders = "PLAINTEXT", cfg.Security, cfg.Responders
 			b, log := start(t, limits, 0)

@@ -100,6 +100,7 @@ func (c *conn) runWork(skippable bool, decide func()) {
 // awaitSlot waits at a gate. It returns nil if the connection is closed or the server stops. It also closes the
 // connection if its client has left meanwhile, provided that the request is skippable because it changes nothing.
 func (c *conn) awaitSlot(g *gate, lease time.Duration, skippable bool) (leave func()) {
+	defer c.pauseAuthTimeout()()
 	leave, waited := g.enter(lease, c.done, c.s.stop)
 	switch {
 	case leave == nil:

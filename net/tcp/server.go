@@ -73,6 +73,8 @@ type Config struct {
 	// InterBroker names the listener that other brokers connect to. Like those of Inside, it admits nodes when clients
 	// have reached a limit.
 	InterBroker string
+	// Borrowed, if set, returns how many of MaxSockets the log files are using. It must not block.
+	Borrowed func() int
 
 	// Bind makes the listeners; their connections may be of any kind, and are streams [TCP].
 	Bind func(address string) (net.Listener, error)

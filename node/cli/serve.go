@@ -257,6 +257,7 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) (*slog.Lo
 func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.Logger) error {
 	limits, sockets := fileLimits(len(dirs))
 	o.Sockets, o.Memory, o.Index.MaxUnsyncedFiles = sockets, osfs.Memory{}, maxUnsyncedFiles(len(dirs))
+	o.Files = limits.Group
 	for i, dir := range dirs {
 		fs, err := openDir(dir)
 		if err != nil && i == 0 {

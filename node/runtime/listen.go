@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/image"
+	"odradek/disk/vfs/filecache"
 	"odradek/net/tcp"
 	"odradek/node/loglevel"
 	"odradek/node/system"
@@ -18,7 +19,7 @@ import (
 
 // listen binds the controller's sockets: other nodes reach this one while it starts. The brokers' listeners are added when it serves, so clients that connect find a
 // node that does; before that they are refused, and ask another one.
-func (n *Node) listen(sockets int) (err error) {
+func (n *Node) listen(sockets int, files *filecache.Group) (err error) {
 	var controllers []string
 	secured := map[string]*tcp.Security{}
 	for _, l := range n.cfg.Controllers {
@@ -35,12 +36,15 @@ func (n *Node) listen(sockets int) (err error) {
 	n.server, err = tcp.Listen(tcp.Config{Heavy: &n.heavy, Listeners: addresses(n.cfg.Controllers), Controllers: controllers, Inside: inside, FrameMax: int(n.cfg.RequestMaxBytes),
 		ReceiveBuffer: n.cfg.SocketReceive, SendBuffer: n.cfg.SocketSend,
 		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: n.perIP,
-		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
+		MaxSockets: sockets, Borrowed: files.Borrowed, CreationRate: n.cfg.ConnectionRate,
 		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
 		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: secured,
 		InterBroker: interBroker, UnreadMax: n.budget.Responses, QueueMax: n.budget.Responses,
 		Responders: n.workers, BeforeWrite: n.around.BeforeSocketWrite,
 		Bind: n.around.Bind, Quotas: n, Log: n.log, RequestLevel: n.levels.Of(loglevel.Request)}, n)
+	if err == nil && files != nil {
+		files.BorrowUnless(n.server.SocketsExhausted)
+	}
 	return unbound(err)
 }
 

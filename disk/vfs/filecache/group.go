@@ -3,6 +3,7 @@ package filecache
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"odradek/disk/vfs"
 )
@@ -21,6 +22,8 @@ type Group struct {
 	// left. 0 means no limit.
 	Files int
 
+	exhausted atomic.Pointer[func() bool] // see BorrowUnless
+
 	caches []*FS
 	mu     sync.Mutex // held during early syncs; its holder waits for no File.mu
 }
@@ -34,7 +37,7 @@ func (g *Group) isFull() bool {
 	for _, fs := range g.caches {
 		open += fs.open.Load()
 	}
-	return open >= int64(g.Files)
+	return open >= int64(g.Files) || g.mustReturn()
 }
 
 // release closes at least one descriptor, and reports whether it could. It prefers files that need no sync.
