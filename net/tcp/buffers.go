@@ -2,7 +2,7 @@ package tcp
 
 import "sync"
 
-// The sizes of output buffers. The small one holds any extent that is copied into a response.
+// The sizes of output buffers.
 const (
 	smallBufferBytes = sendfileMin
 	largeBufferBytes = 128 << 10

@@ -34,7 +34,7 @@ func (f *coldFile) Release()       {}
 
 func TestColdReadsDelayOnlyTheirConsumers(t *testing.T) {
 	onEachPath(t, func(t *testing.T, cfg Config) {
-		for size, count := range map[int]int{500: 2*coldReaders + 10, 4 * sendfileMin: 1} { // any order
+		for size, count := range map[int]int{500: 2*coldReaders + 10, inlineCopyMax: 1, inlineMax / 2: 1} {
 			seg, content := newSegment(t, size, true)
 			file := &coldFile{segmentFile: seg, n: int64(size), warm: make(chan struct{})}
 			warm := sync.OnceFunc(func() { close(file.warm) })

@@ -28,8 +28,8 @@ type Security struct {
 }
 
 // handshakeTimeout limits a TLS handshake. A load balancer's health check connects and sends nothing, and must not hold
-// a connection slot for long.
-const handshakeTimeout = 10 * time.Second
+// a connection slot for long. Kafka's clients wait up to 30 s, which a busy client can need.
+const handshakeTimeout = 30 * time.Second
 
 // secure performs the TLS handshake and serves the connection as a stream.
 func (s *Server) secure(l listener, nc net.Conn, p place, sec *Security) error {

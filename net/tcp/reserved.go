@@ -28,8 +28,9 @@ const (
 	// maxReservedSockets is enough for eight connections to and from each of 128 nodes.
 	maxReservedSockets = 2048
 	// probationGrace is how long a silent connection keeps its place on probation while others wait for one.
-	probationGrace = 500 * time.Millisecond
-	probationPoll  = 2 * time.Millisecond
+	probationGrace   = 500 * time.Millisecond
+	probationTimeout = 10 * time.Second
+	probationPoll    = 2 * time.Millisecond
 )
 
 // probation is the state of a connection that a limit would have refused.
@@ -92,7 +93,7 @@ func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) e
 		waiting := s.probations[l.name]
 		if len(waiting) < max(quarter, 1) && s.freeSockets() > keepFree {
 			next := &probation{listener: l.name, began: time.Now(), kind: k, refusal: refusal}
-			next.ended, next.end = context.WithTimeout(context.Background(), max(handshakeTimeout, s.cfg.SetupMax))
+			next.ended, next.end = context.WithTimeout(context.Background(), max(probationTimeout, s.cfg.SetupMax))
 			p.inside, p.probation = true, next
 			s.probations[l.name] = append(waiting, next)
 			s.occupy(*p)

@@ -12,6 +12,9 @@ import (
 const (
 	// sendfileMin is the size from which an extent is sent from its file; smaller ones are read into the response and go with it in one write.
 	sendfileMin = 8 << 10
+	// inlineCopyMax is the same limit for a small response, whose extents sendfile could only take after a check of the
+	// page cache.
+	inlineCopyMax = 32 << 10
 	// inlineMax is how much the extents of a response have together when their sending is left to the
 	// connection's own goroutine: whoever brings a reply may be running the core's Steps, and a
 	// megabyte to copy, or a page to read from the disk, must not hold those up.
@@ -31,7 +34,7 @@ type item struct {
 	n    int64 // bytes left of the file's
 	sent *extents
 
-	copied bool            // the file range is below sendfileMin
+	copied bool            // the file range is read into a buffer
 	held   int64           // the memory that is counted for it; 0 until it is queued
 	shared *sharedResponse // contains b, or is nil
 }
@@ -92,6 +95,9 @@ func (c *conn) sendItems(items []item) (failed *fault) {
 	}
 	first, rest, full := items[0].b, items, false
 	if !c.writing && inFiles < inlineMax {
+		if inFiles >= sendfileMin {
+			preferCopies(items)
+		}
 		rest, full, failed = c.writeItems(items, memoryOnly)
 	}
 	switch {
@@ -148,7 +154,7 @@ func (c *conn) writeItems(items []item, mode readMode) (rest []item, full bool, 
 func (c *conn) gatherable(items []item) (count, size int) {
 	for limit := c.bufferLimit(); count < len(items); count++ {
 		it := &items[count]
-		if it.n > 0 && !it.copied || size+len(it.b)+int(it.n) > limit {
+		if it.n > 0 && !it.copied || count > 0 && size+len(it.b)+int(it.n) > limit {
 			break
 		}
 		size += len(it.b) + int(it.n)
