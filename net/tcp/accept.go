@@ -163,6 +163,7 @@ func (s *Server) admit(p place) (kind, error) {
 // occupy counts a connection. The caller holds mu.
 func (s *Server) occupy(p place) {
 	s.files++
+	s.crowded.Store(s.files >= yieldConnections)
 	if !p.inside {
 		s.outside++
 		s.perIP[p.host]++
@@ -204,6 +205,7 @@ func (s *Server) vacate(p place) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.files--
+	s.crowded.Store(s.files >= yieldConnections)
 	if p.probation != nil {
 		s.endProbation(p.probation)
 	}

@@ -38,6 +38,7 @@ func (s *Server) initGates() {
 	half := max(runtime.GOMAXPROCS(0)/2, 1)
 	s.gates.bulk.free, s.gates.work.free, s.gates.handshakes.free = max(bulkRequests, half), half, half
 	s.gates.bulk.open = s.hasResponseMemory
+	s.yields = make(chan struct{}, yieldsPerProc*runtime.GOMAXPROCS(0))
 }
 
 // lacksResponseMemory reports whether a request that is otherwise cheap must wait for response memory.
@@ -48,6 +49,7 @@ func (c *conn) lacksResponseMemory(f wire.Frame) bool {
 // schedule calls decide when it is the request's turn. It does not if the connection ends first.
 func (c *conn) schedule(f wire.Frame, decide func()) {
 	if wire.CarriesBatches(f.Key) {
+		c.yield()
 		decide()
 		return
 	}

@@ -154,6 +154,7 @@ func (c *conn) writeQueue() {
 		taken := c.queue
 		c.queue = nil
 		c.mu.Unlock()
+		c.yield()
 		rest, failed := c.writeFromDisk(taken)
 		c.mu.Lock()
 		if failed != nil {

@@ -130,6 +130,9 @@ type Server struct {
 	writers   atomic.Int64  // goroutines in writeFromDisk
 	coldReads chan struct{} // a semaphore; see coldReaders
 
+	crowded atomic.Bool   // there are at least yieldConnections
+	yields  chan struct{} // the tokens of yield
+
 	refusedConns, evicted, abandoned atomic.Int64 // see Usage
 
 	responders []responder

@@ -25,6 +25,8 @@ type streamSocket struct {
 	nc      net.Conn
 	rawConn net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
 
+	sinceYield int // bytes read since the last yield; only the reader uses it
+
 	mu              sync.Mutex
 	buf             []byte // buffered output, or nil; counts as response memory
 	flushing        bool
@@ -94,6 +96,11 @@ func (st *streamSocket) fill(ahead []byte, readErr error) ([]byte, error) {
 		return nil, readErr
 	default:
 		n, readErr = st.nc.Read(c.in.Buffer())
+		st.sinceYield += n
+		if st.sinceYield >= largeBufferBytes {
+			st.sinceYield = 0
+			c.yield()
+		}
 	}
 	c.in.Filled(n)
 	return ahead, readErr
@@ -166,6 +173,9 @@ func (st *streamSocket) flush() {
 func (st *streamSocket) send(b []byte) {
 	if len(b) == 0 {
 		return
+	}
+	if len(b) >= smallBufferBytes {
+		st.c.yield()
 	}
 	st.c.flushBegan.Store(clock(time.Now()))
 	defer st.c.flushBegan.Store(0)
