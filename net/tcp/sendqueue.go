@@ -126,7 +126,7 @@ func (c *conn) awaitRoom() {
 	c.socket.awaitRoom()
 }
 
-// writable is told that the socket takes more. What waits is written elsewhere: it may be megabytes, and come from a disk.
+// writable is called when the socket takes more. A goroutine writes the queue, which may have to be read from disk.
 // The caller holds mu.
 func (c *conn) writable() {
 	if c.closed || c.full == 0 {
