@@ -30,7 +30,7 @@ var (
 
 // checkChart renders the stored values of a release with its chart and with the current one. The current chart must
 // accept them and pass the same properties to the nodes, and an upgrade must not add a property that deletes data. The
-// current chart must also render the same resources, and nothing that belongs to the operator.
+// current chart must also render the same resources, and those of the operator only if the release did.
 func checkChart(ctx context.Context, r *run) error {
 	if !r.released.has(chartDir) {
 		return nil
@@ -94,7 +94,7 @@ func resourcesOf(manifests string) map[string][]string {
 // unless they belong to the operator.
 func compareResources(released, current string, byLine bool) (problems []string) {
 	before, after := resourcesOf(released), resourcesOf(current)
-	if before["StatefulSet shop"] == nil {
+	if before["StatefulSet shop"] == nil && before["OdradekCluster shop"] == nil {
 		problems = append(problems, "the released manifests have no StatefulSet in the expected form")
 	}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
@@ -107,7 +107,7 @@ func compareResources(released, current string, byLine bool) (problems []string)
 			problems = append(problems, "the "+name+" lacks "+strings.TrimSpace(before[name][lost]))
 		}
 	}
-	if trace := operatorPattern.FindString(current); trace != "" {
+	if trace := operatorPattern.FindString(current); trace != "" && !operatorPattern.MatchString(released) {
 		problems = append(problems, "the manifests contain "+trace+" although the operator is disabled")
 	}
 	return problems

@@ -23,8 +23,9 @@ type journalCheck struct {
 	values       []string // the acknowledged records of testcluster.TailTopic
 }
 
-// checkJournal tests format 4. It kills the current build while acknowledged records exist only in the journal. The
-// earlier release must reject the directories until `odradek recover` has run, and no step may lose a record.
+// checkJournal tests format 4. It kills the current build while acknowledged records exist only in the journal. A
+// release with that format must replay the journal, and an earlier one must reject the directories until
+// `odradek recover` has run. No step may lose a record.
 func checkJournal(ctx context.Context, r *run) error {
 	dir := filepath.Join(r.work, "journal")
 	n, err := single(dir, 2)
@@ -39,18 +40,7 @@ func checkJournal(ctx context.Context, r *run) error {
 	if err := errors.Join(serve(ctx, old, n), end(n, syscall.SIGTERM)); err != nil {
 		return fmt.Errorf("previous release: %w", err)
 	}
-	type steps = []func(context.Context) error
-	for _, c := range []struct {
-		name  string
-		steps steps
-	}{
-		{"a rejected rollback", steps{j.crash, j.expectRejection, j.expectRejection, j.readWith(current)}},
-		{"odradek recover", steps{j.crash, j.recover, j.readWith(old)}},
-		{"odradek recover after a rejected rollback", steps{j.crash, j.expectRejection, j.recover, j.readWith(old)}},
-		{"a graceful shutdown after a crash", steps{j.crash, j.readWith(current), j.readWith(old)}},
-		{"disabling write-behind after a crash", steps{j.crash, j.crashWithoutWriteBehind, j.readWith(old)}},
-		{"enabling write-behind after a crash", steps{j.crashWithoutWriteBehind, j.crash, j.readWith(current)}},
-	} {
+	for _, c := range j.cases(r.released.release) {
 		for i, step := range c.steps {
 			if err := step(ctx); err != nil {
 				r.broken("journal", "%s, step %d: %v", c.name, i+1, err)
@@ -61,8 +51,38 @@ func checkJournal(ctx context.Context, r *run) error {
 	return nil
 }
 
-func (j *journalCheck) crash(ctx context.Context) error {
-	if err := serve(ctx, j.current, j.node); err != nil {
+type journalCase struct {
+	name  string
+	steps []func(context.Context) error
+}
+
+func (j *journalCheck) cases(rel release) []journalCase {
+	type steps = []func(context.Context) error
+	readOld, readCurrent := j.readWith(j.old), j.readWith(j.current)
+	cases := []journalCase{
+		{"a rejected rollback", steps{j.crash, j.expectRejection, j.expectRejection, readCurrent}},
+		{"odradek recover after a rejected rollback", steps{j.crash, j.expectRejection, j.recover, readOld}},
+	}
+	if rel.reads("4") {
+		cases = []journalCase{
+			{"a rollback after a crash", steps{j.crash, readOld}},
+			{"an upgrade after a crash", steps{j.crashRelease, readCurrent}},
+			{"odradek recover after a crash of the release", steps{j.crashRelease, j.recover, readOld}},
+		}
+	}
+	return append(cases, []journalCase{
+		{"odradek recover", steps{j.crash, j.recover, readOld}},
+		{"a graceful shutdown after a crash", steps{j.crash, readCurrent, readOld}},
+		{"disabling write-behind after a crash", steps{j.crash, j.crashWithoutWriteBehind, readOld}},
+		{"enabling write-behind after a crash", steps{j.crashWithoutWriteBehind, j.crash, readCurrent}},
+	}...)
+}
+
+func (j *journalCheck) crash(ctx context.Context) error        { return j.crashProgram(ctx, j.current) }
+func (j *journalCheck) crashRelease(ctx context.Context) error { return j.crashProgram(ctx, j.old) }
+
+func (j *journalCheck) crashProgram(ctx context.Context, program string) error {
+	if err := serve(ctx, program, j.node); err != nil {
 		return err
 	}
 	values, err := j.node.KillWithUnwrittenTail(ctx, j.dirs...)

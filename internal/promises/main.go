@@ -96,7 +96,9 @@ func promises(ctx context.Context, args []string) error {
 		"plant one incompatibility of each kind in a copy of the tree, and verify that it is detected")
 	records := flags.Bool("record", false, "store flight recordings of the releases that have none in "+recordingsDir)
 	only := flags.String("only", "", "run only this check: "+strings.Join(names(checks), ", "))
-	keep := flags.Bool("keep", false, "keep the working directory (source trees, data and output) and print its path")
+	commit := flags.String("release", "", "check this release instead of the latest")
+	compile := flags.Bool("compile", false, "only compile the release")
+	keep := flags.Bool("keep", false, "keep the working directory (programs, data and output) and print its path")
 	if err := flags.Parse(args); err != nil {
 		return usageError{err}
 	}
@@ -120,6 +122,12 @@ func promises(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	if *commit != "" {
+		list = slices.DeleteFunc(list, func(rel release) bool { return rel.commit != *commit })
+		if len(list) == 0 {
+			return usageError{fmt.Errorf("invalid -release %s: expected a commit in released.txt", *commit)}
+		}
+	}
 	if *records {
 		return recordAll(ctx, repo, work, list)
 	}
@@ -128,6 +136,9 @@ func promises(ctx context.Context, args []string) error {
 	}
 	if !*whole {
 		list = list[len(list)-1:]
+	}
+	if *compile {
+		return compileAll(ctx, repo, work, list)
 	}
 	return holdAll(ctx, repo, work, list, *whole, *only)
 }
@@ -141,7 +152,7 @@ func holdAll(ctx context.Context, repo, work string, list []release, whole bool,
 	today := &tree{name: "today's", dir: repo, out: filepath.Join(work, "today")}
 	broken := false
 	for _, rel := range list {
-		released, err := extract(ctx, repo, rel.commit, filepath.Join(work, rel.commit))
+		released, err := extract(ctx, repo, rel, filepath.Join(work, rel.commit))
 		if err != nil {
 			return err
 		}

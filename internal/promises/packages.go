@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -11,40 +10,6 @@ import (
 	"strings"
 	"syscall"
 )
-
-// promised are the packages that programs are written against: clientlib, the judges, and what clientlib's functions take and return.
-var promised = []string{"clientlib", "clientlib/proto", "core/api", "core/errcode", "core/record", "linearizability",
-	"clientlib/odradektest", "clientlib/balance", "clientlib/moves", "clientlib/health", "clientlib/lag",
-	"clientlib/schema"}
-
-// checkPackages compares what the promised packages export, as the compiler sees it.
-func checkPackages(ctx context.Context, r *run) error {
-	tools := "-modfile=" + filepath.Join(r.repo, "scripts/tools.mod")
-	tool, err := output(ctx, r.repo, "go", "tool", tools, "-n", "apidiff")
-	if err != nil {
-		return err
-	}
-	tool = strings.TrimSpace(tool)
-	for _, pkg := range promised {
-		if _, err := os.Stat(filepath.Join(r.released.dir, pkg)); errors.Is(err, fs.ErrNotExist) {
-			continue // the package is newer than this release
-		}
-		old := filepath.Join(r.work, strings.ReplaceAll(pkg, "/", "-")+".export")
-		if _, err := output(ctx, r.released.dir, tool, "-w", old, "odradek/"+pkg); err != nil {
-			return err
-		}
-		said, err := output(ctx, r.today.dir, tool, "-incompatible", old, "odradek/"+pkg)
-		if err != nil {
-			return err
-		}
-		for line := range strings.Lines(said) {
-			if change, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok {
-				r.broken("packages", "%s: %s", pkg, change)
-			}
-		}
-	}
-	return nil
-}
 
 const examples = "docs/examples"
 

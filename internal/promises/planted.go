@@ -22,6 +22,8 @@ type edit struct{ path, old, new string }
 var plants = []plant{
 	{"a clientlib function is renamed", "packages", "EveryBroker: removed", []edit{{"clientlib", "EveryBroker",
 		"AllBrokers"}}},
+	{"a function of a package that is not public is renamed", "packages", "DirOnline: removed",
+		[]edit{{"core", "DirOnline(", "IsDirectoryOnline("}, {"sim/oracle", "DirOnline(", "IsDirectoryOnline("}}},
 	{"an identifier that the examples use is renamed", "examples", "does not compile", []edit{{"clientlib",
 		"ErrReject", "ErrDiscard"}}},
 	{"a flag is removed", "flags", "odradek topic create --if-not-exists was removed", []edit{{"clientlib/cli/topic.go",
@@ -56,7 +58,11 @@ var plants = []plant{
 
 // plantAll makes each break in a copy of the tree and demands that its check finds it.
 func plantAll(ctx context.Context, repo, work string, rel release, only string) error {
-	released, err := extract(ctx, repo, rel.commit, filepath.Join(work, rel.commit))
+	// With -trimpath, the copies share their compiled packages.
+	if err := os.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath"); err != nil {
+		return err
+	}
+	released, err := extract(ctx, repo, rel, filepath.Join(work, rel.commit))
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func recordAll(ctx context.Context, repo, work string, list []release) error {
 		if _, err := os.Stat(target); err == nil {
 			continue
 		}
-		released, err := extract(ctx, repo, rel.commit, filepath.Join(work, rel.commit))
+		released, err := extract(ctx, repo, rel, filepath.Join(work, rel.commit))
 		if err != nil {
 			return err
 		}

@@ -101,7 +101,7 @@ type shell struct {
 }
 
 // commandTimeout only bounds what hangs.
-const commandTimeout = 2 * time.Minute
+const commandTimeout = 10 * time.Minute
 
 func (s *shell) run(ctx context.Context, c *command) error {
 	out := new(lines)

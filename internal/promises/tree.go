@@ -8,12 +8,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 )
 
 // release is a main that counts as released.
 type release struct{ commit, format string }
+
+// reads reports whether the release can open directories of a format.
+func (r release) reads(format string) bool {
+	return slices.Contains(strings.Split(r.format, ","), format)
+}
 
 // errNoHistory says what is missing in a shallow clone.
 var errNoHistory = errors.New("this clone does not contain the release commits: run git fetch --unshallow")
@@ -58,37 +64,9 @@ type tree struct {
 	dir  string
 	out  string // where its programs go
 
-	commit string // of a release
+	release // zero for the current tree
 
 	building sync.Mutex
-}
-
-// extract lays the tree of a commit out, with today's witness in it.
-func extract(ctx context.Context, repo, commit, dir string) (*tree, error) {
-	if _, err := output(ctx, repo, "git", "cat-file", "-e", commit+"^{commit}"); err != nil {
-		return nil, fmt.Errorf("%s: %w", commit, errNoHistory)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	packed := filepath.Join(dir, ".tar")
-	if _, err := output(ctx, repo, "git", "archive", "-o", packed, commit); err != nil {
-		return nil, err
-	}
-	if _, err := output(ctx, dir, "tar", "-xf", packed); err != nil {
-		return nil, err
-	}
-	if err := os.Remove(packed); err != nil {
-		return nil, err
-	}
-	const witness = "internal/promises/witness"
-	if err := os.RemoveAll(filepath.Join(dir, witness)); err != nil {
-		return nil, err
-	}
-	if err := os.CopyFS(filepath.Join(dir, witness), os.DirFS(filepath.Join(repo, witness))); err != nil {
-		return nil, err
-	}
-	return &tree{name: "the released", dir: dir, out: filepath.Join(dir, ".out"), commit: commit}, nil
 }
 
 // program builds a package of the tree, once, and returns the path of the program.
@@ -102,8 +80,7 @@ func (t *tree) program(ctx context.Context, pkg string, flags ...string) (string
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
-	// With -trimpath the compiled packages of one checkout serve all others.
-	args := append([]string{"build", "-trimpath", "-buildvcs=false", "-o", path}, append(flags, pkg)...)
+	args := append([]string{"build", "-ldflags=-w", "-buildvcs=false", "-o", path}, append(flags, pkg)...)
 	if _, err := output(ctx, t.dir, "go", args...); err != nil {
 		return "", fmt.Errorf("%s tree: %w", t.name, err)
 	}

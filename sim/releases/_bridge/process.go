@@ -65,7 +65,7 @@ func releasedCalls() (places []string) {
 		if !ok {
 			break
 		}
-		if path, is := strings.CutPrefix(file, "released/core/"); is {
+		if _, path, is := strings.Cut(file, "released/core/"); is {
 			places = append(places, fmt.Sprintf("core/%s:%d", path, line))
 		}
 	}

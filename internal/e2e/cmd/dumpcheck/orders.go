@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"slices"
 	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -94,6 +95,11 @@ func runHandovers(binary, release string, tool *tool, dir string, signal syscall
 		if seen, err = s.takeOver(seen, signal); err != nil {
 			return fmt.Errorf("in the order %v: %w\n%s", names, err, tail(s.broker.Said()))
 		}
+		if which == implReleased && signal == syscall.SIGKILL && !slices.Contains(releasesWithoutWriteBehind, s.name) {
+			if err := testcluster.Recover(context.Background(), release, k.data()); err != nil {
+				return err
+			}
+		}
 		if which != implCurrent {
 			continue
 		}
@@ -165,6 +171,9 @@ func countRecords(c *contents) (n int) {
 	}
 	return n
 }
+
+// releasesWithoutWriteBehind leave directories that Kafka can open after a crash, without odradek recover.
+var releasesWithoutWriteBehind = []string{"f86c9a9", "331ee23", "cc21c4b2", "f2c5dfca"}
 
 // releaseWithoutGroups is the release that does not support groups. It must preserve their offsets for its successor.
 const releaseWithoutGroups = "f86c9a9"

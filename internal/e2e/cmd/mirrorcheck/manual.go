@@ -171,8 +171,8 @@ func disasterRecovery(r *run) {
 
 // rollback follows the manual's last limit.
 func rollback(r *run) {
-	releases := must(r.env.Releases())
-	check(r.env.Build(r.ctx, must(r.env.Extract(r.ctx, releases[len(releases)-1])), r.path("previous")))
+	const release = "f2c5dfca" // the last one without mirrors
+	check(r.env.Build(r.ctx, must(r.env.Extract(r.ctx, release)), r.path("previous")))
 	source, c := r.odradek("source", 1), r.odradek("target", 1, "mirror.sync.interval.ms=200")
 	c.allow(source)
 	source.sh("odradek topic create t; seq 3 | odradek produce t")
@@ -184,5 +184,5 @@ func rollback(r *run) {
 	c.restart(n)
 	got := c.sh("echo 4 | odradek produce t; odradek consume t --from earliest")
 	require(got == "1\n2\n3\n4\n", "the previous release has %q", got)
-	report("release %s reads and writes the promoted topic", releases[len(releases)-1])
+	report("release %s reads and writes the promoted topic", release)
 }
