@@ -54,14 +54,37 @@ func (d thinDisk) freePool() { d.sh("rm $D/pool/filler") }
 // remount flushes dirty pages and drops the page cache, as a reboot would.
 func (d thinDisk) remount() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
 
-// remountIfUnusable remounts a file system that rejects writes or reads, for example because the fault has also hit a
-// new block of its own metadata. No program can use it before that. The reads leave the unwritten pages in the cache.
-func (d thinDisk) remountIfUnusable() {
+// remountIfUnusable remounts a file system that rejects writes or reads, and reports whether it did. ext4 rejects
+// writes if the fault has also hit a new block of its own metadata. It can reject reads with EIO once the kernel has
+// evicted a page whose write-back failed, which memory reclaim may do at any time.
+func (d thinDisk) remountIfUnusable() bool {
 	const probe = "cd $D/disk; touch probe; rm probe; find data -type f -exec cat {} + > /dev/null"
-	if out, err := d.command(probe).CombinedOutput(); err != nil {
+	out, err := d.command(probe).CombinedOutput()
+	if err != nil {
 		d.t.Logf("remounting the file system: %s", out)
 		d.remount()
 	}
+	return err != nil
+}
+
+// evictPages removes the clean pages of the node's files from the page cache, as memory reclaim does.
+func (d thinDisk) evictPages() {
+	d.sh(`find $D/disk/data -type f -exec dd if={} iflag=nocache count=0 status=none \;`)
+}
+
+// startNode starts a node, and reports whether it became ready only after a remount.
+func (d thinDisk) startNode(n *node) (remounted bool) {
+	n.start()
+	err := n.Await(d.t.Context(), hangTimeout, n.Ready)
+	if err == nil && !strings.Contains(n.log(), "input/output error") {
+		return false
+	}
+	n.kill()
+	if !d.remountIfUnusable() {
+		d.t.Fatalf("the node cannot use a working file system: %v\n%s", err, n.log())
+	}
+	n.startAndAwaitReady()
+	return true
 }
 
 // produceOnce sends one value to each of the first partitions of a topic in one request, without
@@ -88,24 +111,30 @@ func (n *node) startAndAwaitReady() {
 	n.awaitReady()
 }
 
-// TestRestartAfterFailedFsync makes an fsync fail, and restarts the node without dropping the page cache. Every record
-// that the node acknowledged before or after the failure must be on disk.
+var (
+	largeValue = strings.Repeat(rand.Text(), 4000)
+	hugeValue  = largeValue + largeValue // too large for the journal
+)
+
+// failedFsync is one way to make an fsync fail.
+type failedFsync struct {
+	name, fs       string
+	partitions     int32
+	isSecondLogDir bool // if set, the node survives the failure and shuts down gracefully
+	triggerFailure func(c *cluster)
+}
+
+// TestRestartAfterFailedFsync makes an fsync fail, and restarts the node without dropping the page cache. A run that
+// needs a remount must keep all records too, but it has not tested the page cache, so it is repeated on a new disk.
 func TestRestartAfterFailedFsync(t *testing.T) {
 	t.Parallel()
-	large := strings.Repeat(rand.Text(), 4000)
-	huge := large + large // too large for the journal
 	fs := *thinType
-	for _, f := range []struct {
-		name, fs       string
-		partitions     int32
-		isSecondLogDir bool // if set, the node survives the failure and shuts down gracefully
-		triggerFailure func(c *cluster)
-	}{
-		{"segment", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, huge) }},
-		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, huge) }},
-		{"one small append", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
-		{"second log directory", fs, 1, true, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
-		{"journal", fs, 20, false, func(c *cluster) { _ = c.produceOnce("orders", 20, large) }},
+	for _, f := range []failedFsync{
+		{"segment", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, hugeValue) }},
+		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, hugeValue) }},
+		{"one small append", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, largeValue) }},
+		{"second log directory", fs, 1, true, func(c *cluster) { _ = c.produceOnce("orders", 1, largeValue) }},
+		{"journal", fs, 20, false, func(c *cluster) { _ = c.produceOnce("orders", 20, largeValue) }},
 		{"metadata log", fs, 1, false, func(c *cluster) {
 			c.nodes[1].cli("topic", "create", "wide", "--timeout", "1s", "-c",
 				"leader.replication.throttled.replicas="+strings.Repeat("0:1,", 5000)+"0:1")
@@ -113,45 +142,74 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
-			disk := newThinDisk(t, f.fs)
-			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
-			n := c.nodes[1]
-			n.Prefix = disk.commandPrefix
-			if n.set("log.dirs=" + disk.dir + "/disk/data"); f.isSecondLogDir {
-				n.set("log.dirs="+n.Data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.Data)
-			}
-			n.set("recorder.path=" + t.TempDir())
-			n.startAndAwaitReady()
-			n.mustCLI("topic", "create", "orders", "-p", fmt.Sprint(f.partitions))
-			for range 3 {
-				eventually(t, "a record is acknowledged", func() bool {
-					return c.produceOnce("orders", f.partitions, "x") == nil
+			const attempts = 5
+			for range attempts {
+				var remounted bool
+				f.run(t, func(disk thinDisk, n *node) {
+					remounted = disk.remountIfUnusable()
+					remounted = disk.startNode(n) || remounted
 				})
+				if !remounted {
+					return
+				}
 			}
-			c.produce("orders", "before")
-			disk.exhaustPool()
-			f.triggerFailure(c)
-			n.awaitLog("given up")
-			disk.freePool()
-			if f.isSecondLogDir {
-				n.stop()
-			} else {
-				n.awaitExit("")
-			}
-			disk.remountIfUnusable()
-			n.startAndAwaitReady()
-			c.createTopic("later", 1)
-			c.produce("orders", "after", "last")
-			c.produce("later", "a")
-			n.kill()
-			disk.remount()
-			n.startAndAwaitReady()
-			got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return strings.HasPrefix(v, large) })
-			got = slices.DeleteFunc(got, func(v string) bool { return v == "x" })
-			if !slices.Equal(got, []string{"before", "after", "last"}) || strings.Contains(n.log(), "damaged") {
-				t.Errorf("orders holds %q", got)
-			}
-			c.expectValues("later", "a")
+			t.Errorf("all %d runs needed a remount, so none has tested a restart with the page cache", attempts)
 		})
 	}
+}
+
+// TestEvictionAfterFailedFsync evicts the unwritten pages before the restart. Depending on the kernel and the file
+// system, they then read as zeros, or fail with EIO until a remount.
+func TestEvictionAfterFailedFsync(t *testing.T) {
+	t.Parallel()
+	f := failedFsync{fs: *thinType, partitions: 1,
+		triggerFailure: func(c *cluster) { _ = c.produceOnce("orders", 1, hugeValue) }}
+	f.run(t, func(disk thinDisk, n *node) {
+		disk.remountIfUnusable()
+		disk.evictPages()
+		disk.startNode(n)
+	})
+}
+
+// run checks that every record that the node acknowledged before or after the failure is on disk.
+func (f failedFsync) run(t *testing.T, restart func(thinDisk, *node)) {
+	disk := newThinDisk(t, f.fs)
+	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
+	n := c.nodes[1]
+	defer n.kill()
+	n.Prefix = disk.commandPrefix
+	if n.set("log.dirs=" + disk.dir + "/disk/data"); f.isSecondLogDir {
+		n.set("log.dirs="+n.Data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.Data)
+	}
+	n.set("recorder.path=" + t.TempDir())
+	n.startAndAwaitReady()
+	n.mustCLI("topic", "create", "orders", "-p", fmt.Sprint(f.partitions))
+	for range 3 {
+		eventually(t, "a record is acknowledged", func() bool {
+			return c.produceOnce("orders", f.partitions, "x") == nil
+		})
+	}
+	c.produce("orders", "before")
+	disk.exhaustPool()
+	f.triggerFailure(c)
+	n.awaitLog("given up")
+	disk.freePool()
+	if f.isSecondLogDir {
+		n.stop()
+	} else {
+		n.awaitExit("")
+	}
+	restart(disk, n)
+	c.createTopic("later", 1)
+	c.produce("orders", "after", "last")
+	c.produce("later", "a")
+	n.kill()
+	disk.remount()
+	n.startAndAwaitReady()
+	got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return strings.HasPrefix(v, largeValue) })
+	got = slices.DeleteFunc(got, func(v string) bool { return v == "x" })
+	if !slices.Equal(got, []string{"before", "after", "last"}) || strings.Contains(n.log(), "damaged") {
+		t.Errorf("orders holds %q", got)
+	}
+	c.expectValues("later", "a")
 }
