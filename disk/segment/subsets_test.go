@@ -13,7 +13,7 @@ import (
 )
 
 // thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. The rows
-// crash-subsets and byte-flips of scripts/test raise it.
+// crash-subsets, crash-subsets-long and byte-flips of scripts/test raise it.
 var thorough = flag.Int("thorough", 200, "crashes at one place; one byte in 65536/thorough is flipped")
 
 // odometer makes choices so that every combination of them comes up once: each run follows the last one up to the last choice that can still be raised.

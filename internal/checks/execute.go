@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,19 +38,26 @@ type result struct {
 func (res *result) complete() bool { return res.status == statusOK && !res.output.lacksTool() }
 
 // environment returns the variables of every command.
-func environment(root, binary string, uncached bool) []string {
-	// With -trimpath, all checkouts share the build cache, including the copies used for mutation testing. Releases are
-	// built without cgo, so the tests are too.
-	flags := strings.TrimSpace(os.Getenv("GOFLAGS") + " -trimpath -buildvcs=false")
+//
+// It does not pass -trimpath, with which neither a plain go build nor the other modules would share compiled packages
+// with the tests. Releases are built without cgo, so the tests are too. The exception is a run of only default rows,
+// which reuses the plain build.
+func (r *runner) environment(rows []table.Check, uncached bool) []string {
+	env := os.Environ()
+	if slices.ContainsFunc(rows, func(c table.Check) bool { return c.Tier != table.Default }) {
+		env = append(env, "CGO_ENABLED=0")
+	}
+	flags := strings.TrimSpace(os.Getenv("GOFLAGS") + " -buildvcs=false")
 	if uncached {
 		flags += " -count=1"
 	}
 	path := os.Getenv("PATH")
-	installed, _ := filepath.Abs(filepath.Join(root, ".clients"))
+	installed, _ := filepath.Abs(filepath.Join(r.root, ".clients"))
 	for _, dir := range table.ProgramDirs() {
 		path += string(os.PathListSeparator) + filepath.Join(installed, dir, "bin")
 	}
-	return append(os.Environ(), "GOFLAGS="+flags, "CGO_ENABLED=0", "ODRADEK="+binary, "PATH="+path)
+	return append(env, "GOFLAGS="+flags, "ODRADEK="+filepath.Join(r.dir, "odradek"), "PATH="+path,
+		fmt.Sprint("CORES=", r.cores))
 }
 
 // execute runs one check. It never retries.
@@ -62,6 +71,7 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	}
 	base := filepath.Join(r.dir, c.Name)
 	raw, log, scratch := base+".raw", base+".log", base+".scratch"
+	defer r.progress.begin(c.Name, raw)()
 	err := r.runCommand(ctx, res, raw, scratch)
 	if readErr := decodeOutput(res, raw, log); readErr != nil {
 		err = errors.Join(err, fmt.Errorf("cannot decode the output: %w", readErr))
@@ -122,7 +132,8 @@ func (r *runner) missingStatus(machine bool) status {
 }
 
 func (r *runner) runCommand(ctx context.Context, res *result, log, scratch string) error {
-	if res.check.Tier != table.Manual {
+	isBuild := res.check.Tier == ""
+	if !isBuild && res.check.Tier != table.Manual {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, r.timeout)
 		defer cancel()
@@ -137,7 +148,10 @@ func (r *runner) runCommand(ctx context.Context, res *result, log, scratch strin
 	}
 	cmd := r.shell(ctx, res.check.Command)
 	cmd.Stdout, cmd.Stderr = file, file
-	cmd.Env = append(cmd.Env, "SCRATCH="+scratch, need.LongVariable+"=0")
+	cmd.Env = append(cmd.Env, "SCRATCH="+scratch, need.LongVariable+"=0", need.ShortVariable+"=0")
+	if isBuild { // a larger heap speeds up the compiler
+		cmd.Env = append(cmd.Env, "GOGC="+cmp.Or(os.Getenv("GOGC"), "400"))
+	}
 	if res.check.Tier == table.Long { // a cached result would be recorded as a new pass
 		cmd.Env = append(cmd.Env, need.LongVariable+"=1", "GOFLAGS="+lookupEnv(r.env, "GOFLAGS")+" -count=1")
 	}
@@ -163,8 +177,7 @@ func (r *runner) probe(ctx context.Context, tool *table.Tool) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	announce := time.AfterFunc(10*time.Second, func() { fmt.Fprintf(r.out, "Preparing %s...\n", tool.Name) })
-	defer announce.Stop()
+	defer r.progress.begin("preparing "+tool.Name, "")()
 	var out strings.Builder
 	cmd := r.shell(ctx, tool.Probe)
 	if cmd.Stdout, cmd.Stderr = &out, &out; runWatched(cmd) != nil {

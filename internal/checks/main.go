@@ -28,13 +28,18 @@ const (
 )
 
 const usage = `Usage:
-  scripts/test                      run the default rows, as CI does
+  scripts/test                      run the short tests, a few seeds and a real cluster; needs only Go
+  scripts/test --all                also run lint, third-party clients and the safety rows, as CI does
+  scripts/test --rest               run only what --all adds
+  scripts/test --long               run the long rows, least recently passed first
+  scripts/test --affected           run the long rows whose features have changed
   scripts/test --quick              run lint, the architecture rules and go test ./...
-  scripts/test --long [--for 20m]   run the long rows, least recently passed first
   scripts/test NAME...              run these rows
-  scripts/test --list               print the name, tier, features and command of each row
+  scripts/test --list               print the name, tier, features and command of each row,
+                                    or of the rows that the other arguments select
 
 Flags:
+  --since COMMIT   with --affected: compare with this commit instead of the latest release
   --for DURATION   start no further row after this time
   --jobs N         run at most N rows at the same time
   --record         ignore cached test results, and record the time of the default run, or of
@@ -44,10 +49,12 @@ Exit codes: 0 no row failed, 1 a row failed, 2 invalid arguments, 130 interrupte
 `
 
 type options struct {
-	quick, long, list, record bool
-	budget                    time.Duration
-	jobs                      int
-	names                     []string
+	quick, all, rest, long bool
+	affected, list, record bool
+	since                  string
+	budget                 time.Duration
+	jobs                   int
+	names                  []string
 }
 
 func main() {
@@ -57,7 +64,7 @@ func main() {
 		fmt.Fprintf(os.Stderr, "Stopping the running rows, which can take up to %v.\n", 2*killDelay)
 	})
 	r := &runner{root: ".", rows: table.All(), build: `go build -o "$ODRADEK" .`, cores: runtime.GOMAXPROCS(0),
-		strict: need.IsStrict(), timeout: 45 * time.Minute, out: os.Stdout}
+		strict: need.IsStrict(), timeout: 45 * time.Minute, maxSilence: 15 * time.Second, out: os.Stdout}
 	code := r.main(ctx, os.Args[1:], os.Stderr)
 	silence()
 	stop()
@@ -71,6 +78,9 @@ func (r *runner) main(ctx context.Context, args []string, stderr io.Writer) int 
 	if err == nil {
 		rows, err = selectRows(r.rows, o, func() map[string]int { return r.record().commitsSincePass() })
 	}
+	if err == nil && o.affected {
+		rows, err = r.keepAffected(rows, o.since)
+	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(r.out, usage)
@@ -79,9 +89,12 @@ func (r *runner) main(ctx context.Context, args []string, stderr io.Writer) int 
 		fmt.Fprintf(stderr, "scripts/test: %v\nRun scripts/test --help for the usage.\n", err)
 		return exitUsage
 	case o.list:
-		for _, c := range r.rows {
+		for _, c := range rows {
 			fmt.Fprintf(r.out, "%s\t%s\t%s\t%s\n", c.Name, c.Tier, strings.Join(c.Features, ","), c.Command)
 		}
+		return 0
+	case o.affected && len(rows) == 0:
+		fmt.Fprintln(r.out, "The changes affect no long row.")
 		return 0
 	}
 	passed, err := r.run(ctx, rows, o)
@@ -102,6 +115,10 @@ func parseOptions(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.BoolVar(&o.quick, "quick", false, "")
+	flags.BoolVar(&o.all, "all", false, "")
+	flags.BoolVar(&o.rest, "rest", false, "")
+	flags.BoolVar(&o.affected, "affected", false, "")
+	flags.StringVar(&o.since, "since", "", "")
 	flags.BoolVar(&o.long, "long", false, "")
 	flags.BoolVar(&o.list, "list", false, "")
 	flags.BoolVar(&o.record, "record", false, "")
@@ -112,27 +129,34 @@ func parseOptions(args []string) (o options, err error) {
 			return o, err
 		}
 		if args = flags.Args(); len(args) == 0 {
+			o.long = o.long || o.affected
 			return o, o.validate()
 		}
 		o.names = append(o.names, args[0])
 	}
 }
 
-func (o options) validate() error {
-	modes := 0
-	for _, set := range []bool{o.quick, o.long, o.list, len(o.names) > 0} {
+// selections counts the arguments that select rows. Without any, the default tier runs.
+func (o options) selections() (n int) {
+	for _, set := range []bool{o.quick, o.all, o.rest, o.long, len(o.names) > 0} {
 		if set {
-			modes++
+			n++
 		}
 	}
+	return n
+}
+
+func (o options) validate() error {
 	switch {
-	case modes > 1:
-		return errors.New("--quick, --long, --list and the names of rows exclude each other; use one of them")
+	case o.selections() > 1:
+		return errors.New("use only one of --quick, --all, --rest, --long or --affected, and the names of rows")
+	case o.since != "" && !o.affected:
+		return errors.New("--since needs --affected")
 	case o.budget < 0 || o.jobs < 0:
 		return errors.New("--for and --jobs must not be negative")
 	case o.budget > 0 && !o.long && len(o.names) == 0:
 		return errors.New("--for needs --long or the names of rows, because the other runs must be complete")
-	case o.record && modes > 0 && strings.Join(o.names, " ") != goTestRow:
+	case o.record && (o.list || o.selections() > 0) && strings.Join(o.names, " ") != goTestRow:
 		return errors.New("--record applies to the default run and to go-test; long rows are always recorded")
 	}
 	return nil

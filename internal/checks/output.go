@@ -105,7 +105,8 @@ func (o *output) test(id testID) *runningTest {
 func (t *runningTest) add(line string) {
 	t.printed.add(line)
 	// A cleanup function can log after the skip.
-	declared := t.skipReason == need.LongReason || strings.HasPrefix(t.skipReason, need.MissingPrefix)
+	declared := t.skipReason == need.LongReason || t.skipReason == need.SlowReason ||
+		strings.HasPrefix(t.skipReason, need.MissingPrefix)
 	if found := testMessage.FindStringSubmatch(line); found != nil && found[1] != "" && !declared {
 		t.skipReason = found[1]
 	}

@@ -9,11 +9,18 @@ import (
 	"odradek/internal/checks/need"
 )
 
+// whatAllAdds ends the report of the default tier.
+const whatAllAdds = `scripts/test --all adds the slow tests, lint, the race detector, third-party clients, comparisons
+with Apache Kafka and earlier releases, and power-loss and disk-fault tests. It needs the tools
+that .ci/install installs.
+`
+
 // report prints the result of each check when it finishes, and then the totals.
 type report struct {
 	out        io.Writer
 	results    []*result
 	notStarted int
+	nextTier   string        // describes what a larger run would add
 	wall, cpu  time.Duration // of the whole run, with the build and the downloads
 }
 
@@ -52,6 +59,7 @@ func (r *report) finish() bool {
 		fmt.Fprintf(r.out, "The run took %v, and %v of CPU time.\n", r.wall.Round(time.Second),
 			r.cpu.Round(time.Second))
 	}
+	fmt.Fprint(r.out, r.nextTier)
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", passed, failed, skipped)
 	return failed == 0
 }
@@ -84,9 +92,11 @@ func (r *report) printSkips() {
 			lines = append(lines, res.check.Name+" not run: "+res.reason)
 		}
 		for _, s := range res.output.skips {
-			if s.reason == need.LongReason {
+			switch s.reason {
+			case need.LongReason:
 				long++
-			} else {
+			case need.SlowReason: // the row go-test-slow runs it
+			default:
 				lines = append(lines, s.test+" not run: "+s.reason)
 			}
 		}

@@ -30,8 +30,11 @@ type runner struct {
 	build   string // the command that writes $ODRADEK
 	cores   int
 	strict  bool          // a missing tool fails the check instead of skipping it
-	timeout time.Duration // the time limit of each default or long check
+	timeout time.Duration // the time limit of each check that is not manual
 	out     io.Writer
+
+	maxSilence time.Duration
+	progress   progress // wraps out during a run
 
 	// Set before the first row starts.
 	dir string // holds the binary, and each check's output and scratch directory
@@ -53,15 +56,16 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 	if strings.ContainsAny(r.dir, " \t\n*?[") { // the commands do not quote $ODRADEK and $SCRATCH
 		return false, fmt.Errorf("the path %q contains a space or a wildcard; set TMPDIR to another directory", r.dir)
 	}
-	r.env, r.probed = environment(r.root, filepath.Join(r.dir, "odradek"), o.record), map[*table.Tool]string{}
+	r.env, r.probed = r.environment(rows, o.record), map[*table.Tool]string{}
 	start, startCPU, before := time.Now(), childrenCPU(), r.record().treeState()
-	report := &report{out: r.out}
-	build := r.execute(ctx, table.Check{Name: "build", Command: r.build})
-	if build.status != statusOK {
-		report.add(build)
+	defer r.progress.start(r.out, r.maxSilence)()
+	report := &report{out: &r.progress}
+	if o.selections() == 0 {
+		report.nextTier = whatAllAdds
+	}
+	if !r.compile(ctx, rows, report) && ctx.Err() == nil {
 		return report.finish(), nil
 	}
-	report.printRow(build)
 	report.notStarted = r.runRows(ctx, rows, o, func(res *result) {
 		report.add(res)
 		if res.check.Tier == table.Long && res.complete() {
@@ -75,10 +79,28 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 	if o.record && !slices.ContainsFunc(report.results, func(res *result) bool { return !res.complete() }) {
 		r.recordPass(append(o.names, defaultRun)[0], before, time.Since(start))
 	} else if o.record {
-		fmt.Fprintln(r.out, "  not recorded, because a row failed or lacked a prerequisite")
+		fmt.Fprintln(&r.progress, "  not recorded, because a row failed or lacked a prerequisite")
 	}
 	report.wall, report.cpu = time.Since(start), childrenCPU()-startCPU
 	return report.finish(), nil
+}
+
+// compile builds the binary and then the other packages that the rows need. It reports whether the rows can run, for
+// which the binary is enough.
+func (r *runner) compile(ctx context.Context, rows []table.Check, report *report) bool {
+	for i, step := range append([]table.Check{{Name: "build", Command: r.build}}, table.Builds(rows)...) {
+		switch res := r.execute(ctx, step); {
+		case ctx.Err() != nil:
+			return false
+		case res.status != statusFailed: // the rows report a missing prerequisite themselves
+			report.printRow(res)
+		default:
+			if report.add(res); i == 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // childrenCPU returns the CPU time of all commands that have ended.
@@ -129,7 +151,7 @@ func (r *runner) recordPass(name string, before treeState, wall time.Duration) {
 		err = r.record().update(name, before.commit, wall)
 	}
 	if err != nil {
-		fmt.Fprintf(r.out, "  %s is not recorded: %v\n", name, err)
+		fmt.Fprintf(&r.progress, "  %s is not recorded: %v\n", name, err)
 	}
 }
 

@@ -28,7 +28,7 @@ func newRepository(t *testing.T, rows ...table.Check) *repository {
 	need.Tool(t, "git")
 	t.Setenv("TMPDIR", t.TempDir()) // for the output of failed rows
 	r := &repository{t: t, runner: &runner{root: t.TempDir(), rows: rows, build: `echo binary >"$ODRADEK"`, cores: 2,
-		timeout: time.Minute}}
+		timeout: time.Minute, maxSilence: time.Minute}}
 	r.sh("git init -q && mkdir -p internal/checks && touch " + passLogFile)
 	r.commit()
 	return r
@@ -80,23 +80,65 @@ func goTestEvents(test, action, text string) string {
 }
 
 func TestTiersAndEnvironment(t *testing.T) {
-	quick := row("quick", table.Default, `test -s "$ODRADEK" && test -d "$SCRATCH" && test $CGO_ENABLED = 0`)
+	quick := row("quick", table.Default, `test -s "$ODRADEK" && test -d "$SCRATCH" && test $CORES = 2`)
 	quick.Quick, quick.Features = true, []string{"a", "b"}
 	r := newRepository(t, quick, row("short", table.Default, `test $ODRADEK_LONG = 0`),
-		row("long", table.Long, `test $ODRADEK_LONG = 1 && [[ $GOFLAGS = *-trimpath*-count=1 ]]`),
+		row("long", table.Long, `test $ODRADEK_LONG = 1 && [[ $GOFLAGS = *-count=1 ]]`),
+		row("full", table.Full, `test $CGO_ENABLED$ODRADEK_LONG$ODRADEK_SHORT = 000`),
 		row("manual", table.Manual, "false"))
-	r.expect("", 0, "^quick +ok", "^short +ok", `^2 passed, 0 failed, 0 skipped\n\z`)
+	r.expect("", 0, "^quick +ok", "^short +ok", "--all adds", `^2 passed, 0 failed, 0 skipped\n\z`)
+	r.expect("--all", 0, "^short +ok", "^full +ok", "^3 passed")
+	r.expect("--rest", 0, "^full +ok", "^1 passed")
+	r.expect("--rest --list", 0, `\Afull\tall\t[^\n]*\n\z`)
 	r.expect("--quick", 0, "^quick +ok", "^1 passed")
 	r.expect("--long", 0, "^long +ok", "^1 passed")
 	r.expect("manual short short", exitFailed, "^1 passed, 1 failed")
 	r.expect("--list", 0, "^quick\tdefault\ta,b\ttest -s", "^manual\tmanual\t\tfalse$")
 	r.expect("--help", 0, "^Usage")
 	for _, args := range []string{"nonesuch", "--nonesuch", "--quick --long", "--long short", "--for 1m",
-		"--long --for soon", "--long --record", "--jobs -1"} {
+		"--long --for soon", "--long --record", "--jobs -1", "--all --rest", "--all --affected", "--since HEAD"} {
 		r.expect(args, exitUsage, "^scripts/test: ")
 	}
 	r.build = "echo syntax error; false"
 	r.expect("", exitFailed, "syntax error", `^0 passed, 1 failed, 0 skipped\n\z`)
+}
+
+func TestDefaultTierCompilesLikeAPlainBuild(t *testing.T) {
+	t.Setenv("GOFLAGS", "")
+	t.Setenv("CGO_ENABLED", "")
+	newRepository(t, row("a", table.Default, `test "$GOFLAGS,$CGO_ENABLED" = -buildvcs=false,`)).expect("", 0)
+}
+
+// The row ends only when the runner has reported its progress.
+func TestProgress(t *testing.T) {
+	r := newRepository(t, row("a", table.Default, goTestEvents("TestA", "pass", "fine")+
+		strings.Repeat(`echo '{"Action":"pass","Package":"p"}'; `, 2)+
+		"until grep -q 'running: a .*(2 packages done)' report; do sleep 0.01; done"))
+	report, err := os.Create(filepath.Join(r.root, "report"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer report.Close()
+	r.out, r.maxSilence = report, 20*time.Millisecond
+	if code := r.main(t.Context(), nil, report); code != 0 {
+		t.Errorf("exit code %d\n%s", code, r.sh("tail report"))
+	}
+}
+
+func TestAffectedRows(t *testing.T) {
+	disk, quotas := row("disk", table.Long, "true"), row("quotas", table.Long, "true")
+	disk.Features, quotas.Features = []string{"power-loss"}, []string{"quotas"}
+	r := newRepository(t, disk, quotas)
+	r.sh("mkdir -p internal/promises disk/store core/quota && echo '" + r.commit() + "\t1' >" + releasesFile)
+	r.expect("--affected", 0, "affect no long row")
+	r.sh("echo code >disk/store/a.go")
+	r.expect("--long --affected", 0, "^disk +ok", "^1 passed")
+	r.commit()
+	r.expect("--affected", 0, "^disk +ok", "^1 passed")
+	r.expect("--affected --since HEAD", 0, "affect no long row")
+	r.sh("git mv disk/store/a.go core/quota")
+	r.expect("--affected --since HEAD", 0, "^2 passed")
+	r.expect("--affected --since nonesuch", exitUsage, "needs a Git clone with the commit nonesuch")
 }
 
 func TestFailedRowKeepsItsOutputAndRunsOnce(t *testing.T) {

@@ -15,7 +15,7 @@ type scheduler struct {
 }
 
 // next returns the first waiting check that can start now, and marks it as running. It does not skip over a check that
-// must run alone, because that check would otherwise starve.
+// must run alone, because that check would otherwise starve. While a heavy check runs, each check has a core.
 func (s *scheduler) next() (table.Check, bool) {
 	if len(s.running) >= s.jobs || s.count(table.Alone) > 0 {
 		return table.Check{}, false
@@ -23,6 +23,9 @@ func (s *scheduler) next() (table.Check, bool) {
 	for i, c := range s.waiting {
 		if c.Load == table.Alone && len(s.running) > 0 {
 			break
+		}
+		if (c.Load == table.Heavy || s.count(table.Heavy) > 0) && len(s.running) >= s.cores {
+			continue
 		}
 		if c.Load != table.Computes || s.count(table.Computes) < s.cores {
 			s.waiting, s.running = slices.Delete(s.waiting, i, i+1), append(s.running, c)

@@ -10,12 +10,13 @@ import (
 
 func TestScheduler(t *testing.T) {
 	s := &scheduler{cores: 2, jobs: 3}
-	loads := map[byte]table.Load{'c': table.Computes, 'w': table.Waits, 'a': table.Alone}
-	for name := range strings.FieldsSeq("c1 c2 c3 w1 w2 alone w3") {
+	loads := map[byte]table.Load{'c': table.Computes, 'w': table.Waits, 'a': table.Alone, 'h': table.Heavy}
+	for name := range strings.FieldsSeq("c1 c2 c3 w1 w2 alone w3 w4 h1 h2") {
 		s.waiting = append(s.waiting, table.Check{Name: name, Load: loads[name[0]]})
 	}
 	for _, step := range []struct{ finish, starts string }{
-		{"", "c1 c2 w1"}, {"w1", "w2"}, {"w2", ""}, {"c1", "c3"}, {"c2", ""}, {"c3", "alone"}, {"alone", "w3"},
+		{"", "c1 c2 w1"}, {"w1", "w2"}, {"w2", ""}, {"c1", "c3"}, {"c2", ""}, {"c3", "alone"}, {"alone", "w3 w4"},
+		{"w3", "h1"}, {"w4", "h2"},
 	} {
 		s.finish(step.finish)
 		var started []string

@@ -25,21 +25,40 @@ func selectRows(all []table.Check, o options, ages func() map[string]int) (rows 
 	if len(rows) > 0 {
 		return rows, nil
 	}
-	tier := table.Default
-	if o.long {
-		tier = table.Long
+	if o.list && o.selections() == 0 {
+		return all, nil
 	}
-	for _, c := range all {
-		if c.Tier == tier && (c.Quick || !o.quick) {
-			rows = append(rows, c)
-		}
-	}
+	rows = slices.DeleteFunc(slices.Clone(all), func(c table.Check) bool { return !o.selects(c) })
 	if o.long {
 		sortOldestFirst(rows, ages())
 	} else {
-		slices.SortStableFunc(rows, func(a, b table.Check) int { return cmp.Compare(b.Takes, a.Takes) })
+		slices.SortStableFunc(rows, func(a, b table.Check) int {
+			return cmp.Or(cmp.Compare(startGroup(a), startGroup(b)), cmp.Compare(b.Takes, a.Takes))
+		})
 	}
 	return rows, nil
+}
+
+// startGroup puts the heavy rows last, because fewer rows can run beside them.
+func startGroup(c table.Check) int {
+	if c.Load == table.Heavy {
+		return 1
+	}
+	return 0
+}
+
+func (o options) selects(c table.Check) bool {
+	switch {
+	case o.quick:
+		return c.Quick
+	case o.all:
+		return c.Tier == table.Default || c.Tier == table.Full
+	case o.rest:
+		return c.Tier == table.Full
+	case o.long:
+		return c.Tier == table.Long
+	}
+	return c.Tier == table.Default
 }
 
 // sortOldestFirst sorts checks by the number of commits since they last passed, starting with those that have never

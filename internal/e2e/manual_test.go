@@ -90,7 +90,7 @@ func quickStartScript(page string) (script string, outputs map[string]string) {
 		for line := range strings.Lines(block[2]) {
 			line, _, _ = strings.Cut(strings.TrimSpace(line), "  #")
 			switch line = strings.TrimSpace(line); {
-			case line == "CGO_ENABLED=0 GOGC=400 go build -ldflags='-s -w' -o odradek .":
+			case line == "go build -o odradek .":
 				script += `ln -s "$ODRADEK" odradek` + "\n" // the binary under test has the same source
 			case line == "./odradek serve":
 				script += line + " &\nuntil ./odradek cluster health >&2; do kill -0 $!; sleep 0.1; done\n"

@@ -1,6 +1,6 @@
-// Package need lets a test declare whether it is a long test and which tools it needs. By default, tests run in their
-// short form. With ODRADEK_LONG=1, the long tests run too, and Count returns the larger counts. scripts/test --long
-// sets that variable.
+// Package need lets a test declare its tier and the tools that it needs. Without a variable, all tests run except the
+// long ones. The default tier of scripts/test sets ODRADEK_SHORT=1, which also skips the slow tests. scripts/test
+// --long sets ODRADEK_LONG=1, which adds the long tests and makes Count return the larger counts.
 package need
 
 import (
@@ -12,12 +12,17 @@ import (
 const (
 	// LongVariable selects the long forms.
 	LongVariable = "ODRADEK_LONG"
+	// ShortVariable skips or shortens the slow tests.
+	ShortVariable = "ODRADEK_SHORT"
 	// StrictVariable turns a missing tool from a skip into a failure. .ci/run sets it.
 	StrictVariable = "ODRADEK_REQUIRE_TOOLS"
 )
 
 // LongReason is the message of a test that Long skips.
 const LongReason = "long test: set " + LongVariable + "=1 to run it"
+
+// SlowReason is the message of a test that Slow skips.
+const SlowReason = "slow test: unset " + ShortVariable + " to run it"
 
 // TB is the part of testing.TB that this package uses.
 type TB interface {
@@ -37,6 +42,18 @@ func Long(t TB) {
 	t.Helper()
 	if !IsLong() {
 		t.Skip(LongReason)
+	}
+}
+
+// IsShort reports whether the default tier is running. scripts/test --all runs the calling test again in its usual
+// form. Call IsShort and Slow in the test function itself, where scripts/slow-tests looks for them.
+func IsShort() bool { return os.Getenv(ShortVariable) == "1" }
+
+// Slow moves the test from the default tier to scripts/test --all.
+func Slow(t TB) {
+	t.Helper()
+	if IsShort() {
+		t.Skip(SlowReason)
 	}
 }
 

@@ -27,6 +27,16 @@ func TestLongAndCount(t *testing.T) {
 	}
 }
 
+func TestSlow(t *testing.T) {
+	for value, want := range map[string]string{"": "", "0": "", "1": "skip: " + SlowReason} {
+		t.Setenv(ShortVariable, value)
+		var o outcome
+		if Slow(&o); o.text != want {
+			t.Errorf("%s=%s: outcome %q", ShortVariable, value, o.text)
+		}
+	}
+}
+
 func TestTool(t *testing.T) {
 	var found outcome
 	if path := Tool(&found, "go"); path == "" || found.text != "" {

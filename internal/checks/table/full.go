@@ -1,12 +1,14 @@
 package table
 
-// defaultRows are the checks of the default tier, which run one short test of each feature. Together they must take at
-// most 12 minutes on two cores. If they take longer, move repetitions to a long row, but keep at least one test of each
-// feature here.
-var defaultRows = []Check{
-	{Name: "go-test", Quick: true, Features: features("unit", "architecture"), Load: Computes, Takes: 5 * minute,
-		Command: goTest + "./...", Tests: []string{"TestHouseRules", "TestPlannerIsSafeAndConverges"}},
-	{Name: "lint", Quick: true, Features: features("lint"), Load: Computes, Takes: 20 * second,
+// promisesOfFormat2 compares with the last release that cannot replay the journal of write-behind.
+const promisesOfFormat2 = "scripts/promises -release f2c5dfca "
+
+// featureRows run one short test of each feature. With defaultRows and safetyRows, they must take at most 35 minutes on
+// two cores. If they take longer, move repetitions to a long row, but keep at least one test of each feature here.
+var featureRows = []Check{
+	{Name: "go-test-slow", Quick: true, Features: features("unit"), Load: Computes, Takes: 3 * minute,
+		Command: "scripts/slow-tests -json -vet=off -timeout 20m"},
+	{Name: "lint", Quick: true, Features: features("lint"), Load: Computes, Takes: 4 * minute,
 		Command: "go vet ./... && scripts/lint ."},
 	{Name: "race-storage-network", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: minute,
 		Command: race + "./disk/store ./net/tcp"},
@@ -52,6 +54,8 @@ var defaultRows = []Check{
 		Command: "scripts/e2e differ $ODRADEK --requests 800 --seed 1"},
 	{Name: "compatibility", Features: features("compatibility"), Needs: needs(releases), Takes: 90 * second,
 		Command: "scripts/promises"},
+	{Name: "compatibility-journal", Features: features("compatibility"), Needs: needs(releases), Takes: 20 * second,
+		Command: promisesOfFormat2 + "-only journal"},
 	{Name: "chart-values", Features: features("helm"), Needs: needs(helm), Takes: 5 * second,
 		Command: "scripts/e2e chart-check -short internal/packages/files/chart"},
 	{Name: "chart-pods", Features: features("helm"), Needs: needs(helm, namespaces), Takes: 15 * second,

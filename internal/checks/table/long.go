@@ -18,7 +18,7 @@ var longCodeRows = []Check{
 			goTest + "./... && ../../scripts/lint bench/jetstream"},
 	{Name: "lint-e2e", Features: features("lint"), Needs: needs(gcc), Load: Computes, Takes: 2 * minute,
 		Command: "scripts/lint internal/e2e"},
-	{Name: "crash-subsets", Features: features("power-loss"), Load: Computes, Takes: 8 * minute,
+	{Name: "crash-subsets-long", Features: features("power-loss"), Load: Computes, Takes: 8 * minute,
 		Command: goTest + "./disk/segment -run TestEveryCrashSubset -thorough 100000",
 		Tests:   []string{"TestEveryCrashSubset"}},
 	{Name: "byte-flips", Features: features("corruption"), Load: Computes, Takes: 5 * minute,
@@ -101,18 +101,9 @@ func longClientRows() []Check {
 
 // longClusterRows put real nodes under faults.
 var longClusterRows = []Check{
-	{Name: "torture", Features: features("history", "torture"), Needs: needs(gcc), Takes: 90 * second,
-		Command: "CGO_ENABLED=1 scripts/e2e torture $ODRADEK 0.75 45s"},
 	{Name: "torture-many-cores", Features: features("history", "torture"), Needs: needs(gcc), Takes: 90 * second,
 		Command: "CGO_ENABLED=1 GOMAXPROCS=16 scripts/e2e torture $ODRADEK 0.75 45s"},
-	{Name: "race-cluster", Features: features("race-cluster"), Needs: needs(gcc), Load: Computes, Takes: 4 * minute,
-		Command: "scripts/race-cluster"},
-	{Name: "history-long", Features: features("history"), Needs: needs(gcc), Takes: minute,
-		Command: "CGO_ENABLED=1 scripts/e2e history-check $ODRADEK"},
-	{Name: "power-loss", Features: features("power-loss"), Needs: needs(root, xfs), Takes: 30 * second,
-		Command: "scripts/e2e power-loss $ODRADEK"},
-	diskFaults("default"), diskFaults("no-write-behind"), diskFaults("no-aio"), diskFaults("no-direct-io"),
-	diskFaults("no-huge-pages"),
+	diskFaults("no-write-behind"), diskFaults("no-aio"), diskFaults("no-direct-io"), diskFaults("no-huge-pages"),
 	{Name: "stalls", Features: features("latency"), Takes: minute,
 		Command: "scripts/e2e stalls $ODRADEK -partitions 100"},
 	{Name: "reassignment", Features: features("reassignment"), Takes: 2 * minute,
@@ -138,8 +129,8 @@ var longClusterRows = []Check{
 
 // diskFaults runs the tests for power loss, failed writes and full disks on one write path, on ext4 and on XFS.
 func diskFaults(path string) Check {
-	return Check{Name: "disk-faults-" + path, Features: features("power-loss", "full-disk"),
-		Needs: needs(root, xfs, strace), Takes: 4 * minute, Command: "scripts/e2e write-path " + path +
+	return Check{Name: "disk-faults-" + path, Features: features("power-loss", "full-disk"), Load: Heavy,
+		Needs: needs(root, xfs, strace, loopDevices), Takes: 4 * minute, Command: "scripts/e2e write-path " + path +
 			" 'for fs in ext4 xfs; do scripts/e2e power-loss -fs $fs $ODRADEK; " + e2eTest + "-parallel 6 ./safety " +
 			`-run "FailedFsync|FailedTailWrite|FullDisk" -failed-fsync-fs $fs -full-disk-fs $fs; done'`}
 }
@@ -161,7 +152,6 @@ func longKafkaRows() []Check {
 		withKafka("kafka-journal", "migration", 3*minute,
 			"scripts/e2e kafka-dir-check $ODRADEK journal-dirs,journal-off"),
 		withKafka("share-migration", "share-groups", minute, "scripts/e2e share-migration $ODRADEK directory -short"),
-		withKafka("beside-kafka", "migration", 3*minute, "scripts/e2e beside-kafka $ODRADEK 1"),
 		withKafka("voters-kafka", "quorum", 5*minute, "scripts/e2e voters-check $ODRADEK ours formats static"),
 		withKafka("voters-mixed", "quorum", 6*minute,
 			"scripts/e2e voters-check $ODRADEK kafka-first ours-first static-mix"),
@@ -170,11 +160,6 @@ func longKafkaRows() []Check {
 			Command: "scripts/e2e quotas $ODRADEK rates"},
 		withKafka("bench-compare", "performance", minute, "go run ./bench compare --kafka .kafka --cells catchup/1M "+
 			"--rounds 1 --length 500ms --warm 1s --reread 50M --out $SCRATCH/results"),
-		{Name: "kafka-suite-sample", Features: features("kafka-suite"), Needs: needs(javac, kafkaTests), Takes: minute,
-			Command: "scripts/e2e kafka-suite $ODRADEK -jobs 2 " +
-				"{TxnOffsetCommit,OffsetFetch,OffsetsForLeaderEpoch,DescribeQuorum,DescribeCluster}RequestTest " +
-				"{MetadataQuorum,UserScramCredentials}CommandTest TransactionsTest.testFencingOnCommit " +
-				"'ConsumerGroupHeartbeatRequestTest.testStaticMembersRejoinWithDifferent*'"},
 	}
 	for _, part := range []string{"clients", "tools", "transactions", "server", "storage", "connect"} {
 		rows = append(rows, kafkaSuite(part, part))
@@ -207,8 +192,6 @@ var longReleaseRows = []Check{
 	plantedBreaks("programs", "packages examples flags commands chart"),
 	plantedBreaks("node", "node recordings"),
 	plantedBreaks("data", "data store"),
-	{Name: "upgrade-simulation", Features: features("compatibility", "simulator"), Needs: needs(releases),
-		Load: Computes, Takes: 3 * minute, Command: "scripts/releases --seeds 0-9"},
 	{Name: "recording-released", Features: features("compatibility", "flight-recorder"), Needs: needs(releases),
 		Load: Computes, Takes: 5 * minute, Command: "scripts/e2e recording-check released"},
 	{Name: "compose", Features: features("compose"), Needs: needs(namespaces), Takes: 20 * second,

@@ -14,8 +14,9 @@ type Tier string
 
 // The tiers.
 const (
-	Default Tier = "default" // runs on every commit
-	Long    Tier = "long"    // runs in rotation, with the long forms of the tests
+	Default Tier = "default" // needs only Go
+	Full    Tier = "all"     // scripts/test --all and CI add these rows
+	Long    Tier = "long"    // runs before each release, with the long forms of the tests
 	Manual  Tier = "manual"  // runs only when you select it by name
 )
 
@@ -26,6 +27,7 @@ type Load int
 const (
 	Waits    Load = iota // mostly waits for nodes and clients
 	Computes             // keeps a core busy
+	Heavy                // runs many processes, which fail if they get too little CPU time
 	Alone                // measures time, so no other row may run
 )
 
@@ -34,12 +36,12 @@ type Check struct {
 	Name     string
 	Tier     Tier
 	Quick    bool     // scripts/test --quick runs it too
-	Features []string // what the row tests, for people who search the list
+	Features []string // what the row tests; see featurePaths
 	Needs    []*Tool
-	// Command is a Bash command that runs in the root of the repository. $ODRADEK is the binary of this tree, and
-	// $SCRATCH is an empty directory. Exit code 3 means that a prerequisite is missing. Pass -json to go test, so
-	// that the runner can count the tests. A program that skips a step prints a line that begins with
-	// need.MissingPrefix.
+	// Command is a Bash command that runs in the root of the repository. $ODRADEK is the binary of this tree, $SCRATCH
+	// is an empty directory, and $CORES is the number of cores. Exit code 3 means that a prerequisite is missing. Pass
+	// -json to go test, so that the runner can count the tests. A program that skips a step prints a line that begins
+	// with need.MissingPrefix.
 	Command string
 	// Tests lists Go tests that the command must run. If one of them is renamed or becomes a long test, the check fails
 	// instead of silently losing coverage. Write PACKAGE.NAME if several packages have a test of that name.
@@ -54,6 +56,7 @@ type Check struct {
 func All() []Check {
 	return slices.Concat(
 		inTier(Default, defaultRows),
+		inTier(Full, featureRows, safetyRows),
 		inTier(Long, longCodeRows, longPortableRows(), longSimulatorRows, longClientRows(), longClusterRows,
 			longKafkaRows(), longReleaseRows),
 		inTier(Manual, manualRows))

@@ -26,8 +26,9 @@ func TestRowsAreWellFormed(t *testing.T) {
 		if (c.Tier == Manual) != (c.Reason != "") || (c.Tier == Manual) != (c.Takes == 0) {
 			t.Errorf("%s: a manual row needs Reason, and every other row needs Takes", c.Name)
 		}
-		if strings.Contains(c.Command, "-skip") || c.Quick && (c.Tier != Default || len(c.Needs) > 0) {
-			t.Errorf("%s: a row must not skip tests by name, and a quick row must need only Go", c.Name)
+		if strings.Contains(c.Command, "-skip") || c.Quick && c.Tier != Default && c.Tier != Full ||
+			(c.Quick || c.Tier == Default) && len(c.Needs) > 0 {
+			t.Errorf("%s: a row must not skip tests by name, and a quick or default row must need only Go", c.Name)
 		}
 		commands.WriteString(c.Command + "\n")
 	}
@@ -41,8 +42,10 @@ func TestRowsAreWellFormed(t *testing.T) {
 
 func TestFeaturesHaveRows(t *testing.T) {
 	for tier, wanted := range map[Tier][]string{
-		Default: {"streams", "console-browser", "drain-under-load", "history", "confluent-serializers"},
-		Long:    {"connect", "mirrormaker", "power-loss", "fuzz", "race-cluster"},
+		Default: {"unit", "simulator", "failover"},
+		Full: {"streams", "console-browser", "drain-under-load", "history", "confluent-serializers", "power-loss",
+			"torture", "race-cluster", "kafka-suite"},
+		Long: {"connect", "mirrormaker", "power-loss", "fuzz"},
 	} {
 		for _, feature := range wanted {
 			has := func(c Check) bool { return c.Tier == tier && slices.Contains(c.Features, feature) }
@@ -68,5 +71,22 @@ func TestEveryScriptHasARow(t *testing.T) {
 	}
 	if Runs("scripts/package") || Runs("scripts/nonesuch") {
 		t.Error("Runs matches a command that no row has")
+	}
+}
+
+func TestEveryLongRowCanBeAffected(t *testing.T) {
+	for _, c := range All() {
+		if c.Tier == Long && !slices.ContainsFunc(c.Features, func(f string) bool { return featurePaths[f] != nil }) {
+			t.Errorf("%s: add the files of one of the features %v to featurePaths", c.Name, c.Features)
+		}
+	}
+}
+
+func TestBuildsFollowTheRows(t *testing.T) {
+	if steps := Builds(defaultRows); len(steps) != 1 || steps[0].Name != "build-tests" {
+		t.Errorf("the default tier must compile only the tests of the main module, but has the steps %v", steps)
+	}
+	if steps := Builds(All()); len(steps) != len(builds) {
+		t.Errorf("a build matches no row; these do: %v", steps)
 	}
 }

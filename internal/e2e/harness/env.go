@@ -154,7 +154,11 @@ func (e *Env) Classpath(ctx context.Context, flags ...string) (string, error) {
 
 // Build compiles the main package in a directory to the path out.
 func (e *Env) Build(ctx context.Context, dir, out string) error {
-	cmd := e.Command(ctx, "go", "-C", dir, "build", "-trimpath", "-buildvcs=false", "-o", out, ".")
+	args := []string{"-C", dir, "build", "-buildvcs=false", "-o", out}
+	if !strings.HasPrefix(dir, e.program.Root) {
+		args = append(args, "-trimpath") // lets temporary copies share the build cache
+	}
+	cmd := e.Command(ctx, "go", append(args, ".")...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("building %s: %w", dir, err)

@@ -1,0 +1,92 @@
+package table
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Parts of the patterns in featurePaths.
+const (
+	storagePaths     = `^disk/(segment|store|vfs)/|^core/(stream|checkpoint|logdir|repair)/`
+	hostPaths        = `^disk/store/|^net/tcp/|^node/runtime/`
+	replicationPaths = `^core/([^/]+$|(leader|follower|fetch|fetcher|replica|partition|producer|lifecycle)/)`
+	protocolPaths    = `^core/(api|request|query|errcode|access)/|^net/wire/`
+	groupPaths       = `^core/(group|coordinator|shards|assignment)/`
+)
+
+// featurePaths matches, for each feature of a long row, the paths of the files that implement or test it.
+var featurePaths = compilePatterns(map[string]string{
+	"apply":           `apply`,
+	"backup":          `backup|restore|^disk/object/|/tiercheck/`,
+	"clients":         protocolPaths + "|" + groupPaths + `|^net/|^core/security/|^internal/e2e/[^/]+$|/console/`,
+	"compatibility":   `^internal/promises/|/formats/|^core/(image|config|contract|coder)/|/records/|/cli/`,
+	"compose":         `compose`,
+	"concurrency":     hostPaths + `|^internal/seeded/`,
+	"configuration":   `^core/(config|properties)/|^node/settings/`,
+	"connect":         groupPaths + `|^internal/e2e/.*connect`,
+	"corruption":      storagePaths + `|^core/record/`,
+	"debezium":        `debezium`,
+	"flight-recorder": `record(er|ing)|^core/(contract|mask)/|^sim/replay/`,
+	"flink":           `flink`,
+	"full-disk":       storagePaths + `|^node/reserve/|/safety/`,
+	"fuzz":            `fuzz|^net/(wire|codec|sasl)/|^core/record/|/formats/|^internal/input/|^clientlib/schema/`,
+	"go-client":       `^clientlib/([^/]+$|proto/)|/client(check|race)/`,
+	"helm":            `/chart/`,
+	"history":         replicationPaths + `|^linearizability/|/histor(y|ies)/`,
+	"kafka-suite":     protocolPaths + "|" + groupPaths + `|^core/(controller|txn)/|/suite/`,
+	"kubernetes":      `kubernetes|/pods/`,
+	"latency":         hostPaths + `|/stalls/`,
+	"lint":            `^internal/e2e/.*\.go$|^internal/lint\.txt|^scripts/(lint|tools\.)`,
+	"migration":       `^disk/segment/|^core/(image|joining)/|^node/(dump|doctor)/|/(beside|dumpcheck)/`,
+	"mirroring":       `mirror`,
+	"mirrormaker":     protocolPaths + `|^internal/e2e/[^/]*mirror`,
+	"mutation":        `planted|^sim/oracle/`,
+	"operator":        `/operator/`,
+	"packages":        `^internal/packages/|^scripts/package`,
+	"performance":     hostPaths + `|^bench/`,
+	"platforms":       `_(linux|darwin|windows|unix|other)\.go$|portable|^disk/vfs/osfs/|^node/system/`,
+	"power-loss":      storagePaths + `|/(powerloss|writepath)/`,
+	"protocol":        protocolPaths + `|/differ/`,
+	"quorum":          `^core/(quorum|metadata|joining)/|voter`,
+	"quotas":          `quota`,
+	"race":            hostPaths + `|^(node|clientlib)/.*\.go$`,
+	"reassignment":    `/(moves|balance|relocate)/|^core/controller/`,
+	"restore":         `restore|^core/evidence/`,
+	"schema-registry": `schema|registry|avro`,
+	"share-groups":    `shar(e|ing)|/queues`,
+	"simulator":       `^(core|sim|disk/segment|net/wire|clientlib/proto)/`,
+	"slow-network":    `^net/tcp/|^core/fetcher/`,
+	"streams":         `streams|^core/txn/`,
+	"test-broker":     `/odradektest/|kits`,
+	"tiered-storage":  `tier|^core/remote/|^disk/object/|^node/runtime/objects/`,
+	"tooling":         `^scripts/kafka-jars|/kafkaclasses/`,
+	"tools":           protocolPaths + `|/toolscheck/`,
+	"torture":         replicationPaths + "|" + hostPaths + `|/torture/`,
+	"transactions":    `txn|^core/producer/`,
+	"unit":            `\.go$|/testdata/`,
+})
+
+var (
+	// commonPaths affect every row, and commonE2EPaths every end-to-end row.
+	commonPaths    = regexp.MustCompile(`^go\.(mod|sum)$`)
+	commonE2EPaths = regexp.MustCompile(`^internal/(testcluster/|e2e/(go\.mod|harness/|brokers/))`)
+)
+
+func compilePatterns(patterns map[string]string) map[string]*regexp.Regexp {
+	compiled := map[string]*regexp.Regexp{}
+	for feature, pattern := range patterns {
+		compiled[feature] = regexp.MustCompile("(?i)" + pattern)
+	}
+	return compiled
+}
+
+// AffectedBy reports whether a file belongs to one of the row's features, or is a script that the row runs.
+func (c Check) AffectedBy(path string) bool {
+	return commonPaths.MatchString(path) ||
+		commonE2EPaths.MatchString(path) && strings.Contains(c.Command, "e2e") ||
+		strings.HasPrefix(path, "scripts/") && strings.Contains(c.Command, path) ||
+		slices.ContainsFunc(c.Features, func(feature string) bool {
+			return featurePaths[feature] != nil && featurePaths[feature].MatchString(path)
+		})
+}
