@@ -5,11 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/input/repeatflag/flagtest"
 	"odradek/internal/testcluster"
 )
 
-func TestRepeatedFlags(t *testing.T) { flagtest.Run(t, root, onRepeatedFlag) }
+func TestRepeatedFlags(t *testing.T) {
+	need.Slow(t)
+	flagtest.Run(t, root, onRepeatedFlag)
+}
 
 func TestEveryCommandHasRepeatedFlagPolicy(t *testing.T) {
 	unused := slices.Concat(rejectingCommands, warningCommands)

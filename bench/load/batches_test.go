@@ -13,6 +13,7 @@ import (
 
 // Prepared batches are what a broker accepts: the CRC is right, also after a stamp; they hold as many records as fit, and no more.
 func TestPreparedBatches(t *testing.T) {
+	need.Slow(t)
 	need.NoRace(t)
 	const wall = 1_795_000_000_000
 	policy := record.DefaultPolicy()

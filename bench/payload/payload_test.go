@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 	"odradek/net/codec"
 )
 
 func TestSets(t *testing.T) {
+	need.Slow(t)
 	for _, name := range Names() {
 		for _, size := range []int{SizeMin, 500, 10_000} {
 			a, err := New(name, size, 1)

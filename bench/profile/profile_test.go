@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/internal/checks/need"
 )
 
 const traces = `File: odradek
@@ -70,6 +72,7 @@ func TestParse(t *testing.T) {
 
 // A profile that was just made is read by way of the toolchain.
 func TestRead(t *testing.T) {
+	need.Slow(t)
 	path := filepath.Join(t.TempDir(), "cpu.pprof")
 	f, err := os.Create(path)
 	if err != nil {

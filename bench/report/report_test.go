@@ -18,6 +18,7 @@ import (
 	"odradek/bench/chart"
 	"odradek/bench/measure"
 	"odradek/bench/run"
+	"odradek/internal/checks/need"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
@@ -113,6 +114,7 @@ func TestGoldenFiles(t *testing.T) {
 
 // Everything is written, the pictures are pictures, and the page shows each of them and names what failed.
 func TestWrite(t *testing.T) {
+	need.Slow(t)
 	cells := cell.Sweep()
 	records := onTime(invented(t, cells))
 	records = append(records, run.Record{ID: cells[0].ID(), Cell: cells[0], Rep: 7, Error: "the broker <went> away"})
@@ -170,6 +172,7 @@ func TestWrite(t *testing.T) {
 
 // A cell whose rate was more than the broker could do has no place among the latencies: pictures have an open mark, tables the words.
 func TestDidNotKeepUp(t *testing.T) {
+	need.Slow(t)
 	cells := cell.Sweep()
 	records := onTime(invented(t, cells))
 	for i := range records {

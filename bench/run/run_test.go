@@ -13,6 +13,7 @@ import (
 	"odradek/bench/measure"
 	"odradek/bench/runs"
 	"odradek/bench/target"
+	"odradek/internal/checks/need"
 )
 
 // fakeTarget is a fake broker as a target. From the run numbered breaks on, it cannot be reached for as many runs as broken says.
@@ -61,6 +62,7 @@ func openStore(t *testing.T, dir string) *Store {
 
 // A sweep that is interrupted, and whose last line is cut besides, goes on where it was: no run is lost or made twice.
 func TestResume(t *testing.T) {
+	need.Slow(t)
 	dir, f := t.TempDir(), newTarget(t)
 	o := options(t, f)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -115,6 +117,7 @@ func TestResume(t *testing.T) {
 
 // A cell that fails is kept with its error, the others are run, and the next sweep runs only that one again.
 func TestFailureLosesNothing(t *testing.T) {
+	need.Slow(t)
 	f := newTarget(t)
 	o, s := options(t, f), openStore(t, t.TempDir())
 	f.breaks, f.broken = 2, 1
