@@ -10,6 +10,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 )
 
 // finalize finalizes a level and waits until all nodes have applied it.
@@ -32,6 +33,7 @@ func (v *voters) finalize(at int, feature string, level int16) {
 // A running cluster is upgraded from the metadata.version of Kafka 3.3. All nodes then register their controllers and
 // directories, and no broker loses its epoch or a leadership.
 func TestMetadataVersionUpgradeOnRunningCluster(t *testing.T) {
+	need.Slow(t)
 	for seed := range uint64(5) {
 		v := newVoters(t, seed, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 		v.allReady()

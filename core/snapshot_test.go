@@ -11,12 +11,14 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/internal/checks/need"
 )
 
 // TestDamagedSnapshot flips a bit of every byte of the newest snapshot, and cuts it at every
 // length: a start must come to the same topics from the one before it, or from it where the bit
 // tells nothing (leader epochs lie outside the CRC).
 func TestDamagedSnapshot(t *testing.T) {
+	need.Slow(t)
 	const often = "boot metadata.log.max.record.bytes.between.snapshots=300 metadata.max.retention.bytes=-1"
 	n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}
 	for _, line := range []string{often, "create topic=a", "create topic=b internal.segment.bytes=300",

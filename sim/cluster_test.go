@@ -76,6 +76,7 @@ func TestQuorumSeeds(t *testing.T) {
 }
 
 func TestClusterSeeds(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	r := sweepOf(t, scenario.Profile{Name: scenario.Cluster, Rate: scenario.Usual}, 50)
 	r.wants(t, []mark.Mark{
@@ -92,6 +93,7 @@ func TestClusterSeeds(t *testing.T) {
 }
 
 func TestDuelSeeds(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	r := sweepOf(t, scenario.Profile{Name: scenario.Duel, Rate: scenario.Usual}, 100)
 	r.wants(t, []mark.Mark{
@@ -104,6 +106,7 @@ func TestDuelSeeds(t *testing.T) {
 
 // With all its decisions a seed is the same run.
 func TestClusterEdits(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	for _, p := range []scenario.Profile{{Name: scenario.Quorum, Rate: scenario.Usual},
 		{Name: scenario.Duel, Rate: scenario.Usual}, {Name: scenario.Cluster, Rate: scenario.Usual},

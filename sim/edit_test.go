@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/prng"
+	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -57,6 +58,7 @@ func TestEditsBreakNothing(t *testing.T) {
 
 // What stays is what it was: the same kind with the same draws, whatever else is left out. Top-ups draw their kind, too.
 func TestWhatStaysIsTheSame(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	shared := cluster.NewCodec()
 	topUps, batches := 0, 0

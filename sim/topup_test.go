@@ -11,6 +11,7 @@ import (
 
 // Every seed of the standard profile has its share of faults, whatever its kinds draw and find.
 func TestFaultsOfEverySeed(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	seeds := need.Count(20, 120)
 	shared := cluster.NewCodec()

@@ -216,6 +216,7 @@ func (w *world) reopen() bool {
 // TestEveryCrashSubset lets the power fail before each file operation of each scene, with every subset of what was pending kept that the order of
 // dependencies allows, and checks what the next process finds, twice.
 func TestEveryCrashSubset(t *testing.T) {
+	need.Slow(t)
 	t.Run("direct", func(t *testing.T) { crashScenes(t, scenes(), false) })
 	t.Run("write-behind", func(t *testing.T) { crashScenes(t, append(scenes(), behindScenes()...), true) })
 }

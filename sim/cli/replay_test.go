@@ -76,6 +76,7 @@ func withCrashesAndClockSkew(o *scenario.Options) {
 }
 
 func TestReplay(t *testing.T) {
+	need.Slow(t)
 	pieces := recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew)
 	path := writeRecording(t, pieces)
 	whole, code := execute(Replay(), "", path, path) // Naming a file twice has no effect.
@@ -166,6 +167,7 @@ func TestReplayReportsDivergence(t *testing.T) {
 // The recording oracle must find nothing in runs that pass all other oracles, and every recording must render as a
 // timeline.
 func TestRecordingsOfSeeds(t *testing.T) {
+	need.Slow(t)
 	seeds := need.Count[uint64](6, 60)
 	for seed := range seeds {
 		profile := []string{scenario.Duel, scenario.Txns, scenario.Change}[seed%3]

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/linearizability"
 	"odradek/sim"
 	"odradek/sim/scenario"
@@ -48,6 +49,7 @@ func TestOneSeed(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
+	need.Slow(t)
 	out, err := run("--seeds", "0-19", "--jobs", "2")
 	if err != nil || !strings.Contains(out, "\n20 seeds, 0 failed, 2 run twice, ") {
 		t.Fatal(err, out)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/checks/need"
 	"odradek/linearizability"
 	"odradek/sim"
 	"odradek/sim/cluster"
@@ -68,6 +69,7 @@ func search(seed uint64, jobs int, judge func(sim.Config) sim.Result) *Search {
 
 // What is left fails by the same oracle, is the least there can be, and is the same whether one run goes at a time or several.
 func TestShrinksToTheLeast(t *testing.T) {
+	need.Slow(t)
 	s := small()
 	got := SizeOf(&s.Least)
 	if s.Least.Oracle != "needy" || got != (Size{Faults: 1, Clients: 1, Batches: 1}) {
