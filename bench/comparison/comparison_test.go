@@ -16,7 +16,7 @@ import (
 	"odradek/bench/run"
 	"odradek/bench/runs"
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	testneed "odradek/internal/checks/need"
 )
 
 var flushedTwo = []Entrant{Durable, KafkaFlushed}
@@ -256,7 +256,7 @@ func TestEnough(t *testing.T) {
 
 // Only what is suspected is run again, with a profile that is told in short; what has one already, or none that says anything, is left alone.
 func TestProfile(t *testing.T) {
-	need.Slow(t)
+	testneed.Slow(t)
 	dir := filepath.Join(t.TempDir(), "profiles")
 	ran := map[string]int{}
 	slow := func(_ context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
