@@ -21,6 +21,8 @@ import (
 //   - It removes the logs of Delete operations from StreamsFile, with one sync.
 //   - It writes the batches of replicas that are catching up in advance (see catchup.go).
 //
+// Tasks use only the last part. The others serve callers of Write.
+//
 // If a crash interrupts a Delete after this work, recovery finds a log that is not in the metadata.
 type Ahead struct {
 	dir      *Dir // only its StreamsFile and file system are used

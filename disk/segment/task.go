@@ -112,7 +112,7 @@ func (d *Dir) taskFor(b *backlog) *Task {
 	d.join(b, l.id)
 	switch {
 	case l.wanted || l.due || l.use != logIdle || d.swapping(l):
-	case !d.needsVoid(l, op):
+	case !l.needsVoid(op):
 		return d.detach(b, l)
 	case l.since != 0: // The entries are the only durable copy of some batches.
 		d.queueLogSync(l, d.sharesSyncs(b))

@@ -38,7 +38,7 @@ func (d *Dir) detach(b *backlog, l *Log) *Task {
 	w := &detached{dir: d, log: l, shares: d.sharesSyncs(b)}
 	w.private = d.private(w.shares)
 	if l == nil || l.id == b.ops[0].Stream {
-		w.ops = b.ops[:d.countDetachable(b.ops, l)]
+		w.ops = b.ops[:countDetachable(b.ops, l)]
 	}
 	if l == nil {
 		return &Task{stream: b.ops[0].Stream, work: w}
@@ -62,12 +62,12 @@ func removesLog(op *contract.DiskOp) bool {
 
 // countDetachable returns how many operations one task executes. It includes the appends to a new segment, which need
 // a sync of that file anyway, and leaves other final appends to the journal.
-func (d *Dir) countDetachable(ops []contract.DiskOp, l *Log) int {
+func countDetachable(ops []contract.DiskOp, l *Log) int {
 	count, rolled := 1, l == nil || l.last() == nil
 	for i := range ops {
 		op := &ops[i]
 		if op.Stream != ops[0].Stream || removesLog(op) || op.Kind == contract.DiskSwap && !op.All ||
-			l != nil && d.needsVoid(l, op) {
+			l != nil && l.needsVoid(op) {
 			break
 		}
 		rolled = rolled || op.Kind == contract.DiskRoll

@@ -31,7 +31,7 @@ func (q *voidQueue) retry() {
 }
 
 // needsVoid reports whether a replay of the journal could undo an operation.
-func (d *Dir) needsVoid(l *Log, op *contract.DiskOp) bool { return voidsEntries(op) && l.entered != 0 }
+func (l *Log) needsVoid(op *contract.DiskOp) bool { return voidsEntries(op) && l.entered != 0 }
 
 func (d *Dir) queueVoid(l *Log) {
 	q := &d.tasks.voids

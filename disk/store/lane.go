@@ -26,8 +26,9 @@ type lane struct {
 	parallel bool      // the writers prewrite appends, and Do writes none itself
 	writers  []*writer // the write stage
 
-	tasks     int // goroutines that run a maintenance task; guarded by dirMu
-	taskEnded *sync.Cond
+	tasks       int // goroutines that run a maintenance task; guarded by dirMu
+	taskEnded   *sync.Cond
+	idleWorkers chan *segment.Task
 
 	journalDue bool // the journal is to be checked when no round is in flight
 	swapping   bool // the swap goroutine runs, and only it begins the next swap; guarded by dirMu
@@ -61,7 +62,7 @@ type lane struct {
 
 func newLane(s *Store, d *segment.Dir, writers int) *lane {
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
-		unwritten: make(chan Pin, writebackQueueSize)}
+		unwritten: make(chan Pin, writebackQueueSize), idleWorkers: make(chan *segment.Task)}
 	if l.parallel = writers > 0; !l.parallel {
 		d.SpreadWrites(2*writesPerGoroutine, spread)
 	}

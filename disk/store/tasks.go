@@ -5,7 +5,7 @@ import (
 	"odradek/disk/segment"
 )
 
-// beginTasks starts a goroutine for each maintenance task that can begin. The segment.Dir limits their number. The
+// beginTasks passes each maintenance task that can begin to a worker. The segment.Dir limits their number. The
 // caller holds dirMu.
 func (l *lane) beginTasks() {
 	for {
@@ -17,7 +17,26 @@ func (l *lane) beginTasks() {
 			l.countSyncs(r.Steps())
 		}
 		l.tasks++
-		l.store.lanesWG.Go(func() { l.runTask(t) })
+		select {
+		case l.idleWorkers <- t:
+		default:
+			l.store.lanesWG.Go(func() { l.work(t) })
+		}
+	}
+}
+
+// work runs tasks until it receives nil. Growing the stack of a new goroutine would cost a tenth of a task.
+func (l *lane) work(t *segment.Task) {
+	for ; t != nil; t = <-l.idleWorkers {
+		l.runTask(t)
+	}
+}
+
+// retireWorker ends one idle worker, if there is any.
+func (l *lane) retireWorker() {
+	select {
+	case l.idleWorkers <- nil:
+	default:
 	}
 }
 
@@ -35,9 +54,10 @@ func (l *lane) runTask(t *segment.Task) {
 	l.taskEnded.Signal()
 }
 
-// awaitTasks blocks until all maintenance is complete. The caller holds dirMu.
+// awaitTasks blocks until all maintenance is complete, and ends the workers. The caller holds dirMu.
 func (l *lane) awaitTasks() {
 	for l.begin(); l.tasks > 0 || l.dir.Busy(); {
 		l.taskEnded.Wait()
 	}
+	close(l.idleWorkers)
 }

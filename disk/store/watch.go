@@ -51,11 +51,13 @@ func (l *lane) watch(due []stream.ID) []stream.ID {
 	l.journalDue = true
 	events := l.checkJournal(nil)
 	l.ageTails()
+	l.retireWorker()
 	l.dirMu.Unlock()
 	count := min(len(due), segmentsPerInterval)
 	for batch := range slices.Chunk(due[:count], segmentsPerLock) {
 		l.dirMu.Lock()
 		events = l.dir.CheckSegments(batch, events)
+		l.beginTasks()
 		l.dirMu.Unlock()
 	}
 	l.tell(events)
