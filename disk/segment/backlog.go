@@ -127,6 +127,7 @@ func (d *Dir) backlogFor(op *contract.DiskOp) *backlog {
 	}
 	if s.byName == nil {
 		s.byName, s.byStream = map[string]*backlog{}, map[stream.ID]*backlog{}
+		s.runningByClass = map[record.UUID]int{}
 	}
 	name := strings.ToLower(formats.FolderName(topic, op.Stream.Partition)) // The file system may ignore case.
 	if s.byName[name] == nil {

@@ -33,7 +33,7 @@ func (l *Log) writePending() error {
 		return nil
 	}
 	l.markDirty(s.file) // Mark first, because a failed write may also have modified the file.
-	size := l.gathered()
+	size := l.gathered
 	if err := l.writeBuffered(s, size); err != nil {
 		return err
 	}

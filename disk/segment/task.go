@@ -12,17 +12,25 @@ import (
 //
 //	Submit → backlog → BeginTask → Task.Run → EndTask → the host delivers the events → Resume
 
-// maxTasks is the number of maintenance tasks that run at a time in one log directory.
-const maxTasks = 32
+const (
+	// sharedTasks is the number of tasks in a log directory from which only a class without any task may begin one.
+	// The long tasks of one class therefore cannot delay another class.
+	sharedTasks = 32
+	// maxTasks is the number of maintenance tasks that run at a time in one log directory.
+	maxTasks = 96
+	// filesPerTask lowers maxTasks in a process with few descriptors, relative to Options.MaxUnsyncedFiles.
+	filesPerTask = 8
+)
 
 // scheduler holds the maintenance of a Dir that is waiting or running.
 type scheduler struct {
-	byName   map[string]*backlog
-	byStream map[stream.ID]*backlog
-	ready    roundrobin.Queue[record.UUID, *backlog]
-	syncs    []*logSync // they complete earlier tasks, so they go first
-	voids    voidQueue
-	running  int // between BeginTask and EndTask
+	byName         map[string]*backlog
+	byStream       map[stream.ID]*backlog
+	ready          roundrobin.Queue[record.UUID, *backlog]
+	syncs          []*logSync // they complete earlier tasks, so they go first
+	voids          voidQueue
+	running        int // between BeginTask and EndTask
+	runningByClass map[record.UUID]int
 
 	// journalLost stops new tasks, because the replacement of a removed journal syncs the files of all logs.
 	journalLost bool
@@ -32,6 +40,7 @@ type scheduler struct {
 type Task struct {
 	dir      *Dir
 	stream   stream.ID
+	class    record.UUID
 	backlog  *backlog // nil if the task holds back no operations
 	work     work
 	done     int // operations of the backlog that the task has executed
@@ -57,15 +66,28 @@ func (d *Dir) Busy() bool { return len(d.tasks.byName)+len(d.tasks.syncs)+d.task
 // Dir, call it until it returns nil.
 func (d *Dir) BeginTask() *Task {
 	s := &d.tasks
-	if !d.Busy() || s.running >= d.options.Limits.Of(maxTasks) || d.fenced == nil && (s.journalLost || d.Failed()) {
+	if !d.Busy() || s.running >= d.taskLimit() || d.fenced == nil && (s.journalLost || d.Failed()) {
 		return nil
 	}
 	t := d.nextTask()
 	if t != nil {
 		t.dir = d
 		s.running++
+		s.runningByClass[t.class]++
 	}
 	return t
+}
+
+func (d *Dir) taskLimit() int {
+	limit := d.options.Limits.Of(maxTasks)
+	if files := d.options.MaxUnsyncedFiles; files > 0 {
+		return min(limit, 1+files/filesPerTask)
+	}
+	return limit
+}
+
+func (d *Dir) mayBegin(class record.UUID) bool {
+	return d.tasks.running < d.options.Limits.Of(sharedTasks) || d.tasks.runningByClass[class] == 0
 }
 
 func (d *Dir) nextTask() *Task {
@@ -78,7 +100,7 @@ func (d *Dir) nextTask() *Task {
 			s.voids.state = voidsRunning
 			return &Task{work: voidWrite{}}
 		}
-		b, ok := s.ready.Pop()
+		b, ok := s.ready.Pop(d.mayBegin)
 		if !ok {
 			return nil
 		}
@@ -87,7 +109,7 @@ func (d *Dir) nextTask() *Task {
 		}
 		b.state = backlogParked
 		if t := d.taskFor(b); t != nil {
-			b.state, t.backlog = backlogRunning, b
+			b.state, t.backlog, t.class = backlogRunning, b, b.class()
 			return t
 		}
 	}
@@ -115,7 +137,7 @@ func (d *Dir) taskFor(b *backlog) *Task {
 	case !l.needsVoid(op):
 		return d.detach(b, l)
 	case l.since != 0: // The entries are the only durable copy of some batches.
-		d.queueLogSync(l, d.sharesSyncs(b))
+		d.queueLogSync(l, b.class(), d.sharesSyncs(b))
 	default:
 		d.queueVoid(l)
 	}
@@ -126,6 +148,10 @@ func (d *Dir) taskFor(b *backlog) *Task {
 func (d *Dir) EndTask(t *Task, events []contract.Event) (done []contract.DiskOp, _ []contract.Event) {
 	events = t.work.end(t, events)
 	d.tasks.running--
+	d.tasks.runningByClass[t.class]--
+	if d.tasks.runningByClass[t.class] == 0 {
+		delete(d.tasks.runningByClass, t.class)
+	}
 	if t.backlog != nil {
 		done = t.backlog.take(t.done)
 	}

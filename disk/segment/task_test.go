@@ -50,6 +50,22 @@ func TestTopicsTakeTurns(t *testing.T) {
 	}
 }
 
+func TestLongTasksLeaveSpaceForAnotherTopic(t *testing.T) {
+	d := enlistedDir(t)
+	for i := range int32(200) {
+		id := stream.ID{Topic: sid("slow").Topic, Partition: i}
+		d.Submit([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "slow"}}, nil)
+	}
+	for d.BeginTask() != nil { // These tasks never end.
+	}
+	other := sid("other")
+	d.Submit([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: other, Topic: "other"},
+		{Kind: contract.DiskSync, Stream: other}}, nil)
+	if order := d.runTasks(); !slices.Equal(order, []stream.ID{other}) || d.tasks.running != sharedTasks {
+		t.Errorf("completed %v beside %d tasks", order, d.tasks.running)
+	}
+}
+
 func TestStreamsFileDoesNotGrowWithChurn(t *testing.T) {
 	d := enlistedDir(t)
 	check(t, d.listNew(&Log{id: sid("kept"), topic: "kept"}))
@@ -59,7 +75,8 @@ func TestStreamsFileDoesNotGrowWithChurn(t *testing.T) {
 		var lines []byte
 		for i := 0; len(lines) < listGrowth/10; i++ {
 			topic = fmt.Sprint(strings.Repeat("t", 200), round, "_", i)
-			lines = formats.AppendStreamLine(formats.AppendStreamLine(lines, "+", sid("t"), topic), "-", sid("t"), topic)
+			lines = formats.AppendStreamLine(lines, "+", sid("t"), topic)
+			lines = formats.AppendStreamLine(lines, "-", sid("t"), topic)
 		}
 		d.list.queued = lines
 		check(t, d.flushList())

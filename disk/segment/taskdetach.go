@@ -98,7 +98,7 @@ func (w *detached) end(t *Task, events []contract.Event) []contract.Event {
 	d, p := w.dir, w.private
 	t.done, t.backlog.doomed = w.done, p.doomed
 	d.opened, d.gone, d.beside = append(d.opened, p.opened...), append(d.gone, p.gone...), d.beside+p.beside
-	w.attach(p.logs[t.stream])
+	w.attach(t, p.logs[t.stream])
 	d.tasks.voids.retry()
 	switch {
 	case p.foundDisplaced && !d.foundDisplaced:
@@ -116,7 +116,7 @@ func (w *detached) end(t *Task, events []contract.Event) []contract.Event {
 }
 
 // attach puts the result into the Dir. c is nil if the log does not exist.
-func (w *detached) attach(c *Log) {
+func (w *detached) attach(t *Task, c *Log) {
 	d, l := w.dir, w.log
 	wantsSync := c != nil && c.wanted
 	switch {
@@ -137,7 +137,7 @@ func (w *detached) attach(c *Log) {
 	case wantsSync && l.closed: // At a shutdown, one large group commit delays no client.
 		d.wantSync(l)
 	case wantsSync:
-		d.queueLogSync(l, w.shares)
+		d.queueLogSync(l, t.class, w.shares)
 	}
 }
 

@@ -28,7 +28,7 @@ func (l *Log) needsIndexSpace(op *contract.DiskOp) bool {
 	if s.index.hasSpace(n) {
 		return false
 	}
-	return !s.index.grows() || s.entriesToClaim(n, s.size+stream.Pos(l.gathered())+stream.Pos(op.Batch.Size)) > 0
+	return !s.index.grows() || s.entriesToClaim(n, s.size+stream.Pos(l.gathered)+stream.Pos(op.Batch.Size)) > 0
 }
 
 func (d *Dir) beginPreparation(b *backlog, l *Log) *Task {

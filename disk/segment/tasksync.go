@@ -11,6 +11,7 @@ import (
 // concurrently with the group commits of the other logs, and with the log's own appends and commits.
 type logSync struct {
 	log    *Log
+	class  record.UUID
 	shares bool
 
 	private *Dir
@@ -19,9 +20,9 @@ type logSync struct {
 	err     error
 }
 
-func (d *Dir) queueLogSync(l *Log, shares bool) {
+func (d *Dir) queueLogSync(l *Log, class record.UUID, shares bool) {
 	l.use = logSyncing
-	d.tasks.syncs = append(d.tasks.syncs, &logSync{log: l, shares: shares})
+	d.tasks.syncs = append(d.tasks.syncs, &logSync{log: l, class: class, shares: shares})
 }
 
 func (d *Dir) beginLogSync() *Task {
@@ -29,7 +30,7 @@ func (d *Dir) beginLogSync() *Task {
 	d.tasks.syncs = slices.Delete(d.tasks.syncs, 0, 1)
 	l := w.log
 	if d.fenced != nil {
-		return &Task{work: w}
+		return &Task{class: w.class, work: w}
 	}
 	d.assignWaiting() // A commit acknowledges small appends sooner.
 	if l.wanted {
@@ -41,7 +42,7 @@ func (d *Dir) beginLogSync() *Task {
 	if w.shares && w.round.Steps() > 0 {
 		w.round.useSyncAll()
 	}
-	return &Task{work: w}
+	return &Task{class: w.class, work: w}
 }
 
 func (w *logSync) run() {

@@ -1,6 +1,8 @@
 // Package roundrobin provides a queue whose classes take turns. Start reading at Queue.
 package roundrobin
 
+import "slices"
+
 // Queue is FIFO within each class, and serves its classes in rotation. The zero value is empty.
 type Queue[K comparable, V any] struct {
 	turns   []K
@@ -18,13 +20,15 @@ func (q *Queue[K, V]) Push(class K, value V) {
 	q.classes[class] = append(q.classes[class], value)
 }
 
-// Pop removes the first value of the next class. It returns false if the queue is empty.
-func (q *Queue[K, V]) Pop() (value V, ok bool) {
-	if len(q.turns) == 0 {
+// Pop removes the first value of the next eligible class. It returns false if there is none.
+func (q *Queue[K, V]) Pop(eligible func(K) bool) (value V, ok bool) {
+	i := slices.IndexFunc(q.turns, eligible)
+	if i < 0 {
 		return value, false
 	}
-	class := q.turns[0]
+	class := q.turns[i]
 	values := q.classes[class]
+	copy(q.turns[1:], q.turns[:i])
 	value, q.turns = values[0], q.turns[1:]
 	clear(values[:1])
 	if len(values) == 1 {
