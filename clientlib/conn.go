@@ -28,8 +28,8 @@ func newConn(c *Client, id proto.LinkID) *conn {
 	return k
 }
 
-// readSize is how much is read at once.
-const readSize = 256 << 10
+// The read buffer of a connection grows from firstReadSize to readSize when responses fill it.
+const firstReadSize, readSize = 4 << 10, 256 << 10
 
 func (k *conn) run(address string) {
 	defer k.c.running.Done()
@@ -51,11 +51,14 @@ func (k *conn) run(address string) {
 	k.c.running.Add(1)
 	go k.drain(nc)
 	k.c.step(func(m *proto.Client, now int64) { m.Opened(now, k.id) })
-	buf := make([]byte, readSize)
+	buf := make([]byte, firstReadSize)
 	for answers := 0; ; answers++ {
 		n, err := nc.Read(buf)
 		if n > 0 {
 			k.c.step(func(m *proto.Client, now int64) { m.Received(now, k.id, buf[:n]) })
+		}
+		if n == len(buf) && n < readSize {
+			buf = make([]byte, 4*n)
 		}
 		if err != nil {
 			if errors.Is(err, io.EOF) {
