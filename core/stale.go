@@ -79,7 +79,7 @@ func (c *Core) reviewEvidence() {
 		return
 	}
 	defer c.logdir.StoreRoles() // last, because any other write of a history includes the roles
-	changed := c.assignment.ReportsOutdated() && c.updateReports()
+	changed := c.assignment.ReportsOutdated() && !c.lifecycle.HasManyReports() && c.updateReports()
 	if changed && c.Stage > env.StageRegistered {
 		c.lifecycle.Communicate()
 	}

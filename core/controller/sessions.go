@@ -25,6 +25,8 @@ type Sessions struct {
 type session struct {
 	at     int64         // monotonic time
 	offset record.Offset // up to which the broker has read the metadata log; NoOffset: not heard yet
+
+	graceMs int64 // that the broker has asked for in its last heartbeat
 }
 
 // Begin gives every broker a whole session: a new controller knows of none since when it is silent, and one that is fenced may be starting.
@@ -37,7 +39,7 @@ func (v *Sessions) Begin(img *image.Image, now int64) {
 }
 
 func (v *Sessions) touch(id record.NodeID, now int64, offset record.Offset) {
-	v.heard[id] = session{now, offset}
+	v.heard[id] = session{at: now, offset: offset}
 }
 
 func (v *Sessions) forget(id record.NodeID) {
@@ -69,8 +71,14 @@ func (s *State) sessionTime(b *image.Broker) int64 {
 	if !b.Ours() {
 		ms = max(ms, foreignSessionMs)
 	}
+	if b.Ours() {
+		ms += LimitGrace(s.Config, max(s.GraceMs, s.Sessions.heard[b.ID].graceMs))
+	}
 	return ms * 1_000_000
 }
+
+// SessionMs returns the current session timeout of a broker, including any grace period.
+func (s *State) SessionMs(b *image.Broker) int64 { return s.sessionTime(b) / 1_000_000 }
 
 // SessionEnds returns when the next unfenced broker's session is over if nothing is heard; math.MaxInt64: never. This node's own broker lives as this node does.
 func (s *State) SessionEnds(img *image.Image) int64 {

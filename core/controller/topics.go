@@ -40,6 +40,7 @@ type State struct {
 	Now          int64         // monotonic time
 	Next         record.Offset // of the record that is written next
 	Stale        StaleReplicas // that the decision has found
+	GraceMs      int64         // by which the load of this node extends all sessions
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

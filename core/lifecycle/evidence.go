@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/controller"
+	"odradek/core/env"
 	"odradek/core/evidence"
 )
 
@@ -53,4 +54,10 @@ func (l *Lifecycle) SetReports(reports []byte) (changed bool) {
 	changed = !bytes.Equal(l.reports.Bytes, reports)
 	l.reports.Bytes = reports
 	return changed
+}
+
+// HasManyReports reports whether heartbeats describe so many replicas that only the heartbeat's timer should rebuild
+// the reports. That timer runs as long as there are any.
+func (l *Lifecycle) HasManyReports() bool {
+	return l.Stage == env.StageReady && len(l.reports.Bytes) > 16<<10
 }

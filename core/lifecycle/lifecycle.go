@@ -41,6 +41,7 @@ type Lifecycle struct {
 	lastHeartbeat         int64  // the time of the last heartbeat response
 	ShutdownGranted       bool   // the controlled shutdown has completed or timed out
 	full                  fullDirs
+	overload              overload
 
 	reports       evidence.EncodedReports // the replica reports that heartbeats send
 	roleSummaries evidence.EncodedStandings
@@ -92,7 +93,7 @@ func (l *Lifecycle) Communicate() {
 			l.OnRegistered(sequence, nil)
 		}
 	} else {
-		timeoutMs := env.LaneTimeout(l.Config, contract.LaneHeartbeat).FirstMs
+		timeoutMs := env.LaneTimeout(l.Config, contract.LaneHeartbeat).FirstMs + int32(l.sharedGraceMs()/3)
 		if !l.callController(l.HeartbeatLane(l.controller), timeoutMs, l.brokerHeartbeat(),
 			env.Continuation{Kind: env.CallHeartbeat, Whose: sequence}) {
 			l.OnHeartbeat(sequence, nil)
@@ -108,6 +109,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.Version = 2
 	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
+	controller.ReportGrace(&req.UnknownTags, l.GraceMs())
 	l.reports.AddTo(req)
 	l.roleSummaries.AddTo(req)
 	if l.hasStreamsGroups {
@@ -184,6 +186,7 @@ func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
 	if r, ok := resp.(*kmsg.BrokerHeartbeatResponse); ok && errcode.Code(r.ErrorCode) != errcode.NotController &&
 		errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
 		l.lastHeartbeat = l.NowMs()
+		l.overload.controller = lateTimer{l.NowMs(), controller.ReadGrace(&r.UnknownTags)}
 		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
 		if wait = l.Config.Replication.HeartbeatMs; l.shuttingDown {
 			wait = RetryBackoffMs

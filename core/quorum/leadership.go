@@ -138,7 +138,7 @@ func (q *Quorum) advance(f *Facts) {
 }
 
 // resignTime is how long a leader goes on without a majority (KAFKA-15489).
-func (q *Quorum) resignTime() int64 { return q.cfg.FetchMs * 3 / 2 * 1_000_000 }
+func (q *Quorum) resignTime() int64 { return q.fetchTime() * 3 / 2 * 1_000_000 }
 
 // removed reports whether the removal of this leader is committed: it has led until then.
 func (q *Quorum) removed() bool { return !q.voter && q.hw > q.set().at }

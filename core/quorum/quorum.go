@@ -71,6 +71,8 @@ type Quorum struct {
 	RollNext bool // the next batch of Append or Accept begins a segment
 	// VerifyTime is the timestamp of the log's last batch if the log may be a copy of a second cluster's, or else 0.
 	VerifyTime record.UnixMillis
+	// Half of GraceMs extends the fetch timeout while this node or the leader is overloaded.
+	GraceMs int64
 
 	cfg    Config
 	sets   []voterSet // by rising offset; never empty
@@ -229,7 +231,7 @@ func (q *Quorum) electionTime() int64 {
 	return q.cfg.ElectionMs + int64(q.random.N(uint64(max(q.cfg.ElectionMs, 1))))
 }
 
-func (q *Quorum) fetchTime() int64 { return q.cfg.FetchMs }
+func (q *Quorum) fetchTime() int64 { return q.cfg.FetchMs + q.GraceMs/2 }
 
 // save has the state stored. What is added to facts from here on waits for it.
 func (q *Quorum) save(f *Facts) {
