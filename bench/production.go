@@ -86,7 +86,7 @@ func (o *productionOptions) validate() error {
 }
 
 func (o *productionOptions) run(ctx context.Context, out io.Writer) (err error) {
-	debug.SetGCPercent(100) // thousands of clients have large buffers
+	debug.SetGCPercent(100) // hundreds of clients have large buffers
 	parent := cmp.Or(o.Dir, os.TempDir())
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return err

@@ -10,11 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 const (
@@ -23,31 +21,41 @@ const (
 	password  = "benchmark-password"
 )
 
-// watchedConn counts a connection as dropped if a live broker closes it.
+// watchedConn calls closed if the broker closes it.
 type watchedConn struct {
 	net.Conn
-	site   *site
-	broker *node
+	closed func()
 }
 
 func (c watchedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) && c.broker.live.Load() {
-		c.site.dropped.Add(1)
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		c.closed()
 	}
 	return n, err
 }
 
 func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
-	i := slices.IndexFunc(s.nodes, func(n *node) bool { return n.Clients == address || n.secure == address })
+	i := slices.IndexFunc(s.nodes, func(n *node) bool { return n.Clients == address })
 	if i < 0 {
 		return nil, fmt.Errorf("%s is not a broker of the benchmark", address)
 	}
+	return dialWatched(ctx, address, func() { s.closedBy(s.nodes[i]) })
+}
+
+// closedBy counts a connection as dropped unless its broker is restarting.
+func (s *site) closedBy(broker *node) {
+	if broker.live.Load() {
+		s.dropped.Add(1)
+	}
+}
+
+func dialWatched(ctx context.Context, address string, closed func()) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	return watchedConn{conn, s, s.nodes[i]}, nil
+	return watchedConn{conn, closed}, nil
 }
 
 func (s *site) clientConfig(id string) clientlib.Config {
@@ -63,53 +71,6 @@ func (s *site) withClient(id string, use func(*clientlib.Client) error) error {
 	}
 	defer client.Close()
 	return use(client)
-}
-
-// reconnect replaces all connections to broker 1 at once. A fifth of the clients then ask for all topics, as Sarama
-// does by default.
-func (s *site) reconnect(ctx context.Context) error {
-	s.stopConnections()
-	connected := make(chan struct{}, s.Connections)
-	s.stopConnections = s.background(func(ctx context.Context) error {
-		return each(ctx, s.Connections, func(ctx context.Context, i int) error {
-			return s.holdConnection(ctx, i, connected)
-		})
-	})
-	return await(ctx, "all clients are connected", func() (bool, error) { return len(connected) == s.Connections, nil })
-}
-
-func (s *site) holdConnection(ctx context.Context, i int, connected chan<- struct{}) error {
-	const refresh = 30 * time.Second
-	cfg := s.clientConfig("connection")
-	cfg.Bootstrap = s.nodes[0].Clients
-	if i%5 == 0 {
-		cfg.Bootstrap, cfg.TLS, cfg.Login = s.nodes[0].secure, s.tls, s.login
-	}
-	client, err := clientlib.New(cfg)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	ask := func(topics []kmsg.MetadataRequestTopic) error {
-		for {
-			_, err := client.Do(ctx,
-				clientlib.Operation{Request: &kmsg.MetadataRequest{Topics: topics}, Target: proto.Broker(1)})
-			if !errors.Is(err, proto.ErrUnreachable) || !sleep(ctx, 5*time.Second) { // the broker may be restarting
-				return err
-			}
-		}
-	}
-	one := []kmsg.MetadataRequestTopic{{Topic: new(topicName(i % s.Topics))}}
-	if i/5%5 == 0 {
-		err = ask(nil)
-	} else {
-		err = ask(one)
-	}
-	connected <- struct{}{}
-	for pause := refresh * time.Duration(i) / time.Duration(s.Connections); err == nil && sleep(ctx, pause); {
-		err, pause = ask(one), refresh
-	}
-	return err
 }
 
 // each calls do concurrently for 0 to n-1, and returns the first error.

@@ -2,7 +2,6 @@ package production
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"os"
 	"os/exec"
@@ -35,9 +34,9 @@ type node struct {
 }
 
 type cluster struct {
-	nodes  []*node
-	tls    *tls.Config
-	fenced int // fencings of live brokers
+	nodes       []*node
+	certificate []byte
+	fenced      int // fencings of live brokers
 }
 
 func newCluster(ctx context.Context, p *Plan) (*cluster, error) {
@@ -47,7 +46,7 @@ func newCluster(ctx context.Context, p *Plan) (*cluster, error) {
 		return c, err
 	}
 	keystore := filepath.Join(p.Dir, "node.pem")
-	if c.tls, err = writeKeystore(keystore); err != nil {
+	if c.certificate, err = writeKeystore(keystore); err != nil {
 		return c, err
 	}
 	processes, err := testcluster.Processes(p.Binary, testcluster.Config{Dir: p.Dir, Places: places[:voters+1],

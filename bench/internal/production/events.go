@@ -55,13 +55,8 @@ func (s *site) setUp(ctx context.Context) error {
 		func() error { return s.populate(ctx) })
 }
 
-// checkpoints gives each partition 20 producers, and lets an interval of the checkpoints pass.
+// checkpoints lets an interval of the checkpoints pass, in which every partition gets records.
 func (s *site) checkpoints(ctx context.Context) error {
-	for range 20 {
-		if err := s.fill(ctx, topicNames(0, s.Topics), s.Partitions, 1, 200); err != nil {
-			return err
-		}
-	}
 	sleep(ctx, s.Checkpoints*11/10)
 	return nil
 }

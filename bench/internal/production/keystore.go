@@ -4,7 +4,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -13,8 +12,8 @@ import (
 	"time"
 )
 
-// writeKeystore writes a key with a self-signed certificate, and returns the configuration of a client that trusts it.
-func writeKeystore(path string) (*tls.Config, error) {
+// writeKeystore writes a key with a self-signed certificate, and returns the certificate.
+func writeKeystore(path string) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -29,8 +28,7 @@ func writeKeystore(path string) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, roots := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}), x509.NewCertPool()
-	roots.AppendCertsFromPEM(cert)
+	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER})
 	text := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), cert...)
-	return &tls.Config{RootCAs: roots}, os.WriteFile(path, text, 0o600)
+	return cert, os.WriteFile(path, text, 0o600)
 }

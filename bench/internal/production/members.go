@@ -31,6 +31,8 @@ type member struct {
 	// These belong to the member's goroutine.
 	epoch int32
 	owned []kmsg.ConsumerGroupHeartbeatRequestTopic
+	// unreported is owned until a heartbeat has reported it, and then nil.
+	unreported []kmsg.ConsumerGroupHeartbeatRequestTopic
 
 	partitions atomic.Int64 // the size of owned
 }
@@ -86,6 +88,7 @@ func (m *member) accept(a *kmsg.ConsumerGroupHeartbeatResponseAssignment) {
 		m.owned = append(m.owned, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions})
 		count += len(t.Partitions)
 	}
+	m.unreported = m.owned
 	m.partitions.Store(int64(count))
 }
 
@@ -95,15 +98,22 @@ func (m *member) heartbeat(ctx context.Context) (*kmsg.ConsumerGroupHeartbeatRes
 		m.accept(&kmsg.ConsumerGroupHeartbeatResponseAssignment{})
 		q.RebalanceTimeoutMillis, q.SubscribedTopicNames = 300_000, m.topics
 	}
-	q.Group, q.MemberID, q.MemberEpoch, q.Topics = m.group, m.id, m.epoch, m.owned
-	resp, err := m.client.Do(ctx, clientlib.Operation{Request: q, Target: m.coordinator(),
-		Refused: func(r kmsg.Response) errcode.Code {
-			return errcode.Code(r.(*kmsg.ConsumerGroupHeartbeatResponse).ErrorCode)
-		}})
-	if err != nil {
-		return nil, fmt.Errorf("heartbeat in group %s: %w", m.group, err)
+	q.Group, q.MemberID, q.MemberEpoch, q.Topics = m.group, m.id, m.epoch, m.unreported
+	for {
+		answer, err := m.client.Do(ctx, clientlib.Operation{Request: q, Target: m.coordinator(),
+			Refused: func(r kmsg.Response) errcode.Code {
+				return errcode.Code(r.(*kmsg.ConsumerGroupHeartbeatResponse).ErrorCode)
+			}})
+		if err != nil {
+			return nil, fmt.Errorf("heartbeat in group %s: %w", m.group, err)
+		}
+		resp := answer.(*kmsg.ConsumerGroupHeartbeatResponse)
+		if resp.ErrorCode == 0 || q.Topics != nil {
+			m.unreported = nil
+			return resp, nil
+		}
+		q.Topics = m.owned // after a lost response, the coordinator accepts the old epoch only with the partitions
 	}
-	return resp.(*kmsg.ConsumerGroupHeartbeatResponse), nil
 }
 
 // commit commits an offset. The next heartbeat detects the errors that concern the member.
@@ -116,7 +126,9 @@ func (m *member) commit(ctx context.Context, offset int64) error {
 	return err
 }
 
-func (m *member) coordinator() proto.Target { return proto.Coordinator(proto.GroupCoordinator, m.group) }
+func (m *member) coordinator() proto.Target {
+	return proto.Coordinator(proto.GroupCoordinator, m.group)
+}
 
 // awaitAssignment waits until each member has a partition, and together they have the given number.
 func awaitAssignment(ctx context.Context, members []*member, partitions int) error {

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/security"
 )
 
 const (
@@ -28,7 +27,6 @@ type site struct {
 	*Plan
 	*cluster
 	admin *clientlib.Admin
-	login *security.Credentials
 
 	ctx   context.Context
 	fail  context.CancelCauseFunc
@@ -54,7 +52,6 @@ func withSite(ctx context.Context, p *Plan, use func(context.Context, *site) err
 		return err
 	}
 	s := &site{Plan: p, cluster: c, ledger: ledger{topics: map[string]map[position]uint64{}},
-		login: &security.Credentials{Mechanism: mechanism, User: user, Password: password},
 		waits: make(chan time.Duration), stopConnections: func() {}}
 	for range (p.Groups+p.Members)/membersPerClient + 1 {
 		client, err := clientlib.New(s.clientConfig("member"))
@@ -156,14 +153,19 @@ func inOrder(steps ...func() error) error {
 	return nil
 }
 
-// populate creates the topics, ACLs, groups and connections. configs apply to the ordinary topics.
-func (s *site) populate(ctx context.Context, configs ...string) error {
+// populate creates the topics, ACLs, groups and connections. Each partition gets ten producers.
+func (s *site) populate(ctx context.Context) error {
 	topics := topicNames(0, s.Topics)
 	return inOrder(
 		func() error { return s.admin.SetPassword(ctx, user, password, mechanism) },
 		func() error { return s.createACLs(ctx, s.ACLs, kmsg.ACLOperationRead) },
-		func() error { return s.create(ctx, topics, s.Partitions, voters, configs...) },
-		func() error { return s.fill(ctx, topics, s.Partitions, 1, 200) },
+		func() error { return s.create(ctx, topics, s.Partitions, voters) },
+		func() (err error) {
+			for i := 0; i < 10 && err == nil; i++ {
+				err = s.fill(ctx, topics, s.Partitions, 1, 200)
+			}
+			return err
+		},
 		func() error { return s.formGroups(ctx) },
 		func() error { return s.reconnect(ctx) },
 		func() error {
