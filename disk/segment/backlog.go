@@ -2,7 +2,6 @@ package segment
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -164,7 +163,7 @@ func (d *Dir) wake(id stream.ID) {
 }
 
 func (d *Dir) wakeAll() {
-	for _, name := range slices.Sorted(maps.Keys(d.tasks.byName)) {
+	for _, name := range d.tasks.sortedNames() {
 		d.wake(d.tasks.byName[name].streams[0])
 	}
 }
@@ -200,8 +199,16 @@ func (d *Dir) HasBacklog(id stream.ID) bool { return d.tasks.byStream[id] != nil
 
 // Backlog appends the operations that Submit has taken and that are not complete, in their order for each log.
 func (d *Dir) Backlog(ops []contract.DiskOp) []contract.DiskOp {
-	for _, name := range slices.Sorted(maps.Keys(d.tasks.byName)) {
+	for _, name := range d.tasks.sortedNames() {
 		ops = append(ops, d.tasks.byName[name].ops...)
 	}
 	return ops
+}
+
+func (s *scheduler) sortedNames() (names []string) {
+	for name := range s.byName { // any order: sorted below
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
 }

@@ -142,7 +142,7 @@ func (c *Cleaning) Step() (bytes int64, notify bool) {
 		c.result.Err, c.result.Why = codeOf(err), err.Error()
 		if errors.Is(err, vfs.ErrIO) {
 			c.failed = err
-		} else if errors.Is(err, vfs.ErrNoSpace) {
+		} else if errors.Is(err, vfs.ErrNoSpace) || errors.Is(err, vfs.ErrNotExist) { // Retention may have run.
 			c.result.Err = errcode.OffsetNotAvailable // The core retries later.
 		}
 		c.abandon()

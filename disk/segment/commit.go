@@ -67,6 +67,9 @@ func (d *Dir) usesCommits() bool {
 
 // canCommit reports whether a journal entry can make everything durable that was appended to a log.
 func (d *Dir) canCommit(l *Log) bool {
+	if d.tasks.journalLost || d.tasks.journalBlocked {
+		return false
+	}
 	s := l.last()
 	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
 		return false
@@ -130,6 +133,7 @@ func (d *Dir) BeginCommit() *Commit {
 	}
 	count, size := d.selectDue()
 	if count == 0 || !d.reserveCommit(d.paddedSize(size)) {
+		d.bypassBlockedJournal()
 		return nil
 	}
 	c := d.newCommit(count)
@@ -141,6 +145,16 @@ func (d *Dir) BeginCommit() *Commit {
 	d.due = slices.Delete(d.due, 0, count)
 	d.launch(c)
 	return c
+}
+
+// bypassBlockedJournal leaves the waiting logs to a Round if the journal has no space until a task ends.
+func (d *Dir) bypassBlockedJournal() {
+	isDetached := func(l *Log) bool { return l.use == logDetached }
+	if len(d.due) > 0 && len(d.commits) == 0 && d.journal.file != nil &&
+		slices.ContainsFunc(d.journal.blockingLogs(), isDetached) {
+		d.tasks.journalBlocked = true
+		d.selectDue()
+	}
 }
 
 // selectDue returns how many logs at the front of Dir.due fit into one record, and the size of that record.

@@ -134,7 +134,7 @@ func (j *journal) inUse() bool { return j.linger > 0 }
 // journalRound returns the journal write for the next group commit, or nil if the group commit should sync the logs
 // directly.
 func (d *Dir) journalRound() *journalWrite {
-	if d.options.JournalPart < 0 || d.options.Tails != nil || d.closes || d.scarce {
+	if d.options.JournalPart < 0 || d.options.Tails != nil || d.closes || d.scarce || d.tasks.journalLost {
 		return nil
 	}
 	logs, size := 0, int64(recordHeader)

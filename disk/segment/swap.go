@@ -27,7 +27,7 @@ import (
 // swapped one at a time in offset order, because a tombstone must not disappear while an older value of its key is in a
 // segment that has not been swapped yet.
 //
-// Each of these syncs can take as long as all other pending disk work, so appends never wait for them: the steps of a
+// Each of these syncs can take as long as all other pending disk work, so only rolls wait for them: the steps of a
 // Swap run concurrently with other use of the Dir. The old segments stay in the log until the swap ends, and remain
 // readable because their files are open. Operations that would touch them or their directory wait (mustWait).
 

@@ -33,7 +33,10 @@ type scheduler struct {
 	runningByClass map[record.UUID]int
 
 	// journalLost stops new tasks, because the replacement of a removed journal syncs the files of all logs.
+	// Appends sync their own segments meanwhile.
 	journalLost bool
+	// journalBlocked is set while a detached log keeps the oldest part of a full journal in use.
+	journalBlocked bool
 }
 
 // Task is one piece of maintenance.
@@ -87,7 +90,8 @@ func (d *Dir) taskLimit() int {
 }
 
 func (d *Dir) mayBegin(class record.UUID) bool {
-	return d.tasks.running < d.options.Limits.Of(sharedTasks) || d.tasks.runningByClass[class] == 0
+	shared := min(d.options.Limits.Of(sharedTasks), max(d.taskLimit()/2, 1))
+	return d.tasks.running < shared || d.tasks.runningByClass[class] == 0
 }
 
 func (d *Dir) nextTask() *Task {

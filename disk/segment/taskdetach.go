@@ -100,6 +100,7 @@ func (w *detached) end(t *Task, events []contract.Event) []contract.Event {
 	d.opened, d.gone, d.beside = append(d.opened, p.opened...), append(d.gone, p.gone...), d.beside+p.beside
 	w.attach(t, p.logs[t.stream])
 	d.tasks.voids.retry()
+	d.tasks.journalBlocked = false
 	switch {
 	case p.foundDisplaced && !d.foundDisplaced:
 		d.restoreOthers(d.logs[t.stream])
