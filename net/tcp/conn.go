@@ -76,7 +76,7 @@ type conn struct {
 type socket interface {
 	// write writes until it is done or the socket is full, and returns the rest.
 	write(it item) (rest item, full bool, err error)
-	// peerClosed reports whether the peer is known to have closed the connection.
+	// peerClosed reports whether the peer is known to have closed the connection, and has left no unread data.
 	peerClosed() bool
 	// awaitRoom has the connection's writable called when the socket takes more.
 	awaitRoom()

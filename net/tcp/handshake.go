@@ -58,11 +58,16 @@ func (s *Server) handshake(l listener, nc net.Conn, p place, sec *Security) (*tl
 	if err != nil {
 		return nil, err
 	}
+	var refused <-chan struct{}
+	if p.probation != nil {
+		p.probation.claimed.Store(true) // the peer is not silent, but waits for this node
+		refused = p.probation.ended.Done()
+	}
 	under := &helloConn{Conn: nc, hello: hello}
 	defer under.leaveGate()
 	if !slices.Contains(s.cfg.Controllers, l.name) {
 		var waited bool
-		under.leave, waited = s.gates.handshakes.enter(workLease, nil, s.stop)
+		under.leave, waited = s.gates.handshakes.enter(workLease, refused, s.stop)
 		if under.leave == nil {
 			return nil, errStopping
 		}
@@ -126,6 +131,9 @@ func subjectOf(t *tls.Conn, sec *Security) (subject access.Subject, err error) {
 
 // rejectHandshake closes a connection whose TLS handshake failed.
 func (s *Server) rejectHandshake(l listener, nc net.Conn, p place, err error) {
+	if q := p.probation; q != nil && q.ended.Err() != nil {
+		s.logRefusal(q.kind, q.refusal, nc.RemoteAddr().String(), l.name)
+	}
 	_ = nc.Close()
 	s.vacate(p)
 	s.conns.Done()

@@ -203,3 +203,16 @@ func TestSlowUploadIsNotAStall(t *testing.T) {
 	_, _ = c.nc.Write(frame[200_000:])
 	c.mustReceive(produce(0, 1))
 }
+
+func TestSmallRequestsDoNotStarveALargeOne(t *testing.T) {
+	p := NewFrames(64<<20, true)
+	p.charge(60 << 20)
+	first, second := p.reserve(3<<20, 0), p.reserve(3<<20, 0)
+	if isClosed(first.ready) {
+		t.Fatal("a large request takes the end of the budget at once")
+	}
+	first.since, second.since = time.Time{}, time.Time{}
+	if p.grant(); !isClosed(first.ready) || isClosed(second.ready) {
+		t.Errorf("after a long wait, granted: %t and %t", isClosed(first.ready), isClosed(second.ready))
+	}
+}

@@ -112,7 +112,6 @@ func polledAt(fd int) func(*conn) socket {
 
 func (p polledSocket) write(it item) (item, bool, error) { return writeSome(p.c.fd, it) }
 func (p polledSocket) awaitRoom()                        { p.c.watch(p.c.interest | unix.EPOLLOUT) }
-func (p polledSocket) peerClosed() bool                  { return hungUp(p.c.fd) }
 func (p polledSocket) resume()                           { p.c.watch(p.c.interest | unix.EPOLLIN) }
 func (p polledSocket) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
 func (p polledSocket) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
@@ -254,4 +253,12 @@ func writeFile(fd int, it *item) (int, error) {
 	it.off += int64(n)
 	it.n -= int64(n)
 	return n, nil
+}
+
+func (p polledSocket) peerClosed() bool {
+	if !hungUp(p.c.fd) {
+		return false
+	}
+	unread, _ := unix.IoctlGetInt(p.c.fd, unix.SIOCINQ)
+	return unread == 0
 }

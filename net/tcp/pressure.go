@@ -161,6 +161,7 @@ func (s *Server) closeStalledReaders(now time.Time) {
 	exhausted := !s.hasResponseMemory()
 	for _, h := range holders {
 		switch {
+		case h.bytes < 1<<10 && h.c.flushBegan.Load() == 0: // closing it would free almost nothing
 		case exhausted && s.unread.Load() > s.cfg.UnreadMax/2:
 			h.c.closeIfNotReading(now, fmt.Sprintf("the client is not reading, and unread responses exceed %d bytes "+
 				"across all connections", s.cfg.UnreadMax))

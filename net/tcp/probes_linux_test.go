@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -81,4 +82,28 @@ func TestHandshakeStormSparesTheController(t *testing.T) {
 		c.roundTrip(metadata())
 	}
 	eventually(t, "skipped handshakes", func() bool { return b.server.Usage().Abandoned == 10 })
+}
+
+func TestWriteBehindAListingIsNotSkipped(t *testing.T) {
+	onEachPath(t, func(t *testing.T, cfg Config) {
+		b, _ := start(t, cfg, 0)
+		answer, written := b.answer, new(atomic.Bool)
+		b.answer = func(req *contract.Request) {
+			written.Store(req.Produce != nil)
+			answer(req)
+		}
+		release := occupy(&b.server.gates.bulk)
+		c := dial(t, b.server)
+		c.send(1, metadata())
+		eventually(t, "a waiting request", func() bool { return b.server.Usage().AwaitSlot == 1 })
+		c.send(2, produce(10, 1))
+		raw := c.nc
+		if secured, ok := raw.(*tls.Conn); ok {
+			raw = secured.NetConn()
+		}
+		_ = raw.(*net.TCPConn).CloseWrite()
+		release()
+		c.mustReceive(metadata())
+		eventually(t, "the write", written.Load)
+	})
 }

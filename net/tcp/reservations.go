@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // hugeFrame is the size above which a request leaves a part of the budget to batches of the default maximum size.
@@ -19,12 +20,13 @@ type reservations struct {
 	mu      sync.Mutex        // guards the following fields
 	queues  [2][]*reservation // in order of arrival: up to hugeFrame, and above
 	parked  int64             // bytes that the waiting requests have already
-	granted int
+	granted [2]int            // by queue
 }
 
 type reservation struct {
 	size, held int64         // of the request, and of its buffer
 	ready      chan struct{} // closed when it is granted
+	since      time.Time
 }
 
 func (r *reservation) missing() int64 { return max(r.size-r.held, 0) }
@@ -46,7 +48,7 @@ func (p *Frames) plentiful() bool { return p.large.queued.Load() == 0 && p.fits(
 
 // reserve queues a reservation, and grants it if it can. The caller must call unreserve in either case.
 func (p *Frames) reserve(size, held int64) *reservation {
-	r, l := &reservation{size: size, held: held, ready: make(chan struct{})}, &p.large
+	r, l := &reservation{size: size, held: held, ready: make(chan struct{}), since: time.Now()}, &p.large
 	l.mu.Lock()
 	l.queues[r.queue()] = append(l.queues[r.queue()], r)
 	l.parked += held
@@ -65,15 +67,23 @@ func (p *Frames) grant() {
 	for i := len(l.queues) - 1; i >= 0; i-- {
 		for len(l.queues[i]) > 0 {
 			r := l.queues[i][0]
-			if !p.fits(i, r.missing()) && (l.granted > 0 || p.used.Load()-l.parked > p.budget/2) {
+			alone := l.granted == [2]int{} && p.used.Load()-l.parked <= p.budget/2
+			if !p.fits(i, r.missing()) && !alone && !p.starves(r) {
 				break
 			}
 			l.remove(r)
-			l.granted++
+			l.granted[i]++
 			l.promised.Add(r.missing())
 			close(r.ready)
 		}
 	}
+}
+
+// starves reports whether smaller requests have long taken all memory that became free. One request of each queue may
+// then use the end of the budget.
+func (p *Frames) starves(r *reservation) bool {
+	return p.large.granted[r.queue()] == 0 && p.used.Load()+p.large.promised.Load() < p.budget &&
+		time.Since(r.since) > stallAfter/2
 }
 
 func (l *reservations) remove(r *reservation) {
@@ -93,7 +103,7 @@ func (p *Frames) unreserve(r *reservation) {
 	l := &p.large
 	l.mu.Lock()
 	if isClosed(r.ready) {
-		l.granted--
+		l.granted[r.queue()]--
 		l.promised.Add(-r.missing())
 	} else {
 		l.remove(r)

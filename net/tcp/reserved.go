@@ -156,7 +156,7 @@ func (c *conn) identify(f wire.Frame, v *wire.Verdict) error {
 	}
 	switch p := c.probation; {
 	case p == nil:
-	case peer == fromClient:
+	case peer == fromClient && !c.sendsDeadLetters(f):
 		c.logRefusal(p)
 		return errRefused
 	case peer == claimedNode:
@@ -169,4 +169,9 @@ func (c *conn) identify(f wire.Frame, v *wire.Verdict) error {
 		c.s.mu.Unlock()
 	}
 	return nil
+}
+
+// sendsDeadLetters reports whether a broker writes to its dedicated listener, which looks like a client's request.
+func (c *conn) sendsDeadLetters(f wire.Frame) bool {
+	return f.Key == api.Produce && slices.Contains(c.s.cfg.Inside, c.name) && wire.HasNodeClientID(f)
 }

@@ -107,7 +107,7 @@ func (c *conn) awaitSlot(g *gate, lease time.Duration, skippable bool) (leave fu
 	switch {
 	case leave == nil:
 		c.drain()
-	case waited && skippable && c.socket.peerClosed():
+	case waited && skippable && !c.in.Partial() && c.socket.peerClosed(): // a write with acks=0 could follow
 		leave()
 		c.s.abandoned.Add(1)
 		c.close(fault{})

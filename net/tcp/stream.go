@@ -25,7 +25,8 @@ type streamSocket struct {
 	nc      net.Conn
 	rawConn net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
 
-	sinceYield int // bytes read since the last yield; only the reader uses it
+	sinceYield int    // bytes read since the last yield; only the reader uses it
+	ahead      []byte // read, but not yet passed to the connection; only the reader uses it
 
 	mu              sync.Mutex
 	buf             []byte // buffered output, or nil; counts as response memory
@@ -54,19 +55,19 @@ func (st *streamSocket) read() {
 	c := st.c
 	var events []contract.Event
 	first := make([]byte, streamIdleBytes)
-	var ahead []byte // unconsumed part of first
 	var readErr error
 	for {
-		if len(ahead) == 0 && readErr == nil && !c.in.Partial() && !c.over() {
+		if len(st.ahead) == 0 && readErr == nil && !c.in.Partial() && !c.over() {
 			var n int
 			n, readErr = st.nc.Read(first)
-			if ahead = first[:n]; readErr != nil && readErr != io.EOF && !c.over() {
+			st.ahead = first[:n]
+			if readErr != nil && readErr != io.EOF && !c.over() {
 				c.close(fault{}) // No peer remains to receive the responses in flight.
 			}
 		}
 		keepReading := c.free()
 		if keepReading {
-			ahead, readErr = st.fill(ahead, readErr)
+			st.ahead, readErr = st.fill(st.ahead, readErr)
 			now := time.Now()
 			c.heard.Store(clock(now))
 			keepReading = c.take(&events, now)
@@ -197,7 +198,15 @@ func (st *streamSocket) awaitRoom() {
 
 func (st *streamSocket) resume() {}
 
-func (st *streamSocket) peerClosed() bool { return peerClosed(st.rawConn) }
+func (st *streamSocket) peerClosed() bool {
+	if len(st.ahead) > 0 || !peerClosed(st.rawConn) {
+		return false
+	}
+	next := make([]byte, 1)
+	n, _ := st.nc.Read(next) // cannot block, and the next Read repeats an error
+	st.ahead = next[:n]
+	return n == 0
+}
 
 func (st *streamSocket) endReading() { _ = st.rawConn.SetReadDeadline(time.Unix(1, 0)) }
 
