@@ -50,7 +50,8 @@ is lost, or a node uses more than 1 GiB. It needs 10 GB of disk space and 20,000
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Dir, "dir", "", "directory for broker data, in which the logs remain (default: a\ntemporary directory)")
+	f.StringVar(&o.Dir, "dir", "",
+		"directory for broker data, in which the logs remain (default: a\ntemporary directory)")
 	f.StringVar(&o.Binary, "binary", "", "the odradek program to run (default: build it from this tree)")
 	f.StringVar(&o.kafkaDir, "kafka", "",
 		"also benchmark the Apache Kafka installation in this directory (download\nit with scripts/kafka-jars)")

@@ -90,8 +90,8 @@ func (n *node) settings(p *Plan, keystore string) []string {
 
 func (n *node) useKafka(ctx context.Context, classpath string) error {
 	tool := func(class string, args ...string) *exec.Cmd { return target.KafkaTool(ctx, classpath, class, args...) }
-	config, err := testcluster.FormatKafka(tool, n.Data, n.Place, n.Voters, append(n.Settings, "log.dirs="+n.Data+"/data",
-		"offsets.topic.replication.factor=3", "offsets.topic.num.partitions=50",
+	config, err := testcluster.FormatKafka(tool, n.Data, n.Place, n.Voters, append(n.Settings,
+		"log.dirs="+n.Data+"/data", "offsets.topic.replication.factor=3", "offsets.topic.num.partitions=50",
 		"listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config="+
 			"org.apache.kafka.common.security.scram.ScramLoginModule required;")...)
 	n.Data += "/data"
@@ -137,7 +137,8 @@ func (c *cluster) countFencings() {
 		log := n.Said()
 		end := strings.LastIndexByte(log, '\n') + 1
 		for _, match := range fencing.FindAllStringSubmatch(log[n.logRead:end], -1) {
-			if slices.ContainsFunc(c.nodes, func(n *node) bool { return fmt.Sprint(n.ID) == match[1] && n.live.Load() }) {
+			isLive := func(n *node) bool { return fmt.Sprint(n.ID) == match[1] && n.live.Load() }
+			if slices.ContainsFunc(c.nodes, isLive) {
 				c.fenced++
 			}
 		}

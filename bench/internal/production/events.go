@@ -50,7 +50,8 @@ func (s *site) setUp(ctx context.Context) error {
 		func() error { return s.create(ctx, backlog, voters, 1, fmt.Sprint("segment.bytes=", s.SegmentBytes)) },
 		func() error { return s.fill(ctx, backlog, voters, s.SegmentBytes/size*33/32, size) },
 		func() error {
-			return s.create(ctx, []string{largeTopic}, voters, voters, fmt.Sprint("max.message.bytes=", 2*s.RecordBytes))
+			return s.create(ctx, []string{largeTopic}, voters, voters,
+				fmt.Sprint("max.message.bytes=", 2*s.RecordBytes))
 		},
 		func() error { return s.populate(ctx) })
 }
@@ -239,7 +240,8 @@ func (s *site) addBroker(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	moves := []clientlib.Assignment{{TopicPartition: clientlib.TopicPartition{Topic: backlogTopic}, Replicas: []int32{id}}}
+	moves := []clientlib.Assignment{{TopicPartition: clientlib.TopicPartition{Topic: backlogTopic},
+		Replicas: []int32{id}}}
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			moves = append(moves, clientlib.Assignment{Replicas: []int32{p.Replicas[0], p.Replicas[1], id},

@@ -157,7 +157,7 @@ func (s *site) verify(ctx context.Context, topics []string, partitions int) erro
 					continue
 				}
 				if hash != xxhash.Sum64(r.Value) {
-					return fmt.Errorf("offset %d of %s-%d is not the acknowledged record", r.Offset, r.Topic, r.Partition)
+					return fmt.Errorf("offset %d of %s-%d has another record", r.Offset, r.Topic, r.Partition)
 				}
 				delete(expected[r.Topic], position{r.Partition, r.Offset})
 				left--

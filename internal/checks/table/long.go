@@ -13,6 +13,12 @@ var longCodeRows = []Check{
 		Command: goTest + "$(go list ./... | grep -v -e ^odradek/sim -e ^odradek/bench)"},
 	{Name: "bench-tests", Features: features("performance"), Load: Alone, Takes: 2 * minute,
 		Command: goTest + "./bench/...", Tests: []string{"TestCostOfARequest"}},
+	{Name: "production-inline", Features: features("performance"), Load: Alone, Takes: 12 * minute,
+		Command: "go run ./bench production --binary $ODRADEK --dir $SCRATCH --paths inline"},
+	{Name: "production-parallel", Features: features("performance"), Load: Alone, Takes: 12 * minute,
+		Command: "go run ./bench production --binary $ODRADEK --dir $SCRATCH --paths parallel"},
+	{Name: "production-age", Features: features("performance"), Load: Heavy, Takes: 31 * minute,
+		Command: "go run ./bench production --binary $ODRADEK --dir $SCRATCH --age 30m"},
 	{Name: "bench-jetstream", Features: features("performance", "lint"), Load: Computes, Takes: 2 * minute,
 		Command: `cd bench/jetstream && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet ./... && ` +
 			goTest + "./... && ../../scripts/lint bench/jetstream"},
