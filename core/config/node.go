@@ -193,9 +193,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		ProducerStateBytes:     v.long("producer.state.max.bytes"),
-		ProducerMinRetentionMs: v.long("producer.id.min.retention.ms"),
-
 		given:             entries,
 		machine:           v.text(machineKey),
 		NodeID:            record.NodeID(v.long("node.id")),
@@ -215,7 +212,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 		RefusedLoginMs:    v.long("connection.failed.authentication.delay.ms"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
-		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
 		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
 		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
 		AdminListener:     v.text("admin.listener"),
@@ -228,6 +224,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
+	n.readProducers(&v)
 	n.readTenants(&v)
 	n.readAuthorizer(&v)
 	n.Live = readLive(&v)
@@ -251,6 +248,12 @@ func ParseNode(entries []Entry) (*Node, error) {
 	}
 	n.Topic, err = ParseTopic(n, nil)
 	return n, err
+}
+
+func (n *Node) readProducers(v *values) {
+	n.ProducerCheckMs = v.long("producer.id.expiration.check.interval.ms")
+	n.ProducerStateBytes = v.long("producer.state.max.bytes")
+	n.ProducerMinRetentionMs = v.long("producer.id.min.retention.ms")
 }
 
 // checkGiven returns the entries of keys that act. The others are looked at: what Kafka refuses is refused.

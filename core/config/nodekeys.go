@@ -447,7 +447,7 @@ var NodeKeys = slices.Concat([]Key{
 			"idle producers. At the limit, it delays new ones. 0 derives the value from the node's memory limit."},
 	{Name: "queued.max.request.bytes", Type: Long, Default: "268435456", Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Maximum bytes of requests held in memory. At the limit, the broker stops reading new requests. 0 or " +
-			"less means no limit."},
+			"less means a quarter of the node's memory limit, which also caps the default."},
 	{Name: "quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32,
 		Doc: "Seconds of unused quota that a client can accumulate for a burst. Does not apply to " +
 			"controller_mutation_rate."},

@@ -56,7 +56,7 @@ func (l *Lifecycle) ObserveTimers() {
 	}
 	o := &l.overload
 	o.observe(due/1_000_000, l.NowMs())
-	l.metadata.Quorum.GraceMs = l.sharedGraceMs()
+	l.metadata.SetGrace(l.sharedGraceMs())
 	if l.GraceMs() >= l.Config.Replication.SessionMs && l.NowMs() >= o.logAtMs {
 		o.logAtMs = l.NowMs() + overloadLogMs
 		l.Note(contract.NoteOverloaded, env.Number("late-ms", o.graceMs/gracePerLateness),

@@ -18,3 +18,6 @@ func (l *Log) OnReceiving(id contract.CallID) {
 		l.QuorumStep(func(q *quorum.Quorum, now int64, _ *quorum.Facts) { q.Receiving(now, call.To) })
 	}
 }
+
+// SetGrace sets the grace period that extends the quorum's timeouts during an overload.
+func (l *Log) SetGrace(ms int64) { l.Quorum.GraceMs = ms }

@@ -22,11 +22,12 @@ type pureGroup struct {
 var purePackages = []pureGroup{
 	{"core/fault", "path runtime"}, // records the call stack of an error
 	{"disk/vfs/memory", "io"},
-	{"net/wire", "weak"}, // only compares weak pointers with live ones, which garbage collection cannot affect
+	{"net/wire", "weak"},    // only compares weak pointers with live ones, which garbage collection cannot affect
+	{"core/access", "maps"}, // only clones maps
 	{"core disk/vfs clientlib/proto clientlib/balance clientlib/internal/retention", ""},
 	// Needs sync, because two Dir values share a list of logs, and a segment swap and a group commit report failures
 	// to each other.
-	{"disk/segment", "io path sync sync/atomic"},
+	{"disk/segment disk/internal", "io path sync sync/atomic"},
 	{"disk/object", "io path context sync crypto/aes crypto/cipher crypto/hkdf"},
 	{"net/codec", "io sync compress/gzip github.com/klauspost/compress/* github.com/pierrec/lz4/*"},
 	// Needs sync/atomic, because views share digests that are computed on first use.

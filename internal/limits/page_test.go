@@ -111,7 +111,8 @@ func TestEveryLimitIsOnThePage(t *testing.T) {
 		}
 	}
 	var page strings.Builder
-	err := template.Must(template.New("page.tmpl").Funcs(template.FuncMap{"count": printer(grouped), "size": printer(size),
+	err := template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
+		"count": printer(grouped), "size": printer(size),
 		"time": printer(func(n int64) string { return fmt.Sprint(time.Duration(n).Seconds(), " s") }),
 	}).ParseFiles("page.tmpl")).Execute(&page, nil)
 	if err != nil {

@@ -12,12 +12,12 @@ import (
 
 func TestLongestStepCoversOneToTwoWindows(t *testing.T) {
 	var s stepTimes
-	for _, c := range []struct{ atSeconds, took, want time.Duration }{
+	for _, c := range []struct{ at, took, want time.Duration }{
 		{0, 5, 5}, {59, 9, 9}, {61, 1, 9}, {120, 2, 9}, {122, 1, 2}, {123, 7, 7}, {500, 1, 1},
 	} {
-		s.observe(c.took, contract.Instant(c.atSeconds*time.Second))
+		s.observe(c.took, contract.Instant(c.at*time.Second))
 		if got := s.longest(); got != c.want {
-			t.Errorf("after %d s, the longest step is %d, expected %d", c.atSeconds, got, c.want)
+			t.Errorf("after %d s, the longest step is %d, expected %d", c.at, got, c.want)
 		}
 	}
 }
