@@ -162,6 +162,7 @@ func TestMaintenanceSharesSyncs(t *testing.T) {
 		"truncation": logs * 2, "deletion": logs, "creation": logs * 3}
 	for name, ops := range maintenanceCases() {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			p := openProbed(t, t.TempDir(), withTails(), 0)
 			defer closeStore(t, p.Store)
 			ids := p.topic(0, "busy", logs)
@@ -172,7 +173,7 @@ func TestMaintenanceSharesSyncs(t *testing.T) {
 					return
 				}
 				syncs.Add(1)
-				for seen := int64(-1); seen != calls.Load(); time.Sleep(5 * time.Millisecond) {
+				for seen := int64(-1); seen != calls.Load(); time.Sleep(50 * time.Millisecond) {
 					seen = calls.Load() // A sync is slower than all other work, even on a busy machine.
 				}
 			})

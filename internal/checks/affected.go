@@ -25,8 +25,7 @@ func (r *runner) keepAffected(rows []table.Check, since string) ([]table.Check, 
 	changed, err := r.record().git("diff", "-z", "--name-only", "--no-renames", "--merge-base", "--end-of-options",
 		since, "--")
 	if err != nil {
-		return nil, fmt.Errorf("--affected needs a Git clone with the commit %s; name another with --since: %.200s",
-			since, err)
+		return nil, fmt.Errorf("--affected needs a Git clone with the commit %s; name another with --since", since)
 	}
 	untracked, err := r.record().git("ls-files", "-z", "--others", "--exclude-standard")
 	if err != nil {

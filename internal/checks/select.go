@@ -41,8 +41,11 @@ func selectRows(all []table.Check, o options, ages func() map[string]int) (rows 
 
 // startGroup puts the heavy rows last, because fewer rows can run beside them.
 func startGroup(c table.Check) int {
-	if c.Load == table.Heavy {
+	switch c.Load {
+	case table.Heavy:
 		return 1
+	case table.Alone:
+		return 2
 	}
 	return 0
 }

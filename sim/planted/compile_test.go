@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // A developer who changes a file that bugs quote must get a list of all bugs that need updating.
 func TestCompileNamesEachBug(t *testing.T) {
+	need.Slow(t)
 	here := &tree{root: t.TempDir(), pristine: map[string]string{}}
 	for name, text := range map[string]string{
 		"go.mod": "module example\n\ngo 1.26\n",

@@ -16,6 +16,7 @@ var builds = []struct {
 	command string
 }{
 	{"tests", `^(ODRADEK_SHORT=1 go test|go vet|scripts/slow-tests)`, nil, compile + "-test ./..."},
+	{"linter", `scripts/lint`, nil, "go tool -modfile=scripts/tools.mod -n staticcheck"},
 	{"e2e", `scripts/e2e|\./safety`, nil, "cd internal/e2e && " + compile + "./cmd && " + compile + "-test ./safety"},
 	{"e2e-cgo", `e2e (torture|history-check)|race-cluster`, needs(gcc),
 		"cd internal/e2e && CGO_ENABLED=1 " + compile + "./cmd"},
@@ -24,7 +25,7 @@ var builds = []struct {
 	{"race-tests", `-race \./disk/store`, needs(gcc),
 		"CGO_ENABLED=1 " + compile + "-race -test ./disk/store ./net/tcp"},
 	{"release", `^scripts/promises$`, needs(releases), "scripts/promises -compile"},
-	{"format-2-release", `^` + promisesOfFormat2, needs(releases), promisesOfFormat2 + "-compile"},
+	{"format-2-release", `^` + promisesOfFormat2, needs(format2Release), promisesOfFormat2 + "-compile"},
 	{"upgrade-simulator", `^scripts/releases`, needs(releases), "scripts/releases --build $SCRATCH/simulator"},
 }
 

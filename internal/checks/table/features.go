@@ -62,9 +62,10 @@ var featurePaths = compilePatterns(map[string]string{
 	"tiered-storage":  `tier|^core/remote/|^disk/object/|^node/runtime/objects/`,
 	"tooling":         `^scripts/kafka-jars|/kafkaclasses/`,
 	"tools":           protocolPaths + `|/toolscheck/`,
-	"torture":         replicationPaths + "|" + hostPaths + `|/torture/`,
-	"transactions":    `txn|^core/producer/`,
-	"unit":            `\.go$|/testdata/`,
+	"torture": replicationPaths + "|" + hostPaths + "|" + storagePaths +
+		`|^core/(quorum|controller|group)/|/torture/`,
+	"transactions": `txn|^core/producer/`,
+	"unit":         `\.go$|/testdata/`,
 })
 
 var (

@@ -10,7 +10,7 @@ var safetyRows = []Check{
 	{Name: "torture", Features: features("history", "torture"), Needs: needs(gcc), Load: Heavy, Takes: minute,
 		Command: "CGO_ENABLED=1 scripts/e2e torture $ODRADEK 0.75 45s"},
 	diskFaults("default"),
-	{Name: "race-cluster", Features: features("race-cluster"), Needs: needs(gcc), Load: Heavy, Takes: 90 * second,
+	{Name: "race-cluster", Features: features("race-cluster"), Needs: needs(gcc), Load: Alone, Takes: 90 * second,
 		Command: "scripts/race-cluster"},
 	{Name: "beside-kafka", Features: features("migration"), Needs: needs(javac, kafka), Load: Heavy,
 		Takes: 90 * second, Command: "scripts/e2e beside-kafka $ODRADEK 1"},

@@ -66,9 +66,13 @@ var (
 	root       = &Tool{Name: "root privileges", Probe: `test "$(id -u)" = 0`, Install: "sudo", Machine: true}
 	namespaces = &Tool{Name: "user and network namespaces", Probe: "unshare -rnm ip link add name probe type veth",
 		Install: "apt-get install iproute2, and allow user namespaces", Machine: true}
-	loopDevices = &Tool{Name: "loop devices", Probe: "PATH=$PATH:/usr/sbin unshare -m losetup -f",
+	loopDevices = &Tool{Name: "loop devices with XFS",
+		Probe: `PATH=$PATH:/usr/sbin; d=$(mktemp -d); trap 'rm -rf "$d"' EXIT; cd "$d" && mkdir mount && ` +
+			"truncate -s 320M image && mkfs.xfs -q image && unshare -m mount -o loop image mount",
 		Install: "a virtual machine or a privileged container", Machine: true}
 	clone    = &Tool{Name: "a Git clone", Probe: "git rev-parse HEAD", Install: "git clone", Machine: true}
 	releases = &Tool{Name: "the Git history of the latest release", Install: "git fetch --unshallow", Machine: true,
 		Probe: `git cat-file -e "$(tail -n 1 internal/promises/released.txt | cut -f 1)^{commit}"`}
+	format2Release = &Tool{Name: "the Git history of f2c5dfca", Install: "git fetch --unshallow", Machine: true,
+		Probe: "git cat-file -e 'f2c5dfca^{commit}'"}
 )

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -128,6 +129,12 @@ type failedFsync struct {
 // needs a remount must keep all records too, but it has not tested the page cache, so it is repeated on a new disk.
 func TestRestartAfterFailedFsync(t *testing.T) {
 	t.Parallel()
+	var tested, gaveUp atomic.Bool
+	t.Cleanup(func() {
+		if gaveUp.Load() && !tested.Load() {
+			t.Error("every case needed a remount, so none has tested a restart with the page cache")
+		}
+	})
 	fs := *thinType
 	for _, f := range []failedFsync{
 		{"segment", fs, 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, hugeValue) }},
@@ -150,9 +157,11 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 					remounted = disk.startNode(n) || remounted
 				})
 				if !remounted {
+					tested.Store(true)
 					return
 				}
 			}
+			gaveUp.Store(true)
 			t.Skipf("all %d runs needed a remount, so none has tested a restart with the page cache", attempts)
 		})
 	}
