@@ -128,7 +128,20 @@ type Boot struct {
 	ValidatesSchemas bool  // the host can validate records against the schema registry
 	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
 	CompactionBytes  int64 // the share for the key map of log compaction; 0 means no limit
+
+	Revision Revision
 }
+
+// Revision numbers the deliberate changes of the core's observable decisions. A host boots with LatestRevision. A
+// flight recording keeps its own revision, so that its replay decides as the recorded release did.
+type Revision int
+
+// These are the revisions after 0, which stands for all releases up to f3086921.
+const (
+	// RevisionOfLoad extends timeouts during an overload, and creates coordinator topics without delete.retention.ms.
+	RevisionOfLoad Revision = 1
+	LatestRevision          = RevisionOfLoad
+)
 
 // KeyValue is one configuration entry as it was given.
 type KeyValue struct{ Key, Value string }

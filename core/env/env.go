@@ -25,6 +25,7 @@ type Env struct {
 	Random      prng.Source
 
 	ValidatesSchemas bool // see contract.Boot
+	Revision         contract.Revision
 	// LostMetadata is set if this broker has discarded its metadata, or has proof that the cluster's metadata is older
 	// than its logs.
 	LostMetadata bool

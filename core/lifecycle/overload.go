@@ -51,7 +51,7 @@ func (o *overload) observe(dueMs, nowMs int64) {
 // ObserveTimers updates the grace period. Call it before the timers that are due fire.
 func (l *Lifecycle) ObserveTimers() {
 	due, ok := l.Timers.Next()
-	if !ok || l.metadata.Quorum == nil {
+	if !ok || l.metadata.Quorum == nil || l.Revision < contract.RevisionOfLoad {
 		return
 	}
 	o := &l.overload

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
+	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/lifecycle"
@@ -18,6 +19,9 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	t.NumPartitions = size.Partitions
 	t.ReplicationFactor = h.coordinatorReplicas(size.Replicas, size.ReplicasAreDefaults)
 	configs := config.Coordinators[kind].TopicConfigs(h.Config, t.ReplicationFactor)
+	if h.Revision < contract.RevisionOfLoad && kind != config.ShareCoordinator {
+		configs = append(configs, [2]string{"delete.retention.ms", "604800000"})
+	}
 	for i := range configs {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i][0], Value: &configs[i][1]})
 	}

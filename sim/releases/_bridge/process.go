@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 
 	"odradek/core"
@@ -73,6 +74,9 @@ func releasedCalls() (places []string) {
 }
 
 func (p *process) boot(b *oldcontract.Boot) {
+	b.Config = slices.DeleteFunc(b.Config, func(kv oldcontract.KeyValue) bool { // the release lacks these properties
+		return kv.Key == "producer.state.max.bytes" || kv.Key == "producer.id.min.retention.ms"
+	})
 	var entries []oldconfig.Entry
 	for _, kv := range b.Config {
 		entries = append(entries, oldconfig.Entry{Key: kv.Key, Value: kv.Value})

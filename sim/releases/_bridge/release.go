@@ -45,6 +45,7 @@ type releasedMain struct {
 
 func newRelease() *releasedMain {
 	r := &releasedMain{}
+	translate.Omit[contract.Boot](&r.types, "Revision")
 	translate.Special(&r.types, convertImage)
 	return r
 }
