@@ -1,6 +1,11 @@
 package producer
 
-import "odradek/core/record"
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/record"
+)
 
 // EntryBytes is the memory that a State needs for each producer, including its index and its spare capacity.
 const EntryBytes = 320
@@ -15,6 +20,33 @@ func (s *State) Evict(idleSince record.UnixMillis, most int) int {
 	}
 	s.shrink()
 	return evicted
+}
+
+// EvictByTimestamp is like Evict for producers whose last batch is below an offset, but judges them by the timestamp of
+// that batch. Use it only for batches whose time of arrival is unknown.
+func (s *State) EvictByTimestamp(below record.Offset, idleSince record.UnixMillis, most int) int {
+	evicted := 0
+	for ; evicted < most && s.listed > 0; evicted++ {
+		e := &s.slots[s.oldest].entry
+		if last := &e.Batches[max(e.Count-1, 0)]; last.LastOffset >= below || last.Timestamp > idleSince {
+			break
+		}
+		s.forget(s.oldest)
+	}
+	s.shrink()
+	return evicted
+}
+
+// byLastOffset returns the indexes of entries in the order in which their producers last wrote.
+func byLastOffset(entries []Entry) []int {
+	order := make([]int, len(entries))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int {
+		return cmp.Or(cmp.Compare(entries[a].Last().Offset, entries[b].Last().Offset), a-b)
+	})
+	return order
 }
 
 // newSlot adds a slot and returns its index. The built-in append would double the capacity of each small state.

@@ -236,7 +236,7 @@ func (s *State) Entries() []Entry {
 // term, where Kafka goes by the timestamps in its batches, which a producer may set as it likes.
 func (s *State) Restore(entries []Entry, wall record.UnixMillis) {
 	*s = State{slots: make([]slot, 0, len(entries))}
-	for i := range entries {
+	for _, i := range byLastOffset(entries) {
 		at := s.take(entries[i].ID)
 		s.slots[at].entry = entries[i]
 		if entries[i].Open {

@@ -17,6 +17,8 @@ const (
 	maxPartitionProducers = 4 * producer.MaxIDs
 	// minPartitionShare is the number of producers that every partition admits.
 	minPartitionShare = 8
+	// keptInherited is the number of a partition's latest producers that are never judged by their timestamps.
+	keptInherited = 32
 
 	evictionsPerAppend  = 4
 	evictionSweepMs     = 10_000 // the minimum time between two searches of all partitions
@@ -56,7 +58,9 @@ func (l *Logs) ProducerStats() ProducerStats { return l.producers.ProducerStats 
 func (l *Logs) RestoreProducers(rep *Replica, entries []producer.Entry) {
 	rep.Producers.Restore(entries, l.Now.Wall)
 	rep.RestoreTransactions(entries)
+	rep.inheritedBelow = rep.Ends.Log
 	l.countProducers(rep)
+	l.evictProducers(rep, len(entries))
 }
 
 // countProducers updates the total after a replica's producer state has changed.
@@ -69,6 +73,9 @@ func (l *Logs) countProducers(rep *Replica) {
 func (l *Logs) producersChanged(rep *Replica) {
 	if rep.Producers.Len() == rep.countedProducers {
 		return
+	}
+	if rep.Following() && !rep.InSync() {
+		rep.inheritedBelow = rep.Ends.Log
 	}
 	l.countProducers(rep)
 	l.evictProducers(rep, evictionsPerAppend)
@@ -103,13 +110,24 @@ func (l *Logs) evictProducers(rep *Replica, most int) int {
 	}
 	idleMs := l.Config.ProducerMinRetentionMs
 	evicted := rep.Producers.Evict(l.idleSince(idleMs), min(excess, most))
+	l.countProducers(rep)
+	evicted += l.evictInherited(rep, l.idleSince(idleMs), most-evicted)
 	if evicted > 0 {
-		l.countProducers(rep)
 		l.producers.Evicted += int64(evicted)
 		if l.warningDue(&l.producers.evictionWarningAtMs) {
 			l.Note(contract.NoteProducersEvicted, l.producerFields(rep)...)
 		}
 	}
+	return evicted
+}
+
+// evictInherited evicts producers that the replica knows only from a restart or from catching up. They look recent
+// whatever their age, and would block new ones. Clients choose their timestamps, so this is a last resort.
+func (l *Logs) evictInherited(rep *Replica, idleSince record.UnixMillis, most int) int {
+	count := rep.Producers.Len()
+	excess := max(l.excessProducers(rep, l.producers.MaxEntries/4*3), count-maxPartitionProducers/4*3)
+	evicted := rep.Producers.EvictByTimestamp(rep.inheritedBelow, idleSince, min(excess, count-keptInherited, most))
+	l.countProducers(rep)
 	return evicted
 }
 
@@ -152,8 +170,21 @@ func (l *Logs) producerFields(rep *Replica) []contract.KeyValue {
 		env.Number("producers", int64(rep.Producers.Len())),
 		env.Number("bytes", int64(l.producers.Entries)*producer.EntryBytes),
 		env.Number("limit", int64(l.producers.MaxEntries)*producer.EntryBytes),
-		env.Text("remedy", "make the applications that write to this topic reuse their producers, or lower "+
-			"producer.id.expiration.ms; if all are in use, add memory or partitions")}
+		env.Text("remedy", "topic "+l.topicWithMostProducers(rep)+" has the most producers: make its applications "+
+			"reuse them, or lower producer.id.expiration.ms; if all are in use, raise the node's memory or "+
+			"producer.state.max.bytes")}
+}
+
+func (l *Logs) topicWithMostProducers(fallback *Replica) string {
+	counts, most := map[string]int{}, fallback.Topic
+	for _, id := range l.SortedReplicas() {
+		rep := l.Replicas[id]
+		counts[rep.Topic] += rep.countedProducers
+		if counts[rep.Topic] > counts[most] {
+			most = rep.Topic
+		}
+	}
+	return most
 }
 
 // delayedProducers remembers the first rejected batch of each delayed producer. An unknown producer may begin with any

@@ -113,3 +113,14 @@ func TestProducersLeaveTheBudget(t *testing.T) {
 		t.Errorf("after the expiry: %+v", stats)
 	}
 }
+
+func TestOldProducersFromARestartBlockNoNewOne(t *testing.T) {
+	f := newBudgetFixture(t)
+	f.wait(f.Config.ProducerMinRetentionMs)
+	entries := f.busy.Producers.Entries()
+	entries[0].Batches[0].Timestamp, entries[0].Batches[0].LastOffset = f.Now.Wall, f.busy.Ends.Log-1
+	f.RestoreProducers(f.busy, entries)
+	if !f.write(f.busy, f.rejected, 0) || !f.busy.Producers.Knows(0) {
+		t.Errorf("the new producer is rejected, or the active one is evicted: %+v", f.ProducerStats())
+	}
+}
