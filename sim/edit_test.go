@@ -32,6 +32,7 @@ func TestDecisionsAreTheRun(t *testing.T) {
 
 // Whatever is left out, a node without bugs keeps its promises: what a shrunk run shows is not the shrinking's own doing.
 func TestEditsBreakNothing(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	shared := cluster.NewCodec()
 	for seed := range fewer(150) {

@@ -3,12 +3,14 @@ package sim
 import (
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
 
 // These seeds failed with Options.PermanentFaults, which TestSeedsThatFailed turns off.
 func TestSeedsThatFailedWithPermanentFaults(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		profile string

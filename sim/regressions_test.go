@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -11,6 +12,7 @@ import (
 // These seeds failed in sweeps. Each reproduces the situation described next to it for as long as its scenario stays
 // the same. After that, it is just one more seed.
 func TestSeedsThatFailed(t *testing.T) {
+	need.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		profile string

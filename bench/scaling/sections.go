@@ -14,14 +14,14 @@ const (
 	attendFunc    = "odradek/node/runtime.(*mailbox).attend"
 	stepFunc      = "odradek/core.(*Core).Step"
 	reserveFunc   = "odradek/disk/store.(*writer).reserve"
-	executeFunc   = "odradek/disk/store.(*writer).execute"
+	executeFunc   = "odradek/disk/store.(*lane).write"
 	endFunc       = "odradek/disk/store.(*lane).endRound"
 	syncFunc      = "odradek/disk/store.(*lane).syncStage"
 	writebackFunc = "odradek/disk/store.(*lane).writebackStage"
 	commitFunc    = "odradek/disk/store.(*lane).commitStage"
 )
 
-// lockingFuncs run with the lock of a log directory. execute copies appends into tails, and beginCommit copies them
+// lockingFuncs run with the lock of a log directory. write copies appends into tails, and beginCommit copies them
 // from there into a journal record.
 var lockingFuncs = []string{reserveFunc, executeFunc, endFunc, "odradek/disk/store.(*lane).beginCommit",
 	"odradek/disk/segment.(*Dir).EndCommit", "odradek/disk/store.(*lane).begin",

@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/nodes"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 )
 
@@ -88,6 +89,7 @@ var unscaledCommands = []string{"topic create", "topic alter", "topic delete", "
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,
 // partition, group or transactional ID, and that none exits with code 0 after a partial result.
 func TestCommandsAtScale(t *testing.T) {
+	need.Slow(t)
 	lines := slices.Clone(unscaledCommands)
 	for _, c := range slices.Concat(scaleCases, scaleChanges) {
 		lines = append(lines, c.line)

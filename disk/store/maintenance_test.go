@@ -157,6 +157,7 @@ func writeDuringEachCall(t *testing.T, p *probedStore, ops []contract.DiskOp) {
 
 // Without sharing, each case takes from one to seven syncs for each log.
 func TestMaintenanceSharesSyncs(t *testing.T) {
+	need.Slow(t)
 	const logs = 128
 	limits := map[string]int64{"roll": logs * 3 / 4, "checkpoint": logs * 2, "retention": logs * 2,
 		"truncation": logs * 2, "deletion": logs, "creation": logs * 3}

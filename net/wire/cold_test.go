@@ -14,6 +14,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/request"
+	"odradek/internal/checks/need"
 )
 
 // coldRequests is one full request for each cold key served.
@@ -242,6 +243,7 @@ func TestShapesAgainstKmsg(t *testing.T) {
 
 // A body that claims arrays it does not hold costs next to nothing, in whatever place the claim stands.
 func TestLyingLengths(t *testing.T) {
+	need.Slow(t)
 	const pad = 1 << 18
 	for _, req := range coldRequests() {
 		key := api.Key(req.Key())

@@ -173,7 +173,8 @@ func capture(r *http.Request, next http.Handler) *bufferedResponse {
 var (
 	labelPattern = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
 	nodeLabels   = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener",
-		"node", "protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result"}
+		"node", "protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result",
+		"pool", "reason"}
 )
 
 // serveAnonymousMetrics responds with the series that name no object in the cluster.

@@ -39,7 +39,7 @@ var serveOnly = map[string]struct {
 	"runtime.resolveConflict": {7, "writes to a directory"},
 	"runtime.recover":         {8, "recovers the logs, which a running node still changes"},
 	"runtime.readQuorum":      {4, "reads quorum state, which a running node still changes"},
-	"runtime.boot":            {6, "replays the metadata log, waits for the quorum and opens the listeners"},
+	"runtime.boot":            {5, "replays the metadata log, waits for the quorum and opens the listeners"},
 	"runtime.start":           {2, "passes on the error of apply"},
 	"runtime.apply":           {3, "fails only if a static listener cannot open"},
 	"runtime.open":            {3, "binds a port and uses its stores; probeAddress and validate predict the result"},

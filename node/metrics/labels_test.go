@@ -27,7 +27,7 @@ var oddValues = []string{"K\xe4fka", "K\xf6fka", "K?fka", "K\uFFFDfka", "Kfka"}
 // fixedLabels have values that are numbers or constants in the source.
 var fixedLabels = []string{"area", "current_state", "gc", "goversion", "id", "kind", "lane", "le", "node", "partition",
 	"protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result",
-	"direction", "verb", "operation",
+	"direction", "verb", "operation", "pool", "reason",
 	"pool", "reason"}
 
 // oddNamesNode is a fake node that uses each of oddValues for every kind of name, such as topics, paths and users.

@@ -93,6 +93,7 @@ func TestLyingFrames(t *testing.T) {
 		}
 	}
 	serve(0)
+	serve(1) // creates the journal, which the simulated disk keeps on the heap
 	before := heap()
 
 	for range liars {
@@ -107,7 +108,7 @@ func TestLyingFrames(t *testing.T) {
 	if got := len(log.with("connection closed")); got != written {
 		t.Errorf("%d lines for %d connections", got, liars)
 	}
-	serve(1)
+	serve(2)
 	afterGiants := heap() - before
 
 	var open []*client
@@ -123,7 +124,7 @@ func TestLyingFrames(t *testing.T) {
 		}
 	}
 	eventually(t, "buffer for each", func() bool { return n.frames.InUse() >= liars*64<<10 })
-	serve(2)
+	serve(3)
 	afterSilent := heap() - before
 	t.Logf("heap: %d KiB after %d claims of 2 GB, %d KiB with %d claims of 99 MB open", afterGiants>>10, liars, afterSilent>>10, 2*liars)
 	if afterGiants > 4<<20 {
@@ -136,7 +137,7 @@ func TestLyingFrames(t *testing.T) {
 		c.nc.Close()
 	}
 	eventually(t, "release of the buffers", func() bool { return n.frames.InUse() == 0 })
-	serve(3)
+	serve(4)
 }
 
 // An idle node runs no Steps but for the poll of free space; fetches that wait cost none, and end in time.

@@ -4,6 +4,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // allocationCounter measures the work of a step in allocated objects, which do not depend on the machine's load.
@@ -22,6 +24,7 @@ func (c *allocationCounter) Start()      { c.start = c.read() }
 func (c *allocationCounter) Stop() int64 { return c.read() - c.start }
 
 func TestWorkPerStep(t *testing.T) {
+	need.Slow(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would add earlier allocations to a step
 	run := func(partitions int) (results []Result) {
 		plan := Plan{Brokers: 3, Partitions: partitions, TopicPartitions: 100, Restarts: 1}

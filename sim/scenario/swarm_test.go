@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"odradek/core/config"
+	"odradek/internal/checks/need"
 )
 
 // The long check swarm verifies that the faults also take effect. This test verifies only that seeds enable them.
 func TestSwarmEnablesEveryTarget(t *testing.T) {
+	need.Slow(t)
 	missing := map[string]bool{}
 	for _, target := range SwarmTargets() {
 		missing[target] = true

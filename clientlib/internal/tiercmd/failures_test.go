@@ -16,6 +16,7 @@ import (
 	"odradek/clientlib"
 	"odradek/disk/object/memstore"
 	"odradek/disk/object/storetest"
+	"odradek/internal/checks/need"
 )
 
 // bucket is an S3 server that denies the requests whose verb and key match a pattern.
@@ -70,6 +71,7 @@ func (b *bucket) list(w io.Writer, r *http.Request, prefix string) {
 
 // TestEachOperationHasItsOwnFailure denies one kind of request at a time, while the others succeed.
 func TestEachOperationHasItsOwnFailure(t *testing.T) {
+	need.Slow(t)
 	b := &bucket{Store: memstore.New()}
 	server := httptest.NewServer(b)
 	t.Cleanup(server.Close)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"odradek/clientlib"
+	"odradek/internal/checks/need"
 )
 
 // shortStoreTimeout shortens the period after a restart during which a broker does not delete objects.
@@ -55,6 +56,7 @@ func largest(t *testing.T, paths []string) (path string, data []byte) {
 // TestDamageIsRepaired deletes or corrupts each kind of object that the newest restore point references, while the
 // broker still has all records on disk.
 func TestDamageIsRepaired(t *testing.T) {
+	need.Slow(t)
 	for _, kind := range []string{".segment", ".manifest", ".pack", ".catalog", "/point"} {
 		for _, x := range []struct{ damage, remedy, setting string }{
 			{"lost", "tier verify", ""}, {"lost", "backup create", ""}, {"corrupt", "tier verify --read-data", ""},

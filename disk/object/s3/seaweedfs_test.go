@@ -15,6 +15,7 @@ import (
 )
 
 func TestSeaweedFS(t *testing.T) {
+	need.Slow(t)
 	storetest.UseCredentials(t.Setenv)
 	server, err := storetest.StartSeaweedFS(t.TempDir())
 	if errors.Is(err, storetest.ErrNoSeaweedFS) {

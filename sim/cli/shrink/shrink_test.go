@@ -87,6 +87,7 @@ func TestShrinksToTheLeast(t *testing.T) {
 
 // While it searches it says how far it is: from all that the seed has to the least.
 func TestTellsHowFar(t *testing.T) {
+	need.Slow(t)
 	s := &Search{Config: sim.Config{Options: small().Config.Options}, Jobs: 1, Most: time.Hour, run: onPaper}
 	var sizes []Size
 	s.Told = func(least Size, left time.Duration) {
