@@ -294,10 +294,3 @@ func (n *Node) topic(name string) (*image.Topic, bool) {
 	}
 	return n.P.View.Image.Topic(name)
 }
-
-// backwards is an order of writes beside one another that is not that of their appends.
-func backwards(n int, do func(i int)) {
-	for i := n - 1; i >= 0; i-- {
-		do(i)
-	}
-}

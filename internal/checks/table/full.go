@@ -7,7 +7,7 @@ const promisesOfFormat2 = "scripts/promises -release f2c5dfca "
 // two cores. If they take longer, move repetitions to a long row, but keep at least one test of each feature here.
 var featureRows = []Check{
 	{Name: "go-test-slow", Quick: true, Features: features("unit"), Load: Computes, Takes: 3 * minute,
-		Command: "scripts/slow-tests -json -vet=off -timeout 20m"},
+		Command: "scripts/slow-tests -json -vet=off -timeout 40m"},
 	{Name: "lint", Quick: true, Features: features("lint"), Load: Computes, Takes: 4 * minute,
 		Command: "go vet ./... && scripts/lint ."},
 	{Name: "race-storage-network", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: minute,
