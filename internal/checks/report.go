@@ -75,7 +75,8 @@ func (r *report) interrupted() {
 }
 
 func (r *report) printFailure(res *result) {
-	fmt.Fprintf(r.out, "FAILED: %s\n", res.check.Name)
+	// CI systems often keep only the end of the output, so the summary repeats the cause.
+	fmt.Fprintf(r.out, "FAILED: %s\n%s  %s\n", res.check.Name, &res.output.failures, res.reason)
 	if res.check.Tier != "" { // the build step cannot be run by name
 		fmt.Fprintf(r.out, "  repeat it with: scripts/test %s\n", res.check.Name)
 	}
