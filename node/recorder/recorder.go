@@ -226,11 +226,21 @@ func (r *Recorder) endPiece() {
 	r.piece = nil
 }
 
+// snapshotDue reports whether the new piece should get a snapshot. A state that was too large probably still is, and
+// each attempt pauses the node, so the number of pieces alone never causes another one.
+func (r *Recorder) snapshotDue(now time.Time) bool {
+	byTime, byPieces := !now.Before(r.nextSnapshotAt), r.withoutState >= maxPiecesPerSnapshot
+	if r.tooLarge {
+		return byTime && byPieces
+	}
+	return byTime || byPieces || r.gap
+}
+
 // snapshotState returns a snapshot of the core's state, or nil if this piece gets none.
 func (r *Recorder) snapshotState(c *core.Core) []byte {
 	start := time.Now()
-	if r.withoutState++; (start.Before(r.nextSnapshotAt) && !r.gap || r.tooLarge) &&
-		r.withoutState < maxPiecesPerSnapshot {
+	r.withoutState++
+	if !r.snapshotDue(start) {
 		return nil
 	}
 	state, err := c.AppendState(nil, r.masks, min(r.options.StateBytes, len(r.piece.buf)/2))
