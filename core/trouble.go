@@ -15,6 +15,8 @@ type Trouble struct {
 	NoVote   bool // this controller is expected to be a voter, but cannot vote yet
 	Keeps    bool // a replica has rejected a truncation of committed records
 	Paused   bool // this broker applies neither retention nor compaction
+
+	DelaysProducers bool // the memory for producer state is used up
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.
@@ -26,6 +28,7 @@ func (c *Core) Trouble() Trouble {
 	if c.Config.Broker && c.Stage == env.StageReady {
 		b, ok := c.Committed.Broker(c.Self)
 		t.Fenced, t.Paused = !ok || b.Fenced, c.DeletionsPaused()
+		t.DelaysProducers = c.replica.DelaysProducers()
 	}
 	for i := range c.logdir.Dirs {
 		t.Full = t.Full || c.logdir.Dirs[i].Full && !c.logdir.Dirs[i].Failed

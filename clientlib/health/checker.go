@@ -143,6 +143,7 @@ func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
 	s.configFailures = make([]*Trouble, len(s.Cluster.Brokers))
 	s.pausedDeletions = make([]*Trouble, len(s.Cluster.Brokers))
+	s.reported = make([][]Trouble, len(s.Cluster.Brokers))
 	var requests sync.WaitGroup
 	var throttled atomic.Bool
 	var merging sync.Mutex
@@ -155,6 +156,7 @@ func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 				truncated[i] = evidence.TruncationsIn(resp)
 				s.configFailures[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
 				s.pausedDeletions[i] = trouble.DeletionsPausedIn(resp, s.Cluster.Brokers[i].ID)
+				s.reported[i] = trouble.ReportedIn(resp, s.Cluster.Brokers[i].ID)
 				merging.Lock()
 				s.groupDeny.Merge(resp)
 				merging.Unlock()

@@ -129,6 +129,7 @@ type State struct {
 	pausedDeletions []*Trouble
 	// Failed dynamic configs, by position in Cluster.Brokers; nil if none failed.
 	configFailures []*Trouble
+	reported       [][]Trouble             // what each broker has detected itself
 	shares         []clientlib.ShareDetail // sorted by group
 	mirrors        []*mirroring.Status
 	groupDeny      trouble.GroupDenyGaps
@@ -138,6 +139,7 @@ type State struct {
 func (s *State) Assess() *Report {
 	a := &assessment{State: s, report: &Report{State: s}, outOfSync: map[int32]int{},
 		unresponsiveLeaders: map[int32]int{}}
+	a.report.Troubles = slices.Concat(s.reported...)
 	a.controllers()
 	a.brokers()
 	a.directories()

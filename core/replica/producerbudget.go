@@ -41,6 +41,7 @@ type producerBudget struct {
 
 	// These are the earliest times for the next sweep and the next warnings, on the monotonic clock.
 	sweepAtMs, evictionWarningAtMs, delayWarningAtMs int64
+	delaysUntilMs                                    int64 // see DelaysProducers
 }
 
 // LimitProducers sets the memory for producer state, unless producer.state.max.bytes does. 0 means no limit.
@@ -53,6 +54,11 @@ func (l *Logs) LimitProducers(bytes int64) {
 
 // ProducerStats returns the current figures.
 func (l *Logs) ProducerStats() ProducerStats { return l.producers.ProducerStats }
+
+// DelaysProducers reports whether a leader has recently rejected a new producer for lack of memory.
+func (l *Logs) DelaysProducers() bool {
+	return l.producers.Delayed > 0 && l.NowMs() < l.producers.delaysUntilMs
+}
 
 // RestoreProducers replaces the producer and transaction state of a replica with what its log contains.
 func (l *Logs) RestoreProducers(rep *Replica, entries []producer.Entry) {
@@ -108,7 +114,7 @@ func (l *Logs) evictProducers(rep *Replica, most int) int {
 	if excess <= 0 {
 		return 0
 	}
-	idleMs := l.Config.ProducerMinRetentionMs
+	idleMs := min(l.Config.ProducerMinRetentionMs, l.Node.ProducerExpirationMs)
 	evicted := rep.Producers.Evict(l.idleSince(idleMs), min(excess, most))
 	l.countProducers(rep)
 	evicted += l.evictInherited(rep, l.idleSince(idleMs), most-evicted)
@@ -150,6 +156,7 @@ func (l *Logs) AdmitsProducer(rep *Replica, b *record.Batch) bool {
 	}
 	p.Delayed++
 	p.delayed.add(key, b.BaseSequence)
+	p.delaysUntilMs = l.NowMs() + delayedProducerMs
 	l.sweepProducers()
 	if l.warningDue(&p.delayWarningAtMs) {
 		l.Note(contract.NoteProducersDelayed, l.producerFields(rep)...)

@@ -124,3 +124,20 @@ func TestOldProducersFromARestartBlockNoNewOne(t *testing.T) {
 		t.Errorf("the new producer is rejected, or the active one is evicted: %+v", f.ProducerStats())
 	}
 }
+
+func TestExpiredProducersFromARestartBlockNoNewOne(t *testing.T) {
+	f := newBudgetFixture(t)
+	if !f.DelaysProducers() {
+		t.Error("health does not report the delay")
+	}
+	f.Node.ProducerExpirationMs = f.Config.ProducerMinRetentionMs / 10
+	entries := f.busy.Producers.Entries()
+	for i := range entries {
+		entries[i].Batches[0].Timestamp = f.Now.Wall
+	}
+	f.wait(f.Node.ProducerExpirationMs)
+	f.RestoreProducers(f.busy, entries)
+	if !f.write(f.busy, f.rejected, 0) || f.DelaysProducers() {
+		t.Errorf("the new producer is rejected: %+v", f.ProducerStats())
+	}
+}

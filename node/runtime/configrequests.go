@@ -140,11 +140,12 @@ func (r *reconfigurer) validate(change *controller.Proposal) error {
 	return r.probe(p)
 }
 
-// describeLogDirs adds a failure to apply dynamic properties, and a pause of deletions, to a DescribeLogDirs response.
-// odradek cluster health reads them from there.
+// describeLogDirs adds the broker's own problems to a DescribeLogDirs response. odradek cluster health reads them from
+// there.
 func (n *Node) describeLogDirs() request.After {
 	failure, paused := n.dynamic.failure.Load(), n.health.deletionsPaused.Load()
-	if failure == nil && !paused {
+	reported := n.reportedTroubles()
+	if failure == nil && !paused && len(reported) == 0 {
 		return nil
 	}
 	return func(body kmsg.Response) {
@@ -158,5 +159,6 @@ func (n *Node) describeLogDirs() request.After {
 		if paused {
 			trouble.SetDeletionsPaused(resp)
 		}
+		trouble.Report(resp, reported)
 	}
 }

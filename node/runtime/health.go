@@ -28,7 +28,7 @@ type health struct {
 
 	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
 
-	deletionsPaused atomic.Bool // see core.Trouble
+	deletionsPaused, delaysProducers atomic.Bool // see core.Trouble
 }
 
 // update records the problems that the core reports after it has processed a batch of events.
@@ -52,6 +52,7 @@ func (h *health) update(t core.Trouble) {
 		}
 	}
 	h.deletionsPaused.Store(t.Paused)
+	h.delaysProducers.Store(t.DelaysProducers)
 	h.last = t
 }
 
@@ -112,7 +113,15 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 			list = append(list, *t)
 		}
 	}
-	return append(append(list, n.spaceTroubles()...), n.certificateTroubles()...)
+	return slices.Concat(list, n.reportedTroubles(), n.spaceTroubles(), n.certificateTroubles())
+}
+
+// reportedTroubles returns the problems that clients learn of through trouble.Report.
+func (n *Node) reportedTroubles() (list []trouble.Trouble) {
+	if n.health.delaysProducers.Load() {
+		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
+	}
+	return list
 }
 
 func (n *Node) noControllerTrouble() *trouble.Trouble {

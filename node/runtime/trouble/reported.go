@@ -1,0 +1,42 @@
+package trouble
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// reportedTag is the tagged field of a DescribeLogDirs response that holds a JSON array of Trouble.
+const reportedTag = 10_035
+
+// Report adds problems that only the broker itself can detect to its response. Clients show them as they are, so a
+// new kind of problem needs no new client.
+func Report(resp *kmsg.DescribeLogDirsResponse, list []Trouble) {
+	if data, err := json.Marshal(list); err == nil && len(list) > 0 {
+		resp.UnknownTags.Set(reportedTag, data)
+	}
+}
+
+// ReportedIn returns what Report added to the response of a broker.
+func ReportedIn(resp *kmsg.DescribeLogDirsResponse, id int32) (list []Trouble) {
+	resp.UnknownTags.Each(func(tag uint32, data []byte) {
+		if tag == reportedTag && json.Unmarshal(data, &list) != nil {
+			list = []Trouble{{Urgency: Soon, Broker: -1, Key: fmt.Sprint("unreadable ", id),
+				Text: fmt.Sprintf("broker %d reports a problem that this client cannot decode", id),
+				Next: "read the broker's log, or use a client of the broker's release"}}
+		}
+	})
+	for i := range list {
+		list[i].Urgency = min(max(list[i].Urgency, Now), Watch)
+	}
+	return list
+}
+
+// DelaysProducers returns the problem of a broker that has no memory for the state of further producers.
+func DelaysProducers(id int32) Trouble {
+	return Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("producer-state ", id),
+		Text:   fmt.Sprintf("broker %d has reached its limit of producer state", id),
+		Effect: "new producers must retry until idle ones are evicted",
+		Next:   "docs/operations/sizing.md#producer-state"}
+}
