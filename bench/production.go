@@ -105,7 +105,8 @@ func (o *productionOptions) run(ctx context.Context, out io.Writer) (err error) 
 		plan.Sizes = production.Small
 	}
 	if plan.Binary == "" {
-		if plan.Binary, err = target.Build(ctx, dir); err != nil {
+		plan.Binary, err = target.Build(ctx, dir)
+		if err != nil {
 			return err
 		}
 	}

@@ -114,7 +114,7 @@ func (d *Dir) addToRound(r *Round, l *Log) {
 	if _, can := l.nextJournalSlice(); can && r.journal != nil {
 		r.streams[at].journalled = true
 		l.wanted, l.asked = false, false
-		return // its file stays dirty: whoever needs that durable itself syncs it
+		return // its file stays dirty: a caller that needs it durable syncs it
 	}
 	l.presses = false
 	files := l.dirty
@@ -135,7 +135,7 @@ func (d *Dir) addToRound(r *Round, l *Log) {
 	if l.names {
 		r.steps = append(r.steps, roundStep{folder: l.folder, stream: at})
 	}
-	// What is written from here on is dirty anew.
+	// What is written from here on is dirty again.
 	clear(l.dirty)
 	l.dirty, l.names, l.wanted, l.asked, l.checkpoint = l.dirty[:0], false, false, false, false
 	d.covered(l)

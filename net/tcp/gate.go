@@ -7,10 +7,10 @@ import (
 )
 
 // gate limits how many clients do one kind of expensive work at a time. It admits the oldest and the newest waiter
-// alternately, so that nobody starves and a newcomer does not wait for a whole burst. A slot is a lease: it returns by
+// alternately, so that none starves and a newcomer does not wait for a whole burst. A slot is a lease: it returns by
 // itself if its holder turns out to wait for something other than the CPU.
 type gate struct {
-	open func() bool // an additional condition, or nil; whoever makes it true calls admit
+	open func() bool // an additional condition, or nil; call admit after it becomes true
 
 	mu         sync.Mutex // guards the following fields
 	free       int

@@ -139,7 +139,7 @@ func (c *conn) writable() {
 // goWrite starts writeQueue. The caller holds mu.
 func (c *conn) goWrite() {
 	c.users++
-	c.s.conns.Add(1) // never from zero: whoever owns the connection still counts
+	c.s.conns.Add(1) // never from zero: the owner of the connection still counts
 	go c.writeQueue()
 }
 

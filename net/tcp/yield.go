@@ -11,7 +11,7 @@ const (
 
 // yield precedes each piece of a client's large transfer. Go schedules goroutines in order of arrival, so a heartbeat
 // would otherwise wait for thousands of transfers at each goroutine that it passes. The caller holds a token for one
-// pass through the run queue, and the other transfers wait outside of it. Nobody holds a token while blocked, so yield
+// pass through the run queue, and the other transfers wait outside of it. None holds a token while blocked, so yield
 // never leaves a core idle. The caller must hold no lock.
 func (c *conn) yield() {
 	if !c.s.crowded.Load() || c.origin() == fromNode {

@@ -23,7 +23,8 @@ func (d *LogDir) taskStep() {
 	d.tasks = slices.Delete(d.tasks, i, i+1)
 	n.Recovers = true // A truncation reads like a recovery.
 	t.Run()
-	if n.Recovers = false; n.Cut {
+	n.Recovers = false
+	if n.Cut {
 		return
 	}
 	if d.report(d.Dir.EndTask(t, nil)); !n.Cut {

@@ -46,7 +46,8 @@ func newCluster(ctx context.Context, p *Plan) (*cluster, error) {
 		return c, err
 	}
 	keystore := filepath.Join(p.Dir, "node.pem")
-	if c.certificate, err = writeKeystore(keystore); err != nil {
+	c.certificate, err = writeKeystore(keystore)
+	if err != nil {
 		return c, err
 	}
 	processes, err := testcluster.Processes(p.Binary, testcluster.Config{Dir: p.Dir, Places: places[:voters+1],
@@ -56,7 +57,8 @@ func newCluster(ctx context.Context, p *Plan) (*cluster, error) {
 	}
 	for i, process := range processes {
 		n := &node{Node: process, secure: places[voters+1+i].Clients}
-		if n.disk, err = slowdisk.New(p.Latency); err != nil {
+		n.disk, err = slowdisk.New(p.Latency)
+		if err != nil {
 			return c, err
 		}
 		c.nodes = append(c.nodes, n)
