@@ -113,7 +113,7 @@ func command(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	defer own.Close()
-	c.client, err = kgo.NewClient(kgo.SeedBrokers(c.cluster.Bootstrap()...), kgo.MetadataMinAge(250*time.Millisecond),
+	c.client, err = newClient(c.cluster.Bootstrap(), kgo.MetadataMinAge(250*time.Millisecond),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerBatchCompression(kgo.GzipCompression()))
 	if err != nil {
 		return err

@@ -108,7 +108,7 @@ func (c *check) deadLetters(ctx context.Context) (jobs map[string]bool, total in
 		return nil, 0, err
 	}
 	ends.Each(func(o kadm.ListedOffset) { total += o.Offset })
-	reader, err := kgo.NewClient(kgo.SeedBrokers(c.cluster.Bootstrap()...), kgo.ConsumeTopics(letterTopic))
+	reader, err := newClient(c.cluster.Bootstrap(), kgo.ConsumeTopics(letterTopic))
 	if err != nil {
 		return nil, 0, err
 	}

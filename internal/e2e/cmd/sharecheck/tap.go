@@ -6,11 +6,18 @@ import (
 	"net"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
 	"odradek/net/wire"
 )
+
+// newClient returns a client for brokers behind a tap. The tap of a killed broker accepts connections and closes them.
+// By default, franz-go takes that for a wrong TLS setting, and fails its buffered records.
+func newClient(brokers []string, options ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(append(options, kgo.SeedBrokers(brokers...), kgo.AlwaysRetryEOF())...)
+}
 
 // tap is a TCP proxy in front of a broker that records share requests and responses in a ledger. Clients prefetch
 // records, so only the network traffic shows whether a delivery came after a committed acknowledgement.

@@ -23,7 +23,7 @@ func work(ctx context.Context, env *harness.Env) error {
 	if err != nil {
 		return err
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(args[0], ",")...), kgo.ConsumeTopics(args[1]),
+	client, err := newClient(strings.Split(args[0], ","), kgo.ConsumeTopics(args[1]),
 		kgo.ShareGroup(args[2]), kgo.ClientID("franz-go"), kgo.ShareMaxRecords(30), kgo.ShareMaxRecordsStrict(),
 		kgo.FetchMaxWait(500*time.Millisecond), kgo.MetadataMinAge(250*time.Millisecond))
 	if err != nil {
