@@ -3,6 +3,7 @@ package freeport
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -11,11 +12,13 @@ import (
 // reserved is a lock file with one byte per port. A process locks the byte of each port that it hands out, until it
 // exits. A node that is killed and restarted therefore finds its port still free.
 var reserved = sync.OnceValue(func() *os.File {
-	file, err := os.OpenFile(filepath.Join(os.TempDir(), "odradek-ports"), os.O_CREATE|os.O_RDWR, 0o666)
-	if err != nil {
-		return nil // Another user may own the file. Continue without reservations.
+	// Another user may own the first file.
+	for _, name := range []string{"odradek-ports", "odradek-ports-" + strconv.Itoa(os.Getuid())} {
+		if file, err := os.OpenFile(filepath.Join(os.TempDir(), name), os.O_CREATE|os.O_RDWR, 0o666); err == nil {
+			return file
+		}
 	}
-	return file
+	return nil
 })
 
 // reserve reserves a port against other processes that use this package. It returns false if one of them has the port.
