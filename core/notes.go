@@ -34,6 +34,7 @@ func (c *Core) noteTopic(old *image.Image, id record.UUID) {
 		}
 		if c.Stage == env.StageReady { // a start itself moves leaderships
 			c.noteLeaders(before, after)
+			c.noteISRs(before, after)
 		}
 	}
 }

@@ -35,6 +35,8 @@ func (c *Core) onAnswered(ev *contract.Event) {
 			c.metadata.QuorumStep((*quorum.Quorum).DoubtLeader)
 		}
 		c.lifecycle.OnHeartbeat(whose.(uint64), resp)
+	case env.CallProbe:
+		c.lifecycle.OnProbed(whose.(uint64), resp)
 	case env.CallNameController:
 		c.lifecycle.OnControllerRegistered(whose.(record.NodeID), resp)
 	case env.CallForward:

@@ -68,6 +68,7 @@ func (c *Core) ready() {
 		c.replica.StartExpiry()
 		c.replica.StartCleaning()
 		c.replica.StartScrub()
+		c.lifecycle.UpdateStatus()
 		c.remote.Start()
 		c.backup.Start()
 		c.tellTakenOver()

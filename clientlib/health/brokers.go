@@ -25,8 +25,8 @@ func (a *assessment) controllers() {
 	}
 	for _, v := range a.Quorum.Voters {
 		silent, follows := a.sinceLastFetch(v.ID)
-		if v.ID == a.Quorum.Leader || a.fenced(v.ID) {
-			continue // a fenced node is reported as an offline broker
+		if v.ID == a.Quorum.Leader || a.fenced(v.ID) || isDemoted(a.report.Troubles, v.ID) {
+			continue // a fenced or demoted node is reported as a broker
 		}
 		if why := a.Quorum.CannotVote[v.ID]; a.replaced(v) {
 			t := trouble.CannotVote(v.ID,

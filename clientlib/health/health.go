@@ -3,7 +3,6 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -139,7 +138,7 @@ type State struct {
 func (s *State) Assess() *Report {
 	a := &assessment{State: s, report: &Report{State: s}, outOfSync: map[int32]int{},
 		unresponsiveLeaders: map[int32]int{}}
-	a.report.Troubles = slices.Concat(s.reported...)
+	a.reportedProblems()
 	a.controllers()
 	a.brokers()
 	a.directories()
@@ -155,7 +154,7 @@ func (s *State) Assess() *Report {
 	a.transactions()
 	a.objectStore()
 	a.mirrorProblems()
-	slices.SortStableFunc(a.report.Troubles, func(a, b Trouble) int { return cmp.Compare(a.Urgency, b.Urgency) })
+	slices.SortStableFunc(a.report.Troubles, compareTroubles)
 	return a.report
 }
 

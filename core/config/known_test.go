@@ -44,6 +44,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		"allow.everyone.if.no.acl.found", "super.users", largeGroupKey, firstEpochKey}
 	ours = append(ours, "client.telemetry.enable", telemetryEndpointKey, LimitScale, DeletionPausedKey, WriteBehindKey)
 	ours = append(ours, "producer.id.min.retention.ms", "producer.state.max.bytes")
+	ours = append(ours, DemotedKey, DemotionEnableKey, DemotionSlowKey, HealingDelayKey, HealingGoalsKey)
 	differ := map[string]string{
 		"sasl.login.read.timeout.ms": "a provider that does not answer must not hold a login for ever",
 		"listeners":                  "only this machine unless told otherwise", "log.dir": "./odradek-data, by the command", "node.id": "a node needs no configuration",

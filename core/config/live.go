@@ -16,6 +16,7 @@ var liveKeys = [...]string{
 	"group.streams.assignment.interval.ms",
 	tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey, tierFollowKey,
 	RegistryAssignedKey, RegistryRestoredKey, DeletionPausedKey,
+	DemotedKey, DemotionEnableKey, DemotionSlowKey, HealingDelayKey, HealingGoalsKey,
 }
 
 // DeletionPausedKey is the property that sets Live.DeletionPaused.
@@ -46,6 +47,7 @@ var ineffectiveKeys = [...]string{
 // Live holds the dynamic broker settings other than topic defaults.
 type Live struct {
 	Moves
+	Availability
 	Cleaner              Cleaner
 	MaxConnections       int
 	MaxConnectionsPerIP  int
@@ -60,7 +62,7 @@ type Live struct {
 
 func readLive(v *values) Live {
 	return Live{
-		Moves: readMoves(v),
+		Moves: readMoves(v), Availability: readAvailability(v),
 		Cleaner: Cleaner{Enabled: v.flag("log.cleaner.enable"), BackoffMs: max(v.long("log.cleaner.backoff.ms"), 1),
 			MapBytes: v.long("log.cleaner.dedupe.buffer.size"),
 			Rate:     max(v.decimal("log.cleaner.io.max.bytes.per.second", 0), 1)},

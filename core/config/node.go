@@ -293,6 +293,10 @@ func together(v *values) error {
 		return keyErr("max.connections.per.ip", "max.connections.per.ip=0 blocks all clients; list the allowed "+
 			"addresses in max.connections.per.ip.overrides")
 	}
+	if v.flag(DemotedKey) {
+		return keyErr(DemotedKey, "the controller cannot read broker.demoted=true from a node's configuration; "+
+			"remove it, and run: odradek broker demote ID")
+	}
 	return checkGroupConsistency(v)
 }
 

@@ -25,6 +25,14 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "auto.leader.rebalance.enable", Type: Bool, Default: "true",
 		Doc: "Whether the controller periodically moves the leadership of each partition back to its preferred " +
 			"(first) replica."},
+	{Name: DemotedKey, Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether this broker is in maintenance, and leads a partition only if no other replica can. Set it with " +
+			"odradek broker demote, not in a file."},
+	{Name: DemotionEnableKey, Type: Bool, Default: "true", Internal: true,
+		Doc: "Whether the controller demotes a broker whose disk or link is stalled or slow. With false, the " +
+			"brokers only report such waits."},
+	{Name: DemotionSlowKey, Type: Int, Default: "200", Internal: true, Min: 1, Max: math.MaxInt32,
+		Doc: "Lasting wait in milliseconds at which a log directory or a link between brokers counts as slow."},
 	{Name: "broker.heartbeat.interval.ms", Type: Int, Default: "300", Min: 1, Max: math.MaxInt32,
 		Doc: "Interval in milliseconds between a broker's heartbeats to the controller."},
 	{Name: "broker.id", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32,
@@ -544,6 +552,12 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "security.inter.broker.protocol", Type: String, Default: "PLAINTEXT", Valid: protocolNames,
 		Doc: "Security protocol of the listener that brokers use to connect to each other. An alternative to " +
 			"inter.broker.listener.name."},
+	{Name: HealingDelayKey, Type: Int, Default: "900000", Internal: true, Min: 1000, Max: math.MaxInt32,
+		Doc: "Time in milliseconds for which the online brokers must be unchanged before self-healing moves replicas."},
+	{Name: HealingGoalsKey, Type: List, Default: "", Internal: true, Optional: true,
+		Valid: []string{"dead-brokers", "racks", "disks", "new-brokers"},
+		Doc: "Comma-separated problems that the cluster repairs by reassigning partitions. If empty, self-healing is " +
+			"off."},
 	{Name: "share.coordinator.cold.partition.snapshot.interval.ms", Type: Int, Default: "300000",
 		Min: 1, Max: math.MaxInt32, Internal: true,
 		Doc: "Time in milliseconds after which the share coordinator writes a new snapshot of an idle share " +

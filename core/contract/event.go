@@ -140,7 +140,10 @@ type Revision int
 const (
 	// RevisionOfLoad extends timeouts during an overload, and creates coordinator topics without delete.retention.ms.
 	RevisionOfLoad Revision = 1
-	LatestRevision          = RevisionOfLoad
+	// RevisionOfDemotion measures waits, demotes brokers, logs ISR changes, and makes a sequence gap retriable after a
+	// leader change.
+	RevisionOfDemotion Revision = 2
+	LatestRevision              = RevisionOfDemotion
 )
 
 // KeyValue is one configuration entry as it was given.

@@ -17,7 +17,7 @@ const (
 )
 
 // Fetches reports whether followers fetch records on this connection.
-func (l Lane) Fetches() bool { return l >= LaneFetch && l < LaneDeadLetters }
+func (l Lane) Fetches() bool { return l >= LaneFetch && l < LaneProbe }
 
 // The log events of dead-letter topics.
 const (

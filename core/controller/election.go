@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/config"
+	"odradek/core/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -18,6 +19,9 @@ type election struct {
 	topic string // whose configs are read
 	cfg   config.Topic
 	set   []image.ConfigEntry // from which cfg was parsed
+
+	demoted     *demotion.Demotion
+	maintenance []record.NodeID
 
 	sessions *Sessions // nil on a node that is not the active controller
 	now      int64
@@ -44,6 +48,7 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 		panic("invariant: cannot apply a broker record that this controller generated: " + err.Error())
 	}
 	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
+		demoted: s.Sessions.Verdict().Demoted, maintenance: brokersInMaintenance(next),
 		sessions: s.Sessions, now: s.Now, stale: &s.Stale,
 		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
@@ -110,6 +115,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 	}
 	e.elect(t, d, a)
 	recall := e.removeFullFromISR(t, d)
+	recall = e.removeDemotedFromISR(t, d) || recall
 	if e.removeUnneededReplicas(t, d, a) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
@@ -162,7 +168,7 @@ func (e *election) leave(d *draft, a ask) {
 // elect chooses the leader: the present one as long as it can, else the first replica that can. Those in the ISR can or, if it is empty, in the ELR: they hold
 // every committed record. Without such a one, ISR and ELR being empty, the last known leader, if exactly one is known; else, where that is configured or
 // asked for, anyone: these may lack records, and the partition is marked as recovering.
-// A replica in a full directory leads only if no eligible replica has free space.
+// A replica that is full, demoted or in maintenance leads only if no eligible replica is fitter.
 // An unverified replica leads only after a comparison with its witnesses.
 func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	eligible, lastResort := d.isr, false
@@ -174,7 +180,6 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
 	candidate := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
 	can := func(id record.NodeID) bool { return candidate(id) && !e.needsVerification(d, id) }
-	writable := func(id record.NodeID) bool { return can(id) && !e.isFull(d, id) }
 	first := func(can func(record.NodeID) bool) bool {
 		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
 			d.leader = d.replicas[i]
@@ -183,9 +188,9 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 		return false
 	}
 	switch {
-	case a.prefer && len(d.replicas) > 0 && writable(d.replicas[0]):
+	case a.prefer && len(d.replicas) > 0 && can(d.replicas[0]) && e.fitnessIn(d, d.replicas[0]) == healthy:
 		d.leader = d.replicas[0]
-	case writable(d.leader) || first(writable) || can(d.leader) || first(can):
+	case e.electFittest(d, can):
 	case !a.unclean && slices.ContainsFunc(d.replicas, candidate):
 		candidates := slices.DeleteFunc(slices.Clone(d.replicas), func(id record.NodeID) bool { return !candidate(id) })
 		d.leader = e.unlessEpochIsAhead(d, e.chooseVerifiedLeader(d, candidates, e.configs(t).UncleanElection))
@@ -319,14 +324,14 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 	changed := func(names ...string) bool {
 		return slices.ContainsFunc(records, func(r image.Record) bool { return slices.Contains(names, r.(*image.ConfigRecord).Name) })
 	}
-	elrs, leaders := changed("min.insync.replicas"), changed("unclean.leader.election.enable")
+	elrs, leaders := changed("min.insync.replicas", config.DemotedKey), changed("unclean.leader.election.enable")
 	if !elrs && !leaders {
 		return records
 	}
 	e := s.newElection(img, records...)
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
-			if !(elrs && (len(p.Elr) > 0 || p.Moving() || e.fullInISR(p))) && !(leaders && p.Leader == record.NoNode) {
+			if !(elrs && (len(p.Elr) > 0 || p.Moving() || e.unfitInISR(p))) && !(leaders && p.Leader == record.NoNode) {
 				continue
 			}
 			if c := e.change(t, i, ask{}); c != nil {

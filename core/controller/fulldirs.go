@@ -95,37 +95,12 @@ func (s *State) applyFullDirs(img *image.Image, req *kmsg.BrokerHeartbeatRequest
 	}
 	s.Sessions.full = append(others, reported...)
 	s.Sessions.full.Tag(&response.UnknownTags)
-	records := s.newElection(img).avoidFull()
+	records := s.AvoidUnfit(img)
 	return records, s.newElection(img, records...).img
 }
 
-// avoidFull returns the leader and ISR changes for all partitions whose ISR has a replica in a full log directory.
-func (e *election) avoidFull() (records []image.Record) {
-	for t := range e.img.Topics() {
-		for i, p := range t.Partitions {
-			if !e.fullInISR(p) {
-				continue
-			}
-			if c := e.change(t, i, ask{}); c != nil {
-				records = append(records, c)
-			}
-		}
-	}
-	return records
-}
-
-func (e *election) fullInISR(p *image.Partition) bool {
-	return slices.ContainsFunc(p.Isr, func(id record.NodeID) bool { return e.full.Contains(id, p.DirectoryOf(id)) })
-}
-
 // isFull reports whether a replica of the partition d is in a full log directory.
-func (e *election) isFull(d *draft, id record.NodeID) bool {
-	dir := image.DirUnassigned
-	if i := slices.Index(d.replicas, id); i >= 0 && i < len(d.dirs) {
-		dir = d.dirs[i]
-	}
-	return e.full.Contains(id, dir)
-}
+func (e *election) isFull(d *draft, id record.NodeID) bool { return e.fitnessIn(d, id) == full }
 
 // removeFullFromISR removes the replicas in full log directories from the ISR if the other replicas satisfy
 // min.insync.replicas. Otherwise they stay in the ISR. Removing them would not make the partition writable, and would
@@ -185,10 +160,10 @@ func (w *placer) avoidFull(full FullDirs, factor int) {
 	w.able = available
 }
 
-// avoidFullInNewPartitions moves the leadership and the ISR of new partitions away from full log directories. It
+// avoidUnfitInNewPartitions moves the leadership and the ISR of new partitions away from unfit replicas. It
 // modifies the partition records in place, before they are written.
-func (s *State) avoidFullInNewPartitions(img *image.Image, records []image.Record) {
-	if len(s.Sessions.FullDirs()) == 0 {
+func (s *State) avoidUnfitInNewPartitions(img *image.Image, records []image.Record) {
+	if !s.newElection(img).anyUnfit() {
 		return
 	}
 	e := s.newElection(img, records...)
@@ -201,6 +176,7 @@ func (s *State) avoidFullInNewPartitions(img *image.Image, records []image.Recor
 		d := newDraft(t.Partitions[p.PartitionID])
 		e.elect(t, d, ask{})
 		e.removeFullFromISR(t, d)
+		e.removeDemotedFromISR(t, d)
 		p.Leader, p.Isr = d.leader, d.isr
 	}
 }

@@ -113,7 +113,7 @@ func (s *State) mirroredTopicRequest(img *image.Image, m *mirror.Mirror,
 func (s *State) growMirrored(img *image.Image, t mirroredTopic) (records []image.Record, p *Problem) {
 	if int(t.change.Partitions) > len(t.Partitions) {
 		records, p = s.morePartitions(img, t.Topic, &kmsg.CreatePartitionsRequestTopic{Count: t.change.Partitions})
-		s.avoidFullInNewPartitions(img, records)
+		s.avoidUnfitInNewPartitions(img, records)
 	}
 	if t.state.SourceID.IsZero() && !t.change.SourceID.IsZero() {
 		next := *t.state

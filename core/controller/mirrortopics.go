@@ -224,7 +224,7 @@ func (s *State) createMirrored(img *image.Image, m *mirror.Mirror, create *kmsg.
 	if p != nil {
 		return nil, p
 	}
-	s.avoidFullInNewPartitions(img, records)
+	s.avoidUnfitInNewPartitions(img, records)
 	return append(records, &image.MirrorTopicRecord{TopicID: created.TopicID, Topic: mirror.Topic{Mirror: m.Name,
 		State: mirror.Copying, Generation: s.Next, SourceID: change.SourceID, Since: s.Wall}}), nil
 }

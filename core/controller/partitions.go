@@ -37,7 +37,7 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 		}
 		response.Topics = append(response.Topics, out)
 	}
-	s.avoidFullInNewPartitions(img, records)
+	s.avoidUnfitInNewPartitions(img, records)
 	return records, response
 }
 

@@ -91,7 +91,7 @@ func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest
 		}
 		topics, response.Topics = append(topics, topicRecords...), append(response.Topics, out)
 	}
-	s.avoidFullInNewPartitions(img, topics)
+	s.avoidUnfitInNewPartitions(img, topics)
 	// The topic records come first, so that they are all in one batch. The settings may not fit in that batch, because
 	// a config can cause any number of partition changes.
 	return slices.Concat(records, topics, settings), firstProblem

@@ -3,6 +3,7 @@ package controller
 import (
 	"math"
 
+	"odradek/core/demotion"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -14,6 +15,8 @@ type Sessions struct {
 	// leaves holds for a broker that shuts down up to where others must have read the log: they know then what they lead in its place.
 	leaves map[record.NodeID]record.Offset
 	full   FullDirs
+
+	detector demotion.Detector
 
 	reports map[record.NodeID]brokerReports
 	// histories holds the directory histories of the registrations that this controller has accepted.

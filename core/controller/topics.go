@@ -78,7 +78,7 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		}
 		response.Topics = append(response.Topics, out)
 	}
-	s.avoidFullInNewPartitions(img, records)
+	s.avoidUnfitInNewPartitions(img, records)
 	return s.prependEnableTier(img, records), response
 }
 

@@ -38,6 +38,7 @@ const (
 	CallSharePartitions // reads and writes of share partition state, by bundle
 	CallDeadLetters     // a batch of dead letters, by bundle
 	CallAlterTier       // tier pointers and the steps of restore points
+	CallProbe           // a probe of another broker, by ID
 )
 
 // These continuations handle disk reads.

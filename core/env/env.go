@@ -29,6 +29,9 @@ type Env struct {
 	// LostMetadata is set if this broker has discarded its metadata, or has proof that the cluster's metadata is older
 	// than its logs.
 	LostMetadata bool
+	// Withdrawn is set while other brokers lead in place of this one, but a stalled disk keeps that out of Committed.
+	// The broker then serves only the partitions whose ISR is itself, and names no leaders.
+	Withdrawn bool
 
 	ClockJumps timer.Jumps
 

@@ -26,7 +26,7 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 		// The controller does not respond until the change is committed, and a retry would fail because the topic
 		// already exists. If the controller dies, the request is canceled when another one is elected.
 		return config.Timeout{FirstMs: t.Controller.MaxMs, MaxMs: t.Controller.MaxMs}
-	case contract.LaneVerify, contract.LaneMarkers, contract.LaneShare, contract.LaneDeadLetters:
+	case contract.LaneVerify, contract.LaneMarkers, contract.LaneShare, contract.LaneDeadLetters, contract.LaneProbe:
 		return t.Broker
 	}
 	return t.Replica

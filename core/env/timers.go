@@ -52,6 +52,7 @@ const (
 	TimerBackup // a restore point
 
 	TimerMirrorAppend // the timeout of a MirrorAppend that waits for its commit
+	TimerMeasure      // the next measurement of disk and peer waits
 )
 
 // OfOne reports whether a timer belongs to a single request, log or client. The other timers are periodic.

@@ -6,7 +6,9 @@ import (
 
 	"odradek/core/checkpoint"
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/env"
+	"odradek/core/logdir"
 	"odradek/core/partition"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -105,6 +107,7 @@ func (f *Follower) issueTruncate(rep *replica.Replica) {
 	if s.epochs = nil; x.state != nil {
 		s.epochs = slices.Clone(x.state.Epochs)
 	}
+	f.logdir.BeginWait(rep.Dir, rep.ID, logdir.Truncation, demotion.Synced)
 	f.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: rep.ID,
 		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.preservedRanges, State: x.state,
 		Rescue: x.rescued, CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})

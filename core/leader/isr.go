@@ -171,15 +171,16 @@ func (l *Leader) BrokersChanged() {
 }
 
 // eligible says what the committed image knows of a broker, as one that may come to be in sync: it
-// takes part, and the directory stands in which it has the replica, and is not excluded as full.
+// takes part, and the directory stands in which it has the replica, and is not excluded as full or demoted.
 func (l *Leader) eligible(rep *replica.Replica, id record.NodeID) (epoch int64, ok bool) {
 	b, known := l.Committed.Broker(id)
 	t, there := l.Committed.TopicByID(rep.ID.Topic)
 	if !known || !there || int(rep.ID.Partition) >= len(t.Partitions) {
 		return -1, false
 	}
+	dir := t.Partitions[rep.ID.Partition].DirectoryOf(id)
 	return b.Epoch, !b.Fenced && !b.InControlledShutdown && !l.excludedAsFull(rep, id) &&
-		image.DirOnline(t.Partitions[rep.ID.Partition].DirectoryOf(id), b.LogDirs)
+		!l.excludedAsDemoted(rep, id, dir) && image.DirOnline(dir, b.LogDirs)
 }
 
 // MayAlter reports whether there is something to send, or to look at, and nothing in its way.

@@ -32,7 +32,7 @@ func (l *Leader) hintFetch(at api.Reached, response *api.FetchResponse) {
 
 func (l *Leader) leaderOf(topic string, partition int32) (record.NodeID, record.Epoch) {
 	t, ok := l.Committed.Topic(topic)
-	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
+	if !ok || l.Withdrawn || partition < 0 || int(partition) >= len(t.Partitions) {
 		return record.NoNode, record.NoEpoch
 	}
 	p := t.Partitions[partition]

@@ -166,6 +166,11 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		}
 		result.BaseOffset, upTo, appendTime = v.Base, v.Last+1, v.Timestamp
 	default:
+		if l.mayHaveOvertaken(rep, b) {
+			result.Err, result.LogStart = errcode.NotEnoughReplicas, rep.LogStart()
+			result.Message = v.Message + ": the leader has just changed, so retry in order"
+			return false
+		}
 		result.Message = v.Message
 		l.refuseProduce(rep, v.Code, false, result)
 		return false

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/controller"
+	"odradek/core/demotion"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/evidence"
@@ -42,6 +43,8 @@ type Lifecycle struct {
 	ShutdownGranted       bool   // the controlled shutdown has completed or timed out
 	full                  fullDirs
 	overload              overload
+	waits                 measuring
+	probes                []probe
 
 	reports       evidence.EncodedReports // the replica reports that heartbeats send
 	roleSummaries evidence.EncodedStandings
@@ -110,6 +113,9 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	controller.ReportGrace(&req.UnknownTags, l.GraceMs())
+	if l.Revision >= contract.RevisionOfDemotion {
+		l.Report().AddTo(&req.UnknownTags)
+	}
 	l.reports.AddTo(req)
 	l.roleSummaries.AddTo(req)
 	if l.hasStreamsGroups {
@@ -188,6 +194,8 @@ func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
 		l.lastHeartbeat = l.NowMs()
 		l.overload.controller = lateTimer{l.NowMs(), controller.ReadGrace(&r.UnknownTags)}
 		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
+		l.waits.fenced = r.IsFenced
+		l.SetVerdict(demotion.VerdictIn(&r.UnknownTags))
 		if wait = l.Config.Replication.HeartbeatMs; l.shuttingDown {
 			wait = RetryBackoffMs
 		}

@@ -30,12 +30,8 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 	if l.shuttingDown {
 		return true
 	}
-	others := false
-	for b := range l.Committed.Brokers() {
-		others = others || b.ID != l.Self && !b.Fenced
-	}
 	if b, ok := l.Committed.Broker(l.Self); l.ShutdownGranted || l.Stage != env.StageReady ||
-		!l.Config.Broker || !others || !ok || b.Fenced {
+		!l.Config.Broker || !l.hasOtherBroker() || !ok || b.Fenced {
 		return false
 	}
 	l.shuttingDown, l.shutdownDeadline = true, l.NowMs()+shutdownTimeoutMs

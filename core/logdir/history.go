@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -64,6 +65,7 @@ func (l *Dirs) storeHistory(dir stream.DirID) {
 	h := &l.histories[dir]
 	h.version++
 	h.rolesDue = false
+	l.BeginWait(dir, historyLog(dir), record.Offset(h.version), demotion.Synced)
 	l.Effects.Stores = append(l.Effects.Stores, contract.Store{
 		Slot: contract.Slot{Dir: dir, Name: evidence.HistoryFile}, Version: h.version, Bytes: h.Append(nil)})
 }
@@ -87,7 +89,10 @@ func (l *Dirs) AdvanceHistories(metadataEnd record.Offset) (done bool) {
 }
 
 // HistoryStored is called when the history of a directory is on the disk.
-func (l *Dirs) HistoryStored(dir stream.DirID, version uint64) { l.histories[dir].stored = version }
+func (l *Dirs) HistoryStored(dir stream.DirID, version uint64) {
+	l.histories[dir].stored = version
+	l.CompleteWait(historyLog(dir), record.Offset(version), demotion.Synced)
+}
 
 // HistoriesStored reports whether this incarnation is durably recorded in each online directory. The node must not
 // register before that.

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/checkpoint"
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/env"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -47,6 +48,7 @@ type DirState struct {
 	appended          int64 // bytes since the last checkpoint pass began
 
 	intervalOver bool // see EndInterval
+	meter        demotion.Meter
 }
 
 // Boot initializes the directories from the results of recovery.

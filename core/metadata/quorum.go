@@ -7,9 +7,11 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/evidence"
+	"odradek/core/logdir"
 	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -109,6 +111,7 @@ func (l *Log) storeQuorumState(s contract.Store) {
 		l.deferredState = s
 		return
 	}
+	l.logdir.BeginWait(contract.MetadataDir, logdir.QuorumState(), record.Offset(s.Version), demotion.Synced)
 	l.Effects.Stores = append(l.Effects.Stores, s)
 }
 
@@ -184,6 +187,7 @@ func (l *Log) truncate(to record.Offset) {
 	l.Tail = l.Tail[:n]
 	// Otherwise, nothing is left of the log that this process began.
 	l.stale.wroteFirstRecord = l.stale.wroteFirstRecord && to > 0
+	l.logdir.BeginWait(contract.MetadataDir, stream.Metadata, logdir.Truncation, demotion.Synced)
 	g := l.Quorum.NewGeneration()
 	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to,
 		CopyFrom: to, CopyBytes: copyLimit})

@@ -6,6 +6,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/controller"
+	"odradek/core/demotion"
 	"odradek/core/image"
 	"odradek/core/quorum"
 	"odradek/core/record"
@@ -328,6 +329,7 @@ func (l *Log) storeMetadata(b *record.Batch, rolled bool) {
 	}
 	l.stale.lineage.add(b)
 	l.logdir.Dirs[contract.MetadataDir].Spend(int64(b.Size))
+	l.logdir.BeginWait(contract.MetadataDir, stream.Metadata, b.NextOffset(), demotion.Synced)
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: stream.Metadata,
 		Generation: l.Quorum.Generation, Batch: *b, Sync: true})
 }

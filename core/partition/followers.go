@@ -203,6 +203,11 @@ func (p *Partition) Proposed(members []Member) {
 	}
 }
 
+// ProposesWithout reports whether a proposal is under way that omits a replica.
+func (p *Partition) ProposesWithout(id record.NodeID) bool {
+	return p.proposing && !slices.Contains(p.proposed, id)
+}
+
 // Refused ends a proposal that was refused. If the same was asked before and nobody knows what became of that, it may still be on its way to the controller: its
 // members go on counting until the partition epoch is another one, which the next proposal brings about.
 func (p *Partition) Refused(unsure bool, facts *Facts) {

@@ -2,6 +2,7 @@ package producer
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/core/errcode"
@@ -103,6 +104,16 @@ func (s *State) Check(b *record.Batch) Verdict {
 			b.ProducerID, b.ProducerEpoch, first, next)
 	}
 	return e.checkTransactional(b)
+}
+
+// SkipsAhead reports whether batches of the producer are missing before this one.
+func (s *State) SkipsAhead(b *record.Batch) bool {
+	e, known := s.Lookup(b.ProducerID)
+	if !known || b.ProducerEpoch != e.Epoch {
+		return known && b.ProducerEpoch > e.Epoch && b.BaseSequence > 0
+	}
+	gap := (b.BaseSequence - e.nextSequence()) & math.MaxInt32 // sequence numbers wrap around
+	return gap > 0 && gap < math.MaxInt32/2
 }
 
 // checkTransactional rejects a batch outside the producer's open transaction, even if the batch starts a new epoch.

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/env"
 	"odradek/core/record"
 )
@@ -38,6 +39,19 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	}
 	l.Effects.Disk = append(l.Effects.Disk, op)
 	l.FlushLater(rep)
+	l.measureAppend(rep, &op)
+}
+
+// measureAppend measures the time until an append counts for the high watermark.
+func (l *Logs) measureAppend(rep *Replica, op *contract.DiskOp) {
+	l.logdir.AddLoad(rep.Dir, int64(op.Batch.Size))
+	until := demotion.Written
+	if op.Sync && rep.Syncs() {
+		until = demotion.Synced
+	}
+	if !op.CatchesUp {
+		l.logdir.BeginWait(rep.Dir, rep.ID, rep.Ends.Log, until)
+	}
 }
 
 // catchesUp reports whether a replica is so far behind that no acknowledgement depends on it.

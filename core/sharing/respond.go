@@ -101,7 +101,7 @@ func (h *Host) leaderHint(r *request, id stream.ID, code errcode.Code, nodes *[]
 		return 0, 0
 	}
 	t, ok := h.Committed.TopicByID(id.Topic)
-	if !ok || int(id.Partition) >= len(t.Partitions) {
+	if !ok || h.Withdrawn || int(id.Partition) >= len(t.Partitions) {
 		return -1, -1
 	}
 	p := t.Partitions[id.Partition]

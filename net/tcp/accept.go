@@ -97,6 +97,10 @@ type place struct {
 
 // take starts a connection, or closes it where it is one too many.
 func (s *Server) take(l listener, nc net.Conn) {
+	if s.rejects.Load() {
+		resetConn(nc)
+		return
+	}
 	host, _, _ := net.SplitHostPort(nc.RemoteAddr().String())
 	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name)}
 	if s.closeIfOverRate(l, nc, p) {

@@ -86,6 +86,8 @@ type socket interface {
 	endReading()
 	// end ends both directions; what write has taken is still sent.
 	end()
+	// reset aborts the connection, and discards unsent output.
+	reset()
 	// release gives it back to the system. Nobody uses it any more.
 	release()
 }
@@ -129,7 +131,9 @@ func (c *conn) run() bool {
 	if err == nil {
 		err = c.catchUp()
 	}
-	if err != nil {
+	if errors.Is(err, wire.ErrWithdrawn) {
+		c.reset()
+	} else if err != nil {
 		c.close(faultFor(err))
 	}
 	if c.back() {

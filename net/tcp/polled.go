@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -116,6 +117,12 @@ func (p polledSocket) resume()                           { p.c.watch(p.c.interes
 func (p polledSocket) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
 func (p polledSocket) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
 func (p polledSocket) release()                          { _ = unix.Close(p.c.fd) }
+
+// reset dissolves the connection but keeps the descriptor, which a blocked event loop may still be using.
+func (p polledSocket) reset() {
+	none := unix.RawSockaddr{Family: unix.AF_UNSPEC}
+	_, _, _ = unix.Syscall(unix.SYS_CONNECT, uintptr(p.c.fd), uintptr(unsafe.Pointer(&none)), unsafe.Sizeof(none))
+}
 
 // onWritable is called by the event loop when the socket can accept more data.
 func (c *conn) onWritable() {

@@ -145,7 +145,7 @@ func (s *Server) logRefusal(k kind, refusal error, peer, listener string) {
 func (c *conn) identify(f wire.Frame, v *wire.Verdict) error {
 	peer := fromClient
 	switch {
-	case v.Request != nil && v.Request.FromNode:
+	case v.Request != nil && v.Request.FromNode, c.probation != nil && c.machine.IsProbe(c.s.broker.Env(), f):
 		peer = fromNode
 	case f.Key != api.ApiVersions && f.Key != api.SASLHandshake && f.Key != api.SASLAuthenticate:
 	case wire.HasNodeClientID(f):

@@ -130,6 +130,7 @@ type Server struct {
 	writers   atomic.Int64  // goroutines in writeFromDisk
 	coldReads chan struct{} // a semaphore; see coldReaders
 
+	rejects atomic.Bool   // see RejectConnections
 	crowded atomic.Bool   // there are at least yieldConnections
 	yields  chan struct{} // the tokens of yield
 

@@ -65,6 +65,7 @@ type Env struct {
 	Telemetry  bool               // Local serves the telemetry requests
 	Tier       bool               // the broker has a tier.url
 	Mirrors    bool               // the node has mirror.sources.dir, or the cluster uses mirrors
+	Withdrawn  bool               // Image is outdated, so clients must get metadata from other brokers
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -184,6 +185,8 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	case f.Key != api.ApiVersions && (f.Version < max(served.Min, served.Refused) || f.Version > served.Max):
 		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener supports versions %d to %d of that API",
 			max(served.Min, served.Refused), served.Max)))
+	case env != nil && env.Withdrawn && !c.info.Control && !servedWhileWithdrawn(f.Key):
+		return Verdict{}, c.errorf(f, ErrWithdrawn)
 	}
 	if err := c.checkSession(env, f.Key); err != nil {
 		return Verdict{}, c.errorf(f, err)

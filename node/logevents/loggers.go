@@ -33,7 +33,7 @@ var byPrefix = []struct {
 	{loglevel.Authorizer, "change,refused by the ACLs,access-not-enforced"},
 	{loglevel.Cleaner, "compacted,not-compacted"},
 	{loglevel.Config, "config-changed,topic-config-ignored,dynamic-config-"},
-	{loglevel.Controller, "fenced,registration-refused,topic-,partitions-created,unclean-election"},
+	{loglevel.Controller, "fenced,demot,registration-refused,topic-,partitions-created,unclean-election"},
 	{loglevel.Group, "group-,groups-,share-,streams-,dead-letters-"},
 	{loglevel.Network, "connection-,memory-pressure"},
 	{loglevel.Quorum, "vote,left-quorum,stays-voter,snapshot-,metadata-conflict,deletions-paused"},

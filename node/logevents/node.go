@@ -9,6 +9,9 @@ var nodeEvents = []Event{
 	{Msg: "Odradek is ready", Level: slog.LevelInfo,
 		Fields:      "clients controllers data durable admin console registry proxy",
 		Description: "the node accepts connections at the listed addresses"},
+	{Msg: "event-loop-blocked", Level: slog.LevelError, Fields: "ms",
+		Description: "the node has processed no event for so long that it is fenced, and is disconnecting its clients",
+		Action:      "See [If a broker is demoted](../operations/demotion.md#if-a-broker-is-demoted)."},
 	{Msg: "slow-step", Level: slog.LevelInfo, Fields: "ms event request client",
 		Description: "the node spent over 100 ms on one event, and all requests waited meanwhile",
 		Action: "If the events vary, the node lacks CPU time. If the event is `effects`, also check the disk. If " +

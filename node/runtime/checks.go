@@ -25,6 +25,9 @@ const inspectTimeout = 3 * time.Second
 
 // Checks runs the node's readiness checks in sequence.
 func (n *Node) Checks() []Check {
+	if t := n.withdrawalTrouble(); t != nil {
+		return []Check{{Name: "recovery", Well: true}, checkResult("registration", t)}
+	}
 	out := []Check{{Name: "recovery", Well: true},
 		checkResult("quorum", cmp.Or(n.noControllerTrouble(), n.divergedTrouble(),
 			n.cannotVoteTrouble()))}

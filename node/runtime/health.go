@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core"
+	"odradek/core/demotion"
 	"odradek/node/runtime/trouble"
 )
 
@@ -29,6 +30,9 @@ type health struct {
 	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
 
 	deletionsPaused, delaysProducers atomic.Bool // see core.Trouble
+
+	demotion atomic.Pointer[demotion.Status]
+	blocked  atomic.Bool // see watchCore
 }
 
 // update records the problems that the core reports after it has processed a batch of events.
@@ -75,6 +79,9 @@ func (h *health) addFailedDir(path string) {
 
 // Troubles returns the reasons why the node is not ready, if any. It never waits for the core.
 func (n *Node) Troubles() (list []string) {
+	if t := n.withdrawalTrouble(); t != nil { // the other conditions are outdated, or follow from this one
+		return []string{t.Line()}
+	}
 	if t := n.noControllerTrouble(); t != nil {
 		list = append(list, t.Line())
 	}
@@ -118,6 +125,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 
 // reportedTroubles returns the problems that clients learn of through trouble.Report.
 func (n *Node) reportedTroubles() (list []trouble.Trouble) {
+	list = n.demotionTroubles()
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}

@@ -9,6 +9,7 @@ import (
 	"odradek/core"
 	"odradek/core/api"
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/net/tcp"
@@ -51,7 +52,8 @@ type Look struct {
 	Objects *objects.Traffic // nil without tier.url
 	Tier    core.TierStats
 
-	LongestStep time.Duration // of the last one to two minutes
+	LongestStep time.Duration    // of the last one to two minutes
+	Demotion    *demotion.Status // nil if the node is no broker
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -108,6 +110,7 @@ func (n *Node) inspect() {
 		i.out.ShareCoordinators = n.core.InspectShareCoordinators()
 		i.out.Objects, i.out.Tier = n.objectTraffic(), n.core.TierStats()
 		i.out.LongestStep = n.stepTimes.longest()
+		i.out.Demotion = n.core.Demotion()
 		i.done <- i.out
 		n.inspecting = nil
 	}

@@ -15,6 +15,7 @@ import (
 func (n *Node) newEnv(view *query.View) *wire.Env {
 	env := wire.NewEnv(view, n.prepare, n.prepareLight)
 	env.Query = (&allTopicsCache{query: env.Query}).answer
+	env.Withdrawn = n.withdrawn()
 	env.Local, env.Telemetry = n.serveLocally, n.cfg.Telemetry.Enabled
 	return env
 }

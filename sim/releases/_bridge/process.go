@@ -75,7 +75,8 @@ func releasedCalls() (places []string) {
 
 func (p *process) boot(b *oldcontract.Boot) {
 	b.Config = slices.DeleteFunc(b.Config, func(kv oldcontract.KeyValue) bool { // the release lacks these properties
-		return kv.Key == "producer.state.max.bytes" || kv.Key == "producer.id.min.retention.ms"
+		return kv.Key == "producer.state.max.bytes" || kv.Key == "producer.id.min.retention.ms" ||
+			strings.HasPrefix(kv.Key, "broker.demot") || strings.HasPrefix(kv.Key, "self.healing.")
 	})
 	var entries []oldconfig.Entry
 	for _, kv := range b.Config {

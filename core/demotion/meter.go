@@ -1,0 +1,169 @@
+// Package demotion finds a broker that is alive but stalled or slow (design record 94). Each broker measures its disks
+// and links with a Meter, and sends a Report in its heartbeats. The controller's Detector compares the reports, and
+// returns a Verdict. All times are monotonic milliseconds.
+package demotion
+
+import (
+	"math"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// Completion is the event that ends a wait. A later one implies the earlier one.
+type Completion int
+
+// The completions. The response to a probe counts as Synced.
+const (
+	Written Completion = iota
+	Synced
+)
+
+const (
+	recentSeconds  = 3
+	medianSeconds  = 9
+	historySeconds = 11
+
+	sampleSpacingMs = 100
+	keptSamples     = 8
+	// busyMsPerMiB is subtracted from a wait for the data ahead of it, because a busy disk is not slow.
+	busyMsPerMiB = 20
+	never        = math.MaxInt32
+)
+
+// Waits summarizes a Meter. The figures of past seconds include the unfinished wait.
+type Waits struct {
+	OpenMs    int32 // the oldest unfinished wait
+	RecentMs  int32 // the longest wait of 3 seconds
+	MedianMs  int32 // the median of the longest waits in each of 9 seconds
+	SecondMs  int32 // the second highest of the longest waits in each of 11 seconds
+	SuccessMs int32 // the time since the latest completed sync began
+}
+
+// Meter measures the waits for one log directory or one peer. It follows a few operations, always including the oldest
+// and the latest. It forgets an operation that a later one overtakes: that one has waited for its log, not the disk.
+type Meter struct {
+	open    [Synced + 1][]sample // oldest first
+	history history
+
+	bytes, completedBytes int64
+	bytesAtSecond         [2]int64 // bytes at the start of the current and the previous second
+
+	lastSync, lastSuccess moment
+}
+
+type moment struct {
+	atMs int64
+	set  bool
+}
+
+func (m moment) age(nowMs int64) int32 {
+	if !m.set {
+		return never
+	}
+	return int32(min(nowMs-m.atMs, never))
+}
+
+type sample struct {
+	log             stream.ID
+	end             record.Offset
+	beganMs, busyMs int64
+	bytes           int64 // of the meter, including this operation
+}
+
+// history holds the longest wait of each second, starting with the current one.
+type history struct {
+	second  int64
+	longest [historySeconds]int32
+}
+
+// add enters a wait into each second that it has spanned, with its length at the end of that second.
+func (h *history) add(s *sample, nowMs int64) {
+	for i := range h.longest {
+		waited := min(nowMs, (h.second-int64(i)+1)*1000) - s.beganMs - s.busyMs
+		if waited <= 0 {
+			return
+		}
+		h.longest[i] = max(h.longest[i], int32(min(waited, never)))
+	}
+}
+
+func (m *Meter) advance(nowMs int64) {
+	h := &m.history
+	for range min(nowMs/1000-h.second, historySeconds) {
+		copy(h.longest[1:], h.longest[:])
+		h.longest[0] = 0
+		m.bytesAtSecond = [2]int64{m.bytes, m.bytesAtSecond[0]}
+	}
+	h.second = nowMs / 1000
+}
+
+// Load counts bytes that the disk must write.
+func (m *Meter) Load(nowMs, bytes int64) {
+	m.advance(nowMs)
+	m.bytes += bytes
+}
+
+// Begin starts a wait until a log is written or synced up to end.
+func (m *Meter) Begin(nowMs int64, log stream.ID, end record.Offset, until Completion) {
+	m.advance(nowMs)
+	open := m.open[until]
+	switch n := len(open); {
+	case n >= 2 && open[n-1].beganMs-open[n-2].beganMs < sampleSpacingMs:
+		open = open[:n-1]
+	case n == keptSamples:
+		open = slices.Delete(open, 1, 2)
+	}
+	ahead := m.bytes - max(m.completedBytes, m.bytesAtSecond[1])
+	m.open[until] = append(open, sample{log, end, nowMs, ahead * busyMsPerMiB >> 20, m.bytes})
+	if until == Synced {
+		m.lastSync = moment{nowMs, true}
+	}
+}
+
+// Complete ends the waits for a log up to an offset, and those that they have overtaken.
+func (m *Meter) Complete(nowMs int64, log stream.ID, upTo record.Offset, event Completion) {
+	for until := Written; until <= event; until++ {
+		for i, s := range slices.Backward(m.open[until]) {
+			if s.end <= upTo && s.log == log {
+				m.open[until] = slices.Delete(m.open[until], 0, i+1)
+				m.finish(nowMs, &s, until)
+				break
+			}
+		}
+	}
+}
+
+func (m *Meter) finish(nowMs int64, s *sample, event Completion) {
+	m.advance(nowMs)
+	m.history.add(s, nowMs)
+	if event == Synced {
+		m.lastSuccess, m.completedBytes = moment{s.beganMs, true}, s.bytes
+		m.open[Written] = slices.DeleteFunc(m.open[Written], func(w sample) bool { return w.beganMs < s.beganMs })
+	}
+}
+
+// Syncing reports whether a wait for a sync is unfinished.
+func (m *Meter) Syncing() bool { return len(m.open[Synced]) > 0 }
+
+// IdleMs returns the time since the latest wait for a sync began.
+func (m *Meter) IdleMs(nowMs int64) int32 { return m.lastSync.age(nowMs) }
+
+// Waits returns the current figures.
+func (m *Meter) Waits(nowMs int64) Waits {
+	m.advance(nowMs)
+	w, h := Waits{SuccessMs: m.lastSuccess.age(nowMs)}, m.history
+	for _, open := range m.open {
+		if len(open) > 0 {
+			h.add(&open[0], nowMs)
+			w.OpenMs = max(w.OpenMs, int32(min(nowMs-open[0].beganMs-open[0].busyMs, never)))
+		}
+	}
+	w.RecentMs = slices.Max(h.longest[:recentSeconds])
+	slices.Sort(h.longest[:medianSeconds])
+	w.MedianMs = h.longest[medianSeconds/2]
+	slices.Sort(h.longest[:])
+	w.SecondMs = h.longest[historySeconds-2]
+	return w
+}

@@ -1,0 +1,31 @@
+package wire
+
+import (
+	"bytes"
+	"errors"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+)
+
+// ErrWithdrawn closes a connection so that its client asks another broker. See Env.Withdrawn.
+var ErrWithdrawn = errors.New("this broker's metadata is outdated, because its disk is stalled")
+
+// servedWhileWithdrawn reports whether clients may need this particular broker for a request.
+func servedWhileWithdrawn(key api.Key) bool {
+	switch key {
+	case api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.Produce, api.Fetch, api.ListOffsets,
+		api.OffsetForLeaderEpoch, api.ShareFetch, api.ShareAcknowledge, api.WriteTxnMarkers, api.DescribeProducers,
+		api.DeleteRecords, api.DescribeLogDirs, api.DescribeConfigs, api.ListGroups, api.ListTransactions,
+		api.DescribeMirrors, api.ManageTier:
+		return true
+	}
+	return false
+}
+
+// IsProbe reports whether a request is another broker's probe of its link to this one.
+func (c *Conn) IsProbe(env *Env, f Frame) bool {
+	return f.Key == api.ApiVersions && HasNodeClientID(f) && c.LoggedIn() &&
+		bytes.HasSuffix(readHeader(&cursor{b: f.Data}, false), []byte(contract.LaneProbe.String())) &&
+		c.mayActAsNode(env)
+}

@@ -1,0 +1,108 @@
+package runtime
+
+import (
+	"context"
+	"time"
+
+	"odradek/core/demotion"
+	"odradek/node/runtime/trouble"
+)
+
+const watchdogInterval = 100 * time.Millisecond
+
+// publishDemotion makes a new status of the core visible. Only the goroutine that runs the core calls it.
+func (n *Node) publishDemotion() {
+	s := n.core.Demotion()
+	if s == n.health.demotion.Load() {
+		return
+	}
+	n.health.demotion.Store(s)
+	if env := *n.env.Load(); env.Withdrawn != s.Withdrawn {
+		env.Withdrawn = s.Withdrawn
+		n.env.Store(&env)
+		if s.Withdrawn {
+			go n.server.ResetClients()
+		}
+	}
+}
+
+func (n *Node) withdrawn() bool {
+	s := n.health.demotion.Load()
+	return s != nil && s.Withdrawn
+}
+
+// watchCore sends the clients away while the core is blocked, for example in a write to a hung disk. Such a broker is
+// fenced, but would hold its clients until their requests time out. It returns when ctx ends.
+func (n *Node) watchCore(ctx context.Context) {
+	var w watchdog
+	for {
+		s, interval := n.health.demotion.Load(), watchdogInterval
+		if s != nil && s.FencedAfterMs == 0 {
+			interval = time.Second
+		}
+		blocked := s != nil && w.tick(n.steps.Load(), s.FencedAfterMs)
+		n.server.RejectConnections(blocked)
+		if blocked {
+			n.server.ResetClients()
+		}
+		if was := n.health.blocked.Swap(blocked); blocked && !was {
+			go n.log.Error("event-loop-blocked", "ms", s.FencedAfterMs) // the log may be on the hung disk
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		}
+	}
+}
+
+// watchdog counts its own ticks instead of time, so that neither a paused process nor a lack of CPU time triggers it.
+type watchdog struct{ steps, idleTicks int64 }
+
+// tick reports whether the core has taken no step for limitMs, where 0 means no limit. Timers cause several steps per
+// second.
+func (w *watchdog) tick(steps, limitMs int64) bool {
+	if steps != w.steps || limitMs == 0 {
+		*w = watchdog{steps: steps}
+		return false
+	}
+	w.idleTicks++
+	return w.idleTicks*watchdogInterval.Milliseconds() >= limitMs
+}
+
+// withdrawalTrouble returns why this broker sends its clients away, or nil.
+func (n *Node) withdrawalTrouble() *trouble.Trouble {
+	switch id := int32(n.cfg.NodeID); {
+	case n.health.blocked.Load():
+		return new(trouble.Withdrawn(id, "its event loop is blocked, probably by a disk"))
+	case n.withdrawn():
+		return new(trouble.Withdrawn(id, "its metadata log directory "+n.dirs[0].path+" is stalled"))
+	}
+	return nil
+}
+
+// demotionTroubles returns the cluster's demotion, and this broker's bad waits that the demotion does not explain.
+func (n *Node) demotionTroubles() (list []trouble.Trouble) {
+	s, self := n.health.demotion.Load(), n.cfg.NodeID
+	if s == nil {
+		return nil
+	}
+	if d := s.Demoted; d != nil {
+		list = append(list, trouble.Demoted(int32(d.Broker), d.Reason))
+	}
+	if demotion.InMaintenance(n.Image(), self) {
+		list = append(list, trouble.InMaintenance(int32(self)))
+	}
+	for _, d := range s.Report.Disks {
+		if c, ms := s.Thresholds.Classify(d.Waits, s.Report.LateMs); c != demotion.Normal && !s.Demoted.Of(self) {
+			list = append(list, trouble.BadDisk(int32(self), d.Path, c, ms))
+		}
+	}
+	for _, l := range s.Report.Links {
+		c, ms := s.Thresholds.Classify(l.Waits, s.Report.LateMs)
+		if c != demotion.Normal && !s.Demoted.Of(self) && !s.Demoted.Of(l.To) {
+			list = append(list, trouble.BadLink(int32(self), int32(l.To), c, ms))
+		}
+	}
+	return list
+}
