@@ -21,6 +21,14 @@ type commitWait struct {
 // after each change. It must be called between Steps.
 func (c *Core) Demotion() *demotion.Status { return c.lifecycle.Status() }
 
+// Demoted returns the demotion that this node enforces as the active controller, or nil.
+func (c *Core) Demoted() *demotion.Demotion {
+	if !c.Active {
+		return nil
+	}
+	return c.ctl.sessions.Verdict().Demoted
+}
+
 // measureDue measures this broker's waits. The active controller also compares those of all brokers.
 func (c *Core) measureDue() {
 	if c.Active {

@@ -81,7 +81,7 @@ func (w *run) restartIdle() bool {
 // checkIdle shows an oracle the replicas while nobody writes.
 func (w *run) checkIdle() {
 	if w.Newest == nil || w.QuorumLeader() == nil || w.IsOut(w.QuorumLeader()) {
-		w.Idle.Look(w.Now, nil, nil)
+		w.Idle.Look(w.Now, nil, nil, oracle.Fitness{})
 		return
 	}
 	var processes []oracle.Process
@@ -92,5 +92,5 @@ func (w *run) checkIdle() {
 		}
 		processes = append(processes, p)
 	}
-	w.Idle.Look(w.Now, w.Newest, processes)
+	w.Idle.Look(w.Now, w.Newest, processes, w.Fitness())
 }

@@ -46,6 +46,10 @@ func (w *run) checkPermanent() {
 	case why != "":
 	case w.permanent == failingOver:
 		why, bound = w.describeFailover(), fullBound
+		if d := w.Fitness().Demoted; d != nil && !slices.Contains(w.Out, d.Broker) {
+			w.heldAt = w.Now
+		}
+		bound += max(w.heldAt-w.Healed, 0)
 	default:
 		why, bound = w.pending(w.Now > w.Healed+cluster.DrainBound), cluster.DrainBound
 	}

@@ -61,6 +61,7 @@ type run struct {
 	workloads     []workload.Workload
 	drill         *drill.Drill // nil until the drill begins
 	peer          *run         // nil unless the run has a mirror
+	heldAt        Time         // when a healthy broker was last demoted during the permanent faults
 	permanent     permanentStep
 }
 
@@ -264,7 +265,7 @@ func (w *run) Check() {
 	if w.permanent != noPermanentFaults || w.Now < w.Healed {
 		return // see checkPermanent
 	}
-	late := w.Now > w.Healed+cluster.DrainBound
+	late := w.Now > max(w.Healed, w.DemotedAt)+cluster.DrainBound
 	pending := w.pending(late)
 	done := pending == ""
 	switch {

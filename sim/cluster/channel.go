@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"strconv"
 
 	"github.com/cespare/xxhash/v2"
@@ -372,8 +373,13 @@ func (ch *Channel) fetchDue(e *Event) {
 	}
 }
 
-// refuse closes the connection of a client that breaks the protocol; none of ours may.
+// refuse closes the connection of a client that breaks the protocol; none of ours may. A withdrawn broker also
+// rejects valid requests.
 func (c *serverConn) refuse(what string, err error) {
+	if errors.Is(err, wire.ErrWithdrawn) {
+		c.reset()
+		return
+	}
 	if l, ok := c.ch.End.(Fuzzer); !ok || !l.SendsInvalid() {
 		c.n.W.Fail(Correctness, "protocol", "a "+what+" from a well-behaved simulated client was rejected: "+
 			err.Error())

@@ -159,7 +159,8 @@ func (w *World) addQuorumNodes(needed []bool) bool {
 // disturbedUntil returns the time at which the faults of the node, and of its links to the given other nodes, end.
 func (n *Node) disturbedUntil(others []bool) Time {
 	w := n.W
-	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || blocksMarkers(n) || n.Misrouted != nil {
+	if !n.Serving() || n.P.Ends() || n.P.Withdrawn() || n.anyDirFailed() || blocksMarkers(n) ||
+		n.Misrouted != nil {
 		return w.Now
 	}
 	until := max(n.P.started, n.PausedUntil, n.SlowUntil+SlowMost, n.RoomAt, n.Shut[0], n.Shut[1], w.LossyUntil)

@@ -88,6 +88,7 @@ func (n *Node) step(ev *contract.Event) {
 	if n.P != p || n.Cut {
 		return // it has ended
 	}
+	n.followWithdrawal()
 	if n.W.Opt.Operated && !n.W.Cfg.BlackBox {
 		checkReady(n)
 	}
@@ -121,6 +122,7 @@ func (n *Node) carryOut() {
 		view.Config = p.configAt(view.Image)
 		before := p.env
 		p.env = wire.NewEnv(&view, n.prepare, nil)
+		p.env.Withdrawn = before != nil && before.Withdrawn
 		if !n.W.Cfg.Broken.Unjudged {
 			p.env.Authorize(p.rights, before, true)
 		}

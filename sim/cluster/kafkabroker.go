@@ -10,11 +10,23 @@ import (
 )
 
 // This file simulates an Apache Kafka broker in a mixed cluster. For a controller, such a broker differs from an
-// Odradek broker in two ways. It sends a heartbeat only every two seconds, and its registration has no Odradek
+// Odradek broker in three ways. It sends a heartbeat only every two seconds, reports no waits, and registers no Odradek
 // features. The controller must allow for the longer interval, which precondition.Deadlines checks.
 
-// stripOdradekFeatures removes the features that a Kafka broker does not have from a registration request.
+// waitsTag is the field of a heartbeat that holds the broker's waits.
+const waitsTag = 10_012
+
+// stripOdradekFeatures removes the features that a Kafka broker does not have from a request.
 func stripOdradekFeatures(call *contract.Call) {
+	if r, ok := call.Body.(*kmsg.BrokerHeartbeatRequest); ok {
+		var kept kmsg.Tags
+		r.UnknownTags.Each(func(tag uint32, value []byte) {
+			if tag != waitsTag {
+				kept.Set(tag, value)
+			}
+		})
+		r.UnknownTags = kept
+	}
 	if r, ok := call.Body.(*kmsg.BrokerRegistrationRequest); ok {
 		r.Features = slices.DeleteFunc(r.Features, func(f kmsg.BrokerRegistrationRequestFeature) bool {
 			return strings.HasPrefix(f.Name, "odradek.")

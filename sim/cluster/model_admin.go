@@ -25,7 +25,8 @@ type controllerModel struct {
 	working   *image.Image       // the metadata at the end of the log; nil unless the controller is active
 	pending   map[pendingKey]pendingDecision
 	deadlines *precondition.Deadlines
-	stopped   bool // the core is stopping, and may ignore requests
+	demotions *oracle.Demotions // nil unless the controller is active
+	stopped   bool              // the core is stopping, and may ignore requests
 }
 
 type pendingKey struct {
@@ -68,6 +69,7 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 	full := findings{n.W}.WasFull()
 	if c.stopped = c.stopped || ev.Kind == contract.EvStop; !c.stopped {
 		c.deadlines.Observe(n.lastStep(), n.mono(), c.working, full)
+		c.checkDemotions(n)
 	}
 	if n.Forked || n.P.model == nil { // a quorum leader describes itself even before it has published any metadata
 		if ev.Kind == contract.EvRequest && ev.Request.Body != nil && model.IsDecided(ev.Request.Body) && now.Leads {
@@ -78,7 +80,7 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) &&
 		isModelledConn(n, r.Conn) {
 		d := &model.Decision{Request: r.Body, Node: n.P.model, Quorum: was, Before: before, After: c.working,
-			Committed: n.P.View.Image, DiskWasFull: full, Voters: voters,
+			Committed: n.P.View.Image, DiskWasFull: full, Voters: voters, Fitness: n.lastStep().Fitness,
 			ViaBroker:   r.Conn != contract.LoopbackConn && r.Listener != ListenerName(true),
 			WasRestored: n.W.Opt.Operated}
 		if before == nil || c.working == nil {

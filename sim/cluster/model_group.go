@@ -78,7 +78,7 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 	p, in := n.P, &m.input
 	*in = model.GroupStep{Now: int64(n.W.Now / Millisecond), Wall: int64(n.wall()), Event: ev, Replies: p.Fx.Replies,
 		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0],
-		Calls: p.Fx.Calls}
+		Calls: p.Fx.Calls, Withdrawn: p.Withdrawn()}
 	for i := range p.Fx.Disk {
 		// Truncations are ignored: a power loss may undo one, and the next append replaces the data.
 		if op := &p.Fx.Disk[i]; op.Kind == contract.DiskAppend && op.Stream != stream.Metadata {

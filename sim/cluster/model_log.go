@@ -175,7 +175,7 @@ func (h *logHost) Trouble() (t model.LogTrouble) {
 	for i, applies := range [...]bool{n.anyDirFailed(), w.Findings().WasFull(),
 		n.Wiped || len(n.Outdated) > 0 || !w.Alone() && w.Replicas.HasNewDisk(n.Self()),
 		!w.Alone() && w.Now-h.p.answered > Time(n.Cfg.Replication.SessionMs/2)*Millisecond,
-		h.p.Stopping} { // in the order of the constants
+		h.p.Stopping, h.p.Withdrawn(), !h.p.Withdrawn()} { // in the order of the constants
 		if applies {
 			t |= 1 << i
 		}

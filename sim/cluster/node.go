@@ -58,6 +58,8 @@ type Node struct {
 	Cfg         *config.Node         // of its last start, by
 	entries     []config.Entry
 
+	demotedAt Time // the last time at which it was demoted
+
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 

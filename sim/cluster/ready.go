@@ -26,7 +26,7 @@ func (w *World) newReadinessTarget() readinessTarget {
 // Readyz reports whether /readyz would succeed. The production runtime ignores a missing controller and
 // stalled metadata for some seconds, so they are ignored here.
 func Readyz(n *Node) bool {
-	if !n.Serving() || n.P.Ends() {
+	if !n.Serving() || n.P.Ends() || n.P.Withdrawn() {
 		return false
 	}
 	if t := n.P.Core.Trouble(); t.Diverged || t.NoVote || t.Fenced || t.Keeps || t.Full {

@@ -127,6 +127,7 @@ type World struct {
 	Scribing   int          // changes of scribes that are under way
 	Refusal    *FinalDamage // from phaseRefuse on
 	Healed     Time         // when faults stopped
+	DemotedAt  Time         // the last time at which a broker was demoted
 	Idle       *oracle.Idle
 	Ledger     ledger
 	Records    *oracle.Records

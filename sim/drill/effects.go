@@ -34,6 +34,9 @@ type idleWork struct {
 	done   map[*cluster.Node]map[string]int
 }
 
+// probeInterval is the least time between two probes of the same broker.
+const probeInterval = 500 * millisecond
+
 // periodicRequests are the requests that idle nodes send periodically.
 var periodicRequests = []kmsg.Key{kmsg.Fetch, kmsg.BrokerHeartbeat, kmsg.BeginQuorumEpoch}
 
@@ -66,7 +69,10 @@ func (w *idleWork) findRepeatedWork(n *cluster.Node, fx *contract.Effects) (prob
 		count(2, "storing ", fx.Stores[i].Slot, " with ", string(fx.Stores[i].Bytes))
 	}
 	for i := range fx.Calls {
-		if key := kmsg.Key(fx.Calls[i].Body.Key()); w.d.outage.node == nil && !slices.Contains(periodicRequests, key) {
+		switch key := kmsg.Key(fx.Calls[i].Body.Key()); {
+		case key == kmsg.ApiVersions:
+			count(2+int(w.period/probeInterval), "probing broker ", fx.Calls[i].Node)
+		case w.d.outage.node == nil && !slices.Contains(periodicRequests, key):
 			count(2, "sending ", key.Name())
 		}
 	}

@@ -37,7 +37,7 @@ func NewIdle(run Run) *Idle { return &Idle{findings: findings{run}} }
 // Look verifies that a caught-up replica on an eligible broker rejoins the ISR even without writes (oracle L5). Until
 // it does, min.insync.replicas rejects records. img is the newest metadata, or nil if there is none or the quorum has
 // no leader. processes is indexed by node ID minus one.
-func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
+func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process, f Fitness) {
 	was := o.since
 	o.since = map[replicaOf]clock.Time{}
 	if img == nil {
@@ -47,7 +47,8 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 		for i, p := range t.Partitions {
 			for _, r := range p.Replicas {
 				at := replicaOf{stream.ID{Topic: t.ID, Partition: int32(i)}, r}
-				if slices.Contains(p.Isr, r) || !isCaughtUp(img, p, at, processes) {
+				if slices.Contains(p.Isr, r) || !isCaughtUp(img, p, at, processes) ||
+					f.Excludes(img, t.Name, p, p.Isr, r) {
 					continue
 				}
 				since, known := was[at]

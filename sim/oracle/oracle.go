@@ -68,6 +68,7 @@ type Step struct {
 	Core    Core         // state after the event
 	Image   *image.Image // metadata published before the event, or nil
 	Logs    *Logs        // the checker of the node's logs
+	Fitness Fitness      // after the event; it has a demotion only on an active controller
 
 	Released bool // the core is from an earlier release, so its known limitations are exempt
 }

@@ -34,7 +34,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		cluster.* advertised.listeners listener.security.protocol.map inter.broker.listener.name config.providers
 		security.inter.broker.protocol tier.encryption.key.file authorizer.groups.claim.* http.proxy.*
 		authorizer.groups.certificate.attribute schema.registry.* client.telemetry.* telemetry.max.bytes
-		log.write.behind.enable log.dirs.ignore.case confluent.* schema.validation.payload`},
+		log.write.behind.enable log.dirs.ignore.case confluent.* schema.validation.payload self.healing.*`},
 	{"a feature or the cluster's generator draws them, because the workloads and oracles depend on the value",
 		`authorizer.* super.users auto.create.topics.enable controller.quorum.auto.join.enable internal.* backup.*
 		tier.url remote.log.storage.system.enable remote.storage.enable remote.log.copy.disable mirror.sources.dir
@@ -42,7 +42,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		replica.selector.class *retention.bytes offsets.retention.minutes *flush.messages log.flush.interval.messages
 		*min.insync.replicas *.expiration.ms transaction.partition.verification.enable *cleanup.policy log.scrub.days
 		*unclean.leader.election.enable *message.timestamp.type *compression.type *remote.copy.lag.* *.min.isr
-		*.replication.factor log.deletion.paused errors.deadletterqueue.* share.* odradek.share.* streams.*`},
+		*.replication.factor log.deletion.paused errors.deadletterqueue.* share.* odradek.share.* streams.* broker.demoted`},
 	{"they are synonyms of properties that are drawn", `log.*.hours log.retention.minutes log.flush.scheduler.*`},
 	{"gap: the workloads or the oracles do not support another value",
 		`allow.everyone.if.no.acl.found delete.topic.enable group.coordinator.rebalance.protocols log.cleaner.enable

@@ -44,6 +44,9 @@ type Checker struct {
 	stopping             bool
 	unchecked            bool // the current step is only tracked
 
+	unsynced []unsyncedBatch // of the metadata log, oldest first
+	demoted  bool            // it may have demoted its own broker
+
 	messages
 	ballots map[requestID]ballot // the Vote requests that have no response yet
 	requests
@@ -84,6 +87,7 @@ func (c *Checker) Observe(s *oracle.Step, now, wakeUp contract.Instant) {
 	}
 	c.stopping = c.stopping || s.Event.Kind == contract.EvStop
 	c.trackTimeouts(s)
+	c.trackSyncs(s)
 	c.receive()
 	c.checkSnapshots()
 	c.checkResponses()

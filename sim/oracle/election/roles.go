@@ -124,7 +124,8 @@ func (c *Checker) quorumTimeout() clock.Time { return c.fetchTimeout * 3 / 2 }
 // mayHandOver reports whether a leader stops, cannot write, or has been removed from the voters.
 func (c *Checker) mayHandOver() bool {
 	kind := c.step.Event.Kind
-	return c.stopping || kind == contract.EvSpace || kind == contract.EvIOFailed || !c.replica().Votes
+	return c.stopping || kind == contract.EvSpace || kind == contract.EvIOFailed || !c.replica().Votes ||
+		c.waitsForOwnDisk()
 }
 
 // mayResign: a leader resigns to hand over, or when it has lost its majority.

@@ -49,7 +49,7 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 	for i := range s.Effects.Calls {
 		call := &s.Effects.Calls[i]
 		lane := min(call.Lane, contract.LaneFetch)
-		if call.Lane == contract.LaneShare || call.Lane == contract.LaneDeadLetters {
+		if call.Lane > contract.LaneFetch && !call.Lane.Fetches() {
 			lane = contract.LaneMarkers
 		}
 		want := c.calls.timeoutMs[lane]

@@ -124,7 +124,7 @@ func (r *ruling) alterPartition() kmsg.Response {
 			out := kmsg.AlterPartitionResponseTopicPartition{Partition: t.Partitions[i].Partition}
 			was, is, code := r.findPartition(t.TopicID, out.Partition)
 			if code == errcode.None {
-				code = r.proposalError(b.ID, &t.Partitions[i], was, is)
+				code = r.proposalError(b.ID, t.TopicID, &t.Partitions[i], was, is)
 				r.require(was.Equal(is) == (code != errcode.None), "partition %d changed from %+v to %+v, and the "+
 					"expected result is %v", out.Partition, was, is, code)
 			}
@@ -142,7 +142,7 @@ func (r *ruling) alterPartition() kmsg.Response {
 	return resp
 }
 
-func (r *ruling) proposalError(from record.NodeID, p *kmsg.AlterPartitionRequestTopicPartition,
+func (r *ruling) proposalError(from record.NodeID, topic record.UUID, p *kmsg.AlterPartitionRequestTopicPartition,
 	was, is *image.Partition) errcode.Code {
 	isr, eligible := slices.Clone(p.NewISR), true
 	for _, m := range p.NewEpochISR {
@@ -166,10 +166,18 @@ func (r *ruling) proposalError(from record.NodeID, p *kmsg.AlterPartitionRequest
 	case !eligible || len(numbers(was.Replicas, serves)) < len(isr), r.decision.DiskWasFull && was.Equal(is):
 		return errcode.IneligibleReplica
 	}
+	t, _ := r.image.TopicByID(topic)
+	members := r.decision.Fitness.Admitted(r.image, t.Name, was,
+		filtered(was.Replicas, func(id *record.NodeID) bool { return proposed(*id) }))
+	admitted := func(id record.NodeID) bool { return slices.Contains(members, id) }
 	// A reassignment may remove members, and so may a full disk.
-	kept := len(numbers(is.Isr, proposed))
-	r.require(kept == len(is.Isr) && (kept == len(numbers(is.Replicas, proposed)) || r.decision.DiskWasFull),
-		"the ISR of partition %d is %v afterwards, expected %v", p.Partition, is.Isr, isr)
+	kept := len(numbers(is.Isr, admitted))
+	r.require(kept == len(is.Isr) && kept == len(numbers(is.Replicas, admitted)) ||
+		r.decision.DiskWasFull && len(numbers(is.Isr, proposed)) == len(is.Isr),
+		"the ISR of partition %d is %v afterwards, expected %v", p.Partition, is.Isr, members)
+	if len(members) < len(isr) && was.Equal(is) { // the proposal only adds a demoted replica
+		return errcode.IneligibleReplica
+	}
 	return errcode.None
 }
 

@@ -23,6 +23,7 @@ type Decision struct {
 	ViaBroker bool               // the request has arrived on the controller's own broker listener
 	Quorum    oracle.QuorumState // before the request
 	Voters    oracle.Voters
+	Fitness   oracle.Fitness
 	// Before and After are the metadata at the end of the controller's log, including uncommitted records.
 	Before, After, Committed *image.Image
 	DiskWasFull              bool // a broker may have reported a full log directory (design record 39)

@@ -43,7 +43,7 @@ func (t *groupTurn) listGroups(q *kmsg.ListGroupsRequest) {
 			slices.ContainsFunc(filter, func(f string) bool { return strings.EqualFold(strings.TrimSpace(f), value) })
 	}
 	topic, exists := t.image.Topic(coordinatorTopics[0])
-	for i := 0; exists && t.from != nil && i < len(topic.Partitions); i++ {
+	for i := 0; exists && !s.step.Withdrawn && t.from != nil && i < len(topic.Partitions); i++ {
 		r := &groupRequest{groupTurn: t, c: s.coordinator(int32(i))}
 		if r.c == nil && !s.Loading(t.image, int32(i)) {
 			continue

@@ -186,7 +186,7 @@ func (x *LogExchange) Check(frame []byte, byTimer bool) error {
 		err = fmt.Errorf("%s; the request was %s", x.untimely, format(x.request()))
 	}
 	if err != nil {
-		return fmt.Errorf("%w; after %d ms, with %d metadata images and the conditions %05b; %s", err, x.elapsedMs(),
+		return fmt.Errorf("%w; after %d ms, with %d metadata images and the conditions %07b; %s", err, x.elapsedMs(),
 			len(x.images), x.trouble, strings.Join(slices.Compact(x.notes), "; "))
 	}
 	return nil
@@ -374,7 +374,7 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 		return false
 	}
 	c.may(r.has(DirFailed), errcode.KafkaStorageError)
-	c.may(r.has(Stopping), errcode.NotLeaderOrFollower)
+	c.may(r.has(Stopping) || r.withheld(), errcode.NotLeaderOrFollower)
 	c.may(slices.ContainsFunc(r.images, func(img *image.Image) bool { // one change may delete and recreate a topic
 		_, exists := img.TopicByID(r.topic.ID)
 		return !exists
@@ -391,6 +391,11 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 	return false
 }
 
+// withheld reports whether a withdrawal has applied to the partition during the request.
+func (r *replicaView) withheld() bool {
+	return r.has(Withdrawn) && !slices.Equal(r.part.Isr, []record.NodeID{record.NodeID(r.broker.ID)})
+}
+
 func (r *replicaView) leads() bool { return int32(r.part.Leader) == r.broker.ID }
 
 // led is like hosted, but also requires that the broker leads in the epoch that the client knows, if any (KIP-320).
@@ -400,7 +405,7 @@ func (r *replicaView) led(c *errorCauses, epoch int32) bool {
 	}
 	c.must(epoch != -1 && epoch < int32(r.part.LeaderEpoch), errcode.FencedLeaderEpoch)
 	c.must(epoch > int32(r.part.LeaderEpoch), errcode.UnknownLeaderEpoch)
-	c.must(!r.leads(), errcode.NotLeaderOrFollower)
+	c.must(!r.leads() || r.withheld() && !r.has(NotWithdrawn), errcode.NotLeaderOrFollower)
 	c.may(r.image.Restoring(r.topic.ID) != nil || r.reelected(), errcode.NotLeaderOrFollower)
 	c.may(r.Truncating, errcode.NotLeaderOrFollower, errcode.UnknownLeaderEpoch)
 	if m := r.image.Mirrored(r.topic.ID); m.ReadOnly() { // after a rejoin, the leader first truncates its log
@@ -450,6 +455,9 @@ func (r *replicaView) rewritten() bool {
 // leaderHint returns the leader that accompanies an error (KIP-951), and adds its address to a list.
 func (x *LogExchange) leaderHint(name partitionName, got [2]int32, brokers, gotBrokers *[]kmsg.FetchResponseBroker,
 ) (hint [2]int32) {
+	if none := [2]int32{-1, -1}; x.has(Withdrawn) && (got == none || !x.has(NotWithdrawn)) {
+		return none
+	}
 	var node kmsg.FetchResponseBroker
 	for _, x.view.image = range x.images {
 		hint, node = [2]int32{-1, -1}, kmsg.FetchResponseBroker{NodeID: -1}

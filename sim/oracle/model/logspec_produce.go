@@ -177,7 +177,7 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 			want.BaseOffset, appendTime = first.offset, first.timestamp
 		}
 		rejection := p.rejection(b)
-		c.may(!duplicate && rejection != errcode.None, rejection)
+		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)
 		if isTransactional(b) && !duplicate && (p.first < 0 || p.epoch != b.ProducerEpoch) {
 			r.verification(c, b, &p)
@@ -199,7 +199,7 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 	}
 	switch {
 	case want.BaseOffset < 0 && states[0].rejection(b) != errcode.None:
-		c.required = states[0].rejection(b)
+		c.required = r.rejections(&states[0], b)[0]
 	case !verified:
 		c.required = errcode.InvalidTxnState
 	case want.BaseOffset < 0:

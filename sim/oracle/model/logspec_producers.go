@@ -104,17 +104,21 @@ func (p *producerState) original(b *record.Batch) (rememberedBatch, bool) {
 	return p.batches[max(i, 0)], i >= 0
 }
 
+// nextSequence returns the sequence number with which a batch must start.
+func (p *producerState) nextSequence(b *record.Batch) int32 {
+	if p.count == 0 || p.epoch != b.ProducerEpoch {
+		return 0
+	}
+	return (p.batches[p.count-1].lastSequence + 1) & math.MaxInt32
+}
+
 // rejection returns the error for a batch that is not a duplicate. An unknown producer may start with any sequence.
 func (p *producerState) rejection(b *record.Batch) errcode.Code {
-	next := int32(0)
-	if p.count > 0 && p.epoch == b.ProducerEpoch {
-		next = (p.batches[p.count-1].lastSequence + 1) & math.MaxInt32
-	}
 	switch {
 	case !p.known:
 	case b.ProducerEpoch < p.epoch:
 		return errcode.InvalidProducerEpoch
-	case b.BaseSequence != next:
+	case b.BaseSequence != p.nextSequence(b):
 		return errcode.OutOfOrderSequenceNumber
 	case p.first >= 0 && !isTransactional(b):
 		return errcode.InvalidTxnState

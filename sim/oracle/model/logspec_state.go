@@ -69,6 +69,8 @@ const (
 	DiskReplaced                        // the node was wiped or restored
 	CutOff                              // the controller has not responded for half of the session timeout
 	Stopping
+	Withdrawn // the broker serves only the partitions whose ISR is itself
+	NotWithdrawn
 )
 
 // LogClock is a point in time, on the true clock and on the node's wall clock.
@@ -101,6 +103,7 @@ type LogState struct {
 	expiryMs      int64        // the lowest value of producer.id.expiration.ms
 
 	logs     map[stream.ID]*replicaLog
+	terms    map[stream.ID]leaderTerm
 	appends  []appendedBatch
 	sessions map[int32]*fetchSession
 	opened   int                 // number of requests for a fetch session
@@ -118,6 +121,7 @@ type replicaLog struct {
 	producers []producerVersion // the last entry for an ID is the current one
 	spans     []txnSpan
 	states    []txnRecord // only in __transaction_state
+	openedMs  int64       // when it was last created, opened or truncated
 	rewrites  int         // number of truncations, compactions and moves
 	suspect   bool        // the files may differ from the batches
 }
@@ -140,7 +144,7 @@ func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState
 	}
 	return LogState{host: host, cluster: cluster, codec: codec, image: image.Empty(), expiryMs: math.MaxInt64,
 		logs: map[stream.ID]*replicaLog{}, sessions: map[int32]*fetchSession{}, loaded: map[txnTerm]int64{},
-		bumps: map[string]txnRetry{}}
+		bumps: map[string]txnRetry{}, terms: map[stream.ID]leaderTerm{}}
 }
 
 // Step applies an event of the core and its effects. img is the core's metadata afterwards. Step reports whether that
@@ -150,6 +154,7 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 	if l.wall, l.elapsed = wall, l.elapsed+max(wall-l.wall, 0); changed {
 		l.image = img
 		l.expiryMs = min(l.expiryMs, l.host.Settings(img).ProducerExpiryMs)
+		l.trackTerms()
 	}
 	switch log := l.logs[ev.Stream]; {
 	case ev.Kind == contract.EvOpened:
@@ -164,7 +169,7 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 		switch op := &fx.Disk[i]; {
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskCreate:
-			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir)}
+			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir), openedMs: l.host.Clock().Ms}
 			l.cluster.created[op.Topic] = cmp.Or(l.cluster.created[op.Topic], op.Stream.Topic)
 		case op.Kind == contract.DiskAppend:
 			if err := l.append(op); err != nil {
@@ -185,6 +190,7 @@ func (l *LogState) Moved(id stream.ID, dir int) {
 // open reads a log after a start or a truncation.
 func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened) {
 	l.logs[id], log.epochs, log.suspect = log, slices.Clone(o.Epochs), len(o.Lost) > 0 || l.host.Replica(id).Corrupt
+	log.openedMs = l.host.Clock().Ms
 	_, files := l.host.Segments(id, log.topic)
 	for _, data := range files {
 		log.batches = append(log.batches, batchesIn(data)...)

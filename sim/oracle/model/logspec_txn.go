@@ -505,6 +505,10 @@ func (x *LogExchange) listTransactions() kmsg.Response {
 	type entry = kmsg.ListTransactionsResponseTransactionState
 	req, actual := x.request().(*kmsg.ListTransactionsRequest), x.actual.(*kmsg.ListTransactionsResponse)
 	resp, c := &kmsg.ListTransactionsResponse{}, errorCauses{got: actual.ErrorCode}
+	if x.has(Withdrawn) && (!x.has(NotWithdrawn) || actual.ErrorCode == 0 && len(actual.TransactionStates) == 0 &&
+		len(actual.UnknownStateFilters) == 0) {
+		return resp // the new coordinators list the transactions
+	}
 	pattern, err := regexp.Compile("^(?:" + cmp.Or(*cmp.Or(req.TransactionalIDPattern, new(string)), ".*") + ")$")
 	c.must(err != nil, errcode.InvalidRegularExpression)
 	// matches applies the filters at a time on the wall clock.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
 func (r *ruling) listReassignments() kmsg.Response {
@@ -161,6 +162,7 @@ func (r *ruling) elect(topic string, index int32, unclean bool) errcode.Code {
 			return errcode.EligibleLeadersNotAvailable
 		}
 	case !serves(leader), led && !slices.Contains(p.Isr, leader),
+		led && r.decision.Fitness.Rank(r.image, p, leader) != oracle.Fit,
 		(!led || r.decision.DiskWasFull) && after.Leader != leader: // a comparison of the logs may be pending
 		return errcode.PreferredLeaderNotAvailable
 	}

@@ -199,10 +199,11 @@ func (r *ruling) addPartitions(topic string, first int, assignment [][]int32, fa
 				"as many racks as possible, unfenced ones first", topic, first+i, replicas, factor)
 		}
 		r.set(partitionFact(topic, first+i)+" target", nodesText(replicas))
-		active := numbers(p.Replicas, func(id record.NodeID) bool { return isActiveBroker(r.image, id) })
-		r.require(r.decision.DiskWasFull || slices.Equal(numbers(p.Isr, nil), active) && int32(p.Leader) == active[0],
-			"%s-%d got the ISR %v and leader %d, expected %v and its first member", topic, first+i, p.Isr, p.Leader,
-			active)
+		active := filtered(p.Replicas, func(id *record.NodeID) bool { return isActiveBroker(r.image, *id) })
+		isr := r.decision.Fitness.Admitted(r.decision.After, topic, p, active)
+		leader := r.decision.Fitness.Fittest(r.image, p, active)
+		r.require(r.decision.DiskWasFull || slices.Equal(p.Isr, isr) && p.Leader == leader,
+			"%s-%d got the ISR %v and leader %d, expected %v and %d", topic, first+i, p.Isr, p.Leader, isr, leader)
 	}
 }
 

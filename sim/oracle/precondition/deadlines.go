@@ -34,6 +34,7 @@ type Deadlines struct {
 
 	now        clock.Time
 	working    *image.Image
+	fitness    oracle.Fitness
 	activeAt   clock.Time                   // a new controller gives each broker a whole session
 	resumedAt  clock.Time                   // and so may one that was paused
 	heard      map[record.NodeID]clock.Time // the last valid heartbeat or registration
@@ -67,7 +68,8 @@ func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.
 	} else if gap > d.session/4 && d.overdueBroker(before) != "" {
 		d.resumedAt = d.now
 	}
-	if before != working {
+	if before != working || d.fitness.Demoted != s.Fitness.Demoted {
+		d.fitness = s.Fitness
 		d.checkSessions(s, before)
 		d.trackImbalance()
 	}
@@ -148,7 +150,7 @@ func (d *Deadlines) trackImbalance() {
 		for i, p := range t.Partitions {
 			first := p.Replicas[0]
 			if p.Leader == first || p.Leader == record.NoNode || !slices.Contains(p.Isr, first) ||
-				!serves(d.working, p, first) {
+				!serves(d.working, p, first) || d.fitness.Rank(d.working, p, first) != oracle.Fit {
 				continue
 			}
 			if d.imbalanced == nil {

@@ -1,0 +1,120 @@
+package oracle
+
+import (
+	"slices"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/demotion"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/sim/clock"
+)
+
+const (
+	// FirstHold is how long a broker stays demoted after its last bad wait. Each relapse doubles it.
+	FirstHold   = 30 * clock.Second
+	longestHold = 32 * FirstHold
+	// waitMemory is how long after a fault a broker may still report bad waits.
+	waitMemory = 12 * clock.Second
+)
+
+// Demotions checks the effects and the duration of the demotions in one term of an active controller (oracle demotion).
+type Demotions struct {
+	findings
+	working *image.Image
+	current *demotion.Demotion
+	since   clock.Time
+	holds   map[record.NodeID]clock.Time
+}
+
+// ControllerState is the state of the active controller after a step.
+type ControllerState struct {
+	Now, FaultsEnd clock.Time
+	Working        *image.Image // the metadata at the end of its log
+	DiskWasFull    bool         // a full replica ranks below a demoted one, and does not count for an ISR
+	MayDisable     bool         // a broker that sends no reports may end a demotion
+}
+
+// NewDemotions returns the checker for a new term.
+func NewDemotions(run Run) *Demotions {
+	return &Demotions{findings: findings{run}, holds: map[record.NodeID]clock.Time{}}
+}
+
+// Observe checks one step.
+func (o *Demotions) Observe(s *Step, c ControllerState) {
+	before, changed := o.working, o.current != s.Fitness.Demoted
+	o.checkHold(s.Fitness.Demoted, c)
+	o.working, o.current = c.Working, s.Fitness.Demoted
+	if before == nil || before == c.Working && !changed || c.DiskWasFull {
+		return
+	}
+	for t := range c.Working.Topics() {
+		old, existed := before.TopicByID(t.ID)
+		for i, p := range t.Partitions {
+			o.checkPartition(s.Fitness, t.Name, i, p)
+			if o.current != nil && existed && i < len(old.Partitions) {
+				o.checkRemoval(s, t.Name, i, old.Partitions[i], p)
+			}
+		}
+	}
+}
+
+func (o *Demotions) checkHold(next *demotion.Demotion, c ControllerState) {
+	switch was := o.current; {
+	case next != nil && (was == nil || was.Broker != next.Broker || was.Epoch != next.Epoch):
+		o.since, o.holds[next.Broker] = c.Now, min(max(FirstHold, 2*o.holds[next.Broker]), longestHold)
+	case next != nil:
+		if calm := c.Now - max(o.since, c.FaultsEnd); calm > o.holds[next.Broker]+waitMemory {
+			o.failStuck("demotion", "broker %d is still demoted %s after the last fault, and its hold is %s",
+				next.Broker, calm, o.holds[next.Broker])
+		}
+	case was != nil && !c.MayDisable:
+		b, ok := c.Working.Broker(was.Broker)
+		if ok && b.Epoch == was.Epoch && c.Now-o.since+clock.Millisecond < o.holds[b.ID] {
+			o.fail("demotion", "the demotion of broker %d ended after %s, but its hold is %s", b.ID, c.Now-o.since,
+				o.holds[b.ID])
+		}
+	}
+}
+
+func (o *Demotions) checkPartition(f Fitness, topic string, index int, p *image.Partition) {
+	if p.Leader == record.NoNode {
+		return
+	}
+	if rank := f.Rank(o.working, p, p.Leader); rank > Fit {
+		if best := f.Fittest(o.working, p, p.Isr); f.Rank(o.working, p, best) < rank {
+			o.fail("demotion", "%s-%d: the demoted broker %d leads although broker %d is in sync: %+v", topic, index,
+				p.Leader, best, *p)
+		}
+	}
+	if d := f.Demoted; d != nil && slices.Contains(p.Isr, d.Broker) &&
+		f.Excludes(o.working, topic, p, p.Isr, d.Broker) {
+		o.fail("demotion", "%s-%d: the demoted broker %d is in an ISR that does not need it: %+v", topic, index,
+			d.Broker, *p)
+	}
+}
+
+// checkRemoval checks a demoted replica that leaves an ISR for no other reason. The reference model checks proposals.
+func (o *Demotions) checkRemoval(s *Step, topic string, index int, was, is *image.Partition) {
+	id := o.current.Broker
+	if !slices.Contains(was.Isr, id) || slices.Contains(is.Isr, id) || !slices.Contains(is.Replicas, id) ||
+		!isAvailable(o.working, is, id) {
+		return
+	}
+	rest := is.Isr
+	switch s.Event.Kind {
+	case contract.EvRequest:
+		if s.Event.Request.Key == api.AlterPartition {
+			return
+		}
+	case contract.EvTimeout: // another member's session may expire later in the same step
+		rest = was.Isr
+	}
+	switch {
+	case !s.Fitness.Excludes(o.working, topic, is, rest, id):
+		o.fail("demotion", "%s-%d: the demoted broker %d left an ISR that needs it: %+v", topic, index, id, *is)
+	case len(is.Isr) == len(was.Isr)-1 && !slices.Equal(was.Elr, is.Elr):
+		o.fail("demotion", "%s-%d: a demotion changed the ELR from %v to %v", topic, index, was.Elr, is.Elr)
+	}
+}
