@@ -19,7 +19,8 @@ import (
 
 func brokerCommand() *cobra.Command {
 	return also(group("broker", "Manage brokers and their log directories",
-		brokerDrain(), brokerUndrain(), brokerAdd(), brokerRemove(), brokerDirs(), brokerMove()), "brokers")
+		brokerDrain(), brokerUndrain(), brokerAdd(), brokerRemove(), brokerDirs(), brokerMove(), brokerDemote(),
+		brokerPromote()), "brokers")
 }
 
 // parseBrokerIDs parses broker IDs that are separated by spaces or commas.

@@ -11,7 +11,8 @@ import (
 func twoValues(t *testing.T, k *Key) (a, b string) {
 	var found []string
 	for _, v := range []string{k.Default, "true", "false", "compact", "delete", "CreateTime", "LogAppendTime", "gzip",
-		"lz4", "*", "0.6", "0.7", "2", "3", "20000000", "30000000", "0.1", "0.2", "9223372036854775806", "a:1", "a:2"} {
+		"lz4", "*", "0.6", "0.7", "2", "3", "20000000", "30000000", "0.1", "0.2", "9223372036854775806", "a:1", "a:2",
+		"racks"} {
 		if _, err := ParseNode([]Entry{{k.Name, v}}); v != "" && err == nil && k.Check(v) == nil {
 			found = append(found, k.Read(v))
 		}
@@ -39,7 +40,7 @@ func TestEveryOverrideIsReported(t *testing.T) {
 	}
 	for _, name := range names {
 		k, _ := Known(name)
-		if !k.Dynamic() {
+		if !k.Dynamic() || name == DemotedKey { // that one has no second static value
 			continue
 		}
 		static, stored := twoValues(t, k)

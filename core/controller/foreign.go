@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/record"
 )
@@ -132,7 +133,9 @@ func (s *State) foreign(of resource, changes []change) *Problem {
 	if of.kind != kmsg.ConfigResourceTypeBroker || of.name == "" {
 		return s.checkCordons(of, changes)
 	}
-	if id, err := strconv.ParseInt(of.name, 10, 32); err != nil || record.NodeID(id) != s.Self ||
+	// Any broker may change broker.demoted, because the named one may be down.
+	anyBroker := len(changes) == 1 && changes[0].name == config.DemotedKey
+	if id, err := strconv.ParseInt(of.name, 10, 32); err != nil || record.NodeID(id) != s.Self && !anyBroker ||
 		strconv.Itoa(int(id)) != of.name {
 		return problem(errcode.InvalidRequest, "Unexpected broker id, expected %d or empty string, but received %s",
 			s.Self, of.name)

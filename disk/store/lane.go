@@ -2,6 +2,7 @@ package store
 
 import (
 	"sync"
+	"time"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -44,7 +45,8 @@ type lane struct {
 
 	writersEnded int
 
-	scarcity lowSpaceState
+	scarcity  lowSpaceState
+	syncTimes syncTimes
 
 	rounds    chan *segment.Round
 	unwritten chan Pin // for the write-behind stage
@@ -268,7 +270,11 @@ func (l *lane) syncStage() {
 	defer close(l.unwritten)
 	for r := range l.rounds {
 		for r != nil {
+			began := time.Now()
 			runSteps(r)
+			if r.Steps() > 0 {
+				l.syncTimes.observe(time.Since(began))
+			}
 			l.pinUnwritten(r)
 			var events []contract.Event
 			r, events = l.endRound(r)

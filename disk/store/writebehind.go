@@ -2,6 +2,7 @@ package store
 
 import (
 	"sync"
+	"time"
 
 	"odradek/core/contract"
 	"odradek/disk/segment"
@@ -85,7 +86,9 @@ func (l *lane) commitStage() {
 	var events []contract.Event
 	for l.behind.wait(l.behind.commits) {
 		for c := l.beginCommit(); c != nil; c = l.beginCommit() {
+			began := time.Now()
 			c.Run()
+			l.syncTimes.observe(time.Since(began))
 			l.dirMu.Lock()
 			events = l.dir.EndCommit(c, events)
 			l.begin()

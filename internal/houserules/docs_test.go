@@ -27,7 +27,7 @@ var pages = []string{
 	"develop/schemas.md", "reference/schema-compatibility.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
 	"operations/console.md", "operations/continuous-backup.md",
-	"operations/dynamic-configuration.md",
+	"operations/demotion.md", "operations/dynamic-configuration.md",
 	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
 	"operations/security.md", "operations/sizing.md", "operations/topics.md", "operations/troubleshooting.md",

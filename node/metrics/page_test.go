@@ -16,10 +16,12 @@ import (
 	"odradek/core"
 	"odradek/core/api"
 	"odradek/core/contract"
+	"odradek/core/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/remote"
 	"odradek/core/stream"
+	"odradek/disk/store"
 	"odradek/internal/golden"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
@@ -61,6 +63,10 @@ func newAllFeaturesNode(t *testing.T) *allFeaturesNode {
 		Groups:     core.GroupsState{Shards: []core.ShardState{{State: "active"}}},
 
 		SharePartitions: []core.SharePartitionState{{Group: "workers", Topic: "orders"}},
+
+		Demotion: &demotion.Status{Report: demotion.Report{Disks: []demotion.Disk{{Path: "/data"}},
+			Links: []demotion.Link{{To: 2}}}},
+		SyncTimes: map[string]store.SyncTimes{"/data": {}},
 
 		Objects: new(objects.Traffic),
 		Tier:    core.TierStats{BackupEnabled: true, Topics: []remote.TopicStats{{Topic: "orders"}}},

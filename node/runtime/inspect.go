@@ -12,6 +12,7 @@ import (
 	"odradek/core/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/disk/store"
 	"odradek/net/tcp"
 	"odradek/node/runtime/objects"
 )
@@ -54,6 +55,8 @@ type Look struct {
 
 	LongestStep time.Duration    // of the last one to two minutes
 	Demotion    *demotion.Status // nil if the node is no broker
+
+	SyncTimes map[string]store.SyncTimes // by the path of the log directory
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -69,6 +72,10 @@ func (n *Node) Inspect(ctx context.Context) (Look, error) {
 	n.timeUp() // a turn
 	select {
 	case out := <-i.done:
+		out.SyncTimes = map[string]store.SyncTimes{}
+		for dir, times := range n.store.SyncTimes() {
+			out.SyncTimes[n.dirs[dir].path] = times
+		}
 		return out, nil
 	case <-n.ended:
 		return Look{}, errEnded

@@ -1,0 +1,91 @@
+package demotion
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+func TestMeterClassifiesADisk(t *testing.T) {
+	const hangs = -1
+	for name, c := range map[string]struct {
+		everyMs, bytes int64
+		takes          func(atMs int64) int64
+		want           Condition
+	}{
+		"fast":       {10, 100, func(int64) int64 { return 10 }, Normal},
+		"slow":       {10, 100, func(int64) int64 { return 300 }, Slow},
+		"very slow":  {10, 100, func(int64) int64 { return 1500 }, Slow},
+		"busy":       {500, 32 << 20, func(int64) int64 { return 400 }, Normal},
+		"hung":       {10, 100, func(int64) int64 { return hangs }, Stalled},
+		"one hiccup": {10, 100, func(at int64) int64 { return choose(at >= 8000, max(9500-at, 10), 10) }, Normal},
+		"one log":    {10, 100, func(at int64) int64 { return choose(at == 1000, hangs, 10) }, Normal},
+	} {
+		var m Meter
+		ends := map[int64][]stream.ID{}
+		for now := int64(0); now < 10_500; now += 10 {
+			for _, log := range ends[now] {
+				m.Complete(now, log, 1, Synced)
+			}
+			if log := (stream.ID{Partition: int32(now)}); now%c.everyMs == 0 {
+				m.Load(now, c.bytes)
+				m.Begin(now, log, 1, Synced)
+				ends[now+c.takes(now)] = append(ends[now+c.takes(now)], log)
+			}
+			// Writes to the page cache say nothing about syncs.
+			m.Begin(now, stream.ID{Partition: -1}, 1, Written)
+			m.Complete(now, stream.ID{Partition: -1}, 1, Written)
+		}
+		if got, _ := (Thresholds{SlowMs: 200, StallMs: 2000}).Classify(m.Waits(10_500), 0); got != c.want {
+			t.Errorf("%s: the condition is %d, want %d: %+v", name, got, c.want, m.Waits(10_500))
+		}
+	}
+}
+
+func choose(condition bool, then, otherwise int64) int64 {
+	if condition {
+		return then
+	}
+	return otherwise
+}
+
+func TestMeterFollowsTheLastOperationWithoutAllocating(t *testing.T) {
+	var m Meter
+	end := record.Offset(0)
+	allocations := testing.AllocsPerRun(100, func() {
+		for range 20 {
+			end++
+			m.Begin(0, stream.ID{}, end, Synced)
+		}
+		m.Complete(0, stream.ID{}, end-1, Synced)
+	})
+	if w := m.Waits(3000); w.OpenMs != 3000 || allocations > 0 {
+		t.Errorf("%+v, %v allocations", w, allocations)
+	}
+}
+
+func TestTaggedFieldsSurviveEncoding(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var tags kmsg.Tags
+		report := &Report{LateMs: 1, ReadyMs: 2, Disks: rapid.SliceOfN(rapid.Make[Disk](), 1, 3).Draw(t, "disks"),
+			Links: rapid.SliceOfN(rapid.Make[Link](), 1, 3).Draw(t, "links")}
+		report.AddTo(&tags)
+		if got := ReportIn(&tags); !reflect.DeepEqual(got, report) {
+			t.Fatalf("decoded %+v", got)
+		}
+		verdict := Verdict{&Demotion{3, 7, []record.UUID{report.Disks[0].ID}, report.Disks[0].Path}, true}
+		verdict.AddTo(&tags)
+		if got := VerdictIn(&tags); !reflect.DeepEqual(got, verdict) {
+			t.Fatalf("decoded %+v", got)
+		}
+		tags.Set(tag, rapid.SliceOfN(rapid.Byte(), 0, 9).Draw(t, "truncated"))
+		if ReportIn(&tags) != nil || VerdictIn(&tags).Demoted != nil {
+			t.Fatal("a truncated field is accepted")
+		}
+	})
+}
