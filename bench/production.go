@@ -38,8 +38,9 @@ func productionCommand() *cobra.Command {
 		Long: `Start three nodes with 4,000 replicas each, 5,000 connections, 5,000 groups and 20,000 ACLs. Then run
 each routine event beside an unrelated writer, and print the writer's longest wait.
 
-The command fails if a running broker is fenced, a healthy client is dropped, an acknowledged record
-is lost, or a node uses more than 1 GiB. It needs 10 GB of disk space and 20,000 open files.`,
+The command fails if a running broker is fenced or demoted, a healthy client is dropped, an
+acknowledged record is lost, or a node uses more than 1 GiB. It needs 10 GB of disk space and 20,000
+open files.`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.validate(); err != nil {

@@ -131,8 +131,8 @@ func (c *cluster) retire(n *node) {
 	n.readBytes = n.totalRead()
 }
 
-// fencing matches the log lines of Odradek and Kafka about a broker that has missed its heartbeats.
-var fencing = regexp.MustCompile(`(?:msg=fenced .*?broker=|Fencing broker )(\d+)`)
+// fencing matches the log lines of Odradek and Kafka about a broker that has missed its heartbeats, or is demoted.
+var fencing = regexp.MustCompile(`(?:msg=(?:fenced|demoted) .*?broker=|Fencing broker )(\d+)`)
 
 func (c *cluster) countFencings() {
 	for _, n := range c.nodes {

@@ -64,7 +64,7 @@ func (s *site) longestWait(ctx context.Context) time.Duration {
 func (r *Result) Check() error {
 	switch {
 	case r.Fenced > 0:
-		return fmt.Errorf("%s: running brokers were fenced %d times", r.Event, r.Fenced)
+		return fmt.Errorf("%s: running brokers were fenced or demoted %d times", r.Event, r.Fenced)
 	case r.Dropped > 0:
 		return fmt.Errorf("%s: %d healthy connections or group members were dropped", r.Event, r.Dropped)
 	case r.Memory > MemoryLimit:
