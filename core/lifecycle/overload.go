@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"math"
 	"slices"
 
 	"odradek/core/contract"
@@ -24,6 +25,9 @@ type overload struct {
 	graceMs    int64
 	controller lateTimer // the grace period that the active controller has last reported
 	logAtMs    int64
+
+	deadline  int64 // of the next timer after the last step, in nanoseconds
+	notBefore int64 // no timer that is due now could have fired earlier
 }
 
 type lateTimer struct{ atMs, ms int64 }
@@ -48,6 +52,20 @@ func (o *overload) observe(dueMs, nowMs int64) {
 	}
 }
 
+// TrackDeadline notices a timer that the last step has set in the past. Such a timer is late only from that step on.
+// Call it before the clock advances.
+func (l *Lifecycle) TrackDeadline() {
+	due, ok := l.Timers.Next()
+	if !ok {
+		due = math.MaxInt64
+	}
+	o := &l.overload
+	if due < o.deadline && l.Revision >= contract.RevisionOfDemotion {
+		o.notBefore = max(o.notBefore, min(o.deadline, int64(l.Now.Mono)))
+	}
+	o.deadline = due
+}
+
 // ObserveTimers updates the grace period. Call it before the timers that are due fire.
 func (l *Lifecycle) ObserveTimers() {
 	due, ok := l.Timers.Next()
@@ -55,7 +73,7 @@ func (l *Lifecycle) ObserveTimers() {
 		return
 	}
 	o := &l.overload
-	o.observe(due/1_000_000, l.NowMs())
+	o.observe(max(due, o.notBefore)/1_000_000, l.NowMs())
 	l.metadata.SetGrace(l.sharedGraceMs())
 	if l.GraceMs() >= l.Config.Replication.SessionMs && l.NowMs() >= o.logAtMs {
 		o.logAtMs = l.NowMs() + overloadLogMs
