@@ -29,6 +29,11 @@ func (s *Server) accept(l listener) {
 			s.take(l, nc)
 			continue
 		}
+		if isNotListening(err) {
+			if err = s.resumeListening(l); err == nil {
+				continue
+			}
+		}
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}

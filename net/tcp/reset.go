@@ -1,9 +1,14 @@
 package tcp
 
-import "net"
+import (
+	"net"
+	"time"
+)
 
 // This file sends clients to other brokers. It ends connections with a TCP reset, because franz-go takes an orderly
 // close before the first response for a wrong security setting, and fails its buffered records.
+
+const resumeInterval = 20 * time.Millisecond
 
 // ResetClients ends the connections of all clients. It waits neither for the core nor for an event loop.
 func (s *Server) ResetClients() {
@@ -14,8 +19,26 @@ func (s *Server) ResetClients() {
 	})
 }
 
-// RejectConnections sets whether the server resets each new connection.
-func (s *Server) RejectConnections(reject bool) { s.rejects.Store(reject) }
+// RejectConnections sets whether the server rejects new connections. Where possible, it makes the kernel refuse them,
+// because franz-go looks for another coordinator only after a failed dial. That also lasts if the whole process stops.
+// Otherwise, the server resets each connection that it accepts.
+func (s *Server) RejectConnections(reject bool) {
+	if was := s.rejects.Swap(reject); reject && !was {
+		for _, l := range s.bound() {
+			stopListening(l.Listener)
+		}
+	}
+}
+
+// resumeListening waits until the server no longer rejects connections, and then reverts stopListening.
+func (s *Server) resumeListening(l listener) error {
+	for s.sleep(resumeInterval) {
+		if !s.rejects.Load() {
+			return listenAgain(l.Listener)
+		}
+	}
+	return net.ErrClosed
+}
 
 func (c *conn) reset() {
 	c.mu.Lock()

@@ -350,6 +350,12 @@ func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
 			return err
 		}
 	}
+	if env.Withdrawn && hasOneCoordinator(req.Key) {
+		v.Submit, v.slot.done = false, true
+		v.slot.reply.Body = request.CoordinatorError(req.Body, errcode.NotCoordinator)
+		v.slot.applyAuthorization()
+		return nil
+	}
 	if c.serveLocally(env, req, v) || env.Query == nil {
 		return nil
 	}

@@ -6,12 +6,13 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
+	"odradek/core/request"
 )
 
 // ErrWithdrawn closes a connection so that its client asks another broker. See Env.Withdrawn.
 var ErrWithdrawn = errors.New("this broker's metadata is outdated, because its disk is stalled")
 
-// servedWhileWithdrawn reports whether clients may need this particular broker for a request.
+// servedWhileWithdrawn reports whether clients may need a response from this particular broker.
 func servedWhileWithdrawn(key api.Key) bool {
 	switch key {
 	case api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.Produce, api.Fetch, api.ListOffsets,
@@ -20,7 +21,14 @@ func servedWhileWithdrawn(key api.Key) bool {
 		api.DescribeMirrors, api.ManageTier:
 		return true
 	}
-	return false
+	return hasOneCoordinator(key)
+}
+
+// hasOneCoordinator reports whether a withdrawn broker responds with NOT_COORDINATOR. After a reset, franz-go would
+// send the request to the same broker again.
+func hasOneCoordinator(key api.Key) bool {
+	route := request.RouteOf(key)
+	return route != nil && !route.AllShards
 }
 
 // IsProbe reports whether a request is another broker's probe of its link to this one.
