@@ -72,11 +72,11 @@ func (a *Assigner) queueTopic(old *image.Image, id record.UUID, evenUnchanged bo
 	}
 	before, after := partitionsOf(old, id), partitionsOf(a.Committed, id)
 	for i := range max(len(before), len(after)) {
+		p := stream.ID{Topic: id, Partition: int32(i)}
 		if !evenUnchanged && i < len(before) && i < len(after) && before[i].Equal(after[i]) ||
-			!a.hosts(before, i) && !a.hosts(after, i) {
+			!a.hosts(before, i) && !a.hosts(after, i) && !a.isRemoving(p) {
 			continue
 		}
-		p := stream.ID{Topic: id, Partition: int32(i)}
 		a.replica.MarkSessions(p)
 		a.replica.QueueChanges(p)
 		a.markMovedAway(old, p)
@@ -142,6 +142,7 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 // applyChange reconciles one partition with the committed metadata image. It creates or drops the replica and sets its
 // role.
 func (a *Assigner) applyChange(id stream.ID) {
+	a.finishRemoval(id)
 	left := a.movedAwayReplicas[id]
 	delete(a.movedAwayReplicas, id)
 	t, ok := a.Committed.TopicByID(id.Topic)
@@ -251,6 +252,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	}
 	a.replica.Fetchers.Remove(id)
 	a.replica.DiscardCleaning(id)
+	intact := isIntact(rep)
 	var facts partition.Facts
 	rep.Fail(why, &facts)
 	a.leader.CompleteDelayed(rep, &facts)
@@ -260,7 +262,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.remote.Forget(id)
 	if _, known := a.Committed.TopicByID(id.Topic); known { // the partition is recreated here or elsewhere
 		a.maxDroppedGeneration = max(a.maxDroppedGeneration, rep.Generation)
-		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true, Returns: true})
+		a.discardReplica(rep, intact)
 	} else {
 		a.dropDirectory(id, rep.Topic, rep.Dir)
 	}
@@ -305,7 +307,7 @@ func (a *Assigner) dropStrays() {
 		if a.movedAway(id, o) {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()),
 				env.Text("meaning", "the partition was reassigned to other brokers while this broker was down"))
-			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
+			a.discardRecovered(id, o)
 			continue
 		}
 		if a.deletedTopics[id.Topic] {

@@ -106,6 +106,9 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	if rep, ok := a.replica.Replicas[id]; ok {
 		return rep
 	}
+	if a.isRemoving(id) {
+		return nil
+	}
 	o, usable := a.takeRecoveredLog(id, p)
 	if !usable {
 		a.replica.SetOffline(id, true)

@@ -62,7 +62,7 @@ func (a *Assigner) dropWithheld(id stream.ID) {
 		return
 	}
 	if delete(a.withheld, id); a.movedAway(id, o) {
-		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
+		a.discardRecovered(id, o)
 		return
 	}
 	a.dropDirectory(id, o.Topic, o.Dir)

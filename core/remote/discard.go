@@ -9,7 +9,7 @@ import (
 // A replica that restarts from the store discards its log, which may have the last copy of objects that the store has
 // lost. It therefore checks those objects first, and uploads the missing records that it knows to be committed and
 // decided. It keeps the segment files of all other missing records: an object made of them could expose an aborted
-// transaction, or records that were never committed.
+// transaction, or records that were never committed. A removed replica passes the same check (see removal.go).
 
 // maxDiscardUploads is the number of failed uploads after which a replica keeps its files instead, if clients are
 // waiting for it.
@@ -23,6 +23,7 @@ type discardCheck struct {
 	started       bool // the running job belongs to this check
 	uploads       bool // the next job uploads. Only that job needs the ownership of the store
 	failedUploads int
+	readOnly      bool // the log is unfit for uploads
 }
 
 // uncheckedRange returns the retained offsets that a restart discards, that the store should have, and that are not
@@ -38,14 +39,33 @@ func (p *partitionState) awaitsDiscardCheck() bool {
 	return r.From < r.To
 }
 
-// isNeeded reports whether clients wait for a restarting replica.
+// keepUnchecked ends the check, and treats the remaining offsets as missing in the store.
+func (p *partitionState) keepUnchecked() {
+	d, rest := &p.restart.discard, p.uncheckedRange()
+	d.next, d.unstored = rest.To, append(d.unstored, rest)
+}
+
+// awaitsManifest reports whether the check should wait for the leader to replace an unreadable manifest. A removed
+// replica cannot request that, and retries only in case its pointer was outdated.
+func (p *partitionState) awaitsManifest() bool {
+	if p.removal != notRemoved {
+		return p.confirmation.retry.failures < missesBeforeAudit
+	}
+	return !p.restart.leads
+}
+
+// isNeeded reports whether clients or a reassignment wait for the check.
 func (p *partitionState) isNeeded() bool {
+	if p.removal != notRemoved {
+		return p.removal == checkingUrgently
+	}
 	return p.restart.leads || len(p.rep.Assigned().ISR) < p.rep.MinISR()
 }
 
 // mayUploadDiscarded reports whether a restart should wait for an upload.
 func (h *Host) mayUploadDiscarded(p *partitionState) bool {
-	return h.owner.problem == "" && (p.restart.discard.failedUploads < maxDiscardUploads || !p.isNeeded())
+	d := &p.restart.discard
+	return h.owner.problem == "" && !d.readOnly && (d.failedUploads < maxDiscardUploads || !p.isNeeded())
 }
 
 // checkBeforeDiscard starts the next job of the check. It returns true while the restart must wait.
@@ -82,7 +102,7 @@ func (h *Host) discardJob(p *partitionState) *contract.TierJob {
 func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract.TierDone) {
 	d, retry := &p.restart.discard, &p.confirmation.retry
 	switch {
-	case !p.restart.wanted || !d.started:
+	case !p.restart.wanted && p.removal == notRemoved || !d.started:
 	case done.Failure == contract.TierOK:
 		*retry = backoff{}
 		d.uploads = !r.all && len(done.Lost) > 0 && done.Lost[0].From < max(r.discard.Decided, r.discard.Closed) &&
@@ -92,14 +112,12 @@ func (h *Host) onDiscardChecked(p *partitionState, r *runningJob, done *contract
 		} else {
 			d.next, d.unstored = done.Offset, append(d.unstored, done.Lost...)
 		}
-	case p.restart.leads && (done.Failure == contract.TierMissing || done.UnknownKey):
-		// The manifest is unreadable, and no other replica can rebuild it.
-		rest := p.uncheckedRange()
-		d.next, d.unstored = rest.To, append(d.unstored, rest)
+	case !p.awaitsManifest() && (done.Failure == contract.TierMissing || done.UnknownKey):
+		p.keepUnchecked()
 	default:
 		h.increaseBackoff(retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
-		if done.Failure == contract.TierMissing {
+		if done.Failure == contract.TierMissing && p.removal == notRemoved {
 			h.fetchFromLeader(p)
 		} else if r.all {
 			d.failedUploads++

@@ -132,6 +132,9 @@ func (h *Host) startPartitionJob(p *partitionState, job *contract.TierJob) {
 		if job.Stream, job.Epoch = p.rep.ID, p.epoch; kind == contract.TierConfirm {
 			job.Epoch, job.Epochs, job.Now = p.rep.Assigned().LeaderEpoch, p.rep.Epochs.Entries(), h.Now.Wall
 		}
+		if p.removal != notRemoved { // the replica has no current assignment
+			job.Epoch = p.epoch
+		}
 		g.writers++
 		p.job = h.startJob(job, &runningJob{part: p})
 		p.rep.SetUploading(kind == contract.TierUpload)
@@ -224,6 +227,10 @@ func (h *Host) endPartitionJob(r *runningJob, done *contract.TierDone) {
 		return
 	}
 	h.queue(p)
+	if p.removal != notRemoved {
+		h.onDiscardChecked(p, r, done)
+		return
+	}
 	defer h.replica.CatchUpCleaning(p.rep)
 	switch {
 	case r.kind == contract.TierLoadState && !r.all:

@@ -22,8 +22,9 @@ type Host struct {
 	replica   *replica.Logs
 
 	parts     map[stream.ID]*partitionState
-	byNumber  map[uint64]*partitionState // for timers
-	queued    []*partitionState          // to be reviewed
+	removed   map[stream.ID]*partitionState // the removed replicas whose logs are still on disk
+	byNumber  map[uint64]*partitionState    // for timers
+	queued    []*partitionState             // to be reviewed
 	jobs      map[contract.JobID]*runningJob
 	started   bool
 	storeID   record.UUID // tier.Store.ID
@@ -75,6 +76,7 @@ type partitionState struct {
 	epoch   record.Epoch // the leader epoch of lead, or NoEpoch if the replica is not the leader
 	lead    leadership
 	restart restartState
+	removal removal
 	reading partitionReads
 
 	confirmation confirmation

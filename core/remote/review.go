@@ -9,6 +9,10 @@ import (
 
 // review starts the next step for a partition. If the step must wait, the partition is queued again when the wait ends.
 func (h *Host) review(p *partitionState) {
+	if p.removal != notRemoved {
+		h.reviewRemoved(p)
+		return
+	}
 	rep := p.rep
 	if p.gone || rep.Failed() != errcode.None || rep.Cutting() {
 		return

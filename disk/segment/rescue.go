@@ -1,9 +1,14 @@
 package segment
 
-import "odradek/disk/segment/formats"
+import (
+	"slices"
+	"strings"
+
+	"odradek/disk/segment/formats"
+)
 
 // rescueSegment removes a segment from its log, but keeps its batches, because they may be the last copy. The file
-// stays until the operator deletes it, or the replica is removed.
+// stays until the operator deletes it or its topic.
 func (d *Dir) rescueSegment(folder string, s *segment) error {
 	if err := s.file.SyncData(); err != nil {
 		return err
@@ -13,4 +18,27 @@ func (d *Dir) rescueSegment(folder string, s *segment) error {
 		return err
 	}
 	return d.removeIndexes(folder, s)
+}
+
+// keepIfRescued removes a log but keeps its directory as a stray, if that has rescued segments.
+func (d *Dir) keepIfRescued(l *Log) (kept bool, err error) {
+	names, err := d.fs.List(l.folder)
+	isRescued := func(name string) bool { return strings.HasSuffix(name, formats.RescuedSuffix) }
+	if err != nil || !slices.ContainsFunc(names, isRescued) {
+		return false, err
+	}
+	name, err := d.strayName(l.topic, l.id)
+	if err == nil {
+		err = d.strike(l)
+	}
+	if err == nil {
+		err = d.rename(l, name)
+	}
+	if err != nil {
+		return false, err
+	}
+	d.forget(l)
+	d.warn(Warning{Message: "rescued-files-kept", Path: name,
+		Hint: "delete the directory if odradek tier verify reports no lost offsets"})
+	return true, nil
 }

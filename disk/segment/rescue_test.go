@@ -36,3 +36,18 @@ func TestRescuedSegmentsSurviveAPowerLossAndRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestRescuedSegmentsSurviveAReassignment(t *testing.T) {
+	l := newTruncatedLog(t)
+	batches := l.fill(0, 7, 3)
+	l.truncate(contract.DiskOp{All: true, Base: 10, Rescue: []contract.OffsetRange{{From: 6, To: 7}}})
+	l.d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), All: true, Returns: true}})
+	l.disk.PowerLoss(func(int) int { return 0 })
+	if all, err := recoverAll(openDir(l.disk.Mount())); err != nil || len(all) != 0 {
+		t.Fatalf("recovery finds %+v, %v", all, err)
+	}
+	path := formats.AsideName("orders", sid("a"), formats.StraySuffix) + "/" + formats.RescuedName(6, 7)
+	if got, err := l.disk.Data(path); err != nil || !bytes.Equal(got, batches[6]) {
+		t.Errorf("%s has %d bytes, want %d: %v", path, len(got), len(batches[6]), err)
+	}
+}

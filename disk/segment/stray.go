@@ -80,8 +80,13 @@ func (d *Dir) keepOtherTopic(l *Log) error {
 }
 
 // markStray removes a log but keeps its complete directory. It gives the directory Kafka's name for stray
-// directories, which recovery does not open.
-func (d *Dir) markStray(l *Log) error {
+// directories, which recovery does not open. returns is set if a log with the same ID may be created again.
+func (d *Dir) markStray(l *Log, returns bool) error {
+	if returns && l.entered != 0 {
+		if err := d.voidEntries(l); err != nil {
+			return err
+		}
+	}
 	name, err := d.strayName(l.topic, l.id)
 	if err != nil {
 		return err

@@ -29,10 +29,13 @@ var tierEvents = []Event{
 	{Msg: "replica-restarted", Level: slog.LevelInfo, Fields: "topic partition logEnd offset meaning",
 		Description: "a replica has discarded its local log and continues after the records in the object store"},
 	{Msg: "records-rescued", Level: slog.LevelWarn, Fields: "topic partition from to",
-		Description: "a replica has discarded its local log, but keeps `*.rescued` files with offsets that are " +
-			"missing in the object store",
+		Description: "a replica has discarded its local log, but keeps the offsets that are missing in the object " +
+			"store: in `*.rescued` files or, after a reassignment, in a `*-stray` directory",
 		Action: "If `odradek tier verify` reports these offsets as lost, read the files with " +
 			"`odradek dump --records`. Then delete them."},
+	{Msg: "rescued-files-kept", Level: slog.LevelWarn, Fields: "path hint",
+		Description: "a removed replica had `*.rescued` files, so the broker kept its directory as a stray",
+		Action:      "Delete the directory if `odradek tier verify` reports no lost offsets."},
 	{Msg: "backup-delayed", Level: slog.LevelWarn, Fields: "reason ageSeconds",
 		Description: "no complete restore point has been stored for three backup intervals",
 		Action:      "Correct the cause in the `reason` field. `odradek cluster health` shows the present state."},

@@ -109,7 +109,8 @@ func (c *Checker) onStarted(j *job) {
 }
 
 func (c *Checker) checkWriter(j *job, l *leadership) {
-	c.require(c.count(writer, j.part) == 0, j, "a partition runs one such job at a time")
+	removed := j.Discard != nil && !j.part.is.Here // its check does not wait for an abandoned job
+	c.require(c.count(writer, j.part) == 0 || removed, j, "a partition runs one such job at a time")
 	if rules[j.Kind].role != leader {
 		return
 	}
