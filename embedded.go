@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib/lag"
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/validation"
+	healing "odradek/internal/healing/host"
 	"odradek/internal/mirroring/host"
 	node "odradek/node/cli"
 	"odradek/node/httpapi"
@@ -21,7 +22,7 @@ import (
 
 // embeddedServices holds the services that run inside a node's process and connect to it as clients.
 var embeddedServices = node.Services{Console: newConsole, Groups: newLagMetrics, Registry: newRegistry, Proxy: newProxy,
-	Mirrors: startMirrors}
+	Mirrors: startMirrors, Healing: healing.Start}
 
 func clientConfig(d *runtime.LocalEndpoint) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}

@@ -40,7 +40,7 @@ var (
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
 		"schema audit", "schema check", "schema export", "schema get", "schema list",
 		"cluster api-versions", "config subscriptions", "group topology", "topic offsets", "topic partitions",
-		"txn producers",
+		"txn producers", "cluster healing",
 		"backup create", "backup list", "tier status", "tier verify", "mirror status", "mirror verify",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}

@@ -68,7 +68,8 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events, and therefore
 // the outcome of every seed, so add new workloads only at the end.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New, tiered.New}
+	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New, tiered.New,
+	workload.Healing}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {

@@ -48,6 +48,8 @@ type Partition struct {
 	// still grows to Bytes later.
 	Skipped int64
 	Remote  int64 // the size of a tiered partition's objects
+	// Avoid lists brokers that must not receive a replica of this partition.
+	Avoid []int32
 }
 
 // Plan is the result of the planner.
@@ -121,12 +123,13 @@ func (p *Plan) Seconds(throttle int64) int64 {
 	return (most + throttle - 1) / throttle
 }
 
-// Even plans a rebalance of the whole cluster. It first moves replicas off disks that are over 85% full. It then
-// balances size, write rate, replica count and leader count, in that order. No step undoes the balance of an earlier
-// one.
+// Even plans a rebalance of the whole cluster. It first moves replicas off disks that are over 85% full, and spreads
+// partitions over more racks. It then balances size, write rate, replica count and leader count, in that order. No step
+// undoes the balance of an earlier one.
 func Even(c *Cluster) Plan {
 	s := newState(c)
 	s.relieveFullDisks()
+	s.spreadRacks()
 	s.balanceAll()
 	return s.plan()
 }

@@ -31,7 +31,7 @@ func EmptyDir(b *Broker, replicas []Stored, path string) (moves []DirMove, stuck
 	var targets []target
 	for i := range b.Dirs {
 		if d := &b.Dirs[i]; d.Path != path && !d.Offline && !d.Cordoned {
-			targets = append(targets, target{path: d.Path, headroom: d.headroom()})
+			targets = append(targets, target{path: d.Path, headroom: d.Headroom()})
 		}
 	}
 	var leaving []Stored

@@ -102,6 +102,18 @@ func (s *state) balanceMovedLeaders() {
 	s.balanceMeasure(inLeaders, s.shiftLeader)
 }
 
+// Relieve plans to move replicas off the given brokers until their disks are at most 85% full.
+func Relieve(c *Cluster, brokers ...int32) Plan {
+	s := newState(c)
+	for i := range s.nodes {
+		if !slices.Contains(brokers, s.nodes[i].id) {
+			s.nodes[i].excessBytes = 0
+		}
+	}
+	s.relieveFullDisks()
+	return s.plan()
+}
+
 // relieveFullDisks moves replicas off brokers whose disks are over the limit. It picks the smallest replica that frees
 // enough space, or else the largest.
 func (s *state) relieveFullDisks() {

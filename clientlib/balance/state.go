@@ -118,11 +118,11 @@ func nodeOf(b *Broker) node {
 	for i := range b.Dirs {
 		d := &b.Dirs[i]
 		if !d.Offline {
-			n.excessBytes -= d.headroom()
+			n.excessBytes -= d.Headroom()
 		}
 		if !d.Offline && !d.Cordoned {
-			usable, n.headroom, n.maxDirHeadroom = true, n.headroom+max(d.headroom(), 0),
-				max(n.maxDirHeadroom, d.headroom())
+			usable, n.headroom, n.maxDirHeadroom = true, n.headroom+max(d.Headroom(), 0),
+				max(n.maxDirHeadroom, d.Headroom())
 		}
 	}
 	n.available = n.up && usable && !b.Cordoned
@@ -130,8 +130,8 @@ func nodeOf(b *Broker) node {
 	return n
 }
 
-// headroom returns the bytes that the directory can still receive. It is negative if the disk is over the limit.
-func (d *Dir) headroom() int64 {
+// Headroom returns the bytes that the directory can still receive. It is negative if the disk is over the limit.
+func (d *Dir) Headroom() int64 {
 	if d.Total <= 0 || d.Free < 0 {
 		return unbounded
 	}
@@ -173,7 +173,8 @@ func (s *state) racks(replicas []int32, from, to int32) (n int) {
 // obstacle returns the reason why a replica cannot move between two brokers, or 0 if it can.
 func (s *state) obstacle(part, from, to int32) Cause {
 	switch {
-	case !s.nodes[to].receives || slices.Contains(s.current[part], to):
+	case !s.nodes[to].receives || slices.Contains(s.current[part], to),
+		slices.Contains(s.Partitions[part].Avoid, s.nodes[to].id):
 		return NoBroker
 	case s.nodes[from].rack != s.nodes[to].rack &&
 		s.racks(s.current[part], from, to) < s.racks(s.current[part], from, from):

@@ -62,7 +62,7 @@ func clusterBalance() *cobra.Command {
 		Long: "Print a reassignment plan that evens out disk usage, throughput, replicas and leaders across the " +
 			"brokers. The plan lists the reassignments, the estimated duration at the throttle rate, and the load of " +
 			"each broker before and after. Nothing changes unless you pass --apply.\n\n" +
-			"The plan never reduces the number of racks of a partition and never fills a disk above 85%.\n\n" +
+			"The plan spreads each partition over as many racks as possible, and never fills a disk above 85%.\n\n" +
 			"To use an existing plan, pass a file written by -o json or a kafka-reassign-partitions file.",
 		Example: `  odradek cluster balance --throttle 50MB
   odradek cluster balance --apply --throttle 50MB

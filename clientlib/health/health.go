@@ -149,6 +149,7 @@ func (s *State) Assess() *Report {
 	a.partitions()
 	a.followers()
 	a.moves()
+	a.racks()
 	a.groups()
 	a.deadLetters()
 	a.transactions()

@@ -33,7 +33,7 @@ var purePackages = []pureGroup{
 	// Needs sync/atomic, because views share digests that are computed on first use.
 	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
-	{"clientlib/internal/operator/planner", ""},
+	{"clientlib/internal/operator/planner internal/healing", ""},
 	{"internal/mirroring", "maps"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/shape sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
@@ -45,7 +45,7 @@ var purePackages = []pureGroup{
 var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filecache", "disk/object/progress",
 	"disk/object/s3", "disk/object/filestore", "disk/object/connect", "disk/object/storetest",
 	"clientlib/internal/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted",
-	"internal/mirroring/host"}
+	"internal/mirroring/host", "internal/healing/host"}
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability"}

@@ -34,6 +34,8 @@ type Services struct {
 		stop func())
 	// Mirrors starts cluster mirroring on a broker that has mirror.sources.dir. It may be nil.
 	Mirrors func(*runtime.Node, runtime.LocalEndpoint, *slog.Logger) (metrics prometheus.Collector, stop func())
+	// Healing starts self-healing on a broker. It may be nil.
+	Healing func(*runtime.Node, *slog.Logger) (stop func())
 }
 
 // Pages holds the settings of the embedded web console. Door is the listener of this node through which the console
@@ -194,4 +196,10 @@ func parseHosts(list string) (out []string) {
 		}
 	}
 	return out
+}
+
+func (a *embeddedServices) startHealing(b *Services, node *runtime.Node, log *slog.Logger) {
+	if b.Healing != nil && node.Config().Broker {
+		a.stops = append(a.stops, b.Healing(node, log))
+	}
 }

@@ -202,6 +202,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return errors.Join(err, shutDown(node, log))
 	}
 	beside.startMirrors(&f.beside, node, log)
+	beside.startHealing(&f.beside, node, log)
 	beside.attach(&f.beside, node, adm, given, cfg, log)
 	adm.Ready(true)
 	reportReady(out, given, log, node, cfg, adm, beside)

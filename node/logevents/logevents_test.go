@@ -54,6 +54,7 @@ func TestPage(t *testing.T) {
 		{"Client connections and security", securityEvents},
 		{"Schema registry and HTTP listeners", registryEvents},
 		{"Cluster mirroring", mirrorEvents},
+		{"Self-healing", healingEvents},
 		{"Log levels and debug output", debugEvents},
 	} {
 		page += "\n## " + section.title + "\n\n| `msg` | Level | Logger | Fields | Meaning | Action |\n" +

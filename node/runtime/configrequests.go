@@ -144,8 +144,8 @@ func (r *reconfigurer) validate(change *controller.Proposal) error {
 // there.
 func (n *Node) describeLogDirs() request.After {
 	failure, paused := n.dynamic.failure.Load(), n.health.deletionsPaused.Load()
-	reported := n.reportedTroubles()
-	if failure == nil && !paused && len(reported) == 0 {
+	reported, healing := n.reportedTroubles(), n.healingStatus()
+	if failure == nil && !paused && len(reported) == 0 && healing == nil {
 		return nil
 	}
 	return func(body kmsg.Response) {
@@ -160,5 +160,6 @@ func (n *Node) describeLogDirs() request.After {
 			trouble.SetDeletionsPaused(resp)
 		}
 		trouble.Report(resp, reported)
+		healing.AddTo(resp)
 	}
 }

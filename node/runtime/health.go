@@ -33,6 +33,8 @@ type health struct {
 
 	demotion atomic.Pointer[demotion.Status]
 	blocked  atomic.Bool // see watchCore
+
+	healing atomic.Pointer[func() *trouble.Healing]
 }
 
 // update records the problems that the core reports after it has processed a batch of events.
@@ -125,7 +127,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 
 // reportedTroubles returns the problems that clients learn of through trouble.Report.
 func (n *Node) reportedTroubles() (list []trouble.Trouble) {
-	list = n.demotionTroubles()
+	list = append(n.demotionTroubles(), n.healingStatus().Troubles()...)
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}

@@ -49,7 +49,7 @@ func generateExtras(o *Options) {
 			generateCompaction(o)
 		}
 	}
-	if o.BrokerCount() < 2 {
+	if o.BrokerCount() < 2 || o.Healing.Delay > 0 { // the oracle of healing attributes all moves to the healers
 		return
 	}
 	if o.Moves == (MoveOptions{}) && rng.IntN(2) == 0 {

@@ -117,6 +117,7 @@ type Options struct {
 	Streams     StreamsOptions
 	Tier        TierOptions
 	Mirror      MirrorOptions
+	Healing     HealingOptions
 	Hardships   StressOptions
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -534,6 +535,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Txns.lines()...)
 	out = append(out, o.Voters.lines()...)
 	out = append(out, o.Moves.lines()...)
+	out = append(out, o.Healing.lines()...)
 	out = append(out, o.Quotas.lines()...)
 	out = append(out, o.Disks.lines()...)
 	out = append(out, o.Registry.lines()...)

@@ -9,7 +9,7 @@ import (
 // Rules returns the information about the scenario and its topics that the oracles need.
 func (o *Options) Rules() oracle.Rules {
 	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill,
-		Moves: o.Moves.Every > 0 || o.Tier.Moves}
+		Moves: o.Moves.Every > 0 || o.Tier.Moves || o.Healing.Delay > 0}
 	r.Forgets = o.Hardships.Forgets || o.Tier.ClockJumps
 	for _, setting := range o.Node {
 		if setting.Key == "producer.id.expiration.ms" || setting.Key == "producer.id.min.retention.ms" {

@@ -51,7 +51,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"quorum":          `^core/(quorum|metadata|joining)/|voter`,
 	"quotas":          `quota`,
 	"race":            hostPaths + `|^(node|clientlib)/.*\.go$`,
-	"reassignment":    `/(moves|balance|relocate)/|^core/controller/`,
+	"reassignment":    `/(moves|balance|relocate|healing)/|^core/controller/`,
 	"restore":         `restore|^core/evidence/`,
 	"schema-registry": `schema|registry|avro`,
 	"share-groups":    `shar(e|ing)|/queues`,
