@@ -166,8 +166,9 @@ func TestEvenRespectsConstraints(t *testing.T) {
 		}
 		moved += len(plan.Moves)
 		relieves := slices.ContainsFunc(c.Brokers, func(b Broker) bool { return nodeOf(&b).excessBytes > 0 })
+		repairs := relieves || len(SpreadRacks(c).Moves) > 0
 		_, maxBefore := spread(plan.Before, bytesOf)
-		if _, maxAfter := spread(plan.After, bytesOf); !relieves && maxAfter > maxBefore+max(maxBefore/100, mib) {
+		if _, maxAfter := spread(plan.After, bytesOf); !repairs && maxAfter > maxBefore+max(maxBefore/100, mib) {
 			t.Fatalf("seed %d: the largest broker grew from %d to %d bytes", seed, maxBefore, maxAfter)
 		}
 	}

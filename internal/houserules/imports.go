@@ -17,9 +17,10 @@ var allowedImports = map[string][]string{
 	"node":            {"core", "disk", "net"},
 	"clientlib":       {"core", "disk", "net", "node", "docs", "internal/testcluster", "internal/mirroring"},
 	"docs":            {"core", "clientlib", "internal/testcluster"},
-	"sim":             {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring", "internal/healing"},
-	"bench":           {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
-	"internal":        {"core", "disk", "net", "node", "clientlib"},
+	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring",
+		"internal/healing"},
+	"bench":    {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
+	"internal": {"core", "disk", "net", "node", "clientlib"},
 	"": {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes",
 		"internal/mirroring", "internal/healing"},
 }

@@ -51,7 +51,7 @@ func TestSelfHealing(t *testing.T) {
 		p, _ := observer.partition("orders")
 		configs := observer.mustCLI("config", "describe", "--topic", "orders") +
 			observer.mustCLI("config", "describe", "--topic", "moved")
-		_, health := observer.cli("cluster", "health")
+		_, health := observer.cli("cluster", "health", "-o", "json")
 		return len(p.Replicas) == 3 && !strings.Contains(configs, "0:2147483647") &&
 			!strings.Contains(health, "throttles")
 	})
@@ -60,9 +60,10 @@ func TestSelfHealing(t *testing.T) {
 	observer.awaitISR("orders", 2, 3, 4)
 	c.stop(2, 3)
 	observer.awaitHealing("paused", "several brokers")
-	if _, out := observer.cli("cluster", "health"); !strings.Contains(out, "self-healing is paused") {
-		t.Errorf("health prints: %s", out)
-	}
+	eventually(t, "health reports the pause", func() bool {
+		_, out := observer.cli("cluster", "health", "-o", "json")
+		return strings.Contains(out, "self-healing is paused")
+	})
 	c.expectValues("orders", acknowledged...) // from the new replica
 }
 

@@ -23,7 +23,7 @@ func TestRemovedReplicaUploadsTheLastCopy(t *testing.T) {
 	r.awaitRepairBy(r.nodes[1], store)
 }
 
-// TestReplicaRemovedWhileDownUploadsTheLastCopy reassigns the replica of a dead broker, as self-healing does. The broker
+// TestReplicaRemovedWhileDownUploadsTheLastCopy reassigns the replica of a dead broker, as self-healing does. It
 // returns while the store is unreachable, and is then killed and stopped before it can check the store.
 func TestReplicaRemovedWhileDownUploadsTheLastCopy(t *testing.T) {
 	t.Parallel()
@@ -36,11 +36,10 @@ func TestReplicaRemovedWhileDownUploadsTheLastCopy(t *testing.T) {
 		removed.awaitReady()
 		end()
 	}
-	removed.start()
-	removed.awaitReady()
 	if err := os.Rename(store+".away", store); err != nil {
 		t.Fatal(err)
 	}
+	removed.start()
 	r.awaitRepairBy(removed, store)
 }
 
@@ -48,18 +47,15 @@ func TestReplicaRemovedWhileDownUploadsTheLastCopy(t *testing.T) {
 func TestRemovedReplicaKeepsWhatItCannotUpload(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	r, _, removed := removeReplicaWhileDown(t)
-	settings := removed.Settings
-	removed.set("tier.url=file://" + t.TempDir())
+	r, store, removed := removeReplicaWhileDown(t)
+	if err := os.WriteFile(pathWith(store, ".segment", "only copy 4"), []byte("corrupt"), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	removed.start()
 	removed.awaitLog("msg=records-rescued")
-	removed.stop()
-	removed.Settings = settings
-	removed.start()
-	removed.awaitReady()
 	r.moveOrdersTo(2)
-	if path := pathWith(removed.Data, ".log", "only copy 0"); !strings.Contains(path, "-stray") {
-		t.Errorf("the first record is in %q", path)
+	if path := pathWith(removed.Data, ".log", "only copy 4"); !strings.Contains(path, "-stray") {
+		t.Errorf("the corrupt object's record is in %q", path)
 	}
 }
 
@@ -95,9 +91,9 @@ func (r *storeScenario) awaitRepairBy(removed *node, store string) {
 		dirs, _ := filepath.Glob(filepath.Join(removed.Data, "orders-0*"))
 		return len(dirs) == 0
 	})
-	if pathWith(store, ".segment", "only copy 0") == "" {
-		r.t.Fatal("neither the broker nor the store has the first record")
-	}
+	eventually(r.t, "the store has the first record", func() bool {
+		return pathWith(store, ".segment", "only copy 0") != ""
+	})
 	eventually(r.t, "the manifest lists the new object", func() bool {
 		code, _ := r.nodes[1].cli("tier", "verify", "orders")
 		return code == 0
