@@ -11,12 +11,12 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"odradek/bench/internal/slowdisk"
 	"odradek/bench/kafka"
 	"odradek/bench/measure"
 	"odradek/bench/target"
 	"odradek/internal/membudget"
 	"odradek/internal/testcluster"
+	"odradek/internal/testcluster/slowdisk"
 )
 
 // voters is the number of initial nodes. One further node joins later, as a broker.

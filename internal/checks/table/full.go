@@ -39,6 +39,8 @@ var featureRows = []Check{
 		Command: "CGO_ENABLED=1 scripts/e2e history-check $ODRADEK 10000"},
 	{Name: "failover", Features: features("failover"), Takes: 20 * second,
 		Command: "scripts/e2e failover $ODRADEK 6 12 500 -timed=false"},
+	{Name: "half-dead", Features: features("half-dead"), Needs: needs(javac, kafka, python), Takes: minute,
+		Command: "scripts/e2e half-dead $ODRADEK hung-disk -timed=false"},
 	{Name: "drain", Features: features("drain-under-load"), Takes: minute,
 		Command: "scripts/e2e moves $ODRADEK drain"},
 	{Name: "tiered-storage", Features: features("tiered-storage"), Takes: 2 * minute,

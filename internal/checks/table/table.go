@@ -58,7 +58,7 @@ func All() []Check {
 		inTier(Default, defaultRows),
 		inTier(Full, featureRows, safetyRows),
 		inTier(Long, longCodeRows, longPortableRows(), longSimulatorRows, longClientRows(), longClusterRows,
-			longKafkaRows(), longReleaseRows),
+			longAvailabilityRows, longKafkaRows(), longReleaseRows),
 		inTier(Manual, manualRows))
 }
 

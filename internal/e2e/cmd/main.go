@@ -12,6 +12,7 @@ import (
 
 	"odradek/internal/e2e/cmd/applycheck"
 	"odradek/internal/e2e/cmd/apps"
+	"odradek/internal/e2e/cmd/availability"
 	"odradek/internal/e2e/cmd/avrocheck"
 	"odradek/internal/e2e/cmd/beside"
 	"odradek/internal/e2e/cmd/boards"
@@ -49,9 +50,9 @@ var commands = []harness.Command{
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
 	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium, mirrorcheck.Command,
-	writepath.Command,
+	writepath.Command, availability.HalfDead, availability.LeaderChanges,
 
-	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
+	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, availability.Worker, // internal
 }
 
 func main() {
