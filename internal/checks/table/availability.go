@@ -7,16 +7,11 @@ var longAvailabilityRows = []Check{
 	halfDead("frozen", "frozen frozen-recorder", root, loopDevices),
 	halfDead("shared", "all-disks-slow cpu-overload"),
 	halfDead("kafka", "-kafka hung-disk unreachable slow-disk slow-link"),
-	leaderChanges("1"), leaderChanges("2"), leaderChanges("3"), leaderChanges("4"),
+	{Name: "leader-changes", Features: features("leader-changes"), Needs: needs(javac, kafka, python), Load: Heavy,
+		Takes: 10 * minute, Command: "scripts/e2e leader-changes $ODRADEK"},
 }
 
 func halfDead(name, arguments string, tools ...*Tool) Check {
 	return Check{Name: "half-dead-" + name, Features: features("half-dead"), Load: Alone, Takes: 5 * minute,
 		Needs: append(tools, javac, kafka, python), Command: "scripts/e2e half-dead $ODRADEK " + arguments}
-}
-
-// leaderChanges returns a quarter of the 2,000 rounds, which would take too long for one row.
-func leaderChanges(part string) Check {
-	return Check{Name: "leader-changes-" + part, Features: features("leader-changes"), Takes: 10 * minute,
-		Needs: needs(javac, kafka, python), Command: "scripts/e2e leader-changes $ODRADEK 500"}
 }
