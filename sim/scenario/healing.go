@@ -55,6 +55,7 @@ func generateHealing(seed uint64, p Profile) Options {
 	o.Moves = MoveOptions{Racks: Pick(&rng, 0, 2), Newcomer: Pick(&rng, 0, 1500*Millisecond)}
 	o.set(config.HealingDelayKey, fmt.Sprint(int64(o.Healing.Delay/Millisecond)))
 	o.set(config.HealingGoalsKey, Pick(&rng, "dead-brokers", "dead-brokers,disks,racks,new-brokers"))
+	o.set(config.DemotionEnableKey, "false") // a demotion keeps a new replica out of the ISR beyond healingBound
 	return o
 }
 

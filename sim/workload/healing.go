@@ -39,7 +39,7 @@ func (s *selfHealing) Start() {
 		return
 	}
 	s.rng, s.actor, s.nextFault = w.Source(scenario.ForHealing+1), w.AddActor(s), 2*Second
-	s.checker = healcheck.New(w.Findings(), int64(w.Opt.Healing.Delay/Millisecond))
+	s.checker = healcheck.New(w.Findings(), int64(w.Opt.Healing.Delay/Millisecond), w.Opt.Topics[0].Name)
 	for _, n := range w.Nodes[:scenario.HealingBrokers] {
 		h := &brokerHealer{run: s, node: n}
 		h.line = &Line{W: w, C: s, Name: "healer-" + n.Name, Talk: h, Patient: Second,

@@ -28,6 +28,9 @@ func TestRemovedReplicaUploadsTheLastCopy(t *testing.T) {
 func TestReplicaRemovedWhileDownUploadsTheLastCopy(t *testing.T) {
 	t.Parallel()
 	r, store, removed := removeReplicaWhileDown(t)
+	if err := os.WriteFile(pathWith(store, ".segment", "only copy 4"), []byte("corrupt"), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.Rename(store, store+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -48,14 +51,14 @@ func TestRemovedReplicaKeepsWhatItCannotUpload(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	r, store, removed := removeReplicaWhileDown(t)
-	if err := os.WriteFile(pathWith(store, ".segment", "only copy 4"), []byte("corrupt"), 0o644); err != nil {
+	if err := os.Remove(pathWith(store, "/owner", "")); err != nil { // this blocks all uploads
 		t.Fatal(err)
 	}
 	removed.start()
 	removed.awaitLog("msg=records-rescued")
 	r.moveOrdersTo(2)
-	if path := pathWith(removed.Data, ".log", "only copy 4"); !strings.Contains(path, "-stray") {
-		t.Errorf("the corrupt object's record is in %q", path)
+	if path := pathWith(removed.Data, ".log", "only copy 0"); !strings.Contains(path, "-stray") {
+		t.Errorf("the first record is in %q", path)
 	}
 }
 
@@ -95,7 +98,7 @@ func (r *storeScenario) awaitRepairBy(removed *node, store string) {
 		return pathWith(store, ".segment", "only copy 0") != ""
 	})
 	eventually(r.t, "the manifest lists the new object", func() bool {
-		code, _ := r.nodes[1].cli("tier", "verify", "orders")
+		code, _ := r.nodes[1].cli("tier", "verify", "orders", "--read-data")
 		return code == 0
 	})
 	r.expectValues("orders", r.orders...)

@@ -17,15 +17,17 @@ import (
 type Checker struct {
 	run       oracle.Run
 	delayMs   int64
+	topic     string
 	firstSeen map[string]int64 // when a broker first saw each set of online brokers
 	newest    *image.Image
 	left      map[stream.ID][]record.NodeID // the brokers that each partition has left since that set last changed
 }
 
-// New returns a checker for the given self.healing.delay.ms.
-func New(run oracle.Run, delayMs int64) *Checker {
+// New returns a checker for the given self.healing.delay.ms. It checks the placement of only one topic, because probers
+// reassign the others too.
+func New(run oracle.Run, delayMs int64, topic string) *Checker {
 	return &Checker{run: run, delayMs: delayMs, firstSeen: map[string]int64{}, newest: image.Empty(),
-		left: map[stream.ID][]record.NodeID{}}
+		topic: topic, left: map[stream.ID][]record.NodeID{}}
 }
 
 func onlineBrokers(img *image.Image) (text string) {
@@ -118,7 +120,7 @@ func (c *Checker) Committed(img *image.Image) {
 	}
 	for t := range img.Topics() {
 		old, existed := before.TopicByID(t.ID)
-		for i := 0; existed && i < len(old.Partitions); i++ {
+		for i := 0; existed && t.Name == c.topic && i < len(old.Partitions); i++ {
 			id, target := stream.ID{Topic: t.ID, Partition: int32(i)}, t.Partitions[i].Target()
 			inTarget := func(broker record.NodeID) bool { return slices.Contains(target, broker) }
 			if slices.ContainsFunc(c.left[id], inTarget) {
@@ -134,8 +136,7 @@ func (c *Checker) Committed(img *image.Image) {
 func (c *Checker) Converged(img *image.Image, dead record.NodeID) {
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
-			replaceable := len(p.Target()) < len(slices.Collect(img.Brokers()))
-			if p.Leader != record.NoNode && replaceable && (p.Moving() || slices.Contains(p.Replicas, dead)) {
+			if t.Name == c.topic && p.Leader != record.NoNode && (p.Moving() || slices.Contains(p.Replicas, dead)) {
 				c.run.Stuck("healing", fmt.Sprintf("broker %d stays down, but %s-%d has not been healed: %+v", dead,
 					t.Name, i, *p))
 			}
