@@ -37,7 +37,8 @@ type scanner struct {
 // has a msg that the source cannot log.
 func TestTableMatchesSource(t *testing.T) {
 	s := scan(t, "core", "disk", "net", "node", "clientlib/registry", "clientlib/console",
-		"internal/mirroring/host")
+		"internal/mirroring/host",
+		"internal/healing/host")
 	logged := map[string]bool{}
 	for _, at := range s.sites {
 		i := slices.IndexFunc(events, func(e Event) bool { return e.Msg == at.msg })
