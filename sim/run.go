@@ -198,6 +198,9 @@ func (w *run) Enter(p cluster.Phase) {
 	if p == cluster.PhaseDrain && w.beginRefusal() {
 		return
 	}
+	if p == cluster.PhaseDrain && w.Opt.HalfDead.Kind != "" { // the drill is the whole run
+		p = cluster.PhaseStop
+	}
 	if p == cluster.PhaseDone && w.Refusal != nil {
 		w.judgeRefusal()
 	}

@@ -539,6 +539,9 @@ func Spoil(p []byte) []byte {
 // weather is how the network between two ends is: where packets are lost between nodes, what they carried comes when they are sent again.
 func (ch *Channel) weather() *simnet.Weather {
 	w := ch.w
+	if ch.has(scenario.DelayedListener) {
+		return &simnet.Weather{Least: int64(w.Opt.HalfDead.Delay / 2), Usual: int64(w.Opt.HalfDead.Delay * 3 / 5)}
+	}
 	if rate := ch.bandwidth(); rate > 0 {
 		limited := w.Opt.Network
 		limited.Bandwidth, ch.throttled = rate, true

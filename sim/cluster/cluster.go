@@ -132,6 +132,9 @@ func (n *Node) identity() []contract.KeyValue {
 // heldUp is until when nothing reaches a side of a connection: because its node is cut off, or the way
 // between two nodes is.
 func (ch *Channel) heldUp(to simnet.Side) Time {
+	if ch.has(scenario.CutListener) {
+		return forever
+	}
 	until := ch.Node.Shut[to]
 	if ch.From != nil {
 		until = max(until, ch.From.Shut[to.Other()])

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
@@ -30,6 +31,7 @@ func (n *Node) followWithdrawal() {
 	env.Withdrawn = p.Withdrawn()
 	p.env = &env
 	if env.Withdrawn {
+		n.W.Reach(mark.Withdrawn)
 		n.resetClients()
 	}
 }
@@ -74,6 +76,7 @@ func (w *World) LastDemotion(brokers []record.NodeID) (at Time) {
 // trackDemotion records that the demotion of this node's controller is still in force.
 func (n *Node) trackDemotion() {
 	if d := n.lastStep().Fitness.Demoted; d != nil {
+		n.W.Reach(mark.Demoted)
 		n.W.Nodes[d.Broker-1].demotedAt, n.W.DemotedAt = n.W.Now, n.W.Now
 	}
 }
@@ -90,7 +93,8 @@ func (c *controllerModel) checkDemotions(n *Node) {
 	}
 	state := oracle.ControllerState{Now: w.Now, FaultsEnd: w.Healed, Working: c.working,
 		DiskWasFull: w.Findings().WasFull(),
-		MayDisable:  w.Mixed() || slices.ContainsFunc(w.Opt.Nodes, func(o scenario.NodeOptions) bool { return o.Kafkas })}
+		MayDisable: w.Mixed() ||
+			slices.ContainsFunc(w.Opt.Nodes, func(o scenario.NodeOptions) bool { return o.Kafkas })}
 	if w.Phase == PhaseSafety {
 		state.FaultsEnd = w.Now
 	}

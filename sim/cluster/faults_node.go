@@ -34,6 +34,9 @@ type ailments struct {
 	Met       bool    // a write has met it
 	Shut      [2]Time // by simnet.Side of its clients' connections that receives: nothing reaches it before
 
+	Impairment scenario.Impairment // "" if it has none
+	hung       []Event             // of its disk
+
 	DownUntil  Time // no process starts before
 	Bottleneck Bottleneck
 	Misrouted  map[*Node]*Node // which node it reaches when it connects to another

@@ -30,6 +30,7 @@ type behindStages struct {
 
 type simulatedCommit struct {
 	*segment.Commit
+	began  Time
 	hasRun bool
 	delay  int // number of steps that pass before it runs
 }
@@ -69,9 +70,10 @@ func (d *LogDir) armBehind() {
 func (d *LogDir) commitStep() {
 	b := &d.behind
 	b.committing = false
-	if len(b.commits) == 0 || d.n.RNG.IntN(2) == 0 {
+	if len(b.commits) == 0 || d.n.RNG.IntN(2) == 0 && !d.has(scenario.SlowSyncs) {
 		if c := d.Dir.BeginCommit(); c != nil {
-			if b.commits = append(b.commits, simulatedCommit{Commit: c}); d.n.RNG.IntN(slowCommitOdds) == 0 {
+			b.commits = append(b.commits, simulatedCommit{Commit: c, began: d.n.W.Now})
+			if d.n.RNG.IntN(slowCommitOdds) == 0 {
 				b.commits[len(b.commits)-1].delay = slowCommitSteps
 			}
 			d.armSync()

@@ -108,6 +108,9 @@ func (n *Node) settleFrame(ev *contract.Event) {
 			}
 		}
 	}
+	if n.W.Cfg.Broken.ReuseEarly {
+		n.P.pool.reuseEarly(n.P.Fx.Disk)
+	}
 	n.P.pool.Release(frame)
 }
 

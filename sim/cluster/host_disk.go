@@ -59,7 +59,13 @@ type LogDir struct {
 }
 
 // later schedules an event of the directory after a drawn delay.
-func (d *LogDir) later(k Kind) { d.n.later(k, uint64(d.Dir.ID())) }
+func (d *LogDir) later(k Kind) {
+	if n, delay := d.n, d.slowness(k); delay > 0 {
+		n.W.After(delay, Event{Kind: k, N: uint64(d.Dir.ID()), Who: n.ID, Life: n.Life})
+	} else {
+		n.later(k, uint64(d.Dir.ID()))
+	}
+}
 
 // SlowMost is the longest that an operation of a slow disk takes: as much later than the disk is slow.
 const SlowMost = 2 * Second

@@ -238,7 +238,11 @@ func (n *Node) handle(e *Event) {
 	case EvJob:
 		n.job(contract.JobID(e.N))
 	default:
-		n.P.Dirs[e.N].handle(e.Kind)
+		if d := n.P.Dirs[e.N]; d.hangs(e.Kind) {
+			n.hung = append(n.hung, *e)
+		} else {
+			d.handle(e.Kind)
+		}
 	}
 	n.settle()
 }

@@ -49,7 +49,8 @@ func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
-		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall(), Logs: n.Logs, Fitness: n.P.fitness()}
+		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall(), Logs: n.Logs,
+		Fitness: n.P.fitness(), Grace: w.grace}
 	n.trackDemotion()
 	if n.P.trackFreeSpace(ev); w.Opt.Operated && !w.Cfg.BlackBox {
 		checkReservedSpace(n)

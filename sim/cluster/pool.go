@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/prng"
@@ -17,6 +18,8 @@ type pool struct {
 	live map[record.FrameID]*frame
 	free [][]byte
 	last record.FrameID
+
+	earlier []record.Batch // see reuseEarly
 }
 
 type frame struct {
@@ -51,6 +54,20 @@ func (p *pool) Release(id record.FrameID) {
 	Spoil(f.bytes)
 	delete(p.live, id)
 	p.free = append(p.free, f.bytes)
+}
+
+// reuseEarly overwrites each appended batch with an earlier one of the same size, if there is one.
+func (p *pool) reuseEarly(ops []contract.DiskOp) {
+	for i := range ops {
+		b := ops[i].Batch
+		fits := func(e record.Batch) bool { return e.Size == b.Size && e.Count == b.Count }
+		if at := slices.IndexFunc(p.earlier, fits); at >= 0 {
+			copy(b.Data, p.earlier[at].Data)
+		} else {
+			b.Data = slices.Clone(b.Data)
+			p.earlier = append(p.earlier, b)
+		}
+	}
 }
 
 // CheckFrames is asked at the end of a run, when no Produce is under way: every frame must have come back, but those that connections still fill. Where

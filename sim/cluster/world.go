@@ -85,6 +85,7 @@ type Broken struct {
 	DurableUnsynced bool // rounds end without their system calls
 	WrittenDurable  bool // what is written is reported as durable
 	ReleaseEarly    bool // frames are given back after the Step
+	ReuseEarly      bool // before a batch is written, its frame receives another valid batch
 	Unjudged        bool // ACLs are not looked at
 	ReleaseNever    bool // frames of appended batches are not given back
 }
@@ -127,6 +128,7 @@ type World struct {
 	Scribing   int          // changes of scribes that are under way
 	Refusal    *FinalDamage // from phaseRefuse on
 	Healed     Time         // when faults stopped
+	grace      Time         // see oracle.Step.Grace
 	DemotedAt  Time         // the last time at which a broker was demoted
 	Idle       *oracle.Idle
 	Ledger     ledger

@@ -8,6 +8,8 @@
 //	waste     requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
 //	content   periodic jobs and moves leave exactly the expected records, segments and directories
 //
+// The profile half-dead has its own drill, in halfdead.go.
+//
 // The drill is written as sequential code. It runs as a coroutine that the event loop of the simulator resumes.
 package drill
 
@@ -53,6 +55,8 @@ type Drill struct {
 	stableAt  Time
 	nameCount int // number of names generated for topics, groups and transactional IDs
 
+	monitor func() // is called whenever the drill waits; may be nil
+
 	mainTopic *topic // exists for the whole drill
 	writer    producer
 }
@@ -96,6 +100,10 @@ func (d *Drill) Close() {
 }
 
 func (d *Drill) run() {
+	if d.w.Opt.HalfDead.Kind != "" {
+		d.runHalfDead()
+		return
+	}
 	for _, ch := range d.w.OpenLinks() {
 		if ch.From == nil && Time(ch.Net.StalledUntil()) > d.w.Now { // it may hold a request of the run's operators
 			ch.Reset(true)
@@ -154,6 +162,9 @@ func (d *Drill) runChecks() {
 func (d *Drill) await(until Time, holds func() bool) bool {
 	for next := Time(0); ; {
 		d.monitorOutage()
+		if d.monitor != nil {
+			d.monitor()
+		}
 		if holds() {
 			return true
 		}
@@ -189,7 +200,11 @@ func (d *Drill) fail(oracle, format string, args ...any) {
 	if oracle == "content" {
 		outcome = cluster.Correctness
 	}
-	d.w.Fail(outcome, oracle, fmt.Sprintf(format, args...)+"; "+d.outage.describe(d.w.Now))
+	situation := d.outage.describe(d.w.Now)
+	if h := &d.w.Opt.HalfDead; h.Kind != "" {
+		situation = "the impairment is " + h.String()
+	}
+	d.w.Fail(outcome, oracle, fmt.Sprintf(format, args...)+"; "+situation)
 	if d.w.Failure == nil {
 		d.w.Phase = cluster.PhaseDone
 	}

@@ -204,6 +204,10 @@ const (
 	ExemptCorruptOrphan
 	ExemptOfflineTransaction
 	ExemptRestoredVoter
+	Demoted
+	Withdrawn
+	Readmitted
+	ExemptNeededReplica
 	Kinds
 )
 
@@ -420,6 +424,11 @@ var Names = [Kinds]string{
 	MirrorSaved:        "a rejoin saved diverged records",
 	MirrorTruncated:    "a rejoin truncated a partition",
 	MirrorRecreated:    "a rejoin deleted a topic and copied it again",
+
+	Demoted:             "a broker was demoted",
+	Withdrawn:           "a broker with a stalled metadata log disconnected its clients",
+	Readmitted:          "a demoted broker rejoined its ISRs without a restart",
+	ExemptNeededReplica: "exemption from half-dead: a client waits for an ISR that needs the impaired broker",
 
 	ExemptReplicaNeedsStore: "exemption from O5: producers wait for a replica that must start from the object store",
 

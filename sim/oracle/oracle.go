@@ -14,6 +14,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/clock"
 	"odradek/sim/mark"
 )
 
@@ -68,6 +69,7 @@ type Step struct {
 	Core    Core         // state after the event
 	Image   *image.Image // metadata published before the event, or nil
 	Logs    *Logs        // the checker of the node's logs
+	Grace   clock.Time   // by how much an overload may have extended the failover timeouts
 	Fitness Fitness      // after the event; it has a demotion only on an active controller
 
 	Released bool // the core is from an earlier release, so its known limitations are exempt

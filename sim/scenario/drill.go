@@ -12,6 +12,9 @@ const drillOneIn = 4
 // expected errors apply only to generated clusters. Registry and share runs have none either, because it would repeat
 // the drill of the duel profile.
 func (o *Options) Drills() bool {
+	if o.HalfDead.Kind != "" {
+		return true
+	}
 	rng := Source(o.Seed, ForDrill)
 	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0 &&
 		!o.Tier.Enabled && !o.Mirror.Enabled && o.Profile.Name != Swarm

@@ -118,6 +118,7 @@ type Options struct {
 	Tier        TierOptions
 	Mirror      MirrorOptions
 	Healing     HealingOptions
+	HalfDead    HalfDeadOptions
 	Hardships   StressOptions
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -280,6 +281,9 @@ func drawAll(seed uint64, p Profile) Options {
 	o := draw(seed, p)
 	if p.Name == Swarm {
 		return addSwarmTraits(o)
+	}
+	if p.Name == HalfDead {
+		return o
 	}
 	end := Source(seed, ForEnd)
 	o.Stays = end.IntN(2) == 0
@@ -543,7 +547,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Streams.lines()...)
 	out = append(append(out, o.Tier.lines()...), o.mirrorLines()...)
 	out = append(out, o.upgradeLines()...)
-	out = append(out, o.Hardships.lines()...)
+	out = append(append(out, o.Hardships.lines()...), o.HalfDead.lines()...)
 	for _, c := range o.Changes {
 		out = append(out, fmt.Sprintf("an operator sets %s=%s on %s", c.Key, c.Value, c.Name))
 	}

@@ -40,7 +40,7 @@ const (
 )
 
 // All selects a profile at random for each seed. It leaves out Upgrade and Rehearse, which modify the
-// scenarios of the other profiles, and also Registry, Share, Tier and Mirror.
+// scenarios of the other profiles, and those that set notInAll.
 const All = "all"
 
 // Of returns the profile in which a seed runs. For All, the choice has its own PRNG stream, because

@@ -17,7 +17,7 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	for _, name := range ProfileNames() {
 		want := period
 		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier || name == Mirror ||
-			name == Swarm || name == Healing {
+			name == Swarm || name == Healing || name == HalfDead {
 			want = 0
 		}
 		if got := len(seen[name]); got != want {

@@ -100,6 +100,9 @@ func profileTable() []profileSpec {
 		{name: Healing, summary: "test self-healing with a broker that stays down",
 			generate: generateHealing, clients: 1, faultPhase: []Time{4 * Second, 8 * Second}, batches: manyBatches,
 			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+		{name: HalfDead, summary: "test demotion with hung or slow disks and links",
+			generate: generateHalfDead, clients: 4, faultPhase: []Time{Second},
+			fetchWaitMs: longWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
 		{name: Swarm, summary: "combine a random subset of all features, faults and settings",
 			generate: swarmCluster, clients: 2, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
@@ -139,7 +142,7 @@ func DescribeProfiles() (text string) {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
 	return text + fmt.Sprintf(format, All,
-		"choose a random profile per seed, except registry, share, tier, mirror, healing, swarm, upgrade and rehearsal")
+		"choose a random profile per seed, from single to operator")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

@@ -34,6 +34,7 @@ type Deadlines struct {
 
 	now        clock.Time
 	working    *image.Image
+	grace      clock.Time
 	fitness    oracle.Fitness
 	activeAt   clock.Time                   // a new controller gives each broker a whole session
 	resumedAt  clock.Time                   // and so may one that was paused
@@ -59,6 +60,7 @@ func NewDeadlines(run oracle.Run, node oracle.Node, config map[string]string, in
 // Observe checks one step. working is the metadata at the end of the log, or nil if the controller is not active. A
 // replica on a full disk does not become the leader, so diskWasFull suspends the deadline of preferred elections.
 func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.Image, diskWasFull bool) {
+	d.grace = s.Grace
 	before, gap := d.working, clock.Time(at)-d.now
 	if d.working, d.now = working, clock.Time(at); working == nil {
 		return
@@ -136,7 +138,7 @@ func (d *Deadlines) checkSessions(s *oracle.Step, before *image.Image) {
 func (d *Deadlines) overdueBroker(img *image.Image) string {
 	for b := range img.Brokers() {
 		late := d.now - d.sessionEnd(b, max(d.activeAt, d.resumedAt))
-		if !b.Fenced && b.Incarnation != d.incarnation && late > timerSlack {
+		if !b.Fenced && b.Incarnation != d.incarnation && late > d.grace+timerSlack {
 			return fmt.Sprintf("fenced broker %d, whose session ended %s ago", b.ID, late)
 		}
 	}
