@@ -26,6 +26,7 @@ type Detector struct {
 type received struct {
 	*Report     // nil if the broker runs Kafka or an earlier release
 	epoch, atMs int64
+	fenced      moment // its last heartbeat as a fenced broker
 }
 
 type hold struct{ ms, endedAtMs int64 }
@@ -42,7 +43,11 @@ func (d *Detector) Receive(nowMs int64, b *image.Broker, r *Report) {
 	if d.reports == nil {
 		d.reports, d.holds = map[record.NodeID]received{}, map[record.NodeID]hold{}
 	}
-	d.reports[b.ID] = received{r, b.Epoch, nowMs}
+	fenced := d.reports[b.ID].fenced
+	if b.Fenced {
+		fenced = moment{nowMs, true}
+	}
+	d.reports[b.ID] = received{r, b.Epoch, nowMs, fenced}
 }
 
 // Review updates the verdict.

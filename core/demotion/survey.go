@@ -14,6 +14,8 @@ const (
 	outlierFactor = 4
 	// sharedOnsetMs is the time within which a shared fault is assumed to reach all brokers.
 	sharedOnsetMs = 300
+	// reconnectMs is the time in which a broker that was isolated reaches its peers again.
+	reconnectMs = 5000
 )
 
 // coverage describes the reports of the unfenced brokers.
@@ -64,6 +66,7 @@ func (d *Detector) survey(nowMs int64, img *image.Image, cfg *config.Node) *surv
 		}
 		for _, l := range r.Links {
 			if peer := current[l.To]; peer != nil {
+				l.Waits = l.sinceUnfencing(r.fenced.age(r.atMs))
 				s.links = append(s.links, measurement{l.within(peer.ReadyMs), b.ID, l.To, nil,
 					max(r.LateMs, peer.LateMs), nowMs - r.atMs})
 			}
@@ -78,6 +81,18 @@ func (w Waits) within(ms int32) Waits {
 	if ms < (medianSeconds/2+1)*1000 {
 		w.MedianMs = 0
 	}
+	return w
+}
+
+// sinceUnfencing discounts the waits of a broker's isolation, if it was unfenced only ms ago.
+func (w Waits) sinceUnfencing(ms int32) Waits {
+	if ms >= reconnectMs {
+		return w
+	}
+	if w.OpenMs > ms {
+		w.OpenMs = 0
+	}
+	w.MedianMs = 0
 	return w
 }
 
