@@ -132,7 +132,7 @@ func (h *halfDead) poll() {
 	now := h.w.Now
 	for _, c := range h.clients {
 		if !c.exempt && now > c.began+normalOperation {
-			if h.wasLatent(c) {
+			if h.wasLatent() {
 				h.normalFrom = max(h.normalFrom, c.began+h.target())
 			}
 			h.abnormalAt = now
@@ -154,11 +154,11 @@ func (h *halfDead) poll() {
 	}
 }
 
-// wasLatent reports whether the fault has had no effect before a client's operation. For example, the other voters
-// commit for a controller with hung syncs until its next checkpoint. The target then counts from that operation.
-func (h *halfDead) wasLatent(c *client) bool {
-	return h.victim.Impairment == scenario.HungSyncs && h.abnormalAt < h.impairedAt &&
-		c.began > h.impairedAt+operationPause && h.sanction(h.victim) == ""
+// wasLatent reports whether a hung disk has delayed no operation yet. The target counts from the first one that it
+// delays, because an idle disk shows no fault.
+func (h *halfDead) wasLatent() bool {
+	return (h.victim.Impairment == scenario.HungSyncs || h.victim.Impairment == scenario.HungWrites) &&
+		h.abnormalAt < h.impairedAt && h.sanction(h.victim) == ""
 }
 
 // sanction describes how a broker is out of service, or returns "".

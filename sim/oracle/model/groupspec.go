@@ -54,7 +54,7 @@ type GroupStep struct {
 	Event     *contract.Event
 	Replies   []contract.Reply
 	Calls     []contract.Call
-	Withdrawn bool       // the broker leaves the listing of its groups to their new coordinators
+	Withdrawn bool       // the broker leaves its groups and transactions to their new coordinators
 	Logs      []GroupLog // the partitions that the broker serves after the event
 }
 

@@ -7,9 +7,11 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"reflect"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/sim/oracle"
 )
@@ -200,6 +202,9 @@ func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 	if err := v.actual.ReadFrom(body); err != nil {
 		return fmt.Errorf("the response cannot be decoded: %w", err)
 	}
+	if x.broker.Groups.step.Withdrawn && hasError(reflect.ValueOf(v.actual).Elem(), errcode.NotCoordinator) {
+		return nil // a withdrawn broker coordinates nothing
+	}
 	expected := x.expect(v)
 	if expected == nil {
 		return v.violation
@@ -208,6 +213,22 @@ func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 		v.allowed["ThrottleMillis"] = nil // oracles U1 to U3 check the throttle time
 	}
 	return v.compare(expected)
+}
+
+// hasError reports whether a response has an error code at any depth.
+func hasError(v reflect.Value, code errcode.Code) bool {
+	if field := v.FieldByName("ErrorCode"); field.IsValid() && field.Int() == int64(code) {
+		return true
+	}
+	for i := range v.NumField() {
+		list := v.Field(i)
+		for j := 0; list.Kind() == reflect.Slice && j < list.Len(); j++ {
+			if entry := list.Index(j); entry.Kind() == reflect.Struct && hasError(entry, code) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // compare compares both responses as a client decodes them, so a field that the version lacks has its default value.
