@@ -50,6 +50,17 @@ func (c *Core) reviewWaits() {
 	c.lifecycle.SetVerdict(c.ctl.sessions.Verdict())
 }
 
+// avoidOwnDemotedDirs applies a demotion to new replicas of this node, which get their directories only after the
+// controller has chosen their leaders and ISRs. It returns the end of its records, or 0.
+func (c *Core) avoidOwnDemotedDirs() record.Offset {
+	if d := c.Demoted(); d.Of(c.Self) && !d.OfAll(c.Self) {
+		if records := c.controller().AvoidUnfit(c.metadata.Working()); len(records) > 0 {
+			return c.appendChanges(records)
+		}
+	}
+	return 0
+}
+
 // yieldIfStalled resigns if this controller's own disk keeps it from committing. A node without a broker is never
 // demoted, so it resigns once its disk counts as stalled.
 func (c *Core) yieldIfStalled() {

@@ -75,7 +75,11 @@ func (h *halfDead) runDemotion() {
 	h.normalFrom = never
 	h.victim.Repair()
 	h.sleep(Time(h.rng.N(uint64(second / 2))))
-	h.victim.Strike(scenario.Pick(&h.rng, scenario.CleanRestart, scenario.CleanRestart, scenario.ProcessCrash))
+	if h.w.Opt.LeavesFirst() { // otherwise a stopping controller rejects the connections of healthy brokers
+		h.victim.Strike(scenario.CleanRestart)
+	} else {
+		h.victim.Strike(scenario.ProcessCrash)
+	}
 }
 
 // awaitReadmission repairs the victim. The oracle demotion checks that the hold doubles, and that it ends.
