@@ -63,7 +63,7 @@ func (s *state) leastLoaded(part, from int32, anyRack bool) (best int32, why Cau
 				cause = 0
 			}
 		}
-		if why = max(why, cause); cause == 0 && (best < 0 || s.lessLoaded(&s.Partitions[part], to, best)) {
+		if why = max(why, cause); cause == 0 && (best < 0 || s.betterTarget(part, from, to, best)) {
 			best = to
 		}
 	}
@@ -71,6 +71,17 @@ func (s *state) leastLoaded(part, from int32, anyRack bool) (best int32, why Cau
 		why = 0
 	}
 	return best, why
+}
+
+// betterTarget compares two brokers that could take a replica. The rack of an unregistered broker is unknown, so its
+// replica goes where the partition spans the most racks.
+func (s *state) betterTarget(part, from, a, b int32) bool {
+	if s.nodes[from].rack == "" && s.nodes[a].rack != s.nodes[b].rack {
+		if gain := s.racks(s.current[part], from, a) - s.racks(s.current[part], from, b); gain != 0 {
+			return gain > 0
+		}
+	}
+	return s.lessLoaded(&s.Partitions[part], a, b)
 }
 
 // lessLoaded compares two brokers by the most important measure to which the partition contributes. Otherwise, all

@@ -85,7 +85,7 @@ func (h *Host) checkBeforeDiscard(p *partitionState) bool {
 func (h *Host) discardJob(p *partitionState) *contract.TierJob {
 	rep, r := p.rep, p.uncheckedRange()
 	d := &contract.Discard{Decided: min(rep.ReadEnd(), h.replica.Decided(rep)), LogEnd: rep.Ends.Log,
-		ReadsContent: !p.isNeeded()}
+		ReadsContent: p.removal != notRemoved || !p.isNeeded()}
 	if rep.Ends.Log <= min(rep.Pointer.End, rep.Written) && len(rep.Lost) == 0 { // the disk has every marker
 		d.Closed = rep.Written
 		if open, first := rep.OpenTransactions(); open > 0 {

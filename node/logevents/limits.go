@@ -14,6 +14,7 @@ var stateChanges = []string{
 	"segments-deleted", "compacted", "move-begun", "moved", "mended", "committed-cut", "fenced", "voters",
 	"log-diverged", "disk-full", "disk-room", "given up", "node connected", "node not reached",
 	"new certificates are in use", "log-level-changed",
+	"isr-shrunk", "isr-expanded", "demoted", "demotion-ended", "withdrawn", "withdrawal-ended",
 }
 
 // resourceFields name something that exists on the node or in the cluster. Records about different resources are

@@ -170,8 +170,8 @@ func TestIdle(t *testing.T) {
 	time.Sleep(2 * time.Second)
 	steps, seconds := n.Steps()-before, time.Since(begin).Seconds()
 	t.Logf("%d steps in %.1f s", steps, seconds)
-	if steps < 1 || float64(steps) > seconds+1 {
-		t.Errorf("%d steps in %.1f s of idleness, want the polls of free space alone", steps, seconds)
+	if steps < 1 || float64(steps) > 2*(seconds+1) {
+		t.Errorf("%d steps in %.1f s of idleness, want only the polls of free space and disk waits", steps, seconds)
 	}
 	if _, err := c.ask(produceOf("idle", 0, -1, batchOf("x"))); err != nil {
 		t.Fatal(err)

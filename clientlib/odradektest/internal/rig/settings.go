@@ -37,6 +37,7 @@ var testDefaults = map[string]string{
 	"broker.heartbeat.interval.ms":             "100",
 	"replica.lag.time.max.ms":                  "3000",
 	"replica.fetch.backoff.ms":                 "50",
+	"broker.demotion.enable":                   "false", // a demotion would outlast the fault that a test injects
 	"auto.leader.rebalance.enable":             "false",
 
 	"share.coordinator.state.topic.num.partitions": "1",
