@@ -23,6 +23,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.HalfDead, 1, "a listener is cut just after an election, which has set a timer in the past"},
 		{scenario.HalfDead, 109, "hung syncs block a dedicated controller only at its next checkpoint"},
 		{scenario.HalfDead, 71000150, "the controller places its own new replica in a demoted directory"},
+		{scenario.Cluster, 71000018, "a truncation makes a repaired segment active again, and a fetch reads its end"},
 		{scenario.Swarm, 2155, "two reads return zeros while the broker restores a removed segment"},
 		{scenario.Swarm, 2370, "a log directory is to be wiped while the only other replica is a wiped one"},
 		{scenario.Swarm, 2063, "a restarted share leader has a marker that it cannot commit with too few replicas"},

@@ -30,8 +30,8 @@ func (r *Ring) BatchAt(offset record.Offset) (BatchInfo, bool) {
 	if offset < t.base {
 		return BatchInfo{Base: offset, Next: t.base}, true
 	}
-	return BatchInfo{Base: t.base, Next: t.next, MaxTimestamp: t.stamp, Segment: t.segment, Pos: Pos(t.pos),
-		Size: t.size}, true
+	return BatchInfo{Base: t.base, Next: t.next, MaxTimestamp: t.stamp, Segment: t.segment, File: t.file,
+		Pos: Pos(t.pos), Size: t.size}, true
 }
 
 // SizeOf returns the total length of the file ranges.

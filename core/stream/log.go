@@ -62,7 +62,7 @@ func (l *Log) Accept(b *record.Batch, limits RollLimits, now record.UnixMillis) 
 	if active.Size == 0 {
 		l.first = b.MaxTimestamp
 	}
-	l.Ring.Push(b, active.Base, active.Size)
+	l.Ring.push(b, active.Base, active.File, active.Size)
 	pos := active.Size
 	active.Size += Pos(b.Size)
 	active.MaxTimestamp, active.Touched = max(active.MaxTimestamp, b.MaxTimestamp), now

@@ -14,6 +14,7 @@ type tailBatch struct {
 	stamp      record.UnixMillis
 	pos        int32 // a segment that grows is smaller than segment.bytes
 	size       int32
+	file       uint32 // not 0 if a truncation has made a repaired or compacted segment active again
 	total      int64
 }
 
@@ -28,9 +29,11 @@ type Ring struct {
 func (r *Ring) at(i int) *tailBatch { return &r.entries[(r.first+i)%len(r.entries)] }
 
 // Push remembers a batch at the log end.
-func (r *Ring) Push(b *record.Batch, segment record.Offset, pos Pos) {
+func (r *Ring) Push(b *record.Batch, segment record.Offset, pos Pos) { r.push(b, segment, 0, pos) }
+
+func (r *Ring) push(b *record.Batch, segment record.Offset, file uint32, pos Pos) {
 	t := tailBatch{base: b.BaseOffset, next: b.NextOffset(), segment: segment, pos: int32(pos), size: b.Size,
-		stamp: b.MaxTimestamp, total: r.total}
+		stamp: b.MaxTimestamp, file: file, total: r.total}
 	r.total += int64(b.Size)
 	if len(r.entries) < RingSize {
 		r.entries = append(r.entries, t)
@@ -115,7 +118,7 @@ func (r *Ring) Extents(dst []Extent, id ID, from, limit record.Offset, maxBytes 
 			dst[k].Len += t.size
 			continue
 		}
-		dst = append(dst, Extent{Stream: id, Base: t.segment, Pos: Pos(t.pos), Len: t.size})
+		dst = append(dst, Extent{Stream: id, Base: t.segment, File: t.file, Pos: Pos(t.pos), Len: t.size})
 	}
 	return dst, sum
 }
