@@ -106,7 +106,7 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) (none journa
 		return none, err
 	}
 	otherBroker := overwritten || d.clean || slices.Contains(names, contract.CleanMark) ||
-		!slices.Contains(names, journalSentinel)
+		!logs.guarded && !slices.Contains(names, journalSentinel) // a cleanup job can remove the sentinel too
 	w := Warning{Message: "the journal directory was removed while the node was down", Path: journalFolder}
 	switch {
 	case len(incomplete) > 0 && !otherBroker:
