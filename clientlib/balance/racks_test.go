@@ -18,3 +18,12 @@ func TestEvenRepairsRacksWithOneCopyEach(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicaOfAnUnregisteredBrokerGoesToTheMissingRack(t *testing.T) {
+	c := &Cluster{Brokers: []Broker{{ID: 0, Rack: "a"}, {ID: 1, Rack: "a"}, {ID: 2, Rack: "b"}, {ID: 3, Rack: "c"}},
+		Partitions: []Partition{{Topic: "t", Replicas: []int32{0, 2, 9}},
+			{Topic: "u", Replicas: []int32{3}, Leader: 3}}}
+	if plan := Drain(c, 9); len(plan.Moves) != 1 || plan.Moves[0].To[2] != 3 {
+		t.Errorf("the plan is %+v, want a move to broker 3", plan)
+	}
+}
