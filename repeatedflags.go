@@ -15,6 +15,7 @@ var (
 	rejectingCommands = []string{
 		"acl add", "acl delete", "acl explain", "acl list", "apply",
 		"broker add", "broker drain", "broker move", "broker remove", "broker undrain",
+		"broker demote", "broker promote",
 		"cluster balance", "cluster elect", "cluster features upgrade", "cluster moves", "cluster stop",
 		"config alter",
 		"group delete", "group delete-offsets", "group reset-offsets",
