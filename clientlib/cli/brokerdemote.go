@@ -63,8 +63,9 @@ func brokerPromote() *cobra.Command {
 				"health shows whether it is slow or full: %w", id, err)
 		}
 		if l.outOfSync > 0 {
-			s.say("broker %d is not in sync in %s that it should lead: wait for odradek cluster health --wait, and "+
-				"run the command again", id, count(int64(l.outOfSync), "partition"))
+			s.say("broker %d is not in sync in %s that it should lead, and may be offline or automatically demoted: "+
+				"wait for odradek cluster health --wait, and run the command again", id,
+				count(int64(l.outOfSync), "partition"))
 		}
 		return s.printMaintenance("promoted", maintenanceJSON{id, false, l.led})
 	})

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -62,6 +63,7 @@ func disk(id record.NodeID, w demotion.Waits) func(reports) {
 func threeBrokers(t *testing.T, minISR string, replicas ...int32) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3)
+	w.s.Now += 60 * 1_000_000_000
 	w.topic("t", on(replicas...), set("min.insync.replicas", minISR))
 	return w
 }
@@ -136,4 +138,25 @@ func TestDemotedReplicaStaysWhereItIsNeeded(t *testing.T) {
 	w.silence(3)
 	w.alter("t", 2, nil, 1, 2)
 	w.want("t", 2, nodes(1, 2), nil)
+}
+
+func TestDemotionEndsIfAllBrokersAreEquallySlow(t *testing.T) {
+	w := threeBrokers(t, "2", 1, 2, 3)
+	wantReason := func(text string) {
+		t.Helper()
+		if reason := w.s.Sessions.Verdict().Demoted.Reason; !strings.Contains(reason, text) {
+			t.Errorf("the reason %q lacks %q", reason, text)
+		}
+	}
+	w.review(disk(2, lasting(500)))
+	w.review(disk(2, stalled()))
+	wantReason("is stalled")
+	overload := []func(reports){disk(1, lasting(600)), disk(2, lasting(800)), disk(3, lasting(600))}
+	for range 29 {
+		w.review(overload...)
+	}
+	wantReason("normal again")
+	if id := w.review(overload...); id != 0 {
+		t.Errorf("broker %d stays demoted", id)
+	}
 }

@@ -1,6 +1,7 @@
 package demotion
 
 import (
+	"fmt"
 	"slices"
 
 	"odradek/core/config"
@@ -20,7 +21,8 @@ type Detector struct {
 
 	reports   map[record.NodeID]received
 	holds     map[record.NodeID]hold
-	lastBadMs int64 // when the demoted broker last had a bad wait
+	lastBadMs int64  // when the demoted broker last had a bad wait
+	lastBad   string // describes that wait
 }
 
 type received struct {
@@ -53,6 +55,7 @@ func (d *Detector) Receive(nowMs int64, b *image.Broker, r *Report) {
 // Review updates the verdict.
 func (d *Detector) Review(nowMs int64, img *image.Image, cfg *config.Node) (c Change) {
 	s := d.survey(nowMs, img, cfg)
+	d.followDemoted(nowMs, s)
 	if why := d.reasonToEnd(nowMs, img, cfg, s); why != "" {
 		c.Ended, c.Why = d.end(nowMs), why
 	}
@@ -71,13 +74,29 @@ func (d *Detector) Review(nowMs int64, img *image.Image, cfg *config.Node) (c Ch
 	return c
 }
 
+// followDemoted restarts the hold after a bad wait, and keeps the reason current.
+func (d *Detector) followDemoted(nowMs int64, s *survey) {
+	if d.Verdict.Demoted == nil {
+		return
+	}
+	next := *d.Verdict.Demoted
+	switch bad := s.badWaits(next.Broker); {
+	case len(bad) > 0:
+		d.lastBadMs, d.lastBad = nowMs, describe(bad)
+		next.Reason = d.lastBad
+	case slices.ContainsFunc(s.brokers, func(b *image.Broker) bool { return b.ID == next.Broker }):
+		next.Reason = fmt.Sprintf("its waits are normal again, and must stay so for %d s (last problem: %s)",
+			(d.lastBadMs+d.holds[next.Broker].ms-nowMs)/1000+1, d.lastBad)
+	default:
+		next.Reason = fmt.Sprintf("it is offline (last problem: %s)", d.lastBad)
+	}
+	d.Verdict.Demoted = &next
+}
+
 func (d *Detector) reasonToEnd(nowMs int64, img *image.Image, cfg *config.Node, s *survey) string {
 	current := d.Verdict.Demoted
 	if current == nil {
 		return ""
-	}
-	if s.hasBadWait(current.Broker) {
-		d.lastBadMs = nowMs
 	}
 	switch b, ok := img.Broker(current.Broker); {
 	case !ok || b.Epoch != current.Epoch:
@@ -102,7 +121,7 @@ func (d *Detector) begin(nowMs int64, next *Demotion) {
 		}
 		d.holds[next.Broker] = hold{ms: min(max(2*h.ms, firstHoldMs), longestHoldMs)}
 	}
-	d.Verdict.Demoted, d.lastBadMs = next, nowMs
+	d.Verdict.Demoted, d.lastBadMs, d.lastBad = next, nowMs, next.Reason
 }
 
 func (d *Detector) end(nowMs int64) *Demotion {

@@ -96,12 +96,21 @@ func (w Waits) sinceUnfencing(ms int32) Waits {
 	return w
 }
 
-// hasBadWait makes no allowance for CPU time, so that an overload does not end a demotion.
-func (s *survey) hasBadWait(id record.NodeID) bool {
-	return slices.ContainsFunc(slices.Concat(s.disks, s.links), func(m measurement) bool {
-		c, _ := s.Classify(m.Waits, 0)
-		return c != Normal && m.involves(id)
-	})
+// badWaits returns the waits that prolong a broker's demotion. A stall always does. Slowness does unless all other
+// brokers share it, as in an overload. There is no allowance for CPU time, which could hide a lasting fault.
+func (s *survey) badWaits(id record.NodeID) (found []finding) {
+	for _, all := range [][]measurement{s.disks, s.links} {
+		for _, m := range all {
+			c, ms := s.Classify(m.Waits, 0)
+			isFarBetter := func(o measurement) bool { return !o.involves(id) && ms/outlierFactor >= o.SecondMs }
+			isOther := func(o measurement) bool { return !o.involves(id) }
+			if m.involves(id) && c != Normal &&
+				(c == Stalled || slices.ContainsFunc(all, isFarBetter) || !slices.ContainsFunc(all, isOther)) {
+				found = append(found, finding{m, c, ms})
+			}
+		}
+	}
+	return found
 }
 
 // finding is a bad wait that is far worse than the waits of the other brokers.
@@ -181,26 +190,32 @@ func demote(b *image.Broker, findings []finding, current *Demotion) *Demotion {
 	if current.OfAll(b.ID) {
 		return current
 	}
-	d, whole := &Demotion{Broker: b.ID, Epoch: b.Epoch}, false
-	var reasons []string
+	d, whole := &Demotion{Broker: b.ID, Epoch: b.Epoch, Reason: describe(findings)}, false
 	if current.Of(b.ID) {
-		d.Dirs, reasons = slices.Clone(current.Dirs), []string{current.Reason}
+		d.Dirs = slices.Clone(current.Dirs)
 	}
 	for _, f := range findings {
-		subject := fmt.Sprintf("the link from broker %d to broker %d", f.from, f.to)
-		if f.disk != nil {
-			if slices.Contains(d.Dirs, f.disk.ID) {
-				continue
-			}
-			subject, d.Dirs = "its log directory "+f.disk.Path, append(d.Dirs, f.disk.ID)
+		if f.disk != nil && !slices.Contains(d.Dirs, f.disk.ID) {
+			d.Dirs = append(d.Dirs, f.disk.ID)
 		}
 		whole = whole || f.disk == nil || f.disk.Metadata
-		reasons = append(reasons, subject+" "+f.condition.Describe(f.ms))
 	}
 	// A new replica has no directory yet, so only a demotion of the whole broker covers it.
 	if whole || !slices.ContainsFunc(b.LogDirs, func(dir record.UUID) bool { return !slices.Contains(d.Dirs, dir) }) {
 		d.Dirs = nil
 	}
-	d.Reason = strings.Join(reasons[:min(len(reasons), 3)], ", and ")
 	return d
+}
+
+// describe names the first three findings.
+func describe(findings []finding) string {
+	var reasons []string
+	for _, f := range findings[:min(len(findings), 3)] {
+		subject := fmt.Sprintf("the link from broker %d to broker %d", f.from, f.to)
+		if f.disk != nil {
+			subject = "its log directory " + f.disk.Path
+		}
+		reasons = append(reasons, subject+" "+f.condition.Describe(f.ms))
+	}
+	return strings.Join(reasons, ", and ")
 }

@@ -77,7 +77,7 @@ func (c *cluster) used(id int32) (now, peak int64) {
 	return now, now + peak
 }
 
-// view returns the view of the online broker with the lowest ID.
+// view returns the view of the healer.
 func (c *cluster) view() View {
 	records := []image.Record{
 		&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionLatest},
@@ -100,6 +100,10 @@ func (c *cluster) view() View {
 		panic(err)
 	}
 	cfg := &config.Node{NodeID: record.NodeID(slices.IndexFunc(c.brokers, func(b broker) bool { return !b.down }))}
+	if c.demoted.Of(cfg.NodeID) {
+		cfg.NodeID += 1 + record.NodeID(slices.IndexFunc(c.brokers[cfg.NodeID+1:],
+			func(b broker) bool { return !b.down }))
+	}
 	cfg.HealingGoals, cfg.HealingDelayMs = c.goals, delayMs
 	return View{NowMs: c.nowMs, Image: img, Config: cfg, Demoted: c.demoted, Outdated: c.outdated, Restored: c.restored}
 }

@@ -153,10 +153,10 @@ func (h *Healer) relieveDisks(c *balance.Cluster) Decision {
 }
 
 func isFull(dirs []balance.Dir) bool {
-	var total, free float64 // some file systems report sizes whose sum overflows an integer
+	var total, free int64 // in 4 KiB blocks, because some file systems report sizes near the maximum
 	for _, d := range dirs {
 		if !d.Offline && d.Total > 0 && d.Free >= 0 {
-			total, free = total+float64(d.Total), free+float64(d.Free)
+			total, free = total+d.Total>>12, free+d.Free>>12
 		}
 	}
 	return total > 0 && free*100 <= total*(100-fullPercent)

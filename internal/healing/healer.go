@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/clientlib/units"
 	"odradek/core/config"
 	"odradek/core/demotion"
 	"odradek/core/image"
@@ -99,7 +98,7 @@ func (h *Healer) Observe(v View) {
 	if !slices.Equal(members, h.members) || v.Outdated || v.NowMs-h.view.NowMs > observationGapMs {
 		*h = Healer{members: members, stableSinceMs: v.NowMs, movedMs: v.NowMs, roundMs: v.NowMs}
 	}
-	changed := v.Image != h.view.Image
+	changed := v.Image != h.view.Image || !v.Demoted.Same(h.view.Demoted)
 	h.view = v
 	if changed && h.acts() {
 		before := h.census.moving
@@ -111,8 +110,11 @@ func (h *Healer) Observe(v View) {
 	}
 }
 
-// acts reports whether this broker is the cluster's healer: the unfenced broker with the lowest ID.
-func (h *Healer) acts() bool { return len(h.members) > 0 && h.members[0].id == h.view.Config.NodeID }
+// acts reports whether this broker is the cluster's healer: the unfenced broker with the lowest ID that is not demoted.
+func (h *Healer) acts() bool {
+	i := slices.IndexFunc(h.members, func(m member) bool { return !h.view.Demoted.Of(m.id) })
+	return i >= 0 && h.members[i].id == h.view.Config.NodeID
+}
 
 // BeginRound reports whether a round is due. In a round, the caller surveys the cluster, calls Decide, and then either
 // starts the moves or removes unused throttles.
@@ -137,7 +139,7 @@ func (h *Healer) hold() (_ Status, held bool) {
 	case v.Outdated:
 		return waiting("the metadata of broker %d may be outdated", v.Config.NodeID), true
 	case !h.acts():
-		return waiting("broker %d is not the online broker with the lowest ID", v.Config.NodeID), true
+		return waiting("broker %d is not the healer", v.Config.NodeID), true
 	case v.Restored || v.Config.DeletionPaused:
 		return blocked("deletions are paused, as after a restore (%s)", config.DeletionPausedKey), true
 	case h.census.restoring != "":
@@ -145,8 +147,8 @@ func (h *Healer) hold() (_ Status, held bool) {
 	case len(h.census.down) > 1:
 		return blocked("several brokers with replicas are offline: %v; start or drain them", h.census.down), true
 	case leftMs > 0:
-		return waiting("the online brokers must stay unchanged for another %s (%s)",
-			units.Seconds(float64(leftMs/1000+1)), config.HealingDelayKey), true
+		return waiting("the online brokers must stay unchanged for another %d s (%s)",
+			leftMs/1000+1, config.HealingDelayKey), true
 	}
 	return Status{}, false
 }

@@ -11,7 +11,7 @@ import (
 // readDocs reads the documentation of the source tree at root. The entries keep their paths, so that relative links
 // and the page names in the program's messages are valid in a package too.
 func readDocs(root string) ([]entry, error) {
-	docs, err := tree(filepath.Join(root, "docs"), "docs/", ".md", ".png", ".svg", ".yaml", ".yml", ".go")
+	docs, err := tree(filepath.Join(root, "docs"), "docs/", ".md", ".png", ".svg", ".yaml", ".yml", ".go", ".json")
 	if err != nil {
 		return nil, err
 	}

@@ -132,6 +132,7 @@ func (c *conn) run() bool {
 		err = c.catchUp()
 	}
 	if errors.Is(err, wire.ErrWithdrawn) {
+		c.s.repel(c.name)
 		c.reset()
 	} else if err != nil {
 		c.close(faultFor(err))

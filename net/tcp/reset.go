@@ -8,7 +8,11 @@ import (
 // This file sends clients to other brokers. It ends connections with a TCP reset, because franz-go takes an orderly
 // close before the first response for a wrong security setting, and fails its buffered records.
 
-const resumeInterval = 20 * time.Millisecond
+const (
+	resumeInterval = 20 * time.Millisecond
+	repelAfter     = 3 // resets
+	repelPause     = 2 * time.Second
+)
 
 // ResetClients ends the connections of all clients. It waits neither for the core nor for an event loop.
 func (s *Server) ResetClients() {
@@ -30,10 +34,25 @@ func (s *Server) RejectConnections(reject bool) {
 	}
 }
 
+// repel pauses a listener if clients keep asking a withdrawn broker for metadata. KafkaJS tries its next bootstrap
+// address only after a failed dial. The listener stays open for at least half of the time.
+func (s *Server) repel(listener string) {
+	now, until := clock(time.Now()), s.repelUntil.Load()
+	if s.repelled.Add(1)%repelAfter != 0 || now < until+int64(repelPause) ||
+		!s.repelUntil.CompareAndSwap(until, now+int64(repelPause)) {
+		return
+	}
+	for _, l := range s.bound() {
+		if l.name == listener {
+			stopListening(l.Listener)
+		}
+	}
+}
+
 // resumeListening waits until the server no longer rejects connections, and then reverts stopListening.
 func (s *Server) resumeListening(l listener) error {
 	for s.sleep(resumeInterval) {
-		if !s.rejects.Load() {
+		if !s.rejects.Load() && clock(time.Now()) >= s.repelUntil.Load() {
 			return listenAgain(l.Listener)
 		}
 	}

@@ -130,7 +130,11 @@ type Server struct {
 	writers   atomic.Int64  // goroutines in writeFromDisk
 	coldReads chan struct{} // a semaphore; see coldReaders
 
-	rejects atomic.Bool   // see RejectConnections
+	rejects atomic.Bool // see RejectConnections
+
+	repelled   atomic.Int64 // the calls of repel
+	repelUntil atomic.Int64 // the end of its latest pause, as a value of clock
+
 	crowded atomic.Bool   // there are at least yieldConnections
 	yields  chan struct{} // the tokens of yield
 

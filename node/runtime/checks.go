@@ -34,6 +34,9 @@ func (n *Node) Checks() []Check {
 	if n.cfg.Broker {
 		out = append(out, checkResult("registration", n.fencedTrouble()), n.checkInSync(), n.checkLeaders())
 	}
+	for _, t := range n.demotionTroubles() { // a slow broker still serves clients
+		out = append(out, Check{Name: "waits", Well: true, Text: t.Line()})
+	}
 	return append(append(out, n.checkSpace()), n.checkCertificates()...)
 }
 

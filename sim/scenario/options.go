@@ -538,8 +538,7 @@ func (o *Options) Lines() []string {
 	}
 	out = append(out, o.Txns.lines()...)
 	out = append(out, o.Voters.lines()...)
-	out = append(out, o.Moves.lines()...)
-	out = append(out, o.Healing.lines()...)
+	out = append(append(out, o.Moves.lines()...), o.Healing.lines()...)
 	out = append(out, o.Quotas.lines()...)
 	out = append(out, o.Disks.lines()...)
 	out = append(out, o.Registry.lines()...)

@@ -45,7 +45,6 @@ func profileTable() []profileSpec {
 		shortWait = []int32{0, 50, 200}
 		midWait   = []int32{100, 200, 300, 500}
 		longWait  = []int32{200, 500, 500, 1000, 1000, 2000}
-
 		anyBytes  = []int32{0, 1, 1, 300, 5000}
 		someBytes = []int32{1, 1, 1, 1, 1, 300, 5000}
 	)
@@ -97,12 +96,7 @@ func profileTable() []profileSpec {
 		{name: Mirror, summary: "test mirroring, failover and failback between two clusters",
 			generate: generateMirror, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
-		{name: Healing, summary: "test self-healing with a broker that stays down",
-			generate: generateHealing, clients: 1, faultPhase: []Time{4 * Second, 8 * Second}, batches: manyBatches,
-			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
-		{name: HalfDead, summary: "test demotion with hung or slow disks and links",
-			generate: generateHalfDead, clients: 4, faultPhase: []Time{Second},
-			fetchWaitMs: longWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
+		healingProfile(longWait), halfDeadProfile(longWait, someBytes),
 		{name: Swarm, summary: "combine a random subset of all features, faults and settings",
 			generate: swarmCluster, clients: 2, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
@@ -111,6 +105,18 @@ func profileTable() []profileSpec {
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
 			derive: generateRehearsal, replicated: true},
 	}
+}
+
+func healingProfile(fetchWaitMs []int32) profileSpec {
+	return profileSpec{name: Healing, summary: "test self-healing with a broker that stays down",
+		generate: generateHealing, clients: 1, faultPhase: []Time{4 * Second, 8 * Second}, batches: manyBatches,
+		fetchWaitMs: fetchWaitMs, fetchMinBytes: []int32{1}, replicated: true, notInAll: true}
+}
+
+func halfDeadProfile(fetchWaitMs, fetchMinBytes []int32) profileSpec {
+	return profileSpec{name: HalfDead, summary: "test demotion with hung or slow disks and links",
+		generate: generateHalfDead, clients: 4, faultPhase: []Time{Second},
+		fetchWaitMs: fetchWaitMs, fetchMinBytes: fetchMinBytes, replicated: true, notInAll: true}
 }
 
 func manyBatches(rng *prng.Source) int { return Between(rng, 40, 120) }

@@ -35,10 +35,13 @@ func Healing() subcommand.Command {
 		if len(cluster.Brokers) == 0 {
 			return errors.New("no broker is online: run odradek cluster health")
 		}
-		healer := slices.MinFunc(cluster.Brokers, func(a, b clientlib.Broker) int { return cmp.Compare(a.ID, b.ID) })
-		h, err := healingStatus(ctx, s.Client, healer.ID)
-		if err != nil {
-			return fmt.Errorf("cannot get the state of self-healing from broker %d: %w", healer.ID, err)
+		slices.SortFunc(cluster.Brokers, func(a, b clientlib.Broker) int { return cmp.Compare(a.ID, b.ID) })
+		var h *trouble.Healing
+		for i, demoted := 0, true; demoted && i < len(cluster.Brokers); i++ {
+			id := cluster.Brokers[i].ID
+			if h, demoted, err = healingStatus(ctx, s.Client, id); err != nil {
+				return fmt.Errorf("cannot get the state of self-healing from broker %d: %w", id, err)
+			}
 		}
 		return s.ShowInFull(h, []string{"STATE", "MOVES", "REASON"},
 			[][]string{{h.State, fmt.Sprint(h.Moves), h.Reason}})
@@ -46,18 +49,21 @@ func Healing() subcommand.Command {
 	return subcommand.Command{Command: cmd, Arguments: "no arguments", Action: action}
 }
 
-func healingStatus(ctx context.Context, client *clientlib.Client, broker int32) (*trouble.Healing, error) {
+func healingStatus(ctx context.Context, client *clientlib.Client,
+	broker int32) (_ *trouble.Healing, demoted bool, _ error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would request all topics
 	response, err := client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	resp := response.(*kmsg.DescribeLogDirsResponse)
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		return nil, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
+		return nil, false, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 	}
+	demoted = slices.ContainsFunc(trouble.ReportedIn(resp, broker),
+		func(t trouble.Trouble) bool { return t.IsDemotion() && t.Broker == broker })
 	h, err := trouble.HealingIn(resp)
 	return cmp.Or(h, &trouble.Healing{State: "off",
-		Reason: fmt.Sprintf("self.healing.goals is empty, or broker %d does not support it", broker)}), err
+		Reason: fmt.Sprintf("self.healing.goals is empty, or broker %d does not support it", broker)}), demoted, err
 }
