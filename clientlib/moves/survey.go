@@ -137,7 +137,10 @@ func (m *Mover) describe(ctx context.Context, registered clientlib.Registered) B
 	}
 	b.tier, _ = m.Admin.BrokerTierStatus(ctx, b.ID) // without it, a plan counts all local bytes
 	// A user who may not read configurations can still plan. Apply reports the missing permission.
-	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(b.ID), cordonKey, leaderRate, followerRate, dirRate)
+	entries, err := m.Admin.Configs(ctx, clientlib.BrokerResource(b.ID), cordonKey, leaderRate, followerRate, dirRate)
+	if clientlib.Code(err) == errcode.KafkaStorageError { // its disk is stalled
+		return Broker{Registered: registered, Silent: err}
+	}
 	b.configs = map[string]clientlib.ConfigEntry{}
 	for _, e := range entries {
 		b.configs[e.Name] = e

@@ -34,6 +34,9 @@ func (n *Node) describeConfigs(req *kmsg.DescribeConfigsRequest, from wire.Clien
 		resp := body.(*kmsg.DescribeConfigsResponse)
 		n.levels.Describe(req, resp)
 		query.OmitOwnKeys(req, resp, from.Software)
+		if n.withdrawn() {
+			withholdBrokerConfigs(resp)
+		}
 	}
 }
 

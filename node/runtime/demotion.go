@@ -4,7 +4,11 @@ import (
 	"context"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/demotion"
+	"odradek/core/errcode"
+	"odradek/net/wire"
 	"odradek/node/runtime/trouble"
 )
 
@@ -29,6 +33,17 @@ func (n *Node) publishDemotion() {
 func (n *Node) withdrawn() bool {
 	s := n.health.demotion.Load()
 	return s != nil && s.Withdrawn
+}
+
+// withholdBrokerConfigs replaces the outdated properties of a withdrawn broker with an error. Reassignment commands
+// then treat the broker as offline, instead of trying to cordon or throttle it.
+func withholdBrokerConfigs(resp *kmsg.DescribeConfigsResponse) {
+	for i := range resp.Resources {
+		if r := &resp.Resources[i]; r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ErrorCode == 0 {
+			r.ErrorCode, r.Configs = int16(errcode.KafkaStorageError), nil
+			r.ErrorMessage = new(wire.ErrWithdrawn.Error())
+		}
+	}
 }
 
 // watchCore sends the clients away while the core is blocked, for example in a write to a hung disk. Such a broker is
