@@ -22,6 +22,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 77, "a broker is unfenced while its probes still have the waits of its isolation"},
 		{scenario.HalfDead, 1, "a listener is cut just after an election, which has set a timer in the past"},
 		{scenario.HalfDead, 109, "hung syncs block a dedicated controller only at its next checkpoint"},
+		{scenario.HalfDead, 71003372, "all disks hang while a metadata record is in flight"},
 		{scenario.HalfDead, 71000150, "the controller places its own new replica in a demoted directory"},
 		{scenario.Cluster, 71000018, "a truncation makes a repaired segment active again, and a fetch reads its end"},
 		{scenario.Swarm, 2155, "two reads return zeros while the broker restores a removed segment"},

@@ -132,8 +132,10 @@ func (l *Lifecycle) mustWithdraw(s *demotion.Status) bool {
 	if c, _ := s.Thresholds.Classify(disks[0].Waits, s.Report.LateMs); c != demotion.Stalled {
 		return false
 	}
-	// Without its disk, a node may be unable to find a new controller. If all disks hang, no peer is ahead of it.
-	leftBehind := l.NowMs()-l.lastHeartbeat > s.FencedAfterMs &&
-		slices.ContainsFunc(l.probes, func(p probe) bool { return p.metadata > l.Committed.Offset() })
+	// Without its disk, a node may be unable to find a new controller. If all disks hang, a peer can be ahead of it
+	// only by the records that were in flight at the onset.
+	afterOnsetMs := min(l.lastHeartbeat, l.NowMs()-int64(disks[0].OpenMs)) + s.Thresholds.StallMs/2
+	isAhead := func(p probe) bool { return p.metadata > l.Committed.Offset() && p.advancedMs > afterOnsetMs }
+	leftBehind := l.NowMs()-l.lastHeartbeat > s.FencedAfterMs && slices.ContainsFunc(l.probes, isAhead)
 	return s.Demoted.OfAll(l.Self) || l.waits.fenced || leftBehind
 }

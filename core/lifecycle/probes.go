@@ -21,12 +21,13 @@ const (
 
 // probe measures how long another broker takes to respond on its inter-broker listener.
 type probe struct {
-	to       record.NodeID
-	epoch    int64
-	meter    demotion.Meter
-	call     uint64 // identifies the request in flight, or is 0
-	nextMs   int64
-	metadata record.Offset // the peer's metadata offset in its last response
+	to         record.NodeID
+	epoch      int64
+	meter      demotion.Meter
+	call       uint64 // identifies the request in flight, or is 0
+	nextMs     int64
+	metadata   record.Offset // the peer's metadata offset in its last response
+	advancedMs int64         // when that offset last changed
 }
 
 // peersToProbe returns the unfenced Odradek brokers that follow this one in a ring of all IDs.
@@ -85,6 +86,8 @@ func (l *Lifecycle) OnProbed(call uint64, resp kmsg.Response) {
 	p.call = 0
 	if r, ok := resp.(*kmsg.ApiVersionsResponse); ok {
 		p.meter.Complete(l.NowMs(), stream.ID{}, 0, demotion.Synced)
-		p.metadata = record.Offset(r.FinalizedFeaturesEpoch)
+		if offset := record.Offset(r.FinalizedFeaturesEpoch); offset != p.metadata {
+			p.metadata, p.advancedMs = offset, l.NowMs()
+		}
 	}
 }
