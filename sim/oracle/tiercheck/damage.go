@@ -91,13 +91,19 @@ func (o *Objects) replace(key string, data []byte, silent bool) {
 }
 
 // HasIrreparableLoss reports whether a batch of a backed-up topic is neither on a disk nor in a segment object that is
-// intact.
+// intact. A compacted log is repaired by a full upload, which also needs the marker of each uploaded transaction.
 func (c *LastCopyChecker) HasIrreparableLoss(excluded string) bool {
 	if len(c.skipped) > 0 { // the only replica was corrupt before the upload
 		return true
 	}
 	for _, l := range c.logs {
-		if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.compacted || l.Topic == excluded {
+		if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.Topic == excluded {
+			continue
+		}
+		if l.compacted {
+			if len(l.lost) > 0 && l.hasLostMarkerBelow(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).End) {
+				return true
+			}
 			continue
 		}
 		var list []batchID

@@ -4,6 +4,7 @@
 package tiercheck
 
 import (
+	"slices"
 	"sort"
 
 	"odradek/core/record"
@@ -185,4 +186,11 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 			Tombstone: r.Value == nil})
 	}
 	return list
+}
+
+// hasLostMarkerBelow reports whether a transaction below an offset hangs, because an unclean election lost its marker.
+func (l *Log) hasLostMarkerBelow(end record.Offset) bool {
+	return slices.ContainsFunc(l.batches[:l.indexOf(end)], func(b *batch) bool {
+		return b.markerLost && b.outcome == open
+	})
 }
