@@ -170,8 +170,8 @@ func (l *Leader) BrokersChanged() {
 	}
 }
 
-// eligible says what the committed image knows of a broker, as one that may come to be in sync: it
-// takes part, and the directory stands in which it has the replica, and is not excluded as full or demoted.
+// eligible returns a broker's epoch in the committed image, and whether its replica may join the ISR. The broker must
+// be active, and the replica's log directory must be online and not excluded as full or demoted.
 func (l *Leader) eligible(rep *replica.Replica, id record.NodeID) (epoch int64, ok bool) {
 	b, known := l.Committed.Broker(id)
 	t, there := l.Committed.TopicByID(rep.ID.Topic)
