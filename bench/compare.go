@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,7 +17,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/bench/comparison"
-	"odradek/bench/measure"
 	"odradek/bench/report"
 	"odradek/bench/runs"
 	"odradek/bench/target"
@@ -35,20 +36,24 @@ type compareFlags struct {
 	sources             verdict.Sources
 	within              time.Duration
 
-	warmFull time.Duration
+	warmFull        time.Duration
+	binary, earlier string
 }
 
 // What a comparison does where the flags say nothing.
 const (
 	compareQuickRounds = 2
 	compareQuickLength = time.Second
-	compareWarmup      = 500 * time.Millisecond
+	compareWarmup      = 250 * time.Millisecond
 	compareWarm        = time.Minute
-	compareWarmLimit   = 4 * time.Minute
+	compareWarmLimit   = 8 * time.Minute
+	compareRecover     = "1500M"
 	compareMessages    = 500_000
 	compareWithin      = time.Hour - time.Minute // cells of a minute are over within the hour
 	quickMessages      = 100_000
 )
+
+const recoverUsage = "bytes of data to write before killing the broker in the crash recovery\nworkload"
 
 func compareCommand() *cobra.Command {
 	var f compareFlags
@@ -59,9 +64,11 @@ func compareCommand() *cobra.Command {
 benchmark case, and an aim is a numbered group of performance targets. Use --list to see both.
 
 The brokers alternate (A B, B A, A B, ...). Each starts once, with its data on the disk of --out,
-and runs under load until its rate and, for Kafka, its JIT compilation are stable, or until --warm-full
-has passed. The report names each side that did not become stable. The idle broker is suspended
-with SIGSTOP.
+and runs under load until its rate and, for Kafka, its JIT compilation are stable, or until
+--warm-full has passed. The report has no ratio against a side that did not become stable; run the
+same command again to repeat those rounds. The idle broker is suspended with SIGSTOP.
+
+Cells with third-party producers need scripts/bench-producers, and the cloud cells also need root.
 
 For each metric, the command prints both values, the median ratio with its bootstrap confidence
 interval, and the target. It writes compare.json, compare.md and plots to --out. compare.md and the
@@ -111,13 +118,12 @@ func (f *compareFlags) define(flags *pflag.FlagSet) {
 	flags.DurationVar(&f.plan.Warm, "warm", compareWarm,
 		"time limit for warming up Kafka with --quick; if you set it, it also\nreplaces --warm-full")
 	flags.DurationVar(&f.warmFull, "warm-full", compareWarmLimit,
-		"time limit for warming up Kafka without --quick, for one node and again\nfor three; Odradek gets at most 45s")
+		"time limit for warming up Kafka without --quick, for each cluster;\nOdradek gets at most 45s")
 	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup,
 		"warm-up period at the start of each run, excluded from the\nresults")
 	flags.DurationVar(&f.plan.Length, "length", 0,
 		"minimum duration of the measurement in each run (default: as shown by\n--list, or 1s with --quick)")
-	flags.StringVar(&f.recover, "recover", "5G",
-		"bytes of data to write before killing the broker in the crash recovery\nworkload")
+	flags.StringVar(&f.recover, "recover", compareRecover, recoverUsage)
 	flags.StringVar(&f.backlog, "backlog", "1G",
 		"size in bytes of the backlog that consumers read in the workload named\nshape/drain")
 	flags.StringVar(&f.reread, "reread", "1G",
@@ -127,6 +133,9 @@ func (f *compareFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.side, "side", "", "measure only one broker: odradek or kafka (default: both)")
 	flags.StringVar(&f.profiles, "profiles", "", "profile Odradek's CPU usage in each workload that misses its "+
 		"performance\ntarget, and write the profiles to this directory")
+	flags.StringVar(&f.binary, "binary", "", binaryUsage)
+	flags.StringVar(&f.earlier, "earlier", "", "earlier odradek executable to measure in client/*, rounds/* and "+
+		"recovery;\nits ratios are printed and written to earlier.txt, not to the report")
 	f.from(flags)
 	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for generating record payloads")
 }
@@ -147,9 +156,9 @@ func (f *compareFlags) complete(changed bool) error {
 		text string
 		to   *int64
 	}{{f.recover, &f.plan.Recover}, {f.backlog, &f.plan.Backlog}, {f.reread, &f.plan.Reread}} {
-		n, err := parseBytes(s.text)
-		if err != nil || n <= 0 {
-			return fmt.Errorf("invalid size %q: must be a positive number of bytes, such as 500M or 5G", s.text)
+		n, err := parseSize(s.text)
+		if err != nil {
+			return err
 		}
 		*s.to = n
 	}
@@ -160,25 +169,21 @@ func (f *compareFlags) complete(changed bool) error {
 	return nil
 }
 
-// parseBytes reads a number with K, M or G of 1000: sizes of data here are those of the aims.
-func parseBytes(s string) (int64, error) {
-	scale := int64(1)
-	for i, unit := range []string{"K", "M", "G"} {
-		if t, ok := strings.CutSuffix(s, unit); ok {
-			s = t
-			for range i + 1 {
-				scale *= 1000
-			}
-		}
+// parseSize parses a positive number of bytes. The suffixes K, M and G are powers of 1000.
+func parseSize(text string) (int64, error) {
+	number := strings.NewReplacer("K", "e3", "M", "e6", "G", "e9").Replace(strings.TrimSuffix(text, "B"))
+	if n, err := strconv.ParseFloat(number, 64); err == nil && n >= 1 && n < 1e18 {
+		return int64(n), nil
 	}
-	var n int64
-	_, err := fmt.Sscanf(s, "%d", &n)
-	return n * scale, err
+	return 0, fmt.Errorf("invalid size %q: must be a positive number of bytes, such as 500M or 5G", text)
 }
 
 // chosen are the cells to run.
 func (f *compareFlags) chosen() ([]*comparison.Cell, error) {
 	all := comparison.Cells()
+	if f.earlier != "" {
+		comparison.WithEarlier(all)
+	}
 	if f.plan.Quick && len(f.aims)+len(f.cells) == 0 {
 		return slices.DeleteFunc(all, func(c *comparison.Cell) bool { return !c.Quick }), nil
 	}
@@ -195,6 +200,15 @@ func compare(ctx context.Context, f *compareFlags, stdout, stderr io.Writer) err
 	}
 	if f.list {
 		return f.listed(stdout, cells)
+	}
+	if f.binary != "" {
+		f.binary, err = executable("--binary", f.binary)
+	}
+	if f.earlier != "" && err == nil {
+		f.earlier, err = executable("--earlier", f.earlier)
+	}
+	if err != nil {
+		return err
 	}
 	classpath, version, err := target.Classpath(f.kafka)
 	if err != nil {
@@ -224,19 +238,18 @@ func (f *compareFlags) carryOut(
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	fmt.Fprintln(stderr, "building Odradek")
-	binary, err := target.Build(ctx, scratch)
-	if err != nil {
-		return err
-	}
-	if err := measure.TouchPages(scratch, touched); err != nil {
-		return err
+	binary := f.binary
+	if binary == "" {
+		fmt.Fprintln(stderr, "building Odradek")
+		if binary, err = target.Build(ctx, scratch); err != nil {
+			return err
+		}
 	}
 	fmt.Fprintf(stderr, "comparing Odradek on %d workloads with Apache Kafka %s; a complete run takes about %v\n",
 		len(cells), f.plan.Kafka, f.expected(cells).Round(time.Minute))
 	a := &comparison.Arena{
-		Binary: binary, Classpath: classpath, Rdkafka: f.tool(), Dir: scratch, Plan: f.plan, Cells: cells, Says: stderr,
-		Only: comparison.Side(f.side),
+		Binary: binary, Classpath: classpath, Rdkafka: rdkafkaTool(f.rdkafka), Producers: builtProducers, Dir: scratch,
+		Plan: f.plan, Cells: cells, Says: stderr, Only: comparison.Side(f.side), Earlier: f.earlier,
 	}
 	if f.within > 0 {
 		a.Until = time.Now().Add(f.within)
@@ -260,9 +273,12 @@ func (f *compareFlags) carryOut(
 // builtRdkafka is where scripts/rdkafka-performance puts its program.
 const builtRdkafka = ".clients/rdkafka_performance"
 
-func (f *compareFlags) tool() string {
-	if f.rdkafka != "" {
-		return f.rdkafka
+// builtProducers is where scripts/bench-producers puts its programs.
+const builtProducers = ".clients/producers"
+
+func rdkafkaTool(given string) string {
+	if given != "" {
+		return given
 	}
 	if _, err := os.Stat(builtRdkafka); err == nil {
 		return builtRdkafka
@@ -284,6 +300,17 @@ func (f *compareFlags) publish(store *comparison.Store, stdout, stderr io.Writer
 	}
 	if err := c.Table(stdout); err != nil {
 		return err
+	}
+	var earlier strings.Builder
+	if err := comparison.PrintEarlier(io.MultiWriter(stdout, &earlier), comparison.Cells(), store.Records); err != nil {
+		return err
+	}
+	if earlier.Len() > 0 {
+		path := filepath.Join(f.out, "earlier.txt")
+		if err := os.WriteFile(path, []byte(earlier.String()), 0o644); err != nil {
+			return err
+		}
+		names = append(names, path)
 	}
 	_, err = fmt.Fprintln(stderr, strings.Join(names, "\n"))
 	return err

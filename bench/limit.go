@@ -47,7 +47,7 @@ that physical limit.`,
 	f.StringVar(&kafkaDir, "kafka", ".kafka",
 		"directory of the Apache Kafka installation to compare with (download it with\nscripts/kafka-jars)")
 	f.IntVar(&rounds, "rounds", 7, "how many times to measure each workload on each server")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
+	f.DurationVar(&plan.Warm, "warm", compareWarmLimit, "longest warm-up of each broker before it is measured")
 	f.StringVar(&binary, "binary", "", binaryUsage)
 	return cmd
 }
@@ -62,6 +62,7 @@ func withScratchArena(ctx context.Context, a *comparison.Arena, dir, kafkaDir st
 		return err
 	}
 	defer os.RemoveAll(a.Dir)
+	a.Producers, a.Rdkafka = builtProducers, rdkafkaTool("")
 	if a.Binary == "" {
 		if a.Binary, err = target.Build(ctx, a.Dir); err != nil {
 			return err

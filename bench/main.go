@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/bench/clouddisk"
 	"odradek/bench/internal/production"
 	"odradek/bench/target"
 	"odradek/internal/input/repeatflag"
@@ -33,6 +34,7 @@ type usageError struct{ error }
 
 func main() {
 	production.RunIfChild()
+	clouddisk.RunIfChild()
 	// The generator's thread spins while it waits for what is due next; others need a processor of Go's besides.
 	runtime.GOMAXPROCS(max(4, runtime.GOMAXPROCS(0)))
 	debug.SetGCPercent(400)

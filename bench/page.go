@@ -75,6 +75,14 @@ func (f *compareFlags) command(args []string) string {
 		} else {
 			flag += "="
 		}
+		name := strings.TrimSuffix(flag, "=")
+		if !assigned && i > 0 {
+			name = args[i-1]
+		}
+		if name == "--earlier" || name == "--binary" {
+			args[i] = flag + strings.ToUpper(name[2:])
+			continue
+		}
 		for _, d := range [][2]string{{f.profiles, "DIR/profiles"}, {f.out, "DIR"}} {
 			if rest, ok := strings.CutPrefix(value+"/", d[0]+"/"); ok && d[0] != "" {
 				args[i] = flag + strings.TrimSuffix(d[1]+"/"+rest, "/")

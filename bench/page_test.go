@@ -71,7 +71,7 @@ func TestListed(t *testing.T) {
 	cmd := compareCommand()
 	var out bytes.Buffer
 	cmd.SetOut(&out)
-	cmd.SetArgs([]string{"--list"})
+	cmd.SetArgs([]string{"--list", "--earlier", "odradek"})
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestListed(t *testing.T) {
 	}
 	last := strings.Fields(lines[len(lines)-1])
 	if sum, err := time.ParseDuration(last[1]); last[0] != "total" || err != nil ||
-		sum > 70*time.Minute || sum < 30*time.Minute {
+		sum > 42*time.Minute || sum < 30*time.Minute {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 }

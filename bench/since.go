@@ -13,13 +13,12 @@ import (
 )
 
 func sinceCommand() *cobra.Command {
-	var dir, kafkaDir, binary string
+	var dir, kafkaDir, binary, recoverSize string
 	var nativeWarm time.Duration
 	var o comparison.SinceOptions
 	var aims []int
 	var names []string
-	plan := comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages,
-		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // the same values as in the compare command
+	plan := comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages, Backlog: 1e9, Reread: 1e9}
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
 		Short: "Compare the performance of this source tree with an earlier build",
@@ -38,6 +37,9 @@ func sinceCommand() *cobra.Command {
 			}
 			cells, err := comparison.Pick(comparison.Cells(), aims, names)
 			if err != nil {
+				return usageError{err}
+			}
+			if plan.Recover, err = parseSize(recoverSize); err != nil {
 				return usageError{err}
 			}
 			a := &comparison.Arena{Plan: plan, NativeWarm: nativeWarm, Cells: cells, Says: cmd.ErrOrStderr()}
@@ -63,10 +65,11 @@ func sinceCommand() *cobra.Command {
 		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
 	f.IntVar(&o.Rounds, "rounds", 0,
 		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
+	f.DurationVar(&plan.Warm, "warm", compareWarmLimit, "longest warm-up of each broker before it is measured")
 	f.DurationVar(&nativeWarm, "warm-odradek", 0,
 		"longest warm-up of each Odradek build (default: --warm, at most 45s)")
 	f.DurationVar(&plan.Length, "length", 0, "duration of each measurement (default: as shown by compare --list)")
+	f.StringVar(&recoverSize, "recover", compareRecover, recoverUsage)
 	f.StringVar(&binary, "binary", "", binaryUsage)
 	f.BoolVar(&o.FsyncOnly, "fsync-only", false, "measure both builds only with fsync")
 	f.BoolVar(&o.WithKafka, "with-kafka", false, "also measure Kafka with its default settings in every workload")

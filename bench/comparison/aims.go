@@ -27,4 +27,7 @@ var Aims = []Aim{
 			"loopback in the same run."},
 	{"Batch sizes and codecs", "Produce throughput for 100 B JSON records with 7 batch sizes and 5 codecs."},
 	{"Three-broker cluster", "Three brokers run on one machine, with replication factor 3 and acks=all."},
+	{"Third-party producers", "One producer sends 1 KB JSON records to six partitions. It has its default settings, " +
+		"except for what the name of the load states. By default, franz-go compresses with Snappy, and librdkafka is " +
+		"not idempotent."},
 }

@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
+	"odradek/bench/clouddisk"
 	"odradek/bench/kafka"
 	"odradek/bench/measure"
 	"odradek/bench/report"
@@ -23,6 +25,7 @@ type Arena struct {
 	Earlier   string // the binary of that side
 	Classpath string // of Kafka
 	Rdkafka   string // rdkafka_performance; empty: not here
+	Producers string // directory that scripts/bench-producers filled
 	Dir       string // on the disk to measure
 	Plan      Plan
 	Cells     []*Cell // that will be run: brokers are warmed with their loads
@@ -34,26 +37,32 @@ type Arena struct {
 	// NativeWarm lowers the time limit for the warm-up of brokers without a JIT compiler; 0: it does not.
 	NativeWarm time.Duration
 
-	// kept holds the topics that last for all rounds of a cell. It is not nil only during runInterleaved.
+	// kept holds the topics that last for all rounds of a cell.
 	kept map[Entrant]*stage
+	// unstable holds the clusters whose latest warm-up reached its time limit.
+	unstable map[team]bool
 
 	teams map[team]*standing
 	stays map[string]bool // folders that have not left the disk
-	needs map[string]need // of the last run, by cell and entrant
 
-	warmed *Warmup // that the current run had to wait for
-}
+	warmed  *Warmup // that the current run had to wait for
+	warming bool    // the current run is part of a warm-up
 
-// team is so many brokers of a side.
-type team struct {
-	side  Side
-	nodes int
+	kafka      target.KafkaHost
+	producers  map[string]*producer
+	cloud      *clouddisk.Disk
+	cloudSpeed *clouddisk.Speed
+	memory     *measure.Reserve
+	reported   bool // free page reporting has ended, and only runs with a fixed rate have followed
+	machine    measure.Machine
+	calibrated time.Time
 }
 
 // standing is a team that was started.
 type standing struct {
-	broker held
-	held   bool
+	broker     held
+	held       bool
+	tlsAddress string
 }
 
 // held is a target that can be stopped where it is.
@@ -67,7 +76,7 @@ type held interface {
 // with Odradek; and a broker that was held must not be taken for a dead one. The last is not set where starts and recoveries are measured.
 const (
 	common    = "log.retention.check.interval.ms=5000"
-	kafkaOnly = "log.segment.delete.delay.ms=500"
+	kafkaOnly = "log.segment.delete.delay.ms=20 log.initial.task.delay.ms=1000"
 	forHeld   = "broker.session.timeout.ms=3600000"
 )
 
@@ -76,15 +85,16 @@ func Settings() []string { return []string{common, forHeld, kafkaOnly} }
 
 // broker describes one that is not started yet, on an empty directory.
 func (a *Arena) broker(
-	side Side, set []string, place testcluster.Place, voters []testcluster.Place,
+	which team, set []string, place testcluster.Place, voters []testcluster.Place,
 ) (target.Broker, error) {
-	dir, err := os.MkdirTemp(a.Dir, string(side)+"-")
+	side := which.side
+	dir, err := os.MkdirTemp(a.disk(which), string(side)+"-")
 	if err != nil {
 		return nil, err
 	}
 	set = append([]string{common}, set...)
 	if side == Kafka {
-		return target.NewKafka(a.Classpath, dir, append(set, kafkaOnly), place, voters), nil
+		return target.NewKafka(a.Classpath, dir, append(set, strings.Fields(kafkaOnly)...), place, voters), nil
 	}
 	if side == Earlier {
 		return target.NewMember(a.Earlier, dir, set, place, voters), nil
@@ -93,59 +103,34 @@ func (a *Arena) broker(
 }
 
 // on returns a team's brokers, started, warmed and going; all others are held.
-func (a *Arena) on(ctx context.Context, side Side, nodes int) (target.Target, error) {
-	which := team{side, nodes}
-	if err := a.hold(which); err != nil {
+func (a *Arena) on(ctx context.Context, which team) (_ target.Target, err error) {
+	if err := errors.Join(a.hold(which), a.provideMemory()); err != nil {
 		return nil, err
 	}
-	s := a.teams[which]
-	if s != nil {
-		if s.held {
-			if err := s.broker.Release(); err != nil {
-				return nil, err
-			}
-			s.held = false
-		}
-		return s.broker, a.awake(ctx, s.broker, nodes)
-	}
-	broker, err := a.team(side, nodes)
-	if err != nil {
-		return nil, err
-	}
-	if err = a.awake(ctx, broker, nodes); err == nil {
-		a.warmed, err = a.warm(ctx, which, broker)
-	}
-	if err != nil {
-		return nil, errors.Join(err, broker.Close())
-	}
-	if a.teams == nil {
-		a.teams = map[team]*standing{}
-	}
-	a.teams[which] = &standing{broker: broker}
-	return broker, nil
-}
-
-// team describes brokers that are not started yet.
-func (a *Arena) team(side Side, nodes int) (held, error) {
-	if side == Bare {
-		return target.NewBare(a.Dir), nil
-	}
-	if nodes <= 1 {
-		return a.broker(side, []string{forHeld}, testcluster.Place{}, nil)
-	}
-	places, err := testcluster.Places(nodes)
-	if err != nil {
-		return nil, err
-	}
-	all := new(target.Several)
-	for _, p := range places {
-		b, err := a.broker(side, []string{forHeld}, p, places)
-		if err != nil {
+	s, started := a.teams[which]
+	if !started {
+		if s, err = a.newTeam(which); err != nil {
 			return nil, err
 		}
-		all.Brokers = append(all.Brokers, b)
+		if a.teams == nil {
+			a.teams = map[team]*standing{}
+		}
+		a.teams[which] = s
 	}
-	return all, nil
+	if s.held {
+		s.held, err = false, s.broker.Release()
+	}
+	if err == nil {
+		err = a.awake(ctx, s.broker, which.nodes)
+	}
+	if err == nil && !started {
+		a.warmed, err = a.warm(ctx, which, s.broker)
+	}
+	if err != nil {
+		delete(a.teams, which) // the next run starts new brokers
+		return nil, errors.Join(err, s.broker.Close())
+	}
+	return s.broker, nil
 }
 
 // awakeMax bounds how long a cluster takes to find together again after it was held.
@@ -173,13 +158,23 @@ func (a *Arena) hold(but team) error {
 }
 
 // alone holds all teams: what follows starts brokers of its own.
-func (a *Arena) alone() error { return a.hold(team{}) }
+func (a *Arena) alone() error { return errors.Join(a.hold(team{}), a.provideMemory()) }
 
 // Close ends all.
 func (a *Arena) Close() error {
 	var errs []error
 	for _, s := range a.teams { // any order: each ends by itself
 		errs = append(errs, s.broker.Close())
+	}
+	errs = append(errs, a.kafka.Close())
+	for _, p := range a.producers {
+		errs = append(errs, p.Close())
+	}
+	if a.cloud != nil {
+		errs = append(errs, a.cloud.Close())
+	}
+	if a.memory != nil {
+		errs = append(errs, a.memory.Free())
 	}
 	return errors.Join(errs...)
 }
@@ -189,26 +184,20 @@ func (a *Arena) loadPlan(nodes int, warmup, length time.Duration) run.Plan {
 }
 
 // load runs a cell of the generator.
-func (a *Arena) load(ctx context.Context, c *Cell, e Entrant) (_ Values, _ measure.Machine, err error) {
-	b, err := a.on(ctx, e.Side, c.Nodes)
+func (a *Arena) load(ctx context.Context, c *Cell, e Entrant) (_ Values, err error) {
+	b, err := a.on(ctx, c.team(e))
 	if err != nil {
-		return nil, measure.Machine{}, err
+		return nil, err
 	}
 	if c.Pinned {
 		apart, err := measure.Apart(b.Process())
 		if err != nil {
-			return nil, measure.Machine{}, err
+			return nil, err
 		}
 		defer func() { err = errors.Join(err, apart()) }()
 	}
 	o := &run.Options{Target: b, Plan: a.loadPlan(c.Nodes, a.Plan.Warmup, a.length(c)), Scratch: a.Dir, Configs: e.Configs()}
-	o.Uncalibrated = a.interleaved()
-	begin, free, err := a.provideMemory(ctx, c, e)
-	if err != nil {
-		return nil, measure.Machine{}, err
-	}
-	defer func() { err = errors.Join(err, free()) }()
-	o.Loading = begin
+	o.Uncalibrated, o.Loading = true, func() { a.awaitPageReporting(ctx, c) }
 	onDisk := a.timeUntilOnDisk(c, o)
 	var profile func()
 	o.Measuring = func() { profile = beside(func() { a.profiled(b, c, e, a.length(c)) }) }
@@ -217,15 +206,22 @@ func (a *Arena) load(ctx context.Context, c *Cell, e Entrant) (_ Values, _ measu
 		profile()
 	}
 	if r.Error != "" {
-		return nil, r.Machine, errors.New(r.Error)
+		return nil, errors.New(r.Error)
 	}
-	a.noteNeed(c, e, r)
 	values, err := report.Values(r)
 	if err == nil {
 		err = onDisk(r, values)
 	}
+	return values, errors.Join(err, a.cleanUp(c.team(e), b))
+}
+
+// cleanUp completes the deletion of a run's topic, so that the next run does not wait for the file system's journal.
+func (a *Arena) cleanUp(which team, b target.Target) error {
 	a.settle(b)
-	return values, r.Machine, err
+	if a.warming {
+		return nil
+	}
+	return measure.SyncDisk(a.disk(which))
 }
 
 // settleMax bounds the wait for the files of a deleted topic to leave the disk.
@@ -236,7 +232,7 @@ const settleMax = 15 * time.Second
 func (a *Arena) settle(b target.Target) {
 	brokers := members(b)
 	var left []string
-	for deadline := time.Now().Add(settleMax); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(settleMax); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		left = nil
 		for _, b := range brokers {
 			if with, ok := b.(interface{ Data() string }); ok {

@@ -39,9 +39,9 @@ func told(metric, unit string, lower bool, pairs ...pair) (out []Question) {
 	return out
 }
 
-// Cells are all, in the order of the aims.
+// Cells returns all cells: those of default clients, and then the others in the order of their aims.
 func Cells() []*Cell {
-	var out []*Cell
+	out := clients()
 	out = append(out, produce()...)
 	out = append(out, small()...)
 	out = append(out, paced(), openMessaging(), synchronous(1), synchronous(64), spread(100), spread(manyPartitions))
@@ -50,7 +50,14 @@ func Cells() []*Cell {
 	out = append(out, rereads()...)
 	out = append(out, codecs()...)
 	out = append(out, three()...)
+	out = append(out, pacedOnThree())
+	out = append(out, cloud()...)
 	out = append(out, others()...)
+	for _, c := range out {
+		if c.Fewer == nil {
+			c.Fewer = defaultsMore
+		}
+	}
 	return out
 }
 
@@ -101,19 +108,30 @@ func small() []*Cell {
 	return []*Cell{c}
 }
 
-// The lengths of measurements. At 10 000 messages a second latencyLength leaves 60 messages beyond p99.9; segments are deleted many times in shapeLength.
+// These constants are the durations of measurements.
 const (
-	rateLength    = 2500 * time.Millisecond
-	codecLength   = time.Second
-	latencyLength = 6 * time.Second
-	shapeLength   = 6 * time.Second
+	rateLength      = time.Second
+	codecLength     = 300 * time.Millisecond
+	latencyLength   = 2500 * time.Millisecond // leaves 25 messages beyond p99.9 at 10 000 per second
+	retentionLength = 5 * time.Second         // includes one retention check
+	sustainedLength = 12 * time.Second
 )
+
+// Kafka with fsync cannot sustain the fixed rates. One round shows that, and takes longer because of the backlog.
+var (
+	flushedOnce     = map[Entrant]int{KafkaFlushed: 1}
+	defaultsMostly  = map[Entrant]int{KafkaFlushed: 1, Relaxed: 1}
+	overloadedKafka = map[Entrant]time.Duration{KafkaFlushed: 5 * time.Second}
+)
+
+// defaultsMore limits the rounds of the entrants whose settings are not the defaults.
+var defaultsMore = map[Entrant]int{KafkaFlushed: 3, Relaxed: 3}
 
 // paced is the fourth aim: end to end by a schedule.
 func paced() *Cell {
 	c := &Cell{Name: "e2e/10Kx1KB", About: "10 000 messages of 1 KB per second, one per request; latency from the " +
-		"scheduled send time to the consumer", Nodes: 1, Entrants: four, Rounds: 4, Length: latencyLength,
-		Around: 3 * time.Second, Quick: true,
+		"scheduled send time to the consumer", Nodes: 1, Entrants: four, Rounds: 3, Length: latencyLength,
+		Fewer: flushedOnce, Slower: overloadedKafka, Quick: true,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Rate = 0, 10_000 })}
 	c.Questions = []Question{{Aim: 4, Metric: "e2e_p50", Unit: "ms", Lower: true, Ours: Relaxed, Want: 0.150},
 		{Aim: 4, Metric: "e2e_p50", Unit: "ms", Lower: true, Ours: Durable, Reference: "fdatasync_p50", Want: 2}}
@@ -134,12 +152,13 @@ func paced() *Cell {
 func openMessaging() *Cell {
 	return &Cell{Name: "e2e/50Kx1KB", About: "OpenMessaging's load: 50 000 records/s of 1 KB on 16 partitions, one " +
 		"producer with linger 1 ms, one consumer", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: 5,
-		Length: latencyLength, Around: time.Second,
+		Length: latencyLength,
 		Load: kilobyte(func(c *cell.Cell) {
 			c.Mode, c.Batch, c.Linger = cell.Client, 128<<10, time.Millisecond
 			c.Producers, c.Partitions, c.Rate = 1, 16, 50_000
 		}),
-		Questions: []Question{uneven.ratio(0, "e2e_p50", "ms", true, 0), uneven.ratio(4, "e2e_p99", "ms", true, 1/1.5),
+		Questions: []Question{uneven.ratio(0, "e2e_p50", "ms", true, 0),
+			uneven.ratio(4, "e2e_p99", "ms", true, latencyTarget),
 			{Metric: "stolen", Unit: "%", Lower: true, Ours: Durable}}}
 }
 
@@ -180,8 +199,9 @@ func synchronous(partitions int) *Cell {
 func spread(partitions int) *Cell {
 	c := &Cell{Name: fmt.Sprint("rounds/p", partitions), Spread: partitions,
 		About: fmt.Sprintf("one request in flight, with a 1 KB record for each of %d partitions", partitions),
-		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: 3, Length: rateLength,
-		Around: time.Duration(partitions) * 11 * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
+		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: trackedRounds, Length: rateLength,
+		Tracked: true, Fewer: map[Entrant]int{KafkaDefault: 3, Relaxed: 3},
+		Around: time.Duration(partitions) * 2 * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
 	for _, p := range []pair{uneven, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(0, "records_rate", "records/s", false, 0),
 			p.ratio(0, "round_p50", "ms", true, 0), p.ratio(0, "round_p99", "ms", true, 0))
@@ -195,20 +215,24 @@ func footprint() []*Cell {
 	limit := func(metric, unit string, want float64) []Question {
 		return []Question{{Aim: 6, Metric: metric, Unit: unit, Lower: true, Ours: Durable, Want: want}, uneven.ratio(0, metric, unit, true, 0)}
 	}
+	coldKafka := func(seconds int) map[Entrant]time.Duration {
+		return map[Entrant]time.Duration{KafkaDefault: time.Duration(seconds) * time.Second}
+	}
 	two := []Entrant{Durable, KafkaDefault}
 	mem := &Cell{Name: "memory", About: "resident memory after startup, with 1 000 partitions, and its peak at " +
 		"100 000 records/s of 1 KB", Nodes: 1, Entrants: two, Do: memory, Alone: true,
 		Brief:  "this workload measures memory, not CPU time",
-		Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
+		Rounds: 1, Length: 4 * time.Second, Around: 9 * time.Second, Slower: coldKafka(25),
 		Questions: append(append(limit("idle", "MB", 20), limit("partitions", "MB", 60)...), limit("loaded", "MB", 80)...)}
 	first := &Cell{Name: "start", About: "time from process start with an empty directory to the first acknowledged " +
 		"record", Nodes: 1, Entrants: two, Do: start, Alone: true,
 		Brief:  "this workload lasts only a few milliseconds, which is too short for a CPU profile",
-		Rounds: 5, Around: 2 * time.Second, Quick: true,
+		Rounds: 5, Fewer: map[Entrant]int{KafkaDefault: 2}, Slower: coldKafka(6), Quick: true,
 		Questions: append(limit("start", "ms", 25), uneven.ratio(0, "start_formatted", "ms", true, 0))}
 	again := &Cell{Name: "recovery", About: "time from restart after kill -9 to the first acknowledged record, 1 000 " +
 		"partitions", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Do: recovery, Alone: true,
-		Rounds: 2, Around: time.Minute,
+		Rounds: trackedRounds, Tracked: true, Fewer: map[Entrant]int{KafkaDefault: 1, Relaxed: 1},
+		Around: 14 * time.Second, Slower: coldKafka(35),
 		Questions: append(limit("recovery", "ms", 500), Question{Aim: 6, Metric: "recovery", Unit: "ms", Lower: true, Ours: Relaxed, Want: 500}, bothRelaxed.ratio(0, "recovery", "ms", true, 0))}
 	return []*Cell{mem, first, again}
 }
@@ -219,7 +243,7 @@ func rereads() []*Cell {
 	for _, batch := range []int{16 << 10, 1 << 20} {
 		out = append(out, &Cell{Name: "catchup/" + cell.BatchName(batch), About: "read from the earliest offset, " +
 			"from the page cache, 4 connections, 1 MB per request", Nodes: 1, Entrants: relaxedTwo, Do: reread(batch),
-			Rounds: 4, Length: rateLength, Around: 5 * time.Second, Quick: batch == 1<<20,
+			Rounds: 3, Length: rateLength, Around: 2 * time.Second, Quick: batch == 1<<20,
 			Questions: []Question{bothRelaxed.ratio(0, "read", "MB/s", false, 0), bothRelaxed.ratio(2, "read_cpu_per_gb", "s/GB", true, 4),
 				{Aim: 7, Metric: "read", Unit: "MB/s", Ours: Relaxed, Reference: "sendfile", Want: 0.8},
 				{Aim: 7, Metric: "copied", Unit: "%", Lower: true, Ours: Relaxed, Want: 0}, {Metric: "copied_small", Unit: "%", Lower: true, Ours: Relaxed}}})
@@ -248,7 +272,7 @@ func three() []*Cell {
 	for _, batch := range []int{16 << 10, 1 << 20} {
 		c := &Cell{Name: "three/" + cell.BatchName(batch) + "x1KB", About: "three brokers, 3 replicas, acks=all, 12 " +
 			"partitions, 4 producers × 5 in-flight requests per broker", Nodes: 3, Entrants: four, Rounds: 5,
-			Length: rateLength, Around: 2500 * time.Millisecond, Quick: batch == 16<<10,
+			Length: rateLength, Around: 1500 * time.Millisecond, Quick: batch == 16<<10,
 			Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Partitions = batch, 12 })}
 		for _, p := range []pair{bothFlushed, bothRelaxed} {
 			c.Questions = append(c.Questions, p.ratio(9, "records_rate", "records/s", false, 3), p.ratio(0, "cpu_per_gb", "s/GB", true, 0), p.ratio(0, "ack_p99", "ms", true, 0))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/bench/cell"
+	"odradek/bench/clouddisk"
 	"odradek/bench/measure"
 	"odradek/bench/runs"
 )
@@ -23,7 +24,7 @@ const (
 	Odradek Side = "odradek"
 	Kafka   Side = "kafka"
 	Bare    Side = "bare"    // for Limit alone
-	Earlier Side = "earlier" // another build of Odradek, for Since alone
+	Earlier Side = "earlier" // another build of Odradek
 	Disk    Side = "disk"    // no broker, but measure.Twice; for Limit alone
 )
 
@@ -109,6 +110,12 @@ type Cell struct {
 	Do        func(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error)
 	Questions []Question
 	Quick     bool // also run with --quick
+
+	Client  *ClientLoad               // the load of a third-party producer, if the cell has one
+	Cloud   bool                      // the brokers use the emulated cloud disk
+	Tracked bool                      // a comparison that includes an earlier build measures it in this cell
+	Fewer   map[Entrant]int           // rounds of the entrants that run less often than Rounds
+	Slower  map[Entrant]time.Duration // what an entrant's run takes in addition to Around
 }
 
 // Aims are those that its questions belong to.
@@ -148,6 +155,9 @@ type Record struct {
 	Machine measure.Machine `json:"machine"`
 	Values  Values          `json:"values,omitempty"`
 	Warmup  *Warmup         `json:"warmup,omitempty"` // only in the first run on newly started brokers
+
+	Client string           `json:"client,omitempty"` // name and version of a third-party producer
+	Cloud  *clouddisk.Speed `json:"cloud_disk,omitempty"`
 }
 
 // Key names the cell and the side.

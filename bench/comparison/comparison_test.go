@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"odradek/bench/run"
 	"odradek/bench/runs"
 	"odradek/bench/target"
 	testneed "odradek/internal/checks/need"
@@ -52,7 +51,7 @@ func TestCells(t *testing.T) {
 			}
 		}
 	}
-	for aim := 1; aim <= 9; aim++ {
+	for aim := 1; aim <= len(Aims); aim++ {
 		if !asked[aim] {
 			t.Errorf("nothing is asked for aim %d", aim)
 		}
@@ -78,7 +77,8 @@ func TestPick(t *testing.T) {
 	if n := count(nil); n != len(all) {
 		t.Errorf("nothing given is %d of %d", n, len(all))
 	}
-	for _, err := range []error{second(Pick(all, []int{10}, nil)), second(Pick(all, nil, []string{"star"})), second(Pick(all, []int{1}, []string{"cod*x"}))} {
+	for _, err := range []error{second(Pick(all, []int{11}, nil)), second(Pick(all, nil, []string{"star"})),
+		second(Pick(all, []int{1}, []string{"cod*x"}))} {
 		if err == nil || !strings.Contains(err.Error(), "--list") {
 			t.Errorf("what does not exist is answered with %v", err)
 		}
@@ -167,7 +167,7 @@ func TestLength(t *testing.T) {
 	}
 }
 
-// The whole race is over in 70 minutes; what is asked for is counted, and longer runs and more rounds take longer.
+// The complete comparison takes less than an hour. Longer runs and more rounds take longer.
 func TestExpected(t *testing.T) {
 	p := Plan{Warm: 4 * time.Minute, Warmup: 500 * time.Millisecond}
 	all := func(p Plan, rounds int) time.Duration {
@@ -177,7 +177,7 @@ func TestExpected(t *testing.T) {
 		}
 		return sum
 	}
-	if sum := all(p, 0); sum > 70*time.Minute || sum < 40*time.Minute {
+	if sum := all(p, 0); sum > time.Hour || sum < 30*time.Minute {
 		t.Errorf("all takes %v", sum)
 	}
 	longer := p
@@ -335,42 +335,5 @@ func TestSettle(t *testing.T) {
 	begun = time.Now()
 	if a.settle(other); time.Since(begun) > settleMax/2 {
 		t.Errorf("what stays is waited for: %v", time.Since(begun))
-	}
-}
-
-// A run is given memory for what the last one of its cell and side wrote on all brokers, for as long as that took; the first one for what it may write at most,
-// where that is much.
-func TestNeed(t *testing.T) {
-	of := func(pattern string) *Cell {
-		t.Helper()
-		out, err := Pick(Cells(), nil, []string{pattern})
-		if err != nil || len(out) != 1 {
-			t.Fatal(out, err)
-		}
-		return out[0]
-	}
-	a := &Arena{Plan: Plan{Warmup: time.Second}}
-	const much, little = mostValues * 3 / 2 * 5 / 4, mostValues * 3 / 2 / 8 * 5 / 4
-	for name, want := range map[string]need{ // any order: each by itself
-		"produce/16Kx1KB": {much, 1500 * time.Millisecond}, "codec/1M/none": {much, 1500 * time.Millisecond}, "three/1Mx1KB": {much * 3, 1500 * time.Millisecond},
-		"codec/1M/lz4": {little, time.Second + codecLength}, "unbatched/64": {little, time.Second + rateLength},
-	} {
-		if got := a.need(of(name), Relaxed); got != want {
-			t.Errorf("%s: %v before anything is known, want %v", name, got, want)
-		}
-	}
-	three, one := of("three/1Mx1KB"), of("codec/1K/none")
-	a.noteNeed(three, Relaxed, &run.Record{SinceRecords: 10, SinceWire: 8000, DiskOf: 20, Seconds: 0.5})
-	a.noteNeed(one, Relaxed, &run.Record{}) // failed: nothing is known
-	if got, want := a.need(three, Relaxed), (need{3 * 20_000, 1500 * time.Millisecond}); got != want {
-		t.Errorf("20 records, 800 bytes each, on three brokers: %v, want %v", got, want)
-	}
-	for _, c := range []*Cell{one, three} {
-		if got := a.need(c, KafkaDefault); got != (*Arena)(&Arena{Plan: a.Plan}).need(c, KafkaDefault) {
-			t.Errorf("a side of %s that has not run needs %v", c.Name, got)
-		}
-	}
-	if got := a.need(one, Relaxed); got.bytes != little {
-		t.Errorf("after a run that failed %v", got)
 	}
 }

@@ -2,12 +2,16 @@ package comparison
 
 import "time"
 
-// overheadPerRun is what a run takes besides its warm-up and its measurement, on two processors:
-// the topic, what the machine can do, what is deleted.
-const overheadPerRun = 800 * time.Millisecond
-
-// pageReportingWait is the usual wait for free page reporting before a run with a fixed rate.
-const pageReportingWait = 4 * time.Second
+// These constants are typical durations on an idle machine with two CPUs.
+const (
+	overheadPerRun    = 300 * time.Millisecond // creating and deleting the topic
+	pageReportingWait = 500 * time.Millisecond // one run's share of the wait before a series with fixed rates
+	startOne          = 3 * time.Second        // formatting and starting one Kafka broker
+	nativeWarmup      = 6 * time.Second
+	coldJVMWarmup     = 150 * time.Second
+	warmJVMWarmup     = 50 * time.Second // for each further Kafka cluster
+	preparation       = 50 * time.Second // building Odradek, touching memory and warming up the Java producer
+)
 
 // Expected is how long a cell takes on a machine with two processors that has nothing else to do; rounds 0: as many as it says itself.
 func (p *Plan) Expected(c *Cell, rounds int) time.Duration {
@@ -18,22 +22,32 @@ func (p *Plan) Expected(c *Cell, rounds int) time.Duration {
 	if c.hasFixedRate() {
 		run += pageReportingWait
 	}
-	return run * time.Duration(len(c.Entrants)*c.repeated(rounds))
-}
-
-// Started is how long the brokers take that cells share, at most, until they are started and warm.
-func (p *Plan) Started(cells []*Cell) (sum time.Duration) {
-	seen := map[team]bool{}
-	for _, c := range cells {
-		for _, e := range c.Entrants {
-			if which := (team{e.Side, c.Nodes}); !c.Alone && !seen[which] {
-				seen[which] = true
-				sum += time.Duration(c.Nodes)*startOne + p.warm(e.Side)
-			}
-		}
+	var sum time.Duration
+	for _, e := range c.Entrants {
+		sum += (run + c.Slower[e]) * time.Duration(c.roundsOf(e, rounds))
 	}
 	return sum
 }
 
-// startOne is how long a Kafka takes to be formatted and started.
-const startOne = 5 * time.Second
+// Started returns the typical time to start and warm up the brokers that cells share.
+func (p *Plan) Started(cells []*Cell) (sum time.Duration) {
+	seen, jvmWarmup := map[team]bool{}, coldJVMWarmup
+	for _, c := range cells {
+		for _, e := range c.Entrants {
+			if c.Alone || seen[c.team(e)] {
+				continue
+			}
+			seen[c.team(e)] = true
+			if e.Side == Kafka {
+				sum += time.Duration(c.Nodes)*startOne + min(p.Warm, jvmWarmup)
+				jvmWarmup = warmJVMWarmup
+			} else {
+				sum += min(p.Warm, nativeWarmup)
+			}
+		}
+	}
+	if len(seen) > 0 {
+		sum += preparation
+	}
+	return sum
+}

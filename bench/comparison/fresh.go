@@ -25,11 +25,14 @@ func (a *Arena) fresh(e Entrant) (b target.Broker, remove func() error, err erro
 		return nil, nil, err
 	}
 	flushed := "log.flush.interval.messages=" + e.Configs()["flush.messages"]
-	b, err = a.broker(e.Side, []string{flushed}, testcluster.Place{}, nil)
+	b, err = a.broker(team{side: e.Side}, []string{flushed}, testcluster.Place{}, nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	return b, func() error { return errors.Join(b.Close(), os.RemoveAll(filepath.Dir(b.Data()))) }, nil
+	return b, func() error {
+		_ = b.Kill() // a graceful shutdown would only sync data that is about to be deleted
+		return errors.Join(os.RemoveAll(filepath.Dir(b.Data())), measure.SyncDisk(a.Dir))
+	}, nil
 }
 
 // start times a broker from its execution on an empty directory to the first record that it acknowledged. Kafka's directory must be formatted by a command of its own

@@ -74,13 +74,18 @@ func (a *Arena) runInterleaved(
 	ctx context.Context, c *Cell, entrants []Entrant, rounds int,
 ) (_ map[Entrant][]Values, err error) {
 	runs := map[Entrant][]Values{}
-	a.kept = map[Entrant]*stage{}
 	defer func() { err = errors.Join(err, a.deleteKept(ctx, c)) }()
 	for range rounds {
 		for _, e := range entrants {
 			r := a.one(ctx, c, e, 0)
-			if r.Failed() {
-				return nil, errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s%s", c.Name, e, r.Error, r.Unable))
+			if r.Unable != "" {
+				return nil, Unable{r.Unable}
+			}
+			if r.Failed() || ctx.Err() != nil {
+				return nil, errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s", c.Name, e, r.Error))
+			}
+			if !c.Alone && a.unstable[c.team(e)] {
+				r.Values[notStable] = 1
 			}
 			runs[e] = append(runs[e], r.Values)
 			fmt.Fprintf(a.Says, "%s\t%s\t%.0f per second%s%s\t%v\n", c.Name, e, speed(r.Values), perPartition(r.Values),
@@ -126,11 +131,17 @@ func median(runs []Values, metric string) string {
 	return report.Digits(measure.Bootstrap(values).Median)
 }
 
+// notStable marks the values of a run on brokers that were not stable after their warm-up.
+const notStable = "not_stable"
+
 // ratios formats the median ratio of a metric over the repetitions, with its confidence interval. It skips repetitions
 // that lack the metric.
 func ratios(numerators, denominators []Values, metric func(Values) float64) string {
 	var values []float64
 	for i := range min(len(numerators), len(denominators)) {
+		if numerators[i][notStable]+denominators[i][notStable] > 0 {
+			return "not stable"
+		}
 		if numerator, denominator := metric(numerators[i]), metric(denominators[i]); numerator > 0 && denominator > 0 {
 			values = append(values, numerator/denominator)
 		}

@@ -11,7 +11,7 @@ import (
 func others() []*Cell {
 	keyed := &Cell{Name: "shape/50-keyed", About: "50 producers with keyed records, 16K batches, linger 5 ms, 16 " +
 		"partitions, 50 000 records/s of 1 KB", Nodes: 1, Entrants: four, Rounds: 3, Length: latencyLength,
-		Around: 3500 * time.Millisecond,
+		Fewer: defaultsMostly, Slower: overloadedKafka,
 		Load: kilobyte(func(c *cell.Cell) {
 			c.Mode, c.Keys, c.Producers, c.Partitions, c.Linger, c.Rate = cell.Client, true, 50, 16, 5*time.Millisecond, 50_000
 		})}
@@ -26,32 +26,41 @@ func others() []*Cell {
 		shape("shape/drain", "20 000 records/s of 1 KB while 4 consumers read a backlog",
 			20_000, drain, "ack_p50", "ack_p99", "ack_p999")}
 	out[2].Questions = append(out[2].Questions, told("drained", "MB/s", false, allPairs...)...)
-	for _, t := range []struct {
-		name, about string
-		do          func(context.Context, *Arena, *Cell, Entrant) (Values, error)
-		entrants    []Entrant
-		pairs       []pair
-	}{
-		{"tool/producer-perf", "kafka-producer-perf-test: records of 1 KB, acks=all, 16K batches, linger 5 ms, idempotent", producerPerf, four, allPairs},
-		{"tool/consumer-perf", "kafka-consumer-perf-test, excluding the time to join the group",
-			consumerPerf, relaxedTwo, []pair{bothRelaxed}},
-		{"tool/rdkafka-produce", "rdkafka_performance -P: records of 1 KB, acks=all, 16K batches, linger 5 ms, idempotent", rdkafkaProduce, four, allPairs},
-		{"tool/rdkafka-consume", "rdkafka_performance -C, reading one partition",
-			rdkafkaConsume, relaxedTwo, []pair{bothRelaxed}},
-	} {
-		c := &Cell{Name: t.name, About: t.about, Nodes: 1, Entrants: t.entrants, Rounds: 2,
-			Around: 10 * time.Second, Do: t.do}
-		c.Questions = append(told("records_rate", "records/s", false, t.pairs...), told("cpu_per_gb", "s/GB", true, t.pairs...)...)
-		out = append(out, c)
+	out[1].Length = retentionLength
+	return append(out, tools()...)
+}
+
+// tools returns the cells that run the performance tools of Kafka and librdkafka.
+func tools() []*Cell {
+	slow := map[Entrant]time.Duration{KafkaFlushed: 7 * time.Second}
+	latency := append(told("tool_avg", "ms", true, uneven), told("tool_p99", "ms", true, uneven)...)
+	costs := func(pairs ...pair) []Question {
+		return append(told("records_rate", "records/s", false, pairs...), told("cpu_per_gb", "s/GB", true, pairs...)...)
 	}
-	return out
+	return []*Cell{
+		{Name: "tool/producer-perf", About: "kafka-producer-perf-test in a new JVM: 1 KB records, default settings",
+			Nodes: 1, Entrants: four, Rounds: 3, Fewer: defaultsMostly, Around: 8 * time.Second, Slower: slow,
+			Do: producerPerf, Questions: append(costs(allPairs...), latency...)},
+		{Name: "tool/producer-perf-throttled", About: "kafka-producer-perf-test in a new JVM, at 10 000 records/s",
+			Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: 3, Rate: 10_000, Around: 6 * time.Second,
+			Do: producerPerf, Questions: latency},
+		{Name: "tool/consumer-perf", About: "kafka-consumer-perf-test, excluding the time to join the group",
+			Nodes: 1, Entrants: relaxedTwo, Rounds: 2, Around: 5 * time.Second, Do: consumerPerf,
+			Questions: costs(bothRelaxed)},
+		{Name: "tool/rdkafka-produce", About: "rdkafka_performance -P, not at its defaults: 16K batches, idempotent",
+			Nodes: 1, Entrants: four, Rounds: 2, Fewer: defaultsMostly, Around: 6 * time.Second, Slower: slow,
+			Do: rdkafkaProduce, Questions: costs(allPairs...)},
+		{Name: "tool/rdkafka-consume", About: "rdkafka_performance -C, reading one partition",
+			Nodes: 1, Entrants: relaxedTwo, Rounds: 2, Around: time.Second, Do: rdkafkaConsume,
+			Questions: costs(bothRelaxed)},
+	}
 }
 
 // shape is a cell that asks for latencies.
 func shape(name, about string, rate float64, do func(context.Context, *Arena, *Cell, Entrant) (Values, error),
 	metrics ...string) *Cell {
-	c := &Cell{Name: name, About: about, Nodes: 1, Entrants: four, Do: do, Rounds: 3, Length: shapeLength,
-		Rate: rate, Around: 5 * time.Second}
+	c := &Cell{Name: name, About: about, Nodes: 1, Entrants: four, Do: do, Rounds: 3, Length: latencyLength,
+		Rate: rate, Around: time.Second, Fewer: defaultsMostly, Slower: overloadedKafka}
 	for _, m := range metrics {
 		c.Questions = append(c.Questions, told(m, "ms", true, allPairs...)...)
 	}

@@ -14,18 +14,10 @@ const manyPartitions = 1000
 
 const roundTimeout = 2 * time.Minute
 
-// roundsBytesPerSecond is a generous estimate of the rate of rounds, for which it prepares memory.
-const roundsBytesPerSecond = 120e6
-
 // rounds sends a record to each of the cell's partitions in one request, waits until all are acknowledged, and
 // does so again: a client that writes a little to everything.
 func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 	return a.stagedOnce(ctx, c, e, c.Spread, func(s *stage) (Values, error) {
-		reserve, err := a.scatter(c, roundsBytesPerSecond)
-		if err != nil {
-			return nil, err
-		}
-		defer reserve.Free()
 		conn, err := kafka.Dial(s.addresses[0], roundTimeout)
 		if err != nil {
 			return nil, err

@@ -4,40 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
+	"odradek/bench/clouddisk"
 	"odradek/bench/measure"
 )
-
-// turn is one run that is to be made.
-type turn struct {
-	cell    *Cell
-	entrant Entrant
-	round   int
-}
-
-// turns are those that the store does not hold yet: in each round every cell, its entrants one after another, in the next round the other way round, so that
-// sides follow one another A B, B A, A B … . rounds is how often, 0: as often as each cell says.
-func (a *Arena) turns(cells []*Cell, rounds int, s *Store) (out []turn) {
-	for round := range mostRounds(cells, rounds) {
-		for _, c := range cells {
-			if round >= c.repeated(rounds) {
-				continue
-			}
-			entrants := slices.Clone(c.Entrants)
-			if round%2 == 1 {
-				slices.Reverse(entrants)
-			}
-			for _, e := range entrants {
-				if (a.Only == "" || a.Only == e.Side) && !s.Done(c.Name+" "+e.String(), round) {
-					out = append(out, turn{c, e, round})
-				}
-			}
-		}
-	}
-	return out
-}
 
 // Run carries out the turns that are left. A run that fails is kept with its error, and the next one begins.
 func Run(ctx context.Context, a *Arena, cells []*Cell, rounds int, s *Store, done func(n, total int, r *Record)) error {
@@ -54,6 +25,14 @@ func Run(ctx context.Context, a *Arena, cells []*Cell, rounds int, s *Store, don
 			return fmt.Errorf("interrupted after %d of %d runs; run the same command again to resume", i, len(turns))
 		}
 		r := a.one(ctx, t.cell, t.entrant, t.round)
+		err := a.calibrate(r)
+		if i+1 == len(turns) || turns[i+1].cell != t.cell {
+			err = errors.Join(err, a.deleteKept(ctx, t.cell))
+		}
+		r.Took = time.Since(r.Begun)
+		if err != nil && !r.Failed() {
+			r.Error = err.Error()
+		}
 		if err := s.Add(*r); err != nil {
 			return err
 		}
@@ -72,17 +51,12 @@ func Run(ctx context.Context, a *Arena, cells []*Cell, rounds int, s *Store, don
 func (a *Arena) one(ctx context.Context, c *Cell, e Entrant, round int) *Record {
 	r := &Record{Cell: c.Name, Entrant: e.String(), Round: round, Begun: time.Now().UTC()}
 	var err error
-	if err = a.able(c); err != nil {
-	} else if e == diskAlone {
-		r.Values, err = a.writeTwice(c)
-	} else if c.Load != nil {
-		r.Values, r.Machine, err = a.load(ctx, c, e)
-	} else if a.interleaved() {
-		r.Values, err = c.Do(ctx, a, c, e)
-	} else if r.Machine, err = measure.Calibrate(a.Dir); err == nil {
-		if r.Values, err = c.Do(ctx, a, c, e); r.Values != nil {
-			r.Values["fdatasync_p50"], r.Values["fdatasync_p99"] = r.Machine.FsyncP50.Seconds()*1e3, r.Machine.FsyncP99.Seconds()*1e3
-		}
+	r.Values, err = a.measure(ctx, c, e)
+	if c.Client != nil && err == nil {
+		r.Client = a.producers[c.Client.Client].Greeting
+	}
+	if c.Cloud {
+		r.Cloud = a.cloudSpeed
 	}
 	var unable Unable
 	if errors.As(err, &unable) {
@@ -93,6 +67,40 @@ func (a *Arena) one(ctx context.Context, c *Cell, e Entrant, round int) *Record 
 	r.Took = time.Since(r.Begun)
 	r.Warmup, a.warmed = a.warmed, nil
 	return r
+}
+
+func (a *Arena) measure(ctx context.Context, c *Cell, e Entrant) (Values, error) {
+	if err := a.able(c); err != nil {
+		return nil, err
+	}
+	a.reported = a.reported && c.hasFixedRate()
+	switch {
+	case e == diskAlone:
+		return a.writeTwice(c)
+	case c.Load != nil:
+		return a.load(ctx, c, e)
+	}
+	return c.Do(ctx, a, c, e)
+}
+
+// calibrationInterval is how long a measurement of the machine remains valid.
+const calibrationInterval = time.Minute
+
+// calibrate adds a recent measurement of the machine to a record. It does not disturb a series of latency measurements.
+func (a *Arena) calibrate(r *Record) (err error) {
+	if a.calibrated.IsZero() || time.Since(a.calibrated) > calibrationInterval && !a.reported {
+		if a.machine, err = measure.Calibrate(a.Dir); err != nil {
+			return err
+		}
+		a.calibrated = time.Now()
+	}
+	m := a.machine
+	r.Machine = m
+	if v := r.Values; v != nil {
+		v["fdatasync_p50"], v["fdatasync_p99"] = m.FsyncP50.Seconds()*1e3, m.FsyncP99.Seconds()*1e3
+		v["disk_write"], v["loopback"], v["memory_copy"] = m.WriteMBs, m.LoopMBs, m.MemoryGBs
+	}
+	return nil
 }
 
 // repeated is how often a cell is measured on each side; 0: as often as it says itself.
@@ -125,6 +133,14 @@ func (p *Plan) LengthOf(c *Cell) time.Duration {
 func (a *Arena) able(c *Cell) error {
 	if c.Pinned && !measure.CanPart() {
 		return Unable{"this workload requires a machine with at least two CPUs"}
+	}
+	if c.Cloud {
+		if err := clouddisk.Available(); err != nil {
+			return Unable{err.Error()}
+		}
+	}
+	if c.Client != nil {
+		return a.hasProducer(c.Client.Client)
 	}
 	return nil
 }

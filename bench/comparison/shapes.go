@@ -37,11 +37,6 @@ func (a *Arena) besides(ctx context.Context, c *Cell, e Entrant, w cell.Cell, co
 		if err := load.Fill(s.topic, s.leaders, bytes, load.Filling(w.Partitions)); err != nil {
 			return nil, err
 		}
-		reserve, err := a.scatter(c, w.Rate*float64(w.Record))
-		if err != nil {
-			return nil, err
-		}
-		defer reserve.Free()
 		a.awaitPageReporting(ctx, c)
 		l, err := load.New(load.Config{Cell: w, Topic: s.topic, Leaders: s.leaders, Warmup: a.Plan.Warmup, Length: a.length(c), Workers: 1, Seed: a.Plan.Seed})
 		if err != nil {

@@ -2,8 +2,10 @@ package comparison
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"text/tabwriter"
 )
@@ -18,14 +20,16 @@ type SinceOptions struct {
 // Since runs the benchmark cases of a alternately on this build and an earlier one, and prints the improvement factor
 // of each metric.
 func Since(ctx context.Context, a *Arena, o SinceOptions, out io.Writer) error {
-	for _, c := range a.Cells {
+	for _, c := range slices.Concat(groups(a.Cells)...) {
 		entrants := o.entrants(c)
 		if len(entrants) == 0 {
 			fmt.Fprintf(a.Says, "skipping %s, which runs only without fsync\n", c.Name)
 			continue
 		}
 		runs, err := a.runInterleaved(ctx, c, entrants, c.repeated(o.Rounds))
-		if err == nil {
+		if unable, ok := errors.AsType[Unable](err); ok {
+			_, err = fmt.Fprintf(out, "%s: not run: %s\n", c.Name, unable.Why)
+		} else if err == nil {
 			err = printSince(out, c, runs)
 		}
 		if err != nil {
@@ -79,11 +83,40 @@ func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 		fmt.Fprintf(table, "\t%s\n", medians(q.Metric))
 	}
 	fmt.Fprintf(table, "  stolen CPU time, %%\t\t\t\t%s\n", medians("stolen"))
-	if kafka := runs[KafkaDefault]; kafka != nil && !c.hasFixedRate() {
+	if kafka := runs[KafkaDefault]; kafka != nil && !c.hasFixedRate() && !c.Alone {
 		fmt.Fprintf(table, "  speed-up of the current build over Kafka (Kafka without fsync)\t%s\n",
 			ratios(runs[Durable], kafka, speed))
 		fmt.Fprintf(table, "  speed-up of the earlier build over Kafka (Kafka without fsync)\t%s\n",
 			ratios(runs[Entrant{Earlier, true}], kafka, speed))
 	}
 	return table.Flush()
+}
+
+// PrintEarlier prints the table of Since for each cell in which a comparison has measured an earlier build.
+func PrintEarlier(out io.Writer, cells []*Cell, records []Record) error {
+	unstable := UnstableRuns(cells, records)
+	for _, c := range cells {
+		runs := map[Entrant][]Values{}
+		for _, e := range []Entrant{Durable, EarlierDurable, KafkaDefault} {
+			for _, r := range records {
+				if r.Cell != c.Name || r.Entrant != e.String() || r.Failed() {
+					continue
+				}
+				values := Values{}
+				maps.Copy(values, r.Values)
+				if unstable[r.ID()] {
+					values[notStable] = 1
+				}
+				runs[e] = append(runs[e], make([]Values, max(0, r.Round+1-len(runs[e])))...)
+				runs[e][r.Round] = values
+			}
+		}
+		if runs[EarlierDurable] == nil {
+			continue
+		}
+		if err := printSince(out, c, runs); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -18,6 +18,8 @@ func TestInstability(t *testing.T) {
 		{"too few samples", flat[:7], nil, "only 7 of the 8"},
 		{"constant", flat, nil, ""},
 		{"noise without a trend", []float64{90, 110, 95, 105, 108, 92, 104, 98}, nil, ""},
+		{"noise that moves the median", []float64{80, 125, 90, 100, 120, 85, 115, 130}, nil, ""},
+		{"noisy rise", []float64{50, 70, 60, 80, 110, 90, 130, 120}, nil, "changing by +77 %"},
 		{"one stall", []float64{100, 100, 100, 100, 100, 10, 100, 100}, nil, ""},
 		{"slow rise", []float64{100, 102, 104, 106, 108, 110, 112, 114}, nil, "changing by +8 %"},
 		{"fall", []float64{100, 100, 100, 100, 80, 80, 80, 80}, nil, "changing by -20 %"},

@@ -28,10 +28,7 @@ func (a *Arena) staged(ctx context.Context, c *Cell, e Entrant, partitions int, 
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		err = errors.Join(err, s.deleteTopic())
-		a.settle(s.broker)
-	}()
+	defer func() { err = errors.Join(err, s.deleteTopic(), a.cleanUp(c.team(e), s.broker)) }()
 	return measured(s)
 }
 
@@ -39,7 +36,7 @@ func (a *Arena) newStage(
 	ctx context.Context, c *Cell, e Entrant, partitions int, configs map[string]string,
 ) (_ *stage, err error) {
 	s := &stage{topic: fmt.Sprintf("race-%d-%d", os.Getpid(), time.Now().UnixNano())}
-	if s.broker, err = a.on(ctx, e.Side, c.Nodes); err != nil {
+	if s.broker, err = a.on(ctx, c.team(e)); err != nil {
 		return nil, err
 	}
 	if s.addresses, err = s.broker.Bootstrap(ctx); err != nil {
@@ -52,7 +49,7 @@ func (a *Arena) newStage(
 	defer func() { err = errors.Join(err, admin.Close()) }()
 	all := e.Configs()
 	maps.Copy(all, configs)
-	if err = admin.CreateTopic(s.topic, partitions, 1, all); err != nil {
+	if err = admin.CreateTopic(s.topic, partitions, c.Nodes, all); err != nil {
 		return nil, err
 	}
 	if s.leaders, err = admin.Leaders(s.topic, partitions); err != nil {
@@ -69,25 +66,25 @@ func (s *stage) deleteTopic() error {
 	return errors.Join(admin.DeleteTopic(s.topic), admin.Close())
 }
 
-// interleaved reports whether all rounds of one cell are running back to back.
-func (a *Arena) interleaved() bool { return a.kept != nil }
-
-// stagedOnce is like staged, but interleaved rounds share their topic, because creating and deleting many partitions
+// stagedOnce is like staged, but all rounds share their topic, because creating and deleting many partitions
 // takes longer than the measurement.
 func (a *Arena) stagedOnce(
 	ctx context.Context, c *Cell, e Entrant, partitions int, measured func(*stage) (Values, error),
 ) (_ Values, err error) {
-	if !a.interleaved() {
+	if a.warming || a.Profiles != "" {
 		return a.staged(ctx, c, e, partitions, nil, measured)
 	}
 	s := a.kept[e]
 	if s == nil {
 		s, err = a.newStage(ctx, c, e, partitions, nil)
 	} else {
-		_, err = a.on(ctx, e.Side, c.Nodes)
+		_, err = a.on(ctx, c.team(e))
 	}
 	if err != nil {
 		return nil, err
+	}
+	if a.kept == nil {
+		a.kept = map[Entrant]*stage{}
 	}
 	a.kept[e] = s
 	values, err := measured(s)
@@ -104,7 +101,7 @@ func (a *Arena) deleteKept(ctx context.Context, c *Cell) (err error) {
 		if len(stages) == 0 {
 			continue
 		}
-		if _, err := a.on(ctx, side, c.Nodes); err != nil {
+		if _, err := a.on(ctx, c.team(Entrant{Side: side})); err != nil {
 			return err
 		}
 		for _, s := range stages {

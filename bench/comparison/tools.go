@@ -118,22 +118,32 @@ func numbers(out, pattern string) ([]float64, error) {
 // MB of Kafka's tools are of 1 048 576 bytes.
 const toolMB = 1.048576
 
-// producerPerf is kafka-producer-perf-test.
+// throttledSeconds is the duration of kafka-producer-perf-test at a fixed rate.
+const throttledSeconds = 5
+
+// producerPerf runs kafka-producer-perf-test in a new JVM, with the producer's default settings.
 func producerPerf(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
-	messages := a.Plan.Messages
-	n := strconv.FormatInt(messages, 10)
-	return a.tool(ctx, c, e, tool{gb: float64(messages) * 1000 / 1e9,
+	messages, throughput := a.Plan.Messages, int64(-1)
+	if c.Rate > 0 {
+		throughput = int64(c.Rate)
+		messages = min(messages, throttledSeconds*throughput)
+	}
+	return a.tool(ctx, c, e, tool{gb: float64(messages) * 1000 / 1e9, values: producerPerfValues,
 		command: func(ctx context.Context, address, topic string) *exec.Cmd {
-			return target.KafkaTool(ctx, a.Classpath, "org.apache.kafka.tools.ProducerPerformance", "--bootstrap-server", address, "--topic", topic, "--num-records", n,
-				"--throughput", "-1", "--record-size", "1000", "--command-property", "acks=all", "batch.size=16384", "linger.ms=5", "enable.idempotence=true")
-		},
-		values: func(out string) (Values, error) {
-			v, err := numbers(out, `([\d.]+) records/sec \(([\d.]+) MB/sec\), [\d.]+ ms avg latency, [\d.]+ ms max latency, ([\d.]+) ms 50th, [\d.]+ ms 95th, ([\d.]+) ms 99th`)
-			if err != nil {
-				return nil, err
-			}
-			return Values{"records_rate": v[0], "throughput": v[1] * toolMB, "tool_p50": v[2], "tool_p99": v[3]}, nil
+			return target.KafkaTool(ctx, a.Classpath, "org.apache.kafka.tools.ProducerPerformance",
+				"--bootstrap-server", address, "--topic", topic, "--num-records", fmt.Sprint(messages),
+				"--throughput", fmt.Sprint(throughput), "--record-size", "1000")
 		}})
+}
+
+func producerPerfValues(out string) (Values, error) {
+	v, err := numbers(out, `([\d.]+) records/sec \(([\d.]+) MB/sec\), ([\d.]+) ms avg latency, `+
+		`[\d.]+ ms max latency, ([\d.]+) ms 50th, [\d.]+ ms 95th, ([\d.]+) ms 99th`)
+	if err != nil {
+		return nil, err
+	}
+	return Values{"records_rate": v[0], "throughput": v[1] * toolMB, "tool_avg": v[2], "tool_p50": v[3],
+		"tool_p99": v[4]}, nil
 }
 
 // consumerPerf is kafka-consumer-perf-test. Its time to join the group is left out.
@@ -152,7 +162,7 @@ func consumerPerf(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, er
 		}})
 }
 
-// rdkafkaProduce is librdkafka's rdkafka_performance as a producer, with its defaults but for acks, batch and linger.
+// rdkafkaProduce is librdkafka's rdkafka_performance as a producer, with the Java producer's default settings.
 func rdkafkaProduce(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 	return a.rdkafka(ctx, c, e, false, "-P", "-a", "-1", "-s", "1000", "-X", "linger.ms=5", "-X", "batch.size=16384", "-X", "enable.idempotence=true")
 }

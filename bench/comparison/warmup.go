@@ -10,7 +10,6 @@ import (
 
 	"odradek/bench/cell"
 	"odradek/bench/measure"
-	"odradek/bench/run"
 	"odradek/bench/target"
 )
 
@@ -18,6 +17,7 @@ import (
 type Warmup struct {
 	Side     Side          `json:"side"`
 	Nodes    int           `json:"nodes"`
+	Cloud    bool          `json:"cloud_disk,omitempty"`
 	Took     time.Duration `json:"took_ns"`
 	Stable   bool          `json:"stable"`
 	Reason   string        `json:"reason,omitempty"` // why they were not stable at the time limit
@@ -27,11 +27,12 @@ type Warmup struct {
 
 const (
 	// probeLength is how long the probe, which is the reference workload, runs in each window.
-	probeLength = 2 * time.Second
-	// kafkaWindow is the length of a window for Kafka, whose rate can rise slowly for minutes. The
-	// other loads fill the window, because the JVM compiles only the code that runs.
-	kafkaWindow     = 10 * time.Second
+	probeLength = 400 * time.Millisecond
+	// loadsPerWindow limits the other loads in each of Kafka's windows. The JVM compiles only the code that runs.
+	loadsPerWindow  = 6
 	otherLoadLength = 750 * time.Millisecond
+	// warmPasses is how often Kafka must have run each load. A new load can invalidate code compiled for earlier ones.
+	warmPasses = 2
 	// nativeWarmLimit is the time limit for brokers without a JIT compiler, which run only the probe.
 	nativeWarmLimit = 45 * time.Second
 )
@@ -63,22 +64,37 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup,
 	}
 	w := &warmer{Arena: a, team: which, brokers: b, until: start.Add(limit)}
 	w.chooseLoads()
-	fmt.Fprintf(a.Says, "warming up %s until it is stable, for at most %v\n", b.Name(), limit)
-	result := &Warmup{Side: which.side, Nodes: which.nodes, Reason: Instability(nil)}
+	fmt.Fprintf(a.Says, "warming up %d × %s until it is stable, for at most %v\n", which.nodes, which.side, limit)
+	result := &Warmup{Side: which.side, Nodes: which.nodes, Cloud: which.cloud, Reason: Instability(nil)}
+	const toleratedFailures = 3 // in a row
+	failures := 0
 	for result.Reason != "" && time.Now().Before(w.until) {
 		sample, err := w.window(ctx)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return nil, err
+		if err != nil {
+			// Cold brokers can miss a deadline. Starting again would discard the compiled code.
+			failures++
+			if failures > toleratedFailures || ctx.Err() != nil || a.teams[which] == nil {
+				return nil, err
+			}
+			fmt.Fprintln(a.Says, err)
+			continue
 		}
-		result.Samples = append(result.Samples, sample)
-		if result.Reason = Instability(result.Samples); result.Reason == "" && w.ran < len(w.others) {
-			result.Reason = fmt.Sprintf("only %d of %d workloads had run", w.ran, len(w.others))
+		result.Samples, failures = append(result.Samples, sample), 0
+		result.Reason = Instability(result.Samples)
+		if required := warmPasses * len(w.others); result.Reason == "" && w.ran < required {
+			result.Reason = fmt.Sprintf("only %d of %d workloads had run", w.ran, required)
+		}
+		if n := len(result.Samples); result.Reason != "" && n > StableWindows && n%StableWindows == 0 {
+			fmt.Fprintf(a.Says, "after %v, %s\n", time.Since(start).Round(time.Second), result.Reason)
 		}
 	}
 	result.Took, result.Stable, result.Recorder = time.Since(start), result.Reason == "", hasRecordings(b)
 	fmt.Fprintf(a.Says, "%s after %v\n", result.Outcome(), result.Took.Round(time.Second))
-	a.settle(b)
-	return result, nil
+	if a.unstable == nil {
+		a.unstable = map[team]bool{}
+	}
+	a.unstable[which] = !result.Stable
+	return result, a.cleanUp(which, b)
 }
 
 // Outcome states whether the brokers became stable.
@@ -92,48 +108,69 @@ func (w *Warmup) Outcome() string {
 // chooseLoads selects the warm-up workloads from the benchmark cases that the cluster will run. The probe is the first
 // workload without a fixed rate, because only such a workload measures the broker's throughput.
 func (w *warmer) chooseLoads() {
-	loads := slices.DeleteFunc(slices.Clone(w.Cells), func(c *Cell) bool {
-		return c.Load == nil || c.Nodes != w.team.nodes
+	loads := slices.DeleteFunc(w.cellsOf(w.team), func(c *Cell) bool {
+		repeatable := c.Load != nil || c.Client != nil || c.Spread > 0 && c.Spread < manyPartitions
+		return !repeatable || c.Pinned || w.able(c) != nil
 	})
 	standard := cell.Default()
-	w.probe = &Cell{Name: "probe", Load: &standard}
-	if i := slices.IndexFunc(loads, func(c *Cell) bool { return !c.Load.Open() }); i >= 0 {
+	if w.team.cloud {
+		standard.Batch = 0 // stays below the disk's bandwidth
+	}
+	w.probe = &Cell{Name: "probe", Nodes: w.team.nodes, Cloud: w.team.cloud, Load: &standard}
+	if i := slices.IndexFunc(loads, func(c *Cell) bool { return c.Load != nil && !c.Load.Open() }); i >= 0 {
 		w.probe = loads[i]
 	}
 	if w.team.side != Kafka {
 		return
 	}
-	if w.others = loads; len(loads) == 0 {
+	for _, c := range loads {
+		if !slices.ContainsFunc(w.others, c.runsSameCode) {
+			w.others = append(w.others, c)
+		}
+	}
+	if len(w.others) == 0 {
 		w.others = []*Cell{w.probe}
 	}
 }
 
+// runsSameCode reports whether two loads of the generator differ only in batch size, and are both small or both large.
+func (c *Cell) runsSameCode(other *Cell) bool {
+	if c.Load == nil || other.Load == nil {
+		return false
+	}
+	a, b := *c.Load, *other.Load
+	a.Batch, b.Batch = min(a.Batch>>16, 1), min(b.Batch>>16, 1)
+	return a == b
+}
+
 // window runs the other loads, if there are any, and then the probe.
 func (w *warmer) window(ctx context.Context) (Sample, error) {
-	probeAt := time.Now().Add(kafkaWindow - probeLength - overheadPerRun)
 	cpuBefore, jitBefore, err := w.usage()
-	for ; err == nil && len(w.others) > 0 && time.Now().Before(probeAt) && time.Now().Before(w.until); w.ran++ {
-		_, err = w.run(ctx, w.others[w.ran%len(w.others)], otherLoadLength)
+	end := w.ran + min(loadsPerWindow, len(w.others))
+	for ; err == nil && w.ran < end && time.Now().Before(w.until); w.ran++ {
+		_, err = w.rehearse(ctx, w.others[w.ran%len(w.others)], w.team.side, otherLoadLength)
 	}
 	if err != nil {
 		return Sample{}, err
 	}
-	rate, err := w.run(ctx, w.probe, probeLength)
+	values, err := w.rehearse(ctx, w.probe, w.team.side, probeLength)
 	if err != nil {
 		return Sample{}, err
 	}
 	cpu, jit, err := w.usage()
-	return Sample{Rate: rate, CPU: cpu - cpuBefore, JIT: jit.Since(jitBefore)}, err
+	return Sample{Rate: speed(values), CPU: cpu - cpuBefore, JIT: jit.Since(jitBefore)}, err
 }
 
-// run returns the records per second of one load without fsync.
-func (w *warmer) run(ctx context.Context, c *Cell, length time.Duration) (float64, error) {
-	r := run.One(ctx, &run.Options{Target: w.brokers, Plan: w.loadPlan(w.team.nodes, 0, length), Scratch: w.Dir,
-		Configs: Entrant{w.team.side, false}.Configs()}, *c.Load, 0)
-	if r.Error != "" {
-		return 0, fmt.Errorf("the warm-up with workload %s failed: %s", c.Name, r.Error)
+// rehearse runs a cell briefly with the side's default durability, as part of a warm-up.
+func (a *Arena) rehearse(ctx context.Context, c *Cell, side Side, length time.Duration) (Values, error) {
+	plan, profiles, warming := a.Plan, a.Profiles, a.warming
+	defer func() { a.Plan, a.Profiles, a.warming = plan, profiles, warming }()
+	a.Plan.Quick, a.Plan.Warmup, a.Plan.Length, a.Profiles, a.warming = true, 0, length, "", true
+	values, err := a.measure(ctx, c, Entrant{side, side != Kafka})
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return nil, fmt.Errorf("the warm-up with workload %s failed: %w", c.Name, err)
 	}
-	return float64(r.Records) / r.Seconds, nil
+	return values, nil
 }
 
 // usage returns the CPU time of Kafka's brokers and of their JIT compilers. It is zero for other sides.
@@ -141,10 +178,7 @@ func (w *warmer) usage() (time.Duration, measure.JITThreads, error) {
 	if w.team.side != Kafka {
 		return 0, nil, nil
 	}
-	var pids []int
-	for _, b := range members(w.brokers) {
-		pids = append(pids, b.Process())
-	}
+	pids := []int{w.brokers.Process()}
 	used, err := w.brokers.Usage()
 	jit := measure.ReadJITThreads(pids)
 	if err == nil && len(jit) == 0 {
@@ -155,6 +189,12 @@ func (w *warmer) usage() (time.Duration, measure.JITThreads, error) {
 
 // members returns the individual brokers of a target.
 func members(b target.Target) (brokers []target.Target) {
+	if host, ok := b.(*target.KafkaHost); ok {
+		for _, one := range host.Brokers() {
+			brokers = append(brokers, one)
+		}
+		return brokers
+	}
 	several, ok := b.(*target.Several)
 	if !ok {
 		return []target.Target{b}

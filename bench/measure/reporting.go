@@ -22,7 +22,8 @@ const (
 	// maxReportingPasses limits the wait, because other programs may keep freeing memory.
 	maxReportingPasses = 8
 	// scatterStep is the distance between the pages that Scatter keeps. Linux reports only blocks of 2 MiB or more.
-	scatterStep = 512 << 10
+	// The blocks in between must be large, because the page cache allocates one block for each large write.
+	scatterStep = 2<<20 - 64<<10
 )
 
 // Scatter makes size bytes of touched memory available to other processes, without triggering free page reporting. It

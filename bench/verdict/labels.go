@@ -18,6 +18,7 @@ var metricLabels = map[string]string{
 	"loaded":     "memory, 100 000 records/s", "start": "startup", "start_formatted": "startup with format",
 	"recovery": "startup after kill -9", "read": "MB/s read",
 	"read_cpu_per_gb": "CPU per GB read", "drained": "backlog MB/s", "on_disk_rate": "records/s until on disk",
+	"tool_avg": "average latency", "tool_p99": "p99",
 }
 
 // caseLabels maps the names of benchmark cases to their labels in charts. An empty label means that the metric's label
@@ -29,7 +30,8 @@ var caseLabels = map[string]string{
 	"shape/50-keyed": "50 keyed producers", "shape/retention": "retention limit", "shape/drain": "backlog reads",
 	"rounds/p100": "100 partitions", "e2e/50Kx1KB": "OpenMessaging",
 	"tool/producer-perf": "producer-perf-test",
-	"tool/consumer-perf": "consumer-perf-test", "tool/rdkafka-produce": "rdkafka -P", "tool/rdkafka-consume": "rdkafka -C",
+	"tool/consumer-perf": "consumer-perf-test", "tool/rdkafka-consume": "rdkafka -C",
+	"tool/rdkafka-produce": "rdkafka -P, not default", "tool/producer-perf-throttled": "throttled perf-test",
 }
 
 // label describes a result for a reader who sees only the chart: the metric, the workload, and which brokers call
@@ -38,7 +40,7 @@ func (r *Row) label() string {
 	cell, figure := strings.TrimPrefix(r.Cell, "pinned/"), metricLabels[r.Metric]
 	load, known := caseLabels[cell]
 	if !known {
-		load = cell
+		load = clientLabel(cell)
 	}
 	if figure == "" {
 		figure = r.Metric

@@ -15,6 +15,7 @@ import (
 	"odradek/bench/comparison"
 	"odradek/bench/measure"
 	"odradek/bench/report"
+	"odradek/bench/target"
 	"odradek/internal/input/textfile"
 )
 
@@ -74,6 +75,7 @@ func (c *Comparison) head(b *strings.Builder) {
 	fmt.Fprintf(b, "\n\nKafka's JVM options were `%s`. Both brokers used `%s`. Kafka also used `%s`, because it "+
 		"otherwise keeps deleted topics on disk for a minute.\n\n",
 		c.Plan.JVM, strings.Join(c.Settings[:len(c.Settings)-1], " "), c.Settings[len(c.Settings)-1])
+	c.equipment(b)
 	fmt.Fprintf(b, "`%s`\n", c.Command)
 	if why := c.unable(); len(why) > 0 {
 		fmt.Fprintf(b, "\nNot run: %s.\n", strings.Join(why, ", "))
@@ -115,6 +117,7 @@ func (c *Comparison) measured(rows []Row) string {
 		if l := c.Plan.LengthOf(cell); cell.Length > 0 {
 			kind += fmt.Sprintf(" of %v", l)
 		}
+		kind += c.fewerRounds(cell, rounds)
 		if !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
@@ -131,6 +134,39 @@ func (c *Comparison) measured(rows []Row) string {
 		return ""
 	}
 	return "\nRuns of each product: " + strings.Join(out, "; ") + ".\n"
+}
+
+// fewerRounds names the entrants that ran a cell less often than the others.
+func (c *Comparison) fewerRounds(cell *comparison.Cell, most int) string {
+	var notes []string
+	for _, e := range cell.Entrants {
+		if found, _ := values(cell.Name, cell.Questions[0].Metric, e, c.Runs); len(found) > 0 && len(found) < most {
+			notes = append(notes, fmt.Sprintf("%d for %s", len(found), reportName(e.String())))
+		}
+	}
+	if len(notes) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(notes, ", ") + ")"
+}
+
+// equipment describes Kafka's shared JVM, the third-party producers and the emulated disk.
+func (c *Comparison) equipment(b *strings.Builder) {
+	var clients []string
+	var disk string
+	for _, r := range c.Runs {
+		if r.Client != "" && !slices.Contains(clients, r.Client) {
+			clients = append(clients, r.Client)
+		}
+		if r.Cloud != nil {
+			disk = fmt.Sprintf(" The emulated cloud disk measured %v.", r.Cloud)
+		}
+	}
+	fmt.Fprintf(b, "Except in section 6, all Kafka brokers ran in one JVM with `%s`.", target.KafkaHostHeap)
+	if len(clients) > 0 {
+		b.WriteString(" The clients were " + strings.Join(clients, ", ") + ".")
+	}
+	b.WriteString(disk + "\n\n")
 }
 
 // stolenLeast is how many per cent of the processors' time must be gone for the page to say so.
@@ -165,6 +201,10 @@ func (c *Comparison) stolen(rows []Row) string {
 // grid writes the ratios of batch sizes × codecs: one table for the rate, and one for the CPU time.
 func (c *Comparison) grid(b *strings.Builder) {
 	won, all, median := c.Medians(codecAim)
+	if all == 0 {
+		b.WriteString("No cell has a ratio.\n")
+		return
+	}
 	fmt.Fprintf(b, "Odradek is faster in %d of %d cells, with a median speed-up of %.3g. The first table shows "+
 		"Odradek's records per second divided by Kafka's, both without fsync. The second table shows Kafka's CPU "+
 		"time per GB divided by Odradek's.\n", won, all, median)

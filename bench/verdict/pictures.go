@@ -115,7 +115,8 @@ func (c *Comparison) byCell(f figure) *chart.Chart {
 		ran := slices.ContainsFunc(entrants, func(e comparison.Entrant) bool {
 			return len(c.point(0, cell.Name, f.metric, e)) > 0
 		})
-		if ran && slices.ContainsFunc(f.prefixes, func(prefix string) bool { return strings.HasPrefix(cell.Name, prefix) }) {
+		named := slices.ContainsFunc(f.prefixes, func(p string) bool { return strings.HasPrefix(cell.Name, p) })
+		if ran && named && cell.Load != nil {
 			_, rest, _ := strings.Cut(cell.Name, "/")
 			cells, p.Categories = append(cells, cell.Name), append(p.Categories, strings.Replace(rest, "x", " × ", 1))
 		}

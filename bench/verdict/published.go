@@ -25,15 +25,18 @@ func overloadedBrokers(cell *comparison.Cell, metric string, records []compariso
 	return names
 }
 
-func (r *Row) overloadNote() string {
-	switch len(r.Overloaded) {
+func (r *Row) overloadNote() string { return stateNote(r.Overloaded, "overloaded") }
+
+// stateNote names the product of the entrants that are in a state.
+func stateNote(entrants []string, state string) string {
+	switch len(entrants) {
 	case 0:
 		return ""
 	case 1:
-		product, _, _ := strings.Cut(reportName(r.Overloaded[0]), " ")
-		return product + " overloaded"
+		product, _, _ := strings.Cut(reportName(entrants[0]), " ")
+		return product + " " + state
 	}
-	return "both overloaded"
+	return "both " + state
 }
 
 // hasRatio reports whether the report shows a ratio for the row.
@@ -79,10 +82,11 @@ func publishedRows(rows []Row) (out []Row) {
 // For each metric, it prefers the row with Odradek's default settings.
 func summaryRows(rows []Row) (out []Row) {
 	for _, r := range publishedRows(rows) {
-		if rank := r.pairingRank(); rank != defaults && rank != neitherFsync || !r.hasRatio() {
+		if rank := r.pairingRank(); rank != defaults && rank != neitherFsync || !r.hasRatio() ||
+			r.isClientRate() {
 			continue
 		}
-		if !slices.ContainsFunc(headlines, func(h headline) bool { return h.cell == r.Cell && h.metric == r.Metric }) &&
+		if !r.isHeadline() &&
 			!slices.ContainsFunc(out, func(x Row) bool { return x.Cell == r.Cell && x.Metric == r.Metric }) {
 			out = append(out, r)
 		}

@@ -22,7 +22,6 @@ func TestReportOrderAndWarnings(t *testing.T) {
 	for _, want := range []string{
 		"### Default settings",
 		"| End-to-end latency at 10 000 messages/s, p50 [ms] | 1.05 (1.00–1.10) | 0.525 (0.5–0.55) | 0.5 (0.5–0.5)× |",
-		"**Kafka on one node was not stable after 1m0s of warm-up:** the rate was still changing by +9 %.",
 		"### Same fsync setting",
 		"| End-to-end latency at 10 000 messages/s, p50 | Kafka overloaded | 2.00 (2.00–2.00)× |",
 		"| Odradek on one node | 20s | stable | on |",
@@ -57,6 +56,11 @@ func TestCompleteReport(t *testing.T) {
 			}
 		}
 	}
+	for _, h := range latencyHeadlines {
+		if r, _ := c.headlineRow(h, defaults); !r.hasRatio() {
+			t.Errorf("%s has no ratio", h.label)
+		}
+	}
 	c.From.Limits = "../../docs/bench/limits"
 	if found := regexp.MustCompile(`(?i).*\b(targets?|met|missed)\b.*`).FindString(markdown(t, c)); found != "" {
 		t.Errorf("the report mentions a target: %s", found)
@@ -81,5 +85,54 @@ func TestSummaryHasOneRowPerMeasurement(t *testing.T) {
 		row("a", comparison.Durable, comparison.KafkaFlushed), row("a", comparison.Durable, comparison.KafkaDefault)})
 	if len(got) != 2 || got[0].Cell != "a" || got[0].pairingRank() != defaults || got[1].Cell != "b" {
 		t.Errorf("got %+v, want a with the default settings, and b", got)
+	}
+}
+
+func TestNoRatioAgainstAnUnstableSide(t *testing.T) {
+	records := invented()
+	records[3].Warmup.Stable, records[3].Warmup.Reason = false, "still compiling"
+	c := Judge(comparison.Cells(), records)
+	var out strings.Builder
+	if err := c.Table(&out); err != nil {
+		t.Fatal(err)
+	}
+	page := markdown(t, c)
+	ratio := regexp.MustCompile(`.*(\)×|NaN|race-1.svg|race-codecs).*`)
+	if found := ratio.FindString(page + out.String()); found != "" {
+		t.Errorf("found a ratio: %s", found)
+	}
+	for _, want := range []string{"| Kafka not stable |", "not stable after 1m0s of warm-up:** still compiling"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the report lacks %q", want)
+		}
+	}
+	for _, r := range c.Rows {
+		if r.against && (r.Ratio.Runs > 0 || r.Met != nil) {
+			t.Errorf("compare.json has a ratio: %+v", r)
+		}
+	}
+	repeated := Judge(comparison.Cells(), append(records, invented()...))
+	if strings.Contains(markdown(t, repeated), "Kafka not stable") {
+		t.Error("ratios are still missing after all runs were repeated on a stable Kafka")
+	}
+}
+
+func TestReportLeadsWithDefaultClients(t *testing.T) {
+	var records []comparison.Record
+	for cell, rates := range map[string][]float64{
+		"client/java": {800, 100, 777}, "client/franz-go-tls": {50, 100, 777}, "client/java-48K": {1, 100, 777},
+	} {
+		for i, e := range []comparison.Entrant{comparison.Durable, comparison.KafkaDefault, comparison.EarlierDurable} {
+			records = append(records,
+				comparison.Record{Cell: cell, Entrant: e.String(), Values: comparison.Values{"records_rate": rates[i]}})
+		}
+	}
+	page := markdown(t, Judge(comparison.Cells(), records))
+	const want = "geometric mean of the throughput ratios is **2.00**. The lowest is **0.50** (franz-go, TLS)"
+	if !strings.HasPrefix(page, "\n### Default clients") || !strings.Contains(page, want) {
+		t.Errorf("the report does not start with %q:\n%s", want, page)
+	}
+	if strings.Contains(page, "777") {
+		t.Error("the report shows the earlier build")
 	}
 }

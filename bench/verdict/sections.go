@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/bench/comparison"
@@ -17,20 +18,24 @@ type section struct {
 
 // further are the sections behind those of the aims, by the beginning of their cells' names.
 var further = []section{
+	{key: "cloud", title: "Cloud disk", about: "Both brokers store their data on an emulated cloud volume. One " +
+		"producer sends 1 KB records: Java with batches of 16 KB (small) or 96 KB (medium), librdkafka with batches " +
+		"of up to 1 MB (large), or Java at 20 000 records per second."},
 	{key: "pinned", title: "Pinned CPUs", about: "These benchmark cases repeat earlier cases with the brokers " +
 		"pinned to one CPU and the load generator pinned to the other CPU."},
 	{key: "shape", title: "Demanding workloads", about: "These benchmark cases measure three workloads: many " +
 		"producers with keyed records, a topic at its retention limit, and producers that run while consumers read " +
 		"a backlog."},
 	{key: "tool", title: "Third-party load tools", about: "These benchmark cases use the performance tools of Kafka " +
-		"and librdkafka."},
+		"and librdkafka. tool/rdkafka-produce does not use librdkafka's defaults: it sets batch.size=16384 and " +
+		"enables idempotence."},
 }
 
 // sections are all that have an answer.
 func (c *Comparison) sections() (out []section) {
 	all := make([]section, len(comparison.Aims))
 	for i, a := range comparison.Aims {
-		all[i] = section{key: string(rune('1' + i)), title: string(rune('1'+i)) + ". " + a.Title, about: a.About}
+		all[i] = section{key: strconv.Itoa(i + 1), title: strconv.Itoa(i+1) + ". " + a.Title, about: a.About}
 	}
 	all = append(all, slices.Clone(further)...)
 	for _, r := range c.Rows {

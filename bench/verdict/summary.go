@@ -59,11 +59,11 @@ func (c *Comparison) headlineRow(h headline, pairing int) (row Row, ran bool) {
 
 // summary writes the comparison of the default settings, and then the two like-for-like comparisons.
 func (c *Comparison) summary(b *strings.Builder) {
+	c.clientTables(b)
 	var atDefaults, likeForLike strings.Builder
 	for _, h := range headlines {
 		if r, ran := c.headlineRow(h, defaults); ran {
-			fmt.Fprintf(&atDefaults, "| %s %s | %s | %s | %s |\n", h.label, unit(r.Unit), text(r.OurValue),
-				text(r.TheirValue), r.headlineRatio())
+			atDefaults.WriteString(r.headlineLine(h.label + " " + unit(r.Unit)))
 		}
 		with, ranWith := c.headlineRow(h, bothFsync)
 		without, ranWithout := c.headlineRow(h, neitherFsync)
@@ -72,7 +72,7 @@ func (c *Comparison) summary(b *strings.Builder) {
 		}
 	}
 	if atDefaults.Len() > 0 {
-		b.WriteString("\n### Default settings\n\nThis table shows what you get if you switch brokers and keep the " +
+		b.WriteString("\n### Default settings\n\nThis table shows the load generator against the brokers' " +
 			"default settings. Odradek then calls fsync before it acknowledges a record, and Kafka does not. A ratio " +
 			"above 1 means that Odradek is better.\n\n| Workload | Odradek | Kafka | Ratio |\n|---|--:|--:|--:|\n" +
 			atDefaults.String())
@@ -84,7 +84,20 @@ func (c *Comparison) summary(b *strings.Builder) {
 	}
 }
 
+func (r *Row) isHeadline() bool {
+	return slices.ContainsFunc(slices.Concat(headlines, latencyHeadlines), func(h headline) bool {
+		return h.cell == r.Cell && h.metric == r.Metric
+	})
+}
+
+func (r *Row) headlineLine(label string) string {
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", label, text(r.OurValue), text(r.TheirValue), r.headlineRatio())
+}
+
 func (r *Row) headlineRatio() string {
+	if len(r.Unstable) > 0 {
+		return r.verdict()
+	}
 	if len(r.Overloaded) > 0 {
 		return r.overloadNote()
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/bench/comparison"
 	"odradek/bench/measure"
 	"odradek/bench/report"
 )
@@ -47,6 +48,8 @@ func (r *Row) want() string {
 // verdict is a word for each row. Rows in which the other is faster say so whether or not something was asked.
 func (r *Row) verdict() string {
 	switch {
+	case len(r.Unstable) > 0:
+		return stateNote(r.Unstable, "not stable")
 	case r.unavailable && r.Unable != "":
 		return "not run: " + first(r.Unable)
 	case r.unavailable && len(r.Errors) > 0:
@@ -136,6 +139,10 @@ func (c *Comparison) tally() string {
 	if won, all, median := c.Medians(codecAim); all > 0 && !math.IsNaN(median) {
 		out += fmt.Sprintf("; batch sizes × codecs: Odradek is faster in %d of %d cells, median %s× (target 2.5×)",
 			won, all, report.Digits(median))
+	}
+	if s := c.Clients; s != nil {
+		out += fmt.Sprintf("; %d default-client loads: geometric mean %.2f× (target %.2f×), lowest %.2f× (%s)",
+			s.Loads, s.Mean, comparison.ClientMeanTarget, s.Lowest, s.LowestCell)
 	}
 	if why := c.unable(); len(why) > 0 {
 		out += "; not run: " + strings.Join(why, ", ")

@@ -36,6 +36,7 @@ type Row struct {
 	Errors      []string         `json:"errors,omitempty"`
 	Unable      string           `json:"unable,omitempty"`     // why one of them was not run
 	Overloaded  []string         `json:"overloaded,omitempty"` // entrants whose latency is queueing time
+	Unstable    []string         `json:"unstable,omitempty"`   // entrants that were not warm; there is no ratio
 	against     bool             // there is another entrant
 	asked       bool             // of an aim
 	unavailable bool
@@ -50,6 +51,7 @@ type Comparison struct {
 	Device   measure.Machine
 	Rounds   int                 `json:"rounds"`
 	Rows     []Row               `json:"rows"`
+	Clients  *ClientSummary      `json:"default_clients,omitempty"`
 	Warmups  []comparison.Warmup `json:"warmups,omitempty"`
 	Runs     []comparison.Record `json:"runs"`
 	From     Sources             `json:"-"`
@@ -61,20 +63,23 @@ func Judge(cells []*comparison.Cell, records []comparison.Record) *Comparison {
 	c := &Comparison{Runs: records, Settings: comparison.Settings(), Device: device(records), cells: cells}
 	for _, r := range records {
 		c.Rounds = max(c.Rounds, r.Round+1)
-		if r.Warmup != nil {
+		if r.Warmup != nil && r.Warmup.Side != comparison.Earlier {
 			c.Warmups = append(c.Warmups, *r.Warmup)
 		}
 	}
+	unstable := comparison.UnstableRuns(cells, records)
 	for _, cell := range cells {
 		for _, q := range cell.Questions {
 			if row, ok := answer(cell.Name, q, records); ok {
 				if row.Overloaded = overloadedBrokers(cell, q.Metric, records, q.Ours); q.Theirs != nil {
 					row.Overloaded = append(row.Overloaded, overloadedBrokers(cell, q.Metric, records, *q.Theirs)...)
 				}
+				row.withholdIfUnstable(unstable, c.Rounds)
 				c.Rows = append(c.Rows, row)
 			}
 		}
 	}
+	c.Clients = c.summarizeClients()
 	return c
 }
 
@@ -261,5 +266,8 @@ func Read(cells []*comparison.Cell, text []byte) (*Comparison, error) {
 	}
 	c := Judge(cells, was.Runs)
 	c.Machine, c.Plan, c.Command = was.Machine, was.Plan, was.Command
+	if len(was.Settings) > 0 {
+		c.Settings = was.Settings
+	}
 	return c, nil
 }

@@ -64,8 +64,7 @@ func invented() []comparison.Record {
 	}
 	out[0].Warmup = &comparison.Warmup{Side: comparison.Odradek, Nodes: 1, Took: 20 * time.Second, Stable: true,
 		Recorder: true}
-	out[3].Warmup = &comparison.Warmup{Side: comparison.Kafka, Nodes: 1, Took: time.Minute,
-		Reason: "the rate was still changing by +9 %"}
+	out[3].Warmup = &comparison.Warmup{Side: comparison.Kafka, Nodes: 1, Took: time.Minute, Stable: true}
 	add("catchup/1M", comparison.Relaxed, comparison.Values{"copied_small": 1, "read": 4000, "read_cpu_per_gb": 0.3})
 	add("catchup/1M", comparison.KafkaDefault, comparison.Values{"read": 3000, "read_cpu_per_gb": 0.4})
 	add("start", comparison.Durable, comparison.Values{"start": 12, "start_formatted": 12})

@@ -46,7 +46,7 @@ func newCluster(ctx context.Context, p *Plan) (*cluster, error) {
 		return c, err
 	}
 	keystore := filepath.Join(p.Dir, "node.pem")
-	c.certificate, err = writeKeystore(keystore)
+	c.certificate, err = target.WriteKeystore(keystore)
 	if err != nil {
 		return c, err
 	}

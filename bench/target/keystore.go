@@ -1,4 +1,4 @@
-package production
+package target
 
 import (
 	"crypto/ecdsa"
@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// writeKeystore writes a key with a self-signed certificate, and returns the certificate.
-func writeKeystore(path string) ([]byte, error) {
+// WriteKeystore writes a key with a self-signed certificate, and returns the certificate.
+func WriteKeystore(path string) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
