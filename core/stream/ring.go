@@ -60,7 +60,16 @@ func (r *Ring) forgetBelow(base record.Offset) {
 // index returns the place of the batch that holds offset or, if it lies in a gap, of the next one; ok is false below the ring.
 func (r *Ring) index(offset record.Offset) (int, bool) {
 	n := len(r.entries)
-	if n == 0 || offset < r.at(0).base {
+	if n == 0 {
+		return 0, false
+	}
+	// Most lookups are for the end of the log. With many partitions, each step of the search is a cache miss.
+	switch newest := r.at(n - 1); {
+	case offset >= newest.next:
+		return n, true
+	case offset >= newest.base:
+		return n - 1, true
+	case offset < r.at(0).base:
 		return 0, false
 	}
 	lo, hi := 0, n
