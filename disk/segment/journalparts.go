@@ -20,6 +20,8 @@ const (
 	// maxFreeingSyncs is the number of logs that one Round syncs to free the journal. Appends to new segments and
 	// large appends wait for that Round.
 	maxFreeingSyncs = 16
+	// freeingRoundsPerPart is the number of Rounds that are expected to finish while one part is written.
+	freeingRoundsPerPart = 16
 )
 
 // oldestPart returns the number of the oldest part that has a slot.
@@ -141,6 +143,8 @@ func (d *Dir) freeOldParts() {
 	young, room := uint64(j.partCount/2), d.options.Limits.Of(maxFreeingSyncs)
 	if j.abandoned || d.hasTooManyLiveLogs() {
 		young = 0
+	} else if d.options.Tails != nil {
+		room = min(room, j.freeingPace(young))
 	}
 	for part := j.oldestPart(); len(j.slots) > 0 && part+young <= j.part && room > 0; part++ {
 		logs := j.liveLogs(part)
@@ -151,6 +155,18 @@ func (d *Dir) freeOldParts() {
 			}
 		}
 	}
+}
+
+// freeingPace returns how many logs a Round must sync so that each part is free before it is needed. Commits wait for
+// the disk behind those syncs, so it is one wherever that suffices.
+func (j *journalWriter) freeingPace(young uint64) (syncs int) {
+	logs := 0
+	for part := j.oldestPart(); part+young <= j.part; part++ {
+		logs += len(j.liveLogs(part))
+		rounds := max((j.partCount-1-int(j.part-part))*freeingRoundsPerPart, 1)
+		syncs = max(syncs, (logs+rounds-1)/rounds)
+	}
+	return syncs
 }
 
 // dropAbandonedJournal removes a journal that takes no more records, once no log depends on it. The next commit then
