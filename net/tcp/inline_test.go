@@ -6,10 +6,12 @@ import "testing"
 type countingSocket struct {
 	socket
 	inFiles int64
+	writes  int
 }
 
 func (s *countingSocket) write(it item) (item, bool, error) {
 	s.inFiles += it.n
+	s.writes++
 	return item{}, false, nil
 }
 
@@ -19,7 +21,7 @@ func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
 	file := newTailedFile(t, make([]byte, inlineMax), 0) // all of it is in memory
 	for _, want := range []struct{ extents, each, inline int64 }{
 		{1, inlineMax - 1, inlineMax - 1},
-		{3, inlineMax / 4, 3 * inlineMax / 4},
+		{3, inlineCopyMax + 1, 3 * (inlineCopyMax + 1)},
 		{1, inlineMax, 0},
 		{3, inlineMax / 2, 0},
 		{1000, sendfileMin, 0},
@@ -38,5 +40,19 @@ func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
 		if c.s.conns.Wait(); failed != nil || inline != want.inline || out.inFiles != want.extents*want.each {
 			t.Errorf("%+v: %d bytes sent inline, %d in total; %v", want, inline, out.inFiles, failed)
 		}
+	}
+}
+
+// A follower's usual response has a few new batches. Each further write would wake it for an incomplete response.
+func TestSmallResponseFromTailsTakesOneWrite(t *testing.T) {
+	file, out := newTailedFile(t, make([]byte, inlineMax), 0), &countingSocket{}
+	c := &conn{s: &Server{cfg: Config{QueueMax: 1 << 20, UnreadMax: 1 << 20}}, socket: out, users: 1}
+	items := []item{{b: []byte("header")}}
+	for range 3 {
+		file.pins.Add(1)
+		items = append(items, item{n: inlineCopyMax, pin: tailedPin{f: file}}, item{b: []byte("tags")})
+	}
+	if failed := c.sendItems(items); failed != nil || out.writes != 1 {
+		t.Errorf("the response takes %d writes, want 1; %v", out.writes, failed)
 	}
 }

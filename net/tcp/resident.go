@@ -24,12 +24,11 @@ func (it *item) resident() bool {
 	return stored == 0 || readPageCache(file, probe[:], it.off) && readPageCache(file, probe[:], it.off+stored-1)
 }
 
-// preferCopies marks the ranges of files that cost less to copy than to check and send. Tails need no check.
+// preferCopies marks the ranges that cost less to copy than to send with a system call and a packet of their own.
 func preferCopies(items []item) {
 	for i := range items {
-		if it := &items[i]; !it.copied && it.n > 0 && it.n <= inlineCopyMax {
-			_, stored := vfs.Stored(it.pin.File(), it.off, it.n)
-			it.copied = stored == it.n
+		if it := &items[i]; it.n > 0 && it.n <= inlineCopyMax {
+			it.copied = true
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 const (
 	// sendfileMin is the size from which an extent is sent from its file; smaller ones are read into the response and go with it in one write.
 	sendfileMin = 8 << 10
-	// inlineCopyMax is the same limit for a small response, whose extents sendfile could only take after a check of the
-	// page cache.
+	// inlineCopyMax is the same limit for a small response, which then takes one write. Otherwise each extent needs
+	// a packet of its own, and a check of the page cache.
 	inlineCopyMax = 32 << 10
 	// inlineMax is how much the extents of a response have together when their sending is left to the
 	// connection's own goroutine: whoever brings a reply may be running the core's Steps, and a
