@@ -279,12 +279,18 @@ func (c *conn) serve(f wire.Frame) error {
 // with what they name, and to decide one takes the core as long as a thousand others.
 const lightMax = 64 << 10
 
+// lightProduceBytes is the largest Produce request that an event loop validates itself, unless its batches are
+// compressed. It is the default of max.request.size in the Java producer.
+const lightProduceBytes = 1 << 20
+
 // light reports whether the loop may serve a request: it may begin now, and is small. Of most others than Produce and Fetch nobody knows what they take: three
 // bytes can ask for the metadata of all topics.
 func (c *conn) light(f wire.Frame) bool {
 	size := 0
 	switch f.Key {
-	case api.Produce, api.Fetch:
+	case api.Produce:
+		size = lightProduceBytes
+	case api.Fetch:
 		size = lightMax
 	default:
 		if spec := request.Lookup(f.Key); spec != nil {

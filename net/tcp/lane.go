@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"odradek/core/contract"
@@ -60,6 +61,8 @@ type link struct {
 	conn  net.Conn           // nil while it is being made
 	write chan []byte
 	plain *progressConn // below conn, from when TCP is connected
+
+	unwritten atomic.Int32 // requests that the writer has not finished
 }
 
 // NewLane returns a lane that has no connection yet.
@@ -180,13 +183,26 @@ func (l *Lane) carryOut(fx *wire.PeerEffects) {
 		l.cfg.Changed(true, l.address(), "")
 	}
 	if len(fx.Write) > 0 {
-		select {
-		case l.link.write <- fx.Write:
-		default:
-			panic("invariant: a connection between nodes has more than one request in flight")
-		}
+		l.link.post(fx.Write)
 	}
 	l.arm()
+}
+
+// post sends a request without waiting. It writes a small one itself if it can, because waking the writer would add a
+// thread switch to every round of replication. The caller holds the lane's mu.
+func (k *link) post(request []byte) {
+	if plain, ok := k.conn.(*progressConn); ok && k.unwritten.Load() == 0 && len(request) <= writeChunkBytes {
+		request = request[tryWrite(plain.Conn, request):]
+	}
+	if len(request) == 0 {
+		return
+	}
+	k.unwritten.Add(1)
+	select {
+	case k.write <- request:
+	default:
+		panic("invariant: a connection between nodes has more than one request in flight")
+	}
 }
 
 func (l *Lane) address() string {
@@ -327,6 +343,7 @@ func (l *Lane) send(k *link, conn net.Conn) {
 			_ = conn.Close()
 			return
 		}
+		k.unwritten.Add(-1)
 	}
 }
 

@@ -103,7 +103,7 @@ func (l *loop) wait() (int, error) {
 
 func (l *loop) ask(uintptr) bool {
 	for {
-		if l.ready, l.failed = unix.EpollWait(l.poll, l.told[:], 0); l.failed != unix.EINTR {
+		if l.ready, l.failed = pollNow(l.poll, l.told[:]); l.failed != unix.EINTR {
 			return l.ready != 0
 		}
 	}
@@ -150,7 +150,7 @@ func (l *loop) read(c *conn) bool {
 		if c.bytesRead > 0 {
 			buf = buf[:min(len(buf), shareBytes-c.bytesRead)]
 		}
-		n, err := unix.Read(c.fd, buf)
+		n, err := readNow(c.fd, buf)
 		c.in.Filled(max(n, 0))
 		switch {
 		case err == unix.EAGAIN || err == unix.EINTR:

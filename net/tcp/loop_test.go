@@ -152,7 +152,7 @@ func TestOrderAcrossTheLoop(t *testing.T) {
 	var clients sync.WaitGroup
 	for range 4 {
 		c := dial(t, b.server)
-		sizes := []int{10, lightMax + 1, 20, 30, 3 * lightMax, 40}
+		sizes := []int{10, lightMax + 1, 20, 30, lightProduceBytes + 1, 40}
 		clients.Go(func() {
 			for i := range n {
 				c.send(int32(i), produce(sizes[i%len(sizes)], 1))
@@ -213,7 +213,7 @@ func TestBackToTheLoop(t *testing.T) {
 // A large batch and a question that the image answers may take long: others are served meanwhile.
 func TestLongWorkHoldsNobodyUp(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
-	for name, req := range map[string]kmsg.Request{"large": produce(lightMax+1, 1), "cold": metadata()} {
+	for name, req := range map[string]kmsg.Request{"large": produce(lightProduceBytes+1, 1), "cold": metadata()} {
 		t.Run(name, func(t *testing.T) {
 			b, _ := start(t, Config{}, 0)
 			begun, release := make(chan struct{}), make(chan struct{})

@@ -207,7 +207,7 @@ func writeSome(fd int, it item) (rest item, full bool, err error) {
 			if it.more {
 				n, err = unix.SendmsgN(fd, it.b, nil, nil, unix.MSG_NOSIGNAL|unix.MSG_MORE)
 			} else {
-				n, err = unix.Write(fd, it.b)
+				n, err = writeNow(fd, it.b)
 			}
 			if n > 0 {
 				it.b = it.b[n:]

@@ -34,3 +34,7 @@ func (cfg *Config) sizeStreamBuffers(nc net.Conn) {
 		}
 	}
 }
+
+// Without nonblocking calls, all bytes are left to Read and Write.
+func tryRead(net.Conn, []byte) int  { return 0 }
+func tryWrite(net.Conn, []byte) int { return 0 }

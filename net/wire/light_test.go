@@ -87,3 +87,35 @@ func TestDecodeLightWithout(t *testing.T) {
 		t.Error("a version that is not served: ", later, err)
 	}
 }
+
+// Many small compressed batches would together hold up an event loop.
+func TestDecodeLightLimitsDecompressionPerRequest(t *testing.T) {
+	env := &Env{Light: func(*Policies, string, record.UUID, int32, []byte, record.FrameID,
+		int16) (api.ProducePartition, bool) {
+		return api.ProducePartition{}, false
+	}}
+	for _, c := range []struct {
+		codec   record.CodecID
+		batches int32
+		later   bool
+	}{{record.CodecNone, 60, false}, {record.CodecGzip, 3, false}, {record.CodecGzip, 5, true}} {
+		var b record.Builder
+		b.Reset(record.PlainSpec(0))
+		b.Append(0, nil, make([]byte, 16<<10), nil)
+		batch, err := b.Build(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		const codecAt = 22 // the low byte of the attributes
+		batch.Data[codecAt] |= byte(c.codec)
+		topic := kmsg.ProduceRequestTopic{Topic: "t"}
+		for i := range c.batches {
+			topic.Partitions = append(topic.Partitions,
+				kmsg.ProduceRequestTopicPartition{Partition: i, Records: batch.Data})
+		}
+		req := &kmsg.ProduceRequest{Version: 11, Topics: []kmsg.ProduceRequestTopic{topic}}
+		if _, later, err := NewConn(Info{}).DecodeLight(env, frameOf(1, req)); later != c.later || err != nil {
+			t.Errorf("%+v: DecodeLight returns %v and %v", c, later, err)
+		}
+	}
+}

@@ -102,6 +102,8 @@ func (conn *Conn) prepare(env *Env, i int, topic string, id record.UUID, partiti
 	}
 	conn.policies.producer = conn.subject.Principal.Name
 	switch {
+	case conn.light && len(f.Data) > lightCompressedBytes && isCompressed(data):
+		return p, true
 	case conn.light:
 		return env.Light(&conn.policies, topic, id, partition, data, f.ID, f.Version)
 	case i < len(conn.ready):
@@ -244,4 +246,13 @@ func (n *names) intern(b []byte) string {
 	}
 	n.known[s] = s
 	return s
+}
+
+// lightCompressedBytes is the largest request whose batches DecodeLight decompresses. Env.Light limits only the work
+// for each batch.
+const lightCompressedBytes = 64 << 10
+
+func isCompressed(batch []byte) bool {
+	header, err := record.ParseHeader(batch)
+	return err == nil && header.Attributes.Codec() != record.CodecNone
 }

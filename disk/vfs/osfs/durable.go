@@ -38,8 +38,7 @@ func (f *File) WriteDurable(b []byte, at int64) error {
 		f.aio.rejected(errno)
 		return errors.ErrUnsupported // the kernel has not attempted the write
 	}
-	for c.await(1) == 0 {
-	}
+	c.await(1)
 	switch result := c.events[0].res; {
 	case result == int64(len(b)):
 		return nil

@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -48,6 +49,10 @@ type aioContext struct {
 	cbs    [aioFiles]iocb
 	list   [aioFiles]*iocb
 	events [aioFiles]ioEvent
+
+	poller    syscall.RawConn    // of bell
+	poll      func(uintptr) bool // pollEvents, bound once so that a wait allocates nothing
+	completed int                // results that pollEvents has stored in events
 }
 
 // iocb and ioEvent are struct iocb and struct io_event of linux/aio_abi.h, on little-endian machines.
@@ -151,6 +156,8 @@ func newAIOContext() (*aioContext, error) {
 		return nil, os.NewSyscallError("eventfd", err)
 	}
 	c.bell = os.NewFile(uintptr(fd), "eventfd")
+	c.poller, _ = c.bell.SyscallConn() // fails only for a nil file
+	c.poll = c.pollEvents
 	runtime.AddCleanup(c, func(id uintptr) { _, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, id, 0, 0) }, c.id)
 	for i := range c.cbs {
 		c.cbs[i] = iocb{data: uint64(i), opcode: iocbFDSync, flags: iocbBell, bell: uint32(fd)}
@@ -171,7 +178,7 @@ func (c *aioContext) submit(files []vfs.File) (int, error) {
 	return int(n), nil
 }
 
-// collect waits until the bell rings, and returns how many of left files are synced since the last time: none if it rang for those of last time.
+// collect waits until some of the remaining files are synced, and returns their number.
 func (c *aioContext) collect(files []vfs.File, errs []error, left int) int {
 	n := c.await(left)
 	for _, e := range c.events[:n] {
@@ -182,13 +189,14 @@ func (c *aioContext) collect(files []vfs.File, errs []error, left int) int {
 
 // await waits for the eventfd, and returns the number of results that it has stored in events, at most left.
 func (c *aioContext) await(left int) int {
-	least, now := 0, new(unix.Timespec)
-	var rung [8]byte
-	if _, err := c.bell.Read(rung[:]); err != nil {
-		least, now = left, nil // the bell is broken: wait in the call
+	// Go's poller is edge-triggered and wakes for every completion, so the eventfd's counter is never read.
+	if c.poller.Read(c.poll) == nil && c.completed > 0 {
+		return c.completed
 	}
+	// The poller or the call has failed, so wait in the kernel.
 	n, err := retry(func() (int, error) {
-		n, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, uintptr(least), uintptr(left), uintptr(unsafe.Pointer(&c.events)), uintptr(unsafe.Pointer(now)), 0)
+		n, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 1, uintptr(left),
+			uintptr(unsafe.Pointer(&c.events)), 0, 0)
 		if errno != 0 {
 			return 0, errno
 		}
@@ -198,6 +206,15 @@ func (c *aioContext) await(left int) int {
 		panic("invariant: cannot collect the results of submitted disk operations from the kernel: " + err.Error())
 	}
 	return n
+}
+
+// pollEvents stores the available results without waiting. It returns false if there are none yet.
+func (c *aioContext) pollEvents(uintptr) bool {
+	var noWait unix.Timespec
+	n, _, _ := unix.RawSyscall6(unix.SYS_IO_GETEVENTS, c.id, 0, aioFiles, uintptr(unsafe.Pointer(&c.events)),
+		uintptr(unsafe.Pointer(&noWait)), 0)
+	c.completed = int(n) // -1 after an error
+	return c.completed != 0
 }
 
 // failure is what SyncData of the file would have returned.
