@@ -76,7 +76,7 @@ type held interface {
 // with Odradek; and a broker that was held must not be taken for a dead one. The last is not set where starts and recoveries are measured.
 const (
 	common    = "log.retention.check.interval.ms=5000"
-	kafkaOnly = "log.segment.delete.delay.ms=20 log.initial.task.delay.ms=1000"
+	kafkaOnly = "log.segment.delete.delay.ms=100 log.initial.task.delay.ms=1000"
 	forHeld   = "broker.session.timeout.ms=3600000"
 )
 

@@ -120,12 +120,11 @@ const (
 // Kafka with fsync cannot sustain the fixed rates. One round shows that, and takes longer because of the backlog.
 var (
 	flushedOnce     = map[Entrant]int{KafkaFlushed: 1}
-	defaultsMostly  = map[Entrant]int{KafkaFlushed: 1, Relaxed: 1}
 	overloadedKafka = map[Entrant]time.Duration{KafkaFlushed: 5 * time.Second}
 )
 
 // defaultsMore limits the rounds of the entrants whose settings are not the defaults.
-var defaultsMore = map[Entrant]int{KafkaFlushed: 3, Relaxed: 3}
+var defaultsMore = map[Entrant]int{KafkaFlushed: 2, Relaxed: 2}
 
 // paced is the fourth aim: end to end by a schedule.
 func paced() *Cell {
@@ -151,7 +150,7 @@ func paced() *Cell {
 // rate, so it measures latency. The target is a p99 of at most 1.5 times Kafka's.
 func openMessaging() *Cell {
 	return &Cell{Name: "e2e/50Kx1KB", About: "OpenMessaging's load: 50 000 records/s of 1 KB on 16 partitions, one " +
-		"producer with linger 1 ms, one consumer", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: 5,
+		"producer with linger 1 ms, one consumer", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: 4,
 		Length: latencyLength,
 		Load: kilobyte(func(c *cell.Cell) {
 			c.Mode, c.Batch, c.Linger = cell.Client, 128<<10, time.Millisecond
@@ -200,7 +199,7 @@ func spread(partitions int) *Cell {
 	c := &Cell{Name: fmt.Sprint("rounds/p", partitions), Spread: partitions,
 		About: fmt.Sprintf("one request in flight, with a 1 KB record for each of %d partitions", partitions),
 		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: trackedRounds, Length: rateLength,
-		Tracked: true, Fewer: map[Entrant]int{KafkaDefault: 3, Relaxed: 3},
+		Tracked: true, Fewer: map[Entrant]int{KafkaDefault: 3, Relaxed: 1},
 		Around: time.Duration(partitions) * 2 * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
 	for _, p := range []pair{uneven, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(0, "records_rate", "records/s", false, 0),
@@ -243,7 +242,7 @@ func rereads() []*Cell {
 	for _, batch := range []int{16 << 10, 1 << 20} {
 		out = append(out, &Cell{Name: "catchup/" + cell.BatchName(batch), About: "read from the earliest offset, " +
 			"from the page cache, 4 connections, 1 MB per request", Nodes: 1, Entrants: relaxedTwo, Do: reread(batch),
-			Rounds: 3, Length: rateLength, Around: 2 * time.Second, Quick: batch == 1<<20,
+			Rounds: 2, Length: rateLength, Around: 3 * time.Second, Quick: batch == 1<<20,
 			Questions: []Question{bothRelaxed.ratio(0, "read", "MB/s", false, 0), bothRelaxed.ratio(2, "read_cpu_per_gb", "s/GB", true, 4),
 				{Aim: 7, Metric: "read", Unit: "MB/s", Ours: Relaxed, Reference: "sendfile", Want: 0.8},
 				{Aim: 7, Metric: "copied", Unit: "%", Lower: true, Ours: Relaxed, Want: 0}, {Metric: "copied_small", Unit: "%", Lower: true, Ours: Relaxed}}})
@@ -259,7 +258,7 @@ func codecs() []*Cell {
 			d := cell.Default()
 			d.Batch, d.Codec = batch, codec
 			out = append(out, &Cell{Name: "codec/" + cell.BatchName(batch) + "/" + codec, About: "100 B JSON records",
-				Nodes: 1, Entrants: relaxedTwo, Rounds: 3, Length: codecLength, Load: &d,
+				Nodes: 1, Entrants: relaxedTwo, Rounds: 2, Length: codecLength, Load: &d,
 				Questions: []Question{bothRelaxed.ratio(8, "records_rate", "records/s", false, 1), bothRelaxed.ratio(0, "cpu_per_gb", "s/GB", true, 0)}})
 		}
 	}
@@ -271,7 +270,7 @@ func three() []*Cell {
 	var out []*Cell
 	for _, batch := range []int{16 << 10, 1 << 20} {
 		c := &Cell{Name: "three/" + cell.BatchName(batch) + "x1KB", About: "three brokers, 3 replicas, acks=all, 12 " +
-			"partitions, 4 producers × 5 in-flight requests per broker", Nodes: 3, Entrants: four, Rounds: 5,
+			"partitions, 4 producers × 5 in-flight requests per broker", Nodes: 3, Entrants: four, Rounds: 4,
 			Length: rateLength, Around: 1500 * time.Millisecond, Quick: batch == 16<<10,
 			Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Partitions = batch, 12 })}
 		for _, p := range []pair{bothFlushed, bothRelaxed} {

@@ -61,7 +61,8 @@ func clients() (out []*Cell) {
 	}
 	// librdkafka sends large batches without compression, so it is the first to start the kernel's write-back.
 	sustained := clientCell("client/librdkafka-sustained", librdkafka, "sustained", driver.Job{})
-	sustained.Length, sustained.Rounds, sustained.Around = sustainedLength, 3, 2*time.Second
+	sustained.Length, sustained.Rounds, sustained.Around = sustainedLength, 3, 4*time.Second
+	sustained.Rolls = true
 	out = append(out, sustained)
 	for _, c := range out {
 		c.Tracked = true
@@ -101,7 +102,7 @@ func cloud() []*Cell {
 		clientCell("cloud/large", librdkafka, "1 MB batches", driver.Job{Records: cloudRecords}),
 	}
 	for _, c := range out {
-		c.Length, c.Around = 0, 3500*time.Millisecond
+		c.Length, c.Around = 0, 4500*time.Millisecond
 		c.Questions = []Question{uneven.ratio(0, "records_rate", "records/s", false, 0),
 			uneven.ratio(0, onDiskRate, "records/s", false, 0)}
 	}

@@ -63,6 +63,19 @@ func produceWithClient(ctx context.Context, a *Arena, c *Cell, e Entrant) (Value
 	if err != nil {
 		return nil, err
 	}
+	values, err := a.runJob(ctx, p, c, e)
+	if err != nil || e.Flushed || !a.waitsForDisk(c) {
+		return values, err
+	}
+	// The forced write-back could slow down acknowledgements, so their rate comes from a job without it.
+	unsynced := *c
+	unsynced.Questions = nil
+	burst, err := a.runJob(ctx, p, &unsynced, e)
+	values["records_rate"] = speed(burst)
+	return values, err
+}
+
+func (a *Arena) runJob(ctx context.Context, p *producer, c *Cell, e Entrant) (Values, error) {
 	return a.staged(ctx, c, e, c.Client.Partitions, nil, func(s *stage) (Values, error) {
 		a.awaitPageReporting(ctx, c)
 		before, err := s.broker.Usage()
@@ -107,6 +120,7 @@ func (a *Arena) warmProducer(ctx context.Context, p *producer, c *Cell, e Entran
 	}
 	p.warm[c] = true
 	pids := []int{p.PID()}
+	defer measure.ReadJITThreads(pids).Prioritize()()
 	for range min(producerWarmJobs, int(a.Plan.Warm.Seconds())) {
 		before := measure.ReadJITThreads(pids)
 		if _, err := a.rehearse(ctx, c, e.Side, time.Second); err != nil {

@@ -4,13 +4,13 @@ import "time"
 
 // These constants are typical durations on an idle machine with two CPUs.
 const (
-	overheadPerRun    = 300 * time.Millisecond // creating and deleting the topic
+	overheadPerRun    = 500 * time.Millisecond // creating and deleting the topic
 	pageReportingWait = 500 * time.Millisecond // one run's share of the wait before a series with fixed rates
 	startOne          = 3 * time.Second        // formatting and starting one Kafka broker
 	nativeWarmup      = 6 * time.Second
 	coldJVMWarmup     = 150 * time.Second
 	warmJVMWarmup     = 50 * time.Second // for each further Kafka cluster
-	preparation       = 50 * time.Second // building Odradek, touching memory and warming up the Java producer
+	preparation       = 70 * time.Second // building Odradek, touching memory and warming up the Java producer
 )
 
 // Expected is how long a cell takes on a machine with two processors that has nothing else to do; rounds 0: as many as it says itself.

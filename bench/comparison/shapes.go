@@ -37,6 +37,9 @@ func (a *Arena) besides(ctx context.Context, c *Cell, e Entrant, w cell.Cell, co
 		if err := load.Fill(s.topic, s.leaders, bytes, load.Filling(w.Partitions)); err != nil {
 			return nil, err
 		}
+		if err := a.syncRolled(c); err != nil {
+			return nil, err
+		}
 		a.awaitPageReporting(ctx, c)
 		l, err := load.New(load.Config{Cell: w, Topic: s.topic, Leaders: s.leaders, Warmup: a.Plan.Warmup, Length: a.length(c), Workers: 1, Seed: a.Plan.Seed})
 		if err != nil {

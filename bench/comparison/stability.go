@@ -15,6 +15,7 @@ type Sample struct {
 	Rate float64       `json:"records_rate"` // throughput of the reference workload, which is the same in every window
 	CPU  time.Duration `json:"cpu_ns"`       // CPU time of the brokers during the whole window
 	JIT  time.Duration `json:"jit_ns"`       // the part of CPU that JIT compilers used
+	Took time.Duration `json:"took_ns,omitempty"`
 }
 
 // These constants define when a broker counts as stable.
@@ -23,7 +24,8 @@ const (
 	StableWindows = 4
 	// StableRateChange is the largest relative difference between the median rates of groups that do not overlap.
 	StableRateChange = 0.05
-	// StableJITShare is the largest share of the brokers' CPU time for JIT compilation in the later group.
+	// StableJITShare is the largest share of the brokers' CPU time for JIT compilation in the later group. Brokers
+	// that use less than one CPU count as using one, because a compiler that is mostly idle has no backlog.
 	StableJITShare = 0.05
 )
 
@@ -42,7 +44,7 @@ func Instability(samples []Sample) string {
 	}
 	var cpu, jit time.Duration
 	for _, s := range recent[StableWindows:] {
-		cpu, jit = cpu+s.CPU, jit+s.JIT
+		cpu, jit = cpu+max(s.CPU, s.Took), jit+s.JIT
 	}
 	if jit.Seconds() > StableJITShare*cpu.Seconds() {
 		return fmt.Sprintf("JIT compilation still took %.0f %% of the CPU time", 100*jit.Seconds()/cpu.Seconds())

@@ -28,8 +28,17 @@ func (a *Arena) staged(ctx context.Context, c *Cell, e Entrant, partitions int, 
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, s.deleteTopic(), a.cleanUp(c.team(e), s.broker)) }()
+	defer func() { err = errors.Join(err, a.syncRolled(c), s.deleteTopic(), a.cleanUp(c.team(e), s.broker)) }()
 	return measured(s)
+}
+
+// syncRolled completes Kafka's background syncs of full segments. With the short deletion delay, Kafka could otherwise
+// close a file during its sync, and treat the error as a disk failure.
+func (a *Arena) syncRolled(c *Cell) error {
+	if !c.Rolls || a.warming {
+		return nil
+	}
+	return measure.SyncDisk(a.Dir)
 }
 
 func (a *Arena) newStage(

@@ -64,6 +64,9 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup,
 	}
 	w := &warmer{Arena: a, team: which, brokers: b, until: start.Add(limit)}
 	w.chooseLoads()
+	if which.side == Kafka { // a compiler that competes with many busy threads would lag behind for minutes
+		defer measure.ReadJITThreads([]int{b.Process()}).Prioritize()()
+	}
 	fmt.Fprintf(a.Says, "warming up %d × %s until it is stable, for at most %v\n", which.nodes, which.side, limit)
 	result := &Warmup{Side: which.side, Nodes: which.nodes, Cloud: which.cloud, Reason: Instability(nil)}
 	const toleratedFailures = 3 // in a row
@@ -145,6 +148,7 @@ func (c *Cell) runsSameCode(other *Cell) bool {
 
 // window runs the other loads, if there are any, and then the probe.
 func (w *warmer) window(ctx context.Context) (Sample, error) {
+	start := time.Now()
 	cpuBefore, jitBefore, err := w.usage()
 	end := w.ran + min(loadsPerWindow, len(w.others))
 	for ; err == nil && w.ran < end && time.Now().Before(w.until); w.ran++ {
@@ -158,7 +162,7 @@ func (w *warmer) window(ctx context.Context) (Sample, error) {
 		return Sample{}, err
 	}
 	cpu, jit, err := w.usage()
-	return Sample{Rate: speed(values), CPU: cpu - cpuBefore, JIT: jit.Since(jitBefore)}, err
+	return Sample{Rate: speed(values), CPU: cpu - cpuBefore, JIT: jit.Since(jitBefore), Took: time.Since(start)}, err
 }
 
 // rehearse runs a cell briefly with the side's default durability, as part of a warm-up.

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -32,4 +34,23 @@ func (t JITThreads) Since(before JITThreads) (sum time.Duration) {
 		sum += max(used-before[name], 0)
 	}
 	return sum
+}
+
+// Prioritize raises the scheduling priority of the threads until restore is called. Without the privilege to do so, it
+// has no effect.
+func (t JITThreads) Prioritize() (restore func()) {
+	const niceZero, boost = 20, 10 // the system call returns 20 minus the nice value
+	own, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0)
+	if err != nil {
+		return func() {}
+	}
+	set := func(nice int) {
+		for name := range t {
+			if thread, err := strconv.Atoi(filepath.Base(filepath.Dir(name))); err == nil {
+				_ = syscall.Setpriority(syscall.PRIO_PROCESS, thread, nice)
+			}
+		}
+	}
+	set(niceZero - own - boost)
+	return func() { set(niceZero - own) }
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,10 +34,28 @@ func Scatter(size int64) (*Reserve, error) {
 	if err != nil {
 		return nil, err
 	}
+	var kept []unix.Iovec
 	for at := 0; at+scatterStep <= len(r.memory); at += scatterStep {
 		_ = unix.Madvise(r.memory[at+os.Getpagesize():at+scatterStep], unix.MADV_DONTNEED) // it only saves time
+		kept = append(kept, unix.Iovec{Base: &r.memory[at], Len: 1})
 	}
+	r.pin(kept)
 	return r, nil
+}
+
+// pin splices pages into pipes, whose references keep memory compaction from moving the pages and merging the free
+// blocks between them. If that fails, the blocks last only until the next compaction.
+func (r *Reserve) pin(pages []unix.Iovec) {
+	const pipeBytes = 1 << 20 // the default of fs.pipe-max-size
+	for part := range slices.Chunk(pages, pipeBytes/os.Getpagesize()) {
+		var pipe [2]int
+		if unix.Pipe2(pipe[:], unix.O_CLOEXEC) != nil {
+			return
+		}
+		r.pipes = append(r.pipes, pipe[:]...)
+		_, _ = unix.FcntlInt(uintptr(pipe[1]), unix.F_SETPIPE_SZ, pipeBytes)
+		_, _ = unix.Vmsplice(pipe[1], part, unix.SPLICE_F_NONBLOCK)
+	}
 }
 
 // AwaitPageReporting waits until the kernel has reported the memory that was freed before the call. It returns false if

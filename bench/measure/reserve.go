@@ -12,6 +12,7 @@ import (
 type Reserve struct {
 	memory []byte
 	rest   []byte // of memory, that has not been given back yet
+	pipes  []int  // file descriptors that pin pages
 }
 
 const (
@@ -82,6 +83,9 @@ func (r *Reserve) keep(part float64) {
 func (r *Reserve) Free() error {
 	if r.memory == nil {
 		return nil
+	}
+	for _, fd := range r.pipes {
+		_ = unix.Close(fd)
 	}
 	memory := r.memory
 	r.memory, r.rest = nil, nil

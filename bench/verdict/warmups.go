@@ -62,7 +62,8 @@ func (c *Comparison) warmups(b *strings.Builder) {
 	fmt.Fprintf(b, "\nEach side ran under load until it was stable or reached a time limit, which was %v for Kafka. "+
 		"A side is stable when its last %d rate samples overlap with the %d before, or their medians are within "+
 		"%.0f %%. Kafka must also have run each kind of load twice, and spend at most %.0f %% of its CPU "+
-		"time on JIT compilation.\n\n| Brokers | Warm-up | Result | Flight recorder |\n|---|--:|---|---|\n",
+		"time (or of one CPU, if that is more) on JIT compilation.\n\n"+
+		"| Brokers | Warm-up | Result | Flight recorder |\n|---|--:|---|---|\n",
 		c.Plan.Warm, comparison.StableWindows, comparison.StableWindows, 100*comparison.StableRateChange,
 		100*comparison.StableJITShare)
 	for i := range c.Warmups {

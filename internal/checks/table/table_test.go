@@ -59,7 +59,8 @@ func TestFeaturesHaveRows(t *testing.T) {
 // The subcommands of scripts/e2e have the same test in internal/e2e/cmd.
 func TestEveryScriptHasARow(t *testing.T) {
 	notChecks := []string{"test", "exhaustive", "differ", "kafka-suite", // other names of commands
-		"generate", "kafka-jars", "rdkafka-performance", "package", "testkits", "tools.mod", "tools.sum"}
+		"bench-producers", "generate", "kafka-jars",
+		"rdkafka-performance", "package", "testkits", "tools.mod", "tools.sum"}
 	scripts, err := os.ReadDir("../../../scripts")
 	if err != nil {
 		t.Fatal(err)
