@@ -114,7 +114,7 @@ const (
 	codecLength     = 300 * time.Millisecond
 	latencyLength   = 2500 * time.Millisecond // leaves 25 messages beyond p99.9 at 10 000 per second
 	retentionLength = 5 * time.Second         // includes one retention check
-	sustainedLength = 12 * time.Second
+	sustainedLength = 10 * time.Second
 )
 
 // Kafka with fsync cannot sustain the fixed rates. One round shows that, and takes longer because of the backlog.
@@ -200,7 +200,7 @@ func spread(partitions int) *Cell {
 		About: fmt.Sprintf("one request in flight, with a 1 KB record for each of %d partitions", partitions),
 		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: trackedRounds, Length: rateLength,
 		Tracked: true, Fewer: map[Entrant]int{KafkaDefault: 3, Relaxed: 1},
-		Around: time.Duration(partitions) * 2 * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
+		Around: time.Duration(partitions) * time.Millisecond, Do: rounds, Quick: partitions == manyPartitions}
 	for _, p := range []pair{uneven, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(0, "records_rate", "records/s", false, 0),
 			p.ratio(0, "round_p50", "ms", true, 0), p.ratio(0, "round_p99", "ms", true, 0))

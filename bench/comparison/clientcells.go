@@ -46,7 +46,7 @@ func clientCell(name, client, variant string, job driver.Job) *Cell {
 	}
 	return &Cell{Name: name, About: label + ": one producer, 1 KB JSON records, other settings at their defaults",
 		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault}, Rounds: trackedRounds, Length: time.Second,
-		Around: 150 * time.Millisecond, Rate: float64(job.Rate), Do: produceWithClient,
+		Around: 250 * time.Millisecond, Rate: float64(job.Rate), Do: produceWithClient,
 		Client: &ClientLoad{Client: client, Label: label, Partitions: 6, Job: job}}
 }
 
@@ -61,7 +61,7 @@ func clients() (out []*Cell) {
 	}
 	// librdkafka sends large batches without compression, so it is the first to start the kernel's write-back.
 	sustained := clientCell("client/librdkafka-sustained", librdkafka, "sustained", driver.Job{})
-	sustained.Length, sustained.Rounds, sustained.Around = sustainedLength, 3, 4*time.Second
+	sustained.Length, sustained.Rounds, sustained.Around = sustainedLength, 3, 6*time.Second
 	sustained.Rolls = true
 	out = append(out, sustained)
 	for _, c := range out {

@@ -17,7 +17,7 @@ var (
 // others are shapes in which claims of other systems broke, and other people's tools and clients.
 func others() []*Cell {
 	keyed := &Cell{Name: "shape/50-keyed", About: "50 producers with keyed records, 16K batches, linger 5 ms, 16 " +
-		"partitions, 50 000 records/s of 1 KB", Nodes: 1, Entrants: withoutKafkaFsync, Rounds: 3,
+		"partitions, 50 000 records/s of 1 KB", Nodes: 1, Entrants: withoutKafkaFsync, Rounds: 2,
 		Length: latencyLength, Fewer: relaxedOnce,
 		Load: kilobyte(func(c *cell.Cell) {
 			c.Mode, c.Keys, c.Producers, c.Partitions, c.Linger, c.Rate = cell.Client, true, 50, 16, 5*time.Millisecond, 50_000
@@ -65,7 +65,7 @@ func tools() []*Cell {
 // shape is a cell that asks for latencies.
 func shape(name, about string, rate float64, do func(context.Context, *Arena, *Cell, Entrant) (Values, error),
 	metrics ...string) *Cell {
-	c := &Cell{Name: name, About: about, Nodes: 1, Entrants: withoutKafkaFsync, Do: do, Rounds: 3,
+	c := &Cell{Name: name, About: about, Nodes: 1, Entrants: withoutKafkaFsync, Do: do, Rounds: 2,
 		Length: latencyLength, Rate: rate, Around: 2 * time.Second, Fewer: relaxedOnce}
 	for _, m := range metrics {
 		c.Questions = append(c.Questions, told(m, "ms", true, againstDefault...)...)
