@@ -31,7 +31,7 @@ const (
 	// maxCommits is the number of commits that can be in flight.
 	maxCommits = 2
 	// commitMaxPerLog limits the bytes of one log that a commit takes from its tail. Above it, one write to the segment
-	// is cheaper than two writes, even with its sync.
+	// is cheaper than two writes, even with its sync. bypassSize lowers it on a slow disk.
 	commitMaxPerLog = 1 << 20
 )
 
@@ -84,7 +84,7 @@ func (d *Dir) canCommit(l *Log) bool {
 	}
 	size := int64(s.size) - l.safe
 	fits := d.paddedSize(journal.RecordHeader+l.entrySize()) <= d.commitCapacity()
-	return fits && (size <= journalMaxPerLog || size <= commitMaxPerLog && s.directEnd <= l.safe)
+	return fits && (size <= journalMaxPerLog || size <= d.bypass.bytes() && s.directEnd <= l.safe)
 }
 
 func (l *Log) entrySize() int64 {

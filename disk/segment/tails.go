@@ -176,7 +176,10 @@ func (d *Dir) tailWrite(t queuedTail, upTo int64) TailWrite {
 }
 
 // AgeTails makes the tails due that already existed at the previous call. Call it once per second.
-func (d *Dir) AgeTails() { d.tails.expired, d.tails.seen = d.tails.seen, len(d.tails.byAge) }
+func (d *Dir) AgeTails() {
+	d.tails.expired, d.tails.seen = d.tails.seen, len(d.tails.byAge)
+	d.bypass.relax()
+}
 
 // TailsDue reports whether TailWrites has work. Check it after every other call that changes the Dir.
 func (d *Dir) TailsDue() bool { return len(d.tails.full) > 0 || d.oldestTailDue() }

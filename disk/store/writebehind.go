@@ -88,8 +88,10 @@ func (l *lane) commitStage() {
 		for c := l.beginCommit(); c != nil; c = l.beginCommit() {
 			began := time.Now()
 			c.Run()
-			l.syncTimes.observe(time.Since(began))
+			took := time.Since(began)
+			l.syncTimes.observe(took)
 			l.dirMu.Lock()
+			l.dir.ObserveCommit(c, took.Microseconds())
 			events = l.dir.EndCommit(c, events)
 			l.begin()
 			l.dirMu.Unlock()
