@@ -344,5 +344,5 @@ func (d *Dir) cutLast(l *Log, size stream.Pos) error {
 	if err := s.file.Truncate(int64(size)); err != nil {
 		return err
 	}
-	return syncFile(d.fs, s.file)
+	return s.file.SyncData()
 }

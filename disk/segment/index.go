@@ -21,7 +21,7 @@ type Options struct {
 	IndexInterval int64 // index.interval.bytes: an entry for more than so many bytes of batches
 	IndexBytes    int64 // segment.index.bytes: what an index may hold, and has set aside while its segment grows
 	SealAbove     int64 // a roll with more unsynced bytes than so many has a round seal what is before it. (1 MiB: more would hold up appends)
-	SyncAllAbove  int   // a round of more files and folders than so many is one SyncAll. (16: from some ten files on one SyncAll is faster)
+	SyncAllAbove  int   // at startup and shutdown, one SyncAll replaces more than this number of syncs
 	JournalPart   int64 // bytes of each part of the journal (journal.go); below zero: none is kept, and each file is synced by itself
 	JournalLeast  int   // a round of fewer logs syncs their files. (2: one file is synced as fast as the journal)
 	FillStep      int64 // a busy durable log's file grows by so many zeros at a time, or fewer (fill.go)

@@ -100,9 +100,12 @@ func (w *syncWorkload) run() {
 	w.runOp(all, contract.DiskRoll) // synced after the roll
 	w.append(all, 100, true)
 	w.append(all, 100, true)
-	w.checkpoint(all) // by SyncAll
+	w.checkpoint(all)
 	w.append(all, 100, true)
 	w.checkpoint(all[1:2])
+	w.append(all, 100, false)
+	w.dir.WantAll()
+	w.checkpoint(all) // by SyncAll
 }
 
 // failingDirSyncFS fails one directory sync and leaves the directory entries unsynced.

@@ -16,7 +16,6 @@ import (
 // before it began. Its steps are system calls of their own and touch nothing of the Dir, so writes go on beside them.
 type Round struct {
 	fs      vfs.FS
-	shared  *sharedSyncs
 	failed  *atomic.Bool // of its Dir
 	steps   []roundStep
 	streams []roundStream
@@ -96,7 +95,7 @@ func (d *Dir) BeginSync() *Round {
 }
 
 func (d *Dir) newRound() *Round {
-	return &Round{fs: d.fs, shared: &d.shared, failed: &d.failed, part: d.journal.part, seq: d.journal.seq}
+	return &Round{fs: d.fs, failed: &d.failed, part: d.journal.part, seq: d.journal.seq}
 }
 
 // addToRound adds the steps that make a log durable.
@@ -171,16 +170,22 @@ func (r *Round) syncAll() error {
 			return err
 		}
 	}
-	return r.shared.all.Do(r.fs.SyncAll)
+	return r.fs.SyncAll()
 }
 
 // besideMax is how many bytes for each file of a round a SyncAll may have to write besides. With more of them it takes longer than to sync each file.
 const besideMax = 32 << 10
 
-// syncsAll decides whether one SyncAll does what so many steps would.
+// isServing reports whether the Dir is between its first append and the shutdown.
+func (d *Dir) isServing() bool {
+	return d.hasAppended && !d.closes && !slices.ContainsFunc(d.want, func(l *Log) bool { return l.closed })
+}
+
+// syncsAll decides whether one SyncAll replaces the steps of a round. A SyncAll also writes the data of all other
+// programs on the file system, which can take seconds, so it is not used while producers could have to wait for it.
 func (d *Dir) syncsAll(steps int) bool {
 	return steps > d.options.SyncAllAbove && d.beside <= int64(steps)*d.options.Limits.Bytes(besideMax) &&
-		d.fs.SyncsAll()
+		!d.isServing() && d.fs.SyncsAll()
 }
 
 // covered notes that all bytes of a log are synced or with the round.
@@ -271,7 +276,7 @@ func syncPath(fs vfs.FS, path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(syncFile(fs, file), file.Close())
+	return errors.Join(file.SyncData(), file.Close())
 }
 
 // errMoved is the failure to find a folder, or a file in it: harmless if it was moved aside meanwhile, which EndSync knows.

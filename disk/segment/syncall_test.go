@@ -9,8 +9,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// A round over many files is one call, unless much would have to be written besides, and what it covers survives a power loss that keeps nothing else.
-func TestWideRoundIsOneCall(t *testing.T) {
+// At startup and shutdown, a round over many files is one call, unless that would write much other data.
+func TestWideRoundIsOneCallOnlyAtStartupAndShutdown(t *testing.T) {
 	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 400, IndexBytes: 8000, SyncAllAbove: 3})
 	ids := make([]stream.ID, 5)
@@ -32,11 +32,15 @@ func TestWideRoundIsOneCall(t *testing.T) {
 			t.Fatalf("a round over %d streams has %d steps, want %d", r.Streams(), r.Steps(), want)
 		}
 		r.Run()
-		if events := d.EndSync(r, nil); len(events) != r.Streams() || events[0].Kind != contract.EvDurable {
+		if events := d.EndSync(r, nil); len(events) < r.Streams() || events[0].Kind != contract.EvDurable {
 			t.Fatalf("%d events", len(events))
 		}
 	}
-	rounds(1) // four files and their folders
+	rounds(8) // four files and their directories
+	for i := range 4 {
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCheckpoint, Stream: ids[i], Close: true}})
+	}
+	rounds(1)
 	disk.PowerLoss(func(int) int { return 0 })
 	d = OpenDirWith(disk.Mount(), 0, d.options)
 	all, err := recoverAll(d)
@@ -46,8 +50,11 @@ func TestWideRoundIsOneCall(t *testing.T) {
 			t.Errorf("stream %d ends at %d", i, o.LogEnd)
 		}
 	}
+	for _, id := range ids {
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskSync, Stream: id}})
+	}
+	rounds(1)
 	d.WantAll()
-	d.syncAll()
 	for range 5 {
 		add(4, false, 40_000)
 	}

@@ -141,7 +141,7 @@ func (d *Dir) taskFor(b *backlog) *Task {
 	case !l.needsVoid(op):
 		return d.detach(b, l)
 	case l.since != 0: // The entries are the only durable copy of some batches.
-		d.queueLogSync(l, b.class(), d.sharesSyncs(b))
+		d.queueLogSync(l, b.class())
 	default:
 		d.queueVoid(l)
 	}
@@ -179,7 +179,7 @@ type removal struct {
 }
 
 func (d *Dir) beginRemoval(b *backlog) *Task {
-	r := &removal{private: d.private(false)}
+	r := &removal{private: d.private()}
 	if d.fenced == nil {
 		r.folders = b.doomed
 	}

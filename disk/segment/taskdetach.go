@@ -23,20 +23,18 @@ type detached struct {
 	dir, private *Dir
 	log, copy    *Log              // nil if the first operation creates the log
 	ops          []contract.DiskOp // none: the log's directory is moved aside
-	shares       bool
 	done         int
 	events       []contract.Event
 }
 
 // private returns an empty Dir for the same files. It counts as low on space, which disables zero-filling.
-func (d *Dir) private(shares bool) *Dir {
-	return &Dir{fs: d.sharedFS(shares), id: d.id, options: d.options, list: d.list, report: d.report, later: true,
-		scarce: true, marker: d.marker, logs: map[stream.ID]*Log{}, folders: map[string]*Log{}}
+func (d *Dir) private() *Dir {
+	return &Dir{fs: &sharedFS{d.fs, &d.rootSync}, id: d.id, options: d.options, list: d.list, report: d.report,
+		later: true, scarce: true, marker: d.marker, logs: map[stream.ID]*Log{}, folders: map[string]*Log{}}
 }
 
 func (d *Dir) detach(b *backlog, l *Log) *Task {
-	w := &detached{dir: d, log: l, shares: d.sharesSyncs(b)}
-	w.private = d.private(w.shares)
+	w := &detached{dir: d, log: l, private: d.private()}
 	if l == nil || l.id == b.ops[0].Stream {
 		w.ops = b.ops[:countDetachable(b.ops, l)]
 	}
@@ -99,6 +97,7 @@ func (w *detached) end(t *Task, events []contract.Event) []contract.Event {
 	d, p := w.dir, w.private
 	t.done, t.backlog.doomed = w.done, p.doomed
 	d.opened, d.gone, d.beside = append(d.opened, p.opened...), append(d.gone, p.gone...), d.beside+p.beside
+	d.hasAppended = d.hasAppended || p.hasAppended
 	w.attach(t, p.logs[t.stream])
 	d.tasks.voids.retry()
 	d.tasks.journalBlocked = false
@@ -139,7 +138,7 @@ func (w *detached) attach(t *Task, c *Log) {
 	case wantsSync && l.closed: // At a shutdown, one large group commit delays no client.
 		d.wantSync(l)
 	case wantsSync:
-		d.queueLogSync(l, t.class, w.shares)
+		d.queueLogSync(l, t.class)
 	}
 }
 

@@ -32,7 +32,7 @@ func (l *Log) needsIndexSpace(op *contract.DiskOp) bool {
 }
 
 func (d *Dir) beginPreparation(b *backlog, l *Log) *Task {
-	p := &preparation{private: d.private(false), log: l,
+	p := &preparation{private: d.private(), log: l,
 		copy: Log{id: l.id, folder: l.folder, limits: l.limits, segs: []segment{*l.last()}}}
 	for ; p.appends < len(b.ops); p.appends++ {
 		op := &b.ops[p.appends]

@@ -10,9 +10,8 @@ import (
 // logSync is a Round for one log, which completes its roll or checkpoint, or precedes its void entry. It runs
 // concurrently with the group commits of the other logs, and with the log's own appends and commits.
 type logSync struct {
-	log    *Log
-	class  record.UUID
-	shares bool
+	log   *Log
+	class record.UUID
 
 	private *Dir
 	round   *Round // nil if the log directory has failed
@@ -20,9 +19,9 @@ type logSync struct {
 	err     error
 }
 
-func (d *Dir) queueLogSync(l *Log, class record.UUID, shares bool) {
+func (d *Dir) queueLogSync(l *Log, class record.UUID) {
 	l.use = logSyncing
-	d.tasks.syncs = append(d.tasks.syncs, &logSync{log: l, class: class, shares: shares})
+	d.tasks.syncs = append(d.tasks.syncs, &logSync{log: l, class: class})
 }
 
 func (d *Dir) beginLogSync() *Task {
@@ -36,12 +35,9 @@ func (d *Dir) beginLogSync() *Task {
 	if l.durability.isQueued() {
 		d.want = slices.DeleteFunc(d.want, func(other *Log) bool { return other == l })
 	}
-	w.private, w.round = d.private(false), d.newRound()
+	w.private, w.round = d.private(), d.newRound()
 	w.copy = Log{folder: l.folder, unsealed: l.unsealed, segs: slices.Clone(l.segs), snapshots: l.snapshots}
 	d.addToRound(w.round, l)
-	if w.shares && w.round.Steps() > 0 {
-		w.round.useSyncAll()
-	}
 	return &Task{class: w.class, work: w}
 }
 

@@ -124,7 +124,7 @@ func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
 			at, written = at+int64(len(chunk)), written+int64(len(chunk))
 		}
 	}
-	return syncFile(d.fs, file)
+	return file.SyncData()
 }
 
 // pruneTruncated removes the copies that begin below the given offset, and all copies except the keep copies with the
