@@ -18,7 +18,8 @@ import (
 //
 // Some files are known to be synced because they get their final name only after a successful sync: checkpoint and
 // other small state files, metadata snapshots and compacted segments. The same holds for every segment but the last,
-// which was synced before the next one got its name.
+// which was synced before the next one got its name. A segment with entries in an intact journal is reconciled only
+// behind its last entry, by the replay.
 
 // reconcile ensures that the next sync of a file makes all of its readable data durable, starting at position from.
 func (d *Dir) reconcile(file vfs.File, path string, from int64) (written bool, err error) {
@@ -58,7 +59,7 @@ func (d *Dir) clearErrors(names []string) {
 // the following segment, or NoOffset. Apache Kafka does not sync a segment before it rolls, so in a log directory that
 // Kafka wrote, every scanned segment is reconciled.
 func (r *recovery) reconcileTail(sc *batchscan.Scanner, next record.Offset) error {
-	if r.dir.clean || next != record.NoOffset && r.dir.list.known {
+	if r.dir.clean || next != record.NoOffset && r.dir.list.known || r.dir.durableSegments[sc.Path] {
 		return nil
 	}
 	_, err := r.dir.reconcile(sc.File, sc.Path, int64(r.log.last().size))

@@ -23,6 +23,8 @@ type syncWorkload struct {
 	dir   *Dir
 	next  map[stream.ID]record.Offset
 	acked map[stream.ID]record.Offset
+
+	options Options // selects the write path
 }
 
 var workloadLogs = []formats.ListedStream{{ID: stream.Metadata, Topic: stream.MetadataName},
@@ -30,7 +32,9 @@ var workloadLogs = []formats.ListedStream{{ID: stream.Metadata, Topic: stream.Me
 
 // start recovers the directory and reports whether that succeeded.
 func (w *syncWorkload) start(fs vfs.FS) bool {
-	w.dir = OpenDirWith(fs, 0, Options{IndexInterval: 100, IndexBytes: 8000, SealAbove: 1000, SyncAllAbove: 12})
+	o := w.options
+	o.IndexInterval, o.IndexBytes, o.SealAbove, o.SyncAllAbove = 100, 8000, 1000, 12
+	w.dir = OpenDirWith(fs, 0, o)
 	opened, err := recoverAll(w.dir)
 	w.next = map[stream.ID]record.Offset{}
 	for _, o := range opened {
@@ -55,7 +59,7 @@ func (w *syncWorkload) do(logs []formats.ListedStream, fill func(op *contract.Di
 		ops = append(ops, op)
 	}
 	w.dir.writeAll(ops)
-	for len(w.dir.want) > 0 && w.dir.Err() == nil {
+	for len(w.dir.want)+len(w.dir.due) > 0 && w.dir.Err() == nil {
 		for _, ev := range w.dir.syncAll() {
 			if ev.Kind == contract.EvDurable {
 				w.acked[ev.Stream] = ev.UpTo
@@ -70,7 +74,7 @@ func (w *syncWorkload) runOp(logs []formats.ListedStream, kind contract.DiskKind
 
 func (w *syncWorkload) append(logs []formats.ListedStream, pad int, sync bool) {
 	w.do(logs, func(op *contract.DiskOp) {
-		op.Kind, op.Sync = contract.DiskAppend, sync
+		op.Kind, op.Sync, op.Deferrable = contract.DiskAppend, sync, sync
 		op.Batch = build(spec{base: w.next[op.Stream], n: 1, pid: -1, pad: pad})
 		w.next[op.Stream]++
 	})
@@ -94,6 +98,8 @@ func (w *syncWorkload) run() {
 	for range 3 { // the first group commit syncs the segments, the others go into the journal
 		w.append(all, 100, true)
 	}
+	w.append(all[1:2], journalMaxPerLog, true) // synced in its segment, between two entries
+	w.append(all, 100, true)
 	w.checkpoint(all[:2])
 	w.runOp(all, contract.DiskRoll) // synced before the roll
 	w.append(all, 5000, false)
@@ -189,10 +195,15 @@ func newSyncWorkload(t *testing.T) *syncWorkload {
 
 // Each sync of the workload fails in turn, and the node restarts without a reboot.
 func TestRestartAfterEachFailedSync(t *testing.T) {
+	onBothPaths(t, "journal", restartAfterEachFailedSync)
+}
+
+func restartAfterEachFailedSync(t *testing.T, o Options) {
 	var hit []string
 	for n, more := 1, true; more; n++ {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			disk, w := memory.New(), newSyncWorkload(t)
+			w.options = o
 			var failed memory.Op
 			if failed, more = w.failSync(disk, n); !more {
 				return

@@ -48,12 +48,27 @@ func restoreSegments(dirs []*Dir, p *startup.Plan) (int64, error) {
 			err = touchDurably(dirs[s.Copy.Dir].fs, s.Folder, journal.Floor(floor))
 		}
 	}
+	if err == nil {
+		w.noteDurableSegments()
+	}
 	for i := range w.segments {
 		if file := w.segments[i].file; file != nil {
 			_ = file.Close() // The file was synced, or an error is already being returned.
 		}
 	}
 	return w.bytes, err
+}
+
+// noteDurableSegments records the synced segments that recovery does not have to reconcile again.
+func (w *segmentWriter) noteDurableSegments() {
+	for i := range w.segments {
+		if s := &w.segments[i]; s.file != nil && w.plan.DurableEnd(*s.Step) > 0 {
+			if s.dir.durableSegments == nil {
+				s.dir.durableSegments = map[string]bool{}
+			}
+			s.dir.durableSegments[s.SegmentPath()] = true
+		}
+	}
 }
 
 func (w *segmentWriter) writePart(entries []journal.Entry) (err error) {
@@ -92,7 +107,7 @@ func (w *segmentWriter) open(i int, pos int64) error {
 	s.file = file
 	s.size, err = file.Size()
 	if err == nil {
-		_, err = s.dir.reconcile(file, s.SegmentPath(), pos)
+		_, err = s.dir.reconcile(file, s.SegmentPath(), max(pos, w.plan.DurableEnd(*s.Step)))
 	}
 	if err != nil {
 		return err

@@ -73,6 +73,7 @@ func (d *Dir) readList() error {
 // Enlist ends the recovery of a directory: every log that was added is in the list of streams from here on, durably. It returns an Opened for each listed stream
 // whose folder was not found: it is damaged, not new.
 func (d *Dir) Enlist() ([]Found, error) {
+	d.durableSegments = nil
 	if d.list.streams == nil { // nothing was recovered
 		if err := d.readList(); err != nil {
 			return nil, err

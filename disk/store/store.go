@@ -26,7 +26,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -148,8 +147,8 @@ func Open(o Options) (*Store, []Recovered, error) {
 	return s, append(found.Logs, found.Missing...), nil
 }
 
-// recoveryWorkers bounds the logs that are recovered at once, so that the buffers and descriptors of a start do not
-// grow with the number of cores.
+// recoveryWorkers is the number of logs that are recovered at once. It does not depend on the number of cores: workers
+// often wait for the disk, and each needs buffers and descriptors.
 const recoveryWorkers = 8
 
 // DirError is a failure of one directory.
@@ -159,7 +158,7 @@ type DirError = segment.DirError
 func recoverInParallel(recoveries []segment.LogRecovery) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), recoveryWorkers, len(recoveries)) {
+	for range min(recoveryWorkers, len(recoveries)) {
 		wg.Go(func() {
 			var scratch segment.Scratch
 			for i := int(next.Add(1)) - 1; i < len(recoveries); i = int(next.Add(1)) - 1 {

@@ -28,8 +28,12 @@ var compareBuffers = sync.Pool{New: func() any { return new(aligned(2 * compareC
 // it rewrites everything.
 func (f *File) Reconcile(from int64) (done vfs.Reconciled, err error) {
 	size, err := f.usedSize()
-	if err != nil || from >= size {
+	if err != nil {
 		return done, err
+	}
+	if from >= size {
+		_ = f.Flush(0, 0) // Otherwise the next SyncData could report a writeback error of the previous process.
+		return done, nil
 	}
 	var st unix.Statfs_t
 	if err := unix.Statfs(filepath.Dir(f.path), &st); err != nil {

@@ -23,6 +23,7 @@ var delayedCalls = []uint32{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNCFS,
 // It is safe for concurrent use.
 type Disk struct {
 	Syncs, ColdReads atomic.Int64
+	FileSystemSyncs  atomic.Int64 // the calls of syncfs among Syncs
 
 	supervisor
 }
@@ -53,6 +54,9 @@ func (d *Disk) queue(calls chan<- call) {
 		switch {
 		case c.number != unix.SYS_PREAD64 && c.number != unix.SYS_SENDFILE:
 			d.Syncs.Add(1)
+			if c.number == unix.SYS_SYNCFS {
+				d.FileSystemSyncs.Add(1)
+			}
 			calls <- c
 		case c.readsCachedData():
 			d.resume(&c)

@@ -54,6 +54,15 @@ func (p *Plan) Floor(s Step) record.Offset {
 	return s.LostTo
 }
 
+// DurableEnd returns the position below which each byte of a restored segment was either synced or is in an entry
+// (design record 37). It is 0 if entries may be missing, or if another process may have written the file.
+func (p *Plan) DurableEnd(s Step) int64 {
+	if s.Action != Restore || p.Origin != Current || p.Damage != Intact || s.Copy.Dir != 0 {
+		return 0
+	}
+	return s.End
+}
+
 // Fate is what a start does with a journal.
 type Fate int8
 
