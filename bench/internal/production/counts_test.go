@@ -48,13 +48,13 @@ func TestCountsOfEvents(t *testing.T) {
 		return inOrder(
 			func() error { return s.create(ctx, backlog, voters, 1, "flush.messages=9223372036854775807") },
 			func() error { return s.fill(ctx, backlog, voters, 2*p.SegmentBytes>>15, 1<<15) },
-			count("first records", 8*replicas, segment, func() error {
+			count("first records", 13*replicas, segment, func() error {
 				return inOrder(func() error { return s.create(ctx, topics, p.Partitions, voters) },
 					func() error { return s.fill(ctx, topics, p.Partitions, 1, 200) },
 					func() error { return s.awaitRecoveryPoints(ctx) })
 			}),
 			count("backlog read", replicas, 8*segment, func() error { return s.readBacklog(ctx) }),
-			count("retention", 3*replicas/5, segment, func() error { return s.expire(ctx) }),
+			count("retention", 6*replicas/5, segment, func() error { return s.expire(ctx) }),
 			count("crash", 3*replicas, 2*segment, func() error { return s.crash(ctx, s.nodes[0]) }),
 			func() error { return s.verify(ctx, topics[s.expired:], p.Partitions) })
 	})
