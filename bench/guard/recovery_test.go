@@ -14,7 +14,7 @@ import (
 // page cache with the disk would read the logs twice more (design record 37).
 const (
 	maxReadPerRecoveredByte = 2
-	maxMiBOfRecovery        = 128
+	maxMiBOfRecovery        = 160
 )
 
 func TestCostOfRecovery(t *testing.T) {
