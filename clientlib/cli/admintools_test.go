@@ -1,15 +1,22 @@
 package cli
 
 import (
+	"encoding/base64"
+	"errors"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/clientlib"
 	"odradek/clientlib/internal/streamstest"
+	"odradek/core/contract"
+	"odradek/core/security"
 	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
+	"odradek/node/runtime"
 )
 
 // newClusterShell starts nodes, and returns a shell that is connected to the first.
@@ -100,7 +107,7 @@ func TestStreamsAndSubscriptionCommands(t *testing.T) {
 }
 
 func TestTokenCommands(t *testing.T) {
-	s, _ := newClusterShell(t, testcluster.Config{Settings: []string{"listeners=SASL_PLAINTEXT://127.0.0.1:0",
+	s, nodes := newClusterShell(t, testcluster.Config{Settings: []string{"listeners=SASL_PLAINTEXT://127.0.0.1:0",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		"delegation.token.secret.key=secret", `listener.name.sasl_plaintext.plain.sasl.jaas.config=` +
 			`org.apache.kafka.common.security.plain.PlainLoginModule required username="ann" password="a" ` +
@@ -117,6 +124,23 @@ func TestTokenCommands(t *testing.T) {
 	s.run("token list --show-hmac -o json"+as+"ann", 0, hmac)
 	s.prints("token list --owner bob"+as+"ann", "")
 	s.run("token create --max-lifetime 0"+as+"ann", exitUsage, "positive duration")
+
+	// The token and its first HMAC work in each step of a key rotation, but not without their key.
+	for _, step := range []struct {
+		key, alternate string
+		code           int
+	}{{"secret", "new", 0}, {"new", "", exitAuth}, {"new", "secret", 0}} {
+		err := errors.Join(nodes.Node(1).Stop(), nodes.Node(1).Start(t.Context(), func(_ int, o *runtime.Options) {
+			o.Config = append(o.Config, contract.KeyValue{Key: "delegation.token.secret.key", Value: step.key},
+				contract.KeyValue{Key: "delegation.token.alternate.secret.key", Value: step.alternate})
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv(bootstrapVariable, nodes.Node(1).Address())
+		s.run("topic list --config job.properties", step.code)
+	}
+	renewWithHMAC(t, nodes.Node(1).Address(), hmac)
 
 	change := func(arguments, user string) result {
 		return runLine(t, "token "+arguments+" --timeout 2m"+as+user+" -- "+id)
@@ -141,5 +165,20 @@ func TestFirstJoinReportsNoTimeout(t *testing.T) {
 	if r := mustRun(t, "consume orders --group billing --timeout 2m"); strings.Contains(r.stderr, "timed out") ||
 		!strings.Contains(r.stderr, "waiting for the other members") {
 		t.Errorf("%+v", r)
+	}
+}
+
+// renewWithHMAC renews a token as the user ann. Unlike the command, a job sends the HMAC that it has stored.
+func renewWithHMAC(t *testing.T, address, hmac string) {
+	client, err := clientlib.New(clientlib.Config{Bootstrap: address,
+		Login: &security.Credentials{Mechanism: "PLAIN", User: "ann", Password: "a"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	raw, _ := base64.StdEncoding.DecodeString(hmac)
+	resp, err := client.Do(t.Context(), clientlib.Operation{Request: &kmsg.RenewDelegationTokenRequest{HMAC: raw}})
+	if err != nil || resp.(*kmsg.RenewDelegationTokenResponse).ErrorCode != 0 {
+		t.Fatalf("the renewal returned %+v, %v", resp, err)
 	}
 }

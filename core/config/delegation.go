@@ -11,15 +11,19 @@ type Delegation struct {
 	ExpiryMs   int64 // the renewal period
 	CheckMs    int64 // the interval between checks for expired tokens
 	key        *string
+	alternate  *string // nil except during a rotation
 }
 
-const delegationKey = "delegation.token.secret.key"
+const (
+	delegationKey          = "delegation.token.secret.key"
+	alternateDelegationKey = "delegation.token.alternate.secret.key"
+)
 
 // ParseDelegation parses a node's entries, including the secret key. It returns nil if delegation tokens are disabled.
 func ParseDelegation(given []Entry) (*Delegation, error) {
 	entries := Hide(given)
 	for _, e := range given {
-		if e.Key == delegationKey {
+		if e.Key == delegationKey || e.Key == alternateDelegationKey {
 			entries = append(entries, e)
 		}
 	}
@@ -38,14 +42,28 @@ func readDelegation(v *values) *Delegation {
 		return nil
 	}
 	const most = 1 << 42 // about a century, in milliseconds
-	return &Delegation{key: &key, LifetimeMs: min(v.long("delegation.token.max.lifetime.ms"), most),
+	d := &Delegation{key: &key, LifetimeMs: min(v.long("delegation.token.max.lifetime.ms"), most),
 		ExpiryMs: min(v.long("delegation.token.expiry.time.ms"), most),
 		CheckMs:  min(v.long("delegation.token.expiry.check.interval.ms"), most)}
+	if alternate := v.text(alternateDelegationKey); alternate != "" && alternate != Hidden && alternate != key {
+		d.alternate = &alternate
+	}
+	return d
 }
 
 // HMAC returns the password of a token.
-func (d *Delegation) HMAC(id string) []byte {
-	h := hmac.New(sha512.New, []byte(*d.key))
+func (d *Delegation) HMAC(id string) []byte { return tokenHMAC(*d.key, id) }
+
+// AcceptedHMACs returns the password of a token, followed by its password under the alternate key if there is one.
+func (d *Delegation) AcceptedHMACs(id string) [][]byte {
+	if d.alternate == nil {
+		return [][]byte{d.HMAC(id)}
+	}
+	return [][]byte{d.HMAC(id), tokenHMAC(*d.alternate, id)}
+}
+
+func tokenHMAC(key, id string) []byte {
+	h := hmac.New(sha512.New, []byte(key))
 	h.Write([]byte(id))
 	return h.Sum(nil)
 }

@@ -43,7 +43,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		"admin.listener", "cluster.color", "cluster.name", "log.scrub.days", IgnoreCase, machineKey,
 		"allow.everyone.if.no.acl.found", "super.users", largeGroupKey, firstEpochKey}
 	ours = append(ours, "client.telemetry.enable", telemetryEndpointKey, LimitScale, DeletionPausedKey, WriteBehindKey)
-	ours = append(ours, "producer.id.min.retention.ms", "producer.state.max.bytes")
+	ours = append(ours, "producer.id.min.retention.ms", "producer.state.max.bytes", alternateDelegationKey)
 	ours = append(ours, DemotedKey, DemotionEnableKey, DemotionSlowKey, HealingDelayKey, HealingGoalsKey)
 	differ := map[string]string{
 		"sasl.login.read.timeout.ms": "a provider that does not answer must not hold a login for ever",

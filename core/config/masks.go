@@ -42,7 +42,7 @@ func Masks(m *mask.Masks) []mask.Rule {
 // Masked returns a copy of d with a well-known placeholder as its key.
 func (d *Delegation) Masked() *Delegation {
 	masked, key := *d, Hidden
-	masked.key = &key
+	masked.key, masked.alternate = &key, nil
 	return &masked
 }
 

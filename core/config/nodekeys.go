@@ -102,6 +102,9 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Java class that validates requests to create topics. Not supported."},
 	{Name: "default.replication.factor", Type: Int, Default: "1", Min: 1, Max: math.MaxInt16,
 		Doc: "Replication factor of a topic that is created without one, including automatically created topics."},
+	{Name: alternateDelegationKey, Type: Password, Internal: true,
+		Doc: "Second secret whose delegation token passwords the node also accepts. Set it while you rotate " +
+			"delegation.token.secret.key."},
 	{Name: "delegation.token.expiry.check.interval.ms", Type: Long, Default: "3600000", Min: 1, Max: math.MaxInt64,
 		Doc: "Interval in milliseconds between removals of expired delegation tokens."},
 	{Name: "delegation.token.expiry.time.ms", Type: Long, Default: "86400000", Min: 1, Max: math.MaxInt64,

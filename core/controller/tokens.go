@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -22,16 +23,36 @@ const (
 
 // TokenIndex finds delegation tokens by their HMAC, which is not stored in any record. Only the active controller keeps
 // one, because it creates all new tokens. The zero value is ready to use.
-type TokenIndex struct{ ids map[string]string }
+type TokenIndex struct {
+	ids   map[string]string
+	count int // of the tokens, each of which can have two HMACs
+}
 
-func (s *State) tokenIDs(img *image.Image) map[string]string {
+func (s *State) tokenIndex(img *image.Image) *TokenIndex {
 	if s.Tokens.ids == nil {
 		s.Tokens.ids = map[string]string{}
 		for t := range img.Tokens() {
-			s.Tokens.ids[string(s.Config.Delegation.HMAC(t.TokenID))] = t.TokenID
+			s.Tokens.add(s.Config.Delegation, t.TokenID)
 		}
 	}
-	return s.Tokens.ids
+	return s.Tokens
+}
+
+func (x *TokenIndex) add(d *config.Delegation, id string) {
+	x.count++
+	for _, hmac := range d.AcceptedHMACs(id) {
+		x.ids[string(hmac)] = id
+	}
+}
+
+func (x *TokenIndex) remove(d *config.Delegation, id string) {
+	before := len(x.ids)
+	for _, hmac := range d.AcceptedHMACs(id) {
+		delete(x.ids, string(hmac))
+	}
+	if len(x.ids) < before {
+		x.count--
+	}
 }
 
 // CreateDelegationToken creates a token. The connection has already authorized the request.
@@ -55,7 +76,7 @@ func (s *State) CreateDelegationToken(img *image.Image,
 		code = errcode.TokenAuthDisabled
 	case img.Feature(image.MetadataVersion) < tokensSince:
 		code = errcode.UnsupportedVersion
-	case len(t.Renewers) > maxRenewers || len(s.tokenIDs(img)) >= maxTokens ||
+	case len(t.Renewers) > maxRenewers || s.tokenIndex(img).count >= maxTokens ||
 		slices.ContainsFunc(principals, func(p access.Principal) bool { return len(p.Name) > maxPrincipalBytes }):
 		code = errcode.PolicyViolation
 	}
@@ -67,7 +88,7 @@ func (s *State) CreateDelegationToken(img *image.Image,
 	resp.TokenID, resp.HMAC = t.TokenID, d.HMAC(t.TokenID)
 	resp.IssueTimestamp, resp.ExpiryTimestamp = int64(t.IssueTimestamp), int64(t.ExpirationTimestamp)
 	resp.MaxTimestamp = int64(t.MaxTimestamp)
-	s.tokenIDs(img)[string(resp.HMAC)] = t.TokenID
+	s.tokenIndex(img).add(d, t.TokenID)
 	return []image.Record{t}, resp
 }
 
@@ -87,7 +108,7 @@ func (s *State) authorizedToken(img *image.Image, hmac []byte) (*image.Delegatio
 	if s.Config.Delegation == nil {
 		return nil, errcode.TokenAuthDisabled
 	}
-	t, ok := img.Token(s.tokenIDs(img)[string(hmac)])
+	t, ok := img.Token(s.tokenIndex(img).ids[string(hmac)])
 	switch requester := s.Asker.Principal.String(); {
 	case !ok:
 		return nil, errcode.TokenNotFound
@@ -129,7 +150,7 @@ func (s *State) ExpireDelegationToken(img *image.Image,
 	switch resp.ErrorCode = int16(code); {
 	case code != errcode.None:
 	case req.ExpiryPeriodMillis < 0:
-		delete(s.Tokens.ids, string(req.HMAC))
+		s.Tokens.remove(s.Config.Delegation, t.TokenID)
 		records, resp.ExpiryTimestamp = []image.Record{&image.RemoveDelegationTokenRecord{TokenID: t.TokenID}}, int64(s.Wall)
 	default:
 		left := int64(t.MaxTimestamp - s.Wall)
@@ -144,7 +165,7 @@ func (s *State) ExpiredTokens(img *image.Image) (records []image.Record) {
 	for t := range img.Tokens() {
 		if security.Ends(t) < s.Wall && len(records) < MaxRecords {
 			records = append(records, &image.RemoveDelegationTokenRecord{TokenID: t.TokenID})
-			delete(s.Tokens.ids, string(s.Config.Delegation.HMAC(t.TokenID)))
+			s.Tokens.remove(s.Config.Delegation, t.TokenID)
 		}
 	}
 	return records

@@ -279,12 +279,15 @@ func (t *tokens) indexTokens(img *image.Image) {
 	for range img.Tokens() {
 		alive++
 	}
-	if t.of = img; t.ids == nil || len(t.ids) > 2*alive+1000 {
+	if t.of = img; t.ids == nil || len(t.has) > 2*alive+1000 {
 		t.ids, t.has = map[string]string{}, map[string]bool{}
 	}
 	for token := range img.Tokens() {
 		if !t.has[token.TokenID] {
-			t.ids[string(t.key.HMAC(token.TokenID))], t.has[token.TokenID] = token.TokenID, true
+			t.has[token.TokenID] = true
+			for _, hmac := range t.key.AcceptedHMACs(token.TokenID) {
+				t.ids[string(hmac)] = token.TokenID
+			}
 		}
 	}
 }

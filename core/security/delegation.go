@@ -41,7 +41,10 @@ func (s *scramServer) findToken(k Known) error {
 	case !strings.HasPrefix(t.Owner, userType):
 		return errors.New("the owner of the delegation token is not a User principal")
 	}
-	s.token, s.password = t, Secret(base64.StdEncoding.EncodeToString(k.Delegation.HMAC(t.TokenID)))
+	s.token = t
+	for _, hmac := range k.Delegation.AcceptedHMACs(t.TokenID) {
+		s.passwords = append(s.passwords, Secret(base64.StdEncoding.EncodeToString(hmac)))
+	}
 	s.credential = &image.UserScramCredentialRecord{Salt: s.hash([]byte(t.TokenID)), Iterations: IterationsMin}
 	return nil
 }

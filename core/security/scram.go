@@ -150,8 +150,8 @@ type scramServer struct {
 	first      string // the server-first message
 	nonce      string // the server's part of the nonce
 
-	token    *image.DelegationTokenRecord // the token that user identifies, or nil
-	password Secret                       // the password of that token
+	token     *image.DelegationTokenRecord // the token that user identifies, or nil
+	passwords []Secret                     // the accepted passwords of that token
 }
 
 // findUser looks up the user's credential.
@@ -219,18 +219,27 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	if err != nil || len(proof) != s.size {
 		return nil, errors.New("the SCRAM client proof is malformed")
 	}
-	if s.token != nil {
-		if s.credential, err = NewCredential(s.user, s.name, s.password, s.credential.Salt, IterationsMin); err != nil {
+	signed := []string{s.bare, ",", s.first, ",", text[:at]}
+	for _, password := range s.passwords {
+		s.credential, err = NewCredential(s.user, s.name, password, s.credential.Salt, IterationsMin)
+		if err != nil {
 			return nil, err
 		}
+		if s.matches(proof, signed) {
+			break
+		}
 	}
-	signed := []string{s.bare, ",", s.first, ",", text[:at]}
-	clientKey := make([]byte, s.size)
-	subtle.XORBytes(clientKey, proof, s.hmac(s.credential.StoredKey, signed...))
-	if subtle.ConstantTimeCompare(s.hash(clientKey), s.credential.StoredKey) != 1 {
+	if !s.matches(proof, signed) {
 		return nil, errors.New("the password is wrong")
 	}
 	return []byte("v=" + base64.StdEncoding.EncodeToString(s.hmac(s.credential.ServerKey, signed...))), nil
+}
+
+// matches reports whether the client has computed its proof from the password of s.credential.
+func (s *scramServer) matches(proof []byte, signed []string) bool {
+	clientKey := make([]byte, s.size)
+	subtle.XORBytes(clientKey, proof, s.hmac(s.credential.StoredKey, signed...))
+	return subtle.ConstantTimeCompare(s.hash(clientKey), s.credential.StoredKey) == 1
 }
 
 // scramClient is the client side of an exchange.

@@ -146,11 +146,11 @@ func (c LocalCluster) stop() error {
 }
 
 // Start starts a stopped node again, with its directories and addresses, and waits until it is ready.
-func (n *LocalNode) Start(ctx context.Context) error {
+func (n *LocalNode) Start(ctx context.Context, adjust ...func(id int, o *runtime.Options)) error {
 	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	n.stopped = false
-	return n.start(ctx, nil)
+	return n.start(ctx, adjust)
 }
 
 // Dir returns the node's data directory.

@@ -48,7 +48,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 	{"gap: the workloads or the oracles do not support another value",
 		`allow.everyone.if.no.acl.found delete.topic.enable group.coordinator.rebalance.protocols log.cleaner.enable
 		metadata.log.dir cordoned.log.dirs quota.window.size.seconds group.consumer.migration.policy
-		*message.timestamp.*.max.ms *min.compaction.lag.ms group.consumer.assignors delegation.token.secret.key
+		*message.timestamp.*.max.ms *min.compaction.lag.ms group.consumer.assignors delegation.token.*secret.key
 		group.streams.rack.aware.assignment.tags group.streams.max.size group.share.min.*
 		group.share.max.share.sessions replica.fetch.min.bytes`},
 }
