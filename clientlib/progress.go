@@ -3,6 +3,7 @@ package clientlib
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 )
 
@@ -43,15 +44,55 @@ func (c stopwatchContext) Err() error {
 	return context.DeadlineExceeded
 }
 
-// timeLeftKey is the context key of a function that returns the time until a stopwatchContext ends.
-type timeLeftKey struct{}
+// ExtendTimeouts makes the timeouts that WithTimeout of other clients has set on a context also exclude the time in
+// which this client transfers data or waits for a quota. Call it once if a task uses an additional client.
+func (c *Client) ExtendTimeouts(ctx context.Context) {
+	began, elapsed := time.Now(), c.Stopwatch()
+	for t := countdownOf(ctx); t != nil; t = t.parent {
+		t.mu.Lock()
+		t.delays = append(t.delays, func() time.Duration { return time.Since(began) - elapsed() })
+		t.mu.Unlock()
+	}
+}
+
+// countdown is the state of a stopwatchContext.
+type countdown struct {
+	parent  *countdown
+	timeout time.Duration
+	elapsed func() time.Duration
+
+	mu     sync.Mutex
+	delays []func() time.Duration // of additional clients
+}
+
+type countdownKey struct{}
+
+// countdownOf returns the innermost countdown of a context, or nil.
+func countdownOf(ctx context.Context) *countdown {
+	if ctx.Done() == nil { // context.WithoutCancel keeps the values, but not the timeouts
+		return nil
+	}
+	t, _ := ctx.Value(countdownKey{}).(*countdown)
+	return t
+}
+
+func (t *countdown) left() time.Duration {
+	t.mu.Lock()
+	delays := t.delays
+	t.mu.Unlock()
+	left := t.timeout - t.elapsed()
+	for _, delay := range delays {
+		left += delay()
+	}
+	return min(left, t.timeout)
+}
 
 func withStopwatch(parent context.Context, elapsed func() time.Duration,
 	timeout time.Duration) (context.Context, context.CancelFunc) {
-	left := func() time.Duration { return timeLeft(parent, timeout-elapsed()) }
-	ctx, cancel := context.WithCancelCause(context.WithValue(parent, timeLeftKey{}, left))
+	t := &countdown{parent: countdownOf(parent), timeout: timeout, elapsed: elapsed}
+	ctx, cancel := context.WithCancelCause(context.WithValue(parent, countdownKey{}, t))
 	go func() {
-		for wait := timeout; wait > 0; wait = timeout - elapsed() {
+		for wait := timeout; wait > 0; wait = t.left() {
 			select {
 			case <-time.After(max(wait, time.Millisecond)):
 			case <-ctx.Done():
@@ -65,8 +106,8 @@ func withStopwatch(parent context.Context, elapsed func() time.Duration,
 
 // timeLeft returns the time until a context ends, or limit if that is shorter.
 func timeLeft(ctx context.Context, limit time.Duration) time.Duration {
-	if left, ok := ctx.Value(timeLeftKey{}).(func() time.Duration); ok {
-		limit = min(limit, left())
+	for t := countdownOf(ctx); t != nil; t = t.parent {
+		limit = min(limit, t.left())
 	}
 	if end, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(end))

@@ -81,7 +81,7 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 		return err
 	}
 	if len(found.Tier) == 0 { // ask again, because the health check discards the error
-		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
+		ctx, cancel := s.admin().WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()
 		if found.Tier, err = s.admin().TierStatus(ctx); len(found.Tier) == 0 && !errors.Is(err, proto.ErrUnsupported) {
 			return cmp.Or(err, errors.New("no broker has reported the state of the backup: see the Overview page"))

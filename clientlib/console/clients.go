@@ -72,7 +72,7 @@ func (c *Console) clients(w http.ResponseWriter, r *http.Request, s *session) er
 // listClients returns each broker's response, which is empty if the broker failed.
 func (s *session) listClients(ctx context.Context) ([]*kmsg.ListConfigResourcesResponse, error) {
 	cluster, err := s.admin().Cluster(ctx)
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	responses := make([]*kmsg.ListConfigResourcesResponse, len(cluster.Brokers))
 	var requests sync.WaitGroup

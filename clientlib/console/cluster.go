@@ -144,7 +144,7 @@ func (p *clusterPage) command() command {
 }
 
 func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) error {
-	ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(r.Context(), brokerTimeout)
 	defer cancel()
 	featuresCh := make(chan clientlib.Features, 1)
 	go func() {
@@ -171,7 +171,7 @@ func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) er
 		if err != nil || !slices.ContainsFunc(report.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
 			return badRequest("broker %q does not exist", page.Broker)
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
+		ctx, cancel := s.admin().WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()
 		if page.Configs, err = s.admin().Configs(ctx, clientlib.BrokerResource(int32(id))); err != nil {
 			page.Failed = err.Error()

@@ -53,7 +53,7 @@ func (s *session) deadLettersOf(ctx context.Context, group string) *deadLetters 
 
 // countDeadLetters adds the dead-letter counts to the page's share groups. It omits counts that do not arrive in time.
 func (s *session) countDeadLetters(ctx context.Context, page *groupsPage) {
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	_ = schemas.ForEach(ctx, len(page.Rows), func(ctx context.Context, i int) error {
 		if row := &page.Rows[i]; row.Type == clientlib.ShareGroupType {

@@ -55,7 +55,7 @@ func (p *groupsPage) command() command { return odradek("group list") }
 
 // allGroups lists the groups of all brokers that respond. silent is set if some did not.
 func (s *session) allGroups(ctx context.Context) (list []clientlib.ListedGroup, silent bool, err error) {
-	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	listCtx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	list, err = s.admin().Groups(listCtx)
 	silent, err = s.classifyListError(ctx, len(list), err)
@@ -71,7 +71,7 @@ func (s *session) classifyListError(ctx context.Context, found int, err error) (
 	if clientlib.Code(err) != 0 { // a broker rejected the request
 		return false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	_, err = s.admin().Cluster(ctx)
 	return err == nil, err
@@ -277,7 +277,7 @@ func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartitio
 	if selected == 0 {
 		return
 	}
-	k, err := s.reader(oneBatch, false)
+	k, err := s.reader(ctx, oneBatch, false)
 	if err != nil {
 		return
 	}

@@ -101,7 +101,7 @@ func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to s
 func (s *session) seek(
 	ctx context.Context, scan *search, partition int32, start int64, direction string, committed bool,
 ) (int64, error) {
-	k, err := s.reader(fetchBytes, committed)
+	k, err := s.reader(ctx, fetchBytes, committed)
 	if err != nil {
 		return 0, err
 	}

@@ -24,7 +24,7 @@ func (s *session) principal() access.Principal {
 // authorizer returns the authorizer settings of the brokers. It marks them as unknown if the user may not read the
 // brokers' configuration, or if no broker responds in time.
 func (s *session) authorizer(ctx context.Context) *aclcheck.Authorizer {
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	if found, err := aclcheck.LoadAuthorizer(ctx, s.admin()); err == nil {
 		return found

@@ -239,7 +239,7 @@ func (s *session) setSearchRange(
 // bounds returns the start and end offsets of the partitions whose leaders respond in time. It sends both requests
 // concurrently, so that a hung broker costs only one timeout.
 func (s *session) bounds(ctx context.Context, parts []clientlib.TopicPartition) (from, to map[int32]int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	var startErr error
 	var wg sync.WaitGroup
@@ -314,7 +314,7 @@ func (s *session) searchPage(
 }
 
 func (s *session) run(ctx context.Context, page *messagesPage, scan *search, backwards bool) error {
-	k, err := s.reader(fetchBytes, page.Committed)
+	k, err := s.reader(ctx, fetchBytes, page.Committed)
 	if err != nil {
 		return err
 	}
@@ -387,7 +387,7 @@ func (s *session) readRecord(r *http.Request) (found *clientlib.Consumed, end in
 	if err != nil {
 		return nil, 0, err
 	}
-	k, err := s.reader(oneBatch, false)
+	k, err := s.reader(r.Context(), oneBatch, false)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -124,13 +124,13 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 
 // send produces one record. It uses a separate client, so that retries end with the HTTP request.
 func (s *session) send(ctx context.Context, r *clientlib.Message) (clientlib.Sent, error) {
-	client, err := clientlib.New(s.config)
+	client, err := s.newClient(ctx)
 	if err != nil {
 		return clientlib.Sent{}, err
 	}
 	defer client.Close()
 	p, err := client.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksAll, DeliveryTimeout: requestTimeout / 2,
-		TopicTimeout: requestTimeout / 2})
+		DeliveryFollowsProgress: true, TopicTimeout: requestTimeout / 2})
 	if err != nil {
 		return clientlib.Sent{}, err
 	}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"bytes"
-	"context"
 	"embed"
 	"errors"
 	"fmt"
@@ -91,7 +90,7 @@ func (c *Console) serve(p pageHandler) http.HandlerFunc {
 				return
 			}
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+		ctx, cancel := s.admin().WithTimeout(r.Context(), requestTimeout)
 		defer cancel()
 		if err := p(w, r.WithContext(ctx), s); err != nil {
 			c.fail(w, r, s, err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"odradek/clientlib"
@@ -53,8 +54,8 @@ type reader struct {
 	consumer *clientlib.Consumer
 }
 
-func (s *session) reader(bytes int32, committed bool) (*reader, error) {
-	client, err := clientlib.New(s.config)
+func (s *session) reader(ctx context.Context, bytes int32, committed bool) (*reader, error) {
+	client, err := s.newClient(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,6 +67,14 @@ func (s *session) reader(bytes int32, committed bool) (*reader, error) {
 		return nil, err
 	}
 	return &reader{client, k}, nil
+}
+
+// limitSearch ends a search after searchTime. Transfers and quotas extend that time only until advanced is called,
+// because the next page can then continue from a new position.
+func (k *reader) limitSearch(ctx context.Context) (_ context.Context, advanced func(), _ context.CancelFunc) {
+	end := time.Now().Add(searchTime)
+	ctx, cancel := k.client.WithTimeout(ctx, searchTime)
+	return ctx, sync.OnceFunc(func() { time.AfterFunc(time.Until(end), cancel) }), cancel
 }
 
 // readAction specifies whether a reader continues after a callback has seen a record.
@@ -142,7 +151,7 @@ func (k *reader) read(
 // newest searches backward from q.to in growing chunks until it has enough matches. It returns the end offsets for the
 // next page: the records before them were not scanned or not shown.
 func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, searchTime)
+	ctx, advanced, cancel := k.limitSearch(ctx)
 	defer cancel()
 	next = maps.Clone(q.to)
 	for chunk := int64(firstChunk); !q.exhausted && len(q.found) < q.want; chunk = min(chunk*8, maxChunk) {
@@ -168,6 +177,7 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 		for partition, start := range piece {
 			if at[partition] >= upTo[partition] {
 				next[partition] = start
+				advanced()
 			}
 		}
 	}
@@ -189,12 +199,13 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 
 // forward searches from q.from onward, and returns the start offsets for the next page.
 func (q *search) forward(ctx context.Context, k *reader) (next map[int32]int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, searchTime)
+	ctx, advanced, cancel := k.limitSearch(ctx)
 	defer cancel()
 	matches := map[int32]int{}
 	next, err = k.read(ctx, q.topic, q.from, q.to, func(r *clientlib.Consumed) readAction {
 		before := len(q.found)
 		action := q.visit(r)
+		advanced()
 		if matches[r.Partition] += len(q.found) - before; action == proceed && matches[r.Partition] >= q.want {
 			return stopPartition // the page is full, but other partitions may have older matches
 		}

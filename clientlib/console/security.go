@@ -43,7 +43,7 @@ func (c *Console) mayEdit(ctx context.Context, s *session, needs kmsg.ACLOperati
 	if c.options.ReadOnly {
 		return editing{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType, req.IncludeClusterAuthorizedOperations = 1, true

@@ -69,6 +69,15 @@ func newSession(cfg *clientlib.Config, registry schema.ClientConfig, user string
 		used: time.Now(), schemas: registryCache{config: registry}}, nil
 }
 
+// newClient returns an additional client for one request. Its transfers and quotas extend the request's timeout.
+func (s *session) newClient(ctx context.Context) (*clientlib.Client, error) {
+	client, err := clientlib.New(s.config)
+	if err == nil {
+		client.ExtendTimeouts(ctx)
+	}
+	return client, err
+}
+
 // tokenExpired reports whether the session's OAuth token has expired and could not be renewed.
 func (s *session) tokenExpired() bool {
 	if s.config.Login == nil || s.config.Login.Tokens == nil {
@@ -264,14 +273,14 @@ func (c *Console) startSession(
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	cfg := c.options.Cluster
 	cfg.Login = credentials
-	ctx, cancel := context.WithTimeoutCause(r.Context(), requestTimeout, context.DeadlineExceeded)
-	defer cancel()
-	ctx, abort := context.WithCancelCause(ctx)
+	ctx, abort := context.WithCancelCause(r.Context())
 	defer abort(nil)
 	cfg.Refused = func(err error) { abort(err) }
 	s, err := newSession(&cfg, c.options.Registry, credentials.User)
 	if err == nil {
-		if _, err = s.admin().Cluster(ctx); err != nil {
+		limited, cancel := s.admin().WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		if _, err = s.admin().Cluster(limited); err != nil {
 			s.close()
 			if cause := context.Cause(ctx); cause != nil {
 				err = cause

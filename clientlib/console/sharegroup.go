@@ -45,7 +45,7 @@ func (s *session) readShareAges(ctx context.Context, v *shareView) {
 		}
 	}
 	if len(unknown) > 0 {
-		ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+		ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 		defer cancel()
 		v.written, _ = s.admin().Impatient(measureTimeout).RecordTimes(ctx, unknown...) // needs READ on the topic
 	}
@@ -96,7 +96,7 @@ func (c *Console) redrive(w http.ResponseWriter, r *http.Request, s *session) er
 	if err != nil {
 		return err
 	}
-	client, err := clientlib.New(s.config)
+	client, err := s.newClient(r.Context())
 	if err != nil {
 		return err
 	}

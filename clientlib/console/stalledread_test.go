@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/binary"
 	"net"
 	"net/http"
@@ -38,4 +39,38 @@ func TestLateRecordIsNotReportedAsMissing(t *testing.T) {
 	fill(t, cfg.Bootstrap, "t", 2, time.Now())
 	openConsole(t, Options{Cluster: cfg}).getStatus(http.StatusGatewayTimeout, "/record", "topic", "t",
 		"partition", "0", "offset", "0")
+}
+
+// Each page transfers its record for longer than requestTimeout.
+func TestPagesOutlastASlowLink(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	address := startNode(t)
+	client, err := clientlib.New(clientlib.Config{Bootstrap: address})
+	must(t, err)
+	defer client.Close()
+	_, err = client.Admin().CreateTopics(t.Context(), false, clientlib.NewTopic{Name: "t", Partitions: 1})
+	must(t, err)
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
+	must(t, err)
+	value := make([]byte, 200_000)
+	_, _ = rand.Read(value)
+	_, err = producer.ProduceWait(t.Context(), &clientlib.Message{Topic: "t", Key: []byte("large"), Value: value})
+	must(t, err)
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: address,
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return slowConn{conn}, err
+		}}})
+	p.wantText(p.get("/record", "topic", "t", "partition", "0", "offset", "0"), "large")
+	p.wantText(p.get("/messages", "topic", "t"), "large")
+}
+
+// slowConn receives 10 kB/s.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p[:min(len(p), 1000)])
+	time.Sleep(time.Duration(n) * 100 * time.Microsecond)
+	return n, err
 }

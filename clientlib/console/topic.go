@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/units"
+	"odradek/core/errcode"
 )
 
 type partitionRow struct {
@@ -50,10 +51,11 @@ func (s *session) findTopic(ctx context.Context, name string) (*clientlib.Topic,
 	if name == "" {
 		return nil, badRequest("no topic specified: select one on the Topics page")
 	}
-	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	listCtx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	topics, err := s.admin().TopicsMoving(listCtx, name)
-	if listCtx.Err() != nil && ctx.Err() == nil { // that broker hangs, so try another
+	unanswered := listCtx.Err() != nil || err != nil && clientlib.Code(err) == errcode.None
+	if unanswered && ctx.Err() == nil { // that broker hangs, so try another
 		topics, err = s.admin().Topics(ctx, name)
 	}
 	if err != nil {

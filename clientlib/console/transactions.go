@@ -30,7 +30,7 @@ func (p *transactionsPage) command() command { return odradek("txn list") }
 
 // allTransactions lists the transactional IDs of all brokers that respond. silent is set if some did not.
 func (s *session) allTransactions(ctx context.Context) (list []clientlib.ListedTransaction, silent bool, err error) {
-	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
+	listCtx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	list, err = s.admin().Transactions(listCtx)
 	silent, err = s.classifyListError(ctx, len(list), err)
@@ -146,7 +146,7 @@ func (s *session) markTxnStates(ctx context.Context, page *messagesPage) {
 	for _, o := range stable {
 		open[o.Partition], to[o.Partition] = o.Offset, min(to[o.Partition], o.Offset)
 	}
-	k, err := s.reader(fetchBytes, true)
+	k, err := s.reader(ctx, fetchBytes, true)
 	if err != nil {
 		return
 	}

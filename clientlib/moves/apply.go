@@ -94,7 +94,7 @@ var ErrNoThrottle = errors.New("no reassignment was started because the throttle
 func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64) (err error) {
 	defer func() {
 		if err != nil && throttle > 0 {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*brokerTimeout)
+			ctx, cancel := m.Admin.WithTimeout(context.WithoutCancel(ctx), 2*brokerTimeout)
 			defer cancel()
 			_, _ = m.RemoveThrottles(ctx) // best effort; the next command also removes them
 		}

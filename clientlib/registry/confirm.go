@@ -26,7 +26,7 @@ func (s *Store) confirmLeader(ctx context.Context, leader leadership) error {
 	if needed == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := s.reads.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	results := make(chan error, len(p.Isr))
 	for _, id := range p.Isr {

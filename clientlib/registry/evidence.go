@@ -54,7 +54,7 @@ func (s *Store) firstOwnerCheckPending() bool {
 // queryStoreOwner requests the status of the object store and updates storeConflict. It returns true if the brokers
 // report a conflict or cannot use the store.
 func (s *Store) queryStoreOwner(ctx context.Context) (unowned bool) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := s.reads.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	status, err := s.reads.Admin().BrokerTierStatus(ctx, s.nodeID, s.cfg.Topic)
 	if err == nil && !status.Conflict && status.Coordinator >= 0 && status.Coordinator != s.nodeID {
@@ -71,7 +71,7 @@ func (s *Store) queryStoreOwner(ctx context.Context) (unowned bool) {
 // the schemas topic. A failure here does not fail the request, because its change is already visible. The next
 // registration stores the summary again.
 func (s *Store) recordAssignedIDs() {
-	ctx, cancel := context.WithTimeout(s.ctx, s.catchUpTimeout)
+	ctx, cancel := s.writes.WithTimeout(s.ctx, s.catchUpTimeout)
 	defer cancel()
 	select {
 	case s.recording <- struct{}{}:

@@ -35,3 +35,6 @@ func (s *Server) Cached(text string) bool {
 	key, _ := digestSource(&schema.Source{Type: schema.Avro, Text: text})
 	return s.store.formats.parsed.Get(key) != nil
 }
+
+// SetCatchUpTimeout must be called before the store is used.
+func (s *Store) SetCatchUpTimeout(timeout time.Duration) { s.catchUpTimeout = timeout }

@@ -74,7 +74,7 @@ func (s *Store) partitionError(request string, code int16, message *string) erro
 // listOffset returns the earliest or the latest offset. Unlike a fetch, ListOffsets fails while the high watermark of a
 // new leader is still behind that of its predecessor.
 func (s *Store) listOffset(ctx context.Context, to leadership, which clientlib.OffsetSpec) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*s.catchUpTimeout) // a small response needs less time
+	ctx, cancel := s.reads.WithTimeout(ctx, 3*s.catchUpTimeout) // a small response needs less time
 	defer cancel()
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.cfg.Topic,
@@ -118,7 +118,7 @@ func (s *Store) fetch(
 // confirmAbsent checks that the schemas topic does not exist according to the other brokers either. This node's
 // metadata may not include a topic that was just created.
 func (s *Store) confirmAbsent(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := s.reads.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	type result struct {
 		exists bool

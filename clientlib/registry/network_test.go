@@ -3,6 +3,7 @@ package registry_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"net"
@@ -15,6 +16,7 @@ import (
 
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/state"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
@@ -113,4 +115,25 @@ func TestCatchUpNeedsTheFollowers(t *testing.T) {
 	})
 	healed.Store(true)
 	must(t, store.CatchUp(t.Context()))
+}
+
+func TestCatchUpOutlastsASlowLink(t *testing.T) {
+	need.Long(t)
+	node := testcluster.InProcess(t, testcluster.Config{}).Node(1).Node
+	doc := make([]byte, 450_000)
+	_, _ = rand.Read(doc)
+	text := fmt.Sprintf(`{"type":"int","note":"%x"}`, doc)
+	serveOverBadLink(t, node, new(atomic.Int32)).send(fmt.Sprintf(`POST /subjects/a/versions {"schema":%q}`, text))
+	endpoint, _ := node.BrokerEndpoint()
+	dial := endpoint.Dial
+	endpoint.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		return &badLink{Conn: conn}, err
+	}
+	store, began := registry.NewTestStore(t, node, endpoint, slog.New(slog.DiscardHandler)), time.Now()
+	store.SetCatchUpTimeout(1500 * time.Millisecond)
+	must(t, store.CatchUp(t.Context()))
+	if took := time.Since(began); took < 1500*time.Millisecond {
+		t.Errorf("the catch-up took only %v", took)
+	}
 }

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -117,7 +116,7 @@ func (s *Server) readBody(w http.ResponseWriter, r *http.Request, principal stri
 	source := http.MaxBytesReader(w, r.Body, limit)
 	n, err := buffer.ReadFrom(io.LimitReader(source, smallBodyBytes))
 	if err == nil && n == smallBodyBytes {
-		ctx, cancel := context.WithTimeout(r.Context(), s.store.writeTimeout)
+		ctx, cancel := s.store.withWriteTimeout(r.Context())
 		defer cancel()
 		if s.largeBodies.Acquire(ctx, principal) != nil {
 			return nil, release, state.Errorf(codeRateLimit, "Too many large requests are in progress; retry later.")

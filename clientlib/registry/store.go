@@ -22,10 +22,7 @@ import (
 	"odradek/node/runtime"
 )
 
-var (
-	errStopping       = errors.New("the node is shutting down")
-	errCatchUpTimeout = errors.New("the catch-up timed out")
-)
+var errStopping = errors.New("the node is shutting down")
 
 // Store is a broker's copy of the schemas topic. It opens no connection and starts no goroutine until it is used.
 type Store struct {
@@ -119,16 +116,17 @@ func (s *Store) Parsed(view *state.View, version *state.Version) (schema.Parsed,
 	return s.formats.forOwner("topic "+topic).parse(view, version.Subject, &version.Schema, true)
 }
 
-// CatchUp waits, for at most five seconds, until View includes every change that any node acknowledged before the
-// call. Concurrent calls share one request to the partition's leader. It never creates the topic.
+// CatchUp waits until View includes every change that any node acknowledged before the call. It fails after five
+// seconds, not counting transfers and quotas. Concurrent calls share one request to the partition's leader. It never
+// creates the topic.
 func (s *Store) CatchUp(ctx context.Context) error {
-	ticket := s.requestRound()
-	ctx, cancel := context.WithTimeoutCause(ctx, s.catchUpTimeout, errCatchUpTimeout)
+	ticket, caller := s.requestRound(), ctx
+	ctx, cancel := s.reads.WithTimeout(ctx, s.catchUpTimeout)
 	defer cancel()
 	for {
 		s.mu.Lock()
 		done, progress, failure := s.completed >= ticket, s.progress, s.failure
-		if !done && context.Cause(ctx) == errCatchUpTimeout {
+		if !done && ctx.Err() != nil && caller.Err() == nil {
 			s.inOutage.Store(true)
 		}
 		s.mu.Unlock()

@@ -56,11 +56,18 @@ func (s *Store) viewFor(formats *formatCache) *state.View {
 	return s.View().For(formats, known)
 }
 
+// withWriteTimeout limits a write, or a wait for other writes. A write both appends and reads.
+func (s *Store) withWriteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := s.writes.WithTimeout(ctx, s.writeTimeout)
+	s.reads.ExtendTimeouts(ctx)
+	return ctx, cancel
+}
+
 // write performs the remaining steps of an operation, starting with its first append. Only one request writes at a
 // time, and waiting principals are served in turn.
 func (s *Store) write(ctx context.Context, principal string, op *state.Operation, step state.Step) (
 	_ state.Response, appended bool) {
-	ctx, cancel := context.WithTimeout(ctx, s.writeTimeout)
+	ctx, cancel := s.withWriteTimeout(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
 	if s.writing.Acquire(ctx, principal) != nil {

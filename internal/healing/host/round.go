@@ -12,7 +12,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// roundTimeout limits a round, and so the age of a plan when it is sent.
+// roundTimeout limits a round, and so the age of a plan when it is sent. Transfers and quotas extend it.
 const roundTimeout = 2 * time.Minute
 
 // round surveys the cluster, and starts moves or removes unused throttles. A panic ends only the round.
@@ -22,13 +22,13 @@ func (s *service) round(ctx context.Context) (err error) {
 			err = fmt.Errorf("internal error: %v", cause)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
-	defer cancel()
 	client, err := s.connect()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+	ctx, cancel := client.WithTimeout(ctx, roundTimeout)
+	defer cancel()
 	defer context.AfterFunc(ctx, client.Close)() // the cleanup of a failed Apply must not delay a shutdown
 	mover := &moves.Mover{Admin: client.Admin()}
 	survey, err := mover.Survey(ctx)
