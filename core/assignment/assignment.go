@@ -196,7 +196,6 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p),
 		Removes: p.AwaitsRemoval()}, a.NowMs(), &facts)
 	a.remote.Assigned(rep)
-	a.replica.ForgetCopiedBatches(rep)
 	if role != partition.Unchanged {
 		a.beginRole(rep)
 		a.leader.TryCompleteDeletes()

@@ -10,9 +10,6 @@ import (
 	"odradek/core/record"
 )
 
-// ForgetsCopiedBatches is the feature with which a broker announces that it needs no reset marker after a promotion.
-const ForgetsCopiedBatches = "odradek.mirror.forgets.batches"
-
 // mirrorFeatures returns the features with which a node's registration announces support for mirrors.
 func mirrorFeatures(cfg *config.Node) []image.FeatureRange {
 	if cfg.Mirror.Dir == "" {

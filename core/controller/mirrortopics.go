@@ -8,7 +8,6 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/mirror"
-	"odradek/core/record"
 )
 
 // mirroredTopic combines a mirrored topic with the change that a request makes to it.
@@ -66,19 +65,10 @@ func (s *State) alterMirroredTopics(img *image.Image, m *mirror.Mirror,
 		}
 		records = append(records, topicRecords...)
 	}
-	if req.Action == mirror.Promote && len(req.Topics) > 0 && s.SkipsSourceProducerIDs {
-		records = append(records, s.skipSourceProducerIDs(img))
+	if req.Action == mirror.Promote && len(req.Topics) > 0 {
+		records = append(records, advanceProducerID(img, s.nextProducerID(img))...)
 	}
 	return records, nil
-}
-
-// skipSourceProducerIDs moves future producer IDs away from those of the source. That protects new producers where a
-// leader cannot recognize the copied batches: in an earlier release, and after mirror.Feature is lowered. The distance
-// is random, because the source may have been promoted too.
-func (s *State) skipSourceProducerIDs(img *image.Image) image.Record {
-	const distance = 1 << 36
-	return &image.ProducerIDsRecord{BrokerID: record.NoNode, BrokerEpoch: -1,
-		NextProducerID: img.NextProducerID() + distance + record.ProducerID(s.Random.N(distance))}
 }
 
 // findMirrored returns the topic of a change, if it still belongs to the mirror and has the expected generation.

@@ -70,9 +70,8 @@ func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest
 		return nil, problem(errcode.UnsupportedVersion, "%s", why)
 	}
 	settings, firstProblem := s.restoreSettings(img, req.Settings, response)
-	if next := req.NextProducerID + lostProducerIDs; req.NextProducerID > 0 && next > img.NextProducerID() {
-		records = append(records, &image.ProducerIDsRecord{BrokerID: record.NoNode, BrokerEpoch: -1,
-			NextProducerID: next})
+	if req.NextProducerID > 0 {
+		records = append(records, advanceProducerID(img, s.restoredProducerID(img, req.NextProducerID))...)
 	}
 	var topics []image.Record
 	names := map[string]bool{}

@@ -88,6 +88,8 @@ type In struct {
 	Jumps    *timer.Jumps // of the wall clock
 	// DeletionsPaused is set while Image may be older than the shard's log, and so lack topics that still exist.
 	DeletionsPaused bool
+	// ExpiresMirroredOffsets is set only in the replay of a recording from an earlier release.
+	ExpiresMirroredOffsets bool
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
 	Explain func(group, member string, rebalances bool, because string)
 

@@ -63,6 +63,17 @@ func (g *group) addOrigins(q *kmsg.OffsetFetchRequest, topics []kmsg.OffsetFetch
 	}
 }
 
+// isMirrored reports whether a mirror copies the group's offsets of a topic. These do not expire even if a client has
+// committed them, because the mirror would then copy the source's older offsets.
+func (g *group) isMirrored(in *coordinator.In, topic string) bool {
+	t, exists := in.Image.Topic(topic)
+	if !exists || in.ExpiresMirroredOffsets || !in.Image.Mirrored(t.ID).ReadOnly() {
+		return false
+	}
+	m := in.Image.Mirror(in.Image.Mirrored(t.ID).Mirror)
+	return m != nil && mirror.Matches(m.Spec.Groups, g.id)
+}
+
 // inheritCopies returns the records that start the retention of the copied offsets of promoted topics. It skips an
 // offset with a pending commit, which a later record would supersede.
 func (g *group) inheritCopies(in *coordinator.In) (pairs []coordinator.Pair) {

@@ -22,20 +22,42 @@ func (b *broker) copyOffset(expected, offset int64) errcode.Code {
 	})))
 }
 
+// mirroredImage returns the broker's image with a mirror of the topic alpha and the given groups.
+func (b *broker) mirroredImage(t *testing.T, groups ...string) *image.Image {
+	img, err := b.in.Image.Replay([]image.Record{
+		&image.MirrorRecord{Mirror: mirror.Mirror{Name: "m", Spec: mirror.Spec{Groups: groups}}},
+		&image.MirrorTopicRecord{TopicID: topicID("alpha"), Topic: mirror.Topic{Mirror: "m", State: mirror.Copying}},
+	}, image.At{Offset: 99, Epoch: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return img
+}
+
+func TestOffsetOfAMovedGroupOutlivesItsRetention(t *testing.T) {
+	b := newBroker(t, Defaults())
+	writable := b.in.Image
+	b.in.Image = b.mirroredImage(t, "g")
+	b.send(commit("g", "", -1, "alpha", 0, 9))
+	b.send(commit("unselected", "", -1, "alpha", 0, 9))
+	b.advance(2 * week)
+	if moved, other := b.committed("g", "alpha", 0), b.committed("unselected", "alpha", 0); moved != 9 || other != -1 {
+		t.Errorf("the moved group has offset %d, and the unselected one %d", moved, other)
+	}
+	b.in.Image = writable
+	b.advance(week)
+	if got := b.committed("g", "alpha", 0); got != -1 {
+		t.Errorf("the offset is still %d after the promotion", got)
+	}
+}
+
 func TestRetentionOfACopiedOffsetStartsAtThePromotion(t *testing.T) {
 	for _, hadMembers := range []bool{false, true} {
 		b := newBroker(t, Defaults())
 		if hadMembers {
 			b.send(leave("g", b.stableGroup("g", 1)[0]))
 		}
-		writable := b.in.Image
-		readOnly, err := writable.Replay([]image.Record{&image.MirrorRecord{Mirror: mirror.Mirror{Name: "m"}},
-			&image.MirrorTopicRecord{TopicID: topicID("alpha"),
-				Topic: mirror.Topic{Mirror: "m", State: mirror.Copying}},
-		}, image.At{Offset: 99, Epoch: 1})
-		if err != nil {
-			t.Fatal(err)
-		}
+		writable, readOnly := b.in.Image, b.mirroredImage(t)
 		b.copyOffset(-1, 5)
 		for i, step := range []struct {
 			image    *image.Image

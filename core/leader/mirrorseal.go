@@ -6,9 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
-	"odradek/core/controller"
 	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -36,10 +34,10 @@ func (l *Leader) ignoresMarker(rep *replica.Replica, id record.ProducerID) bool 
 	return !t.Held || !known || !e.Open
 }
 
-// Seal ends the copied records of a promoted partition. If the source has used transactions in it, Seal aborts the open
-// ones and appends a reset marker. Other partitions get no batch, because some consumers of such topics cannot skip a
-// marker or an empty batch. Seal is called before anything else is appended. After an unclean election or a power loss,
-// a leader may have to repeat it long after the promotion.
+// Seal ends the copied records of a promoted partition. If the source has used transactions in it, or the ID of a local
+// producer, Seal aborts the open transactions and appends a reset marker. Other partitions get no batch, because some
+// consumers cannot skip a marker or an empty batch. Seal is called before anything else is appended. After an unclean
+// election or a power loss, a leader may have to repeat it long after the promotion.
 func (l *Leader) Seal(rep *replica.Replica) {
 	t := l.Committed.Mirrored(rep.ID.Topic)
 	if t == nil || !rep.Leading() || rep.Extending || rep.Mirroring().IsSealed() {
@@ -56,7 +54,7 @@ func (l *Leader) Seal(rep *replica.Replica) {
 	if !needsSeal || rep.Assigned().LeaderEpoch < p.Fence {
 		return
 	}
-	if alwaysMarks || slices.ContainsFunc(rep.Producers.Entries(), isTransactional) || l.hasEarlierRelease(rep) {
+	if alwaysMarks || slices.ContainsFunc(rep.Producers.Entries(), isTransactional) || l.mayCollide(rep, t) {
 		l.resetProducers(rep, math.MaxInt64)
 	}
 	rep.Mirroring().Sealed(rep.Ends.Log)
@@ -67,8 +65,8 @@ func isTransactional(e producer.Entry) bool {
 }
 
 // forgetSourceProducer removes the copied batches from the state of a producer ID that is about to write to a promoted
-// partition. Both clusters may have assigned that ID, and a new batch must not count as a duplicate of a copied one.
-// A truncation can restore them after ForgetCopiedBatches, and an unclean election can add more.
+// partition. Separate ranges of IDs do not cover a producer that returns after a rejoin has truncated its batches, or a
+// client that chooses its own ID.
 func (l *Leader) forgetSourceProducer(rep *replica.Replica, id record.ProducerID) {
 	p := l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition)
 	if p.Seal == (mirror.Seal{}) || l.Revision < contract.RevisionOfDemotion {
@@ -77,12 +75,14 @@ func (l *Leader) forgetSourceProducer(rep *replica.Replica, id record.ProducerID
 	l.replica.ForgetBatches(rep, id, rep.CopiedEnd(p))
 }
 
-// hasEarlierRelease reports whether a replica is on a broker that needs a reset marker to forget the copied batches.
-func (l *Leader) hasEarlierRelease(rep *replica.Replica) bool {
-	return slices.ContainsFunc(rep.Assigned().Replicas, func(id record.NodeID) bool {
-		b, ok := l.Committed.Broker(id)
-		return ok && !image.Offers(b.Features, controller.ForgetsCopiedBatches)
-	})
+// mayCollide reports whether a copied batch may have the ID of a local producer. Only a marker in the log then keeps an
+// earlier release, or a node without mirror.Feature, from dropping that producer's batch as a duplicate.
+func (l *Leader) mayCollide(rep *replica.Replica, t *mirror.Topic) bool {
+	m := l.Committed.Mirror(t.Mirror)
+	if m != nil && !m.KeepsLowestProducer && int64(l.Now.Wall-m.Created) >= l.Node.ProducerExpirationMs {
+		return rep.Ends.Log > 0 && mirror.SharedIDsEnd(l.Committed.NextProducerID()) > 0
+	}
+	return l.replica.HasSharedProducerID(rep)
 }
 
 // resetProducers aborts at most the given number of open transactions, and appends a reset marker.

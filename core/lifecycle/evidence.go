@@ -25,10 +25,6 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
 	}
-	if l.Config.Mirror.Dir != "" && l.Revision >= contract.RevisionOfDemotion {
-		req.Features = append(req.Features,
-			kmsg.BrokerRegistrationRequestFeature{Name: controller.ForgetsCopiedBatches, MaxSupportedVersion: 1})
-	}
 	if l.ValidatesSchemas {
 		req.Features = append(req.Features,
 			kmsg.BrokerRegistrationRequestFeature{Name: controller.ValidatesSchemas, MaxSupportedVersion: 1})

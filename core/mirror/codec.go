@@ -56,7 +56,11 @@ func codeSpec(c *coder.Coder, s *Spec) {
 	coder.Int64(c, &s.Throttle)
 	c.Int16(&s.Replicas)
 	codeConfigs(c, &s.Configs)
-	c.End()
+	c.Tags(1, func(uint32) bool {
+		c.Strings(&s.Writes)
+		c.OmitIf(len(s.Writes) == 0)
+		return true
+	})
 }
 
 // CodePoint reads or writes a Point.
@@ -77,7 +81,11 @@ func CodeMirror(c *coder.Coder, m *Mirror) {
 	c.Bool(&m.Closed)
 	CodePoint(c, &m.Point)
 	c.Strings(&m.Retired)
-	c.End()
+	c.Tags(1, func(uint32) bool {
+		c.Bool(&m.KeepsLowestProducer)
+		c.OmitIf(!m.KeepsLowestProducer)
+		return true
+	})
 }
 
 func codeSeal(c *coder.Coder, s *Seal) {
@@ -227,8 +235,13 @@ func (m *DescribeResponse) code(c *coder.Coder) {
 		c.String(&d.Error)
 		c.String(&d.Waiting)
 		coder.Int64(c, &d.SourceChecked)
-		c.Tags(1, func(uint32) bool {
-			codeCoverage(c, &d.Coverage)
+		c.Tags(2, func(tag uint32) bool {
+			if tag == 0 {
+				codeCoverage(c, &d.Coverage)
+			} else {
+				c.String(&d.Quota)
+				c.OmitIf(d.Quota == "")
+			}
 			return true
 		})
 	})

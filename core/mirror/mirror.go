@@ -40,6 +40,8 @@ type Mirror struct {
 	Point      Point
 	// Retired lists the topics that were promoted and then deleted, sorted by name. They are not copied again.
 	Retired []string
+	// KeepsLowestProducer is false for a mirror of an earlier release, whose replicas let all copied producers expire.
+	KeepsLowestProducer bool
 }
 
 // Accepts reports whether the mirror may start to copy a topic of the source.

@@ -202,6 +202,7 @@ type Description struct {
 	// SourceChecked is when this broker last read the source's end offsets of all promoted topics, or 0.
 	SourceChecked record.UnixMillis
 	Coverage      Coverage
+	Quota         string // describes a quota that delays the mirror, or is empty
 }
 
 // Coverage describes the state of the source that a mirror's cluster lacks. Earlier releases do not report it.

@@ -18,6 +18,9 @@ type Spec struct {
 	Throttle int64    // bytes per second for each broker, or 0 for unlimited
 	Replicas int16    // the replication factor of new topics, or 0 to use the source's
 	Configs  []Config // topic configs that override those of the source, sorted by name
+	// Writes declares all topics to which the applications of some groups write. Each entry has the form GROUP=TOPIC,
+	// with a pattern on each side. TOPIC is empty for a group that writes to none.
+	Writes []string
 }
 
 // Config is one topic property.
@@ -42,7 +45,7 @@ func CheckName(name string) error {
 
 // Check validates the form of a Spec. The controller validates the values of Configs.
 func (s *Spec) Check() error {
-	switch n := len(s.Topics) + len(s.Exclude) + len(s.Groups) + len(s.ACLs); {
+	switch n := len(s.Topics) + len(s.Exclude) + len(s.Groups) + len(s.ACLs) + len(s.Writes); {
 	case len(s.Topics) == 0:
 		return errors.New("a mirror needs at least one topic pattern, such as '*'")
 	case n > MaxPatterns:
@@ -65,7 +68,43 @@ func (s *Spec) Check() error {
 			return err
 		}
 	}
+	for _, entry := range s.Writes {
+		if err := checkWrites(entry); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// splitWrites splits an entry of Spec.Writes. A group ID can contain an equals sign, but a topic name cannot.
+func splitWrites(entry string) (group, topic string) {
+	at := strings.LastIndexByte(entry, '=')
+	return entry[:max(at, 0)], entry[at+1:]
+}
+
+func checkWrites(entry string) error {
+	group, topic := splitWrites(entry)
+	if group == "" {
+		return fmt.Errorf("invalid declaration %.100q: use GROUP=TOPIC, or GROUP= for a group that writes to no topic",
+			entry)
+	}
+	if err := checkPattern(group); err != nil || topic == "" {
+		return err
+	}
+	return CheckTopicPatterns([]string{topic})
+}
+
+// Outputs returns the patterns of the topics to which a group writes. Without a declaration, it may write to any.
+func (s *Spec) Outputs(group string) (patterns []string, declared bool) {
+	for _, entry := range s.Writes {
+		if groups, topics := splitWrites(entry); Matches([]string{groups}, group) {
+			declared = true
+			if topics != "" {
+				patterns = append(patterns, topics)
+			}
+		}
+	}
+	return patterns, declared
 }
 
 func checkPattern(p string) error {
@@ -126,5 +165,5 @@ func (s *Spec) Selects(topic string) bool {
 func (s *Spec) Equal(o *Spec) bool {
 	return slices.Equal(s.Topics, o.Topics) && slices.Equal(s.Exclude, o.Exclude) && slices.Equal(s.Groups, o.Groups) &&
 		slices.Equal(s.ACLs, o.ACLs) && s.Throttle == o.Throttle && s.Replicas == o.Replicas &&
-		slices.Equal(s.Configs, o.Configs)
+		slices.Equal(s.Configs, o.Configs) && slices.Equal(s.Writes, o.Writes)
 }

@@ -46,6 +46,7 @@ type State struct {
 	oldest, newest int32 // places in slots; meaningless while listed is 0
 	free           []int32
 	open           map[int32]record.UnixMillis // since when a transaction is open, by place in slots
+	lowest         record.ProducerID           // a lower bound of the IDs, which Lowest makes exact
 }
 
 // slot holds one entry and its place in the list of use. The neighbour of the last one is none.
@@ -220,6 +221,24 @@ func (s *State) Knows(id record.ProducerID) bool {
 	return known
 }
 
+// Lowest returns the lowest known producer ID, if there is one.
+func (s *State) Lowest() (record.ProducerID, bool) {
+	if !s.Knows(s.lowest) {
+		s.lowest = math.MaxInt64
+		for id := range s.byID { // any order: finds the minimum
+			s.lowest = min(s.lowest, id)
+		}
+	}
+	return s.lowest, s.Len() > 0
+}
+
+// RenewLowest restarts the idle time of the producer with the lowest ID.
+func (s *State) RenewLowest(wall record.UnixMillis) {
+	if id, ok := s.Lowest(); ok {
+		s.list(s.take(id), wall)
+	}
+}
+
 // Lookup returns what is known of one producer id.
 func (s *State) Lookup(id record.ProducerID) (Entry, bool) {
 	at, known := s.byID[id]
@@ -305,6 +324,7 @@ func (s *State) take(id record.ProducerID) int32 {
 	}
 	s.slots[at] = slot{entry: Entry{ID: id, Epoch: record.NoProducerEpoch}}
 	s.byID[id] = at
+	s.lowest = min(s.lowest, id)
 	return at
 }
 

@@ -66,7 +66,7 @@ func (l *Logs) Roll(rep *Replica, base record.Offset) {
 	op := contract.DiskOp{Kind: contract.DiskRoll, Stream: rep.ID, Base: base, Index: rep.Indexing(),
 		CatchesUp: l.catchesUp(rep)}
 	if len(rep.Segments()) > 1 {
-		op.State = l.state(rep)
+		op.State = rep.state()
 		l.storedChanged(rep)
 	}
 	l.Effects.Disk = append(l.Effects.Disk, op)

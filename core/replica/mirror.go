@@ -59,27 +59,18 @@ func (r *Replica) CopiedEnd(p mirror.Partition) record.Offset {
 	return min(r.Start, p.Seal.Copied) // Retention has removed the epochs of the copied records.
 }
 
-// ForgetCopiedBatches removes the batches of a mirror's source from the producer state. An earlier release that loads
-// a snapshot would take a local batch with the same producer ID for a duplicate, and so would this one after the
-// mirror feature is lowered. Transactional producers stay until the reset marker.
-func (l *Logs) ForgetCopiedBatches(rep *Replica) {
-	t := l.Committed.Mirrored(rep.ID.Topic)
-	if t == nil || l.Revision < contract.RevisionOfDemotion {
-		return
-	}
-	p := t.Partition(rep.ID.Partition)
-	copied := min(rep.CopiedEnd(p), p.Seal.Copied)
-	if committed := l.CommittedPartition(rep); t.ReadOnly() && !t.Held && committed != nil {
-		if t.State != mirror.Promoting {
-			p.Fence = committed.LeaderEpoch + 1
-		}
-		p.Seal.Copied = rep.Start
-		copied = rep.CopiedEnd(p)
-	}
-	for _, e := range rep.Producers.Entries() {
-		if !e.Open && !e.Marked {
-			l.ForgetBatches(rep, e.ID, copied)
-		}
+// HasSharedProducerID reports whether a replica knows a producer whose ID both this cluster and another one may have
+// assigned.
+func (l *Logs) HasSharedProducerID(rep *Replica) bool {
+	lowest, ok := rep.Producers.Lowest()
+	return ok && lowest < mirror.SharedIDsEnd(l.Committed.NextProducerID())
+}
+
+// keepSharedProducerID protects the result of HasSharedProducerID from expiry and eviction until the promotion. A
+// replica that rebuilds its state from the log would know the expired producers again.
+func (l *Logs) keepSharedProducerID(rep *Replica) {
+	if l.Revision >= contract.RevisionOfDemotion && l.ReadOnly(rep) && l.HasSharedProducerID(rep) {
+		rep.Producers.RenewLowest(l.Now.Wall)
 	}
 }
 

@@ -114,6 +114,7 @@ func (l *Logs) evictProducers(rep *Replica, most int) int {
 	if excess <= 0 {
 		return 0
 	}
+	l.keepSharedProducerID(rep)
 	idleMs := min(l.Config.ProducerMinRetentionMs, l.Node.ProducerExpirationMs)
 	evicted := rep.Producers.Evict(l.idleSince(idleMs), min(excess, most))
 	l.countProducers(rep)

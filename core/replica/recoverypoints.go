@@ -111,7 +111,7 @@ func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 		l.Moves.Of(id).Swaps() {
 		return 0
 	}
-	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: l.state(rep),
+	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),
 		Close: p.Closing}
 	l.Effects.Disk = append(l.Effects.Disk, op)
 	rep.checkpointing, rep.newBytes = true, 0

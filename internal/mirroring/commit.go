@@ -103,9 +103,7 @@ func (s *Session) copyOffsets(x offsetCopy) (outcome offsetOutcome, err error) {
 	outcome.differing = sortedKeys(plan.differing)
 	outcome.active, err = s.commit(changes, local)
 	outcome.behind = slices.DeleteFunc(slices.Clone(outcome.active), func(g string) bool { return !plan.advancing[g] })
-	if x.mode == heldCopy {
-		outcome.held = sortedKeys(plan.advancing)
-	}
+	outcome.held = slices.DeleteFunc(sortedKeys(plan.advancing), func(g string) bool { return !x.holds(g) })
 	return outcome, cmp.Or(localErr, confirmErr, err)
 }
 

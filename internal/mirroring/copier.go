@@ -256,7 +256,7 @@ const failuresBeforeReport = 5
 
 // Report returns the copier's state. Its cost grows with the number of partitions.
 func (c *Copier) Report() *Report {
-	r := &Report{Bytes: c.bytes, Skipped: c.skipped}
+	r := &Report{Bytes: c.bytes, Skipped: c.skipped, Quota: c.quotas.describe(c.now.Mono)}
 	var failing *partitionCopy
 	for _, p := range c.parts { // any order: computes sums and a minimum
 		if p.source.end >= 0 {

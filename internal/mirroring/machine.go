@@ -71,13 +71,20 @@ type loop struct {
 	calls      []Call
 	pending    map[uint64]func(Result)
 	sessions   []*Session
+	quotas     quotaDelays
 }
 
 func (l *loop) send(side Side, op proto.Operation, then func(Result)) {
 	if l.lastCallID++; l.pending == nil {
 		l.pending = map[uint64]func(Result){}
 	}
-	l.pending[l.lastCallID], l.calls = then, append(l.calls, Call{l.lastCallID, side, op})
+	l.pending[l.lastCallID] = func(r Result) {
+		if r.Err == nil {
+			l.quotas.observe(l.now.Mono, side, r.Response)
+		}
+		then(r)
+	}
+	l.calls = append(l.calls, Call{l.lastCallID, side, op})
 }
 
 // machineClosed is the panic value that unwinds a session's coroutine when its machine is closed.

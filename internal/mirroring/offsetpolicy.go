@@ -77,13 +77,36 @@ type offsetCopy struct {
 	// origin.
 	previous groupOffsets
 	mode     copyMode
+	// incomplete lists the topics that may lack records which were written before wanted was read.
+	incomplete []string
+}
+
+// holds reports whether the offsets of a group may not advance.
+func (x *offsetCopy) holds(group string) bool {
+	if x.mode != heldCopy {
+		return false
+	}
+	_, declared := x.view.Spec.Outputs(group)
+	return !declared || x.incompleteOutput(group) != ""
+}
+
+// incompleteOutput returns an incomplete topic to which a group may write, or "". The Kafka protocol does not show
+// which group has produced a record, so only a declaration rules a topic out.
+func (x *offsetCopy) incompleteOutput(group string) string {
+	outputs, declared := x.view.Spec.Outputs(group)
+	for _, topic := range x.incomplete {
+		if !declared || mirror.Matches(outputs, topic) {
+			return topic
+		}
+	}
+	return ""
 }
 
 type copyMode uint8
 
 const (
 	periodicCopy copyMode = iota
-	heldCopy              // no offset may advance, because the output of a consumer may be missing
+	heldCopy              // an offset may advance only if the declared outputs of its group are complete
 	finalCopy             // the source is idle, and ends are the final log end offsets
 )
 
@@ -103,6 +126,10 @@ func (x *offsetCopy) plan(local groupOffsets) offsetPlan {
 		}
 	})
 	x.wanted.each(all.set)
+	held := map[string]bool{}
+	for group := range all { // any order: fills a map
+		held[group] = x.holds(group)
+	}
 	all.each(func(group string, p partition, source committedOffset) {
 		f := offsetFacts{source: source, local: local.get(group, p), moved: moved[group]}
 		f.obsolete = x.view.wasTruncated(p, f.local) || f.local == x.previous.get(group, p) ||
@@ -112,11 +139,11 @@ func (x *offsetCopy) plan(local groupOffsets) offsetPlan {
 			plan.differing[group] = true
 		case advanceOffset:
 			plan.advancing[group] = true
-			if x.mode != heldCopy {
+			if !held[group] {
 				plan.changes.set(group, p, f.replacement())
 			}
 		case replaceOffset, deleteOffset:
-			if x.mode == heldCopy && source.offset == f.local.offset && source.metadata != f.local.metadata {
+			if held[group] && source.offset == f.local.offset && source.metadata != f.local.metadata {
 				plan.advancing[group] = true // some consumers store their progress in the metadata
 				return
 			}

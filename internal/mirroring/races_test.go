@@ -225,7 +225,7 @@ func TestTargetsBelongToTheCopiedTopic(t *testing.T) {
 		v.Topics = []mirror.TopicDescription{{Name: "t", Topic: mirror.Topic{State: mirror.Copying},
 			Epochs: make([]record.Epoch, 2)}}
 		err := runProcedure(func(s *Session) error {
-			_, err := new(Rounds).readTargets(s, v, source)
+			_, err := s.readTargets(v, source, v.copyingPartitions())
 			return err
 		}, func(call Call) (kmsg.Response, error) {
 			broker := int32(0)

@@ -39,6 +39,9 @@ type Rounds struct {
 	ends         Report
 	held         string // why a stopped topic holds back committed offsets, or ""
 	gaps         roundGaps
+
+	offsetsCopiedAt int64    // when a round last began to copy offsets
+	independent     []string // the groups whose offsets are copied although the rounds are delayed
 }
 
 // roundGaps holds the latest gaps that each step of a round has found.
@@ -51,6 +54,7 @@ type roundGaps struct {
 func NewRounds(cfg Config) *Rounds {
 	r := &Rounds{cfg: cfg.withDefaults()}
 	r.start(r.cfg.Options, r.roundLoop)
+	r.start(r.cfg.Options, r.independentLoop)
 	return r
 }
 
@@ -80,6 +84,11 @@ func (r *Rounds) Report() *Report {
 			report.Waiting = report.Error + releaseHint
 		}
 	}
+	if len(r.independent) > 0 && r.isDelayed() {
+		report.Waiting = cmp.Or(report.Waiting, report.Error, "the round has not ended") +
+			gap("; these groups are exempt, because their declared outputs are copied: %s", r.independent)[0]
+	}
+	report.Quota = r.quotas.describe(r.now.Mono)
 	return report
 }
 
@@ -157,7 +166,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 		return delaysOffsets(cmp.Or(err, offsetsErr))
 	}
 	point.Covers = v.newest
-	targets, err := r.readTargets(s, v, source)
+	targets, err := s.readTargets(v, source, v.copyingPartitions())
 	if err != nil {
 		return delaysOffsets(err)
 	}
@@ -175,7 +184,9 @@ const offsetsWait = "; the offsets of all groups wait for this"
 
 // releaseHint follows offsetsWait if a single topic is the cause.
 const releaseHint = "; to give up the topic and release them, add it to --exclude of odradek mirror alter, and then " +
-	"delete its copy, or keep it with odradek mirror failover --topic"
+	"delete its copy, or keep it with odradek mirror failover --topic" + writesHint
+
+const writesHint = "; to release only the groups that do not write to it, declare their outputs with --writes"
 
 // intervalsBeforeHint is the number of sync intervals for which a round waits before it reports releaseHint.
 const intervalsBeforeHint = 6
@@ -325,13 +336,16 @@ func (s *Session) unknownToAllBrokers(c *cluster, topic string) bool {
 	})
 }
 
-func (r *Rounds) readTargets(s *Session, v *mirrorView, source *cluster) (map[partition]copyTarget, error) {
-	var list []partition
+func (v *mirrorView) copyingPartitions() (list []partition) {
 	for _, t := range v.selectTopics(nil) {
 		if t.State == mirror.Copying {
 			list = append(list, partitionsOf(t.Name, len(t.Epochs))...)
 		}
 	}
+	return list
+}
+
+func (s *Session) readTargets(v *mirrorView, source *cluster, list []partition) (map[partition]copyTarget, error) {
 	ends, targets := s.currentEnds(source, list), map[partition]copyTarget{}
 	for _, p := range list {
 		l, _ := source.leader(p)
@@ -341,6 +355,11 @@ func (r *Rounds) readTargets(s *Session, v *mirrorView, source *cluster) (map[pa
 		return nil, ends.err
 	}
 	return targets, s.confirmTopicIDs(v, source, list, ends)
+}
+
+func (v *mirrorView) hasReached(p partition, t copyTarget) bool {
+	log, led := v.logs[p]
+	return led && log.End == 0 && t.end == 0 || v.whyBehind(p, t) == ""
 }
 
 // whyBehind explains why a partition has not reached its target, or returns "" if it has.
@@ -360,7 +379,6 @@ func (v *mirrorView) whyBehind(p partition, t copyTarget) string {
 
 // awaitTargets waits until all partitions have reached their targets, and returns the end offsets of those that are
 // still being copied. It returns nil if the round must be abandoned. During a long wait it keeps creating new topics.
-// Any group may have produced the missing records, so all offsets wait.
 func (r *Rounds) awaitTargets(
 	s *Session, v *mirrorView, targets map[partition]copyTarget,
 ) (map[partition]record.Offset, error) {
@@ -374,10 +392,7 @@ func (r *Rounds) awaitTargets(
 		if slices.ContainsFunc(pending, removed) {
 			return nil, nil // the topic has stopped or was deleted before it had the records
 		}
-		pending = slices.DeleteFunc(pending, func(p partition) bool {
-			log, led := v.logs[p]
-			return led && log.End == 0 && targets[p].end == 0 || v.whyBehind(p, targets[p]) == ""
-		})
+		pending = slices.DeleteFunc(pending, func(p partition) bool { return v.hasReached(p, targets[p]) })
 		if len(pending) == 0 {
 			break
 		}
@@ -415,9 +430,9 @@ func (r *Rounds) awaitTargets(
 	return ends, nil
 }
 
-// stoppedOutput returns a stopped topic that may lack records of the source, or "". The Kafka protocol does not show
-// which group has produced a record, so such a topic holds back all groups until the operator repairs or excludes it.
-func (s *Session) stoppedOutput(v *mirrorView, source *cluster) string {
+// stoppedOutputs returns the stopped topics that may lack records of the source. They hold back the groups that may
+// write to them, until the operator repairs or excludes them.
+func (s *Session) stoppedOutputs(v *mirrorView, source *cluster) (names []string) {
 	for _, t := range v.selectTopics(nil) {
 		sourceTopic := source.topics[t.Name]
 		if t.State != mirror.Stopped || !v.Spec.Selects(t.Name) ||
@@ -425,28 +440,34 @@ func (s *Session) stoppedOutput(v *mirrorView, source *cluster) string {
 			continue
 		}
 		if sourceTopic == nil {
-			return t.Name
+			names = append(names, t.Name)
+			continue
 		}
 		list := partitionsOf(t.Name, len(sourceTopic.leaders))
 		ends := s.currentEnds(source, list)
 		if ends.err != nil || slices.ContainsFunc(list, func(p partition) bool { return ends.byPartition[p] > 0 }) {
-			return t.Name
+			names = append(names, t.Name)
 		}
 	}
-	return ""
+	return names
 }
 
 // copyOffsets copies the source's offsets of the partitions in ends, and sets r.held if some may not advance.
 func (r *Rounds) copyOffsets(s *Session, v *mirrorView, source *cluster, offsets groupOffsets,
 	ends map[partition]record.Offset) error {
 	x := offsetCopy{view: v, source: source, ends: ends, wanted: offsets.clampTo(ends), previous: r.previous}
-	stopped := s.stoppedOutput(v, source)
-	if stopped != "" {
+	r.offsetsCopiedAt = r.now.Mono
+	x.incomplete = s.stoppedOutputs(v, source)
+	if len(x.incomplete) > 0 {
 		x.mode = heldCopy
 	}
 	outcome, err := s.copyOffsets(x)
-	r.held = strings.Join(gap("the offsets of these groups are held back: %s; they may have written to the stopped "+
-		"topic %s, so rejoin it, or exclude it with odradek mirror alter", outcome.held, stopped), "")
+	r.held = ""
+	if len(outcome.held) > 0 {
+		r.held = gap("the offsets of these groups are held back: %s; they may have written to the stopped topic %s, "+
+			"so rejoin it, or exclude it with odradek mirror alter"+writesHint, outcome.held,
+			x.incompleteOutput(outcome.held[0]))[0]
+	}
 	if err == nil {
 		r.previous, r.gaps.offsets = x.wanted, outcome.gaps()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -136,6 +137,9 @@ func (v *mirrorView) status() *Status {
 	s := &Status{Name: v.Name, Source: v.Source, Paused: v.Paused, RecoveryPoint: timeOrNull(v.Point.Time),
 		Error: v.Error, Waiting: v.Waiting, Topics: []TopicStatus{}, Spec: v.Spec, Closed: v.Closed,
 		AgeMs: int64(v.now - cmp.Or(v.Point.Time, v.Created)), generation: v.Generation, Gaps: v.gaps()}
+	if v.Quota != "" {
+		s.Waiting = strings.TrimSuffix(v.Quota+"; "+v.Waiting, "; ")
+	}
 	for i := range v.Topics {
 		s.Topics = append(s.Topics, v.topicStatus(&v.Topics[i]))
 	}
@@ -235,6 +239,7 @@ func isPromoted(t mirror.TopicDescription) bool { return t.State == mirror.Promo
 // Report is the part of a mirror's status that only the Copier or Rounds knows.
 type Report struct {
 	Error, Waiting      string
+	Quota               string
 	SourceEnds          map[record.UUID][]record.Offset // by local topic ID
 	SourceChecked       record.UnixMillis
 	Lag, Bytes, Skipped int64
@@ -244,6 +249,7 @@ type Report struct {
 // Annotate adds the report to a mirror description that the broker's core has built.
 func (r *Report) Annotate(d *mirror.Description) {
 	d.Error, d.Waiting = cmp.Or(d.Error, r.Error), cmp.Or(d.Waiting, r.Waiting)
+	d.Quota = cmp.Or(d.Quota, r.Quota)
 	d.SourceChecked = max(d.SourceChecked, r.SourceChecked)
 	mergeCoverage(&d.Coverage, r.Coverage)
 	for i := range d.Topics {

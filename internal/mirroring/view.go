@@ -112,6 +112,7 @@ func (s *Session) describeAll(name string) ([]*mirrorView, error) {
 // and only if that broker has the topic's current generation.
 func (v *mirrorView) merge(d *mirror.Description) {
 	v.Error, v.Waiting = cmp.Or(v.Error, d.Error), cmp.Or(v.Waiting, d.Waiting)
+	v.Quota = cmp.Or(v.Quota, d.Quota)
 	v.SourceChecked = max(v.SourceChecked, d.SourceChecked)
 	mergeCoverage(&v.Coverage, d.Coverage)
 	for i := range d.Topics {

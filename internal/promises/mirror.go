@@ -18,12 +18,13 @@ import (
 type mirrorCheck struct {
 	dir, program string
 	east, west   *node
+	westBrokers  []*node           // the other nodes of west
 	values       map[string]string // the expected records of each topic
 	err          error
 }
 
 // checkMirror tests format 3. Each side must continue the topics that the other has copied or promoted. Both clusters
-// assign the same producer IDs, so a record is lost if a promoted topic remembers the source's producers.
+// can assign the same producer IDs, so a record is lost if a promoted topic remembers the source's producers.
 func checkMirror(ctx context.Context, r *run) error {
 	if !r.released.release.reads("3") {
 		return nil
@@ -33,15 +34,26 @@ func checkMirror(ctx context.Context, r *run) error {
 	if err := errors.Join(errOld, errNew); err != nil {
 		return err
 	}
-	for i, c := range []struct{ name, first, second string }{{"upgrade", old, current}, {"rollback", current, old}} {
+	for i, c := range []struct {
+		name      string
+		westNodes int
+		run       func(*mirrorCheck)
+	}{
+		{"upgrade", 1, func(m *mirrorCheck) { m.begin(ctx, old); m.finish(ctx, current) }},
+		{"rollback", 1, func(m *mirrorCheck) { m.begin(ctx, current); m.finish(ctx, old) }},
+		{"crash and rollback", 1, func(m *mirrorCheck) { m.crashAndRollBack(ctx, current, current, old) }},
+		{"upgrade, crash and rollback", 1, func(m *mirrorCheck) { m.crashAndRollBack(ctx, old, current, old) }},
+		{"upgraded controller", 2, func(m *mirrorCheck) { m.promoteDuringUpgrade(ctx, current, old, current) }},
+		{"upgraded broker", 2, func(m *mirrorCheck) { m.promoteDuringUpgrade(ctx, old, current, current) }},
+	} {
 		m := &mirrorCheck{dir: filepath.Join(r.work, fmt.Sprint("mirror", i)), values: map[string]string{}}
-		m.east, m.west = m.newNode("east"), m.newNode("west")
+		nodes := append(m.newCluster("east", 1), m.newCluster("west", c.westNodes)...)
 		if m.err != nil {
 			return m.err
 		}
-		m.begin(ctx, c.first)
-		m.finish(ctx, c.second)
-		testcluster.Cluster{m.east, m.west}.Kill()
+		m.east, m.west, m.westBrokers = nodes[0], nodes[1], nodes[2:]
+		c.run(m)
+		nodes.Kill()
 		if m.err != nil {
 			r.broken("mirror", "%s: %v", c.name, m.err)
 		}
@@ -49,8 +61,13 @@ func checkMirror(ctx context.Context, r *run) error {
 	return nil
 }
 
-func (m *mirrorCheck) newNode(name string) *node {
-	nodes, err := testcluster.Processes("", testcluster.Config{Nodes: 1, Dir: filepath.Join(m.dir, name),
+func (m *mirrorCheck) newCluster(name string, size int) testcluster.Cluster {
+	var voters []int
+	if size > 1 {
+		voters = []int{1}
+	}
+	nodes, err := testcluster.Processes("", testcluster.Config{Nodes: size, Voters: voters,
+		Dir:       filepath.Join(m.dir, name),
 		ClusterID: name + strings.Repeat("A", 18), Settings: []string{"mirror.sources.dir=" + m.dir,
 			"mirror.sync.interval.ms=200", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0"}})
 	if err != nil {
@@ -59,7 +76,7 @@ func (m *mirrorCheck) newNode(name string) *node {
 	}
 	m.err = errors.Join(m.err, os.MkdirAll(m.dir, 0o755),
 		os.WriteFile(filepath.Join(m.dir, name+".properties"), []byte("bootstrap.servers="+nodes[0].Clients), 0o600))
-	return nodes[0]
+	return nodes
 }
 
 // begin leaves one topic that is promoted, and one that is being copied.
@@ -108,10 +125,15 @@ func (m *mirrorCheck) serve(ctx context.Context, program string) {
 // produce writes the next number to each topic, with a new idempotent producer.
 func (m *mirrorCheck) produce(ctx context.Context, n *node, topics ...string) {
 	for _, topic := range topics {
-		value := fmt.Sprintln(strings.Count(m.values[topic], "\n"))
-		m.values[topic] += value
-		m.run(ctx, n, "produce "+topic, value)
+		m.run(ctx, n, "produce "+topic, m.nextValue(topic))
 	}
+}
+
+// nextValue adds a line to the expected records of a topic, and returns it.
+func (m *mirrorCheck) nextValue(topic string) string {
+	value := fmt.Sprintln(strings.Count(m.values[topic], "\n"))
+	m.values[topic] += value
+	return value
 }
 
 func (m *mirrorCheck) expect(ctx context.Context, n *node, line, want string) {

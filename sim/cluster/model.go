@@ -48,7 +48,7 @@ func (n *Node) publishToModel(img *image.Image) {
 		number, _ := strconv.Atoi(port) // the simulator has chosen the address
 		p.model = &model.Broker{ID: int32(n.Self()), Host: host, Port: int32(number), Listener: ListenerName(false),
 			ClusterID: p.View.ClusterID, AutoCreate: n.Cfg.AutoCreateTopics, Authorizer: n.Cfg.Authorizer,
-			SuperUsers: n.Cfg.SuperUsers, AllowEveryone: n.Cfg.AllowEveryone}
+			SuperUsers: n.Cfg.SuperUsers, AllowEveryone: n.Cfg.AllowEveryone, Mirroring: n.Cfg.Mirror.Dir != ""}
 		n.W.models.log.start(n)
 		n.W.models.group.start(n)
 		n.W.models.admin.start(n)

@@ -118,7 +118,6 @@ func (l *Logs) Observe(s *Step) {
 		if o == nil {
 			continue
 		}
-		l.noteCopied(s, op.Stream)
 		switch op.Kind {
 		case contract.DiskCreate:
 			o.root, o.deleted = l.node.Disk.Root(int(op.Dir)), false

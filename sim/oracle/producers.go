@@ -47,7 +47,6 @@ type producerClock struct {
 	wall    record.UnixMillis // the node's clock at its last step
 	elapsed int64             // the sum of the forward movements of that clock, in milliseconds
 	uses    map[producerKey][]producerUse
-	copied  map[stream.ID]record.Offset // the end of the batches that a mirror has copied
 }
 
 type producerKey struct {
@@ -84,28 +83,9 @@ func (c *producerClock) noteLoaded(ev *contract.Event) {
 	}
 }
 
-// noteCopied records which batches a producer snapshot may omit.
-func (c *producerClock) noteCopied(s *Step, id stream.ID) {
-	if s.Image == nil || s.Image.Mirrored(id.Topic) == nil {
-		return
-	}
-	t := s.Image.Mirrored(id.Topic)
-	end := t.Partition(id.Partition).Seal.Copied
-	if state, ok := s.Core.Look(id); ok && t.ReadOnly() && !t.Held {
-		end = state.LogEnd
-	}
-	if c.copied == nil {
-		c.copied = map[stream.ID]record.Offset{}
-	}
-	c.copied[id] = max(c.copied[id], end)
-}
-
 // mayHaveExpired reports whether this node may drop the state that a producer had after its batch at an offset. That
 // takes producer.id.expiration.ms on the node's clock, from that batch or from the end of its transaction.
 func (l *Logs) mayHaveExpired(log stream.ID, id record.ProducerID, last record.Offset) bool {
-	if last < l.copied[log] { // Their producers write to the source, so no retry can arrive here.
-		return true
-	}
 	uses := l.uses[producerKey{log, id}]
 	i := slices.IndexFunc(uses, func(u producerUse) bool { return u.last == last })
 	if !l.rules.Forgets || i < 0 {

@@ -18,9 +18,9 @@ import (
 
 // specFlags are the flags of create and alter.
 type specFlags struct {
-	topics, exclude, groups, acls, configs []string
-	throttle                               string
-	replicas                               int16
+	topics, exclude, groups, acls, writes, configs []string
+	throttle                                       string
+	replicas                                       int16
 }
 
 func (f *specFlags) add(cmd *cobra.Command) {
@@ -30,6 +30,8 @@ func (f *specFlags) add(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.groups, "group", nil, "groups whose committed offsets are copied, "+patternSyntax+
 		" (default: *)")
 	flags.StringArrayVar(&f.acls, "acls", nil, "principals whose ACLs are made equal to the source's, "+patternSyntax)
+	flags.StringArrayVar(&f.writes, "writes", nil, "topics to which a group's application writes, as GROUP=TOPIC, or "+
+		"GROUP= for none; other topics then do not hold back its offsets (repeatable; both sides accept PREFIX*)")
 	flags.StringVar(&f.throttle, "throttle", "", "bytes per second that each broker may fetch, such as 50MB, or off")
 	flags.Int16VarP(&f.replicas, "replicas", "r", 0, "replication factor of new topics (default: as on the source)")
 	flags.StringArrayVarP(&f.configs, "config", "c", nil,
@@ -40,7 +42,7 @@ func (f *specFlags) add(cmd *cobra.Command) {
 // applyTo replaces the settings whose flags are given.
 func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
 	for _, list := range []struct{ flag, field *[]string }{{&f.topics, &spec.Topics}, {&f.exclude, &spec.Exclude},
-		{&f.groups, &spec.Groups}, {&f.acls, &spec.ACLs}} {
+		{&f.groups, &spec.Groups}, {&f.acls, &spec.ACLs}, {&f.writes, &spec.Writes}} {
 		if slices.Equal(*list.flag, []string{""}) {
 			*list.field = nil
 		} else if len(*list.flag) > 0 {

@@ -4,8 +4,15 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/internal/checks/need"
+	"odradek/node/runtime"
 )
 
 func (c *cluster) endOffset(topic string) int64 {
@@ -53,23 +60,58 @@ func TestCutoverAppendsOnlyAfterTransactions(t *testing.T) {
 	}
 }
 
+func (c *cluster) newProducerID() record.ProducerID {
+	resp, err := c.client.Do(c.t.Context(), clientlib.Operation{Request: kmsg.NewPtrInitProducerIDRequest(),
+		Target: proto.Broker(1), Refused: func(r kmsg.Response) errcode.Code {
+			return errcode.Code(r.(*kmsg.InitProducerIDResponse).ErrorCode)
+		}})
+	c.check(err)
+	return record.ProducerID(resp.(*kmsg.InitProducerIDResponse).ProducerID)
+}
+
 // Without the feature, a broker knows as little about the copied batches as an earlier release does.
-func TestSourceProducersStayForgottenWithoutTheFeature(t *testing.T) {
+func TestProducersStaySeparateWithoutTheFeature(t *testing.T) {
 	t.Parallel()
-	for _, restarts := range []bool{false, true} {
-		a, b := start(t, "a", 1), start(t, "b", 1)
-		a.run("topic create t")
-		a.produceAs("t", 0, 77, "copied")
-		b.mirror(a, "--topic t")
-		b.sync()
-		b.promote(a)
-		b.run("mirror delete m")
-		b.run("cluster features downgrade odradek.mirror.version=0")
-		if restarts {
-			b.stop(1)
-			b.restart(1)
-		}
-		equal(t, "produce", b.produceAs("t", 0, 77, "new"), errcode.None)
-		equal(t, fmt.Sprint("values with a restart: ", restarts), b.values("t"), "copied new")
-	}
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	early := b.newProducerID()
+	a.run("topic create t")
+	a.produceAs("t", 0, a.newProducerID(), "copied")
+	b.mirror(a, "--topic t")
+	b.sync()
+	b.promote(a)
+	b.run("mirror delete m")
+	b.run("cluster features downgrade odradek.mirror.version=0")
+	equal(t, "produce", b.produceAs("t", 0, early, "new"), errcode.None)
+	equal(t, "values", b.values("t"), "copied new")
+	equal(t, "the end offset", b.endOffset("t"), 2)
+}
+
+// A cluster that has assigned producer IDs before mirroring was enabled marks exactly the partitions that have one of
+// them, even if that producer has been idle for long.
+func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1, "producer.id.expiration.ms=50",
+		"producer.id.expiration.check.interval.ms=20")
+	b.stop(1)
+	b.check(b.nodes.Node(1).Start(t.Context(), func(_ int, o *runtime.Options) {
+		o.Config = append(o.Config, contract.KeyValue{Key: "mirror.sources.dir"})
+	}))
+	early := b.newProducerID()
+	b.stop(1)
+	b.restart(1)
+	a.run("topic create shared separate")
+	a.produceAs("shared", 0, early, "copied")
+	a.produceAs("shared", 0, 5000, "copied")
+	a.produceAs("separate", 0, 5000, "copied")
+	b.mirror(a, "--topic *")
+	b.sync()
+	need.Eventually(t, "idle producers expire", func() bool {
+		resp, err := b.client.Do(t.Context(), clientlib.Operation{Target: proto.Broker(1),
+			Request: &kmsg.DescribeProducersRequest{
+				Topics: []kmsg.DescribeProducersRequestTopic{{Topic: "shared", Partitions: []int32{0}}}}})
+		return err == nil && len(resp.(*kmsg.DescribeProducersResponse).Topics[0].Partitions[0].ActiveProducers) < 2
+	})
+	b.promote(a)
+	equal(t, "the end of shared", b.endOffset("shared"), 3)
+	equal(t, "the end of separate", b.endOffset("separate"), 1)
 }

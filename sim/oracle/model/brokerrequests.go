@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
 )
 
@@ -94,6 +95,10 @@ func (r *ruling) allocateProducerIDs() kmsg.Response {
 	r.anyRecords = true
 	first, end := r.image.NextProducerID(), r.decision.After.NextProducerID()
 	r.require(end > first, "the metadata reserves no producer IDs")
+	if r.broker.Mirroring && mirror.IsPrivateID(end) && !mirror.IsPrivateID(first) {
+		r.require(mirror.SharedIDsEnd(end) >= first, "the private range does not record the earlier producer IDs")
+		first = end - record.ProducerID(max(r.actual.(*kmsg.AllocateProducerIDsResponse).ProducerIDLen, 1))
+	}
 	return &kmsg.AllocateProducerIDsResponse{ProducerIDStart: int64(first), ProducerIDLen: int32(end - first)}
 }
 

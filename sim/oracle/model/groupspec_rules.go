@@ -271,13 +271,20 @@ func (c *groupCoordinator) orphaned(o *storedOffset) bool {
 	return !ok || !o.belongsTo(t.ID) || !o.topicID.IsZero() && o.topicID != t.ID
 }
 
+// isMirrored reports whether a mirror would replace an offset that is not orphaned, if the offset expired.
+func (c *groupCoordinator) isMirrored(g *storedGroup, o *storedOffset) bool {
+	t, _ := c.step.Image.Topic(o.of)
+	state := c.step.Image.Mirrored(t.ID)
+	return state.ReadOnly() && mirror.Matches(c.step.Image.Mirror(state.Mirror).Spec.Groups, g.id)
+}
+
 // removable reports whether an offset has lost its topic, or has expired (KIP-211, KIP-496).
 func (c *groupCoordinator) removable(g *storedGroup, o *storedOffset) bool {
 	from, state := o.CommitTimestamp, g.live.state
 	switch {
 	case c.orphaned(o):
 		return true
-	case g.hasPending(o.groupPartition) || g.consumes(o.of) || o.origin() == mirror.Copied:
+	case g.hasPending(o.groupPartition) || g.consumes(o.of) || o.origin() == mirror.Copied || c.isMirrored(g, o):
 		return false
 	case state != classicEmpty && (state != classicStable || g.live.protocolType != consumerType):
 		return false

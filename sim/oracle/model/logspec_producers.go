@@ -67,13 +67,6 @@ func (r *replicaView) producerStates(id int64) []producerState {
 	return states
 }
 
-// isOfSource reports whether a producer has no open transaction, and only batches that a mirror has copied.
-func (r *replicaView) isOfSource(p producerState) bool {
-	m := r.image.Mirrored(r.topic.ID)
-	return p.count > 0 && p.first < 0 &&
-		(m.ReadOnly() || p.batches[p.count-1].offset < int64(m.Partition(r.id.Partition).Seal.Copied))
-}
-
 func (p *producerState) remember(b rememberedBatch) {
 	if p.count == len(p.batches) {
 		p.count = copy(p.batches[:], p.batches[1:])
@@ -179,9 +172,6 @@ func (r *replicaView) activeProducers(got []activeProducer) (list []activeProduc
 	for _, id := range slices.Compact(ids) {
 		at := slices.IndexFunc(got, func(a activeProducer) bool { return a.ProducerID == id })
 		states := r.logs.producer(&r.replicaLog, id)
-		if slices.ContainsFunc(states, r.isOfSource) {
-			states = append(slices.Clip(states), unknownProducer())
-		}
 		if at < 0 && !states[len(states)-1].known {
 			continue
 		}

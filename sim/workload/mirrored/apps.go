@@ -101,7 +101,8 @@ func (a *apps) pipeline(s *workload.Script) {
 		if producers[output] == nil {
 			producers[output] = &producerState{id: firstProducerID}
 		}
-		if end, ok := a.produce(s, output, producers[output]); ok && s.OneIn(2) {
+		end, ok := a.produce(s, output, producers[output])
+		if ok && s.OneIn(2) && (output.Topic == ordersTopic || !a.declaresOutputs()) {
 			a.commit(s, input, outputReference(output, end))
 		}
 		if !a.stopping {
@@ -109,6 +110,10 @@ func (a *apps) pipeline(s *workload.Script) {
 		}
 	}
 }
+
+// declaresOutputs reports whether the pipeline's commits depend only on ordersTopic, and the mirror is told so. That
+// matters most with a throttle, which makes topics lag.
+func (x *side) declaresOutputs() bool { return x.opt.Throttle > 0 }
 
 // outputReference returns the metadata of a commit, which checkCopiedOffsets reads.
 func outputReference(output *mirrorcheck.Log, end record.Offset) string {

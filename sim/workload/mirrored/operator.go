@@ -58,6 +58,9 @@ func (r *run) operate(s *workload.Script) {
 func (x *side) createMirror(s *workload.Script) {
 	spec := mirror.Spec{Topics: x.topics, Groups: []string{pipelineGroup + "*"}, Throttle: x.opt.Throttle,
 		Replicas: x.replicas()}
+	if x.declaresOutputs() {
+		spec.Writes = []string{pipelineGroup + "*=", pipelineGroup + "=" + ordersTopic}
+	}
 	if x.copiesACLs() {
 		spec.ACLs = []string{appPrincipal + "*"}
 	}

@@ -22,7 +22,7 @@ func (r *reader) mirror(o *object) {
 	}
 	name := o.text("name")
 	spec := mirror.Spec{Topics: patterns("topics"), Exclude: patterns("exclude"), Groups: patterns("groups"),
-		ACLs: patterns("acls"), Replicas: int16(o.positive("replicationFactor", 16))}
+		ACLs: patterns("acls"), Writes: patterns("writes"), Replicas: int16(o.positive("replicationFactor", 16))}
 	if len(spec.Groups) == 0 {
 		spec.Groups = []string{"*"}
 	}
@@ -56,7 +56,7 @@ func mirrorDocuments(mirrors map[string]mirror.Spec) (list []*document) {
 			configs[c.Name] = c.Value
 		}
 		d := &document{Kind: "Mirror", Name: name, Topics: spec.Topics, Exclude: spec.Exclude, Groups: spec.Groups,
-			ACLs: spec.ACLs, ReplicationFactor: spec.Replicas, Config: typedValues(configs)}
+			ACLs: spec.ACLs, Writes: spec.Writes, ReplicationFactor: spec.Replicas, Config: typedValues(configs)}
 		if spec.Throttle > 0 {
 			d.Throttle = strconv.FormatInt(spec.Throttle, 10)
 		}

@@ -49,7 +49,7 @@ func (r *reader) document(n *yaml.Node) {
 	case "UserGroup":
 		r.group(o.allowOnly("apiVersion", "kind", "name", "members").require("name", "members"))
 	case "Mirror":
-		r.mirror(o.allowOnly("apiVersion", "kind", "name", "topics", "exclude", "groups", "acls", "throttle",
+		r.mirror(o.allowOnly("apiVersion", "kind", "name", "topics", "exclude", "groups", "acls", "writes", "throttle",
 			"replicationFactor", "config").require("name", "topics"))
 	case "Quota":
 		r.quota(o.allowOnly("apiVersion", "kind", "user", "clientId", "ip", "limits").require("limits"))

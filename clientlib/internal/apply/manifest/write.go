@@ -24,6 +24,7 @@ type document struct {
 	Exclude           []string       `yaml:"exclude,omitempty,flow" json:"exclude,omitempty"`
 	Groups            []string       `yaml:"groups,omitempty,flow" json:"groups,omitempty"`
 	ACLs              []string       `yaml:"acls,omitempty,flow" json:"acls,omitempty"`
+	Writes            []string       `yaml:"writes,omitempty,flow" json:"writes,omitempty"`
 	Throttle          string         `yaml:"throttle,omitempty" json:"throttle,omitempty"`
 	Partitions        int32          `yaml:"partitions,omitempty" json:"partitions,omitempty"`
 	ReplicationFactor int16          `yaml:"replicationFactor,omitempty" json:"replicationFactor,omitempty"`

@@ -19,6 +19,7 @@ func mirrorFields(spec mirror.Spec) map[string]string {
 	set("exclude", strings.Join(spec.Exclude, ","))
 	set("groups", strings.Join(spec.Groups, ","))
 	set("acls", strings.Join(spec.ACLs, ","))
+	set("writes", strings.Join(spec.Writes, ","))
 	set("throttle", strconv.FormatInt(spec.Throttle, 10))
 	set("replicationFactor", strconv.Itoa(int(spec.Replicas)))
 	for _, c := range spec.Configs {
