@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These system calls never sleep, so they bypass Go's scheduler. It would otherwise wake its monitor thread, and pass
-// the processor to another thread after 20 µs, which a write to a socket often takes. Use them only for nonblocking
+// These system calls never sleep, so they bypass Go's scheduler. It would otherwise wake its monitor thread, and move
+// its work to another thread after 20 µs, which a write to a socket often takes. Use them only for nonblocking
 // sockets, and never with memory that maps a file.
 
 func readNow(fd int, b []byte) (int, error) {
