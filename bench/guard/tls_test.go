@@ -19,9 +19,9 @@ import (
 )
 
 // The limits for a request of the Java producer over TLS, with 16 KB for each of 16 partitions. The writes include
-// those to the disk.
+// those to the disk. A relay through another socket would add a write for each TLS record.
 const (
-	maxReadsPerTLSRequest  = 8
+	maxReadsPerTLSRequest  = 24
 	maxWritesPerTLSRequest = 4
 )
 

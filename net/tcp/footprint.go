@@ -16,22 +16,17 @@ const (
 type footprint struct {
 	total       *atomic.Int64 // of all connections
 	base, input int
-	buffer      readBuffer
 }
 
 func (s *Server) newFootprint(l listener) *footprint {
 	if l.by != nil && l.by.TLS != nil {
-		return &footprint{total: &s.footprints, base: tlsConnectionBytes, buffer: readBuffer{inUse: &s.readBuffers}}
+		return &footprint{total: &s.footprints, base: tlsConnectionBytes}
 	}
 	return &footprint{total: &s.footprints, base: plainConnectionBytes}
 }
 
-func (f *footprint) charge() { f.total.Add(int64(f.base)) }
-
-func (f *footprint) release() {
-	f.total.Add(-int64(f.base + f.input))
-	f.buffer.release()
-}
+func (f *footprint) charge()  { f.total.Add(int64(f.base)) }
+func (f *footprint) release() { f.total.Add(-int64(f.base + f.input)) }
 
 // noteRead records the size of a buffer that crypto/tls reads into.
 func (f *footprint) noteRead(size int) {

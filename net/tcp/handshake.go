@@ -108,7 +108,7 @@ func (c *helloConn) Read(p []byte) (int, error) {
 	if len(c.hello) == 0 {
 		c.leaveGate()
 		c.footprint.noteRead(len(p))
-		return c.footprint.buffer.read(c.Conn, p)
+		return c.Conn.Read(p)
 	}
 	n := copy(p, c.hello)
 	c.hello = c.hello[n:]

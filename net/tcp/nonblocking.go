@@ -40,9 +40,3 @@ func tryWrite(nc net.Conn, b []byte) (n int) {
 	controlSocket(nc, func(fd int) { n, _ = writeNow(fd, b) })
 	return max(n, 0)
 }
-
-// tryRead reads what a plain TCP connection has received. It leaves the end of the stream to the next Read.
-func tryRead(nc net.Conn, b []byte) (n int) {
-	controlSocket(nc, func(fd int) { n, _ = readNow(fd, b) })
-	return max(n, 0)
-}

@@ -35,6 +35,5 @@ func (cfg *Config) sizeStreamBuffers(nc net.Conn) {
 	}
 }
 
-// Without nonblocking calls, all bytes are left to Read and Write.
-func tryRead(net.Conn, []byte) int  { return 0 }
+// tryWrite leaves all bytes to Write, because there is no nonblocking call.
 func tryWrite(net.Conn, []byte) int { return 0 }

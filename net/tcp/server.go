@@ -128,10 +128,9 @@ type Server struct {
 	probations map[string][]*probation // by listener
 	rateTurn   chan struct{}           // a semaphore; see awaitRate
 
-	footprints  atomic.Int64 // the sum of all footprints
-	readBuffers atomic.Int32 // see maxReadBuffers
-	parked      atomic.Int64 // bytes of the wide fetches that may wait; see chargeRequest
-	polls       atomic.Int64 // fetches that were not allowed to wait since the last reportPressure
+	footprints atomic.Int64 // the sum of all footprints
+	parked     atomic.Int64 // bytes of the wide fetches that may wait; see chargeRequest
+	polls      atomic.Int64 // fetches that were not allowed to wait since the last reportPressure
 
 	gates     gates
 	shared    sharedResponses
