@@ -21,7 +21,7 @@ import (
 // The limits for a request of the Java producer over TLS, with 16 KB for each of 16 partitions. The writes include
 // those to the disk. A relay through another socket would add a write for each TLS record.
 const (
-	maxReadsPerTLSRequest  = 24
+	maxReadsPerTLSRequest  = 20
 	maxWritesPerTLSRequest = 4
 )
 
