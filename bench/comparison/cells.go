@@ -242,7 +242,7 @@ func rereads() []*Cell {
 	for _, batch := range []int{16 << 10, 1 << 20} {
 		out = append(out, &Cell{Name: "catchup/" + cell.BatchName(batch), About: "read from the earliest offset, " +
 			"from the page cache, 4 connections, 1 MB per request", Nodes: 1, Entrants: relaxedTwo, Do: reread(batch),
-			Rounds: 2, Length: rateLength, Around: 3 * time.Second, Quick: batch == 1<<20,
+			Rounds: 2, Length: rateLength, Around: 3 * time.Second, Quick: batch == 1<<20, Rereads: true,
 			Questions: []Question{bothRelaxed.ratio(0, "read", "MB/s", false, 0), bothRelaxed.ratio(2, "read_cpu_per_gb", "s/GB", true, 4),
 				{Aim: 7, Metric: "read", Unit: "MB/s", Ours: Relaxed, Reference: "sendfile", Want: 0.8},
 				{Aim: 7, Metric: "copied", Unit: "%", Lower: true, Ours: Relaxed, Want: 0}, {Metric: "copied_small", Unit: "%", Lower: true, Ours: Relaxed}}})

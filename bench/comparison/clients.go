@@ -123,7 +123,7 @@ func (a *Arena) warmProducer(ctx context.Context, p *producer, c *Cell, e Entran
 	defer measure.ReadJITThreads(pids).Prioritize()()
 	for range min(producerWarmJobs, int(a.Plan.Warm.Seconds())) {
 		before := measure.ReadJITThreads(pids)
-		if _, err := a.rehearse(ctx, c, e.Side, time.Second); err != nil {
+		if _, err := a.rehearse(ctx, c, e, time.Second); err != nil {
 			return err
 		}
 		if measure.ReadJITThreads(pids).Since(before) < producerJIT {

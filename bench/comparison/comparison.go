@@ -114,6 +114,7 @@ type Cell struct {
 	Client  *ClientLoad               // the load of a third-party producer, if the cell has one
 	Cloud   bool                      // the brokers use the emulated cloud disk
 	Rolls   bool                      // a run can fill segments
+	Rereads bool                      // consumers read Plan.Reread bytes repeatedly
 	Tracked bool                      // a comparison that includes an earlier build measures it in this cell
 	Fewer   map[Entrant]int           // rounds of the entrants that run less often than Rounds
 	Slower  map[Entrant]time.Duration // what an entrant's run takes in addition to Around

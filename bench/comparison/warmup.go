@@ -33,6 +33,8 @@ const (
 	otherLoadLength = 750 * time.Millisecond
 	// warmPasses is how often Kafka must have run each load. A new load can invalidate code compiled for earlier ones.
 	warmPasses = 2
+	// warmRereadBytes limits the topic that a warm-up fills for consumers.
+	warmRereadBytes = 64e6
 	// nativeWarmLimit is the time limit for brokers without a JIT compiler, which run only the probe.
 	nativeWarmLimit = 45 * time.Second
 )
@@ -51,8 +53,8 @@ type warmer struct {
 	team    team
 	brokers target.Target
 	probe   *Cell
-	others  []*Cell // the loads that run between probes, in rotation
-	ran     int     // how many of those have run
+	others  []turn // the loads that run between probes, in rotation
+	ran     int    // how many of those have run
 	until   time.Time
 }
 
@@ -112,7 +114,7 @@ func (w *Warmup) Outcome() string {
 // workload without a fixed rate, because only such a workload measures the broker's throughput.
 func (w *warmer) chooseLoads() {
 	loads := slices.DeleteFunc(w.cellsOf(w.team), func(c *Cell) bool {
-		repeatable := c.Load != nil || c.Client != nil || c.Spread > 0 && c.Spread < manyPartitions
+		repeatable := c.Load != nil || c.Client != nil || c.Rereads || c.Spread > 0 && c.Spread < manyPartitions
 		return !repeatable || c.Pinned || w.able(c) != nil
 	})
 	standard := cell.Default()
@@ -126,13 +128,18 @@ func (w *warmer) chooseLoads() {
 	if w.team.side != Kafka {
 		return
 	}
+	// The first fsync takes a new branch in Kafka's append path, which can make the JVM compile that path again.
+	if slices.ContainsFunc(w.cellsOf(w.team), func(c *Cell) bool { return slices.Contains(c.Entrants, KafkaFlushed) }) {
+		w.others = []turn{{cell: w.probe, entrant: KafkaFlushed}}
+	}
 	for _, c := range loads {
-		if !slices.ContainsFunc(w.others, c.runsSameCode) {
-			w.others = append(w.others, c)
+		covers := func(t turn) bool { return t.entrant == KafkaDefault && c.runsSameCode(t.cell) }
+		if !slices.ContainsFunc(w.others, covers) {
+			w.others = append(w.others, turn{cell: c, entrant: KafkaDefault})
 		}
 	}
 	if len(w.others) == 0 {
-		w.others = []*Cell{w.probe}
+		w.others = []turn{{cell: w.probe, entrant: KafkaDefault}}
 	}
 }
 
@@ -152,12 +159,13 @@ func (w *warmer) window(ctx context.Context) (Sample, error) {
 	cpuBefore, jitBefore, err := w.usage()
 	end := w.ran + min(loadsPerWindow, len(w.others))
 	for ; err == nil && w.ran < end && time.Now().Before(w.until); w.ran++ {
-		_, err = w.rehearse(ctx, w.others[w.ran%len(w.others)], w.team.side, otherLoadLength)
+		next := w.others[w.ran%len(w.others)]
+		_, err = w.rehearse(ctx, next.cell, next.entrant, otherLoadLength)
 	}
 	if err != nil {
 		return Sample{}, err
 	}
-	values, err := w.rehearse(ctx, w.probe, w.team.side, probeLength)
+	values, err := w.rehearse(ctx, w.probe, Entrant{w.team.side, w.team.side != Kafka}, probeLength)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -165,12 +173,13 @@ func (w *warmer) window(ctx context.Context) (Sample, error) {
 	return Sample{Rate: speed(values), CPU: cpu - cpuBefore, JIT: jit.Since(jitBefore), Took: time.Since(start)}, err
 }
 
-// rehearse runs a cell briefly with the side's default durability, as part of a warm-up.
-func (a *Arena) rehearse(ctx context.Context, c *Cell, side Side, length time.Duration) (Values, error) {
+// rehearse runs a cell briefly, as part of a warm-up.
+func (a *Arena) rehearse(ctx context.Context, c *Cell, e Entrant, length time.Duration) (Values, error) {
 	plan, profiles, warming := a.Plan, a.Profiles, a.warming
 	defer func() { a.Plan, a.Profiles, a.warming = plan, profiles, warming }()
 	a.Plan.Quick, a.Plan.Warmup, a.Plan.Length, a.Profiles, a.warming = true, 0, length, "", true
-	values, err := a.measure(ctx, c, Entrant{side, side != Kafka})
+	a.Plan.Reread = min(plan.Reread, warmRereadBytes)
+	values, err := a.measure(ctx, c, e)
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return nil, fmt.Errorf("the warm-up with workload %s failed: %w", c.Name, err)
 	}
