@@ -136,9 +136,9 @@ func readSecret(path string, minLength int) (string, error) {
 }
 
 // isToken rereads the files on each call, so that a new token takes effect immediately. The second file exists only
-// during a rotation.
+// during a rotation. A token can move from it to the first file between two reads, so the first is read again.
 func isToken(path, presented string) bool {
-	return isTokenIn(path, presented) || isTokenIn(path+".alternate", presented)
+	return isTokenIn(path, presented) || isTokenIn(path+".alternate", presented) || isTokenIn(path, presented)
 }
 
 func isTokenIn(path, presented string) bool {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,4 +20,22 @@ func TestBothAdminTokensWorkDuringARotation(t *testing.T) {
 	expect(true, errors.Join(os.WriteFile(path, []byte(old), 0o600),
 		os.WriteFile(path+".alternate", []byte(next), 0o600)))
 	expect(false, os.Rename(path+".alternate", path))
+}
+
+func TestNewAdminTokenWorksDuringTheRename(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "token")
+	for i := range 200 {
+		token := fmt.Sprint("the-admin-token-", i)
+		if err := os.WriteFile(path+".alternate", []byte(token), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		renamed, accepted := make(chan error, 1), true
+		go func() { renamed <- os.Rename(path+".alternate", path) }()
+		for accepted && len(renamed) == 0 {
+			accepted = isToken(path, token)
+		}
+		if err := <-renamed; err != nil || !accepted {
+			t.Fatalf("rotation %d: accepted: %t: %v", i, accepted, err)
+		}
+	}
 }
