@@ -95,7 +95,7 @@ func (s *State) createMirror(img *image.Image, req *mirror.AlterRequest) ([]imag
 		records = append(records, &image.FeatureLevelRecord{Name: mirror.Feature, Level: 1})
 	}
 	return append(records, &image.MirrorRecord{Mirror: mirror.Mirror{Name: req.Name, Generation: s.Next,
-		Source: req.Source, Created: s.Wall, Spec: req.Spec, KeepsLowestProducer: s.SeparatesProducerIDs}}), nil
+		Source: req.Source, Created: s.Wall, Spec: req.Spec, KeepsLowestProducer: s.keepsLowestProducer(img)}}), nil
 }
 
 func (s *State) checkMirrorSpec(img *image.Image, spec *mirror.Spec) *Problem {

@@ -15,6 +15,16 @@ func (s *State) nextProducerID(img *image.Image) record.ProducerID {
 	return mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
 }
 
+// keepsLowestProducer returns KeepsLowestProducer of a new mirror.
+func (s *State) keepsLowestProducer(img *image.Image) bool {
+	for b := range img.Brokers() {
+		if !image.Offers(b.Features, mirror.LowestProducerFeature) {
+			return false
+		}
+	}
+	return s.SeparatesProducerIDs
+}
+
 // restoredProducerID returns the ID at which a cluster continues after it restores a backup whose next ID is stored.
 // Two clusters that restore the same backup must not share a private range, and the IDs that this cluster has already
 // assigned must stay below mirror.SharedIDsEnd.

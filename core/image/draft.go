@@ -103,6 +103,7 @@ func (d *Draft) replay(r Record) error {
 		d.config(r)
 	case *RegisterBrokerRecord:
 		put(&d.img.brokers, &d.own.brokers, nodeKey(r.BrokerID), brokerOf(r))
+		d.checkLowestProducerFeature(r)
 	case *UnregisterBrokerRecord:
 		if _, err := d.broker(r.BrokerID, r.BrokerEpoch); err != nil {
 			return err

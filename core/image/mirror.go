@@ -158,6 +158,20 @@ func (d *Draft) replayMirror(r Record) error {
 	return nil
 }
 
+// checkLowestProducerFeature clears KeepsLowestProducer of all mirrors if a broker registers without the feature. The
+// controller cannot do that with a record, because it may run an earlier release too. Such a release omits the field
+// from its snapshots, which has the same effect.
+func (d *Draft) checkLowestProducerFeature(r *RegisterBrokerRecord) {
+	if d.img.MirrorCount() == 0 || Offers(r.Features, mirror.LowestProducerFeature) {
+		return
+	}
+	for _, m := range slices.Collect(d.img.Mirrors()) {
+		next := *m
+		next.KeepsLowestProducer = false
+		put(&d.img.mirror.mirrors, &d.own.mirrors, nameKey(m.Name), &next)
+	}
+}
+
 func (d *Draft) setMirrored(id uuidKey, t *mirror.Topic) {
 	if t.State == mirror.Released && len(t.Partitions) == 0 {
 		remove(&d.img.mirror.topics, &d.own.mirrored, id)

@@ -45,7 +45,7 @@ func (l *Leader) describeMirrored(t *image.Topic, state *mirror.Topic) mirror.To
 		rep := l.replica.Replicas[stream.ID{Topic: t.ID, Partition: int32(i)}]
 		if rep != nil && rep.Leading() && rep.Assigned().LeaderEpoch == p.LeaderEpoch &&
 			(!state.Held || !l.isDeletingRecords(t.Name)) {
-			d.Logs = append(d.Logs, describeLog(rep, state))
+			d.Logs = append(d.Logs, l.describeLog(rep, state))
 		}
 	}
 	return d
@@ -61,12 +61,15 @@ func (l *Leader) isDeletingRecords(topic string) bool {
 	})
 }
 
-func describeLog(rep *replica.Replica, state *mirror.Topic) mirror.Log {
+func (l *Leader) describeLog(rep *replica.Replica, state *mirror.Topic) mirror.Log {
 	open, _ := rep.OpenTransactions()
 	m := rep.Mirroring()
 	log := mirror.Log{Partition: rep.ID.Partition, LeaderEpoch: m.Epoch, Start: rep.LogStart(),
 		Stable: rep.LastStable(), HighWatermark: rep.ReadEnd(), End: rep.Ends.Log, Fixed: rep.Cleaned,
 		Transactions: int32(open), Checked: m.CheckedIn == state.Generation, SourceEpoch: m.SourceEpoch}
+	if state.ReadOnly() && l.Revision >= contract.RevisionOfDemotion {
+		log.SeparateIDs = !l.mayCollide(rep, state, mirror.FirstPrivateID(l.Committed.NextProducerID(), 0))
+	}
 	if rep.Pointer.InUse() {
 		log.Fixed = max(log.Fixed, rep.Pointer.End)
 	}

@@ -54,7 +54,8 @@ func (l *Leader) Seal(rep *replica.Replica) {
 	if !needsSeal || rep.Assigned().LeaderEpoch < p.Fence {
 		return
 	}
-	if alwaysMarks || slices.ContainsFunc(rep.Producers.Entries(), isTransactional) || l.mayCollide(rep, t) {
+	if alwaysMarks || slices.ContainsFunc(rep.Producers.Entries(), isTransactional) ||
+		l.mayCollide(rep, t, l.Committed.NextProducerID()) {
 		l.resetProducers(rep, math.MaxInt64)
 	}
 	rep.Mirroring().Sealed(rep.Ends.Log)
@@ -77,12 +78,12 @@ func (l *Leader) forgetSourceProducer(rep *replica.Replica, id record.ProducerID
 
 // mayCollide reports whether a copied batch may have the ID of a local producer. Only a marker in the log then keeps an
 // earlier release, or a node without mirror.Feature, from dropping that producer's batch as a duplicate.
-func (l *Leader) mayCollide(rep *replica.Replica, t *mirror.Topic) bool {
-	m := l.Committed.Mirror(t.Mirror)
-	if m != nil && !m.KeepsLowestProducer && int64(l.Now.Wall-m.Created) >= l.Node.ProducerExpirationMs {
-		return rep.Ends.Log > 0 && mirror.SharedIDsEnd(l.Committed.NextProducerID()) > 0
+// next is the cluster's next producer ID after the promotion.
+func (l *Leader) mayCollide(rep *replica.Replica, t *mirror.Topic, next record.ProducerID) bool {
+	if m := l.Committed.Mirror(t.Mirror); m != nil && !m.KeepsLowestProducer {
+		return rep.Ends.Log > 0 && mirror.SharedIDsEnd(next) > 0
 	}
-	return l.replica.HasSharedProducerID(rep)
+	return rep.HasSharedProducerID(next)
 }
 
 // resetProducers aborts at most the given number of open transactions, and appends a reset marker.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/evidence"
+	"odradek/core/mirror"
 )
 
 // brokerRegistration builds the broker's registration request. The request lists the processes that have used each log
@@ -24,6 +25,10 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 		kmsg.BrokerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: level})
 	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
+	}
+	if l.Config.Mirror.Dir != "" && l.Revision >= contract.RevisionOfDemotion {
+		req.Features = append(req.Features,
+			kmsg.BrokerRegistrationRequestFeature{Name: mirror.LowestProducerFeature, MaxSupportedVersion: 1})
 	}
 	if l.ValidatesSchemas {
 		req.Features = append(req.Features,

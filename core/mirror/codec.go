@@ -272,7 +272,11 @@ func codeTopicDescription(c *coder.Coder, t *TopicDescription) {
 		coder.Int32(c, &l.Transactions)
 		c.Bool(&l.Checked)
 		coder.Int32(c, &l.SourceEpoch)
-		c.End()
+		c.Tags(1, func(uint32) bool {
+			c.Bool(&l.SeparateIDs)
+			c.OmitIf(!l.SeparateIDs)
+			return true
+		})
 	})
 	coder.Array(c, &t.SourceEnds, 8, coder.Int64[record.Offset])
 	c.End()

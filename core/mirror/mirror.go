@@ -40,7 +40,8 @@ type Mirror struct {
 	Point      Point
 	// Retired lists the topics that were promoted and then deleted, sorted by name. They are not copied again.
 	Retired []string
-	// KeepsLowestProducer is false for a mirror of an earlier release, whose replicas let all copied producers expire.
+	// KeepsLowestProducer is true while every broker has had LowestProducerFeature since the mirror was created.
+	// Otherwise, a replica's producer state does not show whether its log has a shared producer ID.
 	KeepsLowestProducer bool
 }
 

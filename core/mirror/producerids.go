@@ -23,6 +23,10 @@ const (
 	CounterStarts = 1 << (counterBits - 1)
 )
 
+// LowestProducerFeature is in the registration of a broker that keeps the lowest shared producer ID of a read-only
+// partition. An earlier release lets all copied producers expire.
+const LowestProducerFeature = "odradek.mirror.lowest.producer"
+
 // IsPrivateID reports whether a producer ID is in the random range of some cluster.
 func IsPrivateID(id record.ProducerID) bool { return id>>privateBit == 1 }
 

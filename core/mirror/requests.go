@@ -235,4 +235,7 @@ type Log struct {
 	// Checked is set if the copier has compared the log with the log of the source's leader in SourceEpoch.
 	Checked     bool
 	SourceEpoch record.Epoch
+	// SeparateIDs is set if no producer ID requires a reset marker at the promotion. An earlier release always appends
+	// one, and does not set it.
+	SeparateIDs bool
 }

@@ -107,6 +107,15 @@ func (s *Spec) Outputs(group string) (patterns []string, declared bool) {
 	return patterns, declared
 }
 
+// UnmatchedWrites returns the entries of Writes whose topic pattern matches none of the topics, which must be sorted.
+func (s *Spec) UnmatchedWrites(topics []string) []string {
+	return slices.DeleteFunc(slices.Clone(s.Writes), func(entry string) bool {
+		_, pattern := splitWrites(entry)
+		at, _ := slices.BinarySearch(topics, strings.TrimSuffix(pattern, "*"))
+		return pattern == "" || at < len(topics) && Matches([]string{pattern}, topics[at])
+	})
+}
+
 func checkPattern(p string) error {
 	switch {
 	case p == "" || len(p) > maxPattern || strings.ContainsFunc(p, unicode.IsControl):

@@ -60,16 +60,17 @@ func (r *Replica) CopiedEnd(p mirror.Partition) record.Offset {
 }
 
 // HasSharedProducerID reports whether a replica knows a producer whose ID both this cluster and another one may have
-// assigned.
-func (l *Logs) HasSharedProducerID(rep *Replica) bool {
-	lowest, ok := rep.Producers.Lowest()
-	return ok && lowest < mirror.SharedIDsEnd(l.Committed.NextProducerID())
+// assigned. next is the cluster's next producer ID.
+func (r *Replica) HasSharedProducerID(next record.ProducerID) bool {
+	lowest, ok := r.Producers.Lowest()
+	return ok && lowest < mirror.SharedIDsEnd(next)
 }
 
 // keepSharedProducerID protects the result of HasSharedProducerID from expiry and eviction until the promotion. A
 // replica that rebuilds its state from the log would know the expired producers again.
 func (l *Logs) keepSharedProducerID(rep *Replica) {
-	if l.Revision >= contract.RevisionOfDemotion && l.ReadOnly(rep) && l.HasSharedProducerID(rep) {
+	if l.Revision >= contract.RevisionOfDemotion && l.ReadOnly(rep) &&
+		rep.HasSharedProducerID(l.Committed.NextProducerID()) {
 		rep.Producers.RenewLowest(l.Now.Wall)
 	}
 }

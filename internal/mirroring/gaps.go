@@ -65,7 +65,33 @@ func (v *mirrorView) gaps() []string {
 	if !v.Coverage.Surveyed {
 		gaps = append(gaps, notSurveyed)
 	}
-	return append(gaps, uncopiedTopicsGap(uncopied)...)
+	return append(gaps, slices.Concat(uncopiedTopicsGap(uncopied), v.markerGap(), v.unmatchedWritesGap())...)
+}
+
+// markerGap names the topics to which a promotion will append a reset marker even if they have no transactions.
+func (v *mirrorView) markerGap() []string {
+	marked := map[string]bool{}
+	for p, log := range v.logs { // any order: fills a map
+		if !log.SeparateIDs && v.topic(p.topic).ReadOnly() {
+			marked[p.topic] = true
+		}
+	}
+	return gap("a promotion or failover will append a transaction marker to these topics, because both clusters may "+
+		"have assigned their producer IDs: %s; kafka-go delivers it as a record, so make such consumers skip it",
+		sortedKeys(marked))
+}
+
+// unmatchedWritesGap names the declarations that hold back no group, for example because of a misspelled topic.
+func (v *mirrorView) unmatchedWritesGap() []string {
+	if !v.Coverage.Surveyed || v.Closed {
+		return nil
+	}
+	var names []string
+	for i := range v.Topics {
+		names = append(names, v.Topics[i].Name)
+	}
+	return gap("these declarations of --writes match no mirrored topic: %s; if a name is wrong, the group can skip "+
+		"input after a failover", v.Spec.UnmatchedWrites(names))
 }
 
 func uncopiedTopicsGap(topics []string) []string {

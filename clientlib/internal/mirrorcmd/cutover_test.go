@@ -111,6 +111,7 @@ func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
 				Topics: []kmsg.DescribeProducersRequestTopic{{Topic: "shared", Partitions: []int32{0}}}}})
 		return err == nil && len(resp.(*kmsg.DescribeProducersResponse).Topics[0].Partitions[0].ActiveProducers) < 2
 	})
+	b.awaitReported("may have assigned their producer IDs: shared;")
 	b.promote(a)
 	equal(t, "the end of shared", b.endOffset("shared"), 3)
 	equal(t, "the end of separate", b.endOffset("separate"), 1)

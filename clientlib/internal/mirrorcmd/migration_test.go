@@ -377,7 +377,8 @@ func TestApplyAndExport(t *testing.T) {
 		}
 		return stderr
 	}
-	const manifest = "kind: Mirror\nname: m\ntopics: ['*']\nthrottle: 1MB\nconfig: {retention.ms: 1d}\n"
+	const manifest = "kind: Mirror\nname: m\ntopics: ['*']\nthrottle: 1MB\nconfig: {retention.ms: 1d}\n" +
+		"writes: [billing=t*, billing=typo, dashboard-*=]\n"
 	apply("--dry-run", manifest, 0)
 	b.expectExit("mirror status m", 5, "")
 	apply("", manifest, 0)
@@ -390,6 +391,9 @@ func TestApplyAndExport(t *testing.T) {
 	if log := apply("", exported+"---\nkind: Topic\nname: t\npartitions: 9\n", 0); !strings.Contains(log, "read-only") {
 		t.Fatal(log)
 	}
+	b.awaitReported("match no mirrored topic: billing=typo;")
+	apply("--check", strings.Replace(manifest, "typo", "t", 1), 7)
+	apply("", strings.Replace(manifest, "=typo", "", 1), 2)
 	apply("--check", strings.Replace(manifest, "1MB", "2MB", 1), 7)
 	apply("", strings.Replace(manifest, "1MB", "off", 1), 0)
 	apply("-y --prune --scope mirrors=*", "kind: Topic\nname: u\n", 1) // it has a read-only topic

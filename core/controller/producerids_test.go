@@ -1,0 +1,60 @@
+package controller
+
+import (
+	"testing"
+
+	"odradek/core/image"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+func TestRestoresOfOneBackupGetSeparateProducerIDs(t *testing.T) {
+	req := restoreOf("a")
+	req.NextProducerID = mirror.FirstPrivateID(0, 12345)
+	for _, assigned := range []record.ProducerID{0, 3000} {
+		first, second := newTierCluster(t, withStore), newTierCluster(t, withStore)
+		second.s.Random = first.s.Random // both have the same seed
+		for _, w := range []*world{first, second} {
+			w.take(advanceProducerID(w.img, assigned))
+			w.restore(req)
+			next := w.img.NextProducerID()
+			if !mirror.IsPrivateID(next) || next < req.NextProducerID+lostProducerIDs ||
+				mirror.SharedIDsEnd(next) < assigned {
+				t.Errorf("after %d IDs, the restore continues at %#x", assigned, next)
+			}
+			if _, n := w.restore(req); n > 0 {
+				t.Errorf("a repeated request writes %d records", n)
+			}
+		}
+		if d := first.img.NextProducerID() - second.img.NextProducerID(); max(d, -d) < 1<<20 {
+			t.Errorf("after %d IDs, the ranges are %d apart", assigned, d)
+		}
+	}
+}
+
+// An upgrade does not bring back the producers that the earlier release has let expire.
+func TestMirrorRemembersABrokerOfAnEarlierRelease(t *testing.T) {
+	w := newTierCluster(t, withStore)
+	w.s.SeparatesProducerIDs = true
+	register := func(features ...image.FeatureRange) {
+		var records []image.Record
+		for b := range w.img.Brokers() {
+			records = append(records, &image.RegisterBrokerRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch + 1,
+				IncarnationID: b.Incarnation, EndPoints: b.Endpoints, LogDirs: b.LogDirs, Features: features})
+		}
+		w.take(records)
+	}
+	expect := func(step string, existing, created bool) {
+		if w.img.Mirror("m").KeepsLowestProducer != existing || w.s.keepsLowestProducer(w.img) != created {
+			t.Errorf("%s: expected %t for the existing mirror, and %t for a new one", step, existing, created)
+		}
+	}
+	current := image.FeatureRange{Name: mirror.LowestProducerFeature, Max: 1}
+	w.take([]image.Record{&image.MirrorRecord{Mirror: mirror.Mirror{Name: "m", KeepsLowestProducer: true}}})
+	register(current)
+	expect("restart", true, true)
+	register()
+	expect("rollback", false, false)
+	register(current)
+	expect("upgrade", false, true)
+}
