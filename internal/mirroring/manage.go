@@ -48,7 +48,23 @@ func Alter(s *Session, old *Status, spec mirror.Spec, probe int64, dryRun bool) 
 		}
 	}
 	req.ValidateOnly = dryRun
-	return s.retry(func() error { return s.alter(req) })
+	err := s.retry(func() error { return s.alter(req) })
+	if err != nil || dryRun || slices.Equal(old.Spec.Writes, spec.Writes) {
+		return err
+	}
+	return s.confirmWrites(old.Name, spec.Writes)
+}
+
+// confirmWrites fails unless the cluster has stored the declared outputs. An earlier release accepts and ignores them,
+// and the previous ones can apply again after an upgrade.
+func (s *Session) confirmWrites(name string, writes []string) error {
+	return s.poll(20*second, func() (string, error) {
+		v, err := s.describe(name)
+		if err != nil || slices.Equal(v.Spec.Writes, writes) {
+			return "", err
+		}
+		return "the cluster has not stored --writes: if a node runs an earlier release, upgrade it and retry", nil
+	})
 }
 
 // Change pauses, resumes or deletes a mirror. The request names the mirror's generation, so that a delayed copy of it

@@ -161,6 +161,29 @@ func TestViewsNeverGoBackInTime(t *testing.T) {
 	}, oneBroker(offsets, nil))
 }
 
+func TestAlterFailsIfTheClusterIgnoresWrites(t *testing.T) {
+	for _, dryRun := range []bool{false, true} {
+		task := NewTask(Options{}, func(s *Session) error {
+			return Alter(s, &Status{Name: "dr"}, mirror.Spec{Writes: []string{"g=t"}}, 1, dryRun)
+		})
+		const steps = 100
+		respond := oneBroker(make([]record.Offset, steps), new([]*mirror.AlterRequest))
+		var results []Result
+		for i := range int64(steps) {
+			calls := task.Step(Now{Mono: i * second}, results)
+			results = nil
+			for _, c := range calls {
+				resp, err := respond(c)
+				results = append(results, Result{c.ID, resp, err})
+			}
+		}
+		if done, err := task.Done(); !done || (err == nil) != dryRun {
+			t.Errorf("dry run %t: done %t, error %v", dryRun, done, err)
+		}
+		task.Close()
+	}
+}
+
 func TestChangesNameTheMirrorsGeneration(t *testing.T) {
 	var altered []*mirror.AlterRequest
 	err := runProcedure(func(s *Session) error {
