@@ -124,6 +124,9 @@ func (s *State) stopMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 func (s *State) promoteMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	r := s.withState(t.mirror, t.Topic, t.state, mirror.Promoting)
 	r.Topic.Partitions = t.partitions()
+	if s.StoresPromotionTime {
+		r.Topic.PromotedAt = s.Wall
+	}
 	for i, p := range t.Partitions {
 		r.Topic.Partitions[i].Fence, r.Topic.Partitions[i].Seal = p.LeaderEpoch+1, mirror.Seal{}
 	}

@@ -42,8 +42,8 @@ type State struct {
 	Stale        StaleReplicas // that the decision has found
 	GraceMs      int64         // by which the load of this node extends all sessions
 
-	// SeparatesProducerIDs is false only in the replay of a recording from an earlier release.
-	SeparatesProducerIDs bool
+	// These are false only in the replay of a recording from an earlier release.
+	SeparatesProducerIDs, StoresPromotionTime bool
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

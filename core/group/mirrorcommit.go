@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/mirror"
+	"odradek/core/record"
 )
 
 // checkMirrorCommit rejects a mirror's commit if an offset of the group has changed since the mirror read it. The
@@ -72,6 +73,17 @@ func (g *group) isMirrored(in *coordinator.In, topic string) bool {
 	}
 	m := in.Image.Mirror(in.Image.Mirrored(t.ID).Mirror)
 	return m != nil && mirror.Matches(m.Spec.Groups, g.id)
+}
+
+// wasRecentlyPromoted reports whether a topic was promoted within the retention time of offsets. That also protects
+// offsets that are not marked as copies: those of clients, and the copies of an earlier release.
+func (s *Shard) wasRecentlyPromoted(in *coordinator.In, topic string, now record.UnixMillis) bool {
+	t, exists := in.Image.Topic(topic)
+	if !exists {
+		return false
+	}
+	state := in.Image.Mirrored(t.ID)
+	return state != nil && state.PromotedAt != 0 && int64(now-state.PromotedAt) < s.config.RetentionMs
 }
 
 // inheritCopies returns the records that start the retention of the copied offsets of promoted topics. It skips an

@@ -36,7 +36,6 @@ func (b *broker) mirroredImage(t *testing.T, groups ...string) *image.Image {
 
 func TestOffsetOfAMovedGroupOutlivesItsRetention(t *testing.T) {
 	b := newBroker(t, Defaults())
-	writable := b.in.Image
 	b.in.Image = b.mirroredImage(t, "g")
 	b.send(commit("g", "", -1, "alpha", 0, 9))
 	b.send(commit("unselected", "", -1, "alpha", 0, 9))
@@ -44,8 +43,19 @@ func TestOffsetOfAMovedGroupOutlivesItsRetention(t *testing.T) {
 	if moved, other := b.committed("g", "alpha", 0), b.committed("unselected", "alpha", 0); moved != 9 || other != -1 {
 		t.Errorf("the moved group has offset %d, and the unselected one %d", moved, other)
 	}
-	b.in.Image = writable
-	b.advance(week)
+	promoted, err := b.in.Image.Replay([]image.Record{
+		&image.MirrorTopicRecord{TopicID: topicID("alpha"), Topic: mirror.Topic{Mirror: "m", State: mirror.Promoted,
+			PromotedAt: b.in.Wall, Partitions: make([]mirror.Partition, 1)}},
+	}, image.At{Offset: 100, Epoch: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.in.Image = promoted
+	b.advance(week - 1000)
+	if got := b.committed("g", "alpha", 0); got != 9 {
+		t.Errorf("the offset is %d before the retention time has passed since the promotion", got)
+	}
+	b.advance(week / 7)
 	if got := b.committed("g", "alpha", 0); got != -1 {
 		t.Errorf("the offset is still %d after the promotion", got)
 	}

@@ -198,6 +198,7 @@ func (d *Draft) removeMirror(name string) {
 	var released []pair[uuidKey, *mirror.Topic]
 	for t, state := range d.img.MirroredTopics(name) {
 		released = append(released, pair[uuidKey, *mirror.Topic]{uuidKey(t.ID), &mirror.Topic{
+			PromotedAt: state.PromotedAt,
 			Generation: state.Generation, Partitions: state.Partitions}})
 	}
 	for _, p := range released {

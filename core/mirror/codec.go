@@ -113,7 +113,11 @@ func CodeTopic(c *coder.Coder, t *Topic) {
 		})
 		c.End()
 	})
-	c.End()
+	c.Tags(1, func(uint32) bool {
+		coder.Int64(c, &t.PromotedAt)
+		c.OmitIf(t.PromotedAt == 0)
+		return true
+	})
 }
 
 func (m *AlterRequest) code(c *coder.Coder) {

@@ -106,6 +106,8 @@ type Topic struct {
 	Since record.UnixMillis
 	// Point is the recovery point as of Generation, or 0.
 	Point record.UnixMillis
+	// PromotedAt is the time of the latest promotion. It is 0 if there was none, or an earlier release made it.
+	PromotedAt record.UnixMillis
 	// Partitions is empty until the first promotion or truncation. It omits partitions that were added later.
 	Partitions []Partition
 }

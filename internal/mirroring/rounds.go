@@ -180,7 +180,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
 }
 
-const offsetsWait = "; the offsets of all groups wait for this"
+const offsetsWait = "; the offsets of all groups that may depend on it wait"
 
 // releaseHint follows offsetsWait if a single topic is the cause.
 const releaseHint = "; to give up the topic and release them, add it to --exclude of odradek mirror alter, and then " +

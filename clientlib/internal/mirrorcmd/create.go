@@ -41,6 +41,11 @@ func (f *specFlags) add(cmd *cobra.Command) {
 
 // applyTo replaces the settings whose flags are given.
 func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
+	for _, entry := range f.writes {
+		if _, rest, _ := strings.Cut(entry, "="); strings.Contains(rest, ",") {
+			return subcommand.Usagef("invalid --writes %q: repeat the flag for each GROUP=TOPIC", entry)
+		}
+	}
 	for _, list := range []struct{ flag, field *[]string }{{&f.topics, &spec.Topics}, {&f.exclude, &spec.Exclude},
 		{&f.groups, &spec.Groups}, {&f.acls, &spec.ACLs}, {&f.writes, &spec.Writes}} {
 		if slices.Equal(*list.flag, []string{""}) {

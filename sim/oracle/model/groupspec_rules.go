@@ -271,10 +271,14 @@ func (c *groupCoordinator) orphaned(o *storedOffset) bool {
 	return !ok || !o.belongsTo(t.ID) || !o.topicID.IsZero() && o.topicID != t.ID
 }
 
-// isMirrored reports whether a mirror would replace an offset that is not orphaned, if the offset expired.
+// isMirrored reports whether mirroring keeps an offset that is not orphaned: the mirror would replace it if it expired,
+// or the retention time has not passed since the promotion.
 func (c *groupCoordinator) isMirrored(g *storedGroup, o *storedOffset) bool {
 	t, _ := c.step.Image.Topic(o.of)
 	state := c.step.Image.Mirrored(t.ID)
+	if state != nil && state.PromotedAt != 0 && c.step.Wall-int64(state.PromotedAt) < c.Config.Groups.RetentionMs {
+		return true
+	}
 	return state.ReadOnly() && mirror.Matches(c.step.Image.Mirror(state.Mirror).Spec.Groups, g.id)
 }
 
