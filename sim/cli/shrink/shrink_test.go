@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -111,7 +112,7 @@ func TestNeverGrows(t *testing.T) {
 	}
 	s := &Search{Config: sim.Config{Options: scenario.Draw(4,
 		scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}, Jobs: 2, Most: time.Hour, run: fickle}
-	last := [3]int{1 << 30, 1 << 30, 1 << 30}
+	last := [3]int{math.MaxInt, math.MaxInt, math.MaxInt}
 	s.taken = func(e *scenario.Edit) {
 		now := [3]int{len(e.Faults), 0, int(e.Ends)}
 		for _, c := range e.Clients {
