@@ -44,10 +44,10 @@ type compareFlags struct {
 const (
 	compareQuickRounds = 2
 	compareQuickLength = time.Second
-	compareWarmup      = 250 * time.Millisecond
+	compareWarmup      = 500 * time.Millisecond
 	compareWarm        = time.Minute
-	compareWarmLimit   = 8 * time.Minute
-	compareRecover     = "1500M"
+	compareWarmLimit   = 4 * time.Minute
+	compareRecover     = "5G"
 	compareMessages    = 500_000
 	compareWithin      = time.Hour - time.Minute // cells of a minute are over within the hour
 	quickMessages      = 100_000

@@ -47,7 +47,7 @@ that physical limit.`,
 	f.StringVar(&kafkaDir, "kafka", ".kafka",
 		"directory of the Apache Kafka installation to compare with (download it with\nscripts/kafka-jars)")
 	f.IntVar(&rounds, "rounds", 7, "how many times to measure each workload on each server")
-	f.DurationVar(&plan.Warm, "warm", compareWarmLimit, "longest warm-up of each broker before it is measured")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
 	f.StringVar(&binary, "binary", "", binaryUsage)
 	return cmd
 }

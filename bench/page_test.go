@@ -66,12 +66,12 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// The list tells what each cell takes, and what all do; the plain command's duration is held to its flags as they are.
+// The list tells what each cell takes, and what all do, with the flags of the manual.
 func TestListed(t *testing.T) {
 	cmd := compareCommand()
 	var out bytes.Buffer
 	cmd.SetOut(&out)
-	cmd.SetArgs([]string{"--list", "--earlier", "odradek"})
+	cmd.SetArgs([]string{"--list", "--earlier", "odradek", "--warmup", "250ms"})
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)
 	}

@@ -65,7 +65,7 @@ func sinceCommand() *cobra.Command {
 		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
 	f.IntVar(&o.Rounds, "rounds", 0,
 		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
-	f.DurationVar(&plan.Warm, "warm", compareWarmLimit, "longest warm-up of each broker before it is measured")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
 	f.DurationVar(&nativeWarm, "warm-odradek", 0,
 		"longest warm-up of each Odradek build (default: --warm, at most 45s)")
 	f.DurationVar(&plan.Length, "length", 0, "duration of each measurement (default: as shown by compare --list)")
