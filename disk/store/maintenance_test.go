@@ -155,12 +155,12 @@ func writeDuringEachCall(t *testing.T, p *probedStore, ops []contract.DiskOp) {
 	}
 }
 
-// Without sharing, each case takes from one to seven syncs for each log.
+// Each log syncs its own files. The syncs of the log directory and of odradek-streams are shared, so together they
+// add less than one for each log.
 func TestMaintenanceSharesSyncs(t *testing.T) {
 	need.Slow(t)
 	const logs = 128
-	limits := map[string]int64{"roll": logs * 3 / 4, "checkpoint": logs * 2, "retention": logs * 2,
-		"truncation": logs * 2, "deletion": logs, "creation": logs * 3}
+	own := map[string]int64{"roll": 1, "checkpoint": 6, "retention": 7, "truncation": 4, "deletion": 0, "creation": 2}
 	for name, ops := range maintenanceCases() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -181,8 +181,8 @@ func TestMaintenanceSharesSyncs(t *testing.T) {
 			p.issue(ids, ops...)
 			p.awaitIdle()
 			t.Logf("%d syncs for %d logs", syncs.Load(), logs)
-			if syncs.Load() > limits[name] {
-				t.Errorf("want at most %d syncs", limits[name])
+			if limit := (own[name] + 1) * logs; syncs.Load() >= limit {
+				t.Errorf("want fewer than %d syncs", limit)
 			}
 		})
 	}

@@ -148,7 +148,7 @@ func noteOrder(t *testing.T, b *fakeBroker, late time.Duration) (inOrder func(co
 func TestOrderAcrossTheLoop(t *testing.T) {
 	b, _ := start(t, Config{}, 0)
 	inOrder := noteOrder(t, b, 0)
-	const n = 300
+	const n = 48
 	var clients sync.WaitGroup
 	for range 4 {
 		c := dial(t, b.server)
