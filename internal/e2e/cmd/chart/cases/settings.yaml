@@ -121,6 +121,7 @@
       sasl.server.max.receive.size: 100000
       connections.max.reauth.ms: 3600000
       delegation.token.secret.key: a-long-secret
+      delegation.token.alternate.secret.key: another-long-secret
       delegation.token.expiry.time.ms: 3600000
       delegation.token.max.lifetime.ms: 7200000
       delegation.token.expiry.check.interval.ms: 60000
