@@ -82,6 +82,9 @@ func CheckBrokerScope(broker string, before, after []Entry) error {
 		if err := checkAvailabilityScope(broker, e.Key); err != nil && !slices.Contains(before, e) {
 			return err
 		}
+		if broker != "" && isPolicyKey(e.Key) && !slices.Contains(before, e) {
+			return fmt.Errorf("%s applies to the whole cluster; change it with --brokers", e.Key)
+		}
 		if broker != "" && e.Key == DeletionPausedKey && !slices.Contains(before, e) {
 			return fmt.Errorf("%s applies to all brokers, because a leader's retention also deletes the records of "+
 				"its followers; change it with --brokers", e.Key)

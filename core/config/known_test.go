@@ -57,7 +57,8 @@ func TestKeysAreKafkas(t *testing.T) {
 		"log.flush.interval.ms": "log.flush.scheduler.interval.ms' default", "listener.security.protocol.map": "the order of a map",
 	}
 	differ["follower.fetch.last.tiered.offset.enable"] = "a new replica copies about one segment"
-	ourFamilies := []string{"authorizer.groups.", "backup.", "http.proxy.", "mirror.", "schema.registry.", "tier."}
+	ourFamilies := []string{"authorizer.groups.", "backup.", "http.proxy.", "mirror.", "schema.registry.", "tier.",
+		"topic.policy."}
 	kafkas := map[string][]string{}
 	for line := range strings.Lines(kafkaKeys) {
 		if fields := strings.Fields(line); len(fields) > 1 {

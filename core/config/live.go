@@ -17,6 +17,7 @@ var liveKeys = [...]string{
 	tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey, tierFollowKey,
 	RegistryAssignedKey, RegistryRestoredKey, DeletionPausedKey,
 	DemotedKey, DemotionEnableKey, DemotionSlowKey, HealingDelayKey, HealingGoalsKey,
+	PolicyExemptKey, PolicyNameKey, PolicyRulesKey,
 }
 
 // DeletionPausedKey is the property that sets Live.DeletionPaused.

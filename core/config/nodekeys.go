@@ -12,7 +12,7 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "advertised.listeners", Type: List, Default: "",
 		Doc: "Addresses that clients and other brokers use to connect to this node, as NAME://HOST:PORT. If empty, " +
 			"each client receives the address that it connected to."},
-	{Name: "alter.config.policy.class.name", Type: Class, Fixed: noPlugIns,
+	{Name: "alter.config.policy.class.name", Type: Class, Fixed: noPolicyClasses,
 		Doc: "Java class that validates configuration changes. Not supported."},
 	{Name: "allow.everyone.if.no.acl.found", Type: Bool, Default: "false", Internal: true,
 		Doc: "Whether all principals can access a resource that has no ACLs. Applies only if authorizer.class.name " +
@@ -98,7 +98,7 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Length in seconds of one time window of the controller_mutation_rate quota."},
 	{Name: CordonedLogDirs, Type: List,
 		Doc: "Entries of log.dirs that receive no new partitions. * cordons all log directories of the broker."},
-	{Name: "create.topic.policy.class.name", Type: Class, Fixed: noPlugIns,
+	{Name: "create.topic.policy.class.name", Type: Class, Fixed: noPolicyClasses,
 		Doc: "Java class that validates requests to create topics. Not supported."},
 	{Name: "default.replication.factor", Type: Int, Default: "1", Min: 1, Max: math.MaxInt16,
 		Doc: "Replication factor of a topic that is created without one, including automatically created topics."},
@@ -644,6 +644,13 @@ var NodeKeys = slices.Concat([]Key{
 			"User:admin;User:broker."},
 	{Name: "telemetry.max.bytes", Type: Int, Default: "1048576", Min: 1, Max: math.MaxInt32,
 		Doc: "Maximum size in bytes of the metrics in one push from a client, before and after decompression."},
+	{Name: PolicyExemptKey, Type: String, Internal: true, Optional: true,
+		Doc: "Regular expression for the names of topics to which the topic policy does not apply."},
+	{Name: PolicyNameKey, Type: String, Internal: true, Optional: true,
+		Doc: "Regular expression that the whole name of a new topic must match."},
+	{Name: PolicyRulesKey, Type: List, Internal: true, Optional: true,
+		Doc: "Comma-separated bounds on the partitions, replication factor and properties of topics, such as " +
+			"replication.factor>=3."},
 	{Name: "transaction.max.timeout.ms", Type: Int, Default: "900000", Min: 1, Max: math.MaxInt32,
 		Doc: "Maximum transaction timeout in milliseconds that a producer can request."},
 	{Name: "transaction.partition.verification.enable", Type: Bool, Default: "true",
@@ -720,6 +727,8 @@ var NodeKeys = slices.Concat([]Key{
 const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
 const noPlugIns = "Odradek cannot load Java plug-in classes"
+
+const noPolicyClasses = noPlugIns + "; use " + PolicyRulesKey + " and " + PolicyNameKey + " instead"
 
 // topicSynonyms are the node's keys that give topic configs their defaults (Kafka's ServerTopicConfigSynonyms).
 var topicSynonyms = [][2]string{

@@ -46,7 +46,7 @@ func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterC
 	byMirror bool) ([]image.Record, *kmsg.IncrementalAlterConfigsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
-	seen := map[resource]int{}
+	seen, policy := map[resource]int{}, s.Config.TopicPolicy()
 	for i := range req.Resources {
 		seen[resource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
@@ -56,7 +56,7 @@ func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterC
 		out.ResourceType, out.ResourceName = asked.ResourceType, asked.ResourceName
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, incremental(asked.Configs), len(records))
 		if problem == nil && !byMirror {
-			problem = checkReadOnlyConfigs(img, made)
+			problem = cmp.Or(checkReadOnlyConfigs(img, made), checkConfigPolicy(policy, img, made))
 		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message
@@ -72,7 +72,7 @@ func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterC
 func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([]image.Record, *kmsg.AlterConfigsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.AlterConfigsResponse)
-	seen := map[resource]int{}
+	seen, policy := map[resource]int{}, s.Config.TopicPolicy()
 	for i := range req.Resources {
 		seen[resource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
@@ -83,7 +83,7 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		changes := replacing(img, asked)
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, changes, len(records))
 		if problem == nil {
-			problem = checkReadOnlyConfigs(img, made)
+			problem = cmp.Or(checkReadOnlyConfigs(img, made), checkConfigPolicy(policy, img, made))
 		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message

@@ -11,7 +11,7 @@ import (
 func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsRequest) ([]image.Record, *kmsg.CreatePartitionsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.CreatePartitionsResponse)
-	counts := map[string]int{}
+	counts, policy := map[string]int{}, s.Config.TopicPolicy()
 	for i := range req.Topics {
 		counts[req.Topics[i].Topic]++
 	}
@@ -23,6 +23,9 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 		out := kmsg.NewCreatePartitionsResponseTopic()
 		out.Topic = asked.Topic
 		made, p := s.createPartitions(img, asked, len(records))
+		if p == nil {
+			p = checkPolicy(policy, img, asked.Topic, made)
+		}
 		if counts[asked.Topic] > 1 {
 			made, p = nil, problem(errcode.InvalidRequest, "Duplicate topic name.")
 			counts[asked.Topic] = 0

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -18,7 +19,7 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 	// For a request without topics, Kafka returns the default of every field.
 	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange || len(req.Topics) == 0
 	w := reassigner{election: s.newElection(img), allowFactorChange: response.AllowReplicationFactorChange,
-		seen: map[place]bool{}}
+		seen: map[place]bool{}, policy: s.Config.TopicPolicy()}
 	for i := range req.Topics {
 		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
 		topic.Topic = req.Topics[i].Topic
@@ -39,6 +40,7 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 type reassigner struct {
 	*election
 	allowFactorChange bool // the replication factor may change
+	policy            *config.TopicPolicy
 	seen              map[place]bool
 	records           []image.Record
 }
@@ -60,6 +62,9 @@ func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *
 	}
 	p := t.Partitions[partition]
 	target, rejection := w.targetOf(p, replicas)
+	if rejection == nil {
+		rejection = checkReplicaPolicy(w.policy, topic, p, len(target))
+	}
 	if rejection != nil {
 		return rejection
 	}

@@ -50,7 +50,7 @@ type State struct {
 func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([]image.Record, *kmsg.CreateTopicsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.CreateTopicsResponse)
-	counts := map[string]int{}
+	counts, policy := map[string]int{}, s.Config.TopicPolicy()
 	for i := range req.Topics {
 		counts[req.Topics[i].Topic]++
 	}
@@ -64,6 +64,9 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		made, problem := s.createTopic(img, t, &out, len(records))
 		if problem == nil && s.Config.IgnoreCase {
 			problem = checkCase(img, records, t.Topic)
+		}
+		if problem == nil {
+			problem = checkPolicy(policy, img, t.Topic, made)
 		}
 		if counts[t.Topic] > 1 {
 			made, problem = nil, &Problem{errcode.InvalidRequest, "Duplicate topic name."}

@@ -38,6 +38,7 @@ type health struct {
 	losses       losses
 
 	healing atomic.Pointer[func() *trouble.Healing]
+	policy  atomic.Pointer[policyAudit]
 }
 
 // update records the problems that the core reports after it has processed a batch of events.
@@ -131,7 +132,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 // reportedTroubles returns the problems that clients learn of through trouble.Report.
 func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	list = slices.Concat(n.demotionTroubles(), n.healingStatus().Troubles(), n.keptJournalTroubles(),
-		n.health.losses.list())
+		n.health.losses.list(), n.policyTroubles())
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}
