@@ -285,7 +285,7 @@ func (w *run) Check() {
 			n.CheckFrames()
 		}
 		w.Enter(cluster.PhaseQuiet)
-	case late && !w.Alone() && w.OnlyHurtCopies():
+	case late && !w.Alone() && w.Exempt(w.OnlyHurtCopies(), mark.ExemptOnlyCopyCorrupt):
 		w.stopWorkloads()
 		w.Enter(cluster.PhaseStop)
 	case late:

@@ -36,7 +36,7 @@ var purePackages = []pureGroup{
 	{"clientlib/internal/operator/planner internal/healing", ""},
 	{"internal/mirroring", "maps"},
 	// Reflection checks responses and metadata of any type.
-	{"sim/drill sim/oracle/shape sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
+	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
 		"io path reflect maps encoding/json"},
 	{"sim", "io path context"},
 }

@@ -1,29 +1,19 @@
 package cluster
 
 import (
-	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
 
-// trackAppends records the batches that leaders append at each offset of the clients' partitions.
-func trackAppends(n *Node) {
-	for i := range n.P.Fx.Disk {
-		op := &n.P.Fx.Disk[i]
-		if op.Kind != contract.DiskAppend || op.Copied {
-			continue
-		}
-		p := n.ledgerOf(op.Stream)
-		if p == nil {
-			continue
-		}
-		if p.appends == nil {
-			p.appends = map[record.Offset][]oracle.Batch{}
-		}
-		for offset := op.Batch.BaseOffset; offset < op.Batch.NextOffset(); offset++ {
-			p.appends[offset] = append(p.appends[offset], oracle.BatchOf(&op.Batch))
+// trackedLog returns the log of a partition in the newest metadata. It is empty in a single-node cluster.
+func (w *World) trackedLog(topic string, partition int32) *oracle.TrackedLog {
+	if w.Newest != nil {
+		if t, ok := w.Newest.Topic(topic); ok {
+			return w.Tracker.Log(stream.ID{Topic: t.ID, Partition: partition}, topic)
 		}
 	}
+	return &oracle.TrackedLog{}
 }
 
 // Overwritten reports, at the end of a run, whether a record that a leader appended at an offset may be lost. That is
@@ -31,5 +21,5 @@ func trackAppends(n *Node) {
 func (w *World) Overwritten(topic string, partition int32, offset record.Offset) bool {
 	p := w.Ledger.OraclePartition(topic, partition)
 	_, log, led := w.Leads(topic, partition)
-	return p == nil || !led || offset >= log.LogEnd || len(p.appends[offset]) > 1
+	return p == nil || !led || offset >= log.LogEnd || len(w.trackedLog(topic, partition).AppendedAt(offset)) > 1
 }

@@ -131,9 +131,10 @@ func (w *World) mended(topic int, partition int32) {
 	w.Reach(mark.ReplicaMended)
 	if part.LedDamaged {
 		part.Unserved = append(part.Unserved, part.Damaged...)
+		part.RepairedIn = int64(w.Events)
 	}
 	part.Damaged, part.Posed, part.WasHurt, part.MendedAt, part.HurtBy = nil, nil, true, w.Now, nil
-	part.rejectedRetry = false
+	part.retries = nil
 }
 
 // movedAway reports whether damage lies in a folder from which a copy in another directory has

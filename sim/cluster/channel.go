@@ -394,6 +394,7 @@ func (c *serverConn) remember(r *contract.Request) {
 	if r.Produce == nil {
 		return
 	}
+	c.noteRetries(r)
 	l := &c.n.W.Ledger
 	for i := range r.Produce.Partitions {
 		l.batchMost = max(l.batchMost, record.Offset(r.Produce.Partitions[i].Batch.Count))
@@ -414,7 +415,8 @@ func (c *serverConn) remember(r *contract.Request) {
 func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 	if r.Produce != nil {
 		c.inspect(r)
-		c.n.W.Ledger.noteRejectedRetries(r.Produce)
+		c.n.noteRejectionsForSpace(r.Produce)
+		c.noteRetryResults(r)
 	}
 	if !c.n.W.Cfg.BlackBox {
 		c.n.P.answers.Answered(&c.asked, c.n.moment(), r, extents)

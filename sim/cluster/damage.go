@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -160,20 +158,6 @@ func (l *ledger) RecordCorruption(topic int, partition int32, s oracle.Span) {
 func (p *partLedger) CorruptedFrom(offset record.Offset) bool {
 	return slices.ContainsFunc(p.Damaged, func(h oracle.Span) bool { return h.To > offset })
 }
-
-func (l *ledger) noteRejectedRetries(r *api.ProduceResponse) {
-	for i := range r.Partitions {
-		if x := &r.Partitions[i]; x.Err == errcode.KafkaStorageError && strings.Contains(x.Message, "duplicate") {
-			if p := l.OraclePartition(x.Topic, x.Partition); p != nil {
-				p.rejectedRetry = true
-			}
-		}
-	}
-}
-
-// BlocksRetry reports whether a producer retries a batch whose stored original is corrupt and has not been repaired.
-// The leader can neither acknowledge that batch nor append it again, so only delivery.timeout.ms ends the retries.
-func (p *partLedger) BlocksRetry() bool { return p.rejectedRetry && len(p.Damaged) > 0 }
 
 // isCorrupted reports whether the node's replica of a partition was corrupted or replaced with a stale copy.
 func (n *Node) isCorrupted(topic string, partition int32) bool {

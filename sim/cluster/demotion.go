@@ -92,7 +92,6 @@ func (c *controllerModel) checkDemotions(n *Node) {
 		c.demotions = oracle.NewDemotions(findings{w})
 	}
 	state := oracle.ControllerState{Now: w.Now, FaultsEnd: w.Healed, Working: c.working,
-		DiskWasFull: w.Findings().WasFull(),
 		MayDisable: w.Mixed() ||
 			slices.ContainsFunc(w.Opt.Nodes, func(o scenario.NodeOptions) bool { return o.Kafkas })}
 	if w.Phase == PhaseSafety {

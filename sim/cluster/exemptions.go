@@ -1,12 +1,90 @@
 package cluster
 
-import "odradek/sim/mark"
+import (
+	"slices"
 
-// Exempt returns applies and, if it is true, counts the use of the exemption. Call it last, when a check would
-// otherwise fail.
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
+	"odradek/sim/scenario"
+)
+
+// This file ends the exemptions whose cause is a fault. oracle.CauseTracker ends those that follow from the inputs of
+// a process.
+
+const (
+	// longestGrace bounds the time by which an overloaded cluster extends its failover timeouts.
+	longestGrace = 9 * Second
+	// overloadMemory is how long after an overload an extended timeout may still run. A controller remembers the
+	// overload for 10 s, and the other nodes remember its report for as long (design record 8).
+	overloadMemory = 20*Second + longestGrace
+	// faultyReadMemory is how long after a faulty read a healthy node may still respond with its result.
+	faultyReadMemory = 5 * Second
+)
+
+// Exempt calls oracle.Exempt for this run.
 func (w *World) Exempt(applies bool, exemption mark.Mark) bool {
-	if applies {
-		w.Reach(exemption)
+	return oracle.Exempt(w, applies, exemption)
+}
+
+// faultyRead is a read of a partition's log that has returned wrong bytes.
+type faultyRead struct {
+	part *partLedger
+	at   Time
+}
+
+// RecordFaultyRead records that a read of a partition's log has returned wrong bytes.
+func (n *Node) RecordFaultyRead(topic int, partition int32) {
+	part := n.W.Ledger.Part(topic, partition)
+	part.Doubts++
+	n.P.faultyReads = append(n.P.faultyReads, faultyRead{part, n.W.Now})
+}
+
+// trackCauses updates the causes of exemptions after a step.
+func (n *Node) trackCauses() {
+	w, p := n.W, n.P
+	if n.Impairment == scenario.Overload {
+		w.graceUntil = w.Now + overloadMemory
 	}
-	return applies
+	if w.Now < w.graceUntil {
+		p.did.Grace = longestGrace
+	}
+	p.faultyReads = slices.DeleteFunc(p.faultyReads, func(r faultyRead) bool {
+		return w.Now > max(r.at, n.PausedUntil, n.SlowUntil+SlowMost)+faultyReadMemory
+	})
+	if !p.Booted || p.Core.Released() || w.Cfg.BlackBox || p.did.Event.Kind == contract.EvBoot && n.halts() {
+		return
+	}
+	if p.causes == nil {
+		p.causes = &oracle.CauseTracker{Run: findings{w}, Working: p.Core.WorkingImage}
+	}
+	p.did.Causes = p.causes.Observe(&p.did)
+	switch {
+	case !w.Quorum.IsReplaced(n.Self()):
+	case !n.hasRejoinedQuorum():
+		p.behindAt = w.Now
+	case w.Now > max(p.behindAt, n.PausedUntil, n.SlowUntil+SlowMost)+Second:
+		w.Quorum.Rejoined(n.Self())
+	}
+}
+
+// hasRejoinedQuorum reports whether a wiped or restored node is ready, and no second cluster exists. All nodes must
+// also have read the new registration of a controller, because they distrust it until then.
+func (n *Node) hasRejoinedQuorum() bool {
+	return n.P.Ready && !n.Abstains() && !slices.ContainsFunc(n.W.Nodes, func(other *Node) bool {
+		if other.Forked || other.P == nil || other.P.View.Image == nil {
+			return true
+		}
+		c := other.P.View.Image.Controller(n.Self())
+		return n.Cfg.Controller && (c == nil || c.IncarnationID != n.P.Incarnation)
+	})
+}
+
+// outdatedReplicas returns the partitions with a wiped or restored replica that has not been in sync since.
+func (w *World) outdatedReplicas() (list []stream.ID) {
+	for _, n := range w.Nodes {
+		list = append(list, n.Outdated...)
+	}
+	return list
 }

@@ -21,7 +21,7 @@ func (f findings) Event() int64                { return int64(f.w.Events) }
 
 // IsDamaged reports whether a node's replica contains injected corruption.
 func (f findings) IsDamaged(node record.NodeID, topic string, partition int32) bool {
-	return f.w.Nodes[node-1].isCorrupted(topic, partition)
+	return f.w.Exempt(f.w.Nodes[node-1].isCorrupted(topic, partition), mark.ExemptCorruptFiles)
 }
 
 // Partition returns the oracle state of a client partition, or nil for any other partition.
@@ -62,20 +62,14 @@ func (f findings) Deletable(topic string, partition int32) record.Offset {
 
 // Uncommitted reports whether a leader has appended a batch at an offset that is not in the committed log.
 func (f findings) Uncommitted(topic string, partition int32, offset record.Offset) bool {
-	at := slices.IndexFunc(f.w.Opt.Topics, func(t scenario.TopicOptions) bool { return t.Name == topic })
-	id, _ := f.w.streamOf(at, partition) // a partition that does not exist has no committed batches
-	return slices.ContainsFunc(f.w.Ledger.Part(at, partition).appends[offset],
-		func(b oracle.Batch) bool { return !f.w.Replicas.Committed(id, b) })
+	l := f.w.trackedLog(topic, partition)
+	return slices.ContainsFunc(l.AppendedAt(offset),
+		func(e *oracle.Entry) bool { return !f.w.Replicas.Committed(l.ID, oracle.BatchOf(&e.Batch)) })
 }
 
 // Unclear reports whether a client has a batch with an unknown outcome.
 func (f findings) Unclear(client int, partition int32) bool {
 	return f.w.ClientHooks.HasUnknownOutcome(client, partition)
-}
-
-// WasFull reports whether any disk has run out of space.
-func (f findings) WasFull() bool {
-	return f.w.Counts[scenario.DiskFull]+f.w.Counts[scenario.NoSpace]+f.w.Counts[scenario.FilledDisk] > 0
 }
 
 // Retention returns the retention limits of a node's replica.

@@ -4,21 +4,14 @@ import "odradek/sim/scenario"
 
 // This file applies the run's impairment to the disk and the inter-broker listener of a node.
 
-const (
-	forever = Time(1 << 60)
-	// longestGrace bounds the time by which an overloaded cluster extends its failover timeouts.
-	longestGrace = 9 * Second
-)
+const forever = Time(1 << 60)
 
 // Impair begins the run's impairment on this node.
 func (n *Node) Impair() {
 	w := n.W
 	n.Impairment, w.Healed = w.Opt.HalfDead.Kind, forever
 	w.Note(n.Name, "fault "+string(n.Impairment))
-	switch n.Impairment {
-	case scenario.Overload:
-		w.grace = longestGrace
-	case scenario.CutListener:
+	if n.Impairment == scenario.CutListener {
 		w.HoldUp()
 	}
 }

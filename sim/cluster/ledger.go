@@ -24,9 +24,7 @@ type partLedger struct {
 
 	Unserved []oracle.Span // offsets that a corrupt leader could not serve, and whose corruption is gone
 
-	rejectedRetry bool // a leader has rejected a duplicate because the original batch is corrupt
-
-	appends map[record.Offset][]oracle.Batch // the batches that leaders have appended at each offset
+	retries map[string]retryState // by client ID; empty unless the partition is corrupt
 }
 
 func (l *ledger) Init(w *World) {

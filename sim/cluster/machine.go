@@ -35,6 +35,14 @@ func (m *machine) logState(id stream.ID) (core.PartitionState, bool) {
 	return m.LookAtLog(id)
 }
 
+// leaderEpochs returns the leader epochs of a log, or nil if the process runs an earlier release.
+func (m *machine) leaderEpochs(id stream.ID) []stream.EpochStart {
+	if m.Released() {
+		return nil
+	}
+	return m.Epochs(id)
+}
+
 // lastStable returns the last stable offset of a log, or NoOffset if the process runs an earlier release.
 func (m *machine) lastStable(id stream.ID) record.Offset {
 	if m.Released() {

@@ -66,9 +66,8 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 			n.W.images.Written(c.working)
 		}
 	}
-	full := findings{n.W}.WasFull()
 	if c.stopped = c.stopped || ev.Kind == contract.EvStop; !c.stopped {
-		c.deadlines.Observe(n.lastStep(), n.mono(), c.working, full)
+		c.deadlines.Observe(n.lastStep(), n.mono(), c.working)
 		c.checkDemotions(n)
 	}
 	if n.Forked || n.P.model == nil { // a quorum leader describes itself even before it has published any metadata
@@ -80,9 +79,9 @@ func (m *adminModel) step(n *Node, ev *contract.Event) {
 	if r := ev.Request; ev.Kind == contract.EvRequest && r.Body != nil && model.IsDecided(r.Body) &&
 		isModelledConn(n, r.Conn) {
 		d := &model.Decision{Request: r.Body, Node: n.P.model, Quorum: was, Before: before, After: c.working,
-			Committed: n.P.View.Image, DiskWasFull: full, Voters: voters, Fitness: n.lastStep().Fitness,
-			ViaBroker:   r.Conn != contract.LoopbackConn && r.Listener != ListenerName(true),
-			WasRestored: n.W.Opt.Operated}
+			Committed: n.P.View.Image, Causes: n.lastStep().Causes, Voters: voters, Fitness: n.lastStep().Fitness,
+			ViaBroker: r.Conn != contract.LoopbackConn && r.Listener != ListenerName(true),
+			Outdated:  n.W.outdatedReplicas(), Run: findings{n.W}}
 		if before == nil || c.working == nil {
 			d.Before, d.After, d.Quorum.Active = d.Committed, d.Committed, false
 		}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 	"odradek/sim/oracle/model"
 )
 
@@ -21,12 +22,10 @@ type groupModel struct {
 	input    model.GroupStep // reused
 }
 
-// groupReplica holds what a node has appended to a partition of __consumer_offsets. It outlives the node's processes.
+// groupReplica is a replica of __consumer_offsets. It outlives the node's processes.
 type groupReplica struct {
-	node    *Node
-	id      stream.ID
-	batches []record.Batch
-	written int // the number of batches at the end that the current step has appended
+	node *Node
+	id   stream.ID
 
 	coordinator coordinator.Machine // its last coordinator
 	reported    int                 // the number of batches that this coordinator has reported as committed
@@ -42,11 +41,7 @@ func (m *groupModel) replica(n *Node, id stream.ID) *groupReplica {
 
 // below returns the batches that start below an offset.
 func (r *groupReplica) below(offset record.Offset) []record.Batch {
-	i := len(r.batches)
-	for i > 0 && r.batches[i-1].BaseOffset >= offset {
-		i--
-	}
-	return r.batches[:i]
+	return r.node.W.Tracker.Log(r.id, config.GroupsTopic).Replica(r.node.Self(), offset)
 }
 
 // start runs before a process passes its first metadata image to the model.
@@ -79,21 +74,8 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 	*in = model.GroupStep{Now: int64(n.W.Now / Millisecond), Wall: int64(n.wall()), Event: ev, Replies: p.Fx.Replies,
 		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0],
 		Calls: p.Fx.Calls, Withdrawn: p.Withdrawn()}
-	for i := range p.Fx.Disk {
-		// Truncations are ignored: a power loss may undo one, and the next append replaces the data.
-		if op := &p.Fx.Disk[i]; op.Kind == contract.DiskAppend && op.Stream != stream.Metadata {
-			if s, _ := p.Core.logState(op.Stream); s.Topic == config.GroupsTopic {
-				r, b := m.replica(n, op.Stream), op.Batch
-				b.Data = slices.Clone(b.Data)
-				r.batches, r.written = append(r.below(b.BaseOffset), b), r.written+1
-			}
-		}
-	}
 	for _, at := range p.Core.Coordinates() {
 		in.Logs = append(in.Logs, m.replica(n, at.Stream).serve(at.Machine, at.End, in.Image))
-	}
-	for i := 0; len(p.Fx.Disk) > 0 && i < len(m.replicas); i++ {
-		m.replicas[i].written = 0
 	}
 	if p.model == nil {
 		return
@@ -117,13 +99,23 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 	if n.P.model == nil {
 		return model.GroupLog{}
 	}
-	older := len(batches) - r.written
+	older := len(batches)
+	for i := range n.P.Fx.Disk {
+		if op := &n.P.Fx.Disk[i]; op.Kind == contract.DiskAppend && op.Stream == r.id {
+			older--
+		}
+	}
 	log := model.GroupLog{Partition: r.id.Partition, Coordinator: machine.(model.ClassicObserver),
 		Older: batches[:older], Written: batches[older:], Committed: s.HighWatermark, Damaged: s.Damaged,
 		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id), KeepsOrphans: loaded && n.P.Core.Upkeep().DeletionsPaused}
 	if t, ok := img.TopicByID(r.id.Topic); ok && log.Refuses {
 		p := t.Partitions[r.id.Partition]
-		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) || findings{n.W}.WasFull()
+		d, low := n.P.settledDir(r.id), n.lastStep().Causes.LowSpace
+		if d != nil {
+			low &= 1 << d.Dir.ID()
+		}
+		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) ||
+			n.W.Exempt(low != 0, mark.ExemptFullDir)
 	}
 	return log
 }

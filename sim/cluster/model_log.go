@@ -14,6 +14,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/net/wire"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/model"
 )
@@ -93,6 +94,7 @@ func (m *logModel) step(n *Node, ev *contract.Event) {
 		h.requests = slices.DeleteFunc(h.requests, func(r logRequest) bool { return r.conn.ID == ev.Conn })
 	}
 	for _, r := range h.requests {
+		r.AddCauses(h.p.did.Causes)
 		if changed || ev.Kind == contract.EvIOFailed ||
 			ev.Kind == contract.EvRequest && r.conn.ID == ev.Request.Conn && r.correlation == ev.Request.Sent {
 			r.Sample()
@@ -140,9 +142,36 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 		r.Offline = true
 	}
 	if p := h.n.W.Ledger.OraclePartition(s.Topic, id.Partition); p != nil {
-		r.Corrupt = r.Corrupt || p.Doubts > 0 || h.n.isCorrupted(s.Topic, id.Partition)
+		r.Corrupt = r.Corrupt || h.n.isCorrupted(s.Topic, id.Partition)
+		r.Misread = slices.ContainsFunc(h.p.faultyReads, func(read faultyRead) bool { return read.part == p })
 	}
+	r.Replaced = !here && h.isReplaced(id)
 	return r
+}
+
+// isReplaced reports whether a replica is outdated, or is still assigned to a directory that was wiped.
+func (h *logHost) isReplaced(id stream.ID) bool {
+	n := h.n
+	if slices.Contains(n.Outdated, id) {
+		return true
+	}
+	if !n.Wiped && len(n.Outdated) == 0 && !n.W.Replicas.HasNewDisk(n.Self()) {
+		return false
+	}
+	t, ok := h.p.Core.currentCore.Committed.TopicByID(id.Topic)
+	return ok && int(id.Partition) < len(t.Partitions) &&
+		!h.p.causes.HasDir(t.Partitions[id.Partition].DirectoryOf(n.Self()))
+}
+
+func (h *logHost) Reach(m mark.Mark) { h.n.W.Reach(m) }
+
+func (h *logHost) FailedDirs() (failed oracle.DirSet) {
+	for i, d := range h.p.Dirs {
+		if d.Lost || d.Dir.Err() != nil {
+			failed |= 1 << i
+		}
+	}
+	return failed
 }
 
 func (h *logHost) Settings(img *image.Image) *model.LogSettings {
@@ -172,8 +201,7 @@ func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
 
 func (h *logHost) Trouble() (t model.LogTrouble) {
 	n, w := h.n, h.n.W
-	for i, applies := range [...]bool{n.anyDirFailed(), w.Findings().WasFull(),
-		n.Wiped || len(n.Outdated) > 0 || !w.Alone() && w.Replicas.HasNewDisk(n.Self()),
+	for i, applies := range [...]bool{n.anyDirFailed(),
 		!w.Alone() && w.Now-h.p.answered > Time(n.Cfg.Replication.SessionMs/2)*Millisecond,
 		h.p.Stopping, h.p.Withdrawn(), !h.p.Withdrawn()} { // in the order of the constants
 		if applies {

@@ -135,6 +135,10 @@ type process struct {
 	comeback  readinessTarget
 	knownFree []int64 // by DirID: the free space that the core last received
 
+	causes      *oracle.CauseTracker // nil for a released core and in black-box runs
+	faultyReads []faultyRead         // the recent ones
+	behindAt    Time                 // the last time at which hasRejoinedQuorum was false
+
 	handoverUnreported bool // a handover has ended, but the core has not received its result
 }
 

@@ -50,7 +50,9 @@ func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall(), Logs: n.Logs,
-		Fitness: n.P.fitness(), Grace: w.grace}
+		Fitness: n.P.fitness()}
+	n.trackCauses()
+	w.Tracker.Observe(n.lastStep(), n.P.Core.leaderEpochs)
 	n.trackDemotion()
 	if n.P.trackFreeSpace(ev); w.Opt.Operated && !w.Cfg.BlackBox {
 		checkReservedSpace(n)
@@ -58,6 +60,7 @@ func (n *Node) observe(ev *contract.Event) {
 	if detectSecondCluster(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
 		n.observeReplication()
 	} else if n.Forked && n.P.Booted && n.P.election != nil && !n.halts() {
+		w.Reach(mark.ExemptSecondCluster)
 		n.P.election.Track(n.lastStep(), n.mono())
 	}
 	if n.P.local != nil {
@@ -100,9 +103,6 @@ func (n *Node) observe(ev *contract.Event) {
 		n.Logs.Observe(n.lastStep())
 	}
 	n.stepModels(ev)
-	if !w.Alone() {
-		trackAppends(n)
-	}
 	if !w.Cfg.BlackBox && !n.P.Core.Released() {
 		checkTruncations(n, ev)
 		checkOutcomes(n)

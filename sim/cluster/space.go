@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -192,3 +194,12 @@ func (w *World) lastFaultTime() (since Time) {
 
 // blocksMarkers reports whether a disk is too full even for transaction markers.
 func blocksMarkers(n *Node) bool { return hasSpaceShortage(n) && n.Shortage.Free < minFreeForMarkers }
+
+// noteRejectionsForSpace reports the partitions that have rejected a batch while a directory of the node was full.
+func (n *Node) noteRejectionsForSpace(r *api.ProduceResponse) {
+	for i := range r.Partitions {
+		if x := &r.Partitions[i]; x.Err != errcode.None && slices.Min(n.P.knownFree) < 2*minFreeForLeader {
+			n.W.Records.RejectedForSpace(x.Topic, x.Partition)
+		}
+	}
+}

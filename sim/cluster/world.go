@@ -104,6 +104,7 @@ type World struct {
 	network  prng.Source
 	Cluster  string // id of a cluster of several nodes
 	Nodes    []*Node
+	Tracker  *oracle.Tracker
 	Quorum   *oracle.Quorum
 	Replicas *oracle.Replicas
 	Moves    *oracle.Moves
@@ -128,7 +129,7 @@ type World struct {
 	Scribing   int          // changes of scribes that are under way
 	Refusal    *FinalDamage // from phaseRefuse on
 	Healed     Time         // when faults stopped
-	grace      Time         // see oracle.Step.Grace
+	graceUntil Time         // until when an overload may extend the failover timeouts
 	DemotedAt  Time         // the last time at which a broker was demoted
 	Idle       *oracle.Idle
 	Ledger     ledger
@@ -158,6 +159,7 @@ func NewWorld(cfg Config) *World {
 	if w.Codec == nil {
 		w.Codec = NewCodec()
 	}
+	w.Tracker = oracle.NewTracker(findings{w}, w.Codec)
 	return w
 }
 

@@ -258,5 +258,5 @@ func mayRead(n *cluster.Node, op memory.Op, p []byte) {
 	n.Misread[place]++
 	copy(p, wrong)
 	n.Disarm(k)
-	n.W.Ledger.Part(topic, partition).Doubts++
+	n.RecordFaultyRead(topic, partition)
 }

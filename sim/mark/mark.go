@@ -204,6 +204,26 @@ const (
 	ExemptCorruptOrphan
 	ExemptOfflineTransaction
 	ExemptRestoredVoter
+	ExemptFullDir
+	ExemptFullReplica
+	ExemptOfflineDir
+	ExemptReplacedDisk
+	ExemptAdoption
+	ExemptNoProducerIDs
+	ExemptSessionCache
+	ExemptCorruptResponse
+	ExemptPausedCoordinator
+	ExemptClockJump
+	ExemptReplacedVoter
+	ExemptOverload
+	ExemptSecondCluster
+	ExemptCorruptFiles
+	ExemptLostProducer
+	ExemptBlockedRetry
+	ExemptOnlyCopyCorrupt
+	ExemptDelayedRequest
+	ExemptDemotedReplica
+	ExemptLostObject
 	Demoted
 	Withdrawn
 	Readmitted
@@ -429,6 +449,27 @@ var Names = [Kinds]string{
 	Withdrawn:           "a broker with a stalled metadata log disconnected its clients",
 	Readmitted:          "a demoted broker rejoined its ISRs without a restart",
 	ExemptNeededReplica: "exemption from half-dead: a client waits for an ISR that needs the impaired broker",
+
+	ExemptFullDir:           "exemption from model: the request's log directory has little free space",
+	ExemptFullReplica:       "exemption from model, demotion and precondition: a broker reports a full log directory",
+	ExemptOfflineDir:        "exemption from model: the replica's log directory has failed",
+	ExemptReplacedDisk:      "exemption from model: a wiped or restored replica is not in sync yet",
+	ExemptAdoption:          "exemption from model: the leader adopts records from the object store",
+	ExemptNoProducerIDs:     "exemption from model: the controller has not granted the broker any producer IDs",
+	ExemptSessionCache:      "exemption from model: the cache of fetch sessions may be full",
+	ExemptCorruptResponse:   "exemption from model: a response comes from a corrupt replica or a faulty read",
+	ExemptPausedCoordinator: "exemption from model: a restore point or a newer coordinator delays a transaction",
+	ExemptClockJump:         "exemption from model: an expiry is due after a jump of the wall clock",
+	ExemptReplacedVoter:     "exemption from the quorum rules: a wiped or restored node has not caught up",
+	ExemptOverload:          "exemption from precondition: an overload has extended a failover timeout",
+	ExemptSecondCluster:     "exemption from the quorum and replica oracles: a node belongs to a second cluster",
+	ExemptCorruptFiles:      "exemption from the oracles that read files: a replica is corrupt or a stale copy",
+	ExemptLostProducer:      "exemption from P1, order and refused: corruption has destroyed a producer's state",
+	ExemptBlockedRetry:      "exemption from L1 and drain: the stored original of a retried batch is corrupt",
+	ExemptOnlyCopyCorrupt:   "exemption from drain: clients wait for a partition whose only copy is corrupt",
+	ExemptDelayedRequest:    "exemption from T1, T5 and G6: a request was delayed with transaction.version 1",
+	ExemptDemotedReplica:    "exemption from L2 and M4: a replica's broker was demoted",
+	ExemptLostObject:        "exemption from O3, B1 and B3: a fault has destroyed data that a restore point needs",
 
 	ExemptReplicaNeedsStore: "exemption from O5: producers wait for a replica that must start from the object store",
 

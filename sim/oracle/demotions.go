@@ -9,6 +9,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/sim/clock"
+	"odradek/sim/mark"
 )
 
 const (
@@ -32,7 +33,6 @@ type Demotions struct {
 type ControllerState struct {
 	Now, FaultsEnd clock.Time
 	Working        *image.Image // the metadata at the end of its log
-	DiskWasFull    bool         // a full replica ranks below a demoted one, and does not count for an ISR
 	MayDisable     bool         // a broker that sends no reports may end a demotion
 }
 
@@ -46,12 +46,17 @@ func (o *Demotions) Observe(s *Step, c ControllerState) {
 	before, changed := o.working, o.current != s.Fitness.Demoted
 	o.checkHold(s.Fitness.Demoted, c)
 	o.working, o.current = c.Working, s.Fitness.Demoted
-	if before == nil || before == c.Working && !changed || c.DiskWasFull {
+	if before == nil || before == c.Working && !changed {
 		return
 	}
 	for t := range c.Working.Topics() {
 		old, existed := before.TopicByID(t.ID)
 		for i, p := range t.Partitions {
+			// A full replica ranks below a demoted one, and does not count for an ISR.
+			if s.Causes.HasFullReplica(p) {
+				o.exempt(o.current != nil, mark.ExemptFullReplica)
+				continue
+			}
 			o.checkPartition(s.Fitness, t.Name, i, p)
 			if o.current != nil && existed && i < len(old.Partitions) {
 				o.checkRemoval(s, t.Name, i, old.Partitions[i], p)

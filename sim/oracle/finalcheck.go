@@ -24,7 +24,7 @@ func (l *Records) CheckFinalRead() {
 func (l *Records) checkRecord(client int, g *producedRecord) {
 	c, t := &l.clients[client], l.topicOf(client)
 	part := &l.parts[c.Topic][g.partition]
-	if g.rejected && part.hasLostData() {
+	if g.rejected && part.mayHaveLostProducer(g) {
 		return
 	}
 	if !g.acked {
@@ -79,17 +79,20 @@ func (l *Records) checkPartition(topic int, partition int32) {
 	count := map[string]int{}
 	t, part := &l.rules.Topics[topic], &l.parts[topic][partition]
 	for _, s := range part.last {
-		at := l.names[s.Name]
-		c := &l.clients[at.client]
+		at, produced := l.names[s.Name]
+		if !produced {
+			continue // oracle S2 reports it
+		}
+		c, g := &l.clients[at.client], &l.produced[at.client][at.index]
 		if count[s.Name]++; count[s.Name] > 1 {
 			// Either the producer never retries, or retries are deduplicated.
-			if (c.Idempotent || c.Acks == 0) && !part.hasLostData() {
+			if (c.Idempotent || c.Acks == 0) && !l.exempt(part.mayHaveLostProducer(g), mark.ExemptLostProducer) {
 				l.fail("P1", "%s-%d: duplicate record: %s appears again at offset %d",
 					t.Name, partition, s.Name, s.Offset)
 			}
 			continue
 		}
-		if at.index < next[at.client] && !l.exempt(l.mayReorder(c, t, part), mark.ExemptReordered) {
+		if at.index < next[at.client] && !l.exempt(l.mayReorder(c, t, part, g), mark.ExemptReordered) {
 			l.fail("order", "%s-%d: record %s at offset %d is stored after a record that its producer sent later",
 				t.Name, partition, s.Name, s.Offset)
 		}
@@ -97,24 +100,24 @@ func (l *Records) checkPartition(topic int, partition int32) {
 	}
 }
 
-// mayReorder reports whether a client's records may be stored in a different order than it sent them.
-func (l *Records) mayReorder(c *Client, t *Topic, part *readPartition) bool {
+// mayReorder reports whether a record may be stored after one that its client sent later.
+func (l *Records) mayReorder(c *Client, t *Topic, part *readPartition, g *producedRecord) bool {
 	switch {
 	case c.Acks == 0: // Records on a new connection may overtake those on the old one.
 		return true
 	// The first copy of a retried record is gone.
-	case !c.Idempotent && (part.hasLostData() || part.last[0].Offset > 0):
+	case !c.Idempotent && (part.mayHaveLostProducer(g) || part.last[0].Offset > 0):
 		return true
 	case c.InFlight <= 1:
 		return false
 	// With several requests in flight and no sequence numbers, a retry may be overtaken.
-	case part.hasLostData() || !c.Idempotent:
+	case part.mayHaveLostProducer(g) || !c.Idempotent:
 		return true
 	}
 	// Sequence numbers do not help either if a topic without fsync has lost the producer's state. If the leader then
 	// rejects the first of two batches in flight, for lack of space or replicas, it accepts the second. Kafka does the
 	// same.
-	return !t.Durable && (l.cluster.WasFull() || l.replicated(t))
+	return !t.Durable && (g.metFullDisk || l.replicated(t))
 }
 
 // replicated reports whether a topic's partitions ever have more than one replica.

@@ -1,9 +1,7 @@
 package oracle
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -156,20 +154,4 @@ func (l *Groups) Certain(a *GroupRequest) bool {
 // CommittedAs returns the metadata with which a member identifies itself in a transactional offset commit.
 func CommittedAs(member string, generation int32) string {
 	return fmt.Sprintf("%d %s", generation, member)
-}
-
-func byBase(b record.Batch, to record.Offset) int { return cmp.Compare(b.BaseOffset, to) }
-
-// groupLog holds what each node has appended to a partition of a coordinator's topic.
-type groupLog struct {
-	batches     map[record.NodeID][]record.Batch
-	appliedUpTo record.Offset // the committed records below this offset have been checked
-}
-
-// append records a batch, and discards everything that the node had from that offset on.
-func (p *groupLog) append(node record.NodeID, b record.Batch) {
-	all := p.batches[node]
-	i, _ := slices.BinarySearchFunc(all, b.BaseOffset, byBase)
-	b.Data = slices.Clone(b.Data)
-	p.batches[node] = append(all[:i], b)
 }

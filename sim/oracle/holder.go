@@ -18,13 +18,13 @@ type Holder struct {
 
 // Holder returns the transaction that starts at an offset of a node's log.
 func (l *Txns) Holder(node record.NodeID, id stream.ID, at record.Offset) Holder {
-	i := slices.IndexFunc(l.logs, func(p *txnLog) bool { return p.id == id })
-	if i < 0 {
+	if !slices.ContainsFunc(l.logs, func(p *txnLog) bool { return p.ID == id }) {
 		return Holder{}
 	}
-	batches := l.logs[i].batches[node]
-	k, found := slices.BinarySearchFunc(batches, at, byBase)
-	if !found || batches[k].Attributes&record.AttrTransactional == 0 || batches[k].Control() {
+	batches := l.tracker.Log(id, "").Replica(node, at+1)
+	k := len(batches) - 1
+	if k < 0 || batches[k].BaseOffset != at || batches[k].Attributes&record.AttrTransactional == 0 ||
+		batches[k].Control() {
 		return Holder{}
 	}
 	producer := batches[k].ProducerID

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"sort"
 
@@ -19,12 +20,34 @@ type MetadataReplica struct {
 	LastEpoch record.Epoch // NoEpoch if the log has no batch
 	Votes     bool         // the node is one of Voters
 	MayStand  bool         // it is one of Voters, or was a voter before a change that may be uncommitted (KIP-853)
-	Replaced  bool         // its disk has been wiped or restored in this run, so it may abstain
+	Replaced  bool         // its disk has been wiped or restored and it has not caught up, so it may abstain
 
-	AnyReplaced bool // Replaced is true for some node, so logs may conflict
-	Untracked   bool // a sole controller has created a dynamic quorum, although Voters is static
-	Downgraded  bool // a leader has disabled tiered storage or mirrors, whose records every node must then delete
+	// RejoinedIn is the quorum epoch in which Replaced ended, or 0 if it never applied. While it applies, the value is
+	// above all epochs.
+	RejoinedIn record.Epoch
+	Forked     record.NodeID // the node that has started a second cluster, or 0
+
+	Untracked  bool // a sole controller has created a dynamic quorum, although Voters is static
+	Downgraded bool // a leader has disabled tiered storage or mirrors, whose records every node must then delete
 }
+
+const notRejoined record.Epoch = math.MaxInt32
+
+// markReplaced records that a node gets another disk. That disk may predate the return of nodes that were replaced
+// earlier, so they must rejoin too.
+func (q *Quorum) markReplaced(id record.NodeID) {
+	for _, n := range q.nodes {
+		if n.ID == id || q.replaced[n.ID] != 0 {
+			q.replaced[n.ID] = notRejoined
+		}
+	}
+}
+
+// IsReplaced reports whether a node's disk has been wiped or restored, and the node has not caught up since.
+func (q *Quorum) IsReplaced(id record.NodeID) bool { return q.replaced[id] == notRejoined }
+
+// Rejoined records that a wiped or restored node has caught up.
+func (q *Quorum) Rejoined(id record.NodeID) { q.replaced[id] = q.epoch }
 
 // ReplicaOf returns the current state of a node's metadata log.
 func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
@@ -33,7 +56,7 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 	}
 	n := q.node(id)
 	r := MetadataReplica{Voters: q.votersOf(n), Directory: n.directory, End: q.EndOf(id), LastEpoch: record.NoEpoch,
-		Replaced: slices.Contains(q.replaced, id), AnyReplaced: len(q.replaced) > 0 || q.Forked != 0,
+		Replaced: q.IsReplaced(id), RejoinedIn: q.replaced[id], Forked: q.Forked,
 		Untracked: q.untracked, Downgraded: q.downgraded}
 	if k := len(n.batches); k > 0 {
 		r.LastEpoch = n.batches[k-1].Epoch

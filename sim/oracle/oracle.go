@@ -43,12 +43,8 @@ func (f findings) failStuck(oracle, format string, args ...any) {
 
 func (f findings) reach(m mark.Mark) { f.run.Reach(m) }
 
-// exempt returns applies, and counts the use of an exemption. Call it last, when the oracle would otherwise fail.
 func (f findings) exempt(applies bool, exemption mark.Mark) bool {
-	if applies {
-		f.reach(exemption)
-	}
-	return applies
+	return Exempt(f.run, applies, exemption)
 }
 
 // Node is the oracles' view of a node.
@@ -70,9 +66,15 @@ type Step struct {
 	Image   *image.Image // metadata published before the event, or nil
 	Logs    *Logs        // the checker of the node's logs
 	Grace   clock.Time   // by how much an overload may have extended the failover timeouts
+	Causes  Causes       // the conditions that excuse errors and decisions in this step
 	Fitness Fitness      // after the event; it has a demotion only on an active controller
 
 	Released bool // the core is from an earlier release, so its known limitations are exempt
+}
+
+// IsLate reports whether a failover timeout has expired. late is the time since its end without an overload.
+func (s *Step) IsLate(run Run, late clock.Time) bool {
+	return late > 0 && !Exempt(run, late <= s.Grace, mark.ExemptOverload)
 }
 
 // Core gives access to the core's state between two events.

@@ -21,7 +21,8 @@ type Partition struct {
 	LedDamaged bool // a corrupt replica has led, so its lost records and their producer state are gone
 	Doubts     int  // number of faulty reads whose outcome has not been observed yet
 
-	Expired record.Offset // retention has deleted the segments below this offset on a leader
+	RepairedIn int64         // the event in which the last corruption was repaired, if LedDamaged is set
+	Expired    record.Offset // retention has deleted the segments below this offset on a leader
 
 	Damaged []Span // offsets affected by corruption
 	Posed   []Span // offsets that corrupt headers claim
@@ -60,9 +61,6 @@ type Retention struct {
 	Ms, Bytes   int64 // negative means unlimited
 	Now         record.UnixMillis
 }
-
-// hasLostData reports whether corruption has destroyed records or producer state of the partition.
-func (p *Partition) hasLostData() bool { return len(p.Damaged) > 0 || p.LedDamaged }
 
 // Span is the offset range [From, To).
 type Span struct{ From, To record.Offset }

@@ -30,11 +30,11 @@ func TestProducerExpiresOnlyAfterItsTransaction(t *testing.T) {
 func TestMarkerRepeatsOnlyAfterExpiry(t *testing.T) {
 	for wall, want := range map[record.UnixMillis]string{99: "T5", 100: ""} {
 		run, logs := &watched{}, expiringLogs()
-		l := NewTxns(run, TxnRules{Forgets: true}, nil)
+		l := NewTxns(run, NewTracker(run, nil), TxnRules{Forgets: true}, nil)
 		l.decisions[txnEpoch{7, 1}] = []txnDecision{{}}
 		marker := record.NewMarker(7, 1, record.Marker{}, 0)
-		p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{1: {marker}}}}
-		logs.noteUse(p.id, 7, 0, false)
+		p := &txnLog{TrackedLog: &TrackedLog{replicas: map[record.NodeID][]record.Batch{1: {marker}}}}
+		logs.noteUse(p.ID, 7, 0, false)
 		marker.BaseOffset = 1
 		if l.checkRepeated(&Step{Node: 1, Wall: wall, Logs: logs}, p, &marker); run.fired != want {
 			t.Errorf("after %d ms: found %q, want %q", wall, run.fired, want)

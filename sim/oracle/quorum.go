@@ -28,10 +28,10 @@ type Quorum struct {
 	oldReleaseEpochs map[record.Epoch]bool // epochs whose leader runs an earlier release
 	// The metadata offset that a restored voter must reach before it votes.
 	requiredEnd map[record.NodeID]record.Offset
-	Forked      record.NodeID   // the leader of a second cluster, or 0
-	rolledBack  []confirmation  // the batches that voters had when they were restored or wiped
-	replaced    []record.NodeID // the nodes whose disk has been wiped or restored
-	dynamic     *voterHistory   // nil if the voters never change
+	Forked      record.NodeID                  // the leader of a second cluster, or 0
+	rolledBack  []confirmation                 // the batches that voters had when they were restored or wiped
+	replaced    map[record.NodeID]record.Epoch // see MetadataReplica.RejoinedIn
+	dynamic     *voterHistory                  // nil if the voters never change
 
 	untracked, downgraded bool // see MetadataReplica
 }
@@ -66,7 +66,8 @@ const metadataDir = stream.MetadataName + "-0"
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]publishedImage{}, controlBatches: map[Batch]bool{},
-		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{}}
+		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{},
+		replaced: map[record.NodeID]record.Epoch{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/sim/mark"
 )
 
 // Records checks what clients produced, the results they received, and what they read. It knows nothing of cores or
@@ -58,8 +59,6 @@ type Cluster interface {
 	Uncommitted(topic string, partition int32, offset record.Offset) bool
 	// Unclear reports whether a client has a batch with an unknown outcome.
 	Unclear(client int, partition int32) bool
-	// WasFull reports whether any disk has run out of space.
-	WasFull() bool
 }
 
 // readPartition is a client partition as consumers have seen it.
@@ -131,6 +130,10 @@ type producedRecord struct {
 	lossesAtSend int           // power losses before it was produced
 	synced       bool          // a graceful shutdown has synced it
 	epoch        record.Epoch  // the highest known leader epoch when it was produced
+
+	producedIn  int64 // the event in which it was produced
+	confirmedIn int64 // producedIn of the latest record of its client and partition that was acknowledged by then
+	metFullDisk bool  // its partition has rejected a batch for lack of space while it was pending
 }
 
 // recordRef identifies a record by its client and its index there.
@@ -187,6 +190,13 @@ func (l *Records) RecordProduced(client int, id uint64, partition int32, m *prot
 	if l.cluster.Deposed(t.Name, partition) {
 		g.epoch = record.NoEpoch // With acks=1, the record may go to the deposed leader and be lost with it.
 	}
+	g.producedIn = l.run.Event()
+	for _, earlier := range slices.Backward(l.produced[client]) {
+		if earlier.acked && earlier.partition == partition {
+			g.confirmedIn = earlier.producedIn
+			break
+		}
+	}
 	l.names[g.name] = recordRef{client, len(l.produced[client])}
 	l.produced[client] = append(l.produced[client], g)
 	if len(l.produced[client]) != int(id) {
@@ -209,8 +219,7 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 			c.Name, g.name, g.partition, partition)
 	case code != errcode.None:
 		g.rejected = true
-		// Corruption excuses the error, because the broker lost the producer's state with its batches.
-		if !part.hasLostData() {
+		if !l.exempt(part.mayHaveLostProducer(g), mark.ExemptLostProducer) {
 			l.fail("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
 		}
 	default:
@@ -220,6 +229,23 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 			part.AckedEnd = max(part.AckedEnd, offset+1)
 		}
 	}
+}
+
+// RejectedForSpace records that a leader with a full disk has rejected a batch, which later batches may overtake.
+func (l *Records) RejectedForSpace(topic string, partition int32) {
+	for client := range l.produced {
+		l.Pending(client, func(i int, to int32) {
+			if to == partition && l.topicOf(client).Name == topic {
+				l.produced[client][i].metFullDisk = true
+			}
+		})
+	}
+}
+
+// mayHaveLostProducer reports whether corruption may have destroyed the state of a record's producer. That ends when
+// the producer has written to the repaired partition.
+func (p *Partition) mayHaveLostProducer(g *producedRecord) bool {
+	return len(p.Damaged) > 0 || p.LedDamaged && g.confirmedIn <= p.RepairedIn
 }
 
 // PowerLost counts a power loss. The acknowledged end offsets of topics without fsync are no longer guaranteed.

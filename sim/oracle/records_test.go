@@ -34,7 +34,6 @@ func (w *watched) Deposed(string, int32) bool                       { return fal
 func (w *watched) LogStart(string, int32) record.Offset             { return 0 }
 func (w *watched) Unclear(int, int32) bool                          { return false }
 func (w *watched) Overrun(string, int32) bool                       { return w.overrun }
-func (w *watched) WasFull() bool                                    { return false }
 
 // book has the records of one client of one partition.
 func book(durable, idempotent bool, acks int16) (*watched, *Records) {

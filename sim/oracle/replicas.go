@@ -409,8 +409,9 @@ func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b 
 		}
 		// A leader that has not learned that a replica left the ISR counts what that replica reported before its disk
 		// was wiped or its log corrupted.
-		left := !eligible && (n.newDisk || slices.Contains(n.recopied, p.name))
-		if slices.Contains(isr, n.ID) && !left {
+		left := !eligible && (n.newDisk || slices.Contains(n.recopied, p.name)) &&
+			(n.everAppended[appendedBatch{id, b}] || b.Next <= n.restartedAt[id])
+		if slices.Contains(isr, n.ID) && !r.exempt(left, mark.ExemptRestoredReplica) {
 			r.fail("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
 				p.name, b.Base, n.Name, isr)
 		}
@@ -528,7 +529,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 			continue
 		}
 		if last := p.committed[len(p.committed)-1]; !r.isDurableOrExempt(n, id, p, last) &&
-			!n.lostToRestore(was, id, last) {
+			!r.exempt(n.lostToRestore(was, id, last), mark.ExemptRestoredReplica) {
 			r.fail("R2",
 				"partition %s: node %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)

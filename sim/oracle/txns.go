@@ -9,18 +9,17 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/config"
-	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/sim/mark"
 )
 
-// Txns checks the logs that take part in transactions. It tracks what each node has appended and which of that is
-// committed. It knows Kafka's record schemas and shares no code with the coordinator.
+// Txns checks the logs that take part in transactions. It knows Kafka's record schemas and shares no code with
+// the coordinator.
 type Txns struct {
 	findings
 	rules     TxnRules
 	programs  Programs
+	tracker   *Tracker
 	logs      []*txnLog
 	lastState map[string]*kmsg.TxnMetadataValue
 	decisions map[txnEpoch][]txnDecision
@@ -34,7 +33,6 @@ type TxnRules struct {
 	FirstEpoch int16    // initial epoch of a producer
 	First      bool     // transaction.version 1, in which a late marker may end the next transaction
 	Forgets    bool     // producer IDs expire, so a repeated marker may be taken for a new one
-	Codec      record.Codec
 }
 
 // Programs provides what the simulated applications know about their transactions.
@@ -47,11 +45,8 @@ type Programs interface {
 
 // txnLog is one partition of __transaction_state, of __consumer_offsets, or of a topic that the applications write.
 type txnLog struct {
-	groupLog
-	id         stream.ID
-	topic      string
-	isStateLog bool                          // it belongs to __transaction_state
-	open       map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
+	*TrackedLog
+	open map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
 }
 
 // txnOpen is a transaction that has records in a partition but no marker yet.
@@ -76,8 +71,10 @@ type txnDecision struct {
 const txnTopic = "__transaction_state"
 
 // NewTxns returns the transaction checker for the given applications.
-func NewTxns(run Run, rules TxnRules, programs Programs) *Txns {
-	return &Txns{findings: findings{run}, rules: rules, programs: programs,
+func NewTxns(run Run, tracker *Tracker, rules TxnRules, programs Programs) *Txns {
+	rules.Topics = append(rules.Topics, txnTopic, config.GroupsTopic)
+	tracker.Follow(Lossless, rules.Topics...)
+	return &Txns{findings: findings{run}, rules: rules, programs: programs, tracker: tracker,
 		lastState: map[string]*kmsg.TxnMetadataValue{},
 		decisions: map[txnEpoch][]txnDecision{}, ended: map[record.ProducerID][]txnDecision{},
 		owners: map[record.ProducerID]string{}}
@@ -85,73 +82,40 @@ func NewTxns(run Run, rules TxnRules, programs Programs) *Txns {
 
 // Observe checks one step of a node.
 func (l *Txns) Observe(s *Step) {
-	for i := range s.Effects.Disk {
-		op := &s.Effects.Disk[i]
-		if op.Kind != contract.DiskAppend {
-			continue
+	for _, c := range l.tracker.Changes {
+		switch p := l.log(c.Log); {
+		case p == nil:
+		case c.Kind == BatchAppended && c.Entry.Decides != TxnUndecided:
+			l.checkDecided(p, &c.Entry.Batch, c.Entry.Decides == TxnCommitted)
+			l.checkRepeated(s, p, &c.Entry.Batch)
+		case c.Kind == BatchCommitted && p.Topic == txnTopic:
+			l.readStates(&c.Entry.Batch)
+		case c.Kind == BatchCommitted:
+			l.readData(p, c.Entry)
 		}
-		if p := l.log(s, op.Stream); p != nil {
-			if m, ends := op.Batch.Marker(); ends && !op.Copied && !p.isStateLog {
-				l.checkDecided(p, &op.Batch, m.Commit)
-				l.checkRepeated(s, p, &op.Batch)
-			}
-			p.append(s.Node, op.Batch)
-		}
-	}
-	for _, p := range l.logs {
-		l.commit(s, p)
 	}
 }
 
 // log returns the state of a partition's log, or nil if its topic takes no part in transactions.
-func (l *Txns) log(s *Step, id stream.ID) *txnLog {
-	if id == stream.Metadata {
-		return nil
-	}
+func (l *Txns) log(tracked *TrackedLog) *txnLog {
 	for _, p := range l.logs {
-		if p.id == id {
+		if p.TrackedLog == tracked {
 			return p
 		}
 	}
-	now, ok := s.Core.Look(id)
-	if !ok || now.Topic != txnTopic && now.Topic != config.GroupsTopic && !slices.Contains(l.rules.Topics, now.Topic) {
+	if !slices.Contains(l.rules.Topics, tracked.Topic) {
 		return nil
 	}
-	p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{}}, id: id, topic: now.Topic,
-		isStateLog: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}}
+	p := &txnLog{tracked, map[record.ProducerID]txnOpen{}}
 	l.logs = append(l.logs, p)
 	return p
-}
-
-// commit processes the batches that a node has newly reported as committed.
-func (l *Txns) commit(s *Step, p *txnLog) {
-	all := p.batches[s.Node]
-	if len(all) == 0 || all[len(all)-1].BaseOffset < p.appliedUpTo {
-		return // In most steps, the node has no unprocessed batches.
-	}
-	now, ok := s.Core.Look(p.id)
-	if !ok || now.HighWatermark <= p.appliedUpTo {
-		return
-	}
-	first, _ := slices.BinarySearchFunc(all, p.appliedUpTo, byBase)
-	for i := first; i < len(all); i++ {
-		b := &all[i]
-		if b.BaseOffset != p.appliedUpTo || b.NextOffset() > now.HighWatermark {
-			continue
-		}
-		if p.appliedUpTo = b.NextOffset(); p.isStateLog {
-			l.readStates(b)
-		} else {
-			l.readData(p, b)
-		}
-	}
 }
 
 // End returns the committed end offset of a partition, regardless of which nodes know it.
 func (l *Txns) End(of proto.TopicPartition) record.Offset {
 	for _, p := range l.logs {
-		if p.topic == of.Topic && p.id.Partition == of.Partition {
-			return p.appliedUpTo
+		if p.Topic == of.Topic && p.ID.Partition == of.Partition {
+			return p.End
 		}
 	}
 	return 0
@@ -284,7 +248,7 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 
 // checkDecided verifies that a marker is written only after its outcome is committed (oracle T6).
 func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
-	of, at := txnEpoch{b.ProducerID, b.ProducerEpoch}, proto.TopicPartition{Topic: p.topic, Partition: p.id.Partition}
+	of, at := txnEpoch{b.ProducerID, b.ProducerEpoch}, proto.TopicPartition{Topic: p.Topic, Partition: p.ID.Partition}
 	times := 0
 	for _, d := range l.decisions[of] {
 		if d.commit == commit && slices.Contains(d.partitions, at) {
@@ -303,9 +267,8 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 // never inside a transaction (oracle T5). With transaction.version 1, a leader cannot recognize a repeated marker.
 func (l *Txns) checkRepeated(s *Step, p *txnLog, marker *record.Batch) {
 	stored, last, open := 0, record.NoOffset, false
-	for i := range p.batches[s.Node] {
-		b := &p.batches[s.Node][i]
-		if b.ProducerID != marker.ProducerID || b.BaseOffset >= marker.BaseOffset {
+	for _, b := range p.Replica(s.Node, marker.BaseOffset) {
+		if b.ProducerID != marker.ProducerID {
 			continue
 		}
 		if open = !b.Control(); b.Control() && b.ProducerEpoch == marker.ProducerEpoch {
@@ -316,15 +279,15 @@ func (l *Txns) checkRepeated(s *Step, p *txnLog, marker *record.Batch) {
 	if l.rules.First || stored < len(decisions) || len(decisions) > 0 && decisions[len(decisions)-1].oldClient {
 		return
 	}
-	if s.Logs.advance(s.Wall); open || !l.rules.Forgets || !s.Logs.mayHaveExpired(p.id, marker.ProducerID, last) {
-		l.fail("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
-			p.id.Partition, marker.ProducerID, marker.ProducerEpoch, marker.BaseOffset)
+	if s.Logs.advance(s.Wall); open || !l.rules.Forgets || !s.Logs.mayHaveExpired(p.ID, marker.ProducerID, last) {
+		l.fail("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.Topic,
+			p.ID.Partition, marker.ProducerID, marker.ProducerEpoch, marker.BaseOffset)
 	}
 }
 
 // readData verifies that the records between a producer's first record and its marker belong to one transaction (oracle
 // T5).
-func (l *Txns) readData(p *txnLog, b *record.Batch) {
+func (l *Txns) readData(p *txnLog, b *Entry) {
 	of := txnEpoch{b.ProducerID, b.ProducerEpoch}
 	if m, ends := b.Marker(); ends {
 		open, was := p.open[b.ProducerID]
@@ -335,19 +298,18 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 		}
 		return
 	}
-	if b.Attributes&record.AttrTransactional == 0 || p.topic == config.GroupsTopic {
+	if b.Attributes&record.AttrTransactional == 0 || p.Topic == config.GroupsTopic {
 		return
 	}
-	records := b.Records(l.rules.Codec, nil)
-	for records.Next() {
-		name := string(records.Record.Value)
+	for _, r := range b.Content {
+		name := r.Value
 		other, open := p.open[b.ProducerID]
 		if !open {
 			p.open[b.ProducerID] = txnOpen{name, len(l.ended[b.ProducerID])}
 		} else if other.name != name && !l.programs.Mixed(other.name, name) {
 			l.fail("T5", "%s-%d: transaction %s should have ended with a commit or abort marker before transaction "+
 				"%s wrote offset %d (producer %d, epoch %d)",
-				p.topic, p.id.Partition, other.name, name, b.BaseOffset, of.producer, of.epoch)
+				p.Topic, p.ID.Partition, other.name, name, b.BaseOffset, of.producer, of.epoch)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func (q *Quorum) Swapped(now Voter, out *Disk) {
 	n := q.node(now.ID)
 	if out != nil {
 		q.dynamic.removedDisks[n.disk()] = out
-		q.replaced = append(q.replaced, now.ID)
+		q.markReplaced(now.ID)
 	}
 	delete(q.dynamic.removedDisks, now)
 	n.directory = now.Directory

@@ -129,7 +129,7 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 // DiskLost forgets what a node has voted. Its disk is only lost when nobody can ask for those votes
 // again.
 func (q *Quorum) DiskLost(id record.NodeID) {
-	q.replaced = append(q.replaced, id)
+	q.markReplaced(id)
 	for v := range q.votes { // any order: each by itself
 		if v.by.ID == id {
 			delete(q.votes, v)

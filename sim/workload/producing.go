@@ -231,7 +231,8 @@ func (p *producing) due() (Time, bool) {
 // awaitsTimeout reports whether only delivery.timeout.ms can decide the first batch for a partition.
 func (p *producing) awaitsTimeout(partition int32) bool {
 	part := p.c.W.Ledger.OraclePartition(p.c.topic.Name, partition)
-	return p.p.Unclear(p.c.topic.Name, partition) > 0 || p.c.opt.Idempotent && part != nil && part.BlocksRetry()
+	return p.p.Unclear(p.c.topic.Name, partition) > 0 ||
+		p.c.W.Exempt(part != nil && part.BlocksRetry(p.c.name), mark.ExemptBlockedRetry)
 }
 
 // onlyAwaitsTimeouts reports whether the producer has undelivered records, and awaitsTimeout holds for all of them.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
+	"odradek/sim/mark"
 	"odradek/sim/scenario"
 )
 
@@ -79,7 +80,7 @@ func (t *trimmer) Answered(_ kmsg.Request, resp kmsg.Response) {
 		p.deleted(&a.Topics[0].Partitions[0])
 	case *kmsg.ListOffsetsResponse:
 		told := &a.Topics[0].Partitions[0]
-		if found := p.listed(told); found != "" && !t.hurt() {
+		if found := p.listed(told); found != "" && !t.c.W.Exempt(t.hurt(), mark.ExemptCorruptFiles) {
 			t.c.W.Fail(cluster.Correctness, "start", found)
 		}
 		t.last[t.at] = t.c.W.Phase == cluster.PhaseDrain && errcode.Code(told.ErrorCode) == errcode.None

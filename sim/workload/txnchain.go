@@ -115,11 +115,11 @@ func newTxnPipeline(w *Driver) *txnPipeline {
 // newLogOracle creates the oracle for the logs that the pipeline's transactions write to.
 func (t *txnPipeline) newLogOracle() *oracle.Txns {
 	rules := oracle.TxnRules{Topics: []string{t.driver.Opt.Topics[0].Name}, FirstEpoch: t.driver.Opt.Txns.FirstEpoch,
-		First: t.isV1(), Forgets: t.driver.Opt.Hardships.Forgets, Codec: t.driver.Codec}
+		First: t.isV1(), Forgets: t.driver.Opt.Hardships.Forgets}
 	for _, s := range t.stages {
 		rules.Topics = append(rules.Topics, s.outputTopic)
 	}
-	return oracle.NewTxns(t.driver.Findings(), rules, t)
+	return oracle.NewTxns(t.driver.Findings(), t.driver.Tracker, rules, t)
 }
 
 func (t *txnPipeline) due() (Time, bool) { return t.nextAt, t.nextAt > t.program.w.Now }
@@ -264,7 +264,7 @@ func (x *txnAttempt) describeOutcome() string {
 // reportViolation ends the run with a violation. It makes an exception for transaction.version 1, where a delayed
 // request can mix up transactions, so that records are processed twice or never.
 func (t *txnPipeline) reportViolation(s *txnStage, oracle, format string, args ...any) {
-	if t.isV1() && s.affectedByDelay {
+	if t.exemptsDelay(s.affectedByDelay) {
 		return
 	}
 	t.driver.Fail(cluster.Correctness, oracle, fmt.Sprintf(format, args...))
@@ -343,8 +343,8 @@ func (t *txnPipeline) missingOutput(name string, at proto.TopicPartition, offset
 	for _, s := range t.stages {
 		seen, exists := s.outputs[name]
 		if !exists {
-			if t.isV1() && s.affectedByDelay && read &&
-				(s.committed[at] > offset || t.driver.Now > t.driver.Healed+lostOutputTimeout) {
+			if read && (s.committed[at] > offset || t.driver.Now > t.driver.Healed+lostOutputTimeout) &&
+				t.exemptsDelay(s.affectedByDelay) {
 				return ""
 			}
 			if read && s.committed[at] > offset {

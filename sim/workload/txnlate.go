@@ -130,7 +130,12 @@ func (t *txnPipeline) markAffected(x *txnAttempt) {
 
 // isExempt reports whether a transaction is exempt from the checks.
 func (t *txnPipeline) isExempt(x *txnAttempt) bool {
-	return t.isV1() && (x.affectedByDelay || x.mayRepeat && x.recordsRead > len(x.sources))
+	return t.exemptsDelay(x.affectedByDelay || x.mayRepeat && x.recordsRead > len(x.sources))
+}
+
+// exemptsDelay counts and reports whether the protocol version allows a delayed request to cause an anomaly.
+func (t *txnPipeline) exemptsDelay(affected bool) bool {
+	return t.driver.Exempt(t.isV1() && affected, mark.ExemptDelayedRequest)
 }
 
 // EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
@@ -143,7 +148,7 @@ func (t *txnPipeline) EndedLate(txn string) {
 // Mixed reports whether the records of two transactions may have been merged into one.
 func (t *txnPipeline) Mixed(one, other string) bool {
 	a, b := t.attempts[one], t.attempts[other]
-	return t.isV1() && (a != nil && a.affectedByDelay || b != nil && b.affectedByDelay)
+	return t.exemptsDelay(a != nil && a.affectedByDelay || b != nil && b.affectedByDelay)
 }
 
 // isV1 reports whether the applications use transaction.version 1.

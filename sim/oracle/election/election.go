@@ -81,7 +81,7 @@ func (c *Checker) Observe(s *oracle.Step, now, wakeUp contract.Instant) {
 	if c.boot == nil { // the first role comes from the disk
 		c.boot, c.was, c.since = s.Event.Boot, c.is, c.now
 		c.leaders[leadership{c.is.Epoch, c.is.Leader}] = true
-		if c.is.Role == leader && !c.replica().Replaced && c.mayLead() != "" {
+		if c.is.Role == leader && c.mayLead() != "" && !c.abstains(c.self) {
 			c.fail("starts as the leader of quorum epoch %d, but is not the only voter", c.is.Epoch)
 		}
 	}

@@ -138,7 +138,7 @@ func (c *Checker) checkFetch(f *heldFetch, resp *api.FetchResponse) string {
 // checkFetchData checks a successful response (KIP-595 and KIP-630).
 func (c *Checker) checkFetchData(f *heldFetch, got *api.FetchResult) string {
 	asked, end, kept := &f.asked, f.asked.Offset, c.snapshots.kept
-	if got.Diverges && got.DivergingEnd == 0 && c.replica().AnyReplaced { // the logs may conflict
+	if got.Diverges && got.DivergingEnd == 0 && c.mayConflict(f.from.ID) {
 		if p := c.progress[f.from]; p != nil {
 			p.end = record.NoOffset
 		}
@@ -185,7 +185,7 @@ func (c *Checker) responseDue() string {
 	for i := range c.held {
 		f := &c.held[i]
 		p := c.progress[f.from]
-		stale := p != nil && p.told >= 0 && p.told < c.is.HighWatermark && !c.replica().AnyReplaced
+		stale := p != nil && p.told >= 0 && p.told < c.is.HighWatermark && !c.mayConflict(f.from.ID)
 		if !f.reading && (c.now > f.until+timerSlack || c.is.Epoch > f.asked.CurrentEpoch || stale) {
 			return fmt.Sprintf("it must have responded to the fetch of node %d", f.from.ID)
 		}

@@ -132,7 +132,7 @@ func (c *Checker) lifeCycleDue() string {
 	case l.readyAt == 0 || l.left || l.pending != 0 || l.nextAt == 0 || !remote || len(c.storing) > 0:
 		return ""
 	}
-	return unless(c.now <= l.nextAt+controllerBackoff+timerSlack || c.replica().AnyReplaced,
+	return unless(c.now <= l.nextAt+controllerBackoff+timerSlack || c.mayConflict(c.is.Leader),
 		"it must have sent a heartbeat")
 }
 

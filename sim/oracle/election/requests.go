@@ -202,7 +202,7 @@ func (c *Checker) mayEndEpoch(call *contract.Call) string {
 	}
 	return cmp.Or(c.sentAs(leader, p.LeaderEpoch, p.LeaderID, req.ClusterID),
 		unless(c.mayHandOver() || c.releasesMessages(), "it has no reason to hand over"),
-		unless(slices.IsSorted(ends) || c.replica().AnyReplaced || c.votersAt > c.since,
+		unless(slices.IsSorted(ends) || c.votersAt > c.since || c.mayConflictWithVoter(),
 			"the successors are not in order"))
 }
 
@@ -228,7 +228,8 @@ func (c *Checker) mayFetch(call *contract.Call) string {
 	case own.LastEpoch != record.NoEpoch && p.LastFetchedEpoch != int32(own.LastEpoch):
 		return fmt.Sprintf("its log ends in epoch %d", own.LastEpoch)
 	case !toLeader:
-		return unless(!own.Votes || own.AnyReplaced || !c.knowsVoters(), "a voter must not look for a leader that way")
+		return unless(!own.Votes || !c.knowsVoters() || c.mayConflictWithVoter(),
+			"a voter must not look for a leader that way")
 	case !afterSnapshot && c.inRole.failedAt > c.fetchedAt &&
 		c.now+timerSlack < c.inRole.failedAt+millis(c.config.Quorum.RetryMs):
 		return "its back-off has not ended"
@@ -305,7 +306,7 @@ func (c *Checker) requestDue() string {
 	if !c.isCurrent() || c.now <= c.membershipAt+timerSlack {
 		return ""
 	}
-	reports := c.voters.Static() && c.replica().Votes && !c.replica().AnyReplaced && c.reportedEpoch != c.is.Epoch
+	reports := c.voters.Static() && c.replica().Votes && c.reportedEpoch != c.is.Epoch && !c.mayConflict(c.is.Leader)
 	joins := !c.voters.Static() && c.config.Quorum.AutoJoin && !c.listed && c.life.leaveAt == 0
 	return unless(!reports && !joins && !c.life.leavesQuorum, "it must have sent a request about its membership")
 }

@@ -284,13 +284,16 @@ func (c *Checker) expectSnapshot(r *contract.Request) expectation {
 func (c *Checker) expectDescription(*contract.Request) expectation {
 	return func(actual kmsg.Response) kmsg.Response {
 		p := first(first(actual.(*kmsg.DescribeQuorumResponse).Topics).Partitions)
-		if len(p.CurrentVoters) == 0 || c.replica().AnyReplaced || c.replica().Untracked || c.votersAt > c.since {
+		if len(p.CurrentVoters) == 0 || c.replica().Untracked || c.votersAt > c.since {
 			return actual
 		}
 		listed := map[record.NodeID]bool{}
 		for _, s := range slices.Concat(p.CurrentVoters, p.Observers) {
 			want := c.progressOf(oracle.Voter{ID: record.NodeID(s.ReplicaID), Directory: s.ReplicaDirectoryID})
 			listed[record.NodeID(s.ReplicaID)] = true
+			if c.mayConflict(record.NodeID(s.ReplicaID)) {
+				continue
+			}
 			if s.LogEndOffset != int64(want.end) || s.LastFetchTimestamp != c.wallOf(want.fetched) ||
 				s.LastCaughtUpTimestamp < c.wallOf(want.caughtUp[0]) ||
 				s.LastCaughtUpTimestamp > c.wallOf(want.caughtUp[1]) {
@@ -299,7 +302,7 @@ func (c *Checker) expectDescription(*contract.Request) expectation {
 			}
 		}
 		for id := range record.NodeID(64) { // in order, so that the finding is deterministic
-			if !listed[id] && c.progressOf(oracle.Voter{ID: id}).fetched > 0 {
+			if !listed[id] && c.progressOf(oracle.Voter{ID: id}).fetched > 0 && !c.mayConflict(id) {
 				c.fail("omits node %d from DescribeQuorum, although that node has fetched", id)
 			}
 		}

@@ -55,7 +55,7 @@ func (c *Checker) checkChange() {
 // stands reports whether the node must take part in elections. It knows the voters only when it has read its log.
 func (c *Checker) stands() bool {
 	r := c.replica()
-	return r.Votes && !r.Replaced && r.End > 0 && r.End == c.is.LogEnd && len(c.loads) == 0
+	return r.Votes && r.End > 0 && r.End == c.is.LogEnd && len(c.loads) == 0 && !c.abstains(c.self)
 }
 
 // mayBeUnattached: a voter gives up its role only for a later epoch, when it votes, or when its log has no address of
@@ -161,7 +161,7 @@ func (c *Checker) lossOfLeaderDue() string {
 	silent := c.now - max(c.since, c.contacts[c.is.Leader].possible, c.learnedAt)
 	backoff := clock.Time(c.successors) * c.electionTimeout / 4
 	switch ended := c.now - c.ended[c.is.Epoch]; {
-	case !c.leaderResigned() && silent > c.fetchTimeout+c.step.Grace+timerSlack && c.stands():
+	case !c.leaderResigned() && c.step.IsLate(c.run, silent-c.fetchTimeout-timerSlack) && c.stands():
 		return fmt.Sprintf("its leader has not responded for %s", silent)
 	case c.leaderResigned() && ended > backoff+timerSlack && c.now-c.learnedAt > c.fetchTimeout && c.stands():
 		return fmt.Sprintf("its leader resigned %s ago", ended)
@@ -173,8 +173,8 @@ func (c *Checker) lossOfLeaderDue() string {
 // again for a new set of voters (KIP-853).
 func (c *Checker) resignationDue() string {
 	if !c.isMajority(func(id record.NodeID) bool {
-		return c.now-max(c.since, c.storedAt, c.learnedAt, c.contacts[id].possible) <=
-			c.quorumTimeout()+c.step.Grace+timerSlack
+		silent := c.now - max(c.since, c.storedAt, c.learnedAt, c.contacts[id].possible)
+		return !c.step.IsLate(c.run, silent-c.quorumTimeout()-timerSlack)
 	}) {
 		return fmt.Sprintf("it has had no contact with a majority for %s", c.quorumTimeout())
 	}

@@ -46,7 +46,7 @@ func (c *Checker) ballotOf(p *kmsg.VoteRequestTopicPartition) ballot {
 		b.obstacle = fmt.Sprintf("it has voted for node %d", c.was.Voted)
 	default:
 		b.due = own.LastEpoch != record.NoEpoch && c.stands() && !c.stopping && !(follows && last.possible > 0) &&
-			!c.quorum.ReplicaOf(record.NodeID(p.CandidateID)).Replaced
+			!c.abstains(record.NodeID(p.CandidateID))
 	}
 	return b
 }

@@ -24,10 +24,10 @@ type Checker struct {
 	repair   repairState
 	records  *precondition.Checker
 
-	leadership      leadership
-	histories       histories
-	fetches         map[contract.ConnID]*api.FetchRequest // the latest fetch on each connection
-	pendingRequests map[requestID]pendingRequest          // requests that have no response yet
+	leadership leadership
+	histories  histories
+	fetches    map[contract.ConnID]*api.FetchRequest // the latest fetch on each connection
+	creations  map[requestID]bool                    // the CreateTopics requests of clients
 	// The new start offset of each log that is being emptied and restarted.
 	restarts           map[stream.ID]record.Offset
 	storeFailureLogged bool // the process has logged that the object store fails
@@ -42,7 +42,7 @@ type Checker struct {
 // New returns the checker for a new process of a node.
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
-		pendingRequests: map[requestID]pendingRequest{}, restarts: map[stream.ID]record.Offset{},
+		creations: map[requestID]bool{}, restarts: map[stream.ID]record.Offset{},
 		records: precondition.New(run, node)}
 }
 

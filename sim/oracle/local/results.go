@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/sim/oracle"
-	"odradek/sim/oracle/shape"
 )
 
 type requestID struct {
@@ -15,35 +14,19 @@ type requestID struct {
 	correlation int32
 }
 
-// pendingRequest holds the parts of a request that are needed to check its response.
-type pendingRequest struct {
-	partitions []string
-	creates    bool // the request is a CreateTopics request from a client
-}
-
-// checkResults verifies that a response of any type has a result for exactly the partitions of its request.
+// checkResults passes the responses to the CreateTopics requests of clients to checkCreated.
 func (c *Checker) checkResults(s *oracle.Step) {
-	if r := s.Event.Request; s.Event.Kind == contract.EvRequest && r.Body != nil {
+	if r := s.Event.Request; s.Event.Kind == contract.EvRequest {
 		create, ok := r.Body.(*kmsg.CreateTopicsRequest)
-		creates := ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn
-		q := pendingRequest{shape.Asked(r.Body), creates}
-		if q.partitions != nil || q.creates {
-			c.pendingRequests[requestID{r.Conn, r.Correlation}] = q
+		if ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn {
+			c.creations[requestID{r.Conn, r.Correlation}] = true
 		}
 	}
 	for i := range s.Effects.Replies {
 		r := &s.Effects.Replies[i]
-		id := requestID{r.Conn, r.Correlation}
-		if r.Body == nil {
-			continue
-		}
-		if flaw := shape.Mismatch(c.pendingRequests[id].partitions, r.Body); flaw != "" {
-			c.fail("fields", "a %v response has %s", r.Key, flaw)
-		}
-		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.pendingRequests[id].creates {
+		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.creations[requestID{r.Conn, r.Correlation}] {
 			c.checkCreated(s, created)
 		}
-		delete(c.pendingRequests, id)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -31,13 +30,12 @@ type Cluster struct {
 	// Unclean lists the topics for which the operator has requested an unclean election.
 	Unclean []string
 
-	run    oracle.Run
-	codec  record.Codec
-	topics []string
-	other  *Cluster
-	logs   []*Log
-	byID   map[stream.ID]*Log // includes deleted topics
-	seen   map[replicaKey]oracle.LogState
+	run     oracle.Run
+	tracker *oracle.Tracker
+	topics  []string
+	other   *Cluster
+	logs    []*Log
+	byID    map[stream.ID]*Log // includes deleted topics
 
 	commits []*offsetCommit // the offset commits of the test application's group in this cluster
 	rejoin  *rejoinState    // nil unless the operator is running a rejoin
@@ -45,17 +43,12 @@ type Cluster struct {
 	pointTimes map[mirror.Point]record.UnixMillis // the true time of each recovery point
 }
 
-type replicaKey struct {
-	node record.NodeID
-	life uint32
-	id   stream.ID
-}
-
 // NewPair returns the models of two clusters that mirror the named topics to each other.
-func NewPair(runs [2]oracle.Run, codec record.Codec, topics []string) (pair [2]*Cluster) {
+func NewPair(runs [2]oracle.Run, trackers [2]*oracle.Tracker, topics []string) (pair [2]*Cluster) {
 	for i := range pair {
-		pair[i] = &Cluster{Image: image.Empty(), run: runs[i], codec: codec, topics: topics,
-			byID: map[stream.ID]*Log{}, seen: map[replicaKey]oracle.LogState{},
+		trackers[i].Follow(oracle.Lossy, topics...)
+		pair[i] = &Cluster{Image: image.Empty(), run: runs[i], tracker: trackers[i], topics: topics,
+			byID:       map[stream.ID]*Log{},
 			pointTimes: map[mirror.Point]record.UnixMillis{}}
 	}
 	pair[0].other, pair[1].other = pair[1], pair[0]
@@ -102,18 +95,24 @@ func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 	if s.Event.Request != nil && s.Image != nil {
 		c.onRequest(s.Event.Request.Body, s.Image)
 	}
-	for i := range s.Effects.Disk {
-		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied && c.byID[op.Stream] != nil {
-			epochs := stream.NewEpochs(core.Epochs(op.Stream))
-			c.onLeaderAppend(c.byID[op.Stream], &op.Batch, &epochs, img.Mirrored(op.Stream.Topic))
-		}
-	}
-	for _, l := range c.logs {
-		key := replicaKey{s.Node, s.Life, l.ID}
-		if state, here := core.Look(l.ID); here && state.Leading && !state.Failed && state != c.seen[key] {
-			epochs := stream.NewEpochs(core.Epochs(l.ID))
-			c.seen[key] = state
-			c.onLeaderState(l, &state, &epochs, img.Mirrored(l.ID.Topic), now)
+	for _, change := range c.tracker.Changes {
+		l, state := c.byID[change.Log.ID], img.Mirrored(change.Log.ID.Topic)
+		switch {
+		case l == nil:
+		case change.Kind == oracle.BatchAppended && state.ReadOnly():
+			c.checkAppend(l, change.Entry, state)
+		case change.Kind == oracle.BatchesLacked && !slices.Contains(c.Unclean, l.Topic):
+			c.broken("X2", l, "the leader of epoch %d lacks the committed batch at offset %d", l.Epoch,
+				change.Entry.BaseOffset)
+		case change.Kind == oracle.BatchesLacked:
+			c.run.Reach(mark.MirrorLeaderLacked)
+		case change.Kind == oracle.LeaderElected:
+			c.checkLeader(l, core)
+		case change.Kind == oracle.LeaderObserved:
+			for b := change.Entry; b != nil && l.committedAt[b] == 0; b = b.Prev {
+				l.committedAt[b] = now
+			}
+			c.onLeaderState(l, core, state)
 		}
 	}
 }
@@ -145,8 +144,8 @@ func (c *Cluster) onMetadata(img *image.Image) {
 		t, ok := img.Topic(name)
 		for i := 0; ok && i < len(t.Partitions); i++ {
 			if id := (stream.ID{Topic: t.ID, Partition: int32(i)}); c.byID[id] == nil {
-				l := &Log{ID: id, Topic: name, Compacted: oracle.Compacts(img, name), byKey: map[batchKey]*batch{},
-					epoch: record.NoEpoch}
+				l := &Log{TrackedLog: c.tracker.Log(id, name), Compacted: oracle.Compacts(img, name),
+					committedAt: map[*oracle.Entry]record.UnixMillis{}, copies: map[*oracle.Entry]*oracle.Entry{}}
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
 		}
@@ -157,65 +156,26 @@ func (c *Cluster) onMetadata(img *image.Image) {
 	}
 }
 
-// onLeaderAppend adds a leader's batch to the model. state is the topic's mirror state, as that leader knows it.
-func (c *Cluster) onLeaderAppend(l *Log, raw *record.Batch, epochs *stream.Epochs, state *mirror.Topic) {
-	b := &batch{Batch: *raw, next: raw.NextOffset(), records: Records(raw, c.codec),
-		prev: l.endingAt(epochs, raw.BaseOffset)}
-	if m, ok := raw.Marker(); raw.Control() && ok {
-		b.commits = m.Commit
-	}
-	b.Data = nil
-	l.byKey[batchKey{b.LeaderEpoch, b.next}], l.all = b, append(l.all, b)
-	if state.ReadOnly() {
-		c.checkAppend(l, b, state)
+// onLeaderState checks the offsets of a leader's log. state is the topic's mirror state, as that leader knows it.
+func (c *Cluster) onLeaderState(l *Log, core Core, state *mirror.Topic) {
+	s, _ := core.Look(l.ID)
+	start, epochs := s.LogStart-s.Remote, stream.NewEpochs(core.Epochs(l.ID))
+	c.checkLogStart(l, start, state)
+	l.highestStart, l.highestEnd = max(l.highestStart, start), max(l.highestEnd, s.HighWatermark)
+	if epochs.Latest() >= max(l.Epoch, l.FencedBelow) {
+		l.Start = start
 	}
 }
 
-// onLeaderState updates the model from the state of a leader's log, and checks that state.
-func (c *Cluster) onLeaderState(
-	l *Log, s *oracle.LogState, epochs *stream.Epochs, state *mirror.Topic, now record.UnixMillis,
-) {
-	tip := l.endingAt(epochs, s.HighWatermark)
-	for b := tip; b != nil && b.committedAt == 0; b = b.prev {
-		b.committedAt = now
-	}
-	l.highestEnd = max(l.highestEnd, s.HighWatermark)
-	c.checkLogStart(l, s.LogStart, state)
-	l.highestStart = max(l.highestStart, s.LogStart)
-	epoch := epochs.Latest()
-	if epoch < l.epoch || epoch < l.lastTruncation.Epoch {
-		return
-	}
-	if epoch > l.epoch {
-		l.epoch = epoch
-		c.checkLeader(l, s, epochs)
-	}
-	if l.Start = s.LogStart; tip != nil && tip.next > l.End {
-		l.setLast(tip)
-	}
-}
-
-// checkLeader compares a new leader's log with the committed one.
-func (c *Cluster) checkLeader(l *Log, s *oracle.LogState, epochs *stream.Epochs) {
+// checkLeader verifies that a new leader has applied the latest truncation of a rejoin.
+func (c *Cluster) checkLeader(l *Log, core Core) {
+	s, _ := core.Look(l.ID)
+	epochs := stream.NewEpochs(core.Epochs(l.ID))
 	if last := epochs.At(s.LogEnd - 1); s.LogEnd > max(l.lastTruncation.Offset, s.LogStart) &&
 		last < l.lastTruncation.Epoch {
 		c.broken("X5", l, "a rejoin has truncated the partition to offset %d in epoch %d, but the leader of epoch %d "+
-			"has offset %d from epoch %d", l.lastTruncation.Offset, l.lastTruncation.Epoch, l.epoch, s.LogEnd-1, last)
+			"has offset %d from epoch %d", l.lastTruncation.Offset, l.lastTruncation.Epoch, l.Epoch, s.LogEnd-1, last)
 	}
-	kept := l.last
-	for kept != nil && (kept.next > s.LogEnd || kept.next > s.LogStart && epochs.At(kept.next-1) != kept.LeaderEpoch) {
-		kept = kept.prev
-	}
-	if kept == l.last {
-		return
-	}
-	if !slices.Contains(c.Unclean, l.Topic) {
-		c.broken("X2", l, "the leader of epoch %d lacks the committed batch at offset %d (its log ends at %d)", l.epoch,
-			l.last.BaseOffset, s.LogEnd)
-	}
-	c.run.Reach(mark.MirrorLeaderLacked)
-	l.Losses++
-	l.setLast(kept)
 }
 
 // checkLogStart verifies that a read-only topic deletes only what its source has deleted (oracle X2).

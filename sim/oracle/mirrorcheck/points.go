@@ -94,10 +94,10 @@ func (c *Cluster) checkPoint(t *image.Topic, before *image.Image) {
 			continue
 		}
 		c.run.Reach(mark.MirrorPoint)
-		for b := source.last; b != nil && b.next > l.End; b = b.prev {
-			if b.committedAt < point {
+		for b := source.Last(); b != nil && b.Next > l.End; b = b.Prev {
+			if source.committedAt[b] < point {
 				c.broken("X3", l, "the recovery point is %d, but the mirror lacks offset %d, which the source "+
-					"committed at %d", point, b.next-1, b.committedAt)
+					"committed at %d", point, b.Next-1, source.committedAt[b])
 			}
 		}
 		for _, sourceCommit := range c.other.commits {
@@ -119,9 +119,9 @@ func (c *Cluster) checkPartitionCount(t *image.Topic, point record.UnixMillis) {
 		if first == nil || source.ID.Topic != first.ID.Topic || int(source.ID.Partition) < len(t.Partitions) {
 			continue
 		}
-		if batches := batchesUpTo(source.last); len(batches) > 0 && batches[0].committedAt < point {
+		if batches := batchesUpTo(source.Last()); len(batches) > 0 && source.committedAt[batches[0]] < point {
 			c.broken("X3", source, "the recovery point is %d, but the mirror lacks this partition, whose first batch "+
-				"the source committed at %d", point, batches[0].committedAt)
+				"the source committed at %d", point, source.committedAt[batches[0]])
 		}
 	}
 }

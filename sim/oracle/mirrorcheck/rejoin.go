@@ -7,6 +7,7 @@ import (
 	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // After a failover, the operator rejoins the old cluster as a mirror of the new one. A rejoin saves the records that
@@ -57,25 +58,25 @@ func (c *Cluster) checkRemoval(l *Log, before *image.Image) {
 			x.ackedAt = 0 // The rejoin may have lowered it.
 		}
 	}
-	kept := l.last
-	for kept != nil && kept.next > cut.Offset {
-		kept = kept.prev
+	kept := l.Last()
+	for kept != nil && kept.Next > cut.Offset {
+		kept = kept.Prev
 	}
-	if exists && kept != l.last {
+	if exists && kept != l.Last() {
 		c.run.Reach(mark.MirrorTruncated)
 		c.checkSuperseded(l, kept)
 	}
 	if exists {
-		l.lastTruncation = cut
-		l.setLast(kept)
+		l.lastTruncation, l.FencedBelow = cut, cut.Epoch
+		l.Truncate(cut.Offset)
 	}
 }
 
 // checkSuperseded verifies that, after a truncation, the last value of each key is not a record that compaction may
 // already have removed (oracle X5).
-func (c *Cluster) checkSuperseded(l *Log, kept *batch) {
+func (c *Cluster) checkSuperseded(l *Log, kept *oracle.Entry) {
 	records, _ := readCommitted(kept)
-	for _, r := range lastValues(records) {
+	for _, r := range oracle.LastValues(records) {
 		if l.mayHaveCompacted(r) {
 			c.broken("X5", l, "a rejoin truncates the records that have superseded %+v, which may be compacted away", r)
 			return
@@ -86,9 +87,9 @@ func (c *Cluster) checkSuperseded(l *Log, kept *batch) {
 // checkSaved verifies that the saved files contain every committed record of a log that the source does not have
 // (oracle X5).
 func (c *Cluster) checkSaved(l *Log) {
-	localRecords, _ := readCommitted(l.last)
+	localRecords, _ := readCommitted(l.Last())
 	if l.Compacted {
-		localRecords = lastValues(localRecords)
+		localRecords = oracle.LastValues(localRecords)
 	}
 	// The rejoin names the topic that it has compared with. The source may have deleted that topic since.
 	var sourceRecords []Record
@@ -108,10 +109,10 @@ func (c *Cluster) checkSaved(l *Log) {
 // everVisible returns the records that were visible to consumers at any time. An unclean election can remove them from
 // the source after a rejoin has compared the logs.
 func (l *Log) everVisible() []Record {
-	list, _ := readCommitted(l.last)
-	for _, b := range l.all {
-		if l.Losses > 0 && b.committedAt > 0 && !b.transactional() {
-			list = append(list, b.records...)
+	list, _ := readCommitted(l.Last())
+	for _, b := range l.All {
+		if l.Losses > 0 && l.committedAt[b] > 0 && !b.IsTransactional() {
+			list = append(list, withoutTimes(b.Content)...)
 		}
 	}
 	return list

@@ -168,7 +168,7 @@ func (r *ruling) proposalError(from record.NodeID, topic record.UUID, p *kmsg.Al
 	case !proposed(from) || len(numbers(was.Replicas, proposed)) < len(isr),
 		p.LeaderRecoveryState != 0 && (len(isr) > 1 || was.RecoveryState == 0):
 		return errcode.InvalidRequest
-	case !eligible || len(numbers(was.Replicas, serves)) < len(isr), r.decision.DiskWasFull && was.Equal(is):
+	case !eligible || len(numbers(was.Replicas, serves)) < len(isr), was.Equal(is) && r.decision.hasFullReplica(was):
 		return errcode.IneligibleReplica
 	}
 	t, _ := r.image.TopicByID(topic)
@@ -178,7 +178,7 @@ func (r *ruling) proposalError(from record.NodeID, topic record.UUID, p *kmsg.Al
 	// A reassignment may remove members, and so may a full disk.
 	kept := len(numbers(is.Isr, admitted))
 	r.require(kept == len(is.Isr) && kept == len(numbers(is.Replicas, admitted)) ||
-		r.decision.DiskWasFull && len(numbers(is.Isr, proposed)) == len(is.Isr),
+		len(numbers(is.Isr, proposed)) == len(is.Isr) && r.decision.hasFullReplica(was),
 		"the ISR of partition %d is %v afterwards, expected %v", p.Partition, is.Isr, members)
 	if len(members) < len(isr) && was.Equal(is) { // the proposal only adds a demoted replica
 		return errcode.IneligibleReplica

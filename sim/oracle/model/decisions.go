@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
 
@@ -26,9 +27,10 @@ type Decision struct {
 	Fitness   oracle.Fitness
 	// Before and After are the metadata at the end of the controller's log, including uncommitted records.
 	Before, After, Committed *image.Image
-	DiskWasFull              bool // a broker may have reported a full log directory (design record 39)
-	WasRestored              bool // an operator may have restored a disk
-	Unchecked                bool // the controller has no model, so any response may follow
+	Run                      oracle.Run
+	Causes                   oracle.Causes
+	Outdated                 []stream.ID // the partitions with a restored replica that is not in sync yet
+	Unchecked                bool        // the controller has no model, so any response may follow
 
 	failure   errcode.Code // the error that reports an unknown outcome, if the response had one
 	consulted bool         // the result depends on the metadata

@@ -65,7 +65,7 @@ type GroupLog struct {
 	Older, Written []record.Batch  // the log before the step, and the batches that the step has appended
 	Committed      record.Offset
 	Refuses        bool // the log accepts no writes
-	MayRefuse      bool // too few replicas are in sync, or a disk has been full
+	MayRefuse      bool // too few replicas are in sync, or its log directory is full
 	KeepsOrphans   bool // deletions were paused at the load, so the offsets of unknown topics may stay
 	Damaged        bool // corruption has destroyed records, so the state is unknown
 }

@@ -371,9 +371,11 @@ func (c *groupCoordinator) audit() {
 		}
 		for _, o := range g.offsets {
 			switch {
-			case !c.removable(g, o) || o.topicID.IsZero() && !o.inherited || c.ClockJumped && !c.orphaned(o) ||
-				g.hasPending(o.groupPartition):
+			case !c.removable(g, o) || o.topicID.IsZero() && !o.inherited || g.hasPending(o.groupPartition):
 				o.dueSince = 0
+			case c.ClockJumped && !c.orphaned(o):
+				o.dueSince = 0
+				c.Reach(mark.ExemptClockJump)
 			case o.dueSince == 0:
 				o.dueSince = now
 			case c.orphaned(o):

@@ -12,6 +12,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/oracle"
 )
 
 // This file has the common part of the models of logs, producers and transactions. The partitions of a request are
@@ -84,6 +85,10 @@ type LogExchange struct {
 	to      LogClock
 	appends int // index in LogState.appends of the first batch that the request can have caused
 
+	causes     oracle.Causes
+	failedDirs oracle.DirSet
+	sessions   int // LogState.opened when the request arrived
+
 	expected kmsg.Response
 	byTimer  bool     // a timer has caused the response
 	untimely string   // why the response came at the wrong time
@@ -140,6 +145,7 @@ func (b *Broker) LogRequest(client Client, frame []byte, conn uint64) *LogExchan
 	x.began = l
 	if req, ok := x.request.(*kmsg.FetchRequest); ok {
 		b.Logs.beginFetch(req)
+		l.sessions = b.Logs.opened
 	}
 	l.Sample()
 	return l
@@ -153,6 +159,7 @@ func (x *LogExchange) Sample() {
 		x.images = append(x.images, l.image)
 	}
 	x.to, x.trouble = l.host.Clock(), x.trouble|l.host.Trouble()
+	x.failedDirs |= l.host.FailedDirs()
 	if len(x.windows) == 0 || x.request().Key() != int16(kmsg.Fetch) && x.request().Key() != int16(kmsg.Produce) {
 		x.eachPartition(func(name partitionName) { x.window(name) })
 	}
@@ -186,7 +193,7 @@ func (x *LogExchange) Check(frame []byte, byTimer bool) error {
 		err = fmt.Errorf("%s; the request was %s", x.untimely, format(x.request()))
 	}
 	if err != nil {
-		return fmt.Errorf("%w; after %d ms, with %d metadata images and the conditions %07b; %s", err, x.elapsedMs(),
+		return fmt.Errorf("%w; after %d ms, with %d metadata images and the conditions %05b; %s", err, x.elapsedMs(),
 			len(x.images), x.trouble, strings.Join(slices.Compact(x.notes), "; "))
 	}
 	return nil
@@ -263,6 +270,7 @@ func (x *LogExchange) eachPartition(visit func(partitionName)) {
 type replicaView struct {
 	*LogExchange
 	replicaSample
+	exemptions
 	image   *image.Image
 	topic   *image.Topic     // nil if it does not exist
 	part    *image.Partition // likewise
@@ -286,6 +294,7 @@ func (x *LogExchange) views(name partitionName, try func(*replicaView) bool) boo
 		if len(own) == 0 {
 			own = []replicaSample{{id: stream.ID{Partition: name.partition}}}
 		}
+		r.exemptions = r.exemptionsFor(own)
 		suspect := slices.ContainsFunc(r.samples, func(s replicaSample) bool { return s.suspect })
 		for _, r.replicaSample = range slices.Backward(own) {
 			if r.suspect = suspect; try(&r) {
@@ -317,7 +326,11 @@ func resultFor[R any](x *LogExchange, name partitionName, got R, rule func(*repl
 	var results []R
 	if x.views(name, func(r *replicaView) bool {
 		results = append(results, rule(r))
-		return reflect.DeepEqual(&results[len(results)-1], &got)
+		if !reflect.DeepEqual(&results[len(results)-1], &got) {
+			return false
+		}
+		r.countExemptions(func() bool { return reflect.DeepEqual(rule(r), got) })
+		return true
 	}) {
 		return got
 	}
@@ -373,7 +386,7 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 	if c.must(r.part == nil, errcode.UnknownTopicOrPartition) {
 		return false
 	}
-	c.may(r.has(DirFailed), errcode.KafkaStorageError)
+	c.may(r.dirFailed, errcode.KafkaStorageError)
 	c.may(r.has(Stopping) || r.withheld(), errcode.NotLeaderOrFollower)
 	c.may(slices.ContainsFunc(r.images, func(img *image.Image) bool { // one change may delete and recreate a topic
 		_, exists := img.TopicByID(r.topic.ID)
@@ -386,8 +399,8 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 	// A new replica waits until the files of an earlier topic of its name are gone, and until its metadata is durable.
 	earlier, recreated := r.logs.cluster.created[r.topic.Name]
 	waits := recreated && earlier != r.topic.ID || len(r.images) > 1 || !r.logs.cluster.Alone
-	c.must(!assigned || waits || !r.has(DiskFull), errcode.NotLeaderOrFollower)
-	c.must(assigned && r.has(DirFailed|DiskFull|DiskReplaced), errcode.KafkaStorageError)
+	c.must(!assigned || waits || !r.dirFull, errcode.NotLeaderOrFollower)
+	c.must(assigned && (r.dirFailed || r.dirFull || r.replaced), errcode.KafkaStorageError)
 	return false
 }
 

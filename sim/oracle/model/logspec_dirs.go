@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/sim/mark"
 )
 
 // This file models the requests about log directories (KIP-113).
@@ -105,7 +106,12 @@ func (r *replicaView) moveError(path string, img *image.Image, got int16) int16 
 	target := reported(r.logs.host.Dirs(img), func(d LogDirState) bool { return d.Path == path })
 	c.must(target.Path == "", errcode.LogDirNotFound)
 	c.must(target.Cordoned, errcode.InvalidReplicaAssignment)
-	c.may(target.Offline || r.has(DiskFull), errcode.KafkaStorageError)
+	for i, d := range r.logs.host.Dirs(img) {
+		if d.Path == path {
+			c.may(d.Offline || r.logs.exempt(r.causes.LowSpace&(1<<i) != 0, mark.ExemptFullDir),
+				errcode.KafkaStorageError)
+		}
+	}
 	if r.hosted(&c); c.code() == int16(errcode.NotLeaderOrFollower) {
 		return int16(errcode.ReplicaNotAvailable)
 	}

@@ -11,11 +11,15 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/mark"
 )
 
 // This file models the fetches of consumers, with sessions (KIP-227) and reads from followers (KIP-392).
 
 type fetchResult = kmsg.FetchResponseTopicPartition
+
+// sessionEvictionMs is the age from which a full cache may evict the session of a consumer (KIP-227).
+const sessionEvictionMs = 120_000
 
 // fetchSession is a fetch session as its client knows it.
 type fetchSession struct {
@@ -25,6 +29,9 @@ type fetchSession struct {
 	byID   bool
 	closed bool // a request to close it has arrived
 	parts  []fetchedPartition
+
+	createdMs int64
+	isolation int8
 }
 
 // fetchedPartition is a partition of a fetch, with the offsets that the session has last reported for it.
@@ -83,14 +90,15 @@ func (x *LogExchange) mayRead(name partitionName) bool {
 func (x *LogExchange) session(req *kmsg.FetchRequest, got *kmsg.FetchResponse, parts []fetchedPartition) (int16,
 	int32) {
 	l, c := x.logs, errorCauses{got: got.ErrorCode}
-	full := l.opened > l.host.Settings(x.images[0]).SessionSlots
+	full := max(l.opened, x.sessions) > l.host.Settings(x.images[0]).SessionSlots
 	denied := slices.ContainsFunc(parts, func(p fetchedPartition) bool {
 		t, _ := p.name.in(x.images[0]) // a topic ID cannot be authorized before the broker knows it
 		return !x.mayRead(p.name) || x.broker.Authorizer && t == nil && x.version() >= 13
 	})
 	s := l.sessions[req.SessionID]
 	switch {
-	case req.SessionEpoch < 0, req.SessionEpoch == 0 && (denied || got.SessionID == 0 && (full || len(parts) == 0)):
+	case req.SessionEpoch < 0, req.SessionEpoch == 0 &&
+		(denied || got.SessionID == 0 && (len(parts) == 0 || l.exempt(full, mark.ExemptSessionCache))):
 		return 0, 0
 	case req.SessionEpoch == 0:
 		return 0, max(got.SessionID, 1)
@@ -99,7 +107,8 @@ func (x *LogExchange) session(req *kmsg.FetchRequest, got *kmsg.FetchResponse, p
 	c.may(x.broker.Authorizer && (s == nil || s.closed || s.conn != x.conn || denied ||
 		s.since.changesACLs()), errcode.InvalidFetchSessionEpoch)
 	if !c.must(s == nil, errcode.FetchSessionIDNotFound) {
-		c.may(s.closed || full, errcode.FetchSessionIDNotFound)
+		evicted := full && got.ErrorCode != 0 && x.to.Ms-s.createdMs >= sessionEvictionMs
+		c.may(s.closed || l.exempt(evicted, mark.ExemptSessionCache), errcode.FetchSessionIDNotFound)
 		c.must(s.epoch != req.SessionEpoch, errcode.InvalidFetchSessionEpoch)
 		c.must(s.byID != (req.Version >= 13), errcode.FetchSessionTopicIDError)
 	}
@@ -166,12 +175,28 @@ func (x *LogExchange) fetch() kmsg.Response {
 		len(x.images) == 1 && !x.disturbed() {
 		x.untimely = "the response had enough records, but came only when the maximum wait had passed"
 	}
-	delete(x.logs.sessions, req.SessionID)
-	if resp.SessionID != 0 {
-		x.logs.sessions[resp.SessionID] = &fetchSession{epoch: req.SessionEpoch + 1, conn: x.conn,
-			since: x.exchange.arrival, byID: req.Version >= 13, parts: parts}
-	}
+	x.updateSession(req, resp.SessionID, parts)
 	return resp
+}
+
+// updateSession records the session that a successful fetch has opened, continued or closed.
+func (x *LogExchange) updateSession(req *kmsg.FetchRequest, id int32, parts []fetchedPartition) {
+	l, old, createdMs := x.logs, x.logs.sessions[req.SessionID], x.from.Ms
+	switch {
+	case old == nil:
+	case req.SessionEpoch > 0:
+		createdMs = old.createdMs
+	case old.isolation == req.IsolationLevel && !x.broker.Authorizer: // otherwise the broker may keep it
+		l.opened--
+	}
+	if req.SessionEpoch == 0 && id == 0 && !x.broker.Authorizer {
+		l.opened--
+	}
+	delete(l.sessions, req.SessionID)
+	if id != 0 {
+		l.sessions[id] = &fetchSession{epoch: req.SessionEpoch + 1, conn: x.conn, since: x.exchange.arrival,
+			byID: req.Version >= 13, parts: parts, createdMs: createdMs, isolation: req.IsolationLevel}
+	}
 }
 
 // isIdle reports whether a fetch has partitions, and none of them has had a reason to end the wait.
@@ -308,8 +333,8 @@ func (r *replicaView) readFollower(c *errorCauses, p *kmsg.FetchRequestTopicPart
 	diverges := p.LastFetchedEpoch >= 0 && (epoch < p.LastFetchedEpoch || end < p.FetchOffset)
 	rejects := c.must(r.part.Leader == record.NoNode || !slices.Contains(r.part.Isr, record.NodeID(r.broker.ID)) ||
 		p.FetchOffset < r.LocalStart || p.FetchOffset > r.End || diverges && end > r.Start, errcode.NotLeaderOrFollower)
-	doubts := r.has(CutOff|DirFailed) || r.suspect || r.rewritten() || diverges || p.LastFetchedEpoch >= 0 &&
-		end <= r.Start
+	doubts := r.has(CutOff) || r.dirFailed || r.suspect || r.rewritten() || diverges ||
+		p.LastFetchedEpoch >= 0 && end <= r.Start
 	// A follower may be about to truncate uncommitted records of an earlier leader.
 	if n := len(r.batches); n > 0 && r.End > r.HighWatermark && int32(r.batches[n-1].LeaderEpoch) < current {
 		doubts = true
@@ -336,7 +361,7 @@ func (r *replicaView) preferredReplica(p *fetchedPartition, got *fetchResult) in
 	switch {
 	case slices.Contains(near, got.PreferredReadReplica):
 		return got.PreferredReadReplica
-	case len(near) > 0 && confirmed && len(r.images) == 1 && !r.has(CutOff|DiskFull|DirFailed):
+	case len(near) > 0 && confirmed && len(r.images) == 1 && !r.has(CutOff) && !r.dirFailed && !r.replicaFull:
 		return near[0]
 	}
 	return -1

@@ -8,6 +8,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 )
 
 // This file models the requests that look up offsets or move the log start offset.
@@ -163,7 +164,6 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 	}
 	// Until the high watermark reaches the leader's epoch, it may be lower than one that clients have seen (KIP-207).
 	lagging := req.ReplicaID != -2 && r.HighWatermark < int64(epochs[len(epochs)-1].Start)
-	remote := r.rules().Tiered || r.Start < r.LocalStart
 	switch {
 	case at == latestTime:
 		c.must(lagging, unavailable)
@@ -178,9 +178,7 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 	case at == earliestLocalTime:
 		want.Offset, want.LeaderEpoch = r.LocalStart, r.epochAt(r.LocalStart)
 	case at == latestTieredTime || at == pendingUploadTime:
-		if remote || r.image.Feature("odradek.tier.version") > 0 { // the model does not know what is uploaded
-			want.Offset, want.LeaderEpoch = got.Offset, got.LeaderEpoch
-		}
+		r.lookUpTierEnd(at, got, want)
 	default:
 		if req.ReplicaID == -2 {
 			end = r.Written
@@ -188,7 +186,10 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 		c.may(r.rewritten(), errcode.NotLeaderOrFollower)
 		c.may(r.suspect || r.Start < r.LocalStart, errcode.CorruptMessage, errcode.KafkaStorageError,
 			errcode.RequestTimedOut)
-		if !r.findTime(at, end, want) || r.suspect || r.Changing || r.Start < r.LocalStart {
+		// Oracle O1 checks which record of the object store is the first one.
+		stored := r.Start < r.LocalStart && (at == largestTime || got.Offset >= 0 && got.Offset < r.LocalStart)
+		valid := got.Offset == -1 || got.Offset >= r.within(0, (*replicaSample).start) && got.Timestamp >= at
+		if unknown := !r.findTime(at, end, want) || r.Changing || stored; unknown && valid || r.suspect {
 			want.Offset, want.Timestamp, want.LeaderEpoch = got.Offset, got.Timestamp, got.LeaderEpoch
 		}
 		c.must(lagging && want.Offset < 0, unavailable)
@@ -200,7 +201,25 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 	}
 }
 
-// findTime finds the first record below end whose timestamp is not below at. It returns false if the result is
+// lookUpTierEnd finds the last uploaded offset (KIP-1005), or the first one that awaits its upload (KIP-1023).
+func (r *replicaView) lookUpTierEnd(at int64, got, want *listedOffset) {
+	const followMs = 50 // replicas follow the metadata in slices
+	switch p := r.image.TierPointer(r.topic.ID, r.id.Partition); {
+	case r.image.Feature(tier.Feature) > 0 && r.from.Ms <= r.logs.imageMs+followMs:
+		want.Offset = got.Offset
+	case at == pendingUploadTime && p.Tiered:
+		want.Offset = max(int64(p.End), r.Start)
+	case at == pendingUploadTime && r.rules().Tiered:
+		want.Offset = r.Start
+	case p.Tiered && (!p.Empty() || p.Manifest != tier.Name{}):
+		want.Offset = int64(p.End) - 1
+	}
+	if want.Offset >= 0 { // only the object store may have the epoch
+		want.LeaderEpoch = got.LeaderEpoch
+	}
+}
+
+// findTime finds the first local record below end whose timestamp is not below at. It returns false if the result is
 // undefined, because the record with the largest timestamp has been deleted.
 func (r *replicaView) findTime(at, end int64, want *listedOffset) bool {
 	if at == largestTime {
@@ -214,13 +233,13 @@ func (r *replicaView) findTime(at, end int64, want *listedOffset) bool {
 			return at < 0
 		}
 	}
-	for _, b := range r.batches[r.seek(r.Start):] {
+	for _, b := range r.batches[r.seek(r.LocalStart):] {
 		if int64(b.MaxTimestamp) < at {
 			continue
 		}
 		for it := b.Records(r.logs.codec, nil); it.Next(); {
 			offset, timestamp := int64(b.BaseOffset)+int64(it.Record.OffsetDelta), int64(b.Timestamp(&it.Record))
-			if offset >= r.Start && offset < end && timestamp >= at {
+			if offset >= r.LocalStart && offset < end && timestamp >= at {
 				want.Offset, want.Timestamp, want.LeaderEpoch = offset, timestamp, int32(b.LeaderEpoch)
 				return true
 			}

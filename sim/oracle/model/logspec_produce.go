@@ -82,7 +82,7 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 	}
 	if want.ErrorCode = c.code(); want.ErrorCode != 0 {
 		want.BaseOffset, want.LogAppendTime = -1, -1
-		if r.part != nil && r.rules().LogAppendTime && (r.elapsedMs() > 0 || r.reelected() || r.has(DirFailed)) {
+		if r.part != nil && r.rules().LogAppendTime && (r.elapsedMs() > 0 || r.reelected() || r.dirFailed) {
 			want.LogAppendTime = got.LogAppendTime // the error may have come after the append
 		}
 	}
@@ -139,10 +139,10 @@ func (r *replicaView) writable(c *errorCauses, acks int16) bool {
 	if !r.led(c, -1) {
 		return false
 	}
-	c.may(r.has(DiskFull) || r.suspect, errcode.KafkaStorageError)
-	c.may(r.rules().Tiered, errcode.NotLeaderOrFollower) // it may be adopting records from the object store
+	c.may(r.dirFull || r.suspect, errcode.KafkaStorageError)
+	c.may(r.adopting, errcode.NotLeaderOrFollower)
 	// Replicas that a reassignment adds may or may not count.
-	c.may(acks == -1 && (r.has(DiskFull) || r.underMinISR(len(r.part.Replicas))), errcode.NotEnoughReplicas,
+	c.may(acks == -1 && (r.replicaFull || r.underMinISR(len(r.part.Replicas))), errcode.NotEnoughReplicas,
 		errcode.NotEnoughReplicasAppend)
 	return !c.must(acks == -1 && r.underMinISR(len(r.part.Replicas)-len(r.part.Adding)), errcode.NotEnoughReplicas)
 }

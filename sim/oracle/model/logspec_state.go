@@ -13,6 +13,8 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // This file builds the model's logs from the batches that a process appends and the files that it opens. Producers,
@@ -24,6 +26,8 @@ type LogHost interface {
 	Topic(img *image.Image, name string) *LogTopicRules
 	Settings(*image.Image) *LogSettings
 	Trouble() LogTrouble
+	FailedDirs() oracle.DirSet
+	Reach(mark.Mark)
 	Clock() LogClock
 	Dirs(*image.Image) []LogDirState
 	// Segments returns the base offset and the contents of each segment file of a log, in order.
@@ -33,7 +37,9 @@ type LogHost interface {
 // ReplicaState holds the offsets of a replica, which the replication and retention oracles check.
 type ReplicaState struct {
 	Present, Offline bool
-	Corrupt          bool // a fault has corrupted the partition, or a read of it
+	Corrupt          bool // a fault has corrupted it
+	Misread          bool // a recent read of its files has returned wrong bytes
+	Replaced         bool // it is absent, because its disk was wiped or restored
 	Changing         bool // its files are being replaced
 	Truncating       bool // it takes its next role only after a truncation
 
@@ -64,10 +70,8 @@ type LogTrouble uint8
 
 // These are the conditions in a LogTrouble.
 const (
-	DirFailed    LogTrouble = 1 << iota // a log directory of the process is offline
-	DiskFull                            // a disk in the cluster has run out of space
-	DiskReplaced                        // the node was wiped or restored
-	CutOff                              // the controller has not responded for half of the session timeout
+	DirFailed LogTrouble = 1 << iota // a log directory of the process is offline
+	CutOff                           // the controller has not responded for half of the session timeout
 	Stopping
 	Withdrawn // the broker serves only the partitions whose ISR is itself
 	NotWithdrawn
@@ -99,6 +103,7 @@ type LogState struct {
 	codec   record.Codec
 
 	image         *image.Image // the metadata that the core uses
+	imageMs       int64        // when it last changed
 	wall, elapsed int64        // the wall clock, and the sum of its forward movements
 	expiryMs      int64        // the lowest value of producer.id.expiration.ms
 
@@ -106,7 +111,7 @@ type LogState struct {
 	terms    map[stream.ID]leaderTerm
 	appends  []appendedBatch
 	sessions map[int32]*fetchSession
-	opened   int                 // number of requests for a fetch session
+	opened   int                 // an upper bound of the fetch sessions that exist or are requested
 	loaded   map[txnTerm]int64   // when a transaction coordinator first served a request
 	bumps    map[string]txnRetry // by transactional ID
 	spare    []*replicaWindow    // see LogExchange.Release
@@ -152,7 +157,7 @@ func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState
 func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Image, wall int64) (bool, error) {
 	changed := img != nil && img != l.image
 	if l.wall, l.elapsed = wall, l.elapsed+max(wall-l.wall, 0); changed {
-		l.image = img
+		l.image, l.imageMs = img, l.host.Clock().Ms
 		l.expiryMs = min(l.expiryMs, l.host.Settings(img).ProducerExpiryMs)
 		l.trackTerms()
 	}
@@ -191,11 +196,7 @@ func (l *LogState) Moved(id stream.ID, dir int) {
 func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened) {
 	l.logs[id], log.epochs, log.suspect = log, slices.Clone(o.Epochs), len(o.Lost) > 0 || l.host.Replica(id).Corrupt
 	log.openedMs = l.host.Clock().Ms
-	_, files := l.host.Segments(id, log.topic)
-	for _, data := range files {
-		log.batches = append(log.batches, batchesIn(data)...)
-	}
-	log.batches = slices.DeleteFunc(log.batches, func(b *record.Batch) bool { return b.BaseOffset >= o.LogEnd })
+	log.batches = l.storedBatches(id, log.topic, o.LogEnd)
 	for _, b := range log.batches {
 		l.readTxnRecords(log, b)
 	}
@@ -214,6 +215,27 @@ func (l *LogState) open(id stream.ID, log *replicaLog, o *contract.Opened) {
 		}
 		log.producers = append(log.producers, producerVersion{int64(e.ID), l.elapsed, []producerState{p}})
 	}
+}
+
+func (l *LogState) storedBatches(id stream.ID, topic string, end record.Offset) (list []*record.Batch) {
+	_, files := l.host.Segments(id, topic)
+	for _, data := range files {
+		list = append(list, batchesIn(data)...)
+	}
+	return slices.DeleteFunc(list, func(b *record.Batch) bool { return b.BaseOffset >= end })
+}
+
+// reload reads a log whose corruption has been repaired. It returns false if the files do not have the whole log yet.
+func (l *LogState) reload(id stream.ID, log *replicaLog, s *ReplicaState) bool {
+	if s.Offline || s.Changing || s.Truncating || s.Written < s.End || isInternal(log.topic) {
+		return false
+	}
+	list := l.storedBatches(id, log.topic, record.Offset(s.End))
+	if len(list) == 0 || int64(list[len(list)-1].NextOffset()) != s.End {
+		return false
+	}
+	log.batches, log.rewrites = list, log.rewrites+1
+	return true
 }
 
 // swap reads a segment that compaction or a repair has replaced.
@@ -311,8 +333,9 @@ func (l *LogState) readTxnRecords(log *replicaLog, b *record.Batch) {
 func (l *LogState) sample(id stream.ID) replicaSample {
 	s := replicaSample{id: id, ReplicaState: l.host.Replica(id)}
 	if log := l.logs[id]; log != nil && s.Present {
-		log.suspect = log.suspect || s.Corrupt
+		log.suspect = s.Corrupt || log.suspect && !l.reload(id, log, &s.ReplicaState)
 		s.replicaLog = *log
+		s.suspect = s.suspect || s.Misread
 	}
 	return s
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/mark"
 )
 
 // This file models the transaction coordinator (KIP-98, KIP-360, KIP-890). The state of a transactional ID is its
@@ -110,8 +111,8 @@ func (r *replicaView) coordinates(c *errorCauses) bool {
 	}
 	served, ok := r.logs.loaded[r.term()]
 	c.may(!ok || served >= r.from.Ms || r.reelected(), errcode.CoordinatorLoadInProgress)
-	c.may(r.reelected() || r.Truncating || r.has(Stopping|DirFailed|DiskFull), errcode.NotCoordinator)
-	c.may(r.underMinISR(len(r.part.Replicas)) || r.has(DirFailed|DiskFull) || r.suspect ||
+	c.may(r.reelected() || r.Truncating || r.has(Stopping) || r.dirFailed || r.dirFull, errcode.NotCoordinator)
+	c.may(r.underMinISR(len(r.part.Replicas)) || r.dirFailed || r.dirFull || r.suspect ||
 		r.elapsedMs() >= r.logs.host.Settings(r.image).CommitTimeoutMs,
 		errcode.CoordinatorNotAvailable)
 	if !ok && c.got == 0 && !r.reelected() {
@@ -160,7 +161,8 @@ func (x *LogExchange) decide(id string, got txnResult, fencedSince int16, rule t
 			if change != nil {
 				basis = history[i+1]
 				// A new producer ID comes from the controller, which may be unavailable.
-				if got.ErrorCode == int16(errcode.CoordinatorLoadInProgress) && change.ProducerEpoch == math.MaxInt16 {
+				if got.ErrorCode == int16(errcode.CoordinatorLoadInProgress) && change.ProducerEpoch == math.MaxInt16 &&
+					x.lacksProducerIDs() {
 					return got
 				}
 			}
@@ -175,6 +177,10 @@ func (x *LogExchange) decide(id string, got txnResult, fencedSince int16, rule t
 		}
 		return first
 	})
+}
+
+func (x *LogExchange) lacksProducerIDs() bool {
+	return x.logs.exempt(x.causes.LacksProducerIDs, mark.ExemptNoProducerIDs)
 }
 
 func isSameTxn(want, got *txnValue) bool {
@@ -218,7 +224,7 @@ func (x *LogExchange) initProducerID() kmsg.Response {
 		want = txnError(errcode.ClusterAuthorizationFailed)
 	case id != nil && *id == "", (req.ProducerID == -1) != (req.ProducerEpoch == -1):
 		want = txnError(errcode.InvalidRequest)
-	case got.ErrorCode == int16(errcode.CoordinatorLoadInProgress): // the controller may not have granted any IDs
+	case got.ErrorCode == int16(errcode.CoordinatorLoadInProgress) && x.lacksProducerIDs():
 		want = txnError(errcode.CoordinatorLoadInProgress)
 	case id != nil:
 		want = x.decide(*id, got, 4, func(r *replicaView, last, next *txnValue) (txnResult, *txnValue) {

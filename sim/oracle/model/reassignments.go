@@ -74,7 +74,7 @@ func (r *ruling) reassign(topic string, index int32, target []int32, mayResize b
 	p, fact := partitionOf(r.current(), topic, index), partitionFact(topic, int(index))+" target"
 	unusable := func(id int32) bool {
 		b, _ := r.image.Broker(record.NodeID(id))
-		return !slices.Contains(p.Replicas, b.ID) && (r.isCordoned(b) || r.decision.DiskWasFull && r.either())
+		return !slices.Contains(p.Replicas, b.ID) && (r.isCordoned(b) || r.decision.isFull(b.ID) && r.either())
 	}
 	switch {
 	case p == nil:
@@ -157,13 +157,13 @@ func (r *ruling) elect(topic string, index int32, unclean bool) errcode.Code {
 	case unclean:
 		// The controller may recreate a lost replica, and waits while a log has a later epoch than the metadata.
 		if leader = after.Leader; leader == record.NoNode {
-			r.require(!slices.ContainsFunc(p.Replicas, serves) || r.decision.WasRestored,
+			r.require(!slices.ContainsFunc(p.Replicas, serves) || r.decision.isOutdated(topic, index),
 				"%s-%d got no leader, although a replica serves", topic, index)
 			return errcode.EligibleLeadersNotAvailable
 		}
 	case !serves(leader), led && !slices.Contains(p.Isr, leader),
 		led && r.decision.Fitness.Rank(r.image, p, leader) != oracle.Fit,
-		(!led || r.decision.DiskWasFull) && after.Leader != leader: // a comparison of the logs may be pending
+		after.Leader != leader && (!led || r.decision.hasFullReplica(p)): // a comparison of the logs may be pending
 		return errcode.PreferredLeaderNotAvailable
 	}
 	r.set(partitionFact(topic, int(index))+" leader", strconv.Itoa(int(leader)))

@@ -33,7 +33,6 @@ type CoordinatorStep struct {
 		CoordinatorAcceptsWrites(stream.ID) bool
 	}
 	Shares *sharecheck.Checker // nil if the run has no share groups
-	Pauses bool                // a restore point may pause the transaction coordinators
 }
 
 // StepCoordinators checks one step of the share partitions, the share coordinators and the transaction coordinators.

@@ -202,7 +202,7 @@ func (r *ruling) addPartitions(topic string, first int, assignment [][]int32, fa
 		active := filtered(p.Replicas, func(id *record.NodeID) bool { return isActiveBroker(r.image, *id) })
 		isr := r.decision.Fitness.Admitted(r.decision.After, topic, p, active)
 		leader := r.decision.Fitness.Fittest(r.image, p, active)
-		r.require(r.decision.DiskWasFull || slices.Equal(p.Isr, isr) && p.Leader == leader,
+		r.require(slices.Equal(p.Isr, isr) && p.Leader == leader || r.decision.hasFullReplica(p),
 			"%s-%d got the ISR %v and leader %d, expected %v and %d", topic, first+i, p.Isr, p.Leader, isr, leader)
 	}
 }
@@ -218,8 +218,9 @@ func (r *ruling) isWellPlaced(replicas []record.NodeID, factor int) bool {
 		}
 		if ok && slices.Contains(replicas, b.ID) {
 			used = append(used, rack)
-		} else if ok && !b.Fenced && !r.decision.DiskWasFull && slices.ContainsFunc(replicas,
-			func(id record.NodeID) bool { return usable[id] == rack && !isActiveBroker(r.image, id) }) {
+		} else if ok && !b.Fenced && slices.ContainsFunc(replicas,
+			func(id record.NodeID) bool { return usable[id] == rack && !isActiveBroker(r.image, id) }) &&
+			!r.decision.isFull(b.ID) {
 			return false
 		}
 	}

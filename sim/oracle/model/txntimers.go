@@ -12,6 +12,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 )
 
 // This file checks the records that a transaction coordinator writes without a request (KIP-98, KIP-890): the abort
@@ -31,10 +32,11 @@ type txnTimers struct {
 	requests      []txnRequest
 	markers       []contract.CallID  // the WriteTxnMarkers requests in flight
 	markedAt      int64              // the last time at which there was one
-	fenced        bool               // a partition has reported a newer coordinator
+	fenced        []txnTerm          // the terms in which a partition has reported a newer coordinator
 	knownSince    map[txnStart]int64 // when the process began or replicated a transaction
 	dueSince      map[txnDuty]int64
 	auditedAt     int64
+	pausedAt      int64 // the last time at which a restore point paused the coordinators
 }
 
 // txnRequest is a request in flight that may change a transactional ID.
@@ -90,6 +92,9 @@ func (b *Broker) stepTxns(step *CoordinatorStep) (err error) {
 	if t.knownSince == nil {
 		*t = txnTimers{startedAt: now, behind: math.MaxInt64, ahead: math.MinInt64, knownSince: map[txnStart]int64{}}
 	}
+	if b.Logs.image.Backup().Phase.Cutting() {
+		t.pausedAt = now
+	}
 	t.behind, t.ahead = min(t.behind, b.Groups.clockOffset), max(t.ahead, b.Groups.clockOffset)
 	if len(t.markers) > 0 {
 		t.markedAt = now
@@ -100,7 +105,11 @@ func (b *Broker) stepTxns(step *CoordinatorStep) (err error) {
 		}
 	} else if ev.Kind == contract.EvAnswered {
 		t.markers = slices.DeleteFunc(t.markers, func(id contract.CallID) bool { return id == ev.Call })
-		t.fenced = t.fenced || fencesCoordinator(ev.Answer)
+		if topic, ok := b.Logs.image.Topic(txnStateTopic); ok && fencesCoordinator(ev.Answer) {
+			for i, p := range topic.Partitions {
+				t.fenced = append(t.fenced, txnTerm{int32(i), p.LeaderEpoch})
+			}
+		}
 	}
 	for i := range fx.Calls {
 		if _, ok := fx.Calls[i].Body.(*kmsg.WriteTxnMarkersRequest); ok {
@@ -188,7 +197,8 @@ func (b *Broker) auditTxns(step *CoordinatorStep) (err error) {
 		if !step.Core.CoordinatorAcceptsWrites(id) {
 			continue
 		}
-		log := b.Logs.sample(id)
+		log, term := b.Logs.sample(id), txnTerm{i, topic.Partitions[i].LeaderEpoch}
+		paused := t.pausedAt > max(now-2*txnAuditMs, 0) || slices.Contains(t.fenced, term)
 		for _, r := range slices.Backward(log.states) {
 			v, superseded, what, period := r.value, seen[r.id], "", int64(txnSlackMs)
 			switch seen[r.id] = true; {
@@ -199,14 +209,16 @@ func (b *Broker) auditTxns(step *CoordinatorStep) (err error) {
 					what = "abort"
 				}
 			case isEnding(v):
-				if !step.Pauses && !t.fenced && log.HighWatermark >= log.End && now > t.markedAt+txnAuditMs &&
-					!slices.ContainsFunc(txnPartitions(v), func(p partitionName) bool { return lacksLeader(img, p) }) {
+				if log.HighWatermark >= log.End && now > t.markedAt+txnAuditMs &&
+					!slices.ContainsFunc(txnPartitions(v), func(p partitionName) bool { return lacksLeader(img, p) }) &&
+					!b.Logs.exempt(paused, mark.ExemptPausedCoordinator) {
 					what = "completion"
 				}
-			case !b.Groups.ClockJumped && b.Groups.step.Wall-v.LastUpdateTimestamp >= settings.ExpirationMs:
+			case b.Groups.step.Wall-v.LastUpdateTimestamp >= settings.ExpirationMs &&
+				!b.Logs.exempt(b.Groups.ClockJumped, mark.ExemptClockJump):
 				what, period = "expiry", period+settings.ExpiryCheckMs
 			}
-			if duty := (txnDuty{txnTerm{i, topic.Partitions[i].LeaderEpoch}, r.offset}); what != "" {
+			if duty := (txnDuty{term, r.offset}); what != "" {
 				t.dueSince[duty] = max(cmp.Or(since[duty], now), b.Groups.step.ResumedAt)
 				if late := now - t.dueSince[duty]; late > period {
 					err = fmt.Errorf("transactional ID %q: the %s was due %d ms ago; its state is %s", r.id, what, late,

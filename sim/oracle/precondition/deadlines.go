@@ -13,6 +13,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -34,7 +35,8 @@ type Deadlines struct {
 
 	now        clock.Time
 	working    *image.Image
-	grace      clock.Time
+	step       *oracle.Step
+	causes     oracle.Causes
 	fitness    oracle.Fitness
 	activeAt   clock.Time                   // a new controller gives each broker a whole session
 	resumedAt  clock.Time                   // and so may one that was paused
@@ -57,10 +59,9 @@ func NewDeadlines(run oracle.Run, node oracle.Node, config map[string]string, in
 	return d
 }
 
-// Observe checks one step. working is the metadata at the end of the log, or nil if the controller is not active. A
-// replica on a full disk does not become the leader, so diskWasFull suspends the deadline of preferred elections.
-func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.Image, diskWasFull bool) {
-	d.grace = s.Grace
+// Observe checks one step. working is the metadata at the end of the log, or nil if the controller is not active.
+func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.Image) {
+	d.step = s
 	before, gap := d.working, clock.Time(at)-d.now
 	if d.working, d.now = working, clock.Time(at); working == nil {
 		return
@@ -70,8 +71,8 @@ func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.
 	} else if gap > d.session/4 && d.overdueBroker(before) != "" {
 		d.resumedAt = d.now
 	}
-	if before != working || d.fitness.Demoted != s.Fitness.Demoted {
-		d.fitness = s.Fitness
+	if before != working || d.fitness.Demoted != s.Fitness.Demoted || !d.causes.Equal(s.Causes) {
+		d.fitness, d.causes = s.Fitness, s.Causes
 		d.checkSessions(s, before)
 		d.trackImbalance()
 	}
@@ -82,7 +83,7 @@ func (d *Deadlines) Observe(s *oracle.Step, at contract.Instant, working *image.
 		return
 	}
 	why := d.overdueBroker(working)
-	if why == "" && !diskWasFull {
+	if why == "" {
 		why = d.overdueElection()
 	}
 	switch {
@@ -138,7 +139,7 @@ func (d *Deadlines) checkSessions(s *oracle.Step, before *image.Image) {
 func (d *Deadlines) overdueBroker(img *image.Image) string {
 	for b := range img.Brokers() {
 		late := d.now - d.sessionEnd(b, max(d.activeAt, d.resumedAt))
-		if !b.Fenced && b.Incarnation != d.incarnation && late > d.grace+timerSlack {
+		if !b.Fenced && b.Incarnation != d.incarnation && d.step.IsLate(d.run, late-timerSlack) {
 			return fmt.Sprintf("fenced broker %d, whose session ended %s ago", b.ID, late)
 		}
 	}
@@ -152,7 +153,8 @@ func (d *Deadlines) trackImbalance() {
 		for i, p := range t.Partitions {
 			first := p.Replicas[0]
 			if p.Leader == first || p.Leader == record.NoNode || !slices.Contains(p.Isr, first) ||
-				!serves(d.working, p, first) || d.fitness.Rank(d.working, p, first) != oracle.Fit {
+				!serves(d.working, p, first) || d.fitness.Rank(d.working, p, first) != oracle.Fit ||
+				oracle.Exempt(d.run, d.causes.ReplicaIsFull(p, first), mark.ExemptFullReplica) {
 				continue
 			}
 			if d.imbalanced == nil {

@@ -43,12 +43,12 @@ func TestDeadlines(t *testing.T) {
 			t.Fatal(err)
 		}
 		for now := clock.Time(0); now <= c.until; now += c.tick {
-			d.Observe(step, contract.Instant(clock.Second+now), img, false)
+			d.Observe(step, contract.Instant(clock.Second+now), img)
 		}
 		if img, err = img.Replay(c.last, image.At{Offset: 101}); err != nil {
 			t.Fatal(err)
 		}
-		d.Observe(step, contract.Instant(clock.Second+c.until), img, false)
+		d.Observe(step, contract.Instant(clock.Second+c.until), img)
 		if !strings.Contains(found.text, c.want) || c.want == "" && found.text != "" {
 			t.Errorf("after %s: found %q, want %q", c.until, found.text, c.want)
 		}

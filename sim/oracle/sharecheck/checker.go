@@ -25,6 +25,8 @@ const (
 	stateTopic      = "__share_group_state"
 )
 
+var topics = []string{SourceTopic, DeadLetterTopic, stateTopic}
+
 // Group is the configuration of a share group, which is fixed during a run.
 type Group struct {
 	ID            string
@@ -60,6 +62,7 @@ type Checker struct {
 	now    clock.Time
 	newest *image.Image // nil in a single-node cluster
 
+	tracker    *oracle.Tracker
 	logs       []*committedLog
 	sources    []*source
 	partitions []*partition
@@ -112,8 +115,9 @@ type sentCall struct {
 }
 
 // New returns a checker.
-func New(run oracle.Run, rules Rules, codec record.Codec) *Checker {
-	c := &Checker{run: run, rules: rules, codec: codec, processes: map[record.NodeID]*process{},
+func New(run oracle.Run, tracker *oracle.Tracker, rules Rules, codec record.Codec) *Checker {
+	tracker.Follow(oracle.Lossless, topics...)
+	c := &Checker{run: run, tracker: tracker, rules: rules, codec: codec, processes: map[record.NodeID]*process{},
 		resets: map[string]int{}}
 	for index := range rules.Partitions {
 		s := &source{index: index, lastOfKey: map[string]int64{}, open: map[record.ProducerID]int64{}}

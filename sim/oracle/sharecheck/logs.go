@@ -1,6 +1,7 @@
 package sharecheck
 
 import (
+	"math"
 	"slices"
 
 	"odradek/core/contract"
@@ -9,95 +10,66 @@ import (
 	"odradek/sim/oracle"
 )
 
-// committedLog finds the committed batches of a partition among those that its replicas append.
+// committedLog is a partition of the source, dead-letter or state topic.
 type committedLog struct {
-	id         stream.ID
-	topic      string
-	tails      [][]record.Batch // for each node ID, the batches at or after the offset end
-	start, end record.Offset
-
-	committedIn map[record.Offset]int64         // the event in which the batch at each offset was committed
-	ledTo       map[record.NodeID]record.Offset // each node's high watermark when it last led
+	*oracle.TrackedLog
+	start record.Offset
+	ledTo map[record.NodeID]record.Offset // each node's high watermark when it last led
 }
 
-func (c *Checker) log(s *oracle.Step, id stream.ID) *committedLog {
-	if id == stream.Metadata {
-		return nil
-	}
+// log returns the state of a log, or nil if share groups do not use it.
+func (c *Checker) log(tracked *oracle.TrackedLog) *committedLog {
 	for _, l := range c.logs {
-		if l.id == id {
+		if l.TrackedLog == tracked {
 			return l
 		}
 	}
-	state, _ := s.Core.Look(id)
-	if state.Topic != SourceTopic && state.Topic != DeadLetterTopic && state.Topic != stateTopic {
+	if !slices.Contains(topics, tracked.Topic) {
 		return nil
 	}
-	l := &committedLog{id: id, topic: state.Topic, committedIn: map[record.Offset]int64{},
-		ledTo: map[record.NodeID]record.Offset{}}
-	if l.topic == SourceTopic {
-		c.sources[id.Partition].log = l
+	l := &committedLog{TrackedLog: tracked, ledTo: map[record.NodeID]record.Offset{}}
+	if l.Topic == SourceTopic {
+		c.sources[l.ID.Partition].log = l
 	}
 	c.logs = append(c.logs, l)
 	return l
 }
 
 func (c *Checker) followLogs(s *oracle.Step) {
-	for i := range s.Effects.Disk {
-		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend {
-			if l := c.log(s, op.Stream); l != nil {
-				l.append(s.Node, op.Batch)
-			}
-		}
-	}
-	for _, l := range c.logs {
-		if int(s.Node) >= len(l.tails) {
-			continue
-		}
-		state, ok := s.Core.Look(l.id)
-		if !ok || !state.Leading && len(l.tails[s.Node]) == 0 {
-			continue
-		}
-		if c.commit(l, &l.tails[s.Node], state.HighWatermark); state.Leading {
+	for _, change := range c.tracker.Changes {
+		switch l := c.log(change.Log); {
+		case l == nil:
+		case change.Kind == oracle.BatchCommitted:
+			c.onCommitted(l, &change.Entry.Batch)
+		case change.Kind == oracle.LeaderObserved:
+			state, _ := s.Core.Look(l.ID)
 			l.ledTo[s.Node] = state.HighWatermark
-		}
-		if state.LogStart <= l.start {
-			continue
-		}
-		if l.start = state.LogStart; l.topic == SourceTopic {
-			c.sources[l.id.Partition].deletedBelow = int64(l.start)
-		} else if l.topic == stateTopic {
-			c.checkPruned(l)
+			c.onLogStart(l, state.LogStart)
 		}
 	}
 }
 
-// append replaces whatever the node had from the batch's offset onward.
-func (l *committedLog) append(node record.NodeID, b record.Batch) {
-	for int(node) >= len(l.tails) {
-		l.tails = append(l.tails, nil)
+func (c *Checker) onLogStart(l *committedLog, start record.Offset) {
+	if start <= l.start {
+		return
 	}
-	b.Data = slices.Clone(b.Data)
-	replaced := func(old record.Batch) bool { return old.BaseOffset >= b.BaseOffset }
-	l.tails[node] = append(slices.DeleteFunc(l.tails[node], replaced), b)
+	l.start = start
+	if l.Topic == SourceTopic {
+		c.sources[l.ID.Partition].deletedBelow = int64(start)
+	} else if l.Topic == stateTopic {
+		c.checkPruned(l)
+	}
 }
 
-func (c *Checker) commit(l *committedLog, tail *[]record.Batch, highWatermark record.Offset) {
-	for ; len(*tail) > 0 && (*tail)[0].NextOffset() <= highWatermark; *tail = (*tail)[1:] {
-		b := &(*tail)[0]
-		if b.BaseOffset != l.end {
-			continue
-		}
-		l.end, l.committedIn[b.BaseOffset] = b.NextOffset(), c.run.Event()
-		for records := b.Records(c.codec, nil); records.Next(); {
-			switch r := &records.Record; l.topic {
-			case SourceTopic:
-				c.sources[l.id.Partition].add(b, r)
-			case DeadLetterTopic:
-				c.onDeadLetter(l.id.Partition, r)
-			default:
-				c.onStateRecord(l.id, b.BaseOffset+record.Offset(r.OffsetDelta), r)
-			}
+func (c *Checker) onCommitted(l *committedLog, b *record.Batch) {
+	for records := b.Records(c.codec, nil); records.Next(); {
+		switch r := &records.Record; l.Topic {
+		case SourceTopic:
+			c.sources[l.ID.Partition].add(b, r)
+		case DeadLetterTopic:
+			c.onDeadLetter(l.ID.Partition, r)
+		default:
+			c.onStateRecord(l.ID, b.BaseOffset+record.Offset(r.OffsetDelta), r)
 		}
 	}
 }
@@ -165,11 +137,12 @@ func (proc *process) followTransactions(s *oracle.Step) {
 // has not tracked the transaction knows it only from its log, in which it may be deleted or already have a marker.
 func (s *source) unstable(proc *process, offset int64) bool {
 	for producer, first := range s.open { // any order: one suffices
-		marked := int(proc.node) < len(s.log.tails) && slices.ContainsFunc(s.log.tails[proc.node],
-			func(b record.Batch) bool { return b.Control() && b.ProducerID == producer })
+		marked := slices.ContainsFunc(s.log.Replica(proc.node, math.MaxInt64), func(b record.Batch) bool {
+			return b.BaseOffset >= s.log.End && b.Control() && b.ProducerID == producer
+		})
 		for o := first; o <= offset; o++ {
 			if s.records[o].producer == producer && (o >= min(s.deletedBelow, offset) && !marked ||
-				slices.Contains(proc.tracked[s.log.id], record.Offset(o))) {
+				slices.Contains(proc.tracked[s.log.ID], record.Offset(o))) {
 				return true
 			}
 		}
@@ -179,7 +152,7 @@ func (s *source) unstable(proc *process, offset int64) bool {
 
 // Compacted records which records are missing in a compacted segment that begins at an offset.
 func (c *Checker) Compacted(id stream.ID, base record.Offset, file []byte) {
-	at := slices.IndexFunc(c.sources, func(s *source) bool { return s.log != nil && s.log.id == id })
+	at := slices.IndexFunc(c.sources, func(s *source) bool { return s.log != nil && s.log.ID == id })
 	if at < 0 {
 		return
 	}

@@ -9,14 +9,14 @@ import (
 // needed. It returns "" if there is none.
 func (c *Checker) Unpruned() string {
 	for _, l := range c.logs {
-		needed, used := l.end, false
+		needed, used := l.End, false
 		for _, p := range c.partitions {
-			if p.stateLog == l.id {
+			if p.stateLog == l.ID {
 				needed, used = min(needed, p.snapshotAt), true
 			}
 		}
-		if used && !slices.Contains(c.sharedLogs, l.id) && l.start < needed {
-			return fmt.Sprintf("%s-%d starts at offset %d, but needs no record below %d; ", l.topic, l.id.Partition,
+		if used && !slices.Contains(c.sharedLogs, l.ID) && l.start < needed {
+			return fmt.Sprintf("%s-%d starts at offset %d, but needs no record below %d; ", l.Topic, l.ID.Partition,
 				l.start, needed)
 		}
 	}

@@ -104,8 +104,8 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 func (c *Checker) findRead(p *partition, call sentCall, matches func(*generation, *stateVersion) bool) *generation {
 	since := call.event
 	for _, l := range c.logs {
-		if end, led := l.ledTo[call.Node]; l.id == p.stateLog && led && end < l.end && c.deposed(p, call.Node) {
-			since = min(since, l.committedIn[end])
+		if end, led := l.ledTo[call.Node]; l.ID == p.stateLog && led && end < l.End && c.deposed(p, call.Node) {
+			since = min(since, l.Committed[l.IndexOf(end)].CommittedIn)
 		}
 	}
 	return p.find(since, matches)

@@ -221,7 +221,7 @@ func (c *Checker) checkFinished(p *partition, h *history, offset int64) {
 func (c *Checker) checkPruned(l *committedLog) {
 	c.run.Reach(mark.SharePruned)
 	for _, p := range c.partitions {
-		if p.current() != nil && p.stateLog == l.id && p.snapshotAt < l.start {
+		if p.current() != nil && p.stateLog == l.ID && p.snapshotAt < l.start {
 			c.fail("H5", p, "the state log now starts at offset %d, but the newest committed snapshot is at %d",
 				l.start, p.snapshotAt)
 		}

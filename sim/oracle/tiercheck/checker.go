@@ -2,7 +2,6 @@ package tiercheck
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 
@@ -30,10 +29,11 @@ type Core interface {
 
 // Checker keeps a model of the logs of the workload's topics, and checks the replicas against it.
 type Checker struct {
-	run    oracle.Run
-	codec  record.Codec
-	topics []string
-	lossy  bool // leaders may lack committed records that are not yet in the object store
+	run     oracle.Run
+	codec   record.Codec
+	topics  []string
+	tracker *oracle.Tracker
+	lossy   bool // leaders may lack committed records that are not yet in the object store
 
 	// Lag is the upload delay that applies to all segments.
 	Lag Lag
@@ -58,8 +58,12 @@ type replicaKey struct {
 }
 
 // New returns a Checker of the named topics.
-func New(run oracle.Run, codec record.Codec, topics []string, lossy bool) *Checker {
-	return &Checker{run: run, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
+func New(run oracle.Run, tracker *oracle.Tracker, codec record.Codec, topics []string, lossy bool) *Checker {
+	tracker.Follow(oracle.Lossless, topics...)
+	if lossy {
+		tracker.Follow(oracle.Lossy, topics...)
+	}
+	return &Checker{run: run, tracker: tracker, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
 		byID: map[stream.ID]*Log{}, lastState: map[replicaKey]Replica{}, beforeDelete: map[replicaKey]Replica{},
 		restarts: map[replicaKey]stream.Generation{}}
 }
@@ -68,12 +72,8 @@ func (c *Checker) fail(oracle string, l *Log, format string, args ...any) {
 	c.run.Broken(oracle, fmt.Sprintf("%s-%d: ", l.Topic, l.ID.Partition)+fmt.Sprintf(format, args...))
 }
 
-// exempt returns applies, and counts the use of an exemption. Call it last, when the check would otherwise fail.
 func (c *Checker) exempt(applies bool, exemption mark.Mark) bool {
-	if applies {
-		c.run.Reach(exemption)
-	}
-	return applies
+	return oracle.Exempt(c.run, applies, exemption)
 }
 
 // Logs returns the logs of a topic as it exists now.
@@ -95,8 +95,6 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		op := &s.Effects.Disk[i]
 		switch l := c.byID[op.Stream]; {
 		case l == nil:
-		case op.Kind == contract.DiskAppend && !op.Copied:
-			c.onLeaderAppend(l, &op.Batch)
 		case op.Kind == contract.DiskDelete:
 			c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}] = c.lastState[replicaKey{s.Node, s.Life, l.ID}]
 		case op.Kind == contract.DiskTruncate && op.State != nil:
@@ -109,12 +107,17 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 			c.checkRestart(c.byID[ev.Stream], ev.Opened, core.Epochs(ev.Stream), !here)
 		}
 	}
+	for _, change := range c.tracker.Changes {
+		if l := c.byID[change.Log.ID]; l != nil {
+			c.checkChange(l, change, core)
+		}
+	}
 	for _, l := range c.logs {
 		key := replicaKey{s.Node, s.Life, l.ID}
 		now, here := core.Replica(l.ID)
 		if was, known := c.lastState[key]; here && (now != was || !known) {
 			c.lastState[key] = now
-			c.checkReplica(l, now, core, c.latest)
+			c.checkReplica(l, now, c.latest)
 		}
 	}
 	c.checkLag(s)
@@ -129,9 +132,7 @@ func (c *Checker) onMetadata(img *image.Image) {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
 			l := c.byID[id]
 			if l == nil {
-				l = &Log{ID: id, Topic: name, appended: map[batchKey]*batch{}, epoch: record.NoEpoch,
-					compacted: oracle.Compacts(img, name), intactBelow: math.MaxInt64,
-					endAtLeaderChange: map[record.Epoch]record.Offset{}}
+				l = &Log{TrackedLog: c.tracker.Log(id, name), compacted: oracle.Compacts(img, name)}
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
 			p := img.TierPointer(t.ID, id.Partition)
@@ -141,7 +142,7 @@ func (c *Checker) onMetadata(img *image.Image) {
 				continue
 			}
 			if p.Review != before.TierPointer(t.ID, id.Partition).Review {
-				l.recommit(p.End)
+				l.Recommit(p.End)
 			}
 			if p.End > l.End && p.End > l.Stored && !p.Empty() {
 				c.fail("O1", l, "the tier end is %d, but only offsets below %d are committed", p.End, l.End)
@@ -166,34 +167,9 @@ func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
 	}
 }
 
-func (c *Checker) onLeaderAppend(l *Log, b *record.Batch) {
-	x := &batch{Batch: *b, next: b.NextOffset(), records: Records(b, c.codec), outcome: committed}
-	if b.Attributes&record.AttrTransactional != 0 {
-		x.outcome = open
-	}
-	if m, ok := b.Marker(); b.Control() && ok {
-		if x.markerOutcome = aborted; m.Commit {
-			x.markerOutcome = committed
-		}
-	}
-	x.Data = nil
-	l.appended[batchKey{b.LeaderEpoch, b.BaseOffset}], l.all = x, append(l.all, x)
-}
-
 // checkReplica checks a replica whose state has changed.
-func (c *Checker) checkReplica(l *Log, r Replica, core Core, now record.UnixMillis) {
+func (c *Checker) checkReplica(l *Log, r Replica, now record.UnixMillis) {
 	if r.Leading {
-		epochs := stream.NewEpochs(core.Epochs(l.ID))
-		if epoch := epochs.Latest(); epoch > l.epoch {
-			l.endAtLeaderChange[l.epoch], l.epoch = l.End, epoch
-			c.checkLeader(l, r, &epochs)
-		}
-		// A deposed leader can still commit a batch that its successor has fetched.
-		if epochs.Latest() == l.epoch || !c.lossy {
-			c.commitUpToWatermark(l, r, &epochs)
-		} else if end := l.endAtLeaderChange[epochs.Latest()]; r.HighWatermark > end {
-			l.intactBelow, l.forked = min(l.intactBelow, end), true // a deposed leader commits its own version
-		}
 		c.checkLogStart(l, r.LogStart, now)
 	}
 	if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.Untiered || r.LocalStart == r.LogEnd && !r.Leading {
@@ -208,35 +184,31 @@ func (c *Checker) checkReplica(l *Log, r Replica, core Core, now record.UnixMill
 	}
 }
 
-// checkLeader compares a new leader's log with what was committed.
-func (c *Checker) checkLeader(l *Log, r Replica, epochs *stream.Epochs) {
-	at := slices.IndexFunc(l.batches, func(b *batch) bool {
-		return b.next > r.LogEnd || b.BaseOffset >= r.LocalStart && epochs.At(b.BaseOffset) != b.LeaderEpoch
-	})
-	if at < 0 {
-		return
-	}
-	if base := l.batches[at].BaseOffset; !c.lossy || base < l.Stored && max(base, l.Start) < l.Stored {
-		c.fail("O1", l, "the leader of epoch %d lacks the committed batch at offset %d (tier end %d, its log end %d)",
-			l.epoch, base, l.Stored, r.LogEnd)
-	}
-	c.run.Reach(mark.TierLeaderLacked)
-	l.truncate(at)
-	l.formerStart, l.Start = max(l.formerStart, l.Start), min(l.Start, max(l.End, r.LogStart))
-}
-
-// commitUpToWatermark commits the batches below a leader's high watermark.
-func (c *Checker) commitUpToWatermark(l *Log, r Replica, epochs *stream.Epochs) {
-	for l.End < r.HighWatermark {
-		b := l.appended[batchKey{epochs.At(l.End), l.End}]
+// checkChange compares a leader's log with what was committed.
+func (c *Checker) checkChange(l *Log, change oracle.Change, core Core) {
+	r, _ := core.Replica(l.ID)
+	switch epochs := stream.NewEpochs(core.Epochs(l.ID)); change.Kind {
+	case oracle.LeaderElected:
+		for _, b := range l.Committed {
+			if !c.lossy && b.BaseOffset >= r.LocalStart && epochs.At(b.BaseOffset) != b.LeaderEpoch {
+				c.fail("O1", l, "the leader of epoch %d lacks the committed batch at offset %d", l.Epoch, b.BaseOffset)
+			}
+		}
+	case oracle.BatchesLacked:
+		base := change.Entry.BaseOffset
+		if !c.lossy || max(base, l.Start) < l.Stored {
+			c.fail("O1", l, "the leader of epoch %d lacks the committed batch at offset %d (tier end %d, log end %d)",
+				l.Epoch, base, l.Stored, r.LogEnd)
+		}
+		c.run.Reach(mark.TierLeaderLacked)
+		l.formerStart, l.Start = max(l.formerStart, l.Start), min(l.Start, max(base, r.LogStart))
+	case oracle.LeaderObserved:
 		switch {
-		case b != nil:
-			l.commit(b)
-		case c.lossy && l.End < r.LocalStart:
+		case l.End >= r.HighWatermark || epochs.Latest() < l.Epoch:
+		case c.lossy && r.HighWatermark <= r.LocalStart:
 			l.End = r.LocalStart // an uncleanly elected leader has deleted records that no other replica had
 		default:
-			c.fail("O1", l, "no leader has appended a batch of epoch %d at offset %d", epochs.At(l.End), l.End)
-			return
+			c.fail("O1", l, "no leader has appended a batch that ends at the high watermark %d", r.HighWatermark)
 		}
 	}
 }
@@ -257,8 +229,8 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 	if t, ok := c.Image.Topic(l.Topic); !ok || t.ID != l.ID.Topic || l.Untiered || start <= from {
 		return
 	}
-	for _, b := range l.batches[l.indexOf(from):] {
-		if b.next > start {
+	for _, b := range l.Committed[l.IndexOf(from):] {
+		if b.Next > start {
 			break
 		}
 		if !c.expired(l, b, now, 0) {
@@ -271,7 +243,7 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 }
 
 // expired reports whether retention may delete a batch, assuming that the log has grown by extraBytes.
-func (c *Checker) expired(l *Log, b *batch, now record.UnixMillis, extraBytes int64) bool {
+func (c *Checker) expired(l *Log, b *oracle.Entry, now record.UnixMillis, extraBytes int64) bool {
 	ms, bytes := c.intConfig(l, "retention.ms"), c.intConfig(l, "retention.bytes")
 	return ms >= 0 && int64(now-b.MaxTimestamp) > ms || bytes >= 0 && l.bytesAfter(b)+extraBytes >= bytes
 }
@@ -288,7 +260,7 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}
 	var ids []record.ProducerID
 	start := max(l.Start, c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart) // the leader may not know it yet
-	for _, b := range l.batches[l.indexOf(start):max(l.indexOf(o.LogEnd), l.indexOf(start))] {
+	for _, b := range l.Committed[l.IndexOf(start):max(l.IndexOf(o.LogEnd), l.IndexOf(start))] {
 		if at := max(b.BaseOffset, start); epochs.At(at) != b.LeaderEpoch &&
 			!c.exempt(removed, mark.ExemptRestartState) {
 			differs("a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,
@@ -302,7 +274,7 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 			e, ids = &producer.Entry{ID: b.ProducerID}, append(ids, b.ProducerID)
 			want[b.ProducerID] = e
 		}
-		if e.Epoch, e.Open = b.ProducerEpoch, !b.Control() && b.Attributes&record.AttrTransactional != 0; b.Control() {
+		if e.Epoch, e.Open = b.ProducerEpoch, !b.Control() && b.IsTransactional(); b.Control() {
 			e.Count = 0
 		} else {
 			e.Count, e.Batches[0].LastSequence = 1, b.LastSequence()

@@ -25,7 +25,7 @@ type LastCopyChecker struct {
 	LossAccepted bool
 	// mayDiscard is set only for a restored cluster. It reports whether an object no longer needs to keep a batch of
 	// the original cluster. See ForRestoredCluster.
-	mayDiscard func(l *Log, b *batch, key string) bool
+	mayDiscard func(l *Log, b *oracle.Entry, key string) bool
 	discards   map[replicaKey]discard
 	// appendedSinceCreate holds the base offsets of the batches of each log that a running process has created.
 	appendedSinceCreate map[replicaKey]map[record.Offset]bool
@@ -49,18 +49,19 @@ func (c *Checker) DeletedBelow(id stream.ID) record.Offset {
 // retainedBatches returns the committed batches whose records must still exist. It omits the batches that were removed
 // by retention, DeleteRecords, compaction, an aborted transaction, the disabling of tiered storage or the deletion of
 // the topic. Oracle O2 checks the log start offset.
-func (o *Objects) retainedBatches(l *Log) (list []*batch) {
+func (o *Objects) retainedBatches(l *Log) (list []*oracle.Entry) {
 	if _, exists := o.Image.TopicByID(l.ID.Topic); !exists || l.Untiered {
 		return nil
 	}
 	start := o.DeletedBelow(l.ID)
-	var latest []Record
+	var latest []oracle.Record
 	if l.compacted {
-		latest = LastValues(l.Visible(0, l.End))
+		latest = oracle.LastValues(l.Visible(0, l.End))
 	}
-	isLatest := func(r Record) bool { return slices.Contains(latest, r) }
-	for _, b := range l.batches[l.indexOf(start):] {
-		if !b.Control() && b.outcome != aborted && (!l.compacted || slices.ContainsFunc(b.records, isLatest)) {
+	isLatest := func(r oracle.Record) bool { return slices.Contains(latest, r) }
+	for _, b := range l.Committed[l.IndexOf(start):] {
+		if !b.Control() && b.Outcome != oracle.TxnAborted &&
+			(!l.compacted || slices.ContainsFunc(b.Content, isLatest)) {
 			list = append(list, b)
 		}
 	}
@@ -222,7 +223,7 @@ func (c *LastCopyChecker) CheckLocalDeletion(s *oracle.Step) {
 		was := c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}]
 		var needed []batchID
 		for _, b := range c.retainedBatches(l) {
-			if b.BaseOffset >= was.LocalStart && b.next <= min(op.To, was.LogEnd) {
+			if b.BaseOffset >= was.LocalStart && b.Next <= min(op.To, was.LogEnd) {
 				needed = append(needed, c.idOf(l.ID, &b.Batch))
 			}
 		}
@@ -251,7 +252,7 @@ func (c *LastCopyChecker) ForRestoredCluster(
 	h RestoredCluster, store *memstore.Store, disks func() []*oracle.Disk,
 ) *LastCopyChecker {
 	return &LastCopyChecker{Objects: c.Objects, Store: store, Disks: disks,
-		mayDiscard: func(l *Log, b *batch, key string) bool {
+		mayDiscard: func(l *Log, b *oracle.Entry, key string) bool {
 			tiered := c.Image.TierPointer(l.ID.Topic, l.ID.Partition).Tiered && strings.HasSuffix(key, ".segment")
 			return !tiered && h.Now() >= h.BackupUntil || c.expired(l, b, h.Now(), h.Appended(l))
 		}}

@@ -1,6 +1,7 @@
 package tiercheck
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -123,8 +124,8 @@ func (c *LastCopyChecker) HasIrreparableLoss(excluded string) bool {
 			continue
 		}
 		var list []batchID
-		for _, b := range l.batches[l.indexOf(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart):] {
-			if l.isLost(b.BaseOffset, b.next) {
+		for _, b := range l.Committed[l.IndexOf(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart):] {
+			if l.isLost(b.BaseOffset, b.Next) {
 				list = append(list, c.idOf(l.ID, &b.Batch))
 			}
 		}
@@ -144,4 +145,28 @@ func (o *Objects) intactBatches(id stream.ID) (list []batchID) {
 		}
 	}
 	return list
+}
+
+// HasLoss reports whether a fault has destroyed an object of a partition, or a batch before its upload.
+func (o *Objects) HasLoss(id stream.ID) bool {
+	dir := o.Root().Partition(id).Folder()
+	return slices.ContainsFunc(o.damages, func(d damage) bool { return strings.HasPrefix(d.key, dir) }) ||
+		slices.ContainsFunc(o.skipped, func(r skippedRange) bool { return r.stream == id })
+}
+
+// explains reports whether a fault explains why a restore point cannot be read. The fault must have hit the partition
+// of the missing object or, if the object belongs to no partition, the objects of the restore points.
+func (o *Objects) explains(err error) bool {
+	var m *object.Missing
+	if !errors.As(err, &m) {
+		return o.exempt(o.Removed(), mark.ExemptLostObject)
+	}
+	caused := o.Removed() // the error may name no object
+	_, exists := o.store.Bytes(m.Key)
+	if id, _, ok := o.Root().ParseKey(m.Key); ok {
+		caused = o.HasLoss(id)
+	} else if dir := o.Root().PointsKey(); strings.HasPrefix(m.Key, dir) && !exists {
+		caused = slices.ContainsFunc(o.damages, func(d damage) bool { return strings.HasPrefix(d.key, dir) })
+	}
+	return o.exempt(caused, mark.ExemptLostObject)
 }

@@ -20,7 +20,7 @@ func (c *Checker) checkLag(s *oracle.Step) {
 			continue
 		}
 		// If leaders have diverged, the model does not describe the segments of every leader.
-		if l := c.byID[job.Tier.Stream]; l != nil && !c.exempt(l.forked, mark.ExemptForkedLog) {
+		if l := c.byID[job.Tier.Stream]; l != nil && !c.exempt(l.Forked(), mark.ExemptForkedLog) {
 			for _, r := range job.Tier.Ranges {
 				c.checkDue(l, r, s.Wall)
 			}
@@ -30,7 +30,7 @@ func (c *Checker) checkLag(s *oracle.Step) {
 
 func (c *Checker) checkDue(l *Log, r contract.OffsetRange, now record.UnixMillis) {
 	var after int64
-	for _, b := range l.all {
+	for _, b := range l.All {
 		if b.BaseOffset >= r.To {
 			after += int64(b.Size)
 		} else if b.MaxTimestamp > now {
@@ -38,7 +38,7 @@ func (c *Checker) checkDue(l *Log, r contract.OffsetRange, now record.UnixMillis
 		}
 	}
 	c.run.Reach(mark.TierLagged)
-	for _, b := range l.batches[l.indexOf(r.From):l.indexOf(r.To)] {
+	for _, b := range l.Committed[l.IndexOf(r.From):l.IndexOf(r.To)] {
 		age := int64(now - b.MaxTimestamp)
 		if (c.Lag.Ms < 0 || age < c.Lag.Ms) && (c.Lag.Bytes < 0 || after < c.Lag.Bytes) {
 			c.fail("O7", l, "the upload of offsets %d to %d starts although they are %d ms old and have %d bytes "+

@@ -90,7 +90,7 @@ func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool
 		if b.next <= start {
 			return name.Epoch >= p.Fence
 		}
-		return l != nil && b.base >= p.End && slices.ContainsFunc(l.batches, func(x *batch) bool {
+		return l != nil && b.base >= p.End && slices.ContainsFunc(l.Committed, func(x *oracle.Entry) bool {
 			return o.idOf(id, &x.Batch) == b
 		})
 	})

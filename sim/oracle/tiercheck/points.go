@@ -15,6 +15,7 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/points"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // Points checks each restore point when it is stored (B1, B2), and that it stays intact until it expires (oracle O3).
@@ -45,7 +46,7 @@ type Point struct {
 	tier.Stored
 	// Records holds the records that a restore yields for each checked partition. It is nil if the restore point could
 	// not be read.
-	Records map[stream.ID][]Record
+	Records map[stream.ID][]oracle.Record
 	Expired bool
 
 	storedAt record.UnixMillis // the true time at which it was stored
@@ -55,7 +56,7 @@ type Point struct {
 // decidedBatch is a batch that a restore point includes, although its transaction was still open at the restore point's
 // end offset.
 type decidedBatch struct {
-	*batch
+	*oracle.Entry
 	log *Log
 }
 
@@ -111,7 +112,7 @@ func (p *Points) checkLeaders(before *image.Image) {
 // VerifyRetained verifies that all objects of the oldest and of the newest retained restore point exist.
 func (p *Points) VerifyRetained() {
 	oldest := slices.IndexFunc(p.Stored, func(x *Point) bool { return !x.Expired })
-	if oldest < 0 || p.Removed() || p.deletions == 0 {
+	if oldest < 0 || p.deletions == 0 {
 		return
 	}
 	p.deletions = 0
@@ -120,7 +121,7 @@ func (p *Points) VerifyRetained() {
 		if err == nil {
 			err = point.Verify(context.Background(), point.Streams())
 		}
-		if err != nil {
+		if err != nil && !p.explains(err) {
 			p.run.Broken("O3", fmt.Sprintf("the retained point %d is incomplete: %v", x.Number, err))
 		}
 	}
@@ -150,7 +151,8 @@ func (p *Points) CheckRestorable() {
 // truncated when it began.
 func (p *Points) checkReadError(x *Point, err error) {
 	var m *object.Missing
-	if x.Records = nil; !p.Removed() || !errors.As(err, &m) {
+	x.Records = nil
+	if !p.explains(err) || !errors.As(err, &m) {
 		p.run.Broken("B1", fmt.Sprintf("point %d cannot be restored: %v", x.Number, err))
 		return
 	}
@@ -187,7 +189,7 @@ func (p *Points) checkPoint(x *Point) {
 		return
 	}
 	p.checkSelection(x, restorePlan)
-	x.Records = map[stream.ID][]Record{}
+	x.Records = map[stream.ID][]oracle.Record{}
 	consistent := !x.Partial
 	for i := range restorePlan.Topics {
 		t := &restorePlan.Topics[i]
@@ -201,7 +203,7 @@ func (p *Points) checkPoint(x *Point) {
 				p.checkReadError(x, err)
 				return
 			}
-			consistent = consistent && l.truncations == 0
+			consistent = consistent && l.Losses == 0
 			p.checkPartition(x, l, &part, t.Restore.Committed)
 		}
 	}
@@ -213,23 +215,23 @@ func (p *Points) checkPoint(x *Point) {
 
 // read returns the records that a restore of a partition yields.
 func (p *Points) read(point *points.Point, id stream.ID, part *points.Partition,
-	committed []record.ProducerID) (list []Record, err error) {
+	committed []record.ProducerID) (list []oracle.Record, err error) {
 	for offset := part.LogStart; offset < part.End; {
 		var data []byte
 		if data, offset, err = point.Read(context.Background(), id, offset, committed); err != nil {
 			return nil, err
 		}
 		for it := record.Batches(data); it.Next(); {
-			list = append(list, Records(&it.Batch, p.codec)...)
+			list = append(list, oracle.Decode(&it.Batch, p.codec)...)
 		}
 	}
-	return slices.DeleteFunc(list, func(r Record) bool { return r.Offset < part.LogStart }), nil
+	return slices.DeleteFunc(list, func(r oracle.Record) bool { return r.Offset < part.LogStart }), nil
 }
 
 // checkPartition compares what a partition restores with its committed log.
 func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decided []record.ProducerID) {
 	got := x.Records[l.ID]
-	if l.truncations > 0 {
+	if l.Losses > 0 {
 		p.checkTruncatedLog(x, l, part)
 		return
 	}
@@ -239,25 +241,25 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 		p.fail("B1", l, "point %d has offsets %d to %d, but the log had reached %d when the point began, and has "+
 			"offsets %d to %d now", x.Number, part.LogStart, part.End, began, l.Start, l.End)
 	}
-	var want []Record
-	for _, b := range l.batches[l.indexOf(part.LogStart):l.indexOf(part.End)] {
-		restored := b.outcome == committed
-		if b.Attributes&record.AttrTransactional != 0 && !b.Control() && (b.outcome == open || b.endedAt >= part.End) {
+	var want []oracle.Record
+	for _, b := range l.Committed[l.IndexOf(part.LogStart):l.IndexOf(part.End)] {
+		restored := b.Outcome == oracle.TxnCommitted
+		if b.IsTransactional() && !b.Control() && (b.Outcome == oracle.TxnUndecided || b.EndedAt >= part.End) {
 			if restored = slices.Contains(decided, b.ProducerID); restored && !x.Partial {
 				x.decided = append(x.decided, decidedBatch{b, l})
 				p.run.Reach(mark.PointDecidedOpen)
 			}
 		}
-		for _, r := range b.records {
+		for _, r := range b.Content {
 			if restored && r.Offset >= part.LogStart {
 				want = append(want, r)
 			}
 		}
 	}
 	switch {
-	case l.compacted && !slices.Equal(LastValues(got), LastValues(want)):
-		p.fail("B2", l, "point %d restores %v, expected %v as of offset %d", x.Number, LastValues(got),
-			LastValues(want), part.End)
+	case l.compacted && !slices.Equal(oracle.LastValues(got), oracle.LastValues(want)):
+		p.fail("B2", l, "point %d restores %v, expected %v as of offset %d", x.Number, oracle.LastValues(got),
+			oracle.LastValues(want), part.End)
 	case !l.compacted && !slices.Equal(got, want):
 		p.fail("B1", l, "point %d restores %v, expected %v", x.Number, got, want)
 	}
@@ -268,28 +270,18 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 // a transaction may have removed them.
 func (p *Points) checkTruncatedLog(x *Point, l *Log, part *points.Partition) {
 	p.run.Reach(mark.ExemptForkedLog)
-	got, end := x.Records[l.ID], min(part.End, l.intactBelow)
-	for _, b := range l.batches[:l.indexOf(end)] {
-		if !l.compacted && b.Attributes&record.AttrTransactional == 0 && b.BaseOffset >= part.LogStart &&
-			!slices.Contains(got, b.records[0]) {
+	got, end := x.Records[l.ID], min(part.End, l.IntactBelow)
+	for _, b := range l.Committed[:l.IndexOf(end)] {
+		if !l.compacted && !b.IsTransactional() && b.BaseOffset >= part.LogStart &&
+			!slices.Contains(got, b.Content[0]) {
 			p.fail("B1", l, "point %d lacks offset %d, which every leader has had", x.Number, b.BaseOffset)
 		}
 	}
 	for _, r := range got {
-		if !slices.ContainsFunc(l.all, func(b *batch) bool { return slices.Contains(b.records, r) }) {
+		if !slices.ContainsFunc(l.All, func(b *oracle.Entry) bool { return slices.Contains(b.Content, r) }) {
 			p.fail("B1", l, "point %d restores %v, which no leader has appended", x.Number, r)
 		}
 	}
-}
-
-// LastValues returns the latest record of each key that is not deleted, by offset.
-func LastValues(records []Record) (list []Record) {
-	for i, r := range records {
-		if !r.Tombstone && !slices.ContainsFunc(records[i+1:], func(later Record) bool { return later.Key == r.Key }) {
-			list = append(list, r)
-		}
-	}
-	return list
 }
 
 // AckedGroup is a consumer group that commits the offset after an acknowledged record, and repeats that offset in the
@@ -316,9 +308,9 @@ func (p *Points) checkOffsets(x *Point, point *points.Point, restorePlan *plan.P
 func (p *Points) CheckDecisions() {
 	for _, x := range p.Stored {
 		for _, b := range x.decided {
-			if b.outcome == aborted && !p.exempt(b.log.forked, mark.ExemptForkedLog) {
+			if b.Outcome == oracle.TxnAborted && !p.exempt(b.log.Forked(), mark.ExemptForkedLog) {
 				p.run.Broken("B1", fmt.Sprintf("point %d restores %v, whose transaction was aborted", x.Number,
-					b.records))
+					b.Content))
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"odradek/clientlib/restore/plan"
 	"odradek/disk/object/points"
+	"odradek/sim/oracle"
 )
 
 // Transaction is one transaction of an application. It commits its number as the metadata of an offset, in the group
@@ -55,14 +56,14 @@ func (p *Points) checkTransactions(x *Point, point *points.Point, whole *plan.Pl
 		}
 		var present, absent []string
 		for _, w := range t.writes {
-			is := func(r Record) bool { return r.Value == w.value }
+			is := func(r oracle.Record) bool { return r.Value == w.value }
 			part, _ := point.Partition(w.log.ID)
-			deleted := w.log.batches[:min(w.log.indexOf(part.LogStart)+1, len(w.log.batches))]
+			deleted := w.log.Committed[:min(w.log.IndexOf(part.LogStart)+1, len(w.log.Committed))]
 			if slices.ContainsFunc(x.Records[w.log.ID], is) {
 				present = append(present, w.value)
-			} else if !slices.ContainsFunc(deleted, func(b *batch) bool {
-				at := slices.IndexFunc(b.records, is)
-				return at >= 0 && b.records[at].Offset < part.LogStart
+			} else if !slices.ContainsFunc(deleted, func(b *oracle.Entry) bool {
+				at := slices.IndexFunc(b.Content, is)
+				return at >= 0 && b.Content[at].Offset < part.LogStart
 			}) {
 				absent = append(absent, w.value)
 			}

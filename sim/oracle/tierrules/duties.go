@@ -21,7 +21,7 @@ type need struct {
 	afterMs int64
 }
 
-// duty states when some work is due.
+// duty states an outcome that the broker must reach in time, by whichever steps.
 type duty struct {
 	name  string
 	kinds []contract.TierKind
@@ -47,12 +47,13 @@ var duties = []duty{
 		return need{c.uploadsAtOnce(p) && (t.LagMs == 0 || c.backsUp(p)) && b.firstEnd > p.is.LocalStart &&
 			b.firstEnd <= p.is.Stable, int64(p.pointer.End), 0}
 	}},
-	{"close the active segment", nil, leader, onController, func(c *Checker, p *partition) need {
-		b, ms := c.backlog(p), c.cfg.SegmentMs
+	{"store the records of an idle partition", nil, leader, onOwnership, func(c *Checker, p *partition) need {
+		first, ms := max(p.pointer.End, p.is.LocalStart, p.is.LogStart), c.cfg.SegmentMs
 		if c.backsUp(p) {
 			ms = min(ms, c.rewriteMs())
 		}
-		return need{c.uploads(p) && b.active < p.is.End, int64(b.active), ms + c.cfg.IntervalMs}
+		return need{c.uploadsAtOnce(p) && (p.topic.Tiering.LagMs == 0 || c.backsUp(p)) && first < p.is.End &&
+			p.is.Stable == p.is.End, int64(first), ms + 2*c.cfg.IntervalMs}
 	}},
 	{"upload a compacted log again", nil, leader, onOwnership, func(c *Checker, p *partition) need {
 		active := c.backlog(p).active
@@ -205,10 +206,11 @@ func (c *Checker) scrubNeed(hasObjects bool) need {
 type deadlines struct {
 	tickedAt  int64
 	newest    record.Offset // the cluster's metadata offset at that time
-	calm      bool          // no excuse applied to work that needs only the controller
 	changedAt int64         // when the metadata last changed
 	failedAt  int64         // when a job or a request last failed
 	pointAt   int64         // when a restore point last held the logs
+
+	disturbedAt int64 // when a fault last delayed the process, which may have noticed a need only afterwards
 
 	controllerAt, storeAt, ownedAt int64 // the ends of the excuses, by dependency
 	pending                        map[needKey]pendingNeed
@@ -242,7 +244,10 @@ func (c *Checker) checkDeadlines() {
 	if c.now < d.tickedAt+tickMs || c.readyAt == 0 {
 		return
 	}
-	if c.process.Disturbed() || c.img.Offset() < d.newest || c.outbox.sent != nil && c.outbox.sentAt < d.tickedAt {
+	if c.process.Disturbed() {
+		d.disturbedAt = c.now
+	}
+	if d.disturbedAt == c.now || c.img.Offset() < d.newest || c.outbox.sent != nil && c.outbox.sentAt < d.tickedAt {
 		d.controllerAt = max(d.controllerAt, c.now)
 	}
 	for _, j := range c.running { // any order: the result does not depend on it
@@ -254,7 +259,7 @@ func (c *Checker) checkDeadlines() {
 		c.delay(0)
 	}
 	earlier := d.pending
-	d.tickedAt, d.newest, d.calm = c.now, c.process.Newest().Offset(), c.now > d.controllerAt
+	d.tickedAt, d.newest = c.now, c.process.Newest().Offset()
 	d.pending = make(map[needKey]pendingNeed, len(earlier))
 	for i := range duties {
 		r := duties[i].role
@@ -297,8 +302,9 @@ func (c *Checker) checkDuty(key needKey, earlier map[needKey]pendingNeed) {
 		x.since, subject = max(x.since, p.lead.since), p.name
 	}
 	d.pending[key] = x
+	due := max(x.since, d.disturbedAt) + n.afterMs
 	excusedUntil := slices.Max([]int64{d.controllerAt, d.storeAt, d.ownedAt}[:duty.needs+1])
-	if late := c.now - max(x.since+n.afterMs, excusedUntil); late > 2*c.cfg.IntervalMs+marginMs {
+	if late := c.now - max(due, excusedUntil); late > 2*c.cfg.IntervalMs+marginMs {
 		c.run.Stuck("O9", fmt.Sprintf("%s: the duty to %s is overdue by %d ms for %s",
 			c.name, duty.name, late, subject))
 	}

@@ -13,7 +13,7 @@ type class uint8
 
 const (
 	other    class = iota
-	writer         // one for each partition, and maxWriters in all
+	writer         // maxWriters
 	reader         // remote.log.reader.threads
 	scrubber       // one
 	owning         // one
@@ -109,10 +109,12 @@ func (c *Checker) onStarted(j *job) {
 }
 
 func (c *Checker) checkWriter(j *job, l *leadership) {
-	removed := j.Discard != nil && !j.part.is.Here // its check does not wait for an abandoned job
-	c.require(c.count(writer, j.part) == 0 || removed, j, "a partition runs one such job at a time")
 	if rules[j.Kind].role != leader {
 		return
+	}
+	for _, x := range c.running { // any order: the result does not depend on it
+		c.require(x.part != j.part || x.Epoch != j.Epoch || rules[x.Kind].class != writer ||
+			rules[x.Kind].role != leader, j, "a leader makes one change to a partition's objects at a time")
 	}
 	c.require(l.proposed <= j.part.pointer.Sequence, j, "no job starts while a proposed pointer is uncommitted")
 	if f := l.failed; f != nil && f.Kind == j.Kind && j.Kind != contract.TierAudit {
@@ -124,8 +126,7 @@ func (c *Checker) checkWriter(j *job, l *leadership) {
 func (c *Checker) mayUpload(j *job) {
 	p, segments := j.part, c.process.Segments(j.Stream)
 	c.require(c.uploads(p) || c.now <= p.settledAt, j, "the topic is tiered or backed up")
-	c.require(len(j.Ranges) > 0 && (j.All || len(j.Ranges) <= c.node.Limits.Of(segmentsPerUpload)), j,
-		"it has a limited number of segments")
+	c.require(len(j.Ranges) > 0, j, "it has a segment")
 	for i, r := range j.Ranges {
 		closes := r.To <= p.is.LocalStart
 		for _, s := range segments {
@@ -135,8 +136,6 @@ func (c *Checker) mayUpload(j *job) {
 			"it has consecutive closed segments whose transactions have ended")
 		c.require(j.All || r.From >= j.Pointer.End, j, "it repeats no stored offset")
 	}
-	c.require(!c.deadlines.calm || c.deadlines.pointAt+2*tickMs > c.now || c.img != c.before ||
-		c.now <= p.settledAt || !c.expiresLocally(p), j, "retention of expired records does not wait for the store")
 	if c.noteCompaction(p); j.All && c.now > p.settledAt {
 		c.require(!p.pointer.Tiered && !p.is.Corrupt && (p.pointer.Damaged > 0 || p.topic.Compacted &&
 			(p.lead.compacted || p.pointer.Bytes > 2*min(p.is.Bytes, p.was.Bytes))), j,

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier/tiermsg"
 )
@@ -74,6 +75,20 @@ func TestEveryFieldOfOtherResponsesIsListed(t *testing.T) {
 			if checkedBy[typ.Field(i).Name] == "" {
 				t.Errorf("%v.%s is neither checked nor listed", typ, typ.Field(i).Name)
 			}
+		}
+	}
+}
+
+// A recovered log can be empty above offset 0, without any segment.
+func TestOnlyRecordsMustBeStored(t *testing.T) {
+	c := New(nil, "n", noSegments{})
+	c.cfg = &config.Tier{}
+	idle := slices.IndexFunc(duties, func(d duty) bool { return d.name == "store the records of an idle partition" })
+	for end, want := range map[record.Offset]bool{2: false, 3: true} {
+		p := &partition{is: Replica{Syncs: true, LogStart: 2, LocalStart: 2, Stable: end, End: end}}
+		p.topic.Tiering.On = true
+		if got := duties[idle].due(c, p).pending; got != want {
+			t.Errorf("the log has the offsets from 2 up to %d: an upload is due: %t, want %t", end, got, want)
 		}
 	}
 }

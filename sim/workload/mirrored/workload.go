@@ -74,7 +74,8 @@ func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
 	if r.opt.Compacted {
 		r.topics = append(r.topics, tableTopic)
 	}
-	models := mirrorcheck.NewPair([2]oracle.Run{a.Findings(), b.Findings()}, a.Codec, r.topics)
+	models := mirrorcheck.NewPair([2]oracle.Run{a.Findings(), b.Findings()},
+		[2]*oracle.Tracker{a.Tracker, b.Tracker}, r.topics)
 	for i, w := range []*workload.Driver{a, b} {
 		r.sides[i] = &side{run: r, w: w, model: models[i], hosts: map[*cluster.Node]*brokerHosts{}}
 	}

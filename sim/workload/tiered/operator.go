@@ -317,7 +317,7 @@ func (r *run) awaitUploadsAndCleanup(s *script) {
 		r.stuck("O4", "audits and deletions leave an object that nothing needs: %s", orphan)
 	}
 	for _, l := range r.check.Logs(eventsTopic) {
-		if p := r.check.Image.TierPointer(l.ID.Topic, l.ID.Partition); p.Damaged > 0 && !r.objects.Removed() {
+		if p := r.check.Image.TierPointer(l.ID.Topic, l.ID.Partition); p.Damaged > 0 && !r.objects.HasLoss(l.ID) {
 			r.w.Fail(cluster.Correctness, "O3", fmt.Sprintf("%s-%d: %d offsets are damaged, but no object was lost",
 				l.Topic, l.ID.Partition, p.Damaged))
 		}

@@ -87,7 +87,7 @@ func (r *run) repairBackup(s *script) {
 		r.awaitRestorePoint(s)
 		if r.check.Image.Backup().NewestIsDamaged() {
 			r.w.Reach(mark.PointDamaged)
-			return r.copies.HasIrreparableLoss(r.opt.Excluded)
+			return r.w.Exempt(r.copies.HasIrreparableLoss(r.opt.Excluded), mark.ExemptLostObject)
 		}
 		r.points.CheckRestorable()
 		return true

@@ -15,6 +15,7 @@ import (
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 	"odradek/sim/oracle/tiercheck"
 	"odradek/sim/oracle/tierrules"
 	"odradek/sim/scenario"
@@ -164,15 +165,15 @@ func (t *restoration) compare(i int) {
 	}
 	for index, id := range topic.Streams {
 		span, want := topic.Restore.Partitions[index], withoutLost(t.point.Records[id], &topic.Restore, id.Partition)
-		var got []tiercheck.Record
+		var got []oracle.Record
 		for offset := span.LogStart; offset < span.End; {
 			got, offset = t.readRestored(i, int32(index), offset, got)
 		}
-		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
+		deleted := func(r oracle.Record) bool { return r.Offset < span.LogStart }
 		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(want, deleted)
 		if topic.From == tableTopic {
-			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
-			got = slices.DeleteFunc(got, func(r tiercheck.Record) bool {
+			got, want = oracle.LastValues(got), oracle.LastValues(want)
+			got = slices.DeleteFunc(got, func(r oracle.Record) bool {
 				return !slices.Contains(want, r) && t.isLastSurvivingValue(topic, id, r)
 			})
 		}
@@ -193,7 +194,7 @@ func (s *script) leader(topic string, index int32) proto.Target {
 
 // readRestored appends the records of one fetch, and returns the next offset.
 func (t *restoration) readRestored(i int, index int32, offset record.Offset,
-	got []tiercheck.Record) ([]tiercheck.Record, record.Offset) {
+	got []oracle.Record) ([]oracle.Record, record.Offset) {
 	topic := &t.plan.Topics[i]
 	resp, _ := t.Call(t.leader(topic.Name, index), fetchRequest(t.ids[i], index, offset, true)).(*kmsg.FetchResponse)
 	if resp == nil || len(resp.Topics) == 0 {
@@ -220,7 +221,7 @@ func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 		if b.Control() {
 			delete(hidden, int64(b.ProducerID))
 		} else if b.Attributes&record.AttrTransactional == 0 || !hidden[int64(b.ProducerID)] {
-			got = append(got, tiercheck.Records(b, t.w.Codec)...)
+			got = append(got, oracle.Decode(b, t.w.Codec)...)
 		}
 	}
 	return got, offset

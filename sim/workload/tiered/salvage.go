@@ -16,7 +16,7 @@ import (
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/objectstore"
-	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
 
@@ -116,8 +116,8 @@ func (t *restoration) resumeAfterDamage(p *tiermsg.PartitionStatus) {
 }
 
 // withoutLost returns the records of a partition that the restore has not listed as lost.
-func withoutLost(records []tiercheck.Record, r *tier.Restore, partition int32) []tiercheck.Record {
-	return slices.DeleteFunc(slices.Clone(records), func(x tiercheck.Record) bool {
+func withoutLost(records []oracle.Record, r *tier.Restore, partition int32) []oracle.Record {
+	return slices.DeleteFunc(slices.Clone(records), func(x oracle.Record) bool {
 		return slices.ContainsFunc(r.LostIn(partition), func(l tier.LostRange) bool {
 			return l.From <= x.Offset && x.Offset < l.To
 		})
@@ -127,12 +127,12 @@ func withoutLost(records []tiercheck.Record, r *tier.Restore, partition int32) [
 // isLastSurvivingValue reports whether r is a committed record whose later versions are all at lost offsets. The point
 // itself no longer has such a record if compaction has removed it, but a damaged restore can find it in an earlier
 // upload. The result is then the same as for a log that was never compacted.
-func (t *restoration) isLastSurvivingValue(topic *plan.Topic, id stream.ID, r tiercheck.Record) bool {
+func (t *restoration) isLastSurvivingValue(topic *plan.Topic, id stream.ID, r oracle.Record) bool {
 	for _, l := range t.source.check.Logs(topic.From) {
 		if l.ID == id {
 			all := l.Visible(0, topic.Restore.Partitions[id.Partition].End)
-			return !slices.Contains(tiercheck.LastValues(all), r) &&
-				slices.Contains(tiercheck.LastValues(withoutLost(all, &topic.Restore, id.Partition)), r)
+			return !slices.Contains(oracle.LastValues(all), r) &&
+				slices.Contains(oracle.LastValues(withoutLost(all, &topic.Restore, id.Partition)), r)
 		}
 	}
 	return false

@@ -58,8 +58,8 @@ func (r *run) Prepare() {
 	w := r.w
 	r.deleted = map[stream.ID]record.Offset{}
 	r.rng, r.store = scenario.Source(w.Opt.Seed, scenario.ForTier+2), objectstore.New(w.World, memstore.New())
-	r.check = tiercheck.New(w.Findings(), w.Codec, []string{eventsTopic, scratchTopic, plainTopic, tableTopic},
-		r.opt.Lossy())
+	r.check = tiercheck.New(w.Findings(), w.Tracker, w.Codec,
+		[]string{eventsTopic, scratchTopic, plainTopic, tableTopic}, r.opt.Lossy())
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
 	r.objects.CorruptLog = func(topic string, partition int32) bool {
 		p := w.Ledger.OraclePartition(topic, partition)

@@ -1,6 +1,0 @@
-package quotacheck
-
-// Owed is the former name of ThrottleState.
-//
-// Deprecated: Use ThrottleState.
-type Owed = ThrottleState
