@@ -126,8 +126,7 @@ var noTierRules = edit{path: "sim/cluster/observe.go", old: "\t\tn.observeTier(e
 
 var noPreconditions = []edit{{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\t\tn.P.election.Observe(n.lastStep(), n.mono(), n.wakeUp())\n"},
-	{path: "sim/cluster/model_admin.go", old: "\t\tc.deadlines.Observe(n.lastStep(), n.mono(), c.working, full)\n",
-		new: "\t\t_ = full\n"},
+	{path: "sim/cluster/model_admin.go", old: "\t\tc.deadlines.Observe(n.lastStep(), n.mono(), c.working)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\tn.P.election.Track(n.lastStep(), n.mono())\n"}}
 
 // buildFor makes the simulator that can run a bug's profile.
