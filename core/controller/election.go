@@ -26,6 +26,8 @@ type election struct {
 	sessions *Sessions // nil on a node that is not the active controller
 	now      int64
 	stale    *StaleReplicas
+
+	recreatesUncleanly bool // see State
 }
 
 // ask is what is to become of a partition. The zero value asks only for a leader where none can lead now.
@@ -49,7 +51,7 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 	}
 	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
 		demoted: s.Sessions.Verdict().Demoted, maintenance: brokersInMaintenance(next),
-		sessions: s.Sessions, now: s.Now, stale: &s.Stale,
+		sessions: s.Sessions, now: s.Now, stale: &s.Stale, recreatesUncleanly: s.RecreatesUncleanly,
 		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 
@@ -81,6 +83,7 @@ type draft struct {
 	lastKnown []record.NodeID
 	unflushed []record.NodeID
 	unclean   bool // the leader may lack committed records
+	recreated bool // the only replica that can lead starts with an empty log, even if it is in the ISR or the ELR
 }
 
 func newDraft(p *image.Partition) *draft {
@@ -207,7 +210,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	default:
 		d.leader = record.NoNode
 	}
-	if d.leader != record.NoNode && lastResort {
+	if d.leader != record.NoNode && (lastResort || d.recreated) {
 		d.isr, d.recovery, d.unclean = []record.NodeID{d.leader}, 1, true
 	}
 	if d.leader != record.NoNode && len(d.isr) == 0 {

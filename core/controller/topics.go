@@ -43,7 +43,7 @@ type State struct {
 	GraceMs      int64         // by which the load of this node extends all sessions
 
 	// These are false only in the replay of a recording from an earlier release.
-	SeparatesProducerIDs, StoresPromotionTime bool
+	SeparatesProducerIDs, StoresPromotionTime, RecreatesUncleanly bool
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

@@ -249,6 +249,7 @@ func (e *election) recreateMissingReplica(d *draft) {
 		if r := e.offlineLogReport(d, id); r != nil && r.Gone && i < len(d.dirs) {
 			d.dirs = slices.Clone(d.dirs)
 			d.dirs[i] = image.DirUnassigned
+			d.recreated = e.recreatesUncleanly
 			return
 		}
 	}
