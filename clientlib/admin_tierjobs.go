@@ -87,10 +87,36 @@ func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress fu
 			return r, err
 		}
 	}
-	var backup BackupStatus
-	r.Partitions, backup, err = a.auditTier(ctx, tiermsg.ManageTierRequest{Action: tiermsg.Verify, Topics: o.Topics,
+	return a.verifyTier(ctx, tiermsg.ManageTierRequest{Action: tiermsg.Verify, Topics: o.Topics,
 		AllTopics: len(o.Topics) == 0, Options: tiermsg.Options{ReadData: o.ReadData, DeleteUnknown: o.DeleteUnknown}},
-		nil, progress)
+		progress)
+}
+
+// TierLoss is a kind of data that AcceptTierLoss gives up. VerifyOptions.DeleteUnknown gives up all of them.
+type TierLoss tiermsg.Action
+
+// The kinds of loss.
+const (
+	KeptObjects    = TierLoss(tiermsg.DeleteKept)       // objects that conflict with the log
+	LastCopyPoint  = TierLoss(tiermsg.ReleasePoint)     // the expired restore point with the last copy of records
+	LostKeyPoints  = TierLoss(tiermsg.ReleaseLostKey)   // expired restore points without a key; name no topic
+	CorruptRecords = TierLoss(tiermsg.AcceptCorruption) // corrupt offsets of the named compacted topics
+)
+
+// AcceptTierLoss is like VerifyTier, but also gives up one kind of data. Brokers of earlier releases ignore it.
+func (a *Admin) AcceptTierLoss(ctx context.Context, loss TierLoss, progress func(string),
+	topics ...string) (VerifyReport, error) {
+	if loss < KeptObjects || loss > CorruptRecords {
+		return VerifyReport{}, fmt.Errorf("invalid TierLoss %d: use one of the constants, such as KeptObjects", loss)
+	}
+	return a.verifyTier(ctx,
+		tiermsg.ManageTierRequest{Action: tiermsg.Action(loss), Topics: topics, AllTopics: len(topics) == 0}, progress)
+}
+
+func (a *Admin) verifyTier(ctx context.Context, req tiermsg.ManageTierRequest,
+	progress func(string)) (r VerifyReport, err error) {
+	var backup BackupStatus
+	r.Partitions, backup, err = a.auditTier(ctx, req, nil, progress)
 	if err == nil && backup.Enabled && backup.Newest.Damaged {
 		r.Replacement, err = a.CreateRestorePoint(ctx, progress)
 	}

@@ -12,9 +12,12 @@ import (
 func Storage() []*cobra.Command {
 	restore := tiercmd.Restore()
 	restore.Annotations = map[string]string{configsOfTopic: "yes"}
-	return []*cobra.Command{storeCommand(restore),
-		group("tier", "Inspect and repair tiered storage", storeCommand(tiercmd.Status()),
-			storeCommand(tiercmd.Verify()), storeCommand(tiercmd.Claim())),
+	tier := group("tier", "Inspect and repair tiered storage", storeCommand(tiercmd.Status()),
+		storeCommand(tiercmd.Verify()), storeCommand(tiercmd.Claim()))
+	for _, c := range tiercmd.LossCommands() {
+		tier.AddCommand(wrapSubcommand(c))
+	}
+	return []*cobra.Command{storeCommand(restore), tier,
 		group("backup", "Create and list restore points", storeCommand(tiercmd.Create()), storeCommand(tiercmd.List()))}
 }
 

@@ -177,7 +177,7 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 	resp.BackupEnabled, resp.BackupIntervalMs, resp.BackupAgeMs = c.Backup, c.BackupIntervalMs, h.AgeMs()
 	resp.BackupBlocked, resp.Backup = h.blockedReason, *b
 	switch {
-	case req.Action == tiermsg.Verify && req.DeleteUnknown:
+	case req.Action.Verifies():
 		h.acceptRecordLoss(req)
 	case req.Action != tiermsg.CreatePoint:
 	case !c.Backup:

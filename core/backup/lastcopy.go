@@ -95,15 +95,15 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	}
 }
 
-// acceptRecordLoss handles a verification with --delete-unknown, by which the operator lets a restore point expire
+// acceptRecordLoss handles the verifications by which the operator lets a restore point expire
 // although it may hold the last copy of records. The permission applies only to the restore point that was reported. A
 // missing key is an exception: it affects all topics and many restore points, and one request covers them all.
 func (h *Host) acceptRecordLoss(req *tiermsg.ManageTierRequest) {
 	x := &h.coordinator.check
-	if x.keyMissing && req.AllTopics {
+	if x.keyMissing && req.AllTopics && req.Permits(tiermsg.ReleaseLostKey) {
 		h.coordinator.expireWithoutKeyUpTo, x.failures, x.nextAt, h.changed = h.Committed.Backup().Number, 0, 0, true
 	}
-	if x.blockedBy == (stream.ID{}) {
+	if x.blockedBy == (stream.ID{}) || !req.Permits(tiermsg.ReleasePoint) {
 		return
 	}
 	x.discarded, x.failures, x.nextAt, h.changed = slices.Clone(x.discarded), 0, 0, true

@@ -20,8 +20,12 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 	result := func(done contract.TierDone) step { return func(h *Host) { h.onExpiryChecked(&done) } }
 	consent := func(topics ...string) step {
 		return func(h *Host) {
-			h.acceptRecordLoss(&tiermsg.ManageTierRequest{Topics: topics, AllTopics: topics == nil})
+			h.acceptRecordLoss(&tiermsg.ManageTierRequest{Topics: topics, AllTopics: topics == nil,
+				Action: tiermsg.Verify, Options: tiermsg.Options{DeleteUnknown: true}})
 		}
+	}
+	only := func(action tiermsg.Action) step {
+		return func(h *Host) { h.acceptRecordLoss(&tiermsg.ManageTierRequest{Action: action, AllTopics: true}) }
 	}
 	unreadableObject := result(contract.TierDone{Failure: contract.TierUnavailable, Stream: id})
 	missingKey := result(contract.TierDone{Failure: contract.TierUnavailable, UnknownKey: true})
@@ -32,6 +36,12 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 		steps []step
 		want  []stream.ID
 	}{
+		{"release of the point", []step{unreadableObject, only(tiermsg.ReleasePoint)}, []stream.ID{id}},
+		{"release of the key", []step{missingKey, only(tiermsg.ReleaseLostKey)}, []stream.ID{keyless}},
+		{"other actions keep the point", []step{unreadableObject, only(tiermsg.Verify), only(tiermsg.DeleteKept),
+			only(tiermsg.ReleaseLostKey), only(tiermsg.AcceptCorruption)}, nil},
+		{"other actions keep the points without a key", []step{missingKey, only(tiermsg.Verify),
+			only(tiermsg.DeleteKept), only(tiermsg.ReleasePoint), only(tiermsg.AcceptCorruption)}, nil},
 		{"nothing is reported", []step{consent()}, nil},
 		{"the consent precedes the report", []step{consent(), unreadableObject}, nil},
 		{"the store fails", []step{outage, consent()}, nil},

@@ -164,7 +164,7 @@ func whyTierIsInUse(img *image.Image) string {
 		for i := range t.Partitions {
 			if p := img.TierPointer(t.ID, int32(i)); p.InUse() && p.Keeps() {
 				return fmt.Sprintf("Partition %s-%d keeps objects that the metadata does not know. Delete them with: "+
-					"odradek tier verify --delete-unknown", t.Name, i)
+					"odradek tier delete-kept", t.Name, i)
 			} else if p.InUse() {
 				return fmt.Sprintf("Partition %s-%d still has objects in the store. Wait until its leader has "+
 					"deleted them: odradek tier status shows the progress.", t.Name, i)

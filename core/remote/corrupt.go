@@ -43,7 +43,7 @@ func endOfSegmentWith(rep *replica.Replica, offset record.Offset) record.Offset 
 	return rep.Ends.Log
 }
 
-// acceptableLoss returns the corrupt offsets that tier verify --delete-unknown gives up if it names the topic, or nil.
+// acceptableLoss returns the corrupt offsets that tier accept-corruption gives up, or nil.
 // That applies only to compacted topics, in which DeleteRecords is rejected or would delete current values.
 func acceptableLoss(rep *replica.Replica) []contract.OffsetRange {
 	if !rep.Compaction.On || rep.Pointer.Tiered || rep.Pointer.Damaged == 0 || repairable(rep) || len(rep.Lost) == 0 {
@@ -60,7 +60,7 @@ func lossRemedy(rep *replica.Replica, lost contract.OffsetRange) string {
 	}
 	accept := "by deleting the records up to there"
 	if rep.Compaction.On && !repairable(rep) {
-		accept = "with odradek tier verify " + rep.Topic + " --delete-unknown"
+		accept = "with odradek tier accept-corruption " + rep.Topic
 	}
 	return "these offsets are corrupt in the leader's log: restore the topic from an earlier restore point, or " +
 		"accept the loss " + accept

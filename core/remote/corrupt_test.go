@@ -73,6 +73,18 @@ func TestOnlyAnExplicitRequestAcceptsLoss(t *testing.T) {
 	}
 }
 
+func TestEachActionGivesUpOnlyItsOwnData(t *testing.T) {
+	for action := tiermsg.Status; action <= tiermsg.AcceptCorruption+1; action++ {
+		h, p := corruptLeader(t, contract.OffsetRange{From: 1, To: 2})
+		p.rep.Pointer, p.rep.Compaction.On = tier.Pointer{End: 3, Damaged: 1}, true
+		h.managePartition(p, &tiermsg.ManageTierRequest{Action: action})
+		deletes, accepts := p.lead.deleteUnknown, len(p.lead.acceptedLoss) > 0
+		if deletes != (action == tiermsg.DeleteKept) || accepts != (action == tiermsg.AcceptCorruption) {
+			t.Errorf("action %d: deletes kept objects: %t; accepts corruption: %t", action, deletes, accepts)
+		}
+	}
+}
+
 // A manifest without objects stops reporting damage once the corrupt offsets have been deleted.
 func TestDeletedDamageExpiresWithoutObjects(t *testing.T) {
 	for start, want := range map[record.Offset]bool{0: false, 3: true} {

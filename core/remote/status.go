@@ -88,7 +88,7 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 		h.beginClaim(req.Options, false)
 	case req.Action == tiermsg.Compare && leads:
 		h.beginClaim(req.Options, true)
-	case req.Action == tiermsg.Verify && leads:
+	case req.Action.Verifies() && leads:
 		h.verifyPoint(req.ReadData)
 	}
 	named := map[string]bool{}
@@ -121,15 +121,16 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 }
 
 func (h *Host) managePartition(p *partitionState, req *tiermsg.ManageTierRequest) {
-	switch lead := &p.lead; req.Action {
-	case tiermsg.Verify:
-		if lead.audit, lead.deleteUnknown = true, req.DeleteUnknown; req.ReadData {
+	switch lead := &p.lead; {
+	case req.Action.Verifies():
+		lead.audit, lead.deleteUnknown = true, req.Permits(tiermsg.DeleteKept)
+		if req.ReadData {
 			h.beginPass(p, true)
 		}
-		if req.DeleteUnknown && !req.AllTopics {
+		if req.Permits(tiermsg.AcceptCorruption) && !req.AllTopics {
 			lead.acceptedLoss = acceptableLoss(p.rep)
 		}
-	case tiermsg.Compare:
+	case req.Action == tiermsg.Compare:
 		lead.dryRunRequest = &contract.Review{Scope: scopeOf(req.Options), DryRun: true}
 	default:
 		return

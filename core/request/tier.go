@@ -35,7 +35,8 @@ var manageTierSpec = Spec{
 		Skips: func(q kmsg.Request) bool { return q.(*tiermsg.ManageTierRequest).Action == tiermsg.Status },
 		Resources: auditResources(func(a *Act, q *tiermsg.ManageTierRequest) {
 			a.addResource([...]string{"status", "verify", "claim", "create-point", "compare",
-				"unknown"}[min(q.Action, 5)])
+				"delete-kept", "release-point", "release-lost-key", "accept-corruption",
+				"unknown"}[min(q.Action, tiermsg.AcceptCorruption+1)])
 		}),
 	},
 }

@@ -148,6 +148,12 @@ func TestVerifyNamesThePointThatItReleases(t *testing.T) {
 	}
 	c.waitUntil("a kept point", kept)
 	c.expect(0, "stays, because it may have the last copy of offsets 0 to ", "tier verify b --delete-unknown")
+	c.expect(0, "dry run: this gives up restore point", "tier release-point a-1 --dry-run")
+	c.expect(2, "add --yes", "tier release-point a-1")
+	c.expect(2, "is not compacted", "tier accept-corruption a-1 --yes")
+	for _, other := range []string{"release-point b", "release-lost-key", "delete-kept b"} {
+		c.expect(0, "nothing to do", "tier "+other+" --yes")
+	}
 	_, _, log := c.try("tier verify a-1 --delete-unknown --timeout 1s")
 	if !regexp.MustCompile(`releasing restore point \d+, .* of a-1-0\n`).MatchString(log) {
 		t.Errorf("the command prints %q, want the released point", log)

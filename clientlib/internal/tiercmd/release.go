@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/clientlib"
 	"odradek/internal/input/lazyregexp"
 )
 
@@ -51,4 +52,27 @@ func describeRelease(reason string, topics []string) string {
 	default:
 		return fmt.Sprintf("releasing restore point %s, which may have the last copy of %s", m[1], m[2])
 	}
+}
+
+// HeldPoint is an expired restore point that the brokers do not delete.
+type HeldPoint struct {
+	Number string
+	// Offsets describes the records of Topic whose last copy the point may have. Both are empty if the point is held
+	// because its encryption key is not configured.
+	Offsets, Topic string
+}
+
+// HeldPointOf returns the restore point at which expiry has stopped, or the zero value.
+func HeldPointOf(brokers []clientlib.TierStatus) HeldPoint {
+	for i := range brokers {
+		for _, f := range brokers[i].Failures {
+			if m := keptForKey().FindStringSubmatch(f.Reason); m != nil {
+				return HeldPoint{Number: m[1]}
+			}
+			if m := keptForOffsets().FindStringSubmatch(f.Reason); m != nil {
+				return HeldPoint{m[1], m[2], m[3]}
+			}
+		}
+	}
+	return HeldPoint{}
 }

@@ -39,9 +39,8 @@ func Verify() Command {
 	var o clientlib.VerifyOptions
 	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
 	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
-		"delete the objects that tier claim has kept and the expired restore point that cluster health names, "+
-			"although they may have the only copy of some records; for a compacted TOPIC, also accept the loss of "+
-			"records that are corrupt in its only replica")
+		"combine tier delete-kept, release-point, release-lost-key (without TOPIC) and accept-corruption (with "+
+			"TOPIC), without a confirmation; prefer those commands")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
@@ -90,8 +89,8 @@ func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted
 			s.Log("odradek: %s-%d keeps %s, which restore points may need: run the command again after "+
 				"backup.retention.ms", p.Topic, p.Partition, objects)
 		} else if p.Kept {
-			s.Log("%s-%d keeps %s from offset %d on; --delete-unknown deletes them", p.Topic, p.Partition, objects,
-				p.UnknownFrom)
+			s.Log("%s-%d keeps %s from offset %d on; odradek tier delete-kept deletes them", p.Topic, p.Partition,
+				objects, p.UnknownFrom)
 		}
 	}
 	return list, lines
@@ -111,7 +110,7 @@ func lossError(partitions []clientlib.TierPartition) error {
 	return exitError{fmt.Errorf("objects are missing or corrupt, or the only replica was corrupt before the upload; "+
 		"restore lost objects in the store and run odradek tier verify, or restore the topic from a point before the "+
 		"upload, or look for *.rescued files on the replicas, or else accept the loss by deleting these records (in "+
-		"a compacted topic, with odradek tier verify TOPIC --delete-unknown):\n%s", strings.Join(losses, "\n")),
+		"a compacted topic, with odradek tier accept-corruption TOPIC):\n%s", strings.Join(losses, "\n")),
 		exitDamaged}
 }
 

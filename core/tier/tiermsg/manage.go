@@ -25,7 +25,26 @@ const (
 	// Compare reports what Claim would find, and changes nothing. It has finished when Claiming and the Auditing of
 	// all partitions are false.
 	Compare
+
+	// The remaining actions are a Verify that also gives up one kind of data. Earlier releases treat them as Status.
+
+	// DeleteKept deletes the objects that no manifest references.
+	DeleteKept
+	// ReleasePoint lets the restore point expire that may have the last copy of records of the named topics.
+	ReleasePoint
+	// ReleaseLostKey lets the restore points expire whose encryption key is not configured. It needs AllTopics.
+	ReleaseLostKey
+	// AcceptCorruption omits the corrupt offsets of the named compacted topics from new restore points.
+	AcceptCorruption
 )
+
+// Verifies reports whether the action starts an audit.
+func (a Action) Verifies() bool { return a == Verify || a >= DeleteKept && a <= AcceptCorruption }
+
+// Permits reports whether the request includes an action that gives up data. DeleteUnknown includes all of them.
+func (m *ManageTierRequest) Permits(loss Action) bool {
+	return m.Action == loss || m.Action == Verify && m.DeleteUnknown
+}
 
 // ManageTierRequest reads the state of tiered storage and backup from one broker, or starts work there.
 type ManageTierRequest struct {

@@ -31,7 +31,7 @@ type lastCopyError struct {
 func (k *lastCopyError) Error() string {
 	return fmt.Sprintf("restore point %d does not expire, because it may have the last readable copy of offsets %d "+
 		"to %d of %s-%d (%v): run odradek tier verify --read-data; if the offsets stay lost, restore the topic from "+
-		"that point, and then add --delete-unknown", k.point, k.offsets.From, k.offsets.To-1, k.topic,
+		"that point, and then run odradek tier release-point %[4]s", k.point, k.offsets.From, k.offsets.To-1, k.topic,
 		k.stream.Partition, k.cause)
 }
 
@@ -71,7 +71,7 @@ func (x *expiryCheck) checkCuts() error {
 	p, err := x.fetchPoint(x.result.Point)
 	if object.IsUnknownKey(err) && x.keepsUndecryptablePoint() {
 		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of some records, and "+
-			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.result.Point, err)
+			"cannot be checked (%w); if the key is lost, run odradek tier release-lost-key", x.result.Point, err)
 	}
 	if err = ignoreUnreadable(err); err != nil {
 		return err
