@@ -30,7 +30,8 @@ var exitCodes = [][2]string{
 	{"5", "The topic, partition or group does not exist."},
 	{"6", "The topic already exists."},
 	{"7", "`apply --check`: the cluster differs from the files."},
-	{"10", "`cluster health`, `cluster status`: the cluster is not healthy. `doctor`: a check failed."},
+	{"10", "`cluster health`, `cluster status`: the cluster is not healthy. `cluster diagnose`: there is a " +
+		"problem. `doctor`: a check failed."},
 	{"20, 21, 22", "`sim`: a crash, a liveness failure, a violated guarantee. `check` also uses 22."},
 	{"23", "`replay`, `sim --recording`: this binary made a different decision than the recorded node."},
 	{"130", "The command was interrupted."},

@@ -134,6 +134,9 @@ func (a *Admin) HangingTransactions(ctx context.Context, since time.Duration, pa
 		return nil, failed
 	}
 	listed, err := a.Transactions(ctx)
+	if err == nil {
+		err = a.CheckCoordinators(ctx, TransactionsTopic)
+	}
 	if err != nil { // the missing coordinator may own one of them
 		return nil, err
 	}

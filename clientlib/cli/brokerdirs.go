@@ -74,6 +74,10 @@ func brokerDirs() *cobra.Command {
 			}
 			for j := range b.Dirs {
 				view = append(view, dirsOf(&b.Dirs[j]))
+				if b.Dirs[j].Err != nil {
+					s.say("odradek: %s on broker %d is offline, so its replicas and size are unknown", b.Dirs[j].Path,
+						b.ID)
+				}
 			}
 		}
 		headings, lines := s.dirLines(view, replicas)

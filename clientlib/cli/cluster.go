@@ -17,7 +17,7 @@ import (
 func clusterCommand() *cobra.Command {
 	return group("cluster", "Inspect or balance a cluster, or run a local cluster", clusterInfo(), clusterStatus(),
 		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves(), clusterElect(),
-		wrapSubcommand(admincmd.APIVersions()), wrapSubcommand(admincmd.Healing()))
+		clusterDiagnose(), wrapSubcommand(admincmd.APIVersions()), wrapSubcommand(admincmd.Healing()))
 }
 
 type clusterJSON struct {

@@ -62,6 +62,8 @@ func codeOf(err error) int {
 		return exitInterrupted
 	case errors.Is(err, errUnhealthy):
 		return exitUnhealthy
+	case errors.Is(err, clientlib.ErrCoordinatorOffline):
+		return exitUnreachable
 	case errors.Is(err, proto.ErrLogin):
 		return exitAuth
 	case errors.Is(err, proto.ErrUnreachable), errors.Is(err, proto.ErrTimeout), errors.Is(err, context.DeadlineExceeded):

@@ -91,6 +91,9 @@ func groupList() *cobra.Command {
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		all, err := s.admin().Groups(ctx)
+		if err == nil {
+			err = s.admin().CheckCoordinators(ctx, clientlib.GroupsTopic)
+		}
 		groups := slices.DeleteFunc(slices.Clone(all), func(g clientlib.ListedGroup) bool {
 			return !matchesAny(states, g.State) || !matchesAny(types, g.Type)
 		})

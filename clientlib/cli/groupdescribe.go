@@ -142,6 +142,9 @@ func (s *session) groupsToDescribe(ctx context.Context, given []string, all bool
 		return groupArgs(s.cmd, given)
 	}
 	groups, err := s.admin().Groups(ctx)
+	if err == nil {
+		err = s.admin().CheckCoordinators(ctx, clientlib.GroupsTopic)
+	}
 	if err == nil && len(groups) == 0 {
 		s.noteHiddenResources(ctx, kmsg.ACLResourceTypeGroup)
 	}

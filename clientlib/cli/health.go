@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/health"
+	"odradek/node/runtime/trouble"
 )
 
 type healthJSON struct {
@@ -101,7 +102,7 @@ func (s *session) printHealth(report *health.Report, partitions bool) error {
 		}
 	}
 	if report.Faults() > 0 {
-		return errUnhealthy
+		return fmt.Errorf("%w; for the steps to recover, run %s", errUnhealthy, trouble.DiagnoseCommand)
 	}
 	return incompleteCheck(report)
 }

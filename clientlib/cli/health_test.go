@@ -161,7 +161,7 @@ func TestHealthOnTerminal(t *testing.T) {
 	summary, when, _ := strings.Cut(first, "   as of ")
 	if _, err := time.Parse(time.TimeOnly, when); code != exitUnhealthy || err != nil ||
 		!strings.HasPrefix(summary, "3 problems. 2 of 3 partitions are under-replicated.") ||
-		!strings.Contains(shown, "→ docs/operations/troubleshooting.md#disk-failure") {
+		!strings.Contains(shown, "→ docs/operations/recovery.md#disk-failure") {
 		t.Errorf("exit code %d\n%s", code, shown)
 	}
 }

@@ -77,6 +77,7 @@ var permissionCases = []permissionCase{
 	{line: "cluster info"},
 	{line: "cluster status"},
 	{line: "cluster health"},
+	{line: "cluster diagnose"},
 	{line: "cluster health --wait"},
 	{line: "cluster features", first: public},
 	{line: "cluster features upgrade --dry-run transaction.version=2"},

@@ -51,6 +51,7 @@ var scaleCases = []scaleCase{
 	{line: "cluster info"},
 	{line: "cluster status"},
 	{line: "cluster health"},
+	{line: "cluster diagnose"},
 	{line: "cluster features"},
 	{line: "cluster features upgrade --dry-run"},
 	{line: "cluster balance --sample 1ms"},

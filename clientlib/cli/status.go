@@ -30,7 +30,7 @@ type statusNode struct {
 	ID      int32  `json:"id"`
 	Address string `json:"address,omitempty"` // empty: it is no broker
 	Rack    string `json:"rack,omitempty"`
-	State   string `json:"state"`  // serving, fenced; controller: it is no broker
+	State   string `json:"state"`  // serving, fenced, unresponsive; controller: it is no broker
 	Quorum  string `json:"quorum"` // leader, voter, observer, or nothing
 	Leads   int    `json:"leads"`
 	Has     int    `json:"replicas"`
@@ -40,10 +40,11 @@ type statusNode struct {
 func clusterStatus() *cobra.Command {
 	return onCluster(&cobra.Command{
 		Use: "status", Short: "List each node's state, quorum role, leaders and replicas",
-		Long: "List every registered node with its state (serving or fenced), its role in the controller quorum, the " +
+		Long: "List every registered node with its state (serving, fenced or unresponsive), its role in the " +
+			"controller quorum, the " +
 			"number of partitions that it leads, its replica count and the number of its replicas that are out " +
 			"of sync.\n\n" +
-			"The command exits with code 10 if there is no active controller, a broker is fenced, or a " +
+			"The command exits with code 10 if there is no active controller, a broker is not serving, or a " +
 			"partition is offline or under-replicated. Otherwise it exits with code 4 if you lack the DESCRIBE " +
 			"permission on the cluster or on some topics.",
 		Example: `  odradek cluster status
@@ -84,11 +85,13 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 		return told, err
 	}
 	told.ID, told.quorumHidden = found.Cluster.ID, found.QuorumDenied != nil
-	fenced := false
+	down := false
 	for _, b := range found.Brokers {
 		n := statusNode{ID: b.ID, Address: b.Address, Rack: b.Rack, State: "serving"}
 		if b.Fenced {
-			n.State, fenced = "fenced", true
+			n.State, down = "fenced", true
+		} else if found.Unresponsive(b.ID) {
+			n.State, down = "unresponsive", true
 		}
 		told.Nodes = append(told.Nodes, n)
 	}
@@ -96,6 +99,9 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 		told.addQuorum(found.Quorum)
 	}
 	told.addTopics(found.Topics)
+	if found.Leaderless {
+		s.say("there is no controller, so the numbers of leaders and out-of-sync replicas may be outdated")
+	}
 	if found.Unseen > 0 {
 		s.say("%s could not be checked: this user needs the DESCRIBE permission on all topics",
 			count(int64(found.Unseen), "topic"))
@@ -106,7 +112,7 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 		}
 	}
 	told.verdict = incompleteCheck(found)
-	if found.Leaderless || fenced || told.UnderReplicated > 0 || told.Leaderless > 0 {
+	if found.Leaderless || down || told.UnderReplicated > 0 || told.Leaderless > 0 {
 		told.verdict = errUnhealthy
 	}
 	told.Healthy = told.verdict == nil

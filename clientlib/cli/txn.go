@@ -45,6 +45,9 @@ func txnList() *cobra.Command {
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		listed, failed := s.admin().Transactions(ctx)
+		if failed == nil {
+			failed = s.admin().CheckCoordinators(ctx, clientlib.TransactionsTopic)
+		}
 		if failed == nil && len(listed) == 0 {
 			s.noteHiddenResources(ctx, kmsg.ACLResourceTypeTransactionalId)
 		}

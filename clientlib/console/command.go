@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"odradek/internal/input/shell"
 )
 
 // command is a CLI invocation that shows the same data or makes the same change as a page. It never contains a password
@@ -75,26 +75,4 @@ func script(commands []command, bootstrap string) string {
 	return strings.Join(lines, "\n")
 }
 
-// shellQuote quotes a word for a command line, if necessary. It escapes characters that a page cannot show or that a
-// terminal would interpret.
-func shellQuote(text string) string {
-	special := func(r rune) bool {
-		return r >= utf8.RuneSelf ||
-			!unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)
-	}
-	switch {
-	case text != "" && text[0] != '=' && !strings.ContainsFunc(text, special): // zsh expands a leading =
-		return text
-	case !strings.ContainsFunc(text, unprintable):
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	var out strings.Builder
-	for _, b := range []byte(text) {
-		if b < ' ' || b > '~' || strings.IndexByte(`\'!`, b) >= 0 {
-			fmt.Fprintf(&out, `\%03o`, b)
-		} else {
-			out.WriteByte(b)
-		}
-	}
-	return "$'" + out.String() + "'"
-}
+func shellQuote(text string) string { return shell.Quote(text) }

@@ -16,7 +16,7 @@ const scalingPage = "docs/operations/scaling.md"
 var sectionsByKey = map[string]string{
 	"behind":      trouble.Page + "#under-replicated-partitions",
 	"refused":     trouble.Page + "#under-replicated-partitions",
-	"unled":       trouble.Page + "#offline-partitions",
+	"unled":       trouble.RecoveryPage + "#offline-partitions",
 	"broker":      trouble.LostNode,
 	"controller":  trouble.Voters,
 	"dir":         trouble.FullDisk,

@@ -32,6 +32,7 @@ type groupRow struct {
 	Known   bool // the following fields are set
 	Members int
 	Lag     int64
+	Partly  bool // Lag omits partitions
 	Seconds float64
 	Longer  bool
 	Grows   int
@@ -59,7 +60,15 @@ func (s *session) allGroups(ctx context.Context) (list []clientlib.ListedGroup, 
 	defer cancel()
 	list, err = s.admin().Groups(listCtx)
 	silent, err = s.classifyListError(ctx, len(list), err)
-	return list, silent, err
+	return list, silent || err == nil && s.lacksCoordinator(ctx, clientlib.GroupsTopic), err
+}
+
+// lacksCoordinator reports whether a partition of the topic is known to have no leader.
+func (s *session) lacksCoordinator(ctx context.Context, topic clientlib.CoordinatorTopic) bool {
+	ctx, cancel := s.admin().WithTimeout(ctx, brokerTimeout)
+	defer cancel()
+	topics, _ := s.allTopics(ctx)
+	return topic.CheckIn(topics) != nil
 }
 
 // classifyListError distinguishes a partial listing, where some brokers did not respond, from a failure that leaves
@@ -102,7 +111,8 @@ func (c *Console) groups(w http.ResponseWriter, r *http.Request, s *session) err
 		row := groupRow{ListedGroup: g, Members: -1}
 		if k := known[g.ID]; k != nil {
 			row.Known, row.Members, row.Lag = true, k.Members, k.Lag
-			row.Seconds, row.Longer, row.Grows = k.Seconds, k.Longer, k.Grows
+			row.Seconds, row.Longer, row.Grows = k.Seconds, k.Longer || k.Partly, k.Grows
+			row.Partly = k.Partly
 		}
 		rows = append(rows, row)
 	}
@@ -120,6 +130,7 @@ type groupPage struct {
 	Partitions []lag.Partition
 	More       int   // the total number of partitions; 0 if all are shown
 	Lag        int64 // includes partitions without a committed offset
+	Partly     bool  // Lag omits partitions
 	Fresh      int   // the number of partitions without a committed offset
 	FreshLag   int64 // the records in those partitions
 	Grows      int
@@ -197,6 +208,7 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 	s.readAges(ctx, rows)
 	for _, p := range rows { // any order: sorted below
 		page.Partitions = append(page.Partitions, p)
+		page.Partly = page.Partly || p.Lag < 0
 		if !slices.Contains(page.Topics, p.Topic) {
 			page.Topics = append(page.Topics, p.Topic)
 		}

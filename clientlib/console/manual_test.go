@@ -32,9 +32,9 @@ func (p *browser) checkLink(from, link string) {
 	}
 }
 
-// sectionsInSource returns each section of the troubleshooting page that the given source files refer to.
+// sectionsInSource returns each section of the troubleshooting and recovery pages that the files refer to.
 func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
-	reference := regexp.MustCompile(`(?:\bPage \+ "|troubleshooting\.md)(#[\w-]+)"`)
+	reference := regexp.MustCompile(`(?:\b(Recovery)?Page \+ "|troubleshooting\.md)(#[\w-]+)"`)
 	for _, pattern := range patterns {
 		names, _ := filepath.Glob(pattern)
 		for _, name := range names {
@@ -43,7 +43,11 @@ func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
 				t.Fatal(err)
 			}
 			for _, m := range reference.FindAllStringSubmatch(string(source), -1) {
-				sections = append(sections, trouble.Page+m[1])
+				page := trouble.Page
+				if m[1] != "" {
+					page = trouble.RecoveryPage
+				}
+				sections = append(sections, page+m[2])
 			}
 		}
 	}
@@ -70,7 +74,7 @@ func TestNextStep(t *testing.T) {
 		finding health.Trouble
 		want    nextStep
 	}{
-		{trouble.Fenced(3, ""), nextStep{"", page + "#broker-down", "Troubleshooting: Broker down"}},
+		{trouble.Fenced(3, ""), nextStep{"", "/" + trouble.LostNode, "Recovery: Broker down"}},
 		{trouble.Behind(3, 1, 2), nextStep{trouble.Behind(3, 1, 2).Next, page + "#under-replicated-partitions",
 			"Troubleshooting: Under-replicated partitions"}},
 		{health.Trouble{Key: "new", Next: "odradek doctor"}, nextStep{Action: "odradek doctor"}},

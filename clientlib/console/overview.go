@@ -12,6 +12,7 @@ type overviewPage struct {
 	*state
 	Behind   []lag.Group // the groups with the highest lag
 	Counting bool
+	Partly   bool   // the lag of some groups or partitions is unknown
 	In       rate   // the write rate of all non-internal topics
 	Start    string // topic for the Get started hint; empty once there are records
 	Create   bool   // that topic does not exist yet
@@ -77,6 +78,10 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request, s *session) e
 	groups, at := s.knownLags()
 	page := &overviewPage{state: found, Counting: at.IsZero(), In: s.rates.writeRate(names...)}
 	page.Start, page.Create = s.starterTopic(r.Context(), found.Topics)
+	page.Partly = found.Offline() > 0 && (found.Leaderless || clientlib.GroupsTopic.CheckIn(found.Topics) != nil)
+	for i := range groups {
+		page.Partly = page.Partly || groups[i].Partly
+	}
 	for _, g := range lag.Busiest(groups) {
 		if g.Lag > 0 && len(page.Behind) < behindMax {
 			page.Behind = append(page.Behind, g)

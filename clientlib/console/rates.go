@@ -25,6 +25,8 @@ type sample struct {
 	at   time.Time
 	ends map[string]int64
 	read map[string]int64 // the sum of the committed offsets of each topic
+
+	missing map[string]int // the number of partitions of each topic that ends omits
 }
 
 // rates measures records per second for each topic from the growth of its end offsets, which any client can read.
@@ -39,6 +41,7 @@ type rates struct {
 type rate struct {
 	PerSecond float64 // over the last 30 seconds; -1 if not known yet
 	Drawn     string  // the sparkline; empty if there are too few samples
+	Partly    bool    // the rate omits partitions
 }
 
 // watch records a page view, and starts sampling if it is not running.
@@ -68,17 +71,23 @@ func (s *session) sample() bool {
 	for i := range topics {
 		parts = append(parts, partitionsOf(&topics[i])...)
 	}
-	ends := map[string]int64{}
+	ends, missing := map[string]int64{}, map[string]int{}
+	for _, p := range parts {
+		missing[p.Topic]++
+	}
 	if err == nil && len(parts) > 0 && len(parts) <= ratesMaxPartitions {
 		list, _ := s.admin().Impatient(sampleEvery).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 		for _, o := range list {
 			ends[o.Topic] += o.Offset
+			if missing[o.Topic]--; missing[o.Topic] == 0 {
+				delete(missing, o.Topic)
+			}
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	r.samples = append(r.samples, sample{now, ends, s.committed()})
+	r.samples = append(r.samples, sample{now, ends, s.committed(), missing})
 	for now.Sub(r.samples[0].at) > ratesWindow+sampleEvery {
 		r.samples = r.samples[1:]
 	}
@@ -132,13 +141,18 @@ func (r *rates) writeRate(topics ...string) rate {
 		for _, topic := range topics {
 			before, known := r.samples[from].ends[topic]
 			after, still := r.samples[to].ends[topic]
-			if known && still && after > before { // a decrease means a missing partition or a recreated topic
+			// The whole log of a partition that comes back online would count as new records.
+			samePartitions := r.samples[from].missing[topic] == r.samples[to].missing[topic]
+			if known && still && samePartitions && after > before { // a decrease means a recreated topic
 				sum += after - before
 			}
 		}
 		return float64(sum) / r.samples[to].at.Sub(r.samples[from].at).Seconds()
 	}
 	out.PerSecond = added(max(n-7, 0), n-1)
+	for _, topic := range topics {
+		out.Partly = out.Partly || r.samples[max(n-7, 0)].missing[topic]+r.samples[n-1].missing[topic] > 0
+	}
 	const bars = "▁▂▃▄▅▆▇█"
 	width := max(n/sparklineBars, 1)
 	var buckets []float64

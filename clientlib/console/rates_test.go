@@ -50,3 +50,12 @@ func TestWorstFirst(t *testing.T) {
 		t.Errorf("all: %v of %d", shown, more)
 	}
 }
+
+func TestReturningPartitionIsNoTraffic(t *testing.T) {
+	now := time.Now()
+	r := rates{samples: []sample{{at: now, ends: map[string]int64{"t": 10}, missing: map[string]int{"t": 1}},
+		{at: now.Add(time.Second), ends: map[string]int64{"t": 1e9}}}}
+	if got := r.writeRate("t"); got.PerSecond != 0 || !got.Partly {
+		t.Errorf("the rate is %+v, want an incomplete rate of 0", got)
+	}
+}

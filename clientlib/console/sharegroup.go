@@ -59,6 +59,7 @@ func (c *Console) shareGroup(w http.ResponseWriter, r *http.Request, s *session,
 	page := &groupPage{DescribedGroup: *g, Share: &shareView{DeadLetters: s.deadLettersOf(r.Context(), g.ID)}}
 	for _, p := range status[g.ID] {
 		page.Lag, page.Topics = page.Lag+max(p.Lag, 0), append(page.Topics, p.Topic)
+		page.Partly = page.Partly || p.Lag < 0 && p.StartOffset >= 0
 		if p.Detail != nil {
 			page.Share.DeadLetterError = cmp.Or(page.Share.DeadLetterError, p.Detail.DeadLetterError)
 			page.Share.Pending += p.Detail.DeadLettersPending

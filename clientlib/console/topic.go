@@ -21,8 +21,9 @@ type partitionRow struct {
 }
 
 type readerRow struct {
-	Group string
-	Lag   int64
+	Group  string
+	Lag    int64
+	Partly bool // Lag omits partitions
 }
 
 type topicPage struct {
@@ -42,6 +43,8 @@ type topicPage struct {
 	Returns    bool     // active clients would recreate the topic after its deletion
 	Tiered     bool
 	Remote     int64 // bytes in the object store
+
+	RecordsPartly, RemotePartly bool // the figure omits partitions
 }
 
 func (p *topicPage) command() command { return odradek("topic describe", p.Name) }
@@ -93,6 +96,8 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 		}
 		if row.Start >= 0 && row.End >= 0 {
 			page.Records += row.End - row.Start
+		} else {
+			page.RecordsPartly = true
 		}
 		page.Partitions = append(page.Partitions, row)
 	}
@@ -102,7 +107,7 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 	})
 	rows := []topicRow{rowOf(t)}
 	s.measure(ctx, rows, []clientlib.Topic{*t})
-	page.Size = rows[0].Size()
+	page.Size, page.RemotePartly = rows[0].Size(), rows[0].RemotePartly()
 	page.addTier(&rows[0])
 	page.Configs, err = s.admin().Configs(ctx, clientlib.TopicResource(t.Name))
 	if err != nil {
@@ -127,6 +132,7 @@ func (s *session) addUsage(ctx context.Context, page *topicPage, deletable bool)
 		for _, p := range groups[i].Partitions {
 			if p.Topic == page.Name {
 				row.Lag = max(row.Lag, 0) + max(p.Lag, 0)
+				row.Partly = row.Partly || p.Lag < 0
 			}
 		}
 		if row.Lag >= 0 {

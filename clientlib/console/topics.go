@@ -109,13 +109,15 @@ type topicRow struct {
 	Partitions int
 	Replicas   int
 	Leaderless int
-	Behind     int // under-replicated partitions
+	Behind     int  // under-replicated partitions
+	Unanswered bool // a leader did not respond, so the metadata may be outdated
 	Bytes      int64
 	Sized      int   // partitions whose size is known
 	Records    int64 // end offsets minus start offsets; -1 if unknown
 	In         rate
 	Out        float64 // records per second that groups consume; -1 if unknown
 	Lag        int64   // total over all groups; -1 if unknown
+	Partly     bool    // Lag omits partitions or groups
 	Remote     int64   // bytes of tiered partitions in the object store
 
 	tiered []clientlib.TierPartition
@@ -165,7 +167,7 @@ func (c *Console) topics(w http.ResponseWriter, r *http.Request, s *session) err
 			rows = append(rows, rowOf(t))
 		}
 	}
-	s.addTraffic(rows)
+	s.addTraffic(rows, clientlib.GroupsTopic.CheckIn(all) != nil)
 	if page.Sort == "size" {
 		s.measure(r.Context(), rows, all)
 	}
@@ -219,19 +221,20 @@ func (s *session) brokerConfigs(ctx context.Context, keys ...string) map[string]
 }
 
 // addTraffic adds the rates and the consumer lag that are known so far.
-func (s *session) addTraffic(rows []topicRow) {
+func (s *session) addTraffic(rows []topicRow, lacksGroups bool) {
 	s.watch()
 	lags, _ := s.knownLags()
-	behind := map[string]int64{}
+	behind, partly := map[string]int64{}, map[string]bool{}
 	for i := range lags {
 		for _, p := range lags[i].Partitions {
 			behind[p.Topic] += max(p.Lag, 0)
+			partly[p.Topic] = partly[p.Topic] || p.Lag < 0
 		}
 	}
 	for i := range rows {
 		rows[i].In, rows[i].Out = s.rates.writeRate(rows[i].Name), s.rates.consumeRate(rows[i].Name)
 		if n, known := behind[rows[i].Name]; known {
-			rows[i].Lag = n
+			rows[i].Lag, rows[i].Partly = n, lacksGroups || partly[rows[i].Name]
 		}
 	}
 }
@@ -246,6 +249,9 @@ func (t *topicRow) Size() string {
 	}
 	return "over " + size(t.Bytes)
 }
+
+// RemotePartly reports whether Remote omits partitions.
+func (t *topicRow) RemotePartly() bool { return len(t.tiered) < t.Partitions }
 
 // measureTimeout limits how long a page waits for sizes and offsets, which come from every broker.
 const measureTimeout = time.Second
@@ -289,11 +295,16 @@ func (s *session) measure(ctx context.Context, rows []topicRow, all []clientlib.
 		wg.Go(func() {
 			own := *req // copied because sending sets the version
 			resp, err := s.client.Do(ctx, clientlib.Operation{Request: &own, Target: proto.Broker(id)})
-			if err != nil {
-				return
-			}
 			mu.Lock()
 			defer mu.Unlock()
+			if err != nil {
+				for tp, leader := range leaders { // any order: only sets a flag
+					if leader == id {
+						rowByName[tp.Topic].Unanswered = true
+					}
+				}
+				return
+			}
 			for _, d := range resp.(*kmsg.DescribeLogDirsResponse).Dirs {
 				for _, t := range d.Topics {
 					for _, p := range t.Partitions {

@@ -34,7 +34,7 @@ func (s *session) allTransactions(ctx context.Context) (list []clientlib.ListedT
 	defer cancel()
 	list, err = s.admin().Transactions(listCtx)
 	silent, err = s.classifyListError(ctx, len(list), err)
-	return list, silent, err
+	return list, silent || err == nil && s.lacksCoordinator(ctx, clientlib.TransactionsTopic), err
 }
 
 func (c *Console) transactions(w http.ResponseWriter, r *http.Request, s *session) error {

@@ -59,8 +59,8 @@ func (r *Report) Unread(parts ...clientlib.TopicPartition) (out []string) {
 			if p.Leader >= 0 && r.Silent[p.Leader] != nil {
 				waits[p.Leader] = append(waits[p.Leader], fmt.Sprintf("%s-%d", t.Name, p.Partition))
 			}
-			lost.Add(&trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR},
-				func(id int32) bool { return r.offline(id) || slices.Contains(p.Offline, id) })
+			lost.Add(&trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Replicas,
+				ISR: p.ISR, OfflineReplicas: p.Offline}, r.offline)
 		}
 	}
 	for _, t := range lost.Troubles() {

@@ -93,6 +93,9 @@ func (r *Report) PartitionSummary() string {
 	} else if !r.Healthy() && r.TopicsErr == nil && r.Denied() == nil { // otherwise some partitions were not checked
 		sentences = append(sentences, "No partition is offline.")
 	}
+	if r.Leaderless {
+		sentences = append(sentences, "Without a controller, leaders and in-sync replicas may be outdated.")
+	}
 	return strings.Join(sentences, " ")
 }
 

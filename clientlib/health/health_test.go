@@ -96,7 +96,8 @@ func TestAssess(t *testing.T) {
 			"now: broker 2 rejects large batches: /data is nearly full, 17 MiB of 1.0 TiB are free (99 % used)\n" +
 			"watch: the disk of broker 3 is filling up: in /data, 100 GiB of 1.0 TiB are free (90 % used)\n"},
 		{"no controller", func(s *State) { s.Leaderless, s.Quorum = true, nil },
-			"1 problem: FIRST. No partition is offline.",
+			"1 problem: FIRST. No partition is offline. " +
+				"Without a controller, leaders and in-sync replicas may be outdated.",
 			"now: there is no controller: a majority of the controller quorum does not respond; topic creation, " +
 				"leader elections and configuration changes are unavailable\n"},
 		{"dedicated controllers", func(s *State) {

@@ -31,14 +31,17 @@ func (a *assessment) partitions() {
 				a.report.Led++
 			}
 			seen := trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Settled(), ISR: p.ISR,
-				Least: a.MinInSync[t.Name]}
+				Least: a.MinInSync[t.Name], OfflineReplicas: p.Offline}
 			if len(p.ISR) < len(seen.Replicas) {
 				a.report.UnderReplicated++
 			}
 			for _, id := range seen.Missing() {
-				a.outOfSync[id]++
+				// Without a leader, a running broker has nothing to catch up with.
+				if p.Leader >= 0 && !a.silent(p.Leader) || a.offline(id) || a.brokerTrouble(id) != nil {
+					a.outOfSync[id]++
+				}
 			}
-			lost.Add(&seen, func(id int32) bool { return a.offline(id) || slices.Contains(p.Offline, id) })
+			lost.Add(&seen, a.offline)
 		}
 	}
 	for _, t := range lost.Troubles() {

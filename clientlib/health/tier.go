@@ -126,7 +126,8 @@ func (a *assessment) storedPartitions() {
 			}
 		}
 		if kept > 0 {
-			a.add(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic, Next: tierPage + "#kept-objects",
+			a.add(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic,
+				Next: trouble.RecoveryPage + "#kept-objects",
 				Text: fmt.Sprintf("the object store keeps %s of topic %s that the log does not use",
 					trouble.Plural(kept, "object"), topic),
 				Effect: "they may be the only copy of some records, so retention does not delete them"})

@@ -38,6 +38,9 @@ var (
 		"Sum of the offsets that the consumer group has committed for the partitions of the topic.", topicLabels, nil)
 	lagSumDesc = prometheus.NewDesc("kafka_consumergroup_lag_sum",
 		"Consumer lag of the group in the topic, in records: the sum of kafka_consumergroup_lag.", topicLabels, nil)
+	unknownLagDesc = prometheus.NewDesc("odradek_consumergroup_lag_unknown_partitions",
+		"Number of partitions that kafka_consumergroup_lag_sum omits, for example because they are offline.",
+		topicLabels, nil)
 	membersDesc = prometheus.NewDesc("kafka_consumergroup_members", "Number of members in the consumer group.",
 		partitionLabels[:1], nil)
 )
@@ -60,7 +63,8 @@ func (c *Collector) Series() iter.Seq[prometheus.Metric] {
 }
 
 func seriesOf(groups []Group) iter.Seq[prometheus.Metric] {
-	metrics := []*prometheus.Desc{offsetDesc, offsetSumDesc, lagDesc, lagSecondsDesc, lagSumDesc, membersDesc}
+	metrics := []*prometheus.Desc{offsetDesc, offsetSumDesc, lagDesc, lagSecondsDesc, lagSumDesc, membersDesc,
+		unknownLagDesc}
 	return func(yield func(prometheus.Metric) bool) {
 		for _, metric := range metrics {
 			for i := range groups {
@@ -87,7 +91,7 @@ func (g *Group) series(metric *prometheus.Desc) (out []prometheus.Metric) {
 	if g.Members >= 0 {
 		send(membersDesc, float64(g.Members), g.ID)
 	}
-	offsets, lags := map[string]float64{}, map[string]float64{}
+	offsets, lags, unknown := map[string]float64{}, map[string]float64{}, map[string]float64{}
 	for _, p := range g.Partitions {
 		labels := []string{g.ID, p.Topic, strconv.Itoa(int(p.Partition))}
 		send(offsetDesc, float64(p.Offset), labels...)
@@ -95,6 +99,8 @@ func (g *Group) series(metric *prometheus.Desc) (out []prometheus.Metric) {
 		if p.Lag >= 0 {
 			send(lagDesc, float64(p.Lag), labels...)
 			lags[p.Topic] += float64(p.Lag)
+		} else {
+			unknown[p.Topic]++
 		}
 		if p.Seconds >= 0 {
 			send(lagSecondsDesc, p.Seconds, labels...)
@@ -102,6 +108,7 @@ func (g *Group) series(metric *prometheus.Desc) (out []prometheus.Metric) {
 	}
 	for topic, sum := range offsets {
 		send(offsetSumDesc, sum, g.ID, topic)
+		send(unknownLagDesc, unknown[topic], g.ID, topic)
 	}
 	for topic, sum := range lags { // a topic with no known lag has no series: 0 would scale consumers down
 		send(lagSumDesc, sum, g.ID, topic)

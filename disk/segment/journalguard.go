@@ -24,6 +24,12 @@ const JournalGuard = journal.Guard
 // JournalPath is the journal file, relative to its log directory.
 const JournalPath = journal.File
 
+// JournalLink is the journal's second name in the log directory, and MarkerPrefix begins the name of each marker.
+const (
+	JournalLink  = journal.Link
+	MarkerPrefix = journal.MarkerPrefix
+)
+
 const (
 	guardReadme = JournalGuard + "/README"
 	guardText   = "Odradek's write-ahead journal may have acknowledged records that the partition logs lack. This\n" +

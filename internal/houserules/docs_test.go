@@ -25,6 +25,7 @@ var pages = []string{
 	"operations/group-acls.md", "operations/kubernetes-operator.md",
 	"operations/mirroring.md", "operations/self-healing.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",
+	"operations/recovery.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
 	"operations/console.md", "operations/continuous-backup.md",
 	"operations/demotion.md", "operations/dynamic-configuration.md",

@@ -33,7 +33,7 @@ var purePackages = []pureGroup{
 	// Needs sync/atomic, because views share digests that are computed on first use.
 	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
-	{"clientlib/internal/operator/planner internal/healing", ""},
+	{"clientlib/internal/operator/planner clientlib/internal/diagnosis internal/healing internal/input/shell", ""},
 	{"internal/mirroring", "maps"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",

@@ -116,5 +116,5 @@ func keptJournalError(kept []segment.KeptJournal) error {
 		return nil
 	}
 	return fmt.Errorf("the logs may lack acknowledged records, because %s; see %s#kept-journal, or accept the loss "+
-		"by removing %s", kept[0].Why, trouble.Page, strings.Join(kept[0].Files, " and "))
+		"by removing %s", kept[0].Why, trouble.RecoveryPage, strings.Join(kept[0].Files, " and "))
 }

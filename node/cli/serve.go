@@ -175,7 +175,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return err
 	}
 	if err := openDirs(ctx, &options, cfg.Directories(), log); err != nil {
-		return err
+		return f.suggestDiagnosis(err, cfg)
 	}
 	detectCaseInsensitiveDirs(&options)
 	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log" // outside it: its disk may fail
@@ -192,7 +192,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return nil
 	}
 	if err != nil {
-		return err
+		return f.suggestDiagnosis(err, cfg)
 	}
 	maintainReserves(node, &options)
 	adm.Stats(func() any { return stats(node, options.FS) })
@@ -208,7 +208,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	reportReady(out, given, log, node, cfg, adm, beside)
 	serves()
 	go releaseStartupMemory()
-	return awaitShutdown(ctx, stop, node, adm, beside, log)
+	return f.suggestDiagnosis(awaitShutdown(ctx, stop, node, adm, beside, log), cfg)
 }
 
 // awaitShutdown returns after a signal has stopped the node, or after a fatal error.

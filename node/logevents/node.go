@@ -79,7 +79,7 @@ var nodeEvents = []Event{
 	{Msg: "given up", Level: slog.LevelError, Fields: "scope stream dir reason",
 		Description: "a storage or internal error took a partition (scope=stream), a log directory (scope=dir) or " +
 			"the whole node (scope=node) offline",
-		Action: "See [Disk failure](../operations/troubleshooting.md#disk-failure). With `scope=node`, the " +
+		Action: "See [Disk failure](../operations/recovery.md#disk-failure). With `scope=node`, the " +
 			"process exits."},
 	{Msg: "the last events are written", Level: slog.LevelError, Fields: "file",
 		Description: "after an internal or fatal error, the node saved its recent events to a file",

@@ -13,7 +13,7 @@ var stateEvents = []Event{
 	{Msg: "fenced", Level: slog.LevelWarn, Fields: "broker silent-ms",
 		Description: "a broker missed its heartbeats; the controller marked the broker offline and is electing new " +
 			"leaders for its partitions",
-		Action: "If the broker does not return, see [Broker down](../operations/troubleshooting.md#broker-down)."},
+		Action: "If the broker does not return, see [Broker down](../operations/recovery.md#broker-down)."},
 	{Msg: "registration-refused", Level: slog.LevelWarn, Fields: "reason",
 		Description: "the active controller rejected this broker's registration",
 		Action:      "Find the `cannot-join` event in the same log; that event names the setting to correct."},
@@ -70,7 +70,7 @@ var stateEvents = []Event{
 		Action: "See [Producer state](../operations/sizing.md#producer-state)."},
 	{Msg: "disk-full", Level: slog.LevelError, Fields: "path free meaning",
 		Description: "a log directory is almost out of space and rejects writes from producers",
-		Action:      "See [Disk full](../operations/troubleshooting.md#disk-full)."},
+		Action:      "See [Disk full](../operations/recovery.md#disk-full)."},
 	{Msg: "disk-room", Level: slog.LevelInfo, Fields: "path free",
 		Description: "a log directory has free space again and accepts writes"},
 	{Msg: "move-begun", Level: slog.LevelInfo, Fields: "topic partition from to bytes",
@@ -88,7 +88,7 @@ var stateEvents = []Event{
 		Description: "the broker reports the progress of its background scan for corrupt data"},
 	{Msg: "damaged", Level: slog.LevelError, Fields: "topic partition from to why",
 		Description: "the records in a range of offsets are corrupt, so this broker cannot serve them",
-		Action:      "See [Data corruption](../operations/troubleshooting.md#data-corruption)."},
+		Action:      "See [Data corruption](../operations/recovery.md#data-corruption)."},
 	{Msg: "log-cut", Level: slog.LevelInfo, Fields: "topic partition bytes end",
 		Description: "recovery removed an incomplete write from the end of a log, which is normal after a crash"},
 	{Msg: "stray-deleted", Level: slog.LevelInfo, Fields: "topic id meaning",
@@ -119,10 +119,10 @@ var stateEvents = []Event{
 	{Msg: "log-diverged", Level: slog.LevelInfo, Fields: "topic partition from offsets leader copyLimit",
 		Description: "this replica is truncating records that its leader lacks, which is normal after a failover",
 		Action: "If a broker was restored, see " +
-			"[Recover truncated records](../operations/backup.md#recover-truncated-records)."},
+			"[Recover truncated records](../operations/recovery.md#recover-truncated-records)."},
 	{Msg: "committed-cut", Level: slog.LevelError, Fields: "topic partition from offsets leader",
 		Description: "this replica truncated committed records that its leader lacks; acknowledged data is lost",
-		Action:      "See [Node has outdated data](../operations/troubleshooting.md#node-has-outdated-data)."},
+		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},
 	{Msg: "damaged-copied", Level: slog.LevelInfo, Fields: "topic partition from notMended meaning",
 		Description: "a corrupt replica could not be repaired in place and is being copied again from the leader",
 		Action:      "Check the health of the disk. Delete any `*.log.damaged` files when you no longer need them."},
@@ -140,7 +140,7 @@ var stateEvents = []Event{
 		Action:      "Fix the problem that the `reason` field describes before the records fill the group's window."},
 	{Msg: "groups-damaged", Level: slog.LevelWarn, Fields: "partition from to meaning",
 		Description: "records in __consumer_offsets are corrupt; affected groups resume from older offsets",
-		Action:      "See [Data corruption](../operations/troubleshooting.md#data-corruption)."},
+		Action:      "See [Data corruption](../operations/recovery.md#data-corruption)."},
 	{Msg: "groups-unreadable", Level: slog.LevelError, Fields: "partition offset reason meaning",
 		Description: "this release cannot read a record in __consumer_offsets; the groups of that partition are " +
 			"unavailable",
@@ -154,7 +154,7 @@ var stateEvents = []Event{
 			"fix the problem that the `reason` field describes."},
 	{Msg: "share-state-damaged", Level: slog.LevelWarn, Fields: "partition from to meaning",
 		Description: "records in __share_group_state are corrupt; share groups may receive records again",
-		Action: "See [Data corruption](../operations/troubleshooting.md#data-corruption). If a share group stops " +
+		Action: "See [Data corruption](../operations/recovery.md#data-corruption). If a share group stops " +
 			"receiving records, reset its offsets."},
 	{Msg: "share-state-unreadable", Level: slog.LevelError, Fields: "partition offset reason meaning",
 		Description: "this release cannot read a record in __share_group_state; the share partitions stored in that " +
@@ -166,7 +166,7 @@ var stateEvents = []Event{
 			"problem that the `reason` field describes."},
 	{Msg: "transactions-damaged", Level: slog.LevelWarn, Fields: "partition from to meaning",
 		Description: "records in __transaction_state are corrupt; a committed transaction may be aborted",
-		Action:      "See [Data corruption](../operations/troubleshooting.md#data-corruption)."},
+		Action:      "See [Data corruption](../operations/recovery.md#data-corruption)."},
 	{Msg: "transactions-unreadable", Level: slog.LevelError, Fields: "partition offset reason meaning",
 		Description: "this release cannot read a record in __transaction_state; the transactional IDs of that " +
 			"partition are unavailable",
@@ -192,11 +192,11 @@ var stateEvents = []Event{
 		Action:      "If the node will not return, run `odradek quorum remove NODE`."},
 	{Msg: "stale-replicas", Level: slog.LevelError, Fields: "broker partitions offline example remedy",
 		Description: "a broker's log directories were restored or wiped, so its replicas cannot become leaders",
-		Action:      "See [Node has outdated data](../operations/troubleshooting.md#node-has-outdated-data)."},
+		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},
 	{Msg: "unverified-replicas", Level: slog.LevelWarn, Fields: "partitions example brokers remedy",
 		Description: "partitions stay offline until this broker has compared its logs with the other replicas",
 		Action: "Start the brokers listed in the `brokers` field. See [Node has outdated " +
-			"data](../operations/troubleshooting.md#node-has-outdated-data)."},
+			"data](../operations/recovery.md#node-has-outdated-data)."},
 	{Msg: "replica-withheld", Level: slog.LevelError, Fields: "topic partition directory remedy",
 		Description: "this copy of a partition may be outdated, because the current copy is in an offline log " +
 			"directory",
@@ -204,14 +204,14 @@ var stateEvents = []Event{
 	{Msg: "truncation-refused", Level: slog.LevelError, Fields: "topic partition from offsets leader remedy",
 		Description: "this replica holds committed records that the leader lacks, so the replica keeps the records " +
 			"and stops replicating from the leader",
-		Action: "See [Resolve diverged replicas](../operations/backup.md#resolve-diverged-replicas)."},
+		Action: "See [Resolve diverged replicas](../operations/recovery.md#resolve-diverged-replicas)."},
 	{Msg: "voter-behind", Level: slog.LevelWarn, Fields: "detectedBy remedy",
 		Description: "this controller started with outdated metadata and does not vote until it has caught up",
-		Action:      "See [Node has outdated data](../operations/troubleshooting.md#node-has-outdated-data)."},
+		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},
 	{Msg: "deletions-paused", Level: slog.LevelWarn, Fields: "remedy",
 		Description: "this controller has paused retention and compaction, because its metadata may be outdated",
-		Action:      "See [Resume retention](../operations/backup.md#resume-retention-and-compaction)."},
+		Action:      "See [Resume retention](../operations/recovery.md#resume-retention-and-compaction)."},
 	{Msg: "metadata-conflict", Level: slog.LevelError, Fields: "node committed from remedy",
 		Description: "this node and another node have committed different cluster metadata",
-		Action:      "See [Node has outdated data](../operations/troubleshooting.md#node-has-outdated-data)."},
+		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},
 }

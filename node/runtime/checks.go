@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/node/runtime/trouble"
 )
@@ -87,6 +88,11 @@ func (n *Node) checkLeaders() Check {
 		p := t.Partitions[s.Stream.Partition]
 		seen := trouble.Partition{Topic: t.Name, Partition: s.Stream.Partition, Leader: int32(p.Leader),
 			Replicas: int32IDs(p.Replicas), ISR: int32IDs(p.Isr)}
+		for _, id := range p.Replicas {
+			if b, ok := img.Broker(id); ok && !image.DirOnline(p.DirectoryOf(id), b.LogDirs) {
+				seen.OfflineReplicas = append(seen.OfflineReplicas, int32(id))
+			}
+		}
 		if s.Leading {
 			leads++
 			seen.Least = int(s.MinInsync)

@@ -132,7 +132,7 @@ func internalTopics(ctx context.Context, s *subcommand.Session, application stri
 	}
 	groups, groupsErr := s.Admin().Groups(ctx)
 	topics, err := s.Admin().Topics(ctx)
-	if err = cmp.Or(err, groupsErr); err != nil {
+	if err = cmp.Or(err, groupsErr, clientlib.GroupsTopic.CheckIn(topics)); err != nil {
 		return nil, err
 	}
 	foreign, err := foreignTopics(ctx, s.Admin(), application, groups)

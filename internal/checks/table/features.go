@@ -55,7 +55,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"quotas":          `quota`,
 	"race":            hostPaths + `|^(node|clientlib)/.*\.go$`,
 	"reassignment":    `/(moves|balance|relocate|healing)/|^core/controller/|/scaling\.md$|cruise`,
-	"restore":         `restore|^core/evidence/`,
+	"restore":         `restore|diagnos|^core/evidence/|^clientlib/health/|/trouble/`,
 	"schema-registry": `schema|registry|avro`,
 	"share-groups":    `shar(e|ing)|/queues|/beside/`,
 	"simulator":       `^(core|sim|disk/segment|net/wire|clientlib/proto)/`,

@@ -22,7 +22,7 @@ func DeletionsPausedIn(resp *kmsg.DescribeLogDirsResponse, id int32) (t *Trouble
 			t = &Trouble{Urgency: Watch, Broker: -1, Key: fmt.Sprint("deletions-paused ", id),
 				Text:   fmt.Sprintf("broker %d has paused retention and compaction", id),
 				Effect: "its disks fill up until you resume them",
-				Next:   "docs/operations/backup.md#resume-retention-and-compaction"}
+				Next:   RecoveryPage + "#resume-retention-and-compaction"}
 		}
 	})
 	return t

@@ -19,6 +19,9 @@ type Partition struct {
 	Leader        int32 // -1 if there is no leader
 	Replicas, ISR []int32
 	Least         int // min.insync.replicas
+
+	// OfflineReplicas are the replicas whose broker is offline, or whose log directory has failed or was replaced.
+	OfflineReplicas []int32
 }
 
 // Missing returns the replicas that are not in the ISR.
@@ -38,6 +41,7 @@ type Partitions struct{ leaderless, underMinISR causes }
 // cause is a problem that several partitions share.
 type cause struct {
 	offline    []int32 // the brokers whose replicas are missing
+	diskless   []int32 // the running brokers that lack the log directory of their replica
 	inSync     int     // the ISR size, if it is below the minimum
 	partitions []string
 }
@@ -46,20 +50,22 @@ type cause struct {
 type causes []*cause
 
 func (c *causes) add(of cause, p *Partition) {
-	i := slices.IndexFunc(*c,
-		func(o *cause) bool { return o.inSync == of.inSync && slices.Equal(o.offline, of.offline) })
+	i := slices.IndexFunc(*c, func(o *cause) bool {
+		return o.inSync == of.inSync && slices.Equal(o.offline, of.offline) && slices.Equal(o.diskless, of.diskless)
+	})
 	if i < 0 {
 		*c, i = append(*c, &of), len(*c)
 	}
 	(*c)[i].partitions = append((*c)[i].partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 }
 
-// Add records a partition if it is unavailable. offline reports whether a broker's replica is offline.
+// Add records a partition if it is unavailable. offline reports whether a broker is offline.
 func (l *Partitions) Add(p *Partition, offline func(broker int32) bool) {
 	switch {
 	case p.Leader < 0:
 		l.leaderless.add(cause{offline: slices.DeleteFunc(slices.Clone(p.Replicas),
-			func(id int32) bool { return !offline(id) })}, p)
+			func(id int32) bool { return !offline(id) }),
+			diskless: slices.DeleteFunc(slices.Clone(p.OfflineReplicas), offline)}, p)
 	case len(p.ISR) < min(p.Least, len(p.Replicas)):
 		l.underMinISR.add(cause{offline: p.Missing(), inSync: len(p.ISR)}, p)
 	}
@@ -68,12 +74,13 @@ func (l *Partitions) Add(p *Partition, offline func(broker int32) bool) {
 // Troubles returns one problem per cause.
 func (l *Partitions) Troubles() (out []Trouble) {
 	for _, c := range l.leaderless {
-		reason, next := "no in-sync replica remains", Restore
-		if len(c.offline) > 0 {
-			reason, next = "the records are on offline "+Brokers(c.offline), listUnhealthyCommand
+		key := fmt.Sprint("unled ", c.offline)
+		if len(c.diskless) > 0 {
+			key += fmt.Sprint(c.diskless)
 		}
-		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.offline), Next: next,
-			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions), reason)})
+		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: key, Next: DiagnoseCommand,
+			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions),
+				c.whyLeaderless())})
 	}
 	for _, c := range l.underMinISR {
 		out = append(out,
@@ -82,6 +89,20 @@ func (l *Partitions) Troubles() (out []Trouble) {
 					Which(c.partitions), Brokers(c.offline))})
 	}
 	return out
+}
+
+func (c *cause) whyLeaderless() string {
+	switch {
+	case len(c.diskless) > 0:
+		reason := "the log directory with the records has failed or was replaced on " + Brokers(c.diskless)
+		if len(c.offline) > 0 {
+			reason += ", and other replicas are on offline " + Brokers(c.offline)
+		}
+		return reason
+	case len(c.offline) > 0:
+		return "the records are on offline " + Brokers(c.offline)
+	}
+	return "no in-sync replica remains"
 }
 
 // Lack formats the text "n of m partitions are under-replicated".

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Restore and Voters link to the troubleshooting sections about nodes with outdated data and about controllers that
+// Restore and Voters link to the sections about nodes with outdated data and about controllers that
 // cannot vote.
 const (
-	Restore = Page + "#node-has-outdated-data"
-	Voters  = Page + "#controller-cannot-vote"
+	Restore = RecoveryPage + "#node-has-outdated-data"
+	Voters  = RecoveryPage + "#controller-cannot-vote"
 )
 
 // truncationAlertPeriod is how long a truncation of committed records makes the cluster unhealthy. After that it is
@@ -44,10 +44,12 @@ func Truncated(broker int32, offsets int64, latest string, at, now time.Time) Tr
 // KeepsCommitted returns the problem of a broker that declines to truncate committed records which a leader lacks.
 // example is one of the partitions, or empty.
 func KeepsCommitted(broker int32, example string) Trouble {
+	partition := example
 	if example != "" {
 		example = ", for example in " + example
 	}
 	return Trouble{Urgency: Now, Broker: broker, Key: fmt.Sprint("keeps ", broker), Next: Restore,
-		Text:   fmt.Sprintf("broker %d has committed records that a leader lacks%s", broker, example),
-		Effect: "the broker keeps these records and does not follow the leader; consumers cannot read them"}
+		Text:      fmt.Sprintf("broker %d has committed records that a leader lacks%s", broker, example),
+		Effect:    "the broker keeps these records and does not follow the leader; consumers cannot read them",
+		Partition: partition}
 }

@@ -30,6 +30,9 @@ type Trouble struct {
 	Since   time.Time // zero if unknown
 	Broker  int32     // the affected broker, or -1
 	Key     string    // identifies the same problem across checks
+
+	Partition string `json:",omitempty"` // an affected partition, as TOPIC-N
+	Files     string `json:",omitempty"` // the paths that a repair changes, separated by NUL bytes
 }
 
 // Sentence formats the problem and its consequence on one line.
@@ -55,12 +58,18 @@ func (t *Trouble) Line() string {
 // Page is the troubleshooting page, as a path in the source tree and in the installed documentation.
 const Page = "docs/operations/troubleshooting.md"
 
-// Sections of Page, each written as a link to its heading.
+// RecoveryPage is the page with the recovery procedures.
+const RecoveryPage = "docs/operations/recovery.md"
+
+// DiagnoseCommand prints the steps of a recovery.
+const DiagnoseCommand = "odradek cluster diagnose"
+
+// Sections of RecoveryPage, each written as a link to its heading.
 const (
-	LostNode     = Page + "#broker-down"
-	LostMajority = Page + "#quorum-lost"
-	LostDisk     = Page + "#disk-failure"
-	FullDisk     = Page + "#disk-full"
+	LostNode     = RecoveryPage + "#broker-down"
+	LostMajority = RecoveryPage + "#quorum-lost"
+	LostDisk     = RecoveryPage + "#disk-failure"
+	FullDisk     = RecoveryPage + "#disk-full"
 )
 
 // Uncontrolled returns the problem of a cluster without a majority of its controllers.

@@ -64,9 +64,9 @@ func TestAlertThresholds(t *testing.T) {
 			fmt.Sprintf("odradek_tls_certificate_expires_timestamp_seconds - time() < %d * 86400`",
 				expiryWarning/(24*time.Hour)),
 		},
-		Page: {
+		RecoveryPage: {
 			fmt.Sprintf("is full when it has less than %d MiB free", minFreeBytes>>20),
-			fmt.Sprintf("appears at %d MiB of free space", lowFreeBytes>>20),
+			fmt.Sprintf("resumes at %d MiB of free space", lowFreeBytes>>20),
 		},
 	} {
 		text := readPage(t, page)
@@ -78,11 +78,11 @@ func TestAlertThresholds(t *testing.T) {
 	}
 }
 
-// TestSections checks that each section that a problem refers to is a heading of the troubleshooting page.
+// TestSections checks that each section that a problem refers to is a heading of the recovery page.
 func TestSections(t *testing.T) {
-	text := strings.ToLower(readPage(t, Page))
+	text := strings.ToLower(readPage(t, RecoveryPage))
 	for _, section := range []string{LostNode, LostMajority, LostDisk, FullDisk, Restore, Voters} {
-		heading := strings.ReplaceAll(strings.TrimPrefix(section, Page+"#"), "-", " ")
+		heading := strings.ReplaceAll(strings.TrimPrefix(section, RecoveryPage+"#"), "-", " ")
 		if !strings.Contains(text, "\n## "+heading+"\n") {
 			t.Errorf("%s: no such heading", section)
 		}

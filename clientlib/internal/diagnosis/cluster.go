@@ -1,0 +1,111 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+)
+
+// ordinaryKinds are the health problems that need no recovery, and cast no doubt on the other facts.
+var ordinaryKinds = []string{"backup", "behind", "certificate", "cordoned", "demoted", "disk-wait", "dynamic-config",
+	"group-deny", "group-source", "healing", "moves", "peer-wait", "producer-state", "racks", "refused", "throttles",
+	"withdrawn"}
+
+// cluster diagnoses the problems that the brokers report.
+func (d *diagnosis) cluster() {
+	c := d.Cluster
+	if c.NoController { // The metadata may be outdated, so it justifies no other finding.
+		if !d.has("quorum-lost") {
+			d.add("no-controller", "quorum-lost", "the brokers reach no active controller whose metadata they accept",
+				"the records; partitions with a running leader stay readable",
+				option("start", "the controllers still have their disks", manual("start them, or repair the network")),
+				option("examine", "disks were lost or restored, or a controller does not start", d.examine(anyNode)))
+		}
+		return
+	}
+	var ordinary []*Problem
+	for i := range c.Problems {
+		switch p := &c.Problems[i]; {
+		case d.nodeProblem(p), d.storeProblem(p), p.Kind == "unled", p.Notice:
+		case slices.Contains(ordinaryKinds, p.Kind):
+			ordinary = append(ordinary, p)
+		default:
+			d.unforeseen(p.Text)
+		}
+	}
+	d.offlinePartitions()
+	if len(d.problems) == 0 && d.reports("deletions-paused") {
+		d.pausedDeletions()
+	}
+	for _, p := range ordinary {
+		d.add("degraded", "run-a-diagnosis", p.Text, "the stored records; this problem needs no recovery",
+			option("wait", "", manual("if it persists after the findings above are resolved, see "+p.Next), d.wait()))
+	}
+}
+
+func (d *diagnosis) reports(kind string) bool {
+	return slices.ContainsFunc(d.Cluster.Problems, func(p Problem) bool { return p.Kind == kind })
+}
+
+// nodeProblem diagnoses a problem of one node. It returns false for other kinds.
+func (d *diagnosis) nodeProblem(p *Problem) bool {
+	switch id := p.Node; {
+	case p.Kind == "broker", p.Kind == "controller", p.Kind == "behind" && d.Cluster.Addresses[id] == "":
+		d.nodeDown(p)
+	case p.Kind == ReplacedVoter:
+		d.add("voter-replaced", "controller-cannot-vote", p.Text, "the metadata, which a majority has",
+			option("replace", "", d.client("make its new disk a voter", "quorum replace", fmt.Sprint(id))))
+	case p.Kind == FailedDisk:
+		d.add("disk-failed", "disk-failure", p.Text, "the other log directories, and the replicas on other brokers",
+			option("replace", "", stop(id), manual("repair the disk, or mount an empty one at the same path"),
+				d.start(id)))
+	case p.Kind == "dir" && !p.Notice:
+		d.add("disk-full", "disk-full", p.Text, "all records; the broker resumes without a restart",
+			option("enlarge", "you can add space", manual("enlarge the disk, or delete files of other programs"),
+				d.wait()),
+			option("delete", "you can do without a topic",
+				d.client("choose a TOPIC among the largest replicas", "broker dirs --replicas", fmt.Sprint(id)),
+				d.client("delete it", "topic delete TOPIC")).losing("all records of that topic"))
+	case p.Kind == "journal":
+		d.keptJournal(p)
+	case p.Kind == "lost":
+		d.lostRecords(p)
+	case p.Kind == "keeps":
+		d.divergedReplica(p)
+	case p.Kind == "truncated":
+		d.notice("truncated", "recover-truncated-records", p.Text, "up to 64 MiB of them, in *.truncated files",
+			option("examine", "you need these records", d.examine(id)))
+	default:
+		return false
+	}
+	return true
+}
+
+func (d *diagnosis) nodeDown(p *Problem) {
+	next := option("examine", "", manual("if the machine is lost, set up another with the same configuration"),
+		d.examine(p.Node))
+	if d.isLocal(p.Node) {
+		if !d.Node.Running {
+			return // its files have the better finding
+		}
+		next = option("wait", "", manual("the node is running: read its log, and check its network"), d.wait())
+	}
+	d.add("node-down", "broker-down", p.Text, "the replicas on the other nodes", next)
+}
+
+// pausedDeletions is the last finding of a recovery, because retention may delete what an earlier step needs.
+func (d *diagnosis) pausedDeletions() {
+	steps := []Step{manual("repeat lost changes to retention and cleanup.policy, and lost promotions of mirrors")}
+	if d.Cluster.Store.URL != "" {
+		steps = append(steps, d.claim()...)
+	}
+	for i := range d.Cluster.Problems {
+		if p := &d.Cluster.Problems[i]; p.Kind == "deletions-paused" {
+			steps = append(steps, d.wait(), stop(p.Node), d.start(p.Node))
+		}
+	}
+	steps = append(steps, d.wait(), manual("restart any dedicated controller that still runs with "+acceptLoss),
+		d.client("resume deletions", "config alter --brokers --delete log.deletion.paused"))
+	d.add("deletions-paused", "resume-retention-and-compaction", "retention and compaction are paused",
+		"all records, but the disks fill up",
+		option("resume", "", steps...).losing("the records that the current retention and cleanup.policy remove"))
+}

@@ -1,0 +1,131 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+)
+
+// outage is a set of offline partitions whose replicas are in the same state.
+type outage struct {
+	down, diskless, behind []int32
+	names                  []string
+}
+
+func (d *diagnosis) offlinePartitions() {
+	var outages []*outage
+	byState := map[string]*outage{}
+	for i := range d.Cluster.Partitions {
+		p, o := &d.Cluster.Partitions[i], new(outage)
+		if p.Leader >= 0 {
+			continue
+		}
+		for _, id := range slices.Sorted(slices.Values(p.Replicas)) {
+			switch {
+			case d.Cluster.Addresses[id] == "":
+				o.down = append(o.down, id)
+			case slices.Contains(p.Offline, id):
+				o.diskless = append(o.diskless, id)
+			default:
+				o.behind = append(o.behind, id)
+			}
+		}
+		key := fmt.Sprint(o.down, o.diskless, o.behind)
+		if byState[key] == nil {
+			byState[key], outages = o, append(outages, o)
+		}
+		byState[key].names = append(byState[key].names, p.Name)
+	}
+	for _, o := range outages {
+		d.outage(o)
+	}
+}
+
+func (d *diagnosis) outage(o *outage) {
+	happened, loss := "there is no leader for "+abbreviate(o.names), "ALL local records: these partitions restart empty"
+	var options []Option
+	if len(o.down) > 0 {
+		happened += "; down: " + nodeNames(o.down)
+		start := option("start", "these nodes have their current disks")
+		for _, id := range o.down {
+			start.Steps = append(start.Steps, d.start(id))
+		}
+		options = append(options, start)
+	}
+	if len(o.diskless) > 0 {
+		happened += "; running, but the log directory has failed or was replaced: " + nodeNames(o.diskless)
+	}
+	if len(o.behind) > 0 {
+		happened += "; running, but not known to have all records: " + nodeNames(o.behind)
+		loss = "the acknowledged records that are missing on " + nodeNames(o.behind) + ", possibly all"
+	}
+	if len(o.diskless)+len(o.behind) > 0 {
+		options = append(options,
+			option("mount", "a running broker has a newer disk elsewhere", manual("restart it with that disk")),
+			option("elect", "no better replica will return",
+				d.named("elect the most complete running replica", "cluster elect "+acceptLoss,
+					o.names...)).losing(loss))
+	}
+	d.add("partitions-offline", "offline-partitions", happened,
+		"the records on all remaining disks, while the partitions stay offline", options...)
+}
+
+// partitionOf returns the partition of a problem. If that is unknown, it records an unforeseen state and returns nil.
+func (d *diagnosis) partitionOf(p *Problem) *Partition {
+	i := slices.IndexFunc(d.Cluster.Partitions, func(q Partition) bool { return q.Name == p.Partition })
+	if i < 0 {
+		d.unforeseen(p.Text)
+		return nil
+	}
+	return &d.Cluster.Partitions[i]
+}
+
+func (d *diagnosis) lostRecords(p *Problem) {
+	part := d.partitionOf(p)
+	if part == nil {
+		return
+	}
+	restore := option("restore", "you have an intact copy of the partition's directory", stop(p.Node),
+		manual("set the directory aside, and put the copy in its place"), d.start(p.Node))
+	options := []Option{restore}
+	switch othersInSync := slices.ContainsFunc(part.ISR, func(id int32) bool { return id != p.Node }); {
+	case othersInSync && len(p.Files) > 0:
+		options = []Option{option("wait", "", manual("the broker copies the records from another replica"), d.wait())}
+	case len(p.Files) > 0:
+		options = append(options, option("accept", "no replica has the records",
+			onNode(p.Node, "accept the loss", "touch", "--", p.Files[0])).
+			losing("these offsets; fetches of them keep failing with CORRUPT_MESSAGE"))
+	case len(part.Replicas) == 1:
+		options = append(options, option("delete", "the directory is lost",
+			d.named("delete the topic", "topic delete", part.Topic)).losing("ALL partitions of topic "+part.Topic))
+	}
+	d.add("records-lost", "data-corruption", p.Text, "all other offsets and partitions", options...)
+}
+
+func (d *diagnosis) divergedReplica(p *Problem) {
+	part := d.partitionOf(p)
+	if part == nil || part.Leader < 0 {
+		return
+	}
+	follower := option("follower", "you keep the records of "+nodeName(p.Node)).
+		losing("the records that were written to the leader since its restore")
+	voters := len(d.Cluster.Voters)
+	for _, id := range slices.Sorted(slices.Values(part.ISR)) {
+		if id == p.Node {
+			continue
+		}
+		follower.Steps = append(follower.Steps, stop(id))
+		if slices.Contains(d.Cluster.Voters, id) {
+			voters--
+		}
+	}
+	if 2*voters <= len(d.Cluster.Voters) {
+		follower.Steps = append(follower.Steps, manual("the election needs a quorum: until it is done, run the "+
+			"stopped voters with process.roles=controller and only their controller listener"))
+	}
+	follower.Steps = append(follower.Steps, d.clientOf(d.Cluster.Addresses[p.Node],
+		"get the election command, and run it before you start those brokers again", "cluster diagnose"))
+	d.add("replicas-diverged", "resolve-diverged-replicas", p.Text,
+		"both logs, until you choose one; first copy the records that you need from the other", follower,
+		option("leader", "you keep the leader's records", stop(p.Node), d.start(p.Node, acceptLoss)).
+			losing("the acknowledged records that only "+nodeName(p.Node)+" has, in all partitions"))
+}
