@@ -83,6 +83,8 @@ func textInputs(t *testing.T) map[string]textInput {
 		"restore --key-file":           keys("restore"),
 		"check":                        json("check FILE", "op"),
 		"cluster balance":              json("cluster balance FILE", "partitions"),
+		"cluster diagnose":             server("cluster diagnose FILE"),
+		"cluster diagnose --key-file":  keys("cluster diagnose"),
 		"config show --config":         server("config show --config FILE"),
 		"doctor":                       server("doctor FILE"),
 		"doctor --config":              server("doctor --config FILE"),
@@ -116,6 +118,8 @@ var notTextInputs = []string{
 	"kubernetes init", "sim shrink --out", "topic export --file",
 	// Files that a node wrote, which must be read byte for byte.
 	"dump", "dump --files", "replay",
+	// A directory.
+	"cluster diagnose --data",
 	// The help mentions ODRADEK_ADD_SCRAM_FILE, which is tested in node/cli.
 	"config show --add-scram", "doctor --add-scram", "serve --add-scram",
 }

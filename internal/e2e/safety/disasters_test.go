@@ -94,15 +94,25 @@ func (g *guide) destroy(ids ...int) {
 	g.each(ids, (*node).wipe)
 }
 
-// electIfOffline waits until orders has a leader. Whether that needs an election depends on the order of the failures.
+// electIfOffline waits until orders is in sync. Whether that needs an election depends on the order of the failures.
 func (g *guide) electIfOffline() {
+	g.each(g.brokers, (*node).awaitServing)
 	g.await(0, "no offline partition", func(report string, ok bool) bool {
-		if stepsOf(report, "node-down/examine") == nil {
-			for _, s := range stepsOf(report, "partitions-offline/elect") {
-				g.perform(s)
-			}
+		if stepsOf(report, "node-down/examine") != nil {
+			return false
 		}
-		return ok || stepsOf(report, "deletions-paused/resume") != nil
+		for _, s := range stepsOf(report, "partitions-offline/elect") {
+			g.perform(s)
+		}
+		return ok || stepsOf(report, "deletions-paused/resume") != nil && g.isInSync("orders")
+	})
+}
+
+// isInSync reports whether every broker sees a leader and a full ISR.
+func (g *guide) isInSync(topic string) bool {
+	return !slices.ContainsFunc(g.brokers, func(id int) bool {
+		p, ok := g.nodes[id].partition(topic)
+		return !ok || p.Leader < 0 || len(p.ISR) < len(p.Replicas)
 	})
 }
 

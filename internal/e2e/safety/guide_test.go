@@ -203,6 +203,8 @@ func (g *guide) perform(s guideStep) {
 		}
 	case isDiagnosis:
 		g.diagnoses[0] = line
+	case strings.HasPrefix(line, "odradek cluster elect"): // it fails until the broker has reported its logs
+		eventually(g.t, line+" succeeds", func() bool { return g.shell(line).Run() == nil })
 	default:
 		cmd := g.shell(line) // Exit code 10 reports damage that a later finding handles.
 		if out, err := cmd.CombinedOutput(); err != nil && cmd.ProcessState.ExitCode() != 10 {
