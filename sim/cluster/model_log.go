@@ -145,7 +145,7 @@ func (h *logHost) Replica(id stream.ID) model.ReplicaState {
 		r.Corrupt = r.Corrupt || h.n.isCorrupted(s.Topic, id.Partition)
 		r.Misread = slices.ContainsFunc(h.p.faultyReads, func(read faultyRead) bool { return read.part == p })
 	}
-	r.Replaced = !here && h.isReplaced(id)
+	r.Replaced, r.Moving = !here && h.isReplaced(id), h.p.settledDir(id) == nil
 	return r
 }
 

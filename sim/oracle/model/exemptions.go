@@ -32,7 +32,7 @@ func (r *replicaView) exemptionsFor(own []replicaSample) (e exemptions) {
 	for i := range own {
 		s := &own[i]
 		dirs |= 1 << s.dir
-		if !s.Present || s.Changing { // it may be created in any directory, or move to another one
+		if !s.Present || s.Changing || s.Moving { // it may be created in any directory, or move to another one
 			dirs = math.MaxUint64
 		}
 		e.replaced = e.replaced || s.Replaced

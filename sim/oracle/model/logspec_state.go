@@ -38,6 +38,7 @@ type LogHost interface {
 type ReplicaState struct {
 	Present, Offline bool
 	Corrupt          bool // a fault has corrupted it
+	Moving           bool // it may be in another log directory already
 	Misread          bool // a recent read of its files has returned wrong bytes
 	Replaced         bool // it is absent, because its disk was wiped or restored
 	Changing         bool // its files are being replaced
