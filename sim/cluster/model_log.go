@@ -181,7 +181,8 @@ func (h *logHost) Settings(img *image.Image) *model.LogSettings {
 		h.settings = &model.LogSettings{Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
 			Verifies: cfg.VerifiesTransactions, FetchMaxBytes: cfg.FetchMaxBytes, SessionSlots: cfg.FetchSessions,
 			MaxTxnTimeoutMs: cfg.Transactions.MaxTimeoutMs, FirstEpoch: cfg.Transactions.FirstEpoch,
-			ProducerExpiryMs: producerLifetimeMs(cfg), CommitTimeoutMs: cfg.Groups.CommitMs}
+			ProducerExpiryMs: producerLifetimeMs(cfg), CommitTimeoutMs: cfg.Groups.CommitMs,
+			LimitsProducers: cfg.ProducerStateBytes > 0}
 	}
 	return h.settings
 }

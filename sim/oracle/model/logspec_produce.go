@@ -176,6 +176,9 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 		if duplicate && (want.BaseOffset < 0 || first.offset == got.BaseOffset) {
 			want.BaseOffset, appendTime = first.offset, first.timestamp
 		}
+		// A new producer waits while the others use the memory for producer state.
+		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.logs.host.Settings(r.image).LimitsProducers,
+			errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)

@@ -62,6 +62,7 @@ type LogSettings struct {
 	RackAware, Verifies               bool // replica.selector.class is set; partitions of transactions are verified
 	FetchMaxBytes, MaxTxnTimeoutMs    int32
 	SessionSlots                      int
+	LimitsProducers                   bool // producer.state.max.bytes is set
 	ProducerExpiryMs, CommitTimeoutMs int64
 	FirstEpoch                        int16 // of a new transactional ID
 }
