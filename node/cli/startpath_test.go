@@ -21,6 +21,7 @@ var serveOnly = map[string]struct {
 	failures int
 	reason   string
 }{
+	"cli.suggestDiagnosis":    {2, "only adds a hint to another error"},
 	"cli.serve":               {17, "passes on the errors of the others, and of the running node"},
 	"cli.shutDown":            {2, "runs after the node has started"},
 	"cli.listenAdmin":         {2, "binds a port; probeAddress predicts the result"},
