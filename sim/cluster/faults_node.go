@@ -123,6 +123,9 @@ func (n *Node) before(op memory.Op) error {
 		n.markNext(op)
 		return nil
 	}
+	if op.Kind == memory.OpSyncData && n.W.ActiveRace() == scenario.SyncErrorAtPage && syncsNewPage(n, op.Path) {
+		n.Armed[scenario.FailedWriteback], n.FailIn, n.FailSmall = true, "", false
+	}
 	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] &&
 		!n.Armed[scenario.FailedWriteback] {
 		return nil

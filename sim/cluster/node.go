@@ -22,6 +22,7 @@ import (
 	"odradek/sim/oracle/election"
 	"odradek/sim/oracle/local"
 	"odradek/sim/oracle/model"
+	"odradek/sim/oracle/replicarules"
 	"odradek/sim/scenario"
 )
 
@@ -94,20 +95,23 @@ type process struct {
 	answers     *oracle.Responses
 	local       *local.Checker    // nil for a released core and in black-box runs
 	election    *election.Checker // likewise
-	model       *model.Broker     // likewise, and before the first metadata
-	tier        *tierModel        // nil until the first step of a broker with an object store
-	moment      oracle.Conditions
-	started     Time
-	pool        *pool
-	prepare     record.Preparer
-	View        query.View
-	config      configCache
-	env         *wire.Env
-	meter       *meter           // nil: no metadata yet
-	rights      *access.Settings // nil: everybody may do everything
-	Booted      bool             // the core knows who it is
-	Ready       bool
-	Streams     int // that recovery found
+
+	roles *replicarules.Checker // nil if the roles of its replicas are not checked
+
+	model   *model.Broker // likewise, and before the first metadata
+	tier    *tierModel    // nil until the first step of a broker with an object store
+	moment  oracle.Conditions
+	started Time
+	pool    *pool
+	prepare record.Preparer
+	View    query.View
+	config  configCache
+	env     *wire.Env
+	meter   *meter           // nil: no metadata yet
+	rights  *access.Settings // nil: everybody may do everything
+	Booted  bool             // the core knows who it is
+	Ready   bool
+	Streams int // that recovery found
 	// Stopping: the core is told to stop. What becomes of requests that it has not seen does not matter: they
 	// are lost with their connections.
 	Stopping bool

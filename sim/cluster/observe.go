@@ -65,6 +65,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if n.P.local != nil {
 		n.P.local.Observe(n.lastStep())
+		n.observeRoles(ev)
 	}
 	if w.Opt.Tier.Enabled {
 		n.observeTier(ev)

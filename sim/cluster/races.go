@@ -1,9 +1,33 @@
 package cluster
 
 import (
+	"bytes"
+	"strings"
+
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/sim/scenario"
 )
+
+// ActiveRace returns the race that the run provokes now, or "". Shrinking removes it with the network's delays.
+func (w *World) ActiveRace() scenario.Race {
+	if w.Phase != PhaseSafety || w.Now < w.Opt.Settles || w.Cfg.Edit != nil && w.Cfg.Edit.CalmNet {
+		return ""
+	}
+	return w.Opt.Race
+}
+
+// syncsNewPage reports whether a running node's segment has grown into another page since its last sync. If that sync
+// fails, a rewrite of the earlier batches does not restore the page by accident.
+func syncsNewPage(n *Node, path string) bool {
+	if !n.Serving() || !strings.HasSuffix(path, ".log") {
+		return false
+	}
+	pages := func(data []byte) int { return len(bytes.TrimRight(data, "\x00")) / 4096 }
+	cached, _ := n.Disk.Peek(path) // a removed file has no pages
+	durable, _ := n.Disk.DurableData(path)
+	return pages(cached) > pages(durable)
+}
 
 // raceState is the state that the injector keeps for one process, to provoke race conditions between coordinators.
 type raceState struct {

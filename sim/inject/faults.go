@@ -107,7 +107,7 @@ func (w *Injector) apply(k scenario.FaultKind, b *cluster.Strike) bool {
 		n.PausedUntil = max(n.PausedUntil, w.Now+b.Size)
 		return true
 	case scenario.DiskFull:
-		return reportDiskFull(n, b)
+		return reportDiskFull(n, b, cluster.FullAt)
 	case scenario.NoSpace:
 		limitDiskSpace(n, int64(b.Small)*50, 2*b.Size)
 	case scenario.SlowDisk:

@@ -14,13 +14,13 @@ func armDisk(n *cluster.Node, k scenario.FaultKind, dir string, small bool, keep
 }
 
 // reportDiskFull reports to the core that a directory is nearly full, and some time later that it has space again.
-func reportDiskFull(n *cluster.Node, b *cluster.Strike) bool {
+func reportDiskFull(n *cluster.Node, b *cluster.Strike, free int64) bool {
 	if !n.Serving() {
 		return false
 	}
 	dir := stream.DirID(b.Small % n.W.Opt.Dirs)
 	n.Tell(cluster.Lane{Kind: contract.EvSpace},
-		contract.Event{Kind: contract.EvSpace, Dir: dir, Free: cluster.FullAt + int64(b.Small)*30})
+		contract.Event{Kind: contract.EvSpace, Dir: dir, Free: free + int64(b.Small)*30})
 	relief := contract.Event{Kind: contract.EvSpace, Dir: dir, Free: 1 << 40}
 	n.W.After(b.Size+Second, cluster.Event{Kind: cluster.EvCore, Who: n.ID, Life: n.Life, Core: &relief})
 	return true

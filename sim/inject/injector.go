@@ -15,6 +15,7 @@ type Injector struct {
 
 	lastCoordinator map[cluster.CoordinatorClient]coordinatorTerm
 	lateResponseRNG prng.Source
+	raceRNG         prng.Source
 	extraRNG        prng.Source // for the extra faults that reach a profile's minimum
 	targetedRNG     prng.Source
 	targets         []targetState  // one for each of Options.Aims
@@ -22,6 +23,7 @@ type Injector struct {
 	deferred        scenarioDelays // the delays that take effect at Options.Settles
 	deposed         deposedLeaderFault
 	restoring       *restore   // nil if no restore is in progress
+	slowRestore     *restore   // the last one whose voter has read its log slowly
 	firstBoot       *firstBoot // nil if the quorum is static, or if the voters profile manages it
 	rollingOut      bool
 
@@ -41,6 +43,7 @@ func NewInjector(world *cluster.World) *Injector {
 func (w *Injector) StartFaults() {
 	o := w.Opt
 	w.lateResponseRNG = scenario.Source(o.Seed, scenario.ForRaces+1)
+	w.raceRNG = scenario.Source(o.Seed, scenario.ForProvokedRace+1)
 	w.targetedRNG, w.targets = scenario.Source(o.Seed, scenario.ForAims), make([]targetState, len(o.Aims))
 	for k := range w.Faults {
 		w.Faults[k] = scenario.Source(o.Seed, scenario.ForFault+scenario.Purpose(k))
@@ -98,12 +101,13 @@ func (w *Injector) BeforeRecovery(n *cluster.Node) {
 
 // Intercepts implements cluster.FaultHooks.
 func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool {
-	return corruptUnreportedBatch(n, ev)
+	return w.provokeBeforeStep(n, ev) || corruptUnreportedBatch(n, ev)
 }
 
 // AfterStep implements cluster.FaultHooks.
 func (w *Injector) AfterStep(n *cluster.Node) {
 	w.checkTriggers(n)
+	w.provokeAfterStep(n)
 	w.interruptCatchUp(n)
 }
 

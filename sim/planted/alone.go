@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime/debug"
 	"strconv"
 	"sync"
@@ -44,14 +42,15 @@ func (u *silencedSweepResult) String() string {
 }
 
 // sweepSilenced runs seeds on the simulator with the bug planted and the bug's oracles disabled.
-func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*silencedSweepResult, error) {
+func (r runner) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*silencedSweepResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
-	seeds := max(v.caught.seed+1+max(minExtraSeeds, v.caught.seed), f.seeds)
+	needed := min(v.caught.seed, seedsOf[v.bug.class]) // a recorded seed can have any number
+	seeds := max(needed+1+max(minExtraSeeds, needed), f.seeds)
 	args := append([]string{"silenced", v.bug.profile, strconv.Itoa(seeds), strconv.Itoa(f.jobs)}, v.bug.oracles...)
-	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), args...)
+	cmd := r.command(ctx, []*verdict{v}, args...)
 	var output bytes.Buffer
-	cmd.Env, cmd.Stderr = append(os.Environ(), t.env...), &output
+	cmd.Stderr = &output
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(output.Bytes()))

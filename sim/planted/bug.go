@@ -16,6 +16,7 @@ type bug struct {
 	class   class
 	oracles []string // of which one must catch it; of a canary none
 	profile string   // of the simulator
+	release string   // the commit from which the upgrade profile starts; "" for the latest release
 	story   string   // what is decided wrongly, and what a user would see
 	edits   []edit
 }
@@ -79,8 +80,10 @@ func (b *bug) header(line string) error {
 		b.oracles = strings.Split(value, ", ")
 	case "profile":
 		b.profile = value
+	case "release":
+		b.release = value
 	default:
-		return fmt.Errorf("unknown header %q: expected row, class, oracles or profile", key)
+		return fmt.Errorf("unknown header %q: expected row, class, oracles, profile or release", key)
 	}
 	return nil
 }
@@ -153,6 +156,11 @@ func (e *edit) apply(text string) (string, error) {
 
 // allowed reports whether an oracle is named for a bug.
 func (b *bug) allowed(oracle string) bool { return slices.Contains(b.oracles, oracle) }
+
+// needsShadow reports whether the bug's oracles need a second core, which doubles the time of a run.
+func (b *bug) needsShadow() bool { return b.allowed("D1") || b.allowed("D2") }
+
+func (b *bug) needsRelease() bool { return scenario.Profile{Name: b.profile}.NeedsRelease() }
 
 // rounds puts bugs into as few rounds as it takes for no two of one round to change the same file.
 func rounds(bugs []bug) (out [][]bug) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -90,20 +89,9 @@ func TestBugsFitTheTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range bugs {
-		b := &bugs[i]
-		text := map[string]string{}
-		for _, e := range b.edits {
-			if text[e.path] == "" {
-				was, err := os.ReadFile(filepath.Join(root, e.path))
-				if err != nil {
-					t.Fatalf("%s: %v", b.name, err)
-				}
-				text[e.path] = string(was)
-			}
-			if text[e.path], err = e.apply(text[e.path]); err != nil {
-				t.Errorf("%s: %s: %v", b.name, e.path, err)
-			}
+	for _, b := range append(bugs, isolations()...) {
+		if _, err := b.changedFunctions(root); err != nil {
+			t.Error(err)
 		}
 		for _, o := range b.oracles {
 			if oracles[o] == "" {
@@ -144,30 +132,5 @@ func TestRounds(t *testing.T) {
 	}
 	if want := [][]string{{"1", "3"}, {"2"}, {"4"}}; !reflect.DeepEqual(names, want) {
 		t.Errorf("%v; want %v", names, want)
-	}
-}
-
-func TestPreconditionsCanBeDisabled(t *testing.T) {
-	for _, e := range noPreconditions {
-		text, err := os.ReadFile(filepath.Join("..", "..", e.path))
-		if err == nil {
-			_, err = e.apply(string(text))
-		}
-		if err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// Almost every bug runs with these edits.
-func TestEditsThatDisablePreconditionsFitTheTree(t *testing.T) {
-	for _, e := range noPreconditions {
-		text, err := os.ReadFile(filepath.Join("..", "..", e.path))
-		if err == nil {
-			_, err = e.apply(string(text))
-		}
-		if err != nil {
-			t.Errorf("%s: %v", e.path, err)
-		}
 	}
 }

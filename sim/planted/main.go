@@ -1,10 +1,10 @@
-// Command planted proves that the simulator's oracles see. It plants each bug of bugs/ in a copy of the tree, sweeps seeds, and tells who caught it and how fast.
-// It fails if one is not caught in as many seeds as its class allows, is caught only by oracles that its file does not name, or does not compile.
+// Command planted verifies that the simulator detects each bug of bugs/. It tries the seed that results.md records, and
+// searches for another if that one passes. It fails if no seed fails an oracle that the bug's file names.
 //
 //	go run ./sim/planted                        all
 //	go run ./sim/planted --only lost-answer     one
 //	go run ./sim/planted --class E              those of a class
-//	go run ./sim/planted --sample 4             so many, in rotation, of those that an earlier run caught quickly
+//	go run ./sim/planted --sample 4             so many, in rotation, of those with a recorded seed
 //	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
@@ -41,10 +41,12 @@ type flags struct {
 	profile  string // sweep this one, whatever the file says
 	seeds    int    // at most; 0: as many as the class allows
 	share    int    // seeds with which the share of detecting seeds is measured; 0: it is not
+	from     int    // the first seed of a search
+	keep     string // the directory in which simulators are kept; "": they are not
 	compile  bool
 	alone    bool
-	build    string                // where the simulator with the bug goes; "": it is swept
-	page     func([]verdict) error // writes the verdicts down; nil: nothing is to be written
+	build    string               // where the simulator with the bug goes; "": it is swept
+	page     func(*verdict) error // writes a verdict down; nil: nothing is to be written
 	patience time.Duration
 }
 
@@ -69,10 +71,12 @@ func main() {
 	flag.StringVar(&f.only, "only", "", "plant only these bugs (comma-separated names)")
 	flag.StringVar(&f.class, "class", "", "plant only the bugs of this class: E, M, H or canary")
 	flag.IntVar(&f.sample, "sample", 0,
-		"plant the canary and this many quickly detected bugs; the selection changes with every commit to core")
+		"plant the canary and this many bugs with a recorded seed; the selection changes with every commit to core")
 	flag.IntVar(&f.share, "share", 0, "measure which share of this many seeds detects each bug")
 	flag.IntVar(&f.seeds, "seeds", 0,
-		"maximum number of seeds per bug, for a quick run (default: the limit of the bug's class)")
+		"number of seeds to search if a bug's recorded seed passes (default: the limit of the bug's class)")
+	flag.IntVar(&f.from, "from", 0, "first seed of that search")
+	flag.StringVar(&f.keep, "keep", "", "keep the simulator with all bugs in this directory, and reuse it")
 	flag.StringVar(&f.profile, "profile", "", "simulator profile to use instead of the one in the bug's file")
 	flag.StringVar(&f.build, "build", "",
 		"build the simulator with the bug from --only into this file, and run no seeds")
@@ -82,7 +86,7 @@ func main() {
 		"disable the bug's own oracles and check that 100 more seeds (or --seeds) pass")
 	oracles := flag.Bool("oracles", false, "list every oracle with a file that defines it, and exit")
 	page := flag.Bool("page", false, "write the results table to sim/planted/results.md")
-	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "timeout for the sweep of one bug")
+	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "time limit of the search for the bugs of one profile")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
 		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, swarm, or only flags\n",
 			flag.Arg(0))
@@ -134,7 +138,11 @@ func run(out io.Writer, f *flags, page bool) error {
 		return err
 	}
 	if page {
-		f.page = func(v []verdict) error { return writePage(root, all, v) }
+		oracles, err := oraclesOf(root)
+		if err != nil {
+			return err
+		}
+		f.page = func(v *verdict) error { return writePage(root, all, v, oracles) }
 	}
 	t, err := copyTree(root)
 	if err != nil {
@@ -146,7 +154,7 @@ func run(out io.Writer, f *flags, page bool) error {
 	case f.compile:
 		err = compileAll(ctx, out, t, bugs)
 	default:
-		err = sweepAll(ctx, out, t, bugs, f)
+		err = verifyAll(ctx, out, t, all, bugs, f)
 	}
 	return errors.Join(err, t.remove())
 }
@@ -241,68 +249,7 @@ func buildOne(ctx context.Context, t *tree, bugs []bug, path string, node bool) 
 	if err := build(ctx); err != nil {
 		return err
 	}
-	built, err := os.ReadFile(filepath.Join(t.root, simulator))
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, built, 0o755)
-}
-
-// sweepAll plants the bugs one after another.
-func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags) error {
-	start := time.Now()
-	var verdicts []verdict
-	failed := 0
-	envs, err := t.buildTogether(ctx, bugs)
-	if err != nil {
-		return err
-	}
-	// The first separate build replaces the shared simulator.
-	slices.SortStableFunc(bugs, func(a, b bug) int { return len(envs[b.name]) - len(envs[a.name]) })
-	for i := range bugs {
-		t.env = envs[bugs[i].name]
-		v := try(ctx, t, &bugs[i], f)
-		if ctx.Err() != nil {
-			return errors.New("interrupted")
-		}
-		if !v.fine() {
-			failed++
-		}
-		verdicts = append(verdicts, v)
-		fmt.Fprintln(out, v.line())
-	}
-	fmt.Fprintf(out, "%d bugs planted, %d with unexpected results, %.0f s\n", len(verdicts), failed,
-		time.Since(start).Seconds())
-	if f.page != nil {
-		if err := f.page(verdicts); err != nil {
-			return err
-		}
-	}
-	if failed > 0 {
-		return fmt.Errorf("%d of %d bugs were missed, or detected only by oracles that their files do not list", failed,
-			len(verdicts))
-	}
-	return nil
-}
-
-// try plants one bug, builds, sweeps, and takes it out again.
-func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
-	err := t.plant(b)
-	if err == nil && t.env == nil {
-		err = t.buildFor(ctx, b)
-	}
-	v := verdict{bug: b, err: err}
-	if err == nil {
-		v = t.sweep(ctx, b, f)
-	}
-	if f.share > 0 && v.err == nil && v.caught != nil {
-		v.share, v.err = t.measureDetectionRate(ctx, &v, f)
-	}
-	if f.alone && v.err == nil && v.caught != nil {
-		v.alone, v.err = t.sweepSilenced(ctx, &v, f)
-	}
-	v.err = errors.Join(v.err, t.revert())
-	return v
+	return t.saveSimulator(path)
 }
 
 // line is the verdict as it is printed.
@@ -321,14 +268,12 @@ func (v *verdict) line() string {
 		also += "  " + v.alone.String()
 	}
 	switch {
-	case v.err != nil:
-		return head + " FAILED  " + v.err.Error()
 	case v.bug.class == harmless && v.fine():
-		return fmt.Sprintf("%s not detected, as expected: %d seeds, %.1f s", head, v.seeds, v.seconds)
-	case v.bug.class == harmless:
+		return fmt.Sprintf("%s not detected, as expected, below seed %d", head, v.next)
+	case v.bug.class == harmless && len(v.others) > 0:
 		return head + " FIRED   although the change is harmless" + also
 	case v.caught == nil:
-		return fmt.Sprintf("%s MISSED  in %d seeds, %.1f s%s", head, v.seeds, v.seconds, also)
+		return fmt.Sprintf("%s MISSED  below seed %d of %s%s", head, v.next, v.bug.profile, also)
 	}
-	return fmt.Sprintf("%s %-10s seed %-5d %5.1f s%s", head, v.caught.oracle, v.caught.seed, v.seconds, also)
+	return fmt.Sprintf("%s %-12s seed %d of %s%s", head, v.caught.oracle, v.caught.seed, v.bug.profile, also)
 }

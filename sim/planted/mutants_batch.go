@@ -21,7 +21,8 @@ import (
 // copy if an environment variable selects the mutant. In the original body, a probe before the mutated statement
 // records which seeds reach it.
 
-// mutantVariable is the environment variable with the number of the active mutant.
+// mutantVariable is the environment variable with the number of the active mutant, or with the names of the active
+// planted bugs, separated by commas.
 const mutantVariable = "ODRADEK_MUTANT"
 
 // generatedFiles exist only in the copy of the tree.
@@ -30,9 +31,10 @@ var generatedFiles = map[string]string{
 
 import (
 	"os"
+	"strings"
 )
 
-var Active = os.Getenv("` + mutantVariable + `")
+func Active(name string) bool { return strings.Contains(","+os.Getenv("` + mutantVariable + `")+",", ","+name+",") }
 
 var Reached [1 << 18]bool
 `,
@@ -73,7 +75,9 @@ func insertMutants(source string, mutants map[int]*mutant) (string, error) {
 		for _, id := range slices.Sorted(maps.Keys(mutants)) {
 			if m := mutants[id]; m.from > begin && m.to < end {
 				body := source[begin:m.from] + m.text + source[m.to:end]
-				inserts[begin+1] += guardedCopy(id, cmp.Or(m.bug, strconv.Itoa(id)), fn, body, text)
+				inserts[begin+1] += guardedCopy(id, fn, body, text)
+				inserts[len(source)] += fmt.Sprintf("\nvar mutant%d = mutation.Active(%q)\n", id,
+					cmp.Or(m.bug, strconv.Itoa(id)))
 				if probe := statementAt(fn.Body, fn.Body.Lbrace+token.Pos(m.from-begin)); m.bug == "" {
 					inserts[offset(probe)] += fmt.Sprintf("mutation.Reached[%d] = true; ", id)
 				}
@@ -110,7 +114,7 @@ func statementAt(body *ast.BlockStmt, at token.Pos) (start token.Pos) {
 // guardedCopy returns the statement that runs a mutated function body. The body becomes a function literal with the
 // same parameters and results, so its declarations and labels keep their meaning. The line directives make the compiler
 // name the mutant in its errors.
-func guardedCopy(id int, selector string, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
+func guardedCopy(id int, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
 	var params, args []string
 	for _, field := range fn.Type.Params.List {
 		kind := text(field.Type)
@@ -129,31 +133,23 @@ func guardedCopy(id int, selector string, fn *ast.FuncDecl, body string, text fu
 		format, results = "return func(%s) %s%s(%s)", text(fn.Type.Results)+" "
 	}
 	call := fmt.Sprintf(format, strings.Join(params, ", "), results, body, strings.Join(args, ", "))
-	return fmt.Sprintf("if mutation.Active == %q { /*line mutant-%d.go:1:1*/%s /*line original.go:1:1*/};",
-		selector, id, call)
+	return fmt.Sprintf("if mutant%d { /*line mutant-%d.go:1:1*/%s /*line original.go:1:1*/};", id, id, call)
 }
+
+// allErrors makes the compiler report more than ten errors per package.
+const allErrors = "-gcflags=odradek/...=-e"
 
 var mutantInError = regexp.MustCompile(`mutant-(\d+)\.go:`)
 
 // buildBatch builds one simulator with the given mutants, which are keyed by number. It returns the numbers of the
 // mutants that do not compile.
 func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid map[int]bool, err error) {
-	for name, source := range generatedFiles { // any order: each file is written by itself
-		path := filepath.Join(t.root, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(path, []byte(source), 0o644); err != nil {
-			return nil, err
-		}
-	}
 	invalid = map[int]bool{}
 	for { // the compiler stops at the lowest packages that have errors
 		if err := t.insertAllMutants(batch, invalid); err != nil {
 			return nil, err
 		}
-		failure := t.run(ctx, "build", "-trimpath", "-buildvcs=false", "-gcflags=odradek/...=-e", "-o", simulator,
-			"./sim/planted")
+		failure := t.run(ctx, "build", "-trimpath", "-buildvcs=false", allErrors, "-o", simulator, "./sim/planted")
 		if err := t.revert(); err != nil || failure == nil {
 			return invalid, err
 		}
@@ -169,6 +165,15 @@ func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid m
 }
 
 func (t *tree) insertAllMutants(batch map[int]*mutant, invalid map[int]bool) error {
+	for name, source := range generatedFiles { // any order: each file is written by itself
+		path := filepath.Join(t.root, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, []byte(source), 0o644); err != nil {
+			return err
+		}
+	}
 	byFile := map[string]map[int]*mutant{}
 	for id, m := range batch { // any order: insertMutants sorts them
 		if invalid[id] {

@@ -17,8 +17,7 @@ const pagePath = "sim/planted/results.md"
 type pageRow struct {
 	name, row, class string
 	oracle           string // that caught it; "missed", or "none" of a canary
-	seed, seconds    string
-	share            string // of the seeds that detect it; "": not measured
+	profile, seed    string
 }
 
 const (
@@ -26,12 +25,11 @@ const (
 	none   = "none"
 )
 
-var pageHead = []string{"| bug | row | class | caught by | seed | seconds | share |",
-	"|---|---|---|---|---|---|---|"}
+var pageHead = []string{"| bug | row | class | caught by | profile | seed |", "|---|---|---|---|---|---|"}
 
 func (r *pageRow) line() string {
-	return fmt.Sprintf("| [%s](bugs/%s.txt) | %s | %s | %s | %s | %s | %s |", r.name, r.name, r.row, r.class, r.oracle,
-		r.seed, r.seconds, r.share)
+	return fmt.Sprintf("| [%s](bugs/%s.txt) | %s | %s | %s | %s | %s |", r.name, r.name, r.row, r.class, r.oracle,
+		r.profile, r.seed)
 }
 
 // parsePage returns the rows of the page's table.
@@ -43,8 +41,7 @@ func parsePage(text string) (rows []pageRow) {
 			continue
 		}
 		name, _, _ = strings.Cut(name, "]")
-		cells = append(cells, "") // the share may be missing
-		rows = append(rows, pageRow{name, cells[1], cells[2], cells[3], cells[4], cells[5], cells[6]})
+		rows = append(rows, pageRow{name, cells[1], cells[2], cells[3], cells[4], cells[5]})
 	}
 	return rows
 }
@@ -56,13 +53,12 @@ func readPage(root string) ([]pageRow, error) {
 
 // rowOf is what a verdict says in the table.
 func rowOf(v *verdict) pageRow {
-	r := pageRow{name: v.bug.name, row: v.bug.row, class: string(v.bug.class), oracle: missed, seed: "", seconds: fmt.Sprintf("%.1f", v.seconds)}
+	r := pageRow{name: v.bug.name, row: v.bug.row, class: string(v.bug.class), oracle: missed, profile: v.bug.profile}
 	switch {
 	case v.bug.class == harmless && v.fine():
 		r.oracle = none
-	case v.err == nil && v.caught != nil:
+	case v.caught != nil:
 		r.oracle, r.seed = v.caught.oracle, strconv.Itoa(v.caught.seed)
-		r.share = v.share.String()
 	}
 	return r
 }
@@ -126,15 +122,11 @@ func rowNumber(row string) int {
 	return 1 << 20
 }
 
-func writePage(root string, all []bug, verdicts []verdict) error {
+func writePage(root string, all []bug, v *verdict, oracles map[string]string) error {
 	path := filepath.Join(root, pagePath)
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	oracles, err := oraclesOf(root)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, []byte(renderPage(string(text), all, verdicts, oracles)), 0o644)
+	return os.WriteFile(path, []byte(renderPage(string(text), all, []verdict{*v}, oracles)), 0o644)
 }

@@ -8,13 +8,13 @@ import (
 
 func TestRenderPage(t *testing.T) {
 	all := []bug{{name: "a", row: "own", class: easy}, {name: "b", row: "62", class: medium}, {name: "c", row: "9", class: easy}, {name: "d", row: "own", class: harmless}}
-	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | 7 | 1.0 |\n| [gone](x) | 1 | E | R9 | 7 | 1.0 |\n\n" + silentHead + "S1.\nend\n"
+	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | duel | 7 |\n| [gone](x) | 1 | E | R9 | duel | 7 |\n\n" + silentHead + "S1.\nend\n"
 	got := renderPage(before, all, []verdict{
-		{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}, seconds: 0.25, share: detectionRate{4, 40}},
-		{bug: &all[2], seconds: 9}, {bug: &all[3], seconds: 2}},
+		{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}},
+		{bug: &all[2]}, {bug: &all[3]}},
 		map[string]string{"R9": "", "P1": "", "log start": "", "S5": ""})
-	want := []pageRow{{"c", "9", "E", missed, "", "9.0", ""}, {"b", "62", "M", "R9", "7", "1.0", ""},
-		{"a", "own", "E", "P1", "3", "0.2", "4/40"}, {"d", "own", "canary", none, "", "2.0", ""}}
+	want := []pageRow{{"c", "9", "E", missed, "", ""}, {"b", "62", "M", "R9", "duel", "7"},
+		{"a", "own", "E", "P1", "", "3"}, {"d", "own", "canary", none, "", ""}}
 	if rows := parsePage(got); !reflect.DeepEqual(rows, want) {
 		t.Errorf("%+v; want %+v", rows, want)
 	}

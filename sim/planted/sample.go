@@ -5,14 +5,7 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"os/exec"
-	"slices"
-	"strconv"
-
-	"odradek/sim/scenario"
 )
-
-// sampleSeconds is the longest sweep that CI can afford for one bug.
-const sampleSeconds = 5
 
 // rotationSeed returns a number that changes with every commit to core. A rerun on the same commit tests the same bugs.
 func rotationSeed(root string) (uint64, error) {
@@ -25,19 +18,15 @@ func rotationSeed(root string) (uint64, error) {
 	return sum.Sum64(), nil
 }
 
-// sample returns the harmless canary bug, and n of the bugs that the last full run detected quickly. seed determines
+// sample returns the harmless canary bug, and n of the bugs that have a recorded seed. seed determines
 // the selection. Over many commits, CI therefore notices if any of these bugs is no longer detected.
 func sample(bugs []bug, last []pageRow, n int, seed uint64) []bug {
 	var quick, canaries []bug
 	for _, b := range bugs {
-		at := slices.IndexFunc(last, func(r pageRow) bool { return r.name == b.name })
-		switch {
-		case b.class == harmless:
+		if _, recorded := recordedSeed(last, &b); b.class == harmless {
 			canaries = append(canaries, b)
-		case at >= 0 && last[at].oracle != missed && slices.Contains(scenario.GeneratedProfiles(), b.profile):
-			if seconds, err := strconv.ParseFloat(last[at].seconds, 64); err == nil && seconds <= sampleSeconds {
-				quick = append(quick, b)
-			}
+		} else if recorded && !b.needsRelease() {
+			quick = append(quick, b)
 		}
 	}
 	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(quick), func(i, j int) { quick[i], quick[j] = quick[j], quick[i] })

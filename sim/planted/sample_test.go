@@ -9,13 +9,13 @@ import (
 )
 
 func TestSampleRotatesThroughQuickBugs(t *testing.T) {
-	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "slow"}, {name: "missed"}, {name: "new"},
+	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "missed"}, {name: "new"},
 		{name: "canary", class: harmless}}
 	for i := range bugs {
 		bugs[i].profile = scenario.Brief
 	}
-	last := []pageRow{{name: "a", seconds: "0.1"}, {name: "b", seconds: "2.0"}, {name: "c", seconds: "5.0"},
-		{name: "slow", seconds: "5.1"}, {name: "missed", oracle: missed, seconds: "0.1"}}
+	last := []pageRow{{name: "a", seed: "0"}, {name: "b", seed: "2"}, {name: "c", seed: "500"},
+		{name: "missed", oracle: missed}}
 	seen := map[string]bool{}
 	for turn := range uint64(20) {
 		got := sample(bugs, last, 2, turn)

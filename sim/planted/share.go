@@ -16,21 +16,17 @@ func (s detectionRate) String() string {
 	return fmt.Sprintf("%d/%d", s.detected, s.total)
 }
 
-// measureDetectionRate runs the number of seeds given by --share against a bug that the sweep has detected. It runs
-// none if the sweep already needed at least that many seeds.
-func (t *tree) measureDetectionRate(ctx context.Context, v *verdict, f *flags) (detectionRate, error) {
-	if v.caught.seed+1 >= f.share {
-		return detectionRate{1, v.caught.seed + 1}, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, f.patience)
-	defer cancel()
-	b, s := v.bug, detectionRate{total: f.share}
-	found, err := t.seeds(ctx, seedRange{b.profile, 0, f.share, b.allowed("D1") || b.allowed("D2")}, f.jobs,
-		func(finding) bool { return false })
-	for _, each := range found {
-		if b.detectedBy(each.oracle) {
+// measureDetectionRate runs a bug with each of the first seeds.
+func (r runner) measureDetectionRate(ctx context.Context, v *verdict, seeds int) (detectionRate, error) {
+	s := detectionRate{total: seeds}
+	for seed := range seeds {
+		found, err := r.firstFailure(ctx, []*verdict{v}, seed, seed)
+		if err != nil {
+			return s, err
+		}
+		if found != nil && v.bug.detectedBy(found.oracle) {
 			s.detected++
 		}
 	}
-	return s, err
+	return s, nil
 }

@@ -9,10 +9,9 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -25,59 +24,58 @@ type finding struct {
 
 // verdict is what became of a planted bug.
 type verdict struct {
-	bug     *bug
-	caught  *finding             // the first seed in which an oracle fired that its file names
-	others  []finding            // seeds before it in which another one did
-	alone   *silencedSweepResult // nil: not asked
-	share   detectionRate
-	seeds   int     // of the sweep, at most
-	seconds float64 // of the sweep
-	err     error   // it did not come to a sweep, or the sweep did not come to an end
+	bug    *bug
+	caught *finding             // a seed that fails one of the bug's oracles, and passes without the bug
+	others []finding            // seeds that have failed another oracle
+	alone  *silencedSweepResult // nil: not asked
+	share  detectionRate
+
+	next, limit int // the next seed of the search, and the one before which it ends
 }
 
 // fine reports whether it is as the file says: caught, or, of a canary, not.
 func (v *verdict) fine() bool {
 	if v.bug.class == harmless {
-		return v.err == nil && len(v.others) == 0
+		return v.next >= v.limit && len(v.others) == 0
 	}
-	return v.err == nil && v.caught != nil && (v.alone == nil || v.alone.Oracle == "")
+	return v.caught != nil && (v.alone == nil || v.alone.Oracle == "")
 }
 
-// sweep runs seeds from 0 on, up to as many as the class allows, until an oracle fires that the bug's file names. Seeds are handed out in order, and those
-// under way are run to their end: so the seed that is told is the lowest, however many are run at once.
-func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
-	v.bug, v.seeds = b, seedsOf[b.class]
-	if f.seeds > 0 {
-		v.seeds = min(v.seeds, f.seeds)
-	}
-	ctx, cancel := context.WithTimeout(ctx, f.patience)
-	defer cancel()
-	start := time.Now()
-	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs,
-		func(found finding) bool { return b.detectedBy(found.oracle) })
-	v.seconds = time.Since(start).Seconds()
-	v.judge(found)
-	v.err = err
-	if ctx.Err() != nil {
-		v.err = fmt.Errorf("the sweep timed out after %s", f.patience)
-	}
-	return v
+// runner runs seeds for a group of bugs.
+type runner struct {
+	binary string
+	like   *bug // any bug of the group
 }
 
-// seedRange are seeds of a profile, the last not among them.
-type seedRange struct {
-	profile   string
-	from, end int
-	shadow    bool // it doubles the time
+// A bug can make the simulator hang or exhaust the memory.
+const (
+	runTimeout = 3 * time.Minute
+	runMemory  = 2 << 30
+)
+
+// command returns a command of the simulator with some active bugs. Without any, all oracles run.
+func (r runner) command(ctx context.Context, active []*verdict, args ...string) *exec.Cmd {
+	var names []string
+	for _, v := range active {
+		names = append(names, v.bug.name)
+	}
+	if len(active) > 0 {
+		names = append(names, r.like.isolation().name)
+	}
+	cmd := exec.CommandContext(ctx, r.binary, args...)
+	cmd.Env = append(os.Environ(), mutantVariable+"="+strings.Join(names, ","))
+	return cmd
 }
 
-// seeds runs some seeds until stop says of a finding that it is enough, and returns what failed. A simulator that ends otherwise than a sweep does is an error.
-func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(finding) bool) ([]finding, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), "sim", "--seeds", fmt.Sprintf("%d-%d", r.from, r.end-1), "--jobs", strconv.Itoa(jobs), "--profile", r.profile,
-		"--shadow="+strconv.FormatBool(r.shadow))
-	cmd.Env, cmd.WaitDelay = append(os.Environ(), t.env...), 10*time.Second
-	var said bytes.Buffer
-	cmd.Stderr = &said
+// firstFailure runs the seeds from first to last until one fails. If the simulator hangs or crashes, the finding has
+// the oracle "crash", which no bug can name.
+func (r runner) firstFailure(ctx context.Context, active []*verdict, first, last int) (*finding, error) {
+	running, stop := context.WithTimeout(ctx, runTimeout)
+	defer stop()
+	cmd := r.command(running, active, "sim", "--seeds", fmt.Sprintf("%d-%d", first, last), "--jobs", "1",
+		"--profile", r.like.profile, "--shadow="+strconv.FormatBool(r.like.needsShadow()))
+	var stderr bytes.Buffer
+	cmd.Env, cmd.Stderr = append(cmd.Env, "GOMAXPROCS=1"), &stderr
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -85,40 +83,24 @@ func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(findi
 	if err != nil {
 		return nil, err
 	}
-	stopped := false // one interrupt is enough: another may come when it no longer listens, and end it by the signal
-	found, readErr := findings(out, func(found finding) {
-		if !stopped && stop(found) {
-			stopped = true
-			_ = cmd.Process.Signal(os.Interrupt) // it may be over by now
-		}
-	})
-	err = cmd.Wait()
-	var exit *exec.ExitError
-	switch {
-	case readErr != nil:
-		return found, readErr
-	case err != nil && (!errors.As(err, &exit) || exit.ExitCode() < 20 || exit.ExitCode() > 22):
-		return found, fmt.Errorf("the sweep failed: %w: %s", err, bytes.TrimSpace(said.Bytes()))
+	defer watchMemory(cmd.Process, runMemory)()
+	found, err := findings(out, func(finding) { stop() })
+	switch exit := cmd.Wait(); {
+	case len(found) > 0:
+		return &found[0], nil
+	case err != nil || exit == nil || ctx.Err() != nil:
+		return nil, errors.Join(err, ctx.Err())
+	case len(active) == 0:
+		return nil, fmt.Errorf("the simulator failed without a bug: %w: %s", exit, bytes.TrimSpace(stderr.Bytes()))
+	default:
+		return &finding{first, "crash", fmt.Sprintf("%v: %.200q", exit, stderr.String())}, nil
 	}
-	return found, nil
 }
 
 // detectedBy reports whether a finding of an oracle counts for a bug. The reference model always counts, because it
 // often fails before the oracles that the bug names.
 func (b *bug) detectedBy(oracle string) bool {
 	return b.allowed(oracle) || oracle == "model" && b.class != harmless
-}
-
-// judge finds the lowest seed in which an oracle fired that the bug's file names.
-func (v *verdict) judge(found []finding) {
-	slices.SortFunc(found, func(a, b finding) int { return a.seed - b.seed })
-	for i := range found {
-		if v.bug.detectedBy(found[i].oracle) {
-			v.caught = &found[i]
-			return
-		}
-		v.others = append(v.others, found[i])
-	}
 }
 
 var failedSeed = regexp.MustCompile(`^FAILED seed (\d+): [a-z]+: oracle (.+?): (.*)$`)

@@ -103,46 +103,53 @@ func (t *tree) build(ctx context.Context) error {
 	return t.run(ctx, "build", "-trimpath", "-o", simulator, "./sim/planted")
 }
 
-// isolate disables the oracles precondition, O9 and O10 unless the bug names them. They detect most bugs of the
-// controller and of tiered storage at once, so no run would reach the oracles that such a bug is meant to test.
-func (t *tree) isolate(b *bug) error {
+// isolation returns the change that disables the oracles precondition, O9 and O10 unless the bug names them. They
+// detect most bugs of the controller, of replication and of tiered storage at once, so no run would reach the oracles
+// that such a bug is meant to test.
+func (b *bug) isolation() bug {
+	change := bug{name: "without"}
+	if b.class != harmless && !b.allowed("precondition") {
+		change.name, change.edits = "without-preconditions", slices.Clone(noPreconditions)
+	}
 	if b.class != harmless && b.profile == scenario.Tier && !b.allowed("O9") && !b.allowed("O10") {
-		if err := t.change(noTierRules.path, noTierRules.apply); err != nil {
-			return fmt.Errorf("disabling the oracles O9 and O10: %w", err)
-		}
+		change.name, change.edits = change.name+"-tier-rules", append(change.edits, noTierRules)
 	}
-	if b.class == harmless || b.allowed("precondition") {
-		return nil
-	}
-	for _, e := range noPreconditions {
-		if err := t.change(e.path, e.apply); err != nil {
-			return fmt.Errorf("disabling the oracle precondition: %w", err)
-		}
-	}
-	return nil
+	return change
+}
+
+// isolations returns each result of isolation that changes something.
+func isolations() []bug {
+	return []bug{(&bug{}).isolation(), (&bug{profile: scenario.Tier}).isolation(),
+		(&bug{profile: scenario.Tier, oracles: []string{"precondition"}}).isolation()}
 }
 
 var noTierRules = edit{path: "sim/cluster/observe.go", old: "\t\tn.observeTier(ev)\n"}
 
 var noPreconditions = []edit{{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"},
+	{path: "sim/cluster/observe.go", old: "\t\tn.observeRoles(ev)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\t\tn.P.election.Observe(n.lastStep(), n.mono(), n.wakeUp())\n"},
 	{path: "sim/cluster/model_admin.go", old: "\t\tc.deadlines.Observe(n.lastStep(), n.mono(), c.working)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\tn.P.election.Track(n.lastStep(), n.mono())\n"}}
 
 // buildFor makes the simulator that can run a bug's profile.
 func (t *tree) buildFor(ctx context.Context, b *bug) error {
-	if err := t.isolate(b); err != nil {
+	isolation := b.isolation()
+	if err := t.plant(&isolation); err != nil {
 		return err
 	}
-	if b.profile != scenario.Upgrade {
-		return t.build(ctx)
+	if b.needsRelease() {
+		return t.buildWithRelease(ctx, b.release)
 	}
-	script := filepath.Join(t.from, "scripts", "releases")
-	out, err := exec.CommandContext(ctx, script, "--build", filepath.Join(t.root, simulator), t.root).CombinedOutput()
+	return t.build(ctx)
+}
+
+// saveSimulator copies the simulator out of the tree.
+func (t *tree) saveSimulator(path string) error {
+	built, err := os.ReadFile(filepath.Join(t.root, simulator))
 	if err != nil {
-		return fmt.Errorf("scripts/releases: %w\n%s", err, bytes.TrimSpace(out))
+		return err
 	}
-	return nil
+	return os.WriteFile(path, built, 0o755)
 }
 
 // compile compiles the packages that bugs change.

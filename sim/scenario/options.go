@@ -125,6 +125,7 @@ type Options struct {
 	FirstBoot   string // the flag that formats a dynamic quorum in such a run; "": the quorum is static
 
 	Tails          Tails
+	Race           Race
 	ParallelWrites bool // batches are prewritten, as on a node with four or more processors
 
 	PermanentFaults bool // after the fault phase, the workloads must finish on a sufficient subset of the nodes
@@ -268,6 +269,7 @@ func Between(rng *prng.Source, lo, hi int) int { return lo + rng.IntN(hi-lo+1) }
 func Draw(seed uint64, p Profile) Options {
 	o := drawAll(seed, p)
 	o.ParallelWrites, o.Tails = seed%1000 >= 500, drawTails(seed)
+	generateRace(&o)
 	if p.Release != nil {
 		o.Tails = Tails{} // the previous release must be able to start after a crash
 	}
@@ -564,6 +566,9 @@ func (o *Options) Lines() []string {
 		out = append(out, fmt.Sprintf("admin a%d requests=%d timeout.ms=%d patience=%s levels=%t", i, a.Requests, a.TimeoutMs, a.Patience, a.Levels))
 	}
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
+	if o.Race != "" {
+		out = append(out, "provoked race: "+string(o.Race))
+	}
 	out = append(out, o.diskLine())
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {

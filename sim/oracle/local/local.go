@@ -34,6 +34,8 @@ type Checker struct {
 
 	storedEpoch record.Epoch // the epoch of the last quorum state that the node stored
 
+	snapshotLoad contract.JobID // the latest read of a metadata snapshot
+
 	listedText string // the list of partitions that checkListed parsed last, followed by the results
 	listed     map[stream.ID]string
 	listedErr  error
@@ -67,6 +69,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkNotes(s)
 	c.checkPurges(s)
 	c.checkStartState(s)
+	c.checkSnapshotLoad(s)
 	c.records.Observe(s)
 	c.histories.observe(s)
 }

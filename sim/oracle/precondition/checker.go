@@ -38,6 +38,13 @@ type Checker struct {
 	fromPeer         bool // the current step handles a message of the metadata quorum
 	hasher           imagesum.Hasher
 	request          kmsg.Request // the request of the current step, or nil
+	brokers          brokerHealth
+}
+
+// brokerHealth is what the controller knows about brokers besides the metadata.
+type brokerHealth struct {
+	fitness oracle.Fitness
+	full    map[record.NodeID]bool // the brokers that have reported a full log directory to this process
 }
 
 // entry is a record at its place in the log.
@@ -50,7 +57,7 @@ type entry struct {
 
 // New returns the checker for a process that has recovered its metadata log.
 func New(run oracle.Run, node oracle.Node) *Checker {
-	c := &Checker{run: run, node: node}
+	c := &Checker{run: run, node: node, brokers: brokerHealth{full: map[record.NodeID]bool{}}}
 	dir := node.Disk.Root(0) + stream.MetadataName + "-0"
 	names, _ := node.Disk.Names(dir) // a new node has no log
 	for _, path := range oracle.LogFiles(dir, names) {
@@ -74,6 +81,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 		c.selectsReplicas = slices.ContainsFunc(s.Event.Boot.Config,
 			func(kv contract.KeyValue) bool { return kv.Key == "replica.selector.class" && kv.Value != "" })
 	}
+	c.brokers.fitness = s.Fitness
+	c.trackFullDisks()
 	c.fromPeer = s.Event.Kind == contract.EvAnswered || s.Event.Kind == contract.EvRequest &&
 		slices.Contains([]api.Key{api.Fetch, api.Vote, api.BeginQuorumEpoch, api.EndQuorumEpoch}, s.Event.Request.Key)
 	for i := range s.Effects.Disk {
@@ -166,7 +175,7 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 	for i, e := range change {
 		d := &decision{entry: e, start: c.beforeChange, end: c.latest, change: change,
 			first: i == 0, last: i == len(change)-1, request: c.request, uncleanByDefault: c.uncleanByDefault,
-			selectsReplicas: c.selectsReplicas}
+			selectsReplicas: c.selectsReplicas, brokerHealth: c.brokers}
 		if rules[e.record.Type()](d); d.broken != "" {
 			return fmt.Errorf("the %s record at offset %d breaks the rule that %s: %+v", e.record.Type(), e.offset,
 				d.broken, e.record)

@@ -3,6 +3,9 @@ package precondition
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -22,6 +25,7 @@ func registerBroker(d *decision, r *image.RegisterBrokerRecord) {
 		d.require(!registered || r.BrokerEpoch > old.Epoch, "broker epochs increase")
 		d.require(r.Fenced && !r.InControlledShutdown, "a new process starts fenced")
 		d.requireDeparture(r.BrokerID)
+		d.requireLossOfEligibility(old)
 	}
 	for feature, level := range d.before.Features() {
 		d.require(supports(r.Features, feature, level), "the broker supports level %d of %s", level, feature)
@@ -94,6 +98,12 @@ func serves(img *image.Image, p *image.Partition, id record.NodeID) bool {
 func registerController(d *decision, r *image.RegisterControllerRecord) {
 	d.requireLevel(image.MetadataVersion, levelControllers)
 	d.require(r.ControllerID >= 0 && r.IncarnationID != record.UUID{}, "a controller has an ID and an incarnation")
+	req, requested := d.request.(*kmsg.ControllerRegistrationRequest)
+	if old := d.before.Controller(r.ControllerID); requested && old != nil && evidence.Level(old.Features) > 0 {
+		dir, catchingUp := evidence.MetadataDirectory(req)
+		d.require(!catchingUp || slices.Contains(dir.Incarnations, old.IncarnationID),
+			"a registration that proves a restore stays until the controller has caught up (design record 36)")
+	}
 }
 
 func unregisterController(d *decision, r *image.UnregisterControllerRecord) {

@@ -37,6 +37,7 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 	if len(without(is.Unflushed, was.Unflushed)) > 0 {
 		d.requireNeedToFlush(t.Name)
 	}
+	d.requireRoles(t, r.PartitionID, was, is)
 	if d.broken != "" {
 		d.broken += fmt.Sprintf("; the partition was %+v", *was)
 	}

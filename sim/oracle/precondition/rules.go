@@ -58,6 +58,7 @@ var rules = map[image.Type]func(*decision){
 // The records of a change can have any order, so rules read other entities from start and end.
 type decision struct {
 	entry
+	brokerHealth
 	change      []entry
 	start, end  *image.Image // the metadata before and after the whole change
 	first, last bool         // the record's place in the change

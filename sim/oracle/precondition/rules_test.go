@@ -230,7 +230,7 @@ func TestForbiddenChanges(t *testing.T) {
 
 func TestLeaderExpandsItsISR(t *testing.T) {
 	for follower, allowed := range map[record.NodeID]bool{3: true, 4: false} { // broker 4 is fenced
-		c := &Checker{latest: cluster(t), request: &kmsg.AlterPartitionRequest{}}
+		c := &Checker{latest: cluster(t), request: proposal(0, 1, 2, follower)}
 		if err := c.check(records{change(same, nodes{1, 2, follower}, nil)}, 100); (err == nil) != allowed {
 			t.Errorf("replica %d: %v", follower, err)
 		}

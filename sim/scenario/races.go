@@ -1,0 +1,54 @@
+package scenario
+
+import (
+	"cmp"
+	"slices"
+)
+
+// ForProvokedRace is the PRNG stream that selects the race of a run. The next one selects its moments.
+const ForProvokedRace Purpose = 0x3660
+
+// Race is a fault that waits for a certain message or operation, which randomly timed faults seldom hit.
+type Race string
+
+// These are the races. Most runs have none.
+const (
+	LateMessages       Race = "late messages"
+	AlternatingLeaders Race = "alternating leaders"
+	FullAtCreation     Race = "disk full at creation"
+	SlowRestoredLog    Race = "slow restored voter"
+	SyncErrorAtPage    Race = "sync error at a new page"
+	PausedSweep        Race = "paused sweep"
+	LateRegistration   Race = "late rejection of a controller"
+)
+
+// generateRace gives a minority of the runs of some presets a race.
+func generateRace(o *Options) {
+	rng, p := Source(o.Seed, ForProvokedRace), o.Profile
+	switch fifth := rng.IntN(5); {
+	case p.Rate != Usual || p.Like != nil || p.Release != nil:
+	case p.Name == Rehearse: // it affects only clusters with an old metadata.version
+		o.Race = LateRegistration
+	case p.Name == Operator && fifth == 1 && o.Dirs == 1 && o.Txns.Version == 0:
+		o.Race, o.Journal = SyncErrorAtPage, Journal{Part: 1 << 20, Least: 2} // some syncs bypass the journal
+		o.Faults[FailedWriteback] = cmp.Or(o.Faults[FailedWriteback], o.Safety)
+		o.Topics[0].SegmentBytes = 1 << 20
+	case p.Name == Duel && fifth > 0 && o.keepsIsolatedLeadersEligible():
+		o.Race = AlternatingLeaders
+	case fifth > 0:
+	case p.Name == Brief && o.Faults[DiskFull] > 0:
+		o.Race = FullAtCreation
+	case p.Name == Operator:
+		o.Race = SlowRestoredLog
+	case p.Name == Tier && o.Tier.Replicas > 1:
+		o.Race = PausedSweep
+	case p.Name == Quorum, p.Name == Cluster, p.Name == Duel, p.Name == Change:
+		o.Race = LateMessages
+	}
+}
+
+// keepsIsolatedLeadersEligible reports whether brokers that cannot reach each other can take turns to append records.
+func (o *Options) keepsIsolatedLeadersEligible() bool {
+	return o.Eligible && !o.Nodes[0].Voter && o.Topics[0].MinInsync == o.BrokerCount() &&
+		slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Acks == 1 })
+}
