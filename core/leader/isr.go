@@ -141,6 +141,10 @@ func (l *Leader) MaybeAlterISR(rep *replica.Replica) {
 	}
 	l.alterPartition.wants[rep.ID] = true
 	l.alterPartition.pending = append(l.alterPartition.pending, rep.ID)
+	l.scheduleLagCheck()
+}
+
+func (l *Leader) scheduleLagCheck() {
 	if !l.alterPartition.begun {
 		l.alterPartition.begun = true
 		l.After(env.Key(env.TimerISR, 0), max(l.Config.Replication.LagMs/2, 1))
@@ -152,6 +156,10 @@ func (l *Leader) CheckLaggingFollowers() {
 	l.alterPartition.begun = false
 	for _, id := range l.replica.SortedReplicas() {
 		l.MaybeAlterISR(l.replica.Replicas[id])
+	}
+	// A partition that was already waiting behind an AlterPartition request has not scheduled the next check.
+	if len(l.alterPartition.pending) > 0 && l.Revision >= contract.RevisionOfDemotion {
+		l.scheduleLagCheck()
 	}
 }
 
