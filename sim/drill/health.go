@@ -66,11 +66,15 @@ func (d *Drill) writable(t *image.Topic, partition int32) bool {
 	return available >= min(needed, len(replicas))
 }
 
+// awaitEndOfDemotion waits while a broker is demoted. The oracle demotion limits this wait.
+func (d *Drill) awaitEndOfDemotion() {
+	d.await(never, func() bool { return d.w.DemotedAt == 0 || d.w.Now > d.w.DemotedAt+second })
+}
+
 // awaitHealthy waits until all nodes and replicas are in service. It reports false if the run has ended with corruption
 // that no replica can repair, or with a broker that an operator has cordoned.
 func (d *Drill) awaitHealthy() bool {
-	// The oracle demotion limits this wait.
-	d.await(never, func() bool { return d.w.DemotedAt == 0 || d.w.Now > d.w.DemotedAt+second })
+	d.awaitEndOfDemotion()
 	if !d.await(d.w.Now+10*second, func() bool { return d.describeUnhealthy() == "" }) {
 		d.note("skipped: %s", d.describeUnhealthy())
 		return false

@@ -247,6 +247,7 @@ func (d *Drill) endOutage() {
 	}
 	d.outage = outage{}
 	d.disconnect()
+	d.awaitEndOfDemotion() // an isolated broker can be demoted before a long session ends
 	d.requireWithin(d.electionBound()+d.fencingBound()+d.catchUpBound(), d.describeUnhealthy)
 }
 
