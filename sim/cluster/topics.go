@@ -14,7 +14,7 @@ func (n *Node) durableNow(topic string) bool {
 	}
 	img := n.P.View.Image
 	// The records of these topics may be deleted or compacted while their retries are acknowledged.
-	if topic == ChurnTopic || topic == ProbedLogTopic || img == nil {
+	if topic == ChurnTopic || topic == TransientTopic || topic == ProbedLogTopic || img == nil {
 		return false
 	}
 	return n.P.topicAt(img, topic).Durable()
@@ -51,4 +51,15 @@ func (w *World) Coordinators() int32 {
 		}
 	}
 	return 1
+}
+
+// TransientTopic is the topic that is deleted while transactions and consumers use it.
+const TransientTopic = "transient"
+
+// NewestImage returns the newest committed metadata, or nil if there is none or the only node is down.
+func (w *World) NewestImage() *image.Image {
+	if p := w.Nodes[0].P; w.Alone() && p != nil {
+		return p.View.Image
+	}
+	return w.Newest
 }

@@ -209,6 +209,7 @@ const (
 	ExemptOfflineDir
 	ExemptReplacedDisk
 	ExemptAdoption
+	ExemptProducerLimit
 	ExemptNoProducerIDs
 	ExemptSessionCache
 	ExemptCorruptResponse
@@ -454,6 +455,7 @@ var Names = [Kinds]string{
 	ExemptFullReplica:       "exemption from model, demotion and precondition: a broker reports a full log directory",
 	ExemptOfflineDir:        "exemption from model: the replica's log directory has failed",
 	ExemptReplacedDisk:      "exemption from model: a wiped or restored replica is not in sync yet",
+	ExemptProducerLimit:     "exemption from model: a new producer waits at a broker with a producer limit",
 	ExemptAdoption:          "exemption from model: the leader adopts records from the object store",
 	ExemptNoProducerIDs:     "exemption from model: the controller has not granted the broker any producer IDs",
 	ExemptSessionCache:      "exemption from model: the cache of fetch sessions may be full",

@@ -40,7 +40,7 @@ func generateExtras(o *Options) {
 	if !o.has("max.incremental.fetch.session.cache.slots") {
 		o.Node = append(o.Node, drawSessions(o.Seed, o.Clients)...)
 	}
-	if o.Txns.Version == 0 { // transactional applications must read every input record, with verification on
+	if o.Txns.Version == 0 { // only swarm runs combine transactions with these
 		if !o.Deletes {
 			drawRetention(o)
 			drawTrims(o)
@@ -58,7 +58,7 @@ func generateExtras(o *Options) {
 	if o.Disks.Every == 0 && o.Dirs > 1 && rng.IntN(2) == 0 {
 		o.Disks.Every = o.Safety / 10
 	}
-	if o.Quotas.Every == 0 && !o.has("authorizer.class.name") { // tenants have no ACLs
+	if o.Quotas.Every == 0 && !o.has("authorizer.class.name") { // only swarm runs have both
 		generateQuotas(o)
 	}
 }

@@ -119,11 +119,14 @@ func applicationFeatures() []Feature {
 				addStreams(rng, o)
 			}},
 		{Name: "transactions", In: func(o *Options) bool { return o.Txns.Version > 0 }, add: addTransactions, cost: 2},
+		{Name: "deletion in use", In: func(o *Options) bool { return o.DeletesInUse }, add: addDeletionInUse, cost: 2},
 		{Name: "small limits and choice points", In: func(o *Options) bool { return o.Limits > 0 },
 			add: func(rng *prng.Source, o *Options) {
 				o.Limits = Pick[limit.Scale](rng, 0, 7, 9, 14, 20).Variant(Between(rng, 1, 1<<20))
 				o.set(config.LimitScale, fmt.Sprint(o.Limits))
 			}},
+		{Name: "topic policy", In: func(o *Options) bool { return o.has(config.PolicyRulesKey) }, add: addTopicPolicy,
+			cost: 3},
 		{Name: "probers", In: (*Options).Probes, add: func(_ *prng.Source, o *Options) { o.Probers = true }},
 		{Name: "configuration changes", In: func(o *Options) bool { return len(o.Changes) > 0 }, add: addConfigChanges},
 	}
@@ -165,11 +168,14 @@ func addGroupCoordinator(rng *prng.Source, o *Options) {
 	}
 }
 
-// addTransactions adds applications that consume the first topic, which must therefore keep every record.
+// addTransactions adds applications that consume the first topic, which must therefore be durable.
 func addTransactions(rng *prng.Source, o *Options) {
 	addGroupCoordinator(rng, o)
 	o.addTxnStages(rng)
 	o.Groups.Deletes = false
+	if o.Clients[0].Keeps > 0 { // verification is off, so a delayed request of version 1 could leave a transaction open
+		o.Txns.Version = 2
+	}
 	t, c := &o.Topics[0], &o.Clients[0]
 	t.FlushMessages, t.FlushMs = 1, 0
 	c.Idempotent, c.Acks, c.Trims, c.Alters = true, -1, 0, 0
@@ -185,4 +191,15 @@ func addShares(rng *prng.Source, o *Options) {
 	o.Shares = generateShareClients(rng, o.BrokerCount())
 	o.Shares.StateReplicas = o.BrokerCount()
 	generateShareSettings(rng, o)
+}
+
+// ForInUse is the PRNG stream of the workload that deletes topics and groups in use.
+const ForInUse Purpose = 0x9100
+
+func addDeletionInUse(rng *prng.Source, o *Options) {
+	addGroupCoordinator(rng, o)
+	chosen := o.Node
+	o.DeletesInUse, o.Node = true, nil
+	o.generateSmallInternalTopics(rng)
+	o.Node = append(o.Node, chosen...) // the settings of other features take precedence
 }

@@ -26,6 +26,7 @@ type MirrorOptions struct {
 	Unclean      bool // one topic has unclean leader elections
 	Recreates    bool // the topic that may have unclean elections is deleted and recreated
 	Deletes      bool // retention and DeleteRecords advance log start offsets
+	OneSided     bool // some topics and groups exist in only one cluster
 	Throttle     int64
 	LinkFaults   bool // the link between the clusters is slow or partitioned at times, and old requests arrive again
 }
@@ -68,6 +69,8 @@ func generateMirrorOptions(rng *prng.Source) MirrorOptions {
 }
 
 func (o *Options) generateMirrorSettings(rng *prng.Source) {
+	own := Source(o.Seed, ForMirror+2)
+	o.Mirror.OneSided = own.IntN(5) == 0
 	o.set("mirror.sources.dir", "/sources")
 	o.set("mirror.sync.interval.ms", Pick(rng, "200", "500"))
 	o.generateSmallInternalTopics(rng)

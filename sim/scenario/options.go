@@ -130,6 +130,8 @@ type Options struct {
 
 	PermanentFaults bool // after the fault phase, the workloads must finish on a sufficient subset of the nodes
 
+	DeletesInUse bool // a topic and a group are deleted while clients use them
+
 	Probers bool           // the run has probers, whatever its seed
 	Changes []ConfigChange // in the order in which an operator makes them
 }
@@ -527,6 +529,9 @@ func (o *Options) Lines() []string {
 	}
 	if o.PermanentFaults {
 		out = append(out, "the nodes that the cluster does not need get permanent faults after the fault phase")
+	}
+	if o.DeletesInUse {
+		out = append(out, "a topic and a group are deleted while clients use them")
 	}
 	out = append(out, o.Groups.lines()...)
 	if o.BrokerFlush > 0 {

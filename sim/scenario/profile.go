@@ -39,18 +39,24 @@ const (
 	Low      = "low" // few records and faults, long silences
 )
 
-// All selects a profile at random for each seed. It leaves out Upgrade and Rehearse, which modify the
-// scenarios of the other profiles, and those that set notInAll.
+// All selects a profile at random for each seed. It leaves out only Upgrade, which needs a special build.
 const All = "all"
+
+// swarmWeight is how many times as often as a preset All selects Swarm, in which the features meet.
+const swarmWeight = 4
 
 // Of returns the profile in which a seed runs. For All, the choice has its own PRNG stream, because
 // other decisions depend on the remainders of the seed.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		rows := slices.DeleteFunc(profileTable(),
-			func(row profileSpec) bool { return row.generate == nil || row.notInAll })
+		names := slices.Repeat([]string{Swarm}, swarmWeight-1)
+		for _, row := range profileTable() {
+			if !row.needsRelease {
+				names = append(names, row.name)
+			}
+		}
 		rng := Source(seed, ForProfile)
-		p.Name = Pick(&rng, rows...).name
+		p.Name = Pick(&rng, names...)
 	}
 	return p
 }

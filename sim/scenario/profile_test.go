@@ -7,7 +7,7 @@ import "testing"
 func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	const period = 30
 	seen := map[string]map[uint64]bool{}
-	for seed := range uint64(3000) {
+	for seed := range uint64(10_000) {
 		name := Profile{Name: All, Rate: Usual}.Of(seed).Name
 		if seen[name] == nil {
 			seen[name] = map[uint64]bool{}
@@ -16,8 +16,7 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	}
 	for _, name := range ProfileNames() {
 		want := period
-		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier || name == Mirror ||
-			name == Swarm || name == Healing || name == HalfDead {
+		if name == Upgrade {
 			want = 0
 		}
 		if got := len(seen[name]); got != want {

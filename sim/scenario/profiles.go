@@ -31,7 +31,6 @@ type profileSpec struct {
 	recreates           bool // power losses may follow the recreation of a topic
 	permanentFaults     bool // some runs must make progress while nodes stay out
 	needsRelease        bool // it runs only in a simulator that has a released version built in
-	notInAll            bool // adding it to All would change the profile of every recorded seed
 }
 
 // profileTable returns all profiles. It is a function because the generator functions read the table: as a variable it
@@ -86,20 +85,20 @@ func profileTable() []profileSpec {
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true},
 		{name: Registry, summary: "test concurrent writes to the schema registry",
 			generate: generateRegistry, clients: 1, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true, permanentFaults: true},
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, permanentFaults: true},
 		{name: Share, summary: "test share groups and dead-letter topics",
 			generate: generateShare, clients: 1, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true, permanentFaults: true},
+			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, permanentFaults: true},
 		{name: Tier, summary: "test tiered storage, backup and restore",
 			generate: generateTier, clients: 1, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true},
 		{name: Mirror, summary: "test mirroring, failover and failback between two clusters",
 			generate: generateMirror, clients: 1, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true},
 		healingProfile(longWait), halfDeadProfile(longWait, someBytes),
 		{name: Swarm, summary: "combine a random subset of all features, faults and settings",
 			generate: swarmCluster, clients: 2, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: generateUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
@@ -110,13 +109,13 @@ func profileTable() []profileSpec {
 func healingProfile(fetchWaitMs []int32) profileSpec {
 	return profileSpec{name: Healing, summary: "test self-healing with a broker that stays down",
 		generate: generateHealing, clients: 1, faultPhase: []Time{4 * Second, 8 * Second}, batches: manyBatches,
-		fetchWaitMs: fetchWaitMs, fetchMinBytes: []int32{1}, replicated: true, notInAll: true}
+		fetchWaitMs: fetchWaitMs, fetchMinBytes: []int32{1}, replicated: true}
 }
 
 func halfDeadProfile(fetchWaitMs, fetchMinBytes []int32) profileSpec {
 	return profileSpec{name: HalfDead, summary: "test demotion with hung or slow disks and links",
 		generate: generateHalfDead, clients: 4, faultPhase: []Time{Second},
-		fetchWaitMs: fetchWaitMs, fetchMinBytes: fetchMinBytes, replicated: true, notInAll: true}
+		fetchWaitMs: fetchWaitMs, fetchMinBytes: fetchMinBytes, replicated: true}
 }
 
 func manyBatches(rng *prng.Source) int { return Between(rng, 40, 120) }
@@ -147,8 +146,7 @@ func DescribeProfiles() (text string) {
 	for _, row := range profileTable() {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
-	return text + fmt.Sprintf(format, All,
-		"choose a random profile per seed, from single to operator")
+	return text + fmt.Sprintf(format, All, "choose any of these profiles for each seed, except upgrade")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

@@ -155,7 +155,7 @@ func (r *churning) begin() {
 	if r.left = rng.IntN(5); r.recreation != nil {
 		r.left += journaledBatches
 	}
-	r.trim = trimming{topic: cluster.ChurnTopic, steps: rng.IntN(5)}
+	r.trim = trimming{topic: cluster.ChurnTopic, steps: rng.IntN(5), loose: r.c.W.Opt.Retains}
 }
 
 func (r *churning) Lost() {

@@ -46,6 +46,9 @@ func (l *quotaAdmin) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	l.busy, l.nextAt = true, now+1+Time(l.rng.N(uint64(l.client.W.Opt.Quotas.Every)))
+	if cfg := l.client.W.Nodes[0].Cfg; cfg != nil && cfg.Authorizer && l.rng.IntN(3) == 0 {
+		return l.changeACL()
+	}
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	req.Version = int16(l.rng.IntN(2))
 	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User,
@@ -66,6 +69,20 @@ func (l *quotaAdmin) Poll(now Time) kmsg.Request {
 	}
 	req.Entries = append(req.Entries, e)
 	return req
+}
+
+// changeACL grants or revokes the tenants' access to all topics, so that both permitted and denied requests meet a
+// quota.
+func (l *quotaAdmin) changeACL() kmsg.Request {
+	principal := "User:" + tenantName
+	if l.rng.IntN(3) == 0 {
+		return &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{{Principal: &principal,
+			ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny}}}
+	}
+	return &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{Principal: principal,
+		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "*", Host: "*", Operation: kmsg.ACLOperationAll,
+		ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, PermissionType: kmsg.ACLPermissionTypeAllow}}}
 }
 
 // tenant uses as much bandwidth as it can. It repeatedly reads a topic from the start, or produces to a topic that does

@@ -164,8 +164,12 @@ func (t *txnPipeline) work() {
 }
 
 func (t *txnPipeline) createTopicRequest(s *txnStage) kmsg.Request {
+	configs := []string{"internal.segment.bytes", "1000", "flush.messages", "1"}
+	if t.driver.Opt.Retains { // The check needs all output. Package inuse has transactional output with retention.
+		configs = append(configs, "retention.ms", "-1", "retention.bytes", "-1")
+	}
 	return requests.CreateTopic(s.outputTopic, s.opt.Partitions, max(t.driver.Opt.Topics[0].Replicas, 1), 1000,
-		"internal.segment.bytes", "1000", "flush.messages", "1")
+		configs...)
 }
 
 func (t *txnPipeline) done(d *proto.Completion) {
@@ -343,6 +347,9 @@ func (t *txnPipeline) missingOutput(name string, at proto.TopicPartition, offset
 	for _, s := range t.stages {
 		seen, exists := s.outputs[name]
 		if !exists {
+			if s.first && offset < t.driver.Findings().Deletable(at.Topic, at.Partition) {
+				return "" // retention has deleted the input
+			}
 			if read && (s.committed[at] > offset || t.driver.Now > t.driver.Healed+lostOutputTimeout) &&
 				t.exemptsDelay(s.affectedByDelay) {
 				return ""

@@ -165,7 +165,8 @@ func (r *ruling) configsError(of alteredResource, was, is map[string]string) err
 			return errcode.InvalidConfig
 		case !exists:
 			return missing
-		case r.image.Mirrored(t.ID).ReadOnly() && was["cleanup.policy"] != is["cleanup.policy"]:
+		case r.image.Mirrored(t.ID).ReadOnly() && was["cleanup.policy"] != is["cleanup.policy"],
+			r.breaksPolicy(t.Name, r.effective(was), r.effective(is)):
 			return errcode.PolicyViolation
 		}
 		return errcode.None

@@ -18,6 +18,7 @@ type exemptions struct {
 	replicaFull        bool // the broker has learned that a replica of the partition is in a full directory
 	replaced           bool // the replica was lost with its disk
 	adopting           bool
+	limitsProducers    bool
 }
 
 // AddCauses records the causes of a step during which the request was in flight.
@@ -39,6 +40,7 @@ func (r *replicaView) exemptionsFor(own []replicaSample) (e exemptions) {
 	}
 	e.dirFull, e.dirFailed = r.causes.LowSpace&dirs != 0, r.failedDirs&dirs != 0
 	e.replicaFull, e.adopting = r.causes.HasFullReplica(r.part), r.causes.Adopts(own[0].id, r.part.LeaderEpoch)
+	e.limitsProducers = r.logs.host.Settings(r.image).LimitsProducers
 	return e
 }
 
@@ -51,6 +53,7 @@ func (r *replicaView) countExemptions(fits func() bool) {
 		{&r.dirFull, mark.ExemptFullDir}, {&r.dirFailed, mark.ExemptOfflineDir},
 		{&r.replicaFull, mark.ExemptFullReplica}, {&r.replaced, mark.ExemptReplacedDisk},
 		{&r.adopting, mark.ExemptAdoption}, {&r.suspect, mark.ExemptCorruptResponse},
+		{&r.limitsProducers, mark.ExemptProducerLimit},
 	} {
 		if *e.applies {
 			*e.applies = false

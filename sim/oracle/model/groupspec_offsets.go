@@ -176,7 +176,7 @@ func (r *groupRequest) commitInTransaction() {
 		})
 	}
 	now := &groupRequest{groupTurn: r.groupTurn, id: r.id}
-	if !r.decided {
+	if !r.wrote { // a topic may be deleted and created again in the meantime
 		r.image = step.Image
 	}
 	if allow(now.route()...); now.c == nil {
@@ -202,8 +202,8 @@ func (r *groupRequest) commitInTransaction() {
 		if len(pairs) == 0 || b.ProducerEpoch != q.ProducerEpoch || !slices.EqualFunc(pairs, written, bytes.Equal) {
 			continue
 		}
-		if now.c.verified = append(now.c.verified, b.BaseOffset); !r.decided { // or a retry has the same offsets
-			r.c, r.g, r.needs = now.c, now.g, b.NextOffset()
+		if now.c.verified = append(now.c.verified, b.BaseOffset); !r.wrote { // or a retry has the same offsets
+			r.c, r.g, r.needs, r.wrote = now.c, now.g, b.NextOffset(), true
 			r.acceptNow(nil)
 		}
 	}

@@ -27,6 +27,7 @@ type groupRequest struct {
 	rejections []errcode.Code
 	remote     bool // the result also depends on another broker, so the response has no deadline
 
+	wrote         bool // the offsets of a TxnOffsetCommit request are in the log
 	changesShares bool // it alters or deletes the offsets of a share group
 
 	decided   bool

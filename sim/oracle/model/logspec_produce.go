@@ -180,6 +180,7 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.logs.host.Settings(r.image).LimitsProducers,
 			errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
+		c.may(b.Idempotent() && !p.known && r.limitsProducers, errcode.NotEnoughReplicas)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)
 		if isTransactional(b) && !duplicate && (p.first < 0 || p.epoch != b.ProducerEpoch) {

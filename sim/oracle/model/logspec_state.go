@@ -61,6 +61,7 @@ type LogSettings struct {
 	Rack                              string
 	RackAware, Verifies               bool // replica.selector.class is set; partitions of transactions are verified
 	FetchMaxBytes, MaxTxnTimeoutMs    int32
+	LimitsProducers                   bool // producer.state.max.bytes is set
 	SessionSlots                      int
 	LimitsProducers                   bool // producer.state.max.bytes is set
 	ProducerExpiryMs, CommitTimeoutMs int64

@@ -89,6 +89,9 @@ func (r *ruling) reassign(topic string, index int32, target []int32, mayResize b
 		return errcode.InvalidReplicaAssignment
 	case !mayResize && len(target) != len(p.Target()):
 		return errcode.InvalidReplicationFactor
+	case r.breaksPolicy(topic, counted("replication.factor", len(p.Former())),
+		counted("replication.factor", len(target))):
+		return errcode.PolicyViolation
 	}
 	// The request drops the replicas that only the previous target needed. They may be the only ones that can lead.
 	stays := func(id record.NodeID) bool {

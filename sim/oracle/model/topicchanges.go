@@ -58,6 +58,11 @@ func (r *ruling) createTopic(t *kmsg.CreateTopicsRequestTopic, out *kmsg.CreateT
 	if code != errcode.None {
 		return code
 	}
+	values := r.effective(configs)
+	values["partitions"], values["replication.factor"] = strconv.Itoa(len(assignment)), strconv.Itoa(factor)
+	if r.breaksPolicy(t.Topic, nil, values) {
+		return errcode.PolicyViolation
+	}
 	if created, ok := r.decision.After.Topic(t.Topic); ok {
 		out.TopicID = created.ID
 	}
@@ -269,6 +274,9 @@ func (r *ruling) growTopic(asked *kmsg.CreatePartitionsRequestTopic, validateOnl
 		if assignment[i] = a.Replicas; !r.canHold(a.Replicas, factor) {
 			return errcode.InvalidReplicaAssignment
 		}
+	}
+	if r.breaksPolicy(t.Name, counted("partitions", len(t.Partitions)), counted("partitions", int(asked.Count))) {
+		return errcode.PolicyViolation
 	}
 	if !validateOnly {
 		r.addPartitions(t.Name, len(t.Partitions), assignment, factor)

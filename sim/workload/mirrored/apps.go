@@ -111,8 +111,8 @@ func (a *apps) pipeline(s *workload.Script) {
 	}
 }
 
-// declaresOutputs reports whether the pipeline's commits depend only on ordersTopic, and the mirror is told so. That
-// matters most with a throttle, which makes topics lag.
+// declaresOutputs reports whether the mirror's spec declares ordersTopic as the pipeline's only output. Runs with a
+// throttle do so, because their topics lag.
 func (x *side) declaresOutputs() bool { return x.opt.Throttle > 0 }
 
 // outputReference returns the metadata of a commit, which checkCopiedOffsets reads.

@@ -55,6 +55,15 @@ func (x *side) localSettings() [][2]string {
 		{"min.cleanable.dirty.ratio", "0.01"}, {"min.insync.replicas", "1"}}
 }
 
+// tierSettings returns the properties that make a topic keep only its active segment on disk, if the cluster has an
+// object store.
+func (x *side) tierSettings() [][2]string {
+	if !x.w.Opt.Tier.Enabled {
+		return nil
+	}
+	return [][2]string{{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}}
+}
+
 func (x *side) createTopic(s *workload.Script, name string) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: x.replicas()}
 	settings := append(x.localSettings(), [2]string{"segment.ms", segmentMs}, [2]string{"max.message.bytes", "1000000"})
@@ -65,7 +74,7 @@ func (x *side) createTopic(s *workload.Script, name string) {
 	case name == ordersTopic && x.opt.Deletes:
 		settings = append(settings, [2]string{"retention.bytes", "600"})
 	case name == ledgerTopic:
-		topic.NumPartitions = x.opt.Partitions
+		topic.NumPartitions, settings = x.opt.Partitions, append(settings, x.tierSettings()...)
 	}
 	for _, kv := range settings {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: kv[0], Value: &kv[1]})
@@ -78,7 +87,7 @@ func (x *side) createTopic(s *workload.Script, name string) {
 }
 
 func (x *side) deleteTopic(s *workload.Script, name string) {
-	id := x.model.Logs(name)[0].ID.Topic
+	id := x.topicID(name)
 	s.Insist(func() bool {
 		s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}},
 			TimeoutMillis: 1000})

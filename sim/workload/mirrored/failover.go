@@ -100,6 +100,7 @@ const pointsPerSync = 7
 func (x *side) cutOver(s *workload.Script) {
 	source := x.other
 	x.catchUp(s)
+	x.awaitTrueReports(s)
 	if x.opt.Recreates {
 		source.runAndWait(s, (&apps{side: source}).resetOutput)
 		x.awaitCaughtUp(s)

@@ -154,6 +154,7 @@ func (c *client) Done(d *proto.Completion) {
 	h, result := c.h, mirroring.Result{ID: c.calls[d.ID].ID, Response: d.Response, Err: d.Err}
 	if c.side == mirroring.Local {
 		h.x.recordStoredOffsets(c.calls[d.ID].Request, d.Response)
+		h.x.annotate(d.Response)
 	}
 	if delete(c.calls, d.ID); c.side == mirroring.Source && h.x.now() < h.x.link.cutUntil {
 		result.Response, result.Err = nil, fmt.Errorf("the link is cut: %w", proto.ErrUnreachable)

@@ -3,6 +3,7 @@ package mirrored
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/clientlib/proto"
 	"odradek/core/mirror"
@@ -43,10 +44,15 @@ func (r *run) operate(s *workload.Script) {
 		s.SleepUpTo(second)
 		standby.alterMirror(s, mirror.Resume)
 	}
+	checkOneSided := func() {}
+	if r.opt.OneSided {
+		checkOneSided = standby.diverge(s)
+	}
 	r.step = "waiting for the end of the faults"
 	s.Insist(func() bool { return !r.inFaultPhase() })
 	primary.stopApps(s)
 	standby.cutOver(s)
+	checkOneSided()
 	standby.startApps()
 	standby.stopApps(s)
 	standby.runAndWait(s, standby.readOwnLogs)
@@ -64,7 +70,15 @@ func (x *side) createMirror(s *workload.Script) {
 	if x.copiesACLs() {
 		spec.ACLs = []string{appPrincipal + "*"}
 	}
-	for _, kv := range x.localSettings() {
+	if x.opt.OneSided {
+		spec.Topics = append(slices.Clone(x.topics), oneSidedPrefix+"*")
+	}
+	settings := x.localSettings()
+	if !x.opt.Compacted && !x.opt.Deletes { // the overrides apply to all topics
+		settings = append(settings, x.tierSettings()...)
+	}
+	slices.SortFunc(settings, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
+	for _, kv := range settings {
 		spec.Configs = append(spec.Configs, mirror.Config{Name: kv[0], Value: kv[1]})
 	}
 	x.step = "creating the mirror"

@@ -31,7 +31,7 @@ const (
 	// May have unclean elections or be recreated; it has no transactions, because those could then hang.
 	ordersTopic = "orders"
 	ledgerTopic = "ledger"
-	tableTopic  = "table" // compacted
+	tableTopic  = "state" // compacted
 )
 
 // run is the state that both clusters share.
@@ -84,7 +84,11 @@ func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
 }
 
 func (x *side) Prepare() {
-	x.w.OnStep = func(n *cluster.Node, _ *contract.Effects) {
+	tiering := x.w.OnStep
+	x.w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
+		if tiering != nil {
+			tiering(n, fx)
+		}
 		x.model.Observe(cluster.LastStep(n), nodeCore{n}, x.wall())
 		x.runMachines(n)
 	}
