@@ -36,23 +36,22 @@ jobs:
       fail-fast: false # report the failures of every shard
       matrix:
         shard: [0, 1, 2, 3, 4, 5, 6, 7]
-    env:
-      SHARD: ${{ matrix.shard }}
-      SHARDS: 8
-      SEEDS_PER_SHARD: 1000
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
       - run: CGO_ENABLED=0 go build -o odradek .
-      # Each run and each shard gets its own range of seeds. A re-run of a failed job repeats the same range.
+      # Each shard continues from the coverage of its last passing night, and starts at a random seed without one.
+      - uses: actions/cache@v4
+        with:
+          path: coverage.json
+          key: coverage-${{ matrix.shard }}-${{ github.run_id }}
+          restore-keys: coverage-${{ matrix.shard }}-
       # Exit codes: 20 crash, 21 liveness failure, 22 violated guarantee.
       - name: Sweep
         shell: bash # enables pipefail, so that tee does not hide the exit code
-        run: |
-          first=$(((GITHUB_RUN_NUMBER * SHARDS + SHARD) * SEEDS_PER_SHARD))
-          ./odradek sim --profile all --seeds "$first-$((first + SEEDS_PER_SHARD - 1))" --jobs "$(nproc)" 2>&1 | tee sweep.txt
+        run: ./odradek sim --profile all --for 1h --coverage-file coverage.json 2>&1 | tee sweep.txt
       # sweep.txt contains the command that replays each failing seed. Replay it with this binary.
       - if: failure()
         uses: actions/upload-artifact@v4

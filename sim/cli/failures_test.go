@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"os"
 	"testing"
 
 	"odradek/sim"
@@ -19,11 +20,11 @@ func TestSummary(t *testing.T) {
 	}
 	summarize(&out, f, []failure{{48, sim.Correctness, "durable", "an acknowledged batch is not on the disk"},
 		{58, sim.Correctness, "R4", "other"}, {5, sim.Correctness, "R4", "t0-0: offset 0 held 8589934593 and 4294967297\nmore"}})
-	const want = `
+	want := `
 3 seeds failed
   R4                     5 58   t0-0: offset 0 held c1-000001 and c0-000001
   durable                48   an acknowledged batch is not on the disk
-next: odradek sim shrink --seed 5 --profile brief --html seed-5.html
+next: ` + quoted(os.Args[0]) + ` sim shrink --seed 5 --profile brief --html seed-5.html
 
 `
 	if out.String() != want {

@@ -71,7 +71,7 @@ func Rehearse(
 	} else if err := writeRehearsal(path, spec); err != nil {
 		return Rehearsed{}, fmt.Errorf("--save: %w", err)
 	}
-	s := runSeeds(ctx, errOut, errOut, f, first, last)
+	s := runSeeds(ctx, errOut, errOut, f, planRange(first, last))
 	r := Rehearsed{Seeds: s.seeds, Raised: s.marks[mark.LevelRaised], WentBack: s.marks[mark.WentBack]}
 	summarize(errOut, f, s.failures)
 	for _, failed := range s.failures {

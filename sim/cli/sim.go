@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
@@ -55,6 +57,9 @@ type flags struct {
 	rate     string
 	drawn    scenario.Profile // of the two
 
+	length       string // of --for
+	coverageFile string
+
 	recordings []string         // that seeds vary, or that are judged
 	rehearsal  string           // the file of a cluster that worlds are like
 	release    scenario.Release // that is built in; nil: none
@@ -62,7 +67,7 @@ type flags struct {
 
 // again is the command that runs a seed of a sweep again.
 func (f *flags) again(seed uint64) string {
-	cmd := fmt.Sprintf("odradek sim --seed %d", seed)
+	cmd := fmt.Sprintf("%s sim --seed %d", programName(os.Args[0]), seed)
 	if f.drawn.Release != nil {
 		cmd = fmt.Sprintf("scripts/releases --seed %d", seed)
 	}
@@ -86,6 +91,17 @@ func (f *flags) again(seed uint64) string {
 	return cmd
 }
 
+// goRunBinary matches the temporary and the cached binaries of go run.
+var goRunBinary = regexp.MustCompile(`(?:/go-build\d+/b\d+/exe|/[0-9a-f]{2}/[0-9a-f]+-d)/(odradek|planted)(?:\.exe)?$`)
+
+// programName returns the shell words that start a binary again.
+func programName(path string) string {
+	if m := goRunBinary.FindStringSubmatch(filepath.ToSlash(path)); m != nil {
+		return map[string]string{"odradek": "go run .", "planted": "go run ./sim/planted"}[m[1]]
+	}
+	return quoted(path)
+}
+
 // quoted is a path as a shell takes it.
 func quoted(path string) string {
 	if strings.Trim(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/-") == "" {
@@ -106,6 +122,9 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 			"determines the scenario")}
 	}
 	f.recordings = append(f.recordings, args...)
+	if cmd.Flags().Changed("for") && !cmd.Flags().Changed("profile") && len(f.recordings) == 0 {
+		f.profile = scenario.All
+	}
 	if f.drawn, err = scenario.ParseProfile(f.profile, f.rate); err != nil {
 		return UsageError{err}
 	}
@@ -139,7 +158,7 @@ func Command() *cobra.Command { return CommandWith(nil) }
 func CommandWith(release scenario.Release) *cobra.Command {
 	f := flags{release: release}
 	cmd := &cobra.Command{
-		Use:   "sim [--seed N | --seeds A-B]",
+		Use:   "sim [--seed N | --seeds A-B | --for DURATION]",
 		Short: "Run the broker in a deterministic fault simulator",
 		Long: `Run the broker's production code with a simulated clock, disk, network and clients, and inject
 faults. Oracles (invariant checks) verify the broker after every event. The seed determines every
@@ -152,7 +171,8 @@ Exit codes:
   22  correctness failure: a guarantee was violated`,
 		Example: `  odradek sim --seed 42
   odradek sim --seed 42 --trace trace.txt
-  odradek sim --seeds 0-9999 --jobs 2
+  odradek sim --seeds 0-9999 --profile all
+  odradek sim --for 10m --coverage-file coverage.json
   odradek sim --recording node-*.odr
   odradek sim --recording node-*.odr --seeds 0-999`,
 		Args: cobra.ArbitraryArgs,
@@ -160,27 +180,20 @@ Exit codes:
 			if err := f.choose(cmd, args); err != nil {
 				return err
 			}
-			if len(f.recordings) > 0 && f.seeds == "" && !cmd.Flags().Changed("seed") {
+			if len(f.recordings) > 0 && !f.sweeps(cmd) && !cmd.Flags().Changed("seed") {
 				return checkRecordings(cmd.OutOrStdout(), cmd.ErrOrStderr(), f.recordings)
 			}
 			if err := f.modelOnRecordings(cmd.ErrOrStderr()); err != nil {
 				return err
 			}
-			if f.seeds == "" {
+			if !f.sweeps(cmd) {
 				return one(cmd.OutOrStdout(), &f)
 			}
-			if cmd.Flags().Changed("seed") || f.trace != "" || f.history != "" || f.pages != "" || f.edit != "" {
-				return UsageError{errors.New("--seeds cannot be combined with --seed, --trace, --history, --edit or " +
-					"--html, which apply to a single run")}
-			}
-			first, last, err := parseSeeds(f.seeds)
+			p, err := f.plan(cmd)
 			if err != nil {
 				return UsageError{err}
 			}
-			if f.jobs < 1 {
-				return UsageError{fmt.Errorf("invalid --jobs %d: must be at least 1", f.jobs)}
-			}
-			return sweep(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr(), &f, first, last)
+			return sweep(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr(), &f, p)
 		},
 	}
 	f.register(cmd)
@@ -194,8 +207,12 @@ func (f *flags) register(cmd *cobra.Command) {
 		"random seed that determines the scenario and faults of a single simulation (default: 0)")
 	cmd.Flags().StringVar(&f.seeds, "seeds", "",
 		"run one simulation for each seed in this inclusive range, such as 0-999")
+	cmd.Flags().StringVar(&f.length, "for", "", "for this `duration`, such as 10m, run the seeds with the least-tried "+
+		"features,\nfaults and rare states; the default profile is then all")
+	cmd.Flags().StringVar(&f.coverageFile, "coverage-file", "",
+		"with --for, continue from the coverage in this file, and update it")
 	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0),
-		"with --seeds, the number of simulations to run in parallel")
+		"with --seeds or --for, the number of simulations to run in parallel")
 	cmd.Flags().StringVar(&f.trace, "trace", "",
 		"write a trace of the run to this file: each simulated event and each action of the broker, one per line")
 	cmd.Flags().StringVar(&f.history, "history", "",
@@ -218,8 +235,8 @@ func (f *flags) register(cmd *cobra.Command) {
 		"simulate the cluster in this file, which is written by\nodradek cluster features upgrade --rehearse")
 	cmd.Flags().BoolVar(&f.shadow, "shadow", true,
 		"record each simulated node and verify that a replay behaves the same;\n--shadow=false halves the run time")
-	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "with --seeds, print the fault combinations and rare states "+
-		"covered\n(always printed if the output is not a terminal)")
+	cmd.Flags().BoolVar(&f.coverage, "coverage", false,
+		"with --seeds or --for, list the fault combinations, rare states and exemptions")
 }
 
 func parseSeeds(s string) (first, last uint64, err error) {

@@ -58,6 +58,8 @@ func TestSweep(t *testing.T) {
 
 func TestUsage(t *testing.T) {
 	for _, args := range [][]string{{"--seeds", "5"}, {"--seeds", "9-3"}, {"--seeds", "0-1", "--seed", "3"},
+		{"--for", "10"}, {"--for", "0s"}, {"--for", "1s", "--seed", "3"}, {"--coverage-file", "x"},
+		{"--for", "1h", "--coverage-file", "no/such/directory"},
 		{"--seeds", "0-1", "--jobs", "0"}, {"--profile", "upgrade"}, {"shrink", "--seed", "1", "--profile", "upgrade"}} {
 		_, err := run(args...)
 		var usage UsageError
@@ -76,8 +78,10 @@ func TestStory(t *testing.T) {
 	told.tell(&out, f, &sim.Config{Options: scenario.Draw(f.seed, f.drawn)},
 		&sim.Result{Seed: 3, Oracle: "R4", Found: "t0-0: offset 7 was read as another record"})
 	rest := out.String()
-	for _, want := range []string{"oracle R4: t0-0: offset 7", "\nreproduce: odradek sim --seed 3 --profile brief\n",
-		"next: odradek sim shrink", " s  n0      fault ", "last events that affected t0-0:", " > Durable ",
+	for _, want := range []string{"oracle R4: t0-0: offset 7",
+		"\nreproduce: " + quoted(os.Args[0]) + " sim --seed 3 --profile brief\n",
+		"next: " + quoted(os.Args[0]) + " sim shrink",
+		" s  n0      fault ", "last events that affected t0-0:", " > Durable ",
 		"lines of the trace:\n", "\noptions:\nseed=3 "} {
 		_, after, ok := strings.Cut(rest, want)
 		if !ok {

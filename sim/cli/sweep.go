@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -11,10 +12,9 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
-	"github.com/vbauerster/mpb/v8"
-	"github.com/vbauerster/mpb/v8/decor"
 	"golang.org/x/term"
 
 	"odradek/linearizability"
@@ -31,8 +31,11 @@ const twiceEvery = 10
 // sums are what a sweep has seen. Guarded by mu while it runs.
 type sums struct {
 	mu            sync.Mutex
-	out           io.Writer
-	lines         []string // of failures, as they were told
+	progress      *sweepProgress
+	plan          plan
+	checkpointed  time.Time
+	exempted      int // seeds that used an exemption
+	anomalous     int // seeds with a known anomaly
 	failures      []failure
 	seeds, failed int
 	twice         int
@@ -48,20 +51,22 @@ type sums struct {
 	judged        int64                           // operations that they judged
 	worst         sim.Outcome
 	digest        cluster.Digest // of all seeds, in whatever order they were run
-	next, last    uint64
-	done          bool
 	interrupted   bool
 }
 
-// sweep runs every seed from first to last, and sums them up.
-func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uint64) error {
+// sweep runs the seeds of a plan, and prints a summary.
+func sweep(ctx context.Context, out, errOut io.Writer, f *flags, p plan) error {
 	start := time.Now()
-	s := runSeeds(ctx, out, errOut, f, first, last)
-	if f.coverage || !terminal(out) { // programs read it
+	s := runSeeds(ctx, out, errOut, f, p)
+	if f.coverage {
 		s.coverage(out)
 	}
 	summarize(out, f, s.failures)
+	s.briefCoverage(out)
 	s.report(out, time.Since(start))
+	if err := p.save(); err != nil {
+		return errors.Join(s.verdict(), err)
+	}
 	return s.verdict()
 }
 
@@ -71,21 +76,19 @@ const idleHeap = 96 << 20
 
 // runSeeds runs several seeds at once. Failing ones are told as they are found, with the command
 // that runs each again.
-func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last uint64) *sums {
+func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sums {
 	if ctx == nil {
 		ctx = context.Background()
 	}
-	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt)
+	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, cancel) // a second signal ends the process
 	defer cancel()
-	s := &sums{out: out, next: first, last: last, faults: make([]int64, len(scenario.FaultNames())), least: math.MaxInt,
+	s := &sums{progress: newSweepProgress(out, errOut), plan: p, checkpointed: time.Now(),
+		faults: make([]int64, len(scenario.FaultNames())), least: math.MaxInt,
 		marks:   make([]int, len(mark.Names)),
 		allowed: map[linearizability.Anomaly]int{}, combinations: combinations{}}
 	for range s.faults {
 		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
-	}
-	progress, bar := newBar(errOut, int64(last-first)+1)
-	if progress != nil {
-		s.out = progress // above the bar
 	}
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
@@ -101,20 +104,12 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last 
 			shared := cluster.NewCodec()
 			for seed, ok := s.take(ctx); ok; seed, ok = s.take(ctx) {
 				s.run(seed, f, shared)
-				if bar != nil {
-					bar.Increment()
-				}
+				s.advance()
 			}
 		})
 	}
 	workers.Wait()
-	if progress != nil {
-		bar.Abort(false)
-		progress.Wait()
-		for _, line := range s.lines { // what stood above the bar went to the terminal alone
-			fmt.Fprint(out, line)
-		}
-	}
+	s.progress.end()
 	s.interrupted = ctx.Err() != nil
 	return s
 }
@@ -136,29 +131,29 @@ func terminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// newBar returns a progress bar where errOut is a terminal, else nothing.
-func newBar(errOut io.Writer, total int64) (*mpb.Progress, *mpb.Bar) {
-	if !terminal(errOut) {
-		return nil, nil
+// advance shows the progress after a seed, and periodically saves the plan.
+func (s *sums) advance() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progress.update(s.plan.done(s.seeds), s.seeds, s.failed)
+	if time.Since(s.checkpointed) < checkpointInterval {
+		return
 	}
-	progress := mpb.New(mpb.WithOutput(errOut), mpb.WithWidth(48))
-	bar := progress.AddBar(total,
-		mpb.PrependDecorators(decor.Name("seeds "), decor.CountersNoUnit("%d / %d")),
-		mpb.AppendDecorators(decor.Percentage(), decor.Name("  "), decor.AverageSpeed(0, "%.0f/s"), decor.Name("  "), decor.AverageETA(decor.ET_STYLE_GO)))
-	return progress, bar
+	s.checkpointed = time.Now()
+	s.progress.checkpoint()
+	if err := s.plan.save(); err != nil {
+		fmt.Fprintln(s.progress, "warning:", err)
+	}
 }
 
 // take hands out the next seed.
 func (s *sums) take(ctx context.Context) (uint64, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.done || ctx.Err() != nil {
+	if ctx.Err() != nil {
 		return 0, false
 	}
-	seed := s.next
-	s.next++
-	s.done = seed == s.last
-	return seed, true
+	return s.plan.Next()
 }
 
 // run runs one seed and adds it up.
@@ -188,12 +183,16 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 		s.allowed[a] += n
 	}
 	s.count(&r)
+	s.plan.add(&cfg.Options, &r)
 	s.combinations.add(&cfg.Options, r.Faults[:])
 	if twice {
 		s.twice++
 	}
+	s.anomalous += min(len(r.Known), 1)
 	for _, k := range r.Known {
-		fmt.Fprintf(s.out, "known anomaly of transaction.version 1: seed %d: %s: %s\n", seed, k.Anomaly, k.Text)
+		if f.coverage {
+			fmt.Fprintf(s.progress, "known anomaly of transaction.version 1: seed %d: %s: %s\n", seed, k.Anomaly, k.Text)
+		}
 	}
 	if r.Outcome == sim.OK {
 		return
@@ -201,9 +200,8 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	s.failed++
 	s.worst = max(s.worst, r.Outcome)
 	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle, shrink.Named(r.Found), f.again(seed))
-	s.lines = append(s.lines, line)
 	s.failures = append(s.failures, failure{seed, r.Outcome, r.Oracle, r.Found})
-	fmt.Fprint(s.out, line)
+	fmt.Fprint(s.progress, line)
 }
 
 // count adds a run's faults and marks up.
@@ -218,11 +216,37 @@ func (s *sums) count(r *sim.Result) {
 			}
 		}
 	}
+	exempted := false
 	for m, reached := range r.Marks {
 		if reached {
 			s.marks[m]++
+			exempted = exempted || isExemption(m)
 		}
 	}
+	if exempted {
+		s.exempted++
+	}
+}
+
+func isExemption(m int) bool { return strings.HasPrefix(mark.Names[m], "exemption") }
+
+// briefCoverage sums up in one line what --coverage lists.
+func (s *sums) briefCoverage(out io.Writer) {
+	var faults, reached, states int
+	for _, n := range s.faults {
+		faults += int(min(n, 1))
+	}
+	for m, seeds := range s.marks {
+		if !isExemption(m) {
+			reached, states = reached+min(seeds, 1), states+1
+		}
+	}
+	fmt.Fprintf(out, "coverage: %d of %d kinds of faults, %d of %d rare states; seeds with an exemption: %d", faults,
+		len(s.faults), reached, states, s.exempted)
+	if s.anomalous > 0 {
+		fmt.Fprintf(out, ", with an anomaly that transaction.version 1 allows: %d", s.anomalous)
+	}
+	fmt.Fprintln(out, " (see --coverage)")
 }
 
 // coverage prints how often each kind of fault struck, in how many seeds each pair did, and how

@@ -44,7 +44,8 @@ type Story struct {
 	Explain []byte // Porcupine's page; nil if there is nothing of the partition
 	Fits    bool   // Porcupine found an order that explains the partition
 
-	leaders map[string][]leaderChange // by partition, in the order of time
+	attempts attempts
+	leaders  map[string][]leaderChange // by partition, in the order of time
 }
 
 // Line is one thing that happened.
@@ -99,6 +100,7 @@ func (s *Search) Tell() *Story {
 	t.Result = s.run(cfg)
 	t.Part = partitionName.FindString(t.Result.Found)
 	t.enter(record)
+	t.Lines = append(t.Lines, t.attempts.lines(t.Part)...)
 	if t.Part != "" {
 		var page bytes.Buffer
 		if found, fits, err := linearizability.Picture(record.History, t.Part, &page); found && err == nil {
@@ -149,6 +151,7 @@ func (t *Story) hear(line []byte) {
 		return
 	}
 	t.recordLeaderChanges(sim.Time(at), text)
+	t.attempts.hear(sim.Time(at), who, text)
 	l := Line{At: sim.Time(at), Who: who, Text: text}
 	switch {
 	case strings.HasPrefix(text, "fault "):

@@ -1,0 +1,75 @@
+package search
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+const (
+	fileFormat   = 1
+	maxFileBytes = 16 << 20
+)
+
+// Load reads a coverage file. A missing or empty file has no runs.
+func Load(path string) (*Coverage, error) {
+	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return NewCoverage(), nil
+	} else if err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file; name a file such as coverage.json", path)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if err != nil || len(data) == 0 {
+		return NewCoverage(), err
+	}
+	v, err := parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a coverage file of this release (%w); name another file, or delete this one "+
+			"to start again", path, err)
+	}
+	return v, nil
+}
+
+func parse(data []byte) (*Coverage, error) {
+	if len(data) > maxFileBytes {
+		return nil, fmt.Errorf("it has more than %d MiB", maxFileBytes>>20)
+	}
+	v := new(Coverage)
+	if err := json.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), v); err != nil {
+		return nil, err
+	}
+	if v.Format != fileFormat || v.Traits == nil || v.Marks == nil {
+		return nil, fmt.Errorf("expected format %d, with traits and marks", fileFormat)
+	}
+	for name, t := range v.Traits { // any order: one error is enough
+		if t == nil || t.With == nil || t.Marks == nil {
+			return nil, fmt.Errorf("the trait %q is incomplete", name)
+		}
+	}
+	return v, nil
+}
+
+// Save replaces a coverage file atomically.
+func (v *Coverage) Save(path string) error {
+	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
+	if err != nil {
+		return err
+	}
+	if err = errors.Join(json.NewEncoder(file).Encode(v), file.Chmod(0o644), file.Sync(), file.Close()); err == nil {
+		err = os.Rename(file.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
+	}
+	return nil
+}
