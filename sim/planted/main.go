@@ -53,7 +53,7 @@ type flags struct {
 // subcommands are those besides sim and the planting of bugs.
 var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "reach": reachCommand,
 	"reached": runReached, "silenced": runSilenced, "listed": runListedSeeds, "swarm": swarmCommand,
-	"exercised": runExercised}
+	"exercised": runExercised, "strategy": runStrategy}
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {

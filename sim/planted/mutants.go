@@ -38,6 +38,8 @@ type mutantFlags struct {
 	memory   int64
 	patience float64
 
+	compare time.Duration // CPU time of each compared strategy; 0: no comparison
+
 	most, unchanged int // limits on the seeds of one mutant; 0: none
 }
 
@@ -46,8 +48,9 @@ func mutantsCommand(args []string) error {
 	var f mutantFlags
 	set := flag.NewFlagSet("mutants", flag.ExitOnError)
 	set.Uint64Var(&f.seed, "seed", 1, "seed for the random selection of mutants")
-	set.IntVar(&f.count, "count", 20,
-		"number of mutants to test, counting those that compile, are reached and change a run")
+	set.IntVar(&f.count, "count", 20, "number of mutants to test, counting all that compile")
+	set.DurationVar(&f.compare, "compare", 0,
+		"also run a plain sweep and the guided search against the killed mutants, for this much CPU time each")
 	set.StringVar(&f.only, "only", "", "mutate only files with these path prefixes (comma-separated)")
 	set.IntVar(&f.seeds, "seeds", 1000, "number of simulator seeds to run against each mutant")
 	set.IntVar(&f.single, "single", 100, "how many of --seeds use the single profile (slow)")
@@ -57,10 +60,11 @@ func mutantsCommand(args []string) error {
 	set.IntVar(&f.cluster, "cluster", 50,
 		"how many of --seeds use the cluster profile (slow); remaining seeds use the brief profile")
 	set.IntVar(&f.others, "others", 50,
-		"number of seeds, in addition to --seeds, for each profile that has no flag of its own")
+		"number of seeds, in addition to --seeds, for each profile that has no flag of its own; swarm gets "+
+			"four times as many")
 	set.IntVar(&f.most, "most", 0, "run at most this many of the seeds that reach a mutant (default: all)")
 	set.IntVar(&f.unchanged, "unchanged", 0,
-		"leave a mutant out of the sample if it changes none of its first this many runs (default: all)")
+		"give up on a mutant if it changes none of its first this many runs (default: all)")
 	set.IntVar(&f.jobs, "jobs", 2, "number of mutants to test in parallel")
 	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt and the coverage data")
 	set.BoolVar(&f.resume, "resume", false,
@@ -77,6 +81,9 @@ func mutantsCommand(args []string) error {
 	if min(f.single, f.quorum, f.duel, f.cluster, f.others, f.brief()) < 0 || f.seeds < 1 || f.jobs < 1 || f.count < 1 {
 		return errors.New("mutants: --count, --jobs and --seeds must be positive, and --seeds must be at least the " +
 			"sum of --single, --quorum, --duel and --cluster")
+	}
+	if f.resume && f.compare > 0 {
+		return errors.New("mutants: --compare cannot be combined with --resume")
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
@@ -129,6 +136,9 @@ func runMutants(ctx context.Context, t *tree, f *mutantFlags) error {
 		}
 	}
 	fmt.Print(log.summary(f.count))
+	if f.compare > 0 {
+		return s.compare(ctx, *t)
+	}
 	return nil
 }
 
@@ -204,9 +214,8 @@ func parsePlaces(list string, below int) (ids []int, err error) {
 	return ids, nil
 }
 
-// batchFactor is how many mutants go into a build for each one that is still wanted. The others do not compile, are
-// not reached or change no run.
-const batchFactor = 4
+// batchFactor is how many mutants go into a build for each one that is still wanted. Some do not compile.
+const batchFactor = 2
 
 // nextBatch returns the numbers of the mutants to try next, or nothing if the sweep is complete.
 func (s *mutantSweep) nextBatch() (ids []int) {
@@ -226,6 +235,11 @@ func (s *mutantSweep) nextBatch() (ids []int) {
 func (s *mutantSweep) work(ctx context.Context, t *tree) error {
 	for ids := s.nextBatch(); len(ids) > 0; ids = s.nextBatch() {
 		batch := map[int]*mutant{}
+		for _, r := range s.log.inOrder() {
+			if r.fate == fateDead && s.f.compare > 0 { // the comparison uses the last build
+				batch[r.id] = &s.all[r.id]
+			}
+		}
 		for _, id := range ids {
 			batch[id] = &s.all[id]
 		}

@@ -21,8 +21,8 @@ type mutantResult struct {
 	reached, tests          string // by what it is run; what the unit tests say: killed, pass, or nothing where they were not asked
 }
 
-// counts reports whether it is one of the sample that seeds could kill: what does not compile or differ, and what no seed runs, is not.
-func (r *mutantResult) counts() bool { return r.fate == fateDead || r.fate == fateSurvived }
+// counts reports whether the mutant belongs to the sample, whether or not a seed reaches it.
+func (r *mutantResult) counts() bool { return r.fate != fateNoBuild }
 
 func (r *mutantResult) line() string {
 	return strings.Join([]string{strconv.Itoa(r.id), r.place, r.operator, r.change, r.fate, r.by, r.seed, fmt.Sprintf("%.1f", r.seconds), r.reached, r.tests}, "\t")
@@ -141,12 +141,10 @@ func (l *mutantLog) summary(count int) string {
 			left = append(left, r.line())
 		}
 	}
-	return fmt.Sprintf("%s\n%d mutants reached by seeds: %d killed, %d survived; in addition, %d were not reached by "+
-		"any seed, %d did not compile and %d had no visible effect\nkilled: %.1f %% of "+
-		"reached mutants, %.1f %% of all\n",
-		strings.Join(left, "\n"), n, fates[fateDead], fates[fateSurvived], fates[fateNotReached], fates[fateNoBuild],
-		fates[fateUnseen],
-		percent(fates[fateDead], n), percent(fates[fateDead], n+fates[fateNotReached]))
+	return fmt.Sprintf("%s\n%d mutants: %d killed, %d survived, %d changed no run, %d were not reached; %d others did "+
+		"not compile\nkilled: %.1f %% of all, %.1f %% of those that changed a run\n", strings.Join(left, "\n"), n,
+		fates[fateDead], fates[fateSurvived], fates[fateUnseen], fates[fateNotReached], fates[fateNoBuild],
+		percent(fates[fateDead], n), percent(fates[fateDead], fates[fateDead]+fates[fateSurvived]))
 }
 
 func percent(part, of int) float64 { return 100 * float64(part) / float64(max(of, 1)) }

@@ -24,8 +24,9 @@ type seedRun struct {
 	Seed    int
 
 	Digest        string
-	Oracle, Found string // the oracle that failed and its message, if any
-	Reached       []int  // the mutants whose statements the run executed
+	Oracle, Found string  // the oracle that failed and its message, if any
+	Reached       []int   // the mutants whose statements the run executed
+	Elapsed       float64 // CPU seconds of a compared strategy at the end of this run
 }
 
 func (r *seedRun) String() string { return fmt.Sprint(r.Profile, " ", r.Seed) }
@@ -34,21 +35,41 @@ func (r *seedRun) String() string { return fmt.Sprint(r.Profile, " ", r.Seed) }
 // simulator of a batch.
 var takeReached = func() []int { return nil }
 
+// shadowEvery is the share of the seeds that also record and replay each node, which doubles their time.
+const shadowEvery = 8
+
+// seedRunner runs seeds with the same GC setting and heap ballast as a sweep.
+type seedRunner struct {
+	codec   *cluster.Codec
+	ballast []byte
+}
+
+func newSeedRunner() *seedRunner {
+	debug.SetGCPercent(400)
+	return &seedRunner{cluster.NewCodec(), make([]byte, 24<<20)}
+}
+
+// run runs a seed, and fills in its result.
+func (s *seedRunner) run(r *seedRun) (*scenario.Options, *sim.Result) {
+	defer runtime.KeepAlive(s.ballast)
+	o := scenario.Draw(uint64(r.Seed), scenario.Profile{Name: r.Profile, Rate: scenario.Usual})
+	result := sim.Run(sim.Config{Options: o, Codec: s.codec, Shadow: r.Seed%shadowEvery == 0})
+	r.Digest, r.Oracle, r.Found, r.Reached = result.Digest.String(), result.Oracle, result.Found, takeReached()
+	return &o, &result
+}
+
 // runListedSeeds implements the subcommand that runSeeds starts in the simulator. Each argument is a profile and a
 // seed.
 func runListedSeeds(args []string) error {
-	debug.SetGCPercent(400) // use the same GC setting and heap ballast as a sweep
-	defer runtime.KeepAlive(make([]byte, 24<<20))
-	codec, out := cluster.NewCodec(), json.NewEncoder(os.Stdout)
+	runner, out := newSeedRunner(), json.NewEncoder(os.Stdout)
 	for _, arg := range args {
 		var r seedRun
 		_, errArg := fmt.Sscan(arg, &r.Profile, &r.Seed)
-		profile, err := scenario.ParseProfile(r.Profile, scenario.Usual)
+		_, err := scenario.ParseProfile(r.Profile, scenario.Usual)
 		if err := errors.Join(errArg, err); err != nil {
 			return fmt.Errorf("%q is not a profile and a seed: %w", arg, err)
 		}
-		result := sim.Run(sim.Config{Options: scenario.Draw(uint64(r.Seed), profile), Codec: codec})
-		r.Digest, r.Oracle, r.Found, r.Reached = result.Digest.String(), result.Oracle, result.Found, takeReached()
+		runner.run(&r)
 		if err := out.Encode(&r); err != nil {
 			return err
 		}

@@ -31,7 +31,7 @@ func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.due
 // because they apply the most oracles.
 func (f *mutantFlags) pool() (seeds []seedRun) {
 	counts := map[string]int{scenario.Brief: f.brief(), scenario.Single: f.single, scenario.Quorum: f.quorum,
-		scenario.Duel: f.duel, scenario.Cluster: f.cluster}
+		scenario.Duel: f.duel, scenario.Cluster: f.cluster, scenario.Swarm: 4 * f.others}
 	thorough := map[string]bool{}
 	for _, name := range scenario.GeneratedProfiles() {
 		if _, own := counts[name]; !own {
@@ -59,7 +59,7 @@ func (f *mutantFlags) limit() time.Duration {
 	return time.Duration(f.patience * float64(30*time.Second))
 }
 
-// baseline runs the pool with no active mutant, to learn which seeds reach which mutants. No seed may fail.
+// baseline runs the pool with no active mutant, to learn which seeds reach which mutants.
 func (t *tree) baseline(ctx context.Context, f *mutantFlags) ([]seedRun, error) {
 	pool, errs := f.pool(), make([]error, f.jobs)
 	var workers sync.WaitGroup
@@ -68,18 +68,30 @@ func (t *tree) baseline(ctx context.Context, f *mutantFlags) ([]seedRun, error) 
 		workers.Go(func() {
 			errs[w] = t.runSeeds(ctx, part, f.limit(), func(r seedRun) bool {
 				part[0], part = r, part[1:]
-				return r.Oracle == ""
+				return true
 			})
 		})
 	}
 	workers.Wait()
-	for _, r := range pool {
-		if r.Oracle != "" && ctx.Err() == nil {
-			errs = append(errs, fmt.Errorf("the unmodified tree fails seed %d of profile %s: oracle %s: %s", r.Seed,
-				r.Profile, r.Oracle, r.Found))
-		}
+	if i := slices.IndexFunc(pool, func(r seedRun) bool { return r.Digest == "" }); i >= 0 && ctx.Err() == nil {
+		errs = append(errs, fmt.Errorf("the unmodified tree does not finish seed %s: %s", &pool[i], pool[i].Oracle))
 	}
-	return pool, errors.Join(errs...)
+	return withoutFailures(pool), errors.Join(errs...)
+}
+
+// withoutFailures reports and removes the seeds that fail with no active mutant, because they would kill every one.
+func withoutFailures(seeds []seedRun) []seedRun {
+	return slices.DeleteFunc(seeds, func(r seedRun) bool {
+		if r.Oracle != "" {
+			fmt.Printf("the unmodified tree fails seed %s: oracle %s: %s\n", &r, r.Oracle, r.Found)
+		}
+		return r.Oracle != ""
+	})
+}
+
+// reaching returns the seeds that execute a mutant's statement.
+func reaching(seeds []seedRun, id int) []seedRun {
+	return slices.DeleteFunc(slices.Clone(seeds), func(r seedRun) bool { return !slices.Contains(r.Reached, id) })
 }
 
 // try runs the seeds that reach one mutant of the built batch, until a seed kills it. The other seeds cannot.
@@ -87,7 +99,7 @@ func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) (m
 	m := &s.all[id]
 	r := mutantResult{id: id, place: fmt.Sprintf("%s:%d", m.path, m.line), operator: m.operator, change: m.change(),
 		reached: reachedBySeeds, fate: fateUnseen, seed: strconv.Itoa(s.f.seeds)}
-	seeds := slices.DeleteFunc(slices.Clone(s.pool), func(r seedRun) bool { return !slices.Contains(r.Reached, id) })
+	seeds := reaching(s.pool, id)
 	switch {
 	case invalid:
 		r.fate, r.seed, r.reached = fateNoBuild, "", ""

@@ -10,6 +10,10 @@ import (
 // mutated are the folders that have mutants, with all that lies below them.
 var mutated = []string{"core", "disk/segment"}
 
+// mutatedLeaves also have mutants. The simulator replaces the other packages below them, such as the S3 client.
+var mutatedLeaves = []string{"disk/object", "disk/object/jobs", "disk/object/points", "internal/mirroring",
+	"internal/healing"}
+
 // leftOutFiles have none: what they make is read by people, or is a table.
 var leftOutFiles = map[string]string{
 	"core/contract/print.go":         "trace formatting",
@@ -68,5 +72,6 @@ func isMutated(path string) bool {
 		return false
 	}
 	folder := filepath.ToSlash(filepath.Dir(path))
-	return slices.ContainsFunc(mutated, func(m string) bool { return folder == m || strings.HasPrefix(folder, m+"/") })
+	return slices.Contains(mutatedLeaves, folder) ||
+		slices.ContainsFunc(mutated, func(m string) bool { return folder == m || strings.HasPrefix(folder, m+"/") })
 }
