@@ -178,8 +178,7 @@ func (h *logHost) Settings(img *image.Image) *model.LogSettings {
 	if h.image != img {
 		cfg := h.p.configAt(img)
 		h.image, h.topics = img, nil
-		h.settings = &model.LogSettings{LimitsProducers: cfg.ProducerStateBytes > 0,
-			Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
+		h.settings = &model.LogSettings{Rack: cfg.Rack, RackAware: cfg.Replication.NearestReplica,
 			Verifies: cfg.VerifiesTransactions, FetchMaxBytes: cfg.FetchMaxBytes, SessionSlots: cfg.FetchSessions,
 			MaxTxnTimeoutMs: cfg.Transactions.MaxTimeoutMs, FirstEpoch: cfg.Transactions.FirstEpoch,
 			ProducerExpiryMs: producerLifetimeMs(cfg), CommitTimeoutMs: cfg.Groups.CommitMs,

@@ -177,10 +177,9 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 			want.BaseOffset, appendTime = first.offset, first.timestamp
 		}
 		// A new producer waits while the others use the memory for producer state.
-		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.logs.host.Settings(r.image).LimitsProducers,
+		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.limitsProducers,
 			errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
-		c.may(b.Idempotent() && !p.known && r.limitsProducers, errcode.NotEnoughReplicas)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)
 		if isTransactional(b) && !duplicate && (p.first < 0 || p.epoch != b.ProducerEpoch) {

@@ -63,7 +63,6 @@ type LogSettings struct {
 	FetchMaxBytes, MaxTxnTimeoutMs    int32
 	LimitsProducers                   bool // producer.state.max.bytes is set
 	SessionSlots                      int
-	LimitsProducers                   bool // producer.state.max.bytes is set
 	ProducerExpiryMs, CommitTimeoutMs int64
 	FirstEpoch                        int16 // of a new transactional ID
 }
