@@ -242,6 +242,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 200014651,
 			"a new partition waits for the checkpoint entries of a smaller topic with its name"},
 		{scenario.Swarm, 200004173, "the faults become permanent before the third controller has joined the quorum"},
+		{scenario.Tier, 32, "after a restore of the metadata, a follower has an epoch above its leader's"},
 		{scenario.Quorum, 71000417, "an isolated broker reports its past outages as a slow link"},
 		{scenario.Tier, 72000122, "a removed replica keeps its directory, because a page of the manifest is corrupt"},
 	} {

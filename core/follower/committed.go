@@ -70,8 +70,7 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	if lost <= 0 {
 		return false
 	}
-	fields := []contract.KeyValue{env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-		env.Number("from", to), env.Number("offsets", lost), env.Number("leader", rep.Assigned().Leader)}
+	fields := truncationFields(rep, to, lost)
 	if f.lossExpected(rep) {
 		delete(c.rejectedEpochs, rep.ID)
 		c.summary.Done, c.summary.Offsets = c.summary.Done+1, c.summary.Offsets+int64(lost)
@@ -80,6 +79,31 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 			"the leader lacks committed records, and this replica has truncated them: acknowledged data is lost"))...)
 		return false
 	}
+	f.refuseTruncation(rep, fields)
+	return true
+}
+
+func truncationFields(rep *replica.Replica, to, lost record.Offset) []contract.KeyValue {
+	return []contract.KeyValue{env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
+		env.Number("from", to), env.Number("offsets", lost), env.Number("leader", rep.Assigned().Leader)}
+}
+
+// onEpochAhead handles a log with an epoch above the leader's, which remains if the cluster continues with older
+// metadata. The leader cannot tell where such a log diverges. Its own epoch may also have been used before, so the
+// replica keeps only earlier epochs, once the operator has accepted the loss.
+func (f *Follower) onEpochAhead(rep *replica.Replica) {
+	epoch, end := rep.EpochEnd(rep.Assigned().LeaderEpoch - 1)
+	end = max(end, rep.Start)
+	if f.committed.acceptsLoss {
+		f.truncateToDivergence(rep, epoch, end, rep.Start)
+		return
+	}
+	f.refuseTruncation(rep, truncationFields(rep, end, rep.Ends.Log-end))
+}
+
+// refuseTruncation keeps a replica's records, and reports that once in each leader epoch.
+func (f *Follower) refuseTruncation(rep *replica.Replica, fields []contract.KeyValue) {
+	c := &f.committed
 	if epoch, again := c.rejectedEpochs[rep.ID]; !again || epoch != rep.Assigned().LeaderEpoch {
 		if c.rejectedEpochs == nil {
 			c.rejectedEpochs = map[stream.ID]record.Epoch{}
@@ -92,7 +116,6 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 				"restart this broker once with --accept-data-loss"))...)
 	}
 	f.delayFetch(rep)
-	return true
 }
 
 // copyDiverged logs a truncation, and returns how many bytes of the removed records the disk may keep. After a crash, a

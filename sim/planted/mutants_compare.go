@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/sim/cli/search"
+	seedsearch "odradek/sim/cli/search"
 	"odradek/sim/scenario"
 )
 
@@ -35,8 +35,8 @@ func runStrategy(args []string) error {
 		return fmt.Errorf("expected a strategy and a number of seconds: %w", err)
 	}
 	all, seeds := scenario.Profile{Name: scenario.All, Rate: scenario.Usual},
-		&search.Range{First: firstComparedSeed, Last: math.MaxUint64}
-	guided, next := search.New(search.NewCoverage(), all, seeds), seeds.Next
+		&seedsearch.Range{First: firstComparedSeed, Last: math.MaxUint64}
+	guided, next := seedsearch.New(seedsearch.NewCoverage(), all, seeds), seeds.Next
 	if strategy == "guided" {
 		next = guided.Next
 	}
