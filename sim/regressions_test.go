@@ -242,7 +242,6 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 200014651,
 			"a new partition waits for the checkpoint entries of a smaller topic with its name"},
 		{scenario.Swarm, 200004173, "the faults become permanent before the third controller has joined the quorum"},
-		{scenario.Tier, 32, "after a restore of the metadata, a follower has an epoch above its leader's"},
 		{scenario.Quorum, 71000417, "an isolated broker reports its past outages as a slow link"},
 		{scenario.Tier, 72000122, "a removed replica keeps its directory, because a page of the manifest is corrupt"},
 	} {
@@ -264,3 +263,11 @@ func TestSeedsThatFailed(t *testing.T) {
 
 // firstSeedWithTails is above the regression seeds that failed without write-behind.
 const firstSeedWithTails = 100_000_000
+
+func TestFollowerWithHigherEpochRejoinsAfterMetadataRestore(t *testing.T) {
+	need.Slow(t)
+	o := scenario.Draw(32, scenario.Profile{Name: scenario.Tier, Rate: scenario.Usual})
+	if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
+		t.Errorf("%s: %s", r.Oracle, r.Found)
+	}
+}

@@ -210,6 +210,10 @@ const (
 	ExemptReplacedDisk
 	ExemptAdoption
 	ExemptProducerLimit
+	ExemptUntrackedVoters
+	ExemptDowngrade
+	ExemptUncleanMirror
+	ExemptFailedRepair
 	ExemptNoProducerIDs
 	ExemptSessionCache
 	ExemptCorruptResponse
@@ -456,6 +460,10 @@ var Names = [Kinds]string{
 	ExemptOfflineDir:        "exemption from model: the replica's log directory has failed",
 	ExemptReplacedDisk:      "exemption from model: a wiped or restored replica is not in sync yet",
 	ExemptProducerLimit:     "exemption from model: a new producer waits at a broker with a producer limit",
+	ExemptUntrackedVoters:   "exemption from the quorum rules: a sole controller has made its voters dynamic",
+	ExemptDowngrade:         "exemption from precondition: a snapshot comes or goes early after a downgrade",
+	ExemptUncleanMirror:     "exemption from X3, X4 and X7: a mirrored topic has had an unclean election",
+	ExemptFailedRepair:      "exemption from repair: the disk has failed, or the segments have changed",
 	ExemptAdoption:          "exemption from model: the leader adopts records from the object store",
 	ExemptNoProducerIDs:     "exemption from model: the controller has not granted the broker any producer IDs",
 	ExemptSessionCache:      "exemption from model: the cache of fetch sessions may be full",

@@ -52,10 +52,29 @@ func newSeedRunner() *seedRunner {
 // run runs a seed, and fills in its result.
 func (s *seedRunner) run(r *seedRun) (*scenario.Options, *sim.Result) {
 	defer runtime.KeepAlive(s.ballast)
+	defer exitIfLooping()()
 	o := scenario.Draw(uint64(r.Seed), scenario.Profile{Name: r.Profile, Rate: scenario.Usual})
 	result := sim.Run(sim.Config{Options: o, Codec: s.codec, Shadow: r.Seed%shadowEvery == 0})
 	r.Digest, r.Oracle, r.Found, r.Reached = result.Digest.String(), result.Oracle, result.Found, takeReached()
 	return &o, &result
+}
+
+// loopSeconds is the CPU time after which a seed counts as an endless loop. It lets a busy machine use a high
+// --patience.
+const loopSeconds = 60
+
+// exitIfLooping ends the process if it uses loopSeconds before stop is called.
+func exitIfLooping() (stop func()) {
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		for start := cpuSeconds(); ctx.Err() == nil; time.Sleep(time.Second) {
+			if cpuSeconds()-start > loopSeconds {
+				fmt.Fprintln(os.Stderr, "the seed does not end")
+				os.Exit(1)
+			}
+		}
+	}()
+	return stop
 }
 
 // runListedSeeds implements the subcommand that runSeeds starts in the simulator. Each argument is a profile and a

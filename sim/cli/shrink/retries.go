@@ -13,7 +13,7 @@ import (
 var (
 	produceRequest = regexp.MustCompile(`^> Request (conn=\d+ corr=\d+) Produce v=\d+ client="(c\d+)" (.*)`)
 	producedBatch  = regexp.MustCompile(`(\S+)\[[^\]]* n=(\d+) size=\d+ (crc=\w+)(?:[^\]]* seq=(\d+))?`)
-	produceReply   = regexp.MustCompile(`< Reply (conn=\d+ corr=\d+) Produce (.*)`)
+	produceReply   = regexp.MustCompile(`(?m)^Reply (conn=\d+ corr=\d+) Produce (.*)`)
 	produceResult  = regexp.MustCompile(`(\S+)([!@])(\S+)`)
 )
 

@@ -49,7 +49,7 @@ func (c *Checker) changeErrors(cluster *string, v oracle.Voter, epoch record.Epo
 	end := c.quorum.VotersEnd(c.self)
 	k.may(!c.was.Active || c.change != nil || c.storesState() || end > c.was.HighWatermark && end <= c.was.LogEnd,
 		errcode.RequestTimedOut)
-	k.may(c.replica().Untracked, errcode.RequestTimedOut, errcode.InvalidRequest, errcode.VoterNotFound,
+	k.may(c.votersUntracked(), errcode.RequestTimedOut, errcode.InvalidRequest, errcode.VoterNotFound,
 		errcode.DuplicateVoter, errcode.UnsupportedVersion, errcode.None)
 	return k
 }
@@ -67,7 +67,7 @@ func (c *Checker) acceptChange(k causes, r *contract.Request, change *voterChang
 	immediate := slices.ContainsFunc(c.step.Effects.Replies, func(reply contract.Reply) bool {
 		return reply.Conn == r.Conn && reply.Correlation == r.Correlation
 	})
-	if !immediate && k.certain == errcode.None && !c.storesState() && !c.replica().Untracked {
+	if !immediate && k.certain == errcode.None && !c.storesState() && !c.votersUntracked() {
 		c.change = change
 	}
 	return func(actual int16) int16 {

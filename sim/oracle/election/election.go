@@ -196,7 +196,7 @@ func (c *Checker) voter(id record.NodeID) (oracle.Voter, bool) {
 // knowsVoters reports whether the node has read the voters that the oracle finds in its log.
 func (c *Checker) knowsVoters() bool {
 	return c.readLog && len(c.loads) == 0 && c.is.LogEnd > 0 && c.is.LogEnd == c.replica().End &&
-		!c.snapshots.fetching && !c.replica().Untracked
+		!c.snapshots.fetching && !c.votersUntracked()
 }
 
 // isMajority reports whether this node and the others for which holds is true are a majority of the voters in its log.

@@ -24,3 +24,13 @@ func (c *Checker) mayConflict(peer record.NodeID) bool {
 func (c *Checker) mayConflictWithVoter() bool {
 	return slices.ContainsFunc(c.voters, func(v oracle.Voter) bool { return c.mayConflict(v.ID) })
 }
+
+// votersUntracked reports whether the oracle does not know the voters, because a sole controller has made them dynamic.
+func (c *Checker) votersUntracked() bool {
+	return oracle.Exempt(c.run, c.replica().Untracked, mark.ExemptUntrackedVoters)
+}
+
+// downgraded reports whether a disabled feature can explain an early snapshot or its early deletion. Call it last.
+func (c *Checker) downgraded() bool {
+	return oracle.Exempt(c.run, c.replica().Downgraded, mark.ExemptDowngrade)
+}

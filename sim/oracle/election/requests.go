@@ -182,9 +182,9 @@ func (c *Checker) mayBeginEpoch(call *contract.Call) string {
 	return cmp.Or(c.sentAs(leader, p.LeaderEpoch, p.LeaderID, req.ClusterID),
 		unless(to.Host == c.name && to.Port == controllerPort && req.VoterID == int32(call.Node),
 			"it names another node"),
-		unless(c.releasesMessages() || c.replica().Untracked || listed && v.Directory == p.VoterDirectoryID,
+		unless(c.releasesMessages() || c.votersUntracked() || listed && v.Directory == p.VoterDirectoryID,
 			"that is not a voter"),
-		unless(c.releasesMessages() || c.replica().Untracked || last <= max(c.since, c.learnedAt, c.storedAt) ||
+		unless(c.releasesMessages() || c.votersUntracked() || last <= max(c.since, c.learnedAt, c.storedAt) ||
 			c.now+timerSlack >= last+c.fetchTimeout/2, "that voter has fetched or been notified recently"))
 }
 
@@ -262,7 +262,7 @@ func (c *Checker) mayAskAboutItself(call *contract.Call) string {
 	key, pending, sent := api.Key(call.Body.Key()), c.membership != nil, *call
 	if c.membership = &sent; pending {
 		return "another request about its membership is in flight"
-	} else if c.releasesMessages() || c.replica().Untracked {
+	} else if c.releasesMessages() || c.votersUntracked() {
 		return ""
 	} else if c.now+timerSlack < c.membershipAt && key != api.RemoveRaftVoter {
 		return "its back-off has not ended"

@@ -284,7 +284,7 @@ func (c *Checker) expectSnapshot(r *contract.Request) expectation {
 func (c *Checker) expectDescription(*contract.Request) expectation {
 	return func(actual kmsg.Response) kmsg.Response {
 		p := first(first(actual.(*kmsg.DescribeQuorumResponse).Topics).Partitions)
-		if len(p.CurrentVoters) == 0 || c.replica().Untracked || c.votersAt > c.since {
+		if len(p.CurrentVoters) == 0 || c.votersUntracked() || c.votersAt > c.since {
 			return actual
 		}
 		listed := map[record.NodeID]bool{}

@@ -203,8 +203,8 @@ func (c *Checker) checkNewSnapshot(w snapshot, file []byte) {
 	if w.fetched {
 		return
 	}
-	if s.bytesIn(record.NoOffset, c.is.HighWatermark) < limits.SnapshotBytes && !c.replica().Downgraded &&
-		!c.config.Limits.Chooses(limit.EarlySnapshot, int64(w.End-1)) {
+	if s.bytesIn(record.NoOffset, c.is.HighWatermark) < limits.SnapshotBytes &&
+		!c.config.Limits.Chooses(limit.EarlySnapshot, int64(w.End-1)) && !c.downgraded() {
 		if s.byTime++; limits.SnapshotMs <= 0 || s.byTime > int64((c.now-c.life.readyAt)/millis(limits.SnapshotMs)) {
 			c.fail("writes the metadata snapshot at offset %d before its size limit or interval", w.End)
 		}
@@ -244,7 +244,7 @@ func (c *Checker) checkDeletion(slot contract.Slot) {
 	case k.heldUntil > c.now:
 		c.fail("deletes the metadata snapshot at offset %d while another node downloads it", k.End)
 	case k.doubtful && len(s.kept) > 1:
-	case i == len(s.kept)-1 || !c.replica().Downgraded && !c.exceedsRetention(k, s.logBytes()):
+	case i == len(s.kept)-1 || !c.exceedsRetention(k, s.logBytes()) && !c.downgraded():
 		c.fail("deletes the metadata snapshot at offset %d, which its retention limits cover", k.End)
 	}
 	for !s.kept[i].doubtful && i+1 < len(s.kept) && len(s.segments) > 1 && s.segments[1].base <= s.kept[i+1].End {

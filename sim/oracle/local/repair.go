@@ -11,6 +11,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -30,7 +31,8 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvMended:
 		r.wantedRange, r.received = ev.Mended.Wants, false
-		if ev.Mended.Err == errcode.KafkaStorageError && !r.rewritten[ev.Stream] && !isDiskError(ev.Mended.Why) {
+		if ev.Mended.Err == errcode.KafkaStorageError &&
+			!oracle.Exempt(c.run, r.rewritten[ev.Stream] || isDiskError(ev.Mended.Why), mark.ExemptFailedRepair) {
 			c.fail("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
 		}
 	case ev.Kind == contract.EvAnswered && ev.Call == r.fetch:

@@ -7,6 +7,7 @@ import (
 	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // offsetCommit is an offset of the test application's group that a client has sent to a cluster, or that the
@@ -41,7 +42,8 @@ func (c *Cluster) RecoveryPoint(l *Log) record.UnixMillis {
 
 // MayHaveLostRecords reports whether the log's topic has had an unclean election in either cluster.
 func (c *Cluster) MayHaveLostRecords(l *Log) bool {
-	return slices.Contains(c.Unclean, l.Topic) || slices.Contains(c.other.Unclean, l.Topic)
+	return oracle.Exempt(c.run, slices.Contains(c.Unclean, l.Topic) || slices.Contains(c.other.Unclean, l.Topic),
+		mark.ExemptUncleanMirror)
 }
 
 // CheckAdvancedOffset is called when the mirror raises an input offset. It verifies that the output is not in a topic

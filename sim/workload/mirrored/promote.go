@@ -2,7 +2,6 @@ package mirrored
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -58,7 +57,7 @@ func (x *side) promote(s *workload.Script) {
 	promoted := x.groupOffsets(s, pipelineGroup)
 	after := x.other.groupOffsets(s, pipelineGroup) // A delayed commit may have arrived.
 	for i, source := range before.logs {
-		if slices.Contains(x.model.Unclean, source.Topic) || slices.Contains(x.other.model.Unclean, source.Topic) {
+		if x.model.MayHaveLostRecords(source) {
 			continue
 		}
 		logs := x.model.Logs(source.Topic)
