@@ -58,3 +58,19 @@ func subcommands(cmd *cobra.Command) (all []*cobra.Command) {
 	}
 	return all
 }
+
+func commandName(cmd *cobra.Command) string {
+	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+}
+
+func TestHelpGroupsEveryCommand(t *testing.T) {
+	text := runCommand(t, "", "--help").stdout
+	if !strings.Contains(text, "Available Commands:\n\nGet started\n  serve ") || !strings.Contains(text, firstSteps) {
+		t.Errorf("want an example, and serve as the first command:\n%s", text)
+	}
+	for _, cmd := range root().Commands() {
+		if !cmd.Hidden && (cmd.GroupID == "" || !strings.Contains(text, "\n  "+cmd.Name()+" ")) {
+			t.Errorf("add %s to groupByTask", cmd.Name())
+		}
+	}
+}

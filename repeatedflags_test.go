@@ -1,42 +1,18 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"odradek/internal/checks/need"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/repeatflag/flagtest"
 	"odradek/internal/testcluster"
 )
 
 func TestRepeatedFlags(t *testing.T) {
 	need.Slow(t)
-	flagtest.Run(t, root, onRepeatedFlag)
-}
-
-func TestEveryCommandHasRepeatedFlagPolicy(t *testing.T) {
-	unused := slices.Concat(rejectingCommands, warningCommands)
-	for _, cmd := range flagtest.Commands(root()) {
-		name := commandName(cmd)
-		if i := slices.Index(unused, name); i >= 0 {
-			unused = slices.Delete(unused, i, i+1)
-		} else if cmd.HasFlags() {
-			t.Errorf("add %q to rejectingCommands or warningCommands", name)
-		}
-		security := strings.HasPrefix(name, "acl ") || strings.HasPrefix(name, "user ")
-		if (security || cmd.Name() == "delete" || cmd.Name() == "remove") && slices.Contains(warningCommands, name) {
-			t.Errorf("%q is a security or destructive command: move it to rejectingCommands", name)
-		}
-		for _, flag := range rejectingFlags[name] {
-			if cmd.Flags().Lookup(flag) == nil {
-				t.Errorf("rejectingFlags: %q has no flag --%s", name, flag)
-			}
-		}
-	}
-	if len(unused) > 0 {
-		t.Errorf("these commands do not exist or are listed twice: %q", unused)
-	}
+	flagtest.Run(t, root, cmdclass.OnRepeatedFlag)
 }
 
 func TestRepeatedACLFlags(t *testing.T) {

@@ -43,10 +43,11 @@ func writeFile(t *testing.T, path, content string) string {
 	return path
 }
 
-func startBroker(t *testing.T) string {
+func startBroker(t *testing.T, settings ...string) string {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("HOME", t.TempDir())
-	address := testcluster.InProcess(t, testcluster.Config{ClusterID: testcluster.ClusterID}).Node(1).Address()
+	cfg := testcluster.Config{ClusterID: testcluster.ClusterID, Settings: settings}
+	address := testcluster.InProcess(t, cfg).Node(1).Address()
 	t.Setenv("ODRADEK_BOOTSTRAP", address)
 	return address
 }
@@ -115,7 +116,7 @@ var notTextInputs = []string{
 	// Output files.
 	"broker add --undo-file", "broker drain --undo-file", "broker move --undo-file", "cluster balance --undo-file",
 	"cluster features upgrade --save", "replay --html", "sim --history", "sim --trace", "sim shrink --html",
-	"kubernetes init", "sim shrink --out", "topic export --file",
+	"kubernetes init", "sim shrink --out", "topic export --file", "sim --coverage-file",
 	// Files that a node wrote, which must be read byte for byte.
 	"dump", "dump --files", "replay",
 	// A directory.

@@ -11,12 +11,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/access"
+	"odradek/internal/input/cmdclass"
 )
 
 func aclCommand() *cobra.Command {
 	return also(group("acl", "Manage ACLs (authorization)", aclAdd(), aclList(), aclDelete(), aclExplain()), "acls")
 }
+
+const operationNames = "read, write, create, delete, alter, describe, cluster_action, describe_configs, " +
+	"alter_configs, idempotent_write, create_tokens, describe_tokens, all"
 
 // resources holds the flags that select the resources of ACLs. The flag names are those of kafka-acls.
 type resources struct {
@@ -39,9 +44,7 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 		"resource pattern type: literal for an exact name, prefixed for a prefix"+
 			map[bool]string{true: "; to filter, also match (all ACLs that apply to the name) or any (every " +
 				"pattern type)"}[pattern == "any"])
-	f.StringSliceVar(&r.operations, "operation", nil, "comma-separated operations: read, write, create, delete, "+
-		"alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write, create_tokens, "+
-		"describe_tokens, all")
+	f.StringSliceVar(&r.operations, "operation", nil, "comma-separated operations: "+operationNames)
 }
 
 // selected returns one partial ACL for each resource that the flags select, with the requested pattern type.
@@ -51,7 +54,8 @@ func (r *resources) selected(cmd *cobra.Command) (out []clientlib.ACL, err error
 	}
 	pattern, err := kmsg.ParseACLResourcePatternType(r.pattern)
 	if err != nil {
-		return nil, usagef("invalid --resource-pattern-type %s: expected literal or prefixed", r.pattern)
+		return nil, usagef("invalid --resource-pattern-type %s: expected literal or prefixed, or in a filter match "+
+			"or any", r.pattern)
 	}
 	for _, flags := range []struct {
 		kind  kmsg.ACLResourceType
@@ -71,7 +75,7 @@ func (r *resources) parseOperations() (out []kmsg.ACLOperation, err error) {
 	for _, name := range r.operations {
 		operation, err := kmsg.ParseACLOperation(name)
 		if err != nil || operation <= kmsg.ACLOperationAny {
-			return nil, usagef("unknown --operation %s: see --help for the valid operations", name)
+			return nil, usagef("unknown --operation %s: expected %s", name, operationNames)
 		}
 		out = append(out, operation)
 	}
@@ -93,6 +97,8 @@ func aclAdd() *cobra.Command {
   odradek acl add --allow Group:billing --producer --topic invoices
   odradek acl add --deny '*' --operation delete --topic orders`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		var acls []clientlib.ACL
 		for _, host := range distinctOr(hosts, "*") {
@@ -139,8 +145,8 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 	if deny, err = principals("deny", deny); err != nil {
 		return nil, err
 	}
-	if err := checkHost("host", host); err != nil && !access.Network(host).IsValid() {
-		return nil, err
+	if err := validate.Host(host); err != nil {
+		return nil, usagef("invalid --host %s: %w", host, err)
 	}
 	for _, operation := range operations {
 		if !slices.ContainsFunc(selected, func(a clientlib.ACL) bool { return supports(a.Type, operation) }) {
@@ -294,6 +300,8 @@ func aclList() *cobra.Command {
   odradek acl list --user alice
   odradek acl list --topic orders --resource-pattern-type match    # include prefixed and * ACLs`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		filters, err := flags.filtersForUsers(s.cmd, users)
 		if err != nil {
@@ -306,6 +314,10 @@ func aclList() *cobra.Command {
 				return err
 			}
 			all = append(all, found...)
+		}
+		if len(all) == 0 {
+			validate.WarnOfLiterals(s.say, "principal", users...)
+			validate.WarnOfLiterals(s.say, "resource", slices.Concat(flags.topics, flags.groups, flags.txns)...)
 		}
 		return s.showACLs(withoutMemberships(all))
 	})
@@ -324,6 +336,8 @@ func aclDelete() *cobra.Command {
   odradek acl delete --topic logs- --resource-pattern-type prefixed --operation write
   odradek acl delete --user bob --permission deny --host 10.0.0.7`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		filters, err := flags.filtersForUsers(s.cmd, users)
 		if err != nil {
@@ -331,6 +345,9 @@ func aclDelete() *cobra.Command {
 		}
 		if len(users) == 0 && filters[0].Name == "" {
 			return usagef("this command would delete all ACLs: specify --user, or a resource such as --topic NAME")
+		}
+		if s.isDryRun() {
+			return s.previewACLDeletion(ctx, filters)
 		}
 		var deleted []clientlib.ACL
 		for _, f := range filters {
@@ -347,5 +364,5 @@ func aclDelete() *cobra.Command {
 	flags.add(cmd, "any")
 	flags.addFilterFlags(cmd)
 	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user or Group:NAME (repeatable)")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }

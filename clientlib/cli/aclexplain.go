@@ -10,6 +10,7 @@ import (
 	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/internal/input/cmdclass"
 )
 
 func aclExplain() *cobra.Command {
@@ -25,6 +26,8 @@ func aclExplain() *cobra.Command {
   odradek acl explain bob read group:billing --host 10.0.0.7
   odradek acl explain carol read topic:salaries --member-of finance --member-of contractors`,
 		Args: args(cobra.ExactArgs(3), "a user, an operation and a resource"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		request, err := parseExplainArgs(given)
 		if err == nil && host != "" {

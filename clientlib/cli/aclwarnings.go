@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/access"
 	"odradek/core/config"
 )
@@ -20,9 +21,11 @@ func (s *session) warnIneffectiveACLs(ctx context.Context, acls []clientlib.ACL)
 	warned := map[string]bool{}
 	for _, a := range acls {
 		kind, name, _ := strings.Cut(a.Principal, ":")
-		if text := groupWarning(kind, name, checker); text != "" && !warned[text] {
-			warned[text] = true
-			s.say("odradek: %s", text)
+		for _, text := range append(validate.ACLWarnings(a, checker), groupWarning(kind, name, checker)) {
+			if text != "" && !warned[text] {
+				warned[text] = true
+				s.say("odradek: %s", text)
+			}
 		}
 		if err != nil || name == "*" || a.Name == "*" { // a wildcard also covers other principals or resources
 			continue
@@ -47,25 +50,14 @@ func (s *session) warnIneffectiveACLs(ctx context.Context, acls []clientlib.ACL)
 	}
 }
 
-// groupWarning returns the reason why an ACL's principal may not match the intended group, or "" if there is none. The
-// checker may be nil.
+// groupWarning returns the reason why the cluster applies a group's ACL to no user, or "". The checker may be nil.
 func groupWarning(kind, name string, checker *aclcheck.Checker) string {
-	who := kind + ":" + name
-	switch invalid := access.CheckGroupName(name); {
-	case kind == "User" && strings.HasPrefix(strings.ToLower(name), "group:"):
-		return who + " is a user: for a group, write Group:NAME"
-	case kind != access.GroupType:
-	case checker != nil && checker.GroupsIgnored:
+	switch {
+	case kind != access.GroupType || checker == nil:
+	case checker.GroupsIgnored:
 		return groupsIgnored
-	case invalid != nil:
-		return fmt.Sprintf("the ACL matches no group: %v", invalid)
-	case checker != nil && checker.HasMembers(name):
-	case name != "*" && strings.Contains(name, "*"):
-		return who + " is not a wildcard, and matches only a group with exactly this name: name each group"
-	case strings.Contains(name, ",") && !strings.Contains(name, "="):
-		return who + " is one group: for several groups, repeat --allow or --deny"
-	case checker != nil && !checker.CredentialGroups():
-		return fmt.Sprintf("%s has no members yet: add them with odradek user groups add, or set %s or %s", who,
+	case !checker.HasMembers(name) && !checker.CredentialGroups():
+		return fmt.Sprintf("Group:%s has no members yet: add them with odradek user groups add, or set %s or %s", name,
 			config.GroupsClaimKey, config.GroupsAttributeKey)
 	}
 	return ""

@@ -148,6 +148,9 @@ func TestTokenCommands(t *testing.T) {
 	if r := change("renew --period 1h", "ann"); r.code != 0 || strings.Fields(r.stdout)[3] >= token[3] {
 		t.Errorf("the token expired at %s before: %+v", token[3], r)
 	}
+	if r := change("expire --dry-run", "ann"); r.code != 0 || !strings.Contains(r.stderr, "would let token") {
+		t.Errorf("dry run: %+v", r)
+	}
 	if r := change("expire", "bob"); r.code == 0 || !strings.Contains(r.stderr, "only the owner") {
 		t.Errorf("another user: %+v", r)
 	}

@@ -47,7 +47,13 @@ func (s *session) alterConfigs(ctx context.Context, of clientlib.Resource, f alt
 		!confirmed(ctx, stdin, screen, question) {
 		return errors.New("the change was not confirmed, and nothing was changed")
 	}
-	return admin.AlterConfigs(ctx, of, f.dryRun, changes...)
+	if err := admin.AlterConfigs(ctx, of, f.dryRun, changes...); err != nil || !f.dryRun {
+		return err
+	}
+	for _, change := range changes {
+		s.would("change %s", change.Name) // the value may be a secret
+	}
+	return nil
 }
 
 func isInteractive(stdin io.Reader) bool {

@@ -41,6 +41,7 @@ func TestAlterWarnsBeforeDeletingRecords(t *testing.T) {
 		{"config alter --brokers log.retention.ms=3d", ""},
 	} {
 		got := mustRun(t, c[0]+" --dry-run"+at).stderr
+		got, _, _ = strings.Cut(got, "dry run: ")
 		if !strings.Contains(got, c[1]) || strings.Count(got, "\n") != min(len(c[1]), 1) {
 			t.Errorf("%s: printed %q, want %q", c[0], got, c[1])
 		}

@@ -11,6 +11,7 @@ import (
 	"odradek/clientlib/internal/apply"
 	"odradek/clientlib/internal/apply/manifest"
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/internal/input/cmdclass"
 )
 
 // exitDiffers is the exit code of apply --check for a cluster that differs from the files.
@@ -40,6 +41,8 @@ func applyCommand() *cobra.Command {
   odradek apply -f kafka/ --rotate-password alice
   kubectl get kafkatopics -o yaml | odradek apply -f - --check`,
 		Args: args(cobra.NoArgs, "no arguments (name the files with -f)"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error { return s.apply(ctx, f) })
 	flags := cmd.Flags()
 	flags.StringArrayVarP(&f.files, "filename", "f", nil,

@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 )
@@ -69,6 +70,8 @@ func clusterBalance() *cobra.Command {
   odradek cluster balance -o json > plan.json
   odradek cluster balance --apply plan.json`,
 		Args: args(cobra.MaximumNArgs(1), "at most one plan file"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, &f, func(ctx context.Context, s *session, files []string) error {
 		f.dry = f.dry || !apply
 		var survey *moves.Survey

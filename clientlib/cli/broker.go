@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -91,6 +92,8 @@ func brokerDrain() *cobra.Command {
   odradek broker drain 3 --throttle 50MB
   odradek broker drain 3 --dir /disk2/odradek`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, &d.moveFlags, func(ctx context.Context, s *session, given []string) (err error) {
 		var survey *moves.Survey
 		if survey, d.Brokers, err = s.surveyBrokers(ctx, given, d.Dir); err != nil {
@@ -175,6 +178,8 @@ func brokerUndrain() *cobra.Command {
 		Example: `  odradek broker undrain 3
   odradek broker undrain 3 --dir /disk2/odradek`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		survey, brokers, err := s.surveyBrokers(ctx, given, dir)
 		if err != nil {
@@ -211,6 +216,8 @@ func brokerAdd() *cobra.Command {
 		Example: `  odradek broker add 7 --dry-run
   odradek broker add 7 8 --throttle 50MB`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
 		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if errors.Is(err, moves.ErrNotFound) {
@@ -243,7 +250,7 @@ func brokerAdd() *cobra.Command {
 }
 
 func brokerRemove() *cobra.Command {
-	return onCluster(&cobra.Command{
+	cmd := onCluster(&cobra.Command{
 		Use: "remove ID...", Aliases: []string{"rm"},
 		Short: "Unregister brokers that are drained and stopped",
 		Long: "Unregister decommissioned brokers, so that health checks no longer report them as offline. The " +
@@ -253,6 +260,8 @@ func brokerRemove() *cobra.Command {
   systemctl stop odradek        # on the host of broker 3
   odradek broker remove 3`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if err != nil {
@@ -260,6 +269,13 @@ func brokerRemove() *cobra.Command {
 		}
 		q, _, _ := s.quorum(ctx) // used only for the warning below
 		for _, id := range brokers {
+			if s.isDryRun() {
+				if err := s.mover().CheckRemoval(ctx, survey, id); err != nil {
+					return err
+				}
+				s.would("unregister broker %d", id)
+				continue
+			}
 			if err := s.mover().Remove(ctx, survey, id); err != nil {
 				return err
 			}
@@ -271,4 +287,5 @@ func brokerRemove() *cobra.Command {
 		}
 		return nil
 	})
+	return cmdclass.WithDryRun(cmd)
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 )
 
 type maintenanceJSON struct {
@@ -27,6 +28,8 @@ func brokerDemote() *cobra.Command {
 			"replicas in sync, and leads only if no other replica can. Self-healing does not replace it. The setting " +
 			"lasts across restarts, until you run odradek broker promote.",
 		Example: "  odradek broker demote 3", Args: args(cobra.ExactArgs(1), "one broker ID"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := s.alterMaintenance(ctx, given, clientlib.ConfigSet)
 		if err != nil {
@@ -50,6 +53,8 @@ func brokerPromote() *cobra.Command {
 		Long: "Remove broker.demoted, and elect the broker in each partition of which it is the preferred replica. " +
 			"The command does not end an automatic demotion of a slow or stalled broker.",
 		Example: "  odradek broker promote 3", Args: args(cobra.ExactArgs(1), "one broker ID"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := s.alterMaintenance(ctx, given, clientlib.ConfigDelete)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 )
 
 type dirJSON struct {
@@ -56,6 +57,8 @@ func brokerDirs() *cobra.Command {
 			"may have preallocated.",
 		Example: `  odradek broker dirs
   odradek broker dirs 3 --replicas`,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if err != nil {
@@ -116,6 +119,8 @@ func brokerMove() *cobra.Command {
 		Example: `  odradek broker dirs 3 --replicas
   odradek broker move 3 orders-7 logs-0 --to /disk2/odradek --throttle 100MB`,
 		Args: args(cobra.MinimumNArgs(2), "a broker ID and one or more partitions such as orders-7"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
 		partitions, err := parsePartitionNames(given[1:])
 		if err != nil {

@@ -18,6 +18,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 )
 
@@ -50,7 +52,11 @@ type common struct {
 func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, args []string) error) *cobra.Command {
 	f := &common{}
 	flags := cmd.Flags()
-	flags.StringVar(&f.bootstrap, "bootstrap", cmp.Or(os.Getenv(bootstrapVariable), "127.0.0.1:9092"),
+	letter := "b"
+	if cmd.Annotations[selectsBrokers] != "" {
+		letter = ""
+	}
+	flags.StringVarP(&f.bootstrap, "bootstrap", letter, cmp.Or(os.Getenv(bootstrapVariable), "127.0.0.1:9092"),
 		"comma-separated bootstrap brokers, as HOST:PORT; ODRADEK_BOOTSTRAP sets the default")
 	flags.StringArrayVarP(&f.settings, "set", "X", nil,
 		"client property as key=value (repeatable); -X help lists the keys")
@@ -69,7 +75,7 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 		if err := rejectEmptyArgs(cmd, args); err != nil {
 			return err
 		}
-		return guarded(cmd, func(ctx context.Context) error {
+		err := guarded(cmd, func(ctx context.Context) error {
 			s, err := f.connect(cmd)
 			if err != nil {
 				return err
@@ -82,8 +88,9 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 			if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(cause, context.Canceled) {
 				return cause
 			}
-			return s.withGrants(truncateError(err))
+			return s.withGrants(validate.ExplainConfigError(truncateError(err)))
 		})
+		return withHabitHint(cmd, args, err)
 	}
 	return cmd
 }
@@ -112,13 +119,18 @@ func group(use, short string, commands ...*cobra.Command) *cobra.Command {
 		if len(args) == 0 {
 			return nil
 		}
+		if hint, ok := rpkCommands[cmd.Name()+" "+args[0]]; ok {
+			return usagef("%s %s: no such command: use %s", cmd.CommandPath(), args[0], hint)
+		}
 		var names []string
 		for _, c := range cmd.Commands() {
 			names = append(names, c.Name())
 		}
 		return usagef("%s %s: no such command: expected one of %s", cmd.CommandPath(), args[0],
 			strings.Join(names, ", "))
-	}, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	}, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+
+		Annotations: cmdclass.Routine.Annotations()}
 	cmd.AddCommand(commands...)
 	return cmd
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/proto"
+	"odradek/internal/input/cmdclass"
 )
 
 func clusterCommand() *cobra.Command {
@@ -41,6 +42,8 @@ func clusterInfo() *cobra.Command {
 		Example: `  odradek cluster info
   odradek cluster info --bootstrap broker-1:9092 -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		cluster, err := s.admin().Cluster(ctx)
 		if err != nil {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/units"
+	"odradek/internal/input/cmdclass"
 )
 
 func configCommand() *cobra.Command {
@@ -101,6 +103,8 @@ func configDescribe() *cobra.Command {
 		Example: `  odradek config describe --topic orders
   odradek config describe --topic orders retention.ms cleanup.policy
   odradek config describe --broker 1 --given -o json`,
+
+		Annotations: cmdclass.Routine.Annotations(selectsBrokers, "yes"),
 	}, func(ctx context.Context, s *session, keys []string) error {
 		resource, err := of.resource()
 		if err != nil {
@@ -144,6 +148,9 @@ func changesOf(set, remove, add, subtract []string) ([]clientlib.ConfigChange, e
 		}
 	}
 	for _, key := range remove {
+		if strings.ContainsAny(key, ",=") {
+			return nil, usagef("invalid --delete %s: expected one key without a value; repeat the flag for each", key)
+		}
 		out = append(out, clientlib.ConfigChange{Name: key, Op: clientlib.ConfigDelete})
 	}
 	return out, nil
@@ -162,6 +169,8 @@ func configAlter() *cobra.Command {
   odradek config alter --group workers share.auto.offset.reset=earliest
   odradek config alter --logger 1 odradek.request=DEBUG
   odradek config alter --brokers log.retention.ms=86400000 --dry-run`,
+
+		Annotations: cmdclass.Destructive.Annotations(selectsBrokers, "yes"),
 	}, func(ctx context.Context, s *session, set []string) error {
 		resource, err := of.resource()
 		if err != nil {

@@ -87,7 +87,7 @@ func (f *common) setTimeouts(cmd *cobra.Command, cfg *clientConfig) error {
 		c.Timeout = f.timeout
 	}
 	cfg.within(c.Timeout, cmd.Flags().Changed("timeout"))
-	if c.Timeout > 0 && c.Timeout < time.Millisecond {
+	if c.Timeout != 0 && c.Timeout < time.Millisecond {
 		return usagef("invalid --timeout %v: the minimum is 1ms", c.Timeout)
 	}
 	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Connection.ConnectTimeout == 0 && c.Timeout > 0 {

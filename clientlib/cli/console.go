@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/console"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/weborigin"
 )
 
@@ -30,6 +31,8 @@ func Console() *cobra.Command {
   odradek console --bootstrap broker-1:9092 --name shop-prod --color red
   odradek console --read-only --listen 127.0.0.1:8080`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		if !weborigin.Loopback(listen) {
 			return usagef("invalid --listen %s: use a loopback address such as 127.0.0.1:9645, because anyone who "+
@@ -70,6 +73,7 @@ func Console() *cobra.Command {
 	cmd.Flags().StringVar(&color, "color", "", "colour of the page header: "+strings.Join(console.Colors(), ", ")+
 		" (default: derived from the cluster name)")
 	cmd.Flags().BoolVar(&readOnly, "read-only", false, "disable all actions that change the cluster")
+	cmdclass.Sensitive.MarkFlags(cmd, "listen", "read-only")
 	return cmd
 }
 

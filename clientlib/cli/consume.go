@@ -16,6 +16,7 @@ import (
 	"odradek/clientlib/health"
 	"odradek/clientlib/internal/schemacmd"
 	"odradek/clientlib/proto"
+	"odradek/internal/input/cmdclass"
 )
 
 // consumeFlags are those of odradek consume.
@@ -73,6 +74,8 @@ func consumeCommand() *cobra.Command {
   odradek consume jobs --share workers -n 1      # take one record from a work queue
   odradek consume orders --kcat -f '%t [%p] at offset %o: key %k: %s\n'`,
 		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, topics []string) error {
 		if !f.decoding {
 			return s.consume(ctx, f, topics)
@@ -118,6 +121,8 @@ func (f *consumeFlags) printer(o output) (func(dst []byte, p *clientlib.Fetched,
 		parse = format.Kcat
 	}
 	switch {
+	case layout == "json":
+		return nil, usagef("-f json would print that word for each record: use -o json")
 	case layout == "" && f.kcat:
 		layout = `%s\n`
 	case layout == "":

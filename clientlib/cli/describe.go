@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 )
 
 type describedJSON struct {
@@ -49,6 +50,8 @@ func topicDescribe() *cobra.Command {
 		Example: `  odradek topic describe orders
   odradek topic describe orders -o json`,
 		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
 		topics, err := s.admin().TopicsMoving(ctx, names...)
 		list, incomplete := s.described(ctx, topics)

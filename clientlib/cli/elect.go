@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 )
 
 func clusterElect() *cobra.Command {
@@ -26,6 +27,8 @@ func clusterElect() *cobra.Command {
 		Example: `  odradek cluster elect --preferred
   odradek cluster elect
   odradek cluster elect --accept-data-loss orders-7`,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
 		if preferred && accept {
 			return usagef("--preferred and --accept-data-loss cannot be combined: a preferred election loses no data")

@@ -5,6 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"odradek/internal/input/flagvalue"
 )
 
 // rejectEmptyFlags rejects flags that were given an empty value, which happens when a script uses an unset variable.
@@ -33,14 +35,18 @@ func rejectEmptyFlags(cmd *cobra.Command, names ...string) error {
 
 // selectorFlags are the flags that select a command's cluster or the resources that it acts on.
 var selectorFlags = []string{"bootstrap", "broker", "command-config", "config", "consumer.config", "delete", "group",
-	"password-file", "producer.config", "profile", "registry", "share", "state", "topic", "transactional-id"}
+	"password-file", "producer.config", "profile", "registry", "share", "state", "topic", "transactional-id",
+	"dir", "at", "throttle"}
 
-// rejectEmptyArgs rejects a command line with an empty argument or an empty selector flag.
+// rejectEmptyArgs rejects a command line with an empty argument, an empty selector flag or a misplaced value.
 func rejectEmptyArgs(cmd *cobra.Command, given []string) error {
 	for i, argument := range given {
 		if strings.TrimSpace(argument) == "" {
 			return usagef("argument %d of %s is empty: check for an unset shell variable", i+1, cmd.CommandPath())
 		}
+	}
+	if err := flagvalue.CheckPlacement(cmd, given); err != nil {
+		return usage{err}
 	}
 	return rejectEmptyFlags(cmd, selectorFlags...)
 }

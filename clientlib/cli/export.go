@@ -7,6 +7,7 @@ import (
 
 	"odradek/clientlib/internal/apply/manifest"
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/internal/input/cmdclass"
 )
 
 func exportCommand() *cobra.Command {
@@ -19,6 +20,8 @@ func exportCommand() *cobra.Command {
 		Example: `  odradek export > cluster.yaml
   odradek export --scope 'topics=orders.*' --scope 'acls=orders-*'`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		scope, err := plan.ParseScope(selectors)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/tiercmd"
 	"odradek/core/image"
+	"odradek/internal/input/cmdclass"
 )
 
 type featuresJSON struct {
@@ -36,6 +37,8 @@ func clusterFeatures() *cobra.Command {
   odradek cluster features -o json
   odradek cluster features upgrade --dry-run`,
 		Args: args(cobra.NoArgs, "no arguments, or upgrade or downgrade"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		features, err := s.admin().Features(ctx)
 		if err != nil {
@@ -88,6 +91,8 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
   odradek cluster features upgrade --feature metadata.version=30
   odradek cluster features upgrade kraft.version=1     # enable the dynamic quorum (irreversible)`,
 		Args: cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, named []string) error {
 		if i := slices.IndexFunc(named, func(w string) bool { return !strings.Contains(w, "=") }); i >= 0 {
 			return usagef("invalid argument %s: expected NAME=LEVEL, such as kraft.version=1", named[i])

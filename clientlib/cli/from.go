@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,8 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 	}
 	if at, _, err := quantity.ParseTime(text, now, time.Local); err == nil {
 		return proto.AtTime(record.UnixMillis(clientlib.OffsetAt(at))), false, nil
+	} else if errors.Is(err, quantity.ErrTimeUnit) {
+		return start, false, usagef("invalid --from %s: %w", given, err)
 	} else if err := quantity.CheckDuration(text); err != nil {
 		return start, false, usagef("invalid --from %s: %w", given, err)
 	}
@@ -49,6 +52,9 @@ const looksLikeMillis = quantity.MinBareMillis
 // partitions with records; nil: not asked for yet.
 func (s *session) reached(ctx context.Context, from string, start proto.Start, parts []clientlib.TopicPartition, ends map[clientlib.TopicPartition]int64) (proto.Start, error) {
 	offset, err := strconv.ParseInt(from, 10, 64)
+	if quantity.LooksLikeSeconds(offset) {
+		s.say("odradek: warning: --from %d is an offset: for a time in Unix seconds, write @%[1]d000", offset)
+	}
 	if err != nil || offset < 0 || ends == nil && offset < looksLikeMillis {
 		return start, nil
 	}
@@ -68,6 +74,9 @@ func (s *session) reached(ctx context.Context, from string, start proto.Start, p
 	}
 	switch {
 	case offset >= looksLikeMillis:
+		if _, _, err := quantity.ParseTime(from, time.Now(), time.UTC); err != nil {
+			return start, usagef("invalid --from %s: %w", from, err)
+		}
 		at := time.UnixMilli(offset).UTC()
 		s.say("odradek: offset %d is beyond the end of every partition; interpreting it as the timestamp %s "+
 			"(--from @%d)", offset, at.Format(time.RFC3339), offset)

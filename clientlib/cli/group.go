@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/internal/queues"
+	"odradek/internal/input/cmdclass"
 )
 
 func groupCommand() *cobra.Command {
@@ -89,7 +90,13 @@ func groupList() *cobra.Command {
   odradek group list --lag | sort -t "$(printf '\t')" -k 5 -n
   odradek group list --state Empty -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
+		err := cmp.Or(checkChoices("state", states, groupStates), checkChoices("type", types, groupTypes))
+		if err != nil {
+			return err
+		}
 		all, err := s.admin().Groups(ctx)
 		if err == nil {
 			err = s.admin().CheckCoordinators(ctx, clientlib.GroupsTopic)
@@ -138,25 +145,32 @@ func matchesAny(wanted []string, word string) bool {
 }
 
 func groupDelete() *cobra.Command {
-	return groupsFlag(onCluster(&cobra.Command{
+	cmd := groupsFlag(onCluster(&cobra.Command{
 		Use: "delete GROUP...", Short: "Delete consumer groups and their committed offsets",
 		Long: "Delete consumer groups or share groups with their offsets, and print the deleted groups. A group " +
 			"with active members cannot be deleted.",
 		Example: `  odradek group delete billing
   odradek group delete --group billing --group audit`,
 		Args: args(cobra.ArbitraryArgs, "one or more group names"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := groupArgs(s.cmd, given)
 		if err != nil {
 			return err
 		}
-		deleted, err := s.admin().DeleteGroups(ctx, ids...)
+		remove := s.admin().DeleteGroups
+		if s.isDryRun() {
+			remove = s.previewGroupDeletion
+		}
+		deleted, err := remove(ctx, ids...)
 		lines := [][]string{}
 		for _, id := range deleted {
 			lines = append(lines, []string{id})
 		}
 		return s.show(append([]string{}, deleted...), []string{"GROUP"}, lines, err)
 	}))
+	return cmdclass.WithDryRun(cmd)
 }
 
 func groupDeleteOffsets() *cobra.Command {
@@ -168,6 +182,8 @@ func groupDeleteOffsets() *cobra.Command {
 		Example: `  odradek group delete-offsets billing --topic orders
   odradek group delete-offsets billing --topic orders:0,2`,
 		Args: args(cobra.ArbitraryArgs, "a group name"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := oneGroup(s.cmd, given)
 		if err != nil {
@@ -187,7 +203,13 @@ func groupDeleteOffsets() *cobra.Command {
 		if offsets.Share && strings.Contains(strings.Join(topics, ""), ":") {
 			return usagef("a share group's offsets can be deleted only for whole topics: specify --topic TOPIC")
 		}
-		if err := offsets.Delete(ctx, parts...); err != nil {
+		if s.isDryRun() {
+			if _, err := s.admin().DescribeGroups(ctx, id); err != nil {
+				return err
+			}
+			s.would("delete the offsets of group %s for %s, unless a member subscribes to the topic", id,
+				count(int64(len(parts)), "partition"))
+		} else if err := offsets.Delete(ctx, parts...); err != nil {
 			return err
 		}
 		list, lines := []groupPartitionJSON{}, [][]string(nil)
@@ -199,7 +221,7 @@ func groupDeleteOffsets() *cobra.Command {
 	}))
 	cmd.Flags().StringArrayVar(&topics, "topic", nil,
 		"topic whose offsets to delete, as TOPIC or TOPIC:PARTITION,... (repeatable)")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 type groupPartitionJSON struct {

@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
 	"odradek/clientlib/internal/streamsview"
+	"odradek/internal/input/cmdclass"
 )
 
 type describedGroupJSON struct {
@@ -83,7 +84,7 @@ func groupDescribe() *cobra.Command {
   odradek group describe billing --members --verbose
   odradek group describe --all-groups --state
   odradek group describe billing -o json`,
-		Args: args(cobra.ArbitraryArgs, "one or more group names"),
+		Args: args(cobra.ArbitraryArgs, "one or more group names"), Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		if members && state || offsets && (members || state) {
 			return usagef("specify only one of --members, --state and --offsets")

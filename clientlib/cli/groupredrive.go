@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
+	"odradek/internal/input/cmdclass"
 )
 
 func groupRedrive() *cobra.Command {
@@ -21,6 +22,8 @@ func groupRedrive() *cobra.Command {
 			"so the next run handles only newer dead letters. It exits with 1 if it had to skip any.",
 		Example: "  odradek group redrive workers --dry-run\n  odradek group redrive workers --to jobs-retry",
 		Args:    args(cobra.ArbitraryArgs, "a group name"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) (err error) {
 		r.Group, err = oneGroup(s.cmd, given)
 		if err = cmp.Or(err, rejectEmptyFlags(s.cmd, "to")); err != nil {

@@ -10,6 +10,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
+	"odradek/clientlib/internal/validate"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 )
 
@@ -48,6 +50,8 @@ func groupReset() *cobra.Command {
   odradek group reset-offsets billing --topic orders:0,2 --shift-by -10 --execute
   odradek group reset-offsets billing --all-topics --to-datetime 2026-01-31T12:00 --execute`,
 		Args: args(cobra.ArbitraryArgs, "a group name"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := oneGroup(s.cmd, given)
 		if err != nil {
@@ -86,6 +90,9 @@ func groupReset() *cobra.Command {
 }
 
 func (f *resetFlags) check() error {
+	if err := validate.Offset(f.offset); err != nil {
+		return usagef("invalid --to-offset %d: %w; use --to-earliest, --to-latest or --shift-by", f.offset, err)
+	}
 	ways := 0
 	for _, given := range []bool{f.earliest, f.latest, f.current, f.toOffset, f.shiftBy, f.datetime != "",
 		f.byDuration, f.file != ""} {
@@ -160,6 +167,9 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 		lines = append(lines, []string{id, o.Topic, fmt.Sprint(o.Partition), known(was),
 			strconv.FormatInt(o.Offset, 10)})
 	}
+	if len(to) == 0 {
+		s.say("odradek: nothing to reset: group %s has no committed offsets; check the name, or use --topic", id)
+	}
 	if f.execute && len(to) > 0 {
 		if err := offsets.Alter(ctx, to...); err != nil {
 			return err
@@ -203,8 +213,12 @@ func (s *session) resetTargets(ctx context.Context, f *resetFlags, parts []clien
 			to = end
 		case f.toOffset:
 			to = f.offset
+			if to < start.Offset || to > end {
+				s.say("odradek: warning: offset %d is outside %s-%d (%d to %d); using the nearest offset", to, tp.Topic,
+					tp.Partition, start.Offset, end)
+			}
 		case f.current || f.shiftBy:
-			if to = was + f.shift; !committed && f.shiftBy {
+			if to = validate.Shifted(was, f.shift); !committed && f.shiftBy {
 				return nil, fmt.Errorf("cannot apply --shift-by: the group has no committed offset for %s-%d", tp.Topic,
 					tp.Partition)
 			} else if !committed {
@@ -242,6 +256,9 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	}
 	if err != nil {
 		return nil, err
+	}
+	if at.After(time.Now()) {
+		s.say("odradek: warning: %s is in the future, so the group skips all earlier records", f.datetime)
 	}
 	list, err := s.admin().Offsets(ctx, clientlib.OffsetAt(at), false, parts...)
 	out := map[clientlib.TopicPartition]int64{}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/health"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -43,6 +44,8 @@ func clusterHealth() *cobra.Command {
   odradek cluster health --partitions             # list offline and under-replicated partitions
   odradek cluster health -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		s.waits = wait
 		until := time.Now().Add(s.config.client.Timeout)

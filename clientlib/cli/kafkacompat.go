@@ -35,6 +35,9 @@ var kafkaFlags = map[string]map[string]string{
 // acceptKafkaFlags makes a command accept Kafka's names for its flags.
 func acceptKafkaFlags(cmd *cobra.Command) {
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if ours := rpkFlag(cmd, name); ours != "" {
+			return pflag.NormalizedName(ours)
+		}
 		for _, of := range []string{"", cmd.Name()} {
 			if ours, ok := kafkaFlags[of][name]; ok {
 				return pflag.NormalizedName(ours)
@@ -84,7 +87,7 @@ func clientFiles(cmd *cobra.Command) (files [][2]string) {
 
 // topicFlag lets a command also accept its topic arguments with --topic.
 func topicFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringArray("topic", nil, "topic name, for compatibility with Kafka's tools")
+	cmd.Flags().StringArrayP("topic", "t", nil, "topic name, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("topic")
 	return cmd
 }
@@ -192,6 +195,12 @@ func Explain(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); !cmd.HasParent() && len(words) > 0 { // the word before the flag is not a command
 		return NoCommand(cmd, words[0])
 	}
+	if words := cmd.Flags().Args(); len(words) > 0 && rpkCommands[cmd.Name()+" "+words[0]] != "" {
+		return cmd.ValidateArgs(words)
+	}
+	if hint := foreignFlagHint(cmd, err); hint != "" {
+		return fmt.Errorf("%w: %s", err, hint)
+	}
 	m := unknownFlag.FindStringSubmatch(err.Error())
 	if m == nil {
 		return err
@@ -270,6 +279,9 @@ var kafkaCommands = map[string]string{
 func NoCommand(root *cobra.Command, typed string) error {
 	text := typed + ": no such command: "
 	if hint, ok := kafkaCommands[strings.TrimSuffix(typed, ".sh")]; ok {
+		return errors.New(text + "use " + hint)
+	}
+	if hint, ok := rpkCommands[typed]; ok {
 		return errors.New(text + "use " + hint)
 	}
 	root.SuggestionsMinimumDistance = 2

@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/moves"
 	"odradek/clientlib/units"
+	"odradek/internal/input/cmdclass"
 )
 
 type moveJSON struct {
@@ -47,6 +48,8 @@ func clusterMoves() *cobra.Command {
   odradek cluster moves --throttle 200MB
   odradek cluster moves --wait
   odradek cluster moves --cancel orders-7`,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
 		only, err := parsePartitionNames(names)
 		if err != nil {
@@ -58,6 +61,8 @@ func clusterMoves() *cobra.Command {
 			return usagef("--%w", err)
 		case cancel && (wait || throttling):
 			return usagef("--cancel cannot be combined with --wait or --throttle")
+		case s.isDryRun() && !cancel:
+			return usagef("--dry-run applies only to --cancel")
 		case len(only) > 0 && (wait || throttling):
 			return usagef("--wait and --throttle apply to all reassignments: omit the partition names")
 		}
@@ -68,6 +73,8 @@ func clusterMoves() *cobra.Command {
 		switch {
 		case err != nil:
 			return err
+		case s.isDryRun():
+			return s.previewCancellation(ctx, survey, only)
 		case cancel:
 			return s.cancelMoves(ctx, survey, only)
 		case wait:
@@ -83,7 +90,7 @@ func clusterMoves() *cobra.Command {
 		"cancel the reassignments of the named partitions (default: all partitions)")
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the active reassignments are complete")
 	cmd.Flags().StringVar(&throttle, "throttle", "", throttleHelp+"; off removes the throttle")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 // parsePartitionNames parses names such as orders-7.
@@ -199,4 +206,13 @@ func (s *session) cancelMoves(ctx context.Context, survey *moves.Survey, only []
 		}
 	}
 	return s.show(names, []string{"CANCELLED"}, lines, errors.Join(err, s.removeThrottles(ctx)))
+}
+
+func (s *session) previewCancellation(ctx context.Context, survey *moves.Survey,
+	only []clientlib.TopicPartition) error {
+	list := slices.DeleteFunc(new(moves.Watcher).Progress(ctx, s.mover(), survey), func(p moves.Progress) bool {
+		return len(only) > 0 && !slices.Contains(only, p.TopicPartition)
+	})
+	s.would("cancel %s and discard the data copied so far", count(int64(len(list)), "reassignment"))
+	return s.printMoves(list)
 }

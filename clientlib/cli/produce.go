@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/schemacmd"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 )
 
 // produceFlags are those of odradek produce.
@@ -44,10 +46,17 @@ func produceCommand() *cobra.Command {
   odradek produce logs -z zstd -H host=web-1 --rate 100 < access.log
   echo '{"id": 1}' | odradek produce orders --value-schema latest`,
 		Args: args(cobra.ExactArgs(1), "a topic name"), ValidArgsFunction: completeTopics(false),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, args []string) error {
 		if err := f.apply(s.config); err != nil {
 			return err
 		}
+		if strings.ContainsFunc(f.key, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
+			s.say("odradek: warning: -k sets the separator, not the key: for the key %s, use -k : and lines such "+
+				"as %[1]s:VALUE", f.key)
+		}
+		s.warnOfHeaderLists(f.headers)
 		if !f.create {
 			topics, err := s.admin().Topics(ctx, args[0])
 			if err != nil {
@@ -84,6 +93,15 @@ func produceCommand() *cobra.Command {
 	flags.BoolVar(&f.create, "create", false, "create a missing topic, if the broker allows automatic topic creation")
 	_ = cmd.RegisterFlagCompletionFunc("compression", cobra.FixedCompletions(codecs, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
+}
+
+func (s *session) warnOfHeaderLists(headers []string) {
+	for _, header := range headers {
+		if _, rest, _ := strings.Cut(header, ","); strings.Contains(rest, "=") {
+			name, _, _ := strings.Cut(header, "=")
+			s.say("odradek: warning: the value of header %s includes the comma: repeat -H for several headers", name)
+		}
+	}
 }
 
 // apply checks the flags and puts them where -X puts its own.

@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/properties"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/textfile"
 )
 
@@ -52,6 +53,8 @@ func profileAdd() *cobra.Command {
 		Example: `  odradek profile add test --bootstrap 127.0.0.1:19092
   odradek profile add shop-prod --bootstrap broker-1:9092,broker-2:9092 --config client.properties`,
 		Args: args(cobra.ExactArgs(1), "a profile name"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(s *session, args []string) error {
 		name := args[0]
 		if !profileName().MatchString(name) {
@@ -92,7 +95,7 @@ func profileAdd() *cobra.Command {
 		}
 		return s.showProfiles(list, name)
 	})
-	cmd.Flags().StringVar(&bootstrap, "bootstrap", "", "comma-separated bootstrap brokers, as HOST:PORT")
+	cmd.Flags().StringVarP(&bootstrap, "bootstrap", "b", "", "comma-separated bootstrap brokers, as HOST:PORT")
 	cmd.Flags().StringVar(&file, "config", "", "client properties file in Kafka's format")
 	cmd.Flags().StringVar(&registry, "registry", "", "URL of the schema registry (default: the cluster's own registry)")
 	return cmd
@@ -130,6 +133,8 @@ func profileUse() *cobra.Command {
 		Example: `  odradek profile use shop-prod
   odradek topic list --profile test           # use another profile for one command`,
 		Args: args(cobra.ExactArgs(1), "a profile name"), ValidArgsFunction: completeProfiles,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(s *session, args []string) error {
 		list, err := readProfiles()
 		if err != nil {
@@ -157,6 +162,8 @@ func profileList() *cobra.Command {
 		Example: `  odradek profile list
   odradek profile list -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(s *session, _ []string) error {
 		list, err := readProfiles()
 		if err != nil {
@@ -170,11 +177,13 @@ func profileList() *cobra.Command {
 }
 
 func profileDelete() *cobra.Command {
-	return localCommand(&cobra.Command{
+	cmd := localCommand(&cobra.Command{
 		Use: "delete NAME...", Short: "Delete connection profiles",
 		Long: "Delete connection profiles and print their names. The clusters and the client properties files are " +
 			"not affected.", Example: "  odradek profile delete test",
 		Args: args(cobra.MinimumNArgs(1), "one or more profile names"), ValidArgsFunction: completeProfiles,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(s *session, args []string) error {
 		list, err := readProfiles()
 		if err != nil {
@@ -190,11 +199,14 @@ func profileDelete() *cobra.Command {
 			}
 			lines = append(lines, []string{name})
 		}
-		if err := list.write(); err != nil {
+		if s.isDryRun() {
+			s.would("delete %s", count(int64(len(args)), "profile"))
+		} else if err := list.write(); err != nil {
 			return err
 		}
 		return s.show(args, []string{"NAME"}, lines, nil)
 	})
+	return cmdclass.WithDryRun(cmd)
 }
 
 func (s *session) showProfiles(list *profiles, names ...string) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 )
 
 func quorumCommand() *cobra.Command {
@@ -42,6 +43,8 @@ func quorumStatus() *cobra.Command {
 		Example: `  odradek quorum status
   odradek quorum status -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		q, err := s.admin().Quorum(ctx)
 		if err != nil {

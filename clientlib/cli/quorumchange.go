@@ -16,6 +16,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 )
 
 const (
@@ -64,6 +65,8 @@ func quorumAdd() *cobra.Command {
 			"nothing changes.",
 		Example: `  odradek quorum add 4
   odradek quorum add 4 --address node-4:9093      # required if the leader runs Apache Kafka`,
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, (*voterChange).add)
 	c.newVoterFlags(cmd)
 	return cmd
@@ -78,11 +81,13 @@ func quorumRemove() *cobra.Command {
 			"The command fails if the node is the last voter, or if no majority of the remaining voters responds. If " +
 			"the node is not a voter, nothing changes.",
 		Example: `  odradek quorum remove 2`,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, (*voterChange).remove)
 	cmd.Flags().BoolVar(&c.force, "force", false,
 		"remove the voter even if a majority of the remaining voters is unreachable; metadata changes then stop "+
 			"until a majority is available")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 func quorumReplace() *cobra.Command {
@@ -94,9 +99,11 @@ func quorumReplace() *cobra.Command {
 			"If the command is interrupted, run it again.\n\n" +
 			"In a static quorum, start the node with odradek serve --replace instead.",
 		Example: `  odradek quorum replace 2`,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, (*voterChange).replace)
 	c.newVoterFlags(cmd)
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
@@ -251,6 +258,10 @@ func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) 
 		return nil
 	}
 	directory, endpoints, err := c.candidate(q)
+	if err == nil && s.isDryRun() {
+		s.would("add voter %d with directory ID %s", c.id, directory)
+		return nil
+	}
 	if err == nil {
 		err = s.admin().AddVoter(ctx, c.id, directory, endpoints...)
 	}
@@ -279,6 +290,10 @@ func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quoru
 		return fmt.Errorf("cannot remove node %d: no majority of the %d remaining voters responds (not responding: "+
 			"%s); restart or remove those voters first", c.id, rest, strings.Join(silent, ", "))
 	}
+	if s.isDryRun() {
+		s.would("remove voter %d with directory ID %s", c.id, v.Directory)
+		return nil
+	}
 	err := s.admin().RemoveVoter(ctx, c.id, v.Directory)
 	if err == nil {
 		c.done = append(c.done, voterJSON{c.id, v.Directory, "removed"})
@@ -299,9 +314,13 @@ func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quor
 			"or give the "+
 			"new process a different node.id", c.id, v.Directory))
 	}
-	_, endpoints, err := c.candidate(q)
+	directory, endpoints, err := c.candidate(q)
 	if err == nil {
 		c.endpoints, err = endpoints, c.remove(ctx, s, q)
+	}
+	if err == nil && s.isDryRun() {
+		s.would("add voter %d with directory ID %s", c.id, directory)
+		return nil
 	}
 	if err == nil {
 		err = pendingError(fmt.Sprintf("the old directory ID of node %d was removed, "+

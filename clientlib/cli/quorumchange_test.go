@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -52,5 +53,17 @@ func TestVoterChangeWaitsForLiveness(t *testing.T) {
 			retriableVoterError(err) != tc.retriable {
 			t.Errorf("%v, want %q", err, tc.wantErr)
 		}
+	}
+}
+
+// The session has no client, so a request would panic.
+func TestVoterReplacementDryRun(t *testing.T) {
+	var out strings.Builder
+	cmd, q := quorumReplace(), quorumState(12_500, 12_600, 12_500, 10_400)
+	cmd.SetErr(&out)
+	c := &voterChange{id: 3, endpoints: []clientlib.ControllerEndpoint{{Address: "127.0.0.1:9093"}}}
+	err := errors.Join(cmd.Flags().Set("dry-run", "true"), c.replace(t.Context(), &session{cmd: cmd}, q))
+	if err != nil || !strings.Contains(out.String(), "remove voter 3 with directory ID old\ndry run: would add") {
+		t.Errorf("got %q, %v", &out, err)
 	}
 }

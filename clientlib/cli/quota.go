@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/clientlib/units"
 	"odradek/core/quota"
+	"odradek/internal/input/cmdclass"
 )
 
 func quotaCommand() *cobra.Command {
@@ -22,13 +23,12 @@ func quotaCommand() *cobra.Command {
 }
 
 // quotaFlags lists the flag of each kind of quota.
-var quotaFlags = [quota.Kinds]struct{ name, help, want string }{
-	{"produce", "produce quota, in bytes per second per broker", "bytes per second, such as 10MB"},
-	{"consume", "fetch quota, in bytes per second per broker", "bytes per second, such as 10MB"},
-	{"request", "request quota, as a percentage of one CPU per broker", "a percentage, such as 50"},
-	{"mutations", "controller mutation quota, in partitions created or deleted per second", "a number above 0"},
-	{"connections", "connection quota of an IP address, in new connections per second per broker",
-		"a whole number above 0"},
+var quotaFlags = [quota.Kinds]struct{ name, help string }{
+	{"produce", "produce quota, in bytes per second per broker"},
+	{"consume", "fetch quota, in bytes per second per broker"},
+	{"request", "request quota, as a percentage of one CPU per broker"},
+	{"mutations", "controller mutation quota, in partitions created or deleted per second"},
+	{"connections", "connection quota of an IP address, in new connections per second per broker"},
 }
 
 var entityKinds = []string{quota.User, quota.ClientID, quota.IP}
@@ -83,10 +83,21 @@ func quotaSet() *cobra.Command {
   odradek quota set --default-user --request 50
   odradek quota set --ip 192.0.2.7 --connections 20`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		of, err := entityOf(s.cmd, true)
 		if err != nil {
 			return err
+		}
+		for _, kind := range entityKinds {
+			if err := validate.QuotaName(kind, of[kind]); err != nil {
+				return usagef("--%s: %w; for the default quota, use --default-%[1]s", kind, err)
+			}
+			if of[kind] == "default" {
+				s.say("odradek: warning: default is read as a name: for the default quota, use --default-%s", kind)
+			}
+			validate.WarnOfLiterals(s.say, kind, of[kind])
 		}
 		set, err := parseQuotaFlags(s.cmd, of)
 		if err != nil {
@@ -114,20 +125,9 @@ func parseQuotaFlags(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]f
 			return nil, usagef("--%s does not apply to this entity: --connections requires an IP address (--ip), and "+
 				"an IP address supports only --connections", f.Name)
 		}
-		value, err := strconv.ParseFloat(strings.Trim(strings.TrimSuffix(f.Value.String(), "/s"), ` "'%`), 64)
-		ok := err == nil && value < math.MaxInt32 && (kind != quota.Connection || value == math.Trunc(value))
-		if kind == quota.Produce || kind == quota.Fetch {
-			if err := units.CheckRate(f.Value.String()); err != nil {
-				return nil, usagef("invalid --%s %q: %w", f.Name, f.Value, err)
-			}
-			var rate int64
-			rate, ok = units.Rate(f.Value.String())
-			value = float64(rate)
-		}
-		if !ok || value <= 0 {
-			return nil, usagef("invalid --%s %q: expected %s; to remove a quota, use odradek quota delete", f.Name,
-				f.Value,
-				quotaFlags[kind].want)
+		value, err := validate.Quota(kind, f.Value.String())
+		if err != nil {
+			return nil, usagef("invalid --%s %q: %w; to remove a quota, use odradek quota delete", f.Name, f.Value, err)
 		}
 		set[quota.Keys[kind]] = value
 	}
@@ -154,6 +154,8 @@ func quotaDelete() *cobra.Command {
 		Example: `  odradek quota delete --user alice
   odradek quota delete --user alice --produce`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		of, err := entityOf(s.cmd, true)
 		if err != nil {
@@ -177,13 +179,17 @@ func quotaDelete() *cobra.Command {
 		if remove == nil {
 			return coded{fmt.Errorf("%s has no such quota: see odradek quota list", of), exitNotFound}
 		}
+		if s.isDryRun() {
+			s.would("delete %s of %s", strings.Join(remove, ", "), of)
+			return nil
+		}
 		return s.admin().AlterQuotas(ctx, of, nil, remove...)
 	})
 	entityFlags(cmd)
 	for _, f := range quotaFlags {
 		cmd.Flags().Bool(f.name, false, "delete only the "+f.help)
 	}
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 type quotaJSON struct {
@@ -195,6 +201,8 @@ func quotaList() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
 		Use: "list", Short: "List quotas, optionally filtered by user, client ID or IP address",
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		of, err := entityOf(s.cmd, false)
 		if err != nil {

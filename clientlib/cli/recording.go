@@ -18,6 +18,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/disk/archive"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 	"odradek/node/weborigin"
@@ -43,6 +44,8 @@ func recordingCommand() *cobra.Command {
   odradek recording save --admin 10.0.0.7:9644 --token-file token --out incident
   odradek recording save --ring /var/lib/odradek/data.recording`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, f.run)
 	flags := save.Flags()
 	flags.Var(quantity.DurationFlag(&f.last, 0), "last",

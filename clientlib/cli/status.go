@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 )
 
 type statusJSON struct {
@@ -50,6 +51,8 @@ func clusterStatus() *cobra.Command {
 		Example: `  odradek cluster status
   odradek cluster status -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		told, err := s.status(ctx)
 		if err != nil {

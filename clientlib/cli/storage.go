@@ -11,7 +11,7 @@ import (
 // Storage returns the commands `odradek tier`, `odradek backup` and `odradek restore`.
 func Storage() []*cobra.Command {
 	restore := tiercmd.Restore()
-	restore.Annotations = map[string]string{configsOfTopic: "yes"}
+	restore.Annotations[configsOfTopic] = "yes"
 	tier := group("tier", "Inspect and repair tiered storage", storeCommand(tiercmd.Status()),
 		storeCommand(tiercmd.Verify()), storeCommand(tiercmd.Claim()))
 	for _, c := range tiercmd.LossCommands() {

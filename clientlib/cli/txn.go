@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/health"
 	"odradek/clientlib/internal/admincmd"
+	"odradek/internal/input/cmdclass"
 )
 
 func txnCommand() *cobra.Command {
@@ -43,7 +44,12 @@ func txnList() *cobra.Command {
 		Example: `  odradek txn list
   odradek txn list --state Ongoing -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
+		if err := checkChoices("state", states, transactionStates); err != nil {
+			return err
+		}
 		listed, failed := s.admin().Transactions(ctx)
 		if failed == nil {
 			failed = s.admin().CheckCoordinators(ctx, clientlib.TransactionsTopic)
@@ -86,6 +92,8 @@ func txnDescribe() *cobra.Command {
 		Example: `  odradek txn describe billing-1
   odradek txn describe --transactional-id billing-1 -o json`,
 		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := txnArgs(s.cmd, given)
 		if err != nil {

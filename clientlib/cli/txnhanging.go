@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/mirroring/host"
 )
@@ -40,6 +41,8 @@ func txnFindHanging() *cobra.Command {
 		Example: `  odradek txn find-hanging
   odradek txn find-hanging --topic orders --topic payments:0,1 --older-than 1h`,
 		Args: args(cobra.NoArgs, "no arguments"),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		if minutes > 0 {
 			after = time.Duration(minutes) * time.Minute
@@ -107,6 +110,8 @@ func txnAbort() *cobra.Command {
 		Example: `  odradek txn abort billing-1
   odradek txn abort --topic orders --partition 0 --start-offset 4711`,
 		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := txnArgs(s.cmd, given)
 		if err != nil {
@@ -118,6 +123,8 @@ func txnAbort() *cobra.Command {
 				"--start-offset (see odradek txn find-hanging)")
 		case topic != "" && len(ids) > 0:
 			return usagef("specify transactional IDs or --topic, not both")
+		case topic == "" && (partition >= 0 || start >= 0):
+			return usagef("a transactional ID is aborted in all its partitions: omit --partition and --start-offset")
 		case topic != "" && (partition < 0 || start < 0):
 			return usagef("--topic also requires --partition and --start-offset: run odradek txn find-hanging " +
 				"to get them")
@@ -129,7 +136,7 @@ func txnAbort() *cobra.Command {
 	cmd.Flags().StringVar(&topic, "topic", "", "topic of the hanging transaction")
 	cmd.Flags().Int32Var(&partition, "partition", -1, "partition of the hanging transaction")
 	cmd.Flags().Int64Var(&start, "start-offset", -1, "offset of the hanging transaction's first record")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 // abortKnown aborts transactions through their coordinators. It skips IDs without an open transaction, so that their
@@ -146,7 +153,9 @@ func (s *session) abortKnown(ctx context.Context, ids []string) error {
 				"transaction state is %s", t.ID, t.State))
 			continue
 		}
-		if failed := s.admin().FenceProducer(ctx, details[i].ID); failed != nil {
+		if s.isDryRun() {
+			s.would("abort the transaction of %s and fence its producer", details[i].ID)
+		} else if failed := s.admin().FenceProducer(ctx, details[i].ID); failed != nil {
 			err = cmp.Or(err, failed)
 			continue
 		}
@@ -177,7 +186,9 @@ func (s *session) abortHanging(ctx context.Context, at clientlib.TopicPartition,
 			"transaction: "+
 			"find its ID with odradek txn list and pass that to odradek txn abort", start, at.Topic, at.Partition)
 	}
-	if err := s.admin().AbortTransaction(ctx, producers[i]); err != nil {
+	if s.isDryRun() {
+		s.would("abort the transaction at offset %d of %s-%d", start, at.Topic, at.Partition)
+	} else if err := s.admin().AbortTransaction(ctx, producers[i]); err != nil {
 		return err
 	}
 	line := []string{at.Topic, fmt.Sprint(at.Partition), fmt.Sprint(start)}

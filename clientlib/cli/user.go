@@ -9,8 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/errcode"
 	"odradek/core/security"
+	"odradek/internal/input/cmdclass"
 )
 
 func userCommand() *cobra.Command {
@@ -29,6 +31,8 @@ func userAdd() *cobra.Command {
 		Example: `  odradek user add alice
   odradek user add alice --new-password-file alice.password`,
 		Args: args(cobra.ExactArgs(1), "a user name"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
 		name, err := parseUserName(names[0])
 		if err == nil {
@@ -37,12 +41,16 @@ func userAdd() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		validate.WarnOfLiterals(s.say, "user", name)
 		for i, m := range mechanisms {
 			if mechanisms[i] = strings.ToUpper(strings.TrimSpace(m)); security.ScramNumber(mechanisms[i]) == 0 {
 				return usagef("invalid --mechanism %s: expected %s or %s; PLAIN users are defined in the node "+
 					"configuration",
 					m, security.ScramSHA256, security.ScramSHA512)
 			}
+		}
+		if s.isDryRun() {
+			return s.previewPassword(ctx, name)
 		}
 		password, err := newPassword(name, file)
 		if err != nil {
@@ -62,15 +70,18 @@ func userAdd() *cobra.Command {
 	cmd.Flags().StringVar(&file, "new-password-file", "", "file that contains only the user's new password")
 	cmd.Flags().StringSliceVar(&mechanisms, "mechanism", nil,
 		"mechanism to set the password for: SCRAM-SHA-256 or SCRAM-SHA-512 (default: both)")
-	return cmd
+	return cmdclass.WithDryRun(cmd)
 }
 
 // parseUserName returns the name of a new user, as the client authenticates with it. The prefix User: belongs only in
 // ACLs.
 func parseUserName(typed string) (string, error) {
 	name := strings.TrimSpace(typed)
+	err := validate.UserName(name)
 	if bare, ok := strings.CutPrefix(name, "User:"); ok {
-		return "", usagef("invalid user name %s: omit the User: prefix and run odradek user add %s", name, bare)
+		return "", usagef("%w; run odradek user add %s", err, bare)
+	} else if err != nil {
+		return "", usage{err}
 	}
 	return name, nil
 }
@@ -134,6 +145,8 @@ func userList() *cobra.Command {
 		Long: "List the name, mechanism and iteration count of each SCRAM credential. PLAIN users are defined in the " +
 			"node configuration and are not listed.",
 		Args: args(cobra.ArbitraryArgs, "user names"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
 		users, err := s.admin().Users(ctx, names...)
 		list := []userJSON{}
@@ -151,10 +164,15 @@ func userList() *cobra.Command {
 }
 
 func userDelete() *cobra.Command {
-	return onCluster(&cobra.Command{
+	cmd := onCluster(&cobra.Command{
 		Use: "delete NAME…", Short: "Delete SCRAM users and close their connections",
 		Args: args(cobra.MinimumNArgs(1), "one or more user names"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, names []string) error {
+		if s.isDryRun() {
+			return s.previewUserDeletion(ctx, names)
+		}
 		var failed error
 		for _, name := range names {
 			s.noteStoredGroups(ctx, name) // do this first, because the client may be deleting its own user
@@ -166,4 +184,5 @@ func userDelete() *cobra.Command {
 		}
 		return failed
 	})
+	return cmdclass.WithDryRun(cmd)
 }

@@ -10,7 +10,9 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/access"
+	"odradek/internal/input/cmdclass"
 )
 
 func userGroupsCommand() *cobra.Command {
@@ -26,6 +28,8 @@ func userGroupsAdd() *cobra.Command {
 		Example: `  odradek user groups add alice billing auditors
   odradek acl add --allow Group:billing --producer --topic invoices`,
 		Args: args(cobra.MinimumNArgs(2), "a user and one or more groups"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		user, groups, err := userAndGroups(given)
 		if err == nil {
@@ -34,6 +38,7 @@ func userGroupsAdd() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		validate.WarnOfLiterals(s.say, "user", user)
 		if _, ignored, _ := aclcheck.FindGroupSupport(ctx, s.admin()); ignored { // the change has succeeded anyway
 			s.say("odradek: %s", groupsIgnored)
 		}
@@ -42,18 +47,24 @@ func userGroupsAdd() *cobra.Command {
 }
 
 func userGroupsRemove() *cobra.Command {
-	return onCluster(&cobra.Command{
+	cmd := onCluster(&cobra.Command{
 		Use: "remove USER GROUP…", Short: "Remove a user from stored groups and print the removed entries",
 		Long: "Remove a user from stored groups. The user loses the DENY ACLs of these groups as well as their ALLOW " +
 			"ACLs. Groups from a token or a certificate still apply.",
 		Example: `  odradek user groups remove alice auditors`,
 		Args:    args(cobra.MinimumNArgs(2), "a user and one or more groups"),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		user, groups, err := userAndGroups(given)
 		if err != nil {
 			return err
 		}
-		removed, err := s.admin().RemoveUserGroups(ctx, user, groups...)
+		remove := s.admin().RemoveUserGroups
+		if s.isDryRun() {
+			remove = s.previewGroupRemoval
+		}
+		removed, err := remove(ctx, user, groups...)
 		if err != nil {
 			return err
 		}
@@ -64,6 +75,7 @@ func userGroupsRemove() *cobra.Command {
 		}
 		return s.showUserGroups(map[string][]string{user: removed})
 	})
+	return cmdclass.WithDryRun(cmd)
 }
 
 func userGroupsList() *cobra.Command {
@@ -72,6 +84,8 @@ func userGroupsList() *cobra.Command {
 		Long: "List the stored groups of the named users, or of all users. The cluster does not store the groups " +
 			"of tokens and certificates, so they are not listed.",
 		Args: args(cobra.ArbitraryArgs, "user names"),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}, func(ctx context.Context, s *session, given []string) error {
 		var users []string
 		for _, typed := range given {
@@ -106,15 +120,9 @@ func userAndGroups(given []string) (user string, groups []string, err error) {
 // groupNames returns the sorted names of groups without the prefix Group:.
 func groupNames(given []string) (groups []string, err error) {
 	for _, typed := range given {
-		name := strings.TrimPrefix(strings.TrimSpace(typed), groupPrefix)
-		switch err := access.CheckGroupName(name); {
-		case err != nil:
-			return nil, usagef("invalid group: %v", err)
-		case name == "*":
-			return nil, usagef("* is not a group name: name each group")
-		}
-		if err := checkGroupList(typed); err != nil {
-			return nil, err
+		name, err := validate.GroupName(typed)
+		if err != nil {
+			return nil, usagef("invalid group: %w", err)
 		}
 		groups = append(groups, name)
 	}
@@ -125,16 +133,6 @@ const groupPrefix = access.GroupType + ":"
 
 const groupsIgnored = "the brokers ignore ACLs for groups, including DENY ACLs, because they run Apache Kafka or an " +
 	"earlier release: upgrade them, or create the ACLs for each user"
-
-// checkGroupList rejects a comma-separated list of groups in one argument. It accepts an LDAP name, which also contains
-// commas.
-func checkGroupList(typed string) error {
-	if strings.Contains(typed, ",") && !strings.Contains(typed, "=") && !strings.HasPrefix(typed, groupPrefix) {
-		return usagef("group %s contains a comma: name each group separately, or write %s%[1]s for one group", typed,
-			groupPrefix)
-	}
-	return nil
-}
 
 type userGroupJSON struct {
 	User  string `json:"user"`

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/api"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/buildinfo"
 )
 
@@ -53,6 +54,8 @@ func versionCommand() *cobra.Command {
 			fmt.Fprintf(cmd.OutOrStdout(), "odradek %s\n", v)
 			return nil
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	o.flag(cmd)
 	cmd.Flags().BoolVar(&apis, "apis", false, "list the supported Kafka APIs and their versions")

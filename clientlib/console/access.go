@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/access"
 )
 
@@ -122,7 +123,7 @@ func withoutGroups(acls []clientlib.ACL) []clientlib.ACL {
 
 func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 	var badUser, badGroups, badHost error
-	r.Principal, badUser = parsePrincipal(field(form, "user"))
+	r.Principal, badUser = parsePrincipal(principalOf(field(form, "user")))
 	if r.Principal.Type != "User" || r.Principal.Name == "*" {
 		badUser = badRequest("%s is not one user: enter a user name, and list groups in their own field", r.Principal)
 	}
@@ -160,15 +161,8 @@ func parseGroups(text string) ([]string, error) {
 		return nil, badRequest("the form has %d groups: the console accepts at most %d", len(groups), groupsMax)
 	}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); looksLikeList(line, groupPrefix) {
-			return nil, badRequest(
-				"group %s contains a comma: enter one group on each line, or write Group:%[1]s for one "+
-					"group with this name", line)
-		}
-	}
-	for _, group := range groups {
-		if err := access.CheckGroupName(group); err != nil {
-			return nil, badRequest("%v", err)
+		if _, err := validate.GroupName(line); err != nil && strings.TrimSpace(line) != "" {
+			return nil, badRequest("%v; enter one group on each line", err)
 		}
 	}
 	return groups, nil

@@ -2,7 +2,7 @@ package console
 
 import (
 	"cmp"
-	"net/netip"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/access"
-	"odradek/core/config"
 )
 
 // resourceKind is a type of resource for which the console and the CLI create ACLs.
@@ -60,15 +60,12 @@ func principalOf(typed string) string {
 }
 
 func parsePrincipal(typed string) (access.Principal, error) {
-	kind, name, _ := strings.Cut(principalOf(typed), ":")
-	err := checkName("principal's name", name)
-	if invalid := access.CheckGroupName(name); kind == access.GroupType && invalid != nil {
-		err = badRequest("%v", invalid)
+	principal, err := validate.NewPrincipal(typed)
+	if errors.Is(err, validate.ErrList) {
+		return access.Principal{}, badRequest("%v; for several, create the ACLs of each principal separately", err)
 	}
-	if clean := access.CertificateName(name); err == nil && kind == "User" && clean != name {
-		err = badRequest("certificate name %s is not in the form that brokers use: write %s", name, clean)
-	}
-	return access.Principal{Type: kind, Name: name}, err
+	kind, name, _ := strings.Cut(principal, ":")
+	return access.Principal{Type: kind, Name: name}, cmp.Or(asBadRequest(err), checkName("principal's name", name))
 }
 
 // parseResource validates the fields "type" and "name".
@@ -84,21 +81,13 @@ func parseResource(form url.Values, prefixed bool) (kmsg.ACLResourceType, string
 			badRequest("the cluster has no name or prefix: leave the name empty, or select another resource type")
 	case kind.Type == kmsg.ACLResourceTypeCluster:
 		return kind.Type, access.ClusterName, nil
-	case name == "*" && !prefixed:
-		return kind.Type, name, nil
-	case strings.HasSuffix(name, "*"):
-		return 0, "", badRequest("%q is not a wildcard: for all names, use the exact name *; for all names that start "+
-			"with a text, use that text as a prefix", name)
 	}
-	err, topic := checkName("resource name", name), name
-	if prefixed {
-		topic += "0" // . and .. are valid prefixes
+	err := validate.ResourceName(kind.Type, name, prefixed)
+	if errors.Is(err, validate.ErrWildcard) {
+		return 0, "", badRequest("%v: for all names, use the exact name *; for all names that start with a text, "+
+			"use that text as a prefix", err)
 	}
-	if err == nil && kind.Type == kmsg.ACLResourceTypeTopic && config.CheckTopicName(topic) != nil {
-		err = badRequest("invalid topic name %q: it has at most 249 letters, digits, dots, hyphens and underscores",
-			name)
-	}
-	return kind.Type, name, err
+	return kind.Type, name, cmp.Or(checkName("resource name", name), asBadRequest(err))
 }
 
 func parseOperation(name string, on kmsg.ACLResourceType) (kmsg.ACLOperation, error) {
@@ -119,21 +108,16 @@ func parseNewACLs(form url.Values) (acls []clientlib.ACL, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if typed := field(form, "principal"); looksLikeList(typed, who.Type+":") {
-		return nil, badRequest(
-			"principal %s contains a comma: create the ACLs of each principal separately, or write %s "+
-				"for one principal with this name", typed, who)
-	}
 	a := aclOf(form)
 	a.Principal, a.Host = who.String(), cmp.Or(field(form, "host"), "*")
-	_, notAddress := netip.ParseAddr(a.Host)
+	hostErr := validate.Host(a.Host)
 	switch {
 	case a.Permission != kmsg.ACLPermissionTypeAllow && a.Permission != kmsg.ACLPermissionTypeDeny:
 		return nil, badRequest("invalid permission %q: expected ALLOW or DENY", form.Get("permission"))
 	case a.Pattern != kmsg.ACLResourcePatternTypeLiteral && a.Pattern != kmsg.ACLResourcePatternTypePrefixed:
 		return nil, badRequest("invalid pattern type %q: expected LITERAL or PREFIXED", form.Get("pattern"))
-	case a.Host != "*" && notAddress != nil && !access.Network(a.Host).IsValid():
-		return nil, badRequest("invalid host %q: expected an IP address, a range such as 10.0.0.0/8, or *", a.Host)
+	case hostErr != nil:
+		return nil, badRequest("invalid host %q: %v", a.Host, hostErr)
 	case len(form["operation"]) == 0:
 		return nil, badRequest("no operation is selected: select at least one")
 	}

@@ -12,6 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
+	"odradek/clientlib/internal/validate"
+	"odradek/core/access"
 )
 
 // aclTable is a list of ACLs on a page.
@@ -115,6 +118,8 @@ func (c *Console) createACLs(w http.ResponseWriter, r *http.Request, s *session)
 	if err := s.addSideEffects(r.Context(), ask, before, added, nil); err != nil {
 		return err
 	}
+	checker, _ := aclcheck.New(before, &access.Settings{}) // only for the stored groups
+	ask.Warnings = append(ask.Warnings, validate.ACLWarnings(added[0], checker)...)
 	for _, a := range added {
 		ask.Items = append(ask.Items, aclRow{a}.String())
 	}

@@ -6,7 +6,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/retention/live"
-	"odradek/clientlib/units"
+	"odradek/clientlib/internal/validate"
 )
 
 // configurePage asks for the confirmation of a config change that can delete records.
@@ -19,11 +19,12 @@ type configurePage struct {
 func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *session) error {
 	page := &configurePage{Name: r.FormValue("name"), Key: strings.TrimSpace(r.FormValue("key")),
 		Value: r.FormValue("value"), Reset: r.FormValue("default") != ""}
-	change := clientlib.ConfigChange{Name: page.Key, Value: units.Read(page.Key, page.Value)}
+	parsed, err := validate.Config(page.Key, page.Value)
+	change := clientlib.ConfigChange{Name: parsed.Name, Value: parsed.Value}
 	if page.Reset {
 		change.Op, change.Value = clientlib.ConfigDelete, ""
-	} else if err := units.Check(page.Key, page.Value); err != nil {
-		return badRequest("invalid %s=%s: %v", page.Key, page.Value, err)
+	} else if err != nil {
+		return asBadRequest(err)
 	}
 	topic := clientlib.TopicResource(page.Name)
 	if typed := r.FormValue("typed"); typed == "" {
@@ -40,7 +41,7 @@ func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *sess
 		return nil
 	}
 	if err := s.admin().AlterConfigs(r.Context(), topic, false, change); err != nil {
-		return err
+		return validate.ExplainConfigError(err)
 	}
 	return redirectAfterChange(w, r, "/topic", "configured", "name", page.Name)
 }

@@ -46,13 +46,13 @@ func TestAbsoluteTimeFormats(t *testing.T) {
 	const noon = 1769860800000 // 2026-01-31T12:00:00Z
 	for text, want := range map[string]int64{"2026-01-31 12:00:00.000": noon, "2026-01-31T12:00:00.000": noon,
 		"2026-01-31T12:00:00": noon, "2026-01-31T12:00": noon, " 2026-01-31 12:00 ": noon, "2026-01-31 12:00:00": noon,
-		"2026-01-31": noon - 12*3600_000, "2026-01-31T13:00:00.25+01:00": noon + 250, "1769860800000": noon, "5": 5,
+		"2026-01-31": noon - 12*3600_000, "2026-01-31T13:00:00.25+01:00": noon + 250, "1769860800000": noon,
 		"@5": 5, "2026-01-31 13:00+01:00": noon} {
 		if at, err := parseTime(text); err != nil || at.UnixMilli() != want {
 			t.Errorf("%q is %s, %v", text, at, err)
 		}
 	}
-	if at, err := parseTime("+1h"); err != nil || time.Since(at).Round(time.Hour) != time.Hour {
+	if at, err := parseTime("+1h"); err == nil {
 		t.Errorf("+1h is %s, %v", at, err)
 	}
 }

@@ -200,7 +200,7 @@ func (p *messagesPage) inferStart() {
 	}
 	if _, err := strconv.ParseInt(p.Value, 10, 64); err == nil && p.Value[0] != '-' {
 		p.From = "offset"
-	} else if _, err := parseTime(p.Value); err == nil {
+	} else { // an invalid time is reported, not ignored
 		p.From = "time"
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"odradek/clientlib/internal/validate"
 )
 
 // Other tools can store names that the console's forms and the CLI would not create, such as "alice ". The functions in
@@ -64,15 +66,9 @@ func (c command) commentIfAmbiguous(ambiguous bool) command {
 		slices.Concat(c.args, c.flags)...)
 }
 
-// looksLikeList reports whether a typed name is probably a comma-separated list of names. A certificate or LDAP name
-// also contains commas, but does not count as a list.
-func looksLikeList(typed, prefix string) bool {
-	return strings.Contains(typed, ",") && !strings.Contains(typed, "=") && !strings.HasPrefix(typed, prefix)
-}
-
 // groupArgument returns the argument that the CLI parses as exactly this group.
 func groupArgument(group string) string {
-	if looksLikeList(group, groupPrefix) || strings.HasPrefix(group, groupPrefix) {
+	if validate.LooksLikeList(group) || strings.HasPrefix(group, groupPrefix) {
 		return groupPrefix + group
 	}
 	return group

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/quota"
-	"odradek/internal/input/quantity"
 )
 
 // quotaKind is one of the quotas that an entity can have.
@@ -41,19 +41,12 @@ func (k quotaKind) format(value float64) string {
 }
 
 func (k quotaKind) parse(text string) (float64, error) {
-	if k.inBytes() {
-		rate, err := quantity.ParseRate(text)
-		if err != nil {
-			return 0, badRequest("invalid %s %q: %v", strings.ToLower(k.Label), text, err)
-		} else if rate > 0 {
-			return float64(rate), nil
-		}
-	} else if value, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(text, k.unit)), 64); err == nil &&
-		value > 0 && value < math.MaxInt32 && (k.kind != quota.Connection || value == math.Trunc(value)) {
-		return value, nil
+	value, err := validate.Quota(k.kind, text)
+	if err != nil {
+		return 0, badRequest("invalid %s %q: %v; to lift a limit, remove the quota", strings.ToLower(k.Label), text,
+			err)
 	}
-	return 0, badRequest("invalid %s %q: expected a value above 0, such as %s; to lift a limit, remove the quota",
-		strings.ToLower(k.Label), text, k.Example)
+	return value, nil
 }
 
 // defaultName represents the default entity in lists and in the CLI. A user or client ID can also have this literal
@@ -107,10 +100,10 @@ func checkNewEntity(e clientlib.QuotaEntity) error {
 	for _, kind := range entityKinds {
 		name := e[kind.Field]
 		_, notAddress := netip.ParseAddr(name)
-		switch {
+		switch err := validate.QuotaName(kind.Field, name); {
 		case name == "":
-		case name == defaultName || name == "*":
-			return badRequest("%s is not a wildcard: clear the field %s, and select its default", name, kind.Label)
+		case err != nil:
+			return badRequest("%v; for the default quota, clear the field %s and select its default", err, kind.Label)
 		case kind.Field == quota.User && strings.HasPrefix(name, "User:"):
 			return badRequest("invalid user name %s: omit the User: prefix", name)
 		case kind.Field == quota.IP && notAddress != nil:

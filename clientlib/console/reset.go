@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/internal/input/quantity"
 )
 
@@ -121,14 +122,15 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 		}
 	case "offset", "shift":
 		n, err := strconv.ParseInt(value, 10, 64)
-		if err != nil || to == "offset" && n < 0 {
+		if err != nil || to == "offset" && validate.Offset(n) != nil {
 			return nil, "",
 				badRequest("%q is not a valid %s: expected a number such as 100; only a shift can be negative",
 					value, to)
 		}
 		flag, target = "--to-offset "+value, func(clientlib.TopicPartition) int64 { return n }
 		if to == "shift" {
-			flag, target = "--shift-by "+value, func(tp clientlib.TopicPartition) int64 { return before[tp] + n }
+			flag = "--shift-by " + value
+			target = func(tp clientlib.TopicPartition) int64 { return validate.Shifted(before[tp], n) }
 		}
 	default:
 		return nil, "", badRequest("invalid reset target: expected earliest, latest, time, offset or shift")
@@ -200,14 +202,9 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 	return redirectAfterChange(w, r, "/group", "reset", "id", g.ID)
 }
 
-// parseTime parses a time, which is in UTC unless it has a zone. It differs from the CLI in two ways. Any positive
-// number is Unix milliseconds, because the forms have a separate choice for offsets. And +1h means one hour ago, as in
-// earlier releases.
+// parseTime parses a time, which is in UTC unless it has a zone.
 func parseTime(text string) (time.Time, error) {
-	if ms, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && ms > 0 {
-		return time.UnixMilli(ms), nil
-	}
-	at, _, err := quantity.ParseTime(strings.TrimPrefix(strings.TrimSpace(text), "+"), time.Now().UTC(), time.UTC)
+	at, _, err := quantity.ParseTime(text, time.Now().UTC(), time.UTC)
 	if err != nil {
 		return time.Time{}, badRequest("invalid time %q: %v", text, err)
 	}

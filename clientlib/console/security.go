@@ -5,12 +5,11 @@ import (
 	"net/http"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 )
@@ -20,15 +19,18 @@ const securityNameMax = 1024
 
 // checkName rejects a new name that is empty, or that would look like another name on a page.
 func checkName(what, name string) error {
-	switch {
-	case name == "":
-		return badRequest("the %s is empty", what)
-	case len(name) > securityNameMax:
+	if len(name) > securityNameMax {
 		return badRequest("the %s has %d bytes: the console accepts at most %d", what, len(name), securityNameMax)
-	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) || name != strings.TrimSpace(name):
-		return badRequest("invalid %s %q: remove the control characters and the surrounding spaces", what, name)
 	}
-	return nil
+	return asBadRequest(validate.Name(what, name))
+}
+
+// asBadRequest converts an error of package validate, which may be nil.
+func asBadRequest(err error) error {
+	if err == nil {
+		return nil
+	}
+	return badRequest("%v", err)
 }
 
 // editing specifies whether the templates of the security pages offer changes.

@@ -66,7 +66,7 @@ func (c *securedCluster) rejectsBadInput(p *browser) {
 		{"/acls/create", with(readOrders, "name", ""), "resource name is empty"},
 		{"/acls/create", with(readOrders, "name", "orders*"), "not a wildcard"},
 		{"/acls/create", with(readOrders, "name", "a,b"), "invalid topic name"},
-		{"/acls/create", with(readOrders, "host", "web-1"), "expected an IP address"},
+		{"/acls/create", with(readOrders, "host", "web-1"), "expected a single IP address"},
 		{"/acls/create", with(readOrders, "operation", "CLUSTER_ACTION"), "does not apply to a TOPIC"},
 		{"/acls/create", slices.Delete(slices.Clone(readOrders), 4, 6), "no operation is selected"},
 		{"/users/create", with(user, "name", "User:bob"), "without User:"},

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/errcode"
 )
 
@@ -202,14 +202,14 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 		if !ok {
 			return badRequest("invalid config %q: expected key=value, one per line", line)
 		}
-		if err := units.Check(strings.TrimSpace(key), value); err != nil {
-			return badRequest("invalid config %q: %v", line, err)
+		parsed, err := validate.Config(key, value)
+		if err != nil {
+			return asBadRequest(err)
 		}
-		topic.Configs = append(topic.Configs, clientlib.ConfigValue{Name: strings.TrimSpace(key),
-			Value: units.Read(strings.TrimSpace(key), strings.TrimSpace(value))})
+		topic.Configs = append(topic.Configs, parsed)
 	}
 	if _, err := s.admin().CreateTopics(r.Context(), false, topic); err != nil {
-		return err
+		return validate.ExplainConfigError(err)
 	}
 	s.invalidateTopics()
 	return redirectAfterChange(w, r, "/topic", "created", "name", topic.Name)

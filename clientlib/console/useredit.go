@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/validate"
 	"odradek/core/security"
 )
 
@@ -34,10 +35,7 @@ func setPasswordCommand(form url.Values) command {
 }
 
 func checkNewUser(name string) error {
-	if strings.HasPrefix(name, "User:") || name == "*" {
-		return badRequest("invalid user name %s: enter the name with which one user signs in, without User:", name)
-	}
-	return checkName("user name", name)
+	return cmp.Or(checkName("user name", name), asBadRequest(validate.UserName(name)))
 }
 
 // createUser creates a SCRAM user. It never replaces a password, because that needs the confirmation in setPassword.

@@ -96,6 +96,14 @@ func (s *Survey) addDirMove(c *Change, r replica, dirPath string) error {
 
 // Remove unregisters a broker. The broker must be stopped and have no replicas.
 func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
+	if err := m.CheckRemoval(ctx, s, id); err != nil {
+		return err
+	}
+	return m.Admin.Unregister(ctx, id)
+}
+
+// CheckRemoval returns the reason why Remove would reject a broker, or nil.
+func (m *Mover) CheckRemoval(ctx context.Context, s *Survey, id int32) error {
 	if err := errors.Join(s.Known(id), m.CheckVisibility(ctx, s)); err != nil {
 		return err
 	}
@@ -110,7 +118,7 @@ func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
 	if !s.Broker(id).Fenced {
 		return fmt.Errorf("broker %d is still running and would register again: stop it first", id)
 	}
-	return m.Admin.Unregister(ctx, id)
+	return nil
 }
 
 // maxGrow is the largest number of new partitions that Grow places. No cluster creates more in one request.

@@ -10,16 +10,22 @@ import (
 	"net/http"
 
 	"github.com/spf13/cobra"
+
+	"odradek/internal/input/cmdclass"
 )
 
 // Command returns the command `odradek kubernetes`.
 func Command() *cobra.Command {
-	cmd := &cobra.Command{Use: "kubernetes", Short: "Commands that the Helm chart runs in its pods", Hidden: true}
+	cmd := &cobra.Command{Use: "kubernetes", Short: "Commands that the Helm chart runs in its pods", Hidden: true,
+
+		Annotations: cmdclass.Routine.Annotations()}
 	cmd.AddCommand(initCommand(), preflightCommand(), &cobra.Command{
 		Use:   "probe URL",
 		Short: "Probe an admin listener that is bound to a loopback address",
 		Args:  cobra.ExactArgs(1),
 		RunE:  func(cmd *cobra.Command, args []string) error { return probe(cmd.Context(), args[0]) },
+
+		Annotations: cmdclass.Routine.Annotations(),
 	})
 	return cmd
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"odradek/internal/input/cmdclass"
 )
 
 // initTimeout is how long the init container waits, mostly for a load balancer. It then fails, so that the pod's
@@ -35,6 +37,8 @@ func initCommand() *cobra.Command {
 			fmt.Fprint(cmd.OutOrStdout(), text)
 			return os.WriteFile(args[0], []byte(text), 0o644)
 		},
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	f := cmd.Flags()
 	f.StringVar(&namespace, "namespace", "", "namespace of the pod")

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 )
 
@@ -49,6 +50,8 @@ func preflightCommand() *cobra.Command {
 			fmt.Fprintln(cmd.OutOrStdout(), "preflight checks passed")
 			return nil
 		},
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	f := cmd.Flags()
 	f.StringVar(&p.name, "name", "", "name of the StatefulSet")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/textfile"
 	"odradek/linearizability"
 )
@@ -77,6 +78,8 @@ Exit codes:
 			}
 			return run(&f, args[0], cmd.InOrStdin(), cmd.OutOrStdout())
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().StringVar(&f.guarantee, "guarantee", "", "delivery guarantee of all producers: at-most-once, "+
 		"at-least-once or\nexactly-once (default: as in the history, otherwise exactly-once)")

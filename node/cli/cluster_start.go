@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/node/system"
 )
@@ -58,6 +59,8 @@ If "odradek cluster --nodes" is no longer running, this command runs the nodes i
 stops them when you press Ctrl-C.`,
 		Example: `  odradek cluster start 3
   odradek cluster start --data /tmp/five`,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.Flags().StringArrayVar(&set, "set", nil,
@@ -96,6 +99,8 @@ func clusterStop() *cobra.Command {
 "odradek cluster start".`,
 		Example: `  odradek cluster stop 3
   odradek cluster stop --data /tmp/five`,
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

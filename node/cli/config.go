@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/config"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/settings"
 )
 
@@ -53,6 +54,8 @@ configuration, use "odradek config describe".`,
 			}
 			return printConfig(cmd.OutOrStdout(), lines, origin)
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	f.add(cmd)
 	cmd.Flags().BoolVar(&origin, "origin", false, "show the source of each value")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/node/doctor"
 	"odradek/node/doctor/join"
@@ -77,6 +78,8 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 			}
 			return report(cmd.OutOrStdout(), list, f.output == "json")
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	f.add(cmd)
 	f.quorum.add(cmd)

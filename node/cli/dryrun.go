@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"odradek/core/config"
 	"odradek/disk/vfs/osfs"
 	"odradek/node/doctor"
@@ -41,6 +43,26 @@ func (f *serveFlags) dryRun(given *settings.Settings, cfg *config.Node) []error 
 		}
 	}
 	return errs
+}
+
+// preview implements serve --dry-run.
+func (f *serveFlags) preview(cmd *cobra.Command) error {
+	given, cfg, err := f.gather()
+	if err != nil {
+		return UsageError{err}
+	}
+	if err := errors.Join(f.dryRun(given, cfg)...); err != nil {
+		return err
+	}
+	cmd.PrintErrf("dry run: would start node %d with %s\n", cfg.NodeID, strings.Join(cfg.Directories(), ", "))
+	if f.quorum.discard {
+		cmd.PrintErrln("dry run: would allow the node to set its metadata log aside and copy the cluster's metadata")
+	}
+	if f.quorum.acceptLoss {
+		cmd.PrintErrln("dry run: would allow the node to vote, lead and truncate even if that loses committed data; " +
+			"odradek cluster diagnose shows what would be lost")
+	}
+	return nil
 }
 
 // probeDir reports whether this user can create a directory, or write to it if it exists.

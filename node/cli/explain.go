@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/node/configref"
 )
 
@@ -48,6 +49,8 @@ rejects, the output states that. The command does not connect to a cluster.`,
 			_, err = io.WriteString(cmd.OutOrStdout(), strings.Join(texts, "\n"))
 			return err
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().StringVarP(&output, "output", "o", "", "output format: json (default: text)")
 	return cmd

@@ -14,6 +14,7 @@ import (
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 	"odradek/node/system"
 )
@@ -48,6 +49,8 @@ acknowledged records afterwards, and then keeps the journal.`,
 			}
 			return withLockedDirs(cmd, dirs, recoverDirs)
 		},
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print each action and its reason, and change nothing")
 	return cmd

@@ -22,9 +22,12 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
+	"odradek/internal/input/cmdclass"
+	"odradek/internal/input/flagvalue"
 	"odradek/net/loglimit"
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
+	"odradek/node/internal/termlog"
 	"odradek/node/logevents"
 	"odradek/node/loglevel"
 	"odradek/node/logpipe"
@@ -62,6 +65,9 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 				return UsageError{fmt.Errorf("--%s is empty; give it a value or omit it (check for an unset shell "+
 					"variable)", name)}
 			}
+		}
+		if err := flagvalue.CheckPlacement(cmd, args); err != nil {
+			return UsageError{err}
 		}
 		if len(args) > 0 && strings.TrimSpace(args[0]) == "" {
 			return UsageError{errors.New("the name of the configuration file is empty (check for an unset shell " +
@@ -103,12 +109,19 @@ By default (flush.messages=1), the broker syncs each record to disk before it ac
 				}
 				f.config = args[0]
 			}
+			if cmdclass.IsDryRun(cmd) {
+				return f.preview(cmd)
+			}
 			return f.asLogged(serve(cmd.Context(), &f, cmd.ErrOrStderr()))
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	f.add(cmd)
 	f.quorum.add(cmd)
-	return cmd
+	cmdclass.Sensitive.MarkFlags(cmd, "config", "leave-quorum", "replace")
+	cmdclass.Destructive.MarkFlags(cmd, "accept-data-loss", "discard-metadata")
+	return cmdclass.WithDryRun(cmd)
 }
 
 // gather reads the configuration from everywhere.
@@ -152,10 +165,8 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer stop()
 	hangup, endHangup := catchSIGHUP()
 	defer endHangup()
-	logpipe.Outlive()
-	said := logpipe.New(out)
-	defer said.Close(time.Second)
-	out = said
+	out, closeLog := openLog(out, given)
+	defer closeLog()
 	log, levels := logger(out, given, cfg)
 	defer loglimit.Flush(log)
 	checked, errs := f.validate(given, cfg, log)
@@ -246,6 +257,9 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) (*slog.Lo
 		if p, ok := out.(*logpipe.Pipe); ok {
 			p.TellLost(droppedLinesMessage)
 		}
+	}
+	if screen, ok := out.(*termlog.Screen); ok {
+		log = slog.New(screen.Handler())
 	}
 	levels, _ := loglevel.Parse(given.Process("log.level")) // the settings are validated
 	log = logevents.Limit(slog.New(levels.Filter(log.Handler(), logevents.LoggerOf)))

@@ -22,6 +22,7 @@ import (
 
 	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
+	"odradek/internal/input/cmdclass"
 	"odradek/net/codec"
 	"odradek/node/cli"
 )
@@ -61,6 +62,8 @@ the log directories of a stopped node, it also checks that the journal can be re
 			}
 			return run(&f, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().BoolVar(&f.records, "records", false, "print the individual records in addition to the batches")
 	cmd.Flags().BoolVar(&f.verify, "verify", false, "check the files instead of printing them")

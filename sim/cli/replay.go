@@ -16,6 +16,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/recording"
 	"odradek/disk/archive"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 	"odradek/sim/story"
@@ -52,6 +53,8 @@ The exit code is 23 if this binary makes a different decision than the recorded 
   odradek replay node-1.odr --at 02:38:36.517
   odradek replay node-*.odr --html story.html`,
 		RunE: f.run,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.at, "at", "", "with \"why\", explain the error or delay at this time, such as "+

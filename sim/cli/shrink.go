@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
@@ -53,6 +54,8 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 			}
 			return f.shrink(cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of the failing simulation to reduce to a minimal run (required)")
 	_ = cmd.MarkFlagRequired("seed") // the flag is there

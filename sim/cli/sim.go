@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/cmdclass"
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
 	"odradek/sim/scenario"
@@ -195,6 +196,8 @@ Exit codes:
 			}
 			return sweep(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr(), &f, p)
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	f.register(cmd)
 	cmd.AddCommand(shrinkCommand(release))

@@ -39,15 +39,9 @@ func usage(cmd *cobra.Command) string {
 			sections = append(sections, title+":\n"+body)
 		}
 	}
-	var forms, commands []string
+	var forms []string
 	if cmd.Runnable() {
 		forms = append(forms, wrap("  ", cmd.UseLine(), "    "))
-	}
-	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() || sub.Name() == "help" {
-			name := fmt.Sprintf("  %-*s ", sub.NamePadding(), sub.Name())
-			commands = append(commands, wrap(name, sub.Short, strings.Repeat(" ", len(name))))
-		}
 	}
 	if cmd.HasAvailableSubCommands() {
 		forms = append(forms, "  "+cmd.CommandPath()+" [command]")
@@ -57,7 +51,7 @@ func usage(cmd *cobra.Command) string {
 		add("Aliases", "  "+cmd.NameAndAliases())
 	}
 	add("Examples", Examples(cmd))
-	add("Available Commands", commands...)
+	add("Available Commands", commandLines(cmd)...)
 	add("Flags", cmd.LocalFlags().FlagUsagesWrapped(Width))
 	add("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(Width))
 	if cmd.HasAvailableSubCommands() {

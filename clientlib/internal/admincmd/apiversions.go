@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 )
 
 type apiVersionJSON struct {
@@ -26,6 +27,8 @@ func APIVersions() subcommand.Command {
 			"this binary without a cluster, use odradek version --apis.",
 		Example: "  odradek cluster api-versions | grep -w Produce",
 		Args:    cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *subcommand.Session, _ []string) error {
 		cluster, err := s.Admin().Cluster(ctx)

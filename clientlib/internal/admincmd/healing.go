@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/internal/subcommand"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -26,6 +27,8 @@ func Healing() subcommand.Command {
 		Example: `  odradek config alter --brokers self.healing.goals=dead-brokers,racks
   odradek cluster healing -o json`,
 		Args: cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *subcommand.Session, _ []string) error {
 		cluster, err := s.Admin().Cluster(ctx)

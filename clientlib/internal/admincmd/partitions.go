@@ -15,6 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 )
 
 // conditions are the values of --only.
@@ -43,6 +44,8 @@ func Partitions() subcommand.Command {
 		Example: "  odradek topic partitions --only under-replicated\n" +
 			"  odradek topic partitions orders --only at-min-isr",
 		Args: cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	names := strings.Join(slices.Sorted(maps.Keys(conditions)), ", ")
 	only := cmd.Flags().String("only", "", "list only the partitions in this state: "+names)

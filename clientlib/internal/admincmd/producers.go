@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 )
 
 // In producerJSON, -1 means none.
@@ -30,6 +31,8 @@ func Producers() subcommand.Command {
 			"timestamp of their last record, and the first offset of their open transaction.",
 		Example: "  odradek txn producers orders\n  odradek txn producers orders:0 -o json",
 		Args:    cobra.MinimumNArgs(1),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *subcommand.Session, selections []string) error {
 		partitions, err := s.Partitions(ctx, selections)

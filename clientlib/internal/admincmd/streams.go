@@ -12,6 +12,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/lazyregexp"
 	"odradek/node/runtime/trouble"
 )
@@ -28,6 +29,8 @@ func Topology() subcommand.Command {
 			"topic is source, repartition-source, repartition-sink or changelog.",
 		Example: "  odradek group topology wordcount",
 		Args:    cobra.ExactArgs(1),
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *subcommand.Session, args []string) error {
 		topics, err := s.Admin().StreamsTopology(ctx, args[0])
@@ -54,6 +57,8 @@ func DeleteInternalTopics() subcommand.Command {
 		Example: "  odradek group delete-internal-topics wordcount --dry-run\n" +
 			"  odradek group delete-internal-topics wordcount --topic wordcount-counts-changelog",
 		Args: cobra.ExactArgs(1),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	var guard subcommand.Guard
 	guard.AddFlags(cmd)

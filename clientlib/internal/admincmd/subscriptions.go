@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 )
 
 // Subscriptions returns odradek config subscriptions.
@@ -16,6 +17,8 @@ func Subscriptions() subcommand.Command {
 			"--client-metrics NAME.",
 		Example: "  odradek config subscriptions",
 		Args:    cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *subcommand.Session, _ []string) error {
 		names, err := s.Admin().ClientMetricsSubscriptions(ctx)

@@ -11,6 +11,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/internal/validate"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 )
 
@@ -37,6 +39,8 @@ func createToken() subcommand.Command {
 			"SCRAM, the ID as its user name, the HMAC as its password, and tokenauth=true in its JAAS configuration.",
 		Example: "  odradek token create\n  odradek token create --renewer scheduler --max-lifetime 2d",
 		Args:    cobra.NoArgs,
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	var request clientlib.NewDelegationToken
 	cmd.Flags().StringVar(&request.Owner, "owner", "", "user whose permissions the token has (default: you)")
@@ -51,6 +55,7 @@ func createToken() subcommand.Command {
 		if err := requirePositive(s, "max-lifetime", request.MaxLifetime); err != nil {
 			return err
 		}
+		validate.WarnOfLiterals(s.Log, "user", append([]string{request.Owner}, request.Renewers...)...)
 		token, err := s.Admin().CreateDelegationToken(ctx, request)
 		if err != nil {
 			return err
@@ -66,6 +71,8 @@ func listTokens() subcommand.Command {
 		Long:    "List the delegation tokens that you own, have requested, may renew or have permission to describe.",
 		Example: "  odradek token list\n  odradek token list --owner alice --show-hmac",
 		Args:    cobra.NoArgs,
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	owners := cmd.Flags().StringArray("owner", nil,
 		"list only the tokens that this user owns, has requested or may renew (repeatable)")
@@ -95,6 +102,8 @@ func renewToken() subcommand.Command {
 		Long: "Extend the validity of a token, up to its maximum lifetime. You must be its owner or a renewer." +
 			idHelp,
 		Example: "  odradek token renew 8pXnR0c1T5qJ2mYw4VbLzA --period 12h",
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	return changeExpiry(cmd, (*clientlib.Admin).RenewDelegationToken, "period",
 		"how long the token stays valid from now (default and limit: delegation.token.expiry.time.ms)")
@@ -105,8 +114,10 @@ func expireToken() subcommand.Command {
 		Use: "expire ID", Short: "Revoke a delegation token",
 		Long:    "End the validity of a token. You must be its owner or a renewer." + idHelp,
 		Example: "  odradek token expire 8pXnR0c1T5qJ2mYw4VbLzA",
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
-	return changeExpiry(cmd, (*clientlib.Admin).ExpireDelegationToken, "after",
+	return changeExpiry(cmdclass.WithDryRun(cmd), (*clientlib.Admin).ExpireDelegationToken, "after",
 		"how long the token stays valid from now (default: it is revoked immediately)")
 }
 
@@ -129,6 +140,10 @@ func changeExpiry(cmd *cobra.Command,
 		i := slices.IndexFunc(tokens, func(t clientlib.DelegationToken) bool { return t.ID == args[0] })
 		if i < 0 { // the error omits the argument, which may be an HMAC
 			return subcommand.NotFoundf("no token that you can describe has this ID: odradek token list shows the IDs")
+		}
+		if cmdclass.IsDryRun(cmd) {
+			s.Log("dry run: would let token %s expire in %v", tokens[i].ID, period)
+			return showTokens(s, false, tokens[i])
 		}
 		if tokens[i].Expires, err = change(s.Admin(), ctx, tokens[i].HMAC, period); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"odradek/clientlib/internal/diagnosis"
 	"odradek/clientlib/proto"
 	"odradek/clientlib/restore"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -44,6 +45,8 @@ func New() (*cobra.Command, *Options) {
 			"  odradek cluster diagnose /etc/odradek/server.properties --bootstrap broker-2:9092\n" +
 			"  odradek cluster diagnose /var/lib/odradek/data -o json\n" +
 			"  odradek cluster diagnose --topic orders",
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	o, flags := new(Options), cmd.Flags()
 	flags.StringVar(&o.data, "data", "", "the node's --data, if its configuration file does not set log.dirs")

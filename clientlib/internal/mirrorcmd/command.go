@@ -11,6 +11,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/mirror"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/mirroring"
 	"odradek/internal/mirroring/host"
 )
@@ -132,15 +133,25 @@ func describe(ctx context.Context, s *subcommand.Session, name string) (*mirrori
 }
 
 func showDone(s *subcommand.Session, name, result string) error {
+	if cmdclass.IsDryRun(s.Command) {
+		s.Log("dry run: mirror %s would be %s", name, result)
+		result = "unchanged"
+	}
 	return s.Show(map[string]string{"name": name, "result": result}, []string{"MIRROR", "RESULT"},
 		[][]string{{name, result}}, nil)
 }
 
 func change(use, short, long string, action mirror.Action, result string) subcommand.Command {
-	cmd := &cobra.Command{Use: use + " NAME", Short: short, Long: long, Example: "  odradek mirror " + use + " east"}
+	cmd := &cobra.Command{Use: use + " NAME", Short: short, Long: long, Example: "  odradek mirror " + use + " east",
+
+		Annotations: cmdclass.Sensitive.Annotations()}
+	if action == mirror.Delete {
+		cmd.Annotations = cmdclass.Destructive.Annotations()
+		cmdclass.WithDryRun(cmd)
+	}
 	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
-			return mirroring.Change(m, name, action, false)
+			return mirroring.Change(m, name, action, cmdclass.IsDryRun(cmd))
 		}); err != nil {
 			return err
 		}

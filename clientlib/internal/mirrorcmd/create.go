@@ -9,8 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/internal/validate"
 	"odradek/clientlib/units"
 	"odradek/core/mirror"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/mirroring"
 	"odradek/internal/mirroring/host"
@@ -36,11 +38,17 @@ func (f *specFlags) add(cmd *cobra.Command) {
 	flags.Int16VarP(&f.replicas, "replicas", "r", 0, "replication factor of new topics (default: as on the source)")
 	flags.StringArrayVarP(&f.configs, "config", "c", nil,
 		"topic config as key=value that overrides the source's (repeatable), or the path of a client properties file")
-	cmd.Annotations = map[string]string{TakesTopicConfigs: "yes"}
+	cmd.Annotations[TakesTopicConfigs] = "yes"
+	cmdclass.WithDryRun(cmd)
 }
 
 // applyTo replaces the settings whose flags are given.
 func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
+	for _, pattern := range slices.Concat(f.topics, f.exclude, f.groups, f.acls) {
+		if warning := validate.PatternWarning(pattern); warning != "" {
+			cmd.PrintErrln("odradek: warning:", warning)
+		}
+	}
 	for _, entry := range f.writes {
 		if _, rest, _ := strings.Cut(entry, "="); strings.Contains(rest, ",") {
 			return subcommand.Usagef("invalid --writes %q: repeat the flag for each GROUP=TOPIC", entry)
@@ -104,7 +112,9 @@ func create() subcommand.Command {
 			"with the client properties in NAME.properties in their mirror.sources.dir. Each broker first tests the " +
 			"connection and the permissions. The copies are read-only until you promote them.",
 		Example: "  odradek mirror create east --topic '*'\n" +
-			"  odradek mirror create east --topic 'orders*' --group 'orders-*' --throttle 50MB -r 3"}
+			"  odradek mirror create east --topic 'orders*' --group 'orders-*' --throttle 50MB -r 3",
+
+		Annotations: cmdclass.Destructive.Annotations()}
 	var f specFlags
 	f.add(cmd)
 	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
@@ -116,8 +126,8 @@ func create() subcommand.Command {
 			return err
 		}
 		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
-			err := mirroring.Create(m, name, spec, host.NewProbe(), false)
-			if err == nil {
+			err := mirroring.Create(m, name, spec, host.NewProbe(), cmdclass.IsDryRun(cmd))
+			if err == nil && !cmdclass.IsDryRun(cmd) {
 				logGaps(s, mirroring.AwaitGaps(m, name))
 				s.Log("note: %s", mirroring.Unchecked)
 			}
@@ -134,7 +144,9 @@ func alter() subcommand.Command {
 		Long: "Change the settings whose flags you give. A pattern flag replaces the whole list, and --exclude '' or " +
 			"--acls '' empties it. -c KEY= removes an override. A topic that is no longer selected is still copied " +
 			"until you promote or delete it.",
-		Example: "  odradek mirror alter east --throttle off\n  odradek mirror alter east --exclude 'test-*'"}
+		Example: "  odradek mirror alter east --throttle off\n  odradek mirror alter east --exclude 'test-*'",
+
+		Annotations: cmdclass.Destructive.Annotations()}
 	var f specFlags
 	f.add(cmd)
 	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
@@ -150,7 +162,7 @@ func alter() subcommand.Command {
 			return showDone(s, name, "unchanged")
 		}
 		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
-			return mirroring.Alter(m, old, spec, host.NewProbe(), false)
+			return mirroring.Alter(m, old, spec, host.NewProbe(), cmdclass.IsDryRun(cmd))
 		}); err != nil {
 			return err
 		}

@@ -43,6 +43,8 @@ func TestMigration(t *testing.T) {
 	equal(t, "produce", b.produceAs("orders", 0, record.NoProducer, "no"), errcode.PolicyViolation)
 	b.expectExit("topic alter orders -p 5", 1, "read-only copy")
 	b.expectExit("topic delete-records orders:0 --before 1 -y", 1, "POLICY_VIOLATION")
+	b.expectExit("mirror promote m --dry-run --source "+a.file, 0, "make these topics writable")
+	b.expectExit("mirror alter m --dry-run --group a,b", 0, "not a list")
 	b.expectExit("mirror delete m", 1, "read-only topics")
 
 	a.run("topic alter orders -p 3")
@@ -73,6 +75,7 @@ func TestMigration(t *testing.T) {
 	b.expectExit("cluster health", 10, "has grown")
 	b.expectExit("mirror verify --source "+a.file, 10, "offset 6 of orders-0")
 	b.expectExit("cluster features downgrade odradek.mirror.version=0", 1, "mirror m exists")
+	b.expectExit("mirror delete m --dry-run", 0, "would be deleted")
 	b.run("mirror delete m")
 	b.run("cluster features downgrade odradek.mirror.version=0")
 	equal(t, "values", b.values("orders"), "c1 c2 first second")

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/mirror"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/internal/mirroring"
 )
@@ -20,9 +22,11 @@ func promote(read ReadSource) subcommand.Command {
 			"is open, and the mirror has all records and offsets. Then make the topics writable. Without --topic, " +
 			"the mirror also stops copying new topics and ACLs.\n\n" +
 			"If the wait exceeds --timeout, the topics stay read-only, and the exit code is 10.",
-		Example:     "  odradek mirror promote east --source east.properties",
-		Annotations: map[string]string{Waits: "time limit for the wait; progress extends only the default"}}
+		Example: "  odradek mirror promote east --source east.properties",
+		Annotations: cmdclass.Destructive.Annotations(Waits,
+			"time limit for the wait; progress extends only the default")}
 	from, topics, idle := &sourceFlag{read: read}, topicFlag{}, time.Duration(0)
+	cmdclass.WithDryRun(cmd)
 	from.add(cmd)
 	topics.add(cmd, "promote")
 	cmd.Flags().Var(quantity.DurationFlag(&idle, 10*time.Second), "idle", "time for which the source must be unchanged")
@@ -39,6 +43,9 @@ func promote(read ReadSource) subcommand.Command {
 			return err
 		}
 		defer source.Close()
+		if cmdclass.IsDryRun(cmd) {
+			return previewPromotion(ctx, s, name, topics)
+		}
 		var result *mirroring.Status
 		err = run(ctx, s, source, func(m *mirroring.Session) (err error) {
 			result, err = mirroring.Promote(m, mirroring.Promotion{Name: name, Topics: topics, Idle: int64(idle),
@@ -52,13 +59,31 @@ func promote(read ReadSource) subcommand.Command {
 	})
 }
 
+func previewPromotion(ctx context.Context, s *subcommand.Session, name string, patterns []string) error {
+	current, err := describe(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, t := range current.Topics {
+		if t.ReadOnly && (len(patterns) == 0 || mirror.MatchesTopic(patterns, t.Name)) {
+			names = append(names, t.Name)
+		}
+	}
+	s.Log("dry run: would wait until the source is idle and fully copied, and then make these topics writable: %s",
+		cmp.Or(strings.Join(names, ", "), "none"))
+	return showOne(s, current)
+}
+
 func failover() subcommand.Command {
 	cmd := &cobra.Command{Use: "failover NAME", Short: "Make mirrored topics writable without the source",
 		Long: "Print the recovery point and the open transactions, ask for confirmation, abort these transactions, " +
 			"and make the topics writable. Records and offsets after the recovery point may be missing, and a " +
 			"transaction after it can be committed in one partition and aborted in another. Without --topic, the " +
 			"mirror also stops copying new topics and ACLs.",
-		Example: "  odradek mirror failover east --dry-run\n  odradek mirror failover east --yes"}
+		Example: "  odradek mirror failover east --dry-run\n  odradek mirror failover east --yes",
+
+		Annotations: cmdclass.Destructive.Annotations()}
 	var topics topicFlag
 	var confirm confirmation
 	topics.add(cmd, "make writable")

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/mirroring"
 )
 
@@ -17,7 +18,9 @@ func rejoin(read ReadSource) subcommand.Command {
 			"TOPIC-PARTITION.jsonl in --save, lowers the committed offsets, and truncates the topic. A topic that " +
 			"cannot be truncated is deleted and copied again. Stop this cluster's consumers first.",
 		Example: "  odradek mirror rejoin west --source west.properties --save diverged --dry-run\n" +
-			"  odradek mirror rejoin west --source west.properties --save diverged --yes"}
+			"  odradek mirror rejoin west --source west.properties --save diverged --yes",
+
+		Annotations: cmdclass.Destructive.Annotations()}
 	from, topics, confirm := &sourceFlag{read: read}, topicFlag{}, confirmation{}
 	from.add(cmd)
 	dir := cmd.Flags().String("save", "", "directory for the removed records (required)")

@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/record"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/mirroring"
 	"odradek/internal/mirroring/host"
 )
@@ -22,9 +23,10 @@ func status() subcommand.Command {
 			"source that this cluster lacks.\n\n" +
 			"The exit code is 10 if a mirror has an error, a stopped or conflicting topic, or a source that has " +
 			"grown since the promotion.",
-		Example:     "  odradek mirror status\n  odradek mirror status east --wait --timeout 1h",
-		Args:        cobra.MaximumNArgs(1),
-		Annotations: map[string]string{Waits: "time limit for --wait; progress extends only the default"}}
+		Example: "  odradek mirror status\n  odradek mirror status east --wait --timeout 1h",
+		Args:    cobra.MaximumNArgs(1),
+		Annotations: cmdclass.Routine.Annotations(Waits,
+			"time limit for --wait; progress extends only the default")}
 	wait := cmd.Flags().Bool("wait", false, "wait for a new recovery point or, after the promotion, a new check of "+
 		"the source")
 	action := func(ctx context.Context, s *subcommand.Session, args []string) error {
@@ -130,7 +132,9 @@ func verify(read ReadSource) subcommand.Command {
 			"mirror, it expects all topics of the source. On a compacted topic, it accepts a missing record only " +
 			"if a later one supersedes it, or if it is aborted or an expired tombstone.\n\n" +
 			"The exit code is 10 if a record differs, or if a topic, a partition or a record is missing.",
-		Example: "  odradek mirror verify --source east.properties --topic 'orders*'", Args: cobra.NoArgs}
+		Example: "  odradek mirror verify --source east.properties --topic 'orders*'", Args: cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations()}
 	from, topics := &sourceFlag{read: read}, topicFlag{}
 	from.add(cmd)
 	topics.add(cmd, "compare")

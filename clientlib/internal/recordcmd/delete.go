@@ -12,6 +12,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/errcode"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/jsonfile"
 	"odradek/internal/input/textfile"
 	"odradek/node/runtime/trouble"
@@ -57,6 +58,8 @@ func DeleteRecords() subcommand.Command {
   odradek topic delete-records orders --before latest --yes
   odradek topic delete-records --offset-json-file offsets.json`,
 		Args: cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	d := &deleter{}
 	d.AddFlags(cmd)
@@ -178,6 +181,9 @@ func (d *deleter) resolveFlag(ctx context.Context, s *subcommand.Session, select
 			"%s:PARTITION, or use a time such as @MILLISECONDS", len(logs), logs[0].Topic)
 	}
 	offsets, err := before.resolve(ctx, s.Admin(), logs)
+	if err == nil && before.kind == atTime {
+		err = requireTimestamps(ctx, s, logs, offsets)
+	}
 	return logs, offsets, err
 }
 

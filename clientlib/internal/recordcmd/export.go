@@ -15,6 +15,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/internal/input/cmdclass"
 )
 
 // pollInterval is how often an export that receives nothing checks its position.
@@ -44,6 +45,8 @@ func Export() subcommand.Command {
   odradek topic export orders --from -2h --until -1h --key-match '^alice$'
   odradek topic export orders -p 3 --from 4000 --until 5000 | gzip > orders-3.jsonl.gz`,
 		Args: cobra.ExactArgs(1),
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	e := &exporter{}
 	e.addFlags(cmd)

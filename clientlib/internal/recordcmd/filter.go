@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/quantity"
 )
 
 // selection holds the flags that select the records of an export or an import.
@@ -53,6 +54,11 @@ func (f *selection) parse(s *subcommand.Session) (err error) {
 		f.from.value > f.until.value {
 		return subcommand.Usagef("--from %s is after --until %s: swap them", f.fromText, f.untilText)
 	}
+	for _, header := range f.headers {
+		if strings.Contains(header, ":") && !strings.Contains(header, "=") {
+			s.Log("odradek: warning: --with-header %s is a name: to compare the value, write NAME=VALUE", header)
+		}
+	}
 	warnOfSeconds(s, "from", f.from)
 	warnOfSeconds(s, "until", f.until)
 	if f.key, err = compile("key-match", f.keyText); err != nil {
@@ -64,7 +70,7 @@ func (f *selection) parse(s *subcommand.Session) (err error) {
 
 // warnOfSeconds warns of an offset with ten digits, like the output of date +%s.
 func warnOfSeconds(s *subcommand.Session, flag string, p position) {
-	if p.kind == atOffset && p.value >= 1e9 && p.value < 1e10 {
+	if p.kind == atOffset && quantity.LooksLikeSeconds(p.value) {
 		s.Log("odradek: warning: --%s %d is an offset: for a time in Unix seconds, write @%[2]d000", flag, p.value)
 	}
 }
@@ -75,7 +81,7 @@ func compile(flag, pattern string) (*regexp.Regexp, error) {
 	}
 	compiled, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, subcommand.Usagef("invalid --%s: %w", flag, err)
+		return nil, subcommand.Usagef("invalid --%s: %w; expected a regular expression, such as ^user-.*", flag, err)
 	}
 	return compiled, nil
 }

@@ -160,6 +160,9 @@ func (j *headerJSON) parse() (h clientlib.Header, err error) {
 
 // decodeStrictly decodes a line of any layout. It rejects unknown, repeated and missing fields.
 func decodeStrictly(line string) (j recordJSON, _ error) {
+	if countValues(line) > maxLineValues {
+		return j, explain(line, fmt.Errorf("expected one record, but the line has over %d JSON values", maxLineValues))
+	}
 	root, err := jsonfile.Decode(line, &j, jsonfile.RejectUnknown)
 	if err != nil {
 		return j, explain(line, err)
@@ -170,6 +173,25 @@ func decodeStrictly(line string) (j recordJSON, _ error) {
 		err = requireValue(header, j.Headers[i].ValueBase64, fmt.Sprintf("headers[%d].", i))
 	}
 	return j, err
+}
+
+// maxLineValues bounds the memory of decodeStrictly, which builds a tree that is many times the size of its input.
+const maxLineValues = 300_000
+
+// countValues estimates the number of JSON values in a text without allocating.
+func countValues(text string) (n int) {
+	inString := false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case !inString && (c == ',' || c == '[' || c == '{'):
+			n++
+		}
+	}
+	return n
 }
 
 // requireValue prevents a forgotten value from becoming a tombstone.

@@ -15,6 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/textfile"
 )
 
@@ -64,6 +65,8 @@ func Import() subcommand.Command {
   odradek topic import orders-test orders.jsonl --rate 100 --new-timestamps --repartition
   odradek topic export orders --from -1h | odradek topic import orders --profile staging`,
 		Args: cobra.RangeArgs(1, 2),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	m, flags := &importer{}, cmd.Flags()
 	m.addFlags(cmd)

@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 )
 
@@ -40,6 +41,8 @@ func Offsets() subcommand.Command {
   odradek topic offsets orders:0,2 --at earliest
   odradek topic offsets orders --at -1h`,
 		Args: cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	names := strings.Join(slices.Sorted(maps.Keys(namedOffsets)), ", ")
 	at := cmd.Flags().String("at", "latest", "a time, or one of "+names)

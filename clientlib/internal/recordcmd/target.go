@@ -11,9 +11,11 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/proto"
 	"odradek/clientlib/units"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/internal/input/quantity"
 	"odradek/node/runtime/trouble"
 )
 
@@ -98,6 +100,10 @@ func (t *target) check(m *clientlib.Message) error {
 	case t.compacted && m.Key == nil:
 		return fmt.Errorf("the record has no key, which the compacted topic %s requires: skip such records with "+
 			"--key-match '^'", t.name)
+	case m.Partition != nil && m.Key != nil && *m.Partition != proto.KeyPartition(m.Key, int32(t.partitions)):
+		t.warnOnce("some records keep a partition other than the one that the Java partitioner selects for their " +
+			"key, which can split a key across partitions: if the source had another partition count, use " +
+			"--repartition")
 	}
 	return cmp.Or(t.checkSize(m), t.checkTimestamp(m.Timestamp))
 }
@@ -139,6 +145,9 @@ func (t *target) checkTimestamp(at time.Time) error {
 		return fmt.Errorf(outside, at.UTC().Format(time.RFC3339), "future", maxAfterKey, t.name, *t.maxAfter)
 	case t.maxBefore != nil && ms < now-*t.maxBefore:
 		return fmt.Errorf(outside, at.UTC().Format(time.RFC3339), "past", maxBeforeKey, t.name, *t.maxBefore)
+	case quantity.LooksLikeSeconds(ms):
+		t.warnOnce("some timestamps are in 1970, so retention can delete the records at once: the field takes Unix " +
+			"milliseconds, not seconds")
 	case ms >= 0 && at.Before(t.expiresBefore):
 		t.warnOnce("some records are older than the topic's retention of " + t.retention + ", so the broker can " +
 			"delete them at once: raise retention.ms, or use --new-timestamps")

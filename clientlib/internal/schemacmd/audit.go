@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
 	"odradek/clientlib/schema/protobuf"
+	"odradek/internal/input/cmdclass"
 )
 
 // renumbered is a line of the output of odradek schema audit.
@@ -33,6 +34,8 @@ func auditCommand() Command {
 			"READ AS is the type that consumers get if the producer used the index of generated code, or - if no " +
 			"message has that index. The command exits with code 1 if it finds a message or cannot parse a schema.",
 		Example: "  odradek schema audit\n  odradek schema audit -o json",
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	return Command{cmd, "no arguments", func(ctx context.Context, s *Session, _ []string) error {
 		client, err := s.Connect(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/schemas"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/textfile"
 )
 
@@ -21,6 +22,8 @@ func checkCommand() Command {
 			"without registering it. If the schema is incompatible, the command prints each difference and exits " +
 			"with code 1.",
 		Example: "  odradek schema check orders-value order.avsc",
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	file := addSchemaFlags(cmd)
 	return Command{cmd, "a subject and a file", func(ctx context.Context, s *Session, args []string) error {

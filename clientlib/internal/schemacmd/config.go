@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 const (
@@ -36,6 +37,8 @@ func configCommand() Command {
 			"the command applies to the defaults of the registry.",
 		Example: "  odradek schema config\n  odradek schema config orders-value --compatibility FULL_TRANSITIVE\n" +
 			"  odradek schema config --mode READONLY",
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	for _, flag := range configFlags {
 		cmd.Flags().String(flag.name, "", flag.help+": "+strings.Join(flag.values, ", "))

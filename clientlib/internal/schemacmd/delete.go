@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 func deleteCommand() Command {
@@ -20,9 +22,11 @@ func deleteCommand() Command {
 			"To remove soft-deleted versions, repeat the command with --permanent. Records that use those schemas " +
 			"can then no longer be decoded, unless another subject has the same schema.",
 		Example: "  odradek schema delete orders-value@1\n  odradek schema delete orders-value@1 --permanent",
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	permanent := cmd.Flags().Bool("permanent", false, "permanently remove versions that are already soft-deleted")
-	return Command{cmd, "one subject", func(ctx context.Context, s *Session, args []string) error {
+	return Command{cmdclass.WithDryRun(cmd), "one subject", func(ctx context.Context, s *Session, args []string) error {
 		subject, version, err := schemas.SplitVersion(args[0])
 		if err != nil {
 			return err
@@ -30,6 +34,9 @@ func deleteCommand() Command {
 		client, err := s.Connect(ctx)
 		if err != nil {
 			return err
+		}
+		if cmdclass.IsDryRun(cmd) {
+			return previewDeletion(ctx, s, client, subject, version, *permanent)
 		}
 		versions, err := deleteVersions(ctx, client, subject, version, *permanent)
 		switch code := errorCode(err); {
@@ -61,4 +68,36 @@ func deleteVersions(
 	}
 	err = client.Do(ctx, http.MethodDelete, path+"/versions/"+strconv.Itoa(version)+query, nil, &version)
 	return []int{version}, err
+}
+
+// previewDeletion prints the versions that deleteVersions would delete.
+func previewDeletion(
+	ctx context.Context, s *Session, client *schema.Client, subject string, version int, permanent bool,
+) error {
+	var live, versions []int
+	path, verb := schemas.Path("/subjects", subject)+"/versions", "soft-delete"
+	err := client.Do(ctx, http.MethodGet, path+"?deleted="+strconv.FormatBool(permanent), nil, &versions)
+	if err == nil && permanent {
+		verb, err = "permanently delete", ignoreMissing(client.Do(ctx, http.MethodGet, path, nil, &live))
+	}
+	switch {
+	case err != nil:
+		return err
+	case version == schema.Latest && len(versions) > 0:
+		versions = []int{slices.Max(versions)}
+	case slices.Contains(versions, version):
+		versions = []int{version}
+	case version != 0:
+		return exitError{fmt.Errorf("%s has no version %d: it has %v", subject, version, versions), exitNotFound}
+	}
+	var lines [][]string
+	for _, v := range versions {
+		if slices.Contains(live, v) {
+			return fmt.Errorf("%s@%d is not soft-deleted: first run this command without --permanent", subject, v)
+		}
+		lines = append(lines, []string{subject, strconv.Itoa(v)})
+	}
+	s.Log("dry run: would %s these versions of %s, unless another schema references them", verb, subject)
+	result := map[string]any{"subject": subject, "versions": versions, "permanent": permanent}
+	return s.Show(result, []string{"SUBJECT", "VERSION"}, lines, nil)
 }

@@ -13,6 +13,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 // archive is the content of a registry, and the format of an export.
@@ -41,6 +42,8 @@ func exportCommand() Command {
 			"output as a backup, or load it into another registry with odradek schema import.",
 		Example: "  odradek schema export > schemas.json\n" +
 			"  odradek schema export --registry http://old-registry:8081 | odradek schema import -",
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	return Command{cmd, "no arguments", func(ctx context.Context, s *Session, _ []string) error {
 		client, err := s.Connect(ctx)

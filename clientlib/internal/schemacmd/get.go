@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 func getCommand() Command {
@@ -18,6 +19,8 @@ func getCommand() Command {
 			"-o json, the output also has the ID, the version and the references.",
 		Example: "  odradek schema get orders-value > order.avsc\n  odradek schema get orders-value@2 -o json\n" +
 			"  odradek schema get --id 7",
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	id := cmd.Flags().Int32("id", 0, "schema ID to look up instead of a subject")
 	return Command{cmd, "one subject", func(ctx context.Context, s *Session, args []string) error {

@@ -15,6 +15,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 func importCommand() Command {
@@ -25,6 +26,8 @@ func importCommand() Command {
 			"registry already has, so you can repeat it.\n\n" +
 			"While the command runs, the registry is in IMPORT mode and rejects new schemas from other clients.",
 		Example: "  odradek schema import schemas.json",
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	return Command{cmd, "a file", func(ctx context.Context, s *Session, args []string) error {
 		content, err := readArchive(cmd, args[0])

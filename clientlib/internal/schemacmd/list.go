@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/internal/input/cmdclass"
 )
 
 // summary identifies a version in the output.
@@ -37,6 +38,8 @@ func listCommand() Command {
 		Use: "list", Short: "List subjects", Args: cobra.NoArgs,
 		Long:    "List each subject with the number, ID and type of its latest version.",
 		Example: "  odradek schema list\n  odradek schema list --deleted -o json",
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	deleted := cmd.Flags().Bool("deleted", false, "include soft-deleted subjects")
 	return Command{cmd, "no arguments", func(ctx context.Context, s *Session, _ []string) error {

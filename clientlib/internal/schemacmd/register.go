@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/schemas"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/textfile"
 )
 
@@ -21,6 +22,8 @@ func registerCommand() Command {
 			"subjects TOPIC-key and TOPIC-value.",
 		Example: "  odradek schema register orders-value order.avsc\n" +
 			"  odradek schema register orders-value order.proto --reference money.proto=money@1",
+
+		Annotations: cmdclass.Sensitive.Annotations(),
 	}
 	file := addSchemaFlags(cmd)
 	return Command{cmd, "a subject and a file", func(ctx context.Context, s *Session, args []string) error {

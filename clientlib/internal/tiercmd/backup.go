@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/restore"
+	"odradek/internal/input/cmdclass"
 )
 
 var pointHeadings = []string{"POINT", "TIME", "PARTIAL"}
@@ -28,6 +29,8 @@ func Create() Command {
 			"exits with code 10 if the point lacks records anyway. It fails if an error stops the brokers for " +
 			"--timeout.",
 		Example: "  odradek backup create\n  odradek backup create -o json", Args: cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	action := func(ctx context.Context, s *Session, _ []string) error {
 		point, err := s.Client.Admin().CreateRestorePoint(ctx, s.progress())
@@ -54,6 +57,8 @@ func List() Command {
 		Example: "  odradek backup list --from 's3://logs/prod?region=eu-central-1'\n" +
 			"  odradek backup list --from file:///mnt/backup --key-file tier.keys -o json",
 		Args: cobra.NoArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	var from restore.Source
 	sourceFlags(cmd, &from)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -45,6 +46,8 @@ func Claim() Command {
 			"It exits with code 10 if records are neither in the store nor on the leader's disk.",
 		Example: "  odradek tier claim --dry-run\n  odradek tier claim\n  odradek tier claim --allow-empty",
 		Args:    cobra.NoArgs,
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	var o clientlib.ClaimOptions
 	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "print the difference, and change nothing")

@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/tier"
+	"odradek/internal/input/cmdclass"
 )
 
 type downgradeJSON struct {
@@ -30,6 +31,8 @@ func Downgrade() Command {
 		Example: "  odradek cluster features downgrade " + tier.Feature + "=0 --dry-run\n" +
 			"  odradek cluster features downgrade " + tier.Feature + "=0",
 		Args: cobra.ExactArgs(1),
+
+		Annotations: cmdclass.Destructive.Annotations(),
 	}
 	dryRun := cmd.Flags().Bool("dry-run", false, "validate the change without applying it")
 	action := func(ctx context.Context, s *Session, args []string) error {

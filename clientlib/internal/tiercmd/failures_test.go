@@ -147,6 +147,7 @@ func TestVerifyNamesThePointThatItReleases(t *testing.T) {
 			func(f clientlib.StoreFailure) bool { return f.Operation == "expiry" })
 	}
 	c.waitUntil("a kept point", kept)
+	c.expect(0, "would give up restore point", "tier verify --delete-unknown --dry-run")
 	c.expect(0, "stays, because it may have the last copy of offsets 0 to ", "tier verify b --delete-unknown")
 	c.expect(0, "dry run: this gives up restore point", "tier release-point a-1 --dry-run")
 	c.expect(2, "add --yes", "tier release-point a-1")

@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/poll"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -61,7 +62,9 @@ var lossCommands = []lossCommand{{
 func LossCommands() (list []subcommand.Command) {
 	for _, c := range lossCommands {
 		cmd := &cobra.Command{Use: c.use, Short: c.short, Long: c.long, Args: c.args,
-			Example: fmt.Sprintf("  odradek tier %s --dry-run\n  odradek tier %[1]s --yes", c.example)}
+			Example: fmt.Sprintf("  odradek tier %s --dry-run\n  odradek tier %[1]s --yes", c.example),
+
+			Annotations: cmdclass.Destructive.Annotations()}
 		guard := new(subcommand.Guard)
 		guard.AddFlags(cmd)
 		list = append(list, subcommand.Command{Command: cmd, Arguments: c.arguments,

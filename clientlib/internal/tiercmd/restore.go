@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/restore/plan"
 	"odradek/clientlib/units"
 	"odradek/core/config"
+	"odradek/internal/input/cmdclass"
 	"odradek/internal/input/quantity"
 	"odradek/node/runtime/trouble"
 )
@@ -43,7 +44,9 @@ type restoreFlags struct {
 // Restore returns odradek restore.
 func Restore() Command {
 	cmd := &cobra.Command{Use: "restore --from URL", Short: "Restore topics or a whole cluster from a backup",
-		Long: restoreHelp, Example: restoreExamples, Args: cobra.NoArgs}
+		Long: restoreHelp, Example: restoreExamples, Args: cobra.NoArgs,
+
+		Annotations: cmdclass.Destructive.Annotations()}
 	f, flags := &restoreFlags{}, cmd.Flags()
 	sourceFlags(cmd, &f.From)
 	flags.Int64Var(&f.Point, "point", 0, "number of the restore point (default: the newest)")

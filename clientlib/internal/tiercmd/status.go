@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -39,6 +40,8 @@ func Status() Command {
 			"Internal topics are listed last. On a terminal, they are listed only with --internal or by name.",
 		Example: "  odradek tier status\n  odradek tier status orders -o json\n  odradek tier status --keys",
 		Args:    cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	keys := cmd.Flags().Bool("keys", false, "instead list the encryption keys, and how many objects need each")
 	internal := cmd.Flags().BoolP("internal", "i", false, "on a terminal, also list internal topics")

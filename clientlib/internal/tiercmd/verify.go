@@ -3,11 +3,13 @@ package tiercmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/runtime/trouble"
 )
 
@@ -35,16 +37,22 @@ func Verify() Command {
 			"The command lists each partition with the offsets that are lost, and exits with code 10 if there are " +
 			"any. It fails if the audit makes no progress for --timeout because of an error.",
 		Example: "  odradek tier verify\n  odradek tier verify orders --read-data -o json", Args: cobra.ArbitraryArgs,
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	var o clientlib.VerifyOptions
 	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
 	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
 		"combine tier delete-kept, release-point, release-lost-key (without TOPIC) and accept-corruption (with "+
 			"TOPIC), without a confirmation; prefer those commands")
+	cmdclass.Destructive.MarkFlags(cmdclass.WithDryRun(cmd), "delete-unknown")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
 			return err
+		}
+		if cmdclass.IsDryRun(cmd) {
+			return s.previewVerification(ctx, names, o.DeleteUnknown)
 		}
 		if o.Topics = names; o.DeleteUnknown {
 			s.logRelease(ctx, names)
@@ -71,6 +79,29 @@ func Verify() Command {
 		}
 		return s.Show(list, []string{"TOPIC", "PARTITION", "STATE", "MISSING"}, lines, err)
 	}}
+}
+
+// previewVerification uses the findings of the last audit, because an audit uploads objects.
+func (s *Session) previewVerification(ctx context.Context, topics []string, deleteUnknown bool) error {
+	brokers, err := s.Client.Admin().TierStatus(ctx, topics...)
+	if err != nil {
+		return err
+	}
+	s.Log("dry run: would audit %s", trouble.Plural(len(clientlib.TierPartitions(brokers)), "partition"))
+	if !deleteUnknown {
+		return nil
+	}
+	data := keptObjects(brokers, topics)
+	if held := HeldPointOf(brokers); held.Topic != "" && (len(topics) == 0 || slices.Contains(topics, held.Topic)) {
+		data = append(data, lastCopyPoint(brokers, []string{held.Topic})...)
+	}
+	if len(topics) == 0 {
+		data = append(data, lostKeyPoints(brokers, topics)...)
+	} else {
+		data = append(data, corruptRecords(brokers, topics)...)
+	}
+	s.Log("dry run: would give up %s", strings.Join(append(data, "any unknown objects that the audit finds"), "; "))
+	return nil
 }
 
 func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted bool) ([]verifiedJSON, [][]string) {

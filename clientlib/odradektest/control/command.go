@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/odradektest/internal/rig"
+	"odradek/internal/input/cmdclass"
 	"odradek/node/system"
 )
 
@@ -68,6 +69,8 @@ func Command() *cobra.Command {
 			}
 			return run(ctx, f.Options, cmd.OutOrStdout())
 		},
+
+		Annotations: cmdclass.Routine.Annotations(),
 	}
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 1, "number of brokers")
 	cmd.Flags().StringArrayVar(&f.topics, "topic", nil,

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"odradek/internal/input/lazyregexp"
 )
 
 // unit is a multiple of a base unit, with its spellings in lower case.
@@ -35,7 +37,17 @@ func whole(number float64) (int64, bool) {
 	return int64(rounded), math.Abs(rounded) <= 1<<62 && math.Abs(number-rounded) <= math.Abs(rounded)*1e-15
 }
 
-func withoutSpaces(text string) string { return strings.Join(strings.Fields(text), "") }
+// twoNumbers matches a space between digits that does not separate thousands.
+var twoNumbers = lazyregexp.New(`\d (\d{1,2}|\d{4,})(\D|$)`)
+
+// withoutSpaces removes all spaces, unless that would join two numbers, as in "1 30m".
+func withoutSpaces(text string) string {
+	words := strings.Fields(text)
+	if len(words) > 1 && twoNumbers().MatchString(strings.Join(words, " ")) {
+		return text
+	}
+	return strings.Join(words, "")
+}
 
 // unquoted removes the spaces and quotes that surround a pasted value.
 func unquoted(text string) string { return strings.Trim(strings.TrimSpace(text), `"' `) }

@@ -22,6 +22,9 @@ var sizeUnits = []unit{
 // Network speeds are written as Mb/s for megabits. Sizes on disk are never counted in bits.
 var bitSymbol = lazyregexp.New(`^([\d.]+(?:[eE][+-]?\d+)?)([KMGTP]i?)b(?:/[sS])?$`)
 
+// A number of bytes has no fraction, so the dot in 500.000 separates thousands.
+var dottedThousands = lazyregexp.New(`^[1-9]\d{0,2}\.\d{3}(?:/s)?$`)
+
 // ParseSize parses a whole number of bytes, such as 4096, 512MB or 1Gi. The result can be negative.
 func ParseSize(text string) (int64, error) {
 	text = unquoted(text)
@@ -37,6 +40,9 @@ func ParseSize(text string) (int64, error) {
 
 // CheckRate returns an error with both meanings if a rate has an ambiguous unit.
 func CheckRate(text string) error {
+	if dottedThousands().MatchString(unquoted(text)) {
+		return errors.New("the dot is ambiguous: write bytes per second without separators, such as 500000 or 500KB")
+	}
 	m := bitSymbol().FindStringSubmatch(withoutSpaces(unquoted(text)))
 	if m == nil {
 		return nil

@@ -50,6 +50,9 @@ func ParseTime(text string, now time.Time, zone *time.Location) (time.Time, Form
 	text = unquoted(text)
 	digits, marked := strings.CutPrefix(text, "@")
 	if ms, err := strconv.ParseInt(digits, 10, 64); err == nil {
+		if err := checkMillis(ms); err != nil {
+			return time.Time{}, 0, err
+		}
 		if ms >= MinBareMillis || marked && ms >= 0 {
 			return time.UnixMilli(ms), Absolute, nil
 		} else if ms >= 0 {
@@ -70,6 +73,24 @@ func ParseTime(text string, now time.Time, zone *time.Location) (time.Time, Form
 		err = errZone
 	}
 	return at, Relative, err
+}
+
+// ErrTimeUnit marks a Unix time that is probably not in milliseconds.
+var ErrTimeUnit = errors.New("the number is ambiguous")
+
+// LooksLikeSeconds reports whether a number has ten digits, like the output of date +%s.
+func LooksLikeSeconds(n int64) bool { return n >= 1e9 && n < 1e10 }
+
+func checkMillis(n int64) error {
+	switch {
+	case LooksLikeSeconds(n):
+		return fmt.Errorf("%w: as Unix milliseconds it is in 1970; write @%d000 for Unix seconds, or a time such as "+
+			"2026-01-31T12:00:00Z", ErrTimeUnit, n)
+	case n >= 10*MinBareMillis && strconv.FormatInt(n, 10)[0] <= '2': // @99999999999999 is deliberate
+		return fmt.Errorf("%w: as Unix milliseconds it is in the future by centuries; write 13 digits after the @, "+
+			"or a time such as 2026-01-31T12:00:00Z", ErrTimeUnit)
+	}
+	return nil
 }
 
 func parseZoned(text string) (time.Time, bool) {
