@@ -46,7 +46,7 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 		if more := end - first - len(seeds); more > 0 {
 			seeds = append(seeds, fmt.Sprintf("and %d more", more))
 		}
-		finding, _, _ := strings.Cut(shrink.Named(failures[first].finding), "\n")
+		finding, _, _ := strings.Cut(shrink.Brief(failures[first].finding), "\n")
 		fmt.Fprintf(out, "  %-22s %s   %s\n", failures[first].oracle, strings.Join(seeds, " "), finding)
 		first = end
 	}

@@ -199,7 +199,7 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	}
 	s.failed++
 	s.worst = max(s.worst, r.Outcome)
-	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle, shrink.Named(r.Found), f.again(seed))
+	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle, shrink.Brief(r.Found), f.again(seed))
 	s.failures = append(s.failures, failure{seed, r.Outcome, r.Oracle, r.Found})
 	fmt.Fprint(s.progress, line)
 }

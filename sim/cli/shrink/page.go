@@ -43,7 +43,7 @@ type pageLine struct {
 // Page writes the story as one file that needs no other.
 func (t *Story) Page(path, again string) error {
 	d := pageData{Story: t, Again: again, Seed: t.Options.Seed, Events: t.Result.Events, Left: t.left(), Drawn: OptionLines(&t.Options), Explains: string(t.Explain)}
-	d.Finding, d.Further, _ = strings.Cut(Named(t.Result.Found), "\n")
+	d.Finding, d.Further, _ = strings.Cut(Brief(t.Result.Found), "\n")
 	d.Picture = template.HTML(t.timeline()) // every text in it is escaped there
 	var shown []Line
 	shown, d.Dropped = t.fit()

@@ -162,7 +162,7 @@ func (t *Story) hear(line []byte) {
 		} else if strings.HasPrefix(text, "phase ") {
 			return
 		} else {
-			l.Sort, l.Text = Final, Named(text)
+			l.Sort, l.Text = Final, Brief(text)
 		}
 	case slices.ContainsFunc(nodeLines, func(p string) bool { return strings.HasPrefix(text, p) }):
 		l.Sort, l.Text = Node, nodeEvents.Replace(Seconds(text))
@@ -253,6 +253,12 @@ func Named(finding string) string {
 	return recordNumber().ReplaceAllStringFunc(Seconds(finding), named)
 }
 
+// Brief is Named without the request and the state that the reference model appends. A single run prints those.
+func Brief(finding string) string {
+	finding, _, _ = strings.Cut(finding, "; the request was ")
+	return Named(finding)
+}
+
 // named is the name of a record by its number in a history.
 func named(digits string) string {
 	v, err := strconv.ParseUint(digits, 10, 64)
@@ -297,7 +303,7 @@ const linesMost = 60
 // terminal the finding, and what it contradicts, are red.
 func (t *Story) Print(out io.Writer, again string) {
 	found := lipgloss.NewRenderer(out).NewStyle().Foreground(lipgloss.Color("1"))
-	fmt.Fprintf(out, "oracle %s: %s\n\nminimal conditions for the failure:\n", t.Result.Oracle, Named(t.Result.Found))
+	fmt.Fprintf(out, "oracle %s: %s\n\nminimal conditions for the failure:\n", t.Result.Oracle, Brief(t.Result.Found))
 	for _, line := range t.left() {
 		fmt.Fprintln(out, "  "+line)
 	}
