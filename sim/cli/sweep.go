@@ -191,7 +191,8 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	s.anomalous += min(len(r.Known), 1)
 	for _, k := range r.Known {
 		if f.coverage {
-			fmt.Fprintf(s.progress, "known anomaly of transaction.version 1: seed %d: %s: %s\n", seed, k.Anomaly, k.Text)
+			fmt.Fprintf(s.progress, "known anomaly of transaction.version 1: seed %d: %s: %s\n",
+				seed, k.Anomaly, k.Text)
 		}
 	}
 	if r.Outcome == sim.OK {
@@ -199,7 +200,8 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	}
 	s.failed++
 	s.worst = max(s.worst, r.Outcome)
-	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle, shrink.Brief(r.Found), f.again(seed))
+	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle,
+		shrink.Brief(r.Found), f.again(seed))
 	s.failures = append(s.failures, failure{seed, r.Outcome, r.Oracle, r.Found})
 	fmt.Fprint(s.progress, line)
 }

@@ -82,9 +82,6 @@ func mutantsCommand(args []string) error {
 		return errors.New("mutants: --count, --jobs and --seeds must be positive, and --seeds must be at least the " +
 			"sum of --single, --quorum, --duel and --cluster")
 	}
-	if f.resume && f.compare > 0 {
-		return errors.New("mutants: --compare cannot be combined with --resume")
-	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	root, err := findRoot()
@@ -234,12 +231,7 @@ func (s *mutantSweep) nextBatch() (ids []int) {
 // work builds and tests one batch after another.
 func (s *mutantSweep) work(ctx context.Context, t *tree) error {
 	for ids := s.nextBatch(); len(ids) > 0; ids = s.nextBatch() {
-		batch := map[int]*mutant{}
-		for _, r := range s.log.inOrder() {
-			if r.fate == fateDead && s.f.compare > 0 { // the comparison uses the last build
-				batch[r.id] = &s.all[r.id]
-			}
-		}
+		batch := s.compared()
 		for _, id := range ids {
 			batch[id] = &s.all[id]
 		}

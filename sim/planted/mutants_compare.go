@@ -67,8 +67,24 @@ func (t *tree) strategySeeds(ctx context.Context, strategy string, length time.D
 	return withoutFailures(seeds), err
 }
 
+// compared returns the mutants that each build must include, because the comparison uses the last build.
+func (s *mutantSweep) compared() map[int]*mutant {
+	batch := map[int]*mutant{}
+	for _, r := range s.log.inOrder() {
+		if r.fate == fateDead && s.f.compare > 0 {
+			batch[r.id] = &s.all[r.id]
+		}
+	}
+	return batch
+}
+
 // compare prints when each strategy kills each of the dead mutants of the current build, and then a summary.
 func (s *mutantSweep) compare(ctx context.Context, t tree) (err error) {
+	if s.pool == nil { // a resumed sweep had nothing left to build
+		if _, err := t.buildBatch(ctx, s.compared()); err != nil {
+			return err
+		}
+	}
 	var seeds [len(strategies)][]seedRun
 	for i, name := range strategies {
 		if seeds[i], err = t.strategySeeds(ctx, name, s.f.compare); err != nil {

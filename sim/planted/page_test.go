@@ -8,7 +8,8 @@ import (
 
 func TestRenderPage(t *testing.T) {
 	all := []bug{{name: "a", row: "own", class: easy}, {name: "b", row: "62", class: medium}, {name: "c", row: "9", class: easy}, {name: "d", row: "own", class: harmless}}
-	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | duel | 7 |\n| [gone](x) | 1 | E | R9 | duel | 7 |\n\n" + silentHead + "S1.\nend\n"
+	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | duel | 7 |\n" +
+		"| [gone](x) | 1 | E | R9 | duel | 7 |\n\n" + silentHead + "S1.\nend\n"
 	got := renderPage(before, all, []verdict{
 		{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}},
 		{bug: &all[2]}, {bug: &all[3]}},

@@ -514,6 +514,20 @@ func drawClient(rng *prng.Source, topic int, p Profile) ClientOptions {
 	return c
 }
 
+// courseLines describes the optional steps of a run.
+func (o *Options) courseLines() (out []string) {
+	if o.Stays {
+		out = append(out, "nodes are not restarted when the faults stop")
+	}
+	if o.PermanentFaults {
+		out = append(out, "the nodes that the cluster does not need get permanent faults after the fault phase")
+	}
+	if o.DeletesInUse {
+		out = append(out, "a topic and a group are deleted while clients use them")
+	}
+	return out
+}
+
 // Lines returns the options as text, one line for each part.
 func (o *Options) Lines() []string {
 	out := []string{fmt.Sprintf("seed=%d profile=%s rate=%s safety=%s downtime<=%s directories=%d", o.Seed, o.Profile.Name, o.Profile.Rate, o.Safety, o.Downtime, o.Dirs)}
@@ -524,15 +538,7 @@ func (o *Options) Lines() []string {
 		out = append(out, "node "+kv.Key+"="+kv.Value)
 	}
 	out = append(out, fmt.Sprintf("life metadata-end=%d epoch=%d next-producer=%d first-sequence=%d", o.Life.MetadataEnd, o.Life.Epoch, o.Life.NextProducer, o.Life.FirstSequence))
-	if o.Stays {
-		out = append(out, "nodes are not restarted when the faults stop")
-	}
-	if o.PermanentFaults {
-		out = append(out, "the nodes that the cluster does not need get permanent faults after the fault phase")
-	}
-	if o.DeletesInUse {
-		out = append(out, "a topic and a group are deleted while clients use them")
-	}
+	out = append(out, o.courseLines()...)
 	out = append(out, o.Groups.lines()...)
 	if o.BrokerFlush > 0 {
 		out = append(out, fmt.Sprintf("brokers log.flush.interval.messages=%d", o.BrokerFlush))

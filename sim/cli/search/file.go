@@ -1,14 +1,14 @@
 package search
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"odradek/internal/input/textfile"
 )
 
 const (
@@ -23,16 +23,11 @@ func Load(path string) (*Coverage, error) {
 	} else if err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file; name a file such as coverage.json", path)
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
-	if err != nil || len(data) == 0 {
+	text, err := textfile.Read(path, maxFileBytes)
+	if err != nil || text == "" {
 		return NewCoverage(), err
 	}
-	v, err := parse(data)
+	v, err := parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a coverage file of this release (%w); name another file, or delete this one "+
 			"to start again", path, err)
@@ -40,12 +35,9 @@ func Load(path string) (*Coverage, error) {
 	return v, nil
 }
 
-func parse(data []byte) (*Coverage, error) {
-	if len(data) > maxFileBytes {
-		return nil, fmt.Errorf("it has more than %d MiB", maxFileBytes>>20)
-	}
+func parse(text string) (*Coverage, error) {
 	v := new(Coverage)
-	if err := json.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), v); err != nil {
+	if err := json.Unmarshal([]byte(text), v); err != nil {
 		return nil, err
 	}
 	if v.Format != fileFormat || v.Traits == nil || v.Marks == nil {

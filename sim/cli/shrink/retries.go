@@ -65,7 +65,8 @@ func (a *attempts) hear(at sim.Time, node, entry string) {
 			case m[2] == "!":
 				b.note(m[1], Line{At: at, Who: node, Text: "rejects " + b.name + " with " + m[3]})
 			case b.sends > 1:
-				b.note(m[1], Line{At: at, Who: node, Text: "acknowledges the retry of " + b.name + " at offset " + m[3]})
+				b.note(m[1], Line{At: at, Who: node,
+					Text: "acknowledges the retry of " + b.name + " at offset " + m[3]})
 			}
 			delete(a.inFlight, key)
 		}
