@@ -36,6 +36,7 @@ func (x *side) checkVerification(session *mirroring.Session) error {
 	if err != nil {
 		return err
 	}
+	complete := true
 	for _, l := range x.model.Logs(x.topics...) {
 		source := x.model.SourceOf(l)
 		if source == nil {
@@ -43,11 +44,18 @@ func (x *side) checkVerification(session *mirroring.Session) error {
 		}
 		want := mirroring.Comparison{Topic: l.Topic, Partition: l.ID.Partition, From: max(l.Start, source.Start),
 			To: l.End, End: l.End, SourceEnd: source.End}
+		if source.Start < l.Start { // this cluster deleted them before its failback
+			want.Incomplete = fmt.Sprintf("this cluster lacks the offsets %d to %d", source.Start, l.Start-1)
+			complete = false
+		}
 		if !slices.Contains(v.Partitions, want) {
 			return fmt.Errorf("it reports %+v, without %+v", v.Partitions, want)
 		}
 	}
-	return v.Err()
+	if passes := v.Err() == nil; passes != complete {
+		return fmt.Errorf("its verdict on %+v is %v", v, v.Err())
+	}
+	return nil
 }
 
 func (x *side) checkStatus(session *mirroring.Session) error {
