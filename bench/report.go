@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +29,8 @@ func read(dir string) (*run.Store, []cell.Cell, error) {
 }
 
 func reportCommand() *cobra.Command {
-	return &cobra.Command{
+	var budget time.Duration
+	cmd := &cobra.Command{
 		Use:   "report DIR",
 		Short: "Regenerate the report from the sweep results in DIR",
 		Args:  oneOf(cobra.ExactArgs(1)),
@@ -41,9 +43,14 @@ func reportCommand() *cobra.Command {
 			if !ok {
 				made = &report.Results{Machine: report.DescribeMachine(args[0]), Command: command(os.Args[1:])}
 			}
-			return publish(args[0], made, cells, store, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			if made.Recommendation != nil && !cmd.Flags().Changed("latency-budget") {
+				budget = made.Recommendation.Budget
+			}
+			return publish(args[0], made, budget, cells, store, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
+	budgetFlag(cmd, &budget)
+	return cmd
 }
 
 func agreeCommand() *cobra.Command {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,10 +15,12 @@ import (
 
 	"odradek/bench/cell"
 	"odradek/bench/measure"
+	"odradek/bench/payload"
 	"odradek/bench/report"
 	"odradek/bench/run"
 	"odradek/bench/runs"
 	"odradek/bench/target"
+	"odradek/internal/input/quantity"
 )
 
 type sweepFlags struct {
@@ -30,6 +33,12 @@ type sweepFlags struct {
 	set       []string
 	reps      int
 	plan      run.Plan
+	budget    time.Duration
+
+	warmupGiven bool
+	recordsFile string
+	records     *payload.Set // the records of all cells, or nil
+	skipped     int          // cells for which recordsFile is too small
 }
 
 // What is run where the flags say nothing.
@@ -39,6 +48,12 @@ const (
 	defaultWarmup = 500 * time.Millisecond
 	defaultLength = 2 * time.Second
 	quickLength   = 1500 * time.Millisecond
+	defaultBudget = 25 * time.Millisecond
+	// The whole set of --quick needs shorter runs and fewer calibrations to finish in two minutes.
+	quickSetWarmup      = 100 * time.Millisecond
+	quickSetLength      = 450 * time.Millisecond
+	quickCalibrateEvery = 20
+	busyPeriod          = 500 * time.Millisecond // how long a sweep watches the idle machine
 	// touched is what is written and removed before a sweep, so that the machine's memory has been used before.
 	touched = 1 << 30
 )
@@ -52,15 +67,17 @@ func sweepCommand() *cobra.Command {
 codec, record size, payload, acks, partitions, producers and keys.
 
 The command writes report.html, plots (SVG and PNG), results.json, results.csv and latency.hlog to
---out. To resume an interrupted sweep, run the same command again.
+--out. To resume an interrupted sweep, run the same command again. The report ends with the best
+producer settings for --latency-budget.
 
 Without --bootstrap, the command builds Odradek from this source tree and starts it as a separate
 process (the embedded node), with its data under --out.
 
-Results go to standard output and progress messages to standard error.
+The table of results goes to standard output, and all other text to standard error.
 Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 		Example: `  go run ./bench sweep --quick --out /var/tmp/quick
   go run ./bench sweep --out /var/tmp/full
+  go run ./bench sweep --quick --records orders.jsonl --latency-budget 10ms --out /var/tmp/orders
   go run ./bench sweep --list
   go run ./bench sweep --cells 'broker/*/zstd' --out /var/tmp/zstd
   go run ./bench sweep --cells batch=4K,linger=10ms,mode=client,rate=10K --out /var/tmp/one
@@ -68,12 +85,38 @@ Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
   go run ./bench sweep --cells rate=250K --stall 500ms --out /var/tmp/stall`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("records") && f.recordsFile == "" {
+				return usageError{errors.New("--records is empty: specify a file or omit the flag")}
+			}
+			f.warmupGiven = cmd.Flags().Changed("warmup")
 			return sweep(cmd.Context(), &f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
+	f.register(cmd)
+	return cmd
+}
+
+// budgetFlag adds --latency-budget to a command.
+func budgetFlag(cmd *cobra.Command, budget *time.Duration) {
+	cmd.Flags().Var(quantity.DurationFlag(budget, defaultBudget), "latency-budget",
+		"p99 produce latency for which the report recommends producer\nsettings")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if *budget <= 0 {
+			return usageError{fmt.Errorf("invalid --latency-budget %v: use a positive duration such as 10ms", *budget)}
+		}
+		return nil
+	}
+}
+
+func (f *sweepFlags) register(cmd *cobra.Command) {
+	budgetFlag(cmd, &f.budget)
 	flags := cmd.Flags()
+	flags.StringVar(&f.recordsFile, "records", "",
+		"file of your own record values, at most 64 MiB: one on each line, a\nJSON array, or the output of odradek "+
+			"topic export")
 	flags.StringVar(&f.out, "out", "bench-out", "directory for results and broker data")
-	flags.BoolVar(&f.quick, "quick", false, "run only nine workloads, three times each, which takes under 2 minutes")
+	flags.BoolVar(&f.quick, "quick", false,
+		"measure every codec at three batch sizes in 2 minutes, with runs of\n450ms after a warm-up of 100ms")
 	flags.BoolVar(&f.list, "list", false, "list the names of the cells (workloads), then exit")
 	flags.StringArrayVar(&f.cells, "cells", nil,
 		"cells (workloads) to run: a name pattern, or KEY=VALUE,... to change\nsettings of the default workload "+
@@ -88,7 +131,8 @@ Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup,
 		"warm-up period at the start of each run, excluded from the\nresults")
 	flags.DurationVar(&f.plan.Length, "length", 0,
-		"duration of the measurement in each run; 0 selects the default (2s, or\n1.5s with --quick)")
+		"duration of the measurement in each run; 0 selects the default (2s;\n450ms with --quick; 1.5s with --quick "+
+			"and --cells)")
 	flags.Uint64Var(&f.plan.Seed, "seed", 1,
 		"random seed that determines the payloads, the order of the workloads and\nthe send times")
 	flags.BoolVar(&f.plan.Poisson, "poisson", false,
@@ -99,20 +143,15 @@ Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 		"replication factor of the benchmark topics when you use --bootstrap; 0\nselects the default of 1")
 	flags.DurationVar(&f.plan.Pause, "stall", 0,
 		"in each run, suspend the broker that the benchmark starts for this\nduration")
-	return cmd
 }
 
 // choose is which cells, how often and how long.
 func (f *sweepFlags) choose() ([]cell.Cell, error) {
-	from := cell.Sweep()
 	if f.reps == 0 {
 		f.reps = defaultReps
 	}
 	if f.plan.Length == 0 {
 		f.plan.Length = defaultLength
-	}
-	if f.quick {
-		from = cell.Quick()
 	}
 	if f.reps < 1 || f.plan.Length <= 0 || f.plan.Warmup < 0 || f.plan.Workers < 1 {
 		return nil, errors.New("--reps, --length and --workers must be positive, and --warmup must not be negative")
@@ -121,24 +160,39 @@ func (f *sweepFlags) choose() ([]cell.Cell, error) {
 		return nil, errors.New("--set and --stall apply only to a broker that the benchmark starts, so you cannot " +
 			"combine them with --bootstrap")
 	}
-	if len(f.cells) == 0 {
-		return from, nil
+	return f.selectCells()
+}
+
+// applyQuickDefaults sets the values that --quick implies, unless a flag has set them.
+func (f *sweepFlags) applyQuickDefaults() {
+	f.reps = cmp.Or(f.reps, quickReps)
+	earlier, err := run.Read(f.out)
+	if f.plan.Length != 0 || len(f.cells) > 0 || err == nil && earlier.Plan.Length == quickLength {
+		f.plan.Length = cmp.Or(f.plan.Length, quickLength) // a resumed sweep must keep its run length
+		return
 	}
-	return cell.Pick(from, f.cells)
+	f.plan.Length = quickSetLength
+	if !f.warmupGiven {
+		f.plan.Warmup = quickSetWarmup
+	}
+}
+
+func printWarnings(stderr io.Writer, results *report.Results) {
+	for _, warning := range results.Warnings() {
+		fmt.Fprintln(stderr, "warning:", warning)
+	}
 }
 
 func sweep(ctx context.Context, f *sweepFlags, stdout, stderr io.Writer) error {
 	if f.quick {
-		if f.reps == 0 {
-			f.reps = quickReps
-		}
-		if f.plan.Length == 0 {
-			f.plan.Length = quickLength
-		}
+		f.applyQuickDefaults()
 	}
 	cells, err := f.choose()
 	if err != nil {
 		return usageError{err}
+	}
+	if f.records != nil {
+		fmt.Fprintln(stderr, "using", f.plan.Records)
 	}
 	if f.list {
 		for _, c := range cells {
@@ -162,6 +216,7 @@ func sweep(ctx context.Context, f *sweepFlags, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(scratch)
+	busy := measure.BusyCPU(busyPeriod) // before the sweep starts any process
 	t, err := f.target(ctx, scratch, stderr)
 	if err != nil {
 		return err
@@ -171,9 +226,16 @@ func sweep(ctx context.Context, f *sweepFlags, stdout, stderr io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(stderr, "running %d workloads, %d times each, against %s\n", len(cells), f.reps, t.Name())
+	made := &report.Results{Machine: report.DescribeMachine(f.out), Command: command(os.Args[1:]), Plan: f.plan,
+		Skipped: f.skipped, BusyCPU: busy}
+	printWarnings(stderr, made)
+	if earlier, ok := report.Before(f.out); ok && len(store.Records) > 0 {
+		made.BusyCPU = max(made.BusyCPU, earlier.BusyCPU)
+	}
 	failure := carryOut(ctx, f, t, cells, scratch, store, stderr)
-	made := &report.Results{Machine: report.DescribeMachine(f.out), Command: command(os.Args[1:])}
-	return errors.Join(failure, publish(f.out, made, cells, store, stdout, stderr))
+	// The broker may still be deleting the last topic in the first period.
+	made.BusyCPU = max(made.BusyCPU, min(measure.BusyCPU(busyPeriod), measure.BusyCPU(busyPeriod)))
+	return errors.Join(failure, publish(f.out, made, f.budget, cells, store, stdout, stderr))
 }
 
 // name is what the target is called, known before there is one.
@@ -218,16 +280,30 @@ func carryOut(ctx context.Context, f *sweepFlags, t target.Target, cells []cell.
 	}
 	p := newProgress(stderr)
 	defer p.end()
-	return run.Sweep(ctx, run.Options{Target: t, Cells: cells, Reps: f.reps, Plan: f.plan, Scratch: scratch, Done: p.done}, store)
+	o := run.Options{Target: t, Cells: cells, Reps: f.reps, Plan: f.plan, Scratch: scratch, Done: p.done,
+		Records: f.records}
+	if f.quick {
+		o.CalibrateEvery = quickCalibrateEvery
+	}
+	if f.quick && len(f.cells) == 0 && o.Records == nil { // all cells send the same records
+		records, err := payload.New(cells[0].Payload, cells[0].Record, f.plan.Seed)
+		if err != nil {
+			return err
+		}
+		o.Records = records
+	}
+	return run.Sweep(ctx, o, store)
 }
 
 // publish writes the report of what has been run, also after a failure. made says on what machine, and by which command.
-func publish(dir string, made *report.Results, cells []cell.Cell, store *run.Store, stdout, stderr io.Writer) error {
+func publish(dir string, made *report.Results, budget time.Duration, cells []cell.Cell, store *run.Store,
+	stdout, stderr io.Writer) error {
 	summaries, err := report.Summarize(cells, store.Records)
 	if err != nil || len(summaries) == 0 {
 		return err
 	}
 	results := &report.Results{Target: store.Plan.Target, Machine: made.Machine, Plan: store.Plan, Cells: summaries, Command: made.Command}
+	results.BusyCPU, results.Skipped, results.Recommendation = made.BusyCPU, made.Skipped, results.Recommend(budget)
 	files, err := results.Write(dir)
 	if err != nil {
 		return err
@@ -239,6 +315,8 @@ func publish(dir string, made *report.Results, cells []cell.Cell, store *run.Sto
 		files[i] = filepath.Clean(name)
 	}
 	fmt.Fprintln(stderr, strings.Join(files, "\n"))
+	printWarnings(stderr, results)
+	fmt.Fprintf(stderr, "\n%s", results.Recommendation)
 	return nil
 }
 

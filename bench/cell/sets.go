@@ -105,21 +105,35 @@ func compressed(batch int, codec string) Cell {
 }
 
 // Compressed reports whether a cell is one of those.
-func (c Cell) Compressed() bool { return c == compressed(c.Batch, c.Codec) }
-
-// Quick is nine cells, of which each picture gets at least one point and the trade-offs two.
-func Quick() []Cell {
-	return []Cell{
-		changed(func(c *Cell) { c.Batch = 0 }),
-		Default(),
-		changed(func(c *Cell) { c.Batch = 1 << 20 }),
-		changed(func(c *Cell) { c.Codec = "zstd" }),
-		client(0, clientLinger, clientRate),
-		client(16<<10, clientLinger, clientRate),
-		client(16<<10, 0, clientRate),
-		changed(func(c *Cell) { c.Rate = 250e3 }),
-		changed(func(c *Cell) { c.Rate = 1e6 }),
+func (c Cell) Compressed() bool {
+	if c.Payload == payload.File {
+		return c == compressed(c.Batch, c.Codec).forFile(c.Record)
 	}
+	return c == compressed(c.Batch, c.Codec)
+}
+
+// Quick returns a subset of Sweep that gives each plotted line three points. It measures the throughput and the latency
+// of every codec at three batch sizes.
+func Quick() (out []Cell) {
+	for _, batch := range []int{1 << 10, 16 << 10, 256 << 10} {
+		for _, codec := range Codecs() {
+			out = append(out, changed(func(c *Cell) { c.Batch, c.Codec = batch, codec }))
+		}
+	}
+	for _, batch := range CodecBatches()[:3] { // a larger batch does not fill within the linger time
+		for _, codec := range Codecs() {
+			out = append(out, compressed(batch, codec))
+		}
+	}
+	for _, linger := range []time.Duration{0, 5 * time.Millisecond, clientLinger} {
+		for _, rate := range clientLadder[:3] {
+			out = append(out, client(16<<10, linger, rate))
+		}
+	}
+	for _, rate := range []float64{100e3, 250e3, 500e3} {
+		out = append(out, changed(func(c *Cell) { c.Rate = rate }))
+	}
+	return unique(out)
 }
 
 func unique(cells []Cell) []Cell {

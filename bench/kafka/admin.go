@@ -105,6 +105,26 @@ func (c *Conn) DeleteTopic(name string) error {
 	})
 }
 
+// LogBytes returns the size of a topic's logs, as this broker reports it.
+func (c *Conn) LogBytes(topic string) (sum int64, _ error) {
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.SetVersion(1)
+	resp, err := c.Call(req, callTimeout)
+	if err != nil {
+		return 0, err
+	}
+	for _, dir := range resp.(*kmsg.DescribeLogDirsResponse).Dirs {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				if t.Topic == topic {
+					sum += p.Size
+				}
+			}
+		}
+	}
+	return sum, nil
+}
+
 // Leaders waits until each partition of a topic has a leader that knows of it, and returns their addresses by partition.
 func (c *Conn) Leaders(topic string, partitions int) ([]string, error) {
 	for deadline := time.Now().Add(leaderTimeout); ; time.Sleep(leaderPause) {

@@ -33,17 +33,49 @@ type prepared struct {
 
 // prepare makes the batches of a cell. The time in them is that of their making.
 func prepare(c cell.Cell, seed uint64, wall record.UnixMillis) (*prepared, error) {
+	set, err := payload.New(c.Payload, c.Record, seed)
+	if err != nil {
+		return nil, err
+	}
+	return prepareFrom(set, c, wall)
+}
+
+// prepare makes the batches of one worker.
+func (cfg *Config) prepare() (*prepared, error) {
+	if cfg.Records != nil {
+		return prepareFrom(cfg.Records, cfg.Cell, wall())
+	}
+	return prepare(cfg.Cell, cfg.Seed, wall())
+}
+
+// stamped reports whether the load writes timestamps into the values. It sends the records of a file unchanged.
+func (p *prepared) stamped() bool { return p.set.Name != payload.File }
+
+// recordsPerBatch returns the mean number of records in the prepared batches.
+func (p *prepared) recordsPerBatch() float64 {
+	sum := 0
+	for i := range p.batches {
+		sum += p.batches[i].records
+	}
+	return float64(sum) / float64(len(p.batches))
+}
+
+func prepareFrom(set *payload.Set, c cell.Cell, wall record.UnixMillis) (*prepared, error) {
 	id, err := cell.CodecID(c.Codec)
 	if err != nil {
 		return nil, err
 	}
-	p := &prepared{id: id}
-	if p.set, err = payload.New(c.Payload, c.Record, seed); err != nil || c.Mode == cell.Client {
-		return p, err
+	p := &prepared{id: id, set: set}
+	if c.Mode == cell.Client {
+		return p, nil
 	}
 	var g gather
 	at := 0
-	for range max(1, min(variants, variantsBytes/max(c.Batch, c.Record))) {
+	count := max(1, min(variants, variantsBytes/max(c.Batch, c.Record)))
+	for i := range count {
+		if set.Name == payload.File { // the start of a file may not be typical
+			at = i * len(set.Values) / count
+		}
 		g.reset(id, 0, 0)
 		for {
 			key, value := p.record(at, c.Keys)
@@ -75,7 +107,7 @@ func (p *prepared) add(g *gather, id record.CodecID) error {
 		return err
 	}
 	e := encoded{data: bytes.Clone(b.Data), records: int(b.Count), values: g.values, stampAt: -1}
-	if id == record.CodecNone {
+	if id == record.CodecNone && p.stamped() {
 		it := b.Records(nil, nil)
 		if it.Next() {
 			e.stampAt = record.HeaderSize + bytes.Index(b.Data[record.HeaderSize:], it.Record.Value)

@@ -70,7 +70,12 @@ func (c *client) put(producer int, due int64) {
 		c.open[producer][partition] = g
 		c.lingers.push(linger{due + int64(c.l.cfg.Cell.Linger), g, g.generation, k})
 	}
-	g.put(wall(), due, key, value)
+	if c.l.made.stamped() {
+		g.put(wall(), due, key, value)
+	} else {
+		g.append(wall(), key, value)
+		g.due = append(g.due, due)
+	}
 	if c.l.cfg.Cell.Batch == 0 {
 		c.ready(k, g)
 		c.leave(producer, g)

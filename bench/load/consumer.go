@@ -13,6 +13,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/kafka"
 	"odradek/bench/measure"
+	"odradek/bench/payload"
 	"odradek/core/errcode"
 	"odradek/core/record"
 )
@@ -159,13 +160,13 @@ func (r *reader) partition(p *kmsg.FetchResponseTopicPartition, now int64) error
 
 // batch takes the time of every record in client mode, of the first one in broker mode.
 func (r *reader) batch(b *record.Batch, partition int32, now int64) error {
-	if r.c.cfg.Cell.Mode == cell.Broker && r.c.codec != record.CodecNone {
+	if r.c.cfg.Cell.Mode == cell.Broker && (r.c.codec != record.CodecNone || r.c.cfg.Cell.Payload == payload.File) {
 		r.unstamped = append(r.unstamped, sighting{partition, b.BaseOffset, now})
 		return nil
 	}
 	it := b.Records(packer, r.scratch)
 	for it.Next() {
-		if len(it.Record.Value) >= 8 {
+		if len(it.Record.Value) >= 8 && r.c.cfg.Cell.Payload != payload.File {
 			if due := int64(binary.BigEndian.Uint64(it.Record.Value)); due >= r.from && due < r.to {
 				r.histogram.Record(now - due)
 			}

@@ -8,6 +8,7 @@ import (
 
 	"odradek/bench/cell"
 	"odradek/bench/measure"
+	"odradek/bench/payload"
 	"odradek/core/record"
 )
 
@@ -26,6 +27,8 @@ type Config struct {
 	Seed      uint64
 	// Echoed says that the target's base offsets are the time at which it answered.
 	Echoed bool
+	// Records holds the records to send. If it is nil, the load generates those that Cell specifies.
+	Records *payload.Set
 }
 
 // Place tells where a batch went, for a consumer that cannot read its stamp.
@@ -81,7 +84,7 @@ func New(cfg Config) (*Load, error) {
 	workers := min(max(cfg.Workers, 1), cfg.Cell.Producers)
 	for i := range workers {
 		// Stamps are written into batches, so each worker has its own.
-		made, err := prepare(cfg.Cell, cfg.Seed, record.UnixMillis(time.Now().UnixMilli()))
+		made, err := cfg.prepare()
 		if err == nil {
 			var next *loop
 			if next, err = newLoop(&l.cfg, made, i, workers); err == nil {

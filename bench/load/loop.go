@@ -87,7 +87,7 @@ func newLoop(cfg *Config, made *prepared, worker, workers int) (*loop, error) {
 	if cfg.Cell.Rate > 0 {
 		rate := cfg.Cell.Rate
 		if cfg.Cell.Mode == cell.Broker {
-			rate /= float64(made.batches[0].records)
+			rate /= made.recordsPerBatch()
 		}
 		if cfg.Poisson {
 			l.schedule = Poisson(0, rate, worker, workers, cfg.Seed)

@@ -23,6 +23,11 @@ type Results struct {
 	Plan    run.Plan   `json:"plan"`
 	Command string     `json:"command"` // that repeats it
 	Cells   []*Summary `json:"cells"`
+
+	BusyCPU float64 `json:"busy_cpu,omitempty"`      // the share of CPU time that other programs used
+	Skipped int     `json:"skipped_cells,omitempty"` // cells for which the file of records is too small
+
+	Recommendation *Recommendation `json:"recommendation,omitempty"`
 }
 
 // Machine is what the runs ran on.

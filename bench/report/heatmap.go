@@ -41,7 +41,7 @@ func (r *Results) heatmaps() (out []heatmap) {
 		{"p99 produce latency in ms at 25 000 records/s (darker: slower)", "ack_p99", cell.CodecBatches(),
 			cell.Cell.Compressed},
 	} {
-		if table := r.heatmap(h.title, h.metric, h.batches, h.is); table != nil {
+		if table := r.heatmap(r.forRecords(h.title), h.metric, h.batches, h.is); table != nil {
 			out = append(out, *table)
 		}
 	}

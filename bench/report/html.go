@@ -107,7 +107,7 @@ func (r *Results) sets() (out []string) {
 // neighbours are the cells that differ from the default in one thing that has no picture of its own.
 func (r *Results) neighbours() (out []*Summary) {
 	for _, s := range r.Cells {
-		if s.Cell.Open() || s.Cell.Payload != cell.Default().Payload {
+		if s.Cell.Open() || s.Cell.Payload != cell.Default().Payload && s.Cell.Payload != payload.File {
 			continue
 		}
 		if c := s.Cell; c.Batch == cell.Default().Batch && c.Codec == "none" {

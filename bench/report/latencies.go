@@ -60,6 +60,23 @@ func (r *Results) latencyCodec() *chart.Chart {
 	return c
 }
 
+// latencyCodecBatch plots one client's p99 latency against the batch size, for each codec.
+func (r *Results) latencyCodecBatch() *chart.Chart {
+	c := &chart.Chart{Name: "latency-codec-batch", Title: "p99 latency by batch size and codec at 25 000 records/s",
+		XLabel: "batch size before compression, bytes (linger 20 ms)",
+		YLabel: "latency from scheduled send time, p99, ms", LogY: true, Categories: batchNames(),
+		Caption: "One client collects 100-byte records into batches, compresses them and sends them with acks=all.",
+		Further: "Latency includes the wait for the batch to fill. The distance between the lines is the cost of the " +
+			"codecs. Where error bars overlap, the sweep found no difference."}
+	for _, codec := range cell.Codecs() {
+		c.Series = append(c.Series, r.collect(codec, "ack_p99", func(s *Summary) (float64, bool) {
+			x, _ := batchIndex(s.Cell.Batch)
+			return x, slices.Contains(cell.CodecBatches(), s.Cell.Batch) && s.Cell.Compressed() && s.Cell.Codec == codec
+		}))
+	}
+	return c
+}
+
 func (r *Results) latencyBatch() *chart.Chart {
 	c := &chart.Chart{Name: "latency-batch", Title: "Produce latency by batch size at 25 000 records/s",
 		XLabel: "batch size, bytes (linger 20 ms)",
@@ -71,7 +88,7 @@ func (r *Results) latencyBatch() *chart.Chart {
 	for _, l := range percentiles("ack") {
 		c.Series = append(c.Series, r.collect(l.name, l.metric, func(s *Summary) (float64, bool) {
 			x, known := batchIndex(s.Cell.Batch)
-			return x, known && s.Cell.Rate == 25e3 && s.Cell.Linger.Milliseconds() == 20 && clientLike(s.Cell, func(d, c *cell.Cell) { d.Batch = c.Batch })
+			return x, known && s.Cell.Compressed() && s.Cell.Codec == "none"
 		}))
 	}
 	return c

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,12 +22,45 @@ func (r *Results) Pictures(dir string) ([]*chart.Chart, error) {
 			continue
 		}
 		c.Source = r.source()
+		for _, text := range []*string{&c.Title, &c.XLabel, &c.Caption, &c.Further} {
+			*text = r.forRecords(*text)
+		}
+		trimCategories(c)
 		if err := c.Draw(filepath.Join(dir, c.Name)); err != nil {
 			return nil, err
 		}
 		drawn = append(drawn, c)
 	}
 	return drawn, nil
+}
+
+// forRecords adapts a text about the generated records to the size and rate of the records from a file.
+func (r *Results) forRecords(text string) string {
+	if r.Plan.Records.Records == 0 {
+		return text
+	}
+	size := r.Plan.Records.MeanSize()
+	return strings.NewReplacer("100-byte", fmt.Sprint(size, "-byte"), "100 bytes", fmt.Sprint("about ", size, " bytes"),
+		"25 000", strings.ReplaceAll(Digits(cell.CodecRate(size)), "\u202f", " ")).Replace(text)
+}
+
+// trimCategories removes the categories without points from both ends of the x axis.
+func trimCategories(c *chart.Chart) {
+	if c.Categories == nil {
+		return
+	}
+	first, last := len(c.Categories), 0
+	for _, s := range c.Series {
+		for _, p := range s.Points {
+			first, last = min(first, int(p.X)), max(last, int(p.X))
+		}
+	}
+	c.Categories = c.Categories[first : last+1]
+	for _, s := range c.Series {
+		for i := range s.Points {
+			s.Points[i].X -= float64(first)
+		}
+	}
 }
 
 // source is the line below each picture.
@@ -53,7 +87,7 @@ func (r *Results) charts() []*chart.Chart {
 				"in-flight requests, 4 partitions). MB counts keys and values before compression.",
 			"Each batch costs the broker a request, a write, part of an fsync and a response, regardless of its "+
 				"size. This fixed cost limits small batches, and the cost per byte limits large ones."),
-		r.gain(), r.latencyCodec(), r.latencyBatch(), r.latencyRate(),
+		r.gain(), r.latencyCodec(), r.latencyCodecBatch(), r.latencyBatch(), r.latencyRate(),
 		r.linger("ack_p50", "p50", "Latency by throughput and linger (p50)"),
 		r.linger("ack_p99", "p99", "Latency by throughput and linger (p99)"),
 		r.byBatch("wire-batch", "Bytes on the wire by batch size", "request bytes per record", "wire_per_record", true,
@@ -63,6 +97,9 @@ func (r *Results) charts() []*chart.Chart {
 		r.byBatch("disk-batch", "Bytes on disk by batch size", "log bytes per record", "disk_per_record", true,
 			"The size of the topic's log files divided by the number of records.",
 			"The broker stores batches as it receives them, so compression saves as much on disk as on the wire."),
+		r.byBatch("ratio-batch", "Compression ratio by batch size", "payload bytes per byte on the wire", "ratio",
+			true, "The size of the keys and values divided by the size of the Produce requests.",
+			"Each batch is compressed separately. Where a line flattens, larger batches save no more bytes."),
 		r.ratios(), r.calls(),
 		r.byBatch("cpu-batch", "Broker CPU by batch size", "broker CPU-seconds per GB of payload", "cpu_per_gb", true,
 			"User and system CPU time of the broker process, divided by the size of the acknowledged keys and values.",
@@ -73,6 +110,9 @@ func (r *Results) charts() []*chart.Chart {
 // like reports whether a cell is the default one but for what change sets the same in both.
 func like(c cell.Cell, change func(c, from *cell.Cell)) bool {
 	d := cell.Default()
+	if c.Payload == payload.File {
+		d.Payload, d.Record = c.Payload, c.Record
+	}
 	change(&d, &c)
 	return c == d
 }
@@ -168,6 +208,7 @@ func (r *Results) ratios() *chart.Chart {
 	for _, codec := range cell.Codecs() {
 		c.Series = append(c.Series, r.collect(codec, "ratio", func(s *Summary) (float64, bool) {
 			return float64(slices.Index(sets, s.Cell.Payload)), s.Cell.Codec == codec &&
+				s.Cell.Payload != payload.File &&
 				like(s.Cell, func(d, c *cell.Cell) { d.Batch, d.Codec, d.Payload = 64<<10, c.Codec, c.Payload })
 		}))
 	}

@@ -93,7 +93,10 @@ func golden(t *testing.T, name string, got []byte) {
 }
 
 func TestGoldenFiles(t *testing.T) {
-	cells := cell.Quick()[3:5]
+	cells, err := cell.Pick(cell.Sweep(), []string{"broker/16K/zstd", "client/1rec"})
+	if err != nil {
+		t.Fatal(err)
+	}
 	r := results(t, cells, append(invented(t, cells), run.Record{ID: cells[0].ID(), Cell: cells[0], Rep: 3, Error: "it broke"}))
 	var out bytes.Buffer
 	if err := r.CSV(&out); err != nil {
@@ -286,7 +289,7 @@ func TestDigits(t *testing.T) {
 }
 
 func TestAgree(t *testing.T) {
-	cells := cell.Quick()[:2]
+	cells := cell.Sweep()[:2]
 	a := results(t, cells, invented(t, cells))
 	var out bytes.Buffer
 	if apart, all, err := Agree(&out, a.Cells, a.Cells); apart != 0 || all != 12 || err != nil {

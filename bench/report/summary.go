@@ -260,7 +260,11 @@ const keptUp = 0.95
 // Behind reports whether the cell's rate was more than the broker could do. Then its latencies only say how long the runs were.
 func (s *Summary) Behind() bool {
 	rate, ok := s.Get("records_rate")
-	return ok && s.Cell.Open() && rate.Median < keptUp*s.Cell.Rate
+	share := keptUp
+	if len(s.runs) > 0 && s.runs[0].Seconds > 0 { // one lingering batch is a noticeable part of a short run
+		share -= min(s.Cell.Linger.Seconds()/s.runs[0].Seconds, 1-keptUp)
+	}
+	return ok && s.Cell.Open() && rate.Median < share*s.Cell.Rate
 }
 
 // Get is the interval of a metric, ok if it is known.

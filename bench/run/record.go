@@ -7,6 +7,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/load"
 	"odradek/bench/measure"
+	"odradek/bench/payload"
 	"odradek/bench/runs"
 )
 
@@ -21,6 +22,8 @@ type Plan struct {
 	Spin     bool          `json:"spin,omitempty"`
 	Pause    time.Duration `json:"pause_ns,omitempty"`
 	Replicas int           `json:"replicas,omitempty"`
+
+	Records payload.FileInfo `json:"records_file,omitzero"`
 }
 
 // Store keeps the runs of a sweep.

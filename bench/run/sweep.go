@@ -14,6 +14,7 @@ import (
 	"odradek/bench/kafka"
 	"odradek/bench/load"
 	"odradek/bench/measure"
+	"odradek/bench/payload"
 	"odradek/bench/target"
 )
 
@@ -33,6 +34,10 @@ type Options struct {
 	Loaded func(start int64)
 	// Uncalibrated skips the measurement of the machine before each run.
 	Uncalibrated bool
+	// CalibrateEvery is the number of consecutive runs of a sweep that share one measurement of the machine. 0 means 1.
+	CalibrateEvery int
+	// Records holds the records of all cells. If it is nil, each run generates its own.
+	Records *payload.Set
 	// Measuring, if not nil, is called when the measured part of a run begins. It must not wait.
 	Measuring func()
 	// Done is told after each run; total counts those left at the begin.
@@ -61,11 +66,20 @@ func Sweep(ctx context.Context, o Options, s *Store) error {
 		}
 	}
 	failed := 0
+	var machine measure.Machine
 	for i, t := range turns {
 		if ctx.Err() != nil {
 			return fmt.Errorf("interrupted after %d of %d runs; run the same command again to resume", i, len(turns))
 		}
-		r := One(ctx, &o, t.cell, t.rep)
+		options := o
+		if i%max(o.CalibrateEvery, 1) > 0 && machine != (measure.Machine{}) {
+			options.Uncalibrated = true
+		}
+		r := One(ctx, &options, t.cell, t.rep)
+		if options.Uncalibrated {
+			r.Machine = machine
+		}
+		machine = r.Machine
 		if err := s.Add(*r); err != nil {
 			return err
 		}
@@ -116,14 +130,20 @@ func attempt(ctx context.Context, o *Options, c cell.Cell, r *Record) (err error
 		return err
 	}
 	cfg := load.Config{Cell: c, Topic: topic, Leaders: leaders, Warmup: o.Plan.Warmup, Length: o.Plan.Length, Workers: o.Plan.Workers,
-		Poisson: o.Plan.Poisson, Spin: o.Plan.Spin, Seed: o.Plan.Seed, ValuesMax: valuesMax}
-	if o.Uncalibrated {
-		return drive(o, cfg, r)
+		Poisson: o.Plan.Poisson, Spin: o.Plan.Spin, Seed: o.Plan.Seed, ValuesMax: valuesMax, Records: o.Records}
+	if !o.Uncalibrated {
+		if r.Machine, err = measure.Calibrate(o.Scratch); err != nil {
+			return fmt.Errorf("calibration: %w", err)
+		}
 	}
-	if r.Machine, err = measure.Calibrate(o.Scratch); err != nil {
-		return fmt.Errorf("calibration: %w", err)
+	if err := drive(o, cfg, r); err != nil {
+		return err
 	}
-	return drive(o, cfg, r)
+	if _, ours := o.Target.(*target.Node); ours { // the log files lack the batches that are only in the journal
+		size, _ := admin.LogBytes(topic) // after an error, the size of the files stands
+		r.Disk = max(r.Disk, size)
+	}
+	return nil
 }
 
 // lead is how long before its start a load is given to its thread.
