@@ -14,10 +14,12 @@ import (
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/validation"
 	healing "odradek/internal/healing/host"
+	"odradek/internal/input/shell"
 	"odradek/internal/mirroring/host"
 	mirrormetrics "odradek/internal/mirroring/metrics"
 	node "odradek/node/cli"
 	"odradek/node/httpapi"
+	"odradek/node/metrics"
 	"odradek/node/runtime"
 )
 
@@ -33,7 +35,15 @@ func newConsole(p node.Pages) (http.Handler, func(), error) {
 	cfg := clientConfig(&p.Door)
 	cfg.ClientID = "odradek-console"
 	options := console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
-		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse, Log: p.Log}
+		Provider: p.Provider, URL: p.URL, Bootstrap: p.Client.Address, Refuse: p.Refuse, Log: p.Log}
+	var flags []string
+	for _, property := range p.Client.Properties {
+		flags = append(flags, "-X", property)
+	}
+	options.Connection = console.Connection{Flags: shell.Join(flags...), NeedsFile: p.Client.NeedsFile}
+	options.Backup.URL, options.Backup.KeyFile = p.Node.Config().Tier.URL, p.Node.Config().Tier.KeyFile
+	options.Node = &console.Node{ID: p.Door.NodeID,
+		WatchProduceLatency: func() func() (p50, p99 float64) { return metrics.WatchProduceLatency(p.Node) }}
 	if p.Registry != nil { // the node may be unable to reach its advertised URL, or to verify its own certificate
 		options.Registry.URL, options.Registry.HTTPClient = "http://localhost", httpapi.LocalClient(p.Registry)
 	}

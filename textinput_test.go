@@ -107,6 +107,8 @@ func textInputs(t *testing.T) map[string]textInput {
 		"group reset-offsets --from-file": {"group reset-offsets g --from-file FILE", "t,0,zwölf\n",
 			`"t,0,zwölf"`},
 		"topic delete-records --offset-json-file": json("topic delete-records --offset-json-file FILE", "partitions"),
+		"console --key-file":                      {"console --key-file FILE", "# keys\nAAAA\n", "holds 3 bytes"},
+
 		"topic import": {"topic import t FILE", "\n{\"zwölf\": 1}\n", `line 2: unknown field "zwölf"`},
 	}
 }

@@ -65,6 +65,9 @@ type BackupStatus struct {
 	Complete RestorePoint  // the newest restore point that is not partial
 
 	Verifying bool // on the coordinator: a verification of Newest has not finished
+
+	// DamagedUpTo is the latest restore point that is known to lack an object, or 0. Earlier ones may lack it too.
+	DamagedUpTo int64 `json:"-"`
 }
 
 // RestorePoint identifies a consistent backup of a cluster.
@@ -177,7 +180,8 @@ func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 		FailingFor: ms(r.FailingMs), Conflict: r.Conflict, Stalled: r.Stalled, Reviews: r.Reviews,
 		Backup: BackupStatus{Enabled: r.BackupEnabled, Interval: ms(r.BackupIntervalMs), Age: ms(r.BackupAgeMs),
 			Blocked: r.BackupBlocked, Newest: restorePointOf(r.Backup.Newest, &r.Backup),
-			Complete: restorePointOf(r.Backup.Complete, &r.Backup), Verifying: r.Checking}}
+			Complete: restorePointOf(r.Backup.Complete, &r.Backup), Verifying: r.Checking,
+			DamagedUpTo: r.Backup.Damaged}}
 	for _, f := range r.Failures {
 		s.Failures = append(s.Failures, StoreFailure{f.Operation, f.Reason, ms(f.Ms)})
 	}

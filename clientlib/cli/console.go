@@ -13,6 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/console"
+	"odradek/clientlib/restore"
+	"odradek/core/config"
+	"odradek/disk/object/connect"
 	"odradek/internal/input/cmdclass"
 	"odradek/node/weborigin"
 )
@@ -21,6 +24,8 @@ import (
 func Console() *cobra.Command {
 	var listen, name, color string
 	var readOnly bool
+	var connection console.Connection
+	var backup restore.Source
 	cmd := onCluster(&cobra.Command{
 		Use: "console", Short: "Run the web console for any Kafka-compatible cluster",
 		Long: "Serve a web console that shows the topics, messages, schemas, consumer groups and brokers of an " +
@@ -41,6 +46,9 @@ func Console() *cobra.Command {
 		if color = strings.ToLower(color); color != "" && !slices.Contains(console.Colors(), color) {
 			return usagef("invalid --color %s: expected one of %s", color, strings.Join(console.Colors(), ", "))
 		}
+		if err := checkBackupSource(backup); err != nil {
+			return err
+		}
 		if _, err := s.admin().Cluster(ctx); err != nil { // fail before the user opens a browser
 			return err
 		}
@@ -50,6 +58,7 @@ func Console() *cobra.Command {
 			return err
 		}
 		pages, err := console.New(console.Options{Cluster: s.config.client, ReadOnly: readOnly, Bootstrap: bootstrap,
+			Connection: connection, Backup: backup,
 			Registry: registry, Name: name, Color: color, Refuse: func(r *http.Request) string {
 				if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
 					return "this console accepts only local requests: open the URL that odradek console printed"
@@ -67,7 +76,10 @@ func Console() *cobra.Command {
 		s.say("odradek: serving the console at http://%s for %s; press Ctrl-C to stop", l.Addr(), bootstrap)
 		return serveUntil(ctx, l, pages)
 	})
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) { connection = consoleConnection(cmd) }
 	registryFlag(cmd)
+	cmd.Flags().StringVar(&backup.URL, "backup-url", "", "tier.url of the cluster, to list all its restore points")
+	cmd.Flags().StringVar(&backup.KeyFile, "key-file", "", "file with the encryption keys for --backup-url")
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9645", "loopback address to listen on, as HOST:PORT")
 	cmd.Flags().StringVar(&name, "name", "", "cluster name to display (default: cluster.name, or else the cluster ID)")
 	cmd.Flags().StringVar(&color, "color", "", "colour of the page header: "+strings.Join(console.Colors(), ", ")+
@@ -75,6 +87,16 @@ func Console() *cobra.Command {
 	cmd.Flags().BoolVar(&readOnly, "read-only", false, "disable all actions that change the cluster")
 	cmdclass.Sensitive.MarkFlags(cmd, "listen", "read-only")
 	return cmd
+}
+
+func checkBackupSource(backup restore.Source) error {
+	if _, err := connect.ReadKeys(backup.KeyFile); err != nil {
+		return usagef("--key-file: %w", err)
+	}
+	if _, err := config.ParseTierURL(backup.URL); err != nil && backup.URL != "" {
+		return usagef("invalid --backup-url: %w", err)
+	}
+	return nil
 }
 
 // serveUntil serves pages until ctx ends.

@@ -30,6 +30,9 @@ type backupPage struct {
 	Troubles []health.Trouble
 	Total    backupRow
 	Commands string // CLI commands that read the object store
+	List     *pointList
+	NoList   string // why List is nil
+	SizedAt  int64  // the restore point that the Data of the rows describes, or 0
 
 	Search string
 	Rows   []backupRow
@@ -42,6 +45,7 @@ type backupRow struct {
 	Tiered          bool
 	Partitions      int
 	Stored, Pending int64
+	Data            int64
 	Damaged         int64    // the number of damaged offsets
 	Ranges          []string // the first rangesMax damaged ranges
 	MoreRanges      int
@@ -63,8 +67,11 @@ func (p *backupPage) Restorable() *clientlib.RestorePoint {
 
 // commands returns the CLI commands that list the restore points and check one topic, preferably a damaged one. A
 // restore rejects a topic that already exists, even in a dry run, so the check restores the topic under another name.
-func (p *backupPage) commands(bootstrap string) string {
+func (p *backupPage) commands(to target, keyFile string) string {
 	from, topic := []string{"--from", p.URL, "--source", p.StoreID}, "TOPIC"
+	if keyFile != "" {
+		from = append(from, "--key-file", keyFile)
+	}
 	if len(p.Rows) > 0 && !strings.HasPrefix(p.Rows[0].Topic, "_") {
 		topic = p.Rows[0].Topic
 	}
@@ -72,7 +79,7 @@ func (p *backupPage) commands(bootstrap string) string {
 	if p.Newest.Damaged {
 		check = check.with("--allow-loss")
 	}
-	return odradek("backup list").with(from...).line("") + "\n" + check.line(bootstrap)
+	return odradek("backup list").with(from...).line("") + "\n" + to.line(check)
 }
 
 func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -95,7 +102,11 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 	page.Search = field(r.URL.Query(), "q")
 	page.Rows, page.paging = paginate(r, slices.DeleteFunc(page.Rows,
 		func(row backupRow) bool { return !containsFold(row.Topic, page.Search) }))
-	page.Commands = page.commands(c.options.Bootstrap)
+	page.Commands = page.commands(c.target(s), c.options.Backup.KeyFile)
+	if page.StoreID != "" && page.Newest.Number > 0 {
+		c.listPoints(r, page)
+		page.sizeTopics(found.Topics)
+	}
 	return c.show(w, r, s, "backup", "Backup", page)
 }
 

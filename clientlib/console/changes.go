@@ -86,7 +86,7 @@ var errReadOnly = &httpError{http.StatusForbidden, "this console is read-only: t
 func (c *Console) guardChange(route changeRoute) pageHandler {
 	return func(w http.ResponseWriter, r *http.Request, s *session) error {
 		err := parseForm(r)
-		a := &changeAttempt{script: script(route.commands(r.Form), c.options.Bootstrap), session: s}
+		a := &changeAttempt{script: script(route.commands(r.Form), c.target(s)), session: s}
 		if c.options.ReadOnly {
 			err = errReadOnly
 		} else if err == nil {

@@ -38,23 +38,22 @@ func (c command) withValue(flag, value string) command {
 	return c.with(flag, value)
 }
 
-// line returns the command for a shell. Arguments that look like flags follow "--".
-func (c command) line(bootstrap string) string {
+// line returns the command for a shell. Arguments that look like flags follow "--". The connection flags must
+// already be quoted.
+func (c command) line(bootstrap string, connection ...string) string {
 	if c.name == "" {
 		return ""
 	}
 	line, flags := []string{"odradek", c.name}, c.withValue("--bootstrap", bootstrap).flags
 	if c.comment {
-		line[0], flags = "#", c.flags
+		line[0], flags, connection = "#", c.flags, nil
 	}
-	words := slices.Concat(c.args, flags)
+	words, last := slices.Concat(c.args, flags), []string(nil)
 	if slices.ContainsFunc(c.args, func(arg string) bool { return strings.HasPrefix(arg, "-") }) {
-		words = slices.Concat(flags, []string{"--"}, c.args)
+		words, last = flags, slices.Concat([]string{"--"}, c.args)
 	}
-	for _, word := range words {
-		line = append(line, shellQuote(word))
-	}
-	return strings.Join(line, " ")
+	line = slices.Concat(line, []string{shell.Join(words...)}, connection, []string{shell.Join(last...)})
+	return strings.Join(slices.DeleteFunc(line, func(part string) bool { return part == "" }), " ")
 }
 
 // commandTime is the layout of a UTC time in a command or a file.
@@ -64,15 +63,13 @@ const commandTime = "2006-01-02T15:04:05.000Z"
 const commandsMax = 20
 
 // script returns commands for a shell, one on each line.
-func script(commands []command, bootstrap string) string {
+func script(commands []command, to target) string {
 	var lines []string
 	for _, c := range commands[:min(len(commands), commandsMax)] {
-		lines = append(lines, c.line(bootstrap))
+		lines = append(lines, to.line(c))
 	}
 	if more := len(commands) - commandsMax; more > 0 {
 		lines = append(lines, fmt.Sprintf("# and %d more", more))
 	}
 	return strings.Join(lines, "\n")
 }
-
-func shellQuote(text string) string { return shell.Quote(text) }

@@ -47,7 +47,7 @@ func SampleCommands() (lines []string) {
 	}
 	backup := backupPage{URL: "s3://b/p?region=r", StoreID: "-id"}
 	backup.Newest.Damaged = true
-	return append(lines, backup.commands("localhost:1"))
+	return append(lines, backup.commands(target{bootstrap: "localhost:1"}, "tier.keys"))
 }
 
 func TestShellPassesEveryWordUnchanged(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/restore"
 	"odradek/clientlib/schema"
 	"odradek/net/oauth"
 )
@@ -27,6 +28,12 @@ type Options struct {
 	ReadOnly bool
 	// Bootstrap is the address in the example commands. If it is empty, they use their default.
 	Bootstrap string
+	// Connection holds the other connection flags of the example commands.
+	Connection Connection
+	// Backup locates the cluster's object store. Without a URL, the console shows only the newest restore points.
+	Backup restore.Source
+	// Node is the broker that serves the console, or nil.
+	Node *Node
 	// Name and Color distinguish the pages of this cluster. They default to cluster.name and cluster.color, and then to
 	// values derived from the cluster ID.
 	Name, Color string
@@ -57,6 +64,7 @@ type Console struct {
 	sharedSession *session // nil if each user has a separate session
 	logins        logins
 	names         identityCache
+	inventories   inventoryCache
 	closing       sync.Once
 }
 
@@ -75,7 +83,7 @@ func New(o Options) (*Console, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.sharedSession = s
+		c.sharedSession, s.node = s, o.Node
 	}
 	mux := http.NewServeMux()
 	c.routes(mux)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -36,6 +37,29 @@ var sectionsByKey = map[string]string{
 type nextStep struct {
 	Action     string // a command or an instruction; may be empty
 	URL, Title string // a section of the manual; empty if none applies
+}
+
+// finding is a problem with its next step.
+type finding struct {
+	health.Trouble
+	Step    nextStep
+	Command string // Step.Action with the connection flags, if it is safe to paste
+}
+
+// plainCommand matches a command with at most one argument that needs no quotes. A finding can contain a name that a
+// client chose, which must not add shell syntax or flags to a command.
+var plainCommand = regexp.MustCompile(`^odradek (topic list --unhealthy|[a-z]+ [a-z]+( \w[\w.-]*)?)$`)
+
+// Findings adds the next step to each problem.
+func (v *view) Findings(troubles []health.Trouble) (list []finding) {
+	for _, t := range troubles {
+		f := finding{Trouble: t, Step: nextStepOf(t)}
+		if m := plainCommand.FindStringSubmatch(f.Step.Action); m != nil {
+			f.Command = v.Target.line(odradek(m[1]))
+		}
+		list = append(list, f)
+	}
+	return list
 }
 
 func nextStepOf(t health.Trouble) nextStep {

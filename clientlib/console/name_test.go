@@ -39,7 +39,7 @@ func TestClustersDiffer(t *testing.T) {
 			t.Errorf("the color changed from %s to %s", color, again)
 		}
 	}
-	p.wantText(p.get("/topics"), "Odradek shop <prod> Topics")
+	p.wantText(p.get("/topics"), "Odradek shop <prod> Menu")
 
 	red := startNode(t, "cluster.name=shop-test", "cluster.color=Red")
 	p = openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: red}})

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/lag"
@@ -12,10 +13,10 @@ type overviewPage struct {
 	*state
 	Behind   []lag.Group // the groups with the highest lag
 	Counting bool
-	Partly   bool   // the lag of some groups or partitions is unknown
-	In       rate   // the write rate of all non-internal topics
-	Start    string // topic for the Get started hint; empty once there are records
-	Create   bool   // that topic does not exist yet
+	Partly   bool     // the lag of some groups or partitions is unknown
+	In       rate     // the write rate of all non-internal topics
+	Start    []string // the commands of the Get started hint; empty once there are records
+	Charts   []*chart
 }
 
 func (p *overviewPage) command() command { return odradek("cluster health") }
@@ -77,7 +78,20 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request, s *session) e
 	}
 	groups, at := s.knownLags()
 	page := &overviewPage{state: found, Counting: at.IsZero(), In: s.rates.writeRate(names...)}
-	page.Start, page.Create = s.starterTopic(r.Context(), found.Topics)
+	if topic, create := s.starterTopic(r.Context(), found.Topics); topic != "" {
+		to := c.target(s)
+		if create {
+			page.Start = []string{to.line(odradek("topic create", topic))}
+		}
+		page.Start = append(page.Start, "echo hello | "+to.line(odradek("produce", topic)),
+			to.line(odradek("consume", topic)))
+	}
+	node, now := s.node, time.Now()
+	if len(found.Dirs) == 0 { // brokers report log directories only to users who may describe the cluster
+		node = nil
+	}
+	page.In.Drawn = "" // the throughput chart replaces the sparkline
+	page.Charts = overviewCharts(s.rates.recentActivity(now), found.Rows, node, now)
 	page.Partly = found.Offline() > 0 && (found.Leaderless || clientlib.GroupsTopic.CheckIn(found.Topics) != nil)
 	for i := range groups {
 		page.Partly = page.Partly || groups[i].Partly

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"hash/maphash"
 	"strings"
 	"sync"
 	"time"
@@ -27,12 +28,15 @@ type sample struct {
 	read map[string]int64 // the sum of the committed offsets of each topic
 
 	missing map[string]int // the number of partitions of each topic that ends omits
+	// covered is a checksum of the partitions that ends includes, for the topics in missing.
+	covered map[string]uint64
 }
 
 // rates measures records per second for each topic from the growth of its end offsets, which any client can read.
 type rates struct {
 	mu         sync.Mutex
 	samples    []sample
+	activity   []activity // kept while sampling is paused
 	lastViewed time.Time
 	running    bool
 }
@@ -55,15 +59,31 @@ func (s *session) watch() {
 	}
 	r.running = true
 	go func() {
-		for s.sample() {
-			time.Sleep(sampleEvery)
+		produceLatency := func() (p50, p99 float64) { return 0, 0 }
+		if s.node != nil {
+			produceLatency = s.node.WatchProduceLatency()
+		}
+		for start := time.Now(); s.sample(produceLatency); start = time.Now() {
+			time.Sleep(max(sampleEvery-time.Since(start), sampleEvery/2))
 		}
 	}()
 }
 
-// sample records the end offsets of all logs. It returns false once no page has been viewed for ratesIdleTimeout.
-func (s *session) sample() bool {
+// stop ends the sampling after the next sample.
+func (r *rates) stop() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastViewed = time.Time{}
+}
+
+var partitionSeed = maphash.MakeSeed()
+
+// sample records the end offsets of all logs, and the readings for the charts. It returns false once no page has been
+// viewed for ratesIdleTimeout.
+func (s *session) sample(produceLatency func() (p50, p99 float64)) bool {
 	r := &s.rates
+	responses := s.responseTimes(context.Background())
+	p50, p99 := produceLatency()
 	ctx, cancel := context.WithTimeout(context.Background(), sampleEvery)
 	defer cancel()
 	var parts []clientlib.TopicPartition
@@ -71,7 +91,8 @@ func (s *session) sample() bool {
 	for i := range topics {
 		parts = append(parts, partitionsOf(&topics[i])...)
 	}
-	ends, missing := map[string]int64{}, map[string]int{}
+	now := time.Now() // healthy brokers respond at once, even if another one delays the result
+	ends, missing, covered := map[string]int64{}, map[string]int{}, map[string]uint64{}
 	for _, p := range parts {
 		missing[p.Topic]++
 	}
@@ -79,15 +100,21 @@ func (s *session) sample() bool {
 		list, _ := s.admin().Impatient(sampleEvery).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 		for _, o := range list {
 			ends[o.Topic] += o.Offset
+			covered[o.Topic] += maphash.Comparable(partitionSeed, o.Partition)
 			if missing[o.Topic]--; missing[o.Topic] == 0 {
 				delete(missing, o.Topic)
+				delete(covered, o.Topic)
 			}
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := time.Now()
-	r.samples = append(r.samples, sample{now, ends, s.committed(), missing})
+	r.samples = append(r.samples, sample{now, ends, s.committed(), missing, covered})
+	a := activity{at: now, responses: responses, produceP50: latencyReading(p50), produceP99: latencyReading(p99)}
+	if err == nil {
+		a.throughput, a.lag = throughput(r.samples, topics), s.totalLag(topics)
+	}
+	r.record(&a)
 	for now.Sub(r.samples[0].at) > ratesWindow+sampleEvery {
 		r.samples = r.samples[1:]
 	}

@@ -21,7 +21,7 @@ func TestRates(t *testing.T) {
 			ends["again"] = 900
 		}
 		r.samples = append(r.samples, sample{start.Add(time.Duration(i) * sampleEvery), ends,
-			map[string]int64{"a": 100 * i}, nil})
+			map[string]int64{"a": 100 * i}, nil, nil})
 	}
 	for topic, want := range map[string]float64{"a": 10, "idle": 0, "new": 0, "again": 0, "none": 0} { // any order
 		if got := r.writeRate(topic); got.PerSecond != want || (got.Drawn != "") != (want > 0) {

@@ -54,6 +54,7 @@ type view struct {
 	Alarms   int    // the number of problems
 	Said     string // confirms the preceding change
 	Receipt  string // the equivalent commands of that change
+	Target   target
 	Page     any
 }
 
@@ -139,6 +140,7 @@ func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name,
 func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, status int, name, title string, p any) {
 	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.sharedSession == nil,
 		ReadOnly: c.options.ReadOnly, Page: p, Said: confirmations[r.URL.Query().Get("done")]}
+	v.Target = c.target(s)
 	if s != nil {
 		v.User, v.Receipt = s.user, s.receipts.find(r.URL.Query().Get("change"))
 	}
@@ -149,7 +151,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 		v.Live, v.Alarms = 5000, p.alarms()
 	}
 	if p, ok := p.(commandPage); ok {
-		v.Command = p.command().line(c.options.Bootstrap)
+		v.Command = v.Target.line(p.command())
 	}
 	if a := attemptOf(r); a != nil {
 		a.status, v.Command = status, a.script
@@ -169,9 +171,9 @@ var functions = template.FuncMap{
 	"number": formatNumberHTML, "digits": formatNumber, "size": size, "when": formatTime, "ago": formatAge,
 	"waited": formatLagSeconds, "join": join, "add": func(a, b int) int { return a + b },
 	"minus": func(n int) int { return -n }, "clock": formatTimeOfDay, "trend": trendArrow, "rate": perSecond,
-	"seconds": func(d time.Duration) string { return formatSeconds(d.Seconds()) },
-	"meaning": formatConfigValue, "shell": shellQuote,
-	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
+	"seconds":  func(d time.Duration) string { return formatSeconds(d.Seconds()) },
+	"meaning":  formatConfigValue,
+	"severity": health.Severity, "sentence": sentence,
 	"securityTab": securityTab, "visible": quoteIfAmbiguous, "hidden": hiddenField,
 }
 

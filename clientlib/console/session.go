@@ -47,6 +47,7 @@ type session struct {
 	client *clientlib.Client
 	lags   *lag.Reader
 	topics topicCache
+	node   *Node // may be nil
 
 	troubles health.Memory
 	receipts receipts
@@ -96,7 +97,11 @@ func (s *session) login() string {
 }
 
 func (s *session) admin() *clientlib.Admin { return s.client.Admin() }
-func (s *session) close()                  { s.client.Close() }
+
+func (s *session) close() {
+	s.rates.stop()
+	s.client.Close()
+}
 
 // logins holds the sessions of signed-in users, in memory only.
 type logins struct {
@@ -297,7 +302,7 @@ func (c *Console) startSession(
 		c.rejectSignIn(w, r, form, http.StatusForbidden, text)
 		return
 	}
-	s.search = make(chan struct{}, 1)
+	s.search, s.node = make(chan struct{}, 1), c.options.Node
 	name := c.logins.add(s)
 	if name == "" {
 		s.close()

@@ -24,7 +24,7 @@ func TestConsole(t *testing.T) {
 	needBrowser(t)
 	t.Run("ours", func(t *testing.T) {
 		n := start(t)
-		testConsoleWithKeyboard(t, n.address, "http://"+n.admin)
+		testConsoleWithKeyboard(t, n.address, "http://"+n.admin, 4)
 	})
 	t.Run("kafka", func(t *testing.T) {
 		need.Long(t)
@@ -33,17 +33,21 @@ func TestConsole(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(kafka.End)
-		testConsoleWithKeyboard(t, kafka.Address, startConsoleProcess(t, kafka.Address))
+		testConsoleWithKeyboard(t, kafka.Address, startConsoleProcess(t, kafka.Address), 3)
 	})
 }
 
 // startConsoleProcess starts odradek console, and returns its URL.
 func startConsoleProcess(t *testing.T, bootstrap string) string {
+	return startConsoleWith(t, "--bootstrap", bootstrap)
+}
+
+func startConsoleWith(t *testing.T, flags ...string) string {
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(path, "console", "--bootstrap", bootstrap, "--listen", "127.0.0.1:0")
+	cmd := exec.Command(path, append([]string{"console", "--listen", "127.0.0.1:0"}, flags...)...)
 	result, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -52,12 +56,14 @@ func startConsoleProcess(t *testing.T, bootstrap string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	line, err := bufio.NewReader(result).ReadString('\n')
-	at := regexp.MustCompile(`http://\S+`).FindString(line)
-	if at == "" {
-		t.Fatalf("%q, %v", line, err)
+	var output string
+	for lines := bufio.NewScanner(result); lines.Scan(); output += lines.Text() + "\n" {
+		if at := regexp.MustCompile(`http://\S+`).FindString(lines.Text()); at != "" {
+			return at
+		}
 	}
-	return at
+	t.Fatalf("the console printed no URL:\n%s", output)
+	return ""
 }
 
 // keyboardBrowser operates a browser page with key presses only.
@@ -104,8 +110,8 @@ func (h *keyboardBrowser) awaitText(want string) {
 	h.must(h.Until(h.ctx, "document.body.innerText.includes("+strconv.Quote(want)+")"))
 }
 
-func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+func testConsoleWithKeyboard(t *testing.T, bootstrap, console string, charts int) {
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	if err != nil {
@@ -183,7 +189,7 @@ func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 		h.must(p.Press(ctx, "ArrowDown"))
 	}
 	h.tabTo("Offset or time")
-	h.must(p.Type(ctx, "-32m"))
+	h.must(p.Type(ctx, start.Add(29*time.Minute-time.Second).UTC().Format(time.RFC3339)))
 	h.enter("Scanned 2 records") // the last of the 30 original records, and the resent record
 
 	h.must(p.Press(ctx, "/"))
@@ -220,6 +226,8 @@ func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 	h.checkOpenTransaction(bootstrap, console)
 	h.checkTimeline(console)
 	h.checkNarrowScreen(console)
+	h.checkMenu(console)
+	h.checkCharts(charts, func() { send("load", time.Now()) })
 
 	h.must(p.Visit(ctx, console+"/messages?topic=payments&live=1"))
 	send("news", time.Now())

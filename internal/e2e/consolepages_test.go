@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/units"
 	"odradek/core/security"
 	"odradek/internal/checks/need"
 	"odradek/internal/e2e/browser"
@@ -122,7 +123,7 @@ const (
 
 func (c *consoleSession) checkUserPages() {
 	c.expectPageText("topics", "page 1 of")
-	c.tabTo("Security")
+	c.tabTo("Users")
 	c.enter("Create a user")
 	c.submit("Create", "name", userWithMarkup, "password", "pw"+markup, "repeated", "other")
 	c.expectPageText("users-rejected", "the two passwords differ")
@@ -295,6 +296,7 @@ func (c *consoleSession) checkBackupPage() {
 	c.submit("Create a restore point now")
 	c.expectPageText("backup", "The restore point was created.", "The newest restorable point is", "Lost offsets 0",
 		"page 1 of")
+	c.checkRestorePoints()
 	c.submit("Apply", "q", markup)
 	c.expectPageText("backup-search", "No topics match “"+markup+"”")
 
@@ -311,6 +313,26 @@ func (c *consoleSession) checkBackupPage() {
 	c.must(err)
 	c.reloadUntil("The newest complete restore point is damaged.", "/backup")
 	c.expectPageText("backup-damaged", "The object store lacks", "partition 0: offsets 0 to", "--allow-loss")
+}
+
+// checkRestorePoints compares the list of restore points with the files in the store.
+func (c *consoleSession) checkRestorePoints() {
+	points, err := filepath.Glob(filepath.Join(c.store, "*", "points", "*", "point"))
+	if c.must(err); len(points) < 2 {
+		c.t.Fatalf("the store has the restore points %q, want at least two", points)
+	}
+	for _, point := range points {
+		files, err := os.ReadDir(filepath.Dir(point))
+		c.must(err)
+		var size int64
+		for _, file := range files {
+			info, err := file.Info()
+			c.must(err)
+			size += info.Size()
+		}
+		c.awaitText("\t" + units.Size(size) + "\t")
+	}
+	c.awaitText(fmt.Sprintf("Restore points\n%d\nSize in the store", len(points)))
 }
 
 // checkLockoutWarnings signs in as a user whose permission to manage ACLs comes from a single ACL. It checks that the

@@ -55,6 +55,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 	c.Nodes[2].End()
 	h.awaitText("is offline (fenced)")
 	h.awaitText("2 of 3 online")
+	h.awaitText("no data for broker 3")
 	h.must(h.Until(ctx, `document.title.startsWith("(1)") && document.querySelectorAll(".troubles .soon, .troubles .now").length == 1`))
 
 	c.Nodes[1].End() // no quorum is left, so this broker is never fenced

@@ -48,6 +48,8 @@ type Pages struct {
 	Refuse   func(*http.Request) string // returns the reason for rejecting a request, or ""
 	Registry http.Handler               // the node's schema registry, with authentication; may be nil
 	Log      *slog.Logger               // for the audit events of the console
+	Client   ClientSettings             // for the commands that the console shows
+	Node     *runtime.Node
 }
 
 // embeddedServices holds the running embedded services of a node.
@@ -125,7 +127,7 @@ func (a *embeddedServices) attach(b *Services, node *runtime.Node, adm *admin.Se
 	if err == nil {
 		pages, stop, err = b.Console(Pages{endpoint, mode == "read", provider, given.Process("console.url"),
 			func(r *http.Request) string { return consoleRejectionReason(r, node, &endpoint, local, modeIsSet) },
-			a.guardedRegistry, log})
+			a.guardedRegistry, log, clientSettings(&endpoint, cfg, given.Entries()), node})
 	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())

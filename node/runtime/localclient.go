@@ -21,6 +21,7 @@ import (
 // node's listeners, like any other client.
 type LocalEndpoint struct {
 	NodeID     int32
+	Listener   string                // the name of the listener
 	Address    string                // the address that the listener is bound to
 	Login      *security.Credentials // the node's own credentials, set only by BrokerEndpoint; may be nil
 	Mechanisms []string              // the SASL mechanisms for users; empty without SASL
@@ -141,7 +142,7 @@ func (n *Node) localListener(listener string) (LocalEndpoint, bool) {
 		}
 		return dial(ctx, address)
 	}
-	return LocalEndpoint{NodeID: int32(n.cfg.NodeID), Address: bound, Dial: dialLocally}, true
+	return LocalEndpoint{NodeID: int32(n.cfg.NodeID), Listener: listener, Address: bound, Dial: dialLocally}, true
 }
 
 // overTLS connects with TLS. It accepts a server certificate that the truststore validates, or one of this node's own

@@ -87,7 +87,9 @@ function old(main) {
 // renew fetches the page again and replaces its content, unless the user is interacting with it.
 async function renew(every) {
   const main = document.querySelector("main");
-  if (!document.hidden && !main.contains(document.activeElement) && String(getSelection()) === "") {
+  const busy = main.contains(document.activeElement) &&
+    !document.activeElement.matches(".command + button:not(:focus-visible)");
+  if (!document.hidden && !busy && String(getSelection()) === "") {
     try {
       const answer = await fetch(location.href, { headers: { Accept: "text/html" } });
       if (answer.ok) {

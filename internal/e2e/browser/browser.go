@@ -96,6 +96,7 @@ func start(ctx context.Context, program, dir string) (*Page, error) {
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, program, "--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
+		"--window-size=1280,900",
 		"--disable-background-networking", "--disable-component-update", "--disable-sync", "--hide-scrollbars", "--user-data-dir="+dir, "about:blank")
 	cmd.ExtraFiles = []*os.File{browserIn, browserOut}    // descriptors 3 and 4
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Close reaches its children
