@@ -90,6 +90,12 @@ func TestDryRunChangesNothing(t *testing.T) {
 		expect(t, c.line, 0, "")
 		need.Eventually(t, c.line+" takes effect", func() bool { return expect(t, c.inspect, 0, "") != before })
 	}
+	expect(t, "topic create u", 0, "")
+	expect(t, "topic export u -f password --dry-run", exitUsage, "already exists")
+	expect(t, "topic export u -f password --overwrite --dry-run", 0, "would replace password")
+	if text, _ := os.ReadFile("password"); string(text) != "secret" {
+		t.Errorf("topic export --dry-run changed the file to %q", text)
+	}
 	expect(t, "topic delete missing --dry-run", 5, "missing")
 	expect(t, "broker remove 1 --dry-run", exitFailed, "still has replicas")
 	expect(t, "quorum unregister 1 --dry-run", exitFailed, "is a voter")
@@ -100,6 +106,16 @@ func TestDryRunChangesNothing(t *testing.T) {
 	if _, err := os.Stat("new"); err == nil {
 		t.Error("serve --dry-run created its data directory")
 	}
+}
+
+func TestTopicAlterChecksPolicyFirst(t *testing.T) {
+	startAuthorizingBroker(t)
+	expect(t, "config alter --brokers topic.policy.rules=retention.ms<=1M", exitUsage, "minutes or months")
+	expect(t, "config alter --brokers topic.policy.rules=partitions<=2,retention.ms<=30d", 0, "")
+	expect(t, "topic alter t -c retention.ms=31d", exitFailed, "retention.ms<=2592000000")
+	expect(t, "topic alter t -p 3 --dry-run", exitFailed, "partitions<=2")
+	expect(t, "topic alter t -p 3 -c retention.ms=9d", exitFailed, "partitions<=2")
+	expect(t, "config describe -t t retention.ms", 0, "604800000")
 }
 
 func TestDryRunKeepsTransactionOpen(t *testing.T) {

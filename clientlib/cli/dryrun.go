@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/clientlib"
+	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/internal/input/cmdclass"
 )
@@ -43,6 +46,24 @@ func (s *session) previewGrowth(ctx context.Context, topic string, total int32) 
 		return fmt.Errorf("%s has %s: -p must be a higher total", topic, count(int64(len(current)), "partition"))
 	}
 	s.would("grow %s from %d to %d partitions, which maps keys to other partitions", topic, len(current), total)
+	return nil
+}
+
+// checkGrowthPolicy asks whether the topic policy allows a partition count. It ignores other rejections, so that a dry
+// run needs no permission to alter the topic.
+func (s *session) checkGrowthPolicy(ctx context.Context, topic string, total int32) error {
+	req := kmsg.NewPtrCreatePartitionsRequest()
+	req.ValidateOnly, req.Topics = true, []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: total}}
+	response, err := s.client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Controller()})
+	if err != nil {
+		return err
+	}
+	for _, t := range response.(*kmsg.CreatePartitionsResponse).Topics {
+		if code := errcode.Code(t.ErrorCode); code == errcode.PolicyViolation && t.ErrorMessage != nil {
+			return &proto.Error{Op: "CreatePartitions", Topic: topic, Partition: -1, Code: code,
+				Message: *t.ErrorMessage}
+		}
+	}
 	return nil
 }
 

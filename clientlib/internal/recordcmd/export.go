@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -53,6 +54,7 @@ func Export() subcommand.Command {
 	cmd.Flags().StringVarP(&e.path, "file", "f", "-", "file to create, or - for standard output")
 	cmd.Flags().BoolVar(&e.overwrite, "overwrite", false, "replace the file if it exists")
 	cmd.Flags().BoolVar(&e.uncommitted, "uncommitted", false, "include records of aborted and open transactions")
+	cmdclass.Destructive.MarkFlags(cmdclass.WithDryRun(cmd), "overwrite")
 	return subcommand.Command{Command: cmd, Arguments: "a topic name", Action: e.run}
 }
 
@@ -68,6 +70,9 @@ func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string
 	ranges, total, err := e.ranges(ctx, args[0], config.ReadCommitted)
 	if err != nil {
 		return err
+	}
+	if cmdclass.IsDryRun(s.Command) {
+		return e.preview(args[0], total)
 	}
 	ids, err := topicIDs(ctx, s.Admin(), ranges)
 	if err != nil {
@@ -97,6 +102,17 @@ func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string
 		return err
 	}
 	s.Log("%s exported from %s", countRecords(e.progress.records.Load()), args[0])
+	return nil
+}
+
+func (e *exporter) preview(topic string, offsets int64) error {
+	if info, err := os.Stat(e.path); e.path != "-" && err == nil && info.Mode().IsRegular() {
+		if !e.overwrite {
+			return existsError(e.path)
+		}
+		e.s.Log("dry run: would replace %s, which has %d bytes", e.path, info.Size())
+	}
+	e.s.Log("dry run: would read up to %s from %s", countRecords(offsets), topic)
 	return nil
 }
 

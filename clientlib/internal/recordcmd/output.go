@@ -36,7 +36,7 @@ func createOutput(ctx context.Context, path string, overwrite bool, stdout io.Wr
 	case err == nil && !info.Mode().IsRegular(): // a pipe or a device
 		o.file, err = os.OpenFile(path, os.O_WRONLY, 0)
 	case err == nil && !overwrite:
-		return nil, subcommand.Usagef("%s already exists: choose another name, or add --overwrite", path)
+		return nil, existsError(path)
 	default:
 		if target, err := filepath.EvalSymlinks(path); err == nil {
 			o.path = target
@@ -53,6 +53,10 @@ func createOutput(ctx context.Context, path string, overwrite bool, stdout io.Wr
 	}
 	o.buffer = bufio.NewWriterSize(destination, bufferSize)
 	return o, nil
+}
+
+func existsError(path string) error {
+	return subcommand.Usagef("%s already exists: choose another name, or add --overwrite", path)
 }
 
 // writeGrace is how long an interrupted export waits for the reader of a pipe. It is a variable for the tests.

@@ -74,11 +74,34 @@ func Config(key, value string) (clientlib.ConfigValue, error) {
 	if slices.ContainsFunc(config.TopicKeys, func(k config.Key) bool { return strings.EqualFold(k.Name, key) }) {
 		key = strings.ToLower(key)
 	}
-	plain, err := quantity.Property(key, strings.TrimSpace(value))
+	convert := quantity.Property
+	if key == config.PolicyRulesKey {
+		convert = policyRules
+	}
+	plain, err := convert(key, strings.TrimSpace(value))
 	if err != nil {
 		err = fmt.Errorf("invalid %s=%s: %w", key, value, err)
 	}
 	return clientlib.ConfigValue{Name: key, Value: plain}, err
+}
+
+// policyRules converts the units in the rules of a topic policy. It leaves their syntax to the broker.
+func policyRules(_, list string) (_ string, err error) {
+	rules := strings.Split(list, ",")
+	for i, rule := range rules {
+		subject, operand, ok := strings.Cut(rule, "=")
+		if !ok {
+			continue
+		}
+		values := strings.Split(operand, "|")
+		for j, value := range values {
+			if values[j], err = quantity.Property(strings.Trim(subject, "<> "), value); err != nil {
+				return list, err
+			}
+		}
+		rules[i] = subject + "=" + strings.Join(values, "|")
+	}
+	return strings.Join(rules, ","), nil
 }
 
 // ExplainConfigError adds the accepted units if a broker has rejected a config value because it is not a number.
