@@ -24,8 +24,11 @@ func TestDiagnosisOfWrongPaths(t *testing.T) {
 	if os.MkdirAll("copy/orders-0", 0o700) != nil || os.WriteFile("node", []byte("node.id=1"), 0o600) != nil {
 		t.Fatal("cannot create the files")
 	}
+	if os.Mkdir("etc", 0o700) != nil || os.Link("node", "etc/server.properties") != nil {
+		t.Fatal("cannot create the configuration directory")
+	}
 	for paths, want := range map[string]string{
-		"absent": "expected a node's configuration file", "node": "does not set log.dirs",
+		"etc": "check the path", "absent": "expected a node's configuration file", "node": "does not set log.dirs",
 		"node copy": "is not a directory", "copy copy": "the same directory", "copy": "no procedure for this state",
 	} {
 		if r := runLine(t, "cluster diagnose "+paths); r.code == 0 || !strings.Contains(r.stdout+r.stderr, want) {

@@ -104,6 +104,33 @@ func List(ctx context.Context, from Source) ([]clientlib.RestorePoint, error) {
 	return list, err
 }
 
+// TopicID returns the ID that a topic has in a restore point, in Kafka's text form. It returns "" if the point does not
+// have the topic.
+func TopicID(ctx context.Context, from Source, point int64, topic string) (string, error) {
+	b, err := from.parse()
+	if err == nil {
+		err = b.connect()
+	}
+	if err == nil && from.StoreID == "" {
+		_, err = b.history(ctx, "")
+	}
+	if err != nil {
+		return "", err
+	}
+	p, err := b.reader.Open(ctx, b.store, point)
+	if err != nil {
+		return "", err
+	}
+	catalog, err := p.Catalog(ctx)
+	if err != nil {
+		return "", err
+	}
+	if t, ok := catalog.Topic(topic); ok {
+		return t.ID.String(), nil
+	}
+	return "", nil
+}
+
 func pointOf(s tier.Stored) clientlib.RestorePoint {
 	return clientlib.RestorePoint{Number: s.Number, Time: time.UnixMilli(max(int64(s.Time), 0)).UTC(),
 		Partial: s.Partial}

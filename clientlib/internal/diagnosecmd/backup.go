@@ -25,16 +25,20 @@ func (o *Options) readBackup(ctx context.Context, f *diagnosis.Facts) error {
 	}
 	b := &diagnosis.Backup{Topic: o.topic}
 	o.from.URL, o.from.KeyFile = cmp.Or(o.from.URL, o.configured.URL), cmp.Or(o.from.KeyFile, o.configured.KeyFile)
+	var currentID string
 	if f.Cluster != nil {
 		o.from.URL = cmp.Or(o.from.URL, f.Cluster.Store.URL)
-		b.Exists = slices.ContainsFunc(f.Cluster.Partitions, func(p diagnosis.Partition) bool {
+		i := slices.IndexFunc(f.Cluster.Partitions, func(p diagnosis.Partition) bool {
 			return p.Topic == o.topic || o.topic == "" && !strings.HasPrefix(p.Topic, "__")
 		})
+		if i >= 0 {
+			b.Exists, currentID = true, f.Cluster.Partitions[i].TopicID
+		}
 	}
 	if o.from.URL == "" {
 		return subcommand.Usagef("no object store is known: specify the tier.url of the backup with --from")
 	}
-	point, err := o.findPoint(ctx, b, f.Cluster != nil && !b.Exists)
+	point, err := o.findPoint(ctx, b, currentID, f.Cluster != nil && !b.Exists)
 	if errors.Is(err, restore.ErrOptions) {
 		return subcommand.Usagef("%w", err)
 	} else if err != nil {
@@ -53,7 +57,9 @@ func (o *Options) readBackup(ctx context.Context, f *diagnosis.Facts) error {
 
 // findPoint returns the newest complete restore point. If the cluster can be a target, it uses dry runs of the restore
 // to find the newest one with the wanted data.
-func (o *Options) findPoint(ctx context.Context, b *diagnosis.Backup, isTarget bool) (clientlib.RestorePoint, error) {
+func (o *Options) findPoint(
+	ctx context.Context, b *diagnosis.Backup, currentID string, isTarget bool,
+) (clientlib.RestorePoint, error) {
 	if isTarget && o.topic == "" {
 		return o.dryRun(ctx, b, 0)
 	}
@@ -66,6 +72,7 @@ func (o *Options) findPoint(ctx context.Context, b *diagnosis.Backup, isTarget b
 	}
 	slices.Reverse(points)
 	if !isTarget {
+		o.findEarlier(ctx, b, points, currentID)
 		return points[0], nil
 	}
 	i := firstMatch(len(points), func(i int) bool {
@@ -76,7 +83,25 @@ func (o *Options) findPoint(ctx context.Context, b *diagnosis.Backup, isTarget b
 		return clientlib.RestorePoint{}, fmt.Errorf("topic %s is in none of the sampled points; check its name, or "+
 			"pass a time at which it existed to odradek restore --at", o.topic)
 	}
+	lastID, _ := restore.TopicID(ctx, o.from, points[i].Number, o.topic) // the dry run reports a damaged point
+	o.findEarlier(ctx, b, points[i:], lastID)
 	return o.dryRun(ctx, b, points[i].Number)
+}
+
+// findEarlier looks for the newest readable point in which the topic's name has another ID than laterID.
+func (o *Options) findEarlier(
+	ctx context.Context, b *diagnosis.Backup, points []clientlib.RestorePoint, laterID string,
+) {
+	if o.topic == "" || laterID == "" {
+		return
+	}
+	i := firstMatch(len(points), func(i int) bool {
+		id, err := restore.TopicID(ctx, o.from, points[i].Number, o.topic)
+		return err == nil && id != "" && id != laterID
+	})
+	if i >= 0 {
+		b.EarlierPoint, b.EarlierTime = points[i].Number, points[i].Time.Format(time.RFC3339)
+	}
 }
 
 // firstMatch returns the start of a range of matching indexes below n, or -1. A day has 1,440 restore points, so it

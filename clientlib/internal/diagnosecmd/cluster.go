@@ -10,6 +10,7 @@ import (
 	"odradek/clientlib/health"
 	"odradek/clientlib/internal/diagnosis"
 	"odradek/clientlib/internal/tiercmd"
+	"odradek/core/record"
 	"odradek/node/runtime/trouble"
 )
 
@@ -31,7 +32,8 @@ func (o *Options) readCluster(ctx context.Context, f *diagnosis.Facts, r *health
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
 			c.Partitions = append(c.Partitions, diagnosis.Partition{Name: fmt.Sprint(t.Name, "-", p.Partition),
-				Topic: t.Name, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, Offline: p.Offline})
+				Topic: t.Name, TopicID: record.UUID(t.ID).String(), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR,
+				Offline: p.Offline})
 		}
 	}
 	f.Cluster = c
@@ -46,6 +48,9 @@ func problemOf(t *health.Trouble) diagnosis.Problem {
 	p.Kind, p.Subject, _ = strings.Cut(t.Key, " ")
 	if id, err := strconv.ParseInt(p.Subject, 10, 32); err == nil && p.Node < 0 {
 		p.Node = int32(id)
+	}
+	if path, _, ok := strings.Cut(t.Effect, " is missing or damaged"); ok { // see trouble.UnusableLog
+		p.Directory = path
 	}
 	switch {
 	case t.Next == trouble.LostDisk:

@@ -149,7 +149,7 @@ func (r *nodeReader) readDir(d *diagnosis.Dir) error {
 func requireUnused(path string, entries []fs.DirEntry) error {
 	for _, e := range entries {
 		_, _, isPartition := formats.ParseFolder(e.Name())
-		if isPartition || strings.HasSuffix(e.Name(), formats.LogSuffix) ||
+		if isPartition || strings.HasSuffix(e.Name(), formats.LogSuffix) || filepath.Ext(e.Name()) == ".properties" ||
 			exists(filepath.Join(path, e.Name(), formats.PropertiesFile)) {
 			return fmt.Errorf("it contains %s, but no %s; check the path", e.Name(), formats.PropertiesFile)
 		}

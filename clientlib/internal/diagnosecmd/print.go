@@ -21,14 +21,18 @@ func Print(out io.Writer, r *diagnosis.Report) {
 	}
 	text.WriteString("\n")
 	if strings.Contains(text.String(), diagnosis.ConfigPlaceholder) {
-		text.WriteString("Replace " + diagnosis.ConfigPlaceholder + " with that node's configuration file.\n")
+		text.WriteString("Replace " + diagnosis.ConfigPlaceholder + " with that node's configuration file. " +
+			"If it has none, use its usual flags or log directories.\n")
 	}
 	if strings.Contains(text.String(), `:?}"`) {
 		text.WriteString("Set the shell variables in these commands to the values that you passed with -X.\n")
 	}
-	if r.Problems() == 0 {
+	switch {
+	case len(r.Findings) == 0:
 		text.WriteString("Found nothing that needs recovery.\n")
-	} else {
+	case r.Problems() == 0:
+		text.WriteString("Found only notices. Check whether one of their options applies.\n")
+	default:
 		text.WriteString("Follow the first option that applies, then run this command again.\n")
 	}
 	fmt.Fprint(out, text.String())

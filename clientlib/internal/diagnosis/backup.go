@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -22,6 +23,10 @@ func (d *diagnosis) backup() {
 	case b.Exists && b.Topic == "":
 		d.notice("backup-found", section, "the cluster has topics, and a restore overwrites none", safe,
 			option("topic", "a topic is missing", manual("repeat this command with --topic NAME")))
+	case b.Exists && b.EarlierPoint != 0: // a notice, because a completed restore has the same result
+		d.notice("topic-recreated", section, "topic "+b.Topic+" was deleted, and then created again or restored",
+			fmt.Sprintf("the deleted topic in restore point %d, until that point expires", b.EarlierPoint),
+			d.restoreEarlier("--topic", b.Topic+"="+b.Topic+"-restored"))
 	case b.Exists:
 		d.notice("topic-exists", section, "topic "+b.Topic+" exists, and a restore does not overwrite it", safe,
 			option("copy", "you need the topic as it was at TIME",
@@ -37,8 +42,22 @@ func (d *diagnosis) backup() {
 			when, flags = "you cannot put the damaged objects back", append(flags, "--allow-loss")
 			safe, loss = "the intact part of "+safe, loss+", and the damaged offsets that the dry run lists"
 		}
-		d.add(kind, section, happened, safe, option("restore", when, d.restore(flags...)...).losing(loss))
+		options := []Option{option("restore", when, d.restore(flags...)...).losing(loss)}
+		if b.EarlierPoint != 0 {
+			happened += "; it was deleted, created again, and deleted again"
+			options[0].When = cmp.Or(when, "you need the later topic")
+			options = slices.Insert(options, 0, d.restoreEarlier("--topic", b.Topic, "--offsets"))
+		}
+		d.add(kind, section, happened, safe, options...)
 	}
+}
+
+// restoreEarlier restores a topic whose name was used again, which clients with automatic topic creation do at once.
+func (d *diagnosis) restoreEarlier(flags ...string) Option {
+	b := d.Backup
+	return option("earlier", "you need the topic that was deleted soon after "+b.EarlierTime,
+		d.restore(append(flags, "--point", fmt.Sprint(b.EarlierPoint))...)...).
+		losing("the records that were written to that topic after " + b.EarlierTime)
 }
 
 func (d *diagnosis) newCluster() []Step {

@@ -25,6 +25,9 @@ func (d *diagnosis) cluster() {
 	var ordinary []*Problem
 	for i := range c.Problems {
 		switch p := &c.Problems[i]; {
+		case p.Notice && (p.Kind == "dir" || isWait(p)):
+			d.notice("degraded", "run-a-diagnosis", p.Text, "the stored records",
+				option("inspect", "", manual("see "+p.Next)))
 		case d.nodeProblem(p), d.storeProblem(p), p.Kind == "unled", p.Notice:
 		case slices.Contains(ordinaryKinds, p.Kind):
 			ordinary = append(ordinary, p)
@@ -37,9 +40,17 @@ func (d *diagnosis) cluster() {
 		d.pausedDeletions()
 	}
 	for _, p := range ordinary {
-		d.add("degraded", "run-a-diagnosis", p.Text, "the stored records; this problem needs no recovery",
-			option("wait", "", manual("if it persists after the findings above are resolved, see "+p.Next), d.wait()))
+		advice := "if the problem persists, see " + p.Next
+		if isWait(p) {
+			advice = "for a disk, check the kernel log and the volume's limits; for a link, the firewall; see " + p.Next
+		}
+		d.add("degraded", "run-a-diagnosis", p.Text, "the stored records", option("wait", "", manual(advice), d.wait()))
 	}
+}
+
+// isWait reports whether the cause of a problem is a slow or stalled disk or link.
+func isWait(p *Problem) bool {
+	return slices.Contains([]string{"demoted", "disk-wait", "peer-wait", "withdrawn"}, p.Kind)
 }
 
 func (d *diagnosis) reports(kind string) bool {
@@ -55,16 +66,9 @@ func (d *diagnosis) nodeProblem(p *Problem) bool {
 		d.add("voter-replaced", "controller-cannot-vote", p.Text, "the metadata, which a majority has",
 			option("replace", "", d.client("make its new disk a voter", "quorum replace", fmt.Sprint(id))))
 	case p.Kind == FailedDisk:
-		d.add("disk-failed", "disk-failure", p.Text, "the other log directories, and the replicas on other brokers",
-			option("replace", "", stop(id), manual("repair the disk, or mount an empty one at the same path"),
-				d.start(id)))
-	case p.Kind == "dir" && !p.Notice:
-		d.add("disk-full", "disk-full", p.Text, "all records; the broker resumes without a restart",
-			option("enlarge", "you can add space", manual("enlarge the disk, or delete files of other programs"),
-				d.wait()),
-			option("delete", "you can do without a topic",
-				d.client("choose a TOPIC among the largest replicas", "broker dirs --replicas", fmt.Sprint(id)),
-				d.client("delete it", "topic delete TOPIC")).losing("all records of that topic"))
+		d.failedDisk(p.Text, func(fix Step) []Step { return []Step{stop(id), fix, d.start(id)} })
+	case p.Kind == "dir":
+		d.fullDisk(p)
 	case p.Kind == "journal":
 		d.keptJournal(p)
 	case p.Kind == "lost":
@@ -78,6 +82,28 @@ func (d *diagnosis) nodeProblem(p *Problem) bool {
 		return false
 	}
 	return true
+}
+
+// failedDisk records a failed log directory. around adds the steps before and after the work on the disk.
+func (d *diagnosis) failedDisk(happened string, around func(fix Step) []Step) {
+	d.add("disk-failed", "disk-failure", happened, "the other log directories, and the replicas on other brokers",
+		option("repair", "the disk still has its files", around(manual("repair the disk, or mount it again"))...),
+		option("replace", "the disk is broken",
+			around(manual("set the disk aside, and mount an empty one at the same path"))...).
+			losing("the records on that disk that no other replica has"))
+}
+
+func (d *diagnosis) fullDisk(p *Problem) {
+	choose := d.client("choose a TOPIC among the largest replicas", "broker dirs --replicas", fmt.Sprint(p.Node))
+	d.add("disk-full", "disk-full", p.Text, "all records; the broker resumes without a restart",
+		option("enlarge", "you can add space", manual("enlarge the disk, or delete files of other programs"), d.wait()),
+		option("move", "another disk or broker has space",
+			manual("follow docs/operations/scaling.md#move-replicas-off-a-nearly-full-disk")),
+		option("shorten", "you can do without a topic's older records", choose,
+			d.client("keep only a DURATION, such as 12h", "topic alter TOPIC -c retention.ms=DURATION")).
+			losing("the older records of that topic, within five minutes"),
+		option("delete", "you can do without a topic", choose, d.client("delete it", "topic delete TOPIC")).
+			losing("all records of that topic"))
 }
 
 func (d *diagnosis) nodeDown(p *Problem) {

@@ -4,6 +4,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -72,8 +73,7 @@ func Diagnose(f *Facts) *Report {
 	}
 	if f.Unreachable != "" {
 		d.add("unreachable", "run-a-diagnosis", "no broker responds: "+f.Unreachable, "unknown",
-			option("connect", "the cluster runs", manual("correct --bootstrap and the security settings")),
-			option("examine", "the nodes are down", d.examine(anyNode)))
+			reconnect(), option("examine", "the nodes are down", d.examine(anyNode)))
 	}
 	r.Findings = append(append([]Finding{}, d.problems...), d.notices...)
 	if d.has(unforeseenKind) {
@@ -109,6 +109,10 @@ func option(name, when string, steps ...Step) Option {
 	return Option{Name: name, When: when, Steps: steps}
 }
 
+func reconnect() Option {
+	return option("connect", "the cluster runs", manual("correct --bootstrap and the security settings"))
+}
+
 func (o Option) losing(data string) Option {
 	o.Loses = data
 	return o
@@ -118,7 +122,7 @@ func (o Option) losing(data string) Option {
 func abbreviate(names []string) string {
 	const shown = 5
 	if len(names) > shown {
-		return strings.Join(names[:shown], ", ") + " and others"
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}
 	return strings.Join(names, ", ")
 }

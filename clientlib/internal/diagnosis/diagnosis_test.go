@@ -21,6 +21,12 @@ func offlineOn(replicas ...int32) *Cluster {
 	return c
 }
 
+func offlineWith(p Problem) *Cluster {
+	c := offlineOn(1, 3)
+	c.Problems = []Problem{p}
+	return c
+}
+
 func voter(change func(*Node)) *Node {
 	n := &Node{ID: 1, ClusterID: "c", Controller: true, Voters: []int32{1, 2, 3},
 		Dirs: []Dir{{Path: "/d", Formatted: true}}}
@@ -45,8 +51,17 @@ var cases = []struct {
 	{Facts{Cluster: offlineOn(3)}, "partitions-offline start"},
 	{Facts{Cluster: offlineOn(3, 1)}, "partitions-offline start mount elect!"},
 	{Facts{Cluster: noController}, "no-controller start examine"},
-	{Facts{Cluster: clusterWith(Problem{Kind: "new"}, Problem{Kind: "dir"})}, "unforeseen preserve disk-full enlarge"},
-	{Facts{Cluster: clusterWith(Problem{Kind: "lost", Node: 1, Partition: "t-0"})}, "records-lost restore delete!"},
+	{Facts{Cluster: clusterWith(Problem{Kind: "new"}, Problem{Kind: "dir"})},
+		"unforeseen preserve disk-full enlarge move"},
+	{Facts{Cluster: clusterWith(Problem{Kind: "dir"})}, "disk-full enlarge move shorten! delete!"},
+	{Facts{Cluster: clusterWith(Problem{Kind: "disk-wait", Notice: true})}, "degraded inspect"},
+	{Facts{Cluster: clusterWith(Problem{Kind: FailedDisk})}, "disk-failed repair replace!"},
+	{Facts{Cluster: offlineWith(Problem{Kind: "lost", Node: 1, Partition: "-t-0", Files: []string{"f"}})},
+		"records-lost start restore! accept! partitions-offline start mount elect!"},
+	{Facts{Unreachable: "refused", Node: voter(func(n *Node) { n.Running = true })},
+		"quorum-lost connect start rebuild! unreachable connect examine"},
+	{Facts{Cluster: clusterWith(Problem{Kind: "lost", Node: 1, Partition: "t-0", Directory: "/d/t-0"})},
+		"records-lost restore! recreate!"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "lost", Node: 2, Partition: "t-0", Files: []string{"f"}})},
 		"records-lost wait"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "keeps", Node: 2, Partition: "t-0"})},
@@ -125,5 +140,25 @@ func TestCommandsRepeatTheConnection(t *testing.T) {
 	got := commandsOf(&Facts{Cluster: offlineOn(1), Bootstrap: "[::1]:9092", Connection: "--profile p"})
 	if !slices.Contains(got, "odradek cluster elect --accept-data-loss --bootstrap '[::1]:9092' --profile p -- -t-0") {
 		t.Errorf("the commands are %q", got)
+	}
+}
+
+func TestRunningNodeAloneProvesNoRecovery(t *testing.T) {
+	if Diagnose(&Facts{Node: voter(func(n *Node) { n.Running = true })}).Problems() == 0 {
+		t.Error("the diagnosis succeeds without having examined the cluster")
+	}
+}
+
+func TestLargeElectionFitsInShellCommands(t *testing.T) {
+	c, name := clusterWith(), strings.Repeat("t", 249)+"-1000"
+	c.Partitions = slices.Repeat([]Partition{{Name: name, Leader: -1, Replicas: []int32{1}}}, 3000)
+	named := 0
+	for _, command := range commandsOf(&Facts{Cluster: c}) {
+		if named += strings.Count(command, name); len(command) >= 128<<10 {
+			t.Errorf("a command has %d bytes", len(command))
+		}
+	}
+	if named != len(c.Partitions) {
+		t.Errorf("the commands name %d partitions", named)
 	}
 }

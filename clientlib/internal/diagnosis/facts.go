@@ -34,6 +34,7 @@ type Problem struct {
 	Node          int32 // -1 if it concerns no node
 	Partition     string
 	Files         []string
+	Directory     string // of a replica that its broker cannot use
 }
 
 // The kinds into which the command divides the health check's "dir" and "controller".
@@ -44,7 +45,7 @@ const (
 
 // Partition is the metadata of a partition.
 type Partition struct {
-	Name, Topic            string
+	Name, Topic, TopicID   string
 	Leader                 int32
 	Replicas, ISR, Offline []int32
 }
@@ -134,4 +135,8 @@ type Backup struct {
 	Point   int64
 	Time    string
 	Damaged bool
+
+	// EarlierPoint is the newest restore point in which the name belongs to an earlier, deleted topic, or 0.
+	EarlierPoint int64
+	EarlierTime  string
 }

@@ -82,6 +82,10 @@ func (d *diagnosis) survivor() {
 	}
 	options := []Option{option("start", "other voters still have their disks",
 		manual("start "+nodeNames(others)+", or repair the network between them"))}
+	state := "no broker reports an active controller"
+	if d.Cluster == nil {
+		state, options = "it is unknown whether it has a quorum", slices.Insert(options, 0, reconnect())
+	}
 	switch {
 	case n.Conflict != evidence.NoConflict: // this node does not have the metadata
 	case len(others) > 2:
@@ -95,6 +99,6 @@ func (d *diagnosis) survivor() {
 			manual("leave "+nodeName(n.ID)+" running, and give "+nodeName(others[0])+" an empty disk"),
 			d.start(others[0], flags...)).losing("metadata changes that only the lost voters had stored"))
 	}
-	d.add("quorum-lost", "quorum-lost", nodeName(n.ID)+" is running, but no broker reports an active controller",
+	d.add("quorum-lost", "quorum-lost", nodeName(n.ID)+" is running, but "+state,
 		"the metadata and the records on this node", options...)
 }

@@ -28,7 +28,7 @@ func (d *diagnosis) node() {
 	case n.Running && n.Controller && d.mayLackQuorum():
 		d.survivor()
 	case n.Running && d.Cluster == nil:
-		d.notice("node-running", "run-a-diagnosis", nodeName(n.ID)+" is running, so its logs were not read",
+		d.add("node-running", "run-a-diagnosis", nodeName(n.ID)+" is running, so its files do not show its state",
 			"unknown", d.askCluster())
 	case n.Running:
 	case !n.Dirs[0].Formatted:
@@ -104,9 +104,9 @@ func (d *diagnosis) emptyNode() {
 func (d *diagnosis) directory(dir *Dir) {
 	id := d.Node.ID
 	if dir.Failure != "" {
-		d.add("disk-failed", "disk-failure", "cannot read a log directory: "+dir.Failure,
-			"the other log directories, and the replicas on other nodes", option("replace", "",
-				d.whileStopped(manual("repair the disk, or mount an empty one at "+dir.Path), d.examine(id))...))
+		d.failedDisk("cannot read a log directory: "+dir.Failure, func(fix Step) []Step {
+			return d.whileStopped(fix, d.examine(id))
+		})
 	}
 	d.journal(dir)
 	for i := range dir.Kept {

@@ -3,6 +3,8 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
+
+	"odradek/internal/input/shell"
 )
 
 // outage is a set of offline partitions whose replicas are in the same state.
@@ -45,11 +47,7 @@ func (d *diagnosis) outage(o *outage) {
 	var options []Option
 	if len(o.down) > 0 {
 		happened += "; down: " + nodeNames(o.down)
-		start := option("start", "these nodes have their current disks")
-		for _, id := range o.down {
-			start.Steps = append(start.Steps, d.start(id))
-		}
-		options = append(options, start)
+		options = append(options, d.startReplicas(o.down))
 	}
 	if len(o.diskless) > 0 {
 		happened += "; running, but the log directory has failed or was replaced: " + nodeNames(o.diskless)
@@ -61,12 +59,28 @@ func (d *diagnosis) outage(o *outage) {
 	if len(o.diskless)+len(o.behind) > 0 {
 		options = append(options,
 			option("mount", "a running broker has a newer disk elsewhere", manual("restart it with that disk")),
-			option("elect", "no better replica will return",
-				d.named("elect the most complete running replica", "cluster elect "+acceptLoss,
-					o.names...)).losing(loss))
+			d.elect(o.names).losing(loss))
 	}
 	d.add("partitions-offline", "offline-partitions", happened,
 		"the records on all remaining disks, while the partitions stay offline", options...)
+}
+
+func (d *diagnosis) startReplicas(down []int32) Option {
+	start := option("start", "the stopped replicas have their current disks")
+	for _, id := range down {
+		start.Steps = append(start.Steps, d.start(id))
+	}
+	return start
+}
+
+func (d *diagnosis) elect(partitions []string) Option {
+	const perCommand = 400 // Linux limits the command of sh -c or ssh to 128 KiB
+	o := option("elect", "no better replica will return")
+	for names := range slices.Chunk(partitions, perCommand) {
+		o.Steps = append(o.Steps,
+			d.named("elect the most complete running replica", "cluster elect "+acceptLoss, names...))
+	}
+	return o
 }
 
 // partitionOf returns the partition of a problem. If that is unknown, it records an unforeseen state and returns nil.
@@ -85,8 +99,13 @@ func (d *diagnosis) lostRecords(p *Problem) {
 		return
 	}
 	restore := option("restore", "you have an intact copy of the partition's directory", stop(p.Node),
-		manual("set the directory aside, and put the copy in its place"), d.start(p.Node))
+		manual("set the directory aside, and put the copy in its place"), d.start(p.Node)).
+		losing("the partition's records that are newer than the copy, unless another replica has them")
 	options := []Option{restore}
+	isRunning := func(id int32) bool { return d.Cluster.Addresses[id] != "" }
+	if down := slices.DeleteFunc(slices.Clone(part.Replicas), isRunning); len(down) > 0 {
+		options = slices.Insert(options, 0, d.startReplicas(down))
+	}
 	switch othersInSync := slices.ContainsFunc(part.ISR, func(id int32) bool { return id != p.Node }); {
 	case othersInSync && len(p.Files) > 0:
 		options = []Option{option("wait", "", manual("the broker copies the records from another replica"), d.wait())}
@@ -94,11 +113,21 @@ func (d *diagnosis) lostRecords(p *Problem) {
 		options = append(options, option("accept", "no replica has the records",
 			onNode(p.Node, "accept the loss", "touch", "--", p.Files[0])).
 			losing("these offsets; fetches of them keep failing with CORRUPT_MESSAGE"))
-	case len(part.Replicas) == 1:
-		options = append(options, option("delete", "the directory is lost",
-			d.named("delete the topic", "topic delete", part.Topic)).losing("ALL partitions of topic "+part.Topic))
+	case len(part.Replicas) == 1 && p.Directory != "":
+		options = append(options, d.recreate(p, part))
 	}
 	d.add("records-lost", "data-corruption", p.Text, "all other offsets and partitions", options...)
+}
+
+// recreate gives an only replica a new directory. The broker then reports the missing offsets as lost.
+func (d *diagnosis) recreate(p *Problem, part *Partition) Option {
+	identify := onNode(p.Node, "write the topic ID", "printf", `version: 0\ntopic_id: %s\n`, part.TopicID)
+	identify.Command += " > " + shell.Quote(p.Directory+"/partition.metadata")
+	return option("recreate", "you have no copy", stop(p.Node),
+		manual("if the directory exists and has a partition.metadata file, move it out of the log directory"),
+		onNode(p.Node, "create the directory as the node's user", "mkdir", "-p", "--", p.Directory), identify,
+		d.start(p.Node)).
+		losing("the missing or moved records of " + part.Name + "; after a crash, their offsets can be reused")
 }
 
 func (d *diagnosis) divergedReplica(p *Problem) {

@@ -43,6 +43,7 @@ func (d *diagnosis) storeProblem(p *Problem) bool {
 			option("repair", "the source cluster runs, or will return",
 				d.named("find the cause", "mirror status", p.Subject)),
 			option("failover", "the source cluster is lost",
+				d.named("check the recovery point", "mirror failover --dry-run", p.Subject),
 				d.named("make the topics writable", "mirror failover --yes", p.Subject),
 				manual("restart the clients with this cluster's address"),
 				d.named("delete the mirror, which keeps its topics", "mirror delete", p.Subject)).

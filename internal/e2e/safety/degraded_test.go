@@ -86,7 +86,7 @@ var degradedStates = []struct {
 	{"demoted broker", controllerAndBroker, func(g *guide) { g.withOrders(2, 1).mustCLI("broker", "demote", "2") },
 		[]statement{
 			{"cluster health", `broker 2 is demoted for maintenance`, `offline|catching up`},
-			{"cluster diagnose", `nothing that needs recovery`, ""},
+			{"cluster diagnose", `nothing that needs recovery|only notices`, `demoted`},
 			{"/metrics", `\nkafka_brokers 2`, ""},
 			{"/", `demoted for maintenance`, ""}}},
 	{"store unreachable", oneNode, removeStore, []statement{

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"odradek/internal/checks/need"
@@ -45,11 +46,13 @@ var disasters = []struct {
 	{"failed disk", twoBrokers, failedDisk},
 	{"full disk", oneNode, fullDisk},
 	{"corrupt only replica", oneNode, corruptOnlyReplica},
+	{"missing partition", oneNode, missingPartition},
 	{"removed journal", oneNode, removedJournal},
 	{"corrupt journal", oneNode, corruptJournal},
 	{"moved partition", oneNode, movedPartition},
 	{"file backup", oneNode, lostClusterWithFileBackup},
 	{"deleted topic", oneNode, deletedTopic},
+	{"recreated topic", oneNode, recreatedTopic},
 	{"lost cluster", oneNode, lostCluster},
 	{"damaged backup", oneNode, damagedBackup},
 	{"store after restore", oneNode, storeAfterRestore},
@@ -300,6 +303,21 @@ func corruptOnlyReplica(g *guide) []string {
 	g.produce("orders", "after")
 	if got := n.mustCLI("consume", "orders", "--from", "2"); got != "after\n" {
 		g.t.Errorf("the records after the lost offsets are %q", got)
+	}
+	return nil
+}
+
+func missingPartition(g *guide) []string {
+	n := g.withOrders(1)
+	n.mustCLI("topic", "alter", "orders", "-p", "2")
+	n.mustCLI("topic", "offsets", "orders")
+	n.stop()
+	n.runInDataDir("rm -r orders-1")
+	n.start()
+	g.follow("records-lost/recreate")
+	g.expectRecovered()
+	if got := n.mustCLI("consume", "orders"); !slices.Equal(strings.Fields(got), earlyValues) {
+		g.t.Errorf("the topic has the records %q", got)
 	}
 	return nil
 }

@@ -50,6 +50,19 @@ func deletedTopic(g *guide) []string {
 	return r.orders
 }
 
+func recreatedTopic(g *guide) []string {
+	r, n := g.withStore(), g.nodes[1]
+	n.mustCLI("topic", "delete", "orders")
+	g.createTopic("orders", 1)
+	n.mustCLI("backup", "create")
+	g.diagnoses[0] += " --topic orders"
+	g.follow("topic-recreated/earlier")
+	g.expectValues("orders-restored", r.orders...)
+	n.mustCLI("topic", "delete", "orders")
+	g.follow("topic-deleted/earlier")
+	return r.orders
+}
+
 func (g *guide) restoreLostCluster() {
 	g.follow("unreachable/examine", "1:cluster-lost/new-cluster", "cluster-empty/restore")
 	g.diagnoses[0] = "odradek cluster diagnose --bootstrap " + g.nodes[1].Clients
