@@ -122,8 +122,8 @@ func checkPolicyValue(key, value string) (err error) {
 	return nil
 }
 
-// mistakenPattern matches what was probably meant as a wildcard or a list, and text that no topic name contains.
-var mistakenPattern = regexp.MustCompile(`(?:^|[^\\])[\w-]\*|,[^\d}]|[\s"'/]`)
+// mistakenPattern matches what was probably meant as a wildcard, a list or a prefix, and text that no topic name has.
+var mistakenPattern = regexp.MustCompile(`(?:^|[^\\])[\w-]\*|,[^\d}]|[\s"'/]|(?:[-_]|\\\.)$`)
 
 // parseNamePattern compiles a regular expression that must match a whole topic name.
 func parseNamePattern(pattern string) (*regexp.Regexp, error) {
@@ -135,7 +135,8 @@ func parseNamePattern(pattern string) (*regexp.Regexp, error) {
 		return nil, fmt.Errorf("%w; %s", err, form)
 	}
 	if mistakenPattern.MatchString(pattern) {
-		return nil, fmt.Errorf("%q has a wildcard, a list, a space, a slash or a quote; %s", pattern, form)
+		return nil, fmt.Errorf("%q looks like a wildcard, a list or a prefix, or has a space, slash or quote; %s",
+			pattern, form)
 	}
 	return regexp.Compile("^(?:" + pattern + ")$")
 }

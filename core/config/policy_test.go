@@ -44,6 +44,7 @@ func TestInvalidPolicyNamesTheAcceptedForm(t *testing.T) {
 		{PolicyRulesKey, "partitions>=4,partitions<=3", "no topic can meet both"},
 		{PolicyRulesKey, "cleanup.policy=delete,cleanup.policy=compact", "no topic can meet both"},
 		{PolicyNameKey, "orders-*", "orders-.*"},
+		{PolicyNameKey, "^orders-", "a prefix"},
 		{PolicyNameKey, "a)|(b", "regular expression"},
 		{PolicyExemptKey, "a,b", "a list"},
 		{PolicyExemptKey, strings.Repeat("a", maxPolicyBytes+1), "the limit is"},

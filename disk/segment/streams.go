@@ -93,8 +93,8 @@ func (d *Dir) Enlist() ([]Found, error) {
 		end := max(d.marks.points[folder], d.marks.watermarks[folder], d.marks.starts[folder])
 		lost = append(lost, Found{Stream: id, Opened: &contract.Opened{
 			Dir: d.id, Exists: true, Topic: topic, LogStart: d.marks.starts[folder], LogEnd: end, Durable: end, HighWatermark: max(d.marks.watermarks[folder], d.marks.starts[folder]),
-			Damage: fmt.Sprintf("partition directory %s or its %s file is missing: restore it, or delete the topic",
-				folder, formats.MetadataFile)}})
+			Damage: fmt.Sprintf("partition directory %s or its %s file is missing: restore it, or run odradek "+
+				"cluster diagnose", folder, formats.MetadataFile)}})
 		l.next = end
 	}
 	fresh := 0
