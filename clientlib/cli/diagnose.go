@@ -52,15 +52,24 @@ var publicSetting = regexp.MustCompile(`^[\w.]*\.(protocols?|mechanisms?|usernam
 // connectionFlags returns the connection flags of the command line other than --bootstrap, quoted for a shell. A shell
 // variable replaces each value that may be a secret.
 func connectionFlags(cmd *cobra.Command) string {
+	return connectionFlagsWith(cmd, func(path string) string { return path })
+}
+
+// connectionFlagsWith is connectionFlags with a function that rewrites the paths of files.
+func connectionFlagsWith(cmd *cobra.Command, rewrite func(path string) string) string {
 	var words []string
 	for _, name := range slices.Concat([]string{"profile", "password-file", "timeout"}, kafkaFileFlags) {
 		if f := cmd.Flag(name); f.Changed {
-			words = append(words, shell.Join("--"+name, f.Value.String()))
+			value := f.Value.String()
+			if name != "profile" && name != "timeout" {
+				value = rewrite(value)
+			}
+			words = append(words, shell.Join("--"+name, value))
 		}
 	}
 	files, _ := cmd.Flags().GetStringArray("config")
 	for _, file := range files {
-		words = append(words, shell.Join("--config", file))
+		words = append(words, shell.Join("--config", rewrite(file)))
 	}
 	settings, _ := cmd.Flags().GetStringArray("set")
 	for _, setting := range settings {
