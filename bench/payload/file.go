@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"odradek/internal/input/textfile"
@@ -43,6 +44,10 @@ func (f FileInfo) String() string {
 // topic export.
 func ReadFile(path string) (*Set, FileInfo, error) {
 	info := FileInfo{Name: filepath.Base(path)}
+	if stat, err := os.Stat(path); err == nil && stat.Size() > fileBytesLimit {
+		return nil, info, fmt.Errorf("%s is larger than the limit of %d MiB: a sample of a few MiB is enough, such "+
+			"as the output of head -n 20000", path, fileBytesLimit>>20)
+	}
 	text, err := textfile.Read(path, fileBytesLimit)
 	if err != nil {
 		return nil, info, err

@@ -2,6 +2,7 @@ package payload
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,5 +37,15 @@ func TestReadFile(t *testing.T) {
 		} else if got := bytes.Join(set.Values, []byte("|")); string(got) != test.values {
 			t.Errorf("%.40q: got %.40q, want %q", test.content, got, test.values+test.failure)
 		}
+	}
+}
+
+func TestLargeFileSuggestsASample(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "records.txt")
+	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, fileBytesLimit+1)); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := ReadFile(path); err == nil || !strings.Contains(err.Error(), "64 MiB: a sample") {
+		t.Errorf("got the error %v", err)
 	}
 }

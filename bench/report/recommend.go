@@ -50,9 +50,9 @@ func (r *Results) Recommend(budget time.Duration) *Recommendation {
 			len(within), len(measured)),
 		fmt.Sprintf("These send the least data (within 5%%): %s bytes per %d-byte record, with a p99 latency of %s ms.",
 			Digits(best.wire()), best.Cell.Record, Digits(best.p99()))}
-	if best.Cell.Linger > budget/2 {
-		out.Reason = append(out.Reason, fmt.Sprintf("At a lower rate, a record can wait the full linger time of %v "+
-			"and exceed the budget.", best.Cell.Linger))
+	if linger := neededLinger(best.Cell); linger < best.Cell.Linger {
+		out.Reason = append(out.Reason, fmt.Sprintf("A batch fills within %v at this rate, so that replaces the "+
+			"measured linger time of %v.", linger, best.Cell.Linger))
 	}
 	out.Cell = best.ID
 	out.Java, out.Librdkafka = best.properties()
@@ -83,10 +83,22 @@ func (r *Results) comparableProducers() (largest []*Summary) {
 	return largest
 }
 
+// neededLinger limits the linger time of a cell to the time in which its batches fill. The measured latency does not
+// include the rest, but a batch that stays partial waits for it: at a lower rate, with keys, or whenever librdkafka
+// switches to another partition.
+func neededLinger(c cell.Cell) time.Duration {
+	rate := c.Rate / float64(c.Producers)
+	if c.Keys {
+		rate /= float64(c.Partitions)
+	}
+	seconds := float64(c.Batch) / float64(c.Record+recordFraming) / rate
+	return min(c.Linger, time.Duration(math.Ceil(seconds*1e3))*time.Millisecond)
+}
+
 // properties returns the settings of a cell as client properties.
 func (s *Summary) properties() (java, librdkafka string) {
 	c := s.Cell
-	common := fmt.Sprintf("acks=all\ncompression.type=%s\nlinger.ms=%d\n", c.Codec, c.Linger.Milliseconds())
+	common := fmt.Sprintf("acks=all\ncompression.type=%s\nlinger.ms=%d\n", c.Codec, neededLinger(c).Milliseconds())
 	size := fmt.Sprintf("batch.size=%d\n", c.Batch)
 	switch {
 	case c.Batch == 0:
@@ -94,7 +106,8 @@ func (s *Summary) properties() (java, librdkafka string) {
 	case c.Codec == "none":
 		return common + size, common + size
 	}
-	compressed := float64(c.Batch) * min(s.wire()/float64(c.Record+recordFraming), 1)
+	// Java appends a record only if its uncompressed size fits behind the compressed records.
+	compressed := min(float64(c.Batch)*s.wire()/float64(c.Record+recordFraming)+float64(c.Record), float64(c.Batch))
 	return fmt.Sprintf("%s# Java counts compressed bytes. This is about %d bytes before compression.\nbatch.size=%d\n",
 		common, c.Batch, int(math.Ceil(compressed/256))*256), common + size
 }

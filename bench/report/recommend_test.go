@@ -27,11 +27,28 @@ func TestRecommendation(t *testing.T) {
 		ms:      "None of the measured settings meets this budget",
 		3 * ms:  "# Java\nacks=all\ncompression.type=none\nlinger.ms=1\nbatch.size=16384\n",
 		10 * ms: "compression.type=lz4",
-		50 * ms: "batch.size=4096\n\n# librdkafka\nacks=all\ncompression.type=zstd\nlinger.ms=1\nbatch.size=16384\n",
+		50 * ms: "batch.size=4352\n\n# librdkafka\nacks=all\ncompression.type=zstd\nlinger.ms=1\nbatch.size=16384\n",
 	} {
 		if got := r.Recommend(budget).String(); !strings.Contains(got, want) {
 			t.Errorf("%q is missing from:\n%s", want, got)
 		}
+	}
+}
+
+func TestPropertiesReproduceTheMeasuredBatches(t *testing.T) {
+	s := &Summary{Metrics: map[string]measure.Interval{"wire_per_record": {Median: 326}}, Cell: cell.Cell{
+		Batch: 16 << 10, Record: 3000, Rate: 800, Codec: "zstd", Linger: 20 * time.Millisecond, Producers: 1,
+		Partitions: 4}}
+	java, librdkafka := s.properties()
+	if !strings.Contains(java, "batch.size=4864\n") {
+		t.Errorf("the batch must have room for an uncompressed record:\n%s", java)
+	}
+	if !strings.Contains(librdkafka, "linger.ms=7\n") {
+		t.Errorf("a partial batch must not wait longer than a measured one:\n%s", librdkafka)
+	}
+	s.Cell.Keys = true
+	if java, _ = s.properties(); !strings.Contains(java, "linger.ms=20\n") {
+		t.Errorf("batches that do not fill must keep their linger time:\n%s", java)
 	}
 }
 
