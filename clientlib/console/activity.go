@@ -68,15 +68,13 @@ func throughput(samples []sample, topics []clientlib.Topic) reading {
 	out, counted := reading{quality: complete}, 0
 	for i := range topics {
 		name := topics[i].Name
-		before, known := from.ends[name]
-		after, still := to.ends[name]
-		if topics[i].Internal || !known && after == 0 && to.missing[name] == 0 { // a new topic without records
+		_, known := from.ends[name]
+		if topics[i].Internal || !known && to.ends[name] == 0 && to.missing[name] == 0 { // a new topic without records
 			continue
 		}
-		// The whole log of a partition that comes back online would count as new records.
-		same := known && still && from.covered[name] == to.covered[name] && after >= before
+		added, same := to.addedSince(from, name)
 		if same {
-			out.value += float64(after-before) / to.at.Sub(from.at).Seconds()
+			out.value += float64(added) / to.at.Sub(from.at).Seconds()
 			counted++
 		}
 		if !same || to.missing[name] > 0 {

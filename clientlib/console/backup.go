@@ -32,6 +32,7 @@ type backupPage struct {
 	Commands string // CLI commands that read the object store
 	List     *pointList
 	NoList   string // why List is nil
+	Doubt    string // why the object store does not confirm what the brokers report
 	SizedAt  int64  // the restore point that the Data of the rows describes, or 0
 
 	Search string
@@ -45,7 +46,7 @@ type backupRow struct {
 	Tiered          bool
 	Partitions      int
 	Stored, Pending int64
-	Data            int64
+	Data            int64    // -1 if unknown
 	Damaged         int64    // the number of damaged offsets
 	Ranges          []string // the first rangesMax damaged ranges
 	MoreRanges      int

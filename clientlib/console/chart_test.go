@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/lag"
 )
 
 func TestThroughputCountsOnlyNewRecords(t *testing.T) {
@@ -71,4 +72,38 @@ func TestSamplingIsBoundedAndStops(t *testing.T) {
 	if recent := s.rates.recentActivity(time.Now()); len(s.rates.activity) != activityKept || len(recent) != 1 {
 		t.Errorf("the session keeps %d samples, and shows %d", len(s.rates.activity), len(recent))
 	}
+}
+
+func TestThroughputDoesNotCompareTopicsWithDifferentIDs(t *testing.T) {
+	s := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}}).console.sharedSession
+	if _, err := s.admin().CreateTopics(t.Context(), false, clientlib.NewTopic{Name: "a"}); err != nil {
+		t.Fatal(err)
+	}
+	topics, err := s.allTopics(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.topics.at, s.rates.lastViewed = time.Now().Add(time.Hour), time.Now().Add(time.Hour)
+	for range 2 {
+		s.sample(func() (p50, p99 float64) { return 0, 0 })
+		for i := range topics { // the cached list
+			topics[i].ID[0]++
+		}
+	}
+	if got := s.rates.activity[1].throughput; got.quality == complete {
+		t.Errorf("the throughput of a recreated topic is exactly %v", got)
+	}
+}
+
+func TestFailedMeasurementIsNotAbsenceOfLag(t *testing.T) {
+	config := clientlib.Config{Bootstrap: startNode(t)}
+	p := openConsole(t, Options{Cluster: config})
+	closed, err := clientlib.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	closed.Close()
+	p.console.sharedSession.lags = lag.New(closed, nil)
+	<-p.console.sharedSession.lags.Refresh()
+	p.wantText(p.get("/"), "The lag of some groups is unknown")
 }

@@ -92,7 +92,9 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request, s *session) e
 	}
 	page.In.Drawn = "" // the throughput chart replaces the sparkline
 	page.Charts = overviewCharts(s.rates.recentActivity(now), found.Rows, node, now)
-	page.Partly = found.Offline() > 0 && (found.Leaderless || clientlib.GroupsTopic.CheckIn(found.Topics) != nil)
+	_, _, lagErr := s.lags.Last()
+	page.Partly = lagErr != nil ||
+		found.Offline() > 0 && (found.Leaderless || clientlib.GroupsTopic.CheckIn(found.Topics) != nil)
 	for i := range groups {
 		page.Partly = page.Partly || groups[i].Partly
 	}

@@ -12,6 +12,8 @@ import (
 
 const (
 	sampleEvery = 5 * time.Second
+	// meanWindow is the period over which a write rate is averaged.
+	meanWindow = 30 * time.Second
 	// ratesWindow is how far back the sparklines reach.
 	ratesWindow = 10 * time.Minute
 	// ratesIdleTimeout is how long sampling continues after the last page view.
@@ -28,8 +30,20 @@ type sample struct {
 	read map[string]int64 // the sum of the committed offsets of each topic
 
 	missing map[string]int // the number of partitions of each topic that ends omits
-	// covered is a checksum of the partitions that ends includes, for the topics in missing.
+	// covered is a checksum of each topic's ID and of its partitions that ends includes.
 	covered map[string]uint64
+}
+
+// addedSince returns the number of records that a topic received after an earlier sample. It returns false if the
+// samples cover different logs. Otherwise, the whole log of a partition that comes back online would count as new.
+func (s *sample) addedSince(earlier *sample, topic string) (int64, bool) {
+	before, known := earlier.ends[topic]
+	after, still := s.ends[topic]
+	if !known || !still || after < before || earlier.covered[topic] != s.covered[topic] ||
+		earlier.missing[topic] != s.missing[topic] {
+		return 0, false
+	}
+	return after - before, true
 }
 
 // rates measures records per second for each topic from the growth of its end offsets, which any client can read.
@@ -43,7 +57,7 @@ type rates struct {
 
 // rate is the recent write rate of a topic.
 type rate struct {
-	PerSecond float64 // over the last 30 seconds; -1 if not known yet
+	PerSecond float64 // over meanWindow; -1 if not known yet
 	Drawn     string  // the sparkline; empty if there are too few samples
 	Partly    bool    // the rate omits partitions
 }
@@ -93,6 +107,9 @@ func (s *session) sample(produceLatency func() (p50, p99 float64)) bool {
 	}
 	now := time.Now() // healthy brokers respond at once, even if another one delays the result
 	ends, missing, covered := map[string]int64{}, map[string]int{}, map[string]uint64{}
+	for i := range topics {
+		covered[topics[i].Name] = maphash.Comparable(partitionSeed, topics[i].ID)
+	}
 	for _, p := range parts {
 		missing[p.Topic]++
 	}
@@ -103,7 +120,6 @@ func (s *session) sample(produceLatency func() (p50, p99 float64)) bool {
 			covered[o.Topic] += maphash.Comparable(partitionSeed, o.Partition)
 			if missing[o.Topic]--; missing[o.Topic] == 0 {
 				delete(missing, o.Topic)
-				delete(covered, o.Topic)
 			}
 		}
 	}
@@ -154,6 +170,20 @@ func (r *rates) consumeRate(topic string) float64 {
 	return float64(max(last.read[topic]-before, 0)) / last.at.Sub(first.at).Seconds()
 }
 
+// addedDuring returns the number of records that a topic received between the first and the last sample. If those cover
+// different logs, it omits only the intervals in which the logs changed.
+func addedDuring(samples []sample, topic string) int64 {
+	sum, same := samples[len(samples)-1].addedSince(&samples[0], topic)
+	if same {
+		return sum
+	}
+	for i := 1; i < len(samples); i++ {
+		added, _ := samples[i].addedSince(&samples[i-1], topic)
+		sum += added
+	}
+	return sum
+}
+
 // writeRate returns the combined write rate of the given topics.
 func (r *rates) writeRate(topics ...string) rate {
 	r.mu.Lock()
@@ -166,19 +196,17 @@ func (r *rates) writeRate(topics ...string) rate {
 	added := func(from, to int) float64 { // records per second
 		sum := int64(0)
 		for _, topic := range topics {
-			before, known := r.samples[from].ends[topic]
-			after, still := r.samples[to].ends[topic]
-			// The whole log of a partition that comes back online would count as new records.
-			samePartitions := r.samples[from].missing[topic] == r.samples[to].missing[topic]
-			if known && still && samePartitions && after > before { // a decrease means a recreated topic
-				sum += after - before
-			}
+			sum += addedDuring(r.samples[from:to+1], topic)
 		}
 		return float64(sum) / r.samples[to].at.Sub(r.samples[from].at).Seconds()
 	}
-	out.PerSecond = added(max(n-7, 0), n-1)
+	first := n - 2 // a slow broker or a quota makes the samples less frequent
+	for first > 0 && r.samples[n-1].at.Sub(r.samples[first-1].at) < meanWindow+sampleEvery/2 {
+		first--
+	}
+	out.PerSecond = added(first, n-1)
 	for _, topic := range topics {
-		out.Partly = out.Partly || r.samples[max(n-7, 0)].missing[topic]+r.samples[n-1].missing[topic] > 0
+		out.Partly = out.Partly || r.samples[first].missing[topic]+r.samples[n-1].missing[topic] > 0
 	}
 	const bars = "▁▂▃▄▅▆▇█"
 	width := max(n/sparklineBars, 1)

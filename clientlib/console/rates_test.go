@@ -59,3 +59,15 @@ func TestReturningPartitionIsNoTraffic(t *testing.T) {
 		t.Errorf("the rate is %+v, want an incomplete rate of 0", got)
 	}
 }
+
+func TestRateCountsThePartitionsThatStayOnline(t *testing.T) {
+	now := time.Now()
+	var r rates
+	for i, end := range []int64{0, 9000, 9300, 5000, 5300} {
+		r.samples = append(r.samples, sample{at: now.Add(time.Duration(i) * 10 * time.Second),
+			ends: map[string]int64{"t": end}, missing: map[string]int{"t": i / 3}})
+	}
+	if got := r.writeRate("t"); got.PerSecond != 20 || !got.Partly {
+		t.Errorf("the rate is %+v, want an incomplete rate of 20", got)
+	}
+}

@@ -2,10 +2,12 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -100,9 +102,9 @@ func (c *Console) listPoints(r *http.Request, page *backupPage) {
 		case <-time.After(brokerTimeout):
 		}
 	}
+	page.Doubt = c.doubtAbout(&read)
 	switch {
 	case read.err != nil:
-		page.NoList = "The console cannot read the object store: " + read.err.Error()
 	case read.result == nil:
 		page.NoList = "The console is still reading the object store."
 	default:
@@ -116,17 +118,46 @@ func (c *Console) listPoints(r *http.Request, page *backupPage) {
 	}
 }
 
-// sizeTopics sets the size of each topic in the first listed restore point.
+// doubtAbout explains why a read does not confirm the newest restore point, or returns "". The brokers notice a loss in
+// the store only when they next use it.
+func (c *Console) doubtAbout(read *inventoryRead) string {
+	urlSetting, keySetting := "--backup-url", "--key-file"
+	if c.options.Node != nil {
+		urlSetting, keySetting = "tier.url", "tier.encryption.key.file"
+	}
+	switch {
+	case read.err != nil: // the error names the flag of odradek restore
+		return "The console cannot read the object store: " +
+			strings.ReplaceAll(read.err.Error(), "at --from", "at "+urlSetting)
+	case read.result == nil || read.key.before != math.MaxInt64:
+		return ""
+	case len(read.result.Points) == 0 || read.result.Points[0].Number < read.key.newest:
+		return fmt.Sprintf("The object store does not list point %d, which the brokers reported. Check %s, and run "+
+			"odradek tier verify.", read.key.newest, urlSetting)
+	case read.result.Points[0].Unreadable:
+		return fmt.Sprintf("The console cannot read point %d. If the backup is encrypted, %s must have its key. "+
+			"Otherwise, run odradek tier verify.", read.result.Points[0].Number, keySetting)
+	}
+	return ""
+}
+
+// sizeTopics sets the size of each topic in the first listed restore point. The size is unknown if the point lacks the
+// topic, or if the user may not describe the topic.
 func (p *backupPage) sizeTopics(topics []clientlib.Topic) {
 	if p.List == nil || len(p.List.Points) == 0 || p.List.Points[0].Unreadable {
 		return
 	}
 	point, sizes := &p.List.Points[0], map[string]int64{}
 	for i := range topics {
-		sizes[topics[i].Name] = point.TopicBytes[topics[i].ID]
+		if bytes, ok := point.TopicBytes[topics[i].ID]; ok {
+			sizes[topics[i].Name] = bytes
+		}
 	}
 	p.SizedAt = point.Number
 	for i := range p.Rows {
-		p.Rows[i].Data = sizes[p.Rows[i].Topic]
+		p.Rows[i].Data = -1
+		if bytes, ok := sizes[p.Rows[i].Topic]; ok {
+			p.Rows[i].Data = bytes
+		}
 	}
 }
