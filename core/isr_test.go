@@ -1,12 +1,14 @@
 package core
 
 import (
+	"math"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
 	"odradek/core/contract"
+	"odradek/core/env"
 	"odradek/core/image"
 	"odradek/core/partition"
 	"odradek/core/record"
@@ -43,5 +45,25 @@ func TestIdleFollowerIsProposedWhenUnfenced(t *testing.T) {
 	}
 	if n := proposed(&image.BrokerRegistrationChangeRecord{BrokerID: 2, BrokerEpoch: 9, Fenced: -1}); n != 2 {
 		t.Fatalf("the follower is unfenced, and an ISR of %d is proposed", n)
+	}
+}
+
+// The periodic check continues even if it finds all partitions already queued for the next AlterPartition request.
+func TestLagCheckContinuesWhileProposalsAreQueued(t *testing.T) {
+	c, rep := oneNode(t)
+	c.Revision = contract.LatestRevision
+	a := *rep.Assigned()
+	a.Replicas = []record.NodeID{c.Self, 2}
+	rep.Assign(a, 0, &partition.Facts{})
+	c.leader.MaybeAlterISR(rep)
+	c.Timers.Cancel(env.Key(env.TimerISR, 0))
+	c.leader.CheckLaggingFollowers()
+	for {
+		key, ok := c.Timers.Pop(math.MaxInt64)
+		if !ok {
+			t.Fatal("no further check is scheduled")
+		} else if key.Kind == env.TimerISR {
+			return
+		}
 	}
 }

@@ -44,7 +44,7 @@ type Checker struct {
 // brokerHealth is what the controller knows about brokers besides the metadata.
 type brokerHealth struct {
 	fitness oracle.Fitness
-	full    map[record.NodeID]bool // the brokers that have reported a full log directory to this process
+	causes  oracle.Causes
 }
 
 // entry is a record at its place in the log.
@@ -57,7 +57,7 @@ type entry struct {
 
 // New returns the checker for a process that has recovered its metadata log.
 func New(run oracle.Run, node oracle.Node) *Checker {
-	c := &Checker{run: run, node: node, brokers: brokerHealth{full: map[record.NodeID]bool{}}}
+	c := &Checker{run: run, node: node}
 	dir := node.Disk.Root(0) + stream.MetadataName + "-0"
 	names, _ := node.Disk.Names(dir) // a new node has no log
 	for _, path := range oracle.LogFiles(dir, names) {
@@ -81,8 +81,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 		c.selectsReplicas = slices.ContainsFunc(s.Event.Boot.Config,
 			func(kv contract.KeyValue) bool { return kv.Key == "replica.selector.class" && kv.Value != "" })
 	}
-	c.brokers.fitness = s.Fitness
-	c.trackFullDisks()
+	c.brokers = brokerHealth{s.Fitness, s.Causes}
 	c.fromPeer = s.Event.Kind == contract.EvAnswered || s.Event.Kind == contract.EvRequest &&
 		slices.Contains([]api.Key{api.Fetch, api.Vote, api.BeginQuorumEpoch, api.EndQuorumEpoch}, s.Event.Request.Key)
 	for i := range s.Effects.Disk {

@@ -150,23 +150,9 @@ func (c *roleChange) mayHaveLostRecords() bool {
 		ok && (record.NodeID(beat.BrokerID) == c.id || c.was.Leader == record.NoNode) && beat.UnknownTags.Len() > 0
 }
 
-// unfit reports whether the replica's broker is full, demoted or in maintenance (design records 39 and 94).
+// unfit reports whether the replica is full, demoted or in maintenance (design records 39 and 94).
 func (c *roleChange) unfit() bool {
-	return c.full[c.id] || c.fitness.Rank(c.end, c.is, c.id) != oracle.Fit
-}
-
-// trackFullDisks notes the brokers whose heartbeats list a full log directory.
-func (c *Checker) trackFullDisks() {
-	const fullDirsTag = 10_010
-	beat, ok := c.request.(*kmsg.BrokerHeartbeatRequest)
-	if !ok {
-		return
-	}
-	beat.UnknownTags.Each(func(tag uint32, _ []byte) {
-		if tag == fullDirsTag {
-			c.brokers.full[record.NodeID(beat.BrokerID)] = true
-		}
-	})
+	return c.causes.ReplicaIsFull(c.is, c.id) || c.fitness.Rank(c.end, c.is, c.id) != oracle.Fit
 }
 
 // proposal returns the ISR that the current process of the leader has proposed for this state of the partition, or nil.

@@ -26,9 +26,10 @@ type progress struct {
 	brokerEpoch int64
 	epoch       record.Epoch
 
-	highest  record.Offset // the leader may count this much
-	latest   record.Offset // the leader must count this much, or NoOffset
-	replaced bool          // a later process has fetched since, and may have lost records
+	highest  record.Offset   // the leader may count this much
+	latest   record.Offset   // the leader must count this much, or NoOffset
+	session  contract.ConnID // the connection whose fetch session has highest as its position, or 0
+	replaced bool            // a later process has fetched since, and may have lost records
 
 	fetchedAt  clock.Time
 	leaderEnd  record.Offset // at that time
@@ -80,6 +81,7 @@ func (c *Checker) trackPositions(req *contract.Request) {
 		return
 	}
 	b, registered := c.image.Broker(f.ReplicaID)
+	c.trackSession(req, registered && b.Epoch == f.ReplicaEpoch)
 	for i := range f.Partitions {
 		asked := &f.Partitions[i]
 		r := c.replica(c.partitionID(asked.Topic, asked.TopicID, asked.Partition))
@@ -91,6 +93,9 @@ func (c *Checker) trackPositions(req *contract.Request) {
 			slices.Contains(r.view().Replicas, b.ID) && c.accepts(req, asked)
 		p := r.progressOf(f.ReplicaID, f.ReplicaEpoch, asked.CurrentEpoch)
 		previous := *p
+		if p.session == req.Conn || asked.Offset > p.highest {
+			p.session = 0
+		}
 		for _, other := range r.progress {
 			if other.node == p.node {
 				other.latest = record.NoOffset
@@ -102,10 +107,31 @@ func (c *Checker) trackPositions(req *contract.Request) {
 			continue
 		}
 		p.latest = asked.Offset
+		if p.session == 0 && p.latest == p.highest {
+			p.session = req.Conn
+		}
 		if asked.Offset >= r.is.End {
 			p.caughtUpAt = c.now
 		} else if previous.latest != record.NoOffset && asked.Offset >= previous.leaderEnd {
 			p.caughtUpAt = max(p.caughtUpAt, previous.fetchedAt)
+		}
+	}
+}
+
+// trackSession restores the positions that an incremental fetch leaves unchanged (KIP-227). They replace a lower one
+// that has arrived late on another connection.
+func (c *Checker) trackSession(req *contract.Request, registered bool) {
+	f, fx := req.Fetch, c.step.Effects
+	idles := len(f.Partitions) == 0 && len(fx.Replies) == 0 && len(fx.Jobs) == 0 && fx.Publish == nil
+	for _, r := range c.replicas {
+		for _, p := range r.progress {
+			switch {
+			case p.session != req.Conn:
+			case f.SessionEpoch <= api.InitialSessionEpoch || len(f.Forgotten) > 0 || !registered || p.replaced:
+				p.session = 0
+			case idles && p.highest == r.is.End && c.leadsSteadily(r, p.epoch) && p.latest != record.NoOffset:
+				p.latest = p.highest
+			}
 		}
 	}
 }
@@ -132,7 +158,7 @@ func isResultOf(asked *api.FetchPartition, got *api.FetchResult) bool {
 func (c *Checker) trackLag(r *replica) {
 	for _, p := range r.progress {
 		if r.is.Syncs != r.was.Syncs { // earlier positions did not promise an fsync
-			p.latest = record.NoOffset
+			p.latest, p.session = record.NoOffset, 0
 		}
 		if p.latest >= r.was.End && r.is.End > r.was.End {
 			p.caughtUpAt = c.now
