@@ -83,6 +83,14 @@ func (p *process) boot(b *oldcontract.Boot) {
 		entries = append(entries, oldconfig.Entry{Key: kv.Key, Value: kv.Value})
 	}
 	cfg, err := oldconfig.ParseNode(entries)
+	if err != nil && commit != newest {
+		named := func(kv oldcontract.KeyValue) bool { return strings.Contains(err.Error(), kv.Key) }
+		if slices.ContainsFunc(b.Config, named) {
+			b.Config = slices.DeleteFunc(b.Config, named)
+			p.boot(b)
+			return
+		}
+	}
 	must("the previous release cannot read its configuration", err)
 	p.view = oldquery.View{Self: b.NodeID, ClusterID: b.ClusterID, Config: cfg}
 	p.rights, _ = oldaccess.SettingsOf(cfg)

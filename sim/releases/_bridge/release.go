@@ -28,12 +28,13 @@ var (
 	_ = [1]int{}[int(contract.DiskCheckpoint)-int(oldcontract.DiskCheckpoint)]
 	_ = [1]int{}[int(contract.JobCompact)-int(oldcontract.JobCompact)]
 	_ = [1]int{}[int(contract.HaltNode)-int(oldcontract.HaltNode)]
-	_ = [1]int{}[int(contract.LaneFetch)-int(oldcontract.LaneFetch)]
+	_ = [1]int{}[int(contract.LaneMarkers)-int(oldcontract.LaneMarkers)]
 	_ = [1]int{}[int(quorum.Resigned)-int(oldquorum.Resigned)]
 )
 
-// commit identifies the release. The build script sets it.
-var commit string
+// commit identifies the release, and newest the latest one. The build script sets them. Only for the latest release
+// does the bridge list what it leaves out. An older one loses all fields and properties that it lacks.
+var commit, newest string
 
 func init() { release = newRelease() }
 
@@ -47,7 +48,17 @@ func newRelease() *releasedMain {
 	r := &releasedMain{}
 	translate.Omit[contract.Boot](&r.types, "Revision")
 	translate.Special(&r.types, convertImage)
+	translate.Special(&r.types, convertLane)
+	r.types.OmitsAll = commit != newest
 	return r
+}
+
+// convertLane allows for the lanes that were inserted before LaneFetch.
+func convertLane(old oldcontract.Lane) contract.Lane {
+	if old >= oldcontract.LaneFetch && contract.Lane(old) < contract.LaneCatchUp {
+		return contract.LaneFetch + contract.Lane(old-oldcontract.LaneFetch)
+	}
+	return contract.Lane(old)
 }
 
 func (r *releasedMain) Commit() string { return commit }

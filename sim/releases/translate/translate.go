@@ -13,6 +13,8 @@ import (
 // Translator caches how each pair of types is copied. The zero value is ready to use. After the last call of Special,
 // it is safe for concurrent use.
 type Translator struct {
+	OmitsAll bool // every field that the target lacks may be left out
+
 	plans   sync.Map // maps a pair to its plan
 	omitted map[reflect.Type][]string
 }
@@ -116,7 +118,7 @@ func (t *Translator) planOfStruct(to, from reflect.Type) plan {
 			case field.IsZero():
 			case target != nil:
 				plans[i]()(to.FieldByIndex(target), field)
-			case !slices.Contains(t.omitted[from.Type()], from.Type().Field(i).Name):
+			case !t.OmitsAll && !slices.Contains(t.omitted[from.Type()], from.Type().Field(i).Name):
 				panic(fmt.Sprintf("translate: %v.%s is set, but the other release has no such field", from.Type(),
 					from.Type().Field(i).Name))
 			}
