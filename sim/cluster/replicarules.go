@@ -24,7 +24,7 @@ func (n *Node) observeRoles(ev *contract.Event) {
 func (m *machine) roleState(id stream.ID) replicarules.State {
 	s, here := m.LookAtLog(id)
 	internal := len(s.Topic) > 0 && s.Topic[0] == '_'
-	return replicarules.State{Start: s.LocalStart, HighWatermark: s.HighWatermark, End: s.LogEnd,
+	return replicarules.State{Start: s.LocalStart, HighWatermark: s.HighWatermark, Durable: s.Durable, End: s.LogEnd,
 		MinISR: int(s.MinInsync), Online: here && !s.Failed, Leading: s.Leading,
 		Coordinating: internal && m.Coordinating(id), Truncating: s.Truncating, Damaged: s.Damaged, Syncs: s.Syncs}
 }

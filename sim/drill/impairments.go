@@ -57,6 +57,9 @@ func (h *halfDead) runDemotion() {
 	h.impairVictim()
 	if h.isDemoted() {
 		h.sendProbes()
+		if h.w.Opt.Race == scenario.MoveToDemoted {
+			h.moveToVictim()
+		}
 		switch h.opt.Sequel {
 		case scenario.Readmission:
 			h.awaitReadmission(oracle.FirstHold)
@@ -79,6 +82,22 @@ func (h *halfDead) runDemotion() {
 		h.victim.Strike(scenario.CleanRestart)
 	} else {
 		h.victim.Strike(scenario.ProcessCrash)
+	}
+}
+
+// moveToVictim tries to leave a new partition with only its demoted replica. The oracle demotion checks who leads.
+func (h *halfDead) moveToVictim() {
+	healthy := h.leader(h.mainTopic.name, 0)()
+	if healthy == nil || healthy == h.victim {
+		return
+	}
+	name, replicas := h.newName(), []int32{int32(healthy.Self()), int32(h.victim.Self())}
+	create := requests.CreateTopic(name, -1, -1, timeoutMs)
+	create.Topics[0].ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}
+	for _, req := range []kmsg.Request{create, reassignRequest(name, replicas[1:]), reassignRequest(name, replicas)} {
+		h.pickVersion(req)
+		h.send(healthy, req)
+		h.sleep(latencyBound)
 	}
 }
 

@@ -18,6 +18,7 @@ const (
 	FullAtCreation     Race = "disk full at creation"
 	SlowRestoredLog    Race = "slow restored voter"
 	SyncErrorAtPage    Race = "sync error at a new page"
+	MoveToDemoted      Race = "reassignment to a demoted broker"
 	PausedSweep        Race = "paused sweep"
 	LateRegistration   Race = "late rejection of a controller"
 )
@@ -38,6 +39,8 @@ func generateRace(o *Options) {
 	case fifth > 0:
 	case p.Name == Brief && o.Faults[DiskFull] > 0:
 		o.Race = FullAtCreation
+	case p.Name == HalfDead && rng.IntN(4) == 0:
+		o.Race = MoveToDemoted
 	case p.Name == Operator:
 		o.Race = SlowRestoredLog
 	case p.Name == Tier && o.Tier.Replicas > 1:

@@ -34,7 +34,7 @@ type Checker struct {
 
 	storedEpoch record.Epoch // the epoch of the last quorum state that the node stored
 
-	snapshotLoad contract.JobID // the latest read of a metadata snapshot
+	metadataLoad contract.JobID // the latest read of the metadata log or of a snapshot
 
 	listedText string // the list of partitions that checkListed parsed last, followed by the results
 	listed     map[stream.ID]string
@@ -69,7 +69,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkNotes(s)
 	c.checkPurges(s)
 	c.checkStartState(s)
-	c.checkSnapshotLoad(s)
+	c.checkMetadataLoad(s)
 	c.records.Observe(s)
 	c.histories.observe(s)
 }

@@ -47,6 +47,17 @@ func setPointer(d *decision, r *image.TierPointerRecord) {
 		d.require(is.LogStart >= was.LogStart, "deleted records do not return; the log started at %d", was.LogStart)
 		d.require(is.End >= was.End, "the tier end, which was %d, does not decrease", was.End)
 	}
+	req, proposed := d.request.(*tiermsg.AlterTierRequest)
+	for i := 0; proposed && i < len(req.Pointers); i++ {
+		if p := &req.Pointers[i]; p.Stream.Topic == r.TopicID && p.Stream.Partition == r.PartitionID {
+			led := partitionOf(d.start, r.TopicID, r.PartitionID)
+			if led.Leader == req.BrokerID && led.LeaderEpoch == p.LeaderEpoch {
+				return
+			}
+			d.require(p.Pointer.Sequence != is.Sequence || p.Pointer.Manifest == was.Manifest ||
+				p.Pointer.Manifest != is.Manifest, "only the current leader commits a manifest")
+		}
+	}
 }
 
 func setTombstone(d *decision, r *image.TierTombstoneRecord) {

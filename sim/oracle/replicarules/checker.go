@@ -17,8 +17,8 @@ import (
 
 // State is the state of a replica between two steps. It is zero if the broker does not have the replica.
 type State struct {
-	Start, HighWatermark, End record.Offset
-	MinISR                    int
+	Start, HighWatermark, Durable, End record.Offset
+	MinISR                             int
 
 	Online, Leading, Coordinating bool
 	Truncating, Damaged           bool
@@ -55,6 +55,8 @@ type replica struct {
 	epochs epochs
 	// Tiered storage and mirrors also truncate a log and delay its leadership. Their own oracles check that.
 	external bool
+	// The end of the last batch that the disk may keep in memory until it is durable (design record 89).
+	deferredEnd record.Offset
 
 	leaderState
 	followerState
@@ -81,6 +83,7 @@ func (c *Checker) Observe(s *oracle.Step, now contract.Instant, waits bool) {
 	case contract.EvTruncated:
 		if r := c.byID[ev.Stream]; r != nil {
 			r.epochs.truncated(ev.Opened)
+			r.deferredEnd = 0
 		}
 	}
 	c.ready = c.ready || slices.ContainsFunc(s.Effects.Notes,

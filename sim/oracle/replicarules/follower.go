@@ -1,6 +1,8 @@
 package replicarules
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
@@ -61,6 +63,8 @@ func (c *Checker) checkFetch(call *contract.Call, req *kmsg.FetchRequest) {
 			c.require(r, losing(follower), r.is.Online && !r.is.Truncating,
 				"it does not fetch while it is offline or truncates")
 			c.require(r, gaining(follower), at.offset == r.is.End, "it fetches from its log end offset")
+			c.require(r, gaining(inSync), r.is.Durable >= r.deferredEnd || call.Lane >= contract.LaneCatchUp ||
+				!slices.Contains(r.view().Isr, c.node.ID), "it confirms no batch that a process crash can lose")
 			c.require(r, gaining(follower), r.is.End == r.is.Start ||
 				record.Epoch(p.LastFetchedEpoch) >= r.epochs.last(r.is.End), "it reports the last epoch of its log")
 		}

@@ -90,7 +90,7 @@ func (c *Checker) checkDue(r *replica) {
 func (c *Checker) checkDiskOp(r *replica, op *contract.DiskOp) {
 	switch op.Kind {
 	case contract.DiskCreate:
-		r.epochs, r.assignment = epochs{}, 0
+		r.epochs, r.assignment, r.deferredEnd = epochs{}, 0, 0
 	case contract.DiskAppend:
 		if op.Copied {
 			c.checkCopy(r, &op.Batch)
@@ -98,6 +98,9 @@ func (c *Checker) checkDiskOp(r *replica, op *contract.DiskOp) {
 			c.require(r, gaining(leader), r.ledBy(c.node.ID, op.Batch.LeaderEpoch), "it appends in its own epoch")
 		}
 		r.epochs.append(&op.Batch)
+		if op.Deferrable {
+			r.deferredEnd = op.Batch.NextOffset()
+		}
 	case contract.DiskTruncate:
 		c.checkTruncation(r, op)
 	case contract.DiskMove:
