@@ -117,7 +117,21 @@ func (c *roleChange) mayBeForgotten() bool {
 }
 
 func (c *roleChange) mayBeRemoved() bool {
-	return c.outsideRequestedTarget() || c.in(c.was.Removing) && !c.inRequestedTarget()
+	if c.causedBy(kmsg.AlterPartitionAssignments) {
+		return c.outsideRequestedTarget() && !c.awaitsConfirmation()
+	}
+	return c.in(c.was.Removing)
+}
+
+// awaitsConfirmation reports whether the replica must stay until a leader has confirmed the ISR, because the remaining
+// replicas may have been restored (design record 77).
+func (c *roleChange) awaitsConfirmation() bool {
+	return c.in(c.was.Isr) && !c.in(c.was.Adding) && c.was.Leader != record.NoNode &&
+		!c.causes.HasFullReplica(c.was) && c.fitness.Demoted == nil &&
+		!slices.ContainsFunc(c.is.Replicas, func(id record.NodeID) bool {
+			b, ok := c.end.Broker(id)
+			return ok && !b.ConfirmsRemovals()
+		})
 }
 
 func (c *roleChange) mayStartAdding() bool { return c.inRequestedTarget() && !c.in(c.was.Former()) }
