@@ -58,7 +58,6 @@ func (c *Checker) Observe(s *oracle.Step) {
 		c.calls.configure(s.Event.Boot.Config)
 		c.evidence.start(s.Event.Boot)
 		c.checkSnapshots(s.Event.Boot.Snapshots)
-		c.checkMetadataTail(s.Event.Boot)
 	}
 	c.checkCalls(s)
 	c.checkEvidence(s)

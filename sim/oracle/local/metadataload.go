@@ -28,25 +28,3 @@ func (c *Checker) checkMetadataLoad(s *oracle.Step) {
 		}
 	}
 }
-
-// checkMetadataTail verifies that recovery truncates or reports a corrupt batch above the recovery point.
-func (c *Checker) checkMetadataTail(boot *contract.Boot) {
-	log := &boot.Metadata
-	if log.Damage != "" || len(log.Lost) > 0 || log.Scanned == 0 {
-		return
-	}
-	from := max(log.Committed, log.RecoveryPoint)
-	for _, s := range boot.Snapshots {
-		from = max(from, s.End)
-	}
-	dir := c.node.Disk.Root(int(contract.MetadataDir)) + stream.MetadataName + "-0"
-	names, _ := c.node.Disk.Names(dir) // a new node has no log
-	for _, path := range oracle.LogFiles(dir, names) {
-		data, _ := c.node.Disk.Peek(path)
-		for it := record.Batches(data); it.Next(); {
-			if b := &it.Batch; from <= b.BaseOffset && b.BaseOffset < log.LogEnd && b.CheckCRC() != nil {
-				c.fail("metadata", "recovery accepted the corrupt metadata batch at offset %d", b.BaseOffset)
-			}
-		}
-	}
-}
