@@ -264,10 +264,13 @@ func TestSeedsThatFailed(t *testing.T) {
 // firstSeedWithTails is above the regression seeds that failed without write-behind.
 const firstSeedWithTails = 100_000_000
 
-func TestFollowerWithHigherEpochRejoinsAfterMetadataRestore(t *testing.T) {
+func TestRestoredClusterCompletesAPoint(t *testing.T) {
 	need.Slow(t)
-	o := scenario.Draw(32, scenario.Profile{Name: scenario.Tier, Rate: scenario.Usual})
-	if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
-		t.Errorf("%s: %s", r.Oracle, r.Found)
+	for seed, shows := range map[uint64]string{32: "a follower has an epoch above its leader's",
+		319: "the original cluster has a provoked race"} {
+		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Tier, Rate: scenario.Usual})
+		if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
+			t.Errorf("where %s: %s: %s", shows, r.Oracle, r.Found)
+		}
 	}
 }

@@ -243,6 +243,7 @@ func (o *Options) Copy(n uint64) Options {
 	c := *o
 	c.Seed, c.Topics, c.Clients, c.Settles = o.Seed^(0xc0b0+n)<<40, nil, nil, 0
 	clear(c.Faults[:])
+	c.Race = ""
 	c.Calm()
 	return c
 }
