@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -46,8 +47,10 @@ func clusterDiagnose() *cobra.Command {
 }
 
 // publicSetting matches the client properties, as key=value, that cannot contain a secret.
-var publicSetting = regexp.MustCompile(`^[\w.]*\.(protocols?|mechanisms?|username|location|type|algorithm|suites|` +
-	`keytab|principal|name|id|ms|bytes|class|method|scope|audience|region)=`)
+var publicSetting = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[\w.]*\.(protocols?|mechanisms?|username|location|type|algorithm|suites|` +
+		`keytab|principal|name|id|ms|bytes|class|method|scope|audience|region)=`)
+})
 
 // connectionFlags returns the connection flags of the command line other than --bootstrap, quoted for a shell. A shell
 // variable replaces each value that may be a secret.
@@ -74,7 +77,7 @@ func connectionFlagsWith(cmd *cobra.Command, rewrite func(path string) string) s
 	settings, _ := cmd.Flags().GetStringArray("set")
 	for _, setting := range settings {
 		word := shell.Quote(setting)
-		if key, _, _ := strings.Cut(setting, "="); !publicSetting.MatchString(setting) {
+		if key, _, _ := strings.Cut(setting, "="); !publicSetting().MatchString(setting) {
 			key = strings.TrimSpace(key)
 			word = shell.Quote(key) + `="${` + strings.ToUpper(strings.ReplaceAll(key, ".", "_")) + `:?}"`
 		}

@@ -3,6 +3,7 @@ package console
 import (
 	"regexp"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -48,13 +49,15 @@ type finding struct {
 
 // plainCommand matches a command with at most one argument that needs no quotes. A finding can contain a name that a
 // client chose, which must not add shell syntax or flags to a command.
-var plainCommand = regexp.MustCompile(`^odradek (topic list --unhealthy|[a-z]+ [a-z]+( \w[\w.-]*)?)$`)
+var plainCommand = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^odradek (topic list --unhealthy|[a-z]+ [a-z]+( \w[\w.-]*)?)$`)
+})
 
 // Findings adds the next step to each problem.
 func (v *view) Findings(troubles []health.Trouble) (list []finding) {
 	for _, t := range troubles {
 		f := finding{Trouble: t, Step: nextStepOf(t)}
-		if m := plainCommand.FindStringSubmatch(f.Step.Action); m != nil {
+		if m := plainCommand().FindStringSubmatch(f.Step.Action); m != nil {
 			f.Command = v.Target.line(odradek(m[1]))
 		}
 		list = append(list, f)

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -93,11 +94,13 @@ func (f *flags) again(seed uint64) string {
 }
 
 // goRunBinary matches the temporary and the cached binaries of go run.
-var goRunBinary = regexp.MustCompile(`(?:/go-build\d+/b\d+/exe|/[0-9a-f]{2}/[0-9a-f]+-d)/(odradek|planted)(?:\.exe)?$`)
+var goRunBinary = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?:/go-build\d+/b\d+/exe|/[0-9a-f]{2}/[0-9a-f]+-d)/(odradek|planted)(?:\.exe)?$`)
+})
 
 // programName returns the shell words that start a binary again.
 func programName(path string) string {
-	if m := goRunBinary.FindStringSubmatch(filepath.ToSlash(path)); m != nil {
+	if m := goRunBinary().FindStringSubmatch(filepath.ToSlash(path)); m != nil {
 		return map[string]string{"odradek": "go run .", "planted": "go run ./sim/planted"}[m[1]]
 	}
 	return quoted(path)

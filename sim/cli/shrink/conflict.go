@@ -2,7 +2,6 @@ package shrink
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,13 +13,13 @@ import (
 // names, in order to identify the conflicting operations.
 
 var (
-	recordName      = regexp.MustCompile(`\bc([0-9]+)-([0-9]{6})\b`)
-	offsetPattern   = regexp.MustCompile(`\boffset ([0-9]+)\b`)
-	positionPattern = regexp.MustCompile(`\b(?:offset|at) ([0-9]+)\b`)
+	recordName      = lazyPattern(`\bc([0-9]+)-([0-9]{6})\b`)
+	offsetPattern   = lazyPattern(`\boffset ([0-9]+)\b`)
+	positionPattern = lazyPattern(`\b(?:offset|at) ([0-9]+)\b`)
 
 	// These patterns match the findings of Porcupine and of the watermark oracle.
-	unorderedOpPattern = regexp.MustCompile(`operation ([a-z]+) ([0-9]+)\b.* \(time ([0-9]+) to [0-9]+\) cannot follow`)
-	observedEndPattern = regexp.MustCompile(`(?:visible up to|already acknowledged or returned was) ([0-9]+)\b`)
+	unorderedOpPattern = lazyPattern(`operation ([a-z]+) ([0-9]+)\b.* \(time ([0-9]+) to [0-9]+\) cannot follow`)
+	observedEndPattern = lazyPattern(`(?:visible up to|already acknowledged or returned was) ([0-9]+)\b`)
 )
 
 // valueOf converts the two parts of a record's display name back to its value in the history.
@@ -42,7 +41,7 @@ func (t *Story) markConflicts() {
 	slices.SortStableFunc(ops, func(a, b *Op) int { return cmp.Compare(a.To, b.To) })
 	finding := Named(t.Result.Found)
 	found := conflictsByName(ops, finding)
-	if end := observedEndPattern.FindStringSubmatch(finding); end != nil {
+	if end := observedEndPattern().FindStringSubmatch(finding); end != nil {
 		found = conflictsByOrder(ops, finding, numbers([][]string{end})[0])
 	}
 	for _, op := range found {
@@ -64,13 +63,13 @@ func numbers(matches [][]string) (out []int64) {
 // conflictsByName finds the conflicting operations from the records and offsets that the finding names.
 func conflictsByName(ops []*Op, finding string) []*Op {
 	var records []uint64
-	for _, m := range recordName.FindAllStringSubmatch(finding, -1) {
+	for _, m := range recordName().FindAllStringSubmatch(finding, -1) {
 		records = append(records, valueOf(m[1], m[2]))
 	}
-	offsets := numbers(offsetPattern.FindAllStringSubmatch(finding, -1))
+	offsets := numbers(offsetPattern().FindAllStringSubmatch(finding, -1))
 	switch {
 	case len(records) > 0:
-		offsets = numbers(positionPattern.FindAllStringSubmatch(finding, -1))
+		offsets = numbers(positionPattern().FindAllStringSubmatch(finding, -1))
 		first := firstObserver(ops, records[0], offsets)
 		if len(records) > 1 {
 			return []*Op{first, firstObserver(ops, records[1], offsets)}
@@ -86,7 +85,7 @@ func conflictsByName(ops []*Op, finding string) []*Op {
 // offset end.
 func conflictsByOrder(ops []*Op, finding string, end int64) []*Op {
 	var last *Op
-	if m := unorderedOpPattern.FindStringSubmatch(finding); m != nil {
+	if m := unorderedOpPattern().FindStringSubmatch(finding); m != nil {
 		at := numbers([][]string{m[1:], m[2:]})
 		i := slices.IndexFunc(ops, func(o *Op) bool {
 			return string(o.Op) == m[1] && o.Offset == at[0] && o.Call <= at[1] && at[1] <= o.Return

@@ -2,7 +2,6 @@ package shrink
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"odradek/sim"
@@ -11,10 +10,10 @@ import (
 // A client retries without telling its application, so the history has neither rejections nor retries. These patterns
 // find them in the trace.
 var (
-	produceRequest = regexp.MustCompile(`^> Request (conn=\d+ corr=\d+) Produce v=\d+ client="(c\d+)" (.*)`)
-	producedBatch  = regexp.MustCompile(`(\S+)\[[^\]]* n=(\d+) size=\d+ (crc=\w+)(?:[^\]]* seq=(\d+))?`)
-	produceReply   = regexp.MustCompile(`(?m)^Reply (conn=\d+ corr=\d+) Produce (.*)`)
-	produceResult  = regexp.MustCompile(`(\S+)([!@])(\S+)`)
+	produceRequest = lazyPattern(`^> Request (conn=\d+ corr=\d+) Produce v=\d+ client="(c\d+)" (.*)`)
+	producedBatch  = lazyPattern(`(\S+)\[[^\]]* n=(\d+) size=\d+ (crc=\w+)(?:[^\]]* seq=(\d+))?`)
+	produceReply   = lazyPattern(`(?m)^Reply (conn=\d+ corr=\d+) Produce (.*)`)
+	produceResult  = lazyPattern(`(\S+)([!@])(\S+)`)
 )
 
 // sentBatch is one batch over all attempts to write it.
@@ -46,8 +45,8 @@ func (a *attempts) hear(at sim.Time, node, entry string) {
 	if a.batches == nil {
 		a.batches, a.inFlight = map[string]*sentBatch{}, map[string]*sentBatch{}
 	}
-	if request := produceRequest.FindStringSubmatch(entry); request != nil {
-		for _, m := range producedBatch.FindAllStringSubmatch(request[3], -1) {
+	if request := produceRequest().FindStringSubmatch(entry); request != nil {
+		for _, m := range producedBatch().FindAllStringSubmatch(request[3], -1) {
 			client, partition := request[2], m[1]
 			b := a.batch(client, partition, m[3], m[4])
 			a.inFlight[node+request[1]+partition] = b
@@ -57,8 +56,8 @@ func (a *attempts) hear(at sim.Time, node, entry string) {
 			}
 		}
 	}
-	for _, reply := range produceReply.FindAllStringSubmatch(entry, -1) {
-		for _, m := range produceResult.FindAllStringSubmatch(reply[2], -1) {
+	for _, reply := range produceReply().FindAllStringSubmatch(entry, -1) {
+		for _, m := range produceResult().FindAllStringSubmatch(reply[2], -1) {
 			key := node + reply[1] + m[1]
 			switch b := a.inFlight[key]; {
 			case b == nil:

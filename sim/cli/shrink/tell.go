@@ -88,7 +88,12 @@ type Op struct {
 	Clash    bool // the finding is about what it says
 }
 
-var partitionName = regexp.MustCompile(`\b(t[0-9]+|churn)-[0-9]+\b`)
+// lazyPattern compiles a regular expression at its first use, so that it does not delay the start of every command.
+func lazyPattern(text string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
+}
+
+var partitionName = lazyPattern(`\b(t[0-9]+|churn)-[0-9]+\b`)
 
 // Tell runs what is left once more, and writes down what happens.
 func (s *Search) Tell() *Story {
@@ -98,7 +103,7 @@ func (s *Search) Tell() *Story {
 	cfg.Edit, cfg.Record = &s.Edit, record
 	cfg.Trace = t.hear
 	t.Result = s.run(cfg)
-	t.Part = partitionName.FindString(t.Result.Found)
+	t.Part = partitionName().FindString(t.Result.Found)
 	t.enter(record)
 	t.Lines = append(t.Lines, t.attempts.lines(t.Part)...)
 	if t.Part != "" {
