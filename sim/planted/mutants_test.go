@@ -39,20 +39,20 @@ func TestMutantLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer again.file.Close()
-	if !reflect.DeepEqual(again.results, l.results) || again.results[1] != alive || again.counted() != 2 || !again.has(2) || again.has(5) {
+	if !reflect.DeepEqual(again.results, l.results) || again.results[1] != alive || again.counted() != 3 ||
+		!again.has(2) || again.has(5) {
 		t.Errorf("%+v", again.results)
 	}
 	if got := again.again(1000); !reflect.DeepEqual(got, []int{1}) || len(again.again(250)) > 0 {
 		t.Errorf("tried again with 1000 seeds: %v; with 250: %v", got, again.again(250))
 	}
-	want := alive.line() + "\n2 mutants reached by seeds: 1 killed, 1 survived; in addition, 1 were not reached by " +
-		"any seed, 2 did not compile and 0 had no visible effect\nkilled: 50.0 % of " +
-		"reached mutants, 33.3 % of all\n"
+	want := alive.line() + "\n3 mutants: 1 killed, 1 survived, 0 changed no run, 1 were not reached; 2 others did " +
+		"not compile\nkilled: 33.3 % of all, 50.0 % of those that changed a run\n"
 
 	if got := again.summary(200); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	if got := again.summary(1); !strings.Contains(got, "\n1 mutants reached by seeds: 1 killed, 0 survived") {
+	if got := again.summary(1); !strings.Contains(got, "\n1 mutants: 1 killed, 0 survived") {
 		t.Errorf("of the first alone: %s", got)
 	}
 	if _, err := openMutantLog(f, fingerprint([]mutant{{path: "b.go", line: 1}})); err == nil ||
