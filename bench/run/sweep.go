@@ -132,7 +132,8 @@ func attempt(ctx context.Context, o *Options, c cell.Cell, r *Record) (err error
 	cfg := load.Config{Cell: c, Topic: topic, Leaders: leaders, Warmup: o.Plan.Warmup, Length: o.Plan.Length, Workers: o.Plan.Workers,
 		Poisson: o.Plan.Poisson, Spin: o.Plan.Spin, Seed: o.Plan.Seed, ValuesMax: valuesMax, Records: o.Records}
 	if !o.Uncalibrated {
-		if r.Machine, err = measure.Calibrate(o.Scratch); err != nil {
+		r.Machine, err = measure.Calibrate(o.Scratch)
+		if err != nil {
 			return fmt.Errorf("calibration: %w", err)
 		}
 	}

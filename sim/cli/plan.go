@@ -96,7 +96,8 @@ func (f *flags) plan(cmd *cobra.Command) (_ plan, err error) {
 	}
 	seeds := &search.Range{Last: math.MaxUint64}
 	if f.seeds != "" {
-		if seeds.First, seeds.Last, err = parseSeeds(f.seeds); err != nil {
+		seeds.First, seeds.Last, err = parseSeeds(f.seeds)
+		if err != nil {
 			return nil, err
 		}
 	}

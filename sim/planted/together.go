@@ -62,7 +62,8 @@ func newSimulators(t *tree, bugs []bug, dir string) (s *simulators, err error) {
 		return nil, err
 	}
 	s.sum = fmt.Sprintf("%x", sum.Sum(nil)[:8])
-	if s.dir, err = filepath.Abs(dir); err != nil {
+	s.dir, err = filepath.Abs(dir)
+	if err != nil {
 		return nil, err
 	}
 	return s, os.MkdirAll(s.dir, 0o755)

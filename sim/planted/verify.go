@@ -29,10 +29,12 @@ func verifyAll(ctx context.Context, out io.Writer, t *tree, all, selected []bug,
 	if f.keep == "" {
 		all = selected
 	}
-	if x.simulators, err = newSimulators(t, all, cmp.Or(f.keep, t.root)); err != nil {
+	x.simulators, err = newSimulators(t, all, cmp.Or(f.keep, t.root))
+	if err != nil {
 		return err
 	}
-	if x.recorded, err = readPage(t.from); err != nil {
+	x.recorded, err = readPage(t.from)
+	if err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)

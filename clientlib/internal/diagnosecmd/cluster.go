@@ -83,7 +83,8 @@ func (o *Options) readStore(ctx context.Context, s *diagnosis.Store, brokers []c
 			continue
 		}
 		if p.Topic != last.Topic {
-			if last.Compacted, err = tiercmd.IsCompacted(ctx, o.Client.Admin(), p.Topic); err != nil {
+			last.Compacted, err = tiercmd.IsCompacted(ctx, o.Client.Admin(), p.Topic)
+			if err != nil {
 				return err
 			}
 		}

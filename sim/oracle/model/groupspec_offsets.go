@@ -202,7 +202,8 @@ func (r *groupRequest) commitInTransaction() {
 		if len(pairs) == 0 || b.ProducerEpoch != q.ProducerEpoch || !slices.EqualFunc(pairs, written, bytes.Equal) {
 			continue
 		}
-		if now.c.verified = append(now.c.verified, b.BaseOffset); !r.wrote { // or a retry has the same offsets
+		now.c.verified = append(now.c.verified, b.BaseOffset)
+		if !r.wrote { // or a retry has the same offsets
 			r.c, r.g, r.needs, r.wrote = now.c, now.g, b.NextOffset(), true
 			r.acceptNow(nil)
 		}

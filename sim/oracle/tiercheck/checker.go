@@ -274,7 +274,8 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 			e, ids = &producer.Entry{ID: b.ProducerID}, append(ids, b.ProducerID)
 			want[b.ProducerID] = e
 		}
-		if e.Epoch, e.Open = b.ProducerEpoch, !b.Control() && b.IsTransactional(); b.Control() {
+		e.Epoch, e.Open = b.ProducerEpoch, !b.Control() && b.IsTransactional()
+		if b.Control() {
 			e.Count = 0
 		} else {
 			e.Count, e.Batches[0].LastSequence = 1, b.LastSequence()
