@@ -107,15 +107,16 @@ func (d *diagnosis) fullDisk(p *Problem) {
 }
 
 func (d *diagnosis) nodeDown(p *Problem) {
-	next := option("examine", "", manual("if the machine is lost, set up another with the same configuration"),
-		d.examine(p.Node))
+	next := option("examine", "", manual("if the node is running, check its network and max.connections; "+
+		"if the machine is lost, set up another with the same configuration"), d.examine(p.Node))
 	if d.isLocal(p.Node) {
 		if !d.Node.Running {
 			return // its files have the better finding
 		}
 		next = option("wait", "", manual("the node is running: read its log, and check its network"), d.wait())
 	}
-	d.add("node-down", "broker-down", p.Text, "the replicas on the other nodes", next)
+	d.add("node-down", "broker-down", p.Text,
+		"only partitions with an in-sync replica on another node; the others need this node's disks, so keep them", next)
 }
 
 // pausedDeletions is the last finding of a recovery, because retention may delete what an earlier step needs.
