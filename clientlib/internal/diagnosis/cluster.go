@@ -116,7 +116,8 @@ func (d *diagnosis) nodeDown(p *Problem) {
 		next = option("wait", "", manual("the node is running: read its log, and check its network"), d.wait())
 	}
 	d.add("node-down", "broker-down", p.Text,
-		"only partitions with an in-sync replica on another node; the others need this node's disks, so keep them", next)
+		"only partitions with an in-sync replica on another node; the others need this node's disks, so keep them",
+		next)
 }
 
 // pausedDeletions is the last finding of a recovery, because retention may delete what an earlier step needs.
