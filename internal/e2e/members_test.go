@@ -92,6 +92,7 @@ type groupChecker struct {
 	committed        map[int32]int64       // the highest acknowledged commit
 	committedBy      map[int32]*member     // the member that made that commit
 	attemptedCommits map[int32]map[int64]bool
+	rewinds          map[int32]map[int64]bool // acknowledged commits of kafka-go below another member's reads
 	starts           []readStart
 	problems         []string
 	readsBelowCommit map[readStart]string // reads below a committed offset; allowed only if the member had expired
@@ -129,7 +130,7 @@ func newGroupChecker(t *testing.T, brokers []string, topic, group string) *group
 	g := &groupChecker{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{},
 		read: map[int32]map[int64]bool{}, newest: map[int32]timedOffset{}, committed: map[int32]int64{},
 		committedBy: map[int32]*member{}, attemptedCommits: map[int32]map[int64]bool{},
-		readsBelowCommit: map[readStart]string{}}
+		rewinds: map[int32]map[int64]bool{}, readsBelowCommit: map[readStart]string{}}
 	t.Cleanup(func() {
 		for _, m := range g.members {
 			m.kill()
@@ -224,6 +225,9 @@ func (g *groupChecker) handleLine(m *member, line string) {
 				delete(g.readsBelowCommit, b)
 			}
 		}
+		if m.client == "kafka-go" && offset <= g.newest[p].offset { // see committedLate
+			addToSet(g.rewinds, p, offset)
+		}
 		if offset > g.committed[p] {
 			g.committed[p], g.committedBy[p] = offset, m
 		}
@@ -234,7 +238,15 @@ func (g *groupChecker) handleLine(m *member, line string) {
 // current record in the next generation, even if the partition has moved. Apache Kafka accepts that commit too.
 func (g *groupChecker) committedLate(m *member, p int32, offset int64) bool {
 	committer := g.committedBy[p]
-	return committer.client == "kafka-go" && (committer == m || offset == g.committed[p]-1)
+	return g.rewinds[p][offset] || committer.client == "kafka-go" && (committer == m || offset == g.committed[p]-1)
+}
+
+// reachedEnd reports whether the group has committed the end of a partition. A late commit of kafka-go can overwrite
+// that commit, and no further record then makes a member commit again.
+func (g *groupChecker) reachedEnd(p int32, stored, end int64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return stored == end || g.committed[p] == end && g.rewinds[p][stored]
 }
 
 func addToSet(m map[int32]map[int64]bool, p int32, offset int64) {
@@ -381,7 +393,7 @@ func (g *groupChecker) finish(c *kgo.Client, exact bool) {
 		}
 		behind = ""
 		for p, end := range ends { // any order: used only in a message
-			if o, _ := fetched.Lookup(g.topic, p); err != nil || o.At != end.Offset {
+			if o, _ := fetched.Lookup(g.topic, p); err != nil || !g.reachedEnd(p, o.At, end.Offset) {
 				behind += fmt.Sprintf(" %d: %d of %d", p, o.At, end.Offset)
 			}
 		}
