@@ -280,6 +280,9 @@ func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error
 		hint = "this broker does not support mirrors: set mirror.sources.dir on all nodes and restart them (Apache " +
 			"Kafka can only be the source of a mirror)"
 	}
+	if key == api.ManageIceberg {
+		hint = "this broker does not write Iceberg tables: set iceberg.url on all brokers and restart them"
+	}
 	if served, ok := p.link.versions[int16(key)]; ok {
 		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",
 			served[0], served[1], most)

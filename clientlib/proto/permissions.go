@@ -87,7 +87,7 @@ func requiredPermissions(name string) []request.Need {
 	if name == ChangeTierOp {
 		return request.Lookup(api.ManageTier).Needs[1:]
 	}
-	for _, r := range slices.Concat(api.Served, api.TierServed, api.MirrorServed) {
+	for _, r := range slices.Concat(api.Served, api.TierServed, api.MirrorServed, api.IcebergServed) {
 		if spec := request.Lookup(r.Key); spec != nil && strings.EqualFold(r.Name, name) {
 			return spec.Needs
 		}

@@ -58,7 +58,7 @@ func TestKeysAreKafkas(t *testing.T) {
 	}
 	differ["follower.fetch.last.tiered.offset.enable"] = "a new replica copies about one segment"
 	ourFamilies := []string{"authorizer.groups.", "backup.", "http.proxy.", "mirror.", "schema.registry.", "tier.",
-		"topic.policy."}
+		"topic.policy.", "iceberg."}
 	kafkas := map[string][]string{}
 	for line := range strings.Lines(kafkaKeys) {
 		if fields := strings.Fields(line); len(fields) > 1 {

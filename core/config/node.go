@@ -163,7 +163,8 @@ type Node struct {
 
 	Tier Tier
 
-	Mirror Mirror
+	Mirror  Mirror
+	Iceberg Iceberg
 
 	topicDefaults   values              // read once: every topic begins with them
 	ownDefaults     values              // what they are without the metadata log
@@ -234,7 +235,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.readTransactions(&v)
 	n.readShares(&v)
 	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry, n.readTier,
-		n.readMirror} {
+		n.readMirror, n.readIceberg} {
 		if err := read(&v); err != nil {
 			return nil, err
 		}

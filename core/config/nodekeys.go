@@ -721,7 +721,7 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "schema.registry.yield.group", Type: String, Default: "schema-registry", Internal: true,
 		Doc: "Leader election group of another schema registry that uses the same topic. While this group has " +
 			"members, the built-in registry is read-only. An empty value disables the check."},
-}, groupSourceKeys, tierKeys, mirrorKeys)
+}, groupSourceKeys, tierKeys, mirrorKeys, icebergKeys)
 
 // StandardAuthorizer is the one class that authorizer.class.name may name: what it does is done here.
 const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"

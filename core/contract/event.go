@@ -64,6 +64,7 @@ const (
 	EvMended                            // Stream, Mended
 	EvReceiving                         // Call: its answer is arriving slowly; only on LaneQuorum
 	EvTier                              // Job, Tier
+	EvTableHold                         // TableHold
 )
 
 // Event is one input of the core: plain data, printed by Append as one stable line. Two events are equal when their lines are.
@@ -94,6 +95,7 @@ type Event struct {
 	Frame      record.FrameID // pooled buffer that the records in Answer alias
 	Sound      bool           // the lane has checked the CRCs of the batches in Answer, and all are right
 	Tier       *TierDone
+	TableHold  *TableHold
 }
 
 // Pooled returns the buffer that an event's batches alias, of which whoever brings the event has a reference; NoFrame: there is none. The core keeps nothing of it but

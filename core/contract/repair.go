@@ -110,6 +110,8 @@ func (ev *Event) printUpkeep(l *line) {
 		ev.Moved.print(l, ev.Stream)
 	case EvScrubbed:
 		ev.Scrubbed.print(l, ev.Stream)
+	case EvTableHold:
+		ev.TableHold.print(l)
 	default:
 		ev.Mended.print(l, ev.Stream)
 	}

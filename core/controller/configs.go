@@ -58,6 +58,9 @@ func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterC
 		if problem == nil && !byMirror {
 			problem = cmp.Or(checkReadOnlyConfigs(img, made), checkConfigPolicy(policy, img, made))
 		}
+		if problem == nil {
+			problem = checkIceberg(img, asked.ResourceName, records, made)
+		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message
 		} else if !req.ValidateOnly {
@@ -84,6 +87,9 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, changes, len(records))
 		if problem == nil {
 			problem = cmp.Or(checkReadOnlyConfigs(img, made), checkConfigPolicy(policy, img, made))
+		}
+		if problem == nil {
+			problem = checkIceberg(img, asked.ResourceName, records, made)
 		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message

@@ -227,6 +227,9 @@ func (s *State) createMirrored(img *image.Image, m *mirror.Mirror, create *kmsg.
 	}
 	var created kmsg.CreateTopicsResponseTopic
 	records, p := s.createTopic(img, create, &created, 0)
+	if p == nil {
+		p = checkIceberg(img, create.Topic, nil, records)
+	}
 	if p != nil {
 		return nil, p
 	}

@@ -26,6 +26,9 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 		if p == nil {
 			p = checkPolicy(policy, img, asked.Topic, made)
 		}
+		if p == nil {
+			p = checkIceberg(img, asked.Topic, nil, made)
+		}
 		if counts[asked.Topic] > 1 {
 			made, p = nil, problem(errcode.InvalidRequest, "Duplicate topic name.")
 			counts[asked.Topic] = 0

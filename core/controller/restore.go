@@ -117,7 +117,7 @@ func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tie
 	if p == nil && s.Config.IgnoreCase {
 		p = checkCase(img, earlier, t.Name)
 	}
-	if p = cmp.Or(p, checkRestore(t)); p != nil {
+	if p = cmp.Or(p, checkRestore(t), checkIceberg(img, t.Name, earlier, records)); p != nil {
 		return nil, p
 	}
 	for _, r := range records {

@@ -68,6 +68,9 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		if problem == nil {
 			problem = checkPolicy(policy, img, t.Topic, made)
 		}
+		if problem == nil {
+			problem = checkIceberg(img, t.Topic, records, made)
+		}
 		if counts[t.Topic] > 1 {
 			made, problem = nil, &Problem{errcode.InvalidRequest, "Duplicate topic name."}
 			counts[t.Topic] = 0

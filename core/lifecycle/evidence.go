@@ -30,6 +30,10 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 		req.Features = append(req.Features,
 			kmsg.BrokerRegistrationRequestFeature{Name: mirror.LowestProducerFeature, MaxSupportedVersion: 1})
 	}
+	if l.Config.Iceberg.URL != "" {
+		req.Features = append(req.Features,
+			kmsg.BrokerRegistrationRequestFeature{Name: controller.WritesIceberg, MaxSupportedVersion: 1})
+	}
 	if l.ValidatesSchemas {
 		req.Features = append(req.Features,
 			kmsg.BrokerRegistrationRequestFeature{Name: controller.ValidatesSchemas, MaxSupportedVersion: 1})

@@ -169,6 +169,8 @@ func complete(ev *contract.Event) bool {
 		return ev.Mended != nil
 	case contract.EvTier:
 		return ev.Tier != nil
+	case contract.EvTableHold:
+		return ev.TableHold != nil
 	}
 	return true
 }

@@ -30,7 +30,8 @@ func (h *Host) expiredLocally(p *partitionState) record.Offset {
 	if !pointer.Empty() && (pointer.MaxTimestamp >= h.cutoff(p) || pointer.Oldest.Time >= h.cutoff(p)) {
 		limits.Ms = -1
 	}
-	if start := rep.Expired(limits, h.Now.Wall, rep.HighWatermark()); start > rep.Start && start >= pointer.End {
+	end := min(rep.HighWatermark(), h.replica.HoldLimit(rep))
+	if start := rep.Expired(limits, h.Now.Wall, end); start > rep.Start && start >= pointer.End {
 		return start
 	}
 	return 0
@@ -41,6 +42,7 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 	rep := p.rep
 	job := &contract.TierJob{Kind: contract.TierExpire, Pointer: h.pointerForNextManifest(rep), Before: math.MinInt64}
 	pointer, oldest := &job.Pointer, rep.Pointer.Oldest
+	limit := h.replica.HoldLimit(rep)
 	switch {
 	case p.lead.diverged:
 		job.Pointer, job.All = rep.Pointer, true
@@ -49,6 +51,7 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 		return job
 	case oldest == tier.Oldest{}:
 		return nil
+	case oldest.End > limit: // the Iceberg table lacks some of its records
 	case pointer.Tiered && !h.DeletionsPaused():
 		// Only committed objects count, and each offset counts once (KAFKA-17062).
 		if rep.Retention.Bytes >= 0 {
@@ -58,6 +61,9 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 			job.Excess = 0
 		}
 		job.Before = h.cutoff(p)
+		if limit != replica.NoHold {
+			job.Offset = limit
+		}
 	}
 	deleted := oldest.End <= pointer.LogStart
 	if !deleted && oldest.Time >= job.Before && oldest.Bytes > job.Excess ||

@@ -34,6 +34,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(),
 			readOnly},
 		loggedHangingOffset: record.NoOffset, Superseded: superseded, tierState: inStore}
+	l.configureHold(rep)
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // the previous process may have left entries in any file

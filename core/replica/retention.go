@@ -40,7 +40,7 @@ func (l *Logs) deleteOldSegments(rep *Replica) {
 		l.DeletionsPaused() {
 		return
 	}
-	start, rest, ok := rep.Expires(l.Now.Wall)
+	start, rest, ok := rep.ExpiresBelow(l.HoldLimit(rep), l.Now.Wall)
 	if !ok {
 		return
 	}

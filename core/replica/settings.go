@@ -45,6 +45,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 		return false
 	}
 	rep.configs, rep.defaults, rep.readOnly = set, defaults, readOnly
+	l.configureHold(rep)
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
 	rep.MaxBatch = cfg.Policy.MaxMessageBytes
 	rep.configureStored(defaults, rep.Topic, &cfg)

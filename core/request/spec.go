@@ -49,7 +49,7 @@ const memberLightBytes = 4 << 10
 // specs holds all Specs, at the positions that specIndex returns.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
-	streamsGroupSpecs, tierSpecs, mirrorSpecs)
+	streamsGroupSpecs, tierSpecs, mirrorSpecs, icebergSpecs)
 
 func makeIndex(families ...[]*Spec) []*Spec {
 	all := slices.Concat(families...)

@@ -75,7 +75,7 @@ func hasSeveralParts(s *Spec) bool {
 func TestEveryServedKeyHasACompleteSpec(t *testing.T) {
 	unserved := collect(func(s *Spec) (*Spec, bool) { return s, true })
 	for _, row := range slices.Concat(api.Served, api.ByController, api.TierServed, api.TierByController,
-		api.MirrorServed) {
+		api.MirrorServed, api.IcebergServed) {
 		delete(unserved, row.Key)
 		if s := Lookup(row.Key); s == nil {
 			t.Errorf("%s has no Spec: declare one and add it to the list of its family", row.Name)

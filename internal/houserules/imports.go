@@ -37,7 +37,7 @@ var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "ne
 // in this list.
 var coreBasePackages = []string{
 	"core/errcode", "core/fault", "core/record", "core/stream", "core/api", "core/coder", "core/streams",
-	"core/group/records", "core/limit", "core/tier", "core/mirror",
+	"core/group/records", "core/limit", "core/tier", "core/mirror", "core/icebergmsg",
 	"core/group/progress", "core/prng", "core/mask", "core/timer", "core/image", "core/config", "core/access",
 	"core/security", "core/quota", "core/producer", "core/evidence", "core/contract", "core/coordinator",
 	"core/tier/tiermsg", "core/request", "core/demotion",

@@ -69,7 +69,8 @@ func (c *Conn) apiVersions(version int16, body []byte, env *Env) (*kmsg.ApiVersi
 		}
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
-	for _, r := range slices.Concat(api.TierTable(control, env.Tier), api.MirrorTable(control, env.Mirrors)) {
+	for _, r := range slices.Concat(api.TierTable(control, env.Tier), api.MirrorTable(control, env.Mirrors),
+		icebergAPIs(control, env)) {
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
 	if _, ok := api.Tagged(&asked.UnknownTags, api.TagConditionalAppend); ok && !control {

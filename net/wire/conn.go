@@ -65,6 +65,7 @@ type Env struct {
 	Telemetry  bool               // Local serves the telemetry requests
 	Tier       bool               // the broker has a tier.url
 	Mirrors    bool               // the node has mirror.sources.dir, or the cluster uses mirrors
+	Iceberg    bool               // the node has iceberg.url
 	Withdrawn  bool               // Image is outdated, so clients must get metadata from other brokers
 }
 

@@ -38,6 +38,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		ClusterID:  view.ClusterID,
 		Tier:       view.Config.Tier.URL != "",
 		Mirrors:    view.Config.Mirror.Dir != "" || view.Image.Feature(mirror.Feature) > 0,
+		Iceberg:    view.Config.Iceberg.URL != "",
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
 			query.ImplyExtensions(r.Body, r.ClientID)
 			return query.Answer(view, r.Body, r.Reached())

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/icebergmsg"
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -75,7 +76,7 @@ func FuzzMirrorMessages(f *testing.F) {
 	})
 }
 
-func TestMirrorPermissions(t *testing.T) {
+func TestMirrorAndIcebergPermissions(t *testing.T) {
 	var acls []image.Record
 	for i, op := range []kmsg.ACLOperation{kmsg.ACLOperationDescribe, kmsg.ACLOperationAlter,
 		kmsg.ACLOperationClusterAction} {
@@ -92,10 +93,15 @@ func TestMirrorPermissions(t *testing.T) {
 		{&mirror.DescribeRequest{Probe: 1}, []string{"ALTER"}},
 		{&mirror.AlterRequest{}, []string{"ALTER"}},
 		{&mirror.AppendRequest{}, []string{"CLUSTER_ACTION"}},
+		{&icebergmsg.Request{Action: icebergmsg.Status}, []string{"DESCRIBE", "ALTER"}},
+		{&icebergmsg.Request{Action: icebergmsg.Verify, Topic: "a", Job: 1}, []string{"ALTER"}},
+		{&icebergmsg.Request{Action: icebergmsg.PlanResume}, []string{"ALTER"}},
+		{&icebergmsg.Request{Action: icebergmsg.Resume}, []string{"ALTER"}},
 	} {
 		for _, user := range []string{"nobody", "DESCRIBE", "ALTER", "CLUSTER_ACTION"} {
 			for _, enabled := range []bool{false, true} {
-				env := &Env{Image: img, Mirrors: enabled, Rules: access.NewRules(&access.Settings{}, img, true)}
+				env := &Env{Image: img, Mirrors: enabled, Iceberg: enabled,
+					Rules: access.NewRules(&access.Settings{}, img, true)}
 				subject := access.Subject{Principal: access.Principal{Type: "User", Name: user}, Host: "10.0.0.1"}
 				v, _ := NewConn(Info{Subject: subject}).Frame(env, frameOf(1, c.req))
 				if v.Submit != (enabled && slices.Contains(c.allowed, user)) {

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/contract"
+	"odradek/core/icebergmsg"
 	"odradek/core/record"
 	"odradek/core/request"
 )
@@ -52,7 +53,7 @@ func HasNodeClientID(f Frame) bool {
 func HasServiceClientID(f Frame) bool {
 	id := readHeader(&cursor{b: f.Data}, false)
 	switch string(id) {
-	case "odradek-lag", "odradek-schema-registry", "odradek-healing", "odradek-mirror":
+	case "odradek-lag", "odradek-schema-registry", "odradek-healing", "odradek-mirror", icebergmsg.ClientID:
 		return true
 	}
 	return HasNodeClientID(f) && bytes.HasSuffix(id, []byte(contract.LaneDeadLetters.String()))

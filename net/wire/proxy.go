@@ -18,7 +18,7 @@ func DecodeRequest(frame []byte) (correlation int32, clientID string, req kmsg.R
 	key, version, correlation := api.Key(c.i16()), c.i16(), c.i32()
 	served, ok := api.Lookup(key)
 	if !ok {
-		served, ok = api.Find(slices.Concat(api.TierServed, api.MirrorServed), key)
+		served, ok = api.Find(slices.Concat(api.TierServed, api.MirrorServed, api.IcebergServed), key)
 	}
 	if c.err != nil || !ok || version < max(served.Min, served.Refused) || version > served.Max {
 		return 0, "", nil, NotServedError(fmt.Sprintf("API %v version %d is not supported", key, version))

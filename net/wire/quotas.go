@@ -48,7 +48,7 @@ func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
 		return
 	}
 	who, ok := Metered(v.Request)
-	if !ok {
+	if !ok || c.isTableWriter(env, v.Request) {
 		return
 	}
 	v.slot.bill = quotaCharge{env.Quotas, env.Meter, who, int64(len(f.Data)) + 4}

@@ -15,6 +15,9 @@ func (c *Conn) served(env *Env, key api.Key) (api.Range, bool) {
 	if r, ok := api.Find(api.MirrorTable(c.info.Control, env != nil && env.Mirrors), key); ok {
 		return r, true
 	}
+	if r, ok := api.Find(icebergAPIs(c.info.Control, env), key); ok {
+		return r, true
+	}
 	return api.Find(api.TierTable(c.info.Control, env != nil && env.Tier), key)
 }
 

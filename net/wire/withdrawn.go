@@ -18,7 +18,7 @@ func servedWhileWithdrawn(key api.Key) bool {
 	case api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.Produce, api.Fetch, api.ListOffsets,
 		api.OffsetForLeaderEpoch, api.ShareFetch, api.ShareAcknowledge, api.WriteTxnMarkers, api.DescribeProducers,
 		api.DeleteRecords, api.DescribeLogDirs, api.DescribeConfigs, api.ListGroups, api.ListTransactions,
-		api.DescribeMirrors, api.ManageTier:
+		api.DescribeMirrors, api.ManageTier, api.ManageIceberg:
 		return true
 	}
 	return hasOneCoordinator(key)

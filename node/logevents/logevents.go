@@ -23,7 +23,7 @@ type Event struct {
 }
 
 var events = slices.Concat(stateEvents, tierEvents, nodeEvents, configEvents, storageEvents, securityEvents,
-	registryEvents, mirrorEvents, healingEvents, debugEvents)
+	registryEvents, mirrorEvents, healingEvents, icebergEvents, debugEvents)
 
 // Find returns the event of a msg value.
 func Find(msg string) (Event, bool) {

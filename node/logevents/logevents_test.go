@@ -55,6 +55,7 @@ func TestPage(t *testing.T) {
 		{"Schema registry and HTTP listeners", registryEvents},
 		{"Cluster mirroring", mirrorEvents},
 		{"Self-healing", healingEvents},
+		{"Iceberg tables", icebergEvents},
 		{"Log levels and debug output", debugEvents},
 	} {
 		page += "\n## " + section.title + "\n\n| `msg` | Level | Logger | Fields | Meaning | Action |\n" +

@@ -43,7 +43,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		*min.insync.replicas *.expiration.ms transaction.partition.verification.enable *cleanup.policy log.scrub.days
 		*unclean.leader.election.enable *message.timestamp.type *compression.type *remote.copy.lag.* *.min.isr
 		*.replication.factor log.deletion.paused errors.deadletterqueue.* share.* odradek.share.* streams.*
-		broker.demoted topic.policy.*`},
+		broker.demoted topic.policy.* iceberg.* odradek.iceberg.*`},
 	{"they are synonyms of properties that are drawn", `log.*.hours log.retention.minutes log.flush.scheduler.*`},
 	{"gap: the workloads or the oracles do not support another value",
 		`allow.everyone.if.no.acl.found delete.topic.enable group.coordinator.rebalance.protocols log.cleaner.enable
@@ -100,6 +100,12 @@ func drawValue(rng *prng.Source, k *config.Key) string {
 	return strconv.FormatInt(min(max(Pick(rng, least, value), k.Min), cmp.Or(k.Max, math.MaxInt64)), 10)
 }
 
+// seededKeys omits the properties of Iceberg tables. Every property in a table consumes random numbers even if it is
+// never set, so including them would change the runs of the planted bugs' recorded seeds.
+func seededKeys(table []config.Key) []config.Key {
+	return slices.DeleteFunc(slices.Clone(table), func(k config.Key) bool { return config.IcebergKey(k.Name) })
+}
+
 // generateTableSettings sets a random subset of the broker properties that the run's features have left alone. It
 // skips a value that conflicts with another property.
 func generateTableSettings(rng *prng.Source, o *Options) {
@@ -109,8 +115,9 @@ func generateTableSettings(rng *prng.Source, o *Options) {
 		entries = append(entries, config.Entry(s))
 	}
 	oneIn := Pick(rng, 6, 12, 40)
-	for i := range config.NodeKeys {
-		k := &config.NodeKeys[i]
+	keys := seededKeys(config.NodeKeys)
+	for i := range keys {
+		k := &keys[i]
 		if rng.IntN(oneIn) > 0 || o.has(k.Name) || whyNotDrawn(k) != "" {
 			continue
 		}
@@ -125,7 +132,7 @@ func generateTableSettings(rng *prng.Source, o *Options) {
 // addConfigChanges draws the properties that an operator sets on the clients' topics and consumer groups.
 func addConfigChanges(rng *prng.Source, o *Options) {
 	for count := Between(rng, 3, 12); len(o.Changes) < count; {
-		c, table := ConfigChange{Name: Pick(rng, o.Topics...).Name}, config.TopicKeys
+		c, table := ConfigChange{Name: Pick(rng, o.Topics...).Name}, seededKeys(config.TopicKeys)
 		if teams := len(o.Groups.Teams); teams > 0 && rng.IntN(3) == 0 {
 			c, table = ConfigChange{Group: true, Name: fmt.Sprint("crew", rng.IntN(teams))}, config.GroupKeys()
 		}

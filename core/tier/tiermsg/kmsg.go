@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/icebergmsg"
 	"odradek/core/mirror"
 )
 
@@ -16,6 +17,8 @@ func RequestForKey(key api.Key) kmsg.Request {
 		return &ManageTierRequest{}
 	case api.RestoreBackup:
 		return &RestoreBackupRequest{}
+	case api.ManageIceberg:
+		return &icebergmsg.Request{}
 	}
 	if req := mirror.RequestForKey(key); req != nil {
 		return req

@@ -189,6 +189,15 @@ func TestUploadAfterAGap(t *testing.T) {
 	}
 }
 
+func TestExpireStopsAtAHeldOffset(t *testing.T) {
+	l := newUploadedLog(t, 7)
+	job := l.job(contract.TierExpire)
+	job.Excess, job.Offset = l.pointer.Bytes, 29
+	if l.commit(job); l.pointer.LogStart != 20 {
+		t.Fatalf("got %+v, want the log start 20", l.pointer)
+	}
+}
+
 func TestExpireBySize(t *testing.T) {
 	l := newUploadedLog(t, 7)
 	job, size := l.job(contract.TierExpire), l.pointer.Bytes/7
