@@ -16,7 +16,7 @@ var allowedImports = map[string][]string{
 	"net":             {"core", "disk/vfs"},
 	"node":            {"core", "disk", "net"},
 	"clientlib": {"core", "disk", "net", "node", "docs", "internal/testcluster", "internal/mirroring",
-		"internal/input/shell"},
+		"internal/input/shell", "internal/iceberg/columns", "internal/iceberg/values"},
 	"docs": {"core", "clientlib", "internal/testcluster"},
 	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring",
 		"internal/healing"},

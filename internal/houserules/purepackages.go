@@ -48,7 +48,8 @@ var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filec
 	"internal/mirroring/host", "internal/mirroring/metrics", "internal/healing/host"}
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
-var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability"}
+var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability",
+	"internal/iceberg/columns", "internal/iceberg/rows"}
 
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {

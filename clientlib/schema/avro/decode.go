@@ -49,6 +49,10 @@ type decoder struct {
 
 func (d *decoder) run(root *node) error {
 	d.value(root, 0)
+	return d.finish()
+}
+
+func (d *decoder) finish() error {
 	if d.Err == nil && len(d.rest) > 0 {
 		return fmt.Errorf("the payload continues after the Avro value (extra bytes: %d)", len(d.rest))
 	}
@@ -93,6 +97,41 @@ func (d *decoder) take(length int64) (data []byte) {
 	return data
 }
 
+func (d *decoder) boolean() bool {
+	data := d.take(1)
+	if d.Err == nil && data[0] > 1 {
+		d.fail(fmt.Errorf("the byte %d is not a boolean", data[0]))
+	}
+	return d.Err == nil && data[0] == 1
+}
+
+func (d *decoder) integer(n *node) int64 {
+	number := d.long()
+	if n.kind == kindInt && number != int64(int32(number)) {
+		d.fail(fmt.Errorf("%d is out of range for an int", number))
+	}
+	return number
+}
+
+func (d *decoder) text() []byte {
+	data := d.take(d.long())
+	if !utf8.Valid(data) {
+		d.fail(errors.New("the string is not UTF-8"))
+		return nil
+	}
+	return data
+}
+
+// blockCount reads the number of elements in the next block of an array or map.
+func (d *decoder) blockCount() int64 {
+	count := d.long()
+	if count < 0 { // the block's size in bytes follows
+		d.long()
+		return -count
+	}
+	return count
+}
+
 // choice reads the position of an enum symbol or a union branch.
 func (d *decoder) choice(n *node, count int) (int64, bool) {
 	i := d.long()
@@ -115,15 +154,9 @@ func (d *decoder) value(n *node, depth int) {
 	case kindNull:
 		d.emit("null")
 	case kindBoolean:
-		if data := d.take(1); d.Err == nil && data[0] > 1 {
-			d.fail(fmt.Errorf("the byte %d is not a boolean", data[0]))
-		} else if d.Err == nil {
-			d.emit(strconv.FormatBool(data[0] == 1))
-		}
+		d.emit(strconv.FormatBool(d.boolean()))
 	case kindInt, kindLong:
-		if number := d.long(); n.kind == kindInt && number != int64(int32(number)) {
-			d.fail(fmt.Errorf("%d is out of range for an int", number))
-		} else if d.printing {
+		if number := d.integer(n); d.printing {
 			d.out = strconv.AppendInt(d.out, number, 10)
 		}
 	case kindFloat, kindDouble:
@@ -199,11 +232,7 @@ func (d *decoder) record(n *node, depth int) {
 
 func (d *decoder) blocks(n *node, opening, closing string, depth int) {
 	d.emit(opening)
-	for count := d.long(); count != 0 && d.Err == nil; count = d.long() {
-		if count < 0 { // the block's size in bytes follows
-			count = -count
-			d.long()
-		}
+	for count := d.blockCount(); count != 0 && d.Err == nil; count = d.blockCount() {
 		for ; count != 0 && d.Err == nil; count-- {
 			if d.printing {
 				d.out = jsontree.AppendComma(d.out)
@@ -219,9 +248,7 @@ func (d *decoder) blocks(n *node, opening, closing string, depth int) {
 }
 
 func (d *decoder) string() {
-	if data := d.take(d.long()); !utf8.Valid(data) {
-		d.fail(errors.New("the string is not UTF-8"))
-	} else if d.printing {
+	if data := d.text(); d.printing {
 		d.out = jsontree.AppendString(d.out, string(data))
 	}
 }

@@ -34,6 +34,8 @@ type compiled struct {
 	// node.
 	invalid   error
 	undecided map[*node]error
+	// formats holds the format keywords, which the nodes lack so that they are not validated.
+	formats map[*node]string
 }
 
 func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error) {
@@ -63,8 +65,12 @@ func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error
 		}
 	}
 	nodes := reachable(roots)
+	c.formats = map[*node]string{}
 	for _, n := range nodes {
 		c.findUnusable(n, l.sources[n.Location])
+		if format, ok := l.sources[n.Location].keywords["format"].(string); ok {
+			c.formats[n] = format
+		}
 	}
 	c.prepare(nodes)
 	return c, nil

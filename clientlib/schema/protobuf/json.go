@@ -101,15 +101,22 @@ func (s *parsed) Decode(payload []byte, index []int) (_ []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	return c.print(descriptor, payload, protojson.MarshalOptions{})
+}
+
+// print converts a checked payload to JSON.
+func (c *checker) print(descriptor protoreflect.MessageDescriptor, payload []byte,
+	style protojson.MarshalOptions) ([]byte, error) {
 	if c.undeclaredGroups {
 		payload = c.delimitGroups(descriptor, payload)
 	}
 	message := dynamicpb.NewMessage(descriptor)
-	options := proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}
+	options := proto.UnmarshalOptions{Resolver: c.types, DiscardUnknown: true}
 	if err := options.Unmarshal(payload, message); err != nil {
 		return nil, cleanError(err)
 	}
-	text, err := protojson.MarshalOptions{Resolver: s.types}.Marshal(message)
+	style.Resolver = c.types
+	text, err := style.Marshal(message)
 	if err != nil {
 		return nil, cleanError(err)
 	}

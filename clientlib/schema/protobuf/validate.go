@@ -30,6 +30,8 @@ type checker struct {
 	decoding bool
 	// undeclaredGroups is set if the payload has a group where the schema has a message. See mayBeGroup.
 	undeclaredGroups bool
+	// unknownFields is set if the checker has skipped a field.
+	unknownFields bool
 }
 
 func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte, depth int) error {
@@ -54,6 +56,8 @@ func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte
 			}
 		} else if !c.decoding && !descriptor.ExtensionRanges().Has(number) {
 			return fmt.Errorf("the message %s has no field with the number %d", descriptor.FullName(), number)
+		} else {
+			c.unknownFields = true
 		}
 		if data = data[size:]; required.Len() > 0 && required.Has(number) {
 			seen[number] = true

@@ -1,0 +1,59 @@
+package rows
+
+import (
+	"fmt"
+
+	"odradek/internal/iceberg/columns"
+	"odradek/internal/iceberg/datafile"
+	"odradek/internal/iceberg/values"
+)
+
+// Merge concatenates data files in the table's current schema. It needs twice the memory of its result, and one page
+// of each column.
+func Merge(s columns.Schema, in []Input) (File, error) {
+	w, errorColumn := datafile.NewWriter(s), s.KafkaPositions()[columns.KafkaError]
+	var badRows int64
+	for _, input := range in {
+		err := datafile.Read(s, input, func(row *values.Value) error {
+			if w.Cells(row) > 8*maxCells { // the elements of a long list have gained many fields
+				return fmt.Errorf("%w: a row is too large in the current schema", ErrUnsupported)
+			}
+			if row.Field(errorColumn).Valid {
+				badRows++
+			}
+			w.Append(row)
+			return nil
+		})
+		if err != nil {
+			return File{}, err
+		}
+	}
+	f, err := w.Close()
+	f.BadRows = badRows
+	return f, err
+}
+
+// PositionDeletes reads a position delete file.
+func PositionDeletes(in Input, each func(path string, position int64)) error {
+	s := columns.Schema{Fields: []columns.Field{
+		{ID: 2147483546, Name: "file_path", Type: columns.Of(columns.String)},
+		{ID: 2147483545, Name: "pos", Type: columns.Of(columns.Long)},
+	}}
+	return datafile.Read(s, in, func(row *values.Value) error {
+		path, position := row.Field(0), row.Field(1)
+		if !path.Valid || !position.Valid {
+			return fmt.Errorf("%w: a position delete lacks its path or position", ErrUnsupported)
+		}
+		each(string(path.Bytes), position.Int)
+		return nil
+	})
+}
+
+// Scan summarizes the rows of a data file, which any engine may have written.
+func Scan(s columns.Schema, in Input, each func(position int64, r Row) error) error {
+	summarizer, position := newSummarizer(s), int64(-1)
+	return datafile.Read(s, in, func(row *values.Value) error {
+		position++
+		return each(position, summarizer.summarize(row))
+	})
+}

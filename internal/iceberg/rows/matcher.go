@@ -1,0 +1,67 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"odradek/internal/iceberg/columns"
+	"odradek/internal/iceberg/values"
+)
+
+// Matcher compares records with rows.
+type Matcher struct {
+	converter
+	summarizer summarizer
+}
+
+// NewMatcher returns a matcher for the rows that Scan reads with c.Schema.
+func NewMatcher(c Config) *Matcher { return &Matcher{newConverter(c), newSummarizer(c.Schema)} }
+
+// Matches reports whether a row holds a record, in whichever mode it was written. It ignores the generation, and
+// fields whose columns were dropped. If the record's schema no longer exists, it cannot compare the fields. It fails
+// only if the registry is unavailable.
+func (m *Matcher) Matches(ctx context.Context, r *Record, got Row) (bool, error) {
+	m.arena.Reset()
+	row := m.envelope(r, len(m.table.Schema.Fields))
+	m.set(&row, columns.KafkaValue, nullable(r.Value))
+	want := m.summarizer.summarize(&row)
+	switch {
+	case got.Partition != want.Partition, got.Offset != want.Offset, got.envelope != want.envelope:
+		return false, nil
+	case got.raw != want.raw && (got.raw != 0 || !got.decoded):
+		return false, nil
+	case !got.decoded:
+		return true, nil
+	}
+	d, err := m.decode(ctx, r)
+	switch {
+	case err != nil, r.Value == nil:
+		return false, err
+	case m.registry == nil, errors.Is(d.problem, ErrBadSchema):
+		frame, err := frameOf(r)
+		return err == nil && (frame.HasGUID || frame.ID == int(got.schemaID)), nil
+	case d.problem != nil, d.schemaID.Int != int64(got.schemaID), d.lossy && got.raw != want.raw:
+		return false, nil
+	}
+	return m.matchesFields(&d, got), nil
+}
+
+func (m *Matcher) matchesFields(d *decoded, got Row) bool {
+	p := d.plan
+	if p.bindings == nil {
+		_, p.bindings = m.table.Preview(p.fields)
+	}
+	sameContent := got.content == contentDigest(d.fields)
+	row := values.Nested(m.arena.Extend(nil, widthOf(p.bindings)))
+	if m.arrange(row.Items, d.fields, p.fields, p.bindings) != nil { // too large in the current order of columns
+		return sameContent
+	}
+	// A field without a column was dropped, or is stored under another name.
+	return got.fields == m.summarizer.summarize(&row).fields ||
+		sameContent && slices.ContainsFunc(p.bindings, m.lacksColumn)
+}
+
+func (m *Matcher) lacksColumn(b columns.Binding) bool {
+	return b.ID > m.table.LastID || slices.ContainsFunc(b.Fields, m.lacksColumn)
+}
