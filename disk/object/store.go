@@ -12,6 +12,20 @@ import (
 // different error, so that a wrong URL is never taken for lost data.
 var ErrNotFound = errors.New("the object does not exist")
 
+// ErrExists is returned, possibly wrapped, by Create for an object that exists.
+var ErrExists = errors.New("the object already exists")
+
+// ErrNoDirectory matches the error of a file:// store whose directory has not been created yet, or is not mounted.
+var ErrNoDirectory = errors.New("the store's directory does not exist")
+
+// Creator is a Store that supports conditional creation.
+type Creator interface {
+	Store
+	// Create is like Put, but returns ErrExists instead of replacing an object. At most one of several concurrent calls
+	// succeeds. Some S3-compatible services ignore the condition, so test it before you rely on it.
+	Create(ctx context.Context, key string, body io.ReaderAt, size int64) error
+}
+
 // Info describes a stored object.
 type Info struct {
 	Key  string

@@ -93,7 +93,14 @@ func (s *Store) do(ctx context.Context, verb, key string, call func(context.Cont
 // Put implements object.Store.
 func (s *Store) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
 	return s.do(ctx, "PUT", key, func(_ context.Context, watch *progress.Watch) error {
-		return s.write(pathOf(key), watch.Body(body, size), watch)
+		return s.write(pathOf(key), watch.Body(body, size), watch, os.Rename)
+	})
+}
+
+// Create implements object.Creator. The file system must support hard links.
+func (s *Store) Create(ctx context.Context, key string, body io.ReaderAt, size int64) error {
+	return s.do(ctx, "PUT", key, func(_ context.Context, watch *progress.Watch) error {
+		return s.write(pathOf(key), watch.Body(body, size), watch, renameExclusively)
 	})
 }
 
@@ -175,7 +182,7 @@ func (s *Store) Copy(ctx context.Context, from, to string) error {
 			return err
 		}
 		defer file.Close()
-		return s.write(pathOf(to), cancelable{ctx, io.NewSectionReader(file, 0, size)}, watch)
+		return s.write(pathOf(to), cancelable{ctx, io.NewSectionReader(file, 0, size)}, watch, os.Rename)
 	})
 }
 

@@ -62,8 +62,16 @@ func (s *Store) checkMounted(path string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the directory %s does not exist: check the URL, and that the file system is mounted", dir)
+	return missingDirectoryError{dir}
 }
+
+type missingDirectoryError struct{ dir string }
+
+func (e missingDirectoryError) Error() string {
+	return fmt.Sprintf("the directory %s does not exist: check the URL, and that the file system is mounted", e.dir)
+}
+
+func (missingDirectoryError) Is(target error) bool { return target == object.ErrNoDirectory }
 
 // checkWritable prevents Put from writing into the mount point of a file system that has been unmounted.
 func (s *Store) checkWritable(path string) error {

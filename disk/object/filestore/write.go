@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/disk/object"
 	"odradek/disk/object/progress"
 )
 
@@ -24,8 +25,20 @@ const (
 	syncEvery = 16 << 20
 )
 
-// write replaces the file at path atomically and durably.
-func (s *Store) write(path string, body io.Reader, watch *progress.Watch) error {
+// renameExclusively is like os.Rename, but never replaces a file.
+func renameExclusively(temporary, path string) error {
+	err := os.Link(temporary, path)
+	if errors.Is(err, fs.ErrExist) {
+		return object.ErrExists
+	}
+	if err == nil {
+		_ = os.Remove(temporary) // removeAbandoned tries again
+	}
+	return err
+}
+
+// write stores the file at path atomically and durably. rename moves the complete file into place.
+func (s *Store) write(path string, body io.Reader, watch *progress.Watch, rename func(from, to string) error) error {
 	if err := s.checkWritable(path); err != nil {
 		return err
 	}
@@ -41,7 +54,7 @@ func (s *Store) write(path string, body io.Reader, watch *progress.Watch) error 
 		return err
 	}
 	if err = errors.Join(copyAndSync(file, body, watch), file.Close()); err == nil {
-		err = renameAndSync(temporary, path, top)
+		err = renameAndSync(temporary, path, top, rename)
 	}
 	if err != nil {
 		_ = os.Remove(temporary) // removeAbandoned tries again
@@ -65,10 +78,10 @@ func copyAndSync(file *os.File, body io.Reader, watch *progress.Watch) error {
 }
 
 // renameAndSync renames a complete file, and syncs the directories from the file's up to top.
-func renameAndSync(temporary, path, top string) (err error) {
+func renameAndSync(temporary, path, top string, rename func(from, to string) error) (err error) {
 	for range 100 { // a concurrent Delete may remove the directory while it is empty
 		if err = os.MkdirAll(filepath.Dir(path), 0o777); err == nil {
-			err = os.Rename(temporary, path)
+			err = rename(temporary, path)
 		}
 		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
 			break

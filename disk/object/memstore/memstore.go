@@ -70,6 +70,22 @@ func (s *Store) Put(_ context.Context, key string, body io.ReaderAt, size int64)
 	return nil
 }
 
+// Create implements object.Creator.
+func (s *Store) Create(_ context.Context, key string, body io.ReaderAt, size int64) error {
+	data := make([]byte, size)
+	if _, err := io.ReadFull(io.NewSectionReader(body, 0, size), data); err != nil {
+		return fmt.Errorf("PUT %s: %w", key, err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i, found := slices.BinarySearch(s.keys, key)
+	if found {
+		return fmt.Errorf("PUT %s: %w", key, object.ErrExists)
+	}
+	s.keys, s.objects[key] = slices.Insert(s.keys, i, key), data
+	return nil
+}
+
 // Get implements object.Store.
 func (s *Store) Get(_ context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
 	data, ok := s.Bytes(key)

@@ -80,6 +80,18 @@ func New(o Options) (*Store, error) {
 
 // Put implements object.Store. It reads body twice, because the checksum precedes the data.
 func (s *Store) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
+	return s.put(ctx, key, body, size, minio.PutObjectOptions{})
+}
+
+// Create implements object.Creator with the header If-None-Match.
+func (s *Store) Create(ctx context.Context, key string, body io.ReaderAt, size int64) error {
+	var options minio.PutObjectOptions
+	options.SetMatchETagExcept("*")
+	return s.put(ctx, key, body, size, options)
+}
+
+func (s *Store) put(ctx context.Context, key string, body io.ReaderAt, size int64,
+	options minio.PutObjectOptions) error {
 	return s.do(ctx, "PUT", key, func(r *request) error {
 		// Amazon S3 verifies CRC-32C, which is much cheaper. Other services accept that header without checking it.
 		sum := md5.New()
@@ -90,13 +102,16 @@ func (s *Store) Put(ctx context.Context, key string, body io.ReaderAt, size int6
 		if _, err := r.body.WriteTo(cancelable{r.ctx, sum}); err != nil {
 			return err
 		}
-		options := minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: s.sse}
+		options.DisableContentSha256, options.ServerSideEncryption = true, s.sse
 		contentMD5 := base64.StdEncoding.EncodeToString(sum.Sum(nil))
 		if s.Endpoint == "" {
 			options.UserMetadata, contentMD5 = map[string]string{"x-amz-checksum-crc32c": contentMD5}, ""
 		}
 		r.body = r.watch.Body(body, size)
 		_, err := r.client.PutObject(r.ctx, s.Bucket, key, r.body, size, contentMD5, "", options)
+		if r.status == http.StatusPreconditionFailed && options.Header().Get("If-None-Match") != "" {
+			return object.ErrExists
+		}
 		return err
 	})
 }

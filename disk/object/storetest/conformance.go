@@ -27,7 +27,7 @@ func Check(ctx context.Context, store object.Store, prefix string) error {
 	}{
 		{"ranges", c.ranges}, {"replacement", c.replacement}, {"missing objects", c.missing},
 		{"failing body", c.failingBody}, {"copy", c.copying}, {"listing", c.listing}, {"pages", c.pages},
-		{"cancellation", c.cancellation}, {"deletion", c.deletion},
+		{"cancellation", c.cancellation}, {"conditional creation", c.creation}, {"deletion", c.deletion},
 	} {
 		if err := step.run(); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
@@ -81,6 +81,35 @@ func (c *checker) ranges() error {
 func (c *checker) replacement() error {
 	return errors.Join(c.put("owner", []byte("a long value")), c.put("owner", []byte("short")),
 		c.expect("owner", 0, -1, []byte("short")))
+}
+
+// creation checks that exactly one of several concurrent calls creates an object.
+func (c *checker) creation() error {
+	store, ok := c.store.(object.Creator)
+	if !ok {
+		return nil
+	}
+	create := func(content byte) error {
+		return store.Create(c.ctx, c.prefix+"new/once", bytes.NewReader([]byte{content}), 1)
+	}
+	var group errgroup.Group
+	results := make([]error, 8)
+	for i := range results {
+		group.Go(func() error {
+			results[i] = create(byte(i))
+			return nil
+		})
+	}
+	_ = group.Wait() // the errors are in results
+	winner := slices.Index(results, nil)
+	if winner < 0 || slices.Contains(results[winner+1:], nil) {
+		return fmt.Errorf("concurrent calls of Create returned %v, expected one success", results)
+	}
+	if err := create(99); !errors.Is(err, object.ErrExists) {
+		return fmt.Errorf("a repeated Create returned %v, expected ErrExists", err)
+	}
+	return errors.Join(c.expect("new/once", 0, -1, []byte{byte(winner)}), store.Delete(c.ctx, c.prefix+"new/once"),
+		create(100), c.expect("new/once", 0, -1, []byte{100}))
 }
 
 func (c *checker) missing() error {
