@@ -35,6 +35,7 @@ var purePackages = []pureGroup{
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
 	{"clientlib/internal/operator/planner clientlib/internal/diagnosis internal/healing internal/input/shell", ""},
 	{"internal/mirroring", "maps"},
+	{"internal/iceberg/writer", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
 		"io path reflect maps encoding/json"},
@@ -49,7 +50,7 @@ var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filec
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability",
-	"internal/iceberg/columns", "internal/iceberg/rows"}
+	"internal/iceberg/columns", "internal/iceberg/rows", "internal/iceberg/table"}
 
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {

@@ -1,0 +1,101 @@
+package table
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/disk/object"
+)
+
+// maxMetadataBytes bounds a metadata file, a manifest list or a manifest.
+const maxMetadataBytes = 128 << 20
+
+// Files accesses an object store by the absolute URIs that Iceberg's metadata contains.
+type Files struct {
+	Store  object.Creator
+	Bucket string // empty for a file system
+	Prefix string // of the keys that may be written; empty or ending with a slash
+}
+
+// URI returns the absolute URI of a key. As in other engines, it is not percent-encoded.
+func (f Files) URI(key string) string {
+	if f.Bucket == "" {
+		return "file:///" + key
+	}
+	return "s3://" + f.Bucket + "/" + key
+}
+
+// Location returns the default location of a table.
+func (f Files) Location(name Name) string { return f.URI(f.Prefix + name.Namespace + "/" + name.Table) }
+
+// Key returns the key of a URI in any common spelling, without a final slash.
+func (f Files) Key(uri string) (string, error) {
+	roots := []string{"file:///", "file://localhost/", "file:/", "/"}
+	if f.Bucket != "" {
+		roots = []string{"s3://" + f.Bucket + "/", "s3a://" + f.Bucket + "/", "s3n://" + f.Bucket + "/"}
+	}
+	for _, root := range roots {
+		key, ok := strings.CutPrefix(uri, root)
+		if ok && !strings.HasPrefix(key, "/") && !slices.Contains(strings.Split(key, "/"), "..") {
+			return strings.TrimRight(key, "/"), nil
+		}
+	}
+	return "", f.outside(uri)
+}
+
+// WritableKey is like Key, but also rejects a URI outside the prefix.
+func (f Files) WritableKey(uri string) (string, error) {
+	key, err := f.Key(uri)
+	if err == nil && !strings.HasPrefix(key+"/", f.Prefix) {
+		return "", f.outside(uri)
+	}
+	return key, err
+}
+
+func (f Files) outside(uri string) error {
+	return fmt.Errorf("%w: the location %s is outside iceberg.url (%s): set iceberg.url to a parent of that location, "+
+		"or set odradek.iceberg.table to another table", ErrUnsupported, uri, f.URI(f.Prefix))
+}
+
+// Read returns the content of a metadata file, a manifest list or a manifest.
+func (f Files) Read(ctx context.Context, uri string) ([]byte, error) {
+	key, err := f.Key(uri)
+	if err != nil {
+		return nil, err
+	}
+	data, err := f.Store.Get(ctx, key, 0, maxMetadataBytes+1, nil)
+	if len(data) > maxMetadataBytes {
+		return nil, fmt.Errorf("%w: %s exceeds %d MiB: expire snapshots and rewrite manifests with another engine",
+			ErrUnsupported, uri, maxMetadataBytes>>20)
+	}
+	return data, err
+}
+
+// Write uploads a file.
+func (f Files) Write(ctx context.Context, uri string, data []byte) error {
+	key, err := f.WritableKey(uri)
+	if err != nil {
+		return err
+	}
+	return f.Store.Put(ctx, key, bytes.NewReader(data), int64(len(data)))
+}
+
+// List calls each for all keys that begin with prefix.
+func (f Files) List(ctx context.Context, prefix string, each func(key string)) error {
+	for after := ""; ; {
+		page, more, err := f.Store.List(ctx, prefix, after, false)
+		if err != nil {
+			return err
+		}
+		for _, info := range page {
+			each(info.Key)
+			after = info.Key
+		}
+		if !more || len(page) == 0 {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package writer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"odradek/internal/iceberg/rows"
+)
+
+// Resume starts the next generation of a stopped table. Each partition continues after the last record that the table
+// and the log share, or else at the log start. Resume deletes no row, because the table may be the only copy.
+func Resume(ctx context.Context, c Config, dryRun bool) (plan Plan, err error) {
+	c.Maintenance = false
+	err = retry(func(bool) error {
+		v, err := loadView(ctx, c)
+		if err != nil {
+			return err
+		}
+		err = v.check(ctx, allPartitions)
+		stop, stopped := errors.AsType[*stopError](err)
+		if !stopped {
+			// A commit that was reported as a conflict may have succeeded. Its plan then stays the result.
+			if plan.Reason == "" || plan.Generation != v.progress.Generation {
+				plan = v.describePlan(v.progress, "")
+			}
+			return err
+		}
+		next, err := v.planResume(ctx)
+		if err != nil {
+			return err
+		}
+		if plan = v.describePlan(next, stop.cause); dryRun {
+			return nil
+		}
+		v.progress = next // the generation is part of the file names
+		return v.commit(ctx, update{operation: "append", progress: next})
+	})
+	return plan, err
+}
+
+func (v *view) describePlan(next *Progress, reason string) Plan {
+	plan := Plan{Reason: reason, Generation: next.Generation}
+	for i, log := range v.topic.Partitions {
+		p := PartitionPlan{Partition: int32(i), Previous: -1, Start: log.Start, End: log.End,
+			LastShared: next.Partitions[i].Last, Next: next.Partitions[i].Next}
+		if v.stored != nil && i < len(v.stored.Partitions) {
+			p.Previous = v.stored.Partitions[i].Next
+		}
+		plan.Partitions = append(plan.Partitions, p)
+	}
+	return plan
+}
+
+// overlap is what the table and one partition have in common.
+type overlap struct {
+	first, last int64  // the lowest and highest shared offsets, or -1
+	hash        uint64 // of the record at last
+	unstable    bool   // the table has a row between the last stable offset and the high watermark
+}
+
+func (o *overlap) add(r *rows.Record) {
+	if o.first < 0 || r.Offset < o.first {
+		o.first = r.Offset
+	}
+	if r.Offset > o.last {
+		o.last, o.hash = r.Offset, hashRecord(r)
+	}
+}
+
+func (v *view) planResume(ctx context.Context) (*Progress, error) {
+	overlaps, err := v.overlapsOfProgress(ctx)
+	if err != nil {
+		return nil, err
+	}
+	j, scan := v.newJoin(), &tableScan{view: v}
+	if err := j.findOverlaps(ctx, scan, overlaps); err != nil {
+		return nil, err
+	}
+	if err := j.checkOpenTransactions(ctx, overlaps); err != nil {
+		return nil, err
+	}
+	next := v.progress.clone()
+	generation := scan.generation
+	if copied, err := ParseProgress(v.metadata.Properties[ProgressKey]); err == nil {
+		generation = max(generation, int64(copied.Generation))
+	}
+	if old := v.stored; old != nil {
+		generation = max(generation, int64(old.Generation))
+		next.Rows, next.BadRecords, next.DroppedThrough = old.Rows, old.BadRecords, old.DroppedThrough
+	}
+	if generation >= math.MaxInt32 {
+		return nil, errors.New("the table has used the highest generation: set odradek.iceberg.table to another table")
+	}
+	next.Generation, next.CompleteThrough = int32(generation+1), 0
+	for i, o := range overlaps {
+		c := cursorAt(max(j.ranges[i].from, o.last+1))
+		if o.last >= 0 && o.last+1 == c.Next {
+			c.Last, c.Hash, c.First = o.last, o.hash, o.first
+			if old := v.stored; old != nil && i < len(old.Partitions) && old.Partitions[i].First <= o.last {
+				c.First = old.Partitions[i].First
+			}
+		}
+		next.Partitions[i] = c
+	}
+	return next, nil
+}
+
+// overlapsOfProgress looks for the last records of the stored progress. They count even if their rows were deleted.
+func (v *view) overlapsOfProgress(ctx context.Context) ([]overlap, error) {
+	overlaps := make([]overlap, len(v.topic.Partitions))
+	var from []Position
+	for i, log := range v.topic.Partitions {
+		overlaps[i] = overlap{first: -1, last: -1}
+		if v.stored != nil && i < len(v.stored.Partitions) {
+			last := v.stored.Partitions[i].Last
+			from = append(from, Position{int32(i), max(last, log.Start), min(last+1, log.Stable), -1})
+		}
+	}
+	return overlaps, readAll(ctx, v.Log, from, func(r *rows.Record) error {
+		if hashRecord(r) == v.stored.Partitions[r.Partition].Hash {
+			overlaps[r.Partition].add(r)
+		}
+		return nil
+	})
+}
+
+// findOverlaps extends the overlaps with the rows of all generations. It ignores delete files, so that Resume does not
+// copy deliberately deleted rows again.
+func (j *join) findOverlaps(ctx context.Context, scan *tableScan, overlaps []overlap) error {
+	lowest := int64(math.MaxInt64)
+	for i, log := range j.topic.Partitions {
+		j.ranges[i] = joinRange{from: max(log.Start, overlaps[i].last+1), to: log.Stable}
+		if j.ranges[i].from < log.End {
+			lowest = min(lowest, j.ranges[i].from)
+		}
+	}
+	j.pair = func(_ rows.Row, r *rows.Record, equal bool) {
+		if equal {
+			overlaps[r.Partition].add(r)
+		}
+	}
+	err := scan.run(ctx, lowest, func(row rows.Row) error {
+		if !j.covers(row) {
+			return nil
+		}
+		if log := j.topic.Partitions[row.Partition]; row.Offset >= max(log.Stable, log.Start) && row.Offset < log.End {
+			overlaps[row.Partition].unstable = true
+		}
+		return j.add(ctx, row)
+	})
+	if err != nil {
+		return err
+	}
+	if scan.damage != nil {
+		return fmt.Errorf("%w: restore the file, or remove it from the table with another engine", scan.damage)
+	}
+	return j.flush(ctx)
+}
+
+// checkOpenTransactions fails if shared records may be hidden behind an open transaction. They are not if the log has
+// diverged before it.
+func (j *join) checkOpenTransactions(ctx context.Context, overlaps []overlap) error {
+	err := j.read(ctx, func(partition int32, reached int64) (from, until int64) {
+		if o := overlaps[partition]; o.unstable {
+			return max(reached, o.last+1), j.ranges[partition].to
+		}
+		return 0, 0
+	}, func(r *rows.Record) error {
+		overlaps[r.Partition].unstable = false
+		return nil
+	})
+	for i, o := range overlaps {
+		if err == nil && o.unstable {
+			err = fmt.Errorf("partition %d has an open transaction at offset %d, so later records cannot be compared "+
+				"with the table: try again when the transaction has ended", i, j.ranges[i].to)
+		}
+	}
+	return err
+}

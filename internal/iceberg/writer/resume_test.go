@@ -1,0 +1,140 @@
+package writer
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// Each case starts with a table that has offsets 0 to 5 of partition 0, a marker at 6, and one record of partition 1.
+var stopCases = []struct {
+	name, reason string
+	disturb      func(f *fixture, p *testPartition)
+	next         int64 // of partition 0
+	rows         int
+}{
+	{"restore", "log ends at 3", func(_ *fixture, p *testPartition) { p.truncate(3) }, 3, 7},
+	{"restore and the same number of records", "offset 5 of partition 0 differs", func(f *fixture, p *testPartition) {
+		p.truncate(3)
+		f.produce(0, 4)
+	}, 3, 11},
+	{"record in place of a marker", "offset 6 of partition 0 differs", func(f *fixture, p *testPartition) {
+		p.truncate(6)
+		f.produce(0, 1)
+	}, 6, 8},
+	{"marker in place of a record", "offset 5 of partition 0 differs", func(_ *fixture, p *testPartition) {
+		p.truncate(5)
+		p.slots = append(p.slots, nil, nil)
+	}, 5, 7},
+	{"truncation during a read", "differs", func(f *fixture, p *testPartition) {
+		f.produce(0, 1)
+		f.log.beforeRead = func() {
+			p.truncate(4)
+			f.produce(0, 4)
+			f.log.beforeRead = nil
+		}
+	}, 4, 11},
+	{"DeleteRecords", "offsets 7 to 8 of partition 0 were deleted", func(f *fixture, p *testPartition) {
+		f.produce(0, 3)
+		p.start = 9
+	}, 9, 8},
+	{"DeleteRecords in an added partition", "offsets 0 to 0 of partition 2", func(f *fixture, _ *testPartition) {
+		f.log.addPartitions(1)
+		f.produce(2, 2)
+		f.log.partitions[2].start = 1
+	}, 6, 8},
+	{"lost partition", "partition 1", func(f *fixture, _ *testPartition) { f.log.partitions = f.log.partitions[:1] }, 6, 7},
+	{"recreated topic", "topic ID", func(f *fixture, p *testPartition) {
+		f.log.id++
+		p.truncate(0)
+		f.produce(0, 8)
+	}, 0, 15},
+	{"mirror failover", "topic ID", func(f *fixture, _ *testPartition) {
+		f.log.id++
+		f.produce(0, 1)
+	}, 6, 8},
+	{"lost progress", "no valid progress", func(f *fixture, _ *testPartition) {
+		f.rewrite(unchanged)
+		f.expireAll()
+		f.editMetadata(func(m map[string]any) { m["properties"] = map[string]string{ProgressKey: "{"} })
+	}, 6, 7},
+	{"rollback to another engine's snapshot", "rolled back", func(f *fixture, _ *testPartition) {
+		f.rewrite(unchanged)
+		foreign := f.view().metadata.CurrentID()
+		f.commits(New(f.Config), 1)
+		f.rollBack(foreign)
+		f.expireAll()
+	}, 6, 9},
+	{"another engine's snapshot after a rollback", "rolled back", func(f *fixture, _ *testPartition) {
+		f.rewrite(unchanged)
+		f.rollBack(f.view().metadata.Snapshots[0].ID)
+		f.rewrite(unchanged)
+		f.expireAll()
+	}, 2, 7},
+}
+
+func TestStopAndResume(t *testing.T) {
+	for _, c := range stopCases {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t, 2)
+			w, p := New(f.Config), f.log.partitions[0]
+			f.produce(1, 1)
+			f.commits(w, 3)
+			p.slots = append(p.slots, nil)
+			f.cycle(w, Running, "")
+			c.disturb(f, p)
+			f.expectStopped(w, c.reason)
+			if f.differences() == "" {
+				t.Error("Verify accepts a stopped table")
+			}
+			planned, err := Resume(background, f.Config, true)
+			f.ok(err)
+			plan := f.resume()
+			if !reflect.DeepEqual(plan, planned) || plan.Generation != 1 || plan.Partitions[0].Next != c.next {
+				t.Errorf("planned %+v, executed %+v, want the next offset %d", planned, plan, c.next)
+			}
+			if again := f.resume(); again.Reason != "" || again.Generation != 1 {
+				t.Errorf("resumed a running table: %+v", again)
+			}
+			f.commits(w, 4)
+			f.settle(w)
+			f.expectRows(c.rows + 8)
+		})
+	}
+}
+
+func TestResumeWaitsForOpenTransaction(t *testing.T) {
+	f := newFixture(t, 1)
+	w, p := New(f.Config), f.log.partitions[0]
+	f.commits(w, 4)
+	p.truncate(5)
+	p.open = 2
+	if _, err := Resume(background, f.Config, false); err == nil || !strings.Contains(err.Error(), "at offset 2") {
+		t.Fatalf("got %v", err)
+	}
+	f.produce(0, 2)
+	p.open = 6 // the log has diverged before this transaction
+	f.resume()
+	p.open = -1
+	f.cycle(w, Running, "")
+	f.expectRows(10)
+}
+
+func TestCloneAndOtherTopic(t *testing.T) {
+	f := newFixture(t, 1)
+	original := New(f.Config)
+	f.commits(original, 1)
+	shared, log, config := f.view().metadata.CurrentID(), f.log.clone(), f.Config
+	config.Log = log
+	clone := New(config)
+	f.produceTo(log, 0, 2)
+	f.produce(0, 2)
+	f.cycle(clone, Running, "")
+	f.expectStopped(original, "differs")
+	f.rollBack(shared)
+	f.cycle(original, Running, "")
+	f.expectStopped(clone, "differs")
+	config.Topic, log.id = "Orders", 2
+	f.expectStopped(New(config), "belongs to the topic orders")
+	f.expectRows(4)
+}
