@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/validation"
 	healing "odradek/internal/healing/host"
+	iceberg "odradek/internal/iceberg/host"
 	"odradek/internal/input/shell"
 	"odradek/internal/mirroring/host"
 	mirrormetrics "odradek/internal/mirroring/metrics"
@@ -25,7 +26,7 @@ import (
 
 // embeddedServices holds the services that run inside a node's process and connect to it as clients.
 var embeddedServices = node.Services{Console: newConsole, Groups: newLagMetrics, Registry: newRegistry, Proxy: newProxy,
-	Mirrors: startMirrors, Healing: healing.Start}
+	Mirrors: startMirrors, Healing: healing.Start, Iceberg: openLake}
 
 func clientConfig(d *runtime.LocalEndpoint) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
@@ -94,3 +95,5 @@ func startMirrors(broker *runtime.Node, door runtime.LocalEndpoint, log *slog.Lo
 	broker.SetMirrorAnnotator(service.Annotate)
 	return mirrormetrics.New(service.Stats), service.Stop
 }
+
+func openLake(settings node.LakeSettings) (node.Lake, error) { return iceberg.Open(settings) }

@@ -42,7 +42,8 @@ type topicPage struct {
 	Active     []string // consuming groups that have members
 	Returns    bool     // active clients would recreate the topic after its deletion
 	Tiered     bool
-	Remote     int64 // bytes in the object store
+	Remote     int64     // bytes in the object store
+	Table      *tableRow // nil if the topic has no Iceberg table
 
 	RecordsPartly, RemotePartly bool // the figure omits partitions
 }
@@ -114,6 +115,7 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 		page.Denied = err.Error()
 	}
 	slices.SortStableFunc(page.Configs, func(a, b clientlib.ConfigEntry) int { return configRank(b) - configRank(a) })
+	page.Table = s.tableOf(ctx, t.Name, page.Configs)
 	page.Key = r.URL.Query().Get("key")
 	for _, e := range page.Configs {
 		if e.Name == page.Key && e.Value != nil {

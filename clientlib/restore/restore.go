@@ -6,10 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/restore/plan"
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
@@ -118,7 +120,7 @@ func (r *restoreRun) prepare(ctx context.Context) (_ *Result, err error) {
 	if r.point, err = r.choosePoint(ctx, brokers[0].StoreID); err != nil {
 		return nil, err
 	}
-	if err = r.makePlan(ctx, len(brokers)); err == nil {
+	if err = r.makePlan(ctx, brokers); err == nil {
 		err = r.verify(ctx)
 	}
 	if err == nil {
@@ -127,9 +129,15 @@ func (r *restoreRun) prepare(ctx context.Context) (_ *Result, err error) {
 	return &Result{pointOf(r.point.Stored), r.point.Root.Store.String(), r.plan}, err
 }
 
-func (r *restoreRun) makePlan(ctx context.Context, brokers int) (err error) {
+func (r *restoreRun) makePlan(ctx context.Context, brokers []clientlib.TierStatus) (err error) {
+	noTables := slices.ContainsFunc(brokers, func(b clientlib.TierStatus) bool {
+		served, err := r.client.Admin().APIVersions(ctx, b.Broker) // after an error, the controller decides
+		return err == nil && !slices.ContainsFunc(served, func(v clientlib.APIVersion) bool {
+			return api.Key(v.Key) == api.ManageIceberg
+		})
+	})
 	r.plan, err = plan.Build(ctx, r.point, plan.Options{Topics: r.Topics, Offsets: r.Offsets, Configs: r.Configs,
-		ReplicationFactor: r.ReplicationFactor, Brokers: brokers, Codec: new(codec.Codec),
+		ReplicationFactor: r.ReplicationFactor, Brokers: len(brokers), Codec: new(codec.Codec), NoTables: noTables,
 		SecurityOnly: r.SecurityOnly, AllowLoss: r.AllowLoss})
 	switch {
 	case errors.Is(err, plan.ErrNoTopic):

@@ -23,7 +23,7 @@ var pages = []string{
 	"operations/apply.md", "develop/share-groups.md", "develop/streams-groups.md",
 	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
 	"operations/group-acls.md", "operations/kubernetes-operator.md",
-	"operations/mirroring.md", "operations/self-healing.md",
+	"operations/mirroring.md", "operations/self-healing.md", "operations/iceberg.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",
 	"operations/recovery.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",

@@ -16,14 +16,14 @@ var allowedImports = map[string][]string{
 	"net":             {"core", "disk/vfs"},
 	"node":            {"core", "disk", "net"},
 	"clientlib": {"core", "disk", "net", "node", "docs", "internal/testcluster", "internal/mirroring",
-		"internal/input/shell", "internal/iceberg/columns", "internal/iceberg/values"},
+		"internal/input/shell", "internal/iceberg/columns", "internal/iceberg/values", "internal/iceberg/manage"},
 	"docs": {"core", "clientlib", "internal/testcluster"},
 	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring",
 		"internal/healing"},
 	"bench":    {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
 	"internal": {"core", "disk", "net", "node", "clientlib"},
 	"": {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes",
-		"internal/mirroring", "internal/healing"},
+		"internal/mirroring", "internal/healing", "internal/iceberg/host"},
 }
 
 // utilities may be imported by every package that is not pure.

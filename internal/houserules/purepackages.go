@@ -35,7 +35,7 @@ var purePackages = []pureGroup{
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
 	{"clientlib/internal/operator/planner clientlib/internal/diagnosis internal/healing internal/input/shell", ""},
 	{"internal/mirroring", "maps"},
-	{"internal/iceberg/writer", "context encoding/json io path"},
+	{"internal/iceberg/writer internal/iceberg/kafkalog", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
 		"io path reflect maps encoding/json"},

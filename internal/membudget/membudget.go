@@ -13,6 +13,8 @@ const (
 	assumedLimit = 4 << 30
 	// maxCache limits the shares that gain nothing from more memory.
 	maxCache = 64 << 20
+	// maxTables is the memory that Iceberg writers need for data files of full size.
+	maxTables = 512 << 20
 )
 
 // Budget holds the shares of a memory limit, in bytes. What they leave of the heap is for metadata, groups, partitions,
@@ -30,6 +32,8 @@ type Budget struct {
 	// Connections is the memory of connections at which the node refuses new clients. It is a last resort and overlaps
 	// the shares, so that a node with many quiet clients can use its memory for them.
 	Connections int64
+	// Tables is for the writers of Iceberg tables. It overlaps the shares too, because most nodes have no tables.
+	Tables int64
 }
 
 // Divide returns the shares of a limit.
@@ -43,6 +47,7 @@ func Divide(limit int64) Budget {
 		Compaction:  limit / 16,
 		Tails:       min(limit/20, maxCache),
 		Connections: limit / 2,
+		Tables:      min(limit/8, maxTables),
 	}
 }
 

@@ -57,7 +57,7 @@ type check struct {
 var checks = []check{
 	{"packages", checkPackages}, {"examples", checkExamples}, {"flags", checkFlags}, {"commands", checkCommands}, {"node", checkNode}, {"data", checkData},
 	{"tier", checkTier}, {"store", checkStore}, {"recordings", checkRecordings}, {"chart", checkChart},
-	{"journal", checkJournal}, {"mirror", checkMirror},
+	{"journal", checkJournal}, {"mirror", checkMirror}, {"iceberg", checkIceberg},
 }
 
 func main() {

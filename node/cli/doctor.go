@@ -37,8 +37,11 @@ type doctorFlags struct {
 }
 
 // Doctor returns the command `odradek doctor`.
-func Doctor() *cobra.Command {
-	var f doctorFlags
+func Doctor() *cobra.Command { return DoctorWith(Services{}) }
+
+// DoctorWith is like Doctor, and also checks the settings of the embedded services.
+func DoctorWith(services Services) *cobra.Command {
+	f := doctorFlags{serveFlags: serveFlags{beside: services}}
 	cmd := &cobra.Command{
 		Use:   "doctor [SERVER.PROPERTIES]",
 		Short: "Check this machine and its configuration for problems, and suggest fixes",
@@ -49,8 +52,8 @@ nothing and connects only to this node's own addresses. For each failed check, i
 or a setting. It also runs the startup validation of "odradek serve", so pass the same flags and
 environment variables, and run it as the user who runs the node.
 
-If tier.url is set, the command also connects to the object store, where it writes, reads and
-deletes a test object.
+If tier.url or iceberg.url is set, the command also connects to that object store, where it writes,
+reads and deletes a test object. It also queries the catalog of iceberg.catalog.file.
 
 With --join, the command checks whether this node can join a running Kafka or Odradek cluster. It
 compares feature versions, group types, quorum voters, internal topics, properties and log
@@ -134,6 +137,7 @@ func (f *doctorFlags) check(cmd *cobra.Command) ([]doctor.Finding, error) {
 		}
 		list := doctor.Run(&doctor.Target{Config: cfg, Entries: given.Entries()})
 		list = append(list, doctor.ObjectStore(cmd.Context(), cfg)...)
+		list = append(list, f.beside.checkLake(cmd.Context(), cfg, given)...)
 		return withRejections(list, f.dryRun(given, cfg)), nil
 	}
 	if _, _, err := net.SplitHostPort(f.join); err != nil {

@@ -36,6 +36,8 @@ type Services struct {
 	Mirrors func(*runtime.Node, runtime.LocalEndpoint, *slog.Logger) (metrics prometheus.Collector, stop func())
 	// Healing starts self-healing on a broker. It may be nil.
 	Healing func(*runtime.Node, *slog.Logger) (stop func())
+	// Iceberg opens the store and the catalog of a broker that has iceberg.url, without a request. It may be nil.
+	Iceberg func(LakeSettings) (Lake, error)
 }
 
 // Pages holds the settings of the embedded web console. Door is the listener of this node through which the console
@@ -204,4 +206,14 @@ func (a *embeddedServices) startHealing(b *Services, node *runtime.Node, log *sl
 	if b.Healing != nil && node.Config().Broker {
 		a.stops = append(a.stops, b.Healing(node, log))
 	}
+}
+
+// startServices starts the embedded services that do not need the admin listener.
+func (s *startup) startServices(b *Services, a *embeddedServices, node *runtime.Node, log *slog.Logger) error {
+	if err := s.serveHTTP(b, a, node, log); err != nil {
+		return err
+	}
+	a.startMirrors(b, node, log)
+	a.startHealing(b, node, log)
+	return a.startTables(s.lake, node, log)
 }

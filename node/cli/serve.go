@@ -209,11 +209,9 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	adm.Stats(func() any { return stats(node, options.FS) })
 	beside := new(embeddedServices)
 	defer beside.stop()
-	if err := checked.serveHTTP(&f.beside, beside, node, log); err != nil {
+	if err := checked.startServices(&f.beside, beside, node, log); err != nil {
 		return errors.Join(err, shutDown(node, log))
 	}
-	beside.startMirrors(&f.beside, node, log)
-	beside.startHealing(&f.beside, node, log)
 	beside.attach(&f.beside, node, adm, given, cfg, log)
 	adm.Ready(true)
 	reportReady(out, given, log, node, cfg, adm, beside)

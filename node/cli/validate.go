@@ -20,6 +20,7 @@ type startup struct {
 	admin    adminSetup
 	registry registryListener
 	proxy    *httpapi.Endpoint // nil if the node does not serve the HTTP API
+	lake     Lake              // nil if the node writes no Iceberg tables
 }
 
 // validate checks the flags and the settings of the process, and reads the files that they name. serve and doctor both
@@ -39,6 +40,10 @@ func (f *serveFlags) validate(given *settings.Settings, cfg *config.Node, log *s
 	s.proxy, err = readProxy(cfg, given, log)
 	check(err)
 	if s.options, err = f.options(given, cfg, log); err != nil {
+		check(UsageError{err})
+	}
+	s.lake, err = f.beside.openLake(cfg, given)
+	if err != nil {
 		check(UsageError{err})
 	}
 	check(settings.CheckDistinct(cfg.Directories()))

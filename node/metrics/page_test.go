@@ -186,7 +186,7 @@ func TestPage(t *testing.T) {
 	small, detail := Handlers(newAllFeaturesNode(t))
 	inSmall, all := scrapeFamilies(small), scrapeFamilies(detail)
 	others := sources(t, "../cli", "../../clientlib/lag", "../..")
-	bounded := sources(t, "../../internal/mirroring/metrics")
+	bounded := sources(t, "../../internal/mirroring/metrics", "../../internal/iceberg/host")
 	maps.Copy(inSmall, declaredFamilies(bounded))
 	others += bounded
 	maps.Copy(all, declaredFamilies(others))

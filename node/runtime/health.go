@@ -132,7 +132,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 // reportedTroubles returns the problems that clients learn of through trouble.Report.
 func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	list = slices.Concat(n.demotionTroubles(), n.healingStatus().Troubles(), n.keptJournalTroubles(),
-		n.health.losses.list(), n.policyTroubles())
+		n.health.losses.list(), n.policyTroubles(), n.tableTroubles())
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/icebergmsg"
 	"odradek/core/mirror"
 	"odradek/core/query"
 	"odradek/core/request"
@@ -34,6 +35,8 @@ func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Respons
 		return n.alter(req)
 	case *mirror.DescribeRequest:
 		return nil, n.describeMirrors(req)
+	case *icebergmsg.Request:
+		return n.manageIceberg(req), nil
 	case *kmsg.DescribeLogDirsRequest:
 		return nil, n.reportGroupDeny(req, n.describeLogDirs())
 	}

@@ -28,7 +28,7 @@ func (d *diagnosis) cluster() {
 		case p.Notice && (p.Kind == "dir" || isWait(p)):
 			d.notice("degraded", "run-a-diagnosis", p.Text, "the stored records",
 				option("inspect", "", manual("see "+p.Next)))
-		case d.nodeProblem(p), d.storeProblem(p), p.Kind == "unled", p.Notice:
+		case d.nodeProblem(p), d.storeProblem(p), d.tableProblem(p), p.Kind == "unled", p.Notice:
 		case slices.Contains(ordinaryKinds, p.Kind):
 			ordinary = append(ordinary, p)
 		default:

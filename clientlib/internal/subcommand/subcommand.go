@@ -85,6 +85,9 @@ func Usagef(format string, args ...any) error { return exitError{fmt.Errorf(form
 // NotFoundf returns the error for a resource that does not exist. The CLI exits with code 5.
 func NotFoundf(format string, args ...any) error { return exitError{fmt.Errorf(format, args...), 5} }
 
+// Unmetf returns the error for a check that has found a problem. The CLI exits with code 10.
+func Unmetf(format string, args ...any) error { return exitError{fmt.Errorf(format, args...), 10} }
+
 // Number formats an offset or a counter, with a dash for Kafka's -1.
 func Number(n int64) string {
 	if n < 0 {

@@ -101,6 +101,12 @@ func (v *View) ByGUID(guid GUID) *Version {
 	return v.byGUID.first(func(x *Version) int { return bytes.Compare(x.GUID[:], guid[:]) })
 }
 
+// AllByID returns the versions, including soft-deleted ones, that have the ID in the default context.
+func (v *View) AllByID(id int32) iter.Seq[*Version] { return v.withID(defaultContext, id) }
+
+// AllByGUID returns the versions, including soft-deleted ones, that have the GUID in any context.
+func (v *View) AllByGUID(guid GUID) iter.Seq[*Version] { return v.withGUID(guid) }
+
 // Live returns the subject's version with the given GUID, or nil if it has none that is not deleted.
 func (v *View) Live(subject string, guid GUID) *Version {
 	return v.findLive(subject, guid, func(*Version) bool { return true })

@@ -24,6 +24,7 @@ type Options struct {
 	ReplicationFactor int16          // 0 keeps the source's value, limited to Brokers
 	Brokers           int            // the number of brokers in the target; 0 if unknown
 	Configs           []config.Entry // override the configs of each topic
+	NoTables          bool           // a broker of the target cannot write Iceberg tables
 
 	SecurityOnly bool // restore only the SCRAM users, ACLs and quotas
 	// AllowLoss accepts a damaged catalog and damage in the coordinators' topics. For the other topics, see Survey.

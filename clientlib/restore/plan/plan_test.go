@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -202,5 +203,25 @@ func TestRequestsRespectTheLimit(t *testing.T) {
 	}
 	if topics != 3000 || settings != 250 {
 		t.Errorf("%d topics and %d settings", topics, settings)
+	}
+}
+
+func TestOnlyTheOriginalTopicKeepsItsTable(t *testing.T) {
+	renamed := []Selection{{From: "a", To: "b"}}
+	for _, c := range []struct {
+		options           Options
+		configs, warnings int
+	}{
+		{Options{}, 2, 0},
+		{Options{NoTables: true}, 0, 1},
+		{Options{Topics: renamed}, 0, 1},
+		{Options{Topics: renamed, Configs: []config.Entry{{Key: config.IcebergModeKey, Value: "raw"}}}, 1, 0},
+	} {
+		f := newPoint(t)
+		f.topic("a", map[string]string{config.IcebergModeKey: "raw", config.IcebergTableKey: "t"}, points.Partition{})
+		p := f.plan(c.options)
+		if len(p.Topics[0].Configs) != c.configs || strings.Count(strings.Join(p.Warnings, ""), "Iceberg") != c.warnings {
+			t.Errorf("%+v: got the configs %v and the warnings %q", c, p.Topics[0].Configs, p.Warnings)
+		}
 	}
 }

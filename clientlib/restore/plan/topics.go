@@ -53,7 +53,7 @@ func selectTopics(catalog *image.Image, wanted []Selection) ([]Selection, error)
 
 func (b *builder) addTopic(s Selection) error {
 	source, _ := b.catalog.Topic(s.From)
-	entries := b.configsOf(s.From)
+	entries := b.withoutUnwantedTable(s, b.configsOf(s.From))
 	t := Topic{From: s.From, RestoreTopic: tiermsg.RestoreTopic{Name: s.To,
 		ReplicationFactor: b.replicationFactorOf(source, s.To),
 		Restore: tier.Restore{Committed: b.committed[s.From], Salvage: b.options.AllowLoss,
@@ -117,6 +117,23 @@ func (b *builder) configsOf(topic string) (entries []config.Entry) {
 		}
 	}
 	return append(entries, overrides...)
+}
+
+// withoutUnwantedTable removes the Iceberg configs, except for overrides, if the target cannot write tables or if the
+// topic gets another name. Such a copy must not claim the table of its original.
+func (b *builder) withoutUnwantedTable(s Selection, entries []config.Entry) []config.Entry {
+	if s.From == s.To && !b.options.NoTables {
+		return entries
+	}
+	had := config.IcebergTableOf(s.From, entries).Name
+	entries = slices.DeleteFunc(entries, func(e config.Entry) bool {
+		return config.IcebergKey(e.Key) && !slices.Contains(b.options.Configs, e)
+	})
+	if had != "" && config.IcebergTableOf(s.To, entries).Name == "" {
+		b.warn("topic %s is restored without the Iceberg table %s, which needs the original topic name and %s on all "+
+			"brokers", s.To, had, config.IcebergURLKey)
+	}
+	return entries
 }
 
 func (b *builder) replicationFactorOf(source *image.Topic, name string) int16 {

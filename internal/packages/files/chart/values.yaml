@@ -72,6 +72,11 @@ registry:
 mirror:
   secret: ""
 
+# Use a REST catalog for Iceberg tables, which need iceberg.url under config. The Secret has the key catalog.properties.
+# The pods mount it at /etc/odradek/iceberg.
+iceberg:
+  catalogSecret: ""
+
 # Set broker.rack from a label of the pod's Kubernetes node. The chart then creates a ClusterRole that can read nodes.
 rackAwareness:
   enabled: false

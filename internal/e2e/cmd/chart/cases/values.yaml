@@ -158,6 +158,11 @@
   has: ['MIRROR_SOURCES_DIR, value: "/etc/odradek/mirrors"', '"secretName":"sources"']
 - {flags: [--set, mirror=null], lacks: [MIRROR_SOURCES_DIR]}
 
+# Iceberg tables.
+- flags: [--set, iceberg.catalogSecret=catalog, --set, 'config.iceberg\.url=s3://lake?region=us-east-1']
+  has: ['ICEBERG_CATALOG_FILE, value: "/etc/odradek/iceberg/catalog.properties"', '"secretName":"catalog"']
+- {flags: [--set, iceberg=null], lacks: [ICEBERG_CATALOG_FILE]}
+
 # The schema registry.
 - short: true
   flags: [--set, 'registry.enabled=true,tls.secret=certificate']

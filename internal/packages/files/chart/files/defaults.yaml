@@ -40,6 +40,8 @@ registry:
   enabled: false
 mirror:
   secret: ""
+iceberg:
+  catalogSecret: ""
 rackAwareness:
   enabled: false
   nodeLabel: topology.kubernetes.io/zone

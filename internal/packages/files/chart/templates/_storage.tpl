@@ -16,7 +16,13 @@ is read-only, and anything on it would be lost when the pod restarts.
 {{- $volumes := list }}
 {{- $mirrors := ($v.mirror | default dict).secret }}
 {{- if $mirrors }}{{ $_ := set .defaults "mirror.sources.dir" "/etc/odradek/mirrors" }}{{ end }}
-{{- range $name, $secret := dict "tls" $v.tls.secret "users" $v.users.secret "mirrors" $mirrors
+{{- $catalog := ($v.iceberg | default dict).catalogSecret }}
+{{- $lake := get .user "iceberg.url" }}
+{{- if $catalog }}
+  {{- if not $lake }}{{ fail "iceberg.catalogSecret needs iceberg.url under config" }}{{ end }}
+  {{- $_ := set .defaults "iceberg.catalog.file" "/etc/odradek/iceberg/catalog.properties" }}
+{{- end }}
+{{- range $name, $secret := dict "tls" $v.tls.secret "users" $v.users.secret "mirrors" $mirrors "iceberg" $catalog
   "external" (ternary $v.external.tlsSecret "" $v.external.enabled) }}
   {{- if $secret }}
     {{- $volumes = append $volumes (dict "name" $name "secret"
@@ -46,9 +52,12 @@ is read-only, and anything on it would be lost when the pod restarts.
     {{- $_ := set $ "cannotRecord" true }}
   {{- end }}
 {{- end }}
+{{- if hasPrefix "file://" $lake }}
+  {{- include "odradek.checkPath" (list . "iceberg.url" (trimPrefix "file://" $lake) true) }}
+{{- end }}
 {{- range $key, $text := .user }}
   {{- $written := has $key (list "log.dirs" "metadata.log.dir" "recorder.path") }}
-  {{- if or $written (regexMatch "(store\\.location|\\.token\\.file|\\.secret\\.file)$" $key) }}
+  {{- if or $written (regexMatch "(store\\.location|\\.token\\.file|\\.(secret|catalog)\\.file)$" $key) }}
     {{- range ternary (splitList "," $text) (list $text) (eq $key "log.dirs") }}
       {{- if or (trim .) (eq $key "log.dirs") }}
         {{- include "odradek.checkPath" (list $ $key (trim .) $written) }}

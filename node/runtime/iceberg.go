@@ -1,0 +1,63 @@
+package runtime
+
+import (
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/icebergmsg"
+	"odradek/core/image"
+	"odradek/core/replica"
+	"odradek/internal/membudget"
+	"odradek/node/runtime/trouble"
+)
+
+// Tables is the service that writes a broker's Iceberg tables. Its methods must not block.
+type Tables interface {
+	Manage(*icebergmsg.Request) *icebergmsg.Response
+	Troubles() []trouble.Trouble
+}
+
+// SetTables connects the service with requests and health checks.
+func (n *Node) SetTables(t Tables) { n.tables.Store(&t) }
+
+// HoldForTable reports a table's offsets to the core, which then owns h.
+func (n *Node) HoldForTable(h *contract.TableHold) {
+	n.mailbox.submit([]contract.Event{{Kind: contract.EvTableHold, TableHold: h}})
+}
+
+// EndsTableHold reports whether a directory is too full to keep records for Iceberg tables.
+func (s Space) EndsTableHold() bool { return replica.EndsHold(s.Free, s.Total) }
+
+// MemoryBudget returns the shares of the node's memory limit.
+func (n *Node) MemoryBudget() membudget.Budget { return n.budget }
+
+// Schemas returns Options.Schemas.
+func (n *Node) Schemas() Schemas { return n.schemas }
+
+func (n *Node) manageIceberg(req *icebergmsg.Request) *icebergmsg.Response {
+	if t := n.tables.Load(); t != nil {
+		return (*t).Manage(req)
+	}
+	return &icebergmsg.Response{ErrorCode: errcode.LeaderNotAvailable,
+		Message: "the broker has not started its Iceberg writer"}
+}
+
+// tableTroubles also covers a broker that was started without iceberg.url although a topic has a table.
+func (n *Node) tableTroubles() (list []trouble.Trouble) {
+	if t := n.tables.Load(); t != nil {
+		return (*t).Troubles()
+	}
+	img := n.Image()
+	if img == nil || !n.cfg.Broker || n.cfg.Iceberg.URL != "" {
+		return nil
+	}
+	for t := range img.Topics() {
+		_, hasMode := img.ConfigValue(image.ResourceTopic, t.Name, config.IcebergModeKey)
+		if hasMode && config.IcebergTableOf(t.Name, config.Entries(img, image.ResourceTopic, t.Name)).Name != "" {
+			problem := trouble.TableFailing(int32(n.cfg.NodeID), t.Name, "the broker has no "+config.IcebergURLKey)
+			problem.Next = "restart the broker with iceberg.url, or set odradek.iceberg.mode=off on the topic"
+			list = append(list, problem)
+		}
+	}
+	return list
+}
