@@ -33,7 +33,7 @@ var pages = []string{
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
 	"operations/security.md", "operations/sizing.md", "operations/topics.md", "operations/troubleshooting.md",
 	"operations/tiered-storage.md", "operations/upgrade.md",
-	"reference/glossary.md", "reference/kafka-differences.md", "reference/protocol.md",
+	"reference/glossary.md", "reference/kafka-differences.md", "reference/protocol.md", "reference/iceberg-columns.md",
 	"reference/units.md", "reference/conventions.md", "reference/kafka-tools.md", "operations/export-records.md",
 	"verification/benchmarks.md", "verification/history-checker.md", "verification/simulator.md",
 }

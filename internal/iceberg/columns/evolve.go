@@ -68,6 +68,9 @@ func (e *Evolution) makeOptional(f *Field) {
 
 // Bind adds or widens the columns for the fields of a record. It changes nothing if it fails.
 func (e *Evolution) Bind(fields []Field) ([]Binding, error) {
+	if Leaves(fields) > MaxColumns { // spares the search for names, which can be quadratic
+		return nil, ErrColumns
+	}
 	next, bindings := e.Preview(fields)
 	if next.LastID > e.LastID && Leaves(next.Schema.Fields) > MaxColumns+Leaves(kafkaFields()) {
 		return nil, ErrColumns

@@ -41,12 +41,12 @@ func namesOf(fields []Field) nameSet {
 
 // claim adds a name, with a numeric suffix if it is in this set or in avoid.
 func (s nameSet) claim(name string, avoid nameSet) string {
-	free := name
-	for i := 1; s[fold(free)] || avoid[fold(free)]; i++ {
-		free = name + "_" + strconv.Itoa(i)
+	folded, suffix := fold(name), ""
+	for i := 1; s[folded+suffix] || avoid[folded+suffix]; i++ {
+		suffix = "_" + strconv.Itoa(i)
 	}
-	s[fold(free)] = true
-	return free
+	s[folded+suffix] = true
+	return name + suffix
 }
 
 // sanitize replaces the characters that engines reject. Iceberg's Java library cannot load a schema in which a name
