@@ -28,7 +28,7 @@ var featureRows = []Check{
 		Tests:   []string{"TestFranzGo", "TestOutsideJava", "TestConsole", "TestOutsideRegistryPython"}},
 	{Name: "e2e-packages", Features: features("test-broker", "lint"), Load: Computes, Takes: 30 * second,
 		Command: withCgo + `cd internal/e2e && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet ./... && ` +
-			goTest + "$(go list ./... | grep -v -e /e2e$ -e /safety$)"},
+			goTest + "$(go list ./... | grep -v -e /e2e$ -e /safety$ -e /iceberg$)"},
 	{Name: "data-safety", Features: features("restore", "full-disk", "slow-network"), Takes: 2 * minute,
 		Command: e2eTest + "-parallel 6 ./safety"},
 	{Name: "streams", Features: features("streams"), Needs: needs(javac, kafka), Takes: minute,
@@ -49,6 +49,8 @@ var featureRows = []Check{
 		Command: "scripts/e2e backup-drill $ODRADEK 1"},
 	{Name: "mirror", Features: features("mirroring"), Needs: needs(kafka), Takes: minute,
 		Command: "scripts/e2e mirror-check $ODRADEK manual"},
+	{Name: "iceberg", Features: features("iceberg"), Needs: needs(javac, iceberg, pyIceberg, seaweedFS),
+		Takes: 2 * minute, Command: e2eTest + "-parallel 3 ./iceberg"},
 
 	{Name: "kafka-directory", Features: features("migration"), Needs: needs(kafka), Takes: 90 * second,
 		Command: "scripts/e2e kafka-dir-check $ODRADEK clean,journal"},

@@ -57,11 +57,13 @@ var (
 	kafkaTests  = kafkaJars("Apache Kafka's tests", "-tests")
 	flink       = kafkaJars("Apache Flink", "-flink")
 	debezium    = kafkaJars("Debezium", "-debezium")
+	iceberg     = kafkaJars("Apache Iceberg", "-iceberg")
 
 	postgres = &Tool{Name: "PostgreSQL", Probe: "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb",
 		Install: "apt-get install postgresql"}
 	python = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python",
 		Install: "apt-get install python3-venv"}
+	pyIceberg = &Tool{Name: "PyIceberg", Probe: "scripts/client-tools python-iceberg", Install: python.Install}
 
 	root       = &Tool{Name: "root privileges", Probe: `test "$(id -u)" = 0`, Install: "sudo", Machine: true}
 	namespaces = &Tool{Name: "user and network namespaces", Probe: "unshare -rnm ip link add name probe type veth",
