@@ -16,30 +16,34 @@ import (
 
 func TestExactlyOnceOnFiles(t *testing.T) {
 	t.Parallel()
-	exactlyOnce(t, fileLake(t))
+	l := fileLake(t)
+	w := produceWithFaults(t, l)
+	w.compare(l, w.topics()...)
 }
 
 func TestExactlyOnceOnS3(t *testing.T) {
 	t.Parallel()
-	exactlyOnce(t, s3Lake(t))
+	l := s3Lake(t)
+	w := produceWithFaults(t, l)
+	w.compare(l, w.topics()...)
 }
 
 func TestExactlyOnceWithRESTCatalog(t *testing.T) {
 	t.Parallel()
 	l := s3Lake(t).withRESTCatalog(t)
-	w := exactlyOnce(t, l)
+	w := produceWithFaults(t, l)
 
 	// The writer continues after another engine has rewritten all files, and verify reads those files.
 	w.retry("PyIceberg rewrites the table", func() error {
-		_, err := pyIceberg.call(t, l.request("rewrite", "avro"))
+		_, err := pyIceberg.call(t, l.request("rewrite", "json"))
 		return err
 	})
 	w.transact(kgo.TryCommit, func() {})
-	w.compare(l, "avro")
+	w.compare(l, w.topics()...)
 }
 
-// exactlyOnce changes the schemas and kills the writers' brokers during transactions.
-func exactlyOnce(t *testing.T, l *lake) *workload {
+// produceWithFaults changes the schemas and kills the writers' brokers during transactions.
+func produceWithFaults(t *testing.T, l *lake) *workload {
 	w := newWorkload(startCluster(t, 3, l))
 	// The next schemas change the type of f0, add the other fields, and widen Avro's f3 and Protobuf's f4.
 	integer := func(declaration string) rowstest.Case {
@@ -66,7 +70,7 @@ func exactlyOnce(t *testing.T, l *lake) *workload {
 		check(t, testcluster.Cluster{victim}.Start(t.Context(), hangTimeout))
 	}
 	w.transact(kgo.TryCommit, func() {})
-	w.compare(l, w.topics()...)
+	w.run("iceberg", "status", "--wait")
 	return w
 }
 
@@ -93,14 +97,11 @@ func (c *cluster) writerOf(topic string) (leader *testcluster.Node) {
 	return leader
 }
 
-// compare checks that both readers, and the command verify, find exactly the committed records.
+// compare checks that both readers, and the command verify, find exactly the committed records. It ends the brokers.
 func (w *workload) compare(l *lake, topics ...string) {
 	w.run("iceberg", "status", "--wait")
 	expected := w.expectedRows()
 	for _, topic := range topics {
-		for _, r := range readers {
-			compareRows(w.t, r.name+", table "+topic, r.read(w.t, l, topic), expected[topic])
-		}
 		w.retry("verify completes", func() error {
 			_, err := w.command("iceberg", "verify", topic)
 			if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 10 {
@@ -108,6 +109,12 @@ func (w *workload) compare(l *lake, topics ...string) {
 			}
 			return err
 		})
+	}
+	w.nodes.Kill()
+	for _, topic := range topics {
+		for _, r := range readers {
+			compareRows(w.t, r.name+", table "+topic, r.read(w.t, l, topic), expected[topic])
+		}
 	}
 }
 

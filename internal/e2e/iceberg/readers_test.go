@@ -54,6 +54,7 @@ var (
 		classPath, err := os.ReadFile(tool(t, "kafka-jars", "-iceberg"))
 		check(t, err)
 		return exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
+			"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", // for a faster start
 			"-cp", strings.TrimSpace(string(classPath)), "readers/Reader.java")
 	}}
 	readers = []*reader{pyIceberg, java}

@@ -77,7 +77,10 @@ public class Reader {
 
     static Object read(Table table) throws IOException {
         var rows = scan(table, Expressions.alwaysTrue());
-        for (var row : rows.isEmpty() ? rows : List.of(rows.get(0), rows.get(rows.size() - 1))) {
+        var bySchema = new HashMap<Object, Record>();
+        rows.forEach(row -> bySchema.put(row.getField("_kafka_schema_id"), row));
+        bySchema.remove(null);
+        for (var row : bySchema.values()) {
             Expression filter = Expressions.alwaysTrue();
             for (var field : table.schema().columns()) {
                 var value = literal(row.getField(field.name()));

@@ -46,7 +46,7 @@ def load(request):
 
 def read(table):
     schema, rows = table.schema(), table.scan().to_arrow().to_pylist()
-    for row in rows[:1] + rows[-1:]:
+    for row in {row["_kafka_schema_id"]: row for row in rows if row["_kafka_schema_id"]}.values():
         terms = [EqualTo(f.name, row[f.name]) for f in schema.fields
                  if f.field_type.is_primitive and render(f.field_type, row[f.name]) not in (None, "NaN")]
         if not table.scan(functools.reduce(And, terms)).to_arrow().num_rows:
