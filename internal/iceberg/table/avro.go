@@ -50,7 +50,9 @@ func byColumn(keyID int, t string) string {
 // encodeAvro returns an uncompressed container file. It writes the header itself, in a fixed order and with a derived
 // sync marker, so that a simulation always produces the same bytes.
 func encodeAvro[T any](schema *avro.Schema, header map[string]string, items []T) (file []byte, err error) {
-	appendBytes := func(dst, value []byte) []byte { return append(binary.AppendVarint(dst, int64(len(value))), value...) }
+	appendBytes := func(dst, value []byte) []byte {
+		return append(binary.AppendVarint(dst, int64(len(value))), value...)
+	}
 	header["avro.schema"], header["avro.codec"], header["format-version"] = schema.String(), "null", "2"
 	file = binary.AppendVarint([]byte("Obj\x01"), int64(len(header)))
 	for _, key := range slices.Sorted(maps.Keys(header)) {

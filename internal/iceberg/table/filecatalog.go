@@ -133,8 +133,8 @@ func (c *FileCatalog) Load(ctx context.Context, name Name, known *Metadata) (*Me
 // checkOwner rejects metadata that belongs to another table: a copied one, or a dropped one whose commit arrived late.
 func (c *FileCatalog) checkOwner(ctx context.Context, name Name, m *Metadata) error {
 	if key, _ := c.files.Key(m.Location); key+"/metadata/" != c.directory(name) {
-		return fmt.Errorf("%w: the metadata in %s has the location %s, so the table was copied or moved: move it back, "+
-			"or set odradek.iceberg.table to another table", ErrUnsupported, c.files.Location(name), m.Location)
+		return fmt.Errorf("%w: the metadata in %s has the location %s, so the table was copied or moved: move it "+
+			"back, or set odradek.iceberg.table to another table", ErrUnsupported, c.files.Location(name), m.Location)
 	}
 	i, _ := slices.BinarySearch(m.version.listed, m.version.number)
 	if i == 0 || m.version.listed[i-1] == m.version.number-1 {
@@ -199,6 +199,9 @@ func (c *FileCatalog) store(ctx context.Context, name Name, m *Metadata, number 
 	}
 	v.digest = xxhash.Sum64(data)
 	m.version = v
+	if err := c.checkOwner(ctx, name, m); err != nil {
+		return nil, err
+	}
 	if err := c.Publish(ctx, name, m); err != nil {
 		return nil, err
 	}
@@ -229,7 +232,13 @@ func (c *FileCatalog) Publish(ctx context.Context, name Name, loaded *Metadata) 
 	if err := c.Probe(ctx); err != nil || loaded.version.hint == loaded.version.number {
 		return err
 	}
-	return c.files.Write(ctx, c.files.URI(c.directory(name)+hintName), strconv.AppendInt(nil, loaded.version.number, 10))
+	if c.files.Bucket == "" { // Hadoop writes a checksum next to a local file, and rejects the file if they differ
+		if err := c.files.Store.Delete(ctx, c.directory(name)+"."+hintName+".crc"); err != nil {
+			return err
+		}
+	}
+	hint := c.files.URI(c.directory(name) + hintName)
+	return c.files.Write(ctx, hint, strconv.AppendInt(nil, loaded.version.number, 10))
 }
 
 // ExpireVersions implements Catalog. It deletes the oldest versions first, and a bounded number in each call.

@@ -37,7 +37,8 @@ type fixture struct {
 
 func newFixture(t tester, partitions int) *fixture {
 	f := &fixture{t: t, now: 1_800_000_000_000, objects: memstore.New(), byHash: map[uint64]*testRecord{},
-		log: &testLog{id: 1, perPartition: 4, perRound: 10}, scanned: map[string][]rows.Row{}, erased: map[int64]string{}}
+		log: &testLog{id: 1, perPartition: 4, perRound: 10}, scanned: map[string][]rows.Row{},
+		erased: map[int64]string{}}
 	f.log.addPartitions(partitions)
 	f.store = &faultyStore{Creator: f.objects}
 	files := table.Files{Store: f.store, Bucket: "bucket", Prefix: "lake/"}
@@ -184,7 +185,8 @@ func (f *fixture) checkSnapshots() {
 		}
 		for _, r := range content {
 			if r.Generation >= p.Generation {
-				f.t.Fatalf("snapshot %d has a stray row at offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
+				f.t.Fatalf("snapshot %d has a stray row at offset %d of partition %d", s.Sequence, r.Offset,
+					r.Partition)
 			}
 		}
 	}

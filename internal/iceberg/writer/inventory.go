@@ -3,8 +3,10 @@ package writer
 import (
 	"context"
 	"math"
+	"path"
 	"slices"
 
+	"odradek/internal/iceberg/rows"
 	"odradek/internal/iceberg/table"
 )
 
@@ -18,15 +20,43 @@ type inventory struct {
 
 type manifestSummary struct {
 	table.Manifest
-	firstExpiry int64         // the lowest newest timestamp of a data file
-	small       []smallFile   // the writer's own files that belong to a size class
-	deletes     []table.Entry // the delete files
+	firstExpiry int64       // the lowest newest timestamp of a data file
+	small       []smallFile // the writer's own files that belong to a size class
+	deletes     []*deleteFile
 }
 
 type smallFile struct {
 	path, manifest       string
 	kind                 fileKind
 	size, rows, sequence int64
+}
+
+// anyFile stands for the targets of a delete file that names none, or cannot be decoded.
+const anyFile = ""
+
+type deleteFile struct {
+	table.Entry
+	targets map[string]bool // the base names of data files; nil before readTargets
+}
+
+func (d *deleteFile) appliesTo(f smallFile) bool {
+	return d.MayDeleteFrom(f.path, f.sequence) &&
+		(d.targets == nil || d.targets[anyFile] || d.targets[path.Base(f.path)])
+}
+
+// readTargets reads a position delete file, because its bounds are often missing or truncated.
+func (d *deleteFile) readTargets(ctx context.Context, v *view) error {
+	targets, cache := map[string]bool{anyFile: true}, &blockCache{ctx: ctx, files: v.Files}
+	if d.File.Content == table.PositionDeletes && d.File.Referenced == nil {
+		err := rows.PositionDeletes(cache.open(d.File.Path, d.File.Size), func(uri string, _ int64) {
+			targets[path.Base(uri)] = true
+		})
+		targets[anyFile] = err != nil
+	}
+	if cache.err == nil {
+		d.targets = targets
+	}
+	return cache.err
 }
 
 // refresh returns the summaries of the current snapshot, oldest first. It omits data manifests of other partition
@@ -62,7 +92,7 @@ func (v *view) summarizeManifest(ctx context.Context, m table.Manifest) (*manife
 	s := &manifestSummary{Manifest: m, firstExpiry: math.MaxInt64}
 	return s, v.Files.ReadManifest(ctx, m, func(e *table.Entry) error {
 		if m.Content != table.Data {
-			s.deletes = append(s.deletes, *e)
+			s.deletes = append(s.deletes, &deleteFile{Entry: *e})
 			return nil
 		}
 		if newest, ok := v.newestTimestamp(e); ok {

@@ -17,7 +17,8 @@ func TestMaintenanceLeavesOnlyReferencedFiles(t *testing.T) {
 	v := f.view()
 	orphan := v.key(fileName{v.metadata.LastSequence, 1, appendedFile})
 	protected := []string{v.key(fileName{v.metadata.LastSequence + 1, 1, appendedFile}),
-		strings.Replace(orphan, "-g0-", "-g1-", 1), strings.Replace(orphan, v.metadata.UUID, "other", 1), orphan + ".bak"}
+		strings.Replace(orphan, "-g0-", "-g1-", 1), strings.Replace(orphan, v.metadata.UUID, "other", 1),
+		orphan + ".bak"}
 	for _, key := range append(protected, orphan) {
 		f.objects.Set(key, nil)
 	}
@@ -154,7 +155,8 @@ func TestMergePolicyBoundsFilesAndUploads(t *testing.T) {
 				add(size, mergedFile)
 			}
 			if len(files) > 70 || uploaded > 4*stored {
-				t.Fatalf("files of %d bytes: %d small files, %d of %d bytes uploaded", typical, len(files), uploaded, stored)
+				t.Fatalf("files of %d bytes: %d small files, %d of %d bytes uploaded", typical, len(files), uploaded,
+					stored)
 			}
 		}
 	}

@@ -77,16 +77,24 @@ func (w *Writer) mergeFiles(ctx context.Context, v *view) error {
 // mergeCandidates omits the files to which delete files may apply, because a merge would revive the deleted rows.
 func (w *Writer) mergeCandidates(ctx context.Context, v *view) (files []smallFile, err error) {
 	summaries, err := w.files.refresh(ctx, v)
-	var deletes []table.Entry
+	if err != nil {
+		return nil, err
+	}
+	var deletes []*deleteFile
 	for _, s := range summaries {
 		files, deletes = append(files, s.small...), append(deletes, s.deletes...)
 	}
-	files = slices.DeleteFunc(files, func(f smallFile) bool {
-		return w.files.unmergeable[f.path] ||
-			slices.ContainsFunc(deletes, func(d table.Entry) bool { return d.MayDeleteFrom(f.path, f.sequence) })
-	})
+	files = slices.DeleteFunc(files, func(f smallFile) bool { return w.files.unmergeable[f.path] })
+	for _, d := range deletes {
+		if d.targets == nil && slices.ContainsFunc(files, d.appliesTo) {
+			if err := d.readTargets(ctx, v); err != nil {
+				return nil, mergeError{err}
+			}
+		}
+		files = slices.DeleteFunc(files, d.appliesTo)
+	}
 	slices.SortStableFunc(files, func(a, b smallFile) int { return cmp.Compare(a.sequence, b.sequence) })
-	return files, err
+	return files, nil
 }
 
 func (w *Writer) merge(ctx context.Context, v *view, group []smallFile) error {

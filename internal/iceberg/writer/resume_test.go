@@ -43,7 +43,9 @@ var stopCases = []struct {
 		f.produce(2, 2)
 		f.log.partitions[2].start = 1
 	}, 6, 8},
-	{"lost partition", "partition 1", func(f *fixture, _ *testPartition) { f.log.partitions = f.log.partitions[:1] }, 6, 7},
+	{"lost partition", "partition 1", func(f *fixture, _ *testPartition) {
+		f.log.partitions = f.log.partitions[:1]
+	}, 6, 7},
 	{"recreated topic", "topic ID", func(f *fixture, p *testPartition) {
 		f.log.id++
 		p.truncate(0)

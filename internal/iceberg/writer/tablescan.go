@@ -96,8 +96,8 @@ func (s *tableScan) deletedRows(cache *blockCache, e *table.Entry) (offsetSet, e
 			continue
 		}
 		if d.File.Content == table.EqualityDeletes {
-			s.damage = cmp.Or(s.damage, fmt.Errorf("the equality deletes in %s were not applied: rewrite the data files "+
-				"with another engine", d.File.Path))
+			s.damage = cmp.Or(s.damage, fmt.Errorf("the equality deletes in %s were not applied: rewrite the data "+
+				"files with another engine", d.File.Path))
 			continue
 		}
 		err := rows.PositionDeletes(cache.open(d.File.Path, d.File.Size), func(path string, position int64) {

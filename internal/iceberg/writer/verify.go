@@ -2,6 +2,7 @@ package writer
 
 import (
 	"context"
+	"math"
 
 	"odradek/internal/iceberg/rows"
 )
@@ -37,7 +38,8 @@ func (v *view) verify(ctx context.Context) ([]Comparison, error) {
 	for i, log := range v.topic.Partitions {
 		cursor := v.progress.Partitions[i]
 		f.ranges[i] = joinRange{from: max(log.Start, cursor.First), to: min(log.Stable, cursor.Next)}
-		f.results = append(f.results, Comparison{Topic: v.Topic, Partition: int32(i), SourceEnd: log.End, End: cursor.Next})
+		f.results = append(f.results, Comparison{Topic: v.Topic, Partition: int32(i), SourceEnd: log.End,
+			End: cursor.Next})
 		f.settled = append(f.settled, offsetSet{})
 	}
 	scan := &tableScan{view: v}
@@ -110,7 +112,9 @@ func (f *verifier) findMissing(ctx context.Context) error {
 		}
 		return f.settled[partition].firstAbsent(reached, until), until
 	}, func(r *rows.Record) error {
-		dropped := f.progress.DroppedThrough > 0 && r.Timestamp <= f.progress.DroppedThrough
+		// A timestamp that overflows its column is null, so it does not keep its file from being dropped.
+		through := f.progress.DroppedThrough
+		dropped := through > 0 && (r.Timestamp <= through || r.Timestamp > math.MaxInt64/1000)
 		if !dropped && !f.settled[r.Partition].has(r.Offset) {
 			f.differ(r.Partition, r.Offset, "missing")
 		}

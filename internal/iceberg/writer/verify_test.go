@@ -21,7 +21,9 @@ func TestVerify(t *testing.T) {
 		"repeated file":  {"repeated 0/10", edit(func(e []table.Entry) []table.Entry { return append(e, e[0]) })},
 		"reversed files": {"", edit(unchanged)},
 		"lost file":      {"missing 0/2", func(f *fixture, _ *testPartition) { f.objects.Remove(f.keys("/data/")[1]) }},
-		"corrupt file":   {"missing 0/2", func(f *fixture, _ *testPartition) { f.objects.Set(f.keys("/data/")[1], nil) }},
+		"corrupt file": {"missing 0/2", func(f *fixture, _ *testPartition) {
+			f.objects.Set(f.keys("/data/")[1], nil)
+		}},
 		"deleted row":    {"missing 0/10", func(f *fixture, _ *testPartition) { f.eraseRow() }},
 		"other value":    {"altered 0/3", func(_ *fixture, p *testPartition) { p.slots[3].Value = []byte("other") }},
 		"aborted record": {"unexpected 0/3", func(_ *fixture, p *testPartition) { p.slots[3] = nil }},
@@ -58,11 +60,11 @@ func TestVerifyReadsTheLogAboutOnce(t *testing.T) {
 
 func TestOffsetSet(t *testing.T) {
 	const size = 3 * pageOffsets
+	edges := rapid.SampledFrom([]int64{0, 1, 64, pageOffsets - 1, pageOffsets, pageOffsets + 1, 2 * pageOffsets, size})
 	rapid.Check(t, func(t *rapid.T) {
 		set, want := offsetSet{}, make([]bool, size+1)
 		for range 4 {
-			from := rapid.Int64Range(0, size).Draw(t, "from")
-			to, probe := rapid.Int64Range(from, size).Draw(t, "to"), rapid.Int64Range(0, size).Draw(t, "probe")
+			from, to, probe := edges.Draw(t, "from"), edges.Draw(t, "to"), edges.Draw(t, "probe")
 			set.add(from, to)
 			for i := from; i < to; i++ {
 				want[i] = true

@@ -134,7 +134,8 @@ func (v *view) checkTopic(ctx context.Context) error {
 	switch {
 	case v.stored == nil:
 		list, err := v.manifests(ctx)
-		if slices.ContainsFunc(list, func(m table.Manifest) bool { return m.Content == table.Data && m.LiveFiles() > 0 }) {
+		hasRows := func(m table.Manifest) bool { return m.Content == table.Data && m.LiveFiles() > 0 }
+		if slices.ContainsFunc(list, hasRows) {
 			return v.stop("the table has rows but no valid progress: %v", v.missing)
 		}
 		return err
@@ -156,13 +157,14 @@ func (v *view) checkOffsets() error {
 	for i, log := range v.topic.Partitions {
 		switch next := v.progress.Partitions[i].Next; {
 		case next < log.Start:
-			return v.stop("offsets %d to %d of partition %d were deleted before the table had them", next, log.Start-1, i)
+			return v.stop("offsets %d to %d of partition %d were deleted before the table had them",
+				next, log.Start-1, i)
 		case next > log.End:
 			return v.stop("the table's next offset of partition %d is %d, but the log ends at %d, so it was restored, "+
 				"cloned or truncated", i, next, log.End)
 		case next > max(log.Stable, log.Start):
-			return v.stop("the table's next offset of partition %d is %d, but the log has an open transaction at %d, so "+
-				"it was restored, cloned or truncated", i, next, log.Stable)
+			return v.stop("the table's next offset of partition %d is %d, but the log has an open transaction at %d, "+
+				"so it was restored, cloned or truncated", i, next, log.Stable)
 		}
 	}
 	return nil

@@ -9,17 +9,22 @@ import (
 	"odradek/internal/iceberg/table"
 )
 
+// metadataCacheMs is the longest interval for which a writer keeps the parsed metadata. Above it, the memory of many
+// waiting tables matters more than the time to parse.
+const metadataCacheMs = 2000
+
 // Writer copies one topic. The table is its only durable state, so a Writer can be dropped at any time, and several
 // can run for one table. It is not safe for concurrent use.
 type Writer struct {
-	config   Config
-	status   Status
-	metadata *table.Metadata
-	checked  map[int32]checkpoint
-	order    []int32 // the partitions, least recently read first
-	complete completeness
-	files    inventory
-	sweeper  sweeper
+	config    Config
+	status    Status
+	metadata  *table.Metadata
+	lastCycle int64
+	checked   map[int32]checkpoint
+	order     []int32 // the partitions, least recently read first
+	complete  completeness
+	files     inventory
+	sweeper   sweeper
 }
 
 // checkpoint records that a cursor matched the log. Committed records do not change within a leader epoch.
@@ -54,6 +59,11 @@ func (w *Writer) Cycle(ctx context.Context) Status {
 	if err != nil {
 		w.status.Reason = err.Error()
 	}
+	now := w.config.Now()
+	if now-w.lastCycle > metadataCacheMs {
+		w.metadata = nil
+	}
+	w.lastCycle = now
 	return w.status
 }
 

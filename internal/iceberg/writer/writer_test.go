@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"odradek/clientlib/schema"
+	"odradek/internal/checks/need"
 	"odradek/internal/iceberg/rows"
 )
 
@@ -68,6 +69,7 @@ func TestBadRecordsSurviveRestarts(t *testing.T) {
 // TestEveryRequestCanFail fails each request of a cycle that commits, merges, expires and sweeps. A late request
 // arrives just before the next commit.
 func TestEveryRequestCanFail(t *testing.T) {
+	need.Slow(t)
 	for _, result := range []outcome{losesResponse, arrivesLate} {
 		for request, remaining := 1, 0; remaining <= 0; request++ {
 			f := newFixture(t, 1)
