@@ -23,7 +23,7 @@ import (
 
 // nodeCode has the directories of the code that runs in a node.
 var nodeCode = []string{"core", "disk", "net", "node", "internal/mirroring", "internal/membudget",
-	"clientlib/registry", "clientlib/httpproxy"}
+	"clientlib/registry", "clientlib/httpproxy", "internal/iceberg/host"}
 
 var limitName = regexp.MustCompile(`\.([mM]ax[A-Z]\w*|\w+(Max|Most|Limit))$`)
 

@@ -16,7 +16,7 @@ var icebergEvents = []Event{
 		Description: "an operator has started the next generation of a stopped Iceberg table"},
 	{Msg: "iceberg-hold-unknown", Level: slog.LevelWarn, Fields: "topic reason",
 		Description: "the broker cannot read an Iceberg table's offsets, so retention and compaction of the topic wait",
-		Action:      "Correct the cause in the `reason` field. Every broker needs access to the store and the catalog."},
+		Action:      "Correct the cause in the `reason` field. Every broker needs access to the table."},
 	{Msg: "iceberg-hold-ended", Level: slog.LevelWarn, Fields: "path free",
 		Description: "a disk is 90% full, so retention and compaction can remove records that Iceberg tables lack",
 		Action:      "Add disk space, and check the tables with `odradek iceberg status`."},

@@ -38,7 +38,7 @@ type scanner struct {
 func TestTableMatchesSource(t *testing.T) {
 	s := scan(t, "core", "disk", "net", "node", "clientlib/registry", "clientlib/console",
 		"internal/mirroring/host",
-		"internal/healing/host")
+		"internal/healing/host", "internal/iceberg/host")
 	logged := map[string]bool{}
 	for _, at := range s.sites {
 		i := slices.IndexFunc(events, func(e Event) bool { return e.Msg == at.msg })

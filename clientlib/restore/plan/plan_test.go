@@ -220,7 +220,8 @@ func TestOnlyTheOriginalTopicKeepsItsTable(t *testing.T) {
 		f := newPoint(t)
 		f.topic("a", map[string]string{config.IcebergModeKey: "raw", config.IcebergTableKey: "t"}, points.Partition{})
 		p := f.plan(c.options)
-		if len(p.Topics[0].Configs) != c.configs || strings.Count(strings.Join(p.Warnings, ""), "Iceberg") != c.warnings {
+		if len(p.Topics[0].Configs) != c.configs ||
+			strings.Count(strings.Join(p.Warnings, ""), "Iceberg") != c.warnings {
 			t.Errorf("%+v: got the configs %v and the warnings %q", c, p.Topics[0].Configs, p.Warnings)
 		}
 	}

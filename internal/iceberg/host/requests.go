@@ -25,6 +25,8 @@ const (
 	statusWait = 2 * time.Second
 )
 
+var actions = []string{icebergmsg.Status, icebergmsg.Verify, icebergmsg.PlanResume, icebergmsg.Resume}
+
 // job is an action that runs in the background while its client polls.
 type job struct {
 	action  string
@@ -60,7 +62,7 @@ func (s *service) Manage(req *icebergmsg.Request) *icebergmsg.Response {
 func (s *service) dispatch(req icebergmsg.Request) *icebergmsg.Response {
 	w, isStatus := s.workers[req.Topic], req.Action == icebergmsg.Status
 	switch {
-	case !isStatus && !slices.Contains([]string{icebergmsg.Verify, icebergmsg.PlanResume, icebergmsg.Resume}, req.Action):
+	case !slices.Contains(actions, req.Action):
 		return rejection(errcode.InvalidRequest, "unknown action %.40q: upgrade the broker", req.Action)
 	case req.Job != 0:
 		return s.poll(req)

@@ -183,7 +183,8 @@ func (s *service) watchSpace(ctx context.Context) {
 
 // sortedWorkers requires s.mu.
 func (s *service) sortedWorkers() []*worker {
-	return slices.SortedFunc(maps.Values(s.workers), func(a, b *worker) int { return strings.Compare(a.topic, b.topic) })
+	return slices.SortedFunc(maps.Values(s.workers),
+		func(a, b *worker) int { return strings.Compare(a.topic, b.topic) })
 }
 
 // Troubles implements runtime.Tables.

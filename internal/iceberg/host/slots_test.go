@@ -29,7 +29,8 @@ func TestHungTablesAndJobsLeaveATurn(t *testing.T) {
 		w, served := workerWithOneCore(), false
 		for _, queue := range []semaphore{w.slots.hung, w.slots.hung, w.slots.hung, w.slots.jobs, w.slots.jobs} {
 			s := w.newSession()
-			go s.takeTurn(t.Context(), queue, func() error { return yieldingStore{hungStore{}, s}.Delete(t.Context(), "") })
+			go s.takeTurn(t.Context(), queue,
+				func() error { return yieldingStore{hungStore{}, s}.Delete(t.Context(), "") })
 		}
 		synctest.Wait()
 		go w.newSession().takeTurn(t.Context(), nil, func() error { served = true; return nil })

@@ -21,11 +21,11 @@ const (
 	longestBackoff = 10 * time.Second
 	// slowFailure is the duration of a failed turn from which the table counts as hung.
 	slowFailure = 5 * time.Second
-	turnTimeout = 15 * time.Minute
+	// stalledTurn is the duration from which a running turn is reported. A hung file system never returns an error.
+	stalledTurn = 2 * time.Minute
 
 	shortestHoldInterval = 500 * time.Millisecond
 	longestHoldInterval  = time.Minute
-	holdTimeout          = 2 * time.Minute
 	// reportedHoldFailures is the number of consecutive failures to read a hold that a broker reports.
 	reportedHoldFailures = 3
 )
@@ -91,13 +91,12 @@ func (w *worker) write() {
 	for {
 		var began time.Time
 		err := session.takeTurn(w.ctx, queue, func() error {
-			ctx, cancel := context.WithTimeout(w.ctx, turnTimeout)
-			defer cancel()
+			defer time.AfterFunc(stalledTurn, w.reportStall).Stop()
 			began = time.Now()
 			if copier == nil {
 				copier = writer.New(session.config(w.Mode == "schema"))
 			}
-			status = copier.Cycle(ctx)
+			status = copier.Cycle(w.ctx)
 			return nil
 		})
 		if w.ctx.Err() != nil {
@@ -123,6 +122,14 @@ func (w *worker) write() {
 			w.pause(pause)
 		}
 	}
+}
+
+func (w *worker) reportStall() {
+	reason := "a commit has not finished after " + stalledTurn.String() + ": check the store and the catalog"
+	w.log.Warn("iceberg-failing", "topic", w.topic, "reason", reason)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.status.State, w.status.Reason = manage.Failing, reason
 }
 
 // pause ends after d, when a client asks for an early turn, or when the worker is canceled.
@@ -219,11 +226,9 @@ func (w *worker) updateHold(session *session) error {
 		return nil
 	}
 	defer w.slots.holds.release()
-	ctx, cancel := context.WithTimeout(w.ctx, holdTimeout)
-	defer cancel()
 	event := &contract.TableHold{Topic: w.id, Table: w.Name}
 	err := w.contain(func() error {
-		hold, err := writer.ReadHold(ctx, session.config(false), local...)
+		hold, err := writer.ReadHold(w.ctx, session.config(false), local...)
 		if err == nil && hold.TopicID == w.id {
 			for _, next := range hold.Next {
 				event.Next = append(event.Next, record.Offset(next))

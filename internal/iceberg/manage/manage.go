@@ -98,7 +98,8 @@ func describe(ctx context.Context, c *clientlib.Client, topic string) (all []Sta
 			_, r.err = call(ctx, c, proto.Broker(t.Broker), req, &r.tables)
 			reports[t.Broker] = r
 		}
-		if at := slices.IndexFunc(r.tables, func(s Status) bool { return s.Topic == t.Topic && s.State != "" }); at >= 0 {
+		at := slices.IndexFunc(r.tables, func(s Status) bool { return s.Topic == t.Topic && s.State != "" })
+		if at >= 0 {
 			*t = r.tables[at]
 			continue
 		}

@@ -25,5 +25,6 @@ func TableStopped(topic, reason string) Trouble {
 func TableHoldEnded(broker int32, path string) Trouble {
 	return Trouble{Urgency: Watch, Broker: -1, Key: fmt.Sprint("iceberg-hold ", broker, " ", path),
 		Text:   fmt.Sprintf("the disk of %s on broker %d is at least 90%% full", path, broker),
-		Effect: "retention and compaction can remove records that Iceberg tables lack", Next: icebergPage + "#retention"}
+		Effect: "retention and compaction can remove records that Iceberg tables lack",
+		Next:   icebergPage + "#retention"}
 }
