@@ -39,7 +39,7 @@ const (
 	TierUpload
 	// TierExpire drops the first object repeatedly, as long as it is older than Before or the dropped sizes add up to
 	// at most Excess. The log start moves to the end of the last dropped object. If All is set, it drops all objects.
-	// If Offset is not 0, it keeps the objects that end above both Offset and the log start. Result: Pointer.
+	// A positive Offset keeps the objects that end above both it and the log start. Result: Pointer.
 	TierExpire
 	// TierPurge deletes the pending deletions of a manifest and of all its predecessors, oldest first. That manifest is
 	// Pointer's or, if Point is not 0, the one that this restore point has for the partition. It does nothing if the

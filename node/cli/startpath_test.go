@@ -29,6 +29,8 @@ var serveOnly = map[string]struct {
 	"cli.listenHTTP":          {3, "binds ports; probeAddress predicts the result"},
 	"cli.listen":              {3, "binds the registry's port; probeAddress predicts the result"},
 	"cli.serveHTTP":           {2, "passes on the error of launch"},
+	"cli.startServices":       {3, "passes on the errors of serveHTTP and startTables"},
+	"cli.startTables":         {2, "openLake has checked the credentials that the writers need"},
 	"cli.launch":              {2, "needs the running node; CheckBrokerEndpoint predicts the result"},
 	"cli.openDirs":            {2, "creates directories; probeDir predicts the result"},
 	"cli.openDir":             {7, "creates a directory; probeDir predicts the result"},

@@ -17,7 +17,8 @@ func (d *diagnosis) tableProblem(p *Problem) bool {
 				losing("the rows that the clone has added"),
 			option("resume", "you restored, recreated, truncated or failed over the topic",
 				d.named("review the difference", "iceberg resume --dry-run", p.Subject),
-				d.named("start the next generation", "iceberg resume --yes", p.Subject)))
+				d.named("start the next generation", "iceberg resume --yes", p.Subject)).
+				losing("the records that were deleted from the topic before the table had them"))
 	default:
 		return false
 	}

@@ -22,7 +22,7 @@ func (t *task) expire() error {
 		if o.End > p.LogStart && o.Time >= t.job.Before && dropped+o.Bytes > t.job.Excess {
 			return false
 		}
-		if t.job.Offset != 0 && o.End > max(p.LogStart, t.job.Offset) {
+		if t.job.Offset > 0 && o.End > max(p.LogStart, t.job.Offset) {
 			return false
 		}
 		p.LogStart, dropped = max(p.LogStart, o.End), dropped+o.Bytes
