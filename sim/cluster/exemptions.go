@@ -41,6 +41,25 @@ func (n *Node) RecordFaultyRead(topic int, partition int32) {
 	n.P.faultyReads = append(n.P.faultyReads, faultyRead{part, n.W.Now})
 }
 
+func (n *Node) recordDiskFault() {
+	if n.P != nil {
+		n.P.diskFault = true
+	}
+}
+
+// checkScrubFinding verifies that the scrubber reports corruption only after a fault, because several oracles exempt a
+// log that the core considers corrupt. checkLost does the same for recovery.
+func (n *Node) checkScrubFinding(id stream.ID) {
+	part := n.ledgerOf(id)
+	if part == nil || n.W.Refusal != nil || n.P.diskFault || n.W.dataFaults[n.Name] > 0 {
+		return
+	}
+	if !slices.Contains(n.Outdated, id) {
+		n.W.Fail(Correctness, "damage", n.Name+": the scrubber reported corruption in "+id.String()+
+			", but no fault had corrupted that node's data")
+	}
+}
+
 // trackCauses updates the causes of exemptions after a step.
 func (n *Node) trackCauses() {
 	w, p := n.W, n.P

@@ -39,6 +39,13 @@ func (w *World) RecordFault(k scenario.FaultKind, who string) {
 			w.dataFaults = map[string]int{}
 		}
 		w.dataFaults[who]++
+	case scenario.WriteError, scenario.ShortWrite, scenario.SyncError, scenario.FailedWriteback,
+		scenario.SegmentRemoved, scenario.CleanupJob:
+		for _, n := range w.Nodes {
+			if n.Name == who {
+				n.recordDiskFault()
+			}
+		}
 	}
 	w.Note(who, "fault "+scenario.FaultTable[k].Name)
 }

@@ -184,6 +184,7 @@ func (n *Node) Disarm(k scenario.FaultKind) {
 // room, and whoever can may go on then.
 func (n *Node) full() {
 	n.injected = ""
+	n.recordDiskFault()
 	if !n.Met {
 		n.Met = true
 		n.W.RecordFault(scenario.NoSpace, n.Name)

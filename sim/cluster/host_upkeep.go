@@ -40,7 +40,7 @@ func (d *LogDir) releaseHeldOps(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
 		case op.Kind == contract.DiskMove:
-			d.n.P.handover, d.n.P.handsOver = d.Dir.HandOver(op), *op.Move
+			d.n.P.handover, d.n.P.handsOver, d.n.P.handoverSteps = d.Dir.HandOver(op), *op.Move, 0
 			d.n.later(EvHandover, 0)
 		case op.Returns:
 			d.n.resumeStream(op.Stream)
@@ -72,10 +72,17 @@ func (n *Node) resumeStream(id stream.ID) {
 	}
 }
 
+// HandoverTarget returns the root of the log directory that receives the replica of the current handover. last is set
+// if the next step gives the copy its name there.
+func (n *Node) HandoverTarget() (root string, last bool) {
+	return n.P.Dirs[n.P.handsOver.Dir].root, n.P.handoverSteps == 2
+}
+
 // handoverStep runs the next step of a handover. Its steps are interleaved with other events.
 func (n *Node) handoverStep() {
 	p := n.P
 	n.W.FaultHooks.BeforeHandoverStep(n)
+	p.handoverSteps++
 	more := p.handover.Step(p.upkeep)
 	if n.Cut {
 		return
@@ -127,6 +134,7 @@ func (n *Node) markUpkeep(note *contract.Note) {
 	case contract.NoteDamaged:
 		if n.lastStep().Event.Kind == contract.EvScrubbed {
 			n.W.Reach(mark.ScrubFound)
+			n.checkScrubFinding(n.lastStep().Event.Stream)
 		}
 	}
 }

@@ -141,8 +141,10 @@ type process struct {
 
 	causes      *oracle.CauseTracker // nil for a released core and in black-box runs
 	faultyReads []faultyRead         // the recent ones
+	diskFault   bool                 // see oracle.Step
 	behindAt    Time                 // the last time at which hasRejoinedQuorum was false
 
+	handoverSteps      int  // how many steps of the current handover have run
 	handoverUnreported bool // a handover has ended, but the core has not received its result
 }
 

@@ -52,6 +52,12 @@ func (w *Injector) Rot(n *cluster.Node, b *cluster.Strike) bool {
 		return false
 	}
 	data, _ := n.Disk.DurableData(v.Path)
+	if it := record.Batches(data[v.End:]); w.Opt.Disks.Harsh && it.Next() {
+		both := slices.Clone(data[v.End-2 : v.End+record.HeaderSize])
+		both[0] ^= 1  // in the records of this batch
+		both[19] ^= 1 // in the CRC of the next one
+		return overwrite(n, topic, partition, &v, v.End-2, both)
+	}
 	bad := slices.Clone(data[v.Pos:v.End])
 	if b.Half {
 		for range 1 + b.Small%4 {

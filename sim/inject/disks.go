@@ -12,6 +12,10 @@ import (
 // targetHandover sometimes injects a fault while a moved replica replaces its original: a power loss, a process crash,
 // or the failure of one of the two log directories.
 func targetHandover(n *cluster.Node) {
+	if dir, last := n.HandoverTarget(); last && n.W.Opt.Disks.Harsh && n.W.Phase == cluster.PhaseSafety &&
+		n.RNG.IntN(3) == 0 {
+		armDisk(n, scenario.Pick(&n.RNG, scenario.WriteError, scenario.SyncError), dir, false, 0)
+	}
 	if w := n.W; w.Phase != cluster.PhaseSafety || !w.Opt.Disks.Aims {
 		return
 	}

@@ -204,6 +204,7 @@ const (
 	ExemptCorruptOrphan
 	ExemptOfflineTransaction
 	ExemptRestoredVoter
+	ExemptUnsyncedRecord
 	ExemptFullDir
 	ExemptFullReplica
 	ExemptOfflineDir
@@ -487,4 +488,5 @@ var Names = [Kinds]string{
 	ExemptCorruptOrphan:      "exemption from O4: an unlisted object stays, and a replica of its partition is corrupt",
 	ExemptOfflineTransaction: "exemption from refused: a transactional batch for an offline directory timed out",
 	ExemptRestoredVoter:      "exemption from Q3 and V3: a voter confirmed a batch before it was restored",
+	ExemptUnsyncedRecord:     "exemption from R4: an offset without fsync was reused after a power loss or election",
 }

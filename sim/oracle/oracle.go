@@ -69,7 +69,8 @@ type Step struct {
 	Causes  Causes       // the conditions that excuse errors and decisions in this step
 	Fitness Fitness      // after the event; it has a demotion only on an active controller
 
-	Released bool // the core is from an earlier release, so its known limitations are exempt
+	DiskFault bool // a fault has failed one of the process's disk operations, or removed one of its files
+	Released  bool // the core is from an earlier release, so its known limitations are exempt
 }
 
 // IsLate reports whether a failover timeout has expired. late is the time since its end without an overload.

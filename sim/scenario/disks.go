@@ -18,14 +18,20 @@ type DiskOptions struct {
 	ScrubMs int64 // scrub period; 0 keeps the default, which outlasts any run
 	Rots    bool  // the mover also corrupts batches
 	Aims    bool  // faults target handovers, and batches that a follower has not yet reported
+	// Harsh makes corruption span two batches, and often fails the new log directory at the end of a handover.
+	Harsh bool
 }
 
 func (d *DiskOptions) lines() []string {
 	if d.Every == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("disks every<=%s rate=%d scrub-ms=%d rots=%t aims=%t", d.Every, d.Rate, d.ScrubMs,
-		d.Rots, d.Aims)}
+	line := fmt.Sprintf("disks every<=%s rate=%d scrub-ms=%d rots=%t aims=%t", d.Every, d.Rate, d.ScrubMs,
+		d.Rots, d.Aims)
+	if d.Harsh {
+		line += " harsh"
+	}
+	return []string{line}
 }
 
 // generateDiskOptions enables the log directory mover in one of every oneOf runs.
@@ -36,6 +42,7 @@ func generateDiskOptions(o *Options, oneOf int) {
 	}
 	d := DiskOptions{Every: Pick(&rng, o.Safety/20, o.Safety/5), Rate: Pick[int64](&rng, 0, 0, 4000, 50_000),
 		Rots: rng.IntN(2) == 0 || o.Dirs == 1, Aims: rng.IntN(2) == 0}
+	d.Harsh = !d.Aims && rng.IntN(3) == 0
 	if d.Rate > 0 {
 		o.Node = append(o.Node, contract.KeyValue{Key: "replica.alter.log.dirs.io.max.bytes.per.second",
 			Value: fmt.Sprint(d.Rate)})

@@ -1,16 +1,12 @@
 package local
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/vfs"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
@@ -32,7 +28,7 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 	case ev.Kind == contract.EvMended:
 		r.wantedRange, r.received = ev.Mended.Wants, false
 		if ev.Mended.Err == errcode.KafkaStorageError &&
-			!oracle.Exempt(c.run, r.rewritten[ev.Stream] || isDiskError(ev.Mended.Why), mark.ExemptFailedRepair) {
+			!oracle.Exempt(c.run, r.rewritten[ev.Stream] || s.DiskFault, mark.ExemptFailedRepair) {
 			c.fail("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
 		}
 	case ev.Kind == contract.EvAnswered && ev.Call == r.fetch:
@@ -55,11 +51,6 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 			}
 		}
 	}
-}
-
-func isDiskError(text string) bool {
-	return slices.ContainsFunc([]error{vfs.ErrIO, vfs.ErrNoSpace, vfs.ErrNotExist},
-		func(err error) bool { return strings.Contains(text, err.Error()) })
 }
 
 // returnsBatch reports whether a response begins with an intact batch of a range that is committed.
