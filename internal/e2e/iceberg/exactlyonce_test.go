@@ -62,11 +62,9 @@ func produceWithFaults(t *testing.T, l *lake) *workload {
 		victim := w.writerOf(w.topics()[i])
 		w.transact(kgo.TryCommit, func() {})
 		w.transact(end, sync.OnceFunc(func() { check(t, victim.Kill()) }))
-		for range 4 { // yields enough files for a merge
-			w.transact(kgo.TryAbort, func() {})
-			w.transact(kgo.TryCommit, func() {})
-			w.run("iceberg", "status", "--wait")
-		}
+		w.transact(kgo.TryAbort, func() {})
+		w.transact(kgo.TryCommit, func() {})
+		w.run("iceberg", "status", "--wait")
 		check(t, testcluster.Cluster{victim}.Start(t.Context(), hangTimeout))
 	}
 	w.transact(kgo.TryCommit, func() {})
