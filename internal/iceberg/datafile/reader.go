@@ -38,6 +38,7 @@ func Read(s columns.Schema, in Input, each func(row *values.Value) error) error 
 
 type reader struct {
 	input     Input
+	file      *parquet.File
 	root      *source
 	remaining int64
 	row       values.Value
@@ -64,6 +65,9 @@ func (r *reader) ReadAt(data []byte, offset int64) (int, error) {
 	if n == len(data) {
 		return n, nil
 	}
+	if err == io.EOF { // a wrapped one is a lost connection
+		r.fail("the file is truncated")
+	}
 	r.err = cmp.Or(r.err, err)
 	return n, err
 }
@@ -79,14 +83,17 @@ func (r *reader) recoverPanic() {
 
 func (r *reader) open(s columns.Schema) {
 	defer r.recoverPanic()
+	if err := r.checkFooter(); err != nil {
+		r.fail(err)
+		return
+	}
 	file, err := parquet.OpenFile(r, r.input.Size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
 	if err != nil {
 		r.fail(err)
 		return
 	}
-	r.root, r.remaining = r.match(file.Root(), columns.StructOf(s.Fields...)), file.NumRows()
+	r.file, r.root, r.remaining = file, r.match(file.Root(), columns.StructOf(s.Fields...)), file.NumRows()
 	for _, c := range r.root.cursors {
-		c.groups = file.RowGroups()
 		r.fill(c)
 	}
 }
@@ -163,7 +170,7 @@ func isMicros(unit format.TimeUnit) bool {
 // cursor iterates over the cells of a primitive column.
 type cursor struct {
 	column        int
-	groups        []parquet.RowGroup // those after the current one
+	nextGroup     int
 	pages         parquet.Pages
 	page          parquet.ValueReader
 	buffer, ahead []parquet.Value // ahead is empty only at the end, or after an error
@@ -185,8 +192,12 @@ func (r *reader) fill(c *cursor) {
 			} else {
 				c.page = page.Values()
 			}
-		case len(c.groups) > 0:
-			c.pages, c.groups = c.groups[0].ColumnChunks()[c.column].Pages(), c.groups[1:]
+		case c.nextGroup < len(r.file.RowGroups()):
+			if err := r.checkChunk(&r.file.Metadata().RowGroups[c.nextGroup].Columns[c.column].MetaData); err != nil {
+				r.fail(err)
+			}
+			c.pages = r.file.RowGroups()[c.nextGroup].ColumnChunks()[c.column].Pages()
+			c.nextGroup++
 		default:
 			return
 		}

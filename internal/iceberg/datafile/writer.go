@@ -19,7 +19,8 @@ const (
 	// All columns end their pages together, once they hold this much, plus pageBytesPerColumn for each of them.
 	pageBytes          = 1 << 20
 	pageBytesPerColumn = 4 << 10
-	rowGroupBytes      = 32 << 20 // compressed
+	// rowGroupBytes is a compressed size. A row group must fit the cache through which a merge reads it.
+	rowGroupBytes = 16 << 20
 	// measuredColumns is the number of leading columns that have metrics in manifests, in addition to the _kafka_ ones.
 	measuredColumns = 110
 )

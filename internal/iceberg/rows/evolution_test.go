@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"runtime"
@@ -146,6 +147,14 @@ func TestFilesOfOtherWriters(t *testing.T) {
 	equal(t, show(got), show(want))
 }
 
+func TestCorruptLengthInFooter(t *testing.T) {
+	const twoBillionRowGroups = "PAR1\x49\xfc\xff\xff\xff\xff\x07\x07\x00\x00\x00PAR1"
+	_, err := Merge(columns.Base(), []Input{inputOf([]byte(twoBillionRowGroups))})
+	equal(t, errors.Is(err, ErrUnsupported), true)
+}
+
+var errConnection = fmt.Errorf("connection lost: %w", io.EOF)
+
 type failingReader struct {
 	io.ReaderAt
 	readsLeft int
@@ -154,7 +163,7 @@ type failingReader struct {
 func (r *failingReader) ReadAt(data []byte, offset int64) (int, error) {
 	r.readsLeft--
 	if r.readsLeft == -1 {
-		return 0, io.EOF
+		return 0, errConnection
 	}
 	return r.ReaderAt.ReadAt(data, offset)
 }
@@ -169,13 +178,13 @@ func TestMergeReportsEveryFailedRead(t *testing.T) {
 			equal(t, err, nil)
 			return
 		}
-		equal(t, err, io.EOF)
+		equal(t, err, errConnection)
 	}
 }
 
 func TestSeveralPagesAndRowGroups(t *testing.T) {
 	tb, random := newTable(t), rand.NewChaCha8([32]byte{})
-	records := make([]Record, 700)
+	records := make([]Record, 400)
 	for i := range records {
 		records[i] = Record{Key: make([]byte, 50<<10), Headers: make([]Header, i%3)}
 		must(random.Read(records[i].Key))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -249,15 +250,22 @@ func FuzzDataFile(f *testing.F) {
 	seed := newTable(f)
 	seed.commit(seed.encode(rowstest.JSON), Record{Headers: make([]Header, 2)})
 	f.Add(uint16(0), []byte{})
+	f.Add(uint16(105), []byte("r\xdb\xc3\xc3\xff")) // a page header with a huge map of doubles
 	f.Add(uint16(9), []byte{0xff})
 	f.Fuzz(func(t *testing.T, at uint16, patch []byte) {
 		tb, data := newTable(t), slices.Clone(seed.files[0].Data)
 		copy(data[int(at)%len(data):], patch)
 		tb.Schema, tb.files = seed.Schema, []File{{Data: data}}
-		if merged, err := Merge(tb.Schema, tb.inputs()); err == nil {
-			before := tb.scan()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		merged, err := Merge(tb.Schema, tb.inputs())
+		if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 256<<20 {
+			t.Fatalf("the merge has allocated %d bytes: %v", after.TotalAlloc-before.TotalAlloc, err)
+		}
+		if err == nil {
+			rows := tb.scan()
 			tb.files = []File{merged}
-			equal(t, slices.Equal(tb.scan(), before), true)
+			equal(t, slices.Equal(tb.scan(), rows), true)
 		}
 	})
 }
