@@ -18,7 +18,8 @@ func icebergAPIs(control bool, env *Env) []api.Range {
 // it, because the records that a throttled writer lacks would fill the disks.
 func (c *Conn) isTableWriter(env *Env, r *contract.Request) bool {
 	switch r.Key {
-	case api.Fetch, api.ListOffsets, api.Metadata, api.OffsetForLeaderEpoch, api.DescribeConfigs:
+	case api.Fetch, api.ListOffsets, api.Metadata, api.OffsetForLeaderEpoch, api.DescribeConfigs, api.DescribeQuorum,
+		api.ApiVersions:
 		return env.Iceberg && r.ClientID == icebergmsg.ClientID && c.mayActAsNode(env)
 	}
 	return false

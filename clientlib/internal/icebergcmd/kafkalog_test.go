@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -23,6 +24,7 @@ func TestReadDetectsAChangedLog(t *testing.T) {
 	l.check(err)
 	defer client.Close()
 	log := kafkalog.New(kafkalog.Config{Topic: "t",
+		Sleep: func(_ context.Context, d int64) { time.Sleep(30 * time.Duration(d)) },
 		Do: func(ctx context.Context, op proto.Operation) (kmsg.Response, error) {
 			return client.Do(ctx, clientlib.Operation{Request: op.Request, Target: op.Target})
 		}})

@@ -36,7 +36,8 @@ type session struct {
 
 func (w *worker) newSession() *session {
 	s := &session{worker: w}
-	s.Log = kafkalog.New(kafkalog.Config{Topic: w.topic, Compacted: w.compacted, Codec: &w.codec, Do: s.do})
+	s.Log = kafkalog.New(kafkalog.Config{Topic: w.topic, Compacted: w.compacted, Codec: &w.codec, Do: s.do,
+		Sleep: func(ctx context.Context, d int64) { manage.Sleep(ctx, time.Duration(d)) }})
 	return s
 }
 

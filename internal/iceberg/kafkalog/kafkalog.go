@@ -29,6 +29,8 @@ type Config struct {
 	Codec     record.Codec
 	// Do sends a request and waits for its response.
 	Do func(context.Context, proto.Operation) (kmsg.Response, error)
+	// Sleep waits for some nanoseconds.
+	Sleep func(context.Context, int64)
 }
 
 // Log implements writer.Log. It is not safe for concurrent use.
@@ -54,15 +56,22 @@ func (l *Log) failure(op string, partition int32, code errcode.Code) error {
 		return fmt.Errorf("%w: %w", writer.ErrOutOfRange, err)
 	case errcode.FencedLeaderEpoch, errcode.UnknownLeaderEpoch, errcode.NotLeaderOrFollower:
 		return fmt.Errorf("%w: %w", writer.ErrLeaderChanged, err)
-	case errcode.TopicAuthorizationFailed:
-		err.Hint = "add the brokers' principals to super.users, or allow them to read the topic"
+	case errcode.TopicAuthorizationFailed, errcode.ClusterAuthorizationFailed:
+		err.Hint = "add the brokers' principals to super.users, or allow them to read the topic and to describe " +
+			"the cluster"
 	}
 	return err
 }
 
 // Describe implements writer.Log.
 func (l *Log) Describe(ctx context.Context) (writer.Topic, error) {
-	partitions, err := l.findLeaders(ctx)
+	if _, err := l.findLeaders(ctx, proto.Any()); err != nil {
+		return writer.Topic{}, err
+	}
+	if err := l.awaitMetadata(ctx, l.leaders[0]); err != nil {
+		return writer.Topic{}, err
+	}
+	partitions, err := l.findLeaders(ctx, proto.Broker(l.leaders[0]))
 	if err != nil {
 		return writer.Topic{}, err
 	}
@@ -83,9 +92,8 @@ func (l *Log) Describe(ctx context.Context) (writer.Topic, error) {
 }
 
 // findLeaders updates the topic ID and the leaders, and returns the partitions with their leader epochs.
-func (l *Log) findLeaders(ctx context.Context) ([]writer.Partition, error) {
-	resp, err := l.send(ctx, proto.Any(),
-		&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &l.cfg.Topic}}})
+func (l *Log) findLeaders(ctx context.Context, from proto.Target) ([]writer.Partition, error) {
+	resp, err := l.send(ctx, from, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &l.cfg.Topic}}})
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +102,7 @@ func (l *Log) findLeaders(ctx context.Context) ([]writer.Partition, error) {
 		return nil, l.failure("Metadata", -1, errcode.UnknownTopicOrPartition)
 	}
 	t := &topics[0]
-	if t.ErrorCode != 0 {
+	if t.ErrorCode != 0 || len(t.Partitions) == 0 {
 		return nil, l.failure("Metadata", -1, errcode.Code(t.ErrorCode))
 	}
 	partitions, leaders := make([]writer.Partition, len(t.Partitions)), make([]int32, len(t.Partitions))

@@ -51,7 +51,7 @@ func (v *view) commit(ctx context.Context, u update) error {
 	if m.CurrentID() != s.ID { // a catalog may respond with a later version
 		return table.ErrConflict
 	}
-	v.metadata, v.stored, v.progress, v.list = m, u.progress, u.progress, list
+	v.metadata, v.stored, v.progress, v.list, v.detached = m, u.progress, u.progress, list, false
 	return nil
 }
 

@@ -16,6 +16,8 @@ import (
 type testRecord struct {
 	rows.Record
 	previous *testRecord // in its partition
+	// unverifiable is set if the log has lost this offset in a truncation, and has then deleted it.
+	unverifiable bool
 }
 
 type testPartition struct {
@@ -23,6 +25,7 @@ type testPartition struct {
 	start int64
 	open  int64 // the offset of an open transaction, or -1
 	epoch int32
+	lost  map[int64][]*testRecord // by truncated offset
 }
 
 func (p *testPartition) describe() Partition {
@@ -33,7 +36,21 @@ func (p *testPartition) describe() Partition {
 	return Partition{p.start, end, end, p.epoch}
 }
 
+func (p *testPartition) deleteBelow(start int64) {
+	for ; p.start < start; p.start++ {
+		lost := p.lost[p.start]
+		for _, r := range append(lost, p.slots[p.start]) {
+			if r != nil && lost != nil {
+				r.unverifiable = true
+			}
+		}
+	}
+}
+
 func (p *testPartition) truncate(end int64) {
+	for offset := end; offset < int64(len(p.slots)); offset++ {
+		p.lost[offset] = append(p.lost[offset], p.slots[offset])
+	}
 	p.slots, p.start, p.open = slices.Clone(p.slots[:end]), min(p.start, end), -1
 	p.epoch++
 }
@@ -49,7 +66,7 @@ type testLog struct {
 
 func (l *testLog) addPartitions(n int) {
 	for range n {
-		l.partitions = append(l.partitions, &testPartition{open: -1})
+		l.partitions = append(l.partitions, &testPartition{open: -1, lost: map[int64][]*testRecord{}})
 	}
 }
 
@@ -57,7 +74,7 @@ func (l *testLog) clone() *testLog {
 	c := *l
 	c.partitions = nil
 	for _, p := range l.partitions {
-		c.partitions = append(c.partitions, &testPartition{slices.Clone(p.slots), p.start, p.open, p.epoch})
+		c.partitions = append(c.partitions, &testPartition{slices.Clone(p.slots), p.start, p.open, p.epoch, nil})
 	}
 	return &c
 }

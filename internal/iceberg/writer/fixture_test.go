@@ -30,6 +30,7 @@ type fixture struct {
 	objects *memstore.Store
 	store   *faultyStore
 	byHash  map[uint64]*testRecord
+	byTime  map[int64]*testRecord
 	scanned map[string][]rows.Row // by file
 	// erased maps the timestamps of rows to the position delete file that removes them.
 	erased map[int64]string
@@ -38,7 +39,7 @@ type fixture struct {
 func newFixture(t tester, partitions int) *fixture {
 	f := &fixture{t: t, now: 1_800_000_000_000, objects: memstore.New(), byHash: map[uint64]*testRecord{},
 		log: &testLog{id: 1, perPartition: 4, perRound: 10}, scanned: map[string][]rows.Row{},
-		erased: map[int64]string{}}
+		erased: map[int64]string{}, byTime: map[int64]*testRecord{}}
 	f.log.addPartitions(partitions)
 	f.store = &faultyStore{Creator: f.objects}
 	files := table.Files{Store: f.store, Bucket: "bucket", Prefix: "lake/"}
@@ -67,6 +68,7 @@ func (f *fixture) produceTo(log *testLog, partition, n int) {
 			r.previous = p.slots[i]
 		}
 		p.slots, f.byHash[hashRecord(&r.Record)] = append(p.slots, r), r
+		f.byTime[f.now] = r
 		f.now++
 	}
 }
@@ -156,7 +158,9 @@ func (f *fixture) content(m *table.Metadata, s *table.Snapshot) map[int64]rows.R
 			if _, repeated := content[r.Timestamp]; repeated {
 				f.t.Fatalf("snapshot %d repeats offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
 			}
-			if target := targets[f.erased[r.Timestamp]]; target != "" && target != e.File.Path {
+			// Resume may copy a record again after the table's retention has dropped its row.
+			expired := f.RetentionMs >= 0 && r.Timestamp < f.now-f.RetentionMs
+			if target := targets[f.erased[r.Timestamp]]; target != "" && target != e.File.Path && !expired {
 				f.t.Fatalf("snapshot %d revives offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
 			}
 			content[r.Timestamp] = r
@@ -177,14 +181,14 @@ func (f *fixture) checkSnapshots() {
 		f.ok(err)
 		for _, c := range p.Partitions {
 			for r := f.byHash[c.Hash]; r != nil && r.Offset >= c.First; r = r.previous {
-				if _, ok := content[r.Timestamp]; !ok && r.Timestamp > p.DroppedThrough {
+				if _, ok := content[r.Timestamp]; !ok && r.Timestamp > p.DroppedThrough && !r.unverifiable {
 					f.t.Fatalf("snapshot %d lacks offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
 				}
 				delete(content, r.Timestamp)
 			}
 		}
 		for _, r := range content {
-			if r.Generation >= p.Generation {
+			if r.Generation >= p.Generation && !f.byTime[r.Timestamp].unverifiable {
 				f.t.Fatalf("snapshot %d has a stray row at offset %d of partition %d", s.Sequence, r.Offset,
 					r.Partition)
 			}

@@ -103,3 +103,15 @@ func (f *fixture) eraseRow() {
 			Path: file, Format: "PARQUET", Rows: 1, Size: int64(data.Len()), Referenced: &target}})
 	})
 }
+
+// hideRollback leaves no snapshot that shows a rollback to the first one.
+func (f *fixture) hideRollback() {
+	f.rollBack(f.view().metadata.Snapshots[0].ID)
+	f.rewrite(unchanged)
+	f.rewrite(unchanged)
+	f.expireAll()
+}
+
+func (f *fixture) forgetVersions() {
+	f.editMetadata(func(fields map[string]any) { delete(fields, "metadata-log") })
+}

@@ -10,7 +10,7 @@ import (
 
 // ReadHold returns the offsets up to which a broker may delete and compact the given partitions, or all partitions if
 // none is given. A stopped table stores no mark, so ReadHold repeats the writer's check for those partitions. It writes
-// nothing.
+// nothing, and reads no data file.
 func ReadHold(ctx context.Context, c Config, local ...int32) (hold Hold, err error) {
 	selected := func(partition int32) bool { return len(local) == 0 || slices.Contains(local, partition) }
 	err = retry(func(bool) error {
@@ -18,7 +18,7 @@ func ReadHold(ctx context.Context, c Config, local ...int32) (hold Hold, err err
 		if err != nil {
 			return err
 		}
-		hold.TopicID = v.topic.ID
+		hold.TopicID, v.skipsRows = v.topic.ID, true
 		if err := v.check(ctx, selected); err != nil || v.stored == nil {
 			return err
 		}

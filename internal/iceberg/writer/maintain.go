@@ -15,6 +15,11 @@ const expiriesPerCommit = 1000
 
 // maintain follows the copy of a cycle, which started from the loaded metadata.
 func (w *Writer) maintain(ctx context.Context, v *view, loaded *table.Metadata) error {
+	if v.detached {
+		if err := v.repeatProgress(ctx); err != nil {
+			return err
+		}
+	}
 	if !v.Maintenance && v.RetentionMs < 0 {
 		return nil
 	}
@@ -45,6 +50,9 @@ func (v *view) expireSnapshots(ctx context.Context) error {
 	expired := v.expiredSnapshots()
 	if len(expired) == 0 {
 		return nil
+	}
+	if v.stored != nil && !carries(v.metadata.Current, v.stored) {
+		return v.repeatProgress(ctx) // its commit also expires the snapshots
 	}
 	change := table.Change{Time: v.commitTime(), Expire: expired}
 	if v.stored != nil { // after a rollback, the property has the progress of an abandoned snapshot

@@ -21,7 +21,7 @@ type model struct {
 
 func TestModel(t *testing.T) {
 	need.Slow(t)
-	// The seed is fixed, because rare sequences reach the undetectable cases that design record 107 lists.
+	// The seed is fixed, because the checks do not model all limits that design record 107 lists.
 	for name, value := range map[string]int{"rapid.checks": need.Count(20, 300), "rapid.seed": 1} {
 		if f := flag.Lookup(name); f.Value.String() == f.DefValue {
 			_ = f.Value.Set(strconv.Itoa(value)) // it accepts any number
@@ -120,7 +120,7 @@ func (m *model) changeLog(t *rapid.T) {
 		hold, err := ReadHold(background, m.Config)
 		m.ok(err)
 		if i < len(hold.Next) {
-			p.start = hold.Next[i]
+			p.deleteBelow(hold.Next[i])
 		}
 	case 2:
 		p.epoch++
@@ -151,7 +151,7 @@ func (m *model) disaster(t *rapid.T) {
 		metadata := m.view().metadata
 		m.rollBack(metadata.Snapshots[rapid.IntRange(0, len(metadata.Snapshots)-1).Draw(t, "snapshot")].ID)
 	case 2: // DeleteRecords
-		p.start = rapid.Int64Range(p.start, p.describe().Stable).Draw(t, "start")
+		p.deleteBelow(rapid.Int64Range(p.start, p.describe().Stable).Draw(t, "start"))
 	case 3:
 		m.log.id++
 		m.log.partitions = nil

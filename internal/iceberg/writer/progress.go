@@ -115,6 +115,12 @@ func (p *Progress) clone() *Progress {
 	return &c
 }
 
+// mayHaveDropped reports whether the table's retention explains a missing row. A timestamp that overflows its column is
+// null, so it does not keep its file from being dropped.
+func (p *Progress) mayHaveDropped(r *rows.Record) bool {
+	return p.DroppedThrough > 0 && (r.Timestamp <= p.DroppedThrough || r.Timestamp > math.MaxInt64/1000)
+}
+
 func encodeTopicID(id [16]byte) string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
 // findProgress returns the progress of the current snapshot, or an error that explains why there is none.
@@ -138,7 +144,7 @@ func findProgress(m *table.Metadata) (*Progress, error) {
 	otherParent := oldest.Parent != nil && *oldest.Parent != p.SnapshotID &&
 		(oldest.Sequence == p.Sequence+1 || isOwnSnapshot(m.UUID, *oldest.Parent))
 	if oldest.Sequence <= p.Sequence || otherParent {
-		return nil, errors.New("it was rolled back, and the snapshots with its progress have expired")
+		return nil, errRolledBack
 	}
 	return p, nil
 }

@@ -73,6 +73,36 @@ var stopCases = []struct {
 		f.rewrite(unchanged)
 		f.expireAll()
 	}, 2, 7},
+	{"two snapshots after a rollback", "rolled back", func(f *fixture, _ *testPartition) { f.hideRollback() }, 2, 7},
+	{"rollback without old versions", "rule out a rollback", func(f *fixture, _ *testPartition) {
+		f.hideRollback()
+		f.forgetVersions()
+	}, 2, 7},
+}
+
+func TestReplacedCompactedLogStops(t *testing.T) {
+	f := newFixture(t, 1)
+	f.log.compacted = true
+	w, p := New(f.Config), f.log.partitions[0]
+	f.commits(w, 3)
+	p.truncate(3)
+	f.produce(0, 2)
+	p.slots = append(p.slots, nil) // a marker in place of the table's last record
+	f.cycle(w, Stopped, "offset 4 of partition 0 differs")
+	f.resume()
+	f.cycle(w, Running, "")
+	f.expectRows(8)
+}
+
+func TestCompactedLastRecordDoesNotStop(t *testing.T) {
+	f := newFixture(t, 1)
+	f.log.compacted = true
+	f.produce(0, 4*lookBehind)
+	f.cycle(New(f.Config), Running, "")
+	for _, kept := range []int{2, 0} {
+		clear(f.log.partitions[0].slots[kept:])
+		f.cycle(New(f.Config), Running, "")
+	}
 }
 
 func TestStopAndResume(t *testing.T) {

@@ -2,7 +2,6 @@ package writer
 
 import (
 	"context"
-	"math"
 
 	"odradek/internal/iceberg/rows"
 )
@@ -112,10 +111,7 @@ func (f *verifier) findMissing(ctx context.Context) error {
 		}
 		return f.settled[partition].firstAbsent(reached, until), until
 	}, func(r *rows.Record) error {
-		// A timestamp that overflows its column is null, so it does not keep its file from being dropped.
-		through := f.progress.DroppedThrough
-		dropped := through > 0 && (r.Timestamp <= through || r.Timestamp > math.MaxInt64/1000)
-		if !dropped && !f.settled[r.Partition].has(r.Offset) {
+		if !f.progress.mayHaveDropped(r) && !f.settled[r.Partition].has(r.Offset) {
 			f.differ(r.Partition, r.Offset, "missing")
 		}
 		return nil

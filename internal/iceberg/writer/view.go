@@ -33,6 +33,10 @@ type view struct {
 	list     []table.Manifest // of the current snapshot; use manifests
 	// expiredEarly is set once a commit has expired a snapshot within the retention time.
 	expiredEarly bool
+	// detached is set if no retained snapshot proves that stored applies.
+	detached bool
+	// skipsRows keeps check from reading data files.
+	skipsRows bool
 }
 
 // stopError is a difference between the table and the log, which Resume resolves.
@@ -73,6 +77,9 @@ func newView(ctx context.Context, c *Config, m *table.Metadata) (*view, error) {
 		return nil, err
 	}
 	v.stored, v.missing = findProgress(m)
+	if err := v.checkLineage(ctx); err != nil {
+		return nil, err
+	}
 	v.progress = &Progress{Version: progressVersion, TopicID: encodeTopicID(v.topic.ID)}
 	if v.continues() {
 		v.progress = v.stored.clone()
@@ -180,27 +187,31 @@ func (v *view) checkRecords(ctx context.Context, selected func(int32) bool) erro
 			from = append(from, Position{int32(i), max(c.Last, c.First, log.Start), c.Next, log.LeaderEpoch})
 		}
 	}
-	differs := func(partition int32, offset int64) error {
-		return v.stop("the record at offset %d of partition %d differs between the table and the log, so the log was "+
-			"restored, cloned or truncated", offset, partition)
-	}
 	found := make([]bool, len(cursors))
 	err := readAll(ctx, v.Log, from, func(r *rows.Record) error {
 		if c := cursors[r.Partition]; r.Offset != c.Last || hashRecord(r) != c.Hash {
-			return differs(r.Partition, r.Offset)
+			return v.differs(r.Partition, r.Offset)
 		}
 		found[r.Partition] = true
 		return nil
 	})
-	if err != nil || v.progress.Compacted {
+	absent := slices.DeleteFunc(from, func(at Position) bool {
+		return found[at.Partition] || at.Offset != cursors[at.Partition].Last
+	})
+	switch {
+	case err != nil || len(absent) == 0:
 		return err
+	case !v.progress.Compacted:
+		return v.differs(absent[0].Partition, absent[0].Offset)
+	case v.skipsRows:
+		return nil
 	}
-	for _, at := range from {
-		if at.Offset == cursors[at.Partition].Last && !found[at.Partition] {
-			return differs(at.Partition, at.Offset)
-		}
-	}
-	return nil
+	return v.checkPredecessors(ctx, absent)
+}
+
+func (v *view) differs(partition int32, offset int64) error {
+	return v.stop("the record at offset %d of partition %d differs between the table and the log, so the log was "+
+		"restored, cloned or truncated", offset, partition)
 }
 
 // attempts is how often an operation starts if the table or the log keeps changing under it.

@@ -9,6 +9,7 @@ import (
 	"odradek/clientlib/schema"
 	"odradek/internal/checks/need"
 	"odradek/internal/iceberg/rows"
+	"odradek/internal/iceberg/table"
 )
 
 func TestSmallCommitsAndIdleCycles(t *testing.T) {
@@ -130,8 +131,24 @@ func TestProgressSurvivesOtherEngines(t *testing.T) {
 	f.rewrite(unchanged)
 	f.rewrite(unchanged)
 	f.expireAll()
+	f.forgetVersions()
 	f.commits(New(f.Config), 1)
 	f.expectRows(8)
+}
+
+// Once rows are deleted, only the lineage shows that the progress of an idle table still applies.
+func TestIdleTableKeepsItsLineage(t *testing.T) {
+	f := newFixture(t, 1)
+	w := New(f.Config)
+	for _, expire := range []func(){f.expireAll, func() { f.now += 5000 }} {
+		f.commits(w, 2)
+		f.rewrite(func(entries []table.Entry) []table.Entry { return entries[1:] })
+		f.rewrite(unchanged)
+		expire()
+		f.cycle(w, Running, "")
+		f.forgetVersions()
+		f.cycle(New(f.Config), Running, "")
+	}
 }
 
 func TestDroppedTableStartsAgain(t *testing.T) {
