@@ -104,6 +104,14 @@ func TestDuelSeeds(t *testing.T) {
 	})
 }
 
+func TestIcebergSeeds(t *testing.T) {
+	need.Slow(t)
+	t.Parallel()
+	r := sweepOf(t, scenario.Profile{Name: scenario.Iceberg, Rate: scenario.Usual}, 60)
+	r.wants(t, []mark.Mark{mark.TableLateCommit, mark.TableRolledBack, mark.TableCloneCommitted, mark.TableResumed,
+		mark.TableLogDeleted, mark.TableLogCompacted}, nil)
+}
+
 // With all its decisions a seed is the same run.
 func TestClusterEdits(t *testing.T) {
 	need.Slow(t)

@@ -19,7 +19,7 @@ var allowedImports = map[string][]string{
 		"internal/input/shell", "internal/iceberg/columns", "internal/iceberg/values", "internal/iceberg/manage"},
 	"docs": {"core", "clientlib", "internal/testcluster"},
 	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring",
-		"internal/healing"},
+		"internal/healing", "internal/iceberg"},
 	"bench":    {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
 	"internal": {"core", "disk", "net", "node", "clientlib"},
 	"": {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes",

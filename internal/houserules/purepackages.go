@@ -50,7 +50,8 @@ var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filec
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability",
-	"internal/iceberg/columns", "internal/iceberg/rows", "internal/iceberg/table"}
+	"internal/iceberg/columns", "internal/iceberg/rows", "internal/iceberg/table", "internal/iceberg/datafile",
+	"internal/iceberg/values"}
 
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {

@@ -234,6 +234,15 @@ const (
 	Withdrawn
 	Readmitted
 	ExemptNeededReplica
+	TableLateCommit
+	TableRolledBack
+	TableCloneCommitted
+	TableResumed
+	TableLogDeleted
+	TableLogCompacted
+	ExemptRemovedEvidence
+	ExemptCloneTime
+	ExemptReturnedLog
 	Kinds
 )
 
@@ -455,6 +464,16 @@ var Names = [Kinds]string{
 	Withdrawn:           "a broker with a stalled metadata log disconnected its clients",
 	Readmitted:          "a demoted broker rejoined its ISRs without a restart",
 	ExemptNeededReplica: "exemption from half-dead: a client waits for an ISR that needs the impaired broker",
+
+	TableLateCommit:       "a commit to an Iceberg table arrived after its timeout",
+	TableRolledBack:       "another engine rolled an Iceberg table back",
+	TableCloneCommitted:   "a clone committed to an Iceberg table",
+	TableResumed:          "a stopped Iceberg table was resumed",
+	TableLogDeleted:       "the log start of a topic with an Iceberg table advanced",
+	TableLogCompacted:     "a topic with an Iceberg table was compacted",
+	ExemptRemovedEvidence: "exemption from I1: a log has removed records after a rollback or a replacement",
+	ExemptReturnedLog:     "exemption from I1: a clone or a lost log has written again after a resume",
+	ExemptCloneTime:       "exemption from I4: completeThrough comes from a clone",
 
 	ExemptFullDir:           "exemption from model: the request's log directory has little free space",
 	ExemptFullReplica:       "exemption from model, demotion and precondition: a broker reports a full log directory",

@@ -17,7 +17,7 @@ func (o *Options) Drills() bool {
 	}
 	rng := Source(o.Seed, ForDrill)
 	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0 &&
-		!o.Tier.Enabled && !o.Mirror.Enabled && o.Profile.Name != Swarm
+		!o.Tier.Enabled && !o.Mirror.Enabled && !o.Iceberg.Enabled && o.Profile.Name != Swarm
 }
 
 // generated reports whether the seed alone determines the cluster, and all its nodes run the current code.

@@ -117,6 +117,7 @@ type Options struct {
 	Streams     StreamsOptions
 	Tier        TierOptions
 	Mirror      MirrorOptions
+	Iceberg     IcebergOptions
 	Healing     HealingOptions
 	HalfDead    HalfDeadOptions
 	Hardships   StressOptions
@@ -554,7 +555,7 @@ func (o *Options) Lines() []string {
 	out = append(append(out, o.Moves.lines()...), o.Healing.lines()...)
 	out = append(out, o.Quotas.lines()...)
 	out = append(out, o.Disks.lines()...)
-	out = append(out, o.Registry.lines()...)
+	out = append(append(out, o.Registry.lines()...), o.Iceberg.lines()...)
 	out = append(out, o.Shares.lines()...)
 	out = append(out, o.Streams.lines()...)
 	out = append(append(out, o.Tier.lines()...), o.mirrorLines()...)

@@ -10,5 +10,7 @@ const adminsNotModelled = " " +
 	"Vote BeginQuorumEpoch EndQuorumEpoch FetchSnapshot UpdateRaftVoter " +
 	// The model checks the request inside an envelope, and the package precondition checks a controller's record.
 	"Envelope ControllerRegistration " +
+	// The host serves it. The model checks that brokers advertise it, and package tablecheck checks its results.
+	"ManageIceberg " +
 	// The packages tierrules and mirrorcheck are the models of Odradek's own requests.
 	"AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors "

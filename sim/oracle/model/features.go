@@ -136,8 +136,9 @@ func (v *view) apiVersions() kmsg.Response {
 		v.allowed["UnknownTags"] = nil // the client asks for Odradek's extensions
 	}
 	actual := v.actual.(*kmsg.ApiVersionsResponse)
-	actual.ApiKeys = slices.DeleteFunc(actual.ApiKeys,
-		func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey >= int16(api.AlterTier) })
+	actual.ApiKeys = slices.DeleteFunc(actual.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey >= int16(api.AlterTier) && k.ApiKey != int16(api.ManageIceberg)
+	})
 	resp.ApiKeys = make([]kmsg.ApiVersionsResponseApiKey, 0, len(api.Served))
 	for _, row := range api.Served {
 		if row.Key == api.Produce && v.image.Feature(image.TransactionVersion) < 2 {
@@ -147,6 +148,9 @@ func (v *view) apiVersions() kmsg.Response {
 			resp.ApiKeys = append(resp.ApiKeys,
 				kmsg.ApiVersionsResponseApiKey{ApiKey: int16(row.Key), MinVersion: row.Min, MaxVersion: row.Max})
 		}
+	}
+	if v.broker.Admin.Static["iceberg.url"] != "" {
+		resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(api.ManageIceberg)})
 	}
 	resp.FinalizedFeaturesEpoch = int64(v.image.Offset())
 	for _, f := range image.Supported() {

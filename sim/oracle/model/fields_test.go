@@ -19,7 +19,7 @@ func TestEveryAPIIsModelledOrListed(t *testing.T) {
 	listed := strings.Fields(notModelled)
 	stale := slices.Clone(listed)
 	for _, row := range slices.Concat(api.Served, api.ByController, api.TierServed, api.TierByController,
-		api.MirrorServed) {
+		api.MirrorServed, api.IcebergServed) {
 		if modelled := specOf(kmsg.Key(row.Key)).expect != nil; modelled == slices.Contains(listed, row.Name) {
 			t.Errorf("%s must either have a model or be in notModelled (it has a model: %t)", row.Name, modelled)
 		}

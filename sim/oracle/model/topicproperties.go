@@ -54,6 +54,7 @@ var topicProperties = [...]topicProperty{
 	{"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio", kmsg.ConfigTypeDouble, "0.5", ""},
 	{"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", longType, "0", "0"},
 	{"min.insync.replicas", "min.insync.replicas", intType, "1", "1"},
+	{"odradek.iceberg.mode", "", stringType, "", "off raw schema"},
 	{"preallocate", "log.preallocate", boolType, "false", "false"},
 	{"remote.copy.lag.bytes", "log.remote.copy.lag.bytes", longType, "-1", "-1"},
 	{"remote.copy.lag.ms", "log.remote.copy.lag.ms", longType, "0", "-1"},
@@ -123,7 +124,8 @@ func (b *Broker) topicSettings(img *image.Image, own map[string]string) (list []
 	for i := range topicProperties {
 		p := &topicProperties[i]
 		value, source := b.setting(img, own, p)
-		if value = strings.TrimSpace(value); value != "" || !strings.HasPrefix(p.name, "internal.") {
+		internal := strings.HasPrefix(p.name, "internal.") || strings.HasPrefix(p.name, "odradek.")
+		if value = strings.TrimSpace(value); value != "" || !internal {
 			list = append(list, configEntry{Name: p.name, Value: &value, Source: source, ConfigType: p.kind})
 		}
 	}
