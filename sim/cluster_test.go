@@ -109,7 +109,7 @@ func TestIcebergSeeds(t *testing.T) {
 	t.Parallel()
 	r := sweepOf(t, scenario.Profile{Name: scenario.Iceberg, Rate: scenario.Usual}, 60)
 	r.wants(t, []mark.Mark{mark.TableLateCommit, mark.TableRolledBack, mark.TableCloneCommitted, mark.TableResumed,
-		mark.TableLogDeleted, mark.TableLogCompacted}, nil)
+		mark.TableAheadOfLog, mark.TableLogDeleted, mark.TableLogCompacted}, nil)
 }
 
 // With all its decisions a seed is the same run.

@@ -238,6 +238,7 @@ const (
 	TableRolledBack
 	TableCloneCommitted
 	TableResumed
+	TableAheadOfLog
 	TableLogDeleted
 	TableLogCompacted
 	ExemptRemovedEvidence
@@ -469,6 +470,7 @@ var Names = [Kinds]string{
 	TableRolledBack:       "another engine rolled an Iceberg table back",
 	TableCloneCommitted:   "a clone committed to an Iceberg table",
 	TableResumed:          "a stopped Iceberg table was resumed",
+	TableAheadOfLog:       "a log lost records that its Iceberg table had",
 	TableLogDeleted:       "the log start of a topic with an Iceberg table advanced",
 	TableLogCompacted:     "a topic with an Iceberg table was compacted",
 	ExemptRemovedEvidence: "exemption from I1: a log has removed records after a rollback or a replacement",

@@ -61,7 +61,7 @@ func generateIceberg(seed uint64, p Profile) Options {
 	}
 	period := (o.Safety - o.Settles) * p.rare()
 	for _, k := range append([]FaultKind{HalfOpen, ConnStall, WipeNode}, backgroundKinds...) {
-		loses := o.Iceberg.Relaxed && (k == PowerLoss || k == Darkness) || o.Iceberg.Unclean && k == IsolateNode
+		loses := o.Iceberg.Unclean && k == IsolateNode
 		if mean := period / Pick[Time](&rng, 1, 2); (rng.IntN(7) == 0 || loses) && k.strikes(&o) {
 			o.Faults[k] = mean
 		}

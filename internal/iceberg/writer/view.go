@@ -1,6 +1,7 @@
 package writer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,17 +125,19 @@ func (v *view) check(ctx context.Context, selected func(partition int32) bool) e
 	if err == nil {
 		err = v.checkRecords(ctx, selected)
 	}
-	// Retention may already have followed another writer's commit.
-	if isStop(err) && v.outdated(ctx) {
-		return table.ErrConflict
+	if stop, ok := errors.AsType[*stopError](err); ok { // retention may already have followed another writer's commit
+		return cmp.Or[error](v.checkCurrent(ctx), stop)
 	}
 	return err
 }
 
-// outdated reports whether the table is known to have another current snapshot.
-func (v *view) outdated(ctx context.Context) bool {
+// checkCurrent returns table.ErrConflict if the table has another current snapshot by now.
+func (v *view) checkCurrent(ctx context.Context) error {
 	m, err := v.Catalog.Load(ctx, v.name(), v.metadata)
-	return err == nil && m.CurrentID() != v.metadata.CurrentID()
+	if err == nil && m.CurrentID() != v.metadata.CurrentID() {
+		return table.ErrConflict
+	}
+	return err
 }
 
 func (v *view) checkTopic(ctx context.Context) error {

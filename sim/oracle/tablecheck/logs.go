@@ -65,6 +65,10 @@ func (c *Checker) Observe(s *oracle.Step) {
 		case oracle.BatchCommitted:
 			c.Visible(id, change.Entry)
 			c.log(id).committedAt[change.Entry] = c.Now() // a lost batch can be committed again
+		case oracle.BatchesLacked:
+			if change.Entry.BaseOffset < c.highest(c.log(id), c.Version()) {
+				c.Run.Reach(mark.TableAheadOfLog)
+			}
 		case oracle.LeaderObserved:
 			c.Visible(id, change.Entry)
 		}

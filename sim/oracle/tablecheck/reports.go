@@ -63,9 +63,18 @@ func (c *Checker) Verified(results []writer.Comparison) {
 		if r.Incomplete != "" {
 			c.fail("I5", "verify is incomplete: %s", r.Incomplete)
 		}
-		if at := r.FirstDifference; at != nil &&
-			(r.Difference != "missing" || !c.newest().current.hasDeleted(r.Partition, record.Offset(*at))) {
+		at := r.FirstDifference
+		if at != nil && (r.Difference != "missing" || !c.mayLack(r.Partition, record.Offset(*at))) {
 			c.fail("I5", "verify reports offset %d of partition %d as %s", *at, r.Partition, r.Difference)
 		}
 	}
+}
+
+// mayLack reports whether a row is deleted, or was due again after another replica had compacted its record.
+func (c *Checker) mayLack(partition int32, offset record.Offset) bool {
+	s := c.newest().current
+	return s.hasDeleted(partition, offset) || oracle.Exempt(c.Run, slices.ContainsFunc(c.logs,
+		func(l *partitionLog) bool {
+			return l.ID.Partition == partition && offset < l.compacted && (c.rolledBack || l.Forked() || s.cloned)
+		}), mark.ExemptRemovedEvidence)
 }

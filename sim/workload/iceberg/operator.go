@@ -64,6 +64,7 @@ func (r *run) startScripts() {
 	r.background("table-rival", r.opt.Rival, func(s *workload.Script) { r.newSession(s, always).write(r.inFaultPhase) })
 	r.background("table-engine", r.opt.Engine, r.runEngine)
 	r.background("table-clone", r.opt.Cloned, r.runClone)
+	r.background("table-power", r.opt.Relaxed, r.losePowerAfterCommit)
 	r.background("table-admin", true, r.changeTopic)
 }
 
@@ -90,12 +91,14 @@ func (s *session) resume() bool {
 // createTopic creates the topic, and first deletes its predecessor unless that ID is zero.
 func (r *run) createTopic(s *workload.Script, old record.UUID) {
 	o, rng := r.opt, s.Random()
-	configs := []string{"odradek.iceberg.mode", "raw", "internal.segment.bytes", "300", "cleanup.policy", o.Policy,
+	configs := []string{"odradek.iceberg.mode", "raw", "cleanup.policy", o.Policy,
 		"min.insync.replicas", fmt.Sprint(o.MinInsync), "unclean.leader.election.enable", fmt.Sprint(o.Unclean),
 		"retention.bytes", scenario.Pick(rng, "-1", "300", "1500"), "retention.ms", scenario.Pick(rng, "-1", "500"),
 		"min.cleanable.dirty.ratio", "0.01", "delete.retention.ms", scenario.Pick(rng, "0", "60000")}
 	if o.Relaxed {
-		configs = append(configs, "flush.messages", "1000000")
+		configs = append(configs, "flush.messages", "1000000", "internal.segment.bytes", "1500")
+	} else {
+		configs = append(configs, "internal.segment.bytes", "300")
 	}
 	if o.Tiered {
 		configs = append(configs, "remote.storage.enable", "true", "local.retention.bytes", "1")
@@ -123,5 +126,18 @@ func (r *run) changeTopic(s *workload.Script) {
 		offset := max(r.w.Tracker.Log(id, topicName).End-record.Offset(s.Random().IntN(3)), 0)
 		r.check.Trimming(id, offset)
 		s.Call(leader, requests.DeleteRecords(topicName, id.Partition, int64(offset), 1000))
+	}
+}
+
+// losePowerAfterCommit makes all replicas lose records that the table has. Random timing seldom does.
+func (r *run) losePowerAfterCommit(s *workload.Script) {
+	s.Sleep(r.w.Opt.Settles)
+	for version := r.check.Version(); version == r.check.Version() && r.inFaultPhase(); {
+		s.Sleep(10 * clock.Millisecond)
+	}
+	for _, n := range r.w.Nodes[:r.w.Opt.BrokerCount()] {
+		if r.inFaultPhase() && n.Serving() {
+			n.Strike(scenario.PowerLoss)
+		}
 	}
 }
