@@ -92,3 +92,15 @@ func TestCompactionDoesNotPassTheTable(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldCoversReusedOffsets(t *testing.T) {
+	n := newHeldNode(t, "retention.bytes=0")
+	if n.report("a", 20); n.core.replica.HoldLimit(n.rep) != 9 {
+		t.Errorf("the limit is %d, want the high watermark 9", n.core.replica.HoldLimit(n.rep))
+	}
+	n.rep.Cut(3)
+	n.core.follower.OnTruncated(n.rep.ID, n.rep.Generation, &contract.Opened{LogEnd: 3, Segments: n.rep.Segments()[:1]})
+	if limit := n.core.replica.HoldLimit(n.rep); limit != 3 {
+		t.Errorf("the limit is %d after a truncation to 3", limit)
+	}
+}

@@ -163,6 +163,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.LogEnd, o.Segments, epochs.Entries())
 	start := rep.Start
 	rep.Reopened(log)
+	rep.HoldFrom(o.LogEnd)
 	f.replica.RestoreProducers(rep, o.Producers)
 	f.appendFirstBatch(rep, start)
 	s := f.state(id)

@@ -44,7 +44,7 @@ func (l *Logs) OnTableHold(h *contract.TableHold) {
 		}
 		var next record.Offset
 		if i < len(h.Next) {
-			next = h.Next[i]
+			next = min(h.Next[i], rep.HighWatermark()) // an unclean election can reuse later offsets
 		}
 		if next < rep.hold.next {
 			l.DiscardCleaning(rep.ID)
@@ -52,6 +52,9 @@ func (l *Logs) OnTableHold(h *contract.TableHold) {
 		rep.hold.next = next
 	}
 }
+
+// HoldFrom lowers the limit after a truncation, because the table lacks the records that reuse the offsets.
+func (r *Replica) HoldFrom(offset record.Offset) { r.hold.next = min(r.hold.next, offset) }
 
 // EndsHold reports whether a file system is 90% full. total is 0 if its size is unknown.
 func EndsHold(free, total int64) bool { return total > 0 && free <= total/10 }
