@@ -27,7 +27,15 @@ func readyCore(b *testing.B) *testNode {
 // BenchmarkProduce is what the core does for one durable produce: Request, Written, Durable with
 // the reply.
 func BenchmarkProduce(b *testing.B) {
-	n := readyCore(b)
+	produce := durableProducer(b, readyCore(b))
+	b.ReportAllocs()
+	for b.Loop() {
+		produce()
+	}
+}
+
+// durableProducer returns a function that completes one durable produce to the node's only topic, "t".
+func durableProducer(tb testing.TB, n *testNode) func() {
 	var builder record.Builder
 	builder.Reset(record.PlainSpec(0))
 	builder.Append(1000, nil, make([]byte, 1000), nil)
@@ -39,8 +47,7 @@ func BenchmarkProduce(b *testing.B) {
 	gen := n.core.replica.Replicas[id].Generation
 	var fx contract.Effects
 	n.core.Step(n.now, &contract.Event{Kind: contract.EvSpace, Free: 1 << 60}, &fx)
-	b.ReportAllocs()
-	for b.Loop() {
+	return func() {
 		fx.Reset()
 		req := &contract.Request{Conn: 1, Key: api.Produce, Produce: &api.ProduceRequest{Acks: -1, TimeoutMs: 1000,
 			Partitions: []api.ProducePartition{{Topic: "t", Batch: batch}}}}
@@ -49,7 +56,7 @@ func BenchmarkProduce(b *testing.B) {
 		n.core.Step(n.now, &contract.Event{Kind: contract.EvWritten, Stream: id, Generation: gen, UpTo: end}, &fx)
 		n.core.Step(n.now, &contract.Event{Kind: contract.EvDurable, Stream: id, Generation: gen, UpTo: end}, &fx)
 		if len(fx.Replies) != 1 {
-			b.Fatal("not acknowledged")
+			tb.Fatal("not acknowledged")
 		}
 	}
 }

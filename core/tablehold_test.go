@@ -104,3 +104,15 @@ func TestHoldCoversReusedOffsets(t *testing.T) {
 		t.Errorf("the limit is %d after a truncation to 3", limit)
 	}
 }
+
+func TestTableAddsNoAllocationsToProduce(t *testing.T) {
+	plain, _ := asking(t, "boot", "create topic=t")
+	held, _ := asking(t, "boot iceberg.url=file:///lake", "create topic=t odradek.iceberg.mode=raw")
+	if rep := held.core.replica.Replicas[stream.ID{Topic: held.topicID("t")}]; held.core.replica.HoldLimit(rep) != 0 {
+		t.Fatal("the topic has no table")
+	}
+	without := testing.AllocsPerRun(1000, durableProducer(t, plain))
+	if with := testing.AllocsPerRun(1000, durableProducer(t, held)); with != without {
+		t.Errorf("a produce makes %v allocations with a table, and %v without", with, without)
+	}
+}

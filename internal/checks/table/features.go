@@ -36,6 +36,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"half-dead":       `demot|withdrawn|availability|deadman|slowdisk|/(probes|waits)\.go$|^net/tcp/(reset|listening)`,
 	"helm":            `/chart/`,
 	"history":         replicationPaths + `|^linearizability/|/histor(y|ies)/`,
+	"iceberg":         `iceberg|tablehold`,
 	"kafka-suite":     protocolPaths + "|" + groupPaths + `|^core/(controller|txn)/|/suite/`,
 	"kubernetes":      `kubernetes|/pods/`,
 	"latency":         hostPaths + `|/stalls/`,

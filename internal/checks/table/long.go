@@ -10,7 +10,8 @@ import (
 // longCodeRows run the long forms of the Go tests, the race detector, the fuzzer and other builds.
 var longCodeRows = []Check{
 	{Name: "go-test-long", Features: features("unit"), Load: Computes, Takes: 5 * minute,
-		Command: goTest + "$(go list ./... | grep -v -e ^odradek/sim -e ^odradek/bench)"},
+		Command: goTest + "$(go list ./... | grep -v -e ^odradek/sim -e ^odradek/bench)",
+		Tests:   []string{"TestLargeTable"}},
 	{Name: "bench-tests", Features: features("performance"), Load: Alone, Takes: 2 * minute,
 		Command: goTest + "./bench/...", Tests: []string{"TestCostOfARequest"}},
 	{Name: "production-inline", Features: features("performance"), Load: Alone, Takes: 18 * minute,
@@ -97,7 +98,8 @@ func longClientRows() []Check {
 		{Name: "testkits", Features: features("test-broker"), Needs: needs(javac, maven, npm, python),
 			Takes: 6 * minute, Command: "scripts/testkits-check"},
 		{Name: "e2e-packages-long", Features: features("restore", "full-disk", "slow-network"), Takes: 4 * minute,
-			Command: withCgo + "cd internal/e2e && " + goTest + "-parallel 6 $(go list ./... | grep -v /e2e$)"},
+			Command: withCgo + "cd internal/e2e && " + goTest +
+				"-parallel 6 $(go list ./... | grep -v -e /e2e$ -e /iceberg$)"},
 	}
 	for shard := 1; shard <= clientShards; shard++ {
 		rows = append(rows, Check{Name: fmt.Sprint("clients-long-", shard), Features: features("clients"),
@@ -135,6 +137,8 @@ var longClusterRows = []Check{
 		Command: "scripts/e2e mirror-check $ODRADEK rollback"},
 	{Name: "mirror-costs", Features: features("mirroring"), Needs: needs(kafkaBefore), Takes: 3 * minute,
 		Command: "scripts/e2e mirror-check $ODRADEK costs idle"},
+	{Name: "iceberg-costs", Features: features("iceberg"), Needs: needs(javac, icebergSink, pyIceberg), Load: Alone,
+		Takes: 4 * minute, Command: e2eTest + "./iceberg -run TestIcebergCosts", Tests: []string{"TestIcebergCosts"}},
 	{Name: "recording-planted", Features: features("flight-recorder"), Load: Computes, Takes: 4 * minute,
 		Command: "scripts/e2e recording-check planted"},
 }

@@ -31,6 +31,10 @@ type request struct {
 type response struct {
 	Rows           []row
 	Catalog, Error string
+
+	// The results of the action "count".
+	Count, Distinct int
+	Bytes           int64
 }
 
 // reader is a program in the directory readers. All tests share one process, because it is slow to start.
@@ -75,10 +79,14 @@ func tool(t *testing.T, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// isolatedEnvironment hides the configuration, credentials and proxy of the user from a program.
+func isolatedEnvironment() []string {
+	return []string{"HOME=" + scratch, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}
+}
+
 func (r *reader) start(t *testing.T) {
 	cmd := r.command(t)
-	// The readers must find no configuration, credentials or proxy of the user.
-	cmd.Env = []string{"HOME=" + scratch, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}
+	cmd.Env = isolatedEnvironment()
 	cmd.Stderr = &r.stderr
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()

@@ -54,6 +54,13 @@ def read(table):
     return {"rows": [render(schema.as_struct(), row) for row in rows]}
 
 
+def count(table):
+    scan = table.scan(selected_fields=("id",))
+    ids = scan.to_arrow()["id"]
+    return {"count": len(ids), "distinct": len(ids.drop_null().unique()),
+            "bytes": sum(task.file.file_size_in_bytes for task in scan.plan_files())}
+
+
 def rewrite(table):
     table.overwrite(table.scan().to_arrow())
     return {}
@@ -62,7 +69,7 @@ def rewrite(table):
 for line in sys.stdin:
     try:
         request = json.loads(line)
-        response = {"read": read, "rewrite": rewrite}[request["action"]](load(request))
+        response = {"read": read, "count": count, "rewrite": rewrite}[request["action"]](load(request))
     except Exception:
         response = {"error": traceback.format_exc()}
     print(json.dumps(response), flush=True)
