@@ -244,6 +244,10 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 200004173, "the faults become permanent before the third controller has joined the quorum"},
 		{scenario.Quorum, 71000417, "an isolated broker reports its past outages as a slow link"},
 		{scenario.Tier, 72000122, "a removed replica keeps its directory, because a page of the manifest is corrupt"},
+		{scenario.Swarm, 80000779, "a topic is created again while the rejection of a transactional commit waits"},
+		{scenario.Swarm, 80000855, "a broker shuts down after the destination of a handover was wiped"},
+		{scenario.Txns, 80001863, "a snapshot lists the compacted last batch of an expired producer"},
+		{scenario.Voters, 80002461, "a leader resigns while wiped voters fetch as observers"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()
@@ -262,7 +266,7 @@ func TestSeedsThatFailed(t *testing.T) {
 }
 
 // firstSeedWithTails is above the regression seeds that failed without write-behind.
-const firstSeedWithTails = 100_000_000
+const firstSeedWithTails = 80_000_000
 
 func TestRestoredClusterCompletesAPoint(t *testing.T) {
 	need.Slow(t)

@@ -47,7 +47,7 @@ func (n *Node) finishStop(clean bool) {
 	}
 	if clean {
 		for _, d := range n.P.Dirs {
-			n.Logs.CheckStopped(d.oracleView(), n.P.View.Image)
+			n.Logs.CheckStopped(d.oracleView(), n.P.View.Image, n.P.lacks)
 		}
 	}
 	// one without a mark, and the controller cannot tell

@@ -36,8 +36,9 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 
 // CheckStopped checks a log directory after a graceful shutdown. An online directory must have the clean shutdown
 // marker, and every recovery point must equal its log's end, so that the next startup scans nothing. An offline
-// directory must not have the marker. img is the node's published metadata, or nil.
-func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
+// directory must not have the marker. img is the node's published metadata, or nil. missing lists the logs that were
+// lost during a move between log directories, and so have no files to scan.
+func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
 		l.fail("stop", "after a graceful shutdown, log directory %d should have a clean shutdown marker unless the "+
@@ -49,6 +50,9 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	}
 	points := l.checkpoint(d, contract.RecoveryPointCheckpoint)
 	for _, id := range d.Files.Streams() {
+		if slices.Contains(missing, id) && !l.hasDirectory(d, id, img) {
+			continue
+		}
 		// In a cluster, the node may not have learned yet that all metadata is committed.
 		if id == stream.Metadata && l.singleNode {
 			l.checkStoppedLog(d, id, stream.MetadataName, points)
@@ -59,6 +63,15 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 			l.checkStoppedLog(d, id, t.Name, points)
 		}
 	}
+}
+
+// hasDirectory reports whether a partition's directory is on the disk.
+func (l *Logs) hasDirectory(d *Directory, id stream.ID, img *image.Image) bool {
+	t, exists := img.TopicByID(id.Topic)
+	if exists {
+		_, exists = l.node.Disk.DurableNames(fmt.Sprintf("%s%s-%d", d.Root, t.Name, id.Partition))
+	}
+	return exists
 }
 
 func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points map[string]record.Offset) {

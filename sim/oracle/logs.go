@@ -52,6 +52,8 @@ type log struct {
 	lastBatches             map[record.ProducerID]lastBatch
 	powerLossesAtCheckpoint int // number of power losses before its last checkpoint
 	deleted                 bool
+	compactedTo             record.Offset // highest end offset of a compaction
+	compactedAt             int64         // producerClock.elapsed at the start of the last compaction
 }
 
 // NewLogs returns the log checker for one node of a cluster with the given number of nodes.
@@ -109,6 +111,7 @@ func (l *Logs) Observe(s *Step) {
 	l.noteLoaded(s.Event)
 	l.observeEvent(s)
 	l.checkHandovers(s)
+	l.noteCompactions(s.Effects.Jobs)
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		if op.Kind == contract.DiskAppend {

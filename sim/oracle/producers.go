@@ -86,13 +86,33 @@ func (c *producerClock) noteLoaded(ev *contract.Event) {
 // mayHaveExpired reports whether this node may drop the state that a producer had after its batch at an offset. That
 // takes producer.id.expiration.ms on the node's clock, from that batch or from the end of its transaction.
 func (l *Logs) mayHaveExpired(log stream.ID, id record.ProducerID, last record.Offset) bool {
+	return l.mayHaveExpiredAt(l.elapsed, log, id, last)
+}
+
+func (l *Logs) mayHaveExpiredAt(elapsed int64, log stream.ID, id record.ProducerID, last record.Offset) bool {
 	uses := l.uses[producerKey{log, id}]
 	i := slices.IndexFunc(uses, func(u producerUse) bool { return u.last == last })
 	if !l.rules.Forgets || i < 0 {
 		return l.rules.Forgets // A batch without a use is older than the run.
 	}
 	ended := slices.IndexFunc(uses[i:], func(u producerUse) bool { return !u.open })
-	return ended >= 0 && l.elapsed-uses[i+ended].elapsed >= cmp.Or(l.rules.ExpiryMs, producer.DefaultExpiryMs)
+	return ended >= 0 && elapsed-uses[i+ended].elapsed >= cmp.Or(l.rules.ExpiryMs, producer.DefaultExpiryMs)
+}
+
+// noteCompactions records the compactions that a step starts.
+func (l *Logs) noteCompactions(jobs []contract.Job) {
+	for i := range jobs {
+		if job := &jobs[i]; job.Kind == contract.JobCompact {
+			o := l.log(job.Stream)
+			o.compactedTo, o.compactedAt = max(o.compactedTo, job.Compact.To), l.elapsed
+		}
+	}
+}
+
+// mayBeCompacted reports whether compaction may have removed a producer's last batch, which requires that the producer
+// had expired. An earlier producer snapshot still lists that batch.
+func (l *Logs) mayBeCompacted(o *log, id record.ProducerID, last record.Offset) bool {
+	return last < o.compactedTo && l.mayHaveExpiredAt(o.compactedAt, o.id, id, last)
 }
 
 // checkProducersSurvive verifies that every later process knows a producer whose last batch was durable, with that

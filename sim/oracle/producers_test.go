@@ -3,6 +3,7 @@ package oracle
 import (
 	"testing"
 
+	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -25,6 +26,24 @@ func TestProducerExpiresOnlyAfterItsTransaction(t *testing.T) {
 	l.Started() // A restart does not make the producer older.
 	expect(1099, false)
 	expect(1100, true)
+}
+
+func TestLastBatchIsCompactedOnlyAfterExpiry(t *testing.T) {
+	for _, c := range []struct {
+		at   record.UnixMillis
+		to   record.Offset
+		want bool
+	}{{100, 6, true}, {99, 6, false}, {100, 5, false}} {
+		l, id := expiringLogs(), stream.ID{Partition: 1}
+		l.noteUse(id, 7, 5, false)
+		l.advance(c.at)
+		l.noteCompactions([]contract.Job{{Kind: contract.JobCompact, Stream: id,
+			Compact: &contract.Compaction{To: c.to}}})
+		l.advance(1000)
+		if got := l.mayBeCompacted(l.log(id), 7, 5); got != c.want {
+			t.Errorf("compaction to offset %d at time %d: got %t, want %t", c.to, c.at, got, c.want)
+		}
+	}
 }
 
 func TestMarkerRepeatsOnlyAfterExpiry(t *testing.T) {

@@ -191,6 +191,9 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 			continue // Its batches were deleted.
 		}
 		a := e.Batches[e.Count-1]
+		if a.LastOffset > b.LastOffset() && e.Epoch >= b.ProducerEpoch && l.mayBeCompacted(o, e.ID, a.LastOffset) {
+			continue
+		}
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
 			l.fail("P4", "%s: producer %d was recovered with epoch %d and sequence %d at offset %d, but the log "+
 				"has epoch %d and sequence %d at offset %d",

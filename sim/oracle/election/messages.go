@@ -155,9 +155,13 @@ func (c *Checker) receiveRequest(r *contract.Request) {
 }
 
 // receiveFetch records a follower's fetch. As in Kafka, a fetch that the leader holds counts again when it is answered.
+// A node that fetches with another directory ID than its entry in the voter set is an observer (KIP-853).
 func (c *Checker) receiveFetch(r *contract.Request) {
 	from := r.Fetch.ReplicaID
-	c.touch(from, r.Fetch.Partitions[0].CurrentEpoch == c.was.Epoch && !c.quorum.ReplicaOf(from).Replaced)
+	v, listed := c.voter(from)
+	otherDisk := listed && !v.Is(oracle.Voter{ID: from, Directory: r.Fetch.Directory})
+	c.touch(from, r.Fetch.Partitions[0].CurrentEpoch == c.was.Epoch && !otherDisk &&
+		!c.quorum.ReplicaOf(from).Replaced)
 	c.fetches[requestID{r.Conn, r.Correlation}] = from
 }
 

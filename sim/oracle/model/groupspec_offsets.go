@@ -191,8 +191,11 @@ func (r *groupRequest) commitInTransaction() {
 	pairs, code := now.planCommit()
 	if code != errcode.None {
 		allow(code)
-	} else if len(pairs) == 0 && !r.decided {
-		r.acceptNow(nil)
+	} else if len(pairs) == 0 && !slices.Contains(r.invalidIn, r.image) {
+		r.invalidIn = append(r.invalidIn, r.image)
+		if !r.decided {
+			r.acceptNow(nil)
+		}
 	}
 	for _, b := range now.c.Written {
 		var written [][]byte
@@ -206,6 +209,18 @@ func (r *groupRequest) commitInTransaction() {
 		if !r.wrote { // or a retry has the same offsets
 			r.c, r.g, r.needs, r.wrote = now.c, now.g, b.NextOffset(), true
 			r.acceptNow(nil)
+		}
+	}
+}
+
+// chooseCommitImage selects the metadata that explains why a transactional commit wrote nothing. The response waits for
+// the group's earlier writes, so a missing topic or partition may exist by the time it is sent.
+func (r *groupRequest) chooseCommitImage(actual kmsg.Response) {
+	errorsOf := func(resp kmsg.Response) []errcode.Code { return groupErrors(reflect.ValueOf(resp).Elem(), r.id) }
+	for _, img := range r.invalidIn {
+		r.image = img
+		if slices.Equal(errorsOf(r.commitResponse(errcode.None, false, actual)), errorsOf(actual)) {
+			return
 		}
 	}
 }

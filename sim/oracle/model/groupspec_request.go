@@ -30,6 +30,9 @@ type groupRequest struct {
 	wrote         bool // the offsets of a TxnOffsetCommit request are in the log
 	changesShares bool // it alters or deletes the offsets of a share group
 
+	// invalidIn lists the metadata images in which a pending TxnOffsetCommit request had no valid offset.
+	invalidIn []*image.Image
+
 	decided   bool
 	decidedAt int64
 	code      errcode.Code
@@ -249,6 +252,9 @@ func (r *groupRequest) result(empty any, actual kmsg.Response) any {
 	code, replaced := r.outcome(actual)
 	switch q := r.request.(type) {
 	case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest:
+		if !replaced && !r.wrote {
+			r.chooseCommitImage(actual)
+		}
 		return r.commitResponse(code, replaced, actual)
 	case *kmsg.OffsetFetchRequest:
 		if q.Version < 8 {
