@@ -37,6 +37,11 @@ func newSummarizer(s columns.Schema) summarizer {
 	return z
 }
 
+// lacks reports whether another engine has dropped a _kafka_ column.
+func (z *summarizer) lacks(kafkaColumn int) bool {
+	return z.kafka[kafkaColumn] < 0 || z.fields[z.kafka[kafkaColumn]].ID == columns.Dropped
+}
+
 // summarize ignores the fields beyond those of the schema.
 func (z *summarizer) summarize(row *values.Value) Row {
 	number := func(k int, unit int64) int64 {
@@ -67,10 +72,10 @@ func (z *summarizer) summarize(row *values.Value) Row {
 	return r
 }
 
-// digest hashes a value with its field IDs. It is 0 for null, so that added columns do not change it. It does not
-// depend on the order of a map.
+// digest hashes a value with its field IDs. It is 0 for null and for a dropped column, so that added and dropped
+// columns do not change it. It does not depend on the order of a map.
 func digest(f *columns.Field, v *values.Value) (sum uint64) {
-	if !v.Valid {
+	if !v.Valid || f.ID == columns.Dropped {
 		return 0
 	}
 	switch parts := f.Type.Fields; f.Type.Kind {

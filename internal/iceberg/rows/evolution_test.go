@@ -45,11 +45,16 @@ func TestChangesByOtherEngines(t *testing.T) {
 	added := func(k columns.Kind) func(*fields) {
 		return func(f *fields) { *f = append(*f, columns.Field{ID: 99, Name: "new", Type: columns.Of(k)}) }
 	}
+	dropped := func(i int) func(*fields) { return func(f *fields) { *f = slices.Delete(*f, i, i+1) } }
 	for name, change := range map[string]func(*fields){
 		"rename":           func(f *fields) { (*f)[a].Name = "b" },
 		"rename offset":    func(f *fields) { (*f)[columns.KafkaOffset].Name = "position" },
-		"drop":             func(f *fields) { *f = slices.Delete(*f, a, a+1) },
-		"drop key":         func(f *fields) { *f = slices.Delete(*f, columns.KafkaKey, columns.KafkaKey+1) },
+		"drop":             dropped(a),
+		"drop key":         dropped(columns.KafkaKey),
+		"drop value":       dropped(columns.KafkaValue),
+		"drop schema ID":   dropped(columns.KafkaSchemaID),
+		"drop error":       dropped(columns.KafkaError),
+		"swap names":       func(f *fields) { s := (*f)[a+1].Type.Fields; s[0].Name, s[1].Name = "y", "x" },
 		"drop nested":      func(f *fields) { (*f)[a+1].Type.Fields = (*f)[a+1].Type.Fields[1:] },
 		"reorder":          func(f *fields) { slices.Reverse(*f); slices.Reverse((*f)[0].Type.Fields) },
 		"require":          func(f *fields) { (*f)[a].Required, (*f)[columns.KafkaOffset].Required = true, true },
@@ -61,13 +66,23 @@ func TestChangesByOtherEngines(t *testing.T) {
 			tb := newTable(t)
 			r := tb.avro("\x02\x04\x06", `a "int"`, "s "+avroRecord("S", `x "int"`, `y "int"`))
 			r.Key = []byte("k")
-			tb.commit(r)
+			second := Record{Value: r.Value[:6]}
+			if name == "require" { // a bad row has nulls
+				second = r
+			}
+			tb.commit(r, second)
+			tb.earlier = make([]columns.Schema, 1)
+			equal(t, json.Unmarshal([]byte(show(tb.Schema)), &tb.earlier[0]), nil)
 			change(&tb.Schema.Fields)
 			tb.verify()
 			tb.commit(r, Record{})
-			row := tb.read(byName)[1]
+			row := tb.read(byName)[2]
 			equal(t, show([]any{row["a"], row["s"], row["_kafka_key"]}), `[1,{"x":2,"y":3},"6b"]`)
-			equal(t, must(NewMatcher(tb.Config).Matches(ctx, &tb.records[1], tb.scan()[1])), true)
+			tb.verify()
+			r.Value[len(r.Value)-1] += 2
+			for _, i := range []int{0, 2} {
+				equal(t, must(NewMatcher(tb.Config, tb.earlier...).Matches(ctx, &tb.records[i], tb.scan()[i])), false)
+			}
 		})
 	}
 }

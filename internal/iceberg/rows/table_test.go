@@ -53,6 +53,7 @@ type table struct {
 	registry registry
 	records  []Record
 	files    []File
+	earlier  []columns.Schema
 }
 
 func newTable(t testingT) *table {
@@ -138,7 +139,7 @@ func (tb *table) scan() (all []Row) {
 func (tb *table) verify() {
 	tb.t.Helper()
 	for range 2 {
-		m, all := NewMatcher(tb.Config), tb.scan()
+		m, all := NewMatcher(tb.Config, tb.earlier...), tb.scan()
 		equal(tb.t, len(all), len(tb.records))
 		for i, row := range all {
 			if !must(m.Matches(ctx, &tb.records[i], row)) {

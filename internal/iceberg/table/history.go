@@ -4,12 +4,30 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"slices"
 
 	"odradek/disk/object"
+	"odradek/internal/iceberg/columns"
 )
+
+// EarlierSchemas returns the last schema before each rename or drop of a column, newest first. It skips schemas that it
+// cannot parse, because the writer cannot have used them.
+func (m *Metadata) EarlierSchemas() []columns.Schema {
+	var all []json.RawMessage
+	_ = m.fields.get("schemas", &all) // Parse has checked the field
+	kept := []columns.Schema{m.Schema}
+	for _, raw := range slices.Backward(all) {
+		var s columns.Schema
+		extends := func(later columns.Schema) bool { return later.Extends(s) }
+		if json.Unmarshal(raw, &s) == nil && !slices.ContainsFunc(kept, extends) {
+			kept = append(kept, s)
+		}
+	}
+	return kept[1:]
+}
 
 // FindAncestor returns the nearest ancestor of a snapshot that matches. It reads the earlier versions of the metadata,
 // so it also finds expired snapshots. It returns nil if the remaining versions do not reach a match.

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 
+	"odradek/internal/iceberg/columns"
 	"odradek/internal/iceberg/table"
 )
 
@@ -54,6 +56,15 @@ func (f *fixture) expireAll() {
 	}
 	_, err := f.Catalog.Commit(background, f.name(), m, change)
 	f.ok(err)
+}
+
+func (f *fixture) dropColumn(name string) {
+	m := f.view().metadata
+	s := columns.Schema{ID: m.NextSchemaID,
+		Fields: slices.DeleteFunc(slices.Clone(m.Schema.Fields), func(c columns.Field) bool { return c.Name == name })}
+	f.editMetadata(func(fields map[string]any) {
+		fields["schemas"], fields["current-schema-id"] = append(fields["schemas"].([]any), s), s.ID
+	})
 }
 
 func (f *fixture) foreignFile() string {

@@ -33,8 +33,8 @@ type joinRange struct {
 }
 
 func (v *view) newJoin() *join {
-	return &join{view: v, matcher: rows.NewMatcher(v.rowsConfig()), ranges: make([]joinRange, len(v.topic.Partitions)),
-		empty: func(int32, int64, int64) {}}
+	return &join{view: v, matcher: rows.NewMatcher(v.rowsConfig(), v.metadata.EarlierSchemas()...),
+		ranges: make([]joinRange, len(v.topic.Partitions)), empty: func(int32, int64, int64) {}}
 }
 
 // covers reports whether a row belongs to a partition of the topic. Rows that other engines inserted may not.

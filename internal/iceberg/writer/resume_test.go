@@ -14,6 +14,11 @@ var stopCases = []struct {
 	rows         int
 }{
 	{"restore", "log ends at 3", func(_ *fixture, p *testPartition) { p.truncate(3) }, 3, 7},
+	{"restore after a column was dropped", "log ends at 3", func(f *fixture, p *testPartition) {
+		f.dropColumn("_kafka_key")
+		f.commits(New(f.Config), 1)
+		p.truncate(3)
+	}, 3, 9},
 	{"restore and the same number of records", "offset 5 of partition 0 differs", func(f *fixture, p *testPartition) {
 		p.truncate(3)
 		f.produce(0, 4)
