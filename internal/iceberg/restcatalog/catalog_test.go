@@ -136,6 +136,9 @@ func TestTokensAreRenewed(t *testing.T) {
 			issued++
 			return http.StatusOK, fmt.Sprintf(`{"access_token":"t%d","expires_in":%d}`, issued, (issued-1)*3600)
 		}
+		if r.Method == http.MethodPost && issued == 3 {
+			return http.StatusForbidden, ""
+		}
 		if issued == 2 {
 			return http.StatusUnauthorized, ""
 		}
@@ -144,7 +147,10 @@ func TestTokensAreRenewed(t *testing.T) {
 	s.expect(load(t, c), "client_id=id&client_secret=se%3Acret&grant_type=client_credentials&scope=catalog",
 		"Bearer t1")
 	s.expect(load(t, c), "tokens []", "Bearer t2", "Bearer t3")
-	s.expect(load(t, c), "Bearer t3")
+	m, err := c.Load(t.Context(), orders, nil)
+	s.expect(err, "Bearer t3")
+	_, err = c.Commit(t.Context(), orders, m, table.Change{Expire: []int64{5}})
+	s.expect(err, "Bearer t3", "tokens []", "Bearer t4")
 }
 
 func TestErrors(t *testing.T) {

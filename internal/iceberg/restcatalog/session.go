@@ -110,6 +110,7 @@ func (c *Catalog) requestConfig(ctx context.Context, s *session) error {
 }
 
 // call sends one request to the catalog. It repeats the request only if the catalog has rejected a renewable token.
+// Some catalogs reject an expired token with status 403.
 func (c *Catalog) call(ctx context.Context, method, path string, body, result any) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout,
 		fmt.Errorf("the catalog has not responded within %v", c.options.Timeout))
@@ -128,7 +129,7 @@ func (c *Catalog) call(ctx context.Context, method, path string, body, result an
 			r.url = s.base + path
 			err = c.send(ctx, &s, r, result)
 		}
-		if status := statusOf(err); s.credential == "" || !isDenial(status) || status == http.StatusForbidden {
+		if s.credential == "" || !isDenial(statusOf(err)) {
 			break
 		}
 	}
