@@ -17,8 +17,8 @@ import (
 	"odradek/node/settings"
 )
 
-// LakeSettings holds a broker's iceberg.* properties.
-type LakeSettings = config.Iceberg
+// LakeSettings is the configuration of a broker that has iceberg.url.
+type LakeSettings = *config.Node
 
 // Lake is the store and the catalog of a broker's Iceberg tables.
 type Lake interface {
@@ -39,7 +39,7 @@ func (b *Services) openLake(cfg *config.Node, given *settings.Settings) (Lake, e
 	if err := runtime.CheckBrokerEndpoint(cfg, given.Entries()); err != nil {
 		return nil, fmt.Errorf("%s: %w", config.IcebergURLKey, err)
 	}
-	return b.Iceberg(cfg.Iceberg)
+	return b.Iceberg(cfg)
 }
 
 // canonicalPath makes a path absolute, and resolves the symbolic links in the part of it that exists.

@@ -41,7 +41,7 @@ func start(t *testing.T, nodes int, settings ...string) *lakehouse {
 		"transaction.state.log.num.partitions=1", "min.insync.replicas=1", "auto.create.topics.enable=false",
 		"log.cleaner.backoff.ms=50", "broker.session.timeout.ms=20000"}, settings...)})
 	for i, node := range l.nodes {
-		lake, err := host.Open(node.Config().Iceberg)
+		lake, err := host.Open(node.Config())
 		l.check(err)
 		collector, stop, err := lake.Start(node.Node, slog.New(slog.DiscardHandler))
 		l.check(err)

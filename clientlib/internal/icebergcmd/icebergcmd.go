@@ -67,7 +67,8 @@ func status() subcommand.Command {
 				err = cmp.Or(err, subcommand.Unmetf("the table of %s is %s: %s", t.Topic, t.State, t.Reason))
 			case timedOut:
 				err = cmp.Or(err, subcommand.Unmetf("the table of %s is not complete after %s: %s", t.Topic, limit,
-					cmp.Or(t.Reason, "raise --timeout, or look for open transactions with odradek txn list")))
+					cmp.Or(t.Reason, "raise --timeout, test the store with odradek doctor, "+
+						"or look for open transactions with odradek txn list")))
 			case t.Reason != "":
 				s.Log("note: %s: %s", t.Topic, t.Reason)
 			}
@@ -112,12 +113,14 @@ func verify() subcommand.Command {
 		}
 		var lines [][]string
 		for _, c := range partitions {
-			var problem string
+			var findings []string
 			if c.FirstDifference != nil {
-				problem = fmt.Sprintf("differs at %d: %s", *c.FirstDifference, c.Difference)
-			} else if c.Incomplete != "" {
-				problem = "incomplete: " + c.Incomplete
+				findings = append(findings, fmt.Sprintf("differs at %d: %s", *c.FirstDifference, c.Difference))
 			}
+			if c.Incomplete != "" {
+				findings = append(findings, "incomplete: "+c.Incomplete)
+			}
+			problem := strings.Join(findings, "; ")
 			if problem != "" && err == nil {
 				err = subcommand.Unmetf("the table does not match %s-%d (%s)", topic, c.Partition, problem)
 			}

@@ -88,7 +88,7 @@ func TestVerifyReportsLostRows(t *testing.T) {
 	l.run("produce t", "a")
 	l.expectRows(1)
 	l.check(os.RemoveAll(filepath.Join(l.dir, "t", "data")))
-	l.await("iceberg verify t", 10, "does not match")
+	l.await("iceberg verify t", 10, "missing; incomplete: cannot read file://")
 }
 
 func TestApplyAndExport(t *testing.T) {

@@ -40,8 +40,9 @@ type Lake struct {
 }
 
 // Open validates the settings, and makes no request.
-func Open(cfg config.Iceberg) (*Lake, error) {
-	opened, err := lake.Open(cfg.URL, cfg.CatalogFile)
+func Open(node *config.Node) (*Lake, error) {
+	cfg := node.Iceberg
+	opened, err := lake.Open(cfg.URL, cfg.CatalogFile, time.Duration(node.Tier.TimeoutMs)*time.Millisecond)
 	return &Lake{opened, cfg}, err
 }
 
@@ -66,6 +67,8 @@ type service struct {
 	workers  map[string]*worker // by topic, for all tables of the cluster
 	jobs     map[int64]*job
 	fullDirs []string
+	// lastSuccess is the end of the latest turn that left a table running.
+	lastSuccess time.Time
 }
 
 // Start starts the service on a broker. It does not wait for the store or the catalog.

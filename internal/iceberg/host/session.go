@@ -29,6 +29,7 @@ type session struct {
 
 	core, large semaphore // nil unless the session holds them
 	downloaded  int64     // bytes in this turn
+	uploaded    int64     // likewise, in completed uploads
 	largeFrom   int64     // the downloaded bytes that indicate a large merge; 0 if the session does not merge
 	// caughtUp is set if the registry has caught up since the last response, and so has the schemas of its records.
 	caughtUp bool

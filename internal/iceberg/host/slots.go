@@ -109,7 +109,11 @@ type yieldingStore struct {
 
 func (y yieldingStore) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
 	defer y.session.yield()()
-	return y.Creator.Put(ctx, key, body, size)
+	err := y.Creator.Put(ctx, key, body, size)
+	if err == nil {
+		y.session.uploaded += size
+	}
+	return err
 }
 
 func (y yieldingStore) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {

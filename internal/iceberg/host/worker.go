@@ -19,6 +19,9 @@ const (
 	// shortestPause separates turns without a backlog, however often clients ask for an early commit.
 	shortestPause  = 100 * time.Millisecond
 	longestBackoff = 10 * time.Second
+	// The files of a failed turn remain until a commit succeeds, so each uploaded MiB raises the limit of the backoff.
+	backoffPerMiB        = 10 * time.Second
+	longestUploadBackoff = 30 * time.Minute
 	// slowFailure is the duration of a failed turn from which the table counts as hung.
 	slowFailure = 5 * time.Second
 	// stalledTurn is the duration from which a running turn is reported. A hung file system never returns an error.
@@ -43,6 +46,7 @@ type worker struct {
 	status      manage.Status // its slice is replaced, never modified
 	turnEnded   chan struct{} // closed and replaced after each turn
 	holdFailure string
+	queued      bool // the writer is waiting for a turn
 }
 
 func (s *service) startWorker(ctx context.Context, a assignment) *worker {
@@ -90,9 +94,11 @@ func (w *worker) write() {
 	)
 	for {
 		var began time.Time
+		w.setQueued(true)
 		err := session.takeTurn(w.ctx, queue, func() error {
+			w.setQueued(false)
+			began, session.uploaded = time.Now(), 0
 			defer time.AfterFunc(stalledTurn, w.reportStall).Stop()
-			began = time.Now()
 			if copier == nil {
 				copier = writer.New(session.config(w.Mode == "schema"))
 			}
@@ -109,10 +115,11 @@ func (w *worker) write() {
 		pause, took := w.interval(), time.Since(began)
 		queue = nil
 		if status.State == writer.Failing {
-			backoff = min(max(2*backoff, shortestPause), longestBackoff)
-			pause = min(max(pause, time.Second), backoff)
+			backoff = w.nextBackoff(backoff, session.uploaded)
+			pause = backoff
 			if took >= slowFailure {
 				queue = w.slots.hung
+				w.reportQueued(status.Reason)
 			}
 			w.refreshEnds(w.ctx)
 		} else {
@@ -124,9 +131,38 @@ func (w *worker) write() {
 	}
 }
 
+// nextBackoff returns the pause after a failed turn that has uploaded a number of bytes.
+func (w *worker) nextBackoff(previous time.Duration, uploaded int64) time.Duration {
+	limit := min(max(w.interval(), time.Second), longestBackoff)
+	limit = max(limit, min(time.Duration(uploaded>>20)*backoffPerMiB, longestUploadBackoff))
+	return min(max(2*previous, shortestPause), limit)
+}
+
+func (w *worker) setQueued(queued bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.queued = queued
+}
+
+// reportQueued marks the tables that wait behind this hung one as failing, unless turns still succeed. Otherwise, a
+// hung store would show in only three more tables after each request timeout.
+func (w *worker) reportQueued(cause string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if time.Since(w.lastSuccess) < slowFailure {
+		return
+	}
+	for _, other := range w.workers {
+		if s := &other.status; s.State == manage.Running && other.queued {
+			s.State, s.Reason = manage.Failing, "the writer is waiting for the table of "+w.topic+": "+cause
+		}
+	}
+}
+
 func (w *worker) reportStall() {
 	reason := "a commit has not finished after " + stalledTurn.String() + ": check the store and the catalog"
 	w.log.Warn("iceberg-failing", "topic", w.topic, "reason", reason)
+	w.reportQueued(reason)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.status.State, w.status.Reason = manage.Failing, reason
@@ -156,6 +192,9 @@ func (w *worker) publish(result *writer.Status, began time.Time) {
 	s.CheckedAt, s.CompleteThrough = began.UnixMilli(), nil
 	if through := result.CompleteThrough; through != 0 {
 		s.CompleteThrough = &through
+	}
+	if result.State == writer.Running {
+		w.lastSuccess = time.Now()
 	}
 	close(w.turnEnded)
 	w.turnEnded = make(chan struct{})

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"time"
 
 	"odradek/core/config"
 	"odradek/disk/object"
@@ -20,9 +21,10 @@ type Lake struct {
 	Catalog table.Catalog
 }
 
-// Open takes the values of iceberg.url and iceberg.catalog.file. It reads that file, but makes no request.
-func Open(url, catalogFile string) (*Lake, error) {
-	store, prefix, err := connect.Open(url, 0)
+// Open takes the values of iceberg.url, iceberg.catalog.file and tier.request.timeout.ms. It reads that file, but makes
+// no request.
+func Open(url, catalogFile string, storeTimeout time.Duration) (*Lake, error) {
+	store, prefix, err := connect.Open(url, storeTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("iceberg.url: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestFileLake(t *testing.T) {
 	dir, name := filepath.Join(t.TempDir(), "lake"), table.Name{Namespace: "odradek", Table: "orders"}
-	l, err := Open("file://"+dir, "")
+	l, err := Open("file://"+dir, "", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
