@@ -8,7 +8,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// These seeds failed with Options.PermanentFaults, which TestSeedsThatFailed turns off.
+// These seeds failed with Options.PermanentFaults, which TestSeedsThatFailed turns off for most seeds.
 func TestSeedsThatFailedWithPermanentFaults(t *testing.T) {
 	need.Slow(t)
 	t.Parallel()

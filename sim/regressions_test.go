@@ -257,7 +257,8 @@ func TestSeedsThatFailed(t *testing.T) {
 			if c.seed < firstSeedWithTails {
 				o.Tails = scenario.Tails{}
 			}
-			o.PermanentFaults = o.PermanentFaults && c.profile == scenario.Swarm // The others failed without them.
+			// The other seeds failed without permanent faults.
+			o.PermanentFaults = o.PermanentFaults && (c.profile == scenario.Swarm || c.seed/1_000_000 == 80)
 			if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 				t.Errorf("where %s: %s: %s", c.shows, r.Oracle, r.Found)
 			}
