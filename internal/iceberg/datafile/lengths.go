@@ -51,6 +51,7 @@ type valueCount struct {
 type pageLengths struct {
 	Uncompressed int32      `thrift:"2,required"`
 	Compressed   int32      `thrift:"3,required"`
+	CRC          int32      `thrift:"4,optional"`
 	V1           valueCount `thrift:"5,optional"`
 	Dictionary   valueCount `thrift:"7,optional"`
 	V2           valueCount `thrift:"8,optional"`

@@ -81,7 +81,7 @@ func (r *reader) recoverPanic() {
 	}
 }
 
-func (r *reader) open(s columns.Schema) {
+func (r *reader) openFooter() {
 	defer r.recoverPanic()
 	if err := r.checkFooter(); err != nil {
 		r.fail(err)
@@ -92,7 +92,15 @@ func (r *reader) open(s columns.Schema) {
 		r.fail(err)
 		return
 	}
-	r.file, r.root, r.remaining = file, r.match(file.Root(), columns.StructOf(s.Fields...)), file.NumRows()
+	r.file = file
+}
+
+func (r *reader) open(s columns.Schema) {
+	defer r.recoverPanic()
+	if r.openFooter(); r.err != nil {
+		return
+	}
+	r.root, r.remaining = r.match(r.file.Root(), columns.StructOf(s.Fields...)), r.file.NumRows()
 	for _, c := range r.root.cursors {
 		r.fill(c)
 	}

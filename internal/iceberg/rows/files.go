@@ -8,18 +8,26 @@ import (
 	"odradek/internal/iceberg/values"
 )
 
+// copiedFrom is the size from which a merge keeps the pages of a file. Smaller pages compress badly.
+const copiedFrom = 256 << 10
+
 // Merge concatenates data files in the table's current schema. It needs twice the memory of its result, and one page
 // of each column.
-func Merge(s columns.Schema, in []Input) (File, error) {
-	w, errorColumn := datafile.NewWriter(s), s.KafkaPositions()[columns.KafkaError]
-	var badRows int64
+func Merge(s columns.Schema, in []Input) (File, error) { return merge(s, in, copiedFrom) }
+
+func merge(s columns.Schema, in []Input, copyFrom int64) (File, error) {
+	w := datafile.NewWriter(s)
 	for _, input := range in {
+		if input.Size >= copyFrom {
+			if copied, err := w.Copy(input); err != nil {
+				return File{}, err
+			} else if copied {
+				continue
+			}
+		}
 		err := datafile.Read(s, input, func(row *values.Value) error {
 			if w.Cells(row) > 8*maxCells { // the elements of a long list have gained many fields
 				return fmt.Errorf("%w: a row is too large in the current schema", ErrUnsupported)
-			}
-			if row.Field(errorColumn).Valid {
-				badRows++
 			}
 			w.Append(row)
 			return nil
@@ -29,7 +37,9 @@ func Merge(s columns.Schema, in []Input) (File, error) {
 		}
 	}
 	f, err := w.Close()
-	f.BadRows = badRows
+	if id, ok := s.FieldID(columns.KafkaPrefix + "error"); ok {
+		f.BadRows = f.Values[id] - f.Nulls[id]
+	}
 	return f, err
 }
 
