@@ -59,8 +59,8 @@ func TestIcebergCosts(t *testing.T) {
 			t.Errorf("%s: the limits are 4 for uploaded/final, and 5 files per small commit", p.name)
 		}
 	}
-	if appending.rate() < lowestSpeedUp*sink.rate() {
-		t.Errorf("%s must write %v times as many rows per CPU second as the sink", appending.name, lowestSpeedUp)
+	if merging.rate() < lowestSpeedUp*sink.rate() {
+		t.Errorf("%s must write %v times as many rows per CPU second as the sink", merging.name, lowestSpeedUp)
 	}
 }
 
