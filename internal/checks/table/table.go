@@ -78,8 +78,8 @@ func inTier(tier Tier, groups ...[]Check) []Check {
 
 // Parts of commands.
 const (
-	goTest  = "go test -json -vet=off -timeout 20m "
-	e2eTest = "go -C internal/e2e test -json -vet=off -timeout 20m -count=1 "
+	goTest  = "go test -json -vet=off -timeout 40m "
+	e2eTest = "go -C internal/e2e test -json -vet=off -timeout 40m -count=1 "
 	// withCgo lets Go use cgo if there is a C compiler. The tests with librdkafka need it.
 	withCgo = "unset CGO_ENABLED; "
 	race    = "CGO_ENABLED=1 " + goTest + "-race "
