@@ -248,6 +248,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 80000855, "a broker shuts down after the destination of a handover was wiped"},
 		{scenario.Txns, 80001863, "a snapshot lists the compacted last batch of an expired producer"},
 		{scenario.Voters, 80002461, "a leader resigns while wiped voters fetch as observers"},
+		{scenario.Quorum, 80003181, "five pauses of a broker extend its session as an overload does"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

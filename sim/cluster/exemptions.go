@@ -19,6 +19,9 @@ const (
 	// overloadMemory is how long after an overload an extended timeout may still run. A controller remembers the
 	// overload for 10 s, and the other nodes remember its report for as long (design record 8).
 	overloadMemory = 20*Second + longestGrace
+	// A process that is paused overloadPauses times within overloadWindow cannot tell that from an overload.
+	overloadPauses = 5
+	overloadWindow = 10 * Second
 	// faultyReadMemory is how long after a faulty read a healthy node may still respond with its result.
 	faultyReadMemory = 5 * Second
 )
@@ -60,10 +63,21 @@ func (n *Node) checkScrubFinding(id stream.ID) {
 	}
 }
 
+// trackPauses returns the number of the process's recent pauses if another one has just ended, and otherwise 0.
+func (n *Node) trackPauses() int {
+	p, end := n.P, n.PausedUntil
+	if end == 0 || end > n.W.Now || slices.Contains(p.pauseEnds, end) {
+		return 0
+	}
+	p.pauseEnds = slices.DeleteFunc(p.pauseEnds, func(at Time) bool { return end-at > overloadWindow })
+	p.pauseEnds = append(p.pauseEnds, end)
+	return len(p.pauseEnds)
+}
+
 // trackCauses updates the causes of exemptions after a step.
 func (n *Node) trackCauses() {
 	w, p := n.W, n.P
-	if n.Impairment == scenario.Overload {
+	if n.Impairment == scenario.Overload || n.trackPauses() >= overloadPauses {
 		w.graceUntil = w.Now + overloadMemory
 	}
 	if w.Now < w.graceUntil {

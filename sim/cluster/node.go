@@ -141,6 +141,7 @@ type process struct {
 
 	causes      *oracle.CauseTracker // nil for a released core and in black-box runs
 	faultyReads []faultyRead         // the recent ones
+	pauseEnds   []Time               // the recent ones
 	diskFault   bool                 // see oracle.Step
 	behindAt    Time                 // the last time at which hasRejoinedQuorum was false
 
