@@ -22,10 +22,13 @@ type Injector struct {
 	lastTarget      int32          // the node that the last targeted fault hit
 	deferred        scenarioDelays // the delays that take effect at Options.Settles
 	deposed         deposedLeaderFault
-	restoring       *restore   // nil if no restore is in progress
-	slowRestore     *restore   // the last one whose voter has read its log slowly
-	firstBoot       *firstBoot // nil if the quorum is static, or if the voters profile manages it
-	rollingOut      bool
+	restoring       *restore // nil if no restore is in progress
+	slowRestore     *restore // the last one whose voter has read its log slowly
+
+	candidate *cluster.Node // see findCandidate
+
+	firstBoot  *firstBoot // nil if the quorum is static, or if the voters profile manages it
+	rollingOut bool
 
 	Out       []record.NodeID  // the nodes that have a permanent fault
 	permanent []permanentFault // one for each of Out

@@ -33,6 +33,8 @@ func (w *Injector) provokeAfterStep(n *cluster.Node) {
 		w.pauseSweep(n)
 	case scenario.AlternatingLeaders:
 		w.alternateLeaders(n)
+	case scenario.DepartingCandidate:
+		w.findCandidate(n)
 	}
 }
 

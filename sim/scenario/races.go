@@ -21,6 +21,7 @@ const (
 	MoveToDemoted      Race = "reassignment to a demoted broker"
 	PausedSweep        Race = "paused sweep"
 	LateRegistration   Race = "late rejection of a controller"
+	DepartingCandidate Race = "departure of an unverified replica"
 )
 
 // generateRace gives a minority of the runs of some presets a race.
@@ -36,6 +37,8 @@ func generateRace(o *Options) {
 		o.Topics[0].SegmentBytes = 1 << 20
 	case p.Name == Duel && fifth > 0 && o.keepsIsolatedLeadersEligible():
 		o.Race = AlternatingLeaders
+	case p.Name == Tier && fifth == 1 && o.Tier.Unclean && o.Tier.Replicas == 3 && o.Eligible && !o.Nodes[0].Voter:
+		o.Race, o.Safety = DepartingCandidate, max(o.Safety, o.Settles+2*o.Session()+o.Downtime+5*Second)
 	case fifth > 0:
 	case p.Name == Brief && o.Faults[DiskFull] > 0:
 		o.Race = FullAtCreation
