@@ -1,0 +1,59 @@
+package houserules
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// ratio matches the rest of a table row, and captures the median of its first ratio.
+const ratio = `.*?\| ([\d.]+)(?: \([^)]*\))?×`
+
+// figuresIn returns the numbers that a pattern captures in a text. There must be at least one.
+func figuresIn(t *testing.T, text, pattern string) (figures []float64) {
+	t.Helper()
+	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		figure, err := strconv.ParseFloat(m[1], 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		figures = append(figures, figure)
+	}
+	if len(figures) == 0 {
+		t.Fatalf("the benchmark results have no figure that matches %s", pattern)
+	}
+	return figures
+}
+
+// TestReadmeFigures compares the README with the page that is generated from the benchmark's results.
+func TestReadmeFigures(t *testing.T) {
+	readme, results := readText(t, "../../README.md"), readText(t, "../../docs/bench/race.md")
+	rows := 0
+	for statement, source := range map[string]string{
+		"one node has %.2f times Kafka's": `\| Produce, 1 KB records in 16 KB batches \| ([\d.]+)`,
+		"An idle node uses %.1f MB":       `\| memory \| idle \[MB\] \| ([\d.]+)`,
+
+		"One Java producer | %.2f |":                `\| Java \|` + ratio,
+		"One librdkafka producer | %.2f |":          `\| librdkafka \|` + ratio,
+		"One franz-go producer | %.2f |":            `\| franz-go \|` + ratio,
+		"13 loads with those clients | %.2f |":      `Over 13 loads, the geometric mean .*?\*\*([\d.]+)`,
+		"librdkafka with TLS | %.2f |":              `The lowest is \*\*([\d.]+)\*\* \(librdkafka, TLS\)`,
+		"1,000 partitions per request | %.2f |":     `\| rounds/p1000 \| records_rate` + ratio,
+		"for each record, one partition | %.2f |":   `producers on 1 partition \[requests/s\]` + ratio,
+		"Kafka leaves in the page cache | %.2f |":   `Produce, 1 KB records in 1 MB batches \[records/s\]` + ratio,
+		"sizing.md#cloud-disks) bandwidth | %.2f |": `\[(?:records|requests)/s\]` + ratio, // the worst of all
+	} {
+		if want := fmt.Sprintf(statement, slices.Min(figuresIn(t, results, source))); !strings.Contains(readme, want) {
+			t.Errorf("README.md does not say %q", want)
+		}
+		if strings.HasSuffix(statement, "|") {
+			rows++
+		}
+	}
+	if got := len(figuresIn(t, readme, `\| (\d+\.\d+) \|\n`)); got != rows {
+		t.Errorf("the README's table has %d figures, but this test checks %d", got, rows)
+	}
+}
