@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"odradek/clientlib"
+	"odradek/node/buildinfo"
 )
 
 var (
@@ -147,4 +148,9 @@ func TestNameStays(t *testing.T) {
 	if n.update(identity{}, io.EOF); n.last.Name != "shop" {
 		t.Errorf("the name is %s after a rename", n.last.Name)
 	}
+}
+
+func TestConsoleShowsItsVersion(t *testing.T) {
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	p.wantText(p.get("/topics"), "Version "+buildinfo.Number)
 }

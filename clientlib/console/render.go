@@ -19,6 +19,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/clientlib/units"
 	"odradek/core/errcode"
+	"odradek/node/buildinfo"
 )
 
 //go:embed pages
@@ -173,6 +174,7 @@ var functions = template.FuncMap{
 	"minus": func(n int) int { return -n }, "clock": formatTimeOfDay, "trend": trendArrow, "rate": perSecond,
 	"seconds":  func(d time.Duration) string { return formatSeconds(d.Seconds()) },
 	"meaning":  formatConfigValue,
+	"release":  sync.OnceValue(func() string { return buildinfo.Get().Version }),
 	"severity": health.Severity, "sentence": sentence,
 	"securityTab": securityTab, "visible": quoteIfAmbiguous, "hidden": hiddenField,
 }

@@ -7,9 +7,10 @@ import (
 	"strings"
 )
 
-// debControl is the format of the control file: version, architecture and installed size in KiB.
+// debControl is the format of the control file: version, architecture and installed size in KiB. The epoch sorts
+// the version above those of 0.5.0 and earlier, which have the form 0.TIME.COMMIT.
 const debControl = `Package: odradek
-Version: %s
+Version: 1:%s
 Architecture: %s
 Maintainer: The Odradek maintainers <maintainers@odradek.invalid>
 Installed-Size: %d

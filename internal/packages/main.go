@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"flag"
@@ -14,6 +15,8 @@ import (
 	"runtime"
 	"strings"
 	"time"
+
+	"odradek/node/buildinfo"
 )
 
 //go:embed all:files
@@ -43,7 +46,7 @@ func main() {
 }
 
 func run() error {
-	version := flag.String("version", "", "version of the release (default: 0, followed by the commit's time and hash)")
+	version := flag.String("version", buildinfo.Number, "version of the release")
 	arch := flag.String("arch", runtime.GOARCH,
 		"CPU architecture of the Debian package and the container image: amd64 or arm64")
 	list := flag.String("for", "all",
@@ -59,7 +62,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	r := &release{version: *version, arch: *arch}
+	r := &release{version: cmp.Or(*version, buildinfo.Number), arch: *arch}
 	if err := r.read(); err != nil {
 		return err
 	}
@@ -115,12 +118,14 @@ func (r *release) writePackages(out outputDir, chosen []platform) error {
 			return err
 		}
 	}
-	return errors.Join(
+	if r.revision != "" { // the formula builds a commit
+		err = out.put("odradek.rb", r.formula)
+	}
+	return errors.Join(err,
 		out.put(fmt.Sprintf("odradek_%s_%s.deb", r.version, r.arch), r.deb),
 		out.put(fmt.Sprintf("odradek-%s-%s.oci.tar", r.version, r.arch), r.image),
 		out.put("kubernetes.yaml", r.kubernetes),
-		out.put(fmt.Sprintf("odradek-%s.tgz", r.chartVersion()), r.chart),
-		out.put("odradek.rb", r.formula))
+		out.put(fmt.Sprintf("odradek-%s.tgz", r.chartVersion()), r.chart))
 }
 
 func command(env []string, name string, args ...string) ([]byte, error) {
@@ -134,20 +139,28 @@ func command(env []string, name string, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// read determines the release's version, and reads the files that every package includes.
-func (r *release) read() error {
-	said, err := command(nil, "git", "log", "-1", "--format=%ct %h %H", "--abbrev=10")
+// readCommit determines the revision and the time of the files. A source tree without git has no revision, and gets
+// the earliest time that a ZIP archive can hold.
+func (r *release) readCommit() error {
+	if _, err := os.Stat(".git"); errors.Is(err, os.ErrNotExist) {
+		r.at = time.Date(1980, time.January, 1, 0, 0, 0, 0, time.UTC)
+		return nil
+	}
+	out, err := command(nil, "git", "log", "-1", "--format=%ct %H")
 	if err != nil {
 		return err
 	}
 	var seconds int64
-	var hash string
-	if _, err := fmt.Sscan(string(said), &seconds, &hash, &r.revision); err != nil {
-		return err
-	}
+	_, err = fmt.Sscan(string(out), &seconds, &r.revision)
 	r.at = time.Unix(seconds, 0).UTC()
-	if r.version == "" {
-		r.version = "0." + r.at.Format("20060102150405") + "." + hash
+	return err
+}
+
+// read checks the release's version, and reads the files that every package includes.
+func (r *release) read() error {
+	err := r.readCommit()
+	if err != nil {
+		return err
 	}
 	if r.version[0] < '0' || r.version[0] > '9' || strings.Trim(r.version, "0123456789abcdefghijklmnopqrstuvwxyz.+~") != "" {
 		return fmt.Errorf("invalid version %q; expected a version such as 1.2.3", r.version)

@@ -35,7 +35,7 @@ func TestReproducible(t *testing.T) {
 		t.Fatal(err)
 	}
 	output, err := exec.Command("dpkg-deb", "--info", path).CombinedOutput()
-	if err != nil || !strings.Contains(string(output), "Version: 1.2.3") {
+	if err != nil || !strings.Contains(string(output), "Version: 1:1.2.3") {
 		t.Errorf("%v: %s", err, output)
 	}
 	output, err = exec.Command("dpkg-deb", "--contents", path).CombinedOutput()

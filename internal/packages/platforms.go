@@ -74,7 +74,8 @@ func (r *release) compileModule(module string, p platform) ([]byte, error) {
 	path := filepath.Join(dir, "odradek")
 	if _, err := command([]string{"CGO_ENABLED=0", "GOOS=" + p.os, "GOARCH=" + p.arch, "GOFLAGS=", "GOAMD64=v1"},
 		"go", "-C", module, "build", "-trimpath", "-buildvcs=false",
-		"-ldflags", "-s -w -buildid= -X odradek/node/buildinfo.release="+r.version, "-o", path, "."); err != nil {
+		"-ldflags", "-s -w -buildid= -X odradek/node/buildinfo.release="+r.version+
+			" -X odradek/node/buildinfo.commit="+r.revision, "-o", path, "."); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(path)

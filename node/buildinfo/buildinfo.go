@@ -6,9 +6,15 @@ import (
 	"runtime/debug"
 )
 
-// release is set by scripts/package with -ldflags "-X odradek/node/buildinfo.release=1.2.3". If it is empty, Go's
-// module version is used.
-var release string
+// Number is the number of the release that this source tree builds. docs/operations/upgrade.md lists the releases.
+const Number = "0.6.0"
+
+// release is the version of this binary. scripts/package overrides it with
+// -ldflags "-X odradek/node/buildinfo.release=1.2.3".
+var release = Number
+
+// commit is set in the same way, because the packages are built without Go's VCS information.
+var commit string
 
 // Build describes this binary.
 type Build struct {
@@ -20,19 +26,10 @@ type Build struct {
 
 // Get returns the build information of the running binary.
 func Get() Build {
-	b := Build{Version: release, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	b := Build{Version: release, Revision: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		if b.Version == "" {
-			b.Version = "(unknown)"
-		}
 		return b
-	}
-	if b.Version == "" {
-		b.Version = info.Main.Version
-	}
-	if b.Version == "" {
-		b.Version = "(devel)"
 	}
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" {

@@ -31,7 +31,7 @@ func legacyFormats(dir string) []Finding {
 		names += fmt.Sprintf(" and %d more partitions", len(found)-named)
 	}
 	return []Finding{passed("message format", fmt.Sprintf("%s: messages of format v0 or v1 are stored in %s; the "+
-		"broker serves them unchanged, and Odradek releases up to cc21c4b2 cannot read them", dir, names))}
+		"broker serves them unchanged, and Odradek releases up to 0.3.0 cannot read them", dir, names))}
 }
 
 // startsWithLegacy reports whether the first non-empty segment of a partition starts with a message of format 0 or 1.

@@ -6,6 +6,7 @@ class Odradek < Formula
   url "CHECKOUT", using: :git, revision: "REVISION"
   version "VERSION"
   license "Apache-2.0"
+  version_scheme 1 # sorts above the versions of the form 0.TIME.COMMIT
 
   depends_on "go" => :build
 

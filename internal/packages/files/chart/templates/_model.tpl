@@ -152,12 +152,13 @@ odradek.load validates the values and stores everything that the templates deriv
 
 {{/*
 odradek.olderImage is not empty if image.tag is an earlier release than the chart. Such an image may lack the commands
-of the preflight Job.
+of the preflight Job. Tags of the form 0.TIME.COMMIT precede the numbered releases, so they count as 0.0.TIME.
 */}}
 {{- define "odradek.olderImage" }}
 {{- $versions := list }}
 {{- range list .odradek.values.image.tag .Chart.AppVersion }}
   {{- $numbers := regexFind "^v?[0-9]+(\\.[0-9]+){1,2}" (toString .) | trimPrefix "v" }}
+  {{- $numbers = regexReplaceAll "^0\\.([0-9]{14}).*" $numbers "0.0.${1}" }}
   {{- $sortable := "" }}
   {{- range compact (splitList "." $numbers) }}{{ $sortable = printf "%s%020s" $sortable . }}{{ end }}
   {{- $versions = append $versions $sortable }}
