@@ -43,6 +43,7 @@ For the log format, see [Logging](../operations/monitoring.md#logging). To updat
 
 func TestPage(t *testing.T) {
 	page := strings.ReplaceAll(introduction, "´", "`")
+	unlisted := len(events)
 	for _, section := range []struct {
 		title  string
 		events []Event
@@ -53,6 +54,7 @@ func TestPage(t *testing.T) {
 		{"Disks and the flight recorder", storageEvents},
 		{"Client connections and security", securityEvents},
 		{"Schema registry and HTTP listeners", registryEvents},
+		{"Tiered storage and backup", tierEvents},
 		{"Cluster mirroring", mirrorEvents},
 		{"Self-healing", healingEvents},
 		{"Iceberg tables", icebergEvents},
@@ -63,7 +65,11 @@ func TestPage(t *testing.T) {
 		byMsg := func(a, b Event) int { return strings.Compare(strings.ToLower(a.Msg), strings.ToLower(b.Msg)) }
 		for _, e := range slices.SortedFunc(slices.Values(section.events), byMsg) {
 			page += row(e)
+			unlisted--
 		}
+	}
+	if unlisted != 0 {
+		t.Errorf("%d events are in no section of the page", unlisted)
 	}
 	golden.Page(t, "../../docs/reference/log-events.md", page)
 }
