@@ -42,7 +42,7 @@ jobs:
         with:
           go-version-file: go.mod
       - run: CGO_ENABLED=0 go build -o odradek .
-      # Each shard continues from the coverage of its last passing night, and starts at a random seed without one.
+      # Each shard continues from the coverage of its last passing night, and starts at a random seed.
       - uses: actions/cache@v4
         with:
           path: coverage.json
@@ -52,7 +52,7 @@ jobs:
       - name: Sweep
         shell: bash # enables pipefail, so that tee does not hide the exit code
         run: ./odradek sim --profile all --for 1h --coverage-file coverage.json 2>&1 | tee sweep.txt
-      # sweep.txt contains the command that replays each failing seed. Replay it with this binary.
+      # sweep.txt contains the command that replays each failing seed. Replay it with this binary, after chmod +x.
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -50,7 +50,19 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 		fmt.Fprintf(out, "  %-22s %s   %s\n", failures[first].oracle, strings.Join(seeds, " "), finding)
 		first = end
 	}
-	fmt.Fprintf(out, "next: %s\n\n", f.shrinkCommandLine(failures[0].seed))
+	next := f.shrinkCommandLine(failures[0].seed)
+	if failures[0].oracle == determinismOracle {
+		next = f.reproduce(failures[0])
+	}
+	fmt.Fprintf(out, "next: %s\n\n", next)
+}
+
+// reproduce returns the command that repeats a failure. Only a sweep verifies determinism.
+func (f *flags) reproduce(failed failure) string {
+	if failed.oracle == determinismOracle {
+		return strings.Replace(f.again(failed.seed), " --seed ", fmt.Sprintf(" --seeds %d-", failed.seed), 1)
+	}
+	return f.again(failed.seed)
 }
 
 // shrinkCommandLine returns the command that shrinks a failing seed and writes its timeline as HTML.

@@ -35,3 +35,9 @@ next: ` + quoted(os.Args[0]) + ` sim shrink --seed 5 --profile brief --html seed
 		t.Errorf("want no output without failures, got %s", out.String())
 	}
 }
+
+func TestReproduceLineQuotesTheEditFile(t *testing.T) {
+	if got := (&flags{edit: "a b.json"}).edited(); got != " --edit 'a b.json'" {
+		t.Error(got)
+	}
+}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -74,7 +73,8 @@ func (p *timedSearch) save() error {
 	return nil
 }
 
-// randomSeeds bounds the first seed of a search that has neither a range nor a history.
+// randomSeeds bounds the first seed of a search without a range. That seed does not come from the coverage file,
+// because sweeps that share, copy or restore a file would then run the same seeds.
 const randomSeeds = 1_000_000_000_000
 
 // sweeps reports whether the flags ask for more than one run.
@@ -107,10 +107,9 @@ func (f *flags) plan(cmd *cobra.Command) (_ plan, err error) {
 	return planRange(seeds.First, seeds.Last), nil
 }
 
-func (f *flags) planSearch(seeds *search.Range) (plan, error) {
-	length, err := time.ParseDuration(f.length)
-	if err != nil || length <= 0 {
-		return nil, fmt.Errorf("invalid --for %q: must be a positive duration, such as 90s, 10m or 8h", f.length)
+func (f *flags) planSearch(seeds *search.Range) (_ plan, err error) {
+	if f.length <= 0 {
+		return nil, fmt.Errorf("invalid --for %s: must be a positive duration, such as 90s, 10m or 8h", f.length)
 	}
 	coverage := search.NewCoverage()
 	if f.coverageFile != "" {
@@ -119,8 +118,10 @@ func (f *flags) planSearch(seeds *search.Range) (plan, error) {
 		}
 	}
 	if f.seeds == "" {
-		seeds.First = cmp.Or(coverage.NextSeed, rand.Uint64N(randomSeeds))
+		seeds.First = rand.Uint64N(randomSeeds)
+	} else if coverage.NextSeed <= seeds.Last {
+		seeds.First = max(seeds.First, coverage.NextSeed)
 	}
-	p := &timedSearch{search: search.New(coverage, f.drawn, seeds), length: length, file: f.coverageFile}
+	p := &timedSearch{search: search.New(coverage, f.drawn, seeds), length: f.length, file: f.coverageFile}
 	return p, p.save() // fails now if it would fail at the end
 }

@@ -29,7 +29,7 @@ type progress struct {
 
 func newProgress(out io.Writer) *progress {
 	p := &progress{out: out}
-	if terminal(out) {
+	if canRedraw(out) {
 		p.lines = mpb.New(mpb.WithOutput(out))
 	}
 	return p

@@ -96,11 +96,12 @@ func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 		f.out = fmt.Sprintf("shrunk-%d.json", f.seed)
 	}
 	saved := shrink.Saved{Seed: f.seed, Profile: f.drawn.Of(f.seed).Name, Rate: f.drawn.Rate, Oracle: s.Whole.Oracle, Edit: s.Edit}
+	told := s.Tell()
 	if err := saved.Write(f.out); err != nil {
+		told.Print(out, f.again(f.seed))
 		return fmt.Errorf("--out: %w", err)
 	}
-	again := f.again(f.seed) + " --edit " + f.out
-	told := s.Tell()
+	again := f.again(f.seed) + " --edit " + quoted(f.out)
 	told.Print(out, again)
 	if f.page != "" {
 		if err := told.Page(f.page, again); err != nil {

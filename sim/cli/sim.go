@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/internal/input/cmdclass"
+	"odradek/internal/input/quantity"
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
 	"odradek/sim/scenario"
@@ -59,7 +60,7 @@ type flags struct {
 	rate     string
 	drawn    scenario.Profile // of the two
 
-	length       string // of --for
+	length       time.Duration // of --for
 	coverageFile string
 
 	recordings []string         // that seeds vary, or that are judged
@@ -213,12 +214,12 @@ func (f *flags) register(cmd *cobra.Command) {
 		"random seed that determines the scenario and faults of a single simulation (default: 0)")
 	cmd.Flags().StringVar(&f.seeds, "seeds", "",
 		"run one simulation for each seed in this inclusive range, such as 0-999")
-	cmd.Flags().StringVar(&f.length, "for", "", "for this `duration`, such as 10m, run the seeds with the least-tried "+
-		"features,\nfaults and rare states; the default profile is then all")
+	cmd.Flags().Var(quantity.DurationFlag(&f.length, 0), "for", "for this duration, such as 10m, run the seeds with "+
+		"the least-tried features, faults and rare states; the default profile is then all")
 	cmd.Flags().StringVar(&f.coverageFile, "coverage-file", "",
 		"with --for, continue from the coverage in this file, and update it")
 	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0),
-		"with --seeds or --for, the number of simulations to run in parallel")
+		"with --seeds or --for, the number of simulations to run in parallel, at most one per CPU")
 	cmd.Flags().StringVar(&f.trace, "trace", "",
 		"write a trace of the run to this file: each simulated event and each action of the broker, one per line")
 	cmd.Flags().StringVar(&f.history, "history", "",
@@ -290,22 +291,27 @@ func one(out io.Writer, f *flags) error {
 	start := time.Now()
 	r := sim.Run(cfg)
 	wall := time.Since(start)
+	fileErr := write()
 	if err := closeTrace(); err != nil {
-		return fmt.Errorf("--trace: %w", err)
-	}
-	if err := write(); err != nil {
-		return err
+		fileErr = errors.Join(fileErr, fmt.Errorf("--trace: %w", err))
 	}
 	if r.Outcome == sim.OK {
 		printOptions(out, &cfg.Options)
 	} else {
 		told.tell(out, f, &cfg, &r)
 	}
+	if f.judges && r.Outcome == sim.OK && r.Judged == 0 {
+		fmt.Fprintln(out, "warning: the history checker has checked no operations in this run; save them with "+
+			"--history FILE, and run odradek check FILE")
+	}
 	for _, k := range r.Known {
 		fmt.Fprintf(out, "known anomaly of transaction.version 1: %s: %s\n", k.Anomaly, k.Text)
 	}
 	fmt.Fprintf(out, "seed=%d outcome=%s digest=%s events=%d faults=%d virtual=%.3fs wall=%.3fs\n",
 		r.Seed, r.Outcome, r.Digest, r.Events, r.FaultCount(), seconds(r.Virtual), wall.Seconds())
+	if fileErr != nil {
+		return fileErr
+	}
 	if r.Outcome != sim.OK {
 		return Failure{r.Outcome, fmt.Sprintf("seed %d: %s: %s", r.Seed, r.Outcome, r.Oracle)}
 	}

@@ -58,7 +58,7 @@ func TestSweep(t *testing.T) {
 
 func TestUsage(t *testing.T) {
 	for _, args := range [][]string{{"--seeds", "5"}, {"--seeds", "9-3"}, {"--seeds", "0-1", "--seed", "3"},
-		{"--for", "10"}, {"--for", "0s"}, {"--for", "1s", "--seed", "3"}, {"--coverage-file", "x"},
+		{"--for", "-1d"}, {"--for", "0s"}, {"--for", "1s", "--seed", "3"}, {"--coverage-file", "x"},
 		{"--for", "1h", "--coverage-file", "no/such/directory"},
 		{"--seeds", "0-1", "--jobs", "0"}, {"--profile", "upgrade"}, {"shrink", "--seed", "1", "--profile", "upgrade"}} {
 		_, err := run(args...)
@@ -124,7 +124,8 @@ func TestHistoryOfARunThatEnds(t *testing.T) {
 			continue
 		}
 		file := filepath.Join(t.TempDir(), "history")
-		if out, err := run("--seed", strconv.FormatUint(seed, 10), "--history", file); err != nil {
+		out, err := run("--seed", strconv.FormatUint(seed, 10), "--history", file, "--judges")
+		if err != nil || !strings.Contains(out, "has checked no operations") {
 			t.Fatal(err, out)
 		}
 		text, err := os.Open(file)

@@ -115,7 +115,7 @@ func (f *flags) edited() string {
 	if f.edit == "" {
 		return ""
 	}
-	return " --edit " + f.edit
+	return " --edit " + quoted(f.edit)
 }
 
 // touched runs the seed again and returns the last lines that name a partition, by its topic's name or id.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -25,15 +25,9 @@ import (
 	"odradek/sim/scenario"
 )
 
-// twiceEvery is how often a seed of a sweep is run a second time, to see that it is the same run.
-const twiceEvery = 10
-
-// sums are what a sweep has seen. Guarded by mu while it runs.
+// sums are the totals of a sweep.
 type sums struct {
-	mu            sync.Mutex
 	progress      *sweepProgress
-	plan          plan
-	checkpointed  time.Time
 	exempted      int // seeds that used an exemption
 	anomalous     int // seeds with a known anomaly
 	failures      []failure
@@ -51,23 +45,36 @@ type sums struct {
 	judged        int64                           // operations that they judged
 	worst         sim.Outcome
 	digest        cluster.Digest // of all seeds, in whatever order they were run
-	interrupted   bool
+	incomplete    error          // why the sweep has abandoned runs, or nil
 }
 
 // sweep runs the seeds of a plan, and prints a summary.
 func sweep(ctx context.Context, out, errOut io.Writer, f *flags, p plan) error {
 	start := time.Now()
 	s := runSeeds(ctx, out, errOut, f, p)
+	saveErr := p.save() // before the summary, because a write to a closed pipe ends the process
+	var summary bytes.Buffer
 	if f.coverage {
-		s.coverage(out)
+		s.coverage(&summary)
 	}
-	summarize(out, f, s.failures)
-	s.briefCoverage(out)
-	s.report(out, time.Since(start))
-	if err := p.save(); err != nil {
-		return errors.Join(s.verdict(), err)
+	summarize(&summary, f, s.failures)
+	s.briefCoverage(&summary)
+	s.report(&summary, time.Since(start))
+	_, err := summary.WriteTo(out)
+	if err != nil {
+		summarize(errOut, f, s.failures)
+		err = fmt.Errorf("cannot write the summary: %w", err)
 	}
-	return s.verdict()
+	return errors.Join(s.verdict(), saveErr, err)
+}
+
+func newSums(out, errOut io.Writer) *sums {
+	s := &sums{progress: newSweepProgress(out, errOut), faults: make([]int64, len(scenario.FaultNames())),
+		marks: make([]int, len(mark.Names)), allowed: map[linearizability.Anomaly]int{}, combinations: combinations{}}
+	for range s.faults {
+		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
+	}
+	return s
 }
 
 // idleHeap is memory that a sweep holds and never touches. Worlds are small and short: without it
@@ -80,16 +87,13 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sum
 	if ctx == nil {
 		ctx = context.Background()
 	}
-	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, cancel := signal.NotifyContext(ctx, signals...)
 	context.AfterFunc(ctx, cancel) // a second signal ends the process
 	defer cancel()
-	s := &sums{progress: newSweepProgress(out, errOut), plan: p, checkpointed: time.Now(),
-		faults: make([]int64, len(scenario.FaultNames())), least: math.MaxInt,
-		marks:   make([]int, len(mark.Names)),
-		allowed: map[linearizability.Anomaly]int{}, combinations: combinations{}}
-	for range s.faults {
-		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
-	}
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 		defer runtime.KeepAlive(make([]byte, idleHeap))
@@ -98,31 +102,20 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sum
 		runtime.GOMAXPROCS(f.jobs) // the collector uses more CPU time when it runs on otherwise idle cores
 		defer runtime.SetDefaultGOMAXPROCS()
 	}
-	var workers sync.WaitGroup
-	for range f.jobs {
-		workers.Go(func() {
-			shared := cluster.NewCodec()
-			for seed, ok := s.take(ctx); ok; seed, ok = s.take(ctx) {
-				s.run(seed, f, shared)
-				s.advance()
-			}
-		})
-	}
-	workers.Wait()
-	s.progress.end()
-	s.interrupted = ctx.Err() != nil
-	return s
+	ticker := time.NewTicker(tickInterval)
+	defer ticker.Stop()
+	s := scheduler{flags: f, plan: p, sums: newSums(out, errOut), simulate: sim.Run, ticks: ticker.C}
+	s.run(ctx, min(f.jobs, runtime.GOMAXPROCS(0))) // more runs would only take memory, and overrun --for
+	s.sums.progress.end()
+	return s.sums
 }
 
 // verdict is what a sweep ends with.
 func (s *sums) verdict() error {
 	if s.failed > 0 {
-		return Failure{s.worst, fmt.Sprintf("%d of %d seeds failed", s.failed, s.seeds)}
+		return errors.Join(Failure{s.worst, fmt.Sprintf("%d of %d seeds failed", s.failed, s.seeds)}, s.incomplete)
 	}
-	if s.interrupted {
-		return fmt.Errorf("interrupted after %d seeds", s.seeds)
-	}
-	return nil
+	return s.incomplete
 }
 
 // terminal reports whether a person reads what is written.
@@ -131,48 +124,9 @@ func terminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// advance shows the progress after a seed, and periodically saves the plan.
-func (s *sums) advance() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.progress.update(s.plan.done(s.seeds), s.seeds, s.failed)
-	if time.Since(s.checkpointed) < checkpointInterval {
-		return
-	}
-	s.checkpointed = time.Now()
-	s.progress.checkpoint()
-	if err := s.plan.save(); err != nil {
-		fmt.Fprintln(s.progress, "warning:", err)
-	}
-}
-
-// take hands out the next seed.
-func (s *sums) take(ctx context.Context) (uint64, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if ctx.Err() != nil {
-		return 0, false
-	}
-	return s.plan.Next()
-}
-
-// run runs one seed and adds it up.
-func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
-	cfg := sim.Config{Options: scenario.Draw(seed, f.drawn.Of(seed)), Codec: shared, BlackBox: f.blackBox,
-		JudgesOnly: f.judges,
-		Shadow:     f.shadow}
-	r := sim.Run(cfg)
-	twice := seed%twiceEvery == 0
-	if twice {
-		cfg.Options, cfg.Shadow = scenario.Draw(seed, f.drawn.Of(seed)), false
-		if again := sim.Run(cfg); again.Digest != r.Digest && r.Outcome == sim.OK {
-			r.Outcome, r.Oracle = sim.Crash, "determinism"
-			r.Found = fmt.Sprintf("the run is not deterministic: the first run had digest %s and the second had %s",
-				r.Digest, again.Digest)
-		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// add counts a finished run, and prints its failure.
+func (s *sums) add(j *job, f *flags) {
+	seed, r := j.seed, &j.result
 	s.seeds++
 	s.events += int64(r.Events)
 	s.acked += int64(r.Acked)
@@ -182,10 +136,9 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	for a, n := range r.Allowed { // any order: sums
 		s.allowed[a] += n
 	}
-	s.count(&r)
-	s.plan.add(&cfg.Options, &r)
-	s.combinations.add(&cfg.Options, r.Faults[:])
-	if twice {
+	s.count(r)
+	s.combinations.add(&j.options, r.Faults[:])
+	if seed%twiceEvery == 0 {
 		s.twice++
 	}
 	s.anomalous += min(len(r.Known), 1)
@@ -200,16 +153,18 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 	}
 	s.failed++
 	s.worst = max(s.worst, r.Outcome)
-	line := fmt.Sprintf("FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle,
-		shrink.Brief(r.Found), f.again(seed))
-	s.failures = append(s.failures, failure{seed, r.Outcome, r.Oracle, r.Found})
-	fmt.Fprint(s.progress, line)
+	failed := failure{seed, r.Outcome, r.Oracle, r.Found}
+	s.failures = append(s.failures, failed)
+	fmt.Fprintf(s.progress, "FAILED seed %d: %s: oracle %s: %s\n    %s\n", seed, r.Outcome, r.Oracle,
+		shrink.Brief(r.Found), f.reproduce(failed))
 }
 
 // count adds a run's faults and marks up.
 func (s *sums) count(r *sim.Result) {
 	s.digest[0], s.digest[1] = s.digest[0]^r.Digest[0], s.digest[1]^r.Digest[1]
-	s.least = min(s.least, r.FaultCount())
+	if s.seeds == 1 || r.FaultCount() < s.least {
+		s.least = r.FaultCount()
+	}
 	for k, n := range r.Faults {
 		s.faults[k] += int64(n)
 		for other := range k {
@@ -303,6 +258,9 @@ func (s *sums) report(out io.Writer, wall time.Duration) {
 			fmt.Fprintf(out, " %d %s", n, a)
 		}
 	}
+	if len(s.allowed) == 0 {
+		fmt.Fprint(out, " none")
+	}
 	fmt.Fprintln(out)
 	parts := []string{
 		fmt.Sprintf("%d seeds", s.seeds), fmt.Sprintf("%d failed", s.failed), fmt.Sprintf("%d run twice", s.twice), fmt.Sprintf("%d events", s.events),
@@ -310,7 +268,7 @@ func (s *sums) report(out io.Writer, wall time.Duration) {
 		fmt.Sprintf("%d power losses", s.powerLosses()), fmt.Sprintf("%d records acknowledged", s.acked),
 		fmt.Sprintf("%d records read", s.read), fmt.Sprintf("%.0fs virtual in %.1fs",
 			seconds(s.virtual), wall.Seconds()),
-		fmt.Sprintf("%.0f seeds/s", float64(s.seeds)/max(wall.Seconds(), 1e-9)),
+		fmt.Sprintf("%.1f seeds/s", float64(s.seeds)/max(wall.Seconds(), 1e-9)),
 	}
 	fmt.Fprintln(out, strings.Join(parts, ", "))
 }

@@ -3,24 +3,32 @@ package cli
 import (
 	"fmt"
 	"io"
+	"os"
 	"sync/atomic"
 	"time"
 
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
+	"golang.org/x/term"
 )
 
-const (
-	barSteps = 1000
-	// checkpointInterval is the time after which a sweep saves its plan, and prints a progress line if it has no bar.
-	checkpointInterval = time.Minute
-)
+const barSteps = 1000
+
+// canRedraw reports whether out can show a progress bar. Some CI systems provide a terminal, but log every redraw.
+func canRedraw(out io.Writer) bool {
+	file, ok := out.(*os.File)
+	if !ok || os.Getenv("TERM") == "dumb" || os.Getenv("CI") != "" {
+		return false
+	}
+	width, _, err := term.GetSize(int(file.Fd()))
+	return err == nil && width > 0
+}
 
 // sweepProgress shows a progress bar on a terminal, and otherwise prints a line at each checkpoint.
 type sweepProgress struct {
 	out, errOut io.Writer
 	start       time.Time
-	lines       *mpb.Progress // nil if errOut is not a terminal
+	lines       *mpb.Progress // nil if errOut cannot show a bar
 	bar         *mpb.Bar
 	text        atomic.Pointer[string]
 }
@@ -28,7 +36,7 @@ type sweepProgress struct {
 func newSweepProgress(out, errOut io.Writer) *sweepProgress {
 	p := &sweepProgress{out: out, errOut: errOut, start: time.Now()}
 	p.text.Store(new(""))
-	if terminal(errOut) {
+	if canRedraw(errOut) {
 		p.lines = mpb.New(mpb.WithOutput(errOut), mpb.WithWidth(32))
 		p.bar = p.lines.AddBar(barSteps,
 			mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return *p.text.Load() })))
@@ -44,11 +52,21 @@ func (p *sweepProgress) Write(text []byte) (int, error) {
 	return p.out.Write(text)
 }
 
+func (p *sweepProgress) warn(text string) {
+	out := p.errOut
+	if p.lines != nil {
+		out = p.lines
+	}
+	fmt.Fprintln(out, "warning:", text)
+}
+
 func (p *sweepProgress) update(done float64, seeds, failed int) {
 	const longest = 1000 * time.Hour
-	left := time.Duration(min(float64(time.Since(p.start))*(1-done)/done, float64(longest)))
-	p.text.Store(new(fmt.Sprintf("%.0f%%: %d run, %d failed, %s left", 100*done, seeds, failed,
-		left.Round(time.Second))))
+	text := fmt.Sprintf("%.0f%%: %d run, %d failed", 100*done, seeds, failed)
+	if left := float64(time.Since(p.start)) * (1 - done) / done; seeds > 0 && left < float64(longest) {
+		text += fmt.Sprintf(", %s left", time.Duration(left).Round(time.Second))
+	}
+	p.text.Store(&text)
 	if p.bar != nil {
 		p.bar.SetCurrent(int64(done * (barSteps - 1))) // a complete bar would no longer be updated
 	}

@@ -5,6 +5,7 @@ package search
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"odradek/sim"
 	"odradek/sim/mark"
@@ -14,7 +15,7 @@ import (
 // Coverage is what the earlier runs have exercised. Its keys are names, so that it outlasts a change of the build.
 type Coverage struct {
 	Format   int               `json:"format"`
-	NextSeed uint64            `json:"nextSeed"` // above every seed that was considered
+	NextSeed uint64            `json:"nextSeed"` // follows the last seed that was considered
 	Traits   map[string]*Trait `json:"traits"`
 	Marks    map[string]uint   `json:"marks"` // the number of runs that have reached each rare state
 }
@@ -32,6 +33,35 @@ func NewCoverage() *Coverage {
 	return &Coverage{Format: fileFormat, Traits: map[string]*Trait{}, Marks: map[string]uint{}}
 }
 
+const profilePrefix = "profile "
+
+// rememberedRuns limits the weight of earlier sweeps. Without it, a profile or feature that is new after a year would
+// displace the others for weeks, until its counts had caught up.
+const rememberedRuns = 5000
+
+// decay scales the counts down to about rememberedRuns runs. It rounds up, so that rare states stay known.
+func (v *Coverage) decay() {
+	var runs uint
+	for name, t := range v.Traits { // any order: a sum
+		if strings.HasPrefix(name, profilePrefix) {
+			runs += t.Runs
+		}
+	}
+	if runs <= rememberedRuns {
+		return
+	}
+	scale := func(n uint) uint { return uint(math.Ceil(float64(n) * rememberedRuns / float64(runs))) }
+	tables := []map[string]uint{v.Marks}
+	for _, t := range v.Traits { // any order: each is scaled alone
+		t.Runs, tables = scale(t.Runs), append(tables, t.With, t.Marks)
+	}
+	for _, counts := range tables {
+		for name, n := range counts { // any order: each is scaled alone
+			counts[name] = scale(n)
+		}
+	}
+}
+
 // candidate is what the options of a seed reveal before it runs.
 type candidate struct {
 	seed           uint64
@@ -39,8 +69,8 @@ type candidate struct {
 }
 
 func describe(o *scenario.Options) candidate {
-	c := candidate{seed: o.Seed, traits: []string{"profile " + o.Profile.Name, fmt.Sprint(o.BrokerCount(), " brokers"),
-		fmt.Sprint(o.VoterCount(), " voters")}}
+	c := candidate{seed: o.Seed, traits: []string{profilePrefix + o.Profile.Name,
+		fmt.Sprint(o.BrokerCount(), " brokers"), fmt.Sprint(o.VoterCount(), " voters")}}
 	for _, f := range scenario.Features() {
 		if f.In(o) {
 			c.traits = append(c.traits, f.Name)

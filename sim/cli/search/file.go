@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"odradek/internal/input/textfile"
 )
@@ -24,7 +25,7 @@ func Load(path string) (*Coverage, error) {
 		return nil, fmt.Errorf("%s is not a regular file; name a file such as coverage.json", path)
 	}
 	text, err := textfile.Read(path, maxFileBytes)
-	if err != nil || text == "" {
+	if err != nil || strings.TrimSpace(text) == "" {
 		return NewCoverage(), err
 	}
 	v, err := parse(text)
@@ -51,13 +52,20 @@ func parse(text string) (*Coverage, error) {
 	return v, nil
 }
 
-// Save replaces a coverage file atomically.
+// Save replaces a coverage file atomically. It keeps the mode of an existing file, and a symbolic link to it.
 func (v *Coverage) Save(path string) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	mode := fs.FileMode(0o644)
+	if info, err := os.Stat(path); err == nil {
+		mode = info.Mode().Perm()
+	}
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(json.NewEncoder(file).Encode(v), file.Chmod(0o644), file.Sync(), file.Close()); err == nil {
+	if err = errors.Join(json.NewEncoder(file).Encode(v), file.Chmod(mode), file.Sync(), file.Close()); err == nil {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {

@@ -22,6 +22,7 @@ type Search struct {
 
 // New returns a search that continues from a coverage.
 func New(v *Coverage, p scenario.Profile, seeds *Range) *Search {
+	v.decay()
 	return &Search{Coverage: v, profile: p, seeds: seeds}
 }
 
@@ -30,7 +31,7 @@ func (s *Search) Next() (seed uint64, ok bool) {
 	for range drawsPerChoice {
 		if seed, ok := s.seeds.Next(); ok {
 			c := describe(new(scenario.Draw(seed, s.profile.Of(seed))))
-			c.seed, s.NextSeed = seed, max(s.NextSeed, seed+1)
+			c.seed, s.NextSeed = seed, seed+1
 			s.pool = append(s.pool, c)
 		}
 	}

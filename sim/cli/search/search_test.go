@@ -1,6 +1,7 @@
 package search
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -54,5 +55,35 @@ func TestCoverageSurvivesInAFile(t *testing.T) {
 		if _, err := Load(path); err == nil {
 			t.Errorf("%s is accepted", text)
 		}
+	}
+}
+
+func TestOldCountsDecay(t *testing.T) {
+	const year = 1000 * rememberedRuns
+	coverage := func(runs uint) *Coverage {
+		counts := func() map[string]uint { return map[string]uint{"common": runs / 2, "rare": 1} }
+		return &Coverage{Marks: counts(),
+			Traits: map[string]*Trait{"profile brief": {Runs: runs, With: counts(), Marks: counts()}}}
+	}
+	for runs, want := range map[uint]uint{year: rememberedRuns, 10: 10} {
+		if got := New(coverage(runs), brief, &Range{}).Coverage; !reflect.DeepEqual(got, coverage(want)) {
+			t.Errorf("%d runs: got %+v, want %d runs", runs, got.Traits["profile brief"], want)
+		}
+	}
+}
+
+func TestSaveKeepsLinkAndMode(t *testing.T) {
+	target, link := filepath.Join(t.TempDir(), "target"), filepath.Join(t.TempDir(), "link")
+	if err := errors.Join(os.WriteFile(target, []byte("\n"), 0o600), os.Symlink(target, link)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Load(link); err != nil {
+		t.Errorf("a blank file is rejected: %v", err)
+	}
+	if err := NewCoverage().Save(link); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(target); err != nil || info.Size() == 1 || info.Mode().Perm() != 0o600 {
+		t.Errorf("the target was not updated, or has another mode: %v", err)
 	}
 }
