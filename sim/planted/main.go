@@ -57,7 +57,7 @@ var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "re
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {
-		os.Exit(simulate(os.Args[2:]))
+		os.Exit(simulate(os.Stderr, os.Args[2:]))
 	}
 	if len(os.Args) > 1 && subcommands[os.Args[1]] != nil {
 		if err := subcommands[os.Args[1]](os.Args[2:]); err != nil {
@@ -106,19 +106,19 @@ func main() {
 }
 
 // simulate is `odradek sim`.
-func simulate(args []string) int {
+func simulate(errOut io.Writer, args []string) int {
 	cmd := cli.Command()
 	cmd.SetArgs(args)
 	cmd.SilenceUsage, cmd.SilenceErrors = true, true
 	err := cmd.Execute()
-	var coded interface{ ExitCode() int }
-	switch {
-	case err == nil:
+	if err == nil {
 		return 0
-	case errors.As(err, &coded):
+	}
+	fmt.Fprintln(errOut, err)
+	var coded interface{ ExitCode() int }
+	if errors.As(err, &coded) {
 		return coded.ExitCode()
 	}
-	fmt.Fprintln(os.Stderr, err)
 	return 1
 }
 
