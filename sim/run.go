@@ -124,6 +124,7 @@ func Run(cfg cluster.Config) (result Result) {
 		}
 		next.handle(&e)
 	}
+	w.CheckPartialHistory()
 	return w.result()
 }
 

@@ -300,10 +300,6 @@ func one(out io.Writer, f *flags) error {
 	} else {
 		told.tell(out, f, &cfg, &r)
 	}
-	if f.judges && r.Outcome == sim.OK && r.Judged == 0 {
-		fmt.Fprintln(out, "warning: the history checker has checked no operations in this run; save them with "+
-			"--history FILE, and run odradek check FILE")
-	}
 	for _, k := range r.Known {
 		fmt.Fprintf(out, "known anomaly of transaction.version 1: %s: %s\n", k.Anomaly, k.Text)
 	}

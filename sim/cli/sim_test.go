@@ -116,16 +116,19 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// A history is there however the run ended: these end where the node must refuse to start, before the judges look.
+// A run that ends with a wiped disk has no final read, but its history is still checked and saved.
 func TestHistoryOfARunThatEnds(t *testing.T) {
 	for seed := uint64(0); ; seed++ {
 		o := scenario.Draw(seed, scenario.Standard)
-		if r := sim.Run(sim.Config{Options: o}); r.Judged > 0 {
+		if o.Faults[scenario.Wipe] == 0 {
 			continue
+		}
+		if r := sim.Run(sim.Config{Options: o}); r.Judged < 100 {
+			t.Errorf("seed %d: the run has checked only %d operations", seed, r.Judged)
 		}
 		file := filepath.Join(t.TempDir(), "history")
 		out, err := run("--seed", strconv.FormatUint(seed, 10), "--history", file, "--judges")
-		if err != nil || !strings.Contains(out, "has checked no operations") {
+		if err != nil {
 			t.Fatal(err, out)
 		}
 		text, err := os.Open(file)

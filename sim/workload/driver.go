@@ -106,5 +106,12 @@ func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, checked int,
 // CheckHistory checks everything that the clients have produced and consumed.
 func (w *Driver) CheckHistory() {
 	w.Records.CheckFinalRead()
-	w.Past.judge()
+	w.Past.judge(w.Past.end)
+}
+
+// CheckPartialHistory checks the history of a run that has ended before the final read, for example with a wiped disk.
+func (w *Driver) CheckPartialHistory() {
+	if w.Failure == nil && w.checkedOps == 0 {
+		w.Past.judge(w.Past.addDamage)
+	}
 }

@@ -224,11 +224,11 @@ func withoutLost(all linearizability.History) (out linearizability.History) {
 	return out
 }
 
-// judge shows the history to the judges.
-func (h *history) judge() {
+// judge checks the history, after end has added the last operations of each partition.
+func (h *history) judge(end func(topic int, partition int32)) {
 	for topic := range h.w.Opt.Topics {
 		for partition := range h.w.Opt.Topics[topic].Partitions {
-			h.end(topic, partition)
+			end(topic, partition)
 		}
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
@@ -253,8 +253,8 @@ func (h *history) judge() {
 	}
 }
 
-// end enters what damage has hit in a partition, and what the last reader read of it.
-func (h *history) end(topic int, partition int32) {
+// addDamage adds the ranges of a partition that faults have corrupted.
+func (h *history) addDamage(topic int, partition int32) {
 	part := h.w.Ledger.Part(topic, partition)
 	at := linearizability.Operation{Op: linearizability.Damaged, Call: h.event(), Return: h.event()}
 	for _, s := range slices.Concat(part.Damaged, part.Passed, part.Unserved) {
@@ -262,6 +262,12 @@ func (h *history) end(topic int, partition int32) {
 			h.add(at, topic, partition)
 		}
 	}
+}
+
+// end enters what damage has hit in a partition, and what the last reader read of it.
+func (h *history) end(topic int, partition int32) {
+	h.addDamage(topic, partition)
+	at := linearizability.Operation{Call: h.event(), Return: h.event()}
 	start, end, ok := h.w.bounds(h.w.Opt.Topics[topic].Name, partition)
 	if !ok {
 		return // given up with its directory, or never made
