@@ -177,6 +177,13 @@ func showPlan(s *subcommand.Session, topic string, asJSON any, plan *manage.Plan
 	} else {
 		s.Log("the table of %s has stopped: %s", topic, plan.Reason)
 	}
+	for _, warning := range plan.Warnings {
+		s.Log("odradek: warning: %s", warning)
+	}
+	if len(plan.Warnings) > 0 {
+		s.Log("odradek: check those offsets among the rows with _kafka_generation %d, or start a new table with "+
+			"odradek.iceberg.table", plan.Generation)
+	}
 	var lines [][]string
 	for _, p := range plan.Partitions {
 		var line []string

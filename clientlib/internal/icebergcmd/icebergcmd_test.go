@@ -150,3 +150,16 @@ func TestUnavailableRegistryDelaysTheTable(t *testing.T) {
 	l.run("produce t", "\x00\x00\x00\x00\x01a")
 	l.await("iceberg status t", 10, "the schema registry is unavailable")
 }
+
+func TestResumePrintsWarnings(t *testing.T) {
+	l := start(t, 1)
+	create := func(value string) {
+		l.run("topic create t -p 1 -c retention.ms=-1" + raw)
+		l.run("topic import t -", `{"partition":0,"timestamp":1700000000000,"value":"`+value+`"}`)
+	}
+	create("a")
+	l.expectRows(1)
+	l.run("topic delete t")
+	create("b")
+	l.await("iceberg resume t --dry-run", 0, "warning: offsets 0 to 0 of partition 0 may be copied a second time")
+}

@@ -143,12 +143,12 @@ func (w *worker) execute(ctx context.Context, req icebergmsg.Request) (result an
 		return []manage.Status{w.status}, nil
 	}
 	session := w.newSession()
-	var plan writer.Plan
+	var plan writer.PlanWithWarnings
 	err = session.takeTurn(ctx, w.slots.jobs, func() (err error) {
 		if req.Action == icebergmsg.Verify {
 			result, err = writer.Verify(ctx, session.config(true))
 		} else {
-			plan, err = writer.Resume(ctx, session.config(true), req.Action == icebergmsg.PlanResume)
+			plan, err = writer.ResumeWithWarnings(ctx, session.config(true), req.Action == icebergmsg.PlanResume)
 			result = plan
 		}
 		return err

@@ -50,9 +50,10 @@ type Comparison struct {
 	Difference, Incomplete string
 }
 
-// Plan holds the fields of writer.Plan that clients interpret.
+// Plan holds the fields of writer.PlanWithWarnings that clients interpret.
 type Plan struct {
 	Reason     string // empty if the table is not stopped
 	Generation int32
 	Partitions []struct{ Partition, Previous, Start, End, LastShared, Next int64 }
+	Warnings   []string
 }

@@ -32,14 +32,20 @@ type fixture struct {
 	byHash  map[uint64]*testRecord
 	byTime  map[int64]*testRecord
 	scanned map[string][]rows.Row // by file
-	// erased maps the timestamps of rows to the position delete file that removes them.
-	erased map[int64]string
+	// erased maps the timestamps of rows to their position deletes.
+	erased map[int64]erasure
+}
+
+// erasure names a position delete file, and the generation of the row that it removes.
+type erasure struct {
+	file       string
+	generation int32
 }
 
 func newFixture(t tester, partitions int) *fixture {
 	f := &fixture{t: t, now: 1_800_000_000_000, objects: memstore.New(), byHash: map[uint64]*testRecord{},
 		log: &testLog{id: 1, perPartition: 4, perRound: 10}, scanned: map[string][]rows.Row{},
-		erased: map[int64]string{}, byTime: map[int64]*testRecord{}}
+		erased: map[int64]erasure{}, byTime: map[int64]*testRecord{}}
 	f.log.addPartitions(partitions)
 	f.store = &faultyStore{Creator: f.objects}
 	files := table.Files{Store: f.store, Bucket: "bucket", Prefix: "lake/"}
@@ -158,9 +164,10 @@ func (f *fixture) content(m *table.Metadata, s *table.Snapshot) map[int64]rows.R
 			if _, repeated := content[r.Timestamp]; repeated {
 				f.t.Fatalf("snapshot %d repeats offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
 			}
-			// Resume may copy a record again after the table's retention has dropped its row.
-			expired := f.RetentionMs >= 0 && r.Timestamp < f.now-f.RetentionMs
-			if target := targets[f.erased[r.Timestamp]]; target != "" && target != e.File.Path && !expired {
+			// The only legal revival is that of TestResumeCopiesExpiredRowsAgain.
+			erased := f.erased[r.Timestamp]
+			recopied := f.RetentionMs >= 0 && r.Timestamp < f.now-f.RetentionMs && r.Generation != erased.generation
+			if target := targets[erased.file]; target != "" && target != e.File.Path && !recopied {
 				f.t.Fatalf("snapshot %d revives offset %d of partition %d", s.Sequence, r.Offset, r.Partition)
 			}
 			content[r.Timestamp] = r

@@ -109,7 +109,8 @@ func (f *fixture) eraseRow() {
 		target, file := entries[0].File.Path, f.foreignFile()
 		f.ok(parquet.Write(&data, []deletion{{target, 0}}))
 		f.ok(f.Files.Write(background, file, data.Bytes()))
-		f.erased[f.rowsOf(f.view().metadata, target)[0].Timestamp] = file
+		row := f.rowsOf(f.view().metadata, target)[0]
+		f.erased[row.Timestamp] = erasure{file, row.Generation}
 		return append(entries, table.Entry{Status: table.Added, File: table.DataFile{Content: table.PositionDeletes,
 			Path: file, Format: "PARQUET", Rows: 1, Size: int64(data.Len()), Referenced: &target}})
 	})

@@ -64,6 +64,12 @@ type Plan struct {
 	Partitions []PartitionPlan `json:"partitions"`
 }
 
+// PlanWithWarnings is the result of ResumeWithWarnings. It has at most one warning for each partition.
+type PlanWithWarnings struct {
+	Plan
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 // PartitionPlan is the difference between the table and one partition.
 type PartitionPlan struct {
 	Partition  int32 `json:"partition"`

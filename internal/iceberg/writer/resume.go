@@ -11,7 +11,13 @@ import (
 
 // Resume starts the next generation of a stopped table. Each partition continues after the last record that the table
 // and the log share, or else at the log start. Resume deletes no row, because the table may be the only copy.
-func Resume(ctx context.Context, c Config, dryRun bool) (plan Plan, err error) {
+func Resume(ctx context.Context, c Config, dryRun bool) (Plan, error) {
+	plan, err := ResumeWithWarnings(ctx, c, dryRun)
+	return plan.Plan, err
+}
+
+// ResumeWithWarnings is like Resume, and also reports the records that the table may get a second time.
+func ResumeWithWarnings(ctx context.Context, c Config, dryRun bool) (plan PlanWithWarnings, err error) {
 	c.Maintenance = false
 	err = retry(func(bool) error {
 		v, err := loadView(ctx, c)
@@ -23,15 +29,16 @@ func Resume(ctx context.Context, c Config, dryRun bool) (plan Plan, err error) {
 		if !stopped {
 			// A commit that was reported as a conflict may have succeeded. Its plan then stays the result.
 			if plan.Reason == "" || plan.Generation != v.progress.Generation {
-				plan = v.describePlan(v.progress, "")
+				plan = PlanWithWarnings{Plan: v.describePlan(v.progress, "")}
 			}
 			return err
 		}
-		next, err := v.planResume(ctx)
+		next, warnings, err := v.planResume(ctx)
 		if err != nil {
 			return err
 		}
-		if plan = v.describePlan(next, stop.cause); dryRun {
+		plan = PlanWithWarnings{v.describePlan(next, stop.cause), warnings}
+		if dryRun {
 			return nil
 		}
 		v.progress = next // the generation is part of the file names
@@ -58,6 +65,8 @@ type overlap struct {
 	first, last int64  // the lowest and highest shared offsets, or -1
 	hash        uint64 // of the record at last
 	unstable    bool   // the table has a row between the last stable offset and the high watermark
+	// altered is the highest offset whose row differs from the record but has no other timestamp, or -1.
+	altered int64
 }
 
 func (o *overlap) add(r *rows.Record) {
@@ -69,17 +78,17 @@ func (o *overlap) add(r *rows.Record) {
 	}
 }
 
-func (v *view) planResume(ctx context.Context) (*Progress, error) {
+func (v *view) planResume(ctx context.Context) (_ *Progress, warnings []string, _ error) {
 	overlaps, err := v.overlapsOfProgress(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	j, scan := v.newJoin(), &tableScan{view: v}
 	if err := j.findOverlaps(ctx, scan, overlaps); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := j.checkOpenTransactions(ctx, overlaps); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	next := v.progress.clone()
 	generation := scan.generation
@@ -91,7 +100,8 @@ func (v *view) planResume(ctx context.Context) (*Progress, error) {
 		next.Rows, next.BadRecords, next.DroppedThrough = old.Rows, old.BadRecords, old.DroppedThrough
 	}
 	if generation >= math.MaxInt32 {
-		return nil, errors.New("the table has used the highest generation: set odradek.iceberg.table to another table")
+		return nil, nil, errors.New("the table has used the highest generation: set odradek.iceberg.table to " +
+			"another table")
 	}
 	next.Generation, next.CompleteThrough = int32(generation+1), 0
 	for i, o := range overlaps {
@@ -103,8 +113,28 @@ func (v *view) planResume(ctx context.Context) (*Progress, error) {
 			}
 		}
 		next.Partitions[i] = c
+		if last, cause := scan.possibleRepeats(i, o); last >= c.Next {
+			warnings = append(warnings, fmt.Sprintf("offsets %d to %d of partition %d may be copied a second time, "+
+				"because %s", c.Next, last, i, cause))
+		}
 	}
-	return next, nil
+	return next, warnings, nil
+}
+
+// possibleRepeats returns the highest offset that the table may share with a partition although no row proves it, or
+// -1. Resume copies such records, because skipping a record of another log would lose it.
+func (s *tableScan) possibleRepeats(partition int, o overlap) (last int64, cause string) {
+	last = s.topic.Partitions[partition].End - 1
+	if s.stored != nil && partition < len(s.stored.Partitions) {
+		last = min(last, s.stored.Partitions[partition].Last)
+	}
+	switch {
+	case s.unidentified:
+		return last, "the table has rows without _kafka_partition or _kafka_offset"
+	case o.last < 0 && s.stored != nil && s.stored.DroppedThrough > 0:
+		return last, "the table's retention has dropped rows, including any that you had deleted"
+	}
+	return o.altered, "their rows differ from the records, as after an update by another engine"
 }
 
 // overlapsOfProgress looks for the last records of the stored progress. They count even if their rows were deleted.
@@ -112,7 +142,7 @@ func (v *view) overlapsOfProgress(ctx context.Context) ([]overlap, error) {
 	overlaps := make([]overlap, len(v.topic.Partitions))
 	var from []Position
 	for i, log := range v.topic.Partitions {
-		overlaps[i] = overlap{first: -1, last: -1}
+		overlaps[i] = overlap{first: -1, last: -1, altered: -1}
 		if v.stored != nil && i < len(v.stored.Partitions) {
 			last := v.stored.Partitions[i].Last
 			from = append(from, Position{int32(i), max(last, log.Start), min(last+1, log.Stable), -1})
@@ -136,9 +166,12 @@ func (j *join) findOverlaps(ctx context.Context, scan *tableScan, overlaps []ove
 			lowest = min(lowest, j.ranges[i].from)
 		}
 	}
-	j.pair = func(_ rows.Row, r *rows.Record, equal bool) {
-		if equal {
-			overlaps[r.Partition].add(r)
+	j.pair = func(row rows.Row, r *rows.Record, equal bool) {
+		switch o := &overlaps[row.Partition]; {
+		case equal:
+			o.add(r)
+		case r != nil && (row.Timestamp == r.Timestamp || row.Timestamp == -1):
+			o.altered = max(o.altered, row.Offset)
 		}
 	}
 	err := scan.run(ctx, lowest, func(row rows.Row) error {

@@ -124,6 +124,7 @@ func TestStopAndResume(t *testing.T) {
 			if f.differences() == "" {
 				t.Error("Verify accepts a stopped table")
 			}
+			f.expectWarning("")
 			planned, err := Resume(background, f.Config, true)
 			f.ok(err)
 			plan := f.resume()
@@ -138,6 +139,61 @@ func TestStopAndResume(t *testing.T) {
 			f.expectRows(c.rows + 8)
 		})
 	}
+}
+
+// expectWarning checks the start of the warnings of a dry run. An empty text expects none.
+func (f *fixture) expectWarning(want string) {
+	f.t.Helper()
+	plan, err := ResumeWithWarnings(background, f.Config, true)
+	f.ok(err)
+	if got := strings.Join(plan.Warnings, "; "); !strings.HasPrefix(got, want) || want == "" && got != "" {
+		f.t.Fatalf("got the warnings %q, want %q", got, want)
+	}
+}
+
+func TestResumeWarnsOfRowsThatItCannotMatch(t *testing.T) {
+	const again = " to 3 of partition 0 may be copied a second time, because "
+	// The comparison is symmetric, so a changed record stands for an updated row.
+	update := func(offset int) func(*fixture) {
+		return func(f *fixture) { f.log.partitions[0].slots[offset].Value = []byte("updated") }
+	}
+	drop := func(column string) func(*fixture) { return func(f *fixture) { f.dropColumn(column) } }
+	for _, c := range []struct {
+		name   string
+		change func(*fixture)
+		want   string
+	}{
+		{"last row updated", update(3), "offsets 3" + again + "their rows differ"},
+		{"earlier row updated", update(2), ""},
+		{"no offset", drop("_kafka_offset"), "offsets 0" + again + "the table has rows without"},
+		{"no partition", drop("_kafka_partition"), "offsets 0" + again + "the table has rows without"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t, 1)
+			f.commits(New(f.Config), 3)
+			c.change(f)
+			f.log.partitions[0].truncate(4)
+			f.expectWarning(c.want)
+		})
+	}
+}
+
+// Once retention has dropped a file, the table has no trace of its rows, or of which ones another engine had deleted.
+func TestResumeCopiesExpiredRowsAgain(t *testing.T) {
+	f := newFixture(t, 1)
+	f.RetentionMs = 3000
+	w := New(f.Config)
+	f.commits(w, 1)
+	f.eraseRow()
+	f.settle(w)
+	f.expectRows(0)
+	f.log.partitions[0].truncate(1)
+	f.expectWarning("offsets 0 to 0 of partition 0 may be copied a second time, because the table's retention")
+	f.resume()
+	f.commits(w, 1)
+	f.expectRows(3)
+	f.settle(w)
+	f.expectRows(0)
 }
 
 func TestResumeWaitsForOpenTransaction(t *testing.T) {

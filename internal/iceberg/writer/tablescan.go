@@ -18,6 +18,8 @@ type tableScan struct {
 	deletes []table.Entry
 	// generation is the highest one in the bounds of any file.
 	generation int64
+	// unidentified is set if a row lacks its partition or offset.
+	unidentified bool
 	// damage describes the first file that is missing, corrupt or unsupported. The scan continues without it.
 	damage error
 }
@@ -61,6 +63,7 @@ func (s *tableScan) run(ctx context.Context, from int64, each func(rows.Row) err
 		if err == nil {
 			err = rows.Scan(schema, cache.open(e.File.Path, e.File.Size), func(position int64, r rows.Row) error {
 				s.generation = max(s.generation, int64(r.Generation))
+				s.unidentified = s.unidentified || r.Partition < 0 || r.Offset < 0
 				if !deleted.has(position) {
 					callerErr = each(r)
 				}
