@@ -39,7 +39,8 @@ func (s *Store) checkStoreOwner(ctx context.Context) {
 	if s.node.Image().TierStore().ID.IsZero() {
 		return
 	}
-	for !s.queryStoreOwner(ctx) && s.firstOwnerCheckPending() && sleep(ctx, pollInterval) {
+	for !s.queryStoreOwner(ctx) && s.firstOwnerCheckPending() && time.Since(s.started) < s.ownerCheckTimeout &&
+		sleep(ctx, pollInterval) {
 	}
 }
 
@@ -47,11 +48,23 @@ func (s *Store) checkStoreOwner(ctx context.Context) {
 // started. They commit a new ownership token once they have verified that the store belongs to this cluster.
 func (s *Store) firstOwnerCheckPending() bool {
 	token := s.node.ReadyToken()
-	return !token.IsZero() && s.node.Image().TierStore().Newest() == token &&
-		time.Since(s.started) < s.ownerCheckTimeout
+	return !token.IsZero() && s.node.Image().TierStore().Newest() == token
 }
 
-// queryStoreOwner requests the status of the object store and updates storeConflict. It returns true if the brokers
+// storeEvidence returns the part of Evidence.Restore that the metadata lacks. If the brokers have been unable to read
+// the object store since their start, they cannot rule out a restore. The token stays the same during such an outage,
+// so the registry skips IDs only once.
+func (s *Store) storeEvidence() string {
+	switch {
+	case s.storeConflict.Load():
+		return "/conflict"
+	case s.firstOwnerCheckPending() && (s.storeFailing.Load() || s.node.FirstStoreCheckAge() > s.ownerCheckTimeout/2):
+		return "/unchecked/" + s.node.ReadyToken().String()
+	}
+	return ""
+}
+
+// queryStoreOwner requests the status of the object store and records it. It returns true if the brokers
 // report a conflict or cannot use the store.
 func (s *Store) queryStoreOwner(ctx context.Context) (unowned bool) {
 	ctx, cancel := s.reads.WithTimeout(ctx, peerTimeout)
@@ -64,6 +77,7 @@ func (s *Store) queryStoreOwner(ctx context.Context) (unowned bool) {
 		return false
 	}
 	s.storeConflict.Store(status.Conflict)
+	s.storeFailing.Store(status.StoreError != "")
 	return status.Conflict || status.StoreError != "" || status.URL == ""
 }
 

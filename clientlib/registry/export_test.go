@@ -24,8 +24,11 @@ func NewTestStore(t testing.TB, node *runtime.Node, endpoint runtime.LocalEndpoi
 
 // Slots returns the slots that the server's users share, and the prefix of a user's name in each.
 func (s *Server) Slots() map[*fair.Slots]string {
-	return map[*fair.Slots]string{s.largeBodies: "", s.store.formats.workers: "user "}
+	return map[*fair.Slots]string{s.largeBodies: "", s.store.formats.largeWorkers: "user "}
 }
+
+// LargeWorkers returns the slots for the work on large schemas.
+func (s *Server) LargeWorkers() *fair.Slots { return s.store.formats.largeWorkers }
 
 // Writing returns the lock that serializes the node's writes.
 func (s *Server) Writing() *fair.Slots { return s.store.writing }
@@ -38,3 +41,6 @@ func (s *Server) Cached(text string) bool {
 
 // SetCatchUpTimeout must be called before the store is used.
 func (s *Store) SetCatchUpTimeout(timeout time.Duration) { s.catchUpTimeout = timeout }
+
+// SetOwnerCheckTimeout must be called before the store is used.
+func (s *Store) SetOwnerCheckTimeout(timeout time.Duration) { s.ownerCheckTimeout = timeout }

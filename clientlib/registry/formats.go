@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"sync"
 
 	"odradek/clientlib/registry/state"
 	"odradek/clientlib/schema"
@@ -18,19 +19,24 @@ const (
 	maxParsers     = 4 // bounds the CPU and memory that schemas take from the broker
 	cacheEntryCost = 512
 	maxDifferences = 100
+	// largeSourceBytes is the size, with imports, above which the work on a schema can take seconds.
+	largeSourceBytes = 64 << 10
 )
 
 type sourceDigest [sha256.Size]byte
 
 // formatCache connects the state machine to the schema formats, and keeps recent schemas parsed.
 type formatCache struct {
-	workers *fair.Slots
+	// Large schemas have their own workers, so that they do not delay the small ones of the same owner.
+	smallWorkers, largeWorkers *fair.Slots
+
 	parsed  *fair.Cache[sourceDigest, schema.Parsed]
-	owner   string // the user or topic charged for workers and cache space
+	owner   string          // the user or topic charged for workers and cache space
+	results map[task]result // of one request, or nil
 }
 
 func newFormatCache() *formatCache {
-	return &formatCache{workers: fair.NewSlots(maxParsers),
+	return &formatCache{smallWorkers: fair.NewSlots(maxParsers), largeWorkers: fair.NewSlots(maxParsers),
 		parsed: fair.NewCache[sourceDigest, schema.Parsed](cacheBytes)}
 }
 
@@ -40,23 +46,56 @@ func (c formatCache) forOwner(owner string) *formatCache {
 	return &c
 }
 
-func (c *formatCache) acquire() (release func()) {
-	_ = c.workers.Acquire(context.Background(), c.owner) // fails only if the context ends
-	return func() { c.workers.Release(c.owner) }
+// forRequest returns a copy that remembers its results. A write is evaluated again while it holds the write lock, where
+// repeating the work would delay all other writes. Only one goroutine may use the copy.
+func (c formatCache) forRequest(principal string) *formatCache {
+	c.owner, c.results = "user "+principal, map[task]result{}
+	return &c
+}
+
+func (c *formatCache) acquire(sourceBytes int) (release func()) {
+	workers := c.smallWorkers
+	if sourceBytes > largeSourceBytes {
+		workers = c.largeWorkers
+	}
+	_ = workers.Acquire(context.Background(), c.owner) // fails only if the context ends
+	return func() { workers.Release(c.owner) }
 }
 
 // Parse implements state.Formats.
 func (c *formatCache) Parse(view *state.View, subject string, s *state.Schema, lenient bool) (state.Parsed, error) {
-	parsed, err := c.parse(view, subject, s, lenient)
+	source, err := resolveSource(view, subject, s, lenient)
+	load := sync.OnceValues(func() (schema.Parsed, error) { return c.parseSource(source) })
+	if err == nil {
+		err = c.remember(task{name: "parse", schema: source.key}, func() result {
+			_, err := load()
+			return result{err: err}
+		}).err
+	}
 	if errors.Is(err, schema.ErrLimit) && !lenient {
 		return nil, state.Errorf(state.InvalidSchema, "Invalid schema: %v", err)
 	} else if err != nil {
 		return nil, err
 	}
-	return parsedSchema{parsed, c}, nil
+	return parsedSchema{source, load, c}, nil
 }
 
 func (c *formatCache) parse(view *state.View, subject string, s *state.Schema, lenient bool) (schema.Parsed, error) {
+	source, err := resolveSource(view, subject, s, lenient)
+	if err != nil {
+		return nil, err
+	}
+	return c.parseSource(source)
+}
+
+// resolvedSource is a schema with the texts of its imports, and its key and cost in the cache.
+type resolvedSource struct {
+	schema.Source
+	key  sourceDigest
+	cost int
+}
+
+func resolveSource(view *state.View, subject string, s *state.Schema, lenient bool) (*resolvedSource, error) {
 	imports, err := schema.ResolveImports(qualified(subject, s.References), lenient,
 		func(r schema.Reference) (string, []schema.Reference, error) {
 			target := view.Version(r.Subject, int32(r.Version))
@@ -70,15 +109,19 @@ func (c *formatCache) parse(view *state.View, subject string, s *state.Schema, l
 	}
 	source := schema.Source{Type: schema.Type(s.Type), Text: s.Text, Imports: imports, Lenient: lenient}
 	key, cost := digestSource(&source)
-	if parsed := c.parsed.Get(key); parsed != nil {
+	return &resolvedSource{source, key, cost}, nil
+}
+
+func (c *formatCache) parseSource(source *resolvedSource) (schema.Parsed, error) {
+	if parsed := c.parsed.Get(source.key); parsed != nil {
 		return parsed, nil
 	}
-	defer c.acquire()()
-	parsed, err := formats.Parse(source)
+	defer c.acquire(source.cost)()
+	parsed, err := formats.Parse(source.Source)
 	if err != nil {
 		return nil, err
 	}
-	return c.parsed.Put(c.owner, key, parsed, cost), nil
+	return c.parsed.Put(c.owner, source.key, parsed, source.cost), nil
 }
 
 func qualified(parent string, references []state.Reference) []schema.Reference {
@@ -97,32 +140,4 @@ func digestSource(source *schema.Source) (key sourceDigest, cost int) {
 		cost += n
 	}
 	return sourceDigest(hash.Sum(nil)), cost + cacheEntryCost
-}
-
-// parsedSchema implements state.Parsed.
-type parsedSchema struct {
-	schema.Parsed
-	cache *formatCache
-}
-
-func (p parsedSchema) Canonical() string {
-	defer p.cache.acquire()()
-	return p.Parsed.Canonical()
-}
-
-func (p parsedSchema) Normalized() string {
-	defer p.cache.acquire()()
-	return p.Parsed.Normalized()
-}
-
-func (p parsedSchema) Differences(writer state.Parsed, policy string) (lines []string, err error) {
-	defer p.cache.acquire()()
-	differences, err := p.Compare(writer.(parsedSchema).Parsed, schema.Policy(policy))
-	for i, difference := range differences {
-		if i == maxDifferences {
-			return append(lines, fmt.Sprintf("%d more differences", len(differences)-i)), err
-		}
-		lines = append(lines, difference.String())
-	}
-	return lines, err
 }

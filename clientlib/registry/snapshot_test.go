@@ -3,6 +3,7 @@
 package registry_test
 
 import (
+	"fmt"
 	"log/slog"
 	"net/http/httptest"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"odradek/clientlib/registry"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 	"odradek/node/httpapi"
 )
@@ -28,17 +30,17 @@ func ownerObject(store string) string {
 	return ""
 }
 
-// delayOwnerCheck delays the next check of the store's owner by one second. It replaces the conflict object with a
+// blockOwnerCheck blocks the next check of the store's owner until release. It replaces the conflict object with a
 // named pipe that yields no data, which the broker treats as no conflict.
-func delayOwnerCheck(t *testing.T, store string) {
+func blockOwnerCheck(t *testing.T, store string) (release func()) {
 	owners, _ := filepath.Glob(filepath.Join(store, "*", "owner"))
 	path := filepath.Join(filepath.Dir(owners[0]), "conflict")
 	must(t, syscall.Mkfifo(path, 0o600))
-	time.AfterFunc(time.Second, func() {
+	return func() {
 		if pipe, err := os.OpenFile(path, os.O_RDWR, 0); err == nil {
 			_, _ = os.Remove(path), pipe.Close()
 		}
-	})
+	}
 }
 
 func TestARestoredSnapshotSkipsIDsBeforeTheStoreIsClaimed(t *testing.T) {
@@ -72,10 +74,51 @@ func TestARestoredSnapshotSkipsIDsBeforeTheStoreIsClaimed(t *testing.T) {
 	if lost := run(original, "lost"); !strings.HasPrefix(lost, `{"id":2,`) {
 		t.Fatalf("without a restore, the registration returned %s", lost)
 	}
-	delayOwnerCheck(t, store)
+	time.AfterFunc(time.Second, blockOwnerCheck(t, store))
 	for _, snapshot := range []string{slow, fast} {
 		if got := run(snapshot, "later"); !strings.HasPrefix(got, `{"id":`) || strings.HasPrefix(got, `{"id":2,`) {
 			t.Errorf("after the restore (slow store: %t), the registration returned %s", snapshot == slow, got)
 		}
+	}
+}
+
+// Without its object store, a broker cannot distinguish a restart from the restore of a snapshot.
+func TestIDsSkipOnceIfTheStoreIsUnavailableSinceTheStart(t *testing.T) {
+	for _, outage := range []string{"unmounted", "hung"} {
+		t.Run(outage, func(t *testing.T) {
+			store := t.TempDir()
+			cluster := testcluster.Config{Dir: t.TempDir(),
+				Settings: []string{"tier.url=file://" + store, "backup.enable=true", "tier.request.timeout.ms=600000"}}
+			n := testcluster.InProcess(t, cluster).Node(1)
+			need.Eventually(t, "the cluster owns the store", func() bool { return n.Image().TierStore().Claimed })
+			must(t, n.Stop())
+			if outage == "hung" {
+				defer blockOwnerCheck(t, store)()
+			} else {
+				must(t, os.Rename(store, filepath.Join(t.TempDir(), "unmounted")))
+				must(t, os.Mkdir(store, 0o700))
+			}
+			n = testcluster.InProcess(t, cluster).Node(1)
+			local, _ := n.BrokerEndpoint()
+			log := slog.New(slog.DiscardHandler)
+			schemas := registry.NewTestStore(t, n.Node, local, log)
+			if outage == "hung" {
+				schemas.SetOwnerCheckTimeout(0)
+				need.Eventually(t, "the broker reads the store", func() bool { return n.FirstStoreCheckAge() > 0 })
+			}
+			endpoint, err := httpapi.New(httpapi.Options{Log: log}, n.Config(), nil)
+			must(t, err)
+			server := httptest.NewServer(endpoint.Guard(n.Node, registry.NewServer(schemas)))
+			defer server.Close()
+			var ids [2]int
+			for i := range ids {
+				response := api{t, server.Client(), server.URL}.send(register(fmt.Sprint("s", i), 0))
+				_, err := fmt.Sscanf(response, `{"id":%d,`, &ids[i])
+				must(t, err)
+			}
+			if ids[0] < 1_000_000 || ids[1] != ids[0]+1 {
+				t.Errorf("got the IDs %d, want two consecutive ones above a million", ids)
+			}
+		})
 	}
 }

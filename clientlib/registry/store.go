@@ -48,7 +48,7 @@ type Store struct {
 	recording chan struct{} // held during recordAssignedIDs
 	reader    *reader       // owned by the goroutine that runs the rounds
 
-	storeConflict atomic.Bool // the latest result of checkStoreOwner
+	storeConflict, storeFailing atomic.Bool // the latest results of checkStoreOwner
 
 	ctx     context.Context
 	cancel  context.CancelFunc

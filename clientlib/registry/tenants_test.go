@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"odradek/clientlib/registry"
 	"odradek/core/config"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 	"odradek/net/tcp/fair"
 	"odradek/node/httpapi"
@@ -73,6 +75,43 @@ func TestNoUserTakesAllSlots(t *testing.T) {
 		}
 		waiter.Wait()
 	}
+}
+
+// While all workers for large schemas are busy, a small schema of the same user is registered. A large one that was
+// evaluated earlier must not need a worker again, because it would wait for it with the write lock.
+func TestLargeSchemasDoNotDelaySmallOnes(t *testing.T) {
+	server, busy, other := serveUsers(t)
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	var finished atomic.Int32
+	start := func(user api, request string) {
+		writers.Go(func() {
+			defer finished.Add(1)
+			user.run(request + ` => {"id":*`)
+		})
+	}
+	large := func(field string) string {
+		return fmt.Sprintf(`POST /subjects/large/versions {"schemaType":"PROTOBUF","schema":%q}`,
+			`syntax = "proto3"; option java_package = "`+strings.Repeat("x", 100_000)+`"; message M {`+field+`}`)
+	}
+	busy.run(large("") + ` => {"id":1,*`)
+	server.Writing().TryAcquire("reader")
+	start(other, register("first", 0))
+	awaitWaiting(t, server.Writing(), 1)
+	start(busy, large("int32 a = 1;"))
+	awaitWaiting(t, server.Writing(), 2)
+	workers := server.LargeWorkers()
+	for n := 0; workers.TryAcquire(fmt.Sprint(n)); n++ {
+		defer workers.Release(fmt.Sprint(n))
+	}
+	server.Writing().Release("reader")
+	start(busy, register("small", 0))
+	need.Eventually(t, "all registrations have finished", func() bool {
+		if _, waiting := workers.Usage(); waiting > 0 {
+			t.Fatal("a registration waits for the large schemas")
+		}
+		return finished.Load() == 3
+	})
 }
 
 func TestAWriteOvertakesTheBacklogOfAnotherUser(t *testing.T) {

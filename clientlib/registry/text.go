@@ -11,25 +11,6 @@ import (
 
 // This file converts between the stored text of a schema and the forms that clients send and request.
 
-// LookupKeys implements state.Matcher.
-func (p parsedSchema) LookupKeys(normalize bool) []string {
-	matcher, ok := p.Parsed.(schema.Matcher)
-	switch {
-	case !ok && normalize:
-		return []string{p.Normalized()}
-	case !ok:
-		return []string{p.Canonical()}
-	}
-	defer p.cache.acquire()()
-	return matcher.LookupKeys(normalize)
-}
-
-// KeepsIndexes implements state.Matcher.
-func (p parsedSchema) KeepsIndexes() bool {
-	defer p.cache.acquire()()
-	return !protobuf.RenumberedByNormalizing(p.Parsed)
-}
-
 // The Confluent clients that count Protobuf messages differently from Java.
 const (
 	javaScriptClient = "javascript" // skips map entries

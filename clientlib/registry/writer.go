@@ -22,7 +22,7 @@ const compressAbove = 512 << 10
 func (s *Store) execute(ctx context.Context, principal string, request state.Request) (
 	_ state.Response, appended bool) {
 	op := state.NewOperation(request, rand.Text())
-	formats := s.formats.forOwner("user " + principal)
+	formats := s.formats.forRequest(principal)
 	step := op.Start(s.View().For(formats, state.Evidence{})) // Start needs no evidence
 	if step.Action == state.CatchUp && request.Kind == state.GetByID && s.inOutage.Load() {
 		// During an outage, skip the catch-up for a known ID. It would only rule out that another context has the same
@@ -41,7 +41,7 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 	if request.Kind == state.Register {
 		s.checkStoreOwner(ctx)
 	}
-	response, appended := s.write(ctx, principal, op, step)
+	response, appended := s.write(ctx, principal, op, step, formats)
 	if appended && request.Kind == state.Register {
 		s.recordAssignedIDs()
 	}
@@ -50,9 +50,7 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 
 func (s *Store) viewFor(formats *formatCache) *state.View {
 	known := readEvidence(s.node.Image(), time.Now())
-	if s.storeConflict.Load() {
-		known.Restore += "/conflict"
-	}
+	known.Restore += s.storeEvidence()
 	return s.View().For(formats, known)
 }
 
@@ -65,8 +63,8 @@ func (s *Store) withWriteTimeout(ctx context.Context) (context.Context, context.
 
 // write performs the remaining steps of an operation, starting with its first append. Only one request writes at a
 // time, and waiting principals are served in turn.
-func (s *Store) write(ctx context.Context, principal string, op *state.Operation, step state.Step) (
-	_ state.Response, appended bool) {
+func (s *Store) write(ctx context.Context, principal string, op *state.Operation, step state.Step,
+	formats *formatCache) (_ state.Response, appended bool) {
 	ctx, cancel := s.withWriteTimeout(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
@@ -74,9 +72,9 @@ func (s *Store) write(ctx context.Context, principal string, op *state.Operation
 		return op.Expire().Response, false
 	}
 	defer s.writing.Release(principal)
-	formats := s.formats.forOwner("writer") // not the user's share: other writes wait for this one
+	formats = formats.forOwner("writer") // not the user's share: other writes wait for this one
 	// Evaluate the request again if other writes were applied while it waited, or if there is a new sign of a restore.
-	if s.View().End() != step.Offset || s.storeConflict.Load() {
+	if s.View().End() != step.Offset || s.storeEvidence() != "" {
 		step = op.CaughtUp(s.viewFor(formats))
 	}
 	for step.Action != state.Respond {
