@@ -68,12 +68,33 @@ func (r *restoreRun) verify(ctx context.Context) error {
 	if err == nil {
 		losses, err = r.withoutRestored(ctx, losses)
 	}
+	if err == nil && r.AllowLoss {
+		err = r.warnOfLostManifests(ctx)
+	}
 	if err != nil {
 		return err
 	} else if len(losses) > 0 && !r.AllowLoss {
 		return r.damageError("nothing was restored", lossError(losses))
 	}
 	return r.plan.Accept(losses)
+}
+
+// warnOfLostManifests names the partitions that can be wrong although none of their offsets is listed as lost.
+func (r *restoreRun) warnOfLostManifests(ctx context.Context) error {
+	partitions := r.allPartitions()
+	lost := make([]bool, len(partitions))
+	err := inParallel(len(partitions), func(i int) (err error) {
+		id := stream.ID{Topic: partitions[i].topic.Restore.Source.Topic, Partition: partitions[i].partition}
+		lost[i], err = r.point.LacksManifest(ctx, id)
+		return err
+	})
+	for i, p := range partitions {
+		if lost[i] {
+			r.warn("the manifest of %s-%d is damaged: if the topic was compacted, deleted keys can reappear, so check "+
+				"its keys or select another point", p.topic.Name, p.partition)
+		}
+	}
+	return err
 }
 
 // scanStart is the partition and offset at which a scan for lost records begins.

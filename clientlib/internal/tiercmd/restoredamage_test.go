@@ -84,6 +84,8 @@ func TestRestoreWhatIsLeft(t *testing.T) {
 		return (r[2] == '4' || r[2] == '5') && r[3] != '/'
 	}))
 
+	warnsOfKeys := func(r restoreResult) bool { return strings.Contains(fmt.Sprint(r.Warnings), "keys can reappear") }
+	intact := decode[restoreResult](c, "restore FROM --allow-loss --dry-run")
 	corrupt(t, segments[0], -1)
 	for _, path := range findFiles(t, old.store, ".manifest") {
 		corrupt(t, path, -1)
@@ -93,6 +95,9 @@ func TestRestoreWhatIsLeft(t *testing.T) {
 	done := decode[restoreResult](c, "restore FROM --allow-loss")
 	if got := fmt.Sprint(done.Lost); got != "[{a 0 0 19} {a 0 40 59}]" || fmt.Sprint(dry.Lost) != got {
 		t.Errorf("the dry run lists %v, and the restore %v", dry.Lost, done.Lost)
+	}
+	if warnsOfKeys(intact) || !warnsOfKeys(done) {
+		t.Errorf("the warnings are %q with the manifest, and %q without it", intact.Warnings, done.Warnings)
 	}
 	c.wantRecords("a", done.remaining(records))
 	c.waitUntil("the copies", func() bool { return decode[[]status](c, "tier status a")[0].BorrowedBytes == 0 })

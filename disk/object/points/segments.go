@@ -50,6 +50,20 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 	return s, nil
 }
 
+// LacksManifest reports whether a salvage of the partition relies on a listing, because its manifest or one of the
+// manifest's pages is damaged. A listing can return an object that compaction had replaced.
+func (p *Point) LacksManifest(ctx context.Context, id stream.ID) (bool, error) {
+	c, err := p.cut(id)
+	if err != nil || c.LogStart >= objectsEnd(&c.Pointer, c.LogStart, c.End) {
+		return false, ignoreDamage(err)
+	}
+	manifest, err := p.reader.Bucket.Index(ctx, p.Root.Partition(id), &c.Pointer)
+	for i := 0; err == nil && i < len(manifest.Pages); i++ {
+		_, err = manifest.Page(ctx, &manifest.Pages[i])
+	}
+	return IsDamaged(err), ignoreDamage(err)
+}
+
 // recoverEntries lists the objects of source, and appends those that fall into a gap. It ignores objects that were
 // uploaded after the cut, because compaction may have removed records from them. If objects overlap, it prefers the
 // latest upload. If an earlier leader stored different records at those offsets, that leader's later objects may also
