@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -15,9 +17,9 @@ import (
 	"odradek/core/image"
 )
 
-// CheckGroupDeny fails if one of the ACLs is a DENY for a group, and the cluster has both Odradek and Apache Kafka
-// brokers. Kafka would store that ACL and then ignore it. CreateACLs makes this check, because its request may reach no
-// Odradek node.
+// CheckGroupDeny fails if one of the ACLs is a DENY for a group, and only some brokers would enforce it. Apache Kafka
+// and releases before 0.5.0 store that ACL and then ignore it. CreateACLs makes this check, because its request may
+// reach only such nodes.
 func (a *Admin) CheckGroupDeny(ctx context.Context, acls ...ACL) error {
 	if !slices.ContainsFunc(acls, func(acl ACL) bool {
 		return access.DeniesGroup(&image.AccessControlEntryRecord{Principal: acl.Principal,
@@ -43,6 +45,29 @@ func (a *Admin) CheckGroupDeny(ctx context.Context, acls ...ACL) error {
 		if known {
 			break
 		}
+	}
+	return a.checkUniformGroupSupport(ctx, cluster.Brokers)
+}
+
+// checkUniformGroupSupport fails if one broker enforces ACLs for groups and another ignores them. It skips brokers that
+// do not respond, so that an outage cannot prevent a DENY.
+func (a *Admin) checkUniformGroupSupport(ctx context.Context, brokers []Broker) error {
+	ctx, cancel := a.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	enforces, ignores := make([]bool, len(brokers)), make([]bool, len(brokers))
+	var requests sync.WaitGroup
+	for i, b := range brokers {
+		requests.Go(func() {
+			if ok, err := a.EnforcesGroups(ctx, b.ID); err == nil {
+				enforces[i], ignores[i] = ok, !ok
+			}
+		})
+	}
+	requests.Wait()
+	if i := slices.Index(ignores, true); i >= 0 && slices.Contains(enforces, true) {
+		return &proto.Error{Op: "CreateAcls", Partition: -1, Code: errcode.PolicyViolation,
+			Message: fmt.Sprintf("broker %d ignores ACLs for groups, so nothing was changed", brokers[i].ID),
+			Hint:    "deny each member instead, or first run this release with authorizer.class.name on that broker"}
 	}
 	return nil
 }

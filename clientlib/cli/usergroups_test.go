@@ -2,11 +2,13 @@ package cli
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/internal/testcerts"
 )
@@ -116,6 +118,40 @@ func TestCommandsReportBrokersThatIgnoreGroups(t *testing.T) {
 		{"acl add --deny tim --operation read --topic t", 0, "User:tim", ignored},
 		{"user groups add tim temps", 0, ignored, ""},
 	}, "--bootstrap", broken(t, withoutGroupSupport))
+}
+
+// Both brokers would accept the ACL, as an earlier release does under a controller of that release.
+func TestGroupDenyIsRejectedDuringAnUpgrade(t *testing.T) {
+	var brokers atomic.Pointer[[]kmsg.MetadataResponseBroker]
+	var list []kmsg.MetadataResponseBroker
+	var address string
+	for id := int32(1); id <= 2; id++ {
+		address = broken(t, func(at string) answers {
+			known := withoutGroupSupport(at)
+			metadata := known[3]
+			self := metadata(kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse).Brokers[0]
+			self.NodeID = id
+			list = append(list, self)
+			known[3] = func(req kmsg.Request) kmsg.Response {
+				resp := metadata(req).(*kmsg.MetadataResponse)
+				resp.Brokers = *brokers.Load()
+				return resp
+			}
+			known[35] = func(req kmsg.Request) kmsg.Response {
+				resp := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
+				if id == 1 {
+					resp.UnknownTags.Set(access.GroupsTag, nil)
+				}
+				return resp
+			}
+			return known
+		})
+	}
+	brokers.Store(&list)
+	runSteps(t, []cliStep{
+		{"acl add --deny Group:temps --operation read --topic t", exitFailed, "broker 2 ignores ACLs for groups", ""},
+		{"acl add --allow Group:temps --operation read --topic t", 0, "Group:temps", ""},
+	}, "--bootstrap", address)
 }
 
 func TestHealthNamesBrokersThatIgnoreGroupDeny(t *testing.T) {
