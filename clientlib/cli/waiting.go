@@ -10,6 +10,9 @@ import (
 // quietPeriod is how long a command waits before it prints a notice.
 const quietPeriod = 2 * time.Second
 
+// stallsShown is the number of partitions that get their own line if many stall at the same time.
+const stallsShown = 5
+
 // watcher prints what a command is waiting for, once for each stall of a partition.
 type watcher struct {
 	s        *session
@@ -40,9 +43,14 @@ func (w *watcher) update(list []clientlib.Waiting) {
 		}
 		if now.Sub(w.since[tp]) >= quietPeriod && !w.reported[tp] {
 			w.reported[tp] = true
-			w.s.say("odradek: waiting: %v", p.Err)
+			if len(stalled) < stallsShown {
+				w.s.say("odradek: waiting: %v", p.Err)
+			}
 			stalled = append(stalled, tp)
 		}
+	}
+	if more := len(stalled) - stallsShown; more > 0 {
+		w.s.say("odradek: waiting for %s", count(int64(more), "more partition"))
 	}
 	for tp := range w.since { // any order: independent
 		if !still[tp] {

@@ -79,9 +79,34 @@ func (a *assessment) followers() {
 			gone.Text = fmt.Sprintf("broker %d is offline: %s", id, lack)
 			a.add(gone)
 		default:
-			a.add(trouble.Behind(id, a.outOfSync[id], a.report.Partitions))
+			behind := trouble.Behind(id, a.outOfSync[id], a.report.Partitions)
+			if leader, ok := a.suspectLeader(id); ok {
+				behind.Effect = fmt.Sprintf("broker %d leads all of them, so check its network if this persists", leader)
+			}
+			a.add(behind)
 		}
 	}
+}
+
+// suspectLeader returns the only leader behind which a follower lags, if no other follower keeps up with those
+// partitions either, and the follower is in sync with another leader.
+func (a *assessment) suspectLeader(follower int32) (leader int32, ok bool) {
+	lagging, inSync := map[int32]bool{}, map[int32]bool{} // by leader
+	for i := range a.Topics {
+		for j := range a.Topics[i].Partitions {
+			switch p := &a.Topics[i].Partitions[j]; {
+			case p.Leader < 0 || p.Leader == follower || !slices.Contains(p.Settled(), follower):
+			case slices.Contains(p.ISR, follower):
+				inSync[p.Leader] = true
+			case len(p.ISR) > 1:
+				return 0, false
+			default:
+				leader, lagging[p.Leader] = p.Leader, true
+			}
+		}
+	}
+	delete(inSync, leader)
+	return leader, len(lagging) == 1 && len(inSync) > 0
 }
 
 // Singly returns one line for each offline or under-replicated partition.
