@@ -24,7 +24,7 @@ var pages = []string{
 	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
 	"operations/group-acls.md", "operations/kubernetes-operator.md",
 	"operations/mirroring.md", "operations/self-healing.md", "operations/iceberg.md",
-	"develop/schemas.md", "reference/schema-compatibility.md",
+	"develop/schemas.md", "reference/schema-compatibility.md", "reference/known-limits.md",
 	"operations/recovery.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
 	"operations/console.md", "operations/continuous-backup.md",
