@@ -81,7 +81,8 @@ func (a *assessment) followers() {
 		default:
 			behind := trouble.Behind(id, a.outOfSync[id], a.report.Partitions)
 			if leader, ok := a.suspectLeader(id); ok {
-				behind.Effect = fmt.Sprintf("broker %d leads all of them, so check its network if this persists", leader)
+				behind.Effect = fmt.Sprintf("broker %d leads all of them, so check its network if this persists",
+					leader)
 			}
 			a.add(behind)
 		}
