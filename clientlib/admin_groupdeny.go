@@ -52,6 +52,9 @@ func (a *Admin) CheckGroupDeny(ctx context.Context, acls ...ACL) error {
 // checkUniformGroupSupport fails if one broker enforces ACLs for groups and another ignores them. It skips brokers that
 // do not respond, so that an outage cannot prevent a DENY.
 func (a *Admin) checkUniformGroupSupport(ctx context.Context, brokers []Broker) error {
+	if len(brokers) < 2 {
+		return nil
+	}
 	ctx, cancel := a.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	enforces, ignores := make([]bool, len(brokers)), make([]bool, len(brokers))
