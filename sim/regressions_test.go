@@ -249,6 +249,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Txns, 80001863, "a snapshot lists the compacted last batch of an expired producer"},
 		{scenario.Voters, 80002461, "a leader resigns while wiped voters fetch as observers"},
 		{scenario.Quorum, 80003181, "five pauses of a broker extend its session as an overload does"},
+		{scenario.Single, 80004249, "a full disk interrupts the rebuild of a time index"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -136,6 +136,37 @@ func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int,
 	return err
 }
 
+// replaceTimeIndex atomically replaces the time index of a closed segment, unless the file has the rebuilt entries.
+// Below the recovery point, recovery takes the segment's largest timestamp from the last entry. It could not tell a
+// partly written file from a complete one, and retention would then delete the segment early.
+func (d *Dir) replaceTimeIndex(folder string, s *segment) error {
+	path, current := folder+"/"+formats.TimeIndexName(s.base), false
+	err := d.onFile(path, func(file vfs.File) (err error) {
+		_, current, err = holds(file, s.index.times, 0)
+		return err
+	})
+	if err == nil && !current {
+		err = d.fs.Remove(path) // so that a full disk has space for the new file
+	}
+	if current || err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		return err
+	}
+	file, err := d.createNew(path + formats.TmpSuffix)
+	if err != nil {
+		return err
+	}
+	if len(s.index.times) > 0 {
+		err = writeWhole(file, s.index.times, 0)
+	}
+	if err := errors.Join(err, file.SyncData(), file.Close()); err != nil {
+		return err
+	}
+	if err := d.fs.Rename(path+formats.TmpSuffix, path); err != nil {
+		return err
+	}
+	return d.fs.SyncDir(folder)
+}
+
 // renewFinal keeps the final entry that a clean stop has given a segment without others, and brings it
 // up to date in its place. To cut the file to nothing would give its block back: that was most of the
 // start of a node with many small partitions.

@@ -422,6 +422,11 @@ func (r *recovery) settleIndexes(names []string) error {
 		last, durable := i == len(l.segs)-1, s.next <= r.point
 		if !last && s.index.files == nil {
 			s.index.addTime(s.maxTS, s.maxAt)
+			if durable {
+				if err := r.dir.replaceTimeIndex(l.folder, s); err != nil {
+					return err
+				}
+			}
 		}
 		if last && s.index.count() == 0 && s.index.files == nil {
 			durable = false // it is read whole at each start

@@ -44,3 +44,54 @@ func TestTimeIndexWithRepeatedEntryIsRebuilt(t *testing.T) {
 		t.Errorf("the time index is %x, want the single entry %x", got, entry)
 	}
 }
+
+// The largest timestamp is in the middle of the segment, where only the time index reveals it. If recovery took a
+// smaller one from an incomplete index, retention would delete the segment early.
+func TestInterruptedRebuildOfATimeIndex(t *testing.T) {
+	timestamps, id := []record.UnixMillis{100, 200, 900, 100, record.NoTimestamp}, sid("a")
+	path, options := "a-0/"+formats.TimeIndexName(0), Options{IndexInterval: 1}
+	state := &contract.LogState{Epochs: []stream.EpochStart{{}}}
+	prepare := func() *memory.Disk {
+		disk := memory.New()
+		d := OpenDirWith(disk.Mount(), 0, options)
+		_, err := recoverAll(d)
+		check(t, err)
+		ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}}
+		for i, ts := range timestamps {
+			batch := build(spec{base: record.Offset(i), n: 1, pid: -1, ts: ts})
+			ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch})
+		}
+		d.writeAll(append(ops, contract.DiskOp{Kind: contract.DiskRoll, Stream: id, Base: 5, State: state},
+			contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Close: true, State: state}))
+		d.syncAll()
+		d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
+			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "a", Offset: 5}})})
+		disk.Crash()
+		return disk
+	}
+	for name, damage := range map[string]func(*memory.Disk) error{
+		"missing": func(disk *memory.Disk) error { return disk.Mount().Remove(path) },
+		"corrupt": func(disk *memory.Disk) error { return disk.Flip(path, timeEntry+7, 0) },
+	} {
+		for step, interrupted := 1, true; interrupted; step++ {
+			disk := prepare()
+			check(t, damage(disk))
+			crashAt := disk.Ops() + step
+			disk.Before = func(op memory.Op) error {
+				if op.N == crashAt {
+					disk.Crash()
+				}
+				return nil
+			}
+			_, _ = recoverAll(OpenDirWith(disk.Mount(), 0, options)) // fails unless it ends before the crash
+			interrupted, disk.Before = disk.Ops() >= crashAt, nil
+			disk.Crash()
+			d := OpenDirWith(disk.Mount(), 0, options)
+			_, err := recoverAll(d)
+			check(t, err)
+			if got := d.logs[id].segs[0].maxTS; got != 900 {
+				t.Errorf("%s index, crash at operation %d: the largest timestamp is %d, want 900", name, step, got)
+			}
+		}
+	}
+}
