@@ -250,6 +250,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Voters, 80002461, "a leader resigns while wiped voters fetch as observers"},
 		{scenario.Quorum, 80003181, "five pauses of a broker extend its session as an overload does"},
 		{scenario.Single, 80004249, "a full disk interrupts the rebuild of a time index"},
+		{scenario.Swarm, 80004885, "a wiped log directory had a topic that was deleted while its broker was down"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

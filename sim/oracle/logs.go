@@ -76,6 +76,15 @@ func (l *Logs) DirLost(lost []stream.ID) {
 	}
 }
 
+// RootWiped forgets all logs below a path, including those of deleted topics that the node had not yet removed.
+func (l *Logs) RootWiped(root string) {
+	for id, o := range l.logs { // any order: the logs are independent
+		if o.root == root {
+			delete(l.logs, id)
+		}
+	}
+}
+
 // log returns the state of a log. It returns nil for the metadata log, which Quorum checks.
 func (l *Logs) log(id stream.ID) *log {
 	if id == stream.Metadata {
