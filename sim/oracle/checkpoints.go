@@ -50,7 +50,7 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID)
 	}
 	points := l.checkpoint(d, contract.RecoveryPointCheckpoint)
 	for _, id := range d.Files.Streams() {
-		if slices.Contains(missing, id) && !l.hasDirectory(d, id, img) {
+		if slices.Contains(missing, id) && !l.hasDirectory(d, id, img) || l.awaitsRemoval(id, img) {
 			continue
 		}
 		// In a cluster, the node may not have learned yet that all metadata is committed.
@@ -63,6 +63,14 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID)
 			l.checkStoppedLog(d, id, t.Name, points)
 		}
 	}
+}
+
+// awaitsRemoval reports whether a reassignment has removed this replica of a tiered partition. Its log stays on disk
+// only for a comparison with the object store, and has no recovery point.
+func (l *Logs) awaitsRemoval(id stream.ID, img *image.Image) bool {
+	t, exists := img.TopicByID(id.Topic)
+	return exists && img.TierPointer(id.Topic, id.Partition).Tiered &&
+		!slices.Contains(t.Partitions[id.Partition].Replicas, l.node.ID)
 }
 
 // hasDirectory reports whether a partition's directory is on the disk.
