@@ -70,12 +70,14 @@ func TestLeavingPeerGivesNoLine(t *testing.T) {
 }
 
 func TestIdleDoesNotCutWaitingRequests(t *testing.T) {
-	b, log := start(t, Config{Idle: 20 * time.Millisecond}, 0)
-	b.answer = func(req *contract.Request) {
-		time.AfterFunc(120*time.Millisecond, func() { b.produced(req, errcode.None) })
-	}
+	b, log := start(t, Config{}, 0)
+	arrived := make(chan *contract.Request, 1)
+	b.answer = func(req *contract.Request) { arrived <- req }
 	c := dial(t, b.server)
 	c.send(1, produce(10, 1))
+	waiting := <-arrived
+	b.server.each(func(c *conn) { c.checkIdle(time.Now().Add(2 * defaultIdle)) })
+	b.produced(waiting, errcode.None)
 	if _, _, err := c.receive(produce(0, 1)); err != nil {
 		t.Fatal(err, log.all())
 	}

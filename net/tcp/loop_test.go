@@ -94,7 +94,7 @@ func TestFullSocket(t *testing.T) {
 
 // A peer that takes nothing of what waits for it is given up after the idle time, without a line.
 func TestFullSocketIdles(t *testing.T) {
-	b, log := start(t, Config{Idle: 50 * time.Millisecond}, 0)
+	b, log := start(t, Config{}, 0)
 	cluster := string(make([]byte, 16<<20))
 	b.answer = func(req *contract.Request) {
 		big := kmsg.NewPtrMetadataResponse()
@@ -104,7 +104,14 @@ func TestFullSocketIdles(t *testing.T) {
 	c := dial(t, b.server)
 	_ = c.nc.(*net.TCPConn).SetReadBuffer(4096)
 	c.send(1, metadata())
-	eventually(t, "EvConnClosed", func() bool { _, ok := b.closed.Load(contract.ConnID(1)); return ok })
+	if _, err := c.nc.Read(make([]byte, 1)); err != nil { // the response has begun
+		t.Fatal(err)
+	}
+	eventually(t, "EvConnClosed", func() bool {
+		b.server.each(func(c *conn) { c.checkIdle(time.Now().Add(2 * defaultIdle)) })
+		_, ok := b.closed.Load(contract.ConnID(1))
+		return ok
+	})
 	if l := log.all(); len(l) != 0 {
 		t.Error(l)
 	}
