@@ -252,6 +252,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Single, 80004249, "a full disk interrupts the rebuild of a time index"},
 		{scenario.Swarm, 80004885, "a wiped log directory had a topic that was deleted while its broker was down"},
 		{scenario.Swarm, 80005490, "a broker shuts down while it compares a removed replica with the object store"},
+		{scenario.Healing, 80007650, "the replacement of a dead broker undoes a move that was planned before it died"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

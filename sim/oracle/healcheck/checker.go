@@ -123,6 +123,9 @@ func (c *Checker) Committed(img *image.Image) {
 		for i := 0; existed && t.Name == c.topic && i < len(old.Partitions); i++ {
 			id, target := stream.ID{Topic: t.ID, Partition: int32(i)}, t.Partitions[i].Target()
 			inTarget := func(broker record.NodeID) bool { return slices.Contains(target, broker) }
+			if len(offline(img, target)) < len(offline(img, old.Partitions[i].Target())) {
+				delete(c.left, id) // replacing a dead broker may undo a move that was planned while it was online
+			}
 			if slices.ContainsFunc(c.left[id], inTarget) {
 				c.run.Broken("healing", fmt.Sprintf("%s-%d has left the brokers %v, and now moves back to %v", t.Name,
 					i, c.left[id], target))
