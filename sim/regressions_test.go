@@ -253,6 +253,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 80004885, "a wiped log directory had a topic that was deleted while its broker was down"},
 		{scenario.Swarm, 80005490, "a broker shuts down while it compares a removed replica with the object store"},
 		{scenario.Healing, 80007650, "the replacement of a dead broker undoes a move that was planned before it died"},
+		{scenario.Share, 80009450,
+			"the response to a cancelled write of share state arrives before that of its retry"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

@@ -111,7 +111,8 @@ type process struct {
 
 type sentCall struct {
 	contract.Call
-	event int64
+	event     int64
+	cancelled bool // the sender ignores a response that is already in transit
 }
 
 // New returns a checker.
@@ -189,6 +190,12 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 	for i := range s.Effects.Calls {
 		c.onCall(proc, &s.Effects.Calls[i])
 	}
+	for _, cancel := range s.Effects.Cancels {
+		if call, ok := proc.calls[cancel.ID]; ok {
+			call.cancelled = true
+			proc.calls[cancel.ID] = call
+		}
+	}
 }
 
 func (c *Checker) onCall(proc *process, call *contract.Call) {
@@ -212,7 +219,7 @@ func (c *Checker) onCall(proc *process, call *contract.Call) {
 	default:
 		return
 	}
-	proc.calls[call.ID] = sentCall{*call, c.run.Event()}
+	proc.calls[call.ID] = sentCall{Call: *call, event: c.run.Event()}
 }
 
 // Unfinished describes a share partition that has unfinished records, or returns "" (oracle H8).

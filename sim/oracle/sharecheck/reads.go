@@ -22,7 +22,11 @@ func (p *partition) find(since int64, matches func(*generation, *stateVersion) b
 // onStateResponse checks a share coordinator's response when the requesting node receives it.
 func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Response) {
 	succeeded := false
-	c.followCall(proc, call.Body, response)
+	if call.cancelled {
+		c.followCall(proc, call.Body, nil)
+	} else {
+		c.followCall(proc, call.Body, response)
+	}
 	switch resp := response.(type) {
 	case *kmsg.ReadShareGroupStateResponse:
 		for _, t := range resp.Topics {
