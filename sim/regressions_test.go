@@ -255,6 +255,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Healing, 80007650, "the replacement of a dead broker undoes a move that was planned before it died"},
 		{scenario.Share, 80009450,
 			"the response to a cancelled write of share state arrives before that of its retry"},
+		{scenario.Swarm, 80011080, "a transaction hangs because its verification is disabled, and holds back uploads"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

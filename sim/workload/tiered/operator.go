@@ -286,6 +286,14 @@ func (r *run) withinOfElection(s *script, l *tiercheck.Log, limit cluster.Time, 
 	return ok
 }
 
+// mayHaveHangingTxn reports whether a prober can have opened a transaction that no coordinator knows. Uploads then wait
+// for its end forever.
+func (r *run) mayHaveHangingTxn(topic string) bool {
+	skipsVerification := func(n *cluster.Node) bool { return n.Cfg != nil && !n.Cfg.VerifiesTransactions }
+	return r.w.Exempt(topic == cluster.ProbedLogTopic && slices.ContainsFunc(r.w.Nodes, skipsVerification),
+		mark.ExemptUnverifiedTxn)
+}
+
 // awaitUploadsAndCleanup waits until everything is uploaded, and until audits and deletions have left no orphaned
 // objects (oracle O4).
 func (r *run) awaitUploadsAndCleanup(s *script) {
@@ -294,7 +302,8 @@ func (r *run) awaitUploadsAndCleanup(s *script) {
 	done := func(resp *tiermsg.ManageTierResponse) bool {
 		return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {
 			last = p
-			return p.Auditing || p.PendingBytes > 0 && !r.opt.Lossy() || p.BorrowedBytes > 0 && p.DamagedOffsets == 0
+			return p.Auditing || p.PendingBytes > 0 && !r.opt.Lossy() && !r.mayHaveHangingTxn(p.Topic) ||
+				p.BorrowedBytes > 0 && p.DamagedOffsets == 0
 		})
 	}
 	orphan := ""
