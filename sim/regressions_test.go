@@ -256,6 +256,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Share, 80009450,
 			"the response to a cancelled write of share state arrives before that of its retry"},
 		{scenario.Swarm, 80011080, "a transaction hangs because its verification is disabled, and holds back uploads"},
+		{scenario.Tier, 80012848, "the check of a removed replica fails twice"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

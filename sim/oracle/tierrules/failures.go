@@ -31,12 +31,27 @@ func (c *Checker) noteOutcome(j *job) {
 	switch f := c.failing[key]; {
 	case j.dryRun():
 	case j.done.Failure == contract.TierUnavailable && f == nil:
-		c.failing[key] = &failedSince{j, c.now}
+		c.failing[key] = &failedSince{j, c.firstFailure(key)}
 	case j.done.Failure == contract.TierUnavailable:
 		f.latest = j
 	case j.Kind != contract.TierFindTime:
 		delete(c.failing, key)
 	}
+}
+
+// firstFailure returns since when a job has failed. The check of a removed replica starts in the step of the removal,
+// so its first attempt belongs to the previous state of that partition.
+func (c *Checker) firstFailure(key failureKey) int64 {
+	since := c.now
+	if key.part == nil || key.part.is.Here {
+		return since
+	}
+	for other, f := range c.failing { // any order: a minimum
+		if other.kind == key.kind && other.part != nil && other.part.id == key.part.id {
+			since = min(since, f.since)
+		}
+	}
+	return since
 }
 
 // stillNeeded reports whether a failed job must be repeated, because nothing that caused it has changed.
