@@ -102,6 +102,11 @@ func (h *Host) findNumber(number uint64) (int, bool) {
 func (h *Host) lookUp(r *request, id stream.ID) (*queue, *replica.Replica, errcode.Code) {
 	if i, ok := r.group.find(id); ok {
 		if q := r.group.queues[i]; h.checkLeadership(q) && h.mayRead(&r.Subject, q.rep.Topic) {
+			if h.Withdrawn { // the metadata may never show the new leader
+				if _, code := h.replica.ReplicaFor(q.rep.Topic, id.Topic, id.Partition); code != errcode.None {
+					return nil, nil, code
+				}
+			}
 			return q, q.rep, errcode.None
 		}
 	}
