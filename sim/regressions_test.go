@@ -258,6 +258,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 80011080, "a transaction hangs because its verification is disabled, and holds back uploads"},
 		{scenario.Tier, 80012848, "the check of a removed replica fails twice"},
 		{scenario.Share, 80012904, "a withdrawn broker kept the share consumers of a loaded partition waiting"},
+		{scenario.Swarm, 80014761, "a cleanup job runs on a node that waits for a new disk"},
 	} {
 		t.Run(fmt.Sprint(c.profile, "-", c.seed), func(t *testing.T) {
 			t.Parallel()

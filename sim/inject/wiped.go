@@ -53,11 +53,19 @@ func spared(n *cluster.Node) bool {
 	return !slices.ContainsFunc(n.W.Nodes, func(o *cluster.Node) bool { return o.DiskBy > 0 || o.DirBy > 0 })
 }
 
+// wipe empties a directory of a stopped node. It first syncs what other programs have changed since the node stopped.
+func wipe(n *cluster.Node, path string) error {
+	if n.Disk.Pending() > 0 {
+		asAnotherProcess(n, n.Disk.Mount().SyncAll)
+	}
+	return n.Disk.Wipe(path)
+}
+
 func replaceDisk(n *cluster.Node) {
 	n.W.Quorum.DiskLost(n.Self())
 	n.Back, n.Wiped = nil, true
 	n.W.Restored(n, nil)
-	if err := n.Disk.Wipe(""); err != nil {
+	if err := wipe(n, ""); err != nil {
 		n.W.Fail(cluster.Crash, "wipe", err.Error())
 		return
 	}

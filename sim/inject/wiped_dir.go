@@ -84,7 +84,7 @@ func replaceDir(n *cluster.Node) {
 	n.Logs.DirLost(lost)
 	n.Logs.RootWiped(n.Disk.Root(1))
 	n.Back = nil // some of it may have lain there
-	if err := n.Disk.Wipe(strings.TrimSuffix(n.Disk.Root(1), "/")); err != nil {
+	if err := wipe(n, strings.TrimSuffix(n.Disk.Root(1), "/")); err != nil {
 		n.W.Fail(cluster.Crash, "wipe", err.Error())
 		return
 	}
