@@ -66,7 +66,7 @@ func TestDeposedCoordinatorReturnsTheStateOfItsLog(t *testing.T) {
 		Committed: []*oracle.Entry{{Next: 2, CommittedIn: 10}, {Next: 3, CommittedIn: 20}}}
 	c := &Checker{newest: img, logs: []*committedLog{{TrackedLog: log, ledTo: map[record.NodeID]record.Offset{1: 2}}}}
 	for start, want := range []bool{false, true} {
-		g := c.findRead(p, sentCall{contract.Call{Node: 1}, 30},
+		g := c.findRead(p, sentCall{Call: contract.Call{Node: 1}, event: 30},
 			func(_ *generation, v *stateVersion) bool { return v.start == int64(start) })
 		if (g != nil) != want {
 			t.Errorf("start offset %d is accepted: %t, want %t", start, g != nil, want)
