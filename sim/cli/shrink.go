@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"runtime"
@@ -35,7 +36,7 @@ batches, a shorter duration and constant network and disk latency. It keeps each
 which the same oracle (invariant check) still fails.
 
 The command prints the events of the minimal run and saves the run to a file. To repeat it, use
-"odradek sim --seed N --edit FILE".
+"odradek sim --seed N --edit FILE". Ctrl-C ends the search with the smallest run so far.
 
 The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not fail.`,
 		Example: `  odradek sim shrink --seed 2471 --profile brief
@@ -52,7 +53,7 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 				return UsageError{fmt.Errorf("--jobs must be at least 1 and --most must be positive; got --jobs %d "+
 					"and --most %s", f.jobs, f.most)}
 			}
-			return f.shrink(cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return f.shrink(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 
 		Annotations: cmdclass.Routine.Annotations(),
@@ -79,10 +80,12 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 }
 
 // shrink looks for the least run, tells it and writes it down.
-func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
+func (f *shrinkFlags) shrink(ctx context.Context, out, errOut io.Writer) error {
+	ctx, cancel := untilSignal(ctx)
+	defer cancel()
 	p := newProgress(errOut)
 	s := &shrink.Search{Config: sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox},
-		Jobs: f.jobs, Most: f.most, Told: p.update}
+		Jobs: f.jobs, Most: f.most, Told: p.update, Interrupted: func() bool { return ctx.Err() != nil }}
 	probe := s.Config // the shadow doubles the time of each try, so it is there only if it is what fails
 	probe.Options, probe.Shadow = scenario.Draw(f.seed, f.drawn.Of(f.seed)), true
 	s.Config.Shadow = cluster.OfShadow(sim.Run(probe).Oracle)

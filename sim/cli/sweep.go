@@ -81,9 +81,8 @@ func newSums(out, errOut io.Writer) *sums {
 // the collector begins several times in each, which takes up to a fifth of the time.
 const idleHeap = 96 << 20
 
-// runSeeds runs several seeds at once. Failing ones are told as they are found, with the command
-// that runs each again.
-func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sums {
+// untilSignal returns a context that ends when the user or the system asks the process to stop.
+func untilSignal(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx == nil {
 		ctx = context.Background()
 	}
@@ -93,6 +92,13 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sum
 	}
 	ctx, cancel := signal.NotifyContext(ctx, signals...)
 	context.AfterFunc(ctx, cancel) // a second signal ends the process
+	return ctx, cancel
+}
+
+// runSeeds runs several seeds at once. Failing ones are told as they are found, with the command
+// that runs each again.
+func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sums {
+	ctx, cancel := untilSignal(ctx)
 	defer cancel()
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400))

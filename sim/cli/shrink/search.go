@@ -16,6 +16,8 @@ type Search struct {
 	Jobs   int        // runs at once
 	Most   time.Duration
 	Told   func(least Size, left time.Duration) // hears how far it has come, again and again; nil: nobody asks
+	// Interrupted ends the search as Most does. It may be nil.
+	Interrupted func() bool
 
 	Whole sim.Result // as the seed fails
 	Least sim.Result // as it fails with Edit
@@ -53,7 +55,9 @@ func (s *Search) Run() bool {
 	return true
 }
 
-func (s *Search) over() bool { return time.Since(s.start) > s.Most }
+func (s *Search) over() bool {
+	return time.Since(s.start) > s.Most || s.Interrupted != nil && s.Interrupted()
+}
 
 // tell says how far the search has come.
 func (s *Search) tell() {

@@ -320,3 +320,13 @@ func TestPage(t *testing.T) {
 		}
 	}
 }
+
+func TestInterruptKeepsTheSmallestRunSoFar(t *testing.T) {
+	need.Slow(t)
+	reductions := 0
+	s := &Search{Config: small().Config, Jobs: 1, Most: time.Hour, run: onPaper,
+		taken: func(*scenario.Edit) { reductions++ }, Interrupted: func() bool { return reductions > 0 }}
+	if !s.Run() || !s.Cut || reductions != 1 || s.Least.Oracle != "needy" {
+		t.Errorf("cut=%t after %d reductions, with oracle %q", s.Cut, reductions, s.Least.Oracle)
+	}
+}
