@@ -71,7 +71,7 @@ func main() {
 	flag.StringVar(&f.only, "only", "", "plant only these bugs (comma-separated names)")
 	flag.StringVar(&f.class, "class", "", "plant only the bugs of this class: E, M, H or canary")
 	flag.IntVar(&f.sample, "sample", 0,
-		"plant the canary and this many bugs with a recorded seed; the selection changes with every commit to core")
+		"plant the canaries and this many bugs with a recorded seed; the selection changes with every commit to core")
 	flag.IntVar(&f.share, "share", 0, "measure which share of this many seeds detects each bug")
 	flag.IntVar(&f.seeds, "seeds", 0,
 		"number of seeds to search if a bug's recorded seed passes (default: the limit of the bug's class)")

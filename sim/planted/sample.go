@@ -18,7 +18,7 @@ func rotationSeed(root string) (uint64, error) {
 	return sum.Sum64(), nil
 }
 
-// sample returns the harmless canary bug, and n of the bugs that have a recorded seed. seed determines
+// sample returns the harmless canaries, and n of the bugs that have a recorded seed. seed determines
 // the selection. Over many commits, CI therefore notices if any of these bugs is no longer detected.
 func sample(bugs []bug, last []pageRow, n int, seed uint64) []bug {
 	var quick, canaries []bug

@@ -102,7 +102,6 @@ type leadership struct {
 	compared                        contract.TierDone // the result of the latest dry run
 	rewrites                        int64             // full uploads
 	purged                          int64             // the highest sequence that a purge has reached
-	reviewed                        bool              // a review may have lowered the log start
 	surplus                         int64             // the result of Checker.surplus after the latest full upload
 	compacted                       bool              // the surplus has changed since
 
@@ -117,6 +116,7 @@ type job struct {
 	id             contract.JobID
 	part           *partition // nil if the job belongs to no partition
 	started, ended int64
+	repeats        int     // see limitRepeats
 	claimed        bool    // tier.Store.Claimed when a check started
 	replica        Replica // the state of its partition when it started
 	done           contract.TierDone
@@ -342,7 +342,7 @@ func (c *Checker) onPartitionResult(j *job, p *partition) {
 	}
 	switch l.last[j.Kind] = *j; {
 	case j.Kind == contract.TierAudit:
-		l.verify, l.reviewed = false, l.reviewed || j.Review != nil
+		l.verify = false
 		if j.Review == nil && j.Accepted == nil && j.Pointer.Damaged+j.Pointer.Unknown == 0 && !p.lagging {
 			l.audits++
 		}

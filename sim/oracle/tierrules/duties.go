@@ -73,13 +73,14 @@ var duties = []duty{
 	}},
 	{"trim the first object", kinds(contract.TierTrim), leader, onOwnership, func(c *Checker, p *partition) need {
 		last, start := &p.lead.last[contract.TierTrim], p.storedStart()
-		return need{last.Offset < start && start < p.pointer.Oldest.End && p.pointer.Borrowed == 0, int64(last.id),
-			c.rewriteMs()}
+		return need{last.Offset < start && start < p.pointer.Oldest.End && p.pointer.Borrowed == 0,
+			int64(last.Offset), c.rewriteMs()}
 	}},
 	{"purge superseded objects", kinds(contract.TierPurge), leader, onOwnership, func(c *Checker, p *partition) need {
 		last, b := &p.lead.last[contract.TierPurge], c.img.Backup()
 		return need{p.pointer.Manifest != tier.Name{} && p.lead.purged < p.pointer.Sequence && !b.Forked() &&
-			(b.Number == 0 || b.Oldest != 0 && b.Oldest != last.Point), int64(last.id), 0}
+			(b.Number == 0 || b.Oldest != 0 && b.Oldest != last.Point),
+			last.Pointer.Sequence + last.Point, 0}
 	}},
 	{"sweep leftovers", kinds(contract.TierSweep), leader, onOwnership, func(c *Checker, p *partition) need {
 		audit, last := &p.lead.last[contract.TierAudit], &p.lead.last[contract.TierSweep]

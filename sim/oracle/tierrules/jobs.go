@@ -40,7 +40,7 @@ const (
 
 const maxWriters, segmentsPerUpload, chunkBytes, cacheFiles = 4, 8, 4 << 20, 1024
 
-// rule states when a kind of job is allowed. The table in duties.go states when it is due.
+// rule states when a kind of job is allowed. The table in duties.go states which outcomes are due.
 type rule struct {
 	operation string // the name under which the status reports its failures
 	class     class
@@ -156,10 +156,9 @@ func (c *Checker) mayExpire(j *job) {
 }
 
 func (c *Checker) mayTrim(j *job) {
-	l := &j.part.lead
-	c.require(j.Offset == j.Pointer.LogStart && (j.Offset > l.last[contract.TierTrim].Offset || l.reviewed) &&
-		j.Offset < j.Pointer.Oldest.End && j.Pointer.Borrowed == 0, j,
-		"the log start has moved into an object of the partition's own since the last trim")
+	c.require(j.Offset == j.Pointer.LogStart && j.Offset < j.Pointer.Oldest.End && j.Pointer.Borrowed == 0, j,
+		"the log starts in an object of the partition's own")
+	c.limitRepeats(j)
 }
 
 // protectsPoints reports whether a deletion spares all restore points that may have its partition.
@@ -170,10 +169,9 @@ func (c *Checker) protectsPoints(j *job) bool {
 }
 
 func (c *Checker) mayPurge(j *job) {
-	last := &j.part.lead.last[contract.TierPurge]
 	c.require(c.protectsPoints(j), j, "the oldest restore point limits deletion")
-	c.require(j.Pointer.Manifest != tier.Name{} && j.part.lead.purged <= j.Purged && j.Purged < j.Pointer.Sequence &&
-		(j.Point == 0 || j.Point != last.Point), j, "the manifest or the oldest point has changed since the last purge")
+	c.require(j.Pointer.Manifest != tier.Name{}, j, "the partition has a manifest")
+	c.limitRepeats(j)
 }
 
 func (c *Checker) maySweep(j *job) {
@@ -241,8 +239,8 @@ func (c *Checker) mayCopy(j *job) {
 func (c *Checker) mayLoadState(j *job) {
 	p := j.part
 	if j.All {
-		c.require(p.is.Leading && p.is.LogStart < p.is.LocalStart && p.lead.last[j.Kind].id == 0, j,
-			"a leader loads the epochs below its local log once")
+		c.require(p.is.Leading && p.is.LogStart < p.is.LocalStart, j, "the leader has records below its local log")
+		c.limitRepeats(j)
 		return
 	}
 	t, ok := c.img.TopicByID(p.id.Topic)

@@ -144,18 +144,6 @@ func (c *Checker) onVerified(resp *tiermsg.AlterTierResponse) {
 	}
 }
 
-func (c *Checker) mayCheck(j *job) {
-	o, period := &c.owner, c.validMs(deletes)
-	if c.either(c.coordinates) || !o.certainlyFirst && o.provenMs < 3*c.waitMs(deletes) {
-		period = min(c.watchMs(), 1000)
-	}
-	j.claimed = c.img.TierStore().Claimed
-	last, failedAt := c.last[j.Kind].started, c.deadlines.failedAt
-	recovers := o.suspect || failedAt != 0 && last < failedAt+2*c.cfg.BackoffMaxMs
-	c.require(!o.checked || recovers || c.now <= c.deadlines.ownedAt || c.now-last >= period, j,
-		"the coordinator and new owners watch the owner object at an interval, and others read it when needed")
-}
-
 func (c *Checker) mayOwn(j *job) {
 	o, store := &c.owner, c.img.TierStore()
 	if j.All {
