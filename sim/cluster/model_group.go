@@ -29,6 +29,7 @@ type groupReplica struct {
 
 	coordinator coordinator.Machine // its last coordinator
 	reported    int                 // the number of batches that this coordinator has reported as committed
+	refused     bool                // its log accepted no writes after the previous step
 }
 
 func (m *groupModel) replica(n *Node, id stream.ID) *groupReplica {
@@ -48,7 +49,6 @@ func (r *groupReplica) below(offset record.Offset) []record.Batch {
 func (m *groupModel) start(n *Node) {
 	cfg := n.Cfg
 	n.P.model.Groups = model.GroupState{Config: cfg, Reach: n.W.Reach,
-		ClockJumped: n.W.Opt.Groups.WallSpeed > 1 && n.W.Now-n.P.started > Second/2,
 		Intervals: func(img *image.Image, groupType, group string) (sessionMs, heartbeatMs int32) {
 			switch groupType {
 			case "share":
@@ -66,6 +66,9 @@ func (m *groupModel) start(n *Node) {
 			s, here := n.P.Core.logState(stream.ID{Topic: t.ID, Partition: partition})
 			return here && s.Leading && !s.Failed
 		}}
+	if n.W.Opt.Groups.WallSpeed > 1 && n.W.Now-n.P.started > Second/2 {
+		n.P.model.Groups.ClockJumpedAt = int64(n.W.Now / Millisecond)
+	}
 }
 
 // step runs after each event of a core.
@@ -108,6 +111,8 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 	log := model.GroupLog{Partition: r.id.Partition, Coordinator: machine.(model.ClassicObserver),
 		Older: batches[:older], Written: batches[older:], Committed: s.HighWatermark, Damaged: s.Damaged,
 		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id), KeepsOrphans: loaded && n.P.Core.Upkeep().DeletionsPaused}
+	acceptedBefore := loaded || !r.refused || n.lastStep().Event.Kind == contract.EvSpace
+	r.refused = log.Refuses
 	if t, ok := img.TopicByID(r.id.Topic); ok && log.Refuses {
 		p := t.Partitions[r.id.Partition]
 		d, low := n.P.settledDir(r.id), n.lastStep().Causes.LowSpace
@@ -116,6 +121,9 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 		}
 		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) ||
 			n.W.Exempt(low != 0, mark.ExemptFullDir)
+		if acceptedBefore && low != 0 && len(log.Written) > 0 { // these batches have used the last free space
+			log.Refuses = false
+		}
 	}
 	return log
 }

@@ -245,6 +245,8 @@ const (
 	ExemptRemovedEvidence
 	ExemptCloneTime
 	ExemptReturnedLog
+	ExemptRemovedTieredLog
+	ExemptUndoneMove
 	Kinds
 )
 
@@ -477,6 +479,9 @@ var Names = [Kinds]string{
 	ExemptRemovedEvidence: "exemption from I1: a log has removed records after a rollback or a replacement",
 	ExemptReturnedLog:     "exemption from I1: a clone or a lost log has written again after a resume",
 	ExemptCloneTime:       "exemption from I4: completeThrough comes from a clone",
+
+	ExemptRemovedTieredLog: "exemption from stop: a removed tiered replica has no recovery point",
+	ExemptUndoneMove:       "exemption from healing: the replacement of a dead broker undoes an earlier move",
 
 	ExemptFullDir:           "exemption from model: the request's log directory has little free space",
 	ExemptFullReplica:       "exemption from model, demotion and precondition: a broker reports a full log directory",

@@ -10,6 +10,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 )
 
 var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
@@ -69,8 +70,8 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID)
 // only for a comparison with the object store, and has no recovery point.
 func (l *Logs) awaitsRemoval(id stream.ID, img *image.Image) bool {
 	t, exists := img.TopicByID(id.Topic)
-	return exists && img.TierPointer(id.Topic, id.Partition).Tiered &&
-		!slices.Contains(t.Partitions[id.Partition].Replicas, l.node.ID)
+	return l.exempt(exists && img.TierPointer(id.Topic, id.Partition).Tiered &&
+		!slices.Contains(t.Partitions[id.Partition].Replicas, l.node.ID), mark.ExemptRemovedTieredLog)
 }
 
 // hasDirectory reports whether a partition's directory is on the disk.

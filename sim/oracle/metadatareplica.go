@@ -27,8 +27,10 @@ type MetadataReplica struct {
 	RejoinedIn record.Epoch
 	Forked     record.NodeID // the node that has started a second cluster, or 0
 
-	Untracked  bool // a sole controller has created a dynamic quorum, although Voters is static
-	Downgraded bool // a leader has disabled tiered storage or mirrors, whose records every node must then delete
+	Untracked bool // a sole controller has created a dynamic quorum, although Voters is static
+	// DowngradeEnd is the end of the last batch that has disabled tiered storage or mirrors, or 0. Every node must
+	// delete the records below it.
+	DowngradeEnd record.Offset
 }
 
 const notRejoined record.Epoch = math.MaxInt32
@@ -57,7 +59,7 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 	n := q.node(id)
 	r := MetadataReplica{Voters: q.votersOf(n), Directory: n.directory, End: q.EndOf(id), LastEpoch: record.NoEpoch,
 		Replaced: q.IsReplaced(id), RejoinedIn: q.replaced[id], Forked: q.Forked,
-		Untracked: q.untracked, Downgraded: q.downgraded}
+		Untracked: q.untracked, DowngradeEnd: q.downgradeEnd}
 	if k := len(n.batches); k > 0 {
 		r.LastEpoch = n.batches[k-1].Epoch
 	}
@@ -108,6 +110,8 @@ func (q *Quorum) trackFeatures(b *record.Batch) {
 	}
 	for records := b.Records(nil, nil); records.Next(); {
 		r, _, _ := image.ParseRecord(records.Record.Value) // nil if it is invalid
-		q.downgraded = q.downgraded || image.EndsOwnRecords(r)
+		if image.EndsOwnRecords(r) {
+			q.downgradeEnd = max(q.downgradeEnd, b.NextOffset())
+		}
 	}
 }

@@ -33,7 +33,8 @@ type Quorum struct {
 	replaced    map[record.NodeID]record.Epoch // see MetadataReplica.RejoinedIn
 	dynamic     *voterHistory                  // nil if the voters never change
 
-	untracked, downgraded bool // see MetadataReplica
+	untracked    bool // see MetadataReplica
+	downgradeEnd record.Offset
 }
 
 // quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.

@@ -30,7 +30,8 @@ func (c *Checker) votersUntracked() bool {
 	return oracle.Exempt(c.run, c.replica().Untracked, mark.ExemptUntrackedVoters)
 }
 
-// downgraded reports whether a disabled feature can explain an early snapshot or its early deletion. Call it last.
-func (c *Checker) downgraded() bool {
-	return oracle.Exempt(c.run, c.replica().Downgraded, mark.ExemptDowngrade)
+// precedesDowngrade reports whether a snapshot with this end offset may have the records of a disabled feature, so
+// that it is replaced early. Call it last.
+func (c *Checker) precedesDowngrade(end record.Offset) bool {
+	return oracle.Exempt(c.run, end < c.replica().DowngradeEnd, mark.ExemptDowngrade)
 }

@@ -203,8 +203,14 @@ func (c *Checker) checkNewSnapshot(w snapshot, file []byte) {
 	if w.fetched {
 		return
 	}
+	var previous record.Offset
+	for i := range s.kept {
+		if !s.kept[i].doubtful {
+			previous = s.kept[i].End
+		}
+	}
 	if s.bytesIn(record.NoOffset, c.is.HighWatermark) < limits.SnapshotBytes &&
-		!c.config.Limits.Chooses(limit.EarlySnapshot, int64(w.End-1)) && !c.downgraded() {
+		!c.config.Limits.Chooses(limit.EarlySnapshot, int64(w.End-1)) && !c.precedesDowngrade(previous) {
 		if s.byTime++; limits.SnapshotMs <= 0 || s.byTime > int64((c.now-c.life.readyAt)/millis(limits.SnapshotMs)) {
 			c.fail("writes the metadata snapshot at offset %d before its size limit or interval", w.End)
 		}
@@ -244,7 +250,7 @@ func (c *Checker) checkDeletion(slot contract.Slot) {
 	case k.heldUntil > c.now:
 		c.fail("deletes the metadata snapshot at offset %d while another node downloads it", k.End)
 	case k.doubtful && len(s.kept) > 1:
-	case i == len(s.kept)-1 || !c.exceedsRetention(k, s.logBytes()) && !c.downgraded():
+	case i == len(s.kept)-1 || !c.exceedsRetention(k, s.logBytes()) && !c.precedesDowngrade(k.End):
 		c.fail("deletes the metadata snapshot at offset %d, which its retention limits cover", k.End)
 	}
 	for !s.kept[i].doubtful && i+1 < len(s.kept) && len(s.segments) > 1 && s.segments[1].base <= s.kept[i+1].End {

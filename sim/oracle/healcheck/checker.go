@@ -10,6 +10,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -124,6 +125,7 @@ func (c *Checker) Committed(img *image.Image) {
 			id, target := stream.ID{Topic: t.ID, Partition: int32(i)}, t.Partitions[i].Target()
 			inTarget := func(broker record.NodeID) bool { return slices.Contains(target, broker) }
 			if len(offline(img, target)) < len(offline(img, old.Partitions[i].Target())) {
+				oracle.Exempt(c.run, slices.ContainsFunc(c.left[id], inTarget), mark.ExemptUndoneMove)
 				delete(c.left, id) // replacing a dead broker may undo a move that was planned while it was online
 			}
 			if slices.ContainsFunc(c.left[id], inTarget) {

@@ -82,3 +82,9 @@ func (d *Decision) isOutdated(topic string, index int32) bool {
 	return oracle.Exempt(d.Run, slices.Contains(d.Outdated, stream.ID{Topic: t.ID, Partition: index}),
 		mark.ExemptReplacedDisk)
 }
+
+// jumpDelays reports whether the wall clock has jumped within the last period. Such a jump does not count toward the
+// age of state that expires after that period.
+func (s *GroupState) jumpDelays(periodMs int64) bool {
+	return s.ClockJumpedAt != 0 && s.step.Now-s.ClockJumpedAt <= periodMs
+}

@@ -29,8 +29,8 @@ type GroupState struct {
 	// Loading reports whether the broker leads a partition that it does not serve yet.
 	Loading func(img *image.Image, partition int32) bool
 	Reach   func(mark.Mark)
-	// ClockJumped is set if the wall clock may have jumped by a minute. Odradek then delays the expiry of offsets.
-	ClockJumped bool
+	// ClockJumpedAt is when the wall clock may last have jumped by a minute, or 0.
+	ClockJumpedAt int64
 	// Conn is the connection of the next request that Broker.Request receives.
 	Conn contract.ConnID
 
@@ -106,7 +106,9 @@ func (b *Broker) StepGroups(step *GroupStep) error {
 		return nil
 	}
 	offset := step.Wall - step.Now
-	s.ClockJumped = s.ClockJumped || s.clockOffset != 0 && offset-s.clockOffset >= 59_000
+	if s.clockOffset != 0 && max(offset-s.clockOffset, s.clockOffset-offset) >= 59_000 {
+		s.ClockJumpedAt = step.Now
+	}
 	s.step, s.clockOffset = *step, offset
 	s.follow(step.Logs)
 	if r := step.Event.Request; step.Event.Kind == contract.EvRequest && groupSpec(kmsg.Key(r.Key)).expect != nil {

@@ -373,7 +373,7 @@ func (c *groupCoordinator) audit() {
 			switch {
 			case !c.removable(g, o) || o.topicID.IsZero() && !o.inherited || g.hasPending(o.groupPartition):
 				o.dueSince = 0
-			case c.ClockJumped && !c.orphaned(o):
+			case c.jumpDelays(c.Config.Groups.RetentionMs) && !c.orphaned(o):
 				o.dueSince = 0
 				c.Reach(mark.ExemptClockJump)
 			case o.dueSince == 0:

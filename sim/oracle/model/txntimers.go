@@ -215,7 +215,7 @@ func (b *Broker) auditTxns(step *CoordinatorStep) (err error) {
 					what = "completion"
 				}
 			case b.Groups.step.Wall-v.LastUpdateTimestamp >= settings.ExpirationMs &&
-				!b.Logs.exempt(b.Groups.ClockJumped, mark.ExemptClockJump):
+				!b.Logs.exempt(b.Groups.jumpDelays(settings.ExpirationMs), mark.ExemptClockJump):
 				what, period = "expiry", period+settings.ExpiryCheckMs
 			}
 			if duty := (txnDuty{term, r.offset}); what != "" {

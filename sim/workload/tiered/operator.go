@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/core/tier/tiermsg"
 	"odradek/disk/object"
 	"odradek/sim/cluster"
@@ -286,12 +287,24 @@ func (r *run) withinOfElection(s *script, l *tiercheck.Log, limit cluster.Time, 
 	return ok
 }
 
-// mayHaveHangingTxn reports whether a prober can have opened a transaction that no coordinator knows. Uploads then wait
-// for its end forever.
-func (r *run) mayHaveHangingTxn(topic string) bool {
+// hasHangingTxn reports whether a partition has an open transaction that a prober can have begun without a coordinator.
+// Uploads then wait for its end forever.
+func (r *run) hasHangingTxn(topic string, partition int32) bool {
 	skipsVerification := func(n *cluster.Node) bool { return n.Cfg != nil && !n.Cfg.VerifiesTransactions }
-	return r.w.Exempt(topic == cluster.ProbedLogTopic && slices.ContainsFunc(r.w.Nodes, skipsVerification),
-		mark.ExemptUnverifiedTxn)
+	t, exists := r.check.Image.Topic(topic)
+	leader, state, led := r.w.Leads(topic, partition)
+	if !exists || !led || topic != cluster.ProbedLogTopic || !slices.ContainsFunc(r.w.Nodes, skipsVerification) {
+		return false
+	}
+	open, log := map[record.ProducerID]bool{}, r.w.Tracker.Log(stream.ID{Topic: t.ID, Partition: partition}, topic)
+	for _, b := range log.Replica(leader.Self(), state.LogEnd) {
+		if b.Control() {
+			delete(open, b.ProducerID)
+		} else if b.Attributes&record.AttrTransactional != 0 {
+			open[b.ProducerID] = true
+		}
+	}
+	return r.w.Exempt(len(open) > 0, mark.ExemptUnverifiedTxn)
 }
 
 // awaitUploadsAndCleanup waits until everything is uploaded, and until audits and deletions have left no orphaned
@@ -302,7 +315,7 @@ func (r *run) awaitUploadsAndCleanup(s *script) {
 	done := func(resp *tiermsg.ManageTierResponse) bool {
 		return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {
 			last = p
-			return p.Auditing || p.PendingBytes > 0 && !r.opt.Lossy() && !r.mayHaveHangingTxn(p.Topic) ||
+			return p.Auditing || p.PendingBytes > 0 && !r.opt.Lossy() && !r.hasHangingTxn(p.Topic, p.Partition) ||
 				p.BorrowedBytes > 0 && p.DamagedOffsets == 0
 		})
 	}
