@@ -183,15 +183,6 @@ func (n *Node) LosePower() {
 	n.W.ClientHooks.OnPowerLoss()
 }
 
-// WallLag returns how far the node's wall clock is behind the fastest one in the cluster.
-func (n *Node) WallLag() Time {
-	latest := n.wall()
-	for _, other := range n.W.Nodes {
-		latest = max(latest, other.wall())
-	}
-	return Time(latest-n.wall()) * Millisecond
-}
-
 // Wall returns the time on the node's wall clock.
 func (n *Node) Wall() record.UnixMillis { return n.wall() }
 

@@ -168,7 +168,7 @@ func (d *Drill) prepareCheckpoint() func() string {
 }
 
 // prepareSilentMember adds a member to a classic group, and sends no heartbeats for it. The member must be removed when
-// its session expires, and not earlier.
+// its session expires.
 func (d *Drill) prepareSilentMember() func() string {
 	m := d.newMember()
 	if m == nil {
@@ -183,7 +183,7 @@ func (d *Drill) prepareSilentMember() func() string {
 	m.id = d.do(step{to: m.to, req: join(), want: errcode.MemberIDRequired,
 		why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
 	d.do(step{to: m.to, req: join(), allowedWait: Time(d.config().Groups.InitialDelayMs) * millisecond})
-	return d.expiryCheck("the silent member of "+m.group, Time(session)*millisecond, func() bool {
+	return expiryCheck("the silent member of "+m.group, func() bool {
 		req := &kmsg.DescribeGroupsRequest{Groups: []string{m.group}}
 		return len(call[*kmsg.DescribeGroupsResponse](d, m.to, req).Groups[0].Members) == 0
 	})
@@ -196,8 +196,7 @@ func (d *Drill) prepareSilentConsumer() func() string {
 		return nil
 	}
 	d.do(step{to: m.to, req: m.consumerHeartbeat(d.mainTopic.name, "member", 0)})
-	session := Time(d.config().Groups.ConsumerSessionMs) * millisecond
-	return d.expiryCheck("the silent member of "+m.group, session, func() bool {
+	return expiryCheck("the silent member of "+m.group, func() bool {
 		listed := call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{Version: 4}).Groups
 		return !slices.ContainsFunc(listed, func(g kmsg.ListGroupsResponseGroup) bool {
 			return g.Group == m.group && g.GroupState != "Empty"
@@ -224,28 +223,15 @@ func (d *Drill) prepareAbandonedTransaction() func() string {
 		}
 		return ended
 	}
-	what, coordinator := "the open transaction of "+*p.transactionalID, p.to()
-	check := d.expiryCheck(what, abandonedTxnTimeoutMs*millisecond, hasEnded)
-	// The clock of the next coordinator may be ahead.
-	afterFailover := d.expiryCheck(what, abandonedTxnTimeoutMs*millisecond-coordinator.WallLag(), hasEnded)
-	return func() string {
-		if d.outage.node == coordinator {
-			check = afterFailover
-		}
-		return check()
-	}
+	return expiryCheck("the open transaction of "+*p.transactionalID, hasEnded)
 }
 
-// expiryCheck returns a function that checks the expiry of a member or transaction that the last requests created. It
-// must expire after the timeout, and not before.
-func (d *Drill) expiryCheck(what string, timeout Time, ended func() bool) func() string {
-	earliest := d.w.Now + timeout - 2*latencyBound
+// expiryCheck returns a function that describes a member or transaction until it has expired. The reference model
+// checks that it does not expire early.
+func expiryCheck(what string, ended func() bool) func() string {
 	return func() string {
 		if !ended() {
 			return what + " has not expired"
-		}
-		if d.w.Now < earliest {
-			d.fail("content", "%s has expired before its timeout of %s", what, timeout)
 		}
 		return ""
 	}

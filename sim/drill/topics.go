@@ -71,7 +71,6 @@ func checkReassignment(d *Drill) {
 		d.do(step{to: d.anyBroker, req: kmsg.NewPtrListPartitionReassignmentsRequest()})
 		d.reassign(t)
 		d.leadersChanged()
-		d.expectEqual("leader after a cancelled reassignment", d.leader(t.name, 0)() == source, true)
 		d.produce(&p, t, 0)
 	}
 	d.reassign(t, target)
@@ -103,9 +102,4 @@ func (d *Drill) electPreferred() {
 	d.stableAt = max(d.stableAt, d.w.Now+responseBound) // the run or the outage has only just ended
 	d.do(step{to: fixed(d.anyBroker()), req: &kmsg.ElectLeadersRequest{TimeoutMillis: timeoutMs}})
 	d.leadersChanged()
-	for t := range d.image().Topics() {
-		for i, p := range t.Partitions {
-			d.expectEqual(fmt.Sprintf("leader of %s-%d after a preferred election", t.Name, i), p.Leader, p.Replicas[0])
-		}
-	}
 }

@@ -119,7 +119,9 @@ func (l *Logs) Observe(s *Step) {
 	l.advance(s.Wall)
 	l.noteLoaded(s.Event)
 	l.observeEvent(s)
-	l.checkHandovers(s)
+	if s.Event.Kind == contract.EvBoot {
+		l.dirs = s.Event.Boot.Dirs
+	}
 	l.noteCompactions(s.Effects.Jobs)
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]

@@ -16,26 +16,6 @@ import (
 // This file checks moves between the log directories of a node (oracle M6) and repairs of corrupt ranges (M7). As
 // always, oracles S1 and S5 check that recovery finds all durable data, in one directory.
 
-// checkHandovers verifies that a copy takes over only once the committed metadata names its log directory. Otherwise
-// the loss of that directory would look like a partition that has not been created yet.
-func (l *Logs) checkHandovers(s *Step) {
-	if s.Event.Kind == contract.EvBoot {
-		l.dirs = s.Event.Boot.Dirs
-	}
-	for i := range s.Effects.Disk {
-		op := &s.Effects.Disk[i]
-		if op.Kind != contract.DiskMove {
-			continue
-		}
-		p := partitionIn(s.image(), op.Stream)
-		if to := l.dirs[op.Move.Dir].ID; p == nil || p.DirectoryOf(s.Node) != to {
-			l.fail("M6", "%s-%d: %s switched to its copy of the replica in log directory %s before the controller "+
-				"had assigned the replica to that directory; partition state: %+v", op.Move.Topic,
-				op.Stream.Partition, l.node.Name, to, p)
-		}
-	}
-}
-
 // HandedOver verifies that the new directory has the same bytes as the old one, and that all of them are durable.
 func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	o, disk := l.log(m.Stream), l.node.Disk

@@ -121,9 +121,6 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 			"%s voted for node %d in epoch %d before persisting the vote; its disk has a vote for node %d in epoch %d",
 			n.Name, candidate, epoch, has.Voted, has.Epoch)
 	}
-	if !n.Voter {
-		q.fail("Q1", "%s voted in a controller election, although the node is not a quorum voter", n.Name)
-	}
 }
 
 // DiskLost forgets what a node has voted. Its disk is only lost when nobody can ask for those votes

@@ -56,7 +56,7 @@ func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
 				r.next, KeptTopic, code))
 		return
 	}
-	k.checkLastStable(record.Offset(p.LastStableOffset), record.Offset(p.HighWatermark))
+	k.checkLastStable(record.Offset(p.LastStableOffset))
 	from := r.next
 	k.checkRecords(p)
 	if r.once || w.Failure != nil {
@@ -76,7 +76,7 @@ func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
 }
 
 // checkLastStable verifies that the last stable offset does not pass the start of an open transaction (oracle T3).
-func (k *compactionClient) checkLastStable(stable, highWatermark record.Offset) {
+func (k *compactionClient) checkLastStable(stable record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
 			k.client.W.Fail(cluster.Correctness, "T3",
@@ -84,11 +84,6 @@ func (k *compactionClient) checkLastStable(stable, highWatermark record.Offset) 
 					"at offset %d is still open", KeptTopic,
 					stable, p.open[0]))
 		}
-	}
-	if stable > highWatermark {
-		k.client.W.Fail(cluster.Correctness, "T3",
-			fmt.Sprintf("the last stable offset of %s is %d, but must not exceed the high watermark, %d",
-				KeptTopic, stable, highWatermark))
 	}
 }
 

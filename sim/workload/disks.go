@@ -1,12 +1,10 @@
 package workload
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
@@ -59,16 +57,7 @@ func (s *logDirMover) Poll(now Time) kmsg.Request {
 	return req
 }
 
-func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
+// Answered ignores the results, which the reference model checks.
+func (s *logDirMover) Answered(kmsg.Request, kmsg.Response) {
 	s.busy, s.done = false, s.rng.IntN(2) == 0
-	for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
-		for _, p := range t.Partitions {
-			switch code := errcode.Code(p.ErrorCode); code {
-			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
-			default:
-				s.driver.Fail(cluster.Correctness, "M6", fmt.Sprintf("AlterReplicaLogDirs for topic %s returned the "+
-					"unexpected error %v", t.Topic, code))
-			}
-		}
-	}
 }

@@ -109,6 +109,8 @@ func (c *Checker) checkFetch(f *heldFetch, resp *api.FetchResponse) string {
 	if resp.Err != errcode.None || len(resp.Partitions) != 1 || got.TopicID != stream.MetadataTopic ||
 		got.Partition != 0 || !resp.ByID || resp.SessionID != 0 || got.Redirects || got.Aborted != nil {
 		return "the response must have only the result for the metadata log"
+	} else if got.Err == errcode.None && got.CurrentEpoch != f.asked.CurrentEpoch {
+		return "a leader serves only its own epoch"
 	} else if f.reading { // the other fields are from an earlier step
 		located := c.step.Event.Located
 		return unless(located != nil && got.Err == located.Partitions[0].Err, "the read had another result")

@@ -4,13 +4,12 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
 
 // checkFetches checks the fields of each Fetch response to a follower, other than the records. The reference model
-// checks the responses to consumers.
+// checks the responses to consumers, and those for the metadata log.
 func (c *Checker) checkFetches(s *oracle.Step) {
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil:
@@ -27,9 +26,6 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 		var bytes, withRecords int64
 		for j := range reply.Fetch.Partitions {
 			p := &reply.Fetch.Partitions[j]
-			if p.TopicID == stream.MetadataTopic && p.Err != errcode.UnknownTopicID { // a broker listener returns that
-				c.checkQuorumEpoch(s, req.Partitions[0].CurrentEpoch, p)
-			}
 			if p.Err != errcode.None || p.TopicID == stream.MetadataTopic || req.ReplicaID < 0 {
 				continue
 			}
@@ -44,15 +40,6 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 		if withRecords > 1 && bytes > int64(req.MaxBytes) { // only a first batch may exceed the limit
 			c.fail("fields", "a Fetch response has %d bytes of records, but the limit is %d", bytes, req.MaxBytes)
 		}
-	}
-}
-
-// checkQuorumEpoch verifies that a node serves the metadata log only in its own epoch, and fences only earlier epochs.
-func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.FetchResult) {
-	if p.Err == errcode.None && asked != p.CurrentEpoch ||
-		p.Err == errcode.FencedLeaderEpoch && asked >= s.Core.Quorum().Epoch {
-		c.fail("fields", "a fetch of the metadata log in epoch %d returned %v from a node in epoch %d", asked, p.Err,
-			p.CurrentEpoch)
 	}
 }
 

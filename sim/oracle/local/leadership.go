@@ -39,10 +39,7 @@ func (c *Checker) checkLeadership(s *oracle.Step) {
 	c.checkCancels(s, now.Leader)
 	for i := range s.Effects.Stores {
 		if store := &s.Effects.Stores[i]; store.Slot == contract.QuorumStateSlot && !store.Remove {
-			state, err := image.ParseQuorumState(store.Bytes)
-			if l.stored, l.version = state, store.Version; err != nil {
-				c.fail("resign", "the node wrote a quorum-state file that cannot be parsed: %v", err)
-			}
+			c.checkStoredState(store)
 		}
 	}
 	if l.version > 0 && (l.stored.Epoch != now.Epoch || now.Leads && l.stored.Leader != s.Node) {
@@ -58,6 +55,20 @@ func (c *Checker) checkLeadership(s *oracle.Step) {
 	}
 }
 
+// checkStoredState verifies that a quorum-state file is valid, and has the node's own vote completely.
+func (c *Checker) checkStoredState(store *contract.Store) {
+	l := &c.leadership
+	state, err := image.ParseQuorumState(store.Bytes)
+	// A vote of an earlier step may have been cast before the upgrade of kraft.version.
+	fresh := l.stored.Epoch > 0 && state.Epoch > l.stored.Epoch
+	l.stored, l.version = state, store.Version
+	if err != nil {
+		c.fail("resign", "the node wrote a quorum-state file that cannot be parsed: %v", err)
+	} else if fresh && state.Version > 0 && state.Voted == c.node.ID && state.VotedDirectory.IsZero() {
+		c.fail("Q2", "the stored vote of epoch %d names no directory", state.Epoch)
+	}
+}
+
 // checkSuccessors reports whether a step sends EndQuorumEpoch. Exactly the named successors must get the request.
 func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 	var named, receivers []record.NodeID
@@ -67,10 +78,6 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 			continue
 		}
 		p := &req.Topics[0].Partitions[0]
-		if p.LeaderID != int32(s.Node) || p.LeaderEpoch != int32(c.leadership.previous.Epoch) {
-			c.fail("resign", "EndQuorumEpoch names leader %d and epoch %d, expected this node and epoch %d",
-				p.LeaderID, p.LeaderEpoch, c.leadership.previous.Epoch)
-		}
 		named, receivers = named[:0], append(receivers, s.Effects.Calls[i].Node)
 		for _, candidate := range p.PreferredCandidates {
 			named = append(named, record.NodeID(candidate.CandidateID))

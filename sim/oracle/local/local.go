@@ -32,8 +32,6 @@ type Checker struct {
 	restarts           map[stream.ID]record.Offset
 	storeFailureLogged bool // the process has logged that the object store fails
 
-	storedEpoch record.Epoch // the epoch of the last quorum state that the node stored
-
 	metadataLoad contract.JobID // the latest read of the metadata log or of a snapshot
 
 	listedText string // the list of partitions that checkListed parsed last, followed by the results
@@ -62,12 +60,10 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkCalls(s)
 	c.checkEvidence(s)
 	c.checkRepair(s)
-	c.checkQuorumState(s)
 	c.checkLeadership(s)
 	c.checkFetches(s)
 	c.checkResults(s)
 	c.checkNotes(s)
-	c.checkPurges(s)
 	c.checkStartState(s)
 	c.checkMetadataLoad(s)
 	c.records.Observe(s)

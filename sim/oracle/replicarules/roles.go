@@ -106,6 +106,7 @@ func (c *Checker) checkDiskOp(r *replica, op *contract.DiskOp) {
 	case contract.DiskMove:
 		c.require(r, losing(futureReplica), r.assignment == 0,
 			"it replaces the log only after the controller has confirmed its directory")
+		// Otherwise the loss of that directory would look like a partition that has not been created yet.
 		c.require(r, losing(futureReplica), r.view().DirectoryOf(c.node.ID) == c.boot.Dirs[op.Move.Dir].ID ||
 			c.image.Feature(image.MetadataVersion) < image.MetadataVersionDirectories,
 			"it replaces the log only if the metadata names its directory")

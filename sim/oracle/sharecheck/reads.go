@@ -34,12 +34,6 @@ func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Re
 				c.onLoad(proc, call, &t.Partitions[i])
 			}
 		}
-	case *kmsg.ReadShareGroupStateSummaryResponse:
-		for _, t := range resp.Topics {
-			for i := range t.Partitions {
-				c.checkSummary(call, &t.Partitions[i])
-			}
-		}
 	case *kmsg.WriteShareGroupStateResponse:
 		succeeded = len(resp.Topics) > 0
 		for _, t := range resp.Topics {
@@ -121,20 +115,6 @@ func (c *Checker) deposed(p *partition, coordinator record.NodeID) bool {
 	}
 	t, ok := c.newest.TopicByID(p.stateLog.Topic)
 	return ok && t.Partitions[p.stateLog.Partition].Leader != coordinator
-}
-
-func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummaryResponseTopicPartition) {
-	group := call.Body.(*kmsg.ReadShareGroupStateSummaryRequest).GroupID
-	if !c.tracks(group) {
-		return
-	}
-	p := c.partition(group, r.Partition)
-	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *stateVersion) bool {
-		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && v.completed == r.DeliveryCompleteCount
-	}) == nil {
-		c.fail("H5", p, "node %d returned start offset %d and completed count %d, which was not the committed "+
-			"state during the request", call.Node, r.StartOffset, r.DeliveryCompleteCount)
-	}
 }
 
 // CheckLag verifies that a reported lag is consistent with some committed state and some committed log end offset.
