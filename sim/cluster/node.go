@@ -44,7 +44,6 @@ type Node struct {
 	PausedUntil Time            // the process does nothing before
 	catchUp     *oracle.CatchUp // of the process
 	Logs        *oracle.Logs
-	session     Time                 // after which the controller gives it up
 	ended       bool                 // it has stopped in order at the end of the run
 	DiskBy      Time                 // until then it waits for an empty disk; 0: it does not
 	Wiped       bool                 // it has had an empty disk
@@ -155,7 +154,6 @@ func newNode(w *World, id int32) *Node {
 		Misread: map[string]int{}, compacted: map[stream.ID]bool{}, Skew: record.UnixMillis(w.Opt.Nodes[id].SkewMs),
 		disks: w.Source(scenario.ForDisk + scenario.Purpose(id)), RNG: w.Source(scenario.ForNode +
 			scenario.Purpose(id)), ids: scenario.Source(w.Opt.Seed, scenario.ForIDs+scenario.Purpose(id))}
-	n.session = w.Opt.Session()
 	n.Logs = oracle.NewLogs(findings{w}, n.oracleView(), len(w.Opt.Nodes), w.Opt.Rules(), findings{w}, w.Codec)
 	n.HookDisk()
 	return n

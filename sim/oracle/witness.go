@@ -36,8 +36,9 @@ type observedLog struct {
 }
 
 type seenProducer struct {
-	sequence
-	at contract.Instant
+	epoch int16
+	next  int32 // the next sequence number
+	at    contract.Instant
 }
 
 // leadership is one leader epoch of a partition.
@@ -155,7 +156,7 @@ func (w *Witness) observeDiskOp(s *Replayed, op *contract.DiskOp) {
 			b.BaseSequence, was.next)
 	}
 	next := record.AddSequence(b.LastSequence(), 1)
-	l.producers[b.ProducerID] = seenProducer{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
+	l.producers[b.ProducerID] = seenProducer{b.ProducerEpoch, next, s.Now}
 }
 
 // recordLeadership records the first batch that a leader is seen to append in its epoch.
@@ -234,12 +235,4 @@ func sortedKeysBy[K comparable, V any](m map[K]V, compare func(a, b K) int) (key
 	}
 	slices.SortFunc(keys, compare)
 	return keys
-}
-
-// sequence is the latest state of a producer.
-type sequence struct {
-	epoch int16
-	next  int32
-	last  record.Offset
-	open  bool // it has an open transaction, so it cannot expire
 }

@@ -98,8 +98,7 @@ type Node struct {
 type Run struct {
 	Head        recording.Head // header of its first available chunk
 	From, To    time.Time
-	Events, Ran int // numbers of recorded and of replayed events
-	Stops       []*Happening
+	Events, Ran int  // numbers of recorded and of replayed events
 	Differs     bool // a decision differed in the replay
 
 	node    *Node

@@ -7,7 +7,6 @@ type Time = clock.Time
 
 // Units of Time.
 const (
-	Microsecond = clock.Microsecond
 	Millisecond = clock.Millisecond
 	Second      = clock.Second
 )
