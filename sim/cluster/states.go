@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/oracle"
 )
 
 // Pair is a state transition of a replica or a controller that a run has seen.
@@ -41,15 +42,10 @@ func (n *Node) halts() bool {
 // node has no such replica.
 func (n *Node) stateOf(id stream.ID) string {
 	s, here := n.P.Core.Look(id)
-	img := n.P.View.Image
-	if !here || img == nil {
+	p := oracle.PartitionIn(n.P.View.Image, id)
+	if !here || p == nil {
 		return ""
 	}
-	t, ok := img.TopicByID(id.Topic)
-	if !ok || int(id.Partition) >= len(t.Partitions) {
-		return ""
-	}
-	p := t.Partitions[id.Partition]
 	tail := ""
 	if s.HighWatermark < s.LogEnd {
 		tail = ", with a tail"

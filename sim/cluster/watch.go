@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/config"
 	"odradek/core/contract"
@@ -35,12 +36,7 @@ func (n *Node) checkReadable(note *contract.Note) {
 }
 
 func (n *Node) anyDirFailed() bool {
-	for _, d := range n.P.Dirs {
-		if d.Lost || d.Dir.Err() != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost || d.Dir.Err() != nil })
 }
 
 // trackCompaction records the log cleaner's progress, and sets a coverage mark when a coordinator loads a compacted

@@ -12,6 +12,7 @@ import (
 	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
 
@@ -103,10 +104,8 @@ func (w *Injector) triggerOnLeaderChanges(n *cluster.Node, was, now *image.Image
 }
 
 func leaderOf(n *cluster.Node, id stream.ID) record.NodeID {
-	if img := n.P.View.Image; img != nil {
-		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
-			return t.Partitions[id.Partition].Leader
-		}
+	if p := oracle.PartitionIn(n.P.View.Image, id); p != nil {
+		return p.Leader
 	}
 	return record.NoNode
 }

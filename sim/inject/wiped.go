@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/evidence"
+	"odradek/core/image"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
@@ -84,6 +85,11 @@ func (w *Injector) outOfSync(n *cluster.Node) bool {
 	if w.Opt.Profile.MetadataOnly() {
 		return true // what its partitions hold is no client's
 	}
+	return w.sparesReplicas(n, func(*image.Topic, int) bool { return true })
+}
+
+// sparesReplicas reports whether a node's broker is fenced, and cannot lead any partition whose replica would be lost.
+func (w *Injector) sparesReplicas(n *cluster.Node, lost func(t *image.Topic, partition int) bool) bool {
 	if w.Newest == nil || w.undecided() || StillHeard(n) || w.otherIsOutdated(n) {
 		return false
 	}
@@ -91,9 +97,8 @@ func (w *Injector) outOfSync(n *cluster.Node) bool {
 		return false
 	}
 	for t := range w.Newest.Topics() {
-		for _, p := range t.Partitions {
-			if slices.Contains(p.Isr, n.Self()) || slices.Contains(p.Elr, n.Self()) ||
-				slices.Contains(p.LastKnownElr, n.Self()) {
+		for i, p := range t.Partitions {
+			if slices.Contains(slices.Concat(p.Isr, p.Elr, p.LastKnownElr), n.Self()) && lost(t, i) {
 				return false
 			}
 		}

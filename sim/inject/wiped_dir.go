@@ -2,7 +2,6 @@ package inject
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"odradek/core/image"
@@ -30,7 +29,7 @@ func (w *Injector) awaitsDir(n *cluster.Node) bool {
 	case n.DirBy == 0:
 		return false
 	case w.Phase != cluster.PhaseSafety || w.Now >= n.DirBy:
-	case w.SparesCopies(n) && w.sparesDir(n):
+	case w.SparesCopies(n) && w.sparesReplicas(n, func(t *image.Topic, i int) bool { return inDir(n, t, i, 1) }):
 		replaceDir(n)
 	default:
 		w.After(diskLook, cluster.Event{Kind: cluster.EvStart, Who: n.ID, Life: n.Life})
@@ -38,26 +37,6 @@ func (w *Injector) awaitsDir(n *cluster.Node) bool {
 	}
 	n.DirBy = 0
 	return false
-}
-
-// sparesDir reports whether the others have all that a node's second directory has promised: its broker is fenced, and in no ISR or ELR of what lies there.
-func (w *Injector) sparesDir(n *cluster.Node) bool {
-	if w.Newest == nil || w.undecided() || StillHeard(n) || w.otherIsOutdated(n) {
-		return false
-	}
-	if b, known := w.Newest.Broker(n.Self()); !known || !b.Fenced {
-		return false
-	}
-	for t := range w.Newest.Topics() {
-		for i, p := range t.Partitions {
-			promised := slices.Contains(p.Isr, n.Self()) || slices.Contains(p.Elr, n.Self()) ||
-				slices.Contains(p.LastKnownElr, n.Self())
-			if promised && inDir(n, t, i, 1) {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 // inDir reports whether a partition lies in a log directory of a node, on its platter, or may.

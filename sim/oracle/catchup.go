@@ -92,7 +92,7 @@ func (c *CatchUp) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 	for _, t := range req.Topics {
 		for _, asked := range t.Partitions {
 			id := stream.ID{Topic: t.TopicID, Partition: asked.Partition}
-			p := partitionIn(s.image(), id)
+			p := PartitionIn(s.image(), id)
 			if p == nil {
 				continue
 			}

@@ -183,7 +183,7 @@ func (l *Logs) checkKept(d *Directory, name string, entries []contract.Checkpoin
 		if now, ok := d.streamOf(img, topic, id.Partition); img != nil && (!ok || now != id) {
 			continue // The topic has been deleted.
 		}
-		if p := partitionIn(img, id); p != nil && img.TierPointer(id.Topic, id.Partition).Tiered &&
+		if p := PartitionIn(img, id); p != nil && img.TierPointer(id.Topic, id.Partition).Tiered &&
 			!slices.Contains(p.Former(), l.node.ID) {
 			continue // A removed replica stays on disk until it has checked the object store.
 		}

@@ -22,7 +22,7 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 			for _, p := range t.Partitions {
 				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
 				n.proposedIn[id] = p.PartitionEpoch
-				if now := partitionIn(s.image(), id); now != nil && p.PartitionEpoch < now.PartitionEpoch {
+				if now := PartitionIn(s.image(), id); now != nil && p.PartitionEpoch < now.PartitionEpoch {
 					// The partition changed while the request waited for a controller, so it will be rejected.
 					continue
 				}

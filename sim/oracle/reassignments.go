@@ -33,7 +33,7 @@ func (m *Moves) Published(img *image.Image) {
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			if old := partitionIn(was, id); old != nil && old != p {
+			if old := PartitionIn(was, id); old != nil && old != p {
 				m.changed(fmt.Sprintf("%s-%d", t.Name, i), id, old, p)
 			}
 		}
@@ -159,8 +159,8 @@ func (m *Moves) Leftovers() (text string) {
 	return text
 }
 
-// partitionIn returns a partition's state in a metadata image, or nil.
-func partitionIn(img *image.Image, id stream.ID) *image.Partition {
+// PartitionIn returns a partition's state in a metadata image, or nil.
+func PartitionIn(img *image.Image, id stream.ID) *image.Partition {
 	if img == nil {
 		return nil
 	}

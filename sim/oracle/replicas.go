@@ -387,10 +387,8 @@ func (s *Step) image() *image.Image {
 
 // leaderEpoch returns a partition's leader epoch and ISR in a metadata image.
 func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID) {
-	if img != nil {
-		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
-			return t.Partitions[id.Partition].LeaderEpoch, t.Partitions[id.Partition].Isr
-		}
+	if p := PartitionIn(img, id); p != nil {
+		return p.LeaderEpoch, p.Isr
 	}
 	return record.NoEpoch, nil
 }
@@ -457,15 +455,8 @@ func (n *replicaNode) hasOnDisk(p *partition, b Batch) (has, below bool) {
 
 // mayLead reports whether a node is in a partition's ISR or ELR in the newest metadata, and so may become its leader.
 func (r *Replicas) mayLead(id stream.ID, nodeID record.NodeID) bool {
-	if r.newest == nil {
-		return false
-	}
-	t, ok := r.newest.TopicByID(id.Topic)
-	if !ok || int(id.Partition) >= len(t.Partitions) {
-		return false
-	}
-	p := t.Partitions[id.Partition]
-	return slices.Contains(p.Isr, nodeID) || slices.Contains(p.Elr, nodeID)
+	p := PartitionIn(r.newest, id)
+	return p != nil && (slices.Contains(p.Isr, nodeID) || slices.Contains(p.Elr, nodeID))
 }
 
 // Committed reports whether a leader has reported a batch as committed.
@@ -520,10 +511,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 	if p == nil || !p.topic.Durable || len(p.committed) == 0 {
 		return
 	}
-	var before []record.NodeID
-	if old, ok := was.TopicByID(t.ID); ok && partition < len(old.Partitions) {
-		before = old.Partitions[partition].Isr
-	}
+	_, before := leaderEpoch(was, id)
 	for _, n := range r.nodes {
 		if !slices.Contains(isr, n.ID) || slices.Contains(before, n.ID) {
 			continue

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -230,10 +231,7 @@ func txnPartitions(v *kmsg.TxnMetadataValue) (list []proto.TopicPartition) {
 		}
 	}
 	slices.SortFunc(list, func(a, b proto.TopicPartition) int {
-		if a.Topic != b.Topic {
-			return slices.Compare([]byte(a.Topic), []byte(b.Topic))
-		}
-		return int(a.Partition - b.Partition)
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return list
 }
@@ -249,13 +247,8 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 // checkDecided verifies that a marker is written only after its outcome is committed (oracle T6).
 func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 	of, at := txnEpoch{b.ProducerID, b.ProducerEpoch}, proto.TopicPartition{Topic: p.Topic, Partition: p.ID.Partition}
-	times := 0
-	for _, d := range l.decisions[of] {
-		if d.commit == commit && slices.Contains(d.partitions, at) {
-			times++
-		}
-	}
-	if times == 0 {
+	decides := func(d txnDecision) bool { return d.commit == commit && slices.Contains(d.partitions, at) }
+	if !slices.ContainsFunc(l.decisions[of], decides) {
 		l.fail("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t), but "+
 			"the transaction coordinator never decided on that outcome",
 			at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset,

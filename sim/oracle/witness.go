@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -107,25 +106,18 @@ func (w *Witness) log(id stream.ID) *observedLog {
 	return w.logs[id]
 }
 
-func topicAndPartition(img *image.Image, id stream.ID) (*image.Topic, *image.Partition) {
-	if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
-		return t, t.Partitions[id.Partition]
-	}
-	return nil, nil
-}
-
 // minProducerRetention is how long a node is certain to remember a producer, in nanoseconds. It is short because a node
 // may be configured to expire producers soon.
 const minProducerRetention = 1_000_000_000
 
 func (w *Witness) observeDiskOp(s *Replayed, op *contract.DiskOp) {
 	l, b := w.log(op.Stream), &op.Batch
-	t, _ := topicAndPartition(s.Image, op.Stream)
+	t, _ := s.Image.TopicByID(op.Stream.Topic)
 	switch state, _ := s.Core.Look(op.Stream); {
 	case op.Kind == contract.DiskTruncate || op.Kind == contract.DiskDelete || op.Kind == contract.DiskCreate:
 		clear(l.producers)
 		return
-	case op.Kind != contract.DiskAppend || t == nil || !state.Leading:
+	case op.Kind != contract.DiskAppend || PartitionIn(s.Image, op.Stream) == nil || !state.Leading:
 		return
 	case l.leadership == nil || l.leadership.epoch != b.LeaderEpoch:
 		clear(l.producers)
@@ -182,7 +174,7 @@ func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Re
 		sent, result := &q.Produce.Partitions[i], &reply.Produce.Partitions[i]
 		id := stream.ID{Topic: sent.TopicID, Partition: sent.Partition}
 		l, end := w.log(id), result.BaseOffset+record.Offset(sent.Batch.LastOffsetDelta)+1
-		_, p := topicAndPartition(s.Image, id)
+		p := PartitionIn(s.Image, id)
 		if result.Err != errcode.None || q.Produce.Acks == 0 || l.leadership == nil ||
 			result.BaseOffset < l.leadership.startOffset ||
 			p == nil || p.LeaderEpoch != l.leadership.epoch {

@@ -55,13 +55,7 @@ func generateShare(seed uint64, p Profile) Options {
 		Fill: drawFill(seed), Journal: drawJournal(seed), Eligible: true,
 		Index: Indexing{Bytes: 1000, Interval: Pick[int32](&rng, 300, 1)}}
 	brokers := Pick(&rng, 1, 2, 2, 3, 3)
-	voters := Pick(&rng, 0, 0, 1, brokers)
-	for i := range brokers {
-		o.Nodes = append(o.Nodes, NodeOptions{Voter: i < voters || brokers == 1, Broker: true})
-	}
-	if o.VoterCount() == 0 {
-		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
-	}
+	o.addSmallQuorum(&rng, brokers)
 	generateTimeouts(&rng, &o)
 	t := drawTopic(&rng, 0)
 	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, brokers, 1, 0

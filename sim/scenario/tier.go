@@ -151,10 +151,8 @@ func generateTierVariant(o *Options, period Time) {
 	}
 }
 
-// smallCluster returns the options of a cluster without topics, clients or faults.
-func smallCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options {
-	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed),
-		Journal: drawJournal(seed), Eligible: true, Index: Indexing{Bytes: 1000, Interval: Pick[int32](rng, 300, 1)}}
+// addSmallQuorum adds brokers. The voters are one of them, all of them, or a separate controller.
+func (o *Options) addSmallQuorum(rng *prng.Source, brokers int) {
 	voters := Pick(rng, 0, 0, 1, brokers)
 	for i := range brokers {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: i < voters || brokers == 1, Broker: true})
@@ -162,6 +160,13 @@ func smallCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options
 	if o.VoterCount() == 0 {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
+}
+
+// smallCluster returns the options of a cluster without topics, clients or faults.
+func smallCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options {
+	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed),
+		Journal: drawJournal(seed), Eligible: true, Index: Indexing{Bytes: 1000, Interval: Pick[int32](rng, 300, 1)}}
+	o.addSmallQuorum(rng, brokers)
 	generateTimeouts(rng, &o)
 	drawDelays(rng, &o)
 	o.Downtime, o.Settles = Pick(rng, 20*Millisecond, 200*Millisecond, Second), 1500*Millisecond

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -85,12 +86,8 @@ func (r *reader) concerns(id stream.ID) bool {
 	if ev.Kind != contract.EvRequest || ev.Request.Fetch == nil {
 		return ev.Stream == id
 	}
-	for _, p := range ev.Request.Fetch.Partitions {
-		if p.TopicID == id.Topic && p.Partition == id.Partition {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ev.Request.Fetch.Partitions,
+		func(p api.FetchPartition) bool { return p.TopicID == id.Topic && p.Partition == id.Partition })
 }
 
 func (r *reader) reportRejected(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {

@@ -1,6 +1,10 @@
 package workload
 
-import "odradek/linearizability"
+import (
+	"slices"
+
+	"odradek/linearizability"
+)
 
 // idAcquisition holds the event numbers at which a process requested its transactional ID and received it.
 type idAcquisition struct {
@@ -67,10 +71,6 @@ func (p *program) process() int { return len(p.w.Opt.Clients) + len(p.w.Opt.Topi
 // isChecked reports whether the transactions of an ID are included in the history check. They are not if a delayed
 // request affected them, which transaction.version 1 allows.
 func (t *txnPipeline) isChecked(id string) bool {
-	for _, x := range t.attemptOrder {
-		if t.isExempt(x) && x.worker.slot.name == id {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(t.attemptOrder,
+		func(x *txnAttempt) bool { return t.isExempt(x) && x.worker.slot.name == id })
 }

@@ -289,13 +289,5 @@ func (t *groupTurn) response(actual kmsg.Response) kmsg.Response {
 	return resp
 }
 
-// firstWhere returns the first element that meets a condition, or nil.
-func firstWhere[T any](list []*T, condition func(*T) bool) *T {
-	if i := slices.IndexFunc(list, condition); i >= 0 {
-		return list[i]
-	}
-	return nil
-}
-
 // orBlank returns the value of a nullable string, or "".
 func orBlank(s *string) string { return *cmp.Or(s, new(string)) }

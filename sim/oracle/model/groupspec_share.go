@@ -204,15 +204,15 @@ func (r *groupRequest) describeShareOffsets(q *kmsg.DescribeShareGroupOffsetsReq
 	}
 	r.remote, r.choose = true, func(actual kmsg.Response) { // other brokers return the result of each partition
 		type topic = kmsg.DescribeShareGroupOffsetsResponseGroupTopic
-		group := reported(actual.(*kmsg.DescribeShareGroupOffsetsResponse).Groups,
+		group := firstWhere(actual.(*kmsg.DescribeShareGroupOffsetsResponse).Groups,
 			func(g kmsg.DescribeShareGroupOffsetsResponseGroup) bool { return g.GroupID == r.id })
 		for _, t := range entry.Topics {
-			results := reported(group.Topics, func(got topic) bool { return got.Topic == t.Topic }).Partitions
+			results := firstWhere(group.Topics, func(got topic) bool { return got.Topic == t.Topic }).Partitions
 			for i, p := range t.Partitions {
 				if p.ErrorCode != 0 || p.Partition < 0 || p.Partition >= partitionCount(r.image, t.Topic) {
 					continue
 				}
-				got := reported(results, func(got shareOffset) bool { return got.Partition == p.Partition })
+				got := firstWhere(results, func(got shareOffset) bool { return got.Partition == p.Partition })
 				allowed := r.shareOffsets(stream.ID{Topic: t.TopicID, Partition: p.Partition}, got.ErrorCode)
 				r.c.require(len(allowed) > 0, r.id, "no broker has returned the offsets of %s-%d", t.Topic, p.Partition)
 				for j, want := range allowed {

@@ -67,10 +67,10 @@ func (s *GroupState) followShareCalls() {
 		type partition = kmsg.InitializeShareGroupStateRequestTopicPartition
 		q := request.(*kmsg.InitializeShareGroupStateRequest)
 		for _, t := range resp.Topics {
-			topic := reported(q.Topics,
+			topic := firstWhere(q.Topics,
 				func(asked kmsg.InitializeShareGroupStateRequestTopic) bool { return asked.TopicID == t.TopicID })
 			for _, p := range t.Partitions {
-				asked := reported(topic.Partitions, func(a partition) bool { return a.Partition == p.Partition })
+				asked := firstWhere(topic.Partitions, func(a partition) bool { return a.Partition == p.Partition })
 				add(q.GroupID, t.TopicID, p.Partition, shareResult{code: p.ErrorCode, offset: asked.StartOffset})
 			}
 		}

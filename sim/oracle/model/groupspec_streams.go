@@ -181,7 +181,7 @@ type streamsStatus = kmsg.StreamsGroupHeartbeatResponseStatus
 
 // reportedStatus returns the explanation of a status, whose wording is free, or "".
 func reportedStatus(list []streamsStatus, code int) string {
-	return reported(list, func(s streamsStatus) bool { return int(s.StatusCode) == code }).StatusDetail
+	return firstWhere(list, func(s streamsStatus) bool { return int(s.StatusCode) == code }).StatusDetail
 }
 
 // checkEndpointEpoch verifies that an epoch always stands for the same endpoints. The epoch 0 stands for none.

@@ -344,8 +344,8 @@ func resultFor[R any](x *LogExchange, name partitionName, got R, rule func(*repl
 	return results[max(slices.IndexFunc(results, func(r R) bool { return code(r) == code(got) }), 0)]
 }
 
-// reported returns the first entry of a response that passes a test, or the zero value.
-func reported[T any](list []T, is func(T) bool) (entry T) {
+// firstWhere returns the first entry of a list that passes a test, or the zero value.
+func firstWhere[T any](list []T, is func(T) bool) (entry T) {
 	if i := slices.IndexFunc(list, is); i >= 0 {
 		return list[i]
 	}

@@ -21,7 +21,7 @@ func (x *LogExchange) describeLogDirs() kmsg.Response {
 	}
 	type dir = kmsg.DescribeLogDirsResponseDir
 	for index, state := range x.logs.host.Dirs(x.newest()) {
-		got := reported(actual.Dirs, func(d dir) bool { return d.Dir == state.Path })
+		got := firstWhere(actual.Dirs, func(d dir) bool { return d.Dir == state.Path })
 		out := dir{Dir: state.Path, TotalBytes: got.TotalBytes, UsableBytes: got.UsableBytes}
 		if state.Offline && got.ErrorCode != 0 { // the broker learns of a failure with a delay
 			out.ErrorCode = int16(errcode.KafkaStorageError)
@@ -45,7 +45,7 @@ func (x *LogExchange) describeLogDirs() kmsg.Response {
 func (x *LogExchange) describeReplica(name partitionName, index int, actual, out *kmsg.DescribeLogDirsResponseDir) {
 	type topic = kmsg.DescribeLogDirsResponseDirTopic
 	type entry = kmsg.DescribeLogDirsResponseDirTopicPartition
-	listed := reported(actual.Topics, func(t topic) bool { return t.Topic == name.topic }).Partitions
+	listed := firstWhere(actual.Topics, func(t topic) bool { return t.Topic == name.topic }).Partitions
 	got := filtered(listed, func(p *entry) bool { return p.Partition == name.partition })
 	var want []entry
 	x.views(name, func(r *replicaView) bool {
@@ -82,7 +82,7 @@ func (x *LogExchange) alterReplicaLogDirs() kmsg.Response {
 			}
 			out := &resp.Topics[slices.IndexFunc(resp.Topics, is)]
 			for _, index := range t.Partitions {
-				got := reported(reported(actual.Topics, is).Partitions,
+				got := firstWhere(firstWhere(actual.Topics, is).Partitions,
 					func(a result) bool { return a.Partition == index })
 				name := partitionName{topic: t.Topic, partition: index}
 				out.Partitions = append(out.Partitions, resultFor(x, name, got, func(r *replicaView) result {
@@ -103,7 +103,7 @@ func (r *replicaView) moveError(path string, img *image.Image, got int16) int16 
 		got = int16(errcode.NotLeaderOrFollower)
 	}
 	c := errorCauses{got: got}
-	target := reported(r.logs.host.Dirs(img), func(d LogDirState) bool { return d.Path == path })
+	target := firstWhere(r.logs.host.Dirs(img), func(d LogDirState) bool { return d.Path == path })
 	c.must(target.Path == "", errcode.LogDirNotFound)
 	c.must(target.Cordoned, errcode.InvalidReplicaAssignment)
 	for i, d := range r.logs.host.Dirs(img) {

@@ -74,12 +74,12 @@ func (x *LogExchange) offsetForLeaderEpoch() kmsg.Response {
 	resp := &kmsg.OffsetForLeaderEpochResponse{}
 	for _, t := range x.request().(*kmsg.OffsetForLeaderEpochRequest).Topics {
 		out := topic{Topic: t.Topic}
-		actual := reported(x.actual.(*kmsg.OffsetForLeaderEpochResponse).Topics, func(a topic) bool {
+		actual := firstWhere(x.actual.(*kmsg.OffsetForLeaderEpochResponse).Topics, func(a topic) bool {
 			return a.Topic == t.Topic
 		})
 		denied := !x.may(describe, onTopic, t.Topic) && !x.may(kmsg.ACLOperationClusterAction, onCluster, clusterName)
 		for _, p := range t.Partitions {
-			got := reported(actual.Partitions, func(a result) bool { return a.Partition == p.Partition })
+			got := firstWhere(actual.Partitions, func(a result) bool { return a.Partition == p.Partition })
 			name := partitionName{topic: t.Topic, partition: p.Partition}
 			out.Partitions = append(out.Partitions, resultFor(x, name, got, func(r *replicaView) result {
 				c, want := errorCauses{got: got.ErrorCode},
@@ -254,10 +254,10 @@ func (x *LogExchange) deleteRecords() kmsg.Response {
 	req, resp := x.request().(*kmsg.DeleteRecordsRequest), &kmsg.DeleteRecordsResponse{}
 	for _, t := range req.Topics {
 		out := topic{Topic: t.Topic}
-		actual := reported(x.actual.(*kmsg.DeleteRecordsResponse).Topics,
+		actual := firstWhere(x.actual.(*kmsg.DeleteRecordsResponse).Topics,
 			func(a topic) bool { return a.Topic == t.Topic })
 		for _, p := range t.Partitions {
-			got := reported(actual.Partitions, func(a result) bool { return a.Partition == p.Partition })
+			got := firstWhere(actual.Partitions, func(a result) bool { return a.Partition == p.Partition })
 			name := partitionName{topic: t.Topic, partition: p.Partition}
 			out.Partitions = append(out.Partitions, resultFor(x, name, got, func(r *replicaView) result {
 				c, low := errorCauses{got: got.ErrorCode}, int64(-1)

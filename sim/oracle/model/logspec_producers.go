@@ -139,11 +139,11 @@ func (x *LogExchange) describeProducers() kmsg.Response {
 	resp := &kmsg.DescribeProducersResponse{}
 	for _, t := range x.request().(*kmsg.DescribeProducersRequest).Topics {
 		out := topic{Topic: t.Topic}
-		actual := reported(x.actual.(*kmsg.DescribeProducersResponse).Topics, func(a topic) bool {
+		actual := firstWhere(x.actual.(*kmsg.DescribeProducersResponse).Topics, func(a topic) bool {
 			return a.Topic == t.Topic
 		})
 		for _, index := range t.Partitions {
-			got := reported(actual.Partitions, func(a result) bool { return a.Partition == index })
+			got := firstWhere(actual.Partitions, func(a result) bool { return a.Partition == index })
 			name := partitionName{topic: t.Topic, partition: index}
 			out.Partitions = append(out.Partitions, resultFor(x, name, got, func(r *replicaView) result {
 				c, want := errorCauses{got: got.ErrorCode}, result{Partition: index, ErrorMessage: got.ErrorMessage}

@@ -325,7 +325,8 @@ func (x *LogExchange) addPartitionsToTxn() kmsg.Response {
 			return resp
 		}
 		for _, t := range req.Transactions {
-			got := reported(actual.Transactions, func(a result) bool { return a.TransactionalID == t.TransactionalID })
+			got := firstWhere(actual.Transactions,
+				func(a result) bool { return a.TransactionalID == t.TransactionalID })
 			resp.Transactions = append(resp.Transactions,
 				result{TransactionalID: t.TransactionalID, Topics: x.addPartitions(&t, got.Topics)})
 		}
@@ -471,7 +472,7 @@ func (x *LogExchange) describeTransactions() kmsg.Response {
 	type result = kmsg.DescribeTransactionsResponseTransactionState
 	resp, actual := &kmsg.DescribeTransactionsResponse{}, x.actual.(*kmsg.DescribeTransactionsResponse)
 	for _, id := range x.request().(*kmsg.DescribeTransactionsRequest).TransactionalIDs {
-		got := reported(actual.TransactionStates, func(a result) bool { return a.TransactionalID == id })
+		got := firstWhere(actual.TransactionStates, func(a result) bool { return a.TransactionalID == id })
 		name := partitionOfKey(x.newest(), txnStateTopic, id)
 		resp.TransactionStates = append(resp.TransactionStates,
 			resultFor(x, name, got, func(r *replicaView) (want result) {
@@ -551,7 +552,7 @@ func (x *LogExchange) listTransactions() kmsg.Response {
 			return false
 		})
 		for _, id := range ids {
-			got := reported(actual.TransactionStates, func(a entry) bool { return a.TransactionalID == id })
+			got := firstWhere(actual.TransactionStates, func(a entry) bool { return a.TransactionalID == id })
 			if i := slices.IndexFunc(choices[id], func(e entry) bool { return format(e) == format(got) }); i >= 0 ||
 				len(choices[id]) > 0 && (got.TransactionalID != "" || !optional[id] && !elsewhere) {
 				resp.TransactionStates = append(resp.TransactionStates, choices[id][max(i, 0)])

@@ -240,7 +240,7 @@ func (f *shareFetch) respond(response kmsg.Response) kmsg.Response {
 	waits, news := false, f.MinBytes <= 0 || f.MaxRecords <= 0 || f.MaxBytes <= 0
 	for _, id := range f.ids {
 		var got *sharePartitionResult
-		topic := reported(actual.Topics, func(t kmsg.ShareFetchResponseTopic) bool { return t.TopicID == id.Topic })
+		topic := firstWhere(actual.Topics, func(t kmsg.ShareFetchResponseTopic) bool { return t.TopicID == id.Topic })
 		if i := slices.IndexFunc(topic.Partitions, func(p sharePartitionResult) bool {
 			return p.Partition == id.Partition
 		}); i >= 0 {
