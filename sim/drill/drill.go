@@ -15,7 +15,6 @@ package drill
 
 import (
 	"fmt"
-	"iter"
 
 	"odradek/core/image"
 	"odradek/core/prng"
@@ -44,9 +43,7 @@ type Drill struct {
 	rng   prng.Source
 	actor cluster.ActorID
 
-	resume func() (struct{}, bool)
-	cancel func()
-	yield  func(struct{}) bool
+	coroutine *cluster.Coroutine
 
 	idle   map[*cluster.Node][]*conn // connections without a request in flight
 	outage outage
@@ -61,9 +58,6 @@ type Drill struct {
 	writer    producer
 }
 
-// drillStopped is the panic value that unwinds the coroutine when the run has ended.
-type drillStopped struct{}
-
 // Start begins a drill, and returns nil if the run has none. The drill ends by entering PhaseStop.
 func Start(w *inject.Injector) *Drill {
 	if !w.Opt.Drills() || w.Cfg.BlackBox || w.Refusal != nil {
@@ -74,13 +68,7 @@ func Start(w *inject.Injector) *Drill {
 	for _, ch := range w.Links { // this fault can last longer than the phases between the faults and the drill
 		ch.EndHalfOpen()
 	}
-	d.resume, d.cancel = iter.Pull(func(yield func(struct{}) bool) {
-		defer func() {
-			if cause := recover(); cause != nil && cause != (drillStopped{}) {
-				panic(cause)
-			}
-		}()
-		d.yield = yield
+	d.coroutine = cluster.NewCoroutine(func() {
 		d.run()
 		d.disconnect()
 		w.Phases.Enter(cluster.PhaseStop)
@@ -90,12 +78,12 @@ func Start(w *inject.Injector) *Drill {
 }
 
 // Wake implements cluster.Actor.
-func (d *Drill) Wake() { d.resume() }
+func (d *Drill) Wake() { d.coroutine.Resume() }
 
 // Close releases the coroutine of a drill that did not finish. d may be nil.
 func (d *Drill) Close() {
 	if d != nil {
-		d.cancel()
+		d.coroutine.Cancel()
 	}
 }
 
@@ -175,9 +163,7 @@ func (d *Drill) await(until Time, holds func() bool) bool {
 			next = min(until, d.w.Now+pollInterval, max(d.outage.beginsAt(), d.w.Now+1))
 			d.w.WakeAt(next, d.actor)
 		}
-		if !d.yield(struct{}{}) {
-			panic(drillStopped{})
-		}
+		d.coroutine.Suspend()
 	}
 }
 
@@ -208,7 +194,7 @@ func (d *Drill) fail(oracle, format string, args ...any) {
 	if d.w.Failure == nil {
 		d.w.Phase = cluster.PhaseDone
 	}
-	panic(drillStopped{})
+	d.coroutine.Exit()
 }
 
 // expectEqual fails the run if a part of a response differs from the drill's model. It compares the printed values.

@@ -54,10 +54,7 @@ func (d *Drill) alterDuringFailure() {
 }
 
 func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
-	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
-		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}
-	return req
+	return requests.Reassign(topic, 0, replicas, 60_000)
 }
 
 // checkReassignment moves a partition to another healthy broker. If a broker is unavailable, it first starts a

@@ -2,7 +2,6 @@ package objectstore
 
 import (
 	"context"
-	"iter"
 	"slices"
 
 	"odradek/core/contract"
@@ -30,14 +29,9 @@ type host struct {
 
 // task is a job that is suspended in a request.
 type task struct {
-	id     contract.JobID
-	resume func() (struct{}, bool)
-	cancel func()
-	yield  func(struct{}) bool
+	id contract.JobID
+	*cluster.Coroutine
 }
-
-// processEnded is the panic value that unwinds the coroutine of a process that has ended.
-type processEnded struct{}
 
 // prngReader adapts a PRNG to io.Reader, to provide deterministic salts.
 type prngReader struct{ rng *prng.Source }
@@ -80,7 +74,7 @@ func (h *host) close() {
 		return
 	}
 	for _, t := range slices.Clone(h.tasks) {
-		t.cancel()
+		t.Cancel()
 	}
 	h.tasks = nil
 }
@@ -88,13 +82,7 @@ func (h *host) close() {
 // Start implements cluster.Objects.
 func (s *Store) Start(n *cluster.Node, job *contract.Job) {
 	h, t := s.hostOf(n), &task{id: job.ID}
-	t.resume, t.cancel = iter.Pull(func(yield func(struct{}) bool) {
-		defer func() {
-			if cause := recover(); cause != nil && cause != (processEnded{}) {
-				panic(cause)
-			}
-		}()
-		t.yield = yield
+	t.Coroutine = cluster.NewCoroutine(func() {
 		if ev := h.runner.Do(context.Background(), job); !n.Cut {
 			cluster.Complete(n, ev)
 		}
@@ -108,7 +96,7 @@ func (s *Store) Resume(n *cluster.Node, id contract.JobID) {
 	h := s.hostOf(n)
 	at := slices.IndexFunc(h.tasks, func(t *task) bool { return t.id == id })
 	h.current = h.tasks[at]
-	if _, suspended := h.current.resume(); !suspended {
+	if !h.current.Resume() {
 		h.tasks = slices.Delete(h.tasks, at, at+1)
 	}
 }
@@ -117,9 +105,7 @@ func (s *Store) Resume(n *cluster.Node, id contract.JobID) {
 func (h *host) wait(d clock.Time) {
 	t, n := h.current, h.node
 	n.W.After(d, cluster.Event{Kind: cluster.EvObject, Who: n.ID, Life: h.life, N: uint64(t.id)})
-	if !t.yield(struct{}{}) {
-		panic(processEnded{})
-	}
+	t.Suspend()
 }
 
 // Answer implements cluster.Objects.

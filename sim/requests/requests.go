@@ -57,3 +57,22 @@ func DeleteRecords(topic string, partition int32, offset int64, timeoutMs int32)
 	return &kmsg.DeleteRecordsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: offset}}}}}
 }
+
+// DeleteTopic deletes a topic by its ID, which needs version 6.
+func DeleteTopic(id [16]byte, timeoutMs int32) *kmsg.DeleteTopicsRequest {
+	return &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}}
+}
+
+// CreatePartitions raises the number of a topic's partitions to count.
+func CreatePartitions(topic string, count, timeoutMs int32) *kmsg.CreatePartitionsRequest {
+	return &kmsg.CreatePartitionsRequest{TimeoutMillis: timeoutMs,
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: count}}}
+}
+
+// Reassign starts a reassignment, or cancels one if replicas is nil.
+func Reassign(topic string, partition int32, replicas []int32, timeoutMs int32) *kmsg.AlterPartitionAssignmentsRequest {
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.TimeoutMillis, req.Topics = timeoutMs, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: partition, Replicas: replicas}}}}
+	return req
+}

@@ -8,6 +8,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -89,12 +90,8 @@ func (a *altering) alter() kmsg.Request {
 }
 
 func (a *altering) grow() kmsg.Request {
-	req := kmsg.NewPtrCreatePartitionsRequest()
-	req.SetVersion(3)
-	req.TimeoutMillis = a.c.opt.TimeoutMs
 	a.wanted = a.count + int32(a.rng.IntN(2))
-	req.Topics = append(req.Topics, kmsg.CreatePartitionsRequestTopic{Topic: a.c.topic.Name, Count: a.wanted})
-	return req
+	return requests.Version(3, requests.CreatePartitions(a.c.topic.Name, a.wanted, a.c.opt.TimeoutMs))
 }
 
 func (a *altering) describe() kmsg.Request {

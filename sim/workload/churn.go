@@ -70,8 +70,7 @@ func (r *churning) brokerLags() bool {
 // remove deletes the topic, every second one by its id, if that is known (KIP-516).
 func (r *churning) remove() kmsg.Request {
 	if r.id != (record.UUID{}) && r.rounds%4 == 1 {
-		return &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: r.c.opt.TimeoutMs,
-			Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: r.id}}}
+		return requests.Version(6, requests.DeleteTopic(r.id, r.c.opt.TimeoutMs))
 	}
 	return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: r.c.opt.TimeoutMs,
 		TopicNames: []string{cluster.ChurnTopic}}

@@ -91,8 +91,7 @@ func (c *Client) start() {
 	}
 	if c.opt.Elects > 0 {
 		o := newOperator(c)
-		o.line = c.add("o", o)
-		o.line.to = o.anyBroker
+		c.add("o", o).to = func() string { return scenario.Pick(&o.rng, c.W.Bootstrap()...) }
 	}
 	if c == c.W.clients[0] {
 		c.addGroups()

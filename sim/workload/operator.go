@@ -17,7 +17,6 @@ import (
 type operator struct {
 	pacing
 	client      *Client
-	line        *Line
 	rng         prng.Source
 	interval    Time
 	untilToggle int  // requests until fsync is toggled; 0 means never
@@ -84,10 +83,4 @@ func (o *operator) alter() kmsg.Request {
 		value = "1"
 	}
 	return alterTopic(o.client.topic.Name, oracle.FlushMessages, value)
-}
-
-// anyBroker returns the address of a random broker.
-func (o *operator) anyBroker() string {
-	all := o.client.W.Bootstrap()
-	return all[o.rng.IntN(len(all))]
 }

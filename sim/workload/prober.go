@@ -20,11 +20,10 @@ const probesPerRun = 80
 // prober sends read-only requests with random versions and arguments while faults occur. It ignores the responses,
 // which the reference model checks.
 type prober struct {
-	w      *Driver
-	line   *Line
-	rng    prng.Source
-	nextAt Time
-	busy   bool
+	pacing
+	w    *Driver
+	line *Line
+	rng  prng.Source
 }
 
 // addProbers adds a prober that is a super user, and one that is the guest.
@@ -50,18 +49,14 @@ func (p *prober) Poll(now Time) kmsg.Request {
 	if find, ok := req.(*kmsg.FindCoordinatorRequest); ok && find.CoordinatorType != config.GroupKeyType {
 		served.Min = 1 // version 0 has no key type
 	}
-	version := int16(scenario.Between(&p.rng, int(served.Min), int(served.Max)))
-	req.SetVersion(scenario.Pick(&p.rng, version, served.Max)) // the latest version has the most fields
+	req.SetVersion(p.version(served.Min, served.Max))
 	return req
 }
 
-func (p *prober) Answered(kmsg.Request, kmsg.Response) { p.busy = false }
-
-func (p *prober) Lost() { p.busy = false }
-
-func (p *prober) Deadline(now Time) (Time, bool) { return p.nextAt, p.nextAt > now }
-
-func (p *prober) Unfinished() string { return "" }
+// version returns a version in a range. It prefers the latest one, which has the most fields.
+func (p *prober) version(from, to int16) int16 {
+	return scenario.Pick(&p.rng, int16(scenario.Between(&p.rng, int(from), int(to))), to)
+}
 
 // some returns up to three random values, or nil.
 func some[T any](rng *prng.Source, generate func() T) (list []T) {

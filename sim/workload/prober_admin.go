@@ -61,8 +61,7 @@ func (p *adminProber) Poll(now Time) kmsg.Request {
 			p.aboutCluster, p.asBroker, p.asBroker)()
 		if served, ok := api.Find(api.Table(p.direct), api.Key(req.Key())); ok {
 			least := max(served.Min, req.GetVersion()) // a generator sets the lowest version that has its fields
-			version := int16(scenario.Between(&p.rng, int(least), int(served.Max)))
-			req.SetVersion(scenario.Pick(&p.rng, version, served.Max))
+			req.SetVersion(p.version(least, served.Max))
 			return req
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -68,8 +69,7 @@ func (p *groupProber) Poll(now Time) kmsg.Request {
 	}
 	req := scenario.Pick(&p.rng, p.asMember, p.asMember, p.asMember, p.forOffsets, p.asAdmin)(img)
 	if served, ok := api.Lookup(api.Key(req.Key())); ok && req.GetVersion() == 0 {
-		version := int16(scenario.Between(&p.rng, int(served.Min), int(served.Max)))
-		req.SetVersion(scenario.Pick(&p.rng, version, served.Max))
+		req.SetVersion(p.version(served.Min, served.Max))
 	}
 	p.busy = true
 	return req
@@ -256,13 +256,11 @@ func (p *groupProber) asAdmin(img *image.Image) kmsg.Request {
 	case n < 4:
 		return &kmsg.DeleteGroupsRequest{Groups: []string{own, usually(p, probedGroup+"b", own)}}
 	case n < 6:
-		return &kmsg.CreateTopicsRequest{TimeoutMillis: 300, Topics: []kmsg.CreateTopicsRequestTopic{
-			{Topic: probedTopic, NumPartitions: 2, ReplicationFactor: int16(p.w.Opt.BrokerCount())}}}
+		return requests.CreateTopic(probedTopic, 2, p.w.Opt.BrokerCount(), 300)
 	case n == 6 && p.flag():
 		return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 300, TopicNames: []string{probedTopic}}
 	case n == 6:
-		return &kmsg.CreatePartitionsRequest{TimeoutMillis: 300,
-			Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: probedTopic, Count: int32(3 + rng.IntN(3))}}}
+		return requests.CreatePartitions(probedTopic, int32(3+rng.IntN(3)), 300)
 	case n < 9 && p.line.Ch.Node.Cfg.Authorizer:
 		return &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{Principal: "User:" + guestName,
 			Host: "*", ResourceType: scenario.Pick[kmsg.ACLResourceType](rng, 3, 3, 2), ResourceName: probedGroup,

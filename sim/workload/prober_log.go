@@ -13,6 +13,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -86,10 +87,6 @@ func (p *logProber) Poll(now Time) kmsg.Request {
 	return req
 }
 
-func (p *logProber) version(from, to int16) int16 {
-	return scenario.Pick(&p.rng, int16(scenario.Between(&p.rng, int(from), int(to))), to)
-}
-
 func (p *logProber) Lost() { p.busy, p.session = false, nil }
 
 func (p *logProber) Answered(req kmsg.Request, resp kmsg.Response) {
@@ -158,10 +155,12 @@ func (p *logProber) partition(own bool) probedPartition {
 func (p *logProber) logRequest() kmsg.Request {
 	rng, at := &p.rng, p.partition(false)
 	if _, ok := p.img.Topic(cluster.ProbedLogTopic); !ok && p.flag() {
-		return p.create(cluster.ProbedLogTopic, "internal.segment.bytes="+scenario.Pick(rng, "200", "1000"),
-			"max.message.bytes=400",
-			scenario.Pick(rng, "message.timestamp.type=LogAppendTime", "message.timestamp.before.max.ms=86400000",
-				"cleanup.policy=compact,delete", "cleanup.policy=compact", "min.insync.replicas=3"))
+		segmentBytes := scenario.Pick(rng, "200", "1000")
+		key, value, _ := strings.Cut(scenario.Pick(rng, "message.timestamp.type=LogAppendTime",
+			"message.timestamp.before.max.ms=86400000", "cleanup.policy=compact,delete", "cleanup.policy=compact",
+			"min.insync.replicas=3"), "=")
+		return p.create(cluster.ProbedLogTopic, "internal.segment.bytes", segmentBytes, "max.message.bytes", "400",
+			key, value)
 	}
 	switch kind := rng.IntN(32); {
 	case kind < 8:
@@ -189,9 +188,7 @@ func (p *logProber) logRequest() kmsg.Request {
 		if !config.InternalTopic(at.Name) {
 			at = p.partition(true)
 		}
-		return &kmsg.DeleteRecordsRequest{TimeoutMillis: 300, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: at.Name,
-			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: at.index,
-				Offset: scenario.Pick(rng, at.offset, at.offset/2, -1)}}}}}
+		return requests.DeleteRecords(at.Name, at.index, scenario.Pick(rng, at.offset, at.offset/2, -1), 300)
 	case kind == 20 && p.flag():
 		at = p.partition(true)
 		return &kmsg.AlterReplicaLogDirsRequest{Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
@@ -206,13 +203,7 @@ func (p *logProber) logRequest() kmsg.Request {
 
 // create returns a request for a topic with two partitions, and a replica on up to three brokers.
 func (p *logProber) create(name string, configs ...string) kmsg.Request {
-	t := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 2,
-		ReplicationFactor: int16(min(len(p.w.Bootstrap()), 3))}
-	for _, c := range configs {
-		key, value, _ := strings.Cut(c, "=")
-		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
-	}
-	return &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 300, Topics: []kmsg.CreateTopicsRequestTopic{t}}
+	return requests.Version(7, requests.CreateTopic(name, 2, min(len(p.w.Bootstrap()), 3), 300, configs...))
 }
 
 // produce returns a new batch, a retry of one of the last seven, or a batch with one defect.
@@ -323,7 +314,7 @@ func (p *logProber) txnRequest() kmsg.Request {
 	switch kind := rng.IntN(14); {
 	case !coordinated && p.w.Opt.Txns.Version == 0 && p.line.Ch.Node.Cfg.VerifiesTransactions && p.flag():
 		// The broker would create 50 partitions.
-		return p.create(config.TransactionsTopic, "cleanup.policy=compact")
+		return p.create(config.TransactionsTopic, "cleanup.policy", "compact")
 	case kind == 0 || p.producer[0].id < 0 && p.flag():
 		return &kmsg.InitProducerIDRequest{ProducerID: near(p, int64(-1)), ProducerEpoch: -1}
 	case kind == 1 && p.flag(): // this ID never has a transaction, which could outlast the run

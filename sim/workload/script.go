@@ -1,54 +1,42 @@
 package workload
 
 import (
-	"iter"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
 	"odradek/core/prng"
+	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
 
 // Script is a client process whose logic is sequential code in a coroutine.
 type Script struct {
 	Process
-	w      *Driver
-	resume func() (struct{}, bool)
-	yield  func(struct{}) bool
+	w         *Driver
+	coroutine *cluster.Coroutine
 
 	sleeps bool
 	until  Time
 	done   *proto.Completion
 }
 
-// scriptStopped unwinds the coroutine when the run has ended.
-type scriptStopped struct{}
-
 // LaunchScript starts a process that runs body and then exits.
 func (w *Driver) LaunchScript(rng *prng.Source, name string, body func(*Script)) *Script {
 	s := &Script{w: w, sleeps: true}
 	cfg := proto.Config{RequestTimeout: int64(scenario.Pick(rng, Second, 2*Second)), ConnectTimeout: int64(Second)}
 	s.Process = w.Launch(name, rng.Split(), cfg, s)
-	resume, cancel := iter.Pull(func(yield func(struct{}) bool) {
-		defer func() {
-			if cause := recover(); cause != nil && cause != (scriptStopped{}) {
-				panic(cause)
-			}
-		}()
-		s.yield = yield
+	s.coroutine = cluster.NewCoroutine(func() {
 		body(s)
 		s.Kill()
 	})
-	s.resume = resume
-	w.AtClose(cancel)
+	w.AtClose(s.coroutine.Cancel)
 	return s
 }
 
 // Work implements Application.
 func (s *Script) Work() {
 	if s.sleeps && s.w.Now >= s.until || !s.sleeps && s.done != nil {
-		s.resume()
+		s.coroutine.Resume()
 	}
 }
 
@@ -66,16 +54,10 @@ func (s *Script) Done(d *proto.Completion) {
 	s.done = &kept
 }
 
-func (s *Script) suspend() {
-	if !s.yield(struct{}{}) {
-		panic(scriptStopped{})
-	}
-}
-
 // Sleep suspends the script.
 func (s *Script) Sleep(d Time) {
 	s.sleeps, s.until = true, s.w.Now+d
-	s.suspend()
+	s.coroutine.Suspend()
 }
 
 // SleepUpTo sleeps for a random time up to a limit.
@@ -84,7 +66,7 @@ func (s *Script) SleepUpTo(limit Time) { s.Sleep(Time(s.Random().N(uint64(limit 
 // Await returns the completion of the operation that the script has started.
 func (s *Script) Await() *proto.Completion {
 	for s.sleeps = false; s.done == nil; {
-		s.suspend()
+		s.coroutine.Suspend()
 	}
 	done := s.done
 	s.done = nil

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/clientlib/proto"
 	"odradek/core/record"
 	"odradek/internal/iceberg/writer"
@@ -105,8 +103,7 @@ func (r *run) createTopic(s *workload.Script, old record.UUID) {
 	}
 	s.Insist(func() bool {
 		if old != (record.UUID{}) {
-			s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
-				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: old}}})
+			s.Call(proto.Any(), requests.DeleteTopic(old, 1000))
 		}
 		s.Call(proto.Any(), requests.CreateTopic(topicName, o.Partitions, r.w.Opt.BrokerCount(), 1000, configs...))
 		return r.topic != nil && r.topic.ID != old
@@ -115,8 +112,7 @@ func (r *run) createTopic(s *workload.Script, old record.UUID) {
 
 func (r *run) changeTopic(s *workload.Script) {
 	if r.pause(s, 4); r.opt.Grows {
-		s.Call(proto.Any(), &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
-			Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topicName, Count: r.opt.Partitions + 1}}})
+		s.Call(proto.Any(), requests.CreatePartitions(topicName, r.opt.Partitions+1, 1000))
 	}
 	switch r.pause(s, 4); {
 	case r.opt.Recreates:

@@ -92,10 +92,7 @@ func (r *run) create(s *workload.Script, topic string, partitions int32, configs
 func (r *run) deleteTopic(s *workload.Script) {
 	if s.OneIn(3) {
 		target := []int32{int32(scenario.Between(s.Random(), 1, r.w.Opt.BrokerCount()))}
-		s.Call(proto.Any(), &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
-			AllowReplicationFactorChange: true, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
-				Topic:      transientTopic,
-				Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: target}}}}})
+		s.Call(proto.Any(), requests.Reassign(transientTopic, 0, target, 1000))
 	}
 	s.Insist(func() bool {
 		s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,

@@ -89,16 +89,14 @@ func (x *side) createTopic(s *workload.Script, name string) {
 func (x *side) deleteTopic(s *workload.Script, name string) {
 	id := x.topicID(name)
 	s.Insist(func() bool {
-		s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}},
-			TimeoutMillis: 1000})
+		s.Call(proto.Any(), requests.DeleteTopic(id, 1000))
 		_, exists := x.model.Image.TopicByID(id)
 		return !exists
 	})
 }
 
 func (x *side) addPartition(s *workload.Script) {
-	s.Call(proto.Any(), &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: ledgerTopic, Count: x.opt.Partitions + 1}}})
+	s.Call(proto.Any(), requests.CreatePartitions(ledgerTopic, x.opt.Partitions+1, 1000))
 }
 
 func (x *side) deleteRecords(s *workload.Script) {

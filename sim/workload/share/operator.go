@@ -7,6 +7,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/sim/clock"
 	"odradek/sim/oracle/sharecheck"
+	"odradek/sim/requests"
 )
 
 // operator sets up the share groups and monitors their lag. It also resets and deletes groups, adds a partition, and
@@ -49,8 +50,7 @@ func (o *operator) step() {
 
 func (o *operator) addPartition() {
 	o.w.Shares.AddingPartition()
-	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: sharecheck.SourceTopic, Count: o.opt.Partitions}}}
+	req := requests.CreatePartitions(sharecheck.SourceTopic, o.opt.Partitions, 1000)
 	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		code := errcode.Code(r.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
 		return code == errcode.None || code == errcode.InvalidPartitions // an earlier attempt has succeeded
@@ -152,9 +152,7 @@ func (o *operator) reset(group int, req kmsg.Request) {
 
 func (o *operator) deleteRecords() {
 	p := int32(o.Random().IntN(int(o.partitionCount)))
-	req := &kmsg.DeleteRecordsRequest{TimeoutMillis: 500, Topics: []kmsg.DeleteRecordsRequestTopic{{
-		Topic:      sharecheck.SourceTopic,
-		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: p, Offset: o.randomOffset(p)}}}}}
+	req := requests.DeleteRecords(sharecheck.SourceTopic, p, o.randomOffset(p), 500)
 	o.call(proto.Operation{Request: req, Target: proto.Leader(sharecheck.SourceTopic, p)},
 		func(*proto.Completion) { o.wait() })
 }

@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/sim/clock"
 	"odradek/sim/oracle/sharecheck"
+	"odradek/sim/requests"
 )
 
 const retryPause = 100 * clock.Millisecond
@@ -42,9 +43,9 @@ func (o *operator) createTopicsAndGroups() {
 	}
 	configure := func() {
 		o.configureGroups(func() {
-			o.createTopic(sharecheck.SourceTopic, o.partitionCount, o.awaitTopic, setting{"cleanup.policy", policy},
-				setting{"min.cleanable.dirty.ratio", "0.01"}, setting{"internal.segment.bytes", o.opt.SegmentBytes},
-				setting{"retention.bytes", o.opt.RetentionBytes})
+			o.createTopic(sharecheck.SourceTopic, o.partitionCount, o.awaitTopic, "cleanup.policy", policy,
+				"min.cleanable.dirty.ratio", "0.01", "internal.segment.bytes", fmt.Sprint(o.opt.SegmentBytes),
+				"retention.bytes", fmt.Sprint(o.opt.RetentionBytes))
 		})
 	}
 	if !slices.ContainsFunc(o.opt.Groups, func(g sharecheck.Group) bool { return g.DeadLetters }) {
@@ -52,7 +53,7 @@ func (o *operator) createTopicsAndGroups() {
 		return
 	}
 	o.createTopic(sharecheck.DeadLetterTopic, o.opt.DeadLetterPartitions, configure,
-		setting{"errors.deadletterqueue.group.enable", true})
+		"errors.deadletterqueue.group.enable", "true")
 }
 
 // retryUntilSuccess repeats a request until it succeeds.
@@ -66,14 +67,9 @@ func (o *operator) retryUntilSuccess(req kmsg.Request, succeeded func(kmsg.Respo
 	})
 }
 
-func (o *operator) createTopic(name string, partitions int32, then func(), settings ...setting) {
-	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: partitions,
-		ReplicationFactor: int16(o.w.Opt.BrokerCount())}
-	for _, s := range append(settings, setting{"min.insync.replicas", o.opt.MinInsync}) {
-		topic.Configs = append(topic.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: s.name, Value: new(fmt.Sprint(s.value))})
-	}
-	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
+func (o *operator) createTopic(name string, partitions int32, then func(), configs ...string) {
+	configs = append(configs, "min.insync.replicas", fmt.Sprint(o.opt.MinInsync))
+	req := requests.CreateTopic(name, partitions, o.w.Opt.BrokerCount(), 1000, configs...)
 	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		code := errcode.Code(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
 		return code == errcode.None || code == errcode.TopicAlreadyExists

@@ -11,34 +11,31 @@ import (
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/oracle/tiercheck"
 	"odradek/sim/oracle/tierrules"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
-type setting struct {
-	name  string
-	value any
-}
-
-func (r *run) settingsOf(topic string) []setting {
-	o := r.opt
-	list := []setting{{"internal.segment.bytes", o.SegmentBytes}, {"min.insync.replicas", o.MinInsync},
-		{"unclean.leader.election.enable", o.Unclean}, {"flush.messages", 1}}
+// settingsOf returns the properties of a topic, as alternating keys and values.
+func (r *run) settingsOf(topic string) []string {
+	o, text, flush := r.opt, fmt.Sprint, int64(1)
 	if o.Relaxed {
-		list[3].value = 1 << 40
+		flush = 1 << 40
 	}
+	list := []string{"internal.segment.bytes", text(o.SegmentBytes), "min.insync.replicas", text(o.MinInsync),
+		"unclean.leader.election.enable", text(o.Unclean), "flush.messages", text(flush)}
 	if topic == tableTopic {
-		return append(list, setting{"cleanup.policy", "compact"}, setting{"min.cleanable.dirty.ratio", "0.01"},
-			setting{"delete.retention.ms", 0})
+		return append(list, "cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01",
+			"delete.retention.ms", "0")
 	}
-	list = append(list, setting{"retention.bytes", o.RetentionBytes}, setting{"retention.ms", o.RetentionMs})
+	list = append(list, "retention.bytes", text(o.RetentionBytes), "retention.ms", text(o.RetentionMs))
 	if topic == plainTopic {
 		return list
 	}
 	if o.LagMs != 0 {
-		list = append(list, setting{"remote.copy.lag.ms", o.LagMs}, setting{"remote.copy.lag.bytes", o.LagBytes})
+		list = append(list, "remote.copy.lag.ms", text(o.LagMs), "remote.copy.lag.bytes", text(o.LagBytes))
 	}
-	return append(list, setting{"remote.storage.enable", true}, setting{"local.retention.bytes", o.LocalBytes},
-		setting{"local.retention.ms", o.LocalMs})
+	return append(list, "remote.storage.enable", "true", "local.retention.bytes", text(o.LocalBytes),
+		"local.retention.ms", text(o.LocalMs))
 }
 
 // lag returns the effective upload lag. A configured lag of -1 means the local retention limit, and a local limit of -2
@@ -59,25 +56,19 @@ func (r *run) lag() tiercheck.Lag {
 }
 
 func (r *run) createTopic(s *script, name string) {
-	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: int16(r.opt.Replicas)}
+	partitions, configs := int32(1), r.settingsOf(name)
 	if name == eventsTopic {
-		topic.NumPartitions = r.opt.Partitions
-	}
-	for _, x := range r.settingsOf(name) {
-		topic.Configs = append(topic.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: x.name, Value: new(fmt.Sprint(x.value))})
+		partitions = r.opt.Partitions
 	}
 	s.Insist(func() bool {
-		req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
-		s.Call(proto.Any(), req)
+		s.Call(proto.Any(), requests.CreateTopic(name, partitions, r.opt.Replicas, 1000, configs...))
 		return len(r.check.Logs(name)) > 0
 	})
 }
 
 func (r *run) deleteTopic(s *script, l *tiercheck.Log) {
 	s.Insist(func() bool {
-		s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.ID.Topic}},
-			TimeoutMillis: 1000})
+		s.Call(proto.Any(), requests.DeleteTopic(l.ID.Topic, 1000))
 		_, exists := r.check.Image.TopicByID(l.ID.Topic)
 		return !exists
 	})
@@ -85,11 +76,8 @@ func (r *run) deleteTopic(s *script, l *tiercheck.Log) {
 
 func (r *run) setTiering(s *script, l *tiercheck.Log, on bool) {
 	l.Untiered = true
-	s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: l.Topic,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			{Name: "remote.storage.enable", Value: new(fmt.Sprint(on))},
-			{Name: "remote.log.delete.on.disable", Value: new("true")}}}}})
+	s.Call(proto.Any(), requests.AlterTopic(l.Topic, "remote.storage.enable", fmt.Sprint(on),
+		"remote.log.delete.on.disable", "true"))
 }
 
 // setCopyDisabled sets remote.log.copy.disable for the tiered topic. As in Kafka, a topic without uploads cannot have a
@@ -100,14 +88,9 @@ func (r *run) setCopyDisabled(s *script, disabled bool) {
 		localBytes, localMs = -2, -2
 	}
 	s.Insist(func() bool {
-		resp, _ := s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
-			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: eventsTopic,
-				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-					{Name: "remote.log.copy.disable", Value: new(fmt.Sprint(disabled))},
-					{Name: "local.retention.bytes", Value: new(fmt.Sprint(localBytes))},
-					{Name: "local.retention.ms", Value: new(fmt.Sprint(localMs))}}}},
-		}).(*kmsg.IncrementalAlterConfigsResponse)
+		req := requests.AlterTopic(eventsTopic, "remote.log.copy.disable", fmt.Sprint(disabled),
+			"local.retention.bytes", fmt.Sprint(localBytes), "local.retention.ms", fmt.Sprint(localMs))
+		resp, _ := s.Call(proto.Any(), req).(*kmsg.IncrementalAlterConfigsResponse)
 		return resp != nil && resp.Resources[0].ErrorCode == 0
 	})
 }
@@ -129,9 +112,8 @@ func (r *run) deleteRecords(s *script, l *tiercheck.Log, offset record.Offset) b
 		return false
 	}
 	l.Asked = max(l.Asked, offset)
-	resp, _ := s.Call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
-		Topic: l.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{
-			{Partition: l.ID.Partition, Offset: int64(offset)}}}}}).(*kmsg.DeleteRecordsResponse)
+	req := requests.DeleteRecords(l.Topic, l.ID.Partition, int64(offset), 1000)
+	resp, _ := s.Call(target, req).(*kmsg.DeleteRecordsResponse)
 	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
 		return false
 	}
@@ -149,11 +131,7 @@ func (r *run) reassign(s *script, l *tiercheck.Log) {
 		j := s.rng.IntN(i + 1)
 		brokers[i], brokers[j] = brokers[j], brokers[i]
 	}
-	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
-		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-			{Partition: l.ID.Partition, Replicas: brokers[:r.opt.Replicas]}}}}
-	s.Call(proto.Any(), req)
+	s.Call(proto.Any(), requests.Reassign(l.Topic, l.ID.Partition, brokers[:r.opt.Replicas], 1000))
 }
 
 // manageTier sends a ManageTier request to one broker. It returns the response, or nil after an error.

@@ -3,13 +3,12 @@ package tiered
 import (
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/clientlib/proto"
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/requests"
 )
 
 // maxCloneLag is how far the virtual time of a clone may lag behind that of the original cluster.
@@ -61,14 +60,9 @@ func (r *run) misuseClone(s *script) {
 	for range 4 {
 		switch s.SleepUpTo(second); s.rng.IntN(5) {
 		case 0:
-			s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
-				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: r.anyLog(s, r.topics()...).ID.Topic}}})
+			s.Call(proto.Any(), requests.DeleteTopic(r.anyLog(s, r.topics()...).ID.Topic, 1000))
 		case 1:
-			s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
-				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-					ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: eventsTopic,
-					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-						{Name: "retention.ms", Value: new("1")}, {Name: "local.retention.ms", Value: new("-2")}}}}})
+			s.Call(proto.Any(), requests.AlterTopic(eventsTopic, "retention.ms", "1", "local.retention.ms", "-2"))
 		case 2:
 			s.manageTier(1, tiermsg.Claim)
 		case 3:

@@ -9,6 +9,7 @@ import (
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -17,11 +18,9 @@ import (
 const fetchWaitMs = 300
 
 func fetchRequest(topic record.UUID, partition int32, offset record.Offset, committed bool) *kmsg.FetchRequest {
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, int64(offset), 1<<20
-	req := kmsg.NewPtrFetchRequest()
+	req := requests.Fetch("", partition, int64(offset), 1<<20)
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = fetchWaitMs, 1, 1<<20, -1
-	req.Topics = []kmsg.FetchRequestTopic{{TopicID: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	req.Topics[0].TopicID = topic
 	if committed {
 		req.IsolationLevel = 1
 	}
@@ -62,10 +61,8 @@ func (r *run) findTime(s *script, l *tiercheck.Log) bool {
 		return false
 	}
 	time := l.TimeAt(s.randomOffset(l.Start, l.End-1))
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.TimeoutMillis, req.Topics = 700, []kmsg.ListOffsetsRequestTopic{{Topic: l.Topic,
-		Partitions: []kmsg.ListOffsetsRequestTopicPartition{
-			{Partition: l.ID.Partition, CurrentLeaderEpoch: epoch, Timestamp: int64(time)}}}}
+	req := requests.ListOffsets(l.Topic, l.ID.Partition, int64(time))
+	req.TimeoutMillis, req.Topics[0].Partitions[0].CurrentLeaderEpoch = 700, epoch
 	read := r.check.BeginRead(l, 0, false)
 	resp, _ := s.Call(target, req).(*kmsg.ListOffsetsResponse)
 	if resp == nil {

@@ -18,6 +18,7 @@ import (
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/tiercheck"
 	"odradek/sim/oracle/tierrules"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -132,8 +133,7 @@ func (t *restoration) run(healthy func() bool) bool {
 func (t *restoration) deleteTopics() {
 	for _, id := range t.ids {
 		t.Insist(func() bool {
-			resp, _ := t.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
-				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}}).(*kmsg.DeleteTopicsResponse)
+			resp, _ := t.Call(proto.Any(), requests.DeleteTopic(id, 1000)).(*kmsg.DeleteTopicsResponse)
 			return resp != nil && errcode.Code(resp.Topics[0].ErrorCode) == errcode.UnknownTopicID
 		})
 	}

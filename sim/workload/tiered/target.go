@@ -11,6 +11,7 @@ import (
 	"odradek/disk/object/memstore"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
 
@@ -84,10 +85,8 @@ func (t *restoration) deleteFirstHalf() {
 	}
 	start := (span.LogStart + span.End) / 2
 	t.Insist(func() bool {
-		resp, _ := t.Call(t.leader(topic.Name, 0), &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
-			Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic.Name,
-				Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: int64(start)}}}},
-		}).(*kmsg.DeleteRecordsResponse)
+		req := requests.DeleteRecords(topic.Name, 0, int64(start), 1000)
+		resp, _ := t.Call(t.leader(topic.Name, 0), req).(*kmsg.DeleteRecordsResponse)
 		return resp != nil && resp.Topics[0].Partitions[0].ErrorCode == 0
 	})
 	span.LogStart = start
