@@ -36,13 +36,11 @@ var transientErrors = []errcode.Code{errcode.UnknownTopicOrPartition, errcode.Le
 var versions = map[kmsg.Key][2]int{
 	kmsg.Produce: {3, 11}, kmsg.Fetch: {4, 12}, kmsg.ListOffsets: {2, 8}, kmsg.Metadata: {1, 12},
 	kmsg.OffsetCommit: {5, 9}, kmsg.OffsetFetch: {2, 7}, kmsg.FindCoordinator: {1, 3}, kmsg.JoinGroup: {4, 9},
-	kmsg.Heartbeat: {0, 4}, kmsg.LeaveGroup: {0, 2}, kmsg.SyncGroup: {0, 4}, kmsg.DescribeGroups: {0, 5},
-	kmsg.ListGroups: {0, 5}, kmsg.CreateTopics: {2, 7}, kmsg.DeleteTopics: {1, 5}, kmsg.DeleteRecords: {0, 2},
-	kmsg.InitProducerID: {0, 4}, kmsg.OffsetForLeaderEpoch: {2, 4}, kmsg.AddPartitionsToTxn: {2, 3},
-	kmsg.AddOffsetsToTxn: {2, 3}, kmsg.EndTxn: {2, 3}, kmsg.TxnOffsetCommit: {0, 2}, kmsg.DescribeConfigs: {1, 4},
-	kmsg.DescribeLogDirs: {1, 4}, kmsg.CreatePartitions: {0, 3}, kmsg.DeleteGroups: {0, 2}, kmsg.ElectLeaders: {1, 2},
-	kmsg.IncrementalAlterConfigs: {0, 1}, kmsg.AlterClientQuotas: {0, 1}, kmsg.DescribeClientQuotas: {0, 1},
-	kmsg.DescribeCluster: {0, 1},
+	kmsg.DescribeGroups: {0, 5}, kmsg.ListGroups: {0, 5}, kmsg.CreateTopics: {2, 7}, kmsg.DeleteTopics: {1, 5},
+	kmsg.DeleteRecords: {0, 2}, kmsg.InitProducerID: {0, 4}, kmsg.OffsetForLeaderEpoch: {2, 4},
+	kmsg.AddPartitionsToTxn: {2, 3}, kmsg.AddOffsetsToTxn: {2, 3}, kmsg.EndTxn: {2, 3}, kmsg.TxnOffsetCommit: {0, 2},
+	kmsg.DescribeConfigs: {1, 4}, kmsg.DescribeLogDirs: {1, 4}, kmsg.ElectLeaders: {1, 2},
+	kmsg.IncrementalAlterConfigs: {0, 1}, kmsg.AlterClientQuotas: {0, 1}, kmsg.DescribeCluster: {0, 1},
 }
 
 // route returns the broker that a request must go to, or nil if there is none at the moment.
