@@ -108,7 +108,7 @@ func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]ima
 			candidates = img.SelectACLs(f.Matches)
 		}
 		for _, a := range candidates {
-			if !f.Matches(a) {
+			if !f.Matches(a) || s.keepsMembership(&f, a) {
 				continue
 			}
 			m := kmsg.NewDeleteACLsResponseResultMatchingACL()

@@ -76,13 +76,21 @@ func (s *State) missingGroupACLSupport(img *image.Image) string {
 	return ""
 }
 
-// wouldBypassGroupDeny reports whether registering a broker would let clients bypass a DENY for a group. A broker whose
-// previous registration also ignored groups may register again, so that it can restart after a crash during a rolling
-// upgrade.
-func (s *State) wouldBypassGroupDeny(img *image.Image, id record.NodeID, features []image.FeatureRange) bool {
+// keepsMembership reports whether an entry is a membership that a filter matches without naming its user or group. Such
+// a filter is meant to revoke permissions, but deleting a membership would lift the group's DENY entries.
+func (s *State) keepsMembership(f *access.Choice, a *image.AccessControlEntryRecord) bool {
+	_, _, isMembership := access.Membership(a)
+	return isMembership && f.Principal == nil && f.Name == nil && !s.LenientGroupACLs
+}
+
+// wouldBypassGroupDeny reports whether registering a broker would let clients bypass a DENY for a group. A process that
+// is already registered may repeat its registration, because it serves clients in any case.
+func (s *State) wouldBypassGroupDeny(img *image.Image, id record.NodeID, incarnation record.UUID,
+	features []image.FeatureRange) bool {
 	old, known := img.Broker(id)
-	if image.Offers(features, access.GroupACLsFeature) ||
-		known && !image.Offers(old.Features, access.GroupACLsFeature) {
+	admitted := known && !image.Offers(old.Features, access.GroupACLsFeature) &&
+		(old.Incarnation == incarnation || s.LenientGroupACLs)
+	if admitted || image.Offers(features, access.GroupACLsFeature) {
 		return false
 	}
 	return access.ReliesOnGroupDeny(img) && s.Config.Authorizer

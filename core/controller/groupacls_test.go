@@ -157,8 +157,31 @@ func TestGroupDenyRejectsBrokersWithoutSupport(t *testing.T) {
 	w.registerWithoutGroups(3)
 	w.s.Config.GroupSources.Claim = "groups"
 	w.restartWith(w.s.Config.Tier, 2)
-	if got := w.registerWithoutGroups(3); got != errcode.None {
-		t.Errorf("a broker that is not upgraded yet cannot restart: %v", got)
+	if got := w.registerWithoutGroups(3); got != errcode.UnsupportedVersion {
+		t.Errorf("a broker that joined before the DENY took effect restarts with %v", got)
+	}
+	if b, _ := w.img.Broker(3); w.s.wouldBypassGroupDeny(w.img, 3, b.Incarnation, nil) {
+		t.Error("the running process cannot repeat its registration")
+	}
+}
+
+func TestOnlyAFilterThatNamesAMembershipDeletesIt(t *testing.T) {
+	w := newGroupACLCluster(t, userAllow, groupDeny, membership)
+	for _, c := range []struct {
+		principal, name *string
+		want            string
+	}{
+		{nil, nil, userAllow.Principal},
+		{&membership.Principal, nil, membership.Principal},
+		{nil, &membership.ResourceName, membership.Principal},
+	} {
+		records, resp := w.s.DeleteACLs(w.img, &kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{
+			ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAllow,
+			Principal: c.principal, ResourceName: c.name}}})
+		if got := resp.Results[0].MatchingACLs; len(records) != 1 || len(got) != 1 || got[0].Principal != c.want {
+			t.Errorf("%d records delete %v, want only the entry of %s", len(records), got, c.want)
+		}
 	}
 }
 

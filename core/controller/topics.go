@@ -44,6 +44,8 @@ type State struct {
 
 	// These are false only in the replay of a recording from an earlier release.
 	SeparatesProducerIDs, StoresPromotionTime, RecreatesUncleanly bool
+	// LenientGroupACLs is true only in such a replay.
+	LenientGroupACLs bool
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

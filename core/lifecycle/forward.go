@@ -167,6 +167,7 @@ func (l *Lifecycle) Observed() *controller.State {
 		NewID: l.NewUUID, Random: &l.Random,
 		Now: int64(l.Now.Mono), Next: l.metadata.Quorum.Ends.Log, KRaftVersion: l.metadata.Quorum.KRaftVersion(),
 		Quorum: l.metadata.Quorum, SeparatesProducerIDs: l.Revision >= contract.RevisionOfDemotion,
+		LenientGroupACLs:    l.Revision < contract.RevisionOfDemotion,
 		RecreatesUncleanly:  l.Revision >= contract.RevisionOfDemotion,
 		StoresPromotionTime: l.Revision >= contract.RevisionOfDemotion}
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/query"
 	"odradek/core/request"
 	"odradek/core/security"
 	"odradek/node/runtime/trouble"
@@ -14,6 +15,17 @@ import (
 
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.
 func (n *Node) GroupReader() *security.GroupReader { return n.guard.groups }
+
+// protectMemberships applies query.ProtectMemberships, and responds itself if no filter is left for the controller.
+func (n *Node) protectMemberships(req *kmsg.DeleteACLsRequest, software string) (kmsg.Response, request.After) {
+	addErrors := query.ProtectMemberships(n.Image(), req, software)
+	if addErrors == nil || len(req.Filters) > 0 {
+		return nil, addErrors
+	}
+	resp := req.ResponseKind()
+	addErrors(resp)
+	return resp, nil
+}
 
 // logGroupDeny inspects the core's latest outputs, and logs the warnings about DENY ACLs for user groups.
 func (n *Node) logGroupDeny() {

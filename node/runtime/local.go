@@ -33,6 +33,10 @@ func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Respons
 		return n.alterIncrementally(req)
 	case *kmsg.AlterConfigsRequest:
 		return n.alter(req)
+	case *kmsg.DeleteACLsRequest:
+		if !r.Enveloped { // otherwise, from describes the forwarding broker
+			return n.protectMemberships(req, from.Software)
+		}
 	case *mirror.DescribeRequest:
 		return nil, n.describeMirrors(req)
 	case *icebergmsg.Request:
