@@ -180,6 +180,11 @@ func TestSchemaExportAndImport(t *testing.T) {
 	s.run("schema register another key.json", 0)
 	s.run("schema import export.json", exitFailed, "cannot import orders@1", "ID 2")
 	s.run("schema config", 0, "READWRITE")
+	for _, line := range []string{"other", "other --permanent", "another", "another --permanent"} {
+		s.run("schema delete "+line, 0)
+	}
+	s.run("schema import export.json", exitFailed, "ID 2 belonged to a different schema", "--reuse-deleted-ids")
+	s.run("schema import export.json --reuse-deleted-ids", 0)
 }
 
 // echoRegistry returns the path and the credentials of each request as a schema.

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -10,6 +11,8 @@ import (
 	"odradek/clientlib/registry/state"
 	"odradek/core/config"
 	"odradek/core/image"
+	"odradek/disk/segment/formats"
+	"odradek/node/system"
 )
 
 // readEvidence collects the information about assigned schema IDs from the cluster metadata. The registry uses it to
@@ -51,17 +54,25 @@ func (s *Store) firstOwnerCheckPending() bool {
 	return !token.IsZero() && s.node.Image().TierStore().Newest() == token
 }
 
-// storeEvidence returns the part of Evidence.Restore that the metadata lacks. If the brokers have been unable to read
-// the object store since their start, they cannot rule out a restore. The token stays the same during such an outage,
-// so the registry skips IDs only once.
+// storeEvidence returns the part of Evidence.Restore that the metadata lacks.
 func (s *Store) storeEvidence() string {
-	switch {
-	case s.storeConflict.Load():
-		return "/conflict"
-	case s.firstOwnerCheckPending() && (s.storeFailing.Load() || s.node.FirstStoreCheckAge() > s.ownerCheckTimeout/2):
-		return "/unchecked/" + s.node.ReadyToken().String()
+	check := state.StoreCheck{Conflict: s.storeConflict.Load(), Failing: s.storeFailing.Load(),
+		Timeout: int64(s.ownerCheckTimeout)}
+	if s.firstOwnerCheckPending() {
+		check.PendingToken, check.Age = s.node.ReadyToken().String(), int64(s.node.FirstStoreCheckAge())
 	}
-	return ""
+	return check.Restore()
+}
+
+// copiedMillis returns Evidence.CopiedMillis. A node writes meta.properties only when it formats a directory, so that
+// file is a copy if it was created after its last modification.
+func copiedMillis(dir string) int64 {
+	const resolution = 2 * time.Second // of the coarsest modification times
+	created, modified, ok := system.FileTimes(filepath.Join(dir, formats.PropertiesFile))
+	if !ok || created.Sub(modified) <= resolution {
+		return 0
+	}
+	return created.UnixMilli()
 }
 
 // queryStoreOwner requests the status of the object store and records it. It returns true if the brokers

@@ -17,6 +17,7 @@ import (
 	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 	"odradek/node/httpapi"
+	"odradek/node/system"
 )
 
 // ownerObject returns the content of the object store's owner object, which changes each time a broker starts.
@@ -120,5 +121,37 @@ func TestIDsSkipOnceIfTheStoreIsUnavailableSinceTheStart(t *testing.T) {
 				t.Errorf("got the IDs %d, want two consecutive ones above a million", ids)
 			}
 		})
+	}
+}
+
+func TestRestoredFilesSkipIDsWithoutAnObjectStore(t *testing.T) {
+	original, restored := t.TempDir(), t.TempDir()
+	if _, _, ok := system.FileTimes(restored); !ok {
+		t.Skip("the file system does not report creation times")
+	}
+	run := func(dir, subject string) (id int) {
+		n := testcluster.InProcess(t, testcluster.Config{Dir: dir}).Node(1)
+		defer func() { must(t, n.Stop()) }()
+		local, _ := n.BrokerEndpoint()
+		log := slog.New(slog.DiscardHandler)
+		schemas := registry.NewTestStore(t, n.Node, local, log)
+		defer schemas.Close()
+		endpoint, err := httpapi.New(httpapi.Options{Log: log}, n.Config(), nil)
+		must(t, err)
+		server := httptest.NewServer(endpoint.Guard(n.Node, registry.NewServer(schemas)))
+		defer server.Close()
+		_, err = fmt.Sscanf(api{t, server.Client(), server.URL}.send(register(subject, 0)), `{"id":%d,`, &id)
+		must(t, err)
+		return id
+	}
+	run(original, "kept")
+	// Like tar, create new files with the modification times of a backup.
+	must(t, os.CopyFS(restored, os.DirFS(original)))
+	must(t, filepath.WalkDir(restored, func(path string, _ os.DirEntry, _ error) error {
+		return os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour))
+	}))
+	lost, first, second := run(original, "lost"), run(restored, "first"), run(restored, "second")
+	if lost != 2 || first < 1_000_000 || second != first+1 {
+		t.Errorf("got ID %d after a restart, %d after the restore, and %d after another restart", lost, first, second)
 	}
 }

@@ -37,7 +37,8 @@ type Store struct {
 	catchUpTimeout, writeTimeout time.Duration
 	ownerCheckTimeout            time.Duration // measured from the time in started
 
-	started time.Time
+	started      time.Time
+	copiedMillis int64 // see state.Evidence
 
 	view      atomic.Pointer[state.View]
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
@@ -75,8 +76,8 @@ func newStore(
 ) (*Store, error) {
 	s := &Store{node: node, nodeID: endpoint.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
 		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, ownerCheckTimeout: 5 * time.Second,
-		started: time.Now(),
-		wake:    make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
+		started: time.Now(), copiedMillis: copiedMillis(node.MetadataDir()),
+		wake: make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
 		progress: make(chan struct{})}
 	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
 		var err error

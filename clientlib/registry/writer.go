@@ -51,6 +51,7 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 func (s *Store) viewFor(formats *formatCache) *state.View {
 	known := readEvidence(s.node.Image(), time.Now())
 	known.Restore += s.storeEvidence()
+	known.CopiedMillis = s.copiedMillis
 	return s.View().For(formats, known)
 }
 

@@ -155,6 +155,9 @@ type Space struct {
 	Free, Total int64
 }
 
+// MetadataDir returns the path of the directory that has the metadata log.
+func (n *Node) MetadataDir() string { return n.dirs[0].path }
+
 // OfflineDirs returns the paths of the log directories that are given up: at the start, or since.
 func (n *Node) OfflineDirs() []string {
 	if later := n.health.failedDirs.Load(); later != nil {

@@ -29,12 +29,14 @@ func importCommand() Command {
 
 		Annotations: cmdclass.Sensitive.Annotations(),
 	}
+	reuseIDs := cmd.Flags().Bool("reuse-deleted-ids", false,
+		"allow other schemas to take permanently deleted IDs; no record may use those IDs")
 	return Command{cmd, "a file", func(ctx context.Context, s *Session, args []string) error {
 		content, err := readArchive(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		job := importJob{log: s.Log, modes: map[string]string{}, finalModes: map[string]string{}}
+		job := importJob{log: s.Log, modes: map[string]string{}, finalModes: map[string]string{}, reuseIDs: *reuseIDs}
 		if job.client, err = s.Connect(ctx); err != nil {
 			return err
 		}
@@ -66,6 +68,7 @@ type importJob struct {
 	configs          []settings
 	modes            map[string]string // the current modes, by scope
 	finalModes       map[string]string
+	reuseIDs         bool
 }
 
 func (j *importJob) plan(ctx context.Context, content *archive) error {
@@ -137,7 +140,7 @@ func (j *importJob) apply(ctx context.Context) error {
 		}
 	}
 	for i, v := range j.register {
-		registered, err := j.client.Register(ctx, v.Subject, v.Schema, false)
+		registered, err := j.registerVersion(ctx, v)
 		if err == nil && registered.ID != v.ID {
 			err = fmt.Errorf("the registry assigned the ID %d instead of %d", registered.ID, v.ID)
 		}
@@ -159,6 +162,15 @@ func (j *importJob) apply(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (j *importJob) registerVersion(ctx context.Context, v *archivedVersion) (registered schema.Schema, err error) {
+	if !j.reuseIDs {
+		return j.client.Register(ctx, v.Subject, v.Schema, false)
+	}
+	path := schemas.Path("/subjects", v.Subject) + "/versions?force=true"
+	err = j.client.Do(ctx, http.MethodPost, path, v.Schema, &registered)
+	return registered, err
 }
 
 // setConfig falls back to the basic fields if the registry rejects others, such as those of data contracts.

@@ -94,6 +94,7 @@ func (d *decision) removeVersions(versions []*Version) {
 	highest := d.view.highestIDs()
 	d.write(recordKey{kind: keyNoop}, marshal(highest))
 	for _, version := range versions {
+		d.recordDeletedID(version)
 		d.write(version.key(), nil)
 	}
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"iter"
+	"math"
 	"strings"
 )
 
@@ -11,6 +12,9 @@ import (
 const (
 	floorEntry   = "floor"    // key of the ID floor: all new IDs must be above this value
 	restoreEntry = "restore " // key prefix for each Evidence.Restore that has raised the floor
+
+	// copyEntry holds the time until which copied files have raised the floor, in seconds since 2020.
+	copyEntry = restoreEntry + "/copied"
 )
 
 const (
@@ -50,6 +54,35 @@ type Evidence struct {
 	Assigned  []Assigned // the latest summary that each broker has recorded
 	Restore   string     // identifies the latest restore; empty if there was none
 	NowMillis int64
+	// CopiedMillis is when this broker's files were copied or unpacked from a backup, or 0.
+	CopiedMillis int64
+}
+
+// StoreCheck is what a broker knows about the owner of the object store.
+type StoreCheck struct {
+	Conflict bool // the store is newer than the metadata, or a clone also uses it
+	Failing  bool // the brokers cannot use the store
+	// PendingToken is the ownership token at the broker's start, until the brokers have checked the store.
+	PendingToken string
+	// Age is how long that check has run, and Timeout how long a registration waits for it, both in nanoseconds.
+	Age, Timeout int64
+}
+
+// Restore returns the part of Evidence.Restore that the metadata lacks. If the brokers have been unable to read the
+// object store since their start, they cannot rule out a restore. The token stays the same during such an outage, so
+// the registry skips IDs only once.
+func (c StoreCheck) Restore() string {
+	switch {
+	case c.Conflict:
+		return "/conflict"
+	case c.PendingToken != "" && (c.Failing || c.Age > c.Timeout/2):
+		return "/unchecked/" + c.PendingToken
+	}
+	return ""
+}
+
+func secondsSince2020(unixMillis int64) int32 {
+	return int32(min(max(unixMillis/1000-1_577_836_800, 0), math.MaxInt32))
 }
 
 // For returns a copy of the view that uses the given formats and evidence to evaluate requests.
@@ -87,7 +120,7 @@ func (v *View) Covers(a Assigned) bool {
 
 // highestIDs returns the value of the record that preserves the highest IDs.
 func (v *View) highestIDs() noopValue {
-	highest := noopValue{map[string]int32{}}
+	highest := noopValue{MaxIDs: map[string]int32{}}
 	for used := range v.maxIDs.all() {
 		highest.MaxIDs[used.context] = used.id
 	}
@@ -105,14 +138,20 @@ func (d *decision) skipLostIDs() int32 {
 		}
 	}
 	restored := evidence.Restore != "" && d.view.maxID(restoreEntry+evidence.Restore) == 0
-	if !restored && floor == stored {
+	copied := secondsSince2020(evidence.CopiedMillis) > d.view.maxID(copyEntry)
+	if !restored && !copied && floor == stored {
 		return floor
 	}
 	highest := d.view.highestIDs()
-	if restored {
+	if restored || copied {
 		least := int64(min(max(floor, d.view.Assigned().Highest), maxFloor)) + restoreMargin
 		floor = max(floor, int32(least+(evidence.NowMillis/millisPerID-least)&(restoreWindow-1)))
+	}
+	if restored {
 		highest.MaxIDs[restoreEntry+evidence.Restore] = 1
+	}
+	if copied { // the current time also covers the copies of the other brokers
+		highest.MaxIDs[copyEntry] = secondsSince2020(max(evidence.NowMillis, evidence.CopiedMillis))
 	}
 	highest.MaxIDs[floorEntry] = floor
 	d.write(recordKey{kind: keyNoop}, marshal(highest))

@@ -183,3 +183,65 @@ func TestNoUserExhaustsTheRegistry(t *testing.T) {
 		}
 	}
 }
+
+func TestAnImportCannotRedefineADeletedID(t *testing.T) {
+	for _, subject := range []string{"a", ":.x:a"} {
+		l := newLog(Options{})
+		l.do(registration(subject, "old schema"))
+		l.do(Request{Kind: DeleteSubject, Subject: subject})
+		l.do(Request{Kind: DeleteSubject, Subject: subject, Permanent: true})
+		// Release 0.5.0 rewrites the record of the highest IDs without any field that it does not know.
+		_ = l.append(Record{Key: recordKey{kind: keyNoop}.encode(), Value: marshal(l.View().highestIDs())})
+		l.do(Request{Kind: SetMode, Subject: subject, Mode: modeImport})
+		l.do(Request{Kind: SetMode, Subject: ":.y:a", Mode: modeImport})
+		tenant := team(strings.TrimPrefix(subject, ":."))
+		for _, c := range []struct {
+			subject, text   string
+			access          Access
+			force, accepted bool
+		}{
+			{subject, "new", nil, false, false},
+			{subject, "new", tenant, true, false},
+			{subject, "new", nil, true, true},
+			{subject, "old   schema", tenant, false, true},
+			{":.y:a", "new", nil, false, true},
+		} {
+			request := registration(c.subject, c.text)
+			request.ID, request.Access, request.Force = 1, c.access, c.force
+			if response, _ := l.compacted(always).Decide(request); (response.Err == nil) != c.accepted {
+				t.Errorf("%+v: got the error %v", c, response.Err)
+			}
+		}
+	}
+}
+
+func TestUnrecordedDeletedIDsCannotBeImported(t *testing.T) {
+	l := newLog(Options{})
+	l.draft.deletedIDCount = maxDeletedIDs
+	l.do(registration("a", "old"))
+	l.do(Request{Kind: DeleteSubject, Subject: "a"})
+	l.do(Request{Kind: DeleteSubject, Subject: "a", Permanent: true})
+	l.do(Request{Kind: SetMode, Mode: modeImport})
+	request := registration("a", "new")
+	for request.ID = 1; request.ID <= 2; request.ID++ {
+		if err := l.do(request).Err; (err == nil) != (request.ID == 2) || l.draft.deletedIDCount != maxDeletedIDs {
+			t.Errorf("ID %d: got the error %v with %d recorded IDs", request.ID, err, l.draft.deletedIDCount)
+		}
+	}
+}
+
+func TestTheCopiesOfAllBrokersSkipIDsOnce(t *testing.T) {
+	l, previous := newLog(Options{}), int32(0)
+	for _, c := range []struct {
+		copied, now int64 // in seconds
+		skips       bool
+	}{{10, 30, true}, {20, 40, false}, {10, 50, false}, {60, 70, true}} {
+		const start = 1_800_000_000_000
+		response, _ := l.doWithEvidence(Evidence{CopiedMillis: start + 1000*c.copied, NowMillis: start + 1000*c.now},
+			registration(fmt.Sprint(c.now), fmt.Sprint(c.now)))
+		if (response.Version.ID > previous+1) != c.skips {
+			t.Errorf("%+v: ID %d follows %d", c, response.Version.ID, previous)
+		}
+		previous = response.Version.ID
+	}
+}

@@ -97,5 +97,6 @@ func dump(v *View) string {
 		fmt.Fprintln(&out, s.key, s.raw)
 	}
 	fmt.Fprintln(&out, slices.Collect(v.maxIDs.all()), v.stats.Subjects, v.stats.Versions, v.stats.Bytes)
+	fmt.Fprintln(&out, slices.Collect(v.deletedIDs.all()), v.deletedIDCount)
 	return out.String()
 }

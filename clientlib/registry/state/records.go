@@ -56,7 +56,7 @@ type keyEncoding struct {
 func (k recordKey) encode() []byte {
 	b := appendStrings(make([]byte, 0, 72+len(k.subject)), `{"keytype":"`, k.kind, `",`)
 	switch {
-	case k.kind == keyNoop:
+	case k.kind == keyNoop && k.subject == "":
 		return append(b, `"magic":0}`...)
 	case k.kind == keyContext:
 		b = append(append(b, `"tenant":"default","context":`...), marshal(k.subject)...)
@@ -145,9 +145,11 @@ type contextValue struct {
 	Context string `json:"context"`
 }
 
-// noopValue preserves the highest ID of each context after compaction has removed the schema that had it.
+// noopValue preserves what compaction removes with a deleted schema: the highest ID of each context, or the meaning of
+// one ID.
 type noopValue struct {
-	MaxIDs map[string]int32 `json:"maxIds"`
+	MaxIDs  map[string]int32 `json:"maxIds,omitzero"`
+	Deleted *deletedID       `json:"deletedId,omitempty"`
 }
 
 func (v *Version) key() recordKey { return recordKey{keySchema, v.Subject, v.Number} }

@@ -110,6 +110,9 @@ func (d *decision) assignImported(version *Version, c *candidate, floor int32) *
 	if err := d.requireImportableID(version.context, floor); err != nil {
 		return err
 	}
+	if err := d.requireSameAsDeleted(version.context, c); err != nil {
+		return err
+	}
 	version.Schema, version.ID = c.Schema, r.ID
 	version.Text = r.Schema.Text
 	version.GUID, version.canonical = version.guid(), version.Text == c.parsed.Canonical()

@@ -123,6 +123,7 @@ func (s *State) applyValue(key recordKey, offset int64, value []byte) error {
 		for context, id := range noop.MaxIDs { // any order: the contexts are independent
 			s.raiseMaxID(context, id)
 		}
+		s.applyDeletedID(noop.Deleted)
 	default:
 		entry, err := decodeSetting(key, value)
 		if err != nil {

@@ -39,6 +39,8 @@ func TestRecordBytes(t *testing.T) {
 ={"subject":":.c:<é>","version":1}
 {"keytype":"NOOP","magic":0}
 ={"maxIds":{".c":1}}
+{"keytype":"NOOP","subject":":.c:deleted-id-1","magic":0}
+={"deletedId":{"context":".c","id":1,"fingerprint":"AVRO 9dd4e461-268c-8034-f5c8-564e155c67a6"}}
 {"keytype":"SCHEMA","subject":":.c:<é>","version":1,"magic":1}
 =
 {"keytype":"DELETE_SUBJECT","subject":":.c:<é>","magic":0}

@@ -25,6 +25,9 @@ type View struct {
 	maxIDs       tree[contextID]   // by context
 	keyEncodings tree[keyEncoding] // serialized keys in the log that the other trees do not imply
 	recent       []appliedRecordID // the latest records; only ever appended to, so views can share it
+
+	deletedIDs     tree[deletedID] // by ID and context
+	deletedIDCount int
 }
 
 // Stats are the totals of a view.
@@ -68,6 +71,7 @@ func emptyView(options Options) View {
 	}
 	v.settings.compare = func(a, b *setting) int { return a.key.compare(b.key) }
 	v.maxIDs.compare = func(a, b contextID) int { return strings.Compare(a.context, b.context) }
+	v.deletedIDs.compare = deletedID.compare
 	v.keyEncodings.compare = func(a, b keyEncoding) int {
 		return cmp.Or(a.key.compare(b.key), strings.Compare(a.bytes, b.bytes))
 	}
