@@ -106,6 +106,20 @@ func TestStreamsAndSubscriptionCommands(t *testing.T) {
 	s.run("quorum unregister 2", exitFailed, "first run odradek cluster features upgrade metadata.version=33")
 }
 
+// The application pay-v2 has no group, as after its offsets have expired.
+func TestInternalTopicsOfAnExpiredApplicationAreKept(t *testing.T) {
+	s, _ := newClusterShell(t, testcluster.Config{})
+	s.run("topic create pay-a-changelog pay-by-user-changelog pay-by-user-repartition pay-v2-a-changelog "+
+		"pay-KSTREAM-REDUCE-STATE-STORE-0000000003-changelog pay-v2-KSTREAM-MAP-0000000001-repartition", 0)
+	s.run("group reset-offsets pay --topic pay-by-user-repartition --to-earliest --execute", 0)
+	const risk = "whose group has expired may own pay-v2-KSTREAM-MAP-0000000001-repartition, pay-v2-a-changelog"
+	s.run("group delete-internal-topics pay --dry-run", 0, risk)
+	s.run("group delete-internal-topics pay --yes", exitUsage, risk, "--topic")
+	s.run("group delete-internal-topics pay --yes --topic pay-v2-a-changelog", 0, "deleted 1 of 1")
+	s.run("group delete-internal-topics pay-v2 --yes", 0, "deleted 1 of 1")
+	s.run("group delete-internal-topics pay --yes", 0, "deleted 4 of 4")
+}
+
 func TestTokenCommands(t *testing.T) {
 	s, nodes := newClusterShell(t, testcluster.Config{Settings: []string{"listeners=SASL_PLAINTEXT://127.0.0.1:0",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=PLAIN",

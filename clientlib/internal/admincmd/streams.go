@@ -53,7 +53,7 @@ func DeleteInternalTopics() subcommand.Command {
 			"command prints the topics and asks for confirmation.\n\n" +
 			"It recognizes the topics by their names, such as APPLICATION-ID-counts-changelog, and omits the " +
 			"application's input topics and those that may belong to another group. Check the list, and use --topic " +
-			"if it has too many.",
+			"if it has too many. If a name also fits an application with a longer ID, --yes requires --topic.",
 		Example: "  odradek group delete-internal-topics wordcount --dry-run\n" +
 			"  odradek group delete-internal-topics wordcount --topic wordcount-counts-changelog",
 		Args: cobra.ExactArgs(1),
@@ -83,7 +83,7 @@ func DeleteInternalTopics() subcommand.Command {
 			s.Log("nothing to delete: %s has no internal topics", args[0])
 			return nil
 		}
-		if err := checkHiddenGroups(ctx, s, len(*only) > 0); err != nil {
+		if err := checkOwnership(ctx, s, args[0], names, len(*only) > 0); err != nil {
 			return err
 		}
 		count := trouble.Plural(len(names), "topic")
@@ -98,24 +98,6 @@ func DeleteInternalTopics() subcommand.Command {
 		return err
 	}
 	return subcommand.Command{Command: cmd, Arguments: "an application ID", Action: action}
-}
-
-// checkHiddenGroups warns a user whose ACLs may hide some groups, because the list could then include topics of other
-// applications. It rejects --yes for such a user, unless the user has named the topics.
-func checkHiddenGroups(ctx context.Context, s *subcommand.Session, named bool) error {
-	if named {
-		return nil
-	}
-	if restricted, err := s.Admin().Restricted(ctx); err != nil || !restricted {
-		return err
-	}
-	const risk = "ACLs may hide other applications from you, so the list can have their topics"
-	yes, _ := s.Command.Flags().GetBool("yes")
-	if dryRun, _ := s.Command.Flags().GetBool("dry-run"); yes && !dryRun {
-		return subcommand.Usagef("%s: name each topic with --topic, or confirm on a terminal without --yes", risk)
-	}
-	s.Log("odradek: warning: %s", risk)
-	return nil
 }
 
 // requireStopped returns an error if the application's group has active members.
