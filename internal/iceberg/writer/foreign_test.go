@@ -95,6 +95,29 @@ func (f *fixture) rewrite(edit func([]table.Entry) []table.Entry) {
 
 func unchanged(entries []table.Entry) []table.Entry { return entries }
 
+// copyOnWrite moves all rows to new data files.
+func (f *fixture) copyOnWrite() {
+	f.rewrite(func(entries []table.Entry) []table.Entry {
+		for i := range entries {
+			data, err := f.Files.Read(background, entries[i].File.Path)
+			f.ok(err)
+			entries[i].File.Path = f.foreignFile()
+			f.ok(f.Files.Write(background, entries[i].File.Path, data))
+		}
+		return entries
+	})
+}
+
+// dropFileWith removes the data file that has an offset.
+func (f *fixture) dropFileWith(offset int64) {
+	f.rewrite(func(entries []table.Entry) []table.Entry {
+		return slices.DeleteFunc(entries, func(e table.Entry) bool {
+			all := f.rowsOf(f.view().metadata, e.File.Path)
+			return all[0].Offset <= offset && offset <= all[len(all)-1].Offset
+		})
+	})
+}
+
 // eraseRow hides the first row of the newest data file with a position delete file.
 func (f *fixture) eraseRow() {
 	type deletion struct {

@@ -51,6 +51,11 @@ func (v *view) newFile(kind fileKind) string {
 	return v.Files.URI(v.key(fileName{v.metadata.LastSequence + 1, v.Random(), kind}))
 }
 
+// isOwnFile reports whether a writer has created a file, in any generation.
+func (v *view) isOwnFile(uri string) bool {
+	return strings.HasPrefix(path.Base(uri), v.metadata.UUID+"-g")
+}
+
 // parseName recognizes a file by its base name alone, so the spelling of its URI does not matter.
 func (v *view) parseName(uri string) (fileName, bool) {
 	rest, own := strings.CutPrefix(path.Base(uri), v.namePrefix())

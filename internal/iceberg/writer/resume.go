@@ -67,6 +67,8 @@ type overlap struct {
 	unstable    bool   // the table has a row between the last stable offset and the high watermark
 	// altered is the highest offset whose row differs from the record but has no other timestamp, or -1.
 	altered int64
+	// diverged is the lowest offset whose row of the current generation has another timestamp than the record.
+	diverged int64
 }
 
 func (o *overlap) add(r *rows.Record) {
@@ -113,28 +115,58 @@ func (v *view) planResume(ctx context.Context) (_ *Progress, warnings []string, 
 			}
 		}
 		next.Partitions[i] = c
-		if last, cause := scan.possibleRepeats(i, o); last >= c.Next {
+	}
+	warnings, err = j.warnOfRepeats(ctx, scan, overlaps, next)
+	return next, warnings, err
+}
+
+// warnOfRepeats returns a warning for each partition with a record that the table may have had before.
+func (j *join) warnOfRepeats(ctx context.Context, scan *tableScan, overlaps []overlap, next *Progress) (
+	warnings []string, _ error) {
+	hasRecord := make([]bool, len(overlaps))
+	err := j.read(ctx, func(partition int32, reached int64) (from, until int64) {
+		if hasRecord[partition] {
+			return 0, 0
+		}
+		last, _ := scan.possibleRepeats(int(partition), overlaps[partition])
+		return max(reached, next.Partitions[partition].Next), min(last+1, j.ranges[partition].to)
+	}, func(r *rows.Record) error {
+		hasRecord[r.Partition] = true
+		return nil
+	})
+	for i, o := range overlaps {
+		first := next.Partitions[i].Next
+		// The offsets behind an open transaction cannot be read yet.
+		if last, cause := scan.possibleRepeats(i, o); hasRecord[i] || last >= max(first, j.ranges[i].to) {
 			warnings = append(warnings, fmt.Sprintf("offsets %d to %d of partition %d may be copied a second time, "+
-				"because %s", c.Next, last, i, cause))
+				"because %s", first, last, i, cause))
 		}
 	}
-	return next, warnings, nil
+	return warnings, err
 }
 
 // possibleRepeats returns the highest offset that the table may share with a partition although no row proves it, or
-// -1. Resume copies such records, because skipping a record of another log would lose it.
+// -1. Resume copies such records, because skipping a record of another log would lose it. Only a differing row that no
+// other engine can have changed proves that the log has other records from there on.
 func (s *tableScan) possibleRepeats(partition int, o overlap) (last int64, cause string) {
 	last = s.topic.Partitions[partition].End - 1
 	if s.stored != nil && partition < len(s.stored.Partitions) {
 		last = min(last, s.stored.Partitions[partition].Last)
+	} else if s.stored != nil {
+		last = -1 // the writer has never read this partition
 	}
 	switch {
 	case s.unidentified:
 		return last, "the table has rows without _kafka_partition or _kafka_offset"
 	case o.last < 0 && s.stored != nil && s.stored.DroppedThrough > 0:
 		return last, "the table's retention has dropped rows, including any that you had deleted"
+	case !s.foreign && o.diverged > o.last:
+		last = min(last, o.diverged-1)
 	}
-	return o.altered, "their rows differ from the records, as after an update by another engine"
+	if o.altered >= last {
+		return o.altered, "their rows differ from the records, as after an update by another engine"
+	}
+	return last, "another engine may have removed or changed their rows"
 }
 
 // overlapsOfProgress looks for the last records of the stored progress. They count even if their rows were deleted.
@@ -142,7 +174,7 @@ func (v *view) overlapsOfProgress(ctx context.Context) ([]overlap, error) {
 	overlaps := make([]overlap, len(v.topic.Partitions))
 	var from []Position
 	for i, log := range v.topic.Partitions {
-		overlaps[i] = overlap{first: -1, last: -1, altered: -1}
+		overlaps[i] = overlap{first: -1, last: -1, altered: -1, diverged: math.MaxInt64}
 		if v.stored != nil && i < len(v.stored.Partitions) {
 			last := v.stored.Partitions[i].Last
 			from = append(from, Position{int32(i), max(last, log.Start), min(last+1, log.Stable), -1})
@@ -172,6 +204,8 @@ func (j *join) findOverlaps(ctx context.Context, scan *tableScan, overlaps []ove
 			o.add(r)
 		case r != nil && (row.Timestamp == r.Timestamp || row.Timestamp == -1):
 			o.altered = max(o.altered, row.Offset)
+		case r != nil && j.stored != nil && row.Generation == j.stored.Generation:
+			o.diverged = min(o.diverged, row.Offset)
 		}
 	}
 	err := scan.run(ctx, lowest, func(row rows.Row) error {

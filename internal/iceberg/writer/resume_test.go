@@ -1,6 +1,7 @@
 package writer
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -124,7 +125,11 @@ func TestStopAndResume(t *testing.T) {
 			if f.differences() == "" {
 				t.Error("Verify accepts a stopped table")
 			}
-			f.expectWarning("")
+			if strings.Contains(c.name, "rollback") { // it has removed rows, and nothing shows which ones
+				f.expectWarning(fmt.Sprint("offsets ", c.next, " to "))
+			} else {
+				f.expectWarning("")
+			}
 			planned, err := Resume(background, f.Config, true)
 			f.ok(err)
 			plan := f.resume()
@@ -164,12 +169,20 @@ func TestResumeWarnsOfRowsThatItCannotMatch(t *testing.T) {
 		want   string
 	}{
 		{"last row updated", update(3), "offsets 3" + again + "their rows differ"},
+		{"timestamp changed", func(f *fixture) {
+			f.log.partitions[0].slots[3].Timestamp++
+			f.copyOnWrite()
+		}, "offsets 3" + again + "another engine"},
+		{"rows removed", func(f *fixture) { f.dropFileWith(3) }, "offsets 2" + again + "another engine"},
+		{"earlier rows removed", func(f *fixture) { f.dropFileWith(0) }, ""},
+		{"files rewritten", (*fixture).copyOnWrite, ""},
 		{"earlier row updated", update(2), ""},
 		{"no offset", drop("_kafka_offset"), "offsets 0" + again + "the table has rows without"},
 		{"no partition", drop("_kafka_partition"), "offsets 0" + again + "the table has rows without"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t, 1)
+			f.Maintenance = false // each commit keeps its own file
 			f.commits(New(f.Config), 3)
 			c.change(f)
 			f.log.partitions[0].truncate(4)

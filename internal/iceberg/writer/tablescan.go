@@ -20,6 +20,8 @@ type tableScan struct {
 	generation int64
 	// unidentified is set if a row lacks its partition or offset.
 	unidentified bool
+	// foreign is set if another engine has written one of the scanned data files.
+	foreign bool
 	// damage describes the first file that is missing, corrupt or unsupported. The scan continues without it.
 	damage error
 }
@@ -57,6 +59,7 @@ func (s *tableScan) run(ctx context.Context, from int64, each func(rows.Row) err
 		if highest, ok := e.File.UpperBound(schema, offsetColumn); ok && highest < from {
 			return nil
 		}
+		s.foreign = s.foreign || !s.isOwnFile(e.File.Path)
 		var callerErr error
 		cache.err = nil
 		deleted, err := s.deletedRows(cache, e)
