@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// The files of ten such rounds fit one merge, so the measured rounds merge as many rows as they append.
+	// Merges begin with the file of the tenth round, so the measured rounds include them.
 	warmUpRounds, measuredRounds, roundRows = 5, 10, 350_000
 	smallRounds, smallRoundRows             = 3, 100
 

@@ -1,7 +1,6 @@
 package datafile
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
@@ -27,7 +26,7 @@ const (
 
 // File is a complete Parquet file. Its metrics are keyed by field ID, and the bounds have Iceberg's binary form.
 type File struct {
-	Data                       []byte
+	Data                       Content
 	Rows, BadRows              int64
 	Lower, Upper               map[int][]byte
 	Values, Nulls, NaNs, Sizes map[int]int64
@@ -167,7 +166,7 @@ func (w *Writer) Close() (File, error) {
 		return File{}, err
 	}
 	footer = binary.LittleEndian.AppendUint32(footer, uint32(len(footer)))
-	f := File{Data: bytes.Join(append(w.parts, footer, []byte(magic)), nil), Rows: w.Rows(),
+	f := File{Data: ContentOf(append(w.parts, footer, []byte(magic))...), Rows: w.Rows(),
 		Lower: map[int][]byte{}, Upper: map[int][]byte{},
 		Values: map[int]int64{}, Nulls: map[int]int64{}, NaNs: map[int]int64{}, Sizes: map[int]int64{}}
 	for i, c := range w.root.leaves {

@@ -54,12 +54,16 @@ func newSlots() slots {
 		large: make(semaphore, 1)}
 }
 
-// limitsFor returns the limits with which the concurrent turns fit into a number of bytes. One large merge takes half
-// of them, because it needs twice the size of its file. Any other turn takes a quarter.
+// heapGrowth is the size of a busy node's heap as a multiple of its live data, which follows from GOGC=200.
+const heapGrowth = 3
+
+// limitsFor returns the limits with which the concurrent turns and their garbage fit into a number of bytes. The file
+// of one large merge takes a quarter of the live data, and the files of the other two turns another quarter. The rest
+// is for reads and compression. The file of a full buffer is above the largest size class, so it needs no merge.
 func limitsFor(memory int64) writer.Limits {
-	file := memory / 4
+	file := memory / heapGrowth / 4
 	return writer.Limits{FileBytes: file, BufferBytes: file / 2, CompareRows: int(file / 512),
-		SizeClasses: [3]int64{min(1<<20, file/16), min(10<<20, file/4), file / 2}}
+		SizeClasses: [3]int64{min(1<<20, file/16), min(10<<20, file/4), file * 2 / 5}}
 }
 
 // takeTurn waits in a queue and for a turn, and then calls f. Only ctx ends the wait.

@@ -85,7 +85,7 @@ func (w *worker) contain(f func() error) (err error) {
 // write gives the table turns until the worker is canceled.
 func (w *worker) write() {
 	session := w.newSession()
-	session.largeFrom = w.broker.MemoryBudget().Tables / 16
+	session.largeFrom = limitsFor(w.broker.MemoryBudget().Tables).FileBytes / 4
 	var (
 		copier  *writer.Writer
 		status  writer.Status

@@ -87,7 +87,7 @@ func (b *Builder) endFile() error {
 		return err
 	}
 	f.BadRows = b.badRows
-	b.files, b.filesBytes = append(b.files, f), b.filesBytes+int64(len(f.Data))
+	b.files, b.filesBytes = append(b.files, f), b.filesBytes+f.Data.Size()
 	b.writer, b.badRows = nil, 0
 	return nil
 }

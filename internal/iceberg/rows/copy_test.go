@@ -70,7 +70,9 @@ func TestCopyRejectsACorruptPage(t *testing.T) {
 	tb := newTable(t)
 	tb.commit(Record{Key: []byte("k")})
 	file := tb.files[0]
-	file.Data[int64(len("PAR1"))+file.Sizes[tb.Schema.Fields[0].ID]-1] ^= 1
+	data := file.Data.Bytes()
+	tb.files[0].Data = datafile.ContentOf(data)
+	data[int64(len("PAR1"))+file.Sizes[tb.Schema.Fields[0].ID]-1] ^= 1
 	if _, err := merge(tb.Schema, tb.inputs(), 0); !errors.Is(err, ErrUnsupported) {
 		t.Errorf("got %v, want ErrUnsupported", err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"odradek/internal/checks/need"
 	"odradek/internal/iceberg/columns"
+	"odradek/internal/iceberg/datafile"
 )
 
 func TestEvolution(t *testing.T) {
@@ -141,7 +142,7 @@ func TestFilesOfOtherWriters(t *testing.T) {
 	}
 	tb := newTable(t)
 	tb.Schema.Fields = append(tb.Schema.Fields, columns.Field{ID: 50, Name: "id", Type: columns.Of(columns.UUID)})
-	tb.files = []File{{Data: foreignFile(row{}, row{[16]byte{1}, []byte{2}, 3, 4})}}
+	tb.files = []File{{Data: datafile.ContentOf(foreignFile(row{}, row{[16]byte{1}, []byte{2}, 3, 4}))}}
 	tb.merge()
 	equal(t, show(tb.read(byName)[1]),
 		`{"_kafka_offset":3,"_kafka_partition":4,"_kafka_value":"02","id":"01000000000000000000000000000000"}`)

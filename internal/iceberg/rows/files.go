@@ -11,8 +11,8 @@ import (
 // copiedFrom is the size from which a merge keeps the pages of a file. Smaller pages compress badly.
 const copiedFrom = 256 << 10
 
-// Merge concatenates data files in the table's current schema. It needs twice the memory of its result, and one page
-// of each column.
+// Merge concatenates data files in the table's current schema. It needs the memory of its result, and one page of
+// each column.
 func Merge(s columns.Schema, in []Input) (File, error) { return merge(s, in, copiedFrom) }
 
 func merge(s columns.Schema, in []Input, copyFrom int64) (File, error) {

@@ -253,9 +253,9 @@ func FuzzDataFile(f *testing.F) {
 	f.Add(uint16(105), []byte("r\xdb\xc3\xc3\xff")) // a page header with a huge map of doubles
 	f.Add(uint16(9), []byte{0xff})
 	f.Fuzz(func(t *testing.T, at uint16, patch []byte) {
-		tb, data := newTable(t), slices.Clone(seed.files[0].Data)
+		tb, data := newTable(t), seed.files[0].Data.Bytes()
 		copy(data[int(at)%len(data):], patch)
-		tb.Schema, tb.files = seed.Schema, []File{{Data: data}}
+		tb.Schema, tb.files = seed.Schema, []File{{Data: datafile.ContentOf(data)}}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		merged, err := Merge(tb.Schema, tb.inputs())

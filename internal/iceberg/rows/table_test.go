@@ -115,7 +115,7 @@ func inputOf(data []byte) Input {
 
 func (tb *table) inputs() (in []Input) {
 	for _, f := range tb.files {
-		in = append(in, inputOf(f.Data))
+		in = append(in, inputOf(f.Data.Bytes()))
 	}
 	return in
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -76,11 +77,16 @@ func (f Files) Read(ctx context.Context, uri string) ([]byte, error) {
 
 // Write uploads a file.
 func (f Files) Write(ctx context.Context, uri string, data []byte) error {
+	return f.WriteFrom(ctx, uri, bytes.NewReader(data), int64(len(data)))
+}
+
+// WriteFrom is like Write for content that is not contiguous.
+func (f Files) WriteFrom(ctx context.Context, uri string, body io.ReaderAt, size int64) error {
 	key, err := f.WritableKey(uri)
 	if err != nil {
 		return err
 	}
-	return f.Store.Put(ctx, key, bytes.NewReader(data), int64(len(data)))
+	return f.Store.Put(ctx, key, body, size)
 }
 
 // List calls each for all keys that begin with prefix.

@@ -129,8 +129,8 @@ func (b *batch) flush(ctx context.Context) error {
 
 // upload stores a data file for the next commit.
 func (v *view) upload(ctx context.Context, f *rows.File, kind fileKind) (table.Entry, error) {
-	file := table.DataFile{Path: v.newFile(kind), Format: "PARQUET", Rows: f.Rows, Size: int64(len(f.Data)),
+	file := table.DataFile{Path: v.newFile(kind), Format: "PARQUET", Rows: f.Rows, Size: f.Data.Size(),
 		Sizes: table.MetricsOf(f.Sizes), Values: table.MetricsOf(f.Values), Nulls: table.MetricsOf(f.Nulls),
 		NaNs: table.MetricsOf(f.NaNs), Lower: table.MetricsOf(f.Lower), Upper: table.MetricsOf(f.Upper)}
-	return table.Entry{Status: table.Added, File: file}, v.Files.Write(ctx, file.Path, f.Data)
+	return table.Entry{Status: table.Added, File: file}, v.Files.WriteFrom(ctx, file.Path, f.Data, file.Size)
 }

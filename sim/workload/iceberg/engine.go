@@ -149,7 +149,7 @@ func (e *engine) deleteRow(target *table.DataFile) table.Entry {
 		{ID: 2147483545, Name: "pos", Type: columns.Of(columns.Long)}}})
 	position := int64(e.rng.IntN(int(target.Rows)))
 	w.Append(new(values.Nested([]values.Value{values.Bytes([]byte(target.Path)), values.Int(position)})))
-	data := must(w.Close()).Data
+	data := must(w.Close()).Data.Bytes()
 	file := table.DataFile{Content: table.PositionDeletes, Path: e.newFile(), Format: "PARQUET", Rows: 1,
 		Size: int64(len(data)), Referenced: scenario.Pick(e.rng, nil, &target.Path)}
 	check(e.files.Write(context.Background(), file.Path, data))
