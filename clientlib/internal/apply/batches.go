@@ -3,8 +3,8 @@ package apply
 import "odradek/clientlib/internal/apply/plan"
 
 const (
-	// bytesPerRequest stays below 64 KiB. Odradek runs larger requests one at a time and pauses for
-	// up to ten seconds after each, which would also delay other clients' large requests.
+	// bytesPerRequest stays below 64 KiB. A larger request can wait for memory and for a slot of the broker. Above
+	// 1 MiB, the broker also pauses between the requests of a principal.
 	bytesPerRequest = 60 << 10
 	// recordsPerRequest stays below the 10,000 metadata records that a controller accepts at once.
 	recordsPerRequest = 9000

@@ -14,7 +14,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// topicsPerRequest keeps a request below 64 KiB even with the longest names. Odradek throttles larger ones.
+// topicsPerRequest keeps a request below 64 KiB even with the longest names. A larger one can wait for a slot.
 const topicsPerRequest = 150
 
 // describeTopics returns the configs of those topics that exist, with the defaults that the broker lists for them.
