@@ -234,7 +234,7 @@ var longReleaseRows = []Check{
 	{Name: "operator-module", Features: features("operator", "lint"), Load: Computes, Takes: 5 * minute,
 		Command: `cd clientlib/operator && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet . && ` +
 			goTest + ". && ../../scripts/lint clientlib/operator"},
-	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn),
+	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn, releases),
 		Takes: 5 * minute, Command: "scripts/package-check"},
 }
 
