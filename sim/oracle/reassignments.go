@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -19,11 +20,14 @@ type Moves struct {
 	newest   *image.Image
 	// For a partition without fsync, the last committed batch when its reassignment started.
 	lastBeforeMove map[stream.ID]Batch
+	// The states in which an unclean election has chosen a replica that a reassignment was still adding.
+	electedEmpty map[stream.ID][]*image.Partition
 }
 
 // NewMoves returns the reassignment checker.
 func NewMoves(run Run, replicas *Replicas) *Moves {
-	return &Moves{findings: findings{run}, replicas: replicas, lastBeforeMove: map[stream.ID]Batch{}}
+	return &Moves{findings: findings{run}, replicas: replicas, lastBeforeMove: map[stream.ID]Batch{},
+		electedEmpty: map[stream.ID][]*image.Partition{}}
 }
 
 // Published checks each metadata image that is newer than all earlier ones. Call it after Replicas has seen it.
@@ -43,6 +47,9 @@ func (m *Moves) Published(img *image.Image) {
 func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 	if len(without(was.Replicas, is.Replicas)) > 0 {
 		m.checkKept(name, id, is)
+	}
+	if len(is.Isr) == 1 && slices.Contains(without(was.Adding, slices.Concat(was.Isr, was.Elr)), is.Leader) {
+		m.electedEmpty[id] = append(m.electedEmpty[id], is)
 	}
 	if is.PartitionEpoch != was.PartitionEpoch+1 {
 		delete(m.lastBeforeMove, id)
@@ -119,7 +126,8 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 // not a replica acknowledges nothing (M5).
 func (m *Moves) Observe(s *Step) {
 	for i := range s.Effects.Disk {
-		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All && m.replicas.mayLead(op.Stream, s.Node) {
+		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All &&
+			m.replicas.mayLead(op.Stream, s.Node) && !m.deletesFormerReplica(s, op.Stream) {
 			m.fail("M1", "%s: node %d deleted its replica, although the replica was still eligible to become leader",
 				op.Stream, s.Node)
 		}
@@ -136,6 +144,15 @@ func (m *Moves) Observe(s *Step) {
 			}
 		}
 	}
+}
+
+// deletesFormerReplica reports whether a node follows the removal of its replica, and has yet to learn that an unclean
+// election has chosen its next one.
+func (m *Moves) deletesFormerReplica(s *Step, id stream.ID) bool {
+	known := PartitionIn(cmp.Or(s.Effects.Publish, s.Image), id)
+	return known != nil && slices.ContainsFunc(m.electedEmpty[id], func(p *image.Partition) bool {
+		return p.Leader == s.Node && known.PartitionEpoch < p.PartitionEpoch && !slices.Contains(known.Replicas, s.Node)
+	})
 }
 
 // Leftovers describes the directories that nodes keep for partitions that are not assigned to them, or returns ""
