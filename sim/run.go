@@ -93,10 +93,12 @@ func Run(cfg cluster.Config) (result Result) {
 	defer func() {
 		w.drill.Close()
 		w.Close()
-		if r := recover(); r != nil {
-			w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: "panic", Found: fmt.Sprint(r)}
-			w.Note("world", "panic "+fmt.Sprint(r))
-			result = w.result()
+		if !cfg.Panic {
+			if r := recover(); r != nil {
+				w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: "panic", Found: fmt.Sprint(r)}
+				w.Note("world", "panic "+fmt.Sprint(r))
+				result = w.result()
+			}
 		}
 	}()
 	if w.begin(); w.peer != nil {

@@ -474,7 +474,7 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		k.LogStart = max(led, own.LogStart)
 	}
 	if shares := n.W.Shares; shares != nil { // a retry can arrive after compaction
-		k.Compacted = func(offset record.Offset) bool { return shares.Compactable(r.Topic, r.Partition, offset) }
+		k.Compacted = func(offset record.Offset) bool { return shares.Compactable(r.Topic, r.Partition, offset, 1) }
 	}
 	n.P.answers.Acknowledged(n.moment(), &k, known)
 }

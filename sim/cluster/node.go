@@ -44,6 +44,7 @@ type Node struct {
 	PausedUntil Time            // the process does nothing before
 	catchUp     *oracle.CatchUp // of the process
 	Logs        *oracle.Logs
+	session     Time                 // after which the controller gives it up
 	ended       bool                 // it has stopped in order at the end of the run
 	DiskBy      Time                 // until then it waits for an empty disk; 0: it does not
 	Wiped       bool                 // it has had an empty disk
@@ -154,6 +155,7 @@ func newNode(w *World, id int32) *Node {
 		Misread: map[string]int{}, compacted: map[stream.ID]bool{}, Skew: record.UnixMillis(w.Opt.Nodes[id].SkewMs),
 		disks: w.Source(scenario.ForDisk + scenario.Purpose(id)), RNG: w.Source(scenario.ForNode +
 			scenario.Purpose(id)), ids: scenario.Source(w.Opt.Seed, scenario.ForIDs+scenario.Purpose(id))}
+	n.session = w.Opt.Session()
 	n.Logs = oracle.NewLogs(findings{w}, n.oracleView(), len(w.Opt.Nodes), w.Opt.Rules(), findings{w}, w.Codec)
 	n.HookDisk()
 	return n
@@ -179,6 +181,15 @@ func (n *Node) LosePower() {
 	n.Cut = true
 	n.W.Records.PowerLost()
 	n.W.ClientHooks.OnPowerLoss()
+}
+
+// WallLag returns how far the node's wall clock is behind the fastest one in the cluster.
+func (n *Node) WallLag() Time {
+	latest := n.wall()
+	for _, other := range n.W.Nodes {
+		latest = max(latest, other.wall())
+	}
+	return Time(latest-n.wall()) * Millisecond
 }
 
 // Wall returns the time on the node's wall clock.

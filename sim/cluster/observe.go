@@ -35,6 +35,13 @@ func (v CoreView) Quorum() oracle.QuorumState {
 		HighWatermark: q.HighWatermark, Applied: q.Applied, Role: q.Role.String(), Voted: q.Voted, LogEnd: q.LogEnd}
 }
 
+func (v CoreView) Coordinates() (list []stream.ID) {
+	for _, at := range v.C.Coordinates() {
+		list = append(list, at.Stream)
+	}
+	return list
+}
+
 // lastStep returns the node's most recent step, in the form that oracles see.
 func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 
@@ -70,7 +77,7 @@ func (n *Node) observe(ev *contract.Event) {
 		checkDeposed(n, ev)
 	}
 	if w.Groups != nil {
-		w.Groups.Observe(w.Newest)
+		w.Groups.Observe(n.lastStep(), w.Newest)
 		w.FaultHooks.AfterGroupStep(n, ev)
 	}
 	if w.Shares != nil {
@@ -127,7 +134,7 @@ func (n *Node) moment() *oracle.Conditions {
 	n.P.moment = oracle.Conditions{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost,
 		Lossy:      n.W.LossyUntil,
 		Stopping:   n.P.Stopping,
-		Forwarding: lastForwardProgress(n), Core: CoreView{n.P.Core},
+		Forwarding: lastForwardProgress(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core},
 		Image: n.P.View.Image}
 	return &n.P.moment
 }

@@ -60,6 +60,8 @@ type Config struct {
 	// DescriptionsOnly limits the reference model to the requests that describe the cluster. It defines no response to
 	// repeated or empty entries in most other requests.
 	DescriptionsOnly bool
+	// Panic lets a panic through, for a debugger.
+	Panic bool
 
 	// Draw takes Porcupine's page of a partition whose history cannot be explained; nil: it is not drawn.
 	Draw func(partition string) (io.WriteCloser, error)

@@ -195,7 +195,7 @@ func (d *Drill) prepareSilentConsumer() func() string {
 	if m == nil || !d.hasConsumerProtocol() {
 		return nil
 	}
-	d.do(step{to: m.to, req: m.consumerHeartbeat(d.mainTopic.name, "member")})
+	d.do(step{to: m.to, req: m.consumerHeartbeat(d.mainTopic.name, "member", 0)})
 	return expiryCheck("the silent member of "+m.group, func() bool {
 		listed := call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{Version: 4}).Groups
 		return !slices.ContainsFunc(listed, func(g kmsg.ListGroupsResponseGroup) bool {

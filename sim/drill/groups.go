@@ -32,11 +32,13 @@ func (m *member) commit(topic string, offset int64) *kmsg.OffsetCommitRequest {
 // newMember returns a member of a new group, or nil if the group has no coordinator that can store it.
 func (d *Drill) newMember() *member {
 	m := &member{group: d.newName(), generation: -1}
-	if m.to = d.coordinator(config.GroupsTopic, m.group); m.to == nil {
+	if m.to = d.groupCoordinator(m.group); m.to == nil {
 		return nil
 	}
 	return m
 }
+
+func (d *Drill) groupCoordinator(group string) route { return d.coordinator(config.GroupsTopic, group) }
 
 // committed returns the offsets of all topics and partitions for which a group has one.
 func (d *Drill) committed(m *member) (offsets []int64) {
@@ -50,8 +52,8 @@ func (d *Drill) committed(m *member) (offsets []int64) {
 
 func (d *Drill) hasConsumerProtocol() bool { return d.image().Feature(image.GroupVersion) > 0 }
 
-func (m *member) consumerHeartbeat(topic, id string) *kmsg.ConsumerGroupHeartbeatRequest {
-	return &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: id,
+func (m *member) consumerHeartbeat(topic, id string, epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
+	return &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: id, MemberEpoch: epoch,
 		RebalanceTimeoutMillis: sessionMs, SubscribedTopicNames: []string{topic},
 		Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
 }

@@ -64,14 +64,15 @@ func produceRequest(topic string, partition int32, spec record.Spec, at record.U
 	return requests.Produce(topic, partition, -1, timeoutMs, batch.Data)
 }
 
-// produce appends a record.
-func (d *Drill) produce(p *producer, t *topic, partition int32) {
+// produce appends a record, and returns the request.
+func (d *Drill) produce(p *producer, t *topic, partition int32) *kmsg.ProduceRequest {
 	value := fmt.Sprint("v", len(t.values[partition]))
 	req := p.request(t.name, partition, 0, value)
 	resp := call[*kmsg.ProduceResponse](d, d.leader(t.name, partition), req)
 	d.expectEnd("offset of a new record", t, partition, resp.Topics[0].Partitions[0].BaseOffset)
 	p.sequences[fmt.Sprint(t.name, "-", partition)]++
 	t.values[partition] = append(t.values[partition], value)
+	return req
 }
 
 func fetchRequest(topic string, partition int32, offset int) *kmsg.FetchRequest {

@@ -13,6 +13,7 @@ type leading struct{}
 
 func (leading) Look(stream.ID) (LogState, bool) { return LogState{Leading: true}, true }
 func (leading) Quorum() QuorumState             { return QuorumState{} }
+func (leading) Coordinates() []stream.ID        { return nil }
 
 // Only one process of one node may append in a leader epoch.
 func TestEpochs(t *testing.T) {

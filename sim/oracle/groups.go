@@ -104,7 +104,7 @@ func (l *Groups) Converted(group string, generation int32) bool {
 }
 
 // Observe records the leaders of __consumer_offsets in the newest metadata, which is nil in a single-node cluster.
-func (l *Groups) Observe(newest *image.Image) {
+func (l *Groups) Observe(_ *Step, newest *image.Image) {
 	if newest == nil {
 		return
 	}

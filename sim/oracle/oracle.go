@@ -83,6 +83,8 @@ type Core interface {
 	// Look returns the state of a log, or false if the node does not have it.
 	Look(stream.ID) (LogState, bool)
 	Quorum() QuorumState
+	// Coordinates returns the partitions of __consumer_offsets for which the node serves groups.
+	Coordinates() []stream.ID
 }
 
 // LogState is the core's state of a log.

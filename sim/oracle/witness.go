@@ -35,9 +35,8 @@ type observedLog struct {
 }
 
 type seenProducer struct {
-	epoch int16
-	next  int32 // the next sequence number
-	at    contract.Instant
+	sequence
+	at contract.Instant
 }
 
 // leadership is one leader epoch of a partition.
@@ -148,7 +147,7 @@ func (w *Witness) observeDiskOp(s *Replayed, op *contract.DiskOp) {
 			b.BaseSequence, was.next)
 	}
 	next := record.AddSequence(b.LastSequence(), 1)
-	l.producers[b.ProducerID] = seenProducer{b.ProducerEpoch, next, s.Now}
+	l.producers[b.ProducerID] = seenProducer{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
 }
 
 // recordLeadership records the first batch that a leader is seen to append in its epoch.
@@ -227,4 +226,12 @@ func sortedKeysBy[K comparable, V any](m map[K]V, compare func(a, b K) int) (key
 	}
 	slices.SortFunc(keys, compare)
 	return keys
+}
+
+// sequence is the latest state of a producer.
+type sequence struct {
+	epoch int16
+	next  int32
+	last  record.Offset
+	open  bool // it has an open transaction, so it cannot expire
 }

@@ -172,7 +172,7 @@ func (r *reader) reportStop() {
 		h.Because = fmt.Sprintf("the recording no longer includes the node's startup, and only %s can read the "+
 			"recording's state snapshot; replay the recording with that binary", releaseOf(head))
 	}
-	r.report(h)
+	r.run.Stops = append(r.run.Stops, r.report(h))
 }
 
 func releaseOf(h *recording.Head) string {

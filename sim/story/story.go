@@ -98,7 +98,8 @@ type Node struct {
 type Run struct {
 	Head        recording.Head // header of its first available chunk
 	From, To    time.Time
-	Events, Ran int  // numbers of recorded and of replayed events
+	Events, Ran int // numbers of recorded and of replayed events
+	Stops       []*Happening
 	Differs     bool // a decision differed in the replay
 
 	node    *Node

@@ -194,7 +194,7 @@ func (l *programLink) sendFrames(frames []byte) {
 		if a, ok := l.program.app.(*txnWorker); ok {
 			a.onSend(l, key, correlation)
 		}
-		if n := l.program.dropEndTxn; key == api.EndTxn && n > 0 && l.program.w.Phase == cluster.PhaseSafety &&
+		if n := l.program.dropEndTxn; key == endTxnKey && n > 0 && l.program.w.Phase == cluster.PhaseSafety &&
 			l.program.rng.IntN(n) == 0 {
 			l.ch.LosesReply = true
 		}

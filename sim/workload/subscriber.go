@@ -185,7 +185,9 @@ func (m *subscriber) join() kmsg.Request {
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(m.opt.Session/Millisecond), int32(m.opt.Rebalance/Millisecond)
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Generation = 3, -1
-	meta.Topics = m.topicNames()
+	for i := range m.client.W.Opt.Topics {
+		meta.Topics = append(meta.Topics, m.client.W.Opt.Topics[i].Name)
+	}
 	name := "range"
 	if m.group.opt.Cooperative {
 		name = "cooperative-sticky"
@@ -263,21 +265,28 @@ func (m *subscriber) handleError(code errcode.Code) {
 	case errcode.NotCoordinator:
 		m.staleRequests = 0
 		return
-	case errcode.FencedInstanceID:
-		// One of the two members must go. After the faults stop, it does not return.
+	case fencedInstance: // One of the two members must go. After the faults stop, it does not return.
 		m.fenced = m.client.W.Phase != cluster.PhaseSafety
 		m.end()
 		return
-	case errcode.GroupMaxSizeReached:
+	case groupFull:
 		m.groupWasFull = true
 		m.end()
 		return
-	case errcode.UnknownMemberID:
+	case unknownMember:
 		m.id, m.owned = "", nil
 	}
 	m.resetGeneration()
 	m.nextAt = m.client.W.Now
 }
+
+// These error codes are specific to group members.
+const (
+	unknownMember    = errcode.UnknownMemberID
+	memberIDRequired = errcode.MemberIDRequired
+	groupFull        = errcode.GroupMaxSizeReached
+	fencedInstance   = errcode.FencedInstanceID
+)
 
 func (m *subscriber) onJoined(a *kmsg.JoinGroupResponse) {
 	switch code := errcode.Code(a.ErrorCode); code {
@@ -289,7 +298,7 @@ func (m *subscriber) onJoined(a *kmsg.JoinGroupResponse) {
 			m.plan = m.assign(a.Members)
 		}
 		m.nextAt = m.client.W.Now
-	case errcode.MemberIDRequired:
+	case memberIDRequired:
 		m.id, m.nextAt = a.MemberID, m.client.W.Now
 	default:
 		m.handleError(code)

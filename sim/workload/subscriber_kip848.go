@@ -144,8 +144,8 @@ func (m *subscriber) onConsumerHeartbeat(
 	w := m.client.W
 	code := errcode.Code(a.ErrorCode)
 	// A classic group has more members than the consumer protocol allows.
-	if code == errcode.GroupIDNotFound && strings.Contains(orEmpty(a.ErrorMessage), "maximum size") {
-		code = errcode.GroupMaxSizeReached
+	if code == noSuchGroup && strings.Contains(orEmpty(a.ErrorMessage), "maximum size") {
+		code = groupFull
 	}
 	switch code {
 	case errcode.None:
@@ -156,19 +156,18 @@ func (m *subscriber) onConsumerHeartbeat(
 		m.upToDate = false
 		return
 	// The previous member must time out first. After the faults, one of two live members with the same ID stops.
-	case errcode.UnreleasedInstanceID:
+	case unreleasedInstance:
 		m.fenced = w.Phase != cluster.PhaseSafety && m.group.hasInstance(m.opt.Instance, m)
 		return
-	case errcode.UnknownMemberID, errcode.FencedMemberEpoch, errcode.GroupIDNotFound:
-		// This also happens if the group was deleted in the meantime.
+	case unknownMember, fencedEpoch, noSuchGroup: // This also happens if the group was deleted in the meantime.
 		m.owned, m.target, m.upToDate = nil, nil, false
 		m.resetGeneration()
 		return
-	case errcode.FencedInstanceID:
+	case fencedInstance:
 		m.fenced = w.Phase != cluster.PhaseSafety
 		m.forget()
 		return
-	case errcode.GroupMaxSizeReached:
+	case groupFull:
 		m.groupWasFull = true
 		m.forget()
 		return
@@ -193,6 +192,13 @@ func (m *subscriber) onConsumerHeartbeat(
 		m.target, m.nextAt = &list, w.Now
 	}
 }
+
+// Only members that use the consumer protocol receive these error codes.
+const (
+	noSuchGroup        = errcode.GroupIDNotFound
+	fencedEpoch        = errcode.FencedMemberEpoch
+	unreleasedInstance = errcode.UnreleasedInstanceID
+)
 
 // hasInstance reports whether another member with the instance ID is in the group.
 func (t *consumerGroup) hasInstance(instance string, except *subscriber) bool {

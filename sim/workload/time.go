@@ -7,6 +7,7 @@ type Time = clock.Time
 
 // Units of Time.
 const (
+	Microsecond = clock.Microsecond
 	Millisecond = clock.Millisecond
 	Second      = clock.Second
 )

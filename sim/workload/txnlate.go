@@ -35,7 +35,13 @@ type txnRequest struct {
 }
 
 // txnKeys lists the requests that add to a transaction or end it.
-var txnKeys = []api.Key{api.Produce, api.AddPartitionsToTxn, api.AddOffsetsToTxn, api.EndTxn}
+var txnKeys = []api.Key{api.Produce, addPartitionsKey, addOffsetsKey, endTxnKey}
+
+const (
+	addPartitionsKey api.Key = 24
+	addOffsetsKey    api.Key = 25
+	endTxnKey        api.Key = 26
+)
 
 // onSend records the transaction to which a request belongs, and sometimes delays the request.
 func (a *txnWorker) onSend(l *programLink, key api.Key, correlation int32) {
@@ -47,7 +53,7 @@ func (a *txnWorker) onSend(l *programLink, key api.Key, correlation int32) {
 	}
 	l.inFlight = append(l.inFlight, txnRequest{correlation, a.attempt, a.program.w.Now})
 	w, t := a.program.w, a.slot.pipeline
-	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != api.EndTxn || w.Phase != cluster.PhaseSafety ||
+	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != endTxnKey || w.Phase != cluster.PhaseSafety ||
 		l.delayed || t.delayRNG.IntN(n) > 0 {
 		return
 	}

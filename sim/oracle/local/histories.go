@@ -59,8 +59,8 @@ func changesISR(before, after *image.Image, node record.NodeID) bool {
 	return false
 }
 
-// Overdue describes a log directory whose history lacks an ISR change, or returns "".
-func (c *Checker) Overdue() string {
+// overdueHistory describes a log directory whose history lacks an ISR change, or returns "".
+func (c *Checker) overdueHistory() string {
 	h := &c.histories
 	for dir, recorded := range h.recorded {
 		if stream.DirID(dir) != contract.MetadataDir && recorded < h.required && !h.failed {

@@ -69,3 +69,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.records.Observe(s)
 	c.histories.observe(s)
 }
+
+// Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
+func (c *Checker) Overdue() string {
+	return c.overdueHistory()
+}

@@ -174,11 +174,16 @@ func (s *source) removed(offset int64) bool {
 	return offset < s.deletedBelow || s.records[offset].compacted
 }
 
-// Compactable reports whether a compacted source topic has lost a record to compaction or deletion.
-func (c *Checker) Compactable(topic string, partition int32, offset record.Offset) bool {
+// Compactable reports whether a batch of a compacted source topic has lost a record to compaction or deletion.
+func (c *Checker) Compactable(topic string, partition int32, base record.Offset, records int32) bool {
 	if topic != SourceTopic || !c.rules.Compacted {
 		return false
 	}
 	s := c.sources[partition]
-	return int64(offset) < s.end() && s.removed(int64(offset))
+	for o := int64(base); o < min(int64(base)+int64(records), s.end()); o++ {
+		if s.removed(o) {
+			return true
+		}
+	}
+	return false
 }
