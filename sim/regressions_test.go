@@ -291,3 +291,15 @@ func TestRestoredClusterCompletesAPoint(t *testing.T) {
 		}
 	}
 }
+
+// In this seed, the trace has a mirror status that contains a pointer.
+func TestDigestIgnoresMemoryAddresses(t *testing.T) {
+	need.Slow(t)
+	digest := func() string {
+		o := scenario.Draw(92000710, scenario.Profile{Name: scenario.Mirror, Rate: scenario.Usual})
+		return Run(cluster.Config{Options: o}).Digest.String()
+	}
+	if first, second := digest(), digest(); first != second {
+		t.Errorf("the digests are %s and %s", first, second)
+	}
+}

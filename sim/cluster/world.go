@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"io"
+	"regexp"
 	"slices"
+	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/image"
@@ -199,8 +201,14 @@ func (w *World) Fail(outcome Outcome, oracle, found string) {
 	}
 }
 
+// memoryAddress matches a formatted pointer, which differs between two runs of a seed.
+var memoryAddress = regexp.MustCompile(`0x[0-9a-f]{9,12}\b`)
+
 // Note writes one line of the trace.
 func (w *World) Note(who, text string) {
+	if strings.Contains(text, "0x") {
+		text = memoryAddress.ReplaceAllLiteralString(text, "(pointer)")
+	}
 	w.Trace.begin(w.Now, who)
 	w.Trace.line = append(w.Trace.line, text...)
 	w.Trace.end()
