@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -108,16 +109,36 @@ func TestStreamsAndSubscriptionCommands(t *testing.T) {
 
 // The application pay-v2 has no group, as after its offsets have expired.
 func TestInternalTopicsOfAnExpiredApplicationAreKept(t *testing.T) {
-	s, _ := newClusterShell(t, testcluster.Config{})
-	s.run("topic create pay-a-changelog pay-by-user-changelog pay-by-user-repartition pay-v2-a-changelog "+
-		"pay-KSTREAM-REDUCE-STATE-STORE-0000000003-changelog pay-v2-KSTREAM-MAP-0000000001-repartition", 0)
+	s, nodes := newClusterShell(t, testcluster.Config{Settings: []string{"offsets.retention.minutes=60"}})
+	const stale = "pay-a-changelog pay-by-user-changelog pay-by-user-repartition pay-v2-a-changelog " +
+		"pay-KSTREAM-REDUCE-STATE-STORE-0000000003-changelog pay-v2-KSTREAM-MAP-0000000001-repartition"
+	s.run("topic create -p 2 pay-is-empty-changelog pay-in-use-changelog "+stale, 0)
+	client, err := clientlib.New(clientlib.Config{Bootstrap: nodes.Node(1).Address()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	produce := func(topic string, partition int32, age time.Duration) {
+		message := &clientlib.Message{Topic: topic, Partition: &partition, Timestamp: time.Now().Add(-age)}
+		if _, err := producer.ProduceWait(t.Context(), message); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for topic := range strings.FieldsSeq(stale + " pay-in-use-changelog") {
+		produce(topic, 1, 90*time.Minute)
+	}
+	produce("pay-in-use-changelog", 0, 30*time.Minute)
 	s.run("group reset-offsets pay --topic pay-by-user-repartition --to-earliest --execute", 0)
 	const risk = "whose group has expired may own pay-v2-KSTREAM-MAP-0000000001-repartition, pay-v2-a-changelog"
 	s.run("group delete-internal-topics pay --dry-run", 0, risk)
 	s.run("group delete-internal-topics pay --yes", exitUsage, risk, "--topic")
 	s.run("group delete-internal-topics pay --yes --topic pay-v2-a-changelog", 0, "deleted 1 of 1")
 	s.run("group delete-internal-topics pay-v2 --yes", 0, "deleted 1 of 1")
-	s.run("group delete-internal-topics pay --yes", 0, "deleted 4 of 4")
+	s.run("group delete-internal-topics pay --yes", 0, "deleted 6 of 6")
 }
 
 func TestTokenCommands(t *testing.T) {

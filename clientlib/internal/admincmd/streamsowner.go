@@ -1,9 +1,13 @@
 package admincmd
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
@@ -47,7 +51,56 @@ func ownershipRisk(ctx context.Context, admin *clientlib.Admin, application stri
 	if err != nil || len(unproven) == 0 {
 		return "", err
 	}
+	if unproven, err = staleTopics(ctx, admin, unproven); err != nil || len(unproven) == 0 {
+		return "", err
+	}
 	return "an application with a longer ID whose group has expired may own " + strings.Join(unproven, ", "), nil
+}
+
+// staleTopics returns the topics that have records, but none within the retention of committed offsets. Only those can
+// hold the data of an application whose group has expired.
+func staleTopics(ctx context.Context, admin *clientlib.Admin, names []string) ([]string, error) {
+	topics, topicsErr := admin.Topics(ctx, names...)
+	retention, err := offsetsRetention(ctx, admin)
+	if err = cmp.Or(topicsErr, err); err != nil {
+		return nil, err
+	}
+	var partitions []clientlib.TopicPartition
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			partitions = append(partitions, clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition})
+		}
+	}
+	writtenSince := func(since time.Time) (map[string]bool, error) {
+		written := map[string]bool{}
+		offsets, err := admin.Offsets(ctx, clientlib.OffsetAt(since), false, partitions...)
+		for _, o := range offsets {
+			written[o.Topic] = written[o.Topic] || o.Offset >= 0
+		}
+		return written, err
+	}
+	ever, everErr := writtenSince(time.UnixMilli(0))
+	recently, err := writtenSince(time.Now().Add(-retention))
+	return slices.DeleteFunc(names, func(name string) bool { return !ever[name] || recently[name] }),
+		cmp.Or(everErr, err)
+}
+
+// offsetsRetention returns a broker's offsets.retention.minutes. It returns 0 if the broker does not disclose the
+// value, so that no record counts as recent.
+func offsetsRetention(ctx context.Context, admin *clientlib.Admin) (time.Duration, error) {
+	cluster, err := admin.Cluster(ctx)
+	if err != nil || len(cluster.Brokers) == 0 {
+		return 0, err
+	}
+	entries, err := admin.Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID), "offsets.retention.minutes")
+	if clientlib.Code(err) == errcode.ClusterAuthorizationFailed {
+		return 0, nil
+	}
+	if err != nil || len(entries) == 0 || entries[0].Value == nil {
+		return 0, err
+	}
+	minutes, err := strconv.ParseInt(*entries[0].Value, 10, 32)
+	return time.Duration(min(minutes, math.MaxInt64/int64(time.Minute))) * time.Minute, err
 }
 
 // usedTopics returns the topics that the application's committed offsets or stored topology attribute to it.
