@@ -94,7 +94,10 @@ func (r *reader) readToCurrentEnd(ctx context.Context) error {
 func (r *reader) publish() {
 	if r.changed {
 		r.changed = false
-		r.store.view.Store(r.state.View())
+		view := r.state.View()
+		if previous := r.store.view.Swap(view); r.store.loaded.Load() && view.Floor() > previous.Floor() {
+			r.store.log.Warn("schema-ids-skipped", "next", int64(view.Floor())+1)
+		}
 	}
 }
 

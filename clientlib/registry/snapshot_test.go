@@ -129,11 +129,12 @@ func TestRestoredFilesSkipIDsWithoutAnObjectStore(t *testing.T) {
 	if _, _, ok := system.FileTimes(restored); !ok {
 		t.Skip("the file system does not report creation times")
 	}
+	var logged testcluster.Output
 	run := func(dir, subject string) (id int) {
 		n := testcluster.InProcess(t, testcluster.Config{Dir: dir}).Node(1)
 		defer func() { must(t, n.Stop()) }()
 		local, _ := n.BrokerEndpoint()
-		log := slog.New(slog.DiscardHandler)
+		log := slog.New(slog.NewTextHandler(&logged, nil))
 		schemas := registry.NewTestStore(t, n.Node, local, log)
 		defer schemas.Close()
 		endpoint, err := httpapi.New(httpapi.Options{Log: log}, n.Config(), nil)
@@ -153,5 +154,9 @@ func TestRestoredFilesSkipIDsWithoutAnObjectStore(t *testing.T) {
 	lost, first, second := run(original, "lost"), run(restored, "first"), run(restored, "second")
 	if lost != 2 || first < 1_000_000 || second != first+1 {
 		t.Errorf("got ID %d after a restart, %d after the restore, and %d after another restart", lost, first, second)
+	}
+	if text := logged.String(); strings.Count(text, "schema-ids-skipped") != 1 ||
+		!strings.Contains(text, fmt.Sprint("next=", first)) {
+		t.Errorf("want one event for the skipped IDs, but the log is:\n%s", text)
 	}
 }

@@ -118,6 +118,9 @@ func (v *View) Covers(a Assigned) bool {
 	return v.Assigned().Sum >= a.Sum || v.maxID(floorEntry) >= a.Highest
 }
 
+// Floor returns the highest ID that the registry has skipped because it may have been lost, or 0.
+func (v *View) Floor() int32 { return v.maxID(floorEntry) }
+
 // highestIDs returns the value of the record that preserves the highest IDs.
 func (v *View) highestIDs() noopValue {
 	highest := noopValue{MaxIDs: map[string]int32{}}
