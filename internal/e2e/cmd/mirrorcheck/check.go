@@ -33,6 +33,8 @@ var Command = harness.Command{
   failback   kills a whole cluster under load, fails over, writes, rejoins and promotes.
   services   uses the schema registry and the HTTP API before and after a promotion.
   rollback   deletes a mirror, lowers the feature, and starts the last release on the directory.
+  upgrade    upgrades three nodes from 0.5.0 under load and rolls them back, with a tiered topic and
+             a mirror, as docs/operations/upgrade.md describes. It verifies every record.
   costs      measures the cost of copying, beside a follower and MirrorMaker 2.
   idle       measures the requests and metadata records of an idle mirror with 10,000 partitions.
 
@@ -41,7 +43,7 @@ Exit code 1: the check failed.`,
 }
 
 var scenarios = map[string]func(*run){"manual": manual, "streams": streams, "failback": failback, "costs": costs,
-	"rollback": rollback, "services": services, "idle": idle,
+	"rollback": rollback, "services": services, "idle": idle, "upgrade": upgrade,
 	"kafka":     func(r *run) { underLoad(r, r.kafka("source", 3), false) },
 	"kafka-2.8": func(r *run) { underLoad(r, r.oldKafka("source", 3), true) }}
 

@@ -59,8 +59,11 @@ func background(ctx context.Context, step func(ctx context.Context, i int) error
 	return func() { cancel(); check(<-ended) }
 }
 
-// produceWithFranz writes transactions of 20 records, and aborts every third.
-func produceWithFranz(c *cluster) func() {
+func produceWithFranz(c *cluster) func() { return c.produceTransactions(new([]string)) }
+
+// produceTransactions writes transactions of 20 records, and aborts every third. It appends the records of each
+// acknowledged commit to a list.
+func (c *cluster) produceTransactions(lines *[]string) (stop func()) {
 	client := c.client(kgo.TransactionalID("franz-go"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
 		kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.DefaultProduceTopic(topic))
 	return background(c.ctx, func(_ context.Context, i int) error {
@@ -75,6 +78,9 @@ func produceWithFranz(c *cluster) func() {
 		time.Sleep(20 * time.Millisecond)
 		if err := client.EndTransaction(c.ctx, kgo.TransactionEndTry(commit)); err != nil {
 			return client.EndTransaction(c.ctx, kgo.TryAbort)
+		}
+		if commit {
+			*lines = append(*lines, linesFrom(records, nil)...)
 		}
 		return nil
 	})
