@@ -137,8 +137,8 @@ func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int,
 }
 
 // replaceTimeIndex atomically replaces the time index of a closed segment, unless the file has the rebuilt entries.
-// Below the recovery point, recovery takes the segment's largest timestamp from the last entry. It could not tell a
-// partly written file from a complete one, and retention would then delete the segment early.
+// Below the recovery point, recovery takes the segment's largest timestamp from the last entry. It cannot always tell
+// a partly written file from a complete one, and retention would then delete the segment early.
 func (d *Dir) replaceTimeIndex(folder string, s *segment) error {
 	path, current := folder+"/"+formats.TimeIndexName(s.base), false
 	err := d.onFile(path, func(file vfs.File) (err error) {
@@ -151,17 +151,7 @@ func (d *Dir) replaceTimeIndex(folder string, s *segment) error {
 	if current || err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	file, err := d.createNew(path + formats.TmpSuffix)
-	if err != nil {
-		return err
-	}
-	if len(s.index.times) > 0 {
-		err = writeWhole(file, s.index.times, 0)
-	}
-	if err := errors.Join(err, file.SyncData(), file.Close()); err != nil {
-		return err
-	}
-	if err := d.fs.Rename(path+formats.TmpSuffix, path); err != nil {
+	if err := d.replaceFile(path, s.index.times, true); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(folder)

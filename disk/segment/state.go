@@ -38,22 +38,32 @@ func (d *Dir) replace(l *Log, name string, text []byte) error {
 
 // replaceWith is replace. With sync, a crash leaves the old or the new content, and never a part of it.
 func (d *Dir) replaceWith(l *Log, name string, text []byte, sync bool) error {
-	aside := l.folder + "/" + name + formats.TmpSuffix
-	file, err := d.createNew(aside)
-	if err != nil {
-		return err
-	}
-	if err = writeWhole(file, text, 0); err == nil && sync {
-		err = file.SyncData()
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
+	if err := d.replaceFile(l.folder+"/"+name, text, sync); err != nil {
 		return err
 	}
 	l.names = true
 	if !slices.Contains(l.unsynced, name) {
 		l.unsynced = append(l.unsynced, name)
 	}
-	return d.fs.Rename(aside, l.folder+"/"+name)
+	return nil
+}
+
+// replaceFile writes a temporary file, optionally syncs it, and renames it to path. It does not sync the directory.
+func (d *Dir) replaceFile(path string, text []byte, sync bool) error {
+	file, err := d.createNew(path + formats.TmpSuffix)
+	if err != nil {
+		return err
+	}
+	if len(text) > 0 {
+		err = writeWhole(file, text, 0)
+	}
+	if err == nil && sync {
+		err = file.SyncData()
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return d.fs.Rename(path+formats.TmpSuffix, path)
 }
 
 // checkpoint puts down what recovery would otherwise read again, for the next round to sync. With end, nothing is appended any more.

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"odradek/core/contract"
@@ -50,31 +51,12 @@ func TestTimeIndexWithRepeatedEntryIsRebuilt(t *testing.T) {
 func TestInterruptedRebuildOfATimeIndex(t *testing.T) {
 	timestamps, id := []record.UnixMillis{100, 200, 900, 100, record.NoTimestamp}, sid("a")
 	path, options := "a-0/"+formats.TimeIndexName(0), Options{IndexInterval: 1}
-	state := &contract.LogState{Epochs: []stream.EpochStart{{}}}
-	prepare := func() *memory.Disk {
-		disk := memory.New()
-		d := OpenDirWith(disk.Mount(), 0, options)
-		_, err := recoverAll(d)
-		check(t, err)
-		ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}}
-		for i, ts := range timestamps {
-			batch := build(spec{base: record.Offset(i), n: 1, pid: -1, ts: ts})
-			ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch})
-		}
-		d.writeAll(append(ops, contract.DiskOp{Kind: contract.DiskRoll, Stream: id, Base: 5, State: state},
-			contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Close: true, State: state}))
-		d.syncAll()
-		d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
-			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "a", Offset: 5}})})
-		disk.Crash()
-		return disk
-	}
 	for name, damage := range map[string]func(*memory.Disk) error{
 		"missing": func(disk *memory.Disk) error { return disk.Mount().Remove(path) },
 		"corrupt": func(disk *memory.Disk) error { return disk.Flip(path, timeEntry+7, 0) },
 	} {
 		for step, interrupted := 1, true; interrupted; step++ {
-			disk := prepare()
+			disk := closedSegment(t, options, timestamps)
 			check(t, damage(disk))
 			crashAt := disk.Ops() + step
 			disk.Before = func(op memory.Op) error {
@@ -92,6 +74,56 @@ func TestInterruptedRebuildOfATimeIndex(t *testing.T) {
 			if got := d.logs[id].segs[0].maxTS; got != 900 {
 				t.Errorf("%s index, crash at operation %d: the largest timestamp is %d, want 900", name, step, got)
 			}
+		}
+	}
+}
+
+// closedSegment returns a crashed disk with one segment below the recovery point, which has a batch for each timestamp.
+func closedSegment(t *testing.T, options Options, timestamps []record.UnixMillis) *memory.Disk {
+	id, end, state := sid("a"), record.Offset(len(timestamps)), &contract.LogState{Epochs: []stream.EpochStart{{}}}
+	disk := memory.New()
+	d := OpenDirWith(disk.Mount(), 0, options)
+	_, err := recoverAll(d)
+	check(t, err)
+	ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}}
+	for i, ts := range timestamps {
+		batch := build(spec{base: record.Offset(i), n: 1, pid: -1, ts: ts})
+		ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch})
+	}
+	d.writeAll(append(ops, contract.DiskOp{Kind: contract.DiskRoll, Stream: id, Base: end, State: state},
+		contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Close: true, State: state}))
+	d.syncAll()
+	d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
+		Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "a", Offset: end}})})
+	disk.Crash()
+	return disk
+}
+
+// Releases up to 0.5.0 rebuild a time index in place, so a crash can leave any number of its sectors.
+func TestIncompleteTimeIndexIsRebuilt(t *testing.T) {
+	const entriesInThreeSectors = 128
+	var timestamps []record.UnixMillis
+	for i := range record.UnixMillis(entriesInThreeSectors + 1) { // the first batch has no entry
+		timestamps = append(timestamps, 100+i)
+	}
+	timestamps = append(timestamps, slices.Repeat([]record.UnixMillis{100}, 2000)...)
+	timestamps = append(timestamps, 900, record.NoTimestamp)
+	path, options := "a-0/"+formats.TimeIndexName(0), Options{IndexInterval: 1}
+	for _, entries := range []int64{0, 5, entriesInThreeSectors} {
+		disk := closedSegment(t, options, timestamps)
+		want, err := disk.Data(path)
+		check(t, err)
+		want = bytes.Clone(want)
+		file, err := disk.Mount().Open(path)
+		check(t, err)
+		check(t, file.Truncate(entries*timeEntry))
+		d := OpenDirWith(disk.Mount(), 0, options)
+		_, err = recoverAll(d)
+		check(t, err)
+		got, _ := disk.Data(path)
+		if largest := d.logs[sid("a")].segs[0].maxTS; largest != 900 || !bytes.Equal(got, want) {
+			t.Errorf("%d entries: the largest timestamp is %d, want 900; the index has %d bytes, want %d", entries,
+				largest, len(got), len(want))
 		}
 	}
 }

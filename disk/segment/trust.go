@@ -136,11 +136,8 @@ func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, er
 	if int64(end.size) != sc.End {
 		return false, nil
 	}
-	if n := len(x.times) / timeEntry; n > 0 {
-		small := batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)
-		if _, ok, err := x.timeVouched(small, n-1); !ok || err != nil {
-			return false, err
-		}
+	if ok, err := x.timesComplete(batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)); !ok || err != nil {
+		return false, err
 	}
 	*s = end
 	r.log.next = max(r.log.next, s.next)

@@ -105,6 +105,38 @@ func (x *index) timesReach(sc *batchscan.Scanner, pos int64) (bool, error) {
 	return ok && there, err
 }
 
+// timesComplete reports whether the last time entry of a closed segment has the segment's largest timestamp. The caller
+// checks the batches from the last offset entry on, which are all that follow that time entry if timestamps rise.
+//
+// Releases up to 0.5.0 rebuild the file in place, so a crash can leave it empty or cut at a sector boundary. A file of
+// whole sectors is compared with all later batches. For any other file, the search is limited, because a start would
+// otherwise read every segment whose timestamps are constant or absent.
+func (x *index) timesComplete(sc *batchscan.Scanner) (bool, error) {
+	const sectorBytes, searchBytes = 512, 64 << 10
+	pos, end := int64(0), int64(x.indexed())
+	if n := len(x.times) / timeEntry; n > 0 {
+		from, ok, err := x.timeVouched(sc, n-1)
+		if !ok || err != nil {
+			return false, err
+		}
+		pos = int64(from)
+	}
+	if len(x.times) == 0 || len(x.times)%sectorBytes != 0 {
+		end = min(end, pos+searchBytes)
+	}
+	for pos < end {
+		b, err := sc.Header(pos)
+		if ok, err := there(err); !ok {
+			return err == nil, err // a corrupt batch is no evidence against the index
+		}
+		if b.MaxTimestamp > x.lastTime() {
+			return false, nil
+		}
+		pos += int64(b.Size)
+	}
+	return true, nil
+}
+
 // holding walks to the first batch that does not end before offset, and returns the boundary from which it walked, too.
 func (x *index) holding(sc *batchscan.Scanner, offset record.Offset) (from stream.Pos, b record.Batch, err error) {
 	if from, err = x.vouchedBefore(sc, offset); err != nil {
