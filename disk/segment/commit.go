@@ -72,7 +72,7 @@ func (d *Dir) usesCommits() bool { return d.options.Tails != nil && d.journalUsa
 
 // canCommit reports whether a journal entry can make everything durable that was appended to a log.
 func (d *Dir) canCommit(l *Log) bool {
-	if d.tasks.journalLost || d.tasks.journalBlocked {
+	if d.tasks.journalLost || d.tasks.journalBlocked || l.awaitsMarker() {
 		return false
 	}
 	s := l.last()

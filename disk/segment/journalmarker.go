@@ -16,8 +16,23 @@ import (
 // process and the log directory. The log directory itself durably gets a file of that name first, the run file.
 //
 // A graceful shutdown and a replay durably remove the markers of the logs that have received the journal's records, and
-// then the run file. Recovery rejects any marker that remains. A new marker is not synced, so a power loss in the
-// following seconds can remove it.
+// then the run file. Recovery rejects any marker that remains. Until a Round has synced a new marker, the log's appends
+// become durable in its segment, and not through the journal.
+
+// markerState is the progress of a log's marker. It never decreases.
+type markerState uint8
+
+const (
+	markerUnneeded markerState = iota // no append has been eligible for write-behind
+	markerMissing
+	markerCreated
+	markerDurable
+)
+
+func (l *Log) isMarked() bool { return l.marker >= markerCreated }
+
+// awaitsMarker reports whether a power loss could leave the log's directory without the marker that it needs.
+func (l *Log) awaitsMarker() bool { return l.marker == markerMissing || l.marker == markerCreated }
 
 // ErrJournalAbsent is the error of a recovery that would lose the records in the journal of another log directory.
 var ErrJournalAbsent = errors.New("a partition directory was moved or copied without its journal")
@@ -34,7 +49,9 @@ func (d *Dir) markJournaled(l *Log) error {
 	if err == nil {
 		err = touch(d.fs, l.folder+"/"+d.marker)
 	}
-	if l.marked = err == nil; errors.Is(err, vfs.ErrNoSpace) {
+	if err == nil {
+		l.marker = markerCreated
+	} else if errors.Is(err, vfs.ErrNoSpace) {
 		return nil
 	}
 	return err

@@ -8,8 +8,10 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs"
+	"odradek/disk/vfs/memory"
 	"odradek/disk/vfs/osfs"
 )
 
@@ -116,6 +118,46 @@ func TestPartitionMovedByHand(t *testing.T) {
 					t.Errorf("the log ends at %d, want %d; markers: %v; error: %v", end, c.end, left, err)
 				}
 			})
+		}
+	}
+}
+
+// After a power loss, a partition directory must have all acknowledged records, or a marker that prevents its use.
+func TestMarkerSurvivesPowerLoss(t *testing.T) {
+	for _, variant := range []string{"idle", "sync in flight", "no space for the marker"} {
+		disk := memory.New()
+		start := func() *Dir {
+			var fs vfs.FS = disk.Mount()
+			if variant == "no space for the marker" {
+				fs = noInodesFS{fs}
+			}
+			d := OpenDirWith(fs, 0, withTails(Options{}, 1<<20))
+			_, err := recoverAll(d)
+			check(t, err)
+			return d
+		}
+		appendRound(start(), 0, 1, "a")
+		disk.Crash()
+		d := start()
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskSync, Stream: sid("a")}})
+		round := d.BeginSync()
+		if round.Run(); variant != "sync in flight" {
+			d.EndSync(round, nil)
+		}
+		appendRound(d, 1, 1, "a")
+		d.EndSync(round, nil)
+		appendRound(d, 2, 1, "a")
+		appendRound(d, 3, 1, "a")
+		acknowledged := int(d.logs[sid("a")].last().size)
+
+		disk.PowerLoss(func(int) int { return 0 })
+		data, _ := disk.Data("a-0/" + formats.LogName(0))
+		names, _ := disk.Names("a-0")
+		complete := len(data) >= acknowledged && journal.AreBatches(data[:acknowledged])
+		if !complete && checkMarker("a-0", names) == nil {
+			t.Errorf("%s: the segment lacks acknowledged records, and its directory has no marker", variant)
+		} else if complete && variant != "no space for the marker" {
+			t.Errorf("%s: later appends do not use the journal", variant)
 		}
 	}
 }

@@ -52,6 +52,7 @@ type roundStream struct {
 	checkpoint bool // a Checkpointed is due
 	seals      bool // the log's last segment is not in it
 	asked      bool // with seals: it was wanted
+	marks      bool // the round makes the log's marker durable
 }
 
 // WantAll asks that the next round cover every stream with unsynced bytes, relaxed ones too: a clean stop does.
@@ -123,6 +124,9 @@ func (d *Dir) addToRound(r *Round, l *Log) {
 			r.steps = append(r.steps, roundStep{path: l.folder + "/" + name, stream: at})
 		}
 		l.unsynced = nil
+	}
+	if l.marker == markerCreated {
+		r.streams[at].marks, l.names = true, true
 	}
 	if l.names {
 		r.steps = append(r.steps, roundStep{folder: l.folder, stream: at})
@@ -360,6 +364,9 @@ func (d *Dir) endRound(r *Round, events []contract.Event, afterSync func(*Log, *
 		}
 		if s.seals {
 			d.sealed(s.log, s.asked)
+		}
+		if s.marks {
+			s.log.marker = markerDurable
 		}
 		d.safe(r, s)
 		events = append(events, contract.Event{Kind: contract.EvDurable, Stream: s.log.id, Generation: s.gen, UpTo: s.upTo})

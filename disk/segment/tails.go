@@ -101,7 +101,7 @@ func (d *Dir) OnlyCopies(ops []contract.DiskOp) bool {
 			}
 			continue
 		}
-		if !d.usesTails() || l == nil || l.last() == nil || !l.marked || op.Aborted != nil {
+		if !d.usesTails() || l == nil || l.last() == nil || !l.isMarked() || op.Aborted != nil {
 			return false
 		}
 		if l.probe != d.probes {
@@ -130,12 +130,12 @@ func (f *indexFile) hasSpace(entries []byte, more int) bool {
 
 // appendGathered adds the gathered batches of a log to its tail, or writes them to its active segment.
 func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
-	if l.buffers && !l.marked {
+	if l.buffers && !l.isMarked() {
 		if err := d.markJournaled(l); err != nil {
 			return err
 		}
 	}
-	if !l.buffers || !l.marked || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
+	if !l.buffers || !l.isMarked() || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
 		s.directEnd = int64(s.size) + size
 		return l.writeBuffered(s, size)
 	}

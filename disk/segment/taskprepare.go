@@ -19,7 +19,7 @@ type preparation struct {
 }
 
 func (d *Dir) needsMarker(l *Log, op *contract.DiskOp) bool {
-	return !l.marked && d.marker != "" && IsBufferable(op) && d.usesTails()
+	return !l.isMarked() && d.marker != "" && IsBufferable(op) && d.usesTails()
 }
 
 // needsIndexSpace reports whether an append, after the gathered ones, changes the index files.
@@ -65,7 +65,7 @@ func (p *preparation) run() {
 func (p *preparation) end(t *Task, events []contract.Event) []contract.Event {
 	d, l := t.dir, p.log
 	l.last().index, l.last().limit = p.copy.last().index, p.copy.last().limit
-	l.marked = l.marked || p.copy.marked
+	l.marker = max(l.marker, p.copy.marker)
 	d.gone = append(d.gone, p.private.gone...)
 	if p.err != nil {
 		return d.fence(l.id, p.err, events)
