@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/prng"
 	"odradek/core/stream"
 )
 
@@ -221,4 +222,77 @@ func TestVoterWithoutHighWatermarkKeepsItsLog(t *testing.T) {
 	if v.run(10_000); !bytes.Equal(survivor.bytes(), want) {
 		t.Error("the voter has replaced its log with that of a second cluster")
 	}
+}
+
+// newStaticCluster starts three voters with empty disks at a time, in milliseconds, and a broker that follows them.
+func newStaticCluster(t *testing.T, at int64) *voters {
+	v := &voters{t: t, rng: prng.FromNumber(1, 3), apart: map[NodePair]bool{}, revision: contract.LatestRevision}
+	v.run(at)
+	for i := range 4 {
+		v.nodes = append(v.nodes, &voterNode{id: i, history: map[stream.DirID][]byte{}, refuse: true})
+	}
+	for i := range 3 {
+		v.start(i)
+	}
+	v.startStaticBroker()
+	v.run(5000)
+	return v
+}
+
+func (v *voters) startStaticBroker() {
+	v.settings = func(int) []contract.KeyValue {
+		return []contract.KeyValue{{Key: "node.id", Value: "3"}, {Key: "process.roles", Value: "broker"},
+			{Key: "controller.quorum.voters", Value: "0@h0:9093,1@h1:9093,2@h2:9093"},
+			{Key: "listeners", Value: "PLAINTEXT://h3:9092"}, {Key: "controller.listener.names", Value: "CONTROLLER"}}
+	}
+	v.start(3)
+	v.settings = nil
+}
+
+func (v *voters) createTopics(n int) {
+	for k := range n {
+		v.create(v.leader(-1), fmt.Sprint("topic-", k))
+		v.run(200)
+	}
+}
+
+// checkRejectsBrokerOf connects the running broker of another cluster to this one, whose own broker has stopped.
+func (v *voters) checkRejectsBrokerOf(other *voters) {
+	broker := other.nodes[3]
+	broker.life = v.nodes[3].life // so that it gets no events of the node that it replaces
+	v.nodes[3] = broker
+	want := broker.bytes()
+	v.run(20_000)
+	for _, n := range v.nodes[:3] {
+		if n.halted != "" {
+			v.t.Errorf("the original controller %d has halted: %s", n.id, n.halted)
+		}
+	}
+	if kept := bytes.Equal(broker.bytes(), want); !kept || !broker.core.metadata.Diverged() {
+		v.t.Errorf("the broker has kept its log: %t, and reports a conflict: %t", kept, broker.core.metadata.Diverged())
+	}
+}
+
+// Both clusters write in the same epoch at the same time, so the end of the broker's log fits into the original log.
+func TestSecondClusterWithSeveralVotersIsDetected(t *testing.T) {
+	original, second := newStaticCluster(t, 1000), newStaticCluster(t, 2000)
+	original.kill(3)
+	original.createTopics(40)
+	second.createTopics(3)
+	original.checkRejectsBrokerOf(second)
+}
+
+// The second cluster has written a longer log while the original controllers were down, as if they had been restored.
+func TestFollowerOfSecondClusterDoesNotStopOriginalController(t *testing.T) {
+	original, second := newStaticCluster(t, 1000), newStaticCluster(t, 10_000)
+	second.createTopics(40)
+	for i := range 4 {
+		original.kill(i)
+	}
+	original.run(30_000)
+	for i := range 3 {
+		original.start(i)
+	}
+	original.run(5000)
+	original.checkRejectsBrokerOf(second)
 }

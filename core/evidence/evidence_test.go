@@ -57,9 +57,11 @@ func TestTaggedFieldsRoundTrip(t *testing.T) {
 	if SetDirectories(registration, dirs); !reflect.DeepEqual(Directories(registration), dirs) {
 		t.Errorf("directories: %+v", Directories(registration))
 	}
-	position := Position{Point{1, 2, 3}, Point{4, 5, 6}, record.UUID{7}, 8, true, false, true}
-	if got, ok := ParsePosition(position.Append(nil)); !ok || got != position {
-		t.Errorf("position: %+v", got)
+	for _, origin := range []record.UnixMillis{0, 9} {
+		position := Position{Point{1, 2, 3}, Point{4, 5, 6}, record.UUID{7}, 8, true, false, true, origin}
+		if got, ok := ParsePosition(position.Append(nil)); !ok || got != position {
+			t.Errorf("position: %+v", got)
+		}
 	}
 	truncations, logDirs := Truncations{1, 2, "a-0", 3, 4, "b-1"}, kmsg.NewPtrDescribeLogDirsResponse()
 	if SetTruncations(logDirs, truncations); TruncationsIn(logDirs) != truncations {

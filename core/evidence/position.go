@@ -34,6 +34,9 @@ type Position struct {
 	// VotedAfterLoss is set if the operator has made the sender vote although its disk was lost or restored. It is
 	// cleared when the sender has caught up.
 	VotedAfterLoss bool
+	// Origin is the timestamp of the log's first batch, which identifies the log. It is zero unless the sender knows
+	// that batch to be committed. Releases up to 0.5.0 neither send nor read it.
+	Origin record.UnixMillis
 }
 
 // Append encodes the position.
@@ -41,8 +44,12 @@ func (p *Position) Append(dst []byte) []byte {
 	for _, at := range []Point{p.Committed, p.Last} {
 		dst = appendInts(dst, int64(at.End), int64(at.Epoch), int64(at.Time))
 	}
-	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory),
+	dst = appendInts(append(dst, p.Receiver[:]...), int64(p.Directory),
 		flags(p.Abstains, p.OtherVoters, p.VotedAfterLoss))
+	if p.Origin == 0 {
+		return dst
+	}
+	return appendInts(dst, int64(p.Origin))
 }
 
 // ParsePosition decodes a position. It returns false if data is empty or malformed.
@@ -53,6 +60,9 @@ func ParsePosition(data []byte) (p Position, ok bool) {
 	}
 	p.Receiver, p.Directory = r.uuid(), int16(r.int())
 	r.flags(&p.Abstains, &p.OtherVoters, &p.VotedAfterLoss)
+	if r.more() {
+		p.Origin = record.UnixMillis(r.int())
+	}
 	return p, !r.bad
 }
 

@@ -24,10 +24,11 @@ type staleness struct {
 	progress progress
 
 	lineage          lineage
-	wroteFirstRecord bool           // this process has written the first record of the log
-	hadPeers         bool           // its voter set has had another voter
-	registered       []record.UUID  // incarnations of this controller that its log has registered
-	voterCommitted   evidence.Point // by the latest request of a candidate or leader
+	wroteFirstRecord bool              // this process has written the first record of the log
+	hadPeers         bool              // its voter set has had another voter
+	registered       []record.UUID     // incarnations of this controller that its log has registered
+	voterCommitted   evidence.Point    // by the latest request of a candidate or leader
+	voterOrigin      record.UnixMillis // likewise
 
 	conflict   evidence.Conflict // the contents of the conflict file
 	version    uint64            // of the latest Store of that file
@@ -64,6 +65,7 @@ type suspectedConflict struct {
 	epoch     record.Epoch
 	committed evidence.Point
 	provenAt  record.Offset
+	origin    record.UnixMillis // of the peer's log
 }
 
 const (
@@ -236,7 +238,8 @@ func (l *Log) act(peer record.NodeID, epoch record.Epoch, found ...finding) acti
 		l.pauseForConflict(peer, at)
 	case probe:
 		if s.suspectedConflict == nil && l.Active {
-			s.suspectedConflict = &suspectedConflict{peer, epoch, at, l.Append([]image.Record{&image.NoOpRecord{}})}
+			s.suspectedConflict = &suspectedConflict{peer: peer, epoch: epoch, committed: at,
+				provenAt: l.Append([]image.Record{&image.NoOpRecord{}})}
 		}
 	}
 	return chosen
@@ -248,10 +251,13 @@ func (l *Log) checkPeerConflict(peer record.NodeID, epoch record.Epoch, p *evide
 	if !l.Quorum.Active() || l.Lead || l.Stop != env.Serving {
 		return false
 	}
-	own, theirs := l.history(), l.peerHistory(peer, epoch, p, false)
+	own, theirs := l.history(p.Origin), l.peerHistory(peer, epoch, p, false)
 	chosen := l.act(peer, epoch, own.compareAsLeader(&theirs)...)
 	if chosen == proceed {
 		l.noteEpoch(epoch)
+	}
+	if x := l.stale.suspectedConflict; chosen == probe && x != nil && x.peer == peer {
+		x.origin = p.Origin
 	}
 	return chosen != proceed && chosen != probe
 }
@@ -301,7 +307,7 @@ func (l *Log) rejectTruncation(at record.Offset) {
 	if !q.Observer() {
 		theirs = l.stale.voterCommitted
 	}
-	own := l.history()
+	own := l.history(l.stale.voterOrigin)
 	l.act(q.LeaderID(), q.Epoch(), own.compareAsFollower(theirs, at)...)
 }
 
@@ -331,7 +337,7 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 		s.suspectedConflict = nil
 	} else if x != nil && q.HighWatermark() >= x.provenAt {
 		s.suspectedConflict = nil
-		own := l.history()
+		own := l.history(x.origin)
 		l.act(x.peer, x.epoch, own.attributeFork(x.committed))
 		if s.stopReason == "" {
 			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.StepDownToEpoch(now, x.epoch, f) })

@@ -37,6 +37,9 @@ type history struct {
 
 	controller, onlyVoter bool
 	recovered             bool // it has abstained and caught up, so it has all committed records
+	// predatesPeer is set if this log existed before the peer's began. The peer then follows a second cluster, and its
+	// records do not show that this node's disk is outdated.
+	predatesPeer bool
 }
 
 // presence tells whether this node's log has a point of another log.
@@ -78,7 +81,7 @@ func (h *history) compareAsLeader(p *peerHistory) []finding {
 
 // compareCommitted explains why a leader lacks records that a peer has committed.
 func (h *history) compareCommitted(p *peerHistory) (found []finding) {
-	if h.founding == ownClusterBegun && p.provesLoss() {
+	if h.founding == ownClusterBegun && p.provesLoss() && !h.predatesPeer {
 		// The peer's cluster has known this node before its empty disk, however late its records were written.
 		found = append(found, finding{builtOnLoss, p.Committed})
 	}
@@ -143,7 +146,8 @@ func (h *history) attributeFork(theirs evidence.Point) finding {
 // startedWithout reports whether this controller started from a disk that lacked a peer's record, although that record
 // had been written already.
 func (h *history) startedWithout(p evidence.Point) bool {
-	return h.controller && p.After(h.start.end) && h.start.end.Time <= p.Time && p.Time < h.start.time
+	return h.controller && !h.predatesPeer && p.After(h.start.end) &&
+		h.start.end.Time <= p.Time && p.Time < h.start.time
 }
 
 // foundedAfter reports whether this node is the only voter of a log that began after a peer's batch, although that

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -19,15 +20,16 @@ type lineage image.Lineage
 const maxEpochSpans = 1024
 
 // add records a batch at the end of the log. The spans of truncated batches are dropped or stay too wide, which can
-// hide a conflict but never reports a false one.
-func (l *lineage) add(b *record.Batch) {
+// hide a conflict but never reports a false one. The log's first batch has its own span, which preserves the origin.
+func (l *lineage) add(b *record.Batch, revision contract.Revision) {
 	if voters := votersIn(b); b.BaseOffset == 0 || len(voters) > 1 {
 		if l.Founder = (record.UUID{}); len(voters) == 1 {
 			l.Founder = voters[0].DirectoryID
 		}
 	}
 	spans := l.Epochs[:l.spansBefore(b.BaseOffset)]
-	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch {
+	followsOrigin := len(spans) == 1 && l.origin() != 0 && revision >= contract.RevisionOfDemotion
+	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch || followsOrigin {
 		spans = append(spans[max(n+1-maxEpochSpans, 0):], image.EpochSpan{Epoch: b.LeaderEpoch, From: b.BaseOffset,
 			First: b.BaseTimestamp, Last: b.BaseTimestamp})
 	}
@@ -79,4 +81,18 @@ func (l *lineage) excludes(p evidence.Point) bool {
 // beganAfter reports whether the log's first batch is known to be later than a time.
 func (l *lineage) beganAfter(t record.UnixMillis) bool {
 	return len(l.Epochs) > 0 && l.Epochs[0].From == 0 && t > 0 && t < l.Epochs[0].First
+}
+
+// origin returns the timestamp of the log's first batch, or 0 if that is unknown. Logs whose committed first batches
+// differ belong to different clusters, whether or not the clocks were right.
+func (l *lineage) origin() record.UnixMillis {
+	if len(l.Epochs) == 0 || l.Epochs[0].From > 0 || l.Epochs[0].First != l.Epochs[0].Last {
+		return 0
+	}
+	return l.Epochs[0].First
+}
+
+// beganBefore reports whether the oldest known batch of the log is earlier than a time.
+func (l *lineage) beganBefore(t record.UnixMillis) bool {
+	return len(l.Epochs) > 0 && l.Epochs[0].First > 0 && l.Epochs[0].First < t
 }

@@ -41,6 +41,14 @@ func (l *Log) committedEnd() record.Offset {
 	return max(l.Point, l.Quorum.HighWatermark(), l.stale.start.committed)
 }
 
+// committedOrigin returns the origin of the log, or 0 while a new leader could still replace the first batch.
+func (l *Log) committedOrigin() record.UnixMillis {
+	if l.Revision < contract.RevisionOfDemotion || !l.removesCommitted(0) {
+		return 0
+	}
+	return l.stale.lineage.origin()
+}
+
 // registration returns the latest registration of a controller in the log, committed or not.
 func (l *Log) registration(id record.NodeID) *image.RegisterControllerRecord {
 	for i := len(l.Tail) - 1; i >= 0; i-- {
@@ -72,6 +80,7 @@ func (l *Log) addPosition(call *quorum.Call) {
 		Abstains:    !l.Config.Controller || q.DiskOutdated() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged(),
 		OtherVoters: slices.ContainsFunc(q.VoterIDs(), func(id record.NodeID) bool { return id != call.To })}
 	p.VotedAfterLoss = l.stale.progress == votingAfterLoss
+	p.Origin = l.committedOrigin()
 	if r := l.registration(call.To); r != nil && evidence.Level(r.Features) > 0 {
 		p.Receiver, p.Directory = r.IncarnationID, evidence.Level(r.Features)
 	}
@@ -86,14 +95,15 @@ func (l *Log) noteRegistration(r image.Record) {
 	}
 }
 
-// history describes this node's log. The result is valid until the log changes.
-func (l *Log) history() history {
+// history describes this node's log for a comparison with a peer's. The result is valid until the log changes.
+func (l *Log) history(peerOrigin record.UnixMillis) history {
 	q, s := l.Quorum, &l.stale
 	committed := l.pointAt(l.committedEnd())
 	committed.End = l.committedEnd() // the log may not have been read that far
 	return history{start: s.start, lineage: &s.lineage, founding: l.founding(), epoch: q.Epoch(),
 		directory: l.logdir.Dirs[contract.MetadataDir].ID, committed: committed, last: l.pointAt(q.Ends.Log),
-		controller: l.Config.Controller, onlyVoter: q.Alone(), recovered: s.progress == recovered}
+		controller: l.Config.Controller, onlyVoter: q.Alone(), recovered: s.progress == recovered,
+		predatesPeer: l.Revision >= contract.RevisionOfDemotion && s.lineage.beganBefore(peerOrigin)}
 }
 
 func (l *Log) founding() founding {
@@ -110,9 +120,15 @@ func (l *Log) founding() founding {
 func (l *Log) peerHistory(peer record.NodeID, epoch record.Epoch, p *evidence.Position, named bool) peerHistory {
 	broker, isBroker := l.Committed.Broker(peer)
 	known := p.Receiver.IsZero() || l.logdir.RanAs(p.Receiver) || slices.Contains(l.stale.registered, p.Receiver)
-	return peerHistory{Position: *p, epoch: epoch, committedHere: l.presenceOf(p.Committed),
+	h := peerHistory{Position: *p, epoch: epoch, committedHere: l.presenceOf(p.Committed),
 		lastHere: l.presenceOf(p.Last), lostIncarnation: !known, sameVoter: l.matchesFingerprint(p.Directory, named),
 		wasMember: isBroker && record.Offset(broker.Epoch) < p.Committed.End}
+	if own := l.committedOrigin(); own != 0 && p.Origin != 0 && own != p.Origin { // the logs share no batch
+		if h.lastHere = overwritten; p.Committed.End > 0 {
+			h.committedHere = overwritten
+		}
+	}
+	return h
 }
 
 func (l *Log) presenceOf(p evidence.Point) presence {
@@ -204,8 +220,8 @@ func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, directory 
 	if !ok || l.reading || l.Stop != env.Serving {
 		return
 	}
-	l.stale.voterCommitted = p.Committed
-	own, theirs := l.history(), l.peerHistory(from, epoch, &p, !directory.IsZero())
+	l.stale.voterCommitted, l.stale.voterOrigin = p.Committed, p.Origin
+	own, theirs := l.history(p.Origin), l.peerHistory(from, epoch, &p, !directory.IsZero())
 	if l.act(from, epoch, own.compareOrigins(&theirs, l.Quorum.Active())...) != proceed {
 		return
 	}
