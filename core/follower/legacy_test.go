@@ -21,7 +21,7 @@ func TestLegacyWrappersAreCopiedUnchanged(t *testing.T) {
 		binary.BigEndian.PutUint64(it.Batch.Data, uint64(start+it.Batch.BaseOffset))
 	}
 	c.Effects.Disk = nil
-	c.follower.copyBatches(rep, bytes.Clone(data))
+	c.follower.copyBatches(rep, bytes.Clone(data), 0)
 	var written []byte
 	for _, op := range c.Effects.Disk {
 		if op.Kind == contract.DiskAppend {

@@ -42,7 +42,7 @@ func TestLeaderBeginsWithinABatch(t *testing.T) {
 	}
 	c.Effects = &contract.Effects{}
 	c.Frame = 7
-	c.follower.copyBatches(rep, batch.Data)
+	c.follower.copyBatches(rep, batch.Data, 0)
 	c.Frame = record.NoFrame
 	clear(batch.Data) // the answer's buffer is somebody else's behind the Step
 	if x := c.follower.delayed(rep.ID); x == nil || !x.all || x.base != end ||

@@ -126,6 +126,10 @@ var stateEvents = []Event{
 	{Msg: "damaged-copied", Level: slog.LevelInfo, Fields: "topic partition from notMended meaning",
 		Description: "a corrupt replica could not be repaired in place and is being copied again from the leader",
 		Action:      "Check the health of the disk. Delete any `*.log.damaged` files when you no longer need them."},
+	{Msg: "outdated-copied", Level: slog.LevelInfo, Fields: "topic partition from leader",
+		Description: "a replica of a compacted topic may have missed tombstones and is being copied again from the " +
+			"leader",
+		Action: "If this follows short outages, raise the topic's `delete.retention.ms`."},
 	{Msg: "groups-not-served", Level: slog.LevelInfo, Fields: "topic reason meaning",
 		Description: "the __consumer_offsets topic cannot be created, so consumer groups are unavailable",
 		Action: "Start at least as many brokers as `offsets.topic.replication.factor` requires, or fix the " +

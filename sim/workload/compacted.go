@@ -148,10 +148,9 @@ func (k *compactionClient) create() kmsg.Request {
 		"min.cleanable.dirty.ratio", "0.1", "delete.retention.ms", tombstonesMs))
 }
 
-// losesTombstones reports whether compaction removes tombstones immediately. This is enabled only on a single node,
-// because a replica that was offline would bring deleted keys back.
+// losesTombstones reports whether compaction removes tombstones immediately.
 func (k *compactionClient) losesTombstones() bool {
-	return k.client.W.Alone() && k.client.W.Opt.Seed%2 == 0
+	return k.client.W.Opt.Seed%2 == 0
 }
 
 // produce returns a request that writes one batch, optionally in a transaction.
