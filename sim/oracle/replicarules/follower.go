@@ -31,6 +31,17 @@ type fetchResult struct {
 
 func (f fetchResult) matches() bool { return f.ErrorCode == 0 && f.DivergingEpoch.EndOffset < 0 }
 
+// skipsCommitted reports whether compaction has removed a committed record that the follower lacks.
+func (f fetchResult) skipsCommitted() bool {
+	next := f.asked.offset
+	for it := record.StoredBatches(f.RecordBatches); next < record.Offset(f.HighWatermark) && it.Next(); {
+		if next += record.Offset(it.Batch.Count); next < it.Batch.NextOffset() {
+			return true
+		}
+	}
+	return false
+}
+
 // followerState is what a follower has learned from its leaders.
 type followerState struct {
 	positions map[session]fetchPosition
@@ -95,7 +106,8 @@ func (r *replica) cutAllowedBy(f fetchResult) allowedCut {
 	case f.ErrorCode == int16(errcode.OffsetOutOfRange):
 		return allowedCut{all: empty || leaderStart > r.was.End}
 	case f.matches():
-		return allowedCut{all: empty} // the first batch may begin below the log start offset
+		// The first batch of an empty log may begin below the log start offset.
+		return allowedCut{all: empty || f.skipsCommitted()}
 	case f.ErrorCode == 0:
 		to := min(record.Offset(f.DivergingEpoch.EndOffset),
 			r.epochs.end(record.Epoch(f.DivergingEpoch.Epoch), r.was.End))
@@ -141,7 +153,8 @@ func (c *Checker) checkTruncation(r *replica, op *contract.DiskOp) {
 	case op.All: // A truncation continues if it has removed the batch with the log start offset.
 		c.require(r, gaining(follower), r.cut.all || r.was.Damaged || r.is.Damaged ||
 			c.step.Event.Kind == contract.EvTruncated,
-			"it discards its log only if that is corrupt, or shares no record with the leader's log")
+			"it discards its log only if that is corrupt, shares no record with the leader's log, or may have "+
+				"missed tombstones")
 	case !r.cut.diverges:
 		c.fail(r, gaining(follower), "it truncates only if the current leader reports a diverging epoch")
 	case op.To != r.cut.to:
