@@ -10,6 +10,15 @@ func generateCompaction(o *Options) {
 	}
 }
 
+// generateFrequentCompaction adds a busy compacted topic to a few runs with restores, so that tombstones expire between
+// a copy and its restore. They expire only in even seeds.
+func generateFrequentCompaction(o *Options) {
+	restored := o.Faults[RestoredBackup] > 0 || o.Faults[RestoredSnapshot] > 0
+	if o.Seed%16 == 14 && restored && o.Txns.Version == 0 {
+		o.addCompaction(compactionOptions{600, "134217728", "100"})
+	}
+}
+
 // compactionOptions holds the number of operations on the compacted topic, and the log cleaner's settings.
 type compactionOptions struct {
 	operations      int

@@ -46,6 +46,7 @@ func generateOperator(seed uint64, p Profile) (o Options) {
 	// The larger parts of the journal span several pages, and 5000 is not aligned with them.
 	o.Operated, o.Journal.Part = true, Pick[int64](&rng, 1500, 5000, 5000, 8192, 8192, 1<<20, -1)
 	generateOperatorFaults(&rng, &o)
+	generateFrequentCompaction(&o)
 	return o
 }
 

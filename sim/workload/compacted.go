@@ -115,7 +115,9 @@ func (k *compactionClient) next() func() kmsg.Request {
 	case k.opsLeft == 0:
 		return nil
 	}
-	k.opsLeft--
+	if k.opsLeft--; k.opsLeft%4 == 0 {
+		k.checkReplicas()
+	}
 	k.nextAt = w.Now + Time(k.rng.N(uint64(w.Opt.Safety)/uint64(k.client.opt.Keeps)))
 	switch choice := k.rng.IntN(10); {
 	case choice < 2 && len(p.open) > 0:
@@ -148,9 +150,10 @@ func (k *compactionClient) create() kmsg.Request {
 		"min.cleanable.dirty.ratio", "0.1", "delete.retention.ms", tombstonesMs))
 }
 
-// losesTombstones reports whether compaction removes tombstones immediately.
+// losesTombstones reports whether compaction removes tombstones immediately. An outdated replica of an earlier release
+// would then bring deleted keys back.
 func (k *compactionClient) losesTombstones() bool {
-	return k.client.W.Opt.Seed%2 == 0
+	return k.client.W.Opt.Seed%2 == 0 && k.client.W.Opt.Profile.Name != scenario.Upgrade
 }
 
 // produce returns a request that writes one batch, optionally in a transaction.

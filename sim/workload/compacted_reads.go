@@ -139,14 +139,21 @@ func (k *compactionClient) checkRecords(p *kmsg.FetchResponseTopicPartition) {
 	}
 }
 
-// checkLatestValues verifies that the last committed record of each key survives compaction (oracle T7).
-func (k *compactionClient) checkLatestValues() {
+// latestOffsets returns the offset of the last committed record of each key.
+func (k *compactionClient) latestOffsets() map[string]record.Offset {
 	last := map[string]record.Offset{}
 	for _, at := range k.offsets {
 		if r := k.log[at]; r.state == recordCommitted {
 			last[r.key] = max(last[r.key], at)
 		}
 	}
+	return last
+}
+
+// checkLatestValues verifies that the last committed record of each key survives compaction (oracle T7).
+func (k *compactionClient) checkLatestValues() {
+	k.checkReplicas()
+	last := k.latestOffsets()
 	for i := range compactedKeys {
 		key := fmt.Sprintf("key-%d", i)
 		at, written := last[key]
