@@ -1,6 +1,7 @@
 package inject
 
 import (
+	"cmp"
 	"fmt"
 
 	"odradek/sim/cluster"
@@ -54,7 +55,8 @@ func (w *Injector) fillDisk(b *cluster.Strike) bool {
 	if len(n.Shortage.Dirs) > 0 {
 		return false
 	}
-	n.Shortage = cluster.Shortage{Dirs: []int{0, 1}, Free: freeSpaces[b.Small%len(freeSpaces)]}
+	n.Shortage = cluster.Shortage{Dirs: []int{0, 1},
+		Free: cmp.Or(w.Opt.FreeInShortage, freeSpaces[b.Small%len(freeSpaces)])}
 	if b.Half {
 		n.Shortage.Dirs = []int{b.RNG.IntN(w.Opt.Dirs)}
 	}

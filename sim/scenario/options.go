@@ -131,6 +131,8 @@ type Options struct {
 
 	PermanentFaults bool // after the fault phase, the workloads must finish on a sufficient subset of the nodes
 
+	FreeInShortage int64 // the bytes that each shortage of disk space leaves; 0: the fault chooses
+
 	DeletesInUse bool // a topic and a group are deleted while clients use them
 
 	Probers bool           // the run has probers, whatever its seed
