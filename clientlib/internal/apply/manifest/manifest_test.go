@@ -255,6 +255,13 @@ func TestExportRoundTrip(t *testing.T) {
 	})
 }
 
+func TestQuotasWithThreeDecimalsRoundTrip(t *testing.T) {
+	s := plan.NewState()
+	s.Quotas[plan.Entity{User: "a"}] = map[string]string{"request_percentage": "256.125",
+		"controller_mutation_rate": "1.125"}
+	requireRoundTrip(t, s)
+}
+
 var positioned = regexp.MustCompile(`^f:[1-9]\d*: \PC+$`)
 
 // FuzzManifest checks that every error is one printable line with a position, and that an accepted

@@ -150,7 +150,8 @@ func (r *reader) addQuota(at *yaml.Node, e plan.Entity, values *object, fields [
 			continue
 		}
 		number, want := quotaValue(quota.Kind(kind), text)
-		if err := units.CheckRate(text); err != nil {
+		countsBytes := quota.Kind(kind) == quota.Produce || quota.Kind(kind) == quota.Fetch
+		if err := units.CheckRate(text); err != nil && countsBytes {
 			r.fail(values.values[field], "invalid %s %.100q: %v", field, text, err)
 		} else if want != "" {
 			r.fail(values.values[field], "invalid %s %.100q: expected %s; omit the field for no limit", field, text,
