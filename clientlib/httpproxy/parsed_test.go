@@ -25,7 +25,7 @@ func TestAnIDThatGetsAnotherSchemaIsNotServedFromTheCache(t *testing.T) {
 		"import": {{http.MethodDelete, "/subjects/shared", nil},
 			{http.MethodDelete, "/subjects/shared?permanent=true", nil},
 			{http.MethodPut, "/mode/shared", map[string]string{"mode": "IMPORT"}},
-			{http.MethodPost, "/subjects/shared/versions", schema.Schema{ID: 1, Text: replacement.Text}}},
+			{http.MethodPost, "/subjects/shared/versions?force=true", schema.Schema{ID: 1, Text: replacement.Text}}},
 		"context": {{http.MethodPost, "/subjects/:.eu:t-value/versions", replacement}},
 	} {
 		t.Run(name, func(t *testing.T) {

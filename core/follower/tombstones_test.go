@@ -89,7 +89,9 @@ func TestNewCopyContinuesThroughCompactedOffsets(t *testing.T) {
 	}
 	r.settleCuts()
 	r.follower.OnTruncated(r.rep.ID, r.rep.Generation, &contract.Opened{Segments: []stream.Segment{{}}})
-	if r.recopiesAt("offset gap", leaderCommitted) || r.recopiesAt("offset gap", leaderCommitted) {
-		t.Error("the new copy was emptied too")
+	for range 2 {
+		if r.recopiesAt("offset gap", leaderCommitted) {
+			t.Fatal("the new copy was emptied too")
+		}
 	}
 }

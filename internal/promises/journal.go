@@ -96,8 +96,8 @@ func (j *journalCheck) crashWithoutWriteBehind(ctx context.Context) error {
 	if err := serve(ctx, j.current, j.node); err != nil {
 		return err
 	}
-	value, inSegment, err := j.node.ProduceAndKill(ctx, j.dirs...)
-	if j.values = append(j.values, value); err == nil && !inSegment {
+	produced, inSegment, err := j.node.ProduceAndKill(ctx, j.dirs...)
+	if j.values = append(j.values, produced...); err == nil && !inSegment {
 		return errors.New("the segment lacks an acknowledged record, although write-behind is disabled")
 	}
 	return err

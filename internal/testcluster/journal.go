@@ -24,29 +24,31 @@ func Recover(ctx context.Context, binary string, dirs ...string) error {
 	return nil
 }
 
-// ProduceAndKill produces one record to TailTopic, and kills the node directly after the acknowledgement. It returns
-// the record's value, and whether a segment file in one of the node's log directories contains it.
-func (n *Node) ProduceAndKill(ctx context.Context, dirs ...string) (value string, inSegment bool, err error) {
-	value = rand.Text()
-	if err = (Cluster{n}).retry(ctx, "", "topic", "create", TailTopic, "-p", "1", "--if-not-exists"); err == nil {
-		_, err = Cluster{n}.Command(ctx, value+"\n", "produce", TailTopic, "-z", "none")
+// ProduceAndKill produces two records to TailTopic, because the first append after a start syncs the segment. It kills
+// the node directly after the second acknowledgement. It returns the values, and whether a segment file in one of the
+// node's log directories contains the second one.
+func (n *Node) ProduceAndKill(ctx context.Context, dirs ...string) (values []string, inSegment bool, err error) {
+	values = []string{rand.Text(), rand.Text()}
+	err = Cluster{n}.retry(ctx, "", "topic", "create", TailTopic, "-p", "1", "--if-not-exists")
+	for i := 0; i < len(values) && err == nil; i++ {
+		_, err = Cluster{n}.Command(ctx, values[i]+"\n", "produce", TailTopic, "-z", "none")
 	}
 	if err = errors.Join(err, n.Kill()); err != nil {
-		return "", false, err
+		return nil, false, err
 	}
 	var segments []string
 	for _, dir := range dirs {
 		segments = append(segments, filesBelow(filepath.Join(dir, TailTopic+"-0"), ".log")...)
 	}
 	if len(segments) == 0 {
-		return "", false, fmt.Errorf("the log directories %v have no segment of the topic %s", dirs, TailTopic)
+		return nil, false, fmt.Errorf("the log directories %v have no segment of the topic %s", dirs, TailTopic)
 	}
 	for _, path := range segments {
-		if data, err := os.ReadFile(path); err != nil || bytes.Contains(data, []byte(value)) {
-			return value, true, err
+		if data, err := os.ReadFile(path); err != nil || bytes.Contains(data, []byte(values[1])) {
+			return values, true, err
 		}
 	}
-	return value, false, nil
+	return values, false, nil
 }
 
 // KillWithUnwrittenTail kills the node while an acknowledged record exists only in its journal. If the node has written
@@ -54,8 +56,8 @@ func (n *Node) ProduceAndKill(ctx context.Context, dirs ...string) (value string
 func (n *Node) KillWithUnwrittenTail(ctx context.Context, dirs ...string) (values []string, err error) {
 	const attempts = 20
 	for range attempts {
-		value, inSegment, err := n.ProduceAndKill(ctx, dirs...)
-		if values = append(values, value); err != nil || !inSegment {
+		produced, inSegment, err := n.ProduceAndKill(ctx, dirs...)
+		if values = append(values, produced...); err != nil || !inSegment {
 			return values, err
 		}
 		if err := (Cluster{n}).Start(ctx, tierTimeout); err != nil {

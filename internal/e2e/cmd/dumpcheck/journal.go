@@ -51,8 +51,8 @@ func (s *killedNode) kill(ctx context.Context) error {
 }
 
 func (s *killedNode) killWithoutWriteBehind(ctx context.Context) error {
-	value, inSegment, err := s.n.ProduceAndKill(ctx, s.k.logDirs()...)
-	if s.values = append(s.values, value); err == nil && (!inSegment || !hasJournal(s.k.data())) {
+	produced, inSegment, err := s.n.ProduceAndKill(ctx, s.k.logDirs()...)
+	if s.values = append(s.values, produced...); err == nil && (!inSegment || !hasJournal(s.k.data())) {
 		return errors.New("without write-behind, a killed node must leave complete segments and a journal")
 	}
 	return err
