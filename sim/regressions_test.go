@@ -258,6 +258,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 80011080, "a transaction hangs because its verification is disabled, and holds back uploads"},
 		{scenario.Tier, 80012848, "the check of a removed replica fails twice"},
 		{scenario.Tier, 91000249, "a paused broker is removed, added again and elected uncleanly"},
+		{scenario.Swarm, 93000534, "a conflict with a second cluster pauses compaction"},
+		{scenario.Iceberg, 93001056, "retention advances a log while a request waits, and then the topic is recreated"},
 		{scenario.Share, 80012904, "a withdrawn broker kept the share consumers of a loaded partition waiting"},
 		{scenario.Swarm, 80014761, "a cleanup job runs on a node that waits for a new disk"},
 	} {

@@ -121,3 +121,8 @@ func (w *World) outdatedReplicas() (list []stream.ID) {
 	}
 	return list
 }
+
+// PausedForSecondCluster reports whether the node's metadata pauses deletions after a second cluster has appeared.
+func (n *Node) PausedForSecondCluster() bool {
+	return n.W.Exempt(n.W.hadSecondCluster && n.P.configAt(n.P.View.Image).DeletionPaused, mark.ExemptSecondCluster)
+}

@@ -93,7 +93,7 @@ func detectSecondCluster(n *Node) {
 		return
 	}
 	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
-		n.W.Quorum.Forked = n.Self()
+		n.W.Quorum.Forked, n.W.hadSecondCluster = n.Self(), true
 		n.W.Reach(mark.SecondCluster)
 	}
 }

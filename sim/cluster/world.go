@@ -152,6 +152,8 @@ type World struct {
 	Objects     Objects                        // nil if the run has no object store
 	actors      []Actor
 	closers     []func()
+
+	hadSecondCluster bool // a wiped controller has started one
 }
 
 // NewWorld returns a cluster without nodes. The layers above it set the hooks before it is used.

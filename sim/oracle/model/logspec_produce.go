@@ -90,6 +90,9 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 	if req.Version >= 5 && len(r.samples) > 0 && (want.ErrorCode == 0 || got.LogStartOffset >= 0 &&
 		want.ErrorCode != int16(errcode.TopicAuthorizationFailed)) {
 		want.LogStartOffset = r.within(got.LogStartOffset, (*replicaSample).start)
+		if _, exists := r.newest().TopicByID(r.topic.ID); !exists { // no sample has the last state of a deleted log
+			want.LogStartOffset = max(want.LogStartOffset, got.LogStartOffset)
+		}
 	}
 	return want
 }
