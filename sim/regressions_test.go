@@ -260,6 +260,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 91000249, "a paused broker is removed, added again and elected uncleanly"},
 		{scenario.Swarm, 93000534, "a conflict with a second cluster pauses compaction"},
 		{scenario.Iceberg, 93001056, "retention advances a log while a request waits, and then the topic is recreated"},
+		{scenario.Cluster, 93001373, "a new controller blamed a healthy broker for the isolation of another"},
 		{scenario.Share, 80012904, "a withdrawn broker kept the share consumers of a loaded partition waiting"},
 		{scenario.Swarm, 80014761, "a cleanup job runs on a node that waits for a new disk"},
 	} {
@@ -272,7 +273,8 @@ func TestSeedsThatFailed(t *testing.T) {
 				o.Tails = scenario.Tails{}
 			}
 			// The other seeds failed without permanent faults.
-			o.PermanentFaults = o.PermanentFaults && (c.profile == scenario.Swarm || c.seed/1_000_000 == 80)
+			o.PermanentFaults = o.PermanentFaults && (c.profile == scenario.Swarm || c.seed/1_000_000 == 80 ||
+				c.seed/1_000_000 == 93)
 			if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 				t.Errorf("where %s: %s: %s", c.shows, r.Oracle, r.Found)
 			}

@@ -66,7 +66,7 @@ func (d *Detector) survey(nowMs int64, img *image.Image, cfg *config.Node) *surv
 		}
 		for _, l := range r.Links {
 			if peer := current[l.To]; peer != nil {
-				l.Waits = l.sinceUnfencing(r.fenced.age(r.atMs))
+				l.Waits = l.SinceUnfencing(r.fenced.age(r.atMs))
 				s.links = append(s.links, measurement{l.within(peer.ReadyMs), b.ID, l.To, nil,
 					max(r.LateMs, peer.LateMs), nowMs - r.atMs})
 			}
@@ -84,8 +84,8 @@ func (w Waits) within(ms int32) Waits {
 	return w
 }
 
-// sinceUnfencing discounts the waits of a broker's isolation, if it was unfenced only ms ago.
-func (w Waits) sinceUnfencing(ms int32) Waits {
+// SinceUnfencing discounts the waits of a broker's isolation, if it was unfenced only ms ago.
+func (w Waits) SinceUnfencing(ms int32) Waits {
 	if ms >= reconnectMs {
 		return w
 	}

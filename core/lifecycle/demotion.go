@@ -19,6 +19,7 @@ const (
 type measuring struct {
 	dueMs      int64 // of the next measurement
 	notReadyMs int64 // the last measurement before the broker was ready
+	returnedMs int64 // when the first heartbeat response after an expired session arrived, or 0
 	fenced     bool  // according to the last heartbeat response
 
 	verdict        demotion.Verdict
@@ -61,6 +62,14 @@ func (l *Lifecycle) Measure() {
 	l.StartMeasuring()
 }
 
+// noteReturn records that a heartbeat response ends this broker's isolation. The controller that has fenced it
+// discounts the waits of that time, but its successor would blame them on the peers.
+func (l *Lifecycle) noteReturn() {
+	if l.Stage == env.StageReady && l.NowMs()-l.lastHeartbeat > l.Config.Replication.SessionMs {
+		l.waits.returnedMs = l.NowMs()
+	}
+}
+
 // Report returns this broker's current waits.
 func (l *Lifecycle) Report() *demotion.Report {
 	lateMs := max(l.NowMs()-l.waits.dueMs, 0) // after a pause, other events can precede the timers
@@ -70,7 +79,11 @@ func (l *Lifecycle) Report() *demotion.Report {
 	r := &demotion.Report{LateMs: int32(min(lateMs, math.MaxInt32)), Disks: l.logdir.DiskWaits(),
 		ReadyMs: int32(min(l.NowMs()-l.waits.notReadyMs, math.MaxInt32))}
 	for i := range l.probes {
-		r.Links = append(r.Links, demotion.Link{Waits: l.probes[i].meter.LinkWaits(l.NowMs()), To: l.probes[i].to})
+		waits := l.probes[i].meter.LinkWaits(l.NowMs())
+		if l.waits.returnedMs != 0 {
+			waits = waits.SinceUnfencing(int32(min(l.NowMs()-l.waits.returnedMs, math.MaxInt32)))
+		}
+		r.Links = append(r.Links, demotion.Link{Waits: waits, To: l.probes[i].to})
 	}
 	return r
 }

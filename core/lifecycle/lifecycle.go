@@ -191,6 +191,7 @@ func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
 	wait := int64(RetryBackoffMs)
 	if r, ok := resp.(*kmsg.BrokerHeartbeatResponse); ok && errcode.Code(r.ErrorCode) != errcode.NotController &&
 		errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
+		l.noteReturn()
 		l.lastHeartbeat = l.NowMs()
 		l.overload.controller = lateTimer{l.NowMs(), controller.ReadGrace(&r.UnknownTags)}
 		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
