@@ -261,6 +261,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 93000534, "a conflict with a second cluster pauses compaction"},
 		{scenario.Iceberg, 93001056, "retention advances a log while a request waits, and then the topic is recreated"},
 		{scenario.Cluster, 93001373, "a new controller blamed a healthy broker for the isolation of another"},
+		{scenario.Cluster, 93001445, "a new replica reuses the path of a corrupt segment that has moved"},
+		{scenario.Swarm, 93001467, "a wiped controller has caught up, but its new disk is no voter yet"},
 		{scenario.Share, 80012904, "a withdrawn broker kept the share consumers of a loaded partition waiting"},
 		{scenario.Swarm, 80014761, "a cleanup job runs on a node that waits for a new disk"},
 	} {

@@ -69,6 +69,9 @@ func (w *World) Unscrubbed() (text string) {
 			log, here := part.HurtBy.P.Core.Look(id)
 			paths := part.HurtBy.LogPaths(name, int32(p))
 			for _, h := range part.harms {
+				if data, _ := part.HurtBy.Disk.DurableData(h.Path); !h.liesIn(data) {
+					continue // only the source of a move has it, and a new replica has reused the path
+				}
 				at := slices.Index(paths, h.Path)
 				if here && at >= 0 && at < len(paths)-1 && h.endOffset() > log.LogStart && !part.HurtBy.onlyCopy(id) {
 					text += fmt.Sprintf("node %s has unrepaired corruption in file %s at byte %d; ",

@@ -110,11 +110,14 @@ func (w *Injector) StillSuffices() bool {
 	eligible := func(p *image.Partition) []record.NodeID { return slices.Concat(p.Isr, p.Elr) }
 	list := w.brokerRequirements(eligible)
 	for _, set := range w.Quorum.PossibleVoterSets() { // a controller may not have joined the quorum yet
-		var voters []record.NodeID
+		var voters, replaced []record.NodeID
 		for _, v := range set {
 			voters = append(voters, v.ID)
+			if !v.Directory.IsZero() && v.Directory != w.Quorum.ReplicaOf(v.ID).Directory {
+				replaced = append(replaced, v.ID) // its new disk is only an observer
+			}
 		}
-		list = append(list, quorumRequirement(voters, nil))
+		list = append(list, quorumRequirement(voters, replaced))
 	}
 	return suffices(list, w.Out)
 }
