@@ -135,7 +135,7 @@ func (c *Checker) publish(img *image.Image) {
 	}
 	c.replicas = slices.DeleteFunc(c.replicas, func(r *replica) bool {
 		p := unassigned
-		if t, ok := img.TopicByID(r.id.Topic); ok && int(r.id.Partition) < len(t.Partitions) {
+		if t, ok := img.TopicByID(r.id.Topic); ok && r.id.Partition >= 0 && int(r.id.Partition) < len(t.Partitions) {
 			p, r.topic = t.Partitions[r.id.Partition], t.Name
 			r.external = r.external || img.TierPointer(t.ID, r.id.Partition).Tiered ||
 				len(img.Mirrored(t.ID).Partition(r.id.Partition).Cuts) > 0
