@@ -50,6 +50,9 @@ func (l *LogState) producer(log *replicaLog, id int64) []producerState {
 
 // orExpired adds the unknown state if the producer has no open transaction, and has been idle for long enough.
 func (l *LogState) orExpired(v producerVersion) []producerState {
+	if len(v.states) == 0 { // an invalid marker can name the ID -1 of batches without a producer
+		return []producerState{unknownProducer()}
+	}
 	if v.states[0].first < 0 && l.elapsed-v.usedAt >= l.expiryMs {
 		return append(slices.Clip(v.states), unknownProducer())
 	}
