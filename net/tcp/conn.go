@@ -327,7 +327,7 @@ func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contra
 		c.logRequest(logged, v.Reply())
 	}
 	c.mu.Lock()
-	if f.ID == record.NoFrame && v.Submit {
+	if f.ID == record.NoFrame && v.Submit && !c.closed { // only a reply or the close releases the charge
 		c.chargeRequest(v.Request, len(f.Data))
 	}
 	c.machine.Begin(&v)

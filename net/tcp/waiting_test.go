@@ -86,3 +86,18 @@ func TestWideFetchesLeaveMemoryForProducers(t *testing.T) {
 		}
 	})
 }
+
+// The server can close a connection, for example during a shutdown, while one of its requests is being decoded.
+func TestRequestOfAClosedConnectionHoldsNoMemory(t *testing.T) {
+	onEachPath(t, func(t *testing.T, cfg Config) {
+		b, _ := start(t, cfg, 0)
+		b.answer = func(*contract.Request) {}
+		b.long = func(int) { b.server.each(func(c *conn) { c.close(fault{}) }) }
+		wired.Add(1)
+		dial(t, b.server).send(1, metadata())
+		eventually(t, "end of the connection", func() bool { _, ok := b.closed.Load(contract.ConnID(1)); return ok })
+		if held := b.frames.InUse(); held != 0 {
+			t.Errorf("%d bytes of request memory are in use, want none", held)
+		}
+	})
+}
