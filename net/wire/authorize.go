@@ -122,7 +122,7 @@ func (s *slot) applyAuthorization() {
 	if s.audit != nil && s.reply.Body != nil {
 		s.audit.Outcome(s.reply.Body)
 	}
-	if s.reply.Fetch != nil {
+	if s.reply.Fetch != nil && s.reply.Fetch.Err == errcode.None {
 		s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions, s.refused...)
 	}
 }
