@@ -83,7 +83,7 @@ func (s *killedNode) restart(ctx context.Context) error {
 		return err
 	}
 	if err := s.compare(ctx, s.n.Clients); err != nil {
-		return fmt.Errorf("Odradek after Kafka: %w\n%s", err, tail(once(s.n.Said())))
+		return fmt.Errorf("reading from Odradek after Kafka: %w\n%s", err, tail(once(s.n.Said())))
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (s *killedNode) handOver(ctx context.Context) error {
 		return err
 	}
 	if err := s.compare(ctx, s.k.address); err != nil {
-		return fmt.Errorf("Kafka on the directory of a killed node: %w\n%s", err, tail(s.k.Said()))
+		return fmt.Errorf("reading from Kafka on the directory of a killed node: %w\n%s", err, tail(s.k.Said()))
 	}
 	err := produceSome(ctx, s.k.address, "plain", 100)
 	if err == nil {
@@ -104,7 +104,7 @@ func (s *killedNode) handOver(ctx context.Context) error {
 		return err
 	}
 	if slices.ContainsFunc(s.k.logDirs(), hasJournal) {
-		return errors.New("Kafka has not removed the journal")
+		return errors.New("the journal remains after Kafka has run")
 	}
 	return errors.Join(s.restart(ctx), end(&s.n.Broker, syscall.SIGTERM))
 }
@@ -151,7 +151,7 @@ func (k *kafka) expectRefusal(ctx context.Context, name string) error {
 	cmd.Dir = k.dir
 	out, err := cmd.CombinedOutput()
 	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), name) {
-		return fmt.Errorf("Kafka exited with %v, want an error that names %s\n%s", err, name, tail(string(out)))
+		return fmt.Errorf("the start of Kafka ended with %v, want an error that names %s\n%s", err, name, tail(string(out)))
 	}
 	return nil
 }
