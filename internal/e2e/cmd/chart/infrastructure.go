@@ -97,7 +97,9 @@ func (f *infrastructure) sync() error {
 			}
 		}
 		addresses, err := f.externalAddresses(&s)
-		if err != nil {
+		if errors.Is(err, pods.ErrNotFound) { // the Service was deleted after it was listed
+			continue
+		} else if err != nil {
 			return err
 		}
 		for _, address := range addresses {
