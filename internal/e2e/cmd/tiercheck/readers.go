@@ -99,14 +99,27 @@ func (c *cluster) readWithKcat(ctx context.Context, topic string, p readMode) ([
 	if p.timestamp != 0 {
 		from = fmt.Sprint("s@", p.timestamp)
 	}
-	out, err := output(ctx, "kcat", "-C", "-e", "-q", "-E", "-m", "120", "-b", c.bootstrap, "-t", topic, "-o", from,
-		"-f", `%p %o %T %s\n`, "-X", "isolation.level="+p.isolation(), "-X", "auto.offset.reset=error", "-X",
-		"check.crcs=true", "-X", "fetch.wait.max.ms=100")
+	var out string
+	var err error
+	_ = await(ctx, func() error { // its result is also in err
+		out, err = output(ctx, "kcat", "-C", "-e", "-q", "-E", "-m", "120", "-b", c.bootstrap, "-t", topic, "-o", from,
+			"-f", `%p %o %T %s\n`, "-X", "isolation.level="+p.isolation(), "-X", "auto.offset.reset=error", "-X",
+			"check.crcs=true", "-X", "fetch.wait.max.ms=100")
+		if err != nil && strings.Contains(err.Error(), kcatMissedLeader) {
+			report("kcat repeats its lookup by time, because a leader has changed")
+			return err
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
 	return parseEntries(out)
 }
+
+// kcatMissedLeader is the error of a lookup by time during a leader change. librdkafka does not send that request to
+// the new leader, so the application has to repeat it.
+const kcatMissedLeader = "offsets_for_times failed: Broker: Not leader for partition"
 
 func javaReader(classpath string) reader {
 	return reader{"Java", func(ctx context.Context, c *cluster, topic string, passes []readMode) ([][]entry, error) {
