@@ -105,8 +105,21 @@ func TestRestoredBroker(t *testing.T) {
 			c.nodes[2].awaitISR("orders", 1, 2, 3)
 			c.expectValues("orders", allValues...)
 			c.expectNoExitOrTruncation(c.ids()...)
+			if r.source == "partition-directory" && r.crash {
+				restored.removeKeptJournal("the journal was insufficient")
+			}
 			c.nodes[2].mustCLI("cluster", "health", "--wait")
 		})
+	}
+}
+
+// removeKeptJournal follows the manual if the node has kept its journal. Whether it has depends on which records the
+// journal held at the crash.
+func (n *node) removeKeptJournal(cause string) {
+	n.t.Helper()
+	if kept, _ := filepath.Glob(filepath.Join(n.Data, "odradek-journal-kept-*")); len(kept) > 0 {
+		n.awaitHealth(cause)
+		n.runInDataDir("rm odradek-journal-kept-*")
 	}
 }
 
