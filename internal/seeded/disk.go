@@ -179,7 +179,8 @@ func mayHoldMutex() bool {
 			return !slices.Contains(lockFree, name)
 		}
 		writesTail := strings.HasSuffix(frame.Function, "/tail.(*File).WriteOut") // it holds the tail's mutex
-		if !more || writesTail || strings.HasPrefix(frame.Function, "odradek/net/") {
+		runsOnce := frame.Function == "sync.(*Once).doSlow"                       // other callers wait for its mutex
+		if !more || writesTail || runsOnce || strings.HasPrefix(frame.Function, "odradek/net/") {
 			return true
 		}
 	}
