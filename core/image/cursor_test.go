@@ -54,7 +54,9 @@ func TestSnapshotAndTail(t *testing.T) {
 			}
 			pieces = append(pieces, piece...)
 		}
-		if !reflect.DeepEqual(pieces, slices.Collect(head.Records())) {
+		records := slices.Collect(head.Records())
+		sortUserRecords(records)
+		if !reflect.DeepEqual(pieces, records) {
 			t.Fatal("the pieces are not the records")
 		}
 		for _, r := range pieces {
@@ -81,4 +83,32 @@ func TestSnapshotAndTail(t *testing.T) {
 			t.Fatalf("%v: snapshot at %d and the rest make\n%s\nwant\n%s", err, cut, dump(got), dump(want))
 		}
 	})
+}
+
+// A replay has masked user names, which sort differently. Its snapshots must still split into the same batches.
+func TestRecordSizesDoNotDependOnTheOrderOfNames(t *testing.T) {
+	sizes := func(names ...string) (list []int) {
+		var records []Record
+		for _, name := range names {
+			records = append(records,
+				&UserScramCredentialRecord{Name: name, Mechanism: 1, Salt: []byte("salt"), Iterations: 4096},
+				&ClientQuotaRecord{Entity: []QuotaEntity{{Type: "user", Name: &name}}, Key: "producer_byte_rate"})
+		}
+		img, err := Empty().Replay(records, At{Epoch: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range img.Cursor().Next(100) {
+			value, err := AppendRecord(nil, r, VersionFor(r, MetadataVersionLatest))
+			if err != nil {
+				t.Fatal(err)
+			}
+			list = append(list, len(value))
+		}
+		return list
+	}
+	plain, masked := sizes("alice", "bob", "caroline"), sizes("zqxjk", "mwv", "btrpldfg")
+	if len(plain) != 6 || !slices.Equal(plain, masked) {
+		t.Errorf("the records have the sizes %v, but %v with masked names", plain, masked)
+	}
 }

@@ -124,7 +124,7 @@ type Cursor struct {
 // Cursor returns a cursor at the first record.
 func (img *Image) Cursor() *Cursor { return &Cursor{img: img, partition: -1} }
 
-// Next returns up to n further records; none at the end.
+// Next returns up to n further records; none at the end. Quotas and credentials are ordered by size instead of by name.
 func (c *Cursor) Next(n int) []Record {
 	var out []Record
 	gather := func(r Record) bool { c.records = append(c.records, r); return true }
@@ -147,6 +147,7 @@ func (c *Cursor) Next(n int) []Record {
 			c.stage++
 		case c.stage == 2:
 			c.img.otherRecords(gather)
+			sortUserRecords(c.records)
 			c.stage++
 		default:
 			return out
