@@ -151,7 +151,7 @@ func (k *kafka) expectRefusal(ctx context.Context, name string) error {
 	cmd.Dir = k.dir
 	out, err := cmd.CombinedOutput()
 	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), name) {
-		return fmt.Errorf("the start of Kafka ended with %v, want an error that names %s\n%s", err, name, tail(string(out)))
+		return fmt.Errorf("running Kafka returned %v, want an error that names %s\n%s", err, name, tail(string(out)))
 	}
 	return nil
 }
