@@ -110,14 +110,13 @@ func (d *Dir) markStray(l *Log, returns bool) error {
 // closeLog finalizes a log that gets no more appends. It removes temporary files and deleted segments, trims
 // preallocated space, writes the last index entries, and syncs.
 func (d *Dir) closeLog(l *Log) error {
-	if l.mended != nil || len(l.kept)+len(l.cleaned) > 0 {
-		names, err := d.fs.List(l.folder)
-		if err == nil {
-			_, err = d.removeLeftovers(l.folder, names)
-		}
-		if l.names = true; err != nil {
-			return err
-		}
+	names, err := d.fs.List(l.folder)
+	if err != nil {
+		return err
+	}
+	l.names = true // Earlier removals have relied on recovery to repeat them after a power loss.
+	if _, err := d.removeLeftovers(l.folder, names); err != nil {
+		return err
 	}
 	if err := l.trim(); err != nil {
 		return err
