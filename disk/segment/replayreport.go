@@ -36,12 +36,20 @@ func (r *replay) keptJournals() (kept []KeptJournal) {
 		}
 		reasons := describeWaiting(p)
 		if p.Damage != startup.Intact {
-			reasons = slices.Insert(reasons, 0, "the journal was "+string(p.Damage))
+			reasons = slices.Insert(reasons, 0, describeDamage(p.Damage))
 		}
 		k.Why = strings.Join(reasons, ", and ")
 		kept = append(kept, k)
 	}
 	return kept
+}
+
+// describeDamage returns a clause that says why a journal may lack acknowledged records.
+func describeDamage(damage startup.Damage) string {
+	if damage == startup.Insufficient {
+		return "a segment lacks records that precede those in the journal"
+	}
+	return "the journal was " + string(damage)
 }
 
 // describeWaiting returns a clause for each reason why entries are not applied.

@@ -106,7 +106,7 @@ func TestRestoredBroker(t *testing.T) {
 			c.expectValues("orders", allValues...)
 			c.expectNoExitOrTruncation(c.ids()...)
 			if r.source == "partition-directory" && r.crash {
-				restored.removeKeptJournal("the journal was insufficient")
+				restored.removeKeptJournal("a segment lacks records")
 			}
 			c.nodes[2].mustCLI("cluster", "health", "--wait")
 		})
