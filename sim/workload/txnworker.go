@@ -151,7 +151,7 @@ func (a *txnWorker) poll() {
 		if err == nil {
 			records, err = chunk.Records(w.Codec, nil)
 		}
-		if err != nil { // A read fault is transient, and a corrupt replica is repaired from the others.
+		if err != nil { // A read fault is transient, and a replica is repaired once its corruption is detected.
 			w.Note(a.program.name, "cannot read on: "+err.Error())
 			a.nextAt = w.Now + 100*Millisecond
 			a.group.Rewind(m, a.program.now())
