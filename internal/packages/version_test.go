@@ -87,3 +87,24 @@ func TestManualListsEveryRelease(t *testing.T) {
 		}
 	}
 }
+
+// Readers copy these commands and files, so another number would label this release as a different one.
+func TestExamplesUseTheReleaseNumber(t *testing.T) {
+	numbers := regexp.MustCompile(`(?:odradek[:-]|-version |odradek-test</artifactId><version>)(\d+\.\d+\.\d+)`)
+	for _, page := range []string{"get-started/docker.md", "develop/test-broker.md", "examples/compose-single.yaml",
+		"examples/compose-cluster.yaml"} {
+		text, err := os.ReadFile("../../docs/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		matches := numbers.FindAllStringSubmatch(string(text), -1)
+		if len(matches) == 0 {
+			t.Errorf("%s names no release", page)
+		}
+		for _, match := range matches {
+			if match[1] != buildinfo.Number {
+				t.Errorf("%s contains %q, but this release is %s", page, match[0], buildinfo.Number)
+			}
+		}
+	}
+}
