@@ -120,10 +120,11 @@ func runExercised(args []string) error {
 	if err != nil {
 		return err
 	}
+	s := &swarmSweep{missing: missing, limits: slices.Sorted(maps.Keys(missing))}
 	for _, item := range scenario.SwarmTargets() {
 		missing[item] = item
 	}
-	total, s := len(missing), &swarmSweep{missing: missing}
+	total := len(missing)
 	var workers sync.WaitGroup
 	const jobs, searched = 2, 30
 	for first := range uint64(jobs) {
@@ -135,9 +136,7 @@ func runExercised(args []string) error {
 		})
 	}
 	workers.Wait()
-	for _, place := range usedLimits() {
-		delete(missing, place)
-	}
+	s.searchLimits()
 	for _, item := range slices.Sorted(maps.Values(missing)) {
 		fmt.Println("never exercised:", item)
 	}
@@ -153,6 +152,7 @@ func runExercised(args []string) error {
 type swarmSweep struct {
 	mu          sync.Mutex
 	missing     map[string]string
+	limits      []string // the places of all limits and choice points
 	ran, failed int
 }
 
@@ -161,9 +161,36 @@ func (s *swarmSweep) run(seed uint64, always bool, codec *cluster.Codec) {
 	o := scenario.Draw(seed, scenario.Profile{Name: scenario.Swarm, Rate: scenario.Usual})
 	s.mu.Lock()
 	useful := always || slices.ContainsFunc(o.Enabled(), func(item string) bool { return s.missing[item] != "" })
-	if s.mu.Unlock(); !useful {
-		return
+	if s.mu.Unlock(); useful {
+		s.simulate(o, codec)
 	}
+}
+
+// maxLimitSearchRuns bounds the search for a limit that no run can reach.
+const maxLimitSearchRuns = 500
+
+// searchLimits runs seeds of all profiles with reduced limits until every limit has been used. Some limits apply only
+// in a rare state, which the preset of its feature provokes but a swarm reaches only by chance.
+func (s *swarmSweep) searchLimits() {
+	all := scenario.Profile{Name: scenario.All, Rate: scenario.Usual}
+	codec, end := cluster.NewCodec(), s.ran+maxLimitSearchRuns
+	for seed := uint64(0); s.lacksLimit() && s.ran < end; seed++ {
+		if o := scenario.Draw(seed, all.Of(seed)); o.Limits > 0 {
+			s.simulate(o, codec)
+		}
+	}
+}
+
+// lacksLimit records the limits and choice points that the runs have used, and reports whether another is missing.
+func (s *swarmSweep) lacksLimit() bool {
+	for _, place := range usedLimits() {
+		delete(s.missing, place)
+	}
+	return slices.ContainsFunc(s.limits, func(place string) bool { return s.missing[place] != "" })
+}
+
+// simulate runs a scenario, and records its result and what it has exercised.
+func (s *swarmSweep) simulate(o scenario.Options, codec *cluster.Codec) {
 	r := sim.Run(sim.Config{Options: o, Codec: codec})
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -172,7 +199,7 @@ func (s *swarmSweep) run(seed uint64, always bool, codec *cluster.Codec) {
 	}
 	if s.ran++; r.Outcome != sim.OK {
 		s.failed++
-		fmt.Printf("FAILED seed %d: %s: oracle %s: %s\n", seed, r.Outcome, r.Oracle, r.Found)
+		fmt.Printf("FAILED seed %d of %s: %s: oracle %s: %s\n", o.Seed, o.Profile.Name, r.Outcome, r.Oracle, r.Found)
 	}
 }
 
