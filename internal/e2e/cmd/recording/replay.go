@@ -23,8 +23,8 @@ const (
 const hangTimeout = time.Minute
 
 // recordIncident starts a node of a binary, produces to it, and kills it.
-func (c *check) recordIncident(ctx context.Context, binary string) (*testcluster.Node, error) {
-	n, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(c.Dir, "data")})
+func (c *check) recordIncident(ctx context.Context, binary string, settings ...string) (*testcluster.Node, error) {
+	n, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(c.Dir, "data"), Settings: settings})
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,8 @@ func (c *check) checkPlantedBug(ctx context.Context) error {
 		"--build", broken, "--node").Run(); err != nil {
 		return fmt.Errorf("planting the bug: %w", err)
 	}
-	n, err := c.recordIncident(ctx, broken)
+	// With write-behind, an append completes only with its journal commit, which hides this bug.
+	n, err := c.recordIncident(ctx, broken, "log.write.behind.enable=false")
 	if err != nil {
 		return err
 	}
