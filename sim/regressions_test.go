@@ -264,7 +264,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Cluster, 93001445, "a new replica reuses the path of a corrupt segment that has moved"},
 		{scenario.Swarm, 93001467, "a wiped controller has caught up, but its new disk is no voter yet"},
 		{scenario.Share, 80012904, "a withdrawn broker kept the share consumers of a loaded partition waiting"},
-		{scenario.Swarm, 799, "a leader serves a corrupt batch below its recovery point to a transactional application"},
+		{scenario.Swarm, 799, "a leader serves an old corrupt batch to a transactional application"},
 		{scenario.Swarm, 1047, "a power loss undoes a purge in a directory that has become a stray"},
 		{scenario.Swarm, 80014761, "a cleanup job runs on a node that waits for a new disk"},
 	} {
