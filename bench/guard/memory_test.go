@@ -135,8 +135,9 @@ func TestMemoryWithAStalledDisk(t *testing.T) {
 		must(t, err)
 		frames = append(frames, kafka.Spread(name, partitions, -1, batchOf(t, 1)))
 	}
-	for _, frame := range frames {
-		exchange(t, conn, frame, partitions)
+	// A partition uses the journal once two syncs have made its first segment and then its marker durable.
+	for i := range 2 * topics {
+		exchange(t, conn, frames[i%topics], partitions)
 	}
 	idle := liveHeap()
 	disk.segments.Lock()
