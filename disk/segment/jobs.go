@@ -63,7 +63,7 @@ func locateAll(job *contract.Job, views Views, codec Decompressor) *contract.Loc
 			*p = contract.LocatedPartition{Err: errcode.KafkaStorageError, Offset: record.NoOffset, Timestamp: record.NoTimestamp, Epoch: record.NoEpoch}
 			continue
 		}
-		*p = v.Locate(job.Locate[i], budget, whole, codec)
+		*p = v.LocateIntact(job.Locate[i], budget, whole, codec)
 		done()
 		for _, x := range p.Extents {
 			budget -= int64(x.Len)

@@ -77,6 +77,11 @@ func (v *View) segment(i int) *segment {
 	return &v.sealed[i]
 }
 
+// indexOf returns the index of the last segment whose base is not above an offset.
+func (v *View) indexOf(offset record.Offset) int {
+	return sort.Search(v.count(), func(i int) bool { return v.segment(i).base > offset }) - 1
+}
+
 func (v *View) path(s *segment) string { return v.folder + "/" + formats.LogName(s.base) }
 
 // Locate finds the batches that q asks for, of at most budget bytes; with whole, the first batch is given whatever its size. Extents are
@@ -93,9 +98,14 @@ func (v *View) Locate(q contract.LocatePartition, budget int64, whole bool, code
 		}
 	}
 	if err != nil {
-		out = contract.LocatedPartition{Err: codeOf(err), Offset: record.NoOffset, Timestamp: record.NoTimestamp, Epoch: record.NoEpoch}
+		return failedLocate(err)
 	}
 	return out
+}
+
+func failedLocate(err error) contract.LocatedPartition {
+	return contract.LocatedPartition{Err: codeOf(err), Offset: record.NoOffset, Timestamp: record.NoTimestamp,
+		Epoch: record.NoEpoch}
 }
 
 // errRange says that an offset lies outside the log.
@@ -135,7 +145,7 @@ func (v *View) extents(from, limit record.Offset, room int64, whole bool) ([]str
 		return nil, errRange
 	}
 	// The last segment whose base is not above from. It may hold nothing from there on, if offsets are missing at its end.
-	i := sort.Search(v.count(), func(i int) bool { return v.segment(i).base > from }) - 1
+	i := v.indexOf(from)
 	var out []stream.Extent
 	for ; i < v.count() && (room > 0 || whole); i++ {
 		s := v.segment(i)

@@ -228,7 +228,6 @@ const (
 	ExemptLostProducer
 	ExemptBlockedRetry
 	ExemptOnlyCopyCorrupt
-	ExemptCorruptInput
 	ExemptDelayedRequest
 	ExemptDemotedReplica
 	ExemptLostObject
@@ -507,7 +506,6 @@ var Names = [Kinds]string{
 	ExemptLostProducer:      "exemption from P1, order and refused: corruption has destroyed a producer's state",
 	ExemptBlockedRetry:      "exemption from L1 and drain: the stored original of a retried batch is corrupt",
 	ExemptOnlyCopyCorrupt:   "exemption from drain: clients wait for a partition whose only copy is corrupt",
-	ExemptCorruptInput:      "exemption from drain: a leader serves a corrupt batch to a transactional application",
 	ExemptDelayedRequest:    "exemption from T1, T5 and G6: a request was delayed with transaction.version 1",
 	ExemptDemotedReplica:    "exemption from L2 and M4: a replica's broker was demoted",
 	ExemptLostObject:        "exemption from O3, B1 and B3: a fault has destroyed data that a restore point needs",

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,7 +10,6 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
-	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/requests"
 	"odradek/sim/scenario"
@@ -362,32 +360,12 @@ func (t *txnPipeline) missingOutput(name string, at proto.TopicPartition, offset
 						"earlier input record at offset %d (%s)",
 					s.group, s.committed[at], at.Topic, at.Partition, offset, name)
 			}
-			if read && s.first && t.driver.Now > t.driver.Healed+lostOutputTimeout &&
-				t.driver.Exempt(t.hasCorruptInput(s), mark.ExemptCorruptInput) {
-				return ""
-			}
 			return fmt.Sprintf("the transactional pipeline has not yet written output for input record %s to topic %s",
 				name, s.outputTopic)
 		}
 		at, offset = seen.partition, seen.offset
 	}
 	return ""
-}
-
-// hasCorruptInput reports whether a leader has an undetected corrupt batch that the first stage has yet to process. A
-// fetch does not verify checksums, so the leader serves that batch, and the application rewinds all its partitions.
-func (t *txnPipeline) hasCorruptInput(first *txnStage) bool {
-	for p := range t.driver.Opt.Topics[0].Partitions {
-		part := t.driver.Ledger.Part(0, p)
-		if leader, _, ok := t.driver.Leads(first.inputTopic, p); !ok || !part.HurtHere(leader) {
-			continue
-		}
-		committed := first.committed[proto.TopicPartition{Topic: first.inputTopic, Partition: p}]
-		if slices.ContainsFunc(part.Unfound(), func(b oracle.Batch) bool { return b.Next > committed }) {
-			return true
-		}
-	}
-	return false
 }
 
 // checkAtomicity verifies that each transaction is visible completely or not at all, consistent with the outcome that

@@ -35,11 +35,11 @@ func (r *Runner) locate(q contract.LocatePartition, budget int64, atLeastOneBatc
 	if q.Cached == 0 {
 		if v, done, ok := r.Logs(q.Stream); ok {
 			defer done()
-			return v.Locate(q, budget, atLeastOneBatch, r.Codec)
+			return v.LocateIntact(q, budget, atLeastOneBatch, r.Codec)
 		}
 	} else if f := r.files.acquire(q.Cached, q.Stream); f != nil {
 		defer r.files.release(f)
-		return f.Locate(q, budget, atLeastOneBatch, nil)
+		return f.locateIntact(q, budget, atLeastOneBatch)
 	}
 	return emptyLocateResult(errcode.KafkaStorageError)
 }
@@ -150,6 +150,19 @@ func (f *cacheFile) Locate(q contract.LocatePartition, budget int64, atLeastOneB
 		}
 	}
 	return out
+}
+
+// locateIntact is like Locate, but fails if a batch is corrupt, so that the core downloads the file again.
+func (f *cacheFile) locateIntact(q contract.LocatePartition, budget int64,
+	atLeastOneBatch bool) contract.LocatedPartition {
+	found := f.Locate(q, budget, atLeastOneBatch, nil)
+	sc := batchscan.New(f.file, cachePath(f.number), f.size, record.HeaderSize)
+	for _, x := range found.Extents {
+		if _, err := sc.IntactEnd(int64(x.Pos), int64(x.Pos)+int64(x.Len), f.next); err != nil {
+			return emptyLocateResult(errcode.KafkaStorageError)
+		}
+	}
+	return found
 }
 
 // Load is like segment.View.Load.

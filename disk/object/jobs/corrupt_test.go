@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/disk/segment"
@@ -158,4 +159,21 @@ func TestAcceptedLoss(t *testing.T) {
 	}
 	l.batches = slices.Delete(l.batches, 2, 3)
 	l.consume(1000)
+}
+
+func TestFetchRejectsACorruptCacheFile(t *testing.T) {
+	l := newUploadedLog(t, 1)
+	number, _ := l.read(0)
+	q := contract.LocatePartition{Stream: l.id, Limit: l.next, MaxBytes: 1 << 20, Cached: number}
+	x := l.locate(q).Extents[0]
+	file, err := l.disk.Mount().Open(cachePath(number))
+	if err == nil {
+		_, err = file.WriteAt([][]byte{{^l.extent(x)[x.Len-1]}}, int64(x.Pos)+int64(x.Len)-1)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found := l.locate(q); found.Err != errcode.KafkaStorageError {
+		t.Errorf("got %+v, want the error that makes the core download the file again", found)
+	}
 }
