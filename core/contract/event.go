@@ -145,7 +145,9 @@ const (
 	// RevisionOfDemotion measures waits, demotes brokers, logs ISR changes, and makes a sequence gap retriable after a
 	// leader change.
 	RevisionOfDemotion Revision = 2
-	LatestRevision              = RevisionOfDemotion
+	// RevisionOfVerification keeps corrupt ranges out of all fetches, and lets consumers retry on another replica.
+	RevisionOfVerification Revision = 3
+	LatestRevision                  = RevisionOfVerification
 )
 
 // KeyValue is one configuration entry as it was given.
@@ -237,6 +239,9 @@ type LocatedPartition struct {
 	Offset    record.Offset
 	Timestamp record.UnixMillis
 	Epoch     record.Epoch // leader epoch of the batch at Offset
+
+	// Lost is the corrupt range that follows Extents or has caused Err, if repeated reads have confirmed it.
+	Lost *OffsetRange
 }
 
 // Loaded answers a Load job: whole batches, at most LoadBytes unless the first is larger. The bytes belong to the core. Empty: the end.

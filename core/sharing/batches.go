@@ -111,7 +111,7 @@ func (h *Host) onListed(q *queue, found *contract.Located) *leader.Damage {
 		h.remote.Discard(q.id, c.jobFile)
 	case found.Partitions[0].Err == errcode.CorruptMessage:
 		h.failParked(q, errcode.CorruptMessage)
-		return &leader.Damage{Rep: q.rep, At: c.jobFrom}
+		return &leader.Damage{Rep: q.rep, At: c.jobFrom, Lost: found.Partitions[0].Lost}
 	case len(list) == 0:
 		h.failParked(q, errcode.KafkaStorageError)
 	case c.isRedelivery(c.jobFrom):

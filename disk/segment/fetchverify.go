@@ -2,16 +2,20 @@ package segment
 
 import (
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 )
 
 // LocateIntact is like Locate, but reads the batches and ends the result before the first corrupt one. If that is the
-// first batch, it returns CORRUPT_MESSAGE, which makes the core repair the replica (design record 23).
+// first batch, it returns CORRUPT_MESSAGE. In both cases it reports the lost offsets (design record 23).
 func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOneBatch bool,
 	codec Decompressor) contract.LocatedPartition {
 	found := v.Locate(q, budget, atLeastOneBatch, codec)
+	if found.Err == errcode.CorruptMessage && !q.ByTime {
+		found.Lost = v.LostAt(q.From)
+	}
 	for i, x := range found.Extents {
 		s := v.segment(v.indexOf(x.Base))
 		sc := batchscan.New(s.file, v.path(s), int64(s.size), record.HeaderSize)
@@ -19,12 +23,53 @@ func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOne
 		if err == nil {
 			continue
 		}
-		if x.Len = int32(stream.Pos(end) - x.Pos); x.Len > 0 {
+		err = locate(sc.Path, end.Pos, err)
+		if x.Len = int32(stream.Pos(end.Pos) - x.Pos); x.Len > 0 {
 			found.Extents = append(found.Extents[:i], x)
 		} else if found.Extents = found.Extents[:i]; i == 0 {
-			return failedLocate(locate(sc.Path, end, err))
+			found = failedLocate(err)
+		}
+		if codeOf(err) == errcode.CorruptMessage {
+			found.Lost = v.LostAt(max(q.From, s.base, end.Last+1))
 		}
 		break
 	}
 	return found
+}
+
+// LostAt returns the corrupt range that includes an offset, as a scrub would report it. It returns nil if the offset is
+// readable, so that one wrong read costs no repair.
+func (v *View) LostAt(offset record.Offset) *contract.OffsetRange {
+	i := v.indexOf(offset)
+	if i < 0 {
+		return nil
+	}
+	s := v.segment(i)
+	start := s.intactBefore(batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk), offset)
+	w := segmentReader{s: s, path: v.path(s), pos: start.Pos, next: start.Last + 1, buf: new([]byte)}
+	for w.next <= offset && !w.ended() {
+		_, h, err := w.nextBatches(readChunkBytes)
+		switch {
+		case err != nil:
+			return nil
+		case h == nil:
+		case h.lost().To > offset:
+			return new(h.lost())
+		default:
+			w.skip(h)
+		}
+	}
+	return nil
+}
+
+// intactBefore returns the end of the last intact batch below an offset that has an index entry, or the start of the
+// segment.
+func (s *segment) intactBefore(sc *batchscan.Scanner, offset record.Offset) batchscan.Place {
+	for i := s.index.within(s.size, offset-1); i >= 0; i-- {
+		last, pos := s.index.entry(i)
+		if b, err := sc.Batch(int64(pos)); err == nil && b.LastOffset() == last {
+			return batchscan.Place{Pos: int64(pos) + int64(b.Size), Last: last}
+		}
+	}
+	return batchscan.Place{Last: s.base - 1}
 }

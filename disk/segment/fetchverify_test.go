@@ -11,8 +11,8 @@ import (
 	"odradek/core/stream"
 )
 
-// fetchFrom returns the bytes that a fetch sends.
-func fetchFrom(t *testing.T, v View, from record.Offset, maxBytes int32) ([]byte, errcode.Code) {
+// fetchFrom returns the bytes that a fetch sends, and the result of its job.
+func fetchFrom(t *testing.T, v View, from record.Offset, maxBytes int32) ([]byte, contract.LocatedPartition) {
 	job := contract.Job{Kind: contract.JobLocate, Budget: int64(maxBytes),
 		Locate: []contract.LocatePartition{{Stream: sid("a"), From: from, Limit: v.next, MaxBytes: maxBytes}}}
 	found := Answer(&job, func(stream.ID) (View, func(), bool) { return v, func() {}, true }, nil).Located.Partitions[0]
@@ -24,7 +24,11 @@ func fetchFrom(t *testing.T, v View, from record.Offset, maxBytes int32) ([]byte
 		check(t, err)
 		sent = append(sent, part...)
 	}
-	return sent, found.Err
+	return sent, found
+}
+
+func isRange(lost *contract.OffsetRange, from, to record.Offset) bool {
+	return lost != nil && lost.From == from && lost.To == to
 }
 
 func TestFetchSendsNoCorruptByte(t *testing.T) {
@@ -52,14 +56,17 @@ func TestFetchSendsNoCorruptByte(t *testing.T) {
 			corrupt := at / size
 			for limit := 1; limit <= batchCount; limit++ {
 				want := log[:min(corrupt, limit)*size]
-				if sent, code := fetchFrom(t, v, 0, int32(limit*size)); !bytes.Equal(sent, want) {
+				if sent, found := fetchFrom(t, v, 0, int32(limit*size)); !bytes.Equal(sent, want) {
 					t.Fatalf("byte %d ^ %#x, %d batches: %d bytes and %v, want the %d bytes before the corrupt batch",
-						at, flip, limit, len(sent), code, len(want))
+						at, flip, limit, len(sent), found.Err, len(want))
 				}
 			}
-			sent, code := fetchFrom(t, v, record.Offset(corrupt*recordsPerBatch), 1<<20)
-			if code != errcode.CorruptMessage {
-				t.Fatalf("byte %d ^ %#x: the corrupt batch gives %d bytes and %v", at, flip, len(sent), code)
+			base := record.Offset(corrupt * recordsPerBatch)
+			for from := base; from < base+recordsPerBatch; from++ {
+				_, found := fetchFrom(t, v, from, 1<<20)
+				if found.Err != errcode.CorruptMessage || !isRange(found.Lost, base, base+recordsPerBatch) {
+					t.Fatalf("byte %d ^ %#x, offset %d: %v, lost %+v", at, flip, from, found.Err, found.Lost)
+				}
 			}
 		}
 		write(at, original)
@@ -73,12 +80,12 @@ func TestFetchVerifiesAcrossGapsAndLargeBatches(t *testing.T) {
 	_, err := recoverAll(dir)
 	check(t, err)
 	v, _ := dir.View(sid("a"))
-	if sent, code := fetchFrom(t, v, 0, 1<<20); !bytes.Equal(sent, log) {
-		t.Fatalf("the compacted log gives %d of %d bytes and %v", len(sent), len(log), code)
+	if sent, found := fetchFrom(t, v, 0, 1<<20); !bytes.Equal(sent, log) {
+		t.Fatalf("the compacted log gives %d of %d bytes and %v", len(sent), len(log), found.Err)
 	}
 	_, err = v.segment(0).file.WriteAt([][]byte{{'X'}}, 590_000)
 	check(t, err)
-	if sent, code := fetchFrom(t, v, 5, 1<<20); code != errcode.CorruptMessage {
-		t.Errorf("the corrupt batch gives %d bytes and %v", len(sent), code)
+	if _, found := fetchFrom(t, v, 0, 1<<20); found.Err != errcode.None || !isRange(found.Lost, 1, 20) {
+		t.Errorf("the fetch before the corrupt batch gives %v, lost %+v", found.Err, found.Lost)
 	}
 }

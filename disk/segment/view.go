@@ -296,6 +296,11 @@ func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is f
 			pos, leapt, walked = next, true, batchscan.Place{Pos: -1, Last: last}
 			continue
 		}
+		if err == io.EOF && walked.Pos >= 0 && last < from && from < s.next { // the last batch should have reached from
+			if _, flaw := sc.Batch(walked.Pos); flaw != nil {
+				err = locate(sc.Path, walked.Pos, flaw)
+			}
+		}
 		if err != nil {
 			return pos, b, leapt, err
 		}

@@ -26,7 +26,11 @@ func Answer(job *contract.Job, views segment.Views, codec segment.Decompressor) 
 		return AnswerFrom(job, nil, codec)
 	}
 	defer done()
-	return AnswerFrom(job, &v, codec)
+	ev := AnswerFrom(job, &v, codec)
+	if found := ev.Located.Partitions; len(found) > 0 && found[0].Err == errcode.CorruptMessage {
+		found[0].Lost = v.LostAt(job.Locate[0].From)
+	}
+	return ev
 }
 
 // Log is a segment.View, or a file of the tiered storage read cache.

@@ -1,0 +1,40 @@
+package leader
+
+import (
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+)
+
+func TestConsumerRetriesCorruptOffsetsOnAnotherReplica(t *testing.T) {
+	n, rep := newNode(t)
+	n.Revision = contract.LatestRevision
+	rep.Lost = []contract.OffsetRange{{From: 0, To: 1}}
+	for _, x := range []struct {
+		isr  []record.NodeID
+		want errcode.Code
+	}{{[]record.NodeID{n.Self, 2}, errcode.KafkaStorageError}, {[]record.NodeID{n.Self}, errcode.CorruptMessage}} {
+		n.assign(rep, n.Self, x.isr...)
+		if got := n.fetch(rep, record.NoNode, "", 0).Err; got != x.want {
+			t.Errorf("with the ISR %v, a consumer gets %v, want %v", x.isr, got, x.want)
+		}
+	}
+}
+
+func TestFetchOfRecentBatchesEndsBeforeACorruptOne(t *testing.T) {
+	n, rep := newNode(t)
+	n.Revision = contract.LatestRevision
+	n.assign(rep, n.Self, n.Self)
+	const size = 100
+	first := rep.Ends.Log
+	for i := range record.Offset(3) {
+		rep.Ring.Push(&record.Batch{BaseOffset: first + i, Size: size}, 0, 0)
+	}
+	rep.Ends.Log, rep.Ends.Written, rep.Ends.Durable = first+3, first+3, first+3
+	rep.Lost = []contract.OffsetRange{{From: first + 1, To: first + 2}}
+	if got := n.fetch(rep, 2, "", first); len(got.Extents) != 1 || got.Extents[0].Len != size {
+		t.Errorf("got %+v, want one batch", got)
+	}
+}
