@@ -19,12 +19,18 @@ type plant struct {
 // edit replaces a text wherever it stands in a file, or in the Go files of a folder.
 type edit struct{ path, old, new string }
 
+// wholeTree is the path for a rename, so that the copy still compiles when another package starts to use the name.
+const wholeTree = "."
+
+// plantsFile contains every text that an edit replaces, so it never counts as a match.
+const plantsFile = "internal/promises/planted.go"
+
 var plants = []plant{
-	{"a clientlib function is renamed", "packages", "EveryBroker: removed", []edit{{"clientlib", "EveryBroker",
+	{"a clientlib function is renamed", "packages", "EveryBroker: removed", []edit{{wholeTree, "EveryBroker",
 		"AllBrokers"}}},
 	{"a function of a package that is not public is renamed", "packages", "DirOnline: removed",
-		[]edit{{"core", "DirOnline(", "IsDirectoryOnline("}, {"sim/oracle", "DirOnline(", "IsDirectoryOnline("}}},
-	{"an identifier that the examples use is renamed", "examples", "does not compile", []edit{{"clientlib",
+		[]edit{{wholeTree, "DirOnline(", "IsDirectoryOnline("}}},
+	{"an identifier that the examples use is renamed", "examples", "does not compile", []edit{{wholeTree,
 		"ErrReject", "ErrDiscard"}}},
 	{"a flag is removed", "flags", "odradek topic create --if-not-exists was removed", []edit{{"clientlib/cli/topic.go",
 		`"if-not-exists"`, `"unless-there"`}}},
@@ -111,25 +117,40 @@ func copyTree(ctx context.Context, from, to string) error {
 	return err
 }
 
+// matches returns the contents of the files under root that the edit changes, by path.
+func (e edit) matches(root string) (map[string]string, error) {
+	start, texts := filepath.Join(root, e.path), map[string]string{}
+	err := filepath.WalkDir(start, func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && path != start && strings.HasPrefix(d.Name(), "."):
+			return fs.SkipDir
+		case d.IsDir(), path != start && !strings.HasSuffix(path, ".go"), path == filepath.Join(root, plantsFile):
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		if strings.Contains(string(text), e.old) {
+			texts[path] = string(text)
+		}
+		return err
+	})
+	if err == nil && len(texts) == 0 {
+		err = fmt.Errorf("%s no longer contains %q: update the planted change", e.path, e.old)
+	}
+	return texts, err
+}
+
 func (p *plant) make(dir string) error {
 	for _, e := range p.edits {
-		done := false
-		err := filepath.WalkDir(filepath.Join(dir, e.path), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") && path != filepath.Join(dir, e.path) {
-				return err
-			}
-			text, err := os.ReadFile(path)
-			if err != nil || !strings.Contains(string(text), e.old) {
-				return err
-			}
-			done = true
-			return os.WriteFile(path, []byte(strings.ReplaceAll(string(text), e.old, e.new)), 0o644)
-		})
+		texts, err := e.matches(dir)
 		if err != nil {
-			return err
+			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		if !done {
-			return fmt.Errorf("%s: %s no longer contains %q: update the planted change", p.name, e.path, e.old)
+		for path, text := range texts {
+			if err := os.WriteFile(path, []byte(strings.ReplaceAll(text, e.old, e.new)), 0o644); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
