@@ -53,7 +53,8 @@ func TestCountsOfEvents(t *testing.T) {
 					func() error { return s.fill(ctx, topics, p.Partitions, 1, 200) },
 					func() error { return s.awaitRecoveryPoints(ctx) })
 			}),
-			count("backlog read", replicas, 8*segment, func() error { return s.readBacklog(ctx) }),
+			// The backlog has six segments, which the leaders read once to verify them and once to send them.
+			count("backlog read", replicas, 14*segment, func() error { return s.readBacklog(ctx) }),
 			count("retention", 6*replicas/5, segment, func() error { return s.expire(ctx) }),
 			count("crash", 3*replicas, 2*segment, func() error { return s.crash(ctx, s.nodes[0]) }),
 			func() error { return s.verify(ctx, topics[s.expired:], p.Partitions) })
