@@ -24,8 +24,14 @@ const (
 
 // Twenty times the power goes off in the middle of a load, and now and then while the node starts again. What was acknowledged is there afterwards: at
 // its offset, in order, and of idempotent producers exactly once.
-func TestPowerOff(t *testing.T) {
+func TestPowerOff(t *testing.T) { powerOff(t) }
+
+// Without write-behind, the disk reports each write before its sync, and the node must not acknowledge it yet.
+func TestPowerOffWithoutWriteBehind(t *testing.T) { powerOff(t, "log.write.behind.enable=false") }
+
+func powerOff(t *testing.T, settings ...string) {
 	w := newPowerWorld(t, newPowerDisk(), 1)
+	w.settings = settings
 	for round := range 20 {
 		if err := w.round(round); err != nil {
 			t.Fatalf("power-off %d: %v", round, err)
@@ -65,6 +71,7 @@ type powerWorld struct {
 	checks       loader // writes a mark at each partition's end
 	failedStarts int
 	events       string
+	settings     []string // key=value
 }
 
 func newPowerWorld(t *testing.T, disk *powerDisk, seed uint64) *powerWorld {
@@ -118,7 +125,7 @@ func (w *powerWorld) round(round int) error {
 
 // start starts a node; interrupted: the power goes off while it does.
 func (w *powerWorld) start(interrupted bool) (*Node, error) {
-	s := setup{fs: w.disk.mount(), events: w.events}
+	s := setup{fs: w.disk.mount(), events: w.events, set: w.settings}
 	if interrupted {
 		w.disk.offAfter(1 + w.rng.IntN(80))
 		n, err := s.start()
