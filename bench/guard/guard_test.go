@@ -171,7 +171,7 @@ var fetchLimits = limits{cost{36, 22, 0.01}, cost{37, 22, 0.01}}
 
 const fetches = 400
 
-// A catch-up fetch is sent by the kernel: nothing of it passes through the node's memory.
+// A catch-up fetch is verified in a recycled buffer, and sent by the kernel.
 func TestCostOfAFetch(t *testing.T) {
 	need.Long(t)
 	dir := t.TempDir()

@@ -18,7 +18,7 @@ func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOne
 	}
 	for i, x := range found.Extents {
 		s := v.segment(v.indexOf(x.Base))
-		sc := batchscan.New(s.file, v.path(s), int64(s.size), record.HeaderSize)
+		sc := batchscan.Scanner{File: s.file, Path: v.path(s), End: int64(s.size)}
 		end, err := sc.IntactEnd(int64(x.Pos), int64(x.Pos)+int64(x.Len), s.next)
 		if err == nil {
 			continue

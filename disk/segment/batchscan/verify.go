@@ -13,7 +13,7 @@ import (
 var windows = sync.Pool{New: func() any { return new([RecoverChunk]byte) }}
 
 // IntactEnd verifies the batches between two positions, and returns the end of the intact ones. If that is not to, it
-// also returns the cause. next is the offset that follows the file.
+// also returns the cause. next is the offset that follows the file. The Scanner needs no buffer.
 //
 // No CRC covers a base offset, so a batch that follows a gap must also end before its successor begins. The caller
 // checks the offset of the first batch.
@@ -38,7 +38,8 @@ func (s *Scanner) IntactEnd(from, to int64, next record.Offset) (Place, error) {
 		at = end
 	}
 	if settled != at {
-		if err := s.checkSuccessor(at, next); err != nil {
+		rest := Scanner{File: s.File, Path: s.Path, End: s.End, Buf: window[:record.HeaderSize]}
+		if err := rest.checkSuccessor(at, next); err != nil {
 			return settled, err
 		}
 	}
