@@ -35,7 +35,7 @@ func (s *Files) Builds(yield func(*Build) bool) {
 		d := &s.dirs[i]
 		for k := range Kinds {
 			f := &d.files[k]
-			if d.failed || d.isHeld(k) {
+			if d.failed {
 				continue
 			}
 			if f.writeScheduled && f.stored == f.version {
@@ -69,9 +69,8 @@ func (s *Files) Finish(b *Build) contract.Store {
 func (s *Files) Stored(slot contract.Slot, version uint64) Kind {
 	d := &s.dirs[slot.Dir]
 	k := Kind(slices.Index(names[:], slot.Name))
-	held := d.isHeld(RecoveryPoints)
 	d.files[k].stored = version
-	s.due = s.due || d.files[k].writeScheduled || held && !d.isHeld(RecoveryPoints)
+	s.due = s.due || d.files[k].writeScheduled
 	for topic, needs := range d.versionsWithoutTopic { // any order: the entries are independent
 		if s.AreStored(slot.Dir, needs) {
 			delete(d.versionsWithoutTopic, topic)

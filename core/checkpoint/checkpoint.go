@@ -65,7 +65,6 @@ type directory struct {
 	files                [Kinds]file
 	versionsWithoutTopic map[string]Versions // for each deleted topic, the versions without its entries
 	deferred             []stream.ID         // new partitions that wait for a file
-	floorVersion         uint64              // the version of the high watermarks that the recovery points wait for
 }
 
 // Files tracks the checkpoint files of all log directories.
@@ -92,15 +91,6 @@ func (s *Files) Want(dir stream.DirID, k Kind) uint64 {
 	f := &s.dirs[dir].files[k]
 	f.writeScheduled, s.due = true, true
 	return f.version + 1
-}
-
-// WantFloor schedules a write of the high watermarks, and holds back the recovery points until it is on disk. Recovery
-// takes the higher of the two offsets as durable, so the high watermark must replace a recovery point that is lowered.
-func (s *Files) WantFloor(dir stream.DirID) { s.dirs[dir].floorVersion = s.Want(dir, HighWatermarks) }
-
-// isHeld reports whether a file must wait for another one before it is built.
-func (d *directory) isHeld(k Kind) bool {
-	return k == RecoveryPoints && d.files[HighWatermarks].stored < d.floorVersion
 }
 
 // WantAll schedules a write of every file.

@@ -145,8 +145,8 @@ const (
 	// RevisionOfDemotion measures waits, demotes brokers, logs ISR changes, and makes a sequence gap retriable after a
 	// leader change.
 	RevisionOfDemotion Revision = 2
-	// RevisionOfVerification keeps corrupt ranges out of all fetches and below the stored high watermark, and lets
-	// consumers retry on another replica.
+	// RevisionOfVerification keeps corrupt ranges out of all fetches, closes their segments, and lets consumers retry
+	// on another replica.
 	RevisionOfVerification Revision = 3
 	LatestRevision                  = RevisionOfVerification
 )

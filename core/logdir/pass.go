@@ -27,6 +27,16 @@ func (d *DirState) BeginPass(closing bool) (begun bool) {
 	return true
 }
 
+// Visit makes the running pass visit a partition next, or starts a pass over that partition alone. It reports whether
+// it did, which it does not in a failed directory.
+func (d *DirState) Visit(id stream.ID) bool {
+	if d.Failed {
+		return false
+	}
+	d.Pass.Running, d.Pass.left = true, slices.Insert(d.Pass.left, 0, id)
+	return true
+}
+
 // EndInterval makes the next pass a periodic one.
 func (d *DirState) EndInterval() { d.intervalOver = true }
 

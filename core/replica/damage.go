@@ -62,9 +62,8 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
 	if l.Revision >= contract.RevisionOfVerification {
-		l.logdir.Files.WantFloor(rep.Dir) // in the active segment, recovery could take the range for a torn tail
-	}
-	if sound := rep.limitToIntact(rep.Point); sound < rep.Point { // so that the next recovery also finds it
+		l.checkpointCorruption(rep)
+	} else if sound := rep.limitToIntact(rep.Point); sound < rep.Point { // so that the next recovery also finds it
 		rep.Point = sound
 		l.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
 	}

@@ -101,20 +101,26 @@ func (r *Replica) needsCheckpoint(periodic bool) bool {
 		r.newBytes >= producers*snapshotBytesPerProducer
 }
 
-// maybeCheckpoint requests a Checkpoint of the next partition if that would advance its recovery point. It returns the
+// maybeCheckpoint requests a Checkpoint of the next partition if that would move its recovery point. It returns the
 // number of producers in the copied state.
 func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 	p := &l.logdir.Dirs[dir].Pass
 	id, _ := p.Next()
 	rep, ok := l.Replicas[id]
-	if !ok || !p.Closing && !rep.needsCheckpoint(p.Periodic) || !rep.isOnline() || rep.Dir != dir ||
-		l.Moves.Of(id).Swaps() {
+	if !ok || rep.checkpointing || !rep.isOnline() || rep.Dir != dir || l.Moves.Of(id).Swaps() {
 		return 0
+	}
+	corrupt := l.hasUncheckpointedCorruption(rep)
+	if !p.Closing && !corrupt && !rep.needsCheckpoint(p.Periodic) {
+		return 0
+	}
+	if corrupt {
+		l.closeAffectedSegment(rep)
 	}
 	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),
 		Close: p.Closing}
 	l.Effects.Disk = append(l.Effects.Disk, op)
-	rep.checkpointing, rep.newBytes = true, 0
+	rep.checkpointing, rep.newBytes, rep.closedBelow = true, 0, rep.activeBase()
 	p.Await()
 	return len(op.State.Producers)
 }
@@ -132,6 +138,10 @@ func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Off
 		rep.Point = point
 		l.logdir.Files.Outdated(rep.Dir, checkpoint.RecoveryPoints)
 	}
+	if g == rep.Generation {
+		l.lowerPointToCorruption(rep)
+	}
+	l.checkpointCorruption(rep) // it may have been found after the request
 	d.Pass.Received()
 	l.maybeEndPass(rep.Dir)
 }
