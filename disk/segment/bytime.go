@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -28,7 +29,16 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 			return err
 		}
 		for pos := int64(start); ; {
-			at, b, _, err := find(sc, s, pos, record.NoOffset, func(b *record.Batch) bool { return b.MaxTimestamp >= q.Timestamp && b.LastOffset() >= q.From })
+			at, b, leapt, err := find(sc, s, pos, record.NoOffset, func(b *record.Batch) bool { return b.MaxTimestamp >= q.Timestamp && b.LastOffset() >= q.From })
+			if leapt || codeOf(err) == errcode.CorruptMessage {
+				reached := s.next
+				if err == nil {
+					reached = b.BaseOffset
+				}
+				if out.Lost = v.lostBefore(s, pos, reached, &q); out.Lost != nil {
+					return corrupt{errors.New(out.Lost.Why)}
+				}
+			}
 			if err == io.EOF {
 				break
 			}
@@ -40,6 +50,7 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 			}
 			offset, ts, err := v.firstAt(s, at, &b, q, codec)
 			if err != nil {
+				out.Lost = v.lostBefore(s, at, b.NextOffset(), &q)
 				return err
 			}
 			if offset >= q.Limit {

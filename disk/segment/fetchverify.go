@@ -44,22 +44,38 @@ func (v *View) LostAt(offset record.Offset) *contract.OffsetRange {
 	if i < 0 {
 		return nil
 	}
-	s := v.segment(i)
-	start := s.intactBefore(batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk), offset)
+	return v.firstLost(v.segment(i), offset, offset+1)
+}
+
+// firstLost returns the first corrupt range of a segment that overlaps the offsets [from, to), or nil.
+func (v *View) firstLost(s *segment, from, to record.Offset) *contract.OffsetRange {
+	start := s.intactBefore(batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk), from)
 	w := segmentReader{s: s, path: v.path(s), pos: start.Pos, next: start.Last + 1, buf: new([]byte)}
-	for w.next <= offset && !w.ended() {
+	for from < to && w.next < to && !w.ended() {
 		_, h, err := w.nextBatches(readChunkBytes)
 		switch {
 		case err != nil:
 			return nil
 		case h == nil:
-		case h.lost().To > offset:
+		case h.lost().To > from:
 			return new(h.lost())
 		default:
 			w.skip(h)
 		}
 	}
 	return nil
+}
+
+// lostBefore returns the first corrupt range that a lookup by time has met between a position and an offset. Such a
+// range may hold the result, unless its records are deleted or beyond the lookup's limit.
+func (v *View) lostBefore(s *segment, pos int64, offset record.Offset,
+	q *contract.LocatePartition) *contract.OffsetRange {
+	from := s.base
+	if i := s.index.within(stream.Pos(pos)-1, s.next); i >= 0 {
+		last, _ := s.index.entry(i)
+		from = last + 1
+	}
+	return v.firstLost(s, max(from, q.From), min(offset, q.Limit))
 }
 
 // intactBefore returns the end of the last intact batch below an offset that has an index entry, or the start of the

@@ -98,7 +98,9 @@ func (v *View) Locate(q contract.LocatePartition, budget int64, whole bool, code
 		}
 	}
 	if err != nil {
-		return failedLocate(err)
+		failed := failedLocate(err)
+		failed.Lost = out.Lost
+		return failed
 	}
 	return out
 }
