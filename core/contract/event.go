@@ -146,7 +146,7 @@ const (
 	// leader change.
 	RevisionOfDemotion Revision = 2
 	// RevisionOfVerification keeps corrupt ranges out of all fetches, closes their segments, and lets consumers retry
-	// on another replica.
+	// on another replica. It also offers a corrupt replica to an unclean election.
 	RevisionOfVerification Revision = 3
 	LatestRevision                  = RevisionOfVerification
 )

@@ -32,7 +32,7 @@ func TestCorruptReplicaDoesNotFetch(t *testing.T) {
 }
 
 // A corrupt replica is reported as lost while other replicas are eligible, until it has been copied again. If they
-// leave the ELR and it is the last known leader, it reports its real directory, because its intact records are all that
+// leave the ELR and there is no leader, it reports its real directory, because its intact records may be all that
 // remain.
 func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 	c, rep, _ := copier(t)
@@ -42,6 +42,7 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 		isr, elr, lastKnown []record.NodeID
 		dir, want           record.UUID
 		intact              bool
+		revision            contract.Revision
 	}{
 		{leader: c.Self, isr: []record.NodeID{c.Self}, dir: actualDir, want: actualDir},
 		{leader: c.Self, isr: []record.NodeID{c.Self}, elr: []record.NodeID{other}, dir: actualDir,
@@ -50,10 +51,15 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 			want: image.DirLost},
 		{leader: record.NoNode, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost, want: actualDir},
 		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
+		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: actualDir,
+			revision: contract.RevisionOfVerification},
+		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost,
+			revision: contract.RevisionOfVerification},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: actualDir, intact: true},
 	} {
 		c, rep, _ = copier(t)
+		c.Revision = x.revision
 		p := c.replica.CommittedPartition(rep)
 		p.Replicas = []record.NodeID{c.Self, other}
 		p.Leader, p.Isr, p.Elr, p.LastKnownElr, p.Directories = x.leader, x.isr, x.elr, x.lastKnown,
