@@ -5,8 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 )
+
+// corruptValue changes the first byte of a value in the segment that contains it.
+func (n *node) corruptValue(value string) {
+	n.t.Helper()
+	path := pathWith(n.Data, ".log", value)
+	data, readErr := os.ReadFile(path)
+	file, openErr := os.OpenFile(path, os.O_WRONLY, 0)
+	_, writeErr := file.WriteAt([]byte("X"), int64(bytes.Index(data, []byte(value))))
+	if err := errors.Join(readErr, openErr, writeErr, file.Close()); err != nil {
+		n.t.Fatal(err)
+	}
+}
 
 // TestFetchRepairsACorruptLeader changes a value in the active segment of a running leader, which scrubbing does not
 // read.
@@ -23,17 +36,45 @@ func TestFetchRepairsACorruptLeader(t *testing.T) {
 	leader.awaitISR("orders", 1, 2)
 	const corrupt = 90 // the fetch that follows the intact batches is not verified
 	eventually(t, "the segment has all records", func() bool { return pathWith(leader.Data, ".log", values[99]) != "" })
-	path := pathWith(leader.Data, ".log", values[corrupt])
-	data, readErr := os.ReadFile(path)
-	file, openErr := os.OpenFile(path, os.O_WRONLY, 0)
-	_, writeErr := file.WriteAt([]byte("X"), int64(bytes.Index(data, []byte(values[corrupt]))))
-	if err := errors.Join(readErr, openErr, writeErr, file.Close()); err != nil {
-		t.Fatal(err)
-	}
+	leader.corruptValue(values[corrupt])
 	c.expectValues("orders", values...)
 	leader.awaitLog("msg=damaged")
 	eventually(t, "the replica is repaired", func() bool {
 		return pathWith(leader.Data, ".log", values[corrupt]) != ""
 	})
 	leader.awaitISR("orders", 1, 2)
+}
+
+// TestElectionPrefersACorruptReplicaToAnEmptyOne loses the leader's disk before a corrupt follower is repaired.
+func TestElectionPrefersACorruptReplicaToAnEmptyOne(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
+	c.createTopic("orders", 1, 2)
+	leader, follower := c.nodes[1], c.nodes[2]
+	c.produce("orders", "corrupt order", "second order", "third order")
+	leader.awaitISR("orders", 1, 2)
+	c.stop(2)
+	c.stop(1)
+	follower.corruptValue("corrupt order")
+	follower.start()
+	awaitDiagnosis := func(text string) {
+		t.Helper()
+		eventually(t, "the diagnosis prints "+text, func() bool {
+			_, out := follower.cli("cluster", "diagnose")
+			return strings.Contains(out, text)
+		})
+	}
+	awaitDiagnosis("Start node 1 with empty disks")
+
+	leader.wipe()
+	leader.start()
+	leader.awaitServing()
+	awaitDiagnosis("not known to have all records: node 2")
+	follower.mustCLI("cluster", "elect", "--accept-data-loss", "orders-0")
+	eventually(t, "the corrupt offset is deleted", func() bool {
+		code, _ := follower.cli("topic", "delete-records", "orders:0", "--before", "1", "--yes")
+		return code == 0
+	})
+	follower.awaitISR("orders", 1, 2)
+	c.expectValues("orders", "second order", "third order")
 }
