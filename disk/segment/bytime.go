@@ -29,7 +29,9 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 			return err
 		}
 		for pos := int64(start); ; {
-			at, b, leapt, err := find(sc, s, pos, record.NoOffset, func(b *record.Batch) bool { return b.MaxTimestamp >= q.Timestamp && b.LastOffset() >= q.From })
+			at, b, leapt, err := find(sc, s, pos, record.NoOffset, func(b *record.Batch) bool {
+				return b.MaxTimestamp >= q.Timestamp && b.LastOffset() >= q.From
+			})
 			if leapt || codeOf(err) == errcode.CorruptMessage {
 				reached := s.next
 				if err == nil {
