@@ -146,8 +146,8 @@ const (
 	// leader change.
 	RevisionOfDemotion Revision = 2
 	// RevisionOfVerification keeps corrupt ranges out of all fetches, closes their segments, and lets consumers retry
-	// on another replica. It also offers a corrupt replica to an unclean election, and skips producer IDs after every
-	// known loss of metadata.
+	// on another replica. It also offers a corrupt replica to an unclean election, and makes a new active controller
+	// skip producer IDs.
 	RevisionOfVerification Revision = 3
 	LatestRevision                  = RevisionOfVerification
 )

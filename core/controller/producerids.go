@@ -1,18 +1,36 @@
 package controller
 
 import (
+	"encoding/binary"
+	"math"
+
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )
 
+// maxProducerIDGap bounds the number of producer IDs that a new active controller skips. It is far above the number of
+// IDs that a cluster uses, and allows about 100,000 elections before IDs stop being exact as JSON numbers.
+const maxProducerIDGap = 1 << 36
+
+// InheritProducerIDs is called after Begin if an earlier controller has written the metadata log. That log may be a
+// backup, or lack its end, and a controller cannot always know it. A broker would drop the first batch of a reused ID
+// as a duplicate, so the next block starts at a random distance. See design record 36.
+func (s *State) InheritProducerIDs() {
+	s.Sessions.producerIDGap = record.ProducerID(binary.BigEndian.Uint64(s.Incarnation[8:]) % maxProducerIDGap)
+}
+
 // nextProducerID returns the first ID of the next block. With mirroring enabled, it is in the cluster's private range.
 func (s *State) nextProducerID(img *image.Image) record.ProducerID {
-	next := img.NextProducerID()
-	if !s.SeparatesProducerIDs || s.Config.Mirror.Dir == "" || mirror.IsPrivateID(next) {
+	next, gap := img.NextProducerID(), s.Sessions.producerIDGap
+	s.Sessions.producerIDGap = 0
+	if s.SeparatesProducerIDs && s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
+		next = mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
+	}
+	if next > math.MaxInt64/2 {
 		return next
 	}
-	return mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
+	return next + gap
 }
 
 // keepsLowestProducer returns KeepsLowestProducer of a new mirror.

@@ -1,7 +1,10 @@
 package controller
 
 import (
+	"math"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/image"
 	"odradek/core/mirror"
@@ -57,4 +60,39 @@ func TestMirrorRemembersABrokerOfAnEarlierRelease(t *testing.T) {
 	expect("rollback", false, false)
 	register(current)
 	expect("upgrade", false, true)
+}
+
+func TestControllersOfOneLogAllocateSeparateProducerIDs(t *testing.T) {
+	var starts []int64
+	for _, incarnation := range []record.UUID{{12: 1}, {12: 2}} {
+		w := newTierCluster(t, withStore)
+		w.s.Incarnation = incarnation
+		w.s.InheritProducerIDs()
+		first, second := w.allocateProducerIDs(), w.allocateProducerIDs()
+		if second.ProducerIDStart != first.ProducerIDStart+int64(first.ProducerIDLen) {
+			t.Errorf("the block after %+v is %+v", first, second)
+		}
+		starts = append(starts, first.ProducerIDStart)
+	}
+	if min(starts[0], starts[1]-starts[0]) < 1<<20 {
+		t.Errorf("the first blocks start at %d", starts)
+	}
+}
+
+func TestLastProducerIDsAreNotSkipped(t *testing.T) {
+	const next = math.MaxInt64 - 1<<20
+	w := newTierCluster(t, withStore)
+	w.take(advanceProducerID(w.img, next))
+	w.s.Incarnation = record.UUID{12: 1}
+	if w.s.InheritProducerIDs(); w.allocateProducerIDs().ProducerIDStart != next {
+		t.Errorf("the next producer ID is %d", w.img.NextProducerID())
+	}
+}
+
+func (w *world) allocateProducerIDs() *kmsg.AllocateProducerIDsResponse {
+	b, _ := w.img.Broker(1)
+	records, response := w.s.AllocateProducerIDs(w.img,
+		&kmsg.AllocateProducerIDsRequest{BrokerID: int32(b.ID), BrokerEpoch: b.Epoch})
+	w.take(records)
+	return response
 }

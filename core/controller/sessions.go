@@ -23,6 +23,8 @@ type Sessions struct {
 	histories map[record.NodeID][]evidence.Directory
 
 	streamsUntil int64 // until when streams groups count as in use
+
+	producerIDGap record.ProducerID // the number of IDs to skip before the next block
 }
 
 type session struct {

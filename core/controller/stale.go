@@ -137,23 +137,14 @@ func markUnverifiedIfDisksChanged(
 // lost part of the metadata log can have allocated.
 const lostProducerIDs = 1 << 40
 
-// skipProducerIDs skips producer IDs if a registration reports lost metadata.
+// skipProducerIDs returns the record that skips the producer ids which lost metadata may have
+// allocated. A broker would drop the first batch of a new producer with such an id as a duplicate.
 func skipProducerIDs(img *image.Image, req *kmsg.BrokerRegistrationRequest) []image.Record {
 	lost := func(f kmsg.BrokerRegistrationRequestFeature) bool { return f.Name == evidence.MetadataLost }
-	if !slices.ContainsFunc(req.Features, lost) {
+	if !slices.ContainsFunc(req.Features, lost) || img.NextProducerID() > math.MaxInt64/2 {
 		return nil
 	}
-	return SkipLostProducerIDs(img, record.NodeID(req.BrokerID))
-}
-
-// SkipLostProducerIDs returns the record that skips the producer IDs which lost metadata may have allocated. A broker
-// would drop the first batch of a new producer with such an ID as a duplicate. reporter is the broker that has reported
-// the loss, or NoNode.
-func SkipLostProducerIDs(img *image.Image, reporter record.NodeID) []image.Record {
-	if img.NextProducerID() > math.MaxInt64/2 {
-		return nil
-	}
-	return []image.Record{&image.ProducerIDsRecord{BrokerID: reporter, BrokerEpoch: -1,
+	return []image.Record{&image.ProducerIDsRecord{BrokerID: record.NodeID(req.BrokerID), BrokerEpoch: -1,
 		NextProducerID: img.NextProducerID() + lostProducerIDs}}
 }
 

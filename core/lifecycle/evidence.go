@@ -23,7 +23,7 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	}
 	req.Features = append(req.Features,
 		kmsg.BrokerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: level})
-	if l.metadata.Lost() || l.LostMetadata && l.Revision >= contract.RevisionOfVerification {
+	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
 	}
 	if l.Config.Mirror.Dir != "" && l.Revision >= contract.RevisionOfDemotion {

@@ -5,15 +5,14 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
 )
 
-// If its metadata may be older than the brokers' logs, the active controller pauses retention and compaction on all
-// brokers, and skips the producer IDs that those logs may contain. See design record 36.
+// The active controller pauses retention and compaction on all brokers if its metadata may be older than their logs.
+// See design record 36.
 
 // PauseDeletionsAfterLoss is called when this controller becomes active. It pauses deletions if the operator has made
 // it continue with its metadata, or if a peer has shown or lost newer metadata. The record precedes the registrations
@@ -22,7 +21,7 @@ func (l *Log) PauseDeletionsAfterLoss() {
 	// If this process has registered, the cluster has already run on this metadata since the process started.
 	own := l.Working().Controller(l.Self)
 	if l.stale.pauseDue || l.stale.consent.has(toKeepMetadata) && (own == nil || own.IncarnationID != l.Incarnation) {
-		l.protectNewerLogs()
+		l.pauseDeletions()
 	}
 }
 
@@ -34,23 +33,15 @@ func (l *Log) pauseForConflict(peer record.NodeID, p evidence.Point) {
 	}
 	if s.pausedFor[peer] != p && slices.Contains(s.reported, peer) {
 		s.pausedFor[peer] = p
-		l.protectNewerLogs()
+		l.pauseDeletions()
 	}
 }
 
-// protectNewerLogs skips producer IDs and pauses deletions now, or when this controller becomes active.
-func (l *Log) protectNewerLogs() {
+// pauseDeletions sets the cluster-wide pause now, or when this controller becomes active.
+func (l *Log) pauseDeletions() {
 	if l.stale.pauseDue = !l.Active; l.stale.pauseDue || l.Working().TopicCount() == 0 {
 		return
 	}
-	if l.Revision >= contract.RevisionOfVerification {
-		l.AppendAll(controller.SkipLostProducerIDs(l.Working(), record.NoNode))
-	}
-	l.pauseDeletions()
-}
-
-// pauseDeletions sets the cluster-wide pause, unless it is already set.
-func (l *Log) pauseDeletions() {
 	if value, _ := l.Working().ConfigValue(image.ResourceBroker, "", config.DeletionPausedKey); value == "true" {
 		return
 	}

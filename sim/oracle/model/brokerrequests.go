@@ -86,6 +86,9 @@ func (r *ruling) brokerHeartbeat() kmsg.Response {
 	return resp
 }
 
+// maxProducerIDGap bounds the IDs that a new active controller skips. See design record 36.
+const maxProducerIDGap = 1 << 36
+
 // allocateProducerIDs follows KIP-730.
 func (r *ruling) allocateProducerIDs() kmsg.Response {
 	req := r.request.(*kmsg.AllocateProducerIDsRequest)
@@ -95,11 +98,14 @@ func (r *ruling) allocateProducerIDs() kmsg.Response {
 	r.anyRecords = true
 	first, end := r.image.NextProducerID(), r.decision.After.NextProducerID()
 	r.require(end > first, "the metadata reserves no producer IDs")
+	start := end - record.ProducerID(max(r.actual.(*kmsg.AllocateProducerIDsResponse).ProducerIDLen, 1))
 	if r.broker.Mirroring && mirror.IsPrivateID(end) && !mirror.IsPrivateID(first) {
 		r.require(mirror.SharedIDsEnd(end) >= first, "the private range does not record the earlier producer IDs")
-		first = end - record.ProducerID(max(r.actual.(*kmsg.AllocateProducerIDsResponse).ProducerIDLen, 1))
+	} else {
+		r.require(start >= first, "the block overlaps an earlier one")
+		r.require(start-first < maxProducerIDGap, "the controller skips too many producer IDs")
 	}
-	return &kmsg.AllocateProducerIDsResponse{ProducerIDStart: int64(first), ProducerIDLen: int32(end - first)}
+	return &kmsg.AllocateProducerIDsResponse{ProducerIDStart: int64(start), ProducerIDLen: int32(end - start)}
 }
 
 // findPartition returns a partition before and after the decision, or the error for an unknown one.
