@@ -47,17 +47,25 @@ func (f *Follower) Damaged(rep *replica.Replica, lost contract.OffsetRange) {
 // complete replica can become the leader. The controller then neither elects the corrupt replica nor relies on it until
 // it has been repaired. If no other replica is eligible, the corrupt replica keeps serving its intact records. That can
 // also happen after it was reported as lost: if a topic acknowledges without fsync, the other replicas leave the ELR
-// after an unclean shutdown. They also do if their disks are replaced, and an unclean election must then be able to
-// choose the corrupt replica over an empty one.
+// after an unclean shutdown.
 func (f *Follower) reportsAsLost(rep *replica.Replica, p *image.Partition) bool {
 	broken := len(rep.Lost) > 0 || rep.Failed() != errcode.None && !f.logdir.Dirs[rep.Dir].Failed
+	if f.standsForUncleanElection(rep, p) {
+		return false
+	}
 	other := func(id record.NodeID) bool { return id != f.Self }
 	if !broken || slices.ContainsFunc(p.Isr, other) || slices.ContainsFunc(p.Elr, other) {
 		return broken
 	}
-	lastResort := p.Leader == record.NoNode &&
-		(f.Revision >= contract.RevisionOfVerification || slices.Equal(p.LastKnownElr, []record.NodeID{f.Self}))
-	return p.DirectoryOf(f.Self) == image.DirLost && (len(rep.Lost) == 0 || !lastResort)
+	lastKnown := p.Leader == record.NoNode && slices.Equal(p.LastKnownElr, []record.NodeID{f.Self})
+	return p.DirectoryOf(f.Self) == image.DirLost && (len(rep.Lost) == 0 || !lastKnown)
+}
+
+// standsForUncleanElection reports whether a corrupt replica of an offline partition is no longer eligible. It then
+// keeps its real directory, so that an unclean election can prefer its intact records to an empty or lagging replica.
+func (f *Follower) standsForUncleanElection(rep *replica.Replica, p *image.Partition) bool {
+	return f.Revision >= contract.RevisionOfVerification && len(rep.Lost) > 0 && p.Leader == record.NoNode &&
+		!slices.Contains(p.Isr, f.Self) && !slices.Contains(p.Elr, f.Self)
 }
 
 // Repair repairs a corrupt replica once other replicas have everything that it ever acknowledged. If a repair is

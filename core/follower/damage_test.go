@@ -31,8 +31,8 @@ func TestCorruptReplicaDoesNotFetch(t *testing.T) {
 	}
 }
 
-// A corrupt replica is reported as lost while other replicas are eligible, until it has been copied again. If they
-// leave the ELR and there is no leader, it reports its real directory, because its intact records may be all that
+// A corrupt replica is reported as lost while other replicas are eligible, until it has been copied again. Once it
+// has left the ELR and there is no leader, it reports its real directory, because its intact records may be all that
 // remain.
 func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 	c, rep, _ := copier(t)
@@ -53,7 +53,11 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
 		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: actualDir,
 			revision: contract.RevisionOfVerification},
-		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost,
+		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: actualDir,
+			revision: contract.RevisionOfVerification},
+		{leader: record.NoNode, elr: []record.NodeID{other, c.Self}, dir: actualDir, want: image.DirLost,
+			revision: contract.RevisionOfVerification},
+		{leader: other, isr: []record.NodeID{other}, dir: actualDir, want: image.DirLost,
 			revision: contract.RevisionOfVerification},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: actualDir, intact: true},

@@ -27,13 +27,6 @@ func offlineWith(p Problem) *Cluster {
 	return c
 }
 
-// corruptLeader returns a cluster whose only running replica has left the ISR because of corruption.
-func corruptLeader() *Cluster {
-	c := offlineWith(Problem{Kind: "lost", Node: 1, Partition: "-t-0", Files: []string{"f"}})
-	c.Partitions[0].Offline = []int32{1, 3}
-	return c
-}
-
 func voter(change func(*Node)) *Node {
 	n := &Node{ID: 1, ClusterID: "c", Controller: true, Voters: []int32{1, 2, 3},
 		Dirs: []Dir{{Path: "/d", Formatted: true}}}
@@ -57,7 +50,6 @@ var cases = []struct {
 	{Facts{Cluster: clusterWith()}, ""},
 	{Facts{Cluster: offlineOn(3)}, "partitions-offline start"},
 	{Facts{Cluster: offlineOn(3, 1)}, "partitions-offline start mount elect!"},
-	{Facts{Cluster: corruptLeader()}, "records-lost start restore! accept! partitions-offline start replace!"},
 	{Facts{Cluster: noController}, "no-controller start examine"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "new"}, Problem{Kind: "dir"})},
 		"unforeseen preserve disk-full enlarge move"},

@@ -9,30 +9,11 @@ import (
 
 // outage is a set of offline partitions whose replicas are in the same state.
 type outage struct {
-	down, corrupt, diskless, behind []int32
-	names                           []string
-}
-
-// replicaOf identifies a replica.
-type replicaOf struct {
-	partition string
-	node      int32
-}
-
-// corruptReplicas returns the replicas that have lost some offsets, but still have a log.
-func (d *diagnosis) corruptReplicas() map[replicaOf]bool {
-	corrupt := map[replicaOf]bool{}
-	for i := range d.Cluster.Problems {
-		if p := &d.Cluster.Problems[i]; p.Kind == "lost" && len(p.Files) > 0 {
-			corrupt[replicaOf{p.Partition, p.Node}] = true
-		}
-	}
-	return corrupt
+	down, diskless, behind []int32
+	names                  []string
 }
 
 func (d *diagnosis) offlinePartitions() {
-	corrupt := d.corruptReplicas()
-	isDown := func(id int32) bool { return d.Cluster.Addresses[id] == "" }
 	var outages []*outage
 	byState := map[string]*outage{}
 	for i := range d.Cluster.Partitions {
@@ -42,18 +23,15 @@ func (d *diagnosis) offlinePartitions() {
 		}
 		for _, id := range slices.Sorted(slices.Values(p.Replicas)) {
 			switch {
-			case isDown(id):
+			case d.Cluster.Addresses[id] == "":
 				o.down = append(o.down, id)
-			case slices.Contains(p.Offline, id) && corrupt[replicaOf{p.Name, id}] &&
-				slices.ContainsFunc(p.Replicas, isDown):
-				o.corrupt = append(o.corrupt, id)
 			case slices.Contains(p.Offline, id):
 				o.diskless = append(o.diskless, id)
 			default:
 				o.behind = append(o.behind, id)
 			}
 		}
-		key := fmt.Sprint(o.down, o.corrupt, o.diskless, o.behind)
+		key := fmt.Sprint(o.down, o.diskless, o.behind)
 		if byState[key] == nil {
 			byState[key], outages = o, append(outages, o)
 		}
@@ -70,12 +48,6 @@ func (d *diagnosis) outage(o *outage) {
 	if len(o.down) > 0 {
 		happened += "; down: " + nodeNames(o.down)
 		options = append(options, d.startReplicas(o.down))
-	}
-	if len(o.corrupt) > 0 { // no election chooses a corrupt replica while a complete one may return
-		happened += "; running, but with corrupt records: " + nodeNames(o.corrupt)
-		options = append(options, option("replace", "the disks of the stopped replicas are lost",
-			manual("start "+nodeNames(o.down)+" with empty disks, so that the corrupt replica can be elected")).
-			losing("the corrupt records, and any that are missing on "+nodeNames(o.corrupt)))
 	}
 	if len(o.diskless) > 0 {
 		happened += "; running, but the log directory has failed or was replaced: " + nodeNames(o.diskless)

@@ -45,36 +45,29 @@ func TestFetchRepairsACorruptLeader(t *testing.T) {
 	leader.awaitISR("orders", 1, 2)
 }
 
-// TestElectionPrefersACorruptReplicaToAnEmptyOne loses the leader's disk before a corrupt follower is repaired.
+// TestElectionPrefersACorruptReplicaToAnEmptyOne loses the leader before a corrupt follower is repaired.
 func TestElectionPrefersACorruptReplicaToAnEmptyOne(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
-	c.createTopic("orders", 1, 2)
-	leader, follower := c.nodes[1], c.nodes[2]
+	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2, 3}})
+	c.createTopic("orders", 1, 3, 2)
+	corrupt, empty := c.nodes[2], c.nodes[3]
 	c.produce("orders", "corrupt order", "second order", "third order")
-	leader.awaitISR("orders", 1, 2)
-	c.stop(2)
+	c.nodes[1].awaitISR("orders", 1, 2, 3)
+	c.stop(2, 3)
 	c.stop(1)
-	follower.corruptValue("corrupt order")
-	follower.start()
-	awaitDiagnosis := func(text string) {
-		t.Helper()
-		eventually(t, "the diagnosis prints "+text, func() bool {
-			_, out := follower.cli("cluster", "diagnose")
-			return strings.Contains(out, text)
-		})
-	}
-	awaitDiagnosis("Start node 1 with empty disks")
-
-	leader.wipe()
-	leader.start()
-	leader.awaitServing()
-	awaitDiagnosis("not known to have all records: node 2")
-	follower.mustCLI("cluster", "elect", "--accept-data-loss", "orders-0")
+	corrupt.corruptValue("corrupt order")
+	empty.wipe()
+	c.start(2, 3)
+	eventually(t, "both replicas can be elected", func() bool {
+		_, out := corrupt.cli("cluster", "diagnose")
+		return strings.Contains(out, "not known to have all records: node 2 and node 3")
+	})
+	corrupt.mustCLI("cluster", "elect", "--accept-data-loss", "orders-0")
 	eventually(t, "the corrupt offset is deleted", func() bool {
-		code, _ := follower.cli("topic", "delete-records", "orders:0", "--before", "1", "--yes")
+		code, _ := corrupt.cli("topic", "delete-records", "orders:0", "--before", "1", "--yes")
 		return code == 0
 	})
-	follower.awaitISR("orders", 1, 2)
+	c.brokers = []int{2, 3}
+	corrupt.awaitISR("orders", 2, 3)
 	c.expectValues("orders", "second order", "third order")
 }
