@@ -45,18 +45,20 @@ func TestFetchRepairsACorruptLeader(t *testing.T) {
 	leader.awaitISR("orders", 1, 2)
 }
 
-// TestElectionPrefersACorruptReplicaToAnEmptyOne loses the leader before a corrupt follower is repaired.
-func TestElectionPrefersACorruptReplicaToAnEmptyOne(t *testing.T) {
+// TestElectionPrefersACorruptReplicaToALaggingOne loses the leader before a corrupt follower is repaired.
+func TestElectionPrefersACorruptReplicaToALaggingOne(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2, 3}})
 	c.createTopic("orders", 1, 3, 2)
-	corrupt, empty := c.nodes[2], c.nodes[3]
-	c.produce("orders", "corrupt order", "second order", "third order")
-	c.nodes[1].awaitISR("orders", 1, 2, 3)
-	c.stop(2, 3)
+	corrupt := c.nodes[2]
+	c.produce("orders", "corrupt order")
+	c.stop(3)
+	c.produce("orders", "second order", "third order")
+	c.nodes[1].awaitISR("orders", 1, 2)
+	c.stop(2)
 	c.stop(1)
+	c.nodes[100].awaitLog("from=1 to=-1")
 	corrupt.corruptValue("corrupt order")
-	empty.wipe()
 	c.start(2, 3)
 	eventually(t, "both replicas can be elected", func() bool {
 		_, out := corrupt.cli("cluster", "diagnose")
