@@ -101,8 +101,9 @@ func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
 	b.restart(1)
 	a.run("topic create shared separate")
 	a.produceAs("shared", 0, early, "copied")
-	a.produceAs("shared", 0, 5000, "copied")
-	a.produceAs("separate", 0, 5000, "copied")
+	unassigned := 2*early + 5000 // the cluster remembers only the bit length of its IDs
+	a.produceAs("shared", 0, unassigned, "copied")
+	a.produceAs("separate", 0, unassigned, "copied")
 	b.mirror(a, "--topic *")
 	b.sync()
 	need.Eventually(t, "idle producers expire", func() bool {
