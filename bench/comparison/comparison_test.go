@@ -271,7 +271,8 @@ func TestProfile(t *testing.T) {
 		if err := pprof.StartCPUProfile(f); err != nil {
 			return nil, err
 		}
-		for end := time.Now().Add(300 * time.Millisecond); time.Now().Before(end); {
+		for range 10_000_000 { // a fixed amount of work, which also yields samples on a busy machine
+			_ = time.Now()
 		}
 		pprof.StopCPUProfile()
 		return Values{}, f.Close()

@@ -18,6 +18,7 @@ import (
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/sharejobs"
 )
@@ -80,7 +81,8 @@ func TestRequestsAndMemoryOfTiering(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	requests := c.countRequests(l.upload)
 	l.consume(1000)
-	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 200<<10 {
+	const limit = 200<<10 + batchscan.RecoverChunk // the process-wide pool of scan buffers may be empty
+	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > limit {
 		t.Errorf("three small segments need %d bytes", after.TotalAlloc-before.TotalAlloc)
 	}
 	if !maps.Equal(requests, map[string]int{"PUT": 4}) {
