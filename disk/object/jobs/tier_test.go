@@ -8,6 +8,7 @@ import (
 	"os"
 	"reflect"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +19,6 @@ import (
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
-	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/sharejobs"
 )
@@ -73,7 +73,21 @@ func TestOwnerAndConflict(t *testing.T) {
 	}
 }
 
+// fillBufferPools fills the process-wide pools, and keeps them from being emptied during the test.
+func fillBufferPools(t *testing.T) {
+	procs, percent := runtime.GOMAXPROCS(1), debug.SetGCPercent(-1)
+	t.Cleanup(func() {
+		runtime.GOMAXPROCS(procs)
+		debug.SetGCPercent(percent)
+	})
+	l := newCluster(t, 0, nil).newLog('a', 0)
+	l.fill(3)
+	l.upload()
+	l.consume(1000)
+}
+
 func TestRequestsAndMemoryOfTiering(t *testing.T) {
+	fillBufferPools(t)
 	c := newCluster(t, 0, nil)
 	l := c.newLog('a', 0)
 	l.fill(3)
@@ -81,8 +95,7 @@ func TestRequestsAndMemoryOfTiering(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	requests := c.countRequests(l.upload)
 	l.consume(1000)
-	const limit = 200<<10 + batchscan.RecoverChunk // the process-wide pool of scan buffers may be empty
-	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > limit {
+	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 200<<10 {
 		t.Errorf("three small segments need %d bytes", after.TotalAlloc-before.TotalAlloc)
 	}
 	if !maps.Equal(requests, map[string]int{"PUT": 4}) {
