@@ -10,40 +10,6 @@ import (
 	"testing"
 )
 
-// pages are the written pages of the manual, as paths below docs.
-var pages = []string{
-	"README.md",
-	"concepts/guarantees.md", "concepts/replication.md",
-	"develop/clients.md", "develop/go-client.md", "develop/test-broker.md",
-	"get-started/docker.md", "get-started/install.md", "get-started/migrate-from-kafka.md",
-	"get-started/migrate-schema-registry.md", "get-started/quick-start.md", "get-started/schema-registry.md",
-	"operations/schema-registry.md", "reference/schema-registry-api.md",
-	"operations/schema-validation.md", "develop/http-api.md",
-	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md", "internals/object-formats.md",
-	"operations/apply.md", "develop/share-groups.md", "develop/streams-groups.md",
-	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
-	"operations/group-acls.md", "operations/kubernetes-operator.md",
-	"operations/mirroring.md", "operations/self-healing.md", "operations/iceberg.md",
-	"develop/schemas.md", "reference/schema-compatibility.md", "reference/known-limits.md",
-	"operations/recovery.md",
-	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
-	"operations/console.md", "operations/continuous-backup.md",
-	"operations/demotion.md", "operations/dynamic-configuration.md",
-	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
-	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
-	"operations/security.md", "operations/sizing.md", "operations/topics.md", "operations/troubleshooting.md",
-	"operations/tiered-storage.md", "operations/upgrade.md",
-	"reference/glossary.md", "reference/kafka-differences.md", "reference/protocol.md", "reference/iceberg-columns.md",
-	"reference/units.md", "reference/conventions.md", "reference/kafka-tools.md", "operations/export-records.md",
-	"verification/benchmarks.md", "verification/history-checker.md", "verification/simulator.md",
-}
-
-// generatedPages are written by tests, from the program's own descriptions.
-var generatedPages = []string{
-	"reference/cli.md", "reference/configuration.md", "reference/log-events.md", "reference/metrics.md",
-	"reference/limits.md",
-}
-
 // forwardingPages have the names that released binaries print.
 var forwardingPages = []string{"COMPATIBILITY.md", "GUARANTEES.md", "OPERATING.md", "TESTING.md", "VOTERS.md"}
 
@@ -54,15 +20,10 @@ var (
 	fence   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 )
 
-// TestManual checks that the manual has exactly the listed pages.
-func TestManual(t *testing.T) {
+// TestForwardingPages checks that the pages whose names released binaries print still exist.
+func TestForwardingPages(t *testing.T) {
 	found := manualPages(t)
-	for _, page := range found {
-		if !slices.Contains(slices.Concat(pages, generatedPages, forwardingPages), page) {
-			t.Errorf("docs/%s is not in the list of pages", page)
-		}
-	}
-	for _, page := range slices.Concat(pages, forwardingPages) { // TestIndex and TestLinks require the generated ones
+	for _, page := range forwardingPages {
 		if !slices.Contains(found, page) {
 			t.Errorf("docs/%s is missing", page)
 		}
@@ -72,8 +33,9 @@ func TestManual(t *testing.T) {
 // TestIndex checks that the index links to every page.
 func TestIndex(t *testing.T) {
 	index := readText(t, "../../docs/README.md")
-	for _, page := range slices.Concat(pages, generatedPages) {
-		if page != "README.md" && !strings.Contains(index, "]("+page+")") {
+	for _, page := range manualPages(t) {
+		needsLink := page != "README.md" && !slices.Contains(forwardingPages, page)
+		if needsLink && !strings.Contains(index, "]("+page+")") {
 			t.Errorf("docs/README.md does not link to %s", page)
 		}
 	}
@@ -167,7 +129,7 @@ var (
 // TestWalks checks that the functions that the manual names are in the files that it names.
 func TestWalks(t *testing.T) {
 	found := 0
-	for _, page := range pages {
+	for _, page := range manualPages(t) {
 		text, err := os.ReadFile("../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)

@@ -1,3 +1,3 @@
 // Package limits generates docs/reference/limits.md from page.tmpl and the constants in the source code. Its test fails
-// if a constant is named like a limit, and is neither on that page nor in unlisted.txt.
+// if the page is stale, or if the template names a constant that does not exist.
 package limits

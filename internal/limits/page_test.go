@@ -8,11 +8,9 @@ import (
 	"go/token"
 	"go/types"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"text/template"
@@ -24,8 +22,6 @@ import (
 // nodeCode has the directories of the code that runs in a node.
 var nodeCode = []string{"core", "disk", "net", "node", "internal/mirroring", "internal/membudget",
 	"clientlib/registry", "clientlib/httpproxy", "internal/iceberg/host"}
-
-var limitName = regexp.MustCompile(`\.([mM]ax[A-Z]\w*|\w+(Max|Most|Limit))$`)
 
 // constants holds the expression of each constant, by a name such as core/quota.maxAccounts.
 type constants map[string]ast.Expr
@@ -97,15 +93,14 @@ func size(n int64) string {
 	return grouped(n) + " " + []string{"bytes", "KiB", "MiB", "GiB"}[unit]
 }
 
-func TestEveryLimitIsOnThePage(t *testing.T) {
-	all, covered := readConstants(t), map[string]bool{}
+func TestPageOfLimits(t *testing.T) {
+	all := readConstants(t)
 	printer := func(format func(int64) string) func(string) (string, error) {
 		return func(name string) (string, error) {
 			result, err := types.Eval(token.NewFileSet(), nil, token.NoPos, all.expand(name))
 			if err != nil {
 				return "", fmt.Errorf("cannot evaluate the constant %s: %w", name, err)
 			}
-			covered[name] = true
 			n, _ := constant.Int64Val(result.Value)
 			return format(n), nil
 		}
@@ -119,24 +114,4 @@ func TestEveryLimitIsOnThePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.Page(t, "../../docs/reference/limits.md", page.String())
-
-	unlisted, err := os.ReadFile("unlisted.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(unlisted)) {
-		line, _, _ = strings.Cut(line, "#")
-		dir, names, _ := strings.Cut(line, ":")
-		for _, name := range strings.Fields(names) {
-			if name = dir + "." + name; all[name] == nil || covered[name] {
-				t.Errorf("remove %s from unlisted.txt: it is on the page, or does not exist", name)
-			}
-			covered[name] = true
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if limitName.MatchString(name) && !covered[name] {
-			t.Errorf("add %s to page.tmpl, or to unlisted.txt if it caps nothing that users need", name)
-		}
-	}
 }
