@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // coordinatorSettings apply to both brokers. The internal topics get the default number of partitions.

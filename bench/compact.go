@@ -11,7 +11,7 @@ import (
 
 	"odradek/bench/compaction"
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 type compactFlags struct {

@@ -19,7 +19,7 @@ import (
 	"odradek/bench/clouddisk"
 	"odradek/bench/internal/production"
 	"odradek/bench/target"
-	"odradek/internal/input/repeatflag"
+	"odradek/internal/base/input/repeatflag"
 )
 
 // Exit codes.

@@ -16,7 +16,7 @@ import (
 	"odradek/bench/siege"
 	"odradek/bench/target"
 	"odradek/bench/transactions"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestSweepCommand(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"odradek/bench/comparison"
 	"odradek/bench/report"
 	"odradek/bench/verdict"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // from are the flags about what a page of the race is made from besides its runs.

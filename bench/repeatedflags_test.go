@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"odradek/internal/input/repeatflag/flagtest"
+	"odradek/internal/base/input/repeatflag/flagtest"
 )
 
 func TestRepeatedFlags(t *testing.T) { flagtest.Run(t, rootCommand, onRepeatedFlag) }

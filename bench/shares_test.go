@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/bench/shares"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestSharesCommand(t *testing.T) {

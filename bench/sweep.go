@@ -20,7 +20,7 @@ import (
 	"odradek/bench/run"
 	"odradek/bench/runs"
 	"odradek/bench/target"
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 )
 
 type sweepFlags struct {

@@ -10,7 +10,7 @@ import (
 
 	"odradek/bench/report"
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestSweepWithAFileOfRecords(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/clientlib/internal/poll"
 	"odradek/clientlib/proto"
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
+	"odradek/internal/base/poll"
 )
 
 // ErrEmptyStore is wrapped by the error of a claim that found no data of this cluster in the object store, or could not

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"odradek/clientlib/internal/poll"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
+	"odradek/internal/base/poll"
 )
 
 // The methods here start work on the brokers and wait for it. They wait for as long as the work makes progress, and

@@ -13,7 +13,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // startNode runs a node on a directory of the test.

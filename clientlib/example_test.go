@@ -8,8 +8,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/exampletb"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/exampletb"
+	"odradek/internal/testkit/testcluster"
 )
 
 // This example creates a topic, produces two records, and consumes them as a member of a group.

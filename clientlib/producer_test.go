@@ -12,7 +12,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Every record is delivered once, with the offset that it has in the log, in the order of Send, whatever the settings, over a restart of the broker.

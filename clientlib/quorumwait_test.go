@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Without a controller, a broker holds each DescribeQuorum for two seconds. Other requests must not wait for that.

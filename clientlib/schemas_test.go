@@ -13,7 +13,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/runtime"
 )
 

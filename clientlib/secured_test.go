@@ -10,8 +10,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/security"
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 	"odradek/net/secure"
 	"odradek/node/runtime"
 )

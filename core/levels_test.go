@@ -10,7 +10,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // finalize finalizes a level and waits until all nodes have applied it.

@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestDamagedSnapshot flips a bit of every byte of the newest snapshot, and cuts it at every

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"odradek/internal/input/jsonfile"
+	"odradek/internal/base/input/jsonfile"
 )
 
 // Read reads a history in UTF-8. It rejects an operation in which a required field is missing or null. The error

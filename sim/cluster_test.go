@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"

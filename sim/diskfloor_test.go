@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/logdir"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/sim/scenario"
 )
 

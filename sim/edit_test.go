@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/prng"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

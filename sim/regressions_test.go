@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/internal/checks/need"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/strange"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 	"odradek/sim/workload"

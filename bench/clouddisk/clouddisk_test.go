@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) {

@@ -16,7 +16,7 @@ import (
 	"odradek/bench/report"
 	"odradek/bench/run"
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Arena is where brokers are raced: each is started once, warmed, and held still (SIGSTOP) while another is measured.

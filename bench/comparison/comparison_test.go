@@ -15,7 +15,7 @@ import (
 
 	"odradek/bench/runs"
 	"odradek/bench/target"
-	testneed "odradek/internal/checks/need"
+	testneed "odradek/internal/testkit/need"
 )
 
 var flushedTwo = []Entrant{Durable, KafkaFlushed}

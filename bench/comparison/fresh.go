@@ -16,7 +16,7 @@ import (
 	"odradek/bench/restart"
 	"odradek/bench/run"
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // fresh describes a broker on an empty directory that is the run's own. The flush mode is the broker's here, so that it holds for what recovery sees, too.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/bench/clouddisk"
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // responseTimeout limits the wait for a response, in addition to the expected duration of the request.

@@ -14,7 +14,7 @@ import (
 	"odradek/bench/load"
 	"odradek/bench/measure"
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // cost is what requests cost on average.

@@ -18,8 +18,8 @@ import (
 	"odradek/bench/measure"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/runtime"
 )
 

@@ -11,8 +11,8 @@ import (
 	"odradek/bench/kafka"
 	"odradek/bench/target"
 	"odradek/core/contract"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster/slowdisk"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster/slowdisk"
 )
 
 // syncfs also writes the data of other programs, so a node that serves producers must not call it (design record 91).

@@ -14,8 +14,8 @@ import (
 
 	"odradek/bench/kafka"
 	"odradek/bench/target"
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 )
 
 // The limits for a request of the Java producer over TLS, with 16 KB for each of 16 partitions. The writes include

@@ -12,7 +12,7 @@ import (
 	"odradek/bench/measure"
 	"odradek/bench/target"
 	"odradek/core/record"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // The limits of the write path with fsync and one request in flight (design record 89).

@@ -8,7 +8,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/payload"
 	"odradek/core/record"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // Prepared batches are what a broker accepts: the CRC is right, also after a stamp; they hold as many records as fit, and no more.

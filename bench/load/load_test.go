@@ -7,7 +7,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/measure"
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // runOn runs a cell against a fake broker, with a consumer if it is open.

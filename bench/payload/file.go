@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // File is the name of the set that ReadFile returns. Its values vary in size, and are sent without a timestamp.

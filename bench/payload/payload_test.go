@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/record"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/net/codec"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 const traces = `File: odradek

@@ -13,7 +13,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/measure"
 	"odradek/bench/run"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // Results is results.json.

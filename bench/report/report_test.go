@@ -18,7 +18,7 @@ import (
 	"odradek/bench/chart"
 	"odradek/bench/measure"
 	"odradek/bench/run"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")

@@ -13,7 +13,7 @@ import (
 	"odradek/bench/measure"
 	"odradek/bench/runs"
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // fakeTarget is a fake broker as a target. From the run numbered breaks on, it cannot be reached for as many runs as broken says.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/disk/vfs"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/runtime"
 )
 

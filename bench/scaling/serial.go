@@ -12,7 +12,7 @@ import (
 
 	"odradek/bench/profile"
 	"odradek/bench/target"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // inlineProcs is a GOMAXPROCS value at which a node does all work inline, without worker goroutines.

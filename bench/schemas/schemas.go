@@ -14,7 +14,7 @@ import (
 
 	"odradek/bench/measure"
 	"odradek/clientlib"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const startTimeout = 2 * time.Minute

@@ -7,7 +7,7 @@ import (
 	"os/exec"
 
 	"odradek/bench/kafka"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Bare is the minimal server: a Fake with a Ring, which runs in a child process of this program.

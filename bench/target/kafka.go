@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"odradek/bench/kafka"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Kafka is Apache Kafka, broker and controller in one, on a directory of its own.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/bench/measure"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Node is a node of this tree: `odradek serve` in a process of its own, on a directory of its own.

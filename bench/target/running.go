@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/bench/measure"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // running is a broker process that this program starts and stops.

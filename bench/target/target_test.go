@@ -16,8 +16,8 @@ import (
 
 	"odradek/bench/kafka"
 	"odradek/core/record"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 func TestUnreachable(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"odradek/bench/measure"
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const (

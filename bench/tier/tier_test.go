@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/bench/target"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestUploadsMeetTheirTargets(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"odradek/bench/measure"
 	"odradek/bench/report"
 	"odradek/bench/target"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // Sources are what a page is made from besides the runs; each may be missing.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/evidence"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/node/runtime/trouble"
 )
 

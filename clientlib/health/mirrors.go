@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/clientlib/units"
-	"odradek/internal/mirroring/host"
+	"odradek/internal/services/mirroring/host"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // TestAgeAfterRestart checks that a new reader reports the age of records that were written before it started.

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"odradek/clientlib"
-	"odradek/clientlib/internal/queues"
+	"odradek/internal/admin/queues"
 )
 
 // shareGroups returns the lag of share groups, which their coordinators compute. Offset is the start offset.

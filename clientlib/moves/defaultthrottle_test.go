@@ -5,7 +5,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/balance"
-	"odradek/clientlib/internal/nodes"
+	"odradek/internal/testkit/nodes"
 )
 
 // The default throttle lets copies outrun the producers on the busiest broker, whether it sends or receives.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/clientlib/balance"
-	"odradek/internal/input/jsonfile"
+	"odradek/internal/base/input/jsonfile"
 )
 
 // File is a plan in the format of kafka-reassign-partitions --reassignment-json-file.

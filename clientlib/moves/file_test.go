@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"odradek/internal/input/jsonfile/fieldtest"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/jsonfile/fieldtest"
+	"odradek/internal/base/input/textfile"
 )
 
 func TestIncompletePlans(t *testing.T) {

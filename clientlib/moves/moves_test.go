@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/balance"
-	"odradek/clientlib/internal/nodes"
+	"odradek/internal/testkit/nodes"
 )
 
 func must[T any](value T, err error) T {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/clientlib"
-	"odradek/clientlib/internal/nodes"
+	"odradek/internal/testkit/nodes"
 )
 
 // TestWildcardThrottle throttles more reassignments than a replica list can hold, and checks that the

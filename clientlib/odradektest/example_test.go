@@ -7,7 +7,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/odradektest"
-	"odradek/internal/exampletb"
+	"odradek/internal/testkit/exampletb"
 )
 
 // This example drops the response to a produce request. The idempotent producer retries, and the

@@ -12,8 +12,8 @@ import (
 	policy "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/brokers"
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/brokers"
+	"odradek/internal/admin/operator/planner"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/internal/kubernetes"
+	"odradek/internal/admin/kubernetes"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	informers "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/resources"
+	"odradek/internal/admin/operator/resources"
 )
 
 const (

@@ -1,5 +1,5 @@
 // Odradek-operator is the Kubernetes operator that the Helm chart installs. It is a module of its own, so that the
-// broker has no Kubernetes dependency. Its decisions are in odradek/clientlib/internal/operator.
+// broker has no Kubernetes dependency. Its decisions are in odradek/internal/admin/operator.
 package main
 
 import (
@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 )
 
 //go:embed crds.yaml

@@ -13,7 +13,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/planner"
 )
 
 // ordinal returns N for the name PREFIX-N.

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/resources"
+	"odradek/internal/admin/operator/resources"
 )
 
 // resourcePass applies the topics and users of the cluster. It implements resources.Kubernetes.

@@ -13,7 +13,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/planner"
 )
 
 // keysAnnotation lists the keys of the annotations that came from the spec. The operator uses it to remove those

@@ -7,7 +7,7 @@ import (
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/planner"
 )
 
 const validCluster = `{"kind": "OdradekCluster", "spec": {"replicas": 3, "statefulSet": {"serviceName": "shop",

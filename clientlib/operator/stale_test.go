@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"odradek/clientlib"
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/planner"
 )
 
 // slowAPI stores a StatefulSet, and delays each list of one type. Only the writes that execute an action check their

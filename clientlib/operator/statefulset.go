@@ -11,7 +11,7 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/retry"
 
-	"odradek/clientlib/internal/operator/planner"
+	"odradek/internal/admin/operator/planner"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"odradek/clientlib/internal/operator/resources"
+	"odradek/internal/admin/operator/resources"
 )
 
 const (

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/clientlib/internal/poll"
 	"odradek/clientlib/proto"
 	"odradek/clientlib/restore/plan"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
+	"odradek/internal/base/poll"
 )
 
 // send sends a request, and returns the response even if it contains an error. Every request is safe to retry.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/clientlib/internal/poll"
+	"odradek/internal/base/poll"
 )
 
 // DefaultStallTimeout is the default of Options.StallTimeout.

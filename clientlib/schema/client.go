@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/internal/idle"
+	"odradek/internal/base/idle"
 )
 
 const (

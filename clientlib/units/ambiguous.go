@@ -1,6 +1,6 @@
 package units
 
-import "odradek/internal/input/quantity"
+import "odradek/internal/base/input/quantity"
 
 // Check returns an error with both meanings if the value of a config has an ambiguous unit.
 func Check(key, value string) error {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 )
 
 // unit is a unit in which Format formats values.

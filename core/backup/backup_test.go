@@ -6,7 +6,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/remote"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // A broker that was down or isolated reads the records of a restore point long after they were written. A broker that

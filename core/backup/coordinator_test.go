@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 func TestNextRestorePointIsScheduled(t *testing.T) {

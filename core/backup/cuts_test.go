@@ -11,7 +11,7 @@ import (
 	"odradek/core/replica"
 	"odradek/core/stream"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // A restore point is abandoned if and only if its pack would cover the lost offset 1.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // TestConsentReleasesOnlyWhatWasReported checks that an operator's consent to data loss applies only to losses that

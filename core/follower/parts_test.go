@@ -11,7 +11,7 @@ import (
 	"odradek/core/partition"
 	"odradek/core/remote"
 	"odradek/core/replica"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // node is a test fixture with the follower, the components that it depends on, and one partition.

@@ -15,7 +15,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/timer"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // These tests send individually valid requests in unusual orders: stale members, mixed protocols, wrong epochs,

@@ -38,7 +38,7 @@ type Response struct {
 	Message   string
 	Now       int64  // the broker's time, in Unix milliseconds
 	Job       int64  // not 0 while the job runs
-	Result    []byte // JSON, as defined in internal/iceberg/manage
+	Result    []byte // JSON, as defined in internal/services/iceberg/manage
 }
 
 var (

@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata"
 	"odradek/core/partition"
 	"odradek/core/replica"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // node is a test fixture with the leader, the components that it depends on, and one partition.

@@ -11,7 +11,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/lifecycle"
 	"odradek/core/record"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // A broker responds to a forwarded ACL change only when it enforces that change. It returns a rejection immediately.

@@ -1,6 +1,6 @@
 // Package mirror defines the metadata and the requests of cluster mirroring, which copies topics from a source cluster.
 // The controller and the partition leaders use them to keep a mirrored topic read-only until the operator promotes it
-// to a writable topic. The records are copied by a client, called the copier, in odradek/internal/mirroring.
+// to a writable topic. The records are copied by a client, called the copier, in odradek/internal/services/mirroring.
 package mirror
 
 import (

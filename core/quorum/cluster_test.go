@@ -13,7 +13,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // cluster is a quorum on a network that delays and loses, with disks that forget what was not synced. It is the machine's own test: the simulator runs it with the

@@ -7,7 +7,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 func TestRecoveredLogOfDeletedTopic(t *testing.T) {

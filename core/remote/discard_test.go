@@ -10,7 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // The replica has the offsets 0 to 2, and the store should have 0 to 9. Each case lists the results of the jobs.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 func TestCorruptReplicaWaitsForTheStoreUnlessProducersNeedIt(t *testing.T) {

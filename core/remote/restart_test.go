@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // If a follower cannot restart its log from the object store, it copies from the leader when the object is missing or

@@ -11,7 +11,7 @@ import (
 	"odradek/core/replica"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"odradek/core/replica"
 	"odradek/core/stream"
 	"odradek/core/tier"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // corruptLeader returns the only replica of a backed-up partition, with the offsets 0 to 2 in a closed segment and 3 to

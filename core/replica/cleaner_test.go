@@ -10,7 +10,7 @@ import (
 	"odradek/core/partition"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // newCompactedLog returns a compacted log with one closed and one active segment.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // The log has a closed segment with offsets 0 and 1. Offset 2 is committed, and may be a marker.

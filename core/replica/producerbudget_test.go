@@ -8,7 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/producer"
 	"odradek/core/record"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 const budgetEntries = 800

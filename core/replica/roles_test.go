@@ -6,7 +6,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/partition"
 	"odradek/core/record"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // The log has three uncommitted records of epoch 0, and the replica is assigned in epoch 2. It must not acknowledge or

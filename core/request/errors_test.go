@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/strange"
 )
 
 // For any request, every entry of the error response has the code and the message, and the response can be encoded.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/strange"
 )
 
 // collect maps the key of each Spec to one of its properties.

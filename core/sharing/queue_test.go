@@ -8,7 +8,7 @@ import (
 	"odradek/core/partition"
 	"odradek/core/record"
 	"odradek/core/replica"
-	"odradek/internal/parts"
+	"odradek/internal/testkit/parts"
 )
 
 // The metadata of a withdrawn broker still names it as the leader. It keeps only the partitions that no other broker

@@ -16,7 +16,7 @@ import (
 	"odradek/disk/segment/tail"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // stages stands in for the goroutines of the store with write-behind. It holds the work that they have taken.

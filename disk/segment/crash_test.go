@@ -14,7 +14,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // model is what one stream must still have after any crash.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestEveryByteFlipped flips one bit of each byte of a closed 64 KiB segment and of the last one, which is as long. Whoever recovers it, whether from the recovery

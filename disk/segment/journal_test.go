@@ -14,7 +14,7 @@ import (
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // journalledLog is the expected state of one log in TestJournalAtAnyPowerLoss.

@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 )
 
 // TestScripts runs testdata/*.txt: after each command its file operations (but for reads) and events.

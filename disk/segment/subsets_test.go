@@ -9,7 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. The rows

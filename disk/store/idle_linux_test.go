@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs/osfs"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // The indexes of 400 partitions with one append each must use almost no disk space or memory.

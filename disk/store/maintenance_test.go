@@ -14,7 +14,7 @@ import (
 	"odradek/disk/segment/tail"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // probedStore is a Store on a probeFS, behind a file cache as in production.

@@ -10,7 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 )
 
 // The model of TestSeeded. The caller of each method holds storeHarness.mu, except where noted.

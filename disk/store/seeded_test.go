@@ -14,7 +14,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/segment/tail"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 )
 
 // seededTimeout is the virtual time within which the store must finish any work that it was given.

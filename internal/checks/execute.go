@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/checks/table"
+	"odradek/internal/testkit/need"
 )
 
 type status string

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/checks/table"
+	"odradek/internal/testkit/need"
 )
 
 // Exit codes. A check's command exits with exitMissing if a prerequisite is missing.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // output summarizes what a command printed: events of go test -json, plain lines, or both.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestReadOutputOfGoTest reads what the installed toolchain prints.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // whatAllAdds ends the report of the default tier.

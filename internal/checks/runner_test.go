@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/checks/table"
+	"odradek/internal/testkit/need"
 )
 
 // repository is a Git repository with a table of its own.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/browser"
+	"odradek/internal/testkit/need"
 )
 
 // TestConsole uses the console in a browser, with only the keyboard, against Odradek and against Apache Kafka. It finds

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 var copyableCommand = regexp.MustCompile(`<code class="command">([^<]*)</code>`)

@@ -3,7 +3,7 @@ package e2e
 import (
 	"fmt"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // checkMenu uses the navigation with the keyboard, on a phone and on a desktop.

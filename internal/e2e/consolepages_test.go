@@ -17,8 +17,8 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/units"
 	"odradek/core/security"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/browser"
+	"odradek/internal/testkit/need"
 )
 
 // consoleSession is a browser that is connected to the console of a secured node with backup and a schema registry.

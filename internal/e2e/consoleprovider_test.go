@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"odradek/internal/e2e/idp"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 // fetchPage returns the status and body of a page. headers holds name and value pairs.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/browser"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // TestConsoleWhileNodesStart checks that the console of the first of three nodes shows that it is waiting for a quorum,

@@ -12,8 +12,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // TestGroupsOfOurClient runs clientlib's group consumer against Odradek.

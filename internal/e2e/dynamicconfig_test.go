@@ -18,7 +18,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/disk/archive"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 // steadyLoad produces and consumes over TLS without retries, and counts closed connections.

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/clientlib"
-	"odradek/clientlib/cli/format"
-	"odradek/internal/checks/need"
+	"odradek/internal/admin/cli/format"
+	"odradek/internal/testkit/need"
 )
 
 // pieces that layouts are made of; each is complete.

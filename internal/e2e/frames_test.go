@@ -18,8 +18,8 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/record"
-	"odradek/internal/checks/need"
-	"odradek/internal/frames"
+	"odradek/internal/testkit/frames"
+	"odradek/internal/testkit/need"
 )
 
 // compressedBatch is a batch of one record, compressed in a frame format that some client produces.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // franzTests selects franz-go's own tests of consumer groups: chains of groups whose members join and leave, with three

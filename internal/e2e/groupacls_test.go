@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/core/config"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/idp"
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 )
 
 // groupCases are the users of each test. The users ann and tim get their groups from their credentials, and the group

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // TestGroupsOutliveCoordinators kills a group's coordinator three times while members of several client libraries

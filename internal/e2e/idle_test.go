@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestInitializersStaySmall limits the cost of package initializers, which run at the start of every command and every

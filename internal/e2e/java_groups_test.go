@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestOutsideJavaVerifiableGroups runs the consumers of Kafka's system tests and benchmarks. Both require a group.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // java returns Kafka's class path, or skips the test. The flags are those of scripts/kafka-jars.

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // finding is one entry of the JSON output of odradek doctor.

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // kcat runs kcat with some input and returns what it prints on both outputs, and whether it ended well.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // The delimiters that kcat splits its input at; no key or value holds them.

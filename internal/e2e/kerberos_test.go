@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testkdc"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testkdc"
 )
 
 // kerberosFile writes the properties with which Java clients and our commands authenticate as a principal.

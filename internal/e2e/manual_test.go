@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func readPage(t *testing.T, path string) string {

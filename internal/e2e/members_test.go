@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Each group member is a separate process, so that a test can kill or suspend it. It takes BROKERS TOPIC GROUP and

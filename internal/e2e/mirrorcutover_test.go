@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 // listedClients are the clients of docs/develop/clients.md, and Odradek's own.

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestGroupsNextGen is TestGroups with the consumer group protocol (KIP-848), in which the coordinator computes the

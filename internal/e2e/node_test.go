@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

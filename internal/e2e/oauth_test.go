@@ -21,7 +21,7 @@ import (
 
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/idp"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // tokenLifetime is short, so that a test sees several tokens expire.

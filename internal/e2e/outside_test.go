@@ -13,8 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/browser"
+	"odradek/internal/testkit/need"
 )
 
 // The tests TestOutside… drive clients that are no Go modules. scripts/e2e foreign-clients runs them, and gets what they need.

@@ -19,7 +19,7 @@ import (
 	"odradek/bench/payload"
 	"odradek/core/record"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 	"odradek/net/wire"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // TestOwnTransactions runs clientlib's transactions against Apache Kafka, with both protocol versions.

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 func setQuota(t *testing.T, c *kgo.Client, kind, key string, value float64) {

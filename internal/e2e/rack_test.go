@@ -11,8 +11,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/testkit/need"
 )
 
 // TestOutsideJavaRack tests follower fetching against two Apache Kafka brokers in different racks. The consumer reads

@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func startWithRegistry(t *testing.T) (n *node, url string) {

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"odradek/clientlib"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 var registryKills = flag.Int("registry-kills", 1, "how often TestRegistryFailover kills the schemas topic's leader")

@@ -25,9 +25,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 )
 
 // securedNode is a node with a SASL listener and a mutual TLS listener. Its ACLs allow only alice to produce.

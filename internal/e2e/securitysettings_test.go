@@ -28,9 +28,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcerts"
 )
 
 // securitySetup is one broker configuration with a listener for each setting under test.

@@ -14,9 +14,9 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 // thirdPartyMember joins a group with a third-party client, and returns a function that leaves the group. The client ID

@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestOutsideStreamsOnce runs a Kafka Streams application that counts records by key with exactly-once semantics, and

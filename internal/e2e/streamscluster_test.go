@@ -12,9 +12,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 var streamsTestDuration = flag.Duration("streams-for", time.Minute,

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // awaitPage waits until a page of the admin listener matches a pattern.

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/idp"
+	"odradek/internal/testkit/need"
 )
 
 // tokenCase is an OAuth token and the expected outcome of authenticating with it.

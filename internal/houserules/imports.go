@@ -15,20 +15,19 @@ var allowedImports = map[string][]string{
 	"disk":            {"core"},
 	"net":             {"core", "disk/vfs"},
 	"node":            {"core", "disk", "net"},
-	"clientlib": {"core", "disk", "net", "node", "docs", "internal/testcluster", "internal/mirroring",
-		"internal/input/shell", "internal/iceberg/columns", "internal/iceberg/values", "internal/iceberg/manage"},
-	"docs": {"core", "clientlib", "internal/testcluster"},
-	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring",
-		"internal/healing", "internal/iceberg"},
-	"bench":    {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
-	"internal": {"core", "disk", "net", "node", "clientlib"},
-	"": {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes",
-		"internal/mirroring", "internal/healing", "internal/iceberg/host"},
+	"clientlib":       {"core", "disk", "net", "node", "internal/admin", "internal/services"},
+	"docs":            {"core", "clientlib", "internal/testkit/testcluster"},
+	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/services/mirroring", "internal/base/iceberg",
+		"internal/services/healing", "internal/services/iceberg", "internal/services/registry",
+		"internal/admin"},
+	"bench": {"core", "disk", "net", "node", "clientlib", "sim", "internal/testkit/testcluster",
+		"internal/admin", "internal/services"},
+	"internal": {"core", "disk", "net", "node", "clientlib", "docs", "sim", "linearizability"},
+	"":         {"node/cli", "sim/scenario", "internal/admin/commands"},
 }
 
 // utilities may be imported by every package that is not pure.
-var utilities = []string{"internal/input", "internal/allocs", "internal/membudget", "internal/deadman", "node/freeport",
-	"internal/aws", "internal/idle"}
+var utilities = []string{"internal/base", "internal/testkit/allocs", "node/freeport"}
 
 // testUtilities may be imported by every test.
 var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "net/codec"}
@@ -53,7 +52,7 @@ var coreComponents = []string{"core/env", "core/logdir", "core/joining", "core/m
 // coreDrivers are the packages that run the core's state machine, and may therefore import core. Every other package
 // imports core/contract instead.
 var coreDrivers = []string{"node/runtime", "node/metrics", "node/recorder", "sim/scenario", "sim/cluster", "sim/inject",
-	"sim/workload", "sim", "sim/replay", "sim/story", "sim/largecluster", "internal/sharetest"}
+	"sim/workload", "sim", "sim/replay", "sim/story", "sim/largecluster", "internal/testkit/sharetest"}
 
 // simLayers are the layers of the simulator, from the lowest to the highest. Among package sim and its subpackages, a
 // layer may import only simShared and the layers that precede it.

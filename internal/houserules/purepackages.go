@@ -24,18 +24,18 @@ var purePackages = []pureGroup{
 	{"disk/vfs/memory", "io"},
 	{"net/wire", "weak"},    // only compares weak pointers with live ones, which garbage collection cannot affect
 	{"core/access", "maps"}, // only clones maps
-	{"core disk/vfs clientlib/proto clientlib/balance clientlib/internal/retention", ""},
+	{"core disk/vfs clientlib/proto clientlib/balance internal/admin/retention", ""},
 	// Needs sync, because two Dir values share a list of logs, and a segment swap and a group commit report failures
 	// to each other.
 	{"disk/segment disk/internal", "io path sync sync/atomic"},
 	{"disk/object", "io path context sync crypto/aes crypto/cipher crypto/hkdf"},
 	{"net/codec", "io sync compress/gzip github.com/klauspost/compress/* github.com/pierrec/lz4/*"},
 	// Needs sync/atomic, because views share digests that are computed on first use.
-	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
-	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
-	{"clientlib/internal/operator/planner clientlib/internal/diagnosis internal/healing internal/input/shell", ""},
-	{"internal/mirroring", "maps"},
-	{"internal/iceberg/writer internal/iceberg/kafkalog", "context encoding/json io path"},
+	{"internal/services/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
+	{"clientlib/restore/plan internal/admin/apply/plan", "context maps"},
+	{"internal/admin/operator/planner internal/admin/diagnosis internal/services/healing internal/base/input/shell", ""},
+	{"internal/services/mirroring", "maps"},
+	{"internal/services/iceberg/writer internal/services/iceberg/kafkalog", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
 		"io path reflect maps encoding/json"},
@@ -45,13 +45,13 @@ var purePackages = []pureGroup{
 // notPure are the exceptions below the pure directories.
 var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filecache", "disk/object/progress",
 	"disk/object/s3", "disk/object/filestore", "disk/object/connect", "disk/object/storetest",
-	"clientlib/internal/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted",
-	"internal/mirroring/host", "internal/mirroring/metrics", "internal/healing/host"}
+	"internal/admin/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted",
+	"internal/services/mirroring/host", "internal/services/mirroring/metrics", "internal/services/healing/host"}
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability",
-	"internal/iceberg/columns", "internal/iceberg/rows", "internal/iceberg/table", "internal/iceberg/datafile",
-	"internal/iceberg/values"}
+	"internal/base/iceberg/columns", "internal/services/iceberg/rows", "internal/services/iceberg/table", "internal/services/iceberg/datafile",
+	"internal/base/iceberg/values"}
 
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {

@@ -12,6 +12,9 @@ import (
 
 const e2eModule = "internal/e2e"
 
+// productGroups are the directories of internal that are part of the product.
+var productGroups = []string{"internal/admin", "internal/services", "internal/base"}
+
 // tooling holds the information about a source tree that CheckTooling needs.
 type tooling struct {
 	nodeDirs []string        // the packages under node
@@ -60,7 +63,8 @@ func (t *tooling) read(tree fs.FS, name string) error {
 	if within("node", dir) && !slices.Contains(t.nodeDirs, dir) {
 		t.nodeDirs = append(t.nodeDirs, dir)
 	}
-	product := !strings.HasSuffix(name, "_test.go") && !within("internal", dir) && !within("bench", dir)
+	tool := within("bench", dir) || within("internal", dir) && !withinAny(productGroups, dir)
+	product := !strings.HasSuffix(name, "_test.go") && !tool
 	for _, spec := range f.Imports {
 		if imported, _ := strconv.Unquote(spec.Path.Value); product {
 			t.imported[strings.TrimPrefix(imported, "odradek/")] = true

@@ -16,12 +16,12 @@ import (
 	"text/template"
 	"time"
 
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 )
 
 // nodeCode has the directories of the code that runs in a node.
-var nodeCode = []string{"core", "disk", "net", "node", "internal/mirroring", "internal/membudget",
-	"clientlib/registry", "clientlib/httpproxy", "internal/iceberg/host"}
+var nodeCode = []string{"core", "disk", "net", "node", "internal/services/mirroring", "internal/base/membudget",
+	"internal/services/registry", "internal/services/httpproxy", "internal/services/iceberg/host"}
 
 // constants holds the expression of each constant, by a name such as core/quota.maxAccounts.
 type constants map[string]ast.Expr

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/node/runtime/trouble"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestDockerArchive follows the steps of docker load: manifest.json names the configuration and the layers, and the

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestReproducible checks that building a release twice gives the same bytes, and that dpkg-deb can read the Debian

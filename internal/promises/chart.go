@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // checkCommands runs the commands of the released README, and those of commands.txt, with the released program and with today's: they end with the same exit code and

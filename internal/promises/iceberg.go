@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // checkIceberg tests format 6. The release must keep the configs of a table and accept changes of its topic, and the

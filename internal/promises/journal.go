@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"odradek/core/config"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // journalCheck passes the two log directories of a node between the current build and an earlier release.

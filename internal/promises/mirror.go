@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // mirrorCheck passes two clusters that mirror each other between the current build and an earlier release. Its methods

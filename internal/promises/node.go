@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // startTimeout is for a node to serve, and stopTimeout for one to end: they only bound what hangs.

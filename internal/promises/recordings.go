@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // recordingsDir has a directory for each release, and in it one for each recorded cluster.

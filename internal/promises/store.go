@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // storeCheck tests that an earlier release and the current build can both use the same object store.

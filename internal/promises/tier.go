@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // checkTier enables tiered storage and backup, which upgrades the data directories from format 1 to format 2. It then

@@ -9,7 +9,7 @@ import (
 	"path"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // exampleTimeout ends an example that hangs.

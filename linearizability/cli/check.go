@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/input/cmdclass"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/input/textfile"
 	"odradek/linearizability"
 )
 

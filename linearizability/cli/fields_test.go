@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/input/jsonfile"
-	"odradek/internal/input/textfile/variants"
+	"odradek/internal/base/input/jsonfile"
+	"odradek/internal/base/input/textfile/variants"
 	"odradek/linearizability"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/record"
-	"odradek/internal/frames"
+	"odradek/internal/testkit/frames"
 )
 
 // produceCodec decompresses with the stricter rules that a node applies to produced batches.

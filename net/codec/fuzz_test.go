@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/internal/allocs"
-	"odradek/internal/frames"
+	"odradek/internal/testkit/allocs"
+	"odradek/internal/testkit/frames"
 )
 
 const (

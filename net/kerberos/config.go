@@ -16,7 +16,7 @@ import (
 
 	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
 
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 const (

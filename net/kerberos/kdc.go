@@ -20,7 +20,7 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
 
 	"odradek/core/security"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 const kdcTimeout = 5 * time.Second

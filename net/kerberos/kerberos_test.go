@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/security"
-	"odradek/internal/testkdc"
+	"odradek/internal/testkit/testkdc"
 )
 
 const address = "localhost:9092"

@@ -11,7 +11,7 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/keytab"
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
 
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // aesTypes are the permitted encryption types, in order of preference.

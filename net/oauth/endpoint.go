@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"odradek/core/security"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 	"odradek/net/secure"
 )
 

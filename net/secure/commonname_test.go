@@ -6,7 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"testing"
 
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 func TestCommonNameAsHostName(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/security"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 // TestCommonStoreVariants loads PEM as editors, YAML and Kafka's configuration format it, and stores whose certificates

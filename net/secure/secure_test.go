@@ -18,8 +18,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/security"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcerts"
 )
 
 // handshake performs a TLS handshake over a socket and returns the server's connection state.

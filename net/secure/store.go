@@ -16,7 +16,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/security"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // maxStoreBytes limits the size of a key or certificate file. All public CAs together take a quarter of it.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/security"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 func TestKubernetesTLSSecret(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/security"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 	"odradek/net/secure"
 )
 

@@ -19,7 +19,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 	"odradek/net/wire"
 )
 

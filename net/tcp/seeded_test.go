@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/disk/vfs"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 )
 
 const (

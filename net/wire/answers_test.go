@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 // randAnswer is an answer to a Fetch with everything that one may have.

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 // Null where Kafka's schema has none closes the connection, as it does there: kmsg would read an empty string or array.

@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/request"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // coldRequests is one full request for each cold key served.

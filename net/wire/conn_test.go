@@ -15,7 +15,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 )
 
 // TestConnScripts runs stories of the connection machine. After each command everything that may be sent is printed.

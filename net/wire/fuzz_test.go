@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/request"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 // fuzzed is the fuzz target of each request decoder. What a fuzzer finds is kept in testdata/fuzz and runs with every go test.

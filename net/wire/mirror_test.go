@@ -14,7 +14,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 var mirrorKeys = []api.Key{api.MirrorAppend, api.AlterMirror, api.DescribeMirrors}

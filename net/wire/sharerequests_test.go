@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/strange"
 )
 
 // shareRequests returns one request for each share group API: the largest of several random ones, preferring those

@@ -16,7 +16,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 var tierKeys = []api.Key{api.AlterTier, api.ManageTier, api.RestoreBackup}

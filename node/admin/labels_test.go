@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/metrics"
 )
 

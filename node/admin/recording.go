@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/disk/archive"
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 	"odradek/node/recorder"
 	"odradek/node/weborigin"
 )

@@ -12,7 +12,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/security"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
 	"odradek/node/admin"

@@ -14,8 +14,8 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/record"
-	"odradek/internal/input/jsonfile"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/jsonfile"
+	"odradek/internal/base/input/textfile"
 	"odradek/node/freeport"
 	"odradek/node/settings"
 	"odradek/node/system"

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"odradek/internal/input/jsonfile/fieldtest"
+	"odradek/internal/base/input/jsonfile/fieldtest"
 )
 
 func TestIncompleteClusterFiles(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/input/cmdclass"
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/input/quantity"
 	"odradek/node/system"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/config"
-	"odradek/internal/input/cmdclass"
+	"odradek/internal/base/input/cmdclass"
 	"odradek/node/settings"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net"
 
 	"odradek/core/config"
-	"odradek/internal/input/shell"
+	"odradek/internal/base/input/shell"
 	"odradek/node/runtime/trouble"
 )
 

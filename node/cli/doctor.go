@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/input/cmdclass"
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/input/quantity"
 	"odradek/node/doctor"
 	"odradek/node/doctor/join"
 	"odradek/node/settings"

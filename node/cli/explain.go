@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/input/cmdclass"
+	"odradek/internal/base/input/cmdclass"
 	"odradek/node/configref"
 )
 

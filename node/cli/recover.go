@@ -14,7 +14,7 @@ import (
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
-	"odradek/internal/input/cmdclass"
+	"odradek/internal/base/input/cmdclass"
 	"odradek/node/runtime/trouble"
 	"odradek/node/system"
 )

@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"odradek/internal/membudget"
+	"odradek/internal/base/membudget"
 	"odradek/node/system"
 )
 

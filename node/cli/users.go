@@ -11,7 +11,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/security"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // usersFile is the environment variable that names a file of users in the format of --add-scram, one per line. A file

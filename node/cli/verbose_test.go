@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

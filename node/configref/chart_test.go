@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"odradek/core/config"
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 	"odradek/node/settings"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/config"
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 )
 
 const introduction = `# Configuration reference

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/core/config"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 	"odradek/node/freeport"
 )
 

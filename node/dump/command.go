@@ -22,7 +22,7 @@ import (
 
 	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
-	"odradek/internal/input/cmdclass"
+	"odradek/internal/base/input/cmdclass"
 	"odradek/net/codec"
 	"odradek/node/cli"
 )

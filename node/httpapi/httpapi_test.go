@@ -20,7 +20,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/security"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 	"odradek/node/internal/authlimit"
 	"odradek/node/settings"
 )

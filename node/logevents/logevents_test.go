@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 )
 
 func TestDescribe(t *testing.T) {

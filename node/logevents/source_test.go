@@ -36,9 +36,9 @@ type scanner struct {
 // TestTableMatchesSource fails if the source can log a msg, level or field that the table lacks, or if the table
 // has a msg that the source cannot log.
 func TestTableMatchesSource(t *testing.T) {
-	s := scan(t, "core", "disk", "net", "node", "clientlib/registry", "clientlib/console",
-		"internal/mirroring/host",
-		"internal/healing/host", "internal/iceberg/host")
+	s := scan(t, "core", "disk", "net", "node", "internal/services/registry", "internal/admin/console",
+		"internal/services/mirroring/host",
+		"internal/services/healing/host", "internal/services/iceberg/host")
 	logged := map[string]bool{}
 	for _, at := range s.sites {
 		i := slices.IndexFunc(events, func(e Event) bool { return e.Msg == at.msg })

@@ -23,7 +23,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/store"
-	"odradek/internal/golden"
+	"odradek/internal/testkit/golden"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
 	"odradek/node/runtime/objects"
@@ -185,8 +185,8 @@ func TestPage(t *testing.T) {
 	}
 	small, detail := Handlers(newAllFeaturesNode(t))
 	inSmall, all := scrapeFamilies(small), scrapeFamilies(detail)
-	others := sources(t, "../cli", "../../clientlib/lag", "../..")
-	bounded := sources(t, "../../internal/mirroring/metrics", "../../internal/iceberg/host")
+	others := sources(t, "../cli", "../../clientlib/lag", "../../internal/admin/commands")
+	bounded := sources(t, "../../internal/services/mirroring/metrics", "../../internal/services/iceberg/host")
 	maps.Copy(inSmall, declaredFamilies(bounded))
 	others += bounded
 	maps.Copy(all, declaredFamilies(others))

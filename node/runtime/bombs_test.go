@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 	"odradek/net/codec"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/demotion"
 	"odradek/core/errcode"
-	"odradek/internal/deadman"
+	"odradek/internal/base/deadman"
 	"odradek/net/wire"
 	"odradek/node/runtime/trouble"
 )

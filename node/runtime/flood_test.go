@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/net/loglimit"
 	"odradek/net/tcp"
 	"odradek/node/freeport"

@@ -8,7 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 	"odradek/node/freeport"
 )
 

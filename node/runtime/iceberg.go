@@ -7,7 +7,7 @@ import (
 	"odradek/core/icebergmsg"
 	"odradek/core/image"
 	"odradek/core/replica"
-	"odradek/internal/membudget"
+	"odradek/internal/base/membudget"
 	"odradek/node/runtime/trouble"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/internal/membudget"
+	"odradek/internal/base/membudget"
 	"odradek/net/tcp"
 	"odradek/node/system"
 )

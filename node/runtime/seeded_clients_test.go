@@ -12,7 +12,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 )
 
 // This file has the clients of TestSeeded, and their model of the topic.

@@ -16,7 +16,7 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
-	"odradek/internal/seeded"
+	"odradek/internal/testkit/seeded"
 )
 
 // seededTimeout is the virtual time in which a cluster without faults must start, serve or stop.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/strange"
 )
 
 var randomRequestCount = flag.Int("strange", 300, "strange requests on each of six connections")

@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/request"
-	"odradek/internal/strange"
+	"odradek/internal/testkit/strange"
 )
 
 // TestStrangeShareRequests sends random requests of the share group APIs only, so that some of them acquire records.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/config"
-	"odradek/internal/input/jaasfile"
+	"odradek/internal/base/input/jaasfile"
 )
 
 const jaasKey = "sasl.jaas.config"

@@ -12,8 +12,8 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
-	"odradek/internal/input/jaasfile"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/jaasfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // Sources are the places to look, the later ones of greater weight: the file, the environment, --set.

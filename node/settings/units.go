@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/config"
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 )
 
 // convertUnits replaces values such as 7d and 1Gi with plain numbers, which is all that the core reads.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"odradek/core/config"
-	"odradek/internal/input/lazyregexp"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/lazyregexp"
+	"odradek/internal/base/input/textfile"
 )
 
 // These patterns match variable names, without KAFKA_, that are not node properties: those of Kafka's start scripts and

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/input/jsonfile/fieldtest"
+	"odradek/internal/base/input/jsonfile/fieldtest"
 	"odradek/sim/cli/shrink"
 	"odradek/sim/scenario"
 )

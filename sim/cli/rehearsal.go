@@ -9,8 +9,8 @@ import (
 	"os"
 	"runtime"
 
-	"odradek/internal/input/jsonfile"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/jsonfile"
+	"odradek/internal/base/input/textfile"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
 )

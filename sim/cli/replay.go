@@ -16,9 +16,9 @@ import (
 	"odradek/core/record"
 	"odradek/core/recording"
 	"odradek/disk/archive"
-	"odradek/internal/input/cmdclass"
-	"odradek/internal/input/quantity"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/input/quantity"
+	"odradek/internal/base/input/textfile"
 	"odradek/sim/story"
 )
 

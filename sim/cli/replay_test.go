@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/recording"
 	"odradek/disk/archive"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/sim"
 	"odradek/sim/scenario"
 	"odradek/sim/story"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/linearizability"
 	"odradek/sim"
 	"odradek/sim/scenario"

@@ -5,7 +5,7 @@ import (
 	"runtime/metrics"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // allocationCounter measures the work of a step in allocated objects, which do not depend on the machine's load.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // A file of results is gone on with, the later line of a mutant counts, and one of another draw is refused.

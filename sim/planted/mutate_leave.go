@@ -11,8 +11,8 @@ import (
 var mutated = []string{"core", "disk/segment"}
 
 // mutatedLeaves also have mutants. The simulator replaces the other packages below them, such as the S3 client.
-var mutatedLeaves = []string{"disk/object", "disk/object/jobs", "disk/object/points", "internal/mirroring",
-	"internal/healing"}
+var mutatedLeaves = []string{"disk/object", "disk/object/jobs", "disk/object/points", "internal/services/mirroring",
+	"internal/services/healing"}
 
 // leftOutFiles have none: what they make is read by people, or is a table.
 var leftOutFiles = map[string]string{

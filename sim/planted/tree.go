@@ -156,7 +156,7 @@ func (t *tree) saveSimulator(path string) error {
 func (t *tree) compile(ctx context.Context, bugs []bug) error {
 	args := []string{"build", "-trimpath"}
 	if len(bugs) > 1 { // The compiler would rebuild every package between the changed ones.
-		args = []string{"run", "-trimpath", "./internal/typecheck", "-test=false"}
+		args = []string{"run", "-trimpath", "./internal/testkit/typecheck", "-test=false"}
 	}
 	for i := range bugs {
 		for _, e := range bugs[i].edits {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	client "odradek/clientlib/cli"
+	client "odradek/internal/admin/cli"
 	"odradek/sim/cli"
 	"odradek/sim/scenario"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/config"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // The long check swarm verifies that the faults also take effect. This test verifies only that seeds enable them.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/input/quantity"
+	"odradek/internal/base/input/quantity"
 )
 
 // Question describes a symptom that a user wants explained.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/prng"
-	"odradek/internal/healing"
+	"odradek/internal/services/healing"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/healcheck"
 	"odradek/sim/scenario"

@@ -14,9 +14,9 @@ import (
 	"odradek/bench/kafka"
 	"odradek/bench/measure"
 	"odradek/bench/target"
-	"odradek/internal/membudget"
-	"odradek/internal/testcluster"
-	"odradek/internal/testcluster/slowdisk"
+	"odradek/internal/base/membudget"
+	"odradek/internal/testkit/testcluster"
+	"odradek/internal/testkit/testcluster/slowdisk"
 )
 
 // voters is the number of initial nodes. One further node joins later, as a broker.

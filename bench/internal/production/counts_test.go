@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster/slowdisk"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster/slowdisk"
 )
 
 // TestCountsOfEvents is the short form of the benchmark. The cluster has no other load and long timeouts, so that its

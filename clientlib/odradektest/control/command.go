@@ -21,7 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/odradektest/internal/rig"
-	"odradek/internal/input/cmdclass"
+	"odradek/internal/base/input/cmdclass"
 	"odradek/node/system"
 )
 

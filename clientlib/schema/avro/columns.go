@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
 )
 
 // column is one use of a type in an Iceberg table.

@@ -12,7 +12,7 @@ import (
 
 	"odradek/clientlib/schema"
 	ft "odradek/clientlib/schema/internal/formattest"
-	"odradek/internal/avrogen"
+	"odradek/internal/testkit/avrogen"
 )
 
 // appendDatum appends a random value. The generator makes the first branch of every union a primitive.

@@ -6,8 +6,8 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/internal/walk"
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
 )
 
 // rowDecoder decodes a payload to the values of Iceberg columns.

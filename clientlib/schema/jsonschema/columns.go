@@ -12,8 +12,8 @@ import (
 
 	"odradek/clientlib/schema/internal/jsontree"
 	"odradek/clientlib/schema/internal/walk"
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
 )
 
 // columnForm is the way in which a column stores JSON values.

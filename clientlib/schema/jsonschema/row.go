@@ -11,8 +11,8 @@ import (
 
 	"odradek/clientlib/schema/internal/jsontree"
 	"odradek/clientlib/schema/internal/walk"
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
 )
 
 // rowDecoder converts a payload to the values of Iceberg columns. It checks types, but no other constraints.

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
 )
 
 // plausibleDigits bounds the arithmetic for a confluent.type.Decimal.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/disk/object"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 const howToMakeKey = "generate one with `openssl rand -base64 32`"

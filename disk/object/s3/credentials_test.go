@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/aws/awskeys"
+	"odradek/internal/base/aws/awskeys"
 )
 
 const (

@@ -21,7 +21,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"odradek/disk/object"
-	"odradek/internal/aws/awskeys"
+	"odradek/internal/base/aws/awskeys"
 )
 
 // pageSize is the largest number of keys that List returns.

@@ -15,7 +15,7 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/progress"
 	"odradek/disk/object/storetest"
-	"odradek/internal/aws/awskeys"
+	"odradek/internal/base/aws/awskeys"
 )
 
 // isolate leaves only static test credentials in the environment.

@@ -11,7 +11,7 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/s3"
 	"odradek/disk/object/storetest"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 func TestSeaweedFS(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // SyncAll must flush the drive's cache every time, whatever was written. The test reads the kernel's flush counter of a

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const (

@@ -23,7 +23,7 @@ var featurePaths = compilePatterns(map[string]string{
 		`|^net/|^core/security/|^internal/e2e/([^/]+$|browser/|idp/)|/console/`,
 	"compatibility":   `^internal/promises/|/formats/|^core/(image|config|contract|coder)/|/records/|/cli/`,
 	"compose":         `compose|/docker\.md$`,
-	"concurrency":     hostPaths + `|^internal/seeded/`,
+	"concurrency":     hostPaths + `|^internal/testkit/seeded/`,
 	"configuration":   `^core/(config|properties)/|^node/settings/`,
 	"connect":         groupPaths + `|^internal/e2e/.*connect|/gotests/`,
 	"corruption":      storagePaths + `|^core/record/`,
@@ -31,7 +31,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"flight-recorder": `record(er|ing)|^core/(contract|mask)/|^sim/replay/`,
 	"flink":           `flink|/cmd/apps/`,
 	"full-disk":       storagePaths + `|^node/reserve/|/safety/`,
-	"fuzz":            `fuzz|^net/(wire|codec|sasl)/|^core/record/|/formats/|^internal/input/|^clientlib/schema/`,
+	"fuzz":            `fuzz|^net/(wire|codec|sasl)/|^core/record/|/formats/|^internal/base/input/|^clientlib/schema/`,
 	"go-client":       `^clientlib/([^/]+$|proto/)|/client(check|race)/`,
 	"half-dead":       `demot|withdrawn|availability|deadman|slowdisk|/(probes|waits)\.go$|^net/tcp/(reset|listening)`,
 	"helm":            `/chart/`,
@@ -54,7 +54,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"protocol":        protocolPaths + `|/differ/`,
 	"quorum":          `^core/(quorum|metadata|joining)/|voter|/beside/`,
 	"quotas":          `quota`,
-	"race":            hostPaths + `|^(node|clientlib)/.*\.go$`,
+	"race":            hostPaths + `|^(node|clientlib|internal/(admin|services|base/poll))/.*\.go$`,
 	"reassignment":    `/(moves|balance|relocate|healing)/|^core/controller/|/scaling\.md$|cruise`,
 	"restore":         `restore|diagnos|^core/evidence/|^clientlib/health/|/trouble/`,
 	"schema-registry": `schema|registry|avro`,
@@ -75,7 +75,7 @@ var featurePaths = compilePatterns(map[string]string{
 var (
 	// commonPaths affect every row, and commonE2EPaths every end-to-end row.
 	commonPaths    = regexp.MustCompile(`^go\.(mod|sum)$`)
-	commonE2EPaths = regexp.MustCompile(`^internal/(testcluster/|e2e/(go\.mod|harness/|brokers/|cmd/main\.go))`)
+	commonE2EPaths = regexp.MustCompile(`^internal/(testkit/testcluster/|e2e/(go\.mod|harness/|brokers/|cmd/main\.go))`)
 )
 
 func compilePatterns(patterns map[string]string) map[string]*regexp.Regexp {

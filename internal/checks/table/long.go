@@ -41,7 +41,8 @@ var longCodeRows = []Check{
 	{Name: "race-node", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 8 * minute,
 		Command: race + "./disk/store/... ./net/tcp/... ./node/..."},
 	{Name: "race-clients", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 10 * minute,
-		Command: race + "./clientlib/... ./bench/load ./bench/run ./bench/target"},
+		Command: race + "./clientlib/... ./internal/admin/... ./internal/services/registry/... " +
+			"./internal/services/httpproxy ./internal/testkit/reconfiguretest ./bench/load ./bench/run ./bench/target"},
 	{Name: "fuzz", Features: features("fuzz"), Load: Alone, Takes: 10 * minute, Command: "scripts/fuzz 3"},
 	{Name: "cross-vet", Features: features("platforms"), Load: Computes, Takes: 5 * minute,
 		Command: "scripts/cross --short"},
@@ -231,7 +232,7 @@ var longReleaseRows = []Check{
 	{Name: "operator-full-disk", Features: features("kubernetes", "operator"), Takes: 3 * minute,
 		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK full-disk"},
 	{Name: "operator-planner", Features: features("operator", "mutation"), Load: Computes, Takes: 2 * minute,
-		Command: goTest + "./clientlib/internal/operator/planner",
+		Command: goTest + "./internal/admin/operator/planner",
 		Tests:   []string{"TestPlannerIsSafeAndConverges", "TestPlantedMistakes"}},
 	{Name: "operator-module", Features: features("operator", "lint"), Load: Computes, Takes: 5 * minute,
 		Command: `cd clientlib/operator && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet . && ` +

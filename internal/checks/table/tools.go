@@ -1,6 +1,6 @@
 package table
 
-import "odradek/internal/checks/need"
+import "odradek/internal/testkit/need"
 
 // Tool is a prerequisite of a row.
 type Tool struct {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // JavaFlags keep a short-lived Java process small and quick to start. Who measures it sets others first.

@@ -3,7 +3,7 @@ package brokers
 import (
 	"path/filepath"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // ClusterID is the cluster id that Apache Kafka is formatted with.

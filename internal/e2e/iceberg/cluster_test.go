@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/clientlib/schema"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

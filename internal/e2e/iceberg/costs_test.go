@@ -15,8 +15,8 @@ import (
 
 	"odradek/bench/measure"
 	"odradek/clientlib/schema"
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/iceberg/rows/rowstest"
-	"odradek/internal/testcluster"
+	"odradek/internal/services/iceberg/rows/rowstest"
+	"odradek/internal/testkit/testcluster"
 )
 
 func TestExactlyOnceOnFiles(t *testing.T) {

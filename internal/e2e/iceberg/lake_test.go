@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/disk/object/storetest"
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // lake is a place for tables.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/iceberg/rows/rowstest"
+	"odradek/internal/services/iceberg/rows/rowstest"
 )
 
 func TestMergedFiles(t *testing.T) {

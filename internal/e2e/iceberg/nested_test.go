@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/iceberg/rows/rowstest"
+	"odradek/internal/services/iceberg/rows/rowstest"
 )
 
 // Both readers accept the deepest columns, and files from before a change within a nested column.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // until repeats a command until its output has a text, whatever its exit code.

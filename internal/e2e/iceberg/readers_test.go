@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 )
 
 // row has the form of rowstest.Case.Stored.

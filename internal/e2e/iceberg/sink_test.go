@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
-	"odradek/internal/iceberg/rows/rowstest"
+	"odradek/internal/services/iceberg/rows/rowstest"
 )
 
 const partitions = 2

@@ -20,8 +20,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	franz "github.com/twmb/franz-go/pkg/sasl/aws"
 
-	"odradek/internal/checks/need"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/freeport"
 )
 

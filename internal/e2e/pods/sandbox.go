@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const sandboxVariable = "ODRADEK_E2E_SANDBOX"

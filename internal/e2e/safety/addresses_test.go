@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // TestSwappedAddresses temporarily routes the address of each of two nodes to the other node, as outdated DNS records

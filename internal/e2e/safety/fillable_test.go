@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 var fillableType = flag.String("full-disk-fs", "tmpfs", "file system of the full-disk tests: tmpfs, ext4 or xfs")

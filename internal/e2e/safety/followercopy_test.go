@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestPausedFollowerKeepsTheLastCopy restores metadata in which a tiered topic is not tiered yet, after the store has

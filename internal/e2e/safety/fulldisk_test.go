@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // atEachFillLevel runs a test twice: with free disk space below the node's threshold, and with no free space.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 )
 
 // TestSelfHealing restarts all brokers under load, and then kills the healer for good. Its successor must replace it,

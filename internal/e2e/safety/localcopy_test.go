@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestLocalRetentionReplacesACorruptObject corrupts a record in an object, but not the object's footer.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // hangTimeout limits every wait, so that a test that hangs fails. No test depends on its exact value.

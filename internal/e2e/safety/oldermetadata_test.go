@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // copiesOf counts the segment files of a topic that contain a value, including those in stray directories.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // privateMounts is a mount namespace. The namespace and its mounts are removed when the test ends.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestSurvivorWithOlderMetadataPausesDeletions recovers a quorum from a voter that has missed the latest change. That

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // TestRemovedReplicaUploadsTheLastCopy moves the only replica of a partition whose objects the store has lost.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 var allRestores = flag.Bool("all-restores", need.IsLong(), "run every combination of TestRestoredBroker")

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const outdatedMetadataMessage = "this controller started with outdated metadata"

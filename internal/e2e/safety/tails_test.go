@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 )
 
 // These tests inject faults while write-behind holds acknowledged records that only the journal has on disk.

@@ -17,7 +17,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/security"
-	"odradek/internal/idle"
+	"odradek/internal/base/idle"
 	"odradek/net/sasl"
 	"odradek/net/tcp"
 	"odradek/net/wire"

@@ -14,8 +14,8 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/security"
-	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcerts"
+	"odradek/internal/testkit/testcluster"
 	"odradek/node/runtime"
 )
 

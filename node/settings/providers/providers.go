@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/properties"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 // MaxBytes limits a file that a provider reads, and a value after its references are resolved.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/textfile"
 )
 
 const (

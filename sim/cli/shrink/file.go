@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"os"
 
-	"odradek/internal/input/jsonfile"
-	"odradek/internal/input/textfile"
+	"odradek/internal/base/input/jsonfile"
+	"odradek/internal/base/input/textfile"
 	"odradek/sim/scenario"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/checks/need"
+	"odradek/internal/testkit/need"
 	"odradek/linearizability"
 	"odradek/sim"
 	"odradek/sim/cluster"

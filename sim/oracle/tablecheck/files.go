@@ -6,11 +6,11 @@ import (
 	"errors"
 
 	"odradek/core/record"
-	"odradek/internal/iceberg/columns"
-	"odradek/internal/iceberg/datafile"
-	"odradek/internal/iceberg/rows"
-	"odradek/internal/iceberg/table"
-	"odradek/internal/iceberg/values"
+	"odradek/internal/base/iceberg/columns"
+	"odradek/internal/base/iceberg/values"
+	"odradek/internal/services/iceberg/datafile"
+	"odradek/internal/services/iceberg/rows"
+	"odradek/internal/services/iceberg/table"
 	"odradek/sim/oracle"
 )
 

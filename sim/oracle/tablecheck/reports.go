@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/iceberg/table"
-	"odradek/internal/iceberg/writer"
+	"odradek/internal/services/iceberg/table"
+	"odradek/internal/services/iceberg/writer"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"odradek/core/record"
-	"odradek/internal/iceberg/table"
-	"odradek/internal/iceberg/writer"
+	"odradek/internal/services/iceberg/table"
+	"odradek/internal/services/iceberg/writer"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )

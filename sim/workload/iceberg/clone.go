@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/internal/iceberg/rows"
-	"odradek/internal/iceberg/writer"
+	"odradek/internal/services/iceberg/rows"
+	"odradek/internal/services/iceberg/writer"
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/tablecheck"
 	"odradek/sim/scenario"

@@ -6,7 +6,7 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/record"
-	"odradek/internal/iceberg/writer"
+	"odradek/internal/services/iceberg/writer"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"

@@ -6,7 +6,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/oracle/mirrorcheck"

@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/mirrorcheck"

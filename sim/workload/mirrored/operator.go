@@ -8,7 +8,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/mirror"
 	"odradek/core/record"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/sim/oracle/mirrorcheck"
 	"odradek/sim/workload"
 )

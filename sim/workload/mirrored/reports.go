@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/mirror"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/sim/oracle/mirrorcheck"
 	"odradek/sim/workload"
 )

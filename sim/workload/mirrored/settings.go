@@ -13,7 +13,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/internal/mirroring"
+	"odradek/internal/services/mirroring"
 	"odradek/sim/scenario"
 	"odradek/sim/workload"
 )

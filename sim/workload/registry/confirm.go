@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/clientlib/registry/state"
+	"odradek/internal/services/registry/state"
 )
 
 var errUnconfirmed = errors.New("the leader is not confirmed")

@@ -7,10 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/clientlib/registry/state"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/internal/services/registry/state"
 	"odradek/sim/clock"
 	"odradek/sim/requests"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"odradek/clientlib/proto"
-	"odradek/clientlib/registry/state"
 	"odradek/core/errcode"
 	"odradek/core/prng"
+	"odradek/internal/services/registry/state"
 	model "odradek/linearizability/registry"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"

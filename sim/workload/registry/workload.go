@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"odradek/clientlib/registry/state"
 	"odradek/core/prng"
+	"odradek/internal/services/registry/state"
 	model "odradek/linearizability/registry"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"odradek/clientlib/odradektest/internal/faults"
-	"odradek/clientlib/registry/validation"
 	"odradek/disk/vfs"
+	"odradek/internal/services/registry/validation"
 	"odradek/node/recorder"
 	"odradek/node/runtime"
 )

@@ -7,9 +7,9 @@ import (
 	"net"
 	"net/http"
 
-	"odradek/clientlib/registry"
-	"odradek/clientlib/registry/validation"
 	"odradek/core/config"
+	"odradek/internal/services/registry"
+	"odradek/internal/services/registry/validation"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )

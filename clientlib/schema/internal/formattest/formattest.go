@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"odradek/clientlib/schema"
-	"odradek/internal/allocs"
+	"odradek/internal/testkit/allocs"
 )
 
 // Format is the format under test.

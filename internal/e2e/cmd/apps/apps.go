@@ -12,7 +12,7 @@ import (
 
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // nobody is the user and group ID under which the server runs if the check runs as root, because PostgreSQL does not

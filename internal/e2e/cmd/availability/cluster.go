@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
-	"odradek/internal/testcluster/slowdisk"
+	"odradek/internal/testkit/testcluster"
+	"odradek/internal/testkit/testcluster/slowdisk"
 )
 
 // hangTimeout ends a wait for a state that never comes.

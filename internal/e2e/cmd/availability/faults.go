@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
-	"odradek/internal/testcluster/slowdisk"
+	"odradek/internal/testkit/testcluster"
+	"odradek/internal/testkit/testcluster/slowdisk"
 )
 
 // option prepares a node before it starts.

@@ -13,8 +13,8 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/avro"
-	"odradek/internal/avrogen"
 	"odradek/internal/e2e/harness"
+	"odradek/internal/testkit/avrogen"
 )
 
 // Command is scripts/e2e avro-check.

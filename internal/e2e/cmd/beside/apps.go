@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // javaClients are the Java clients that run, in one process, throughout the rolling replacement. See JavaRoll.java.

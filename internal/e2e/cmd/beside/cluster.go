@@ -15,7 +15,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // member is a node that runs either Odradek or Kafka.

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 // user is a SASL user. Its password is its name.

@@ -18,7 +18,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // ShareCommand is scripts/e2e share-migration.

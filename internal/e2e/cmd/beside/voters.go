@@ -18,7 +18,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // quorum is a cluster of three brokers whose controllers are added and removed. See scripts/e2e voters-check.

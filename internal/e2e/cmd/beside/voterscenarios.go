@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // step is an action on a quorum, and the voters expected afterwards.

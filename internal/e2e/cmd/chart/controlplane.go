@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/pods"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 const apiAddress = "127.0.0.1:6443" // in the sandbox's network namespace

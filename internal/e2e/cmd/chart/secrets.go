@@ -11,7 +11,7 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 const (

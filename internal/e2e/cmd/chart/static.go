@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/internal/e2e/pods"
-	"odradek/internal/testcerts"
+	"odradek/internal/testkit/testcerts"
 )
 
 // staticRelease runs the output of helm template without an API server.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // check has a node write a directory and the tool judge it.

@@ -14,7 +14,7 @@ import (
 
 	"odradek/disk/segment"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // killedNode is the state of the cases that start Kafka on the log directories of a killed node.

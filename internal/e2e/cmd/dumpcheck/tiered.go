@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // afterTiering enables and then disables tiered storage and backup, and starts Kafka on the directory. The node uses

@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/checks/need"
 	"odradek/internal/e2e/cmd/kafkaclasses"
 	"odradek/internal/e2e/harness"
+	"odradek/internal/testkit/need"
 )
 
 // ForeignClients is scripts/e2e foreign-clients.

@@ -15,7 +15,7 @@ import (
 
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Command is scripts/e2e mirror-check.

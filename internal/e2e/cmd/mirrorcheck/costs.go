@@ -15,7 +15,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/mirror"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // The data of the copy rates: random records of 1 KiB, in batches of 16 KiB as Java's producer makes them.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // layout describes the cluster to start.

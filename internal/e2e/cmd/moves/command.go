@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // command is a child process that runs in the background during a scenario.

@@ -15,7 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const rackSelectorSetting = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Command is scripts/e2e moves.

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/e2e/brokers"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const topic = "written"

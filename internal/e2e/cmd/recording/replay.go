@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Exit codes of odradek sim and odradek replay.

@@ -18,7 +18,7 @@ import (
 	"odradek/clientlib"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/harness"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // Command is scripts/e2e share-check.

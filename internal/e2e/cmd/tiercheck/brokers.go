@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/disk/object/storetest"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // replaceBroker starts the last broker with an empty disk, and counts the bytes that it replicates. The broker then

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 const (

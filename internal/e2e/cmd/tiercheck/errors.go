@@ -15,7 +15,7 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/connect"
 	"odradek/disk/object/storetest"
-	"odradek/internal/testcluster"
+	"odradek/internal/testkit/testcluster"
 )
 
 // checkOutageReport checks that odradek cluster health reports the cause while the object store is stopped.

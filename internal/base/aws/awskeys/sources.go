@@ -1,0 +1,148 @@
+// Package awskeys loads and renews AWS access keys, for the object store and for IAM authentication. Start reading at
+// Open.
+package awskeys
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"odradek/internal/base/input/textfile"
+)
+
+// The environment variables that select a source in the library's IAM provider.
+const (
+	tokenFileVariable   = "AWS_WEB_IDENTITY_TOKEN_FILE"
+	relativeURIVariable = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"
+	fullURIVariable     = "AWS_CONTAINER_CREDENTIALS_FULL_URI"
+)
+
+// provider is the part of credentials.Provider that a Cache uses.
+type provider interface {
+	RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error)
+	IsExpired() bool
+}
+
+// Static returns keys that never change.
+func Static(id, secret, sessionToken string) *Cache {
+	return newCache(&credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret,
+		SessionToken: sessionToken, SignerType: credentials.SignatureV4}})
+}
+
+// Select returns the source that the environment configures, in the order of AWS's libraries. Unlike those, it never
+// selects the instance metadata service. file is the path of an existing credentials file, or "". The result is "" if
+// there is no source.
+func Select(getenv func(string) string, file string) string {
+	switch {
+	case getenv("AWS_ACCESS_KEY_ID") != "":
+		return "env"
+	case getenv(tokenFileVariable) != "":
+		return "web-identity"
+	case file != "":
+		return "file:" + file
+	case getenv(relativeURIVariable)+getenv(fullURIVariable) != "":
+		return "container"
+	}
+	return ""
+}
+
+func stsEndpoint(region string) string {
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), "https://"+Host("sts", region))
+}
+
+// Open returns the keys of a source: env, file:PATH, web-identity, container or instance. No source falls back to
+// another. region is that of STS, and profile overrides AWS_PROFILE. Open sends no request.
+func Open(mode, region, profile string) (*Cache, error) {
+	if path, ok := strings.CutPrefix(mode, "file:"); ok {
+		profile = cmp.Or(profile, os.Getenv("AWS_PROFILE"), "default")
+		return newCache(&credentialsFile{path: path, profile: profile}), nil
+	}
+	switch mode {
+	case "", "env":
+		if err := requireVariables("env", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"); err != nil {
+			return nil, err
+		}
+		return Static(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"),
+			os.Getenv("AWS_SESSION_TOKEN")), nil
+	case "web-identity":
+		return webIdentityProvider(region)
+	case "container":
+		return containerProvider()
+	case "instance":
+		if strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
+			return nil, errors.New("credentials=instance needs the instance metadata service, but " +
+				"AWS_EC2_METADATA_DISABLED is true: unset the variable, or choose other credentials")
+		}
+		return Instance(cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+			credentials.DefaultIAMRoleEndpoint))
+	}
+	return nil, fmt.Errorf("credentials=%s is not supported: use env, file:PATH, web-identity, container or instance",
+		mode)
+}
+
+func requireVariables(mode string, variables ...string) error {
+	for _, name := range variables {
+		if os.Getenv(name) == "" {
+			return fmt.Errorf("credentials=%s needs the environment variable %s: set it, or choose other "+
+				"credentials", mode, name)
+		}
+	}
+	return nil
+}
+
+// rejectVariables rejects variables with which the IAM provider would use another source than the configured one.
+func rejectVariables(mode string, variables ...string) error {
+	for _, name := range variables {
+		if os.Getenv(name) != "" {
+			return fmt.Errorf("credentials=%s conflicts with the environment variable %s: unset it, or choose the "+
+				"credentials that it belongs to", mode, name)
+		}
+	}
+	return nil
+}
+
+func webIdentityProvider(region string) (*Cache, error) {
+	if err := requireVariables("web-identity", tokenFileVariable, "AWS_ROLE_ARN"); err != nil {
+		return nil, err
+	}
+	path := os.Getenv(tokenFileVariable)
+	return newCache(&credentials.STSWebIdentity{
+		Client:      &http.Client{Transport: NewTransport(http.ProxyFromEnvironment)},
+		STSEndpoint: stsEndpoint(region),
+		RoleARN:     os.Getenv("AWS_ROLE_ARN"),
+		GetWebIDTokenExpiry: func() (*credentials.WebIdentityToken, error) {
+			token, err := textfile.Read(path, 1<<20)
+			return &credentials.WebIdentityToken{Token: strings.TrimSpace(token)}, err
+		},
+	}), nil
+}
+
+// containerProvider always sets the provider's Endpoint, without which it would fall back to the instance metadata
+// service.
+func containerProvider() (*Cache, error) {
+	endpoint := os.Getenv(fullURIVariable)
+	if relative := os.Getenv(relativeURIVariable); relative != "" {
+		endpoint = credentials.DefaultECSRoleEndpoint + relative
+	}
+	if endpoint == "" {
+		return nil, requireVariables("container", relativeURIVariable+" or "+fullURIVariable)
+	}
+	if err := rejectVariables("container", tokenFileVariable); err != nil {
+		return nil, err
+	}
+	return newCache(&credentials.IAM{Client: &http.Client{Transport: NewTransport(nil)}, Endpoint: endpoint}), nil
+}
+
+// Instance returns the keys of the instance metadata service at an endpoint.
+func Instance(endpoint string) (*Cache, error) {
+	if err := rejectVariables("instance", tokenFileVariable, relativeURIVariable, fullURIVariable); err != nil {
+		return nil, err
+	}
+	return newCache(&credentials.IAM{Client: &http.Client{Transport: NewTransport(nil)},
+		Endpoint: strings.TrimSuffix(endpoint, "/")}), nil
+}
