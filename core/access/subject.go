@@ -1,5 +1,7 @@
 // Package access defines principals and evaluates ACLs, like Kafka's StandardAuthorizer. Start with Subject and
 // Rules.Allows.
+//
+// See design record 85.
 package access
 
 import "strings"

@@ -1,6 +1,8 @@
 // Package evidence defines the data that nodes store and exchange to detect outdated state, such as a restored backup,
 // a disk snapshot or a wiped disk. On the network, this data uses only tagged fields and feature names, which Apache
 // Kafka and earlier releases ignore. Decision 36 explains the design.
+//
+// See design records 36 and 77.
 package evidence
 
 import (

@@ -1,6 +1,8 @@
 // Package mask replaces sensitive values in flight recordings, such as passwords, user names and the data that group
 // members exchange. A replacement has the same length as the original, and equal values get equal replacements. A core
 // that replays the masked events therefore makes the same decisions. Start with Masks and Rule.
+//
+// See design record 27.
 package mask
 
 import (

@@ -1,5 +1,7 @@
 // Package quota enforces client quotas and replication throttles. Start with Table and Meter for clients, and with Pace
 // for replication.
+//
+// See design record 25.
 package quota
 
 // bucket is a token bucket. Usage creates a debt that is repaid at the configured rate, and idle time earns limited

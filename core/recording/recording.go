@@ -8,6 +8,8 @@
 //
 // Each item starts with a tag. The rest is encoded by core/recording/values, or as a repeat of an earlier event. An
 // event is written before its Step runs, so the recording includes an event that crashes the process.
+//
+// See design record 27.
 package recording
 
 import (

@@ -1,5 +1,7 @@
 // Package sharestate is the share coordinator (KIP-932). It stores the delivery state of share partitions in
 // __share_group_state, in Apache Kafka's format, on behalf of partition leaders and group coordinators.
+//
+// See design record 63.
 package sharestate
 
 import (

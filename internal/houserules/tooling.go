@@ -60,7 +60,7 @@ func (t *tooling) read(tree fs.FS, name string) error {
 		return err
 	}
 	dir := path.Dir(name)
-	if within("node", dir) && !slices.Contains(t.nodeDirs, dir) {
+	if strings.HasPrefix(dir, "node/") && !slices.Contains(t.nodeDirs, dir) {
 		t.nodeDirs = append(t.nodeDirs, dir)
 	}
 	tool := within("bench", dir) || within("internal", dir) && !withinAny(productGroups, dir)

@@ -1,5 +1,7 @@
 // Package kerberos implements SASL/GSSAPI (RFC 4752) for brokers and clients, with AES keys and no security layer.
 // Start reading at Acceptor for brokers, and at Initiator for clients.
+//
+// See design record 66.
 package kerberos
 
 import (

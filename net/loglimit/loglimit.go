@@ -1,5 +1,7 @@
 // Package loglimit is a log handler that suppresses repeated records and then logs how many it suppressed. Start
 // reading at Wrap and Rule.
+//
+// See design record 46.
 package loglimit
 
 import (

@@ -1,6 +1,8 @@
 // Package oauth communicates with OAuth identity providers. It verifies their tokens for a listener (start reading at
 // Keys), and obtains tokens for a client (Source and CodeFlow). Errors and log messages never contain a token or a
 // secret.
+//
+// See design record 26.
 package oauth
 
 import (

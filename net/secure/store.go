@@ -1,5 +1,7 @@
 // Package secure implements Kafka's TLS configuration: it loads keystores and truststores, derives principals from
 // certificates, and reloads certificates without interrupting connections. Start reading at Certificates in renew.go.
+//
+// See design record 20.
 package secure
 
 import (

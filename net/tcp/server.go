@@ -8,6 +8,8 @@
 //
 // Loops need Linux. Elsewhere, with the build tag portable, with TLS, and for connections in memory a goroutine
 // reads each connection in the loop's place (see streamSocket).
+//
+// See design record 10.
 package tcp
 
 import (

@@ -1,5 +1,7 @@
 // Package logevents lists every message that a node logs. The table supplies the description field of log records
 // and the content of docs/reference/log-events.md.
+//
+// See design record 46.
 package logevents
 
 import (

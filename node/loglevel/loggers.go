@@ -1,5 +1,7 @@
 // Package loglevel keeps the levels of a node's loggers, filters records by them, and serves them as Kafka's
 // BROKER_LOGGER resource.
+//
+// See design record 67.
 package loglevel
 
 import (

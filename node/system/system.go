@@ -1,5 +1,7 @@
 // Package system wraps the operating system calls of commands and nodes that differ between platforms. File access is
 // in disk/vfs/osfs, and sockets are in net/tcp.
+//
+// See design record 29.
 package system
 
 import (

@@ -1,5 +1,7 @@
 // Package telemetry receives the metrics that clients push (KIP-714). It keeps the latest values for Prometheus and the
 // console, and can forward pushes to an OpenTelemetry collector. It starts no goroutine until it forwards.
+//
+// See design record 67.
 package telemetry
 
 import (

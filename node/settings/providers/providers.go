@@ -1,5 +1,7 @@
 // Package providers implements Kafka's file, directory and environment config providers. They replace references
 // such as ${file:/etc/kafka/secrets.properties:password} in configuration values.
+//
+// See design record 69.
 package providers
 
 import (
