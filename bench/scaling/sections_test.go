@@ -1,14 +1,12 @@
 package scaling
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"odradek/bench/profile"
+	"odradek/internal/testkit/pathcheck"
 )
 
 func TestSharesOf(t *testing.T) {
@@ -38,15 +36,8 @@ func TestSharesOf(t *testing.T) {
 // TestFunctionsExist detects a renamed function, whose section would otherwise silently have no samples.
 func TestFunctionsExist(t *testing.T) {
 	for _, name := range append([]string{attendFunc, stepFunc, syncFunc, writebackFunc, commitFunc}, lockingFuncs...) {
-		parts := regexp.MustCompile(`^odradek/(.*)\.\(\*(\w+)\)\.(\w+)$`).FindStringSubmatch(name)
-		declaration := regexp.MustCompile(`(?m)^func \(\w+ \*` + parts[2] + `\) ` + parts[3] + `\(`)
-		files, _ := filepath.Glob(filepath.Join("../..", parts[1], "*.go"))
-		if !slices.ContainsFunc(files, func(file string) bool {
-			text, _ := os.ReadFile(file)
-			return declaration.Match(text)
-		}) {
-			t.Errorf("the function %s does not exist", name)
-		}
+		dir, function, _ := strings.Cut(strings.TrimPrefix(name, "odradek/"), ".")
+		pathcheck.Functions(t, "the functions of the sections", dir, function)
 	}
 }
 

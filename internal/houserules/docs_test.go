@@ -77,14 +77,19 @@ func readText(t *testing.T, path string) string {
 	return string(text)
 }
 
-// TestLinks checks that every link in the docs leads to an existing file and heading.
-func TestLinks(t *testing.T) {
+// allMarkdown returns the paths of the Markdown files in the root, in docs and in sim.
+func allMarkdown(t *testing.T) []string {
+	t.Helper()
 	all, err := filepath.Glob("../../*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	all = slices.Concat(all, markdownBelow(t, "../../docs"), markdownBelow(t, "../../sim"))
-	for _, page := range all {
+	return slices.Concat(all, markdownBelow(t, "../../docs"), markdownBelow(t, "../../sim"))
+}
+
+// TestLinks checks that every link in the docs leads to an existing file and heading.
+func TestLinks(t *testing.T) {
+	for _, page := range allMarkdown(t) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

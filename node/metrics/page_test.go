@@ -24,6 +24,7 @@ import (
 	"odradek/disk/segment"
 	"odradek/disk/store"
 	"odradek/internal/testkit/golden"
+	"odradek/internal/testkit/pathcheck"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
 	"odradek/node/runtime/objects"
@@ -114,6 +115,9 @@ func submatches(pattern *regexp.Regexp, text string) (out []string) {
 
 // sources returns the code of packages, without tests and with concatenated string literals joined.
 func sources(t *testing.T, dirs ...string) string {
+	for _, dir := range dirs {
+		pathcheck.Paths(t, "the sources of metrics", "node/metrics/"+dir+"/*.go")
+	}
 	return literalConcatenation.ReplaceAllString(strings.Join(readSources(t, dirs...), ""), "")
 }
 

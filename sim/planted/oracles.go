@@ -17,6 +17,10 @@ import (
 var oracleCall = regexp.MustCompile(`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|` +
 	`(?:[Bb]roken|[Ss]tuck|reportViolation)\((?:[a-z.]+, )?)"([\w-]+(?: \w+)?)"`)
 
+// oracleDirs are the directories whose files can call an oracle.
+var oracleDirs = []string{"sim", "sim/cluster", "sim/inject", "sim/drill", "sim/workload", "sim/workload/*",
+	"sim/oracle", "sim/oracle/*"}
+
 // oraclesOf returns the oracles of the simulator, each with a file that has it.
 func oraclesOf(root string) (map[string]string, error) {
 	oracles := map[string]string{"panic": "sim/run.go", "determinism": "sim/cli/sweep.go"}
@@ -24,8 +28,8 @@ func oraclesOf(root string) (map[string]string, error) {
 		oracles[string(a)] = "linearizability"
 	}
 	var paths []string
-	for _, dir := range []string{"", "cluster", "inject", "drill", "workload", "workload/*", "oracle", "oracle/*"} {
-		found, err := filepath.Glob(filepath.Join(root, "sim", dir, "*.go"))
+	for _, dir := range oracleDirs {
+		found, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
 		if err != nil {
 			return nil, err
 		}

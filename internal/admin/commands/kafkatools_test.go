@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"odradek/internal/testkit/pathcheck"
 )
 
 // kafkaToolOptions are the options and subcommands of the tools of Kafka 4.4, without those that all tools have.
@@ -142,6 +144,7 @@ func hasFlag(cmd *cobra.Command, name string) bool {
 
 func TestNoProcedureNeedsAJavaTool(t *testing.T) {
 	for _, pattern := range []string{"get-started/*.md", "operations/*.md", "develop/*.md", "concepts/*.md"} {
+		pathcheck.Paths(t, "the pages with procedures", "docs/"+pattern)
 		pages, _ := fs.Glob(os.DirFS("../../../docs"), pattern)
 		for _, page := range pages {
 			text := readPage(t, page)

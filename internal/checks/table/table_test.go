@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"odradek/internal/testkit/need"
+	"odradek/internal/testkit/pathcheck"
 )
 
 func TestRowsAreWellFormed(t *testing.T) {
@@ -61,6 +62,9 @@ func TestEveryScriptHasARow(t *testing.T) {
 	notChecks := []string{"test", "exhaustive", "differ", "kafka-suite", // other names of commands
 		"bench-producers", "generate", "kafka-jars",
 		"rdkafka-performance", "package", "testkits", "tools.mod", "tools.sum"}
+	for _, name := range notChecks {
+		pathcheck.Paths(t, "notChecks", "scripts/"+name)
+	}
 	scripts, err := os.ReadDir("../../../scripts")
 	if err != nil {
 		t.Fatal(err)
@@ -95,6 +99,7 @@ func TestRowsAreAffectedByTheirInputs(t *testing.T) {
 		"internal/e2e/cmd/beside/ledger.go":      "share-migration",
 		"internal/e2e/cmd/gotests/gotests.go":    "streams-long",
 		"internal/e2e/browser/browser.go":        "clients-long-1",
+		"internal/e2e/compacted_test.go":         "connect",
 		"scripts/kafka-jars":                     "kafka-suite-server",
 		"scripts/client-tools":                   "share-groups-long",
 	} {
