@@ -34,7 +34,6 @@ type voters struct {
 
 	settings func(i int) []contract.KeyValue // replaces the configuration of a node; nil: three combined nodes
 	stepped  func(i int)                     // called after each step of a node, if it is set
-	revision contract.Revision               // of the nodes that start from now on
 }
 
 // NodePair is one direction between two nodes.
@@ -155,7 +154,7 @@ func (v *voters) start(i int) {
 			{Key: "controller.listener.names", Value: "CONTROLLER"}},
 		Dirs: dirs, QuorumState: n.state, Metadata: *n.opened(), Streams: len(n.found),
 		Bootstrap: v.bootstrap != nil, Quorum: n.flags}
-	boot.Snapshots, boot.Revision = n.storedSnapshots(), v.revision
+	boot.Snapshots = n.storedSnapshots()
 	if v.settings != nil {
 		boot.Config, boot.Quorum.Joins = v.settings(i), true
 	}

@@ -51,7 +51,6 @@ func TestIdleFollowerIsProposedWhenUnfenced(t *testing.T) {
 // The periodic check continues even if it finds all partitions already queued for the next AlterPartition request.
 func TestLagCheckContinuesWhileProposalsAreQueued(t *testing.T) {
 	c, rep := oneNode(t)
-	c.Revision = contract.LatestRevision
 	a := *rep.Assigned()
 	a.Replicas = []record.NodeID{c.Self, 2}
 	rep.Assign(a, 0, &partition.Facts{})

@@ -3,6 +3,7 @@ package core
 import (
 	"odradek/core/assignment"
 	"odradek/core/backup"
+	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/follower"
 	"odradek/core/joining"
@@ -19,7 +20,7 @@ import (
 // newParts creates the components of a node, starting with the lowest layer.
 func newParts() *Core {
 	env := &env.Env{}
-	c := &Core{Env: env}
+	c := &Core{Env: env, revision: contract.LatestRevision}
 	c.logdir = logdir.New(env)
 	c.joining = joining.New(env)
 	c.metadata = metadata.New(env, c.logdir, c.joining)

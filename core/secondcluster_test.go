@@ -226,7 +226,7 @@ func TestVoterWithoutHighWatermarkKeepsItsLog(t *testing.T) {
 
 // newStaticCluster starts three voters with empty disks at a time, in milliseconds, and a broker that follows them.
 func newStaticCluster(t *testing.T, at int64) *voters {
-	v := &voters{t: t, rng: prng.FromNumber(1, 3), apart: map[NodePair]bool{}, revision: contract.LatestRevision}
+	v := &voters{t: t, rng: prng.FromNumber(1, 3), apart: map[NodePair]bool{}}
 	v.run(at)
 	for i := range 4 {
 		v.nodes = append(v.nodes, &voterNode{id: i, history: map[stream.DirID][]byte{}, refuse: true})

@@ -131,25 +131,25 @@ type Boot struct {
 	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
 	CompactionBytes  int64 // the share for the key map of log compaction; 0 means no limit
 
+	// Revision is set only in a flight recording, by its writer. A host leaves it zero, and Step ignores it.
 	Revision Revision
 }
 
-// Revision numbers the deliberate changes of the core's observable decisions. A host boots with LatestRevision. A
-// flight recording keeps its own revision, so that its replay decides as the recorded release did.
+// Revision identifies the release that wrote a flight recording, so that a replay can decide as that release did.
+// Package core/internal/former lists the revisions of the releases, and the decisions that have changed since.
 type Revision int
 
-// These are the revisions after 0, which stands for all releases up to f3086921.
+// LatestRevision is the revision of this source tree. It is one above that of the latest release.
+const LatestRevision Revision = 4
+
+// These revisions each stood for several changes between 0.5.0 and 0.6.0.
 const (
-	// RevisionOfLoad extends timeouts during an overload, and creates coordinator topics without delete.retention.ms.
+	// Deprecated: The core does not compare revisions. Pass the revision of a recording to Core.ReplayAs.
 	RevisionOfLoad Revision = 1
-	// RevisionOfDemotion measures waits, demotes brokers, logs ISR changes, and makes a sequence gap retriable after a
-	// leader change.
+	// Deprecated: See RevisionOfLoad.
 	RevisionOfDemotion Revision = 2
-	// RevisionOfVerification keeps corrupt ranges out of all fetches, closes their segments, and lets consumers retry
-	// on another replica. It also offers a corrupt replica to an unclean election, and makes a new active controller
-	// skip producer IDs.
+	// Deprecated: See RevisionOfLoad.
 	RevisionOfVerification Revision = 3
-	LatestRevision                  = RevisionOfVerification
 )
 
 // KeyValue is one configuration entry as it was given.

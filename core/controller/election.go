@@ -6,6 +6,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/demotion"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -27,7 +28,7 @@ type election struct {
 	now      int64
 	stale    *StaleReplicas
 
-	recreatesUncleanly bool // see State
+	former former.Set
 }
 
 // ask is what is to become of a partition. The zero value asks only for a leader where none can lead now.
@@ -51,7 +52,7 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 	}
 	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
 		demoted: s.Sessions.Verdict().Demoted, maintenance: brokersInMaintenance(next),
-		sessions: s.Sessions, now: s.Now, stale: &s.Stale, recreatesUncleanly: s.RecreatesUncleanly,
+		sessions: s.Sessions, now: s.Now, stale: &s.Stale, former: s.Former,
 		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 

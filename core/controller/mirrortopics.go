@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/mirror"
 )
 
@@ -124,7 +125,7 @@ func (s *State) stopMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 func (s *State) promoteMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	r := s.withState(t.mirror, t.Topic, t.state, mirror.Promoting)
 	r.Topic.Partitions = t.partitions()
-	if s.StoresPromotionTime {
+	if !s.Former.Has(former.StoresNoPromotionTime) {
 		r.Topic.PromotedAt = s.Wall
 	}
 	for i, p := range t.Partitions {

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )
@@ -24,7 +25,7 @@ func (s *State) InheritProducerIDs() {
 func (s *State) nextProducerID(img *image.Image) record.ProducerID {
 	next, gap := img.NextProducerID(), s.Sessions.producerIDGap
 	s.Sessions.producerIDGap = 0
-	if s.SeparatesProducerIDs && s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
+	if !s.Former.Has(former.SharesProducerIDsWithSource) && s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
 		next = mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
 	}
 	if next > math.MaxInt64/2 {
@@ -40,7 +41,7 @@ func (s *State) keepsLowestProducer(img *image.Image) bool {
 			return false
 		}
 	}
-	return s.SeparatesProducerIDs
+	return !s.Former.Has(former.SharesProducerIDsWithSource)
 }
 
 // restoredProducerID returns the ID at which a cluster continues after it restores a backup whose next ID is stored.

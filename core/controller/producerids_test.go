@@ -38,7 +38,6 @@ func TestRestoresOfOneBackupGetSeparateProducerIDs(t *testing.T) {
 // An upgrade does not bring back the producers that the earlier release has let expire.
 func TestMirrorRemembersABrokerOfAnEarlierRelease(t *testing.T) {
 	w := newTierCluster(t, withStore)
-	w.s.SeparatesProducerIDs = true
 	register := func(features ...image.FeatureRange) {
 		var records []image.Record
 		for b := range w.img.Brokers() {

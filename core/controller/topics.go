@@ -14,6 +14,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -42,10 +43,10 @@ type State struct {
 	Stale        StaleReplicas // that the decision has found
 	GraceMs      int64         // by which the load of this node extends all sessions
 
-	// These are false only in the replay of a recording from an earlier release.
-	SeparatesProducerIDs, StoresPromotionTime, RecreatesUncleanly bool
-	// LenientGroupACLs is true only in such a replay.
-	LenientGroupACLs bool
+	Former former.Set // empty except in the replay of a recording from an earlier release
+
+	// Deprecated: These fields have no effect. Former has replaced them.
+	SeparatesProducerIDs, StoresPromotionTime, RecreatesUncleanly, LenientGroupACLs bool
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/prng"
 	"odradek/core/query"
 	"odradek/core/record"
@@ -25,7 +26,10 @@ type Env struct {
 	Random      prng.Source
 
 	ValidatesSchemas bool // see contract.Boot
-	Revision         contract.Revision
+	// Former is empty except in the replay of a recording from an earlier release.
+	Former former.Set
+	// Deprecated: Revision has no effect. Former has replaced it.
+	Revision contract.Revision
 	// LostMetadata is set if this broker has discarded its metadata, or has proof that the cluster's metadata is older
 	// than its logs.
 	LostMetadata bool

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 )
@@ -42,28 +43,25 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 		isr, elr, lastKnown []record.NodeID
 		dir, want           record.UUID
 		intact              bool
-		revision            contract.Revision
+		former              former.Set
 	}{
 		{leader: c.Self, isr: []record.NodeID{c.Self}, dir: actualDir, want: actualDir},
 		{leader: c.Self, isr: []record.NodeID{c.Self}, elr: []record.NodeID{other}, dir: actualDir,
 			want: image.DirLost},
 		{leader: record.NoNode, elr: []record.NodeID{other}, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost,
-			want: image.DirLost},
+			want: image.DirLost, former: former.Of(0)},
 		{leader: record.NoNode, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost, want: actualDir},
-		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
-		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: actualDir,
-			revision: contract.RevisionOfVerification},
-		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: actualDir,
-			revision: contract.RevisionOfVerification},
-		{leader: record.NoNode, elr: []record.NodeID{other, c.Self}, dir: actualDir, want: image.DirLost,
-			revision: contract.RevisionOfVerification},
-		{leader: other, isr: []record.NodeID{other}, dir: actualDir, want: image.DirLost,
-			revision: contract.RevisionOfVerification},
+		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost,
+			former: former.Of(0)},
+		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: actualDir},
+		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: actualDir},
+		{leader: record.NoNode, elr: []record.NodeID{other, c.Self}, dir: actualDir, want: image.DirLost},
+		{leader: other, isr: []record.NodeID{other}, dir: actualDir, want: image.DirLost},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost},
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: actualDir, intact: true},
 	} {
 		c, rep, _ = copier(t)
-		c.Revision = x.revision
+		c.Former = x.former
 		p := c.replica.CommittedPartition(rep)
 		p.Replicas = []record.NodeID{c.Self, other}
 		p.Leader, p.Isr, p.Elr, p.LastKnownElr, p.Directories = x.leader, x.isr, x.elr, x.lastKnown,
@@ -119,9 +117,12 @@ func TestRepeatedReadFailuresMarkCorruption(t *testing.T) {
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 3)
-	if len(rep.Lost) != 1 || rep.Lost[0].From != 3 || !rep.IsLost(3) || rep.IsLost(4) || rep.Point != 3 {
-		t.Errorf("the lost ranges are %v, the recovery point %d", rep.Lost, rep.Point)
+	if len(rep.Lost) != 1 || rep.Lost[0].From != 3 || !rep.IsLost(3) || rep.IsLost(4) {
+		t.Errorf("the lost ranges are %v", rep.Lost)
 	}
+	c.expectDiskOps(t, contract.DiskRoll, contract.DiskCheckpoint)
+	c.replica.OnCheckpointed(rep.ID, rep.Generation, rep.Ends.Log)
+	c.expectStoredPoint(t, 3)
 	if _, differs := c.follower.directoryToReport(rep.ID); !differs {
 		t.Error("the corruption is not reported to the controller")
 	}

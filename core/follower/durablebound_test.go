@@ -14,7 +14,6 @@ import (
 func checkpointedLog(t *testing.T) (*node, *replica.Replica) {
 	t.Helper()
 	c, rep, _ := copier(t)
-	c.Revision = contract.LatestRevision
 	rep.Point = rep.Ends.Log
 	return c, rep
 }

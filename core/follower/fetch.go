@@ -7,6 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/fetcher"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -36,7 +37,7 @@ func (f *Follower) fetch(from *fetcher.Fetcher) {
 		return
 	}
 	by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication,
-		Limits: f.Config.Limits, OrdersByLag: f.Revision < contract.RevisionOfDemotion}
+		Limits: f.Config.Limits, OrdersByLag: f.Former.Has(former.OrdersCatchUpByLag)}
 	then := env.Continuation{Kind: env.CallFetch, Whose: from}
 	if !from.CatchingUp {
 		req := f.replica.Fetchers.Fetch(from, &by, f.replica.Position)

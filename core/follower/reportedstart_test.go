@@ -3,14 +3,12 @@ package follower
 import (
 	"testing"
 
-	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
 )
 
 func TestFollowerReportsOnlyAStoredLogStart(t *testing.T) {
 	c, rep, _ := copier(t)
-	c.Revision = contract.LatestRevision
 	c.follower.followStart(rep, 1)
 	c.replica.StoreSlice(env.WorkPerStep)
 	c.follower.followStart(rep, 2) // while the first checkpoint is being written

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -27,7 +28,7 @@ func (f *Follower) trackProtection(rep *replica.Replica, committed record.Offset
 }
 
 func (f *Follower) checksTombstones(rep *replica.Replica) bool {
-	return rep.Compaction.On && !rep.Pointer.Tiered && f.Revision >= contract.RevisionOfDemotion
+	return rep.Compaction.On && !rep.Pointer.Tiered && !f.Former.Has(former.IgnoresMissedTombstones)
 }
 
 // mayMissTombstones reports whether the leader may have removed a tombstone between the end of the log and the end of

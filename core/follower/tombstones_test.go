@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/internal/former"
 	"odradek/core/partition"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -22,7 +23,7 @@ const leaderCommitted = 100
 func newReturningReplica(t *testing.T) *returningReplica {
 	c, rep, _ := copier(t)
 	r := &returningReplica{c, t, rep}
-	c.Revision, c.Now.Wall = contract.LatestRevision, 1001
+	c.Now.Wall = 1001
 	rep.Compaction.On, rep.Compaction.TombstonesMs = true, 1000
 	r.follow(2)
 	c.deliverRecord(t, rep, leaderCommitted)
@@ -64,7 +65,7 @@ func TestReplicaThatMayHaveMissedTombstonesIsCopiedAgain(t *testing.T) {
 		"not compacted":                 {func(r *returningReplica) { r.rep.Compaction.On = false }, false},
 		"caught up with this leader":    {(*returningReplica).catchUp, false},
 		"caught up with another leader": {func(r *returningReplica) { r.catchUp(); r.follow(3) }, true},
-		"recording of a release":        {func(r *returningReplica) { r.Revision = contract.RevisionOfLoad }, false},
+		"recording of a release":        {func(r *returningReplica) { r.Former = former.Of(0) }, false},
 	} {
 		for _, form := range []string{"offset gap", "empty batch"} {
 			r := newReturningReplica(t)

@@ -10,7 +10,6 @@ import (
 
 func TestConsumerRetriesCorruptOffsetsOnAnotherReplica(t *testing.T) {
 	n, rep := newNode(t)
-	n.Revision = contract.LatestRevision
 	rep.Lost = []contract.OffsetRange{{From: 0, To: 1}}
 	for _, x := range []struct {
 		isr  []record.NodeID
@@ -25,7 +24,6 @@ func TestConsumerRetriesCorruptOffsetsOnAnotherReplica(t *testing.T) {
 
 func TestFetchOfRecentBatchesEndsBeforeACorruptOne(t *testing.T) {
 	n, rep := newNode(t)
-	n.Revision = contract.LatestRevision
 	n.assign(rep, n.Self, n.Self)
 	const size = 100
 	first := rep.Ends.Log

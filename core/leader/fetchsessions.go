@@ -5,6 +5,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/fetch"
+	"odradek/core/internal/former"
 	"odradek/core/limit"
 )
 
@@ -92,7 +93,7 @@ func (l *Leader) finishFetch(a *fetching, response *api.FetchResponse) {
 func (l *Leader) makeSession(req *api.FetchRequest, response *api.FetchResponse) {
 	now := l.NowMs()
 	sessions := &l.replica.Audience(req).Sessions
-	if l.Revision >= contract.RevisionOfDemotion {
+	if !l.Former.Has(former.LimitsFetchSessionsOnlyByCount) {
 		for s := sessions.Reclaim(len(req.Partitions), now); s != nil; s = sessions.Reclaim(len(req.Partitions), now) {
 			l.endSession(req, s)
 		}

@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/lifecycle"
 	"odradek/core/partition"
 	"odradek/core/record"
@@ -158,7 +159,7 @@ func (l *Leader) CheckLaggingFollowers() {
 		l.MaybeAlterISR(l.replica.Replicas[id])
 	}
 	// A partition that was already waiting behind an AlterPartition request has not scheduled the next check.
-	if len(l.alterPartition.pending) > 0 && l.Revision >= contract.RevisionOfDemotion {
+	if len(l.alterPartition.pending) > 0 && !l.Former.Has(former.DropsLagCheckWhileProposalsWait) {
 		l.scheduleLagCheck()
 	}
 }

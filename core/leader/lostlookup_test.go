@@ -43,7 +43,6 @@ func TestLookupByTimeFailsAfterALostRange(t *testing.T) {
 		"intact record is earlier":  {1, record.NoOffset, errcode.None},
 	} {
 		n, rep := newNode(t)
-		n.Revision = contract.RevisionOfVerification
 		rep.Lost = []contract.OffsetRange{{From: c.lostEnd - 1, To: c.lostEnd}}
 		n.lookUpTime(rep)
 		n.leader.OnLocated(n.Effects.Jobs[0].ID,

@@ -9,6 +9,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -67,7 +68,7 @@ func (l *Leader) describeLog(rep *replica.Replica, state *mirror.Topic) mirror.L
 	log := mirror.Log{Partition: rep.ID.Partition, LeaderEpoch: m.Epoch, Start: rep.LogStart(),
 		Stable: rep.LastStable(), HighWatermark: rep.ReadEnd(), End: rep.Ends.Log, Fixed: rep.Cleaned,
 		Transactions: int32(open), Checked: m.CheckedIn == state.Generation, SourceEpoch: m.SourceEpoch}
-	if state.ReadOnly() && l.Revision >= contract.RevisionOfDemotion {
+	if state.ReadOnly() && !l.Former.Has(former.SharesProducerIDsWithSource) {
 		log.SeparateIDs = !l.mayCollide(rep, state, mirror.FirstPrivateID(l.Committed.NextProducerID(), 0))
 	}
 	if rep.Pointer.InUse() {

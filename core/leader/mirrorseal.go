@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -43,7 +43,7 @@ func (l *Leader) Seal(rep *replica.Replica) {
 	if t == nil || !rep.Leading() || rep.Extending || rep.Mirroring().IsSealed() {
 		return
 	}
-	p, alwaysMarks := t.Partition(rep.ID.Partition), l.Revision < contract.RevisionOfDemotion
+	p, alwaysMarks := t.Partition(rep.ID.Partition), l.Former.Has(former.MarksEveryPromotedPartition)
 	needsSeal := t.State == mirror.Promoting
 	if p.Seal != (mirror.Seal{}) {
 		last := rep.Epochs.At(rep.Ends.Log - 1)
@@ -70,7 +70,7 @@ func isTransactional(e producer.Entry) bool {
 // client that chooses its own ID.
 func (l *Leader) forgetSourceProducer(rep *replica.Replica, id record.ProducerID) {
 	p := l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition)
-	if p.Seal == (mirror.Seal{}) || l.Revision < contract.RevisionOfDemotion {
+	if p.Seal == (mirror.Seal{}) || l.Former.Has(former.MarksEveryPromotedPartition) {
 		return
 	}
 	l.replica.ForgetBatches(rep, id, rep.CopiedEnd(p))

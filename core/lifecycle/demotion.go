@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/demotion"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 )
 
 // This file has the broker's part in demotions: it reports its waits, and follows the verdict (design record 94).
@@ -29,7 +30,7 @@ type measuring struct {
 
 // StartMeasuring schedules the next call of Measure.
 func (l *Lifecycle) StartMeasuring() {
-	if l.Revision < contract.RevisionOfDemotion {
+	if l.Former.Has(former.MeasuresNoWaits) {
 		return
 	}
 	ms := int64(measureSoloMs)
@@ -115,7 +116,7 @@ func (l *Lifecycle) TakeVerdictChanged() bool {
 
 // UpdateStatus replaces the Status, and begins or ends a withdrawal.
 func (l *Lifecycle) UpdateStatus() {
-	if l.Revision < contract.RevisionOfDemotion {
+	if l.Former.Has(former.MeasuresNoWaits) {
 		return
 	}
 	s := &demotion.Status{Report: *l.Report(), Thresholds: demotion.ThresholdsOf(l.NodeConfig()), Demoted: l.Demoted(),

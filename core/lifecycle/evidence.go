@@ -9,6 +9,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/evidence"
+	"odradek/core/internal/former"
 	"odradek/core/mirror"
 )
 
@@ -26,7 +27,7 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
 	}
-	if l.Config.Mirror.Dir != "" && l.Revision >= contract.RevisionOfDemotion {
+	if l.Config.Mirror.Dir != "" && !l.Former.Has(former.SharesProducerIDsWithSource) {
 		req.Features = append(req.Features,
 			kmsg.BrokerRegistrationRequestFeature{Name: mirror.LowestProducerFeature, MaxSupportedVersion: 1})
 	}

@@ -166,10 +166,7 @@ func (l *Lifecycle) Observed() *controller.State {
 	return &controller.State{Self: l.Self, Incarnation: l.Incarnation, ClusterID: l.ClusterID, Config: l.NodeConfig(),
 		NewID: l.NewUUID, Random: &l.Random,
 		Now: int64(l.Now.Mono), Next: l.metadata.Quorum.Ends.Log, KRaftVersion: l.metadata.Quorum.KRaftVersion(),
-		Quorum: l.metadata.Quorum, SeparatesProducerIDs: l.Revision >= contract.RevisionOfDemotion,
-		LenientGroupACLs:    l.Revision < contract.RevisionOfDemotion,
-		RecreatesUncleanly:  l.Revision >= contract.RevisionOfDemotion,
-		StoresPromotionTime: l.Revision >= contract.RevisionOfDemotion}
+		Quorum: l.metadata.Quorum, Former: l.Former}
 }
 
 // Refusal returns a response with the given error in every part.

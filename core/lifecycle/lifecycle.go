@@ -14,6 +14,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/evidence"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/joining"
 	"odradek/core/logdir"
 	"odradek/core/metadata"
@@ -113,7 +114,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	controller.ReportGrace(&req.UnknownTags, l.GraceMs())
-	if l.Revision >= contract.RevisionOfDemotion {
+	if !l.Former.Has(former.MeasuresNoWaits) {
 		l.Report().AddTo(&req.UnknownTags)
 	}
 	l.reports.AddTo(req)

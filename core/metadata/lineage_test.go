@@ -3,9 +3,9 @@ package metadata
 import (
 	"testing"
 
-	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -14,7 +14,7 @@ func TestLineageExcludesAnotherHistory(t *testing.T) {
 	add := func(offset record.Offset, epoch record.Epoch, at record.UnixMillis) {
 		var b record.Batch
 		b.BaseOffset, b.LeaderEpoch, b.BaseTimestamp, b.MaxTimestamp = offset, epoch, at, at
-		times.add(&b, contract.LatestRevision)
+		times.add(&b, former.Set{})
 	}
 	add(10, 1, 200)
 	add(11, 1, 190) // the leader's clock was set back
@@ -59,14 +59,14 @@ func TestOriginIsUnknownWithoutTheFirstBatch(t *testing.T) {
 
 // All replicas of a log must agree on its origin, however much of the log they have.
 func TestOriginIsTheTimestampOfTheFirstBatch(t *testing.T) {
-	for revision, want := range map[contract.Revision]record.UnixMillis{contract.LatestRevision: 200, 0: 0} {
+	for behaviors, want := range map[former.Set]record.UnixMillis{{}: 200, former.Of(0): 0} {
 		var l lineage
 		for offset, at := range []record.UnixMillis{200, 150, 300} { // the leader's clock was set back
 			b := record.Batch{BaseOffset: record.Offset(offset), LeaderEpoch: 1, BaseTimestamp: at, MaxTimestamp: at}
-			l.add(&b, revision)
+			l.add(&b, behaviors)
 		}
 		if fromSnapshot := lineage(*l.upTo(2)); l.origin() != want || fromSnapshot.origin() != want {
-			t.Errorf("revision %d: origin %d, from a snapshot %d, want %d", revision, l.origin(),
+			t.Errorf("%+v: origin %d, from a snapshot %d, want %d", behaviors, l.origin(),
 				fromSnapshot.origin(), want)
 		}
 	}

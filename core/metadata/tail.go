@@ -327,7 +327,7 @@ func (l *Log) storeMetadata(b *record.Batch, rolled bool) {
 	if rolled {
 		l.Disk(contract.DiskOp{Kind: contract.DiskRoll, Stream: stream.Metadata, Base: b.BaseOffset})
 	}
-	l.stale.lineage.add(b, l.Revision)
+	l.stale.lineage.add(b, l.Former)
 	l.logdir.Dirs[contract.MetadataDir].Spend(int64(b.Size))
 	l.logdir.BeginWait(contract.MetadataDir, stream.Metadata, b.NextOffset(), demotion.Synced)
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: stream.Metadata,

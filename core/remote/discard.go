@@ -3,6 +3,7 @@ package remote
 import (
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -87,9 +88,8 @@ func (h *Host) checkBeforeDiscard(p *partitionState) bool {
 
 func (h *Host) discardJob(p *partitionState, r contract.OffsetRange, uploads bool) *contract.TierJob {
 	rep := p.rep
-	// Every job reads the content. ReadsContent is false only in the replay of an earlier release.
 	d := &contract.Discard{Decided: min(rep.ReadEnd(), h.replica.Decided(rep)), LogEnd: rep.Ends.Log,
-		ReadsContent: h.Revision >= contract.RevisionOfDemotion || !p.isNeeded()}
+		ReadsContent: !h.Former.Has(former.VerifiesOnlyFooters) || !p.isNeeded()}
 	if rep.Ends.Log <= min(rep.Pointer.End, rep.Written) && len(rep.Lost) == 0 { // the disk has every marker
 		d.Closed = rep.Written
 		if open, first := rep.OpenTransactions(); open > 0 {

@@ -3,8 +3,8 @@ package remote
 import (
 	"slices"
 
-	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -27,7 +27,7 @@ const (
 // MustCheck reports whether a log with the given offsets has records that other replicas leave to the store.
 func (h *Host) MustCheck(id stream.ID, start, end record.Offset) bool {
 	pointer := h.Committed.TierPointer(id.Topic, id.Partition)
-	return h.Revision >= contract.RevisionOfDemotion && pointer.Tiered &&
+	return !h.Former.Has(former.RemovesTieredReplicaUnchecked) && pointer.Tiered &&
 		max(start, pointer.LogStart) < min(end, pointer.End)
 }
 

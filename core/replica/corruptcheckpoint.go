@@ -2,8 +2,8 @@ package replica
 
 import (
 	"odradek/core/checkpoint"
-	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -14,7 +14,10 @@ import (
 
 // hasUncheckpointedCorruption reports whether the next recovery could skip or truncate a known corrupt range.
 func (l *Logs) hasUncheckpointedCorruption(rep *Replica) bool {
-	return len(rep.Lost) > 0 && l.Revision >= contract.RevisionOfVerification && rep.isOnline() && !rep.Cutting() &&
+	if l.Former.Has(former.LowersRecoveryPointBeforeRoll) {
+		return false
+	}
+	return len(rep.Lost) > 0 && rep.isOnline() && !rep.Cutting() &&
 		(rep.limitToIntact(rep.Point) < rep.Point || rep.activeBase() < rep.lostEnd())
 }
 

@@ -7,6 +7,7 @@ import (
 	"odradek/core/checkpoint"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/repair"
 )
@@ -61,7 +62,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	})
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
-	if l.Revision >= contract.RevisionOfVerification {
+	if !l.Former.Has(former.LowersRecoveryPointBeforeRoll) {
 		l.checkpointCorruption(rep)
 	} else if sound := rep.limitToIntact(rep.Point); sound < rep.Point { // so that the next recovery also finds it
 		rep.Point = sound

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/checkpoint"
-	"odradek/core/contract"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -29,7 +29,7 @@ func (r *Replica) reportedStart() record.Offset {
 func (l *Logs) StoreFollowerStart(rep *Replica, before, start record.Offset) {
 	l.CheckpointLogStart(rep.ID, start)
 	files := l.WantLogStart(rep)
-	if rep.unstoredStart == nil && l.Revision >= contract.RevisionOfDemotion {
+	if rep.unstoredStart == nil && !l.Former.Has(former.ReportsUnstoredLogStart) {
 		rep.unstoredStart = &unstoredStart{stored: before, next: start, files: files}
 		l.unstoredStarts = append(l.unstoredStarts, rep.ID)
 	}

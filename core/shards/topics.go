@@ -4,9 +4,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
-	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/internal/former"
 	"odradek/core/lifecycle"
 )
 
@@ -19,7 +19,7 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	t.NumPartitions = size.Partitions
 	t.ReplicationFactor = h.coordinatorReplicas(size.Replicas, size.ReplicasAreDefaults)
 	configs := config.Coordinators[kind].TopicConfigs(h.Config, t.ReplicationFactor)
-	if h.Revision < contract.RevisionOfLoad && kind != config.ShareCoordinator {
+	if h.Former.Has(former.SetsCoordinatorDeleteRetention) && kind != config.ShareCoordinator {
 		configs = append(configs, [2]string{"delete.retention.ms", "604800000"})
 	}
 	for i := range configs {

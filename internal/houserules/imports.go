@@ -38,8 +38,8 @@ var coreBasePackages = []string{
 	"core/errcode", "core/fault", "core/record", "core/stream", "core/api", "core/coder", "core/streams",
 	"core/group/records", "core/limit", "core/tier", "core/mirror", "core/icebergmsg",
 	"core/group/progress", "core/prng", "core/mask", "core/timer", "core/image", "core/config", "core/access",
-	"core/security", "core/quota", "core/producer", "core/evidence", "core/contract", "core/coordinator",
-	"core/tier/tiermsg", "core/request", "core/demotion",
+	"core/security", "core/quota", "core/producer", "core/evidence", "core/contract", "core/internal/former",
+	"core/coordinator", "core/tier/tiermsg", "core/request", "core/demotion",
 }
 
 // coreComponents are the components of a node, from the lowest layer to the highest. Each owns its state, and may

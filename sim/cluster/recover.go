@@ -31,7 +31,7 @@ func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
 // recoverDirs returns Boot and then, in drawn order, Opened for each stream.
 func (n *Node) recoverDirs() ([]contract.Event, error) {
 	p := n.P
-	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID(), Revision: contract.LatestRevision}
+	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
 	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
 	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)

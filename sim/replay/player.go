@@ -121,6 +121,9 @@ func (p *Player) run() *Stop {
 	p.Effects.Explain = p.Explain
 	var stop *Stop
 	if f := fault.Catch(func() {
+		if s.Event.Kind == contract.EvBoot {
+			p.Core.ReplayAs(s.Event.Boot.Revision)
+		}
 		if p.Tolerant {
 			stop = p.runTolerantly()
 			return
