@@ -169,6 +169,29 @@ func TestRulesCanBeBroken(t *testing.T) {
 	}
 }
 
+func TestPlainSwitchIsExemptFromTheLengthLimit(t *testing.T) {
+	calls := func(n int) string { return strings.Repeat("f(v)\n", n) }
+	plainCases := strings.Repeat("case nil:\n"+calls(maxPlainCase-1), maxFunction)
+	plain := "switch v {\n" + plainCases + "}\n"
+	exports := standardExports(t)
+	for name, c := range map[string]struct {
+		body    string
+		tooLong bool
+	}{
+		"plain switch":               {plain, false},
+		"plain type switch":          {"switch v.(type) {\n" + plainCases + "}\n", false},
+		"plain switch in a loop":     {"for {\n" + plain + "}\n", false},
+		"one long case":              {"switch v {\n" + plainCases + "default:\n" + calls(maxPlainCase) + "}\n", true},
+		"other lines at the limit":   {plain + calls(maxFunction-3), false},
+		"other lines over the limit": {plain + calls(maxFunction-2), true},
+	} {
+		found := checkSource(t, "node", "package x; func f(v any) {\n"+c.body+"}", exports)
+		if tooLong := len(found) > 0; tooLong != c.tooLong {
+			t.Errorf("%s: found %v, want a finding: %t", name, found, c.tooLong)
+		}
+	}
+}
+
 func checkSource(t *testing.T, folder, source string, exports map[string]string) []Finding {
 	p := &Package{Folder: folder, Files: token.NewFileSet(), Sources: map[string]string{"x.go": source}}
 	f, err := parser.ParseFile(p.Files, "x.go", source, parser.ParseComments)
