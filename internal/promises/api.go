@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -66,7 +67,7 @@ func apiRulesOf(ctx context.Context, r *run) (rules apiRules, err error) {
 		return rules, err
 	}
 	list, err := output(ctx, r.released.dir, "go", "list", "-buildvcs=false", "-f",
-		`{{if ne .Name "main"}}{{.ImportPath}}{{end}}`, "./...")
+		`{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
 	for path := range strings.FieldsSeq(list) {
 		rules.importable = append(rules.importable, strings.TrimPrefix(path, "odradek/"))
 	}
@@ -87,11 +88,35 @@ func checkPackages(ctx context.Context, r *run) error {
 	if _, err := output(ctx, r.released.dir, tool, "-m", "-w", old, "odradek"); err != nil {
 		return err
 	}
-	changes, err := output(ctx, r.today.dir, tool, "-m", "-incompatible", old, "odradek")
-	for line := range strings.Lines(changes) {
-		if change, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok && rules.forbids(change) {
+	report, err := output(ctx, r.today.dir, tool, "-m", "-incompatible", old, "odradek")
+	if err != nil {
+		return err
+	}
+	var changes []string
+	for line := range strings.Lines(report) {
+		if change, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok {
+			changes = append(changes, change)
+		}
+	}
+	changes, err = allowForMoves(ctx, r, rules, changes)
+	for _, change := range changes {
+		if rules.forbids(change) {
 			r.broken("packages", "%s", change)
 		}
 	}
 	return err
+}
+
+// allowForMoves applies movedAPI to each importable package that is not public. The types of a public package must not
+// move, because only apidiff checks that they stay comparable and that their interfaces gain no methods.
+func allowForMoves(ctx context.Context, r *run, rules apiRules, changes []string) ([]string, error) {
+	released, errReleased := importerOf(ctx, r.released)
+	today, errToday := importerOf(ctx, r.today)
+	err := errors.Join(errReleased, errToday)
+	for _, pkg := range rules.importable {
+		if err == nil && !isInternal(pkg) && !slices.Contains(rules.public, pkg) {
+			changes, err = movedAPI{released, today}.compare(pkg, changes)
+		}
+	}
+	return changes, err
 }
