@@ -8,26 +8,52 @@ import (
 	"strings"
 )
 
-// allowedImports lists, for each top-level directory, what its packages may import from the others. "" is package main.
+// allowedImports lists, for each layer, what its packages may import from the others. A layer is a top-level directory
+// or a directory of internal, and "" is package main. No layer of the product lists internal/testkit.
 var allowedImports = map[string][]string{
 	"core":            nil,
 	"linearizability": nil,
 	"disk":            {"core"},
 	"net":             {"core", "disk/vfs"},
 	"node":            {"core", "disk", "net"},
-	"clientlib":       {"core", "disk", "net", "node", "internal/admin", "internal/services"},
-	"docs":            {"core", "clientlib", "internal/testkit/testcluster"},
-	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/services/mirroring", "internal/base/iceberg",
-		"internal/services/healing", "internal/services/iceberg", "internal/services/registry",
-		"internal/admin"},
-	"bench": {"core", "disk", "net", "node", "clientlib", "sim", "internal/testkit/testcluster",
-		"internal/admin", "internal/services"},
-	"internal": {"core", "disk", "net", "node", "clientlib", "docs", "sim", "linearizability"},
-	"":         {"node/cli", "sim/scenario", "internal/admin/commands"},
+	"clientlib":       {"core", "disk", "net", "node"},
+	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/base/iceberg", "internal/services",
+		"internal/admin/cli"},
+	"": {"node/cli", "sim/scenario", "internal/admin/commands"},
+
+	"internal/base":     {"core", "net/wire", "clientlib/proto"},
+	"internal/services": {"core", "disk", "net", "node", "clientlib", "internal/base"},
+	"internal/admin":    {"core", "disk", "net", "node", "clientlib", "docs", "internal/services", "internal/base"},
+	"internal/testkit":  {"core", "disk", "net", "node", "clientlib"},
+
+	"docs":                {"core", "clientlib"},
+	"bench":               {"core", "disk", "net", "node", "clientlib", "sim", "internal/testkit/testcluster"},
+	"internal/checks":     {"clientlib", "internal/testkit"},
+	"internal/houserules": nil,
+	"internal/limits":     nil,
+	"internal/packages":   {"node"},
+	"internal/promises":   {"core", "node", "clientlib", "internal/testkit"},
 }
 
+// extraImports lists what a directory and its subdirectories may import in addition to the imports of their layer.
+var extraImports = map[string][]string{
+	"clientlib/health":        {"internal/services/mirroring"},
+	"clientlib/lag":           {"internal/admin/queues"},
+	"clientlib/odradektest":   {"internal/services/registry"},
+	"internal/admin/commands": {"sim", "linearizability"},
+
+	formatTests:  {"internal/testkit"},
+	exampleTests: {"internal/testkit"},
+}
+
+// These test libraries are outside internal/testkit, next to the only packages that use them.
+const (
+	formatTests  = "clientlib/schema/internal/formattest"
+	exampleTests = "docs/examples/internal/exampletest"
+)
+
 // utilities may be imported by every package that is not pure.
-var utilities = []string{"internal/base", "internal/testkit/allocs", "node/freeport"}
+var utilities = []string{"internal/base", "node/freeport"}
 
 // testUtilities may be imported by every test.
 var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "net/codec"}
@@ -71,9 +97,28 @@ func indexWithin(dirs []string, pkg string) int {
 
 func withinAny(dirs []string, pkg string) bool { return indexWithin(dirs, pkg) >= 0 }
 
-func topLevel(pkg string) string {
-	top, _, _ := strings.Cut(pkg, "/")
-	return top
+// layerOf returns the key of a package in allowedImports.
+func layerOf(pkg string) string {
+	top, rest, _ := strings.Cut(pkg, "/")
+	if top != "internal" {
+		return top
+	}
+	group, _, _ := strings.Cut(rest, "/")
+	return top + "/" + group
+}
+
+// layersAllow reports whether allowedImports, extraImports or the role of a forwarder permit an import.
+func layersAllow(pkg, path string) bool {
+	layer := layerOf(pkg)
+	if layerOf(path) == layer || withinAny(allowedImports[layer], path) || forwarders[pkg] == path {
+		return true
+	}
+	for dir, extra := range extraImports {
+		if within(dir, pkg) && withinAny(extra, path) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *checker) imports(f *ast.File) {
@@ -91,14 +136,16 @@ func (c *checker) imports(f *ast.File) {
 
 // whyNotImport returns the rule that an import of one of the module's packages breaks, or "".
 func (c *checker) whyNotImport(path string) string {
-	top := topLevel(c.pkg)
+	top := layerOf(c.pkg)
 	switch {
 	case c.test && withinAny(testUtilities, path), c.pure == nil && withinAny(utilities, path):
 		return ""
 	case c.test && c.pkg == "core/group" && path == "core/sharestate":
 		return "" // the tests of share groups use the real share coordinator
-	case topLevel(path) != top && !withinAny(allowedImports[top], path):
-		return "imports between top-level directories point downward"
+	case !c.test && (path == formatTests || path == exampleTests):
+		return "only tests import a test library"
+	case !layersAllow(c.pkg, path):
+		return "imports between layers point downward"
 	case path == "core" && c.pkg != "core" && !slices.Contains(coreDrivers, c.pkg):
 		return "only its carriers do, others import core/contract"
 	case c.pure != nil && !c.test && pureGroupOf(path) == nil && !withinAny(deterministic, path):

@@ -33,7 +33,8 @@ var purePackages = []pureGroup{
 	// Needs sync/atomic, because views share digests that are computed on first use.
 	{"internal/services/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan internal/admin/apply/plan", "context maps"},
-	{"internal/admin/operator/planner internal/admin/diagnosis internal/services/healing internal/base/input/shell", ""},
+	{"internal/admin/operator/planner internal/admin/diagnosis", ""},
+	{"internal/services/healing internal/base/input/shell", ""},
 	{"internal/services/mirroring", "maps"},
 	{"internal/services/iceberg/writer internal/services/iceberg/kafkalog", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
@@ -50,8 +51,8 @@ var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filec
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability",
-	"internal/base/iceberg/columns", "internal/services/iceberg/rows", "internal/services/iceberg/table", "internal/services/iceberg/datafile",
-	"internal/base/iceberg/values"}
+	"internal/base/iceberg/columns", "internal/base/iceberg/values", "internal/services/iceberg/rows",
+	"internal/services/iceberg/table", "internal/services/iceberg/datafile"}
 
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {

@@ -21,12 +21,12 @@ var readers = []string{"os.Open", "os.OpenFile", "os.ReadFile", "os.OpenRoot", "
 	"io/ioutil.ReadFile", "crypto/tls.LoadX509KeyPair", "fmt.Scan", "fmt.Scanf", "fmt.Scanln"}
 
 // developerTools are not part of the odradek and bench commands.
-var developerTools = []string{"internal/base", "internal/checks", "internal/e2e", "internal/houserules",
-	"internal/limits", "internal/packages", "internal/promises", "internal/testkit",
-	"internal/admin/kubernetes", "internal/services/healing", "internal/services/iceberg", "internal/services/mirroring",
-	"sim/planted", "sim/releases", "bench/jetstream", "docs/examples"}
+var developerTools = []string{"internal/checks", "internal/e2e", "internal/houserules", "internal/limits",
+	"internal/packages", "internal/promises", "internal/testkit", "sim/planted", "sim/releases", "bench/jetstream",
+	"docs/examples"}
 
-// TestTextIsReadThroughTextfile fails for a read that bypasses internal/base/input/textfile and is not a listed exception.
+// TestTextIsReadThroughTextfile fails for a read that bypasses internal/base/input/textfile and is not a listed
+// exception.
 func TestTextIsReadThroughTextfile(t *testing.T) {
 	found := map[string]int{}
 	tree := os.DirFS("../..")

@@ -26,15 +26,11 @@ type tooling struct {
 // does not import.
 func CheckTooling(tree fs.FS) ([]Finding, error) {
 	t := &tooling{imported: map[string]bool{}}
-	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+	err := walkFiles(tree, func(name string) error {
 		switch {
-		case err != nil:
-			return err
-		case d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata"):
-			return fs.SkipDir
-		case d.Name() == "go.mod" && within("node", name):
+		case path.Base(name) == "go.mod" && within("node", name):
 			t.found = append(t.found, Finding{name, "tooling", "node must not contain a module; use " + e2eModule})
-		case !d.IsDir() && strings.HasSuffix(name, ".go"):
+		case strings.HasSuffix(name, ".go"):
 			return t.read(tree, name)
 		}
 		return nil
@@ -48,6 +44,21 @@ func CheckTooling(tree fs.FS) ([]Finding, error) {
 		}
 	}
 	return t.found, nil
+}
+
+// walkFiles visits every file of a tree, except in hidden directories and in testdata.
+func walkFiles(tree fs.FS, visit func(name string) error) error {
+	return fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case !d.IsDir():
+			return visit(name)
+		case name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata"):
+			return fs.SkipDir
+		}
+		return nil
+	})
 }
 
 func (t *tooling) read(tree fs.FS, name string) error {
