@@ -50,7 +50,8 @@ func (c coverage) runs(m *mutant) bool {
 }
 
 // mutatedPackages are patterns for the go command.
-const mutatedPackages = "./core/...,./disk/segment/...,./disk/object/...,./internal/services/mirroring,./internal/services/healing"
+const mutatedPackages = "./core/...,./disk/segment/...,./disk/object/...," +
+	"./internal/services/mirroring,./internal/services/healing"
 
 // testCoverage runs the unit tests on the unmodified tree. Without --tests, it returns nil.
 func (t *tree) testCoverage(ctx context.Context, f *mutantFlags) (coverage, error) {

@@ -56,7 +56,8 @@ func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
 
 func TestFindingsLinkToHeadings(t *testing.T) {
 	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
-	sections := sectionsInSource(t, "../../../node/runtime/trouble/*.go", "../../../clientlib/health/*.go", "pages/*.html")
+	sections := sectionsInSource(t, "../../../node/runtime/trouble/*.go", "../../../clientlib/health/*.go",
+		"pages/*.html")
 	for _, want := range []string{trouble.LostNode, trouble.Voters, trouble.Page + "#hanging-transaction"} {
 		if !slices.Contains(sections, want) {
 			t.Fatalf("the search of the source code missed %s", want)

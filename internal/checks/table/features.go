@@ -13,6 +13,8 @@ const (
 	replicationPaths = `^core/([^/]+$|(leader|follower|fetch|fetcher|replica|partition|producer|lifecycle)/)`
 	protocolPaths    = `^core/(api|request|query|errcode|access)/|^net/wire/`
 	groupPaths       = `^core/(group|coordinator|shards|assignment)/`
+	clientSidePaths  = `^(clientlib|internal/(admin|services/(registry|httpproxy)|base/poll|` +
+		`testkit/(nodes|reconfiguretest|streamstest)))/.*\.go$`
 )
 
 // featurePaths matches, for each feature of a long row, the paths of the files that implement or test it.
@@ -54,7 +56,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"protocol":        protocolPaths + `|/differ/`,
 	"quorum":          `^core/(quorum|metadata|joining)/|voter|/beside/`,
 	"quotas":          `quota`,
-	"race":            hostPaths + `|^(node|clientlib|internal/(admin|services|base/poll))/.*\.go$`,
+	"race":            hostPaths + "|" + clientSidePaths + `|^node/.*\.go$`,
 	"reassignment":    `/(moves|balance|relocate|healing)/|^core/controller/|/scaling\.md$|cruise`,
 	"restore":         `restore|diagnos|^core/evidence/|^clientlib/health/|/trouble/`,
 	"schema-registry": `schema|registry|avro`,

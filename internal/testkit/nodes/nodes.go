@@ -1,4 +1,4 @@
-// Package nodes starts an in-process cluster for the tests of clientlib's packages. Start reading at Start.
+// Package nodes starts an in-process cluster for tests that use the Go client. Start reading at Start.
 package nodes
 
 import (
