@@ -1,5 +1,7 @@
 // Package docs embeds the manual, so that the console can serve the pages that match the running binary. Its only
 // declaration is Files.
+//
+// See design record 43.
 package docs
 
 import "embed"

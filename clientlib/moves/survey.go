@@ -3,6 +3,8 @@
 // command finds everything that it needs in the cluster.
 //
 // Start reading at Mover.Survey, and continue with Mover.Apply and Mover.Wait.
+//
+// See design record 21.
 package moves
 
 import (

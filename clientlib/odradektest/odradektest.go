@@ -15,6 +15,8 @@
 // If ODRADEKTEST_BOOTSTRAP=HOST:PORT is set, tests use that broker instead, and are skipped when they inject a fault.
 //
 // Start reading at Start. Selector describes request faults, and nodes.go has the node faults.
+//
+// See design record 30.
 package odradektest
 
 import (

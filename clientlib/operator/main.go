@@ -1,5 +1,7 @@
 // Odradek-operator is the Kubernetes operator that the Helm chart installs. It is a module of its own, so that the
 // broker has no Kubernetes dependency. Its decisions are in odradek/internal/admin/operator.
+//
+// See design record 87.
 package main
 
 import (

@@ -2,6 +2,8 @@
 //
 // The subpackages avro, protobuf and jsonschema each implement one [Format], and formats combines them. No function in
 // these packages opens a URL or a file that a schema names.
+//
+// See design record 61.
 package schema
 
 import "errors"

@@ -1,5 +1,7 @@
 // Command checks runs the project's checks. Each check is a row of the table in package table. Start it with
 // scripts/test, from the root of the repository.
+//
+// See design record 80.
 package main
 
 import (

@@ -21,6 +21,7 @@ var allowedImports = map[string][]string{
 		"internal/admin/cli"},
 	"": {"node/cli", "sim/scenario", "internal/admin/commands"},
 
+	"internal":          nil, // has only a package comment
 	"internal/base":     {"core", "net/wire", "clientlib/proto"},
 	"internal/services": {"core", "disk", "net", "node", "clientlib", "internal/base"},
 	"internal/admin":    {"core", "disk", "net", "node", "clientlib", "docs", "internal/services", "internal/base"},
@@ -100,7 +101,7 @@ func withinAny(dirs []string, pkg string) bool { return indexWithin(dirs, pkg) >
 // layerOf returns the key of a package in allowedImports.
 func layerOf(pkg string) string {
 	top, rest, _ := strings.Cut(pkg, "/")
-	if top != "internal" {
+	if top != "internal" || rest == "" {
 		return top
 	}
 	group, _, _ := strings.Cut(rest, "/")

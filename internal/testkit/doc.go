@@ -9,5 +9,6 @@
 //   - golden compares output with a recorded file, and allocs measures allocations.
 //   - exampletb lets an example call test helpers, and streamstest joins a streams group without Kafka Streams.
 //   - sharetest and reconfiguretest contain tests that need both a real node and the Go client.
+//   - pathcheck finds the entries of a list of paths that match no file.
 //   - typecheck is a command that type-checks packages for another platform.
 package testkit

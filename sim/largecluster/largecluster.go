@@ -3,6 +3,8 @@
 // Every controller and broker is the real core, and the nodes exchange real Kafka frames through net/wire. The clock,
 // the network and the disks are models, the partitions hold no records, and a step takes no simulated time. The main
 // simulator's disks and oracles are too costly at this size.
+//
+// See design record 74.
 package largecluster
 
 import (

@@ -1,5 +1,7 @@
 // Package apply reads the topics, users, ACLs and quotas of a cluster, and validates and executes
 // plans. It uses only the Kafka protocol, and batches the requests for many resources.
+//
+// See design record 48.
 package apply
 
 import (

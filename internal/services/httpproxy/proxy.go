@@ -1,5 +1,7 @@
 // Package httpproxy serves the stateless part of Confluent's REST Proxy API: producing records,
 // listing topics and reading from an offset. It runs inside a broker and acts as the caller's Kafka user.
+//
+// See design record 62.
 package httpproxy
 
 import (

@@ -5,6 +5,8 @@
 // Each component is a [Machine]: a state machine that returns requests for its caller (the host) to send to the local
 // cluster or to the source cluster. The Copier is event-driven. The other components are sequential code that runs on a
 // [Session], and a [Task] wraps such code in a Machine.
+//
+// See design record 86.
 package mirroring
 
 import (

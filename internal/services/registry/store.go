@@ -2,6 +2,8 @@
 // appends to it, and a [Server] serves Confluent's REST API. Package state makes all decisions.
 //
 // To use a registry from an application, see package odradek/clientlib/schema.
+//
+// See design record 60.
 package registry
 
 import (

@@ -1,5 +1,7 @@
 // Package rows converts Kafka records to the data files of an Iceberg table, merges such files, and compares their rows
 // with records. docs/reference/iceberg-columns.md specifies the conversion.
+//
+// See design record 108.
 package rows
 
 import (

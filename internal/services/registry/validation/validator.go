@@ -1,4 +1,6 @@
 // Package validation checks produced records against the schema registry.
+//
+// See design record 62.
 package validation
 
 import (
