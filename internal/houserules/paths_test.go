@@ -26,6 +26,13 @@ func TestListedPathsExist(t *testing.T) {
 		pathcheck.Paths(t, "allowedImports", cmp.Or(dir, "main.go"))
 		pathcheck.Paths(t, "allowedImports", imports...)
 	}
+	for dir, imports := range extraImports {
+		pathcheck.Paths(t, "extraImports", dir)
+		pathcheck.Paths(t, "extraImports", imports...)
+	}
+	for old, moved := range forwarders {
+		pathcheck.Paths(t, "forwarders", old+"/"+forwarderFile, moved)
+	}
 	for _, group := range purePackages {
 		pathcheck.Paths(t, "purePackages", strings.Fields(group.dirs)...)
 	}
