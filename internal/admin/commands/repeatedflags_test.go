@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/repeatflag/flagtest"
 	"odradek/internal/testkit/need"
@@ -12,7 +14,7 @@ import (
 
 func TestRepeatedFlags(t *testing.T) {
 	need.Slow(t)
-	flagtest.Run(t, root, cmdclass.OnRepeatedFlag)
+	flagtest.Run(t, func() *cobra.Command { return Root(nil) }, cmdclass.OnRepeatedFlag)
 }
 
 func TestRepeatedACLFlags(t *testing.T) {
