@@ -8,7 +8,7 @@ import (
 // Ahead writes the batches of replicas that are catching up, before their Append operations run (see catchup.go). It
 // needs no exclusive access to the Dir.
 type Ahead struct {
-	dir      *Dir // only its file system is used
+	dir      *dirFiles
 	catchUps []catchUpWrite
 }
 
@@ -21,7 +21,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 	if len(catchUps) == 0 {
 		return nil
 	}
-	return &Ahead{dir: d, catchUps: catchUps}
+	return &Ahead{dir: &d.dirFiles, catchUps: catchUps}
 }
 
 // Steps returns the number of steps. Each must run exactly once.
@@ -40,7 +40,7 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	for i := range a.catchUps {
 		p := &a.catchUps[i]
 		if p.Err != nil {
-			return d.fence(p.log.id, p.Err, events)
+			return d.fence(p.log.ID(), p.Err, events)
 		}
 		p.recordInLog(d)
 	}

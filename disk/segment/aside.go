@@ -11,7 +11,7 @@ import (
 const asideSuffix = ".damaged"
 
 // putAside gives a segment's file a name under which nobody takes it for a part of the log. Its indexes go.
-func (d *Dir) putAside(folder string, s *segment) error {
+func (d *dirFiles) putAside(folder string, s *segment) error {
 	name := folder + "/" + formats.LogName(s.base)
 	if err := d.fs.Rename(name, name+asideSuffix); err != nil {
 		return err
@@ -20,7 +20,7 @@ func (d *Dir) putAside(folder string, s *segment) error {
 }
 
 // dropAside removes what an earlier repair put aside.
-func (d *Dir) dropAside(folder string) error {
+func (d *dirFiles) dropAside(folder string) error {
 	names, err := d.fs.List(folder)
 	if err != nil {
 		return err

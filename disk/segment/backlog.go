@@ -81,7 +81,7 @@ func (d *Dir) needsTask(op *contract.DiskOp) bool {
 	case l == nil:
 		return op.Kind == contract.DiskCreate
 	case op.Kind == contract.DiskAppend:
-		return l.last() == nil || op.CatchesUp || d.needsMarker(l, op) || l.needsIndexSpace(op)
+		return l.files.last() == nil || op.CatchesUp || d.needsMarker(l, op) || l.files.needsIndexSpace(op)
 	}
 	return isMaintenance(op)
 }
@@ -122,7 +122,7 @@ func (d *Dir) postpone(op *contract.DiskOp) {
 func (d *Dir) backlogFor(op *contract.DiskOp) *backlog {
 	topic, s := op.Topic, &d.tasks
 	if l := d.logs[op.Stream]; l != nil {
-		topic = l.topic
+		topic = l.files.topic
 	}
 	if s.byName == nil {
 		s.byName, s.byStream = map[string]*backlog{}, map[stream.ID]*backlog{}

@@ -149,8 +149,8 @@ func TestEveryBitOfAnOpenIndex(t *testing.T) {
 	all, err := recoverAll(d)
 	check(t, err)
 	turned := 0
-	for i := range d.logs[sid("a")].segs {
-		x := &d.logs[sid("a")].segs[i].index
+	for i := range d.logs[sid("a")].files.segs {
+		x := &d.logs[sid("a")].files.segs[i].index
 		for _, entries := range [][]byte{x.offsets, x.times} {
 			for bit := range 8 * len(entries) {
 				entries[bit/8] ^= 1 << (bit % 8)

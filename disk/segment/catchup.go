@@ -17,8 +17,8 @@ import (
 // of the Dir. The Appends then only update the log's state, and the group commit that they share with producers has
 // little left to write. The files of the replica's first segment are created before the Roll in the same way.
 //
-// Invariant: up to Log.placed, the active segment's file holds the batches of the next Appends, and nothing else is
-// written there. A power loss in that window looks like an append that was never reported.
+// Invariant: up to logFiles.placed, the active segment's file holds the batches of the next Appends, and nothing else
+// is written there. A power loss in that window looks like an append that was never reported.
 
 // catchUpWrite holds the next batches of one log.
 type catchUpWrite struct {
@@ -35,7 +35,7 @@ type firstSegment struct {
 }
 
 // beginsLog reports whether op is a Roll that creates the log's first segment and has no state to write.
-func (l *Log) beginsLog(op *contract.DiskOp) bool {
+func (l *logFiles) beginsLog(op *contract.DiskOp) bool {
 	return op.Kind == contract.DiskRoll && op.State == nil && l.last() == nil && !l.missing && op.Base >= l.next
 }
 
@@ -48,35 +48,35 @@ func (d *Dir) catchUpWrites(ops []contract.DiskOp) (found []catchUpWrite) {
 		op := &ops[i]
 		at, seen := indexOf[op.Stream]
 		l := d.logs[op.Stream]
-		if !seen && op.CatchesUp && l != nil && l.beginsLog(op) {
+		if !seen && op.CatchesUp && l != nil && l.files.beginsLog(op) {
 			indexOf[op.Stream] = len(found)
 			found = append(found,
-				catchUpWrite{l, &firstSegment{l.folder, op.Base, op.Index}, prewrite.Run{Stream: l.id}})
+				catchUpWrite{l, &firstSegment{l.files.folder, op.Base, op.Index}, prewrite.Run{Stream: l.ID()}})
 			continue
 		}
-		canPrewrite := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
-		if at == ended || !canPrewrite || !seen && l.last() == nil {
+		canPrewrite := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.files.placed == 0
+		if at == ended || !canPrewrite || !seen && l.files.last() == nil {
 			indexOf[op.Stream] = ended
 			continue
 		}
 		if !seen {
-			s := l.last()
+			s := l.files.last()
 			at, indexOf[op.Stream] = len(found), len(found)
 			found = append(found,
-				catchUpWrite{log: l, Run: prewrite.Run{Stream: l.id, File: s.file, From: int64(s.size)}})
+				catchUpWrite{log: l, Run: prewrite.Run{Stream: l.ID(), File: s.file, From: int64(s.size)}})
 		}
 		found[at].Add(op)
 	}
 	for i := range found {
 		if p := &found[i]; p.first == nil {
-			p.Room = p.log.last().roomFor(p.From + p.Size)
+			p.Room = p.log.files.last().roomFor(p.From + p.Size)
 		}
 	}
 	return found
 }
 
 // write writes the batches to the segment file. It does not modify the Dir.
-func (p *catchUpWrite) write(d *Dir) {
+func (p *catchUpWrite) write(d *dirFiles) {
 	if p.first != nil {
 		if p.File, p.Err = p.first.create(d); p.Err != nil {
 			return
@@ -90,7 +90,7 @@ func (p *catchUpWrite) write(d *Dir) {
 }
 
 // create creates the segment's files and returns the .log file.
-func (s *firstSegment) create(d *Dir) (vfs.File, error) {
+func (s *firstSegment) create(d *dirFiles) (vfs.File, error) {
 	file, err := d.fs.Create(s.folder + "/" + formats.LogName(s.base))
 	if err != nil {
 		return nil, err
@@ -104,17 +104,19 @@ func (s *firstSegment) create(d *Dir) (vfs.File, error) {
 // recordInLog stores the end of the prewritten batches in the log, so that the Appends skip their writes.
 func (p *catchUpWrite) recordInLog(d *Dir) {
 	if s := p.first; s != nil {
-		p.log.setLimits(s.index)
-		p.log.next = s.base
-		d.addSegment(p.log, s.base, p.File)
+		w, l := d.writerFor(p.log), &p.log.files
+		l.setLimits(s.index)
+		l.next = s.base
+		w.addSegment(l, s.base, p.File)
+		d.takeOver(p.log, &w.changes)
 	}
-	if p.log.placed = p.From + p.Size; p.Room > 0 {
-		p.log.last().gotRoom(p.Room, p.GotRoom)
+	if p.log.files.placed = p.From + p.Size; p.Room > 0 {
+		p.log.files.last().gotRoom(p.Room, p.GotRoom)
 	}
 }
 
 // writeBuffered writes the buffered batches at the end of s, unless they were prewritten.
-func (l *Log) writeBuffered(s *segment, size int64) error {
+func (l *logFiles) writeBuffered(s *segment, size int64) error {
 	end := int64(s.size) + size
 	prewritten := end <= l.placed
 	if end >= l.placed {

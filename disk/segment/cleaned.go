@@ -263,7 +263,7 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 	}
 	if f := c.ready; f != nil {
 		c.ready = nil
-		if d.logs[c.id] == nil || d.fenced != nil || d.logs[c.id].folder != c.folder {
+		if d.logs[c.id] == nil || d.fenced != nil || d.logs[c.id].files.folder != c.folder {
 			_ = f.close()
 			out.Err, out.Why = errcode.KafkaStorageError, fmt.Sprintf("%s: the log no longer exists", c.folder)
 		} else {
@@ -291,13 +291,34 @@ func (d *Dir) closeUnswapped() {
 	}
 	d.coming = nil
 	for _, id := range d.Streams() {
-		l := d.logs[id]
-		for i := range l.cleaned {
-			_ = l.cleaned[i].close()
-		}
-		if l.mended != nil {
-			_ = l.mended.close()
-		}
-		l.cleaned, l.mended = nil, nil
+		closeReplacements(d.logs[id].takeReplacements())
+	}
+}
+
+// takeReplacements removes all files that wait for their Swap from the log, and returns them.
+func (l *Log) takeReplacements() []replacementFile {
+	files := l.cleaned
+	if l.mended != nil {
+		files = append(files, *l.mended)
+	}
+	l.cleaned, l.mended = nil, nil
+	return files
+}
+
+// takeObsolete is takeReplacements for the files that an operation deletes. Close them before it runs.
+func (l *Log) takeObsolete(op *contract.DiskOp) (files []replacementFile) {
+	switch {
+	case op.Kind == contract.DiskSwap && op.All:
+		files, l.cleaned = l.cleaned, nil
+	case deletesLog(op):
+		files = l.takeReplacements()
+	}
+	return files
+}
+
+// closeReplacements ignores errors, because the files were never part of a log.
+func closeReplacements(files []replacementFile) {
+	for i := range files {
+		_ = files[i].close()
 	}
 }

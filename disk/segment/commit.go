@@ -72,14 +72,14 @@ func (d *Dir) usesCommits() bool { return d.options.Tails != nil && d.journalUsa
 
 // canCommit reports whether a journal entry can make everything durable that was appended to a log.
 func (d *Dir) canCommit(l *Log) bool {
-	if d.tasks.journalLost || d.tasks.journalBlocked || l.awaitsMarker() {
+	if d.tasks.journalLost || d.tasks.journalBlocked || l.files.awaitsMarker() {
 		return false
 	}
-	s := l.last()
-	if s == nil || l.safeIn != s.file || l.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
+	s := l.files.last()
+	if s == nil || l.safeIn != s.file || l.files.missing || d.options.Limits.Chooses(limit.SkipJournal, int64(s.size)) {
 		return false
 	}
-	if l.id == stream.Metadata || l.use == logDetached || l.since == 0 && d.hasTooManyLiveLogs() {
+	if l.ID() == stream.Metadata || l.use == logDetached || l.since == 0 && d.hasTooManyLiveLogs() {
 		return false
 	}
 	size := int64(s.size) - l.safe
@@ -88,7 +88,7 @@ func (d *Dir) canCommit(l *Log) bool {
 }
 
 func (l *Log) entrySize() int64 {
-	return journal.EntryHeader + int64(len(l.folder)) + int64(l.last().size) - l.safe
+	return journal.EntryHeader + int64(len(l.files.folder)) + int64(l.files.last().size) - l.safe
 }
 
 func (d *Dir) commitCapacity() int64 { return min(d.journal.size, int64(d.buffers.BlockSize())) }
@@ -118,13 +118,13 @@ func (d *Dir) assignToRound() {
 
 func (d *Dir) assignToCommit() {
 	d.want = slices.DeleteFunc(d.want, func(l *Log) bool {
-		if !l.durability.awaitsSync() || !d.canCommit(l) || int64(l.last().size) == l.safe {
+		if !l.durability.awaitsSync() || !d.canCommit(l) || int64(l.files.last().size) == l.safe {
 			return false
 		}
 		if !l.durability.awaitsCommit() {
 			d.due = append(d.due, l)
 		}
-		l.durability.assignToCommit(l.checkpoint || l.names)
+		l.durability.assignToCommit(l.files.checkpoint || l.files.names)
 		return !l.durability.isQueued()
 	})
 }
@@ -157,7 +157,7 @@ func (d *Dir) commitDueLogs() *Commit {
 	for _, l := range d.due[:count] {
 		l.durability.leaveCommitQueue()
 		d.addEntry(c, l)
-		d.wake(l.id)
+		d.wake(l.ID())
 	}
 	d.due = slices.Delete(d.due, 0, count)
 	d.launch(c)
@@ -217,9 +217,9 @@ func (d *Dir) newCommit(logs int) *Commit {
 // addEntry copies what was appended to a log since its last entry. If the tail no longer has that data, it is read from
 // the file and verified, and a Round syncs the log after a mismatch.
 func (d *Dir) addEntry(c *Commit, l *Log) {
-	s := l.last()
+	s := l.files.last()
 	size := int64(s.size) - l.safe
-	b := journal.AppendEntryHeader(c.record, l.id, s.base, l.safe, uint32(size), l.folder)
+	b := journal.AppendEntryHeader(c.record, l.ID(), s.base, l.safe, uint32(size), l.files.folder)
 	data := b[len(b) : len(b)+int(size)]
 	if !l.takeCopy(data) && !s.buffered().ReadTail(data, l.safe) {
 		if n, _ := s.file.ReadAt(data, l.safe); n < len(data) || !journal.AreBatches(data) {
@@ -228,13 +228,14 @@ func (d *Dir) addEntry(c *Commit, l *Log) {
 			return
 		}
 	}
-	c.record, c.logs = b[:len(b)+len(data)], append(c.logs, committedLog{l, l.gen, l.next})
+	c.record, c.logs = b[:len(b)+len(data)], append(c.logs, committedLog{l, l.files.gen, l.files.next})
 	if d.options.Tails != nil {
 		d.queueFullSteps(l, l.safe)
 	} else {
 		c.noteUnwritten(s, l.safe)
 	}
-	l.lastEnd = d.journal.ends.Add(l.lastEnd, journal.End{Seq: d.journal.seq, ID: l.id, Base: s.base, Next: l.next})
+	end := journal.End{Seq: d.journal.seq, ID: l.ID(), Base: s.base, Next: l.files.next}
+	l.lastEnd = d.journal.ends.Add(l.lastEnd, end)
 	d.journal.track(l, int64(s.size))
 	l.entered, l.lastEntry, l.lastEntryEnd = d.journal.part, d.journal.seq, l.safe
 }
@@ -312,12 +313,12 @@ func (d *Dir) reportCommit(c *Commit, events []contract.Event) []contract.Event 
 	}
 	for _, x := range c.logs {
 		switch {
-		case d.logs[x.log.id] != x.log: // it has been deleted
+		case d.logs[x.log.ID()] != x.log: // it has been deleted
 		case j.abandoned:
 			d.wantSync(x.log)
 		default:
 			events = append(events,
-				contract.Event{Kind: contract.EvDurable, Stream: x.log.id, Generation: x.gen, UpTo: x.upTo})
+				contract.Event{Kind: contract.EvDurable, Stream: x.log.ID(), Generation: x.gen, UpTo: x.upTo})
 		}
 	}
 	return events
@@ -327,7 +328,7 @@ func (c *Commit) anyStream() stream.ID {
 	if len(c.logs) == 0 {
 		return stream.ID{}
 	}
-	return c.logs[0].log.id
+	return c.logs[0].log.ID()
 }
 
 // finishCommits ends the commits in flight, for an operation that needs exclusive use of the journal. A later call of
@@ -346,7 +347,7 @@ func (d *Dir) finishCommits(events []contract.Event) []contract.Event {
 func (d *Dir) commitVoids(logs []*Log) error {
 	c := d.newCommit(0)
 	for _, l := range logs {
-		c.record = journal.AppendEntryHeader(c.record, l.id, 0, 0, journal.VoidLength, l.folder)
+		c.record = journal.AppendEntryHeader(c.record, l.ID(), 0, 0, journal.VoidLength, l.files.folder)
 	}
 	d.journal.voids += len(logs)
 	d.launch(c)

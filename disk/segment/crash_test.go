@@ -73,12 +73,12 @@ func (w *world) journalPart() int64 { return []int64{400, 1500, 0, -1}[w.seed/4%
 // checkLengths: only the last segment's file holds more than its batches, and that is zeros.
 func (w *world) checkLengths() {
 	for _, l := range w.dir.logs {
-		for i := range l.segs {
-			s := &l.segs[i]
-			data, err := w.disk.Data(l.path(s.base))
+		for i := range l.files.segs {
+			s := &l.files.segs[i]
+			data, err := w.disk.Data(l.files.path(s.base))
 			check(w.t, err)
-			if rest := data[s.size:]; len(rest) > 0 && i < len(l.segs)-1 || !zeros(rest) {
-				w.fatalf("%s has %d bytes behind its batches", l.path(s.base), len(rest))
+			if rest := data[s.size:]; len(rest) > 0 && i < len(l.files.segs)-1 || !zeros(rest) {
+				w.fatalf("%s has %d bytes behind its batches", l.files.path(s.base), len(rest))
 			}
 		}
 	}
@@ -451,7 +451,7 @@ func (w *world) checkAll(all []*contract.Opened) {
 	found := map[stream.ID]*contract.Opened{}
 	ids := map[string]stream.ID{}
 	for _, l := range w.dir.logs {
-		ids[l.folder] = l.id
+		ids[l.files.folder] = l.files.id
 	}
 	for _, o := range all {
 		found[ids[o.Topic+"-0"]] = o

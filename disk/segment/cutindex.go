@@ -69,10 +69,10 @@ func (s *segment) prefix(sc *batchscan.Scanner, to record.Offset) (segment, erro
 }
 
 // replayStart returns the offset from which the producer state is rebuilt after a truncation.
-func (d *Dir) replayStart(l *Log, to record.Offset) (record.Offset, error) {
+func (w *fileWriter) replayStart(l *logFiles, to record.Offset) (record.Offset, error) {
 	truncated := *l
 	truncated.next = to
-	r := d.newReplay(&truncated)
+	r := w.newReplay(&truncated)
 	err := r.stateBefore()
 	return r.from, err
 }

@@ -39,7 +39,7 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 			return false, r.keepZeros(sc.End)
 		}
 		r.cut += end - pos
-		return false, r.dir.cutLast(l, s.size)
+		return false, r.writer.cutLast(l, s.size)
 	}
 	story := fmt.Sprintf("corrupt data in segment file %s at byte %d: %v; this is not an interrupted write, because "+
 		"%s", sc.Path, pos, why, found)
@@ -142,13 +142,13 @@ func (r *recovery) goOn() error {
 	if err := errors.Join(l.trim(), s.file.SyncData()); err != nil {
 		return err
 	}
-	file, err := r.dir.createNew(l.path(l.next))
+	file, err := r.writer.createNew(l.path(l.next))
 	if err != nil {
 		return err
 	}
 	l.segs = append(l.segs, newSegment(l.next, file))
 	r.kept = append(r.kept, keptIndex{})
-	return r.dir.fs.SyncDir(l.folder)
+	return r.writer.fs.SyncDir(l.folder)
 }
 
 // damaged decides whether the flaw at pos in the last segment taken in is damage, in words, or "" for the trace of an interrupted write, which may be
@@ -338,7 +338,7 @@ func (r *recovery) plausible(h []byte, left int64) bool {
 }
 
 // cutLast cuts the last segment's file at size, durably.
-func (d *Dir) cutLast(l *Log, size stream.Pos) error {
+func (w *fileWriter) cutLast(l *logFiles, size stream.Pos) error {
 	s := l.last()
 	s.filled, s.room = 0, 0
 	if err := s.file.Truncate(int64(size)); err != nil {

@@ -36,27 +36,30 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 // logs that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
-		if l := d.logs[id]; l != nil && d.fenced == nil {
-			if err := d.checkSegment(l); err != nil {
-				events = d.fence(id, err, events)
-			}
+		if l := d.logs[id]; l != nil && d.fenced == nil && l.displaced() {
+			events = d.fence(id, d.change(l, (*fileWriter).failDisplaced), events)
 		}
 	}
 	return events
 }
 
-// checkSegment returns an error if the active segment of a log is displaced. The caller then takes the log directory
-// offline, which closes the last file descriptors, so checkSegment first restores all displaced segments.
-func (d *Dir) checkSegment(l *Log) error {
+// checkSegment returns an error if the active segment of a log is displaced.
+func (w *fileWriter) checkSegment(l *logFiles) error {
 	if !l.displaced() {
 		return nil
 	}
+	return w.failDisplaced(l)
+}
+
+// failDisplaced returns the error for a displaced segment. The log directory then goes offline, which closes the last
+// file descriptors. So failDisplaced first restores the segment, and takeOver restores those of the other logs.
+func (w *fileWriter) failDisplaced(l *logFiles) error {
 	outcome := "the broker restored the segment from its open file handle: restart the node"
-	if err := d.restoreSegment(l); err != nil {
+	if err := w.restoreSegment(l); err != nil {
 		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
 			"the partition from another replica or reports it as corrupt", err)
 	}
-	d.restoreOthers(l)
+	w.changes.displaced = true
 	return fmt.Errorf("another process removed or replaced the active segment %s; %s", l.path(l.last().base), outcome)
 }
 
@@ -75,27 +78,29 @@ func (d *Dir) restoreIfDisplaced(l *Log) {
 		return
 	}
 	w := Warning{Message: "another process removed or replaced an active segment",
-		Path: l.path(l.last().base), Hint: "the broker restored the segment from its open file handle"}
-	if err := d.restoreSegment(l); err != nil {
+		Path: l.files.path(l.files.last().base), Hint: "the broker restored the segment from its open file handle"}
+	if err := d.change(l, (*fileWriter).restoreSegment); err != nil {
 		w.Hint = "the broker could not restore the segment: " + err.Error()
 	}
 	d.warn(w)
 }
 
-func (l *Log) displaced() bool {
+func (l *Log) displaced() bool { return l.use != logDetached && l.files.displaced() }
+
+func (l *logFiles) displaced() bool {
 	s := l.last()
-	return s != nil && l.use != logDetached && displaced(s.file, int64(s.size))
+	return s != nil && displaced(s.file, int64(s.size))
 }
 
 // restoreSegment durably copies the open file of an active segment to its path. If another file has that path,
 // restoreSegment renames that file.
-func (d *Dir) restoreSegment(l *Log) error {
-	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
+func (w *fileWriter) restoreSegment(l *logFiles) error {
+	if id, err := w.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
 		return errors.Join(fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}
 	s := l.last()
 	path := l.path(s.base)
-	file, err := d.createNew(path + formats.TmpSuffix)
+	file, err := w.createNew(path + formats.TmpSuffix)
 	if err != nil {
 		return err
 	}
@@ -109,13 +114,13 @@ func (d *Dir) restoreSegment(l *Log) error {
 	if err := errors.Join(err, file.SyncData(), file.Close()); err != nil {
 		return err
 	}
-	if err := d.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+	if err := w.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	if err := d.fs.Rename(path+formats.TmpSuffix, path); err != nil {
+	if err := w.fs.Rename(path+formats.TmpSuffix, path); err != nil {
 		return err
 	}
-	return d.fs.SyncDir(l.folder)
+	return w.fs.SyncDir(l.folder)
 }
 
 // CheckJournal replaces the journal if its file or its hard link has been removed. It syncs the logs that depend on the
@@ -168,7 +173,7 @@ func (d *Dir) dropJournal() error {
 	logs := j.allLiveLogs()
 	var files []vfs.File
 	for _, l := range logs {
-		files = append(files, l.dirty...)
+		files = append(files, l.files.dirty...)
 	}
 	if err := errors.Join(vfs.SyncFiles(d.fs, files)...); err != nil {
 		return err

@@ -77,8 +77,8 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 				}
 				end, err := d.restart()
 				check(t, err)
-				if end != want || d.logs[sid("a")].missing != (want == 0) || d.logs[sid("b")].next != 4 {
-					t.Errorf("a ends at %d, want %d; b ends at %d", end, want, d.logs[sid("b")].next)
+				if end != want || d.logs[sid("a")].files.missing != (want == 0) || d.logs[sid("b")].files.next != 4 {
+					t.Errorf("a ends at %d, want %d; b ends at %d", end, want, d.logs[sid("b")].files.next)
 				}
 			})
 		}

@@ -20,7 +20,7 @@ func isEpochMarker(name string) bool { return strings.HasPrefix(name, epochMarke
 
 // markCreationEpoch creates the marker file, unless the directory is created together with its partition. It does not
 // sync.
-func (d *Dir) markCreationEpoch(dir string, epoch int32) error {
+func (d *dirFiles) markCreationEpoch(dir string, epoch int32) error {
 	if epoch <= 0 {
 		return nil
 	}

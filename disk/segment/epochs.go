@@ -14,13 +14,13 @@ import (
 //
 // Every restart gives every partition a new epoch. While that epoch has no records, no batch depends on it, so the file
 // is left as a crash would leave it. Replacing the file of every idle partition would dominate the shutdown time.
-func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset) error {
+func (w *fileWriter) writeEpochs(l *logFiles, epochs []stream.EpochStart, end record.Offset) error {
 	if slices.Equal(epochs, l.epochs) {
 		return nil
 	}
 	file := l.epochs
 	if file == nil && l.last() == nil { // Recovery does not read the file of a log without segments.
-		text, err := readSmall(d.fs, l.folder+"/"+formats.EpochsFile, false)
+		text, err := readSmall(w.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
@@ -29,7 +29,7 @@ func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset)
 	if lacksOnlyEmptyEpoch(file, epochs, end) {
 		return nil
 	}
-	return d.replaceEpochs(l, epochs)
+	return w.replaceEpochs(l, epochs)
 }
 
 // lacksOnlyEmptyEpoch reports whether the file has all epochs except the last, and that epoch has no records. The file

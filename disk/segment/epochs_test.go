@@ -37,7 +37,7 @@ func TestEpochWithoutRecordsReplacesNoFile(t *testing.T) {
 				State: &contract.LogState{Epochs: state}}})
 			d.syncAll()
 			if x.empty {
-				d.logs[sid("a")].epochs = nil // as after a restart
+				d.logs[sid("a")].files.epochs = nil // as after a restart
 			}
 		}
 		if x.wants == nil {

@@ -24,7 +24,7 @@ func (d *Dir) DiscardMetadata() (aside string, err error) {
 	if err := errors.Join(d.removeMetadataRecoveryPoint(), d.readList()); err != nil {
 		return "", err
 	}
-	if err := d.strike(&Log{id: stream.Metadata, topic: stream.MetadataName}); err != nil {
+	if err := d.strike(&logFiles{id: stream.Metadata, topic: stream.MetadataName}); err != nil {
 		return "", err
 	}
 	if aside, err = d.strayName(stream.MetadataName, stream.Metadata); err != nil {

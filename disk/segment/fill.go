@@ -43,14 +43,14 @@ func (d *Dir) fill(l *Log, s *segment, wrote int64) error {
 	}
 	n, err := s.file.WriteAt([][]byte{d.zeros[:step]}, size)
 	s.filled = size + n
-	l.beside += n
+	l.files.beside += n
 	d.beside += n
 	if errors.Is(err, vfs.ErrNoSpace) {
 		return nil // the append is in the file: only one that does not fit is refused
 	}
 	if err == nil && n != step {
-		err = fmt.Errorf("%s at byte %d: short write while preallocating, %d of %d bytes written: %w", l.path(s.base),
-			size, n, step, vfs.ErrIO)
+		err = fmt.Errorf("%s at byte %d: short write while preallocating, %d of %d bytes written: %w",
+			l.files.path(s.base), size, n, step, vfs.ErrIO)
 	}
 	return err
 }
@@ -60,14 +60,14 @@ func (d *Dir) fill(l *Log, s *segment, wrote int64) error {
 func (r *recovery) keepZeros(end int64) error {
 	s := r.log.last()
 	s.filled = end
-	if size := int64(s.size); r.log.id != stream.Metadata && end-size <= r.dir.options.step(size, 0) {
+	if size := int64(s.size); r.log.id != stream.Metadata && end-size <= r.writer.options.step(size, 0) {
 		return nil
 	}
 	return r.log.trim()
 }
 
 // trim cuts the zeros off the last segment's file, and gives back the room behind them. The next sync of the file makes that durable.
-func (l *Log) trim() error {
+func (l *logFiles) trim() error {
 	s := l.last()
 	if s == nil || max(s.filled, s.room) <= int64(s.size) {
 		return nil

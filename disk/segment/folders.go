@@ -141,7 +141,7 @@ func checkpointByFolder(text []byte) (map[string]record.Offset, error) {
 }
 
 // removeLeftovers removes what an interrupted removal, compaction or Store left, and returns the other names.
-func (d *Dir) removeLeftovers(folder string, names []string) ([]string, error) {
+func (d *dirFiles) removeLeftovers(folder string, names []string) ([]string, error) {
 	var kept []string
 	for _, name := range names {
 		switch {
@@ -219,7 +219,7 @@ func (d *Dir) finishCreate(folder string) error {
 
 // removeFolder removes a folder and the files in it, then syncs the root. Any part of it may have been done before. Folders within it are nobody's but the user's: they
 // stay, and it with them.
-func (d *Dir) removeFolder(folder string) error {
+func (d *dirFiles) removeFolder(folder string) error {
 	names, err := d.fs.List(folder)
 	if err != nil {
 		return err

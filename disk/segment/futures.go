@@ -48,7 +48,7 @@ func (d *Dir) listMoveDirs(suffix string) (list []contract.Future, err error) {
 
 // streamIn identifies the log that a directory's partition.metadata names. The topic ID is zero if that file is missing
 // or invalid, or if the path is not a directory.
-func (d *Dir) streamIn(dir string, partition int32) (stream.ID, error) {
+func (d *dirFiles) streamIn(dir string, partition int32) (stream.ID, error) {
 	id := stream.ID{Partition: partition}
 	text, err := readSmall(d.fs, dir+"/"+formats.MetadataFile, false)
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {

@@ -59,7 +59,7 @@ func (d *Dir) moveMustWait(l *Log) bool {
 	if l.durability.isQueued() {
 		d.wantRound(l, roundRequired) // Only the end of a Round resumes the operation.
 	}
-	if l.durability.isQueued() || l.unsealed || d.swapping(l) {
+	if l.durability.isQueued() || l.files.unsealed || d.swapping(l) {
 		return true
 	}
 	covers := func(s roundStream) bool { return s.log == l }
@@ -79,9 +79,9 @@ func (h *Handover) Step(u *Upkeep) bool {
 	case h.step == 1:
 		h.events = u.reportMoveError(&h.out, &h.plan, h.complete(u, f))
 	default:
-		if err := h.from.renameFolder(h.log.folder, copyName(&h.plan.Future, movedSuffix)); err != nil {
+		if err := h.from.renameFolder(h.log.files.folder, copyName(&h.plan.Future, movedSuffix)); err != nil {
 			h.out.Err, h.out.Why = errcode.KafkaStorageError, err.Error()
-			h.events = u.takeOffline(h.from.id, h.log.id, err)
+			h.events = u.takeOffline(h.from.id, h.log.ID(), err)
 		}
 	}
 	if h.out.Err != errcode.None && f != nil && len(f.segs) > 0 && f.segs[len(f.segs)-1].ended() {
@@ -109,7 +109,7 @@ func (d *Dir) renameFolder(from, to string) error {
 
 // complete copies everything that the copy still lacks and makes it durable.
 func (h *Handover) complete(u *Upkeep, f *futureReplica) error {
-	l := h.log
+	l := &h.log.files
 	if _, err := f.dir.fs.List(l.folder); !errors.Is(err, vfs.ErrNotExist) {
 		return fmt.Errorf("%w: %s already exists in the destination log directory", errRetryLater, l.folder)
 	}
@@ -146,7 +146,7 @@ func (h *Handover) complete(u *Upkeep, f *futureReplica) error {
 }
 
 // copyState gives the copy exactly the producer snapshots and leader epochs of the log. It returns the files to sync.
-func (f *futureReplica) copyState(l *Log, from *Dir) ([]string, error) {
+func (f *futureReplica) copyState(l *logFiles, from *Dir) ([]string, error) {
 	names, err := f.dir.fs.List(f.folder)
 	if err != nil {
 		return nil, err
@@ -181,9 +181,10 @@ func (f *futureReplica) copyState(l *Log, from *Dir) ([]string, error) {
 // promote turns the copy into the log. This cannot be undone: if the destination fails now, the log is in a failed log
 // directory, and the next startup completes the move.
 func (h *Handover) promote(u *Upkeep, f *futureReplica) {
-	old := h.log
-	l := &Log{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
-		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots, swaps: old.swaps}
+	old, moved := &h.log.files, &Log{swaps: h.log.swaps}
+	l := &moved.files
+	*l = logFiles{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
+		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots}
 	for i, r := range f.segs {
 		r.number, r.next = old.segs[i].number, old.segs[i].next
 		l.segs = append(l.segs, r.segment)
@@ -194,14 +195,16 @@ func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 		err = f.dir.listNew(l)
 	}
 	u.host.With(f.dir.id, l.id, func(d *Dir) {
-		d.put(l)
+		d.put(moved)
 		if err != nil {
 			h.events = d.fence(l.id, err, nil)
 		}
 	})
 	u.host.With(h.from.id, l.id, func(d *Dir) {
 		delete(d.folders, old.folder)
-		d.forget(old)
+		w := d.writerFor(h.log)
+		w.release(old)
+		d.takeOver(h.log, &w.changes)
 	})
 	h.out.Swapped, h.out.End = true, l.next
 	if err != nil {
@@ -214,7 +217,7 @@ func (d *Dir) clear(m *contract.Move) error {
 	if d.failed.Load() {
 		return nil
 	}
-	if err := d.strike(&Log{id: m.Stream, topic: m.Topic}); err != nil || m.Keeps {
+	if err := d.strike(&logFiles{id: m.Stream, topic: m.Topic}); err != nil || m.Keeps {
 		return err
 	}
 	return d.discard(&m.Future, movedSuffix)

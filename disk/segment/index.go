@@ -210,7 +210,7 @@ func noEnd(next record.Offset) indexEnd { return indexEnd{math.MaxInt64, next - 
 func (x *index) grows() bool { return x.files != nil && x.files.grows }
 
 // claimIndex makes sure that a full disk fails here and not at a store to memory, which nobody survives: n further batches, ending at end, may add entries.
-func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error {
+func (d *dirFiles) claimIndex(folder string, s *segment, n int, end stream.Pos) error {
 	x := &s.index
 	if n = s.entriesToClaim(n, end); n == 0 {
 		return nil
@@ -234,14 +234,14 @@ func (s *segment) entriesToClaim(n int, end stream.Pos) int {
 	return n
 }
 
-func (d *Dir) claimTime(folder string, s *segment, n int) error {
+func (d *dirFiles) claimTime(folder string, s *segment, n int) error {
 	x := &s.index
 	return d.claim(&x.files.times, folder+"/"+formats.TimeIndexName(x.base), &x.times, n*timeEntry,
 		s.limit.room(x.times, timeEntry))
 }
 
 // claim makes sure that more bytes of entries have their place. It opens the file for that, which happens once for some hundred entries: an open file for each would be two for each partition.
-func (d *Dir) claim(f *indexFile, path string, entries *[]byte, more int, room int64) error {
+func (d *dirFiles) claim(f *indexFile, path string, entries *[]byte, more int, room int64) error {
 	end := int64(len(*entries) + more)
 	if f.mapping == nil {
 		if end <= int64(max(heapIndex, f.most)) {
@@ -268,7 +268,7 @@ func (d *Dir) claim(f *indexFile, path string, entries *[]byte, more int, room i
 	return err
 }
 
-func (d *Dir) onFile(path string, do func(vfs.File) error) error {
+func (d *dirFiles) onFile(path string, do func(vfs.File) error) error {
 	file, err := d.fs.Open(path)
 	if err != nil {
 		return err
@@ -286,31 +286,31 @@ func writeWhole(file vfs.File, p []byte, off int64) error {
 
 // closeIndex adds the final time entry and cuts the files to what they hold: the segment does not grow any more. Readers go on with the mapping, which nobody
 // touches behind the cut.
-func (d *Dir) closeIndex(l *Log, s *segment) error {
+func (w *fileWriter) closeIndex(l *logFiles, s *segment) error {
 	x := &s.index
 	final := s.maxTS > x.lastTime()
 	if !x.grows() && !final {
 		return nil
 	}
 	if final && x.files.times.mapping != nil && cap(x.times) < len(x.times)+timeEntry || !x.grows() { // it has not grown since a start, or its limit was lowered meanwhile
-		if err := d.growIndex(l, s); err != nil {
+		if err := w.growIndex(l, s); err != nil {
 			return err
 		}
 	}
 	if final {
-		if err := d.claimTime(l.folder, s, 1); err != nil {
+		if err := w.claimTime(l.folder, s, 1); err != nil {
 			return err
 		}
 		x.addTime(s.maxTS, s.maxAt)
 	}
 	x.files.grows = false
-	if err := d.writeIndex(l.folder, s); err != nil {
+	if err := w.writeIndex(l.folder, s); err != nil {
 		return err
 	}
 	x.files.offsets.releaseAll()
 	x.files.times.releaseAll()
 	if x.files.offsets.mapping != nil {
-		if err := d.onFile(l.folder+"/"+formats.IndexName(x.base),
+		if err := w.onFile(l.folder+"/"+formats.IndexName(x.base),
 			func(file vfs.File) error { return file.Truncate(int64(len(x.offsets))) }); err != nil {
 			return err
 		}
@@ -318,7 +318,7 @@ func (d *Dir) closeIndex(l *Log, s *segment) error {
 	if x.files.times.mapping == nil {
 		return nil
 	}
-	return d.onFile(l.folder+"/"+formats.TimeIndexName(x.base),
+	return w.onFile(l.folder+"/"+formats.TimeIndexName(x.base),
 		func(file vfs.File) error { return file.Truncate(int64(len(x.times))) })
 }
 
@@ -351,7 +351,7 @@ func (x *index) state() stream.Index {
 }
 
 // firstTimestamp is the largest timestamp of the last segment's first batch, NoTimestamp if there is none.
-func (l *Log) firstTimestamp() (record.UnixMillis, error) {
+func (l *logFiles) firstTimestamp() (record.UnixMillis, error) {
 	s := l.last()
 	if s == nil || s.size == 0 {
 		return record.NoTimestamp, nil

@@ -57,15 +57,15 @@ func rebuild(base record.Offset, log []byte, o Options, closed bool) (offsets, t
 func checkIndexes(disk *memory.Disk, d *Dir) error {
 	for _, id := range d.Streams() {
 		l := d.logs[id]
-		for i := range l.segs {
-			s := &l.segs[i]
-			log, err := disk.Data(l.path(s.base))
+		for i := range l.files.segs {
+			s := &l.files.segs[i]
+			log, err := disk.Data(l.files.path(s.base))
 			if err != nil {
 				return err
 			}
 			grows := s.index.grows()
 			final := len(s.index.times) > 0 && s.index.lastTime() == s.maxTS
-			offsets, times := rebuild(s.base, log[:s.size], d.options, i < len(l.segs)-1 || final)
+			offsets, times := rebuild(s.base, log[:s.size], d.options, i < len(l.files.segs)-1 || final)
 			if more, ok := besides(s, log[:s.size], times); ok {
 				times = more
 			}
@@ -83,16 +83,17 @@ func checkIndexes(disk *memory.Disk, d *Dir) error {
 				} else if grows {
 					want = append(want, make([]byte, d.options.IndexBytes/f.room*f.room-int64(len(want)))...)
 				}
-				got, err := disk.Data(l.folder + "/" + f.name)
+				got, err := disk.Data(l.files.folder + "/" + f.name)
 				if err != nil {
 					return err
 				}
 				if !bytes.Equal(got, want) || !bytes.Equal(f.have, f.want) {
-					return fmt.Errorf("%s/%s has %.99x, in hand %.99x, a rebuild gives %.99x", l.folder, f.name, bytes.TrimRight(got, "\x00"), f.have, f.want)
+					return fmt.Errorf("%s/%s has %.99x, in hand %.99x, a rebuild gives %.99x", l.files.folder, f.name,
+						bytes.TrimRight(got, "\x00"), f.have, f.want)
 				}
 			}
 		}
-		names, err := listQuietly(disk, l.folder)
+		names, err := listQuietly(disk, l.files.folder)
 		if err != nil {
 			return err
 		}
@@ -102,8 +103,8 @@ func checkIndexes(disk *memory.Disk, d *Dir) error {
 				continue
 			}
 			base, _ := strconv.ParseInt(digits, 10, 64)
-			if _, err := disk.Data(l.path(record.Offset(base))); err != nil {
-				return fmt.Errorf("%s/%s has no log", l.folder, name)
+			if _, err := disk.Data(l.files.path(record.Offset(base))); err != nil {
+				return fmt.Errorf("%s/%s has no log", l.files.folder, name)
 			}
 		}
 	}
@@ -296,13 +297,13 @@ func TestClaimedBeforeStored(t *testing.T) {
 	for i := range record.Offset(1400) {
 		b := build(spec{base: i, n: 1, pid: -1, ts: record.UnixMillis(i)})
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: b}})
-		x := &d.logs[id].segs[0].index
+		x := &d.logs[id].files.segs[0].index
 		stored := func(f *indexFile, n int) bool { return f.mapping != nil && int64(n) > f.claimed }
 		if stored(&x.files.offsets, len(x.offsets)) || stored(&x.files.times, len(x.times)) {
 			t.Fatalf("%d and %d bytes stored, %d and %d claimed", len(x.offsets), len(x.times), x.files.offsets.claimed, x.files.times.claimed)
 		}
 	}
-	if x := &d.logs[id].segs[0].index; len(x.offsets) < 2*indexPage || len(x.times) < 2*indexPage {
+	if x := &d.logs[id].files.segs[0].index; len(x.offsets) < 2*indexPage || len(x.times) < 2*indexPage {
 		t.Fatal("too few entries to tell")
 	}
 	if err := checkIndexes(disk, d); err != nil {
@@ -382,7 +383,8 @@ func TestNoMoreMappings(t *testing.T) {
 	_, err := recoverAll(d)
 	check(t, err)
 	write(700)
-	if s := d.logs[id].segs; len(s) != 2 || len(s[0].index.offsets) < 2*indexPage || s[1].index.files.offsets.mapping != nil {
+	if s := d.logs[id].files.segs; len(s) != 2 || len(s[0].index.offsets) < 2*indexPage ||
+		s[1].index.files.offsets.mapping != nil {
 		t.Fatalf("%d segments, %d bytes of entries in the first", len(s), len(s[0].index.offsets))
 	}
 	check(t, checkIndexes(disk, d))
@@ -422,7 +424,7 @@ func TestSmallSegmentKeepsItsFinalEntry(t *testing.T) {
 		t.Errorf("the start does %q", changes)
 	}
 	d.writeAll([]contract.DiskOp{add(1, 200)})
-	if d = start(); slices.Contains(changes, "truncate timeindex") || d.logs[id].last().index.lastTime() != 200 {
-		t.Errorf("the start does %q, and the index ends at %d", changes, d.logs[id].last().index.lastTime())
+	if d = start(); slices.Contains(changes, "truncate timeindex") || d.logs[id].files.last().index.lastTime() != 200 {
+		t.Errorf("the start does %q, and the index ends at %d", changes, d.logs[id].files.last().index.lastTime())
 	}
 }

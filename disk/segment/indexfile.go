@@ -10,13 +10,13 @@ import (
 )
 
 // placeIndex gives a segment that grows new, empty files. Its entries are on the heap.
-func (d *Dir) placeIndex(folder string, s *segment, o *Options) error {
+func (d *dirFiles) placeIndex(folder string, s *segment, o *Options) error {
 	s.index.files, s.limit = &indexFiles{grows: true}, o
 	return d.createIndexFiles(folder, s.base)
 }
 
 // createIndexFiles makes them. It touches nothing of the Dir.
-func (d *Dir) createIndexFiles(folder string, base record.Offset) error {
+func (d *dirFiles) createIndexFiles(folder string, base record.Offset) error {
 	for _, name := range []string{formats.IndexName(base), formats.TimeIndexName(base)} {
 		file, err := d.createNew(folder + "/" + name)
 		if err == nil {
@@ -30,24 +30,24 @@ func (d *Dir) createIndexFiles(folder string, base record.Offset) error {
 }
 
 // growIndex has a segment grow that did not: a log's last, at the first append after a start. Its files have the entries. Readers may be in the old mappings.
-func (d *Dir) growIndex(l *Log, s *segment) error {
+func (w *fileWriter) growIndex(l *logFiles, s *segment) error {
 	x := &s.index
 	was := *x.files
 	if maps := x.release(); len(maps) > 0 {
-		d.gone = append(d.gone, FileChange{Stream: l.id, Base: s.base, File: s.file, Maps: maps})
+		w.changes.gone = append(w.changes.gone, FileChange{Stream: l.id, Base: s.base, File: s.file, Maps: maps})
 	}
-	x.files, s.limit = &indexFiles{grows: true}, d.limitsOf(l)
-	err := d.regrow(&x.files.offsets, &was.offsets, l.folder+"/"+formats.IndexName(s.base), &x.offsets,
+	x.files, s.limit = &indexFiles{grows: true}, w.limitsOf(l)
+	err := w.regrow(&x.files.offsets, &was.offsets, l.folder+"/"+formats.IndexName(s.base), &x.offsets,
 		s.limit.room(x.offsets, offsetEntry))
 	if err == nil {
-		err = d.regrow(&x.files.times, &was.times, l.folder+"/"+formats.TimeIndexName(s.base), &x.times,
+		err = w.regrow(&x.files.times, &was.times, l.folder+"/"+formats.TimeIndexName(s.base), &x.times,
 			s.limit.room(x.times, timeEntry))
 	}
 	return err
 }
 
 // regrow maps a file anew that was mapped, with room behind its entries. Where it cannot be, they go on on the heap.
-func (d *Dir) regrow(f, was *indexFile, path string, entries *[]byte, room int64) error {
+func (d *dirFiles) regrow(f, was *indexFile, path string, entries *[]byte, room int64) error {
 	if f.written = len(*entries); was.private != nil {
 		f.written = was.written
 	}
@@ -63,7 +63,7 @@ func (d *Dir) regrow(f, was *indexFile, path string, entries *[]byte, room int64
 }
 
 // mapFrom moves the entries of a segment that grows from the heap into their file, with room behind them, if they can be mapped.
-func (d *Dir) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (mapped bool, err error) {
+func (d *dirFiles) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (mapped bool, err error) {
 	err = d.onFile(path, func(file vfs.File) error {
 		if err := f.write(file, *entries); err != nil {
 			return err
@@ -100,7 +100,7 @@ func (f *indexFile) write(file vfs.File, entries []byte) error {
 }
 
 // writeIndex gives a segment's files what is on the heap.
-func (d *Dir) writeIndex(folder string, s *segment) error {
+func (d *dirFiles) writeIndex(folder string, s *segment) error {
 	x := &s.index
 	if f := &x.files.offsets; !f.isShared() && f.written < len(x.offsets) {
 		if err := d.onFile(folder+"/"+formats.IndexName(s.base),
@@ -118,7 +118,7 @@ func (d *Dir) writeIndex(folder string, s *segment) error {
 
 // settleIndex maps the index files of a segment that recovery has read, and makes them hold what it found. Of each, the first keptOffsets and keptTimes bytes
 // were taken from the file and are left alone; what was behind them goes. With durable, what had to be changed is synced: the recovery point says that it is.
-func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int, durable bool) error {
+func (d *dirFiles) settleIndex(folder string, s *segment, keptOffsets, keptTimes int, durable bool) error {
 	x := &s.index
 	x.files = &indexFiles{}
 	changed, err := d.settleFile(&x.files.offsets, folder+"/"+formats.IndexName(s.base), &x.offsets, keptOffsets,
@@ -139,7 +139,7 @@ func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int,
 // replaceTimeIndex atomically replaces the time index of a closed segment, unless the file has the rebuilt entries.
 // Below the recovery point, recovery takes the segment's largest timestamp from the last entry. It cannot always tell
 // a partly written file from a complete one, and retention would then delete the segment early.
-func (d *Dir) replaceTimeIndex(folder string, s *segment) error {
+func (d *dirFiles) replaceTimeIndex(folder string, s *segment) error {
 	path, current := folder+"/"+formats.TimeIndexName(s.base), false
 	err := d.onFile(path, func(file vfs.File) (err error) {
 		_, current, err = holds(file, s.index.times, 0)
@@ -160,7 +160,7 @@ func (d *Dir) replaceTimeIndex(folder string, s *segment) error {
 // renewFinal keeps the final entry that a clean stop has given a segment without others, and brings it
 // up to date in its place. To cut the file to nothing would give its block back: that was most of the
 // start of a node with many small partitions.
-func (d *Dir) renewFinal(folder string, s *segment) error {
+func (d *dirFiles) renewFinal(folder string, s *segment) error {
 	err := d.onFile(folder+"/"+formats.TimeIndexName(s.base), func(file vfs.File) error {
 		if size, err := file.Size(); err != nil || size < timeEntry {
 			return err
@@ -180,7 +180,8 @@ func (d *Dir) renewFinal(folder string, s *segment) error {
 // heapIndex is the size in bytes up to which entries stay on the heap: a mapping takes a page anyway, and a process may have only so many.
 const heapIndex = 4096
 
-func (d *Dir) settleFile(f *indexFile, path string, entries *[]byte, kept int, durable bool) (changed bool, err error) {
+func (d *dirFiles) settleFile(f *indexFile, path string, entries *[]byte, kept int,
+	durable bool) (changed bool, err error) {
 	file, err := d.fs.Open(path)
 	if errors.Is(err, vfs.ErrNotExist) {
 		changed = true
@@ -242,7 +243,7 @@ func (f *indexFile) mapIn(file vfs.File, size int64, entries *[]byte) error {
 }
 
 // createNew makes an empty file, in place of one of that name: a mapping of that one stays what it is.
-func (d *Dir) createNew(path string) (vfs.File, error) {
+func (d *dirFiles) createNew(path string) (vfs.File, error) {
 	file, err := d.fs.Create(path)
 	if errors.Is(err, vfs.ErrExist) {
 		if err := d.fs.Remove(path); err != nil {
@@ -254,14 +255,14 @@ func (d *Dir) createNew(path string) (vfs.File, error) {
 }
 
 // removeSegment removes the files of a segment, the log first: indexes without one are nobody's, and recovery removes them. Nothing is synced.
-func (d *Dir) removeSegment(folder string, s *segment) error {
+func (d *dirFiles) removeSegment(folder string, s *segment) error {
 	if err := d.fs.Remove(folder + "/" + formats.LogName(s.base)); err != nil {
 		return err
 	}
 	return d.removeIndexes(folder, s)
 }
 
-func (d *Dir) removeIndexes(folder string, s *segment) error {
+func (d *dirFiles) removeIndexes(folder string, s *segment) error {
 	names := []string{formats.IndexName(s.base), formats.TimeIndexName(s.base)}
 	if s.txns.file != nil {
 		names = append(names, formats.TxnIndexName(s.base))
@@ -281,10 +282,11 @@ func (d *Dir) CloseIndexes() error {
 	d.closeUnswapped()
 	for _, id := range d.Streams() {
 		l := d.logs[id]
-		for i := range l.segs {
-			s := &l.segs[i]
+		for i := range l.files.segs {
+			s := &l.files.segs[i]
 			if d.fenced == nil {
-				_ = d.closeIndex(l, s) // what this leaves unfinished recovery makes anew
+				// Recovery rebuilds what this leaves unfinished.
+				_ = d.change(l, func(w *fileWriter, files *logFiles) error { return w.closeIndex(files, s) })
 			}
 			errs = append(errs, s.index.drop(), s.txns.drop())
 		}

@@ -37,21 +37,23 @@ func TestCoreCountsIndexEntries(t *testing.T) {
 			if bytes == 0 {
 				bytes = int(limits.Index.Bytes)
 			}
-			begins := d.logs[id].last() == nil || isFull(d.logs[id].last(), bytes)
+			begins := d.logs[id].files.last() == nil || isFull(d.logs[id].files.last(), bytes)
 			if rolled := l.Append(&b, 0, limits, 0); rolled != begins {
 				t.Fatalf("the core rolls: %t, and the index is full or missing: %t", rolled, begins)
 			} else if rolled {
 				ops = append(ops, contract.DiskOp{Kind: contract.DiskRoll, Stream: id, Base: b.BaseOffset, Index: l.Indexing()})
 			}
 			d.writeAll(append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: b, Index: l.Indexing()}))
-			segments, s := l.Segments(), d.logs[id].last()
-			if got := s.index.state(); got != segments[len(segments)-1].Index || len(d.logs[id].segs) != len(segments) {
+			segments, s := l.Segments(), d.logs[id].files.last()
+			if got := s.index.state(); got != segments[len(segments)-1].Index ||
+				len(d.logs[id].files.segs) != len(segments) {
 				t.Fatalf("the index has %+v, the core counts %+v; %d segments", got, segments[len(segments)-1].Index, len(segments))
 			}
 			if n := len(s.index.times); n > 0 && n+timeEntry > int(l.Indexing().Bytes) {
 				t.Fatalf("%d bytes of times leave no place for the last", n)
 			}
-			for _, closed := range d.logs[id].segs[:len(segments)-1] { // without its final entry recovery would read it whole
+			// without its final entry recovery would read it whole
+			for _, closed := range d.logs[id].files.segs[:len(segments)-1] {
 				if closed.index.lastTime() != closed.maxTS {
 					t.Fatalf("segment %d: the index knows times up to %d, its batches have %d", closed.base, closed.index.lastTime(), closed.maxTS)
 				}

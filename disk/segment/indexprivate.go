@@ -11,7 +11,7 @@ import (
 // the index needs another page.
 
 // mapGrowing maps the index file of an active segment.
-func (d *Dir) mapGrowing(f *indexFile, file vfs.File, size int64, entries *[]byte) error {
+func (d *dirFiles) mapGrowing(f *indexFile, file vfs.File, size int64, entries *[]byte) error {
 	mapper, ok := file.(vfs.PrivateMapper)
 	if !ok || d.options.Tails == nil {
 		return f.mapIn(file, size, entries)

@@ -39,7 +39,7 @@ func TestAppendToTailChangesNoIndexFile(t *testing.T) {
 			copied++
 		}
 	}
-	x := &d.logs[sid("a")].last().index
+	x := &d.logs[sid("a")].files.last().index
 	want := bytes.Clone(x.offsets)
 	if x.files.offsets.mapping == nil || copied < x.count()*9/10 {
 		t.Fatalf("the index is not mapped, or only %d of %d appends only copy", copied, x.count())
@@ -93,7 +93,7 @@ func TestIndexWithoutPrivateMapping(t *testing.T) {
 			appendRound(d, offset, 1, "a")
 		}
 		check(t, d.Err())
-		x := &d.logs[sid("a")].last().index
+		x := &d.logs[sid("a")].files.last().index
 		if f := &x.files.offsets; f.private != nil || f.isShared() != (failure == errors.ErrUnsupported) {
 			t.Errorf("%v: the index has a shared mapping: %t", failure, f.isShared())
 		}

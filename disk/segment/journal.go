@@ -90,7 +90,8 @@ func (d *Dir) voidEntries(l *Log) error {
 	if !j.retainsPart(l.entered) && !j.abandoned {
 		return nil
 	}
-	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
+	// After this sync, the files no longer depend on the journal.
+	if err := d.change(l, (*fileWriter).seal); err != nil {
 		return err
 	}
 	count, size := d.fitVoids([]*Log{l})

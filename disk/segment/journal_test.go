@@ -303,7 +303,7 @@ func TestJournalLingers(t *testing.T) {
 	}
 	appendRound(d, 0, 1, "a", "b")
 	appendRound(d, 1, 1, "a", "b")
-	s := d.logs[sid("a")].last()
+	s := d.logs[sid("a")].files.last()
 	for i := range record.Offset(2 * journalLinger) {
 		before := d.journal.seq
 		appendRound(d, 2+i, 1, "a")
@@ -325,7 +325,7 @@ func TestJournalSkipsUnreadableData(t *testing.T) {
 		t.Fatal(err)
 	}
 	appendRound(d, 0, 1, "a", "b")
-	s := d.logs[sid("a")].last()
+	s := d.logs[sid("a")].files.last()
 	at := int64(s.size)
 	d.writeAll([]contract.DiskOp{
 		{Kind: contract.DiskAppend, Stream: sid("a"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1, pad: 5000})},

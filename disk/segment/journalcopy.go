@@ -18,7 +18,7 @@ func (l *Log) copyFor(s *segment, size int64) {
 	if l.copied == nil {
 		l.copied = copyPool.Get().(*bytes.Buffer)
 	}
-	for _, b := range l.bufs {
+	for _, b := range l.files.bufs {
 		l.copied.Write(b)
 	}
 }

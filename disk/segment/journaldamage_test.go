@@ -113,7 +113,7 @@ func wantRetirement(t *testing.T, o Options, limit int) {
 			t.Fatalf("after %d seconds, the journal exists: %t", second, missing == nil)
 		}
 	}
-	if data, _ := disk.DurableData("a-0/" + formats.LogName(0)); len(data) < int(d.logs[sid("a")].last().size) {
+	if data, _ := disk.DurableData("a-0/" + formats.LogName(0)); len(data) < int(d.logs[sid("a")].files.last().size) {
 		t.Error("the journal was removed before the segment was synced")
 	}
 }

@@ -52,7 +52,7 @@ func (d *realDir) open(fs vfs.FS) (record.Offset, error) {
 	if _, err := recoverAll(d.Dir); err != nil || d.logs[sid("a")] == nil {
 		return 0, err
 	}
-	return d.logs[sid("a")].next, nil
+	return d.logs[sid("a")].files.next, nil
 }
 
 func (d *realDir) restart() (record.Offset, error) { return d.open(withFileCache(osfs.New(d.root))) }

@@ -29,10 +29,10 @@ const (
 	markerDurable
 )
 
-func (l *Log) isMarked() bool { return l.marker >= markerCreated }
+func (l *logFiles) isMarked() bool { return l.marker >= markerCreated }
 
 // awaitsMarker reports whether a power loss could leave the log's directory without the marker that it needs.
-func (l *Log) awaitsMarker() bool { return l.marker == markerMissing || l.marker == markerCreated }
+func (l *logFiles) awaitsMarker() bool { return l.marker == markerMissing || l.marker == markerCreated }
 
 // ErrJournalAbsent is the error of a recovery that would lose the records in the journal of another log directory.
 var ErrJournalAbsent = errors.New("a partition directory was moved or copied without its journal")
@@ -43,12 +43,20 @@ func IsMarker(name string) bool {
 	return ok
 }
 
-// markJournaled creates the marker of a log. The log stays unmarked if there is no space for that.
-func (d *Dir) markJournaled(l *Log) error {
-	err := d.createRunFile()
-	if err == nil {
-		err = touch(d.fs, l.folder+"/"+d.marker)
+// markJournaled creates the run file if necessary, and the marker of a log. The log stays unmarked if there is no space
+// for that.
+func (d *Dir) markJournaled(l *logFiles) error {
+	if err := d.createRunFile(); errors.Is(err, vfs.ErrNoSpace) {
+		return nil
+	} else if err != nil {
+		return err
 	}
+	return d.createMarker(l, d.marker)
+}
+
+// createMarker creates the marker of a log, whose run file must be durable. A lack of space is no error.
+func (d *dirFiles) createMarker(l *logFiles, name string) error {
+	err := touch(d.fs, l.folder+"/"+name)
 	if err == nil {
 		l.marker = markerCreated
 	} else if errors.Is(err, vfs.ErrNoSpace) {

@@ -148,7 +148,7 @@ func TestMarkerSurvivesPowerLoss(t *testing.T) {
 		d.EndSync(round, nil)
 		appendRound(d, 2, 1, "a")
 		appendRound(d, 3, 1, "a")
-		acknowledged := int(d.logs[sid("a")].last().size)
+		acknowledged := int(d.logs[sid("a")].files.last().size)
 
 		disk.PowerLoss(func(int) int { return 0 })
 		data, _ := disk.Data("a-0/" + formats.LogName(0))
@@ -186,7 +186,7 @@ func TestTopicNamedLikeAFileOfTheJournal(t *testing.T) {
 		d, topic := runningDir(t, 1), prefix+"1"
 		appendRound(d.Dir, 0, 1, topic)
 		appendRound(d.Dir, 1, 1, topic)
-		if _, err := d.restart(); err != nil || d.logs[sid(topic)].next != 2 {
+		if _, err := d.restart(); err != nil || d.logs[sid(topic)].files.next != 2 {
 			t.Errorf("the topic %s is not recovered: %v", topic, err)
 		}
 	}

@@ -93,7 +93,7 @@ func (j *journalWriter) reserve(size int64) bool {
 // makeJournalRoom syncs logs until a record fits. No Round may be in flight.
 func (d *Dir) makeJournalRoom(size int64) error {
 	for !d.journal.reserve(size) {
-		if err := d.seal(d.journal.blockingLogs()[0]); err != nil {
+		if err := d.change(d.journal.blockingLogs()[0], (*fileWriter).seal); err != nil {
 			return err
 		}
 	}

@@ -169,9 +169,9 @@ func TestReplaySkipsACorruptRecord(t *testing.T) {
 		d.wantWarning("the journal is corrupt")
 		for i, m := range w.models {
 			l := d.logs[m.id]
-			isMarked := slices.ContainsFunc(l.segs, func(s segment) bool { return len(s.lost) > 0 })
-			if isWhole := l.next == m.next() && !isMarked; isWhole == (i == corrupt) {
-				t.Errorf("record %d is corrupt, and log %d ends at %d", corrupt, i, l.next)
+			isMarked := slices.ContainsFunc(l.files.segs, func(s segment) bool { return len(s.lost) > 0 })
+			if isWhole := l.files.next == m.next() && !isMarked; isWhole == (i == corrupt) {
+				t.Errorf("record %d is corrupt, and log %d ends at %d", corrupt, i, l.files.next)
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func TestSavedRecordsReachOnlyTheirOwnDirectory(t *testing.T) {
 		check(t, err)
 		var b record.Offset
 		if l := d.logs[sid("b")]; l != nil {
-			b = l.next
+			b = l.files.next
 		}
 		files, _ := filepath.Glob(filepath.Join(d.root, journal.KeptPrefix+"*.list"))
 		if a != wantA || b != wantB || len(files) != wantFiles {

@@ -58,7 +58,7 @@ func TestRollTrimsMappedIndexes(t *testing.T) {
 		b := build(spec{base: i, n: 1, pid: -1, ts: record.UnixMillis(i)})
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: b}})
 	}
-	if files := d.logs[id].last().index.files; files.offsets.mapping == nil || files.times.mapping == nil {
+	if files := d.logs[id].files.last().index.files; files.offsets.mapping == nil || files.times.mapping == nil {
 		t.Fatal("the indexes are not mapped")
 	}
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: batches}})

@@ -11,7 +11,7 @@ import (
 func (r *recovery) startAt(start record.Offset) error {
 	l := r.log
 	if len(l.segs) > 0 {
-		if err := r.dir.removeEpochs(l); err != nil {
+		if err := r.writer.removeEpochs(l); err != nil {
 			return err
 		}
 	}
@@ -23,10 +23,10 @@ func (r *recovery) startAt(start record.Offset) error {
 		}
 		s.file.Close()
 		_ = s.txns.drop()
-		if err := r.dir.removeSegment(l.folder, s); err != nil {
+		if err := r.writer.removeSegment(l.folder, s); err != nil {
 			return err
 		}
-		if err := r.dir.fs.SyncDir(l.folder); err != nil {
+		if err := r.writer.fs.SyncDir(l.folder); err != nil {
 			return err
 		}
 		l.segs = l.segs[:n-1]

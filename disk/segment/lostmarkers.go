@@ -156,7 +156,7 @@ func (r *recovery) loseTransaction(e *producer.Entry, from, to record.Offset) {
 
 // previouslyAborted returns the well-formed entries that the transaction index of the current segment had at startup.
 func (r *recovery) previouslyAborted() (list []stream.AbortedTxn, err error) {
-	err = r.dir.onFile(r.log.folder+"/"+formats.TxnIndexName(r.log.last().base), func(file vfs.File) error {
+	err = r.writer.onFile(r.log.folder+"/"+formats.TxnIndexName(r.log.last().base), func(file vfs.File) error {
 		size, err := file.Size()
 		if err != nil || size < formats.TxnEntry {
 			return err
@@ -185,7 +185,7 @@ func (r *recovery) nextSnapshot(from record.Offset) ([]producer.Entry, record.Of
 		if !ok || at < from {
 			continue
 		}
-		text, err := readSmall(r.dir.fs, r.log.folder+"/"+name, false)
+		text, err := readSmall(r.writer.fs, r.log.folder+"/"+name, false)
 		if err != nil {
 			return nil, record.NoOffset, err
 		}

@@ -136,7 +136,8 @@ func (v *View) firstHole(from, to record.Offset) (lost contract.OffsetRange, fou
 // Snapshot returns the newest valid producer snapshot at or below an offset, and its own offset. If there is none, it
 // returns no producers and the base of the first segment. The log must have a segment.
 func (v *View) Snapshot(limit record.Offset) (formats.ProducerWindows, record.Offset, error) {
-	r := recovery{producers: formats.ProducerWindows{}, dir: &Dir{fs: v.fs}, log: &Log{folder: v.folder}}
+	r := recovery{producers: formats.ProducerWindows{}, log: &logFiles{folder: v.folder},
+		writer: &fileWriter{dirFiles: &dirFiles{fs: v.fs}}}
 	at, err := r.readSnapshot([]string{formats.SnapshotName(limit)}, limit)
 	if at != limit || errors.Is(err, vfs.ErrNotExist) {
 		var names []string

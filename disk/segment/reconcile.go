@@ -22,7 +22,7 @@ import (
 // behind its last entry, by the replay.
 
 // reconcile ensures that the next sync of a file makes all of its readable data durable, starting at position from.
-func (d *Dir) reconcile(file vfs.File, path string, from int64) (written bool, err error) {
+func (d *dirFiles) reconcile(file vfs.File, path string, from int64) (written bool, err error) {
 	done, err := vfs.Reconcile(file, from)
 	if done.Lost && err == nil {
 		d.warn(Warning{Message: "rewrote data that an earlier failed write had left only in the page cache",
@@ -32,7 +32,7 @@ func (d *Dir) reconcile(file vfs.File, path string, from int64) (written bool, e
 }
 
 // reconcilePath reconciles a whole file, if it exists, and syncs it if that was necessary.
-func (d *Dir) reconcilePath(path string) error {
+func (d *dirFiles) reconcilePath(path string) error {
 	err := d.onFile(path, func(file vfs.File) error {
 		written, err := d.reconcile(file, path, 0)
 		if err != nil || !written {
@@ -59,10 +59,10 @@ func (d *Dir) clearErrors(names []string) {
 // the following segment, or NoOffset. Apache Kafka does not sync a segment before it rolls, so in a log directory that
 // Kafka wrote, every scanned segment is reconciled.
 func (r *recovery) reconcileTail(sc *batchscan.Scanner, next record.Offset) error {
-	if r.dir.clean || next != record.NoOffset && r.dir.list.known || r.dir.durableSegments[sc.Path] {
+	if r.clean || next != record.NoOffset && r.writer.list.known || r.durableSegments[sc.Path] {
 		return nil
 	}
-	_, err := r.dir.reconcile(sc.File, sc.Path, int64(r.log.last().size))
+	_, err := r.writer.reconcile(sc.File, sc.Path, int64(r.log.last().size))
 	return err
 }
 
@@ -74,8 +74,8 @@ func (r *recovery) reconcileState(names []string) error {
 	if first < 0 {
 		return nil
 	}
-	if s := l.last(); r.dir.clean { // the clean shutdown did not sync this log, but reconcileTail skipped it
-		if _, err := r.dir.reconcile(s.file, l.path(s.base), 0); err != nil {
+	if s := l.last(); r.clean { // the clean shutdown did not sync this log, but reconcileTail skipped it
+		if _, err := r.writer.reconcile(s.file, l.path(s.base), 0); err != nil {
 			return err
 		}
 	}
@@ -85,7 +85,7 @@ func (r *recovery) reconcileState(names []string) error {
 		state := slices.Contains([]string{formats.IndexSuffix, formats.TimeIndexSuffix, formats.TxnIndexSuffix,
 			formats.SnapshotSuffix}, "."+kind)
 		if name == formats.EpochsFile || numbered && state && offset >= l.segs[first].base {
-			if err := r.dir.reconcilePath(l.folder + "/" + name); err != nil {
+			if err := r.writer.reconcilePath(l.folder + "/" + name); err != nil {
 				return err
 			}
 		}

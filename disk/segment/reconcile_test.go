@@ -43,7 +43,7 @@ func (w *syncWorkload) start(fs vfs.FS) bool {
 		}
 	}
 	for id, l := range w.dir.logs {
-		w.next[id] = l.next
+		w.next[id] = l.files.next
 	}
 	return err == nil
 }

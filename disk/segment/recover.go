@@ -63,14 +63,15 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
-	return r.log, r.opened(), nil
+	return &Log{files: *r.log}, r.opened(), nil
 }
 
 // Scratch is memory that Recover uses for one folder after another. The zero value is ready.
 type Scratch struct{ window []byte }
 
 func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
-	r := &recovery{dir: d, scratch: scratch, log: &Log{id: id, topic: folder.topic, folder: folder.Name},
+	r := &recovery{writer: &fileWriter{dirFiles: &d.dirFiles}, clean: d.clean, durableSegments: d.durableSegments,
+		scratch: scratch, log: &logFiles{id: id, topic: folder.topic, folder: folder.Name},
 		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names,
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	err := r.runWithFloors(names)
@@ -86,12 +87,15 @@ func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *S
 
 // recovery is the way through one folder.
 type recovery struct {
-	dir          *Dir
-	log          *Log
+	writer       *fileWriter // collects no changes here, because Dir.Add announces the files of the whole log
+	log          *logFiles
 	start        record.Offset // of the log, by the checkpoint; 0 if it has none
 	point, floor record.Offset // decision 4
 	watermark    record.Offset // checkpointed
 	cleaned      record.Offset // likewise
+
+	clean           bool            // see Dir.clean
+	durableSegments map[string]bool // see Dir.durableSegments
 
 	distrusts bool // the files of the log's state are not used
 
@@ -193,7 +197,7 @@ func (r *recovery) segment(base, next record.Offset, names []string) error {
 
 func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 	l := r.log
-	file, err := r.dir.fs.Open(l.path(base))
+	file, err := r.writer.fs.Open(l.path(base))
 	if err != nil {
 		return err
 	}
@@ -297,7 +301,7 @@ func (r *recovery) batches(sc *batchscan.Scanner, next record.Offset) (why, err 
 		if err := sc.ReadMarker(int64(s.size), &b); err != nil {
 			return nil, err
 		}
-		s.take(&b, &r.dir.options)
+		s.take(&b, &r.writer.options)
 		r.log.next = s.next
 		r.note(&b)
 	}
@@ -368,7 +372,7 @@ func (r *recovery) ahead(sc *batchscan.Scanner, pos, skip int64, next record.Off
 	if pos < sc.End {
 		skip = 0
 	}
-	file, err := r.dir.fs.Open(r.log.path(next))
+	file, err := r.writer.fs.Open(r.log.path(next))
 	if err != nil {
 		return record.Batch{}, err
 	}
@@ -414,7 +418,7 @@ func (r *recovery) note(b *record.Batch) {
 // settleIndexes gives every segment its index files. Those of segments that the recovery point covers are durable, or are made so.
 func (r *recovery) settleIndexes(names []string) error {
 	l := r.log
-	if err := r.dir.removeOrphans(l.folder, names); err != nil {
+	if err := r.writer.removeOrphans(l.folder, names); err != nil {
 		return err
 	}
 	for i := range l.segs {
@@ -423,19 +427,19 @@ func (r *recovery) settleIndexes(names []string) error {
 		if !last && s.index.files == nil {
 			s.index.addTime(s.maxTS, s.maxAt)
 			if durable {
-				if err := r.dir.replaceTimeIndex(l.folder, s); err != nil {
+				if err := r.writer.replaceTimeIndex(l.folder, s); err != nil {
 					return err
 				}
 			}
 		}
 		if last && s.index.count() == 0 && s.index.files == nil {
 			durable = false // it is read whole at each start
-			if err := r.dir.renewFinal(l.folder, s); err != nil {
+			if err := r.writer.renewFinal(l.folder, s); err != nil {
 				return err
 			}
 		}
 		if s.index.files == nil {
-			if err := r.dir.settleIndex(l.folder, s, r.kept[i].offsets, r.kept[i].times, durable); err != nil {
+			if err := r.writer.settleIndex(l.folder, s, r.kept[i].offsets, r.kept[i].times, durable); err != nil {
 				return err
 			}
 		}
@@ -462,8 +466,8 @@ func (r *recovery) keep() {
 // opened is what the core is told.
 func (r *recovery) opened() *contract.Opened {
 	l := r.log
-	o := &contract.Opened{Dir: r.dir.id, Exists: true, Topic: l.topic, LogEnd: l.next, Epochs: r.epochs, Cut: r.cut, Scanned: r.scanned, Lost: r.lost,
-		Producers: r.producers.Entries()}
+	o := &contract.Opened{Dir: r.writer.id, Exists: true, Topic: l.topic, LogEnd: l.next, Epochs: r.epochs, Cut: r.cut,
+		Scanned: r.scanned, Lost: r.lost, Producers: r.producers.Entries()}
 	if len(l.segs) > 0 {
 		o.LogStart = l.segs[0].base
 	}
@@ -532,13 +536,13 @@ func (r *recovery) dropStrayState(names []string) error {
 			newest = at
 		}
 	}
-	return r.dir.dropSnapshots(l, func(at record.Offset) bool {
+	return r.writer.dropSnapshots(l, func(at record.Offset) bool {
 		return at > l.next || at != newest && at != r.from && !slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
 	})
 }
 
 // removeOrphans removes index files whose segment is not there.
-func (d *Dir) removeOrphans(folder string, names []string) error {
+func (d *dirFiles) removeOrphans(folder string, names []string) error {
 	logs := map[string]bool{}
 	for _, name := range names {
 		if _, ok := formats.ParseLog(name); ok {

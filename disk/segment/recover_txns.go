@@ -41,7 +41,7 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 	if s.base >= r.from || !slices.Contains(names, name) {
 		return nil
 	}
-	file, err := r.dir.fs.Open(r.log.folder + "/" + name)
+	file, err := r.writer.fs.Open(r.log.folder + "/" + name)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (r *recovery) verifyLastAborted(sc *batchscan.Scanner) error {
 func (r *recovery) writeAborted(i int, names []string) error {
 	l, s, list := r.log, &r.log.segs[i], r.aborted
 	r.aborted = nil
-	fs, name := r.dir.fs, formats.TxnIndexName(s.base)
+	fs, name := r.writer.fs, formats.TxnIndexName(s.base)
 	path := l.folder + "/" + name
 	if s.txns.file == nil && slices.Contains(names, name) {
 		if len(list) == 0 {
@@ -96,17 +96,17 @@ func (r *recovery) writeAborted(i int, names []string) error {
 			return fs.Remove(path)
 		}
 		aside := path + formats.TmpSuffix
-		file, err := r.dir.createNew(aside)
+		file, err := r.writer.createNew(aside)
 		if err != nil {
 			return err
 		}
 		s.txns.file = file
-		if err := errors.Join(r.dir.addAborted(l, s, list), file.SyncData(), fs.Rename(aside, path)); err != nil {
+		if err := errors.Join(r.writer.addAborted(l, s, list), file.SyncData(), fs.Rename(aside, path)); err != nil {
 			return err
 		}
 		return fs.SyncDir(l.folder)
 	}
-	if err := r.dir.addAborted(l, s, list); err != nil {
+	if err := r.writer.addAborted(l, s, list); err != nil {
 		return err
 	}
 	if r.staleAborted {

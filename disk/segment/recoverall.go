@@ -22,7 +22,7 @@ type LogRecovery struct {
 func (r *LogRecovery) Run(scratch *Scratch) bool {
 	r.log, r.Opened, r.err = r.Dir.Recover(r.Folder, scratch)
 	if r.log != nil {
-		r.Stream = r.log.id
+		r.Stream = r.log.ID()
 	}
 	return r.err == nil
 }

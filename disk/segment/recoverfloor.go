@@ -17,9 +17,9 @@ func (r *recovery) runWithFloors(names []string) error {
 		return err
 	}
 	for _, path := range files {
-		if err := r.dir.fs.Remove(path); err != nil {
+		if err := r.writer.fs.Remove(path); err != nil {
 			return err
 		}
 	}
-	return r.dir.fs.SyncDir(r.log.folder)
+	return r.writer.fs.SyncDir(r.log.folder)
 }

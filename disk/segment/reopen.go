@@ -15,8 +15,8 @@ import (
 
 // reopened tells what recovery would find of a log that has just been cut: its segments, and from the newest good snapshot on the epochs and producers of what is
 // left. Everything it reads was checked before or written by this process: batches are known by their headers.
-func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
-	r := d.newReplay(l)
+func (w *fileWriter) reopened(l *logFiles) (*contract.Opened, error) {
+	r := w.newReplay(l)
 	l.lostMarkers = slices.DeleteFunc(l.lostMarkers, func(m lostMarker) bool {
 		return m.offset >= l.next || len(l.segs) == 0 || m.offset < l.segs[0].base
 	})
@@ -39,8 +39,8 @@ func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
 	return r.opened(), nil
 }
 
-func (d *Dir) newReplay(l *Log) *recovery {
-	return &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
+func (w *fileWriter) newReplay(l *logFiles) *recovery {
+	return &recovery{writer: w, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
 }
 
 // stateBefore takes up the newest good snapshot that is left and that the file of epochs goes with, and the epochs before it.
@@ -57,7 +57,7 @@ func (r *recovery) stateBefore() error {
 		if at < r.from || at > r.from && (at > l.next || at > l.stateEnd || l.epochs == nil) {
 			continue
 		}
-		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.SnapshotName(at), false)
+		text, err := readSmall(r.writer.fs, l.folder+"/"+formats.SnapshotName(at), false)
 		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
@@ -111,87 +111,85 @@ func (r *recovery) headers(s *segment) error {
 
 // empty drops all batches, durably. The log begins at base from here on: an empty segment says so. It goes from the last segment backwards, so that what a crash
 // leaves is a beginning of what was. The files of segments that are damaged, at the offsets aside, are kept for who wants to know what happened.
-func (d *Dir) empty(l *Log, op *contract.DiskOp) error {
+func (w *fileWriter) empty(l *logFiles, op *contract.DiskOp) error {
 	base, aside, state := op.Base, op.Aside, op.State
-	if err := d.dropStateAbove(l, record.NoOffset); err != nil {
+	if err := w.dropStateAbove(l, record.NoOffset); err != nil {
 		return err
 	}
 	if len(aside) > 0 {
-		if err := d.dropAside(l.folder); err != nil {
+		if err := w.dropAside(l.folder); err != nil {
 			return err
 		}
 	}
 	for i := len(l.segs) - 1; i >= 0; i-- {
 		s := &l.segs[i]
 		within := func(r contract.OffsetRange) bool { return !r.Gap && r.From < s.next && r.To > s.base }
-		drop := d.removeSegment
+		drop := w.removeSegment
 		if slices.ContainsFunc(op.Rescue, within) { // takes precedence, because the next repair deletes *.damaged
-			drop = d.rescueSegment
+			drop = w.rescueSegment
 		} else if slices.ContainsFunc(aside, within) {
-			drop = d.putAside
+			drop = w.putAside
 		}
 		if err := drop(l.folder, s); err != nil {
 			return err
 		}
-		if err := d.fs.SyncDir(l.folder); err != nil {
+		if err := w.fs.SyncDir(l.folder); err != nil {
 			return err
 		}
-		d.retire(l, s)
+		w.retire(l, s)
 	}
 	l.segs, l.next = nil, base
-	if err := d.writeStartState(l, state); err != nil {
+	if err := w.writeStartState(l, state); err != nil {
 		return err
 	}
-	if err := d.beginSegment(l, base); err != nil {
+	if err := w.beginSegment(l, base); err != nil {
 		return err
 	}
 	l.dirty, l.names = l.dirty[:0], false
-	d.covered(l)
-	return d.fs.SyncDir(l.folder)
+	w.covered(l)
+	return w.fs.SyncDir(l.folder)
 }
 
 // truncated carries a Truncate out and tells what the log is now.
-func (d *Dir) truncated(l *Log, op *contract.DiskOp) (contract.Event, error) {
-	err := d.voidEntries(l)
-	if err != nil {
-		return contract.Event{}, err
-	}
+func (w *fileWriter) truncated(l *logFiles, op *contract.DiskOp) (contract.Event, error) {
+	var err error
 	if op.CopyBytes > 0 {
-		if err := d.copyTruncated(l, op.CopyFrom, op.CopyBytes); err != nil {
+		if err := w.copyTruncated(l, op.CopyFrom, op.CopyBytes); err != nil {
 			return contract.Event{}, err
 		}
 	}
 	if op.All {
-		err = d.empty(l, op)
+		err = w.empty(l, op)
 	} else {
 		var lost []contract.OffsetRange
-		if lost, err = d.damagedBelow(l, op.To); len(lost) > 0 {
+		if lost, err = w.damagedBelow(l, op.To); len(lost) > 0 {
 			l.gen = op.Generation
-			o := &contract.Opened{Dir: d.id, Exists: true, Topic: l.topic, LogStart: l.segs[0].base, LogEnd: l.next, Lost: lost}
+			o := &contract.Opened{Dir: w.id, Exists: true, Topic: l.topic, LogStart: l.segs[0].base, LogEnd: l.next,
+				Lost: lost}
 			return contract.Event{Kind: contract.EvTruncated, Stream: l.id, Generation: l.gen, Opened: o}, nil
 		}
 		if err == nil {
-			err = d.truncate(l, op.To)
+			err = w.truncate(l, op.To)
 		}
 	}
 	if err != nil {
 		return contract.Event{}, err
 	}
 	l.gen = op.Generation
-	o, err := d.reopened(l)
+	o, err := w.reopened(l)
 	return contract.Event{Kind: contract.EvTruncated, Stream: l.id, Generation: l.gen, Opened: o}, err
 }
 
 // cutEpochs leaves of the file of epochs what begins below to, durably: recovery needs it to trust in the snapshots that stay.
-func (d *Dir) cutEpochs(l *Log, to record.Offset) error {
+func (w *fileWriter) cutEpochs(l *logFiles, to record.Offset) error {
 	l.stateEnd = min(l.stateEnd, to)
 	kept := stream.NewEpochs(l.epochs)
 	kept.TruncateTo(to)
 	if entries := kept.Entries(); len(entries) < len(l.epochs) {
-		if err := d.replaceEpochs(l, entries); err != nil {
+		if err := w.replaceEpochs(l, entries); err != nil {
 			return err
 		}
-		if err := syncPath(d.fs, l.folder+"/"+formats.EpochsFile); err != nil {
+		if err := syncPath(w.fs, l.folder+"/"+formats.EpochsFile); err != nil {
 			return err
 		}
 		l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })

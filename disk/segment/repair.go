@@ -143,7 +143,7 @@ func (u *Upkeep) finishRepair(s *segment) error {
 		return err
 	}
 	u.host.With(m.out.dir.id, m.id, func(d *Dir) {
-		if l := d.logs[m.id]; l != nil && d.fenced == nil && l.folder == m.out.folder {
+		if l := d.logs[m.id]; l != nil && d.fenced == nil && l.files.folder == m.out.folder {
 			l.mended, m.handedOver = &replacementFile{segment: m.out.segment, last: m.out.base, suffix: repairSuffix},
 				true
 		}

@@ -9,7 +9,7 @@ import (
 
 // rescueSegment removes a segment from its log, but keeps its batches, because they may be the last copy. The file
 // stays until the operator deletes it or its topic.
-func (d *Dir) rescueSegment(folder string, s *segment) error {
+func (d *dirFiles) rescueSegment(folder string, s *segment) error {
 	if err := s.file.SyncData(); err != nil {
 		return err
 	}
@@ -21,24 +21,24 @@ func (d *Dir) rescueSegment(folder string, s *segment) error {
 }
 
 // keepIfRescued removes a log but keeps its directory as a stray, if that has rescued segments.
-func (d *Dir) keepIfRescued(l *Log) (kept bool, err error) {
-	names, err := d.fs.List(l.folder)
+func (w *fileWriter) keepIfRescued(l *logFiles) (kept bool, err error) {
+	names, err := w.fs.List(l.folder)
 	isRescued := func(name string) bool { return strings.HasSuffix(name, formats.RescuedSuffix) }
 	if err != nil || !slices.ContainsFunc(names, isRescued) {
 		return false, err
 	}
-	name, err := d.strayName(l.topic, l.id)
+	name, err := w.strayName(l.topic, l.id)
 	if err == nil {
-		err = d.strike(l)
+		err = w.strike(l)
 	}
 	if err == nil {
-		err = d.rename(l, name)
+		err = w.rename(l, name)
 	}
 	if err != nil {
 		return false, err
 	}
-	d.forget(l)
-	d.warn(Warning{Message: "rescued-files-kept", Path: name,
+	w.release(l)
+	w.warn(Warning{Message: "rescued-files-kept", Path: name,
 		Hint: "delete the directory if odradek tier verify reports no lost offsets"})
 	return true, nil
 }

@@ -22,10 +22,10 @@ func (d *Dir) Reserve(runs []prewrite.Run) {
 		if d.HasBacklog(r.Stream) {
 			continue
 		}
-		if l := d.logs[r.Stream]; d.fenced == nil && l != nil && l.last() != nil && l.placed == 0 {
-			s := l.last()
-			l.placed = int64(s.size) + r.Size // from now on, Reclaim does not truncate the file
-			r.File, r.From, r.Room = s.file, int64(s.size), s.roomFor(l.placed)
+		if l := d.logs[r.Stream]; d.fenced == nil && l != nil && l.files.last() != nil && l.files.placed == 0 {
+			s := l.files.last()
+			l.files.placed = int64(s.size) + r.Size // from now on, Reclaim does not truncate the file
+			r.File, r.From, r.Room = s.file, int64(s.size), s.roomFor(l.files.placed)
 		}
 	}
 }
@@ -37,7 +37,7 @@ func (d *Dir) Confirm(runs []prewrite.Run, events []contract.Event) []contract.E
 		if r := &runs[i]; r.Err != nil {
 			events = d.fence(r.Stream, r.Err, events)
 		} else if r.Room > 0 {
-			d.logs[r.Stream].last().gotRoom(r.Room, r.GotRoom)
+			d.logs[r.Stream].files.last().gotRoom(r.Room, r.GotRoom)
 		}
 	}
 	return events

@@ -41,13 +41,13 @@ func TestRoomAhead(t *testing.T) {
 		}
 		d.logs[id].wantAll(d) // so that the bytes have their place, too
 		check(t, d.Err())
-		return d.logs[id].last().file
+		return d.logs[id].files.last().file
 	}
 	if got := ahead(t, grow(8)); got > 64<<10 {
 		t.Errorf("a log of 8 MiB has %d bytes ahead", got)
 	}
 	first := grow(12)
-	if d.logs[id].last().room < 0 {
+	if d.logs[id].files.last().room < 0 {
 		t.Skip("this file system sets nothing aside")
 	}
 	if got := ahead(t, first); got < 100<<10 || got > 2<<20 {
@@ -58,7 +58,7 @@ func TestRoomAhead(t *testing.T) {
 		t.Errorf("a closed segment has %d bytes ahead", got)
 	}
 	second := grow(20)
-	check(t, d.logs[id].trim())
+	check(t, d.logs[id].files.trim())
 	if got := ahead(t, second); got > 64<<10 {
 		t.Errorf("after a stop %d bytes are ahead", got)
 	}
@@ -76,7 +76,7 @@ func TestReserveIsNoMoreThanTheCoreTells(t *testing.T) {
 		next = b.NextOffset()
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: b, Sync: true}})
 		d.syncAll()
-		s := d.logs[id].last()
+		s := d.logs[id].files.last()
 		length, err := s.file.Size()
 		check(t, err)
 		const rounding = 3 * vfs.Block // the last block, and those that list the others

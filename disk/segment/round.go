@@ -59,7 +59,7 @@ type roundStream struct {
 func (d *Dir) WantAll() {
 	d.closes = true
 	for _, id := range d.Streams() {
-		if l := d.logs[id]; len(l.dirty) > 0 || l.names || l.since != 0 {
+		if l := d.logs[id]; len(l.files.dirty) > 0 || l.files.names || l.since != 0 {
 			d.wantSync(l)
 		}
 	}
@@ -101,42 +101,42 @@ func (d *Dir) newRound() *Round {
 
 // addToRound adds the steps that make a log durable.
 func (d *Dir) addToRound(r *Round, l *Log) {
-	l.use, l.syncsIndexes = logSyncing, l.checkpoint
+	l.use, l.syncsIndexes = logSyncing, l.files.checkpoint
 	l.forgetCopy()
 	at := len(r.streams)
-	r.streams = append(r.streams, roundStream{log: l, gen: l.gen, upTo: l.next, folder: l.folder,
-		checkpoint: l.checkpoint, seals: l.unsealed, asked: l.durability.awaitsSync()})
-	r.streams[at].stateAt = l.stateAt
-	if s := l.last(); s != nil {
+	r.streams = append(r.streams, roundStream{log: l, gen: l.files.gen, upTo: l.files.next, folder: l.files.folder,
+		checkpoint: l.files.checkpoint, seals: l.files.unsealed, asked: l.durability.awaitsSync()})
+	r.streams[at].stateAt = l.files.stateAt
+	if s := l.files.last(); s != nil {
 		r.streams[at].file, r.streams[at].size = s.file, int64(s.size)
 	}
-	files := l.dirty
-	if l.unsealed {
-		r.streams[at].upTo = l.last().base
-		files = slices.DeleteFunc(slices.Clone(files), func(f vfs.File) bool { return f == l.last().file })
+	files := l.files.dirty
+	if l.files.unsealed {
+		r.streams[at].upTo = l.files.last().base
+		files = slices.DeleteFunc(slices.Clone(files), func(f vfs.File) bool { return f == l.files.last().file })
 	}
 	// All of the stream's dirty files, older segments too: the end counts only if everything before it does.
 	for _, file := range files {
 		r.steps = append(r.steps, roundStep{file: file, stream: at})
 	}
-	if l.checkpoint {
-		for _, name := range l.unsynced {
-			r.steps = append(r.steps, roundStep{path: l.folder + "/" + name, stream: at})
+	if l.files.checkpoint {
+		for _, name := range l.files.unsynced {
+			r.steps = append(r.steps, roundStep{path: l.files.folder + "/" + name, stream: at})
 		}
-		l.unsynced = nil
+		l.files.unsynced = nil
 	}
-	if l.marker == markerCreated {
-		r.streams[at].marks, l.names = true, true
+	if l.files.marker == markerCreated {
+		r.streams[at].marks, l.files.names = true, true
 	}
-	if l.names {
-		r.steps = append(r.steps, roundStep{folder: l.folder, stream: at})
+	if l.files.names {
+		r.steps = append(r.steps, roundStep{folder: l.files.folder, stream: at})
 	}
 	// What is written from here on is dirty again.
-	clear(l.dirty)
-	l.dirty, l.names, l.checkpoint = l.dirty[:0], false, false
+	clear(l.files.dirty)
+	l.files.dirty, l.files.names, l.files.checkpoint = l.files.dirty[:0], false, false
 	l.durability.beginRound()
 	d.covered(l)
-	if l.unsealed {
+	if l.files.unsealed {
 		d.uncovered(l)
 	}
 }
@@ -182,7 +182,7 @@ const besideMax = 32 << 10
 
 // isServing reports whether the Dir is between its first append and the shutdown.
 func (d *Dir) isServing() bool {
-	return d.hasAppended && !d.closes && !slices.ContainsFunc(d.want, func(l *Log) bool { return l.closed })
+	return d.hasAppended && !d.closes && !slices.ContainsFunc(d.want, func(l *Log) bool { return l.files.closed })
 }
 
 // syncsAll decides whether one SyncAll replaces the steps of a round. A SyncAll also writes the data of all other
@@ -194,18 +194,18 @@ func (d *Dir) syncsAll(steps int) bool {
 
 // covered notes that all bytes of a log are synced or with the round.
 func (d *Dir) covered(l *Log) {
-	d.beside -= l.beside
-	l.beside = 0
+	d.beside -= l.files.beside
+	l.files.beside = 0
 }
 
 // uncovered notes that the last segment is not with a round that seals what is before it.
 func (d *Dir) uncovered(l *Log) {
-	s := l.last()
+	s := l.files.last()
 	if s.size > 0 {
-		l.markDirty(s.file)
+		l.files.markDirty(s.file)
 	}
-	l.beside = int64(s.size)
-	d.beside += l.beside
+	l.files.beside = int64(s.size)
+	d.beside += l.files.beside
 }
 
 // Write does nothing, and returns true. The journal is written by one of the steps.
@@ -305,19 +305,25 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 	if r.commit != nil {
 		events = d.EndCommit(r.commit, events)
 	}
-	return d.retryJournalCheck(d.endRound(r, events, d.afterSync))
+	events = d.endRound(r, events, func(l *Log, s *roundStream) error {
+		if !s.seals && !s.checkpoint {
+			return nil
+		}
+		return d.change(l, s.afterSync)
+	})
+	return d.retryJournalCheck(events)
 }
 
 // afterSync changes the files that had to wait for a log's sync.
-func (d *Dir) afterSync(l *Log, s *roundStream) error {
+func (s *roundStream) afterSync(w *fileWriter, l *logFiles) error {
 	if s.seals {
 		base := l.last().base
-		if err := d.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
+		if err := w.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
 			return err
 		}
 	}
 	if s.checkpoint {
-		return d.checkpointed(l, min(s.upTo, s.stateAt))
+		return w.checkpointed(l, min(s.upTo, s.stateAt))
 	}
 	return nil
 }
@@ -327,7 +333,7 @@ func (d *Dir) endRound(r *Round, events []contract.Event, afterSync func(*Log, *
 	for i := range r.streams {
 		l := r.streams[i].log
 		l.use, l.syncsIndexes = logIdle, false
-		d.wake(l.id)
+		d.wake(l.ID())
 	}
 	d.tasks.voids.retry()
 	if d.fenced != nil {
@@ -340,42 +346,43 @@ func (d *Dir) endRound(r *Round, events []contract.Event, afterSync func(*Log, *
 		}
 		of := &r.streams[s.stream]
 		var moved errMoved
-		if errors.As(s.err, &moved) && d.logs[of.log.id] != of.log {
+		if errors.As(s.err, &moved) && d.logs[of.log.ID()] != of.log {
 			continue // deleted meanwhile
 		}
-		if errors.As(s.err, &moved) && of.log.folder != of.folder {
+		if errors.As(s.err, &moved) && of.log.files.folder != of.folder {
 			// The folder has another name by now: what it holds is not known to be durable, so the next round says it.
-			of.moved, of.log.names = true, true
+			of.moved, of.log.files.names = true, true
 			d.wantSync(of.log)
 			continue
 		}
-		return d.fence(of.log.id, s.err, events)
+		return d.fence(of.log.ID(), s.err, events)
 	}
 	if d.failed.Load() {
 		return events // a Swap has met a failure, and will tell of it
 	}
 	for i := range r.streams {
 		s := &r.streams[i]
-		if s.moved || d.logs[s.log.id] != s.log {
+		if s.moved || d.logs[s.log.ID()] != s.log {
 			continue // moved, or deleted meanwhile
 		}
 		if err := afterSync(s.log, s); err != nil {
-			return d.fence(s.log.id, err, events)
+			return d.fence(s.log.ID(), err, events)
 		}
 		if s.seals {
 			d.sealed(s.log, s.asked)
 		}
 		if s.marks {
-			s.log.marker = markerDurable
+			s.log.files.marker = markerDurable
 		}
 		d.safe(r, s)
-		events = append(events, contract.Event{Kind: contract.EvDurable, Stream: s.log.id, Generation: s.gen, UpTo: s.upTo})
+		events = append(events,
+			contract.Event{Kind: contract.EvDurable, Stream: s.log.ID(), Generation: s.gen, UpTo: s.upTo})
 		if !s.checkpoint {
 			continue
 		}
 		point := min(s.upTo, s.stateAt)
 		events = append(events,
-			contract.Event{Kind: contract.EvCheckpointed, Stream: s.log.id, Generation: s.gen, UpTo: point})
+			contract.Event{Kind: contract.EvCheckpointed, Stream: s.log.ID(), Generation: s.gen, UpTo: point})
 	}
 	return d.dropAbandonedJournal(events)
 }
@@ -389,7 +396,7 @@ func (d *Dir) safe(r *Round, s *roundStream) {
 		l.since = 0
 	}
 	switch {
-	case s.seals || l.last() == nil || l.last().file != s.file:
+	case s.seals || l.files.last() == nil || l.files.last().file != s.file:
 		l.safeIn, l.safe = nil, 0
 	case l.safeIn != s.file || l.safe < s.size:
 		l.safeIn, l.safe = s.file, s.size

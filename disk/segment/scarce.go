@@ -14,7 +14,7 @@ func (d *Dir) SetScarce(scarce bool) {
 		d.journal.linger = 0
 		for _, l := range d.logs { // any order: independent
 			// A previous process that crashed may have preallocated blocks that this process has not recorded.
-			if s := l.last(); s != nil && stream.Room(int64(s.size)) > 0 {
+			if s := l.files.last(); s != nil && stream.Room(int64(s.size)) > 0 {
 				s.room = max(s.room, int64(s.size)+1)
 			}
 		}
@@ -34,10 +34,10 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 		if l.since != 0 {
 			d.wantRound(l, roundRequired)
 		}
-		if l.placed > 0 || busy(id) || d.HasBacklog(id) || d.swapping(l) {
+		if l.files.placed > 0 || busy(id) || d.HasBacklog(id) || d.swapping(l) {
 			continue
 		}
-		if err := l.trim(); err != nil {
+		if err := l.files.trim(); err != nil {
 			return d.fence(id, err, events)
 		}
 	}

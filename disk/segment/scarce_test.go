@@ -71,7 +71,7 @@ func TestZeroFilledStepsAreReclaimed(t *testing.T) {
 			next++
 		}
 		data, _ := disk.Data("a-0/" + formats.LogName(0))
-		return len(data) - int(d.logs[sid("a")].last().size)
+		return len(data) - int(d.logs[sid("a")].files.last().size)
 	}
 	if zerosAfter(50) == 0 {
 		t.Fatal("there are no zeros to begin with")

@@ -17,3 +17,12 @@ func (s *sharedFS) SyncDir(path string) error {
 	}
 	return s.FS.SyncDir(path)
 }
+
+// taskWriter returns a fileWriter for a task. l is nil if the task has no existing log.
+func (d *Dir) taskWriter(l *Log) fileWriter {
+	files := d.dirFiles
+	files.fs = &sharedFS{d.fs, &d.rootSync}
+	w := d.writerFor(l)
+	w.dirFiles, w.removesLater = &files, true
+	return w
+}

@@ -38,6 +38,14 @@ func (d *Dir) EndStore(s contract.Store, err error) (ev contract.Event, ok bool)
 // WriteSlot is the first half of Store: the file operations. It touches nothing of the Dir, so whatever else is done with it goes on beside; but for one
 // WriteSlot at a time.
 func (d *Dir) WriteSlot(s contract.Store) error {
+	if err := d.storeFile(s); err != nil || s.Remove || s.Slot.Name != contract.LogStartCheckpoint {
+		return err
+	}
+	return d.updateStartFiles(s.Bytes)
+}
+
+// storeFile durably replaces or removes the file of a slot.
+func (d *dirFiles) storeFile(s contract.Store) error {
 	name := s.Slot.Name
 	if name == "" || path.Clean(name) != name || name[0] == '/' || name[0] == '.' && len(name) > 1 && name[1] == '.' {
 		return fmt.Errorf("state file name %q is not a relative path inside log directory %d", name, d.id)
@@ -67,10 +75,7 @@ func (d *Dir) WriteSlot(s contract.Store) error {
 	if err := d.fs.Rename(name+formats.TmpSuffix, name); err != nil {
 		return err
 	}
-	if err := d.fs.SyncDir(folder); err != nil || name != contract.LogStartCheckpoint {
-		return err
-	}
-	return d.updateStartFiles(s.Bytes)
+	return d.fs.SyncDir(folder)
 }
 
 // ReadSlot returns the bytes of a slot's file, the caller's to keep; vfs.ErrNotExist if there is none. What it returns is durable: a process that

@@ -23,20 +23,20 @@ func (d *Dir) writeTouched() []error {
 	return errs
 }
 
-func (l *Log) writesFile() bool { return len(l.pending) > 0 && !l.buffers }
+func (l *Log) writesFile() bool { return len(l.files.pending) > 0 && !l.buffers }
 
 // writePending writes the buffered batches to the active segment, if there is one. It touches neither other logs nor
 // the Dir.
 func (l *Log) writePending() error {
-	s := l.last()
-	if s == nil || !l.writesFile() || l.placed > 0 {
+	s := l.files.last()
+	if s == nil || !l.writesFile() || l.files.placed > 0 {
 		return nil
 	}
-	l.markDirty(s.file) // Mark first, because a failed write may also have modified the file.
-	size := l.gathered
-	if err := l.writeBuffered(s, size); err != nil {
+	l.files.markDirty(s.file) // Mark first, because a failed write may also have modified the file.
+	size := l.files.gathered
+	if err := l.files.writeBuffered(s, size); err != nil {
 		return err
 	}
-	l.placed = int64(s.size) + size
+	l.files.placed = int64(s.size) + size
 	return nil
 }

@@ -89,20 +89,20 @@ func (d *Dir) updateStartFile(folder string, start record.Offset) error {
 
 // settleStartFile makes the start file of a recovered log agree with the checkpoint.
 func (r *recovery) settleStartFile() error {
-	l, fs, logStart := r.log, r.dir.fs, r.start
+	l, fs, logStart := r.log, r.writer.fs, r.start
 	if len(l.segs) > 0 {
 		logStart = max(logStart, l.segs[0].base)
 	}
 	carried := max(startup.CarriedStart(l.id.Topic, r.names), 0)
 	if carried > logStart {
-		r.dir.warn(Warning{Message: "the log start offset is lower than before", Path: l.folder,
+		r.writer.warn(Warning{Message: "the log start offset is lower than before", Path: l.folder,
 			Hint: fmt.Sprintf("the offset is %d according to %s, and the partition directory had %d: if the latter "+
 				"was correct, delete the records again", logStart, contract.LogStartCheckpoint, carried)})
 	}
 	err := setStartFile(fs, l.folder, r.names, l.id, r.start)
 	if errors.Is(err, vfs.ErrNoSpace) {
 		return nil // The checkpoint file suffices while the partition stays here.
-	} else if err != nil || carried == r.start && (r.start == 0 || r.dir.list.streams[l.id] != "") {
+	} else if err != nil || carried == r.start && (r.start == 0 || r.writer.list.streams[l.id] != "") {
 		return err
 	}
 	return fs.SyncDir(l.folder) // A former log directory is about to forget the partition.

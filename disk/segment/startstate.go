@@ -15,46 +15,46 @@ import (
 // functions in this file store them durably.
 
 // writeStartState durably writes the producer state and leader epochs of a log that has no segments. state may be nil.
-func (d *Dir) writeStartState(l *Log, state *contract.LogState) error {
+func (w *fileWriter) writeStartState(l *logFiles, state *contract.LogState) error {
 	if state == nil {
 		if l.epochs != nil { // the file is empty already
 			return nil
 		}
-		return d.removeEpochs(l)
+		return w.removeEpochs(l)
 	}
 	epochs, name := formats.EpochsBelow(state.Epochs, l.next), formats.SnapshotName(l.next)
-	if err := d.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), true); err != nil {
+	if err := w.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), true); err != nil {
 		return err
 	}
-	if err := d.replaceWith(l, name, formats.FormatSnapshot(state.Producers), true); err != nil {
+	if err := w.replaceWith(l, name, formats.FormatSnapshot(state.Producers), true); err != nil {
 		return err
 	}
 	l.epochs, l.snapshots, l.stateAt, l.stateEnd = epochs, []record.Offset{l.next}, l.next, l.next
-	return d.fs.SyncDir(l.folder)
+	return w.fs.SyncDir(l.folder)
 }
 
 // removeEpochs durably removes a leader epoch file that does not describe the offsets below the next segment.
-func (d *Dir) removeEpochs(l *Log) error {
+func (w *fileWriter) removeEpochs(l *logFiles) error {
 	l.epochs = nil
 	l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })
-	if err := d.fs.Remove(l.folder + "/" + formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
+	if err := w.fs.Remove(l.folder + "/" + formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return d.fs.SyncDir(l.folder)
+	return w.fs.SyncDir(l.folder)
 }
 
 // replaceEpochs replaces the leader epoch file. It syncs the new content first if the file describes offsets that exist
 // only in tiered storage. For a log without tiered storage, the epochs begin at most one offset before the first
 // segment.
-func (d *Dir) replaceEpochs(l *Log, epochs []stream.EpochStart) error {
+func (w *fileWriter) replaceEpochs(l *logFiles, epochs []stream.EpochStart) error {
 	tiered := false
 	if len(epochs) > 0 && len(l.segs) > 0 {
 		base := l.segs[0].base
 		tiered = epochs[0].Start < max(base-1, min(base, 1))
 	}
-	if err := d.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), tiered); err != nil {
+	if err := w.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), tiered); err != nil {
 		return err
 	}
 	l.epochs = epochs
@@ -62,16 +62,16 @@ func (d *Dir) replaceEpochs(l *Log, epochs []stream.EpochStart) error {
 }
 
 // syncEpochs makes the leader epoch file durable. An earlier process may have written it without a sync.
-func (d *Dir) syncEpochs(l *Log) error {
+func (w *fileWriter) syncEpochs(l *logFiles) error {
 	if len(l.epochs) == 0 {
 		return nil
 	}
-	if err := syncPath(d.fs, l.folder+"/"+formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
+	if err := syncPath(w.fs, l.folder+"/"+formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return d.fs.SyncDir(l.folder)
+	return w.fs.SyncDir(l.folder)
 }
 
 // completeEpochs adds the epochs below the first segment to those that recovery has read. It rewrites the leader epoch
@@ -89,5 +89,5 @@ func (r *recovery) completeEpochs() error {
 	if len(closed) == 0 || slices.Equal(closed, formats.EpochsBelow(l.epochs, l.last().base)) {
 		return nil
 	}
-	return r.dir.replaceEpochs(l, slices.Clone(r.epochs))
+	return r.writer.replaceEpochs(l, slices.Clone(r.epochs))
 }

@@ -13,18 +13,18 @@ import (
 
 // writeState puts down what lies below offset at, unsynced: the next checkpoint syncs it. A crash leaves files that are whole or that recovery sees through:
 // the snapshot has a CRC and the epochs their number.
-func (d *Dir) writeState(l *Log, at record.Offset, s *contract.LogState) error {
+func (w *fileWriter) writeState(l *logFiles, at record.Offset, s *contract.LogState) error {
 	if l.stateAt = at; s == nil {
 		return nil
 	}
-	if err := d.writeEpochs(l, s.Epochs, at); err != nil {
+	if err := w.writeEpochs(l, s.Epochs, at); err != nil {
 		return err
 	}
 	l.stateEnd = max(l.stateEnd, at)
 	if slices.Contains(l.snapshots, at) {
 		return nil
 	}
-	if err := d.replace(l, formats.SnapshotName(at), formats.FormatSnapshot(s.Producers)); err != nil {
+	if err := w.replace(l, formats.SnapshotName(at), formats.FormatSnapshot(s.Producers)); err != nil {
 		return err
 	}
 	l.snapshots = append(l.snapshots, at)
@@ -32,13 +32,13 @@ func (d *Dir) writeState(l *Log, at record.Offset, s *contract.LogState) error {
 }
 
 // replace makes a small file of a log anew, in place of one of that name, unsynced.
-func (d *Dir) replace(l *Log, name string, text []byte) error {
-	return d.replaceWith(l, name, text, false)
+func (w *fileWriter) replace(l *logFiles, name string, text []byte) error {
+	return w.replaceWith(l, name, text, false)
 }
 
 // replaceWith is replace. With sync, a crash leaves the old or the new content, and never a part of it.
-func (d *Dir) replaceWith(l *Log, name string, text []byte, sync bool) error {
-	if err := d.replaceFile(l.folder+"/"+name, text, sync); err != nil {
+func (w *fileWriter) replaceWith(l *logFiles, name string, text []byte, sync bool) error {
+	if err := w.replaceFile(l.folder+"/"+name, text, sync); err != nil {
 		return err
 	}
 	l.names = true
@@ -49,7 +49,7 @@ func (d *Dir) replaceWith(l *Log, name string, text []byte, sync bool) error {
 }
 
 // replaceFile writes a temporary file, optionally syncs it, and renames it to path. It does not sync the directory.
-func (d *Dir) replaceFile(path string, text []byte, sync bool) error {
+func (d *dirFiles) replaceFile(path string, text []byte, sync bool) error {
 	file, err := d.createNew(path + formats.TmpSuffix)
 	if err != nil {
 		return err
@@ -67,28 +67,28 @@ func (d *Dir) replaceFile(path string, text []byte, sync bool) error {
 }
 
 // checkpoint puts down what recovery would otherwise read again, for the next round to sync. With end, nothing is appended any more.
-func (d *Dir) checkpoint(l *Log, op *contract.DiskOp) error {
-	if err := d.checkSegment(l); err != nil {
+func (w *fileWriter) checkpoint(l *logFiles, op *contract.DiskOp) error {
+	if err := w.checkSegment(l); err != nil {
 		return err
 	}
 	l.gen = op.Generation
 	l.checkpoint, l.closed = true, op.Close
-	d.wantSync(l)
+	w.need(needsDurability)
 	if s := l.last(); s != nil {
 		if op.Close {
-			if err := errors.Join(d.closeIndex(l, s), l.trim()); err != nil {
+			if err := errors.Join(w.closeIndex(l, s), l.trim()); err != nil {
 				return err
 			}
-		} else if err := d.writeIndex(l.folder, s); err != nil {
+		} else if err := w.writeIndex(l.folder, s); err != nil {
 			return err
 		}
 		l.indexUnsynced(s.base)
 	}
-	return d.writeState(l, l.next, op.State)
+	return w.writeState(l, l.next, op.State)
 }
 
 // indexUnsynced notes that the next checkpoint must sync a segment's index files.
-func (l *Log) indexUnsynced(base record.Offset) {
+func (l *logFiles) indexUnsynced(base record.Offset) {
 	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
 	if i := slices.IndexFunc(l.segs, func(s segment) bool { return s.base == base }); i >= 0 && l.segs[i].txns.file != nil {
 		names = append(names, formats.TxnIndexName(base))
@@ -101,17 +101,17 @@ func (l *Log) indexUnsynced(base record.Offset) {
 }
 
 // forgetUnsynced drops names of files that are gone.
-func (l *Log) forgetUnsynced(gone func(name string) bool) {
+func (l *logFiles) forgetUnsynced(gone func(name string) bool) {
 	l.unsynced = slices.DeleteFunc(l.unsynced, gone)
 }
 
 // dropSnapshots removes the snapshots that are gone for good.
-func (d *Dir) dropSnapshots(l *Log, gone func(record.Offset) bool) error {
+func (w *fileWriter) dropSnapshots(l *logFiles, gone func(record.Offset) bool) error {
 	for _, at := range l.snapshots {
 		if !gone(at) {
 			continue
 		}
-		if err := d.fs.Remove(l.folder + "/" + formats.SnapshotName(at)); err != nil &&
+		if err := w.fs.Remove(l.folder + "/" + formats.SnapshotName(at)); err != nil &&
 			!errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
@@ -120,7 +120,7 @@ func (d *Dir) dropSnapshots(l *Log, gone func(record.Offset) bool) error {
 	return nil
 }
 
-func (l *Log) forgetSnapshots(gone func(record.Offset) bool) {
+func (l *logFiles) forgetSnapshots(gone func(record.Offset) bool) {
 	var kept []record.Offset
 	for _, at := range l.snapshots {
 		if gone(at) {
@@ -135,7 +135,7 @@ func (l *Log) forgetSnapshots(gone func(record.Offset) bool) {
 // checkpointed removes the snapshots that the durable one at upTo replaces, except those at the base of a segment. An
 // open log also keeps the previous one. Without it, a truncation to just below upTo, or a crash before the new recovery
 // point is stored, would read the active segment from its start.
-func (d *Dir) checkpointed(l *Log, upTo record.Offset) error {
+func (w *fileWriter) checkpointed(l *logFiles, upTo record.Offset) error {
 	i := slices.Index(l.snapshots, upTo)
 	if i <= 0 {
 		return nil
@@ -143,7 +143,7 @@ func (d *Dir) checkpointed(l *Log, upTo record.Offset) error {
 	if !l.closed {
 		upTo = min(upTo, l.snapshots[i-1])
 	}
-	return d.dropSnapshots(l, func(at record.Offset) bool {
+	return w.dropSnapshots(l, func(at record.Offset) bool {
 		_, isBase := slices.BinarySearchFunc(l.segs, at, func(s segment, at record.Offset) int {
 			return cmp.Compare(s.base, at)
 		})

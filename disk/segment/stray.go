@@ -51,7 +51,7 @@ func (d *Dir) setAsideUnidentified(dir Folder, why error) error {
 }
 
 // setAsideConflicting renames an unrelated entry that has the name of a new partition's directory.
-func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
+func (d *dirFiles) setAsideConflicting(dir string, op *contract.DiskOp) error {
 	name, err := d.strayName(op.Topic, op.Stream)
 	if err != nil {
 		return err
@@ -61,78 +61,73 @@ func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
 
 // keepOtherTopic renames the directory that has the name of a missing log if it belongs to another topic, so that the
 // deletion of the log does not delete it. An operator may have moved it here.
-func (d *Dir) keepOtherTopic(l *Log) error {
-	if d.folders[l.folder] != l {
+func (w *fileWriter) keepOtherTopic(l *logFiles) error {
+	if !w.ownsName {
 		return nil
 	}
-	id, err := d.streamIn(l.folder, l.id.Partition)
+	id, err := w.streamIn(l.folder, l.id.Partition)
 	if err != nil || id == l.id || id.Topic.IsZero() {
 		return err
 	}
-	name, err := d.strayName(l.topic, id)
+	name, err := w.strayName(l.topic, id)
 	if err != nil {
 		return err
 	}
-	d.warn(Warning{Message: "a partition directory of another topic was renamed instead of deleted", Path: name,
+	w.warn(Warning{Message: "a partition directory of another topic was renamed instead of deleted", Path: name,
 		Hint: fmt.Sprintf("to use its records, stop the node, move any directory %s away, and give it that name",
 			l.folder)})
-	return errors.Join(d.fs.Rename(l.folder, name), d.fs.SyncDir(""))
+	return errors.Join(w.fs.Rename(l.folder, name), w.fs.SyncDir(""))
 }
 
 // markStray removes a log but keeps its complete directory. It gives the directory Kafka's name for stray
-// directories, which recovery does not open. returns is set if a log with the same ID may be created again.
-func (d *Dir) markStray(l *Log, returns bool) error {
-	if returns && l.entered != 0 {
-		if err := d.voidEntries(l); err != nil {
-			return err
-		}
-	}
-	name, err := d.strayName(l.topic, l.id)
+// directories, which recovery does not open.
+func (w *fileWriter) markStray(l *logFiles) error {
+	name, err := w.strayName(l.topic, l.id)
 	if err != nil {
 		return err
 	}
-	if err := d.strike(l); err != nil {
+	if err := w.strike(l); err != nil {
 		return err
 	}
 	if l.missing {
-		if err = d.keepOtherTopic(l); err == nil {
-			err = d.setAside(l, name)
+		if err = w.keepOtherTopic(l); err == nil {
+			err = w.setAside(l, name)
 		}
-	} else if err = d.closeLog(l); err == nil {
-		err = d.rename(l, name)
+	} else if err = w.closeLog(l); err == nil {
+		err = w.rename(l, name)
 	}
 	if err == nil {
-		d.forget(l)
+		w.release(l)
 	}
 	return err
 }
 
 // closeLog finalizes a log that gets no more appends. It removes temporary files and deleted segments, trims
 // preallocated space, writes the last index entries, and syncs.
-func (d *Dir) closeLog(l *Log) error {
-	names, err := d.fs.List(l.folder)
+func (w *fileWriter) closeLog(l *logFiles) error {
+	names, err := w.fs.List(l.folder)
 	if err != nil {
 		return err
 	}
 	l.names = true // Earlier removals have relied on recovery to repeat them after a power loss.
-	if _, err := d.removeLeftovers(l.folder, names); err != nil {
+	if _, err := w.removeLeftovers(l.folder, names); err != nil {
 		return err
 	}
 	if err := l.trim(); err != nil {
 		return err
 	}
-	if err := d.seal(l); err != nil {
+	if err := w.seal(l); err != nil {
 		return err
 	}
 	if s := l.last(); s != nil {
-		return d.closeIndex(l, s)
+		return w.closeIndex(l, s)
 	}
 	return nil
 }
 
 // strayName returns an unused name for a stray directory. A restored directory can become a stray again while its
 // earlier copy still exists.
-func (d *Dir) strayName(topic string, id stream.ID) (string, error) {
+func (d *dirFiles) strayName(topic string, id stream.ID) (string, error) {
 	names, err := d.fs.List("")
 	if err != nil {
 		return "", err

@@ -86,7 +86,7 @@ func (d *Dir) Enlist() ([]Found, error) {
 		}
 		topic := d.list.streams[id]
 		folder := formats.FolderName(topic, id.Partition)
-		l := &Log{id: id, topic: topic, folder: folder, missing: true}
+		l := &Log{files: logFiles{id: id, topic: topic, folder: folder, missing: true}}
 		if d.logs[id] = l; d.folders[folder] == nil {
 			d.folders[folder] = l
 		}
@@ -95,7 +95,7 @@ func (d *Dir) Enlist() ([]Found, error) {
 			Dir: d.id, Exists: true, Topic: topic, LogStart: d.marks.starts[folder], LogEnd: end, Durable: end, HighWatermark: max(d.marks.watermarks[folder], d.marks.starts[folder]),
 			Damage: fmt.Sprintf("partition directory %s or its %s file is missing: restore it, or run odradek "+
 				"cluster diagnose", folder, formats.MetadataFile)}})
-		l.next = end
+		l.files.next = end
 	}
 	fresh := 0
 	for id := range d.logs { // any order: counted
@@ -104,6 +104,10 @@ func (d *Dir) Enlist() ([]Found, error) {
 		}
 	}
 	if fresh > 0 || !d.list.known || d.list.torn || d.list.lines > 2*len(d.logs)+100 {
+		clear(d.list.streams)
+		for _, id := range d.Streams() {
+			d.list.add(&d.logs[id].files)
+		}
 		return lost, d.writeList()
 	}
 	return lost, nil
@@ -115,22 +119,29 @@ type Found struct {
 	Opened *contract.Opened
 }
 
-// writeList writes the file anew: the streams that are in the directory.
-func (d *Dir) writeList() error {
-	text := []byte(formats.StreamsHeader + strconv.Itoa(formats.FormatVersion) + "\n")
-	d.list.known, d.list.torn, d.list.streams = true, false, map[stream.ID]string{}
-	for _, id := range d.Streams() {
-		text = formats.AppendStreamLine(text, "+", id, d.logs[id].topic)
-		d.list.streams[id] = d.logs[id].topic
+// add enters a log in streams, and leaves the file to the caller.
+func (list *streamList) add(l *logFiles) {
+	if list.streams == nil {
+		list.streams = map[stream.ID]string{}
 	}
-	d.list.lines = len(d.logs)
+	list.streams[l.id] = l.topic
+}
+
+// writeList replaces the file with one line for each entry of streams.
+func (d *dirFiles) writeList() error {
+	text := []byte(formats.StreamsHeader + strconv.Itoa(formats.FormatVersion) + "\n")
+	d.list.known, d.list.torn = true, false
+	for _, id := range formats.SortedStreams(d.list.streams) {
+		text = formats.AppendStreamLine(text, "+", id, d.list.streams[id])
+	}
+	d.list.lines = len(d.list.streams)
 	d.list.size = int64(len(text))
-	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: text})
+	return d.storeFile(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: text})
 }
 
 // enlist adds lines to the file, durably. The caller holds list.mu, which enlist releases while it waits, so that
 // concurrent callers share one sync.
-func (d *Dir) enlist(lines []byte, n int) error {
+func (d *dirFiles) enlist(lines []byte, n int) error {
 	if !d.list.known {
 		return d.writeList() // a directory that was never recovered: tests and tools
 	}
@@ -141,7 +152,7 @@ func (d *Dir) enlist(lines []byte, n int) error {
 }
 
 // flushList durably appends the queued lines.
-func (d *Dir) flushList() error {
+func (d *dirFiles) flushList() error {
 	l := d.list
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -166,7 +177,7 @@ func (d *Dir) flushList() error {
 }
 
 // strike takes a stream out of the list, durably.
-func (d *Dir) strike(l *Log) error {
+func (d *dirFiles) strike(l *logFiles) error {
 	d.list.mu.Lock()
 	defer d.list.mu.Unlock()
 	if _, ok := d.list.streams[l.id]; !ok {

@@ -12,7 +12,7 @@ const listGrowth = 1 << 20
 
 // compactList keeps StreamsFile from growing with each created and deleted partition. The lines since the previous
 // compaction stay unchanged, because recovery needs the recent removals. The caller holds list.writing.
-func (d *Dir) compactList() error {
+func (d *dirFiles) compactList() error {
 	l := d.list
 	if l.size-l.compacted < listGrowth {
 		return nil
@@ -36,5 +36,5 @@ func (d *Dir) compactList() error {
 	}
 	next = append(next, text[older:l.size]...)
 	l.size, l.compacted = int64(len(next)), int64(len(next))
-	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: next})
+	return d.storeFile(contract.Store{Slot: contract.Slot{Dir: d.id, Name: formats.StreamsFile}, Bytes: next})
 }

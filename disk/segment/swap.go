@@ -62,7 +62,7 @@ func (d *Dir) queueSwap(l *Log, op *contract.DiskOp) error {
 		d.coming = append(d.coming, pendingSwap{l, l.cleaned[at]})
 		l.cleaned = slices.Delete(l.cleaned, at, at+1)
 	default:
-		return fmt.Errorf("%s: no replacement file was written for segment %d", l.folder, op.Base)
+		return fmt.Errorf("%s: no replacement file was written for segment %d", l.files.folder, op.Base)
 	}
 	return nil
 }
@@ -82,25 +82,25 @@ func (d *Dir) swapping(l *Log) bool {
 // before theirs.
 func (d *Dir) BeginSwap() *Swap {
 	if d.swap != nil && d.swap.ended {
-		d.wake(d.swap.log.id)
+		d.wake(d.swap.log.ID())
 		d.swap = nil
 	}
 	if d.fenced != nil || d.failed.Load() || d.swap != nil || len(d.coming) == 0 {
 		return nil
 	}
 	l, file := d.coming[0].log, d.coming[0].file
-	if l.unsealed || l.syncsIndexes {
+	if l.files.unsealed || l.syncsIndexes {
 		return nil
 	}
 	d.coming = d.coming[1:]
-	s := &Swap{dir: d, log: l, folder: l.folder, file: file}
-	from, to := l.replacedBy(&s.file)
-	s.old = slices.Clone(l.segs[from:to])
+	s := &Swap{dir: d, log: l, folder: l.files.folder, file: file}
+	from, to := l.files.replacedBy(&s.file)
+	s.old = slices.Clone(l.files.segs[from:to])
 	for i := range s.old {
-		l.forgetIndexes(&s.old[i]) // These indexes are about to be removed, and the new ones are durable.
+		l.files.forgetIndexes(&s.old[i]) // These indexes are about to be removed, and the new ones are durable.
 	}
-	if from == to || to == len(l.segs) {
-		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.folder,
+	if from == to || to == len(l.files.segs) {
+		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.files.folder,
 			file.segment.base, file.last)
 	}
 	d.swap = s
@@ -108,7 +108,7 @@ func (d *Dir) BeginSwap() *Swap {
 }
 
 // replacedBy returns the range l.segs[from:to] of the segments that a file replaces.
-func (l *Log) replacedBy(c *replacementFile) (from, to int) {
+func (l *logFiles) replacedBy(c *replacementFile) (from, to int) {
 	for i := range l.segs {
 		if l.segs[i].base < c.segment.base {
 			from = i + 1
@@ -159,22 +159,23 @@ func (d *Dir) EndSwap(s *Swap, events []contract.Event) []contract.Event {
 		if s.err == nil || errors.Is(s.err, errDirFailed) {
 			return events // The operation that hit the failure reports it.
 		}
-		return d.fence(s.log.id, s.err, events)
+		return d.fence(s.log.ID(), s.err, events)
 	}
 	l, file := s.log, &s.file.segment
-	from, to := l.replacedBy(&s.file)
+	from, to := l.files.replacedBy(&s.file)
 	l.swaps++
 	file.number = l.swaps
 	// Copy, because views still refer to the old arrays.
-	l.replaced = append(slices.Clone(l.replaced), l.segs[from:to]...)
-	l.segs = slices.Concat(l.segs[:from], []segment{*file}, l.segs[to:])
-	d.opened = append(d.opened, FileChange{Stream: l.id, Base: file.base, Number: file.number, File: file.file})
+	l.files.replaced = append(slices.Clone(l.files.replaced), l.files.segs[from:to]...)
+	l.files.segs = slices.Concat(l.files.segs[:from], []segment{*file}, l.files.segs[to:])
+	d.opened = append(d.opened, FileChange{Stream: l.ID(), Base: file.base, Number: file.number, File: file.file})
 	x := stream.Segment{Base: file.base, File: file.number, Size: file.size, MaxTimestamp: file.maxTS}
-	return append(events, contract.Event{Kind: contract.EvSwapped, Stream: l.id, Generation: l.gen, Swapped: &contract.Swapped{Segment: x, Last: s.file.last}})
+	return append(events, contract.Event{Kind: contract.EvSwapped, Stream: l.ID(), Generation: l.files.gen,
+		Swapped: &contract.Swapped{Segment: x, Last: s.file.last}})
 }
 
 // ID identifies the log whose segments are being replaced.
-func (s *Swap) ID() stream.ID { return s.log.id }
+func (s *Swap) ID() stream.ID { return s.log.ID() }
 
 // renameAll changes the suffix of the files and syncs the directory. The .log file is renamed last, because the step
 // has no effect on recovery while that file has its old name.
@@ -203,31 +204,27 @@ func (c *replacementFile) close() error {
 
 // forgetReplaced releases the replaced segments with base offsets in [from, to]. It keeps the others, because the core
 // may not have learned yet that they were replaced.
-func (d *Dir) forgetReplaced(l *Log, from, to record.Offset) {
+func (w *fileWriter) forgetReplaced(l *logFiles, from, to record.Offset) {
 	var left []segment
 	for i := range l.replaced {
 		if s := &l.replaced[i]; s.base < from || s.base > to {
 			left = append(left, *s)
 			continue
 		}
-		d.retire(l, &l.replaced[i])
+		w.retire(l, &l.replaced[i])
 	}
 	l.replaced = left
 }
 
-// dropCleaned removes the unused .cleaned files in a log's directory.
-func (d *Dir) dropCleaned(l *Log) error {
-	for i := range l.cleaned {
-		_ = l.cleaned[i].close() // The file was never part of the log.
-	}
-	l.cleaned = nil
-	names, err := d.fs.List(l.folder)
+// dropCleaned removes the unused .cleaned files in a log's directory, which must be closed.
+func (w *fileWriter) dropCleaned(l *logFiles) error {
+	names, err := w.fs.List(l.folder)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, repairSuffix) {
-			if err := d.fs.Remove(l.folder + "/" + name); err != nil {
+			if err := w.fs.Remove(l.folder + "/" + name); err != nil {
 				return err
 			}
 		}

@@ -96,18 +96,19 @@ func (d *Dir) OnlyCopies(ops []contract.DiskOp) bool {
 		}
 		l := d.logs[op.Stream]
 		if !IsBufferable(op) {
-			if op.Aborted != nil || l != nil && l.beside == 0 && l.last() != nil && l.last().size > 0 {
+			isCold := l != nil && l.files.beside == 0 && l.files.last() != nil && l.files.last().size > 0
+			if op.Aborted != nil || isCold {
 				return false
 			}
 			continue
 		}
-		if !d.usesTails() || l == nil || l.last() == nil || !l.isMarked() || op.Aborted != nil {
+		if !d.usesTails() || l == nil || l.files.last() == nil || !l.files.isMarked() || op.Aborted != nil {
 			return false
 		}
 		if l.probe != d.probes {
 			l.probe, l.probed = d.probes, 0
 		}
-		if l.probed++; !l.last().index.hasSpace(l.probed) {
+		if l.probed++; !l.files.last().index.hasSpace(l.probed) {
 			return false
 		}
 		memory += d.options.Tails.Cost(int64(op.Batch.Size))
@@ -129,15 +130,16 @@ func (f *indexFile) hasSpace(entries []byte, more int) bool {
 }
 
 // appendGathered adds the gathered batches of a log to its tail, or writes them to its active segment.
-func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
-	if l.buffers && !l.isMarked() {
-		if err := d.markJournaled(l); err != nil {
+func (d *Dir) appendGathered(l *Log) error {
+	files, s := &l.files, l.files.last()
+	if l.buffers && !files.isMarked() {
+		if err := d.markJournaled(files); err != nil {
 			return err
 		}
 	}
-	if !l.buffers || !l.isMarked() || l.placed > 0 || !s.buffered().Append(&d.tails.account, l.bufs, int64(s.size)) {
-		s.directEnd = int64(s.size) + size
-		return l.writeBuffered(s, size)
+	mayBuffer := l.buffers && files.isMarked() && files.placed == 0
+	if !mayBuffer || !s.buffered().Append(&d.tails.account, files.bufs, int64(s.size)) {
+		return files.writeGathered()
 	}
 	if l.queuedTail != s.buffered() {
 		l.queuedTail, d.tails.byAge = s.buffered(), append(d.tails.byAge, queuedTail{l, s.buffered()})
@@ -149,8 +151,8 @@ func (d *Dir) appendGathered(l *Log, s *segment, size int64) error {
 // whole batch, so that the file is valid between two writes.
 func (d *Dir) queueFullSteps(l *Log, from int64) {
 	steps := d.writebackSteps(l)
-	if end := int64(l.last().size); steps.Boundary(end) > from {
-		d.tails.full = append(d.tails.full, d.tailWrite(queuedTail{l, l.last().buffered()}, end))
+	if end := int64(l.files.last().size); steps.Boundary(end) > from {
+		d.tails.full = append(d.tails.full, d.tailWrite(queuedTail{l, l.files.last().buffered()}, end))
 	}
 }
 
@@ -158,14 +160,15 @@ func (d *Dir) queueFullSteps(l *Log, from int64) {
 // rate, and would otherwise all be written at once, which delays the commits on the same disk.
 func (d *Dir) writebackSteps(l *Log) tail.Write {
 	const shifts, stride = 16, 7 // the stride is coprime to shifts
-	step, n := d.options.Limits.Bytes(writebackStep), int64(l.id.Partition)+int64(l.id.Topic[len(l.id.Topic)-1])
+	id := l.ID()
+	step, n := d.options.Limits.Bytes(writebackStep), int64(id.Partition)+int64(id.Topic[len(id.Topic)-1])
 	return tail.Write{Step: step, Shift: step / shifts * (n * stride % shifts)}
 }
 
 func (d *Dir) tailWrite(t queuedTail, upTo int64) TailWrite {
-	w := TailWrite{Stream: t.log.id, file: t.file, write: d.writebackSteps(t.log)}
+	w := TailWrite{Stream: t.log.ID(), file: t.file, write: d.writebackSteps(t.log)}
 	w.write.UpTo = upTo
-	if s := t.log.last(); s != nil && s.file == t.file && t.log.placed == 0 && d.usesTails() &&
+	if s := t.log.files.last(); s != nil && s.file == t.file && t.log.files.placed == 0 && d.usesTails() &&
 		t.log.use != logDetached {
 		if room := s.roomFor(int64(s.size)); room > 0 {
 			s.gotRoom(room, true)
@@ -213,10 +216,10 @@ func (d *Dir) TailWrites(dst []TailWrite) []TailWrite {
 func (d *Dir) TailOf(path string) (at int64, bytes []byte) {
 	folder, _, _ := strings.Cut(path, "/")
 	l := d.folders[folder]
-	if l == nil || l.last() == nil || l.path(l.last().base) != path {
+	if l == nil || l.files.last() == nil || l.files.path(l.files.last().base) != path {
 		return 0, nil
 	}
-	s := l.last()
+	s := l.files.last()
 	_, at = s.buffered().Stored(0, int64(s.size))
 	if bytes = make([]byte, int64(s.size)-at); !s.buffered().ReadTail(bytes, at) {
 		return 0, nil

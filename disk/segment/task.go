@@ -126,7 +126,7 @@ func (d *Dir) taskFor(b *backlog) *Task {
 	}
 	op := &b.ops[0]
 	l := d.logs[op.Stream]
-	if op.Kind == contract.DiskAppend && l.last() != nil {
+	if op.Kind == contract.DiskAppend && l.files.last() != nil {
 		return d.beginPreparation(b, l)
 	}
 	if l == nil { // A Create must first move the log of a deleted topic out of its way.
@@ -135,7 +135,7 @@ func (d *Dir) taskFor(b *backlog) *Task {
 	if l == nil {
 		return d.detach(b, nil)
 	}
-	d.join(b, l.id)
+	d.join(b, l.ID())
 	switch {
 	case l.durability.isQueued() || l.durability.awaitsCommit() || l.use != logIdle || d.swapping(l):
 	case !l.needsVoid(op):
@@ -173,13 +173,13 @@ func (d *Dir) Resume(t *Task, events []contract.Event) (done []contract.DiskOp, 
 
 // removal removes the directories of deleted logs. Without any, it only lets Resume advance the backlog.
 type removal struct {
-	private *Dir
+	writer  fileWriter
 	folders []string
 	err     error
 }
 
 func (d *Dir) beginRemoval(b *backlog) *Task {
-	r := &removal{private: d.private()}
+	r := &removal{writer: d.taskWriter(nil)}
 	if d.fenced == nil {
 		r.folders = b.doomed
 	}
@@ -189,7 +189,7 @@ func (d *Dir) beginRemoval(b *backlog) *Task {
 
 func (r *removal) run() {
 	for i := 0; i < len(r.folders) && r.err == nil; i++ {
-		r.err = r.private.Remove(r.folders[i])
+		r.err = r.writer.removeFolder(r.folders[i])
 	}
 }
 

@@ -69,7 +69,7 @@ func TestLongTasksLeaveSpaceForAnotherTopic(t *testing.T) {
 
 func TestStreamsFileDoesNotGrowWithChurn(t *testing.T) {
 	d := enlistedDir(t)
-	check(t, d.listNew(&Log{id: sid("kept"), topic: "kept"}))
+	check(t, d.listNew(&logFiles{id: sid("kept"), topic: "kept"}))
 	check(t, d.setStreamsVersion(formats.GuardedVersion))
 	var topic string
 	for round := range 50 {

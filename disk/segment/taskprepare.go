@@ -8,22 +8,22 @@ import (
 // preparation does the I/O that the next appends of a log need first: it creates the journal marker, extends the index
 // files, and writes the batches of a replica that is catching up. Syncs and swaps of the log continue meanwhile.
 type preparation struct {
-	private *Dir
-	log     *Log
-	copy    Log // has only the active segment
+	log     *Log // only end uses it
+	writer  fileWriter
+	files   logFiles // has only the active segment
 	appends int
 	size    stream.Pos
-	marks   bool
+	marker  string // the marker to create, if any
 	ahead   *Ahead
 	err     error
 }
 
 func (d *Dir) needsMarker(l *Log, op *contract.DiskOp) bool {
-	return !l.isMarked() && d.marker != "" && IsBufferable(op) && d.usesTails()
+	return !l.files.isMarked() && d.marker != "" && IsBufferable(op) && d.usesTails()
 }
 
 // needsIndexSpace reports whether an append, after the gathered ones, changes the index files.
-func (l *Log) needsIndexSpace(op *contract.DiskOp) bool {
+func (l *logFiles) needsIndexSpace(op *contract.DiskOp) bool {
 	s, n := l.last(), len(l.pending)+1
 	if s.index.hasSpace(n) {
 		return false
@@ -32,30 +32,33 @@ func (l *Log) needsIndexSpace(op *contract.DiskOp) bool {
 }
 
 func (d *Dir) beginPreparation(b *backlog, l *Log) *Task {
-	p := &preparation{private: d.private(), log: l,
-		copy: Log{id: l.id, folder: l.folder, limits: l.limits, segs: []segment{*l.last()}}}
+	p := &preparation{log: l, writer: d.taskWriter(l)}
+	p.files = logFiles{id: l.ID(), folder: l.files.folder, limits: l.files.limits, segs: []segment{*l.files.last()}}
 	for ; p.appends < len(b.ops); p.appends++ {
 		op := &b.ops[p.appends]
-		if op.Stream != l.id || op.Kind != contract.DiskAppend {
+		if op.Stream != l.ID() || op.Kind != contract.DiskAppend {
 			break
 		}
-		p.copy.setLimits(op.Index)
-		p.size, p.marks = p.size+stream.Pos(op.Batch.Size), p.marks || d.needsMarker(l, op)
+		p.files.setLimits(op.Index)
+		p.size += stream.Pos(op.Batch.Size)
+		if d.needsMarker(l, op) {
+			p.marker = d.marker
+		}
 	}
 	p.ahead = d.Ahead(b.ops[:p.appends])
-	return &Task{stream: l.id, work: p, prepared: p.appends}
+	return &Task{stream: l.ID(), work: p, prepared: p.appends}
 }
 
 func (p *preparation) run() {
-	l, s := &p.copy, p.copy.last()
-	if p.marks {
-		p.err = p.private.markJournaled(l)
+	l, s := &p.files, p.files.last()
+	if p.marker != "" {
+		p.err = p.writer.createMarker(l, p.marker)
 	}
 	if p.err == nil && !s.index.grows() {
-		p.err = p.private.growIndex(l, s)
+		p.err = p.writer.growIndex(l, s)
 	}
 	if p.err == nil {
-		p.err = p.private.claimIndex(l.folder, s, p.appends, s.size+p.size)
+		p.err = p.writer.claimIndex(l.folder, s, p.appends, s.size+p.size)
 	}
 	for i := 0; p.err == nil && p.ahead != nil && i < p.ahead.Steps(); i++ {
 		p.ahead.Step(i)
@@ -63,10 +66,10 @@ func (p *preparation) run() {
 }
 
 func (p *preparation) end(t *Task, events []contract.Event) []contract.Event {
-	d, l := t.dir, p.log
-	l.last().index, l.last().limit = p.copy.last().index, p.copy.last().limit
-	l.marker = max(l.marker, p.copy.marker)
-	d.gone = append(d.gone, p.private.gone...)
+	d, l := t.dir, &p.log.files
+	l.last().index, l.last().limit = p.files.last().index, p.files.last().limit
+	l.marker = max(l.marker, p.files.marker)
+	d.takeOver(p.log, &p.writer.changes)
 	if p.err != nil {
 		return d.fence(l.id, p.err, events)
 	}

@@ -13,10 +13,10 @@ type logSync struct {
 	log   *Log
 	class record.UUID
 
-	private *Dir
-	round   *Round // nil if the log directory has failed
-	copy    Log    // has the fields that the steps after the sync need
-	err     error
+	writer fileWriter
+	round  *Round   // nil if the log directory has failed
+	files  logFiles // has the fields that the steps after the sync need
+	err    error
 }
 
 func (d *Dir) queueLogSync(l *Log, class record.UUID) {
@@ -35,8 +35,9 @@ func (d *Dir) beginLogSync() *Task {
 	if l.durability.isQueued() {
 		d.want = slices.DeleteFunc(d.want, func(other *Log) bool { return other == l })
 	}
-	w.private, w.round = d.private(), d.newRound()
-	w.copy = Log{folder: l.folder, unsealed: l.unsealed, segs: slices.Clone(l.segs), snapshots: l.snapshots}
+	w.writer, w.round = d.taskWriter(l), d.newRound()
+	w.files = logFiles{folder: l.files.folder, unsealed: l.files.unsealed, segs: slices.Clone(l.files.segs),
+		snapshots: l.files.snapshots}
 	d.addToRound(w.round, l)
 	return &Task{class: w.class, work: w}
 }
@@ -48,7 +49,7 @@ func (w *logSync) run() {
 	}
 	r.Run()
 	if !r.failed.Load() && !slices.ContainsFunc(r.steps, func(s roundStep) bool { return s.err != nil }) {
-		w.err = w.private.afterSync(&w.copy, &r.streams[0])
+		w.err = r.streams[0].afterSync(&w.writer, &w.files)
 	}
 }
 
@@ -60,10 +61,10 @@ func (w *logSync) end(t *Task, events []contract.Event) []contract.Event {
 	}
 	return d.endRound(w.round, events, func(*Log, *roundStream) error {
 		kept := map[record.Offset]bool{}
-		for _, at := range w.copy.snapshots {
+		for _, at := range w.files.snapshots {
 			kept[at] = true
 		}
-		l.forgetSnapshots(func(at record.Offset) bool { return !kept[at] })
+		l.files.forgetSnapshots(func(at record.Offset) bool { return !kept[at] })
 		return w.err
 	})
 }

@@ -90,7 +90,7 @@ func (d *Dir) endVoids(isVoid func(i int, l *Log) bool) {
 	for i, l := range d.tasks.voids.logs {
 		if isVoid(i, l) {
 			l.entered = 0
-			d.wake(l.id)
+			d.wake(l.ID())
 		} else {
 			left = append(left, l)
 		}
@@ -102,7 +102,7 @@ func (d *Dir) endVoids(isVoid func(i int, l *Log) bool) {
 func (d *Dir) fitVoids(logs []*Log) (count int, size int64) {
 	unpadded := int64(journal.RecordHeader)
 	for _, l := range logs {
-		unpadded += journal.EntryHeader + int64(len(l.folder))
+		unpadded += journal.EntryHeader + int64(len(l.files.folder))
 		next := d.paddedSize(unpadded)
 		if next > d.commitCapacity() {
 			break

@@ -71,7 +71,7 @@ func TestInterruptedRebuildOfATimeIndex(t *testing.T) {
 			d := OpenDirWith(disk.Mount(), 0, options)
 			_, err := recoverAll(d)
 			check(t, err)
-			if got := d.logs[id].segs[0].maxTS; got != 900 {
+			if got := d.logs[id].files.segs[0].maxTS; got != 900 {
 				t.Errorf("%s index, crash at operation %d: the largest timestamp is %d, want 900", name, step, got)
 			}
 		}
@@ -121,7 +121,7 @@ func TestIncompleteTimeIndexIsRebuilt(t *testing.T) {
 		_, err = recoverAll(d)
 		check(t, err)
 		got, _ := disk.Data(path)
-		if largest := d.logs[sid("a")].segs[0].maxTS; largest != 900 || !bytes.Equal(got, want) {
+		if largest := d.logs[sid("a")].files.segs[0].maxTS; largest != 900 || !bytes.Equal(got, want) {
 			t.Errorf("%d entries: the largest timestamp is %d, want 900; the index has %d bytes, want %d", entries,
 				largest, len(got), len(want))
 		}

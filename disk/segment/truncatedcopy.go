@@ -19,33 +19,33 @@ const maxTruncatedFiles = 4
 
 // copyTruncated durably copies the batches starting at offset from. It stops after limit bytes or at the first corrupt
 // batch. If the disk is full, it skips the copy, so that the truncation can proceed.
-func (d *Dir) copyTruncated(l *Log, from record.Offset, limit int64) error {
+func (w *fileWriter) copyTruncated(l *logFiles, from record.Offset, limit int64) error {
 	spans, first, size, err := l.spansFrom(from, limit)
 	if err != nil || size == 0 {
 		return err
 	}
 	path := l.folder + "/" + formats.TruncatedName(first.BaseOffset, first.LeaderEpoch)
 	// Keep an existing larger copy: if a crash interrupted the truncation, the retry finds fewer batches.
-	if existingSize, err := d.sizeOf(path); err != nil || existingSize >= size {
+	if existingSize, err := w.sizeOf(path); err != nil || existingSize >= size {
 		return err
 	}
-	err = d.writeSpans(path+formats.TmpSuffix, spans)
+	err = w.writeSpans(path+formats.TmpSuffix, spans)
 	if errors.Is(err, vfs.ErrNoSpace) {
-		if err = d.fs.Remove(path + formats.TmpSuffix); errors.Is(err, vfs.ErrNotExist) {
+		if err = w.fs.Remove(path + formats.TmpSuffix); errors.Is(err, vfs.ErrNotExist) {
 			return nil
 		}
 		return err
 	}
 	if err == nil {
-		err = d.pruneTruncated(l, record.NoOffset, maxTruncatedFiles-1)
+		err = w.pruneTruncated(l, record.NoOffset, maxTruncatedFiles-1)
 	}
 	if err == nil {
-		err = d.fs.Rename(path+formats.TmpSuffix, path)
+		err = w.fs.Rename(path+formats.TmpSuffix, path)
 	}
 	if err != nil {
 		return err
 	}
-	return d.fs.SyncDir(l.folder)
+	return w.fs.SyncDir(l.folder)
 }
 
 // fileSpan is a range of bytes in a segment file.
@@ -55,7 +55,8 @@ type fileSpan struct {
 }
 
 // spansFrom returns the file ranges of the complete batches that start at offset from and fit in limit bytes.
-func (l *Log) spansFrom(from record.Offset, limit int64) (spans []fileSpan, first record.Batch, size int64, _ error) {
+func (l *logFiles) spansFrom(from record.Offset, limit int64) (spans []fileSpan, first record.Batch, size int64,
+	_ error) {
 	for i := range l.segs {
 		s := &l.segs[i]
 		if s.next <= from {
@@ -92,7 +93,7 @@ func (l *Log) spansFrom(from record.Offset, limit int64) (spans []fileSpan, firs
 }
 
 // sizeOf returns the size of a file, or 0 if it does not exist.
-func (d *Dir) sizeOf(path string) (int64, error) {
+func (d *dirFiles) sizeOf(path string) (int64, error) {
 	file, err := d.fs.Open(path)
 	if errors.Is(err, vfs.ErrNotExist) {
 		return 0, nil
@@ -104,7 +105,7 @@ func (d *Dir) sizeOf(path string) (int64, error) {
 	return size, errors.Join(err, file.Close())
 }
 
-func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
+func (d *dirFiles) writeSpans(path string, spans []fileSpan) (err error) {
 	file, err := d.fs.Create(path)
 	if err != nil {
 		return err
@@ -129,8 +130,8 @@ func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
 
 // pruneTruncated removes the copies that begin below the given offset, and all copies except the keep copies with the
 // highest epochs.
-func (d *Dir) pruneTruncated(l *Log, below record.Offset, keep int) error {
-	names, err := d.fs.List(l.folder)
+func (w *fileWriter) pruneTruncated(l *logFiles, below record.Offset, keep int) error {
+	names, err := w.fs.List(l.folder)
 	if err != nil {
 		return err
 	}
@@ -150,7 +151,7 @@ func (d *Dir) pruneTruncated(l *Log, below record.Offset, keep int) error {
 		if c.base >= below && i >= len(copies)-keep {
 			continue
 		}
-		if err := d.fs.Remove(l.folder + "/" + c.name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		if err := w.fs.Remove(l.folder + "/" + c.name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
 	}

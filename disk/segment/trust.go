@@ -23,7 +23,7 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	r.from = bases[0]
 	l := r.log
 	if slices.Contains(names, formats.EpochsFile) {
-		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.EpochsFile, false)
+		text, err := readSmall(r.writer.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Off
 		if !ok || at > limit {
 			continue
 		}
-		text, err := readSmall(r.dir.fs, r.log.folder+"/"+names[i], false)
+		text, err := readSmall(r.writer.fs, r.log.folder+"/"+names[i], false)
 		if err != nil {
 			return at, err
 		}
@@ -74,7 +74,7 @@ func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Off
 // left its name without its bytes. What it must hold is known here: everything below is read.
 func (r *recovery) renewSnapshot(base record.Offset) error {
 	name := formats.SnapshotName(base)
-	text, err := readSmall(r.dir.fs, r.log.folder+"/"+name, false)
+	text, err := readSmall(r.writer.fs, r.log.folder+"/"+name, false)
 	if err == nil {
 		if _, err = formats.ParseSnapshot(text); err == nil {
 			return nil
@@ -83,7 +83,7 @@ func (r *recovery) renewSnapshot(base record.Offset) error {
 		return err
 	}
 	r.renewed = append(r.renewed, base)
-	return r.dir.replace(r.log, name, formats.FormatSnapshot(r.producers.Entries()))
+	return r.writer.replace(r.log, name, formats.FormatSnapshot(r.producers.Entries()))
 }
 
 // known takes over a closed segment from its indexes: only the batches behind the last entry are looked at. ok is false, and nothing is changed, if they do not
@@ -146,7 +146,7 @@ func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, er
 
 // mapWhole maps an index file that is whole: entries to its end. ok is false if it is missing or other.
 func (r *recovery) mapWhole(f *indexFile, path string, entries *[]byte, entry int64) (ok bool, err error) {
-	file, err := r.dir.fs.Open(path)
+	file, err := r.writer.fs.Open(path)
 	if errors.Is(err, vfs.ErrNotExist) {
 		return false, nil
 	}
@@ -223,7 +223,7 @@ func (r *recovery) resume(sc *batchscan.Scanner, next record.Offset) error {
 // prefix returns a copy of the first entries of an index file, up to the first for which good is false. The file of a segment that grows is as long as it may become,
 // with zeros behind its entries: it is read in pieces.
 func (r *recovery) prefix(name string, entry int64, good func([]byte) bool) ([]byte, error) {
-	file, err := r.dir.fs.Open(r.log.folder + "/" + name)
+	file, err := r.writer.fs.Open(r.log.folder + "/" + name)
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil, nil
 	}

@@ -87,7 +87,7 @@ func (x *txnIndex) searchFrom(offset record.Offset) (int, error) {
 }
 
 // addAborted appends transactions to a segment's transaction index.
-func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
+func (w *fileWriter) addAborted(l *logFiles, s *segment, list []stream.AbortedTxn) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
 		text = formats.AppendTxn(text, &list[i])
 	}
 	if s.txns.file == nil {
-		file, err := d.createNew(l.folder + "/" + formats.TxnIndexName(s.base))
+		file, err := w.createNew(l.folder + "/" + formats.TxnIndexName(s.base))
 		if err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
 }
 
 // truncateAborted removes the entries whose markers are at or after to.
-func (d *Dir) truncateAborted(s *segment, to record.Offset) error {
+func (d *dirFiles) truncateAborted(s *segment, to record.Offset) error {
 	if s.txns.count == 0 {
 		return nil
 	}

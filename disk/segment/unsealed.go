@@ -34,21 +34,21 @@ func parseNext(name string) (record.Offset, bool) {
 }
 
 // sealsLater decides whether a roll leaves it to a round to make durable what was written so far. With little to write, doing it at once costs one round less.
-func (d *Dir) sealsLater(l *Log, base record.Offset) bool {
+func (d *dirFiles) sealsLater(l *logFiles, base record.Offset) bool {
 	return l.beside > d.options.SealAbove && base == l.next
 }
 
 // sealed records that the active segment has its final name. That name is not durable yet, so a requested sync needs
 // another round.
 func (d *Dir) sealed(l *Log, asked bool) {
-	l.unsealed, l.names = false, true
+	l.files.unsealed, l.files.names = false, true
 	if asked {
 		d.wantSync(l)
 	}
 }
 
 // waitsForSeal reports whether an operation cannot be carried out before the log's last segment has its name.
-func (l *Log) waitsForSeal(op *contract.DiskOp) bool {
+func (l *logFiles) waitsForSeal(op *contract.DiskOp) bool {
 	switch op.Kind {
 	case contract.DiskTruncate, contract.DiskRoll, contract.DiskCheckpoint:
 		return l.unsealed
@@ -61,7 +61,7 @@ func (l *Log) waitsForSeal(op *contract.DiskOp) bool {
 // takeNext takes in the segments that had begun before what is before them was durable, if it all is there; else it removes them, durably: a log that grows to
 // such a base again must not meet what it held before. It returns the names of the folder's files as they are then.
 func (r *recovery) takeNext(names []string) ([]string, error) {
-	l, fs := r.log, r.dir.fs
+	l, fs := r.log, r.writer.fs
 	var kept []string
 	gone, torn := false, r.cut > 0
 	for _, name := range names { // sorted, so by base

@@ -37,10 +37,10 @@ func (d *Dir) View(id stream.ID) (v View, ok bool) {
 	if l == nil {
 		return View{}, false
 	}
-	v = View{id: id, dir: d.id, fs: d.fs, folder: l.folder, next: l.next, replaced: l.replaced,
+	v = View{id: id, dir: d.id, fs: d.fs, folder: l.files.folder, next: l.files.next, replaced: l.files.replaced,
 		load: d.options.Limits.Bytes(contract.LoadBytes)}
-	if n := len(l.segs); n > 0 {
-		v.sealed, v.last, v.any = l.segs[:n-1:n-1], l.segs[n-1], true
+	if n := len(l.files.segs); n > 0 {
+		v.sealed, v.last, v.any = l.files.segs[:n-1:n-1], l.files.segs[n-1], true
 	}
 	return v, true
 }

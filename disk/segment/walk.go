@@ -129,7 +129,7 @@ func (w *segmentReader) check(sc *batchscan.Scanner, p []byte) (record.Batch, er
 // past unreadable sectors.
 func (w *segmentReader) resync() (int64, *record.Batch) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), batchscan.ReaderChunk)
-	r := &recovery{log: &Log{segs: []segment{{base: w.s.base}}, next: w.next}, epoch: record.NoEpoch}
+	r := &recovery{log: &logFiles{segs: []segment{{base: w.s.base}}, next: w.next}, epoch: record.NoEpoch}
 	if at, b, err := r.behind(sc, w.pos); err == nil {
 		return at, b
 	}

@@ -11,7 +11,7 @@ type Warning struct {
 // is called from several goroutines.
 func (d *Dir) OnWarning(report func(Warning)) { d.report = report }
 
-func (d *Dir) warn(w Warning) {
+func (d *dirFiles) warn(w Warning) {
 	if d.report != nil {
 		d.report(w)
 	}
