@@ -13,13 +13,20 @@ func (d *Dir) SetScarce(scarce bool) {
 	if scarce && !d.scarce {
 		d.journal.linger = 0
 		for _, l := range d.logs { // any order: independent
-			// A previous process that crashed may have preallocated blocks that this process has not recorded.
-			if s := l.files.last(); s != nil && stream.Room(int64(s.size)) > 0 {
-				s.room = max(s.room, int64(s.size)+1)
+			if l.use != logDetached { // Otherwise the end of its task does this.
+				l.files.assumePreallocated()
 			}
 		}
 	}
 	d.scarce = scarce
+}
+
+// assumePreallocated makes the next Reclaim trim the active segment. A previous process that crashed may have
+// preallocated blocks that this process has not recorded.
+func (l *logFiles) assumePreallocated() {
+	if s := l.last(); s != nil && stream.Room(int64(s.size)) > 0 {
+		s.room = max(s.room, int64(s.size)+1)
+	}
 }
 
 // Reclaim frees the journal and the preallocated space. Call it repeatedly while disk space is low, and begin a group

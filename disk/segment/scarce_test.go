@@ -117,3 +117,24 @@ func TestCompactionWithoutSpaceCanBeRetried(t *testing.T) {
 		t.Errorf("the compaction ended with %+v, the directory with %v", got, w.dir.Err())
 	}
 }
+
+func TestSpaceThatBecomesScarceDuringATaskIsReclaimed(t *testing.T) {
+	disk, id := memory.New(), sid("a")
+	d := openDir(disk.Mount())
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"},
+		{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 1, pid: -1, pad: 16 << 20})}})
+	d.Submit([]contract.DiskOp{{Kind: contract.DiskPurge, Stream: id}}, nil)
+	task := d.BeginTask()
+	d.SetScarce(true)
+	task.Run()
+	d.EndTask(task, nil)
+	d.Resume(task, nil)
+	trimmed := false
+	disk.Before = func(op memory.Op) error {
+		trimmed = trimmed || op.Kind == memory.OpTruncate
+		return nil
+	}
+	if d.Reclaim(noneBusy, nil); !trimmed {
+		t.Error("the blocks that an earlier process may have preallocated are not released")
+	}
+}

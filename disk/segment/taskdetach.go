@@ -21,6 +21,7 @@ const (
 type detached struct {
 	log    *Log         // only end uses it; nil if the first operation creates the log
 	failed *atomic.Bool // of the Dir
+	scarce bool         // Dir.scarce when the task began
 
 	writer   fileWriter
 	files    logFiles
@@ -33,7 +34,7 @@ type detached struct {
 }
 
 func (d *Dir) detach(b *backlog, l *Log) *Task {
-	w := &detached{log: l, failed: &d.failed, writer: d.taskWriter(l)}
+	w := &detached{log: l, failed: &d.failed, scarce: d.scarce, writer: d.taskWriter(l)}
 	if l == nil || l.ID() == b.ops[0].Stream {
 		w.ops = b.ops[:countDetachable(b.ops, l)]
 	}
@@ -124,6 +125,9 @@ func (w *detached) attach(t *Task) {
 	}
 	if d.foundDisplaced && !changes.displaced {
 		d.restoreIfDisplaced(l) // restoreOthers has skipped it.
+	}
+	if d.scarce && !w.scarce {
+		l.files.assumePreallocated() // SetScarce has skipped it.
 	}
 	if changes.sync == needsDurability {
 		l.durability.await()
