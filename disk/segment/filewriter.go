@@ -49,8 +49,12 @@ func (w *fileWriter) need(sync syncNeed) { w.changes.sync = max(w.changes.sync, 
 // waits for a Round. l is the zero value if the first operation creates the log. After an error, all operations count
 // as executed.
 func (w *fileWriter) apply(l *logFiles, ops []contract.DiskOp) (done int, events []contract.Event, err error) {
-	for ; err == nil && done < len(ops) && !l.waitsForSeal(&ops[done]); done++ {
-		switch op := &ops[done]; op.Kind {
+	for ; err == nil && done < len(ops); done++ {
+		op := &ops[done]
+		if l.waitsForSeal(op) || l.unsealed && op.Kind == contract.DiskMove {
+			break
+		}
+		switch op.Kind {
 		case contract.DiskCreate:
 			if !l.exists() {
 				err = w.create(l, op)

@@ -61,7 +61,8 @@ type logFiles struct {
 func (l *logFiles) exists() bool { return l.folder != "" }
 
 // clone returns a copy for a task. The task can change it while the Dir reads the segments and the dirty files of l.
-// The other slices are shared, because the Dir does not read them until the task has ended.
+// The other slices are shared. The Dir does not read them until the task has ended, except that a View uses the files
+// of the replaced segments, which no task changes.
 func (l *logFiles) clone() logFiles {
 	c := *l
 	c.segs = slices.Clone(l.segs)
