@@ -155,13 +155,19 @@ var walkOnce = sync.OnceValues(func() (*tree, error) {
 		return nil, err
 	}
 	found := &tree{root: os.DirFS(root)}
+	// Builds and checks create these names in the root. A result must not depend on whether they have run.
+	gitignore, err := fs.ReadFile(found.root, ".gitignore")
+	if err != nil {
+		return nil, err
+	}
+	ignored := append(strings.Fields(strings.ReplaceAll(string(gitignore), "/", "")), ".git")
 	err = fs.WalkDir(found.root, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name == ".git":
+		case d.IsDir() && slices.Contains(ignored, name):
 			return fs.SkipDir
-		case !d.IsDir():
+		case !d.IsDir() && !slices.Contains(ignored, name):
 			found.files = append(found.files, name)
 			for ; name != "."; name = path.Dir(name) {
 				found.filesAndDirs = append(found.filesAndDirs, name)
