@@ -19,7 +19,8 @@ func clock() Finding {
 
 // fileSystems lists the file systems on which logs are unsafe or slow.
 var fileSystems = map[int64]string{0x6969: "NFS", 0xff534d42: "CIFS", 0x01021994: "tmpfs (data is lost at reboot)",
-	0x794c7630: "overlay (data is lost when the container is removed)"}
+	0x794c7630: "overlay (data is lost when the container is removed)",
+	0x65735546: "FUSE or virtiofs (data is durable only if its server honors fsync)"}
 
 // unfitFileSystem returns the name of a directory's file system if it is unsuitable for logs.
 func unfitFileSystem(dir string) (string, error) {

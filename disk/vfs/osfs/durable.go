@@ -17,9 +17,9 @@ const iocbWrite = 1 // IOCB_CMD_PWRITE
 const minAsyncWrite = 32 << 10
 
 // WriteDurable implements vfs.DurableWriter with asynchronous I/O and RWF_DSYNC. It requires direct I/O, because the
-// kernel executes a buffered write in the calling thread.
+// kernel executes a buffered write in the calling thread, and a file system that is known to honor the flag.
 func (f *File) WriteDurable(b []byte, at int64) error {
-	if !f.direct || len(b) < minAsyncWrite {
+	if !f.syncedWrites || len(b) < minAsyncWrite {
 		return errors.ErrUnsupported
 	}
 	c := f.aio.take()

@@ -66,6 +66,9 @@ func TestWriteDurableReportsErrors(t *testing.T) {
 		t.Skip("the file system does not support direct I/O")
 	}
 	b := alloc(minAsyncWrite)
+	if !f.(*File).syncedWrites {
+		t.Skip("the file system is not known to honor RWF_DSYNC")
+	}
 	if _, err := f.WriteAt([][]byte{b}, 1); err == nil {
 		t.Skip("the file system accepts unaligned direct writes")
 	}
@@ -86,5 +89,26 @@ func TestMemoryIsAlignedAndReleased(t *testing.T) {
 		if err := unix.Msync(block, unix.MS_ASYNC); !errors.Is(err, unix.ENOMEM) {
 			t.Errorf("msync of a released block returns %v, want ENOMEM", err)
 		}
+	}
+}
+
+// tmpfs stands for any file system that accepts direct I/O and is not known to honor RWF_DSYNC.
+func TestUnknownFileSystemNeedsFsync(t *testing.T) {
+	dir, err := os.MkdirTemp("/dev/shm", "osfs")
+	if err != nil {
+		t.Skip("no tmpfs is available:", err)
+	}
+	defer os.RemoveAll(dir)
+	fs := New(dir)
+	f, err := fs.Create("journal")
+	check(t, err)
+	defer f.Close()
+	alloc := f.(vfs.Uncacher).Uncache()
+	if alloc == nil {
+		t.Skip("tmpfs supports direct I/O only since Linux 6.6")
+	}
+	wants(t, f.(vfs.DurableWriter).WriteDurable(alloc(minAsyncWrite), 0), errors.ErrUnsupported)
+	if fs.SyncsAll() {
+		t.Error("syncfs replaces fsync on an unknown file system")
 	}
 }

@@ -20,10 +20,11 @@ const iovecMax = 1024
 
 // File is an open file. It is a bare descriptor: whoever closes it makes sure that no other call is under way, for the number is used anew.
 type File struct {
-	fd     int
-	path   string
-	aio    *aio
-	direct bool // O_DIRECT is set
+	fd   int
+	path string
+	aio  *aio
+
+	syncedWrites bool // O_DIRECT is set, and the file system is known to honor RWF_DSYNC
 }
 
 var _ vfs.File = (*File)(nil)
@@ -197,7 +198,7 @@ func (f *File) Uncache() func(int) []byte {
 		_, _ = unix.FcntlInt(uintptr(f.fd), unix.F_SETFL, flags) // if this fails, the next write says so
 		return nil
 	}
-	f.direct = true
+	f.syncedWrites = shortcutsAt(f.path).syncedWrite
 	return aligned
 }
 

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,24 +23,19 @@ type syncAll struct {
 	turn    byte
 }
 
-// honest are the file systems of Linux whose syncfs is known to report what went wrong with any file of theirs. A layer over others (overlayfs, FUSE) need not
-// hear of it.
-var honest = []int64{unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC}
-
-// flushes are those whose syncfs flushes the drive's cache whatever there is to write. XFS leaves it out where its own log has nothing new, as when blocks are written that a file has already.
-var flushes = []int64{unix.EXT4_SUPER_MAGIC}
-
 // SyncsAll reports whether syncfs may stand for an fsync of each file: a kernel that reports its errors, a file system that is known to, and nothing in the tree
 // that lies on another one. It is found out once.
 func (f *FS) SyncsAll() bool {
 	f.sync.once.Do(func() {
 		var release unix.Utsname
-		var st unix.Statfs_t
-		if unix.Uname(&release) != nil || !reportsErrors(unix.ByteSliceToString(release.Release[:])) || unix.Statfs(f.root, &st) != nil ||
-			!slices.Contains(honest, int64(st.Type)) || !oneDevice(f.root) {
+		known := shortcutsAt(f.root)
+		if !known.syncfs || unix.Uname(&release) != nil {
 			return
 		}
-		if !slices.Contains(flushes, int64(st.Type)) {
+		if !reportsErrors(unix.ByteSliceToString(release.Release[:])) || !oneDevice(f.root) {
+			return
+		}
+		if !known.syncfsFlushes {
 			fd, err := unix.Open(f.root, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600) // without a name: nobody finds it, and it goes with the process
 			if err != nil {
 				return
