@@ -77,7 +77,12 @@ func (c *Core) onLoaded(job contract.JobID, loaded *contract.Loaded) {
 	case env.LoadForOthers:
 		c.metadata.OnLoadedForOthers(then.Whose, loaded)
 	case env.LoadShard:
-		c.shards.OnLoaded(then.Whose.(*shards.Shard), loaded)
+		shard := then.Whose.(*shards.Shard)
+		c.shards.OnLoaded(shard, loaded)
+		// The load has stopped by now. It must not skip the range, because an intact replica may be about to lead.
+		if loaded.Lost != nil && !shard.Ended() {
+			c.follower.Damaged(shard.Rep, *loaded.Lost)
+		}
 	}
 }
 

@@ -12,7 +12,11 @@ import (
 func (c *Core) onUpkeep(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvCompacted:
+		rep := c.replica.Compacting(ev.Job)
 		c.replica.OnCompacted(ev.Job, ev.Compacted)
+		if rep != nil && ev.Compacted.Lost != nil {
+			c.follower.Damaged(rep, *ev.Compacted.Lost)
+		}
 	case contract.EvSwapped:
 		if ev.Swapped.Last == record.NoOffset { // no segment was replaced
 			c.replica.OnCleanedDropped(ev.Stream)

@@ -37,6 +37,9 @@ type Compacted struct {
 	Done bool          // the run is complete, and the log is clean below End
 	End  record.Offset
 
+	// Lost is the corrupt, unreadable or missing range that has caused Err, if repeated reads have confirmed it.
+	Lost *OffsetRange
+
 	// These statistics are valid if Done is set.
 	Read, Written int64 // bytes of batches
 	Removed       int64 // records

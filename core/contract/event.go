@@ -250,4 +250,7 @@ type LocatedPartition struct {
 type Loaded struct {
 	Err   errcode.Code
 	Bytes []byte
+
+	// Lost is the corrupt range that has failed a coordinator's load, if repeated reads have confirmed it.
+	Lost *OffsetRange
 }

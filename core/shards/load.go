@@ -28,6 +28,9 @@ func (h *Host) loadShard(s *Shard) {
 		env.Continuation{Kind: env.LoadShard, Whose: s})
 }
 
+// Ended reports whether the replica's role has changed since the shard began, so that its reads no longer count.
+func (s *Shard) Ended() bool { return s.ended }
+
 // OnLoaded handles a chunk of a coordinator's log.
 func (h *Host) OnLoaded(s *Shard, loaded *contract.Loaded) {
 	s.loading = false
@@ -48,7 +51,7 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 			s.loadedTo = s.Rep.Lost[i].To
 			return true
 		}
-		if !s.complete { // the read may have overtaken the creation of the partition's directory
+		if !s.complete && loaded.Lost == nil { // the read may have overtaken the creation of the partition's directory
 			return s.Rep.Ends.Written >= s.from
 		}
 		h.markBroken(s, loaded.Err.String())

@@ -13,7 +13,7 @@ const asideSuffix = ".damaged"
 // putAside gives a segment's file a name under which nobody takes it for a part of the log. Its indexes go.
 func (d *dirFiles) putAside(folder string, s *segment) error {
 	name := folder + "/" + formats.LogName(s.base)
-	if err := d.fs.Rename(name, name+asideSuffix); err != nil {
+	if err := unlessMissing(d.fs.Rename(name, name+asideSuffix)); err != nil {
 		return err
 	}
 	return d.removeIndexes(folder, s)

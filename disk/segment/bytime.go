@@ -32,7 +32,7 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 			at, b, leapt, err := find(sc, s, pos, record.NoOffset, func(b *record.Batch) bool {
 				return b.MaxTimestamp >= q.Timestamp && b.LastOffset() >= q.From
 			})
-			if leapt || codeOf(err) == errcode.CorruptMessage {
+			if leapt || err != io.EOF && mayBeDamage(codeOf(err)) {
 				reached := s.next
 				if err == nil {
 					reached = b.BaseOffset

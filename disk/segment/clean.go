@@ -10,6 +10,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/compaction"
 	"odradek/disk/segment/formats"
@@ -142,12 +143,24 @@ func (c *Cleaning) Step() (bytes int64, notify bool) {
 		c.result.Err, c.result.Why = codeOf(err), err.Error()
 		if errors.Is(err, vfs.ErrIO) {
 			c.failed = err
-		} else if errors.Is(err, vfs.ErrNoSpace) || errors.Is(err, vfs.ErrNotExist) { // Retention may have run.
+		} else if errors.Is(err, vfs.ErrNoSpace) || errors.Is(err, vfs.ErrNotExist) || // Retention may have run.
+			errors.Is(err, vfs.ErrTooMany) {
 			c.result.Err = errcode.OffsetNotAvailable // The core retries later.
+		} else if c.result.Err == errcode.CorruptMessage {
+			c.result.Lost = c.lostInSource()
 		}
 		c.abandon()
 	}
 	return c.result.Read + c.result.Written - before, err != nil || c.ready != nil || c.result.Done
+}
+
+// lostInSource returns the first corrupt or unreadable range of the current source, or nil if it is intact.
+func (c *Cleaning) lostInSource() *contract.OffsetRange {
+	from := c.sources[c.sourceIndex]
+	s := newSegment(from.base, c.file)
+	s.size, s.next = stream.Pos(from.size), from.next
+	v := View{folder: c.folder}
+	return v.firstLost(&s, s.base, s.next)
 }
 
 func (c *Cleaning) step() error {
@@ -175,6 +188,9 @@ func (c *Cleaning) step() error {
 	}
 	if c.file == nil {
 		file, err := c.dir.fs.Open(c.folder + "/" + formats.LogName(s.base))
+		if errors.Is(err, vfs.ErrNotExist) { // The core knows whether it has deleted the segment itself.
+			c.result.Lost = &contract.OffsetRange{From: s.base, To: s.next, Why: err.Error()}
+		}
 		if err != nil {
 			return err
 		}
@@ -237,9 +253,8 @@ func (c *Cleaning) readChunk(s *source) ([]byte, error) {
 			c.buf = make([]byte, want)
 		}
 		p := c.buf[:want]
-		if n, err := c.file.ReadAt(p, c.pos); int64(n) < want {
-			return nil, errors.Join(fmt.Errorf("%s: unexpected end of file at byte %d", formats.LogName(s.base), c.pos+
-				int64(n)), err)
+		if _, err := badblock.Filled(c.file).ReadAt(p, c.pos); err != nil {
+			return nil, err
 		}
 		whole := int64(0)
 		for whole+record.LogOverhead <= want {

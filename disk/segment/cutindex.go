@@ -1,10 +1,10 @@
 package segment
 
 import (
-	"bytes"
 	"sort"
 
 	"odradek/core/record"
+	"odradek/disk/internal/mapped"
 	"odradek/disk/segment/batchscan"
 )
 
@@ -51,8 +51,8 @@ func (s *segment) prefix(sc *batchscan.Scanner, to record.Offset) (segment, erro
 		_, at := x.timeEntry(i)
 		return at > b.LastOffset()
 	})
-	p.index.offsets = bytes.Clone(x.offsets[:x.upTo(b.LastOffset())*offsetEntry])
-	p.index.times = bytes.Clone(x.times[:times*timeEntry])
+	p.index.offsets = mapped.Clone(x.offsets[:x.upTo(b.LastOffset())*offsetEntry])
+	p.index.times = mapped.Clone(x.times[:times*timeEntry])
 	p.size, p.next = p.index.indexed(), b.BaseOffset
 	if times > 0 {
 		p.maxTS, p.maxAt = p.index.timeEntry(times - 1)

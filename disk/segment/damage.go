@@ -165,6 +165,9 @@ func (r *recovery) damaged(sc *batchscan.Scanner, pos int64, next record.Offset)
 			return fmt.Sprintf("offsets below %d had been synced to disk", r.floor), err
 		}
 	}
+	if sc.IsUnreadable(pos) {
+		return "the disk cannot read the batch", nil
+	}
 	if used, err := sc.Used(pos); used == pos || err != nil {
 		return "", err
 	}

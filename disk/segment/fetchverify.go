@@ -13,7 +13,7 @@ import (
 func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOneBatch bool,
 	codec Decompressor) contract.LocatedPartition {
 	found := v.Locate(q, budget, atLeastOneBatch, codec)
-	if found.Err == errcode.CorruptMessage && !q.ByTime {
+	if mayBeDamage(found.Err) && !q.ByTime {
 		found.Lost = v.LostAt(q.From)
 	}
 	for i, x := range found.Extents {
@@ -29,7 +29,7 @@ func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOne
 		} else if found.Extents = found.Extents[:i]; i == 0 {
 			found = failedLocate(err)
 		}
-		if codeOf(err) == errcode.CorruptMessage {
+		if mayBeDamage(codeOf(err)) {
 			found.Lost = v.LostAt(max(q.From, s.base, end.Last+1))
 		}
 		break
@@ -37,12 +37,21 @@ func (v *View) LocateIntact(q contract.LocatePartition, budget int64, atLeastOne
 	return found
 }
 
-// LostAt returns the corrupt range that includes an offset, as a scrub would report it. It returns nil if the offset is
-// readable, so that one wrong read costs no repair.
+// mayBeDamage reports whether a read has failed in a way that LostAt should examine.
+func mayBeDamage(code errcode.Code) bool {
+	return code == errcode.CorruptMessage || code == errcode.KafkaStorageError
+}
+
+// LostAt returns the corrupt or unreadable range that includes an offset, as a scrub would report it. It returns nil if
+// the offset is readable, so that one wrong or failed read costs no repair.
 func (v *View) LostAt(offset record.Offset) *contract.OffsetRange {
 	i := v.indexOf(offset)
 	if i < 0 {
 		return nil
+	}
+	if offset >= v.segment(i).next && i+1 < v.count() { // a read skips the gap that compaction has left
+		i++
+		offset = v.segment(i).base
 	}
 	return v.firstLost(v.segment(i), offset, offset+1)
 }

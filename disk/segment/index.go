@@ -10,6 +10,7 @@ import (
 	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/internal/mapped"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/tail"
@@ -76,6 +77,9 @@ func (o *Options) room(entries []byte, entry int64) int64 {
 // .index is full it gets no further entries, and .timeindex then only its final one, whatever the limit: a closed segment without it would be read whole at each start. The core counts along and rolls then; see stream.Index.
 //
 // Nothing of an index needs to be durable: recovery scans every segment and makes every index that is not what the scan says anew.
+//
+// Invariant: only package mapped and system calls touch the bytes of offsets and times, because a page may be
+// unreadable. Its entries are then wrong, which vouch.go detects, and new entries are dropped.
 type index struct {
 	base    record.Offset
 	offsets []byte
@@ -108,8 +112,10 @@ func (x *index) add(last record.Offset, pos stream.Pos, maxTS record.UnixMillis,
 	if int64(len(x.offsets)+offsetEntry) > o.limit(offsetEntry) {
 		return
 	}
-	x.offsets = binary.BigEndian.AppendUint32(x.offsets, uint32(last-x.base)) // where they are mapped there is room: these store into it
-	x.offsets = binary.BigEndian.AppendUint32(x.offsets, uint32(pos))
+	var e [offsetEntry]byte
+	binary.BigEndian.PutUint32(e[:], uint32(last-x.base))
+	binary.BigEndian.PutUint32(e[4:], uint32(pos))
+	x.offsets = mapped.Append(x.offsets, e[:]...)              // where they are mapped there is room: it stores there
 	if int64(len(x.times)+2*timeEntry) <= o.limit(timeEntry) { // the last place is that of the final entry
 		x.addTime(maxTS, maxAt)
 	}
@@ -119,19 +125,23 @@ func (x *index) addTime(maxTS record.UnixMillis, maxAt record.Offset) {
 	if maxTS <= x.lastTime() {
 		return
 	}
-	x.times = binary.BigEndian.AppendUint64(x.times, uint64(maxTS))
-	x.times = binary.BigEndian.AppendUint32(x.times, uint32(maxAt-x.base))
+	var e [timeEntry]byte
+	binary.BigEndian.PutUint64(e[:], uint64(maxTS))
+	binary.BigEndian.PutUint32(e[8:], uint32(maxAt-x.base))
+	x.times = mapped.Append(x.times, e[:]...)
 }
 
 func (x *index) count() int { return len(x.offsets) / offsetEntry }
 
 func (x *index) entry(i int) (last record.Offset, pos stream.Pos) {
-	e := x.offsets[i*offsetEntry:]
+	e := make([]byte, offsetEntry)
+	mapped.Read(e, x.offsets[i*offsetEntry:][:offsetEntry])
 	return x.base + record.Offset(binary.BigEndian.Uint32(e)), stream.Pos(binary.BigEndian.Uint32(e[4:]))
 }
 
 func (x *index) timeEntry(i int) (record.UnixMillis, record.Offset) {
-	e := x.times[i*timeEntry:]
+	e := make([]byte, timeEntry)
+	mapped.Read(e, x.times[i*timeEntry:][:timeEntry])
 	return record.UnixMillis(binary.BigEndian.Uint64(e)), x.base + record.Offset(binary.BigEndian.Uint32(e[8:]))
 }
 
@@ -247,7 +257,7 @@ func (d *dirFiles) claim(f *indexFile, path string, entries *[]byte, more int, r
 		if end <= int64(max(heapIndex, f.most)) {
 			return nil
 		}
-		if mapped, err := d.mapFrom(f, path, entries, room); !mapped {
+		if ok, err := d.mapFrom(f, path, entries, room); !ok {
 			f.most = 2 * int(end)
 			return err
 		}

@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"odradek/core/record"
+	"odradek/disk/internal/badblock"
+	"odradek/disk/internal/mapped"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
@@ -54,16 +56,16 @@ func (d *dirFiles) regrow(f, was *indexFile, path string, entries *[]byte, room 
 	if was.mapping == nil {
 		return nil
 	}
-	mapped, err := d.mapFrom(f, path, entries, room)
-	if !mapped {
-		*entries = bytes.Clone(*entries) // the old mapping goes
+	ok, err := d.mapFrom(f, path, entries, room)
+	if !ok {
+		*entries = mapped.Clone(*entries) // the old mapping goes
 		f.most = 2 * len(*entries)
 	}
 	return err
 }
 
 // mapFrom moves the entries of a segment that grows from the heap into their file, with room behind them, if they can be mapped.
-func (d *dirFiles) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (mapped bool, err error) {
+func (d *dirFiles) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (ok bool, err error) {
 	err = d.onFile(path, func(file vfs.File) error {
 		if err := f.write(file, *entries); err != nil {
 			return err
@@ -221,7 +223,7 @@ func holds(file vfs.File, entries []byte, kept int) (size int64, same bool, err 
 		return size, true, nil
 	}
 	have := make([]byte, len(entries)-kept)
-	_, err = file.ReadAt(have, int64(kept))
+	_, err = badblock.Filled(file).ReadAt(have, int64(kept))
 	return size, bytes.Equal(have, entries[kept:]), err
 }
 
@@ -256,10 +258,19 @@ func (d *dirFiles) createNew(path string) (vfs.File, error) {
 
 // removeSegment removes the files of a segment, the log first: indexes without one are nobody's, and recovery removes them. Nothing is synced.
 func (d *dirFiles) removeSegment(folder string, s *segment) error {
-	if err := d.fs.Remove(folder + "/" + formats.LogName(s.base)); err != nil {
+	if err := unlessMissing(d.fs.Remove(folder + "/" + formats.LogName(s.base))); err != nil {
 		return err
 	}
 	return d.removeIndexes(folder, s)
+}
+
+// unlessMissing ignores that a segment's file does not exist when the segment leaves its log. Another process may have
+// removed the file, which must neither fail its repair nor take the log directory offline.
+func unlessMissing(err error) error {
+	if errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 func (d *dirFiles) removeIndexes(folder string, s *segment) error {

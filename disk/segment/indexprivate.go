@@ -3,6 +3,7 @@ package segment
 import (
 	"errors"
 
+	"odradek/disk/internal/mapped"
 	"odradek/disk/vfs"
 )
 
@@ -34,7 +35,7 @@ func (f *indexFile) isShared() bool { return f.mapping != nil && f.private == ni
 // touchClaimed takes the page faults of the entries that claim has made space for, because a fault may read the disk.
 func (f *indexFile) touchClaimed(entries []byte) {
 	for at := int64(len(entries)); f.private != nil && at < f.claimed; at += indexPage - at%indexPage {
-		entries[:f.claimed][at] = 0
+		mapped.Append(entries[:at], 0)
 	}
 }
 

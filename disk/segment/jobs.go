@@ -32,6 +32,9 @@ func load(job *contract.Job, views Views, codec Decompressor) *contract.Loaded {
 	for size := v.load / 2; job.Plain && l.Err == errcode.CorruptMessage && size > 0; size /= 2 {
 		l = v.Load(job.From, size)
 	}
+	if job.Plain && mayBeDamage(l.Err) {
+		l.Lost = v.LostAt(job.From)
+	}
 	if job.Plain && l.Err == errcode.None {
 		l = plain(l.Bytes, codec)
 	}

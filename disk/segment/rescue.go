@@ -10,11 +10,11 @@ import (
 // rescueSegment removes a segment from its log, but keeps its batches, because they may be the last copy. The file
 // stays until the operator deletes it or its topic.
 func (d *dirFiles) rescueSegment(folder string, s *segment) error {
-	if err := s.file.SyncData(); err != nil {
+	if err := unlessMissing(s.file.SyncData()); err != nil {
 		return err
 	}
 	err := d.fs.Rename(folder+"/"+formats.LogName(s.base), folder+"/"+formats.RescuedName(s.base, s.next))
-	if err != nil {
+	if unlessMissing(err) != nil {
 		return err
 	}
 	return d.removeIndexes(folder, s)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/record"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
@@ -116,7 +117,7 @@ func (d *dirFiles) writeSpans(path string, spans []fileSpan) (err error) {
 		buffer := make([]byte, min(span.to-span.from, 1<<20))
 		for at := span.from; at < span.to; {
 			chunk := buffer[:min(int64(len(buffer)), span.to-at)]
-			if err := vfs.ReadConfirmed(span.file, chunk, at); err != nil {
+			if err := vfs.ReadConfirmed(badblock.Filled(span.file), chunk, at); err != nil {
 				return err
 			}
 			if _, err := file.WriteAt([][]byte{chunk}, written); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
@@ -163,7 +164,7 @@ func (r *recovery) mapWhole(f *indexFile, path string, entries *[]byte, entry in
 			*entries, f.written = (*entries)[:size], int(size)
 		} else if err == nil {
 			if *entries, f.written = make([]byte, size), int(size); size > 0 {
-				_, err = file.ReadAt(*entries, 0)
+				_, err = badblock.Filled(file).ReadAt(*entries, 0)
 			}
 		}
 	}
@@ -240,7 +241,7 @@ func (r *recovery) prefix(name string, entry int64, good func([]byte) bool) ([]b
 	kept := int64(0)
 	for read := int64(0); read == kept && read < size; read = int64(len(entries)) {
 		entries = append(entries, make([]byte, min(size-read, max(read, prefixFirst*entry)))...)
-		if _, err = file.ReadAt(entries[read:], read); err != nil {
+		if _, err = badblock.Filled(file).ReadAt(entries[read:], read); err != nil {
 			return nil, err
 		}
 		for kept < int64(len(entries)) && good(entries[kept:kept+entry]) {

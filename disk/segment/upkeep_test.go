@@ -383,8 +383,8 @@ func TestEveryFlippedByteIsRepaired(t *testing.T) {
 	}
 }
 
-// Two failed reads do not count as corruption. A permanently unreadable sector does, up to the next position that the
-// index provides.
+// Two failed reads do not count as corruption. A permanently unreadable sector does, up to the end of its block, which
+// has the rest of this segment.
 func TestScrubOfBadReads(t *testing.T) {
 	n := newTwoDirs(t)
 	bad := func(times int) {
@@ -402,11 +402,11 @@ func TestScrubOfBadReads(t *testing.T) {
 		t.Error("two failed reads were reported as corruption")
 	}
 	bad(1000)
-	if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{15, 18}}) {
-		t.Errorf("the scrub found %v, want only the batch at offset 15", lost)
+	if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{15, 24}}) {
+		t.Errorf("the scrub found %v, want the batches from offset 15 on", lost)
 	}
-	if taken := n.repair(); taken != batchBytes {
-		t.Errorf("the repair requested %d bytes, want one batch", taken)
+	if taken := n.repair(); taken != 3*batchBytes {
+		t.Errorf("the repair requested %d bytes, want three batches", taken)
 	}
 }
 

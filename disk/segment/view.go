@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
@@ -349,7 +350,7 @@ func (v *View) Load(from record.Offset, maxBytes int64) contract.Loaded {
 	for _, x := range extents {
 		file, _ := v.File(x)
 		part := make([]byte, x.Len)
-		if _, err := file.ReadAt(part, int64(x.Pos)); err != nil {
+		if _, err := badblock.Filled(file).ReadAt(part, int64(x.Pos)); err != nil {
 			return contract.Loaded{Err: errcode.KafkaStorageError}
 		}
 		if err := batchscan.CheckAll(part); err != nil {

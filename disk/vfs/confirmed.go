@@ -32,6 +32,7 @@ func ReadConfirmed(file File, p []byte, at int64) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("reads of %d bytes at file position %d keep returning different data: %w", len(p), at,
-		ErrIO)
+	return fmt.Errorf("reads of %d bytes at file position %d %w", len(p), at, errUnstable)
 }
+
+var errUnstable = fmt.Errorf("keep returning different data: %w", ErrIO)

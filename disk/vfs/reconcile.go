@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"bytes"
+	"errors"
 )
 
 // Reconciler is a File that can find data that is readable from the page cache but will never reach the disk. After a
@@ -32,27 +33,55 @@ func Reconcile(file File, from int64) (Reconciled, error) {
 const rewriteChunk = 64 << 10
 
 // Rewrite reads a file, starting at position from, and writes the same bytes back. It skips chunks that contain only
-// zeros, because a lost write reads as zeros anyway, and a sparse file must stay sparse.
+// zeros, because a lost write reads as zeros anyway, and a sparse file must stay sparse. It also skips
+// unreadable blocks, because the page cache does not have them.
 func Rewrite(file File, from int64) (done Reconciled, err error) {
 	size, err := file.Size()
 	if err != nil || from >= size {
 		return done, err
 	}
+	r := rewriter{file: file}
 	buf := make([]byte, min(size-from, rewriteChunk))
 	for ; from < size; from += rewriteChunk {
-		chunk := buf[:min(size-from, rewriteChunk)]
-		if err := ReadConfirmed(file, chunk, from); err != nil {
-			return done, err
+		if err := r.rewrite(buf[:min(size-from, rewriteChunk)], from); err != nil {
+			return r.done, err
 		}
-		if bytes.Count(chunk, []byte{0}) == len(chunk) {
-			continue
-		}
-		if _, err := file.WriteAt([][]byte{chunk}, from); err != nil {
-			return done, err
-		}
-		done.Written = true
 	}
-	return done, nil
+	return r.done, nil
+}
+
+// maxSkippedBlocks is the number of unreadable blocks after which Rewrite takes the whole disk for failed.
+const maxSkippedBlocks = 1024
+
+// rewriter is the state of a Rewrite.
+type rewriter struct {
+	file    File
+	done    Reconciled
+	skipped int // unreadable blocks
+}
+
+// rewrite rewrites the range that fills chunk, from position at on.
+func (r *rewriter) rewrite(chunk []byte, at int64) error {
+	err := ReadConfirmed(r.file, chunk, at)
+	if errors.Is(err, ErrIO) && !errors.Is(err, errUnstable) && r.skipped < maxSkippedBlocks {
+		first := Block - at%Block
+		if int64(len(chunk)) <= first {
+			r.skipped++
+			return nil
+		}
+		if err := r.rewrite(chunk[:first], at); err != nil {
+			return err
+		}
+		return r.rewrite(chunk[first:], at+first)
+	}
+	if err != nil || bytes.Count(chunk, []byte{0}) == len(chunk) {
+		return err
+	}
+	if _, err := r.file.WriteAt([][]byte{chunk}, at); err != nil {
+		return err
+	}
+	r.done.Written = true
+	return nil
 }
 
 // ErrorClearer is an FS whose first SyncAll may report a write-back error from before the process

@@ -22,6 +22,8 @@ type pureGroup struct {
 var purePackages = []pureGroup{
 	{"core/fault", "path runtime"}, // records the call stack of an error
 	{"disk/vfs/memory", "io"},
+	// Turns a memory fault into a panic, which only a real disk can cause.
+	{"disk/internal/mapped", "runtime/debug"},
 	{"net/wire", "weak"},    // only compares weak pointers with live ones, which garbage collection cannot affect
 	{"core/access", "maps"}, // only clones maps
 	{"core disk/vfs clientlib/proto clientlib/balance internal/admin/retention", ""},

@@ -59,6 +59,8 @@ type serverConn struct {
 	asked   oracle.Conn
 	throttling
 	modelled
+
+	unsendable bool // the records of a response could not be read, so the connection is reset
 }
 
 // produceSum is what an oracle remembers of a Produce in flight: the batches as they were decoded.
@@ -413,6 +415,10 @@ func (c *serverConn) remember(r *contract.Request) {
 
 // reply takes the core's answer and sends what may be sent.
 func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
+	if c.unsendable {
+		c.ch.Reset(true)
+		return
+	}
 	if r.Produce != nil {
 		c.inspect(r)
 		c.n.noteRejectionsForSpace(r.Produce)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/disk/vfs"
 	"odradek/net/wire"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
@@ -258,6 +260,11 @@ func (n *Node) readExtents() [][][]byte {
 			if _, err := readExtent(file, b, int64(x.Pos)); err != nil {
 				if n.Cut {
 					return out
+				}
+				if errors.Is(err, vfs.ErrIO) { // a real connection has already sent a part of the response
+					n.W.Reach(mark.UnreadableSent)
+					n.P.Conns[replies[i].Conn].unsendable = true
+					break
 				}
 				panic(fmt.Sprintf("invariant: a response refers to the segment range %s/%d@%d+%d, which cannot "+
 					"be read: %v", x.Stream, x.Base, x.Pos, x.Len, err))

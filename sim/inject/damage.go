@@ -51,6 +51,9 @@ func (w *Injector) Rot(n *cluster.Node, b *cluster.Strike) bool {
 	if !ok {
 		return false
 	}
+	if isUnreadable(n, b) && loseBlock(n, topic, partition, &v) {
+		return true
+	}
 	data, _ := n.Disk.DurableData(v.Path)
 	if it := record.Batches(data[v.End:]); w.Opt.Disks.Harsh && it.Next() {
 		both := slices.Clone(data[v.End-2 : v.End+record.HeaderSize])
@@ -131,6 +134,12 @@ func holdsBatch(p []byte) bool {
 // overwrite puts bad over a log's bytes and enters what it hit, if the format can tell: of every batch that changes, the CRC fails; and in the last segment none
 // reads as a write that was never made, but below the floor: there everything was written.
 func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.BatchLocation, at int64, bad []byte) bool {
+	return corruptBatches(n, topic, partition, v, at, bad, false)
+}
+
+// corruptBatches implements overwrite. Unreadable bytes may be anywhere, because they never resemble a torn write.
+func corruptBatches(n *cluster.Node, topic int, partition int32, v *cluster.BatchLocation, at int64, bad []byte,
+	unreadable bool) bool {
 	t := n.W.Opt.Topics[topic].Name
 	data, _ := n.Disk.DurableData(v.Path)
 	after := slices.Clone(data)
@@ -150,7 +159,7 @@ func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.BatchLoca
 			from = pos
 		}
 		length := !bytes.Equal(after[pos+8:pos+12], data[pos+8:pos+12])
-		unwritten := v.Last && (length || readsUnwritten(after, pos, end))
+		unwritten := v.Last && !unreadable && (length || readsUnwritten(after, pos, end))
 		if unwritten && b.NextOffset() > floor(n, t, partition) || b.CheckCRC() != nil {
 			return false
 		}
@@ -172,6 +181,9 @@ func overwrite(n *cluster.Node, topic int, partition int32, v *cluster.BatchLoca
 	n.Harmed(topic, partition, cluster.Harm{Path: v.Path, At: at, From: from, Bad: slices.Clone(bad), Hit: batches})
 	part := n.W.Ledger.Part(topic, partition)
 	part.Posed = append(part.Posed, posed...)
+	if unreadable && len(hit) > 0 { // a block has many batches, which are lost together
+		hit = []oracle.Span{{From: hit[0].From, To: hit[len(hit)-1].To}}
+	}
 	for _, h := range hit {
 		n.W.Ledger.RecordCorruption(topic, partition, h)
 		n.W.Note(n.Name, fmt.Sprintf("damaged: %s-%d offsets %d to %d (%s at %d)", t, partition, h.From, h.To,

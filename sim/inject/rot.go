@@ -86,6 +86,10 @@ func SpoilNow(n *cluster.Node, k scenario.FaultKind, b *cluster.Strike) (file st
 		return file, false
 	}
 	n.Disk.Rotten[file] = true
+	if isUnreadable(n, b) && !k.IsLast() {
+		start := int64(at%uint64(len(is))) / sector * sector
+		makeUnreadable(n, file, start, min(start+sector, int64(len(is))), mark.UnreadableState)
+	}
 	if path.Base(file) == contract.CleanMark {
 		n.W.Replicas.EndedUnclean(n.Self()) // for who reads it: a controller cannot tell that nothing was lost
 	}

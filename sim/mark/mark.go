@@ -24,6 +24,9 @@ const (
 	LostAtEnd
 	CorruptTold
 	CorruptServed
+	UnreadableSegment
+	UnreadableState
+	UnreadableSent
 	HaltedByRot
 	HaltedByWipe
 	DirWiped
@@ -268,6 +271,9 @@ var Names = [Kinds]string{
 	LostAtEnd:          "log recovery found that records were lost at the end of a log",
 	CorruptTold:        "a fetch returned CORRUPT_MESSAGE",
 	CorruptServed:      "a consumer rejected a batch that the disk had corrupted",
+	UnreadableSegment:  "a block of a segment became unreadable",
+	UnreadableState:    "an index, snapshot or checkpoint became unreadable",
+	UnreadableSent:     "a connection broke because the records of its response were unreadable",
 	HaltedByRot:        "corrupt metadata prevented startup",
 	HaltedByWipe:       "a wiped metadata directory prevented startup",
 	DirWiped:           "partitions went offline because their log directory was wiped",

@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"odradek/core/record"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/vfs"
 )
 
@@ -21,7 +22,7 @@ const (
 	jumpChunk    = 512 // who skips what was in the window goes from header to header of large batches
 )
 
-// Flaw says why the bytes at a position are no batch. Errors of the file system are never flaws.
+// Flaw says why the bytes at a position are no batch. Unreadable bytes are a flaw too.
 type Flaw string
 
 func (f Flaw) Error() string { return string(f) }
@@ -34,6 +35,7 @@ type Scanner struct {
 	Buf  []byte // the window: buf[:n] are the bytes from off on
 	off  int64
 	n    int
+	bad  badblock.List
 }
 
 func New(file vfs.File, path string, end int64, chunk int) *Scanner {
@@ -54,12 +56,8 @@ func (s *Scanner) Window(pos int64, want int) ([]byte, error) {
 	}
 	s.off, s.n = pos, 0
 	p := s.Buf[:min(int64(ahead), s.End-pos)]
-	n, err := s.File.ReadAt(p, pos)
-	if n < want {
-		if err == nil || err == io.EOF {
-			err = fmt.Errorf("%s: the file ends at byte %d, but its size was %d bytes: another process is modifying "+
-				"the log directory", s.Path, pos+int64(n), s.End)
-		}
+	n, err := s.read(p, pos, want)
+	if err != nil {
 		return nil, err
 	}
 	s.n = n
@@ -75,7 +73,12 @@ func (s *Scanner) Header(pos int64) (record.Batch, error) {
 	if err != nil {
 		return record.Batch{}, err
 	}
-	return ParseHeader(h, s.End-pos)
+	b, err := ParseHeader(h, s.End-pos)
+	size := int64(record.HeaderSize)
+	if err == nil {
+		size = min(size, int64(b.Size)) // a legacy message can be shorter
+	}
+	return b, s.orUnreadable(err, pos, size)
 }
 
 // Batch reads the header at pos and checks the CRC of what follows, a window at a time.
@@ -88,7 +91,7 @@ func (s *Scanner) Batch(pos int64) (record.Batch, error) {
 	if err == nil && sum != b.CRC {
 		err = Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 	}
-	return b, err
+	return b, s.orUnreadable(err, pos, int64(b.Size))
 }
 
 // sum is the CRC of the bytes from at up to end.
@@ -144,6 +147,8 @@ func (s *Scanner) ReadMarker(pos int64, b *record.Batch) error {
 		return nil
 	}
 	b.Data = make([]byte, b.Size)
-	_, err := s.File.ReadAt(b.Data, pos)
-	return err
+	if _, err := s.read(b.Data, pos, len(b.Data)); err != nil {
+		return err
+	}
+	return s.bad.Cause(pos, pos+int64(b.Size))
 }

@@ -1,15 +1,20 @@
-// Package statefile reads the small files that hold the state of a log directory and its partitions. Its only function
-// is Read.
+// Package statefile reads the small files that hold the state of a log directory and its partitions. Start reading at
+// Read.
 package statefile
 
 import (
 	"fmt"
 	"io"
+	"path"
 
+	"odradek/core/contract"
+	"odradek/disk/internal/badblock"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
-// Read returns the content of a file of at most limit bytes. With sync, it also makes that content durable.
+// Read returns the content of a file of at most limit bytes. With sync, it also makes that content durable. In a
+// file that recovery can do without, unreadable bytes are returned as wrong ones.
 func Read(fs vfs.FS, name string, limit int64, sync bool) ([]byte, error) {
 	file, err := fs.Open(name)
 	if err != nil {
@@ -24,6 +29,9 @@ func Read(fs vfs.FS, name string, limit int64, sync bool) ([]byte, error) {
 		return nil, fmt.Errorf("%s: the file is %d bytes, which exceeds the limit of %d for a state file: move it "+
 			"out of the log directory", name, size, limit)
 	}
+	if isDerived(name) {
+		file = badblock.Filled(file)
+	}
 	text := make([]byte, size)
 	if n, err := file.ReadAt(text, 0); int64(n) < size {
 		if err == nil || err == io.EOF {
@@ -35,4 +43,13 @@ func Read(fs vfs.FS, name string, limit int64, sync bool) ([]byte, error) {
 		err = file.SyncData()
 	}
 	return text, err
+}
+
+// isDerived reports whether recovery detects the corruption of a file, and can derive its content from the logs.
+func isDerived(name string) bool {
+	switch path.Base(name) {
+	case formats.EpochsFile, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanMark:
+		return true
+	}
+	return path.Ext(name) == formats.SnapshotSuffix
 }

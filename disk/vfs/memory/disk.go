@@ -104,6 +104,8 @@ type node struct {
 	sortedAt int    // carried, when DurableNames last returned sorted
 	mappings int    // open ones; their memory is data
 	captured []byte // what data was when stores through mappings were last made pending changes; nil: not mapped
+
+	unreadable []byteRange // see MakeUnreadable
 }
 
 func newDir(path string) *node {

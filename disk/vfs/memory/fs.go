@@ -3,6 +3,7 @@ package memory
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"odradek/disk/vfs"
@@ -257,6 +258,7 @@ func (f *File) WriteAt(bufs [][]byte, off int64) (int64, error) {
 	}
 	d.capture(f.node)
 	f.write(p, off)
+	f.node.makeReadable(off, off+int64(len(p)))
 	f.node.recapture()
 	return int64(len(p)), err
 }
@@ -284,7 +286,11 @@ func (f *File) ReadAt(q []byte, off int64) (int, error) {
 	if off >= int64(len(f.node.data)) {
 		return 0, io.EOF
 	}
-	n := copy(q, f.node.data[off:])
+	good, err := f.node.readable(off, int64(len(q)))
+	n := copy(q[:good], f.node.data[off:])
+	if err != nil {
+		return n, err
+	}
 	if reads := f.fs.disk.Reads; reads != nil {
 		reads(Op{N: f.fs.disk.ops, Kind: OpRead, Path: f.node.path, Off: off, Len: int64(n)}, q[:n])
 	}
@@ -337,6 +343,7 @@ func (f *File) Truncate(size int64) error {
 		n.data = slices.Clone(n.data)
 	}
 	n.data = resized(n.data, size)
+	n.makeReadable(size, math.MaxInt64)
 	f.fs.disk.add(&change{kind: changeLength, node: n, length: size, cut: cut})
 	n.recapture()
 	return nil

@@ -67,8 +67,8 @@ func (f *File) usedSize() (int64, error) {
 	}
 	var block [vfs.Block]byte
 	for at := int64(0); at+vfs.Block <= size; at += vfs.Block {
-		if _, err := f.ReadAt(block[:], at); err != nil || block == [vfs.Block]byte{} {
-			return at + vfs.Block, err // the last entry may end in this block
+		if _, err := f.ReadAt(block[:], at); err == nil && block == [vfs.Block]byte{} {
+			return at + vfs.Block, nil // the last entry may end in this block
 		}
 	}
 	return size, nil
@@ -82,7 +82,7 @@ func (f *File) compare(from, size int64) (done vfs.Reconciled, err error) {
 		n := min(size-from, compareChunk)
 		cached, stored := (*buffer)[:n], (*buffer)[compareChunk:][:(n+vfs.Block-1)&^(vfs.Block-1)]
 		if _, err := f.ReadAt(cached, from); err != nil {
-			return done, err
+			return done, errors.ErrUnsupported // vfs.Rewrite skips unreadable blocks
 		}
 		read, err := f.readDirect(stored, from)
 		if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.EINVAL) {
