@@ -32,6 +32,7 @@ func (c *Core) Demoted() *demotion.Demotion {
 // measureDue measures this broker's waits. The active controller also compares those of all brokers.
 func (c *Core) measureDue() {
 	if c.Active {
+		c.compareClocks()
 		c.reviewWaits()
 		c.yieldIfStalled()
 	}

@@ -14,5 +14,6 @@ func TestOperatorSeeds(t *testing.T) {
 		scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService, scenario.FailedWriteback,
 		scenario.FilledDisk, scenario.CleanupJob, scenario.SegmentRemoved, scenario.LimitedBandwidth,
 		scenario.SwappedAddresses, scenario.StaleDNS, scenario.ReadinessRollout, scenario.RollingChange,
+		scenario.WrongClock,
 	})
 }

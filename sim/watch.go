@@ -122,7 +122,7 @@ func checkCleaned(n *cluster.Node) {
 		}
 	}
 	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *cluster.LogDir) bool { return d.Swap != nil })
-	if dirty == "" || busy || p.Watched.Cleans == 0 || n.PausedForSecondCluster() {
+	if dirty == "" || busy || p.Watched.Cleans == 0 || n.PausedForSecondCluster() || n.ExpiryPaused() {
 		p.Watched.Cleans = w.Now
 	}
 	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond

@@ -130,6 +130,9 @@ type Boot struct {
 	ValidatesSchemas bool  // the host can validate records against the schema registry
 	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
 	CompactionBytes  int64 // the share for the key map of log compaction; 0 means no limit
+	// ComparesClocks makes the node check its wall clock against those of the other nodes. It needs a monotonic clock
+	// that runs at the speed of all their wall clocks.
+	ComparesClocks bool
 
 	// Revision is set only in a flight recording, by its writer. A host leaves it zero, and Step ignores it.
 	Revision Revision

@@ -88,6 +88,8 @@ type In struct {
 	Jumps    *timer.Jumps // of the wall clock
 	// DeletionsPaused is set while Image may be older than the shard's log, and so lack topics that still exist.
 	DeletionsPaused bool
+	// ExpiryPaused is set while the other nodes have not confirmed this node's clock.
+	ExpiryPaused bool
 	// ExpiresMirroredOffsets is set only in the replay of a recording from an earlier release.
 	ExpiresMirroredOffsets bool
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
@@ -100,8 +102,11 @@ type In struct {
 }
 
 // WallForExpiry returns the wall time without the jumps of the last period. State that expires after that period must
-// be compared with it.
+// be compared with it. While expiry is paused, it returns 0, at which nothing is old.
 func (in *In) WallForExpiry(periodMs int64) record.UnixMillis {
+	if in.ExpiryPaused {
+		return 0
+	}
 	return in.Wall - record.UnixMillis(in.Jumps.Gain(in.Mono/1_000_000, periodMs))
 }
 

@@ -37,6 +37,7 @@ type Env struct {
 	// The broker then serves only the partitions whose ISR is itself, and names no leaders.
 	Withdrawn bool
 
+	Clock      Clock
 	ClockJumps timer.Jumps
 
 	// These fields describe the current Step.

@@ -14,6 +14,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/evidence"
 	"odradek/core/image"
+	"odradek/core/internal/clocks"
 	"odradek/core/internal/former"
 	"odradek/core/joining"
 	"odradek/core/logdir"
@@ -117,6 +118,9 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	if !l.Former.Has(former.MeasuresNoWaits) {
 		l.Report().AddTo(&req.UnknownTags)
 	}
+	if l.Clock.Compared {
+		clocks.Report(req, l.Clock.System)
+	}
 	l.reports.AddTo(req)
 	l.roleSummaries.AddTo(req)
 	if l.hasStreamsGroups {
@@ -196,6 +200,9 @@ func (l *Lifecycle) OnHeartbeat(sequence uint64, resp kmsg.Response) {
 		l.lastHeartbeat = l.NowMs()
 		l.overload.controller = lateTimer{l.NowMs(), controller.ReadGrace(&r.UnknownTags)}
 		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
+		if r.ErrorCode == 0 && l.controller != l.Self { // the active controller's own view is newer
+			l.Clock.View.Follow(l.controller, r, l.Clock.System)
+		}
 		l.waits.fenced = r.IsFenced
 		l.SetVerdict(demotion.VerdictIn(&r.UnknownTags))
 		if wait = l.Config.Replication.HeartbeatMs; l.shuttingDown {

@@ -37,7 +37,7 @@ var byPrefix = []struct {
 	{loglevel.Group, "group-,groups-,share-,streams-,dead-letters-"},
 	{loglevel.Network, "connection-,memory-pressure"},
 	{loglevel.Quorum, "vote,left-quorum,stays-voter,snapshot-,metadata-conflict,deletions-paused"},
-	{loglevel.Node, "ready,left,stopped,cannot-join,fault,not-taken-over"},
+	{loglevel.Node, "ready,left,stopped,cannot-join,fault,not-taken-over,clock"},
 	{loglevel.Replica, "replica-decision"},
 	{loglevel.Request, "request"},
 	{loglevel.Storage, "segments-deleted,disk-,move,mended,scrubbed,damaged,log-cut,stray-,case-collision"},

@@ -34,6 +34,7 @@ func (d *logDir) wrong(err error) error { return fmt.Errorf("log directory %s: %
 func (n *Node) identifyDirs(o Options, entries []config.Entry) (*contract.Boot, error) {
 	boot := &contract.Boot{NodeID: n.cfg.NodeID, Incarnation: newUUID(), Users: o.Users, Delegation: n.cfg.Delegation}
 	n.schemas, boot.ValidatesSchemas = o.Schemas, o.Schemas != nil
+	boot.ComparesClocks = !o.Surroundings.TrustsClock
 	// Eviction keeps idle producers within their share. Active ones may exceed it, because they would wait forever.
 	boot.ProducerBytes, boot.CompactionBytes = 2*n.budget.Producers, n.budget.Compaction
 	for _, e := range entries {

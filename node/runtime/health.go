@@ -33,6 +33,7 @@ type health struct {
 
 	demotion atomic.Pointer[demotion.Status]
 	blocked  atomic.Bool // see watchCore
+	clock    atomic.Pointer[core.ClockView]
 
 	keptJournals atomic.Pointer[[]keptJournal]
 	losses       losses
@@ -132,7 +133,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 // reportedTroubles returns the problems that clients learn of through trouble.Report.
 func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	list = slices.Concat(n.demotionTroubles(), n.healingStatus().Troubles(), n.keptJournalTroubles(),
-		n.health.losses.list(), n.policyTroubles(), n.tableTroubles())
+		n.health.losses.list(), n.policyTroubles(), n.tableTroubles(), n.clockTroubles())
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}

@@ -36,6 +36,8 @@ type nodes struct {
 	cluster map[int]string // ids of nodes that are of another cluster
 	more    map[int]string // a setting more of single nodes
 
+	ahead map[int]time.Duration // the errors of wall clocks
+
 	starting chan func() string // takes what tells for what a node waits; nil: nobody asks
 }
 
@@ -93,6 +95,7 @@ func (c *nodes) startWithin(ctx context.Context, i int) error {
 			o.Config = append(o.Config, contract.KeyValue{Key: key, Value: value})
 		}
 	}
+	o.Surroundings.Ahead = c.ahead[i]
 	if c.starting != nil {
 		o.Starting = func(waits func() string) { c.starting <- waits }
 	}

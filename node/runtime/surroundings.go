@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/core/contract"
-	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -17,15 +16,15 @@ type Surroundings struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error) // connects to other nodes, without TLS or tokens
 	// Ahead is the initial offset of the node's clock from the system clock. SetAhead changes it.
 	Ahead time.Duration
+	// TrustsClock keeps the node from comparing its clock with those of the other nodes. Set it if a test advances the
+	// clocks of a cluster one after another.
+	TrustsClock bool
 	// BeforeSocketWrite is called before each write of responses. Benchmarks use it to simulate slow writes.
 	BeforeSocketWrite func()
 }
 
 // clock returns the node's current time.
 func (n *Node) clock() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
-
-// wall returns the node's time as a record timestamp.
-func (n *Node) wall() record.UnixMillis { return record.UnixMillis(n.clock().UnixMilli()) }
 
 // SetAhead advances the node's clock to d ahead of the system clock. The timers that become due fire before any request
 // is handled, so that a heartbeat cannot rescue an expired session. SetAhead blocks while the node is paused.

@@ -75,7 +75,11 @@ func (f findings) Unclear(client int, partition int32) bool {
 // Retention returns the retention limits of a node's replica.
 func (f findings) Retention(node record.NodeID, topic string, partition int32) oracle.Retention {
 	n := f.w.Nodes[node-1]
-	r := oracle.Retention{Asked: f.w.ClientHooks.DeletedBelow(topic, partition), Now: n.wall(), Ms: -1, Bytes: -1}
+	r := oracle.Retention{Asked: f.w.ClientHooks.DeletedBelow(topic, partition), Now: n.rightWall(), Ms: -1,
+		Bytes: -1}
+	if f.w.Opt.Faults[scenario.WrongClock] > 0 {
+		r.Began = scenario.WallBase - 60_000 // all clocks are skewed by some seconds
+	}
 	r.LeaderStart, r.Led = f.w.LogStart(topic, partition)
 	if n.P.View.Image != nil {
 		r.Ms, r.Bytes = n.retention(topic)

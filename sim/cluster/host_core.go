@@ -70,7 +70,7 @@ func (n *Node) step(ev *contract.Event) {
 	if r, is := ev.Answer.(*kmsg.BrokerHeartbeatResponse); is && errcode.Code(r.ErrorCode) != errcode.NotController && errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
 		p.answered = n.W.Now
 	}
-	now := contract.Now{Mono: n.mono(), Wall: n.wall()}
+	now := n.systemTime()
 	n.record(now, ev)
 	p.Core.Step(now, ev, &p.Fx)
 	n.replay(ev)
@@ -85,6 +85,9 @@ func (n *Node) step(ev *contract.Event) {
 	n.trackCompaction(ev)
 	n.recordStates()
 	n.observe(ev)
+	if !p.Core.Released() {
+		n.checkClock()
+	}
 	n.settleFrame(ev)
 	n.carryOut()
 	if n.P != p || n.Cut {

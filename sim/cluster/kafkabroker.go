@@ -10,18 +10,22 @@ import (
 )
 
 // This file simulates an Apache Kafka broker in a mixed cluster. For a controller, such a broker differs from an
-// Odradek broker in three ways. It sends a heartbeat only every two seconds, reports no waits, and registers no Odradek
-// features. The controller must allow for the longer interval, which precondition.Deadlines checks.
+// Odradek broker in three ways. It sends a heartbeat only every two seconds, reports neither waits nor its clock, and
+// registers no Odradek features. The controller must allow for the longer interval, which precondition.Deadlines
+// checks.
 
-// waitsTag is the field of a heartbeat that holds the broker's waits.
-const waitsTag = 10_012
+// These fields of a heartbeat hold the broker's waits and its clock.
+const (
+	waitsTag = 10_012
+	clockTag = 10_111
+)
 
 // stripOdradekFeatures removes the features that a Kafka broker does not have from a request.
 func stripOdradekFeatures(call *contract.Call) {
 	if r, ok := call.Body.(*kmsg.BrokerHeartbeatRequest); ok {
 		var kept kmsg.Tags
 		r.UnknownTags.Each(func(tag uint32, value []byte) {
-			if tag != waitsTag {
+			if tag != waitsTag && tag != clockTag {
 				kept.Set(tag, value)
 			}
 		})

@@ -76,7 +76,10 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 	p, in := n.P, &m.input
 	*in = model.GroupStep{Now: int64(n.W.Now / Millisecond), Wall: int64(n.wall()), Event: ev, Replies: p.Fx.Replies,
 		ResumedAt: int64(n.PausedUntil / Millisecond), Image: cmp.Or(p.Fx.Publish, p.View.Image), Logs: in.Logs[:0],
-		Calls: p.Fx.Calls, Withdrawn: p.Withdrawn()}
+		Calls: p.Fx.Calls, Withdrawn: p.Withdrawn(), ExpiryPaused: n.ExpiryPaused()}
+	if n.clockError() > 0 {
+		in.Ahead = int64(n.wall() - n.rightWall())
+	}
 	for _, at := range p.Core.Coordinates() {
 		in.Logs = append(in.Logs, m.replica(n, at.Stream).serve(at.Machine, at.End, in.Image))
 	}

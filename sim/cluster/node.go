@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core"
 	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
@@ -37,6 +38,8 @@ type Node struct {
 	ids   prng.Source
 	Skew  record.UnixMillis
 	P     *process // nil: none runs
+
+	WrongClock WrongClock
 	// Life counts starts and ends of processes. Events carry it: what was meant for a process that has ended
 	// does not happen.
 	Life        uint32
@@ -122,7 +125,10 @@ type process struct {
 	Peers    []*PeerLane
 	armed    Time // of the evTimer that is coming; 0: none
 	answered Time // when the controller last answered a heartbeat
-	Watched  livenessState
+
+	clock           core.ClockView // as of the end of the last step
+	pausedWithCause Time           // when deletion by time last ran, or had a cause to pause
+	Watched         livenessState
 
 	Dirs      []*LogDir             // by DirID
 	Where     map[stream.ID]*LogDir // of every stream that is, or was
@@ -195,7 +201,8 @@ func (n *Node) WallLag() Time {
 // Wall returns the time on the node's wall clock.
 func (n *Node) Wall() record.UnixMillis { return n.wall() }
 
-func (n *Node) wall() record.UnixMillis {
+// rightWall returns the node's wall clock without the error of a WrongClock.
+func (n *Node) rightWall() record.UnixMillis {
 	passed := record.UnixMillis(n.W.Now / Millisecond)
 	return scenario.WallBase + passed*record.UnixMillis(max(n.W.Opt.Groups.WallSpeed, 1)) + n.Skew + n.drifted()
 }

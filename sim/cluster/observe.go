@@ -50,7 +50,7 @@ func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall(), Logs: n.Logs,
-		Fitness: n.P.fitness(), DiskFault: n.P.diskFault}
+		Fitness: n.P.fitness(), DiskFault: n.P.diskFault, ExpiryPaused: n.ExpiryPaused()}
 	n.trackCauses()
 	w.Tracker.Observe(n.lastStep(), n.P.Core.leaderEpochs)
 	n.trackDemotion()

@@ -32,6 +32,7 @@ func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
 func (n *Node) recoverDirs() ([]contract.Event, error) {
 	p := n.P
 	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
+	boot.ComparesClocks = n.W.Opt.Groups.WallSpeed <= 1
 	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
 	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)

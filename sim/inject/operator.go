@@ -27,6 +27,8 @@ func (w *Injector) applyOperatorFault(k scenario.FaultKind, b *cluster.Strike) b
 		return w.misroute(k, b)
 	case scenario.ReadinessRollout, scenario.RollingChange:
 		return w.beginRollout(k, b)
+	case scenario.WrongClock:
+		return w.setWrongClock(b)
 	case scenario.JournalReuseCut:
 		b.N.CutAtReuse = true
 	}

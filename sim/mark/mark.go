@@ -141,6 +141,7 @@ const (
 	CommitOvertook
 	SlowMetadataTransfer
 	WrongNodeReached
+	WrongClockOnBroker
 	RolledOut
 	SecondCluster
 	ShortLogFound
@@ -404,6 +405,7 @@ var Names = [Kinds]string{
 	CommitOvertook:       "a journal write became durable before the one that preceded it",
 	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
 	WrongNodeReached:     "a node reached another node than the one whose address it used",
+	WrongClockOnBroker:   "the wall clock of a running broker became wrong by days",
 	RolledOut:            "a rolling restart that waits for readiness has restarted every node",
 	SecondCluster:        "a wiped controller with --standalone started a second cluster",
 	ShortLogFound:        "recovery found that a restored partition directory lacked records",

@@ -53,6 +53,9 @@ func (l *Logs) checkRetention(op *contract.DiskOp, o *log, now *LogState, keep *
 		newest, next := record.NoTimestamp, record.NoOffset
 		for it := record.Batches(data); it.Next(); {
 			newest, next = max(newest, it.Batch.MaxTimestamp), it.Batch.NextOffset()
+			if it.Batch.Attributes&record.AttrLogAppendTime != 0 {
+				newest = max(newest, keep.Began)
+			}
 		}
 		if i == len(paths)-1 && next < op.To {
 			return // The deleted data has not been written yet, so its size is unknown.

@@ -57,17 +57,19 @@ type Node struct {
 
 // Step is an event that a node has just handled, and its outputs.
 type Step struct {
-	Node    record.NodeID
-	Life    uint32            // identifies the node's current process
-	Wall    record.UnixMillis // the node's clock
-	Event   *contract.Event
-	Effects *contract.Effects
-	Core    Core         // state after the event
-	Image   *image.Image // metadata published before the event, or nil
-	Logs    *Logs        // the checker of the node's logs
-	Grace   clock.Time   // by how much an overload may have extended the failover timeouts
-	Causes  Causes       // the conditions that excuse errors and decisions in this step
-	Fitness Fitness      // after the event; it has a demotion only on an active controller
+	Node record.NodeID
+	Life uint32            // identifies the node's current process
+	Wall record.UnixMillis // the node's clock
+	// ExpiryPaused is set while the node deletes nothing by time. The oracle clock checks the cause.
+	ExpiryPaused bool
+	Event        *contract.Event
+	Effects      *contract.Effects
+	Core         Core         // state after the event
+	Image        *image.Image // metadata published before the event, or nil
+	Logs         *Logs        // the checker of the node's logs
+	Grace        clock.Time   // by how much an overload may have extended the failover timeouts
+	Causes       Causes       // the conditions that excuse errors and decisions in this step
+	Fitness      Fitness      // after the event; it has a demotion only on an active controller
 
 	DiskFault bool // a fault has failed one of the process's disk operations, or removed one of its files
 	Released  bool // the core is from an earlier release, so its known limitations are exempt

@@ -57,9 +57,10 @@ func (p *Partition) startBefore(event int64) record.Offset {
 type Retention struct {
 	Asked       record.Offset // clients have requested the deletion of the records below this offset
 	LeaderStart record.Offset
-	Led         bool  // the partition has a leader
-	Ms, Bytes   int64 // negative means unlimited
-	Now         record.UnixMillis
+	Led         bool              // the partition has a leader
+	Ms, Bytes   int64             // negative means unlimited
+	Now         record.UnixMillis // without the error of a wrong clock
+	Began       record.UnixMillis // no batch was appended earlier, whatever its LogAppendTime shows
 }
 
 // Span is the offset range [From, To).

@@ -78,6 +78,7 @@ const (
 	RollingChange     // like ReadinessRollout, but each node also gets a new setting
 	JournalReuseCut   // the power fails during the first write over an old part of a journal
 	RestoredPartition // one partition's directory is restored from a backup
+	WrongClock        // the wall clock of one node of a cluster is wrong by days
 	FaultKinds
 )
 
@@ -123,6 +124,7 @@ var FaultTable = [FaultKinds]struct {
 	{"rolling change", 25},
 	{"power loss at journal reuse", 30},
 	{"partition restored", 30},
+	{"wrong clock", 30},
 }
 
 // LastFaults are the kinds that end a run.

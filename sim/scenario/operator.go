@@ -115,6 +115,10 @@ func generateOperatorFaults(rng *prng.Source, o *Options) {
 			}
 		}
 	}
+	if o.Faults[WrongClock] > 0 { // by default, no check is due within a run
+		o.set("log.retention.check.interval.ms", "200")
+		o.set("offsets.retention.check.interval.ms", "200")
+	}
 	if o.FirstBoot != "" { // the flags matter only after a wipe
 		o.Faults[WipedInService] = o.Safety / 8 * o.Profile.rare()
 	}
@@ -125,7 +129,7 @@ func (k FaultKind) appliesTo(o *Options) bool {
 	switch k {
 	case RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition:
 		return o.BrokerCount() > 1
-	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange:
+	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange, WrongClock:
 		return len(o.Nodes) > 1
 	case CleanupJob, JournalReuseCut:
 		return o.Journal.Part > 0

@@ -84,7 +84,7 @@ func (d *Decision) isOutdated(topic string, index int32) bool {
 }
 
 // jumpDelays reports whether the wall clock has jumped within the last period. Such a jump does not count toward the
-// age of state that expires after that period.
+// age of state that expires after that period. It also reports whether expiry is paused.
 func (s *GroupState) jumpDelays(periodMs int64) bool {
-	return s.ClockJumpedAt != 0 && s.step.Now-s.ClockJumpedAt <= periodMs
+	return s.step.ExpiryPaused || s.ClockJumpedAt != 0 && s.step.Now-s.ClockJumpedAt <= periodMs
 }

@@ -49,13 +49,17 @@ type GroupState struct {
 // GroupStep is one event of a core, with its outputs. Times are in milliseconds.
 type GroupStep struct {
 	Now, Wall int64
-	ResumedAt int64 // the end of the last pause of the process
-	Image     *image.Image
-	Event     *contract.Event
-	Replies   []contract.Reply
-	Calls     []contract.Call
-	Withdrawn bool       // the broker leaves its groups and transactions to their new coordinators
-	Logs      []GroupLog // the partitions that the broker serves after the event
+	// Ahead is how far a wrong clock has put Wall ahead of the true time, by which offsets must expire.
+	Ahead int64
+	// ExpiryPaused is set while the broker deletes nothing by time. The oracle clock checks the cause.
+	ExpiryPaused bool
+	ResumedAt    int64 // the end of the last pause of the process
+	Image        *image.Image
+	Event        *contract.Event
+	Replies      []contract.Reply
+	Calls        []contract.Call
+	Withdrawn    bool       // the broker leaves its groups and transactions to their new coordinators
+	Logs         []GroupLog // the partitions that the broker serves after the event
 }
 
 // GroupLog is a partition of __consumer_offsets with an active coordinator.

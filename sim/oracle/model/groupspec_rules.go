@@ -293,14 +293,14 @@ func (c *groupCoordinator) removable(g *storedGroup, o *storedOffset) bool {
 	case state != classicEmpty && (state != classicStable || g.live.protocolType != consumerType):
 		return false
 	case o.Version == 1:
-		return c.step.Wall >= o.ExpireTimestamp
+		return c.step.Wall-c.step.Ahead >= o.ExpireTimestamp
 	case state == classicEmpty && g.classic != nil && g.classic.ProtocolType != "":
 		from = g.classic.CurrentStateTimestamp
 	}
 	if o.origin() == mirror.Inherited {
 		from = max(from, o.CommitTimestamp)
 	}
-	return c.step.Wall-from >= c.Config.Groups.RetentionMs
+	return c.step.Wall-c.step.Ahead-from >= c.Config.Groups.RetentionMs
 }
 
 // finishStep checks the timers and the records of a step, and that the step has done what the model has decided.

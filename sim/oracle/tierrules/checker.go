@@ -52,6 +52,7 @@ type Checker struct {
 
 	now, readyAt int64 // readyAt is 0 until the broker is ready
 	wall         record.UnixMillis
+	expiryPaused bool
 	event        contract.EventKind
 	before, img  *image.Image // the metadata before and after the step
 	node         *config.Node
@@ -146,6 +147,7 @@ func (j *job) dryRun() bool { return j.Review != nil && j.Review.DryRun }
 // Observe checks one step.
 func (c *Checker) Observe(s *oracle.Step, now int64) {
 	c.self, c.now, c.wall, c.event, c.before = s.Node, now, s.Wall, s.Event.Kind, c.img
+	c.expiryPaused = s.ExpiryPaused
 	if s.Event.Kind == contract.EvOpened && !slices.Contains(c.hosted, s.Event.Stream.Topic) {
 		c.hosted = append(c.hosted, s.Event.Stream.Topic)
 	}

@@ -80,7 +80,7 @@ func (c *Checker) expired(p *partition, ms, bytes int64, local bool) record.Offs
 			newest = s.Touched
 		}
 		rest -= int64(s.Size)
-		old := ms >= 0 && newest >= 0 && int64(c.wall-newest) > ms
+		old := !c.expiryPaused && ms >= 0 && newest >= 0 && int64(c.wall-newest) > ms
 		if end > p.is.Committed || !old && (bytes < 0 || rest < bytes) && end > p.is.LocalStart {
 			break
 		}
@@ -95,7 +95,7 @@ func (c *Checker) retention(p *partition) (cutoff record.UnixMillis, excess int6
 	if !p.pointer.Tiered || c.process.DeletionsPaused() {
 		return cutoff, 0
 	}
-	if ms := p.topic.RetentionMs; ms >= 0 && ms < int64(c.wall) {
+	if ms := p.topic.RetentionMs; !c.expiryPaused && ms >= 0 && ms < int64(c.wall) {
 		cutoff = c.wall - record.UnixMillis(ms)
 	}
 	if p.topic.RetentionSize >= 0 {

@@ -115,7 +115,7 @@ func (n *node) start(ctx context.Context) error {
 		Log: slog.New(nodeLog{n}), Recorder: n.recorder(), Surroundings: runtime.Surroundings{
 			Bind:  func(at string) (net.Listener, error) { return c.network.listen(n.id, at) },
 			Dial:  func(ctx context.Context, to string) (net.Conn, error) { return c.network.dial(ctx, n.id, to) },
-			Ahead: time.Duration(c.clockOffset.Load()),
+			Ahead: time.Duration(c.clockOffset.Load()), TrustsClock: true,
 		}})
 	if err != nil {
 		n.disk.crash(true)

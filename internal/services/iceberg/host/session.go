@@ -47,7 +47,7 @@ func (s *session) config(decodes bool) writer.Config {
 	c := writer.Config{Catalog: yieldingCatalog{w.lake.Catalog, s}, Files: w.lake.Files, Namespace: w.cfg.Namespace,
 		Table: w.Name, Topic: w.topic, Log: s, Maintenance: w.cfg.Maintenance, RetentionMs: w.RetentionMs,
 		SnapshotRetentionMs: w.cfg.SnapshotRetentionMs, Limits: limitsFor(w.broker.MemoryBudget().Tables),
-		Now: func() int64 { return time.Now().UnixMilli() }, Random: rand.Uint64}
+		Now: func() int64 { return time.Now().UnixMilli() }, Random: rand.Uint64, ExpiryPaused: w.broker.ExpiryPaused}
 	c.Files.Store = yieldingStore{c.Files.Store, s}
 	if decodes {
 		c.Registry = s

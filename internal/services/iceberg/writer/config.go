@@ -29,6 +29,8 @@ type Config struct {
 	Now    func() int64  // Unix milliseconds
 	Random func() uint64 // must differ between writers, because it makes file names unique
 	Limits Limits
+	// ExpiryPaused reports whether Now may be wrong, so that nothing must be deleted by its age. It may be nil.
+	ExpiryPaused func() bool
 }
 
 // Limits bounds the work and the memory of one table. A zero field selects its default.

@@ -43,8 +43,10 @@ func (w *Writer) maintain(ctx context.Context, v *view, loaded *table.Metadata) 
 
 // collectsGarbage also respects Iceberg's property for tables whose files other tables share.
 func (v *view) collectsGarbage() bool {
-	return v.Maintenance && !strings.EqualFold(v.metadata.Properties["gc.enabled"], "false")
+	return v.Maintenance && !strings.EqualFold(v.metadata.Properties["gc.enabled"], "false") && !v.expiryPaused()
 }
+
+func (v *view) expiryPaused() bool { return v.ExpiryPaused != nil && v.ExpiryPaused() }
 
 func (v *view) expireSnapshots(ctx context.Context) error {
 	expired := v.expiredSnapshots()
@@ -102,7 +104,7 @@ func (v *view) expiredSnapshots() (ids []int64) {
 
 // dropExpiredFiles applies odradek.iceberg.retention.ms to a bounded number of manifests.
 func (w *Writer) dropExpiredFiles(ctx context.Context, v *view) error {
-	if v.RetentionMs < 0 {
+	if v.RetentionMs < 0 || v.expiryPaused() {
 		return nil
 	}
 	summaries, err := w.files.refresh(ctx, v)

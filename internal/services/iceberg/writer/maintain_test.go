@@ -132,6 +132,19 @@ func TestRetentionDropsOldFiles(t *testing.T) {
 	}
 }
 
+func TestRetentionPausesWithWrongClock(t *testing.T) {
+	f, paused := newFixture(t, 1), true
+	f.RetentionMs, f.ExpiryPaused = 100_000, func() bool { return paused }
+	w := New(f.Config)
+	f.commits(w, 3)
+	f.now += 200_000
+	f.settle(w)
+	f.expectRows(6)
+	paused = false
+	f.settle(w)
+	f.expectRows(0)
+}
+
 func TestMergePolicyBoundsFilesAndUploads(t *testing.T) {
 	limits, random := Limits{}.withDefaults(), rand.New(rand.NewPCG(1, 2))
 	for typical := int64(8 << 10); typical < 64<<20; typical *= 2 {

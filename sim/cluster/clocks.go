@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+)
+
+// WrongClock is an error of days in a node's wall clock.
+type WrongClock struct {
+	By    record.UnixMillis
+	Until Time
+	Life  uint32 // if not 0, only this process of the node has the error
+}
+
+// clockError returns how far a WrongClock has moved the node's clock at the moment.
+func (n *Node) clockError() record.UnixMillis {
+	if c := n.WrongClock; n.W.Now < c.Until && (c.Life == 0 || c.Life == n.Life) {
+		return c.By
+	}
+	return 0
+}
+
+// systemTime returns the uncorrected reading of the node's clocks.
+func (n *Node) systemTime() contract.Now {
+	return contract.Now{Mono: n.mono(), Wall: n.rightWall() + n.clockError()}
+}
+
+// wall returns the time as the node's process sees it, after the correction by the other nodes' clocks.
+func (n *Node) wall() record.UnixMillis {
+	if n.P == nil {
+		return n.rightWall() + n.clockError()
+	}
+	return n.P.clock.Time(n.systemTime())
+}
+
+// ExpiryPaused reports whether the last step of the node's process ran with deletion by time paused.
+func (n *Node) ExpiryPaused() bool { return !n.P.Core.Released() && n.P.Core.ExpiryPaused() }
+
+// resumesWithin is how long a broker may keep deletion by time paused without a cause.
+const resumesWithin = 5 * Second
+
+// checkClock runs after each step of a current core. A compaction must not use a wrong time, which would remove
+// tombstones early (oracle R9), and a pause must have a cause (oracle clock). The other oracles take the pause from the
+// core, so they rely on the second check.
+func (n *Node) checkClock() {
+	w, p := n.W, n.P
+	for i := range p.Fx.Jobs {
+		if job := &p.Fx.Jobs[i]; job.Kind == contract.JobCompact && n.clockError() != 0 {
+			w.Fail(Correctness, "R9", fmt.Sprintf("%s began a compaction although its clock is wrong", n.Name))
+		}
+	}
+	p.clock = p.Core.Clock.View
+	if !n.ExpiryPaused() || !n.Cfg.Broker || w.Phase == PhaseSafety || n.clockError() != 0 ||
+		slices.ContainsFunc(w.Nodes, (*Node).withholdsClock) {
+		p.pausedWithCause = w.Now
+	}
+	if w.Now-p.pausedWithCause > resumesWithin {
+		w.Fail(Liveness, "clock", fmt.Sprintf("%s still pauses deletion by time, although its clock is right and "+
+			"all nodes are running", n.Name))
+	}
+}
+
+// withholdsClock reports whether a node may keep the others from agreeing on the time.
+func (n *Node) withholdsClock() bool {
+	return !n.Serving() || n.Forked || n.clockError() != 0 && len(n.W.Nodes) < 3
+}
+
+// KnowsAgreedTime reports whether the node's process has learned the time on which a majority of the clocks agrees.
+func (n *Node) KnowsAgreedTime() bool { return n.P != nil && n.P.clock.OriginMs != 0 }
