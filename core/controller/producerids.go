@@ -21,6 +21,15 @@ func (s *State) InheritProducerIDs() {
 	s.Sessions.producerIDGap = record.ProducerID(binary.BigEndian.Uint64(s.Incarnation[8:]) % maxProducerIDGap)
 }
 
+// withRandomGap returns records that skip a fixed number of producer IDs, and makes the next block start at a random
+// distance too. A new metadata log has no gap yet, so a second loss or restore would otherwise reach the same IDs.
+func (s *State) withRandomGap(skip []image.Record) []image.Record {
+	if len(skip) > 0 && !s.Former.Has(former.SkipsFixedNumberOfProducerIDs) {
+		s.InheritProducerIDs()
+	}
+	return skip
+}
+
 // nextProducerID returns the first ID of the next block. With mirroring enabled, it is in the cluster's private range.
 func (s *State) nextProducerID(img *image.Image) record.ProducerID {
 	next, gap := img.NextProducerID(), s.Sessions.producerIDGap

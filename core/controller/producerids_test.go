@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
@@ -75,6 +76,32 @@ func TestControllersOfOneLogAllocateSeparateProducerIDs(t *testing.T) {
 	}
 	if min(starts[0], starts[1]-starts[0]) < 1<<20 {
 		t.Errorf("the first blocks start at %d", starts)
+	}
+}
+
+func TestNewLogsContinueAtSeparateProducerIDs(t *testing.T) {
+	for name, begin := range map[string]func(w *world){
+		"a restore": func(w *world) {
+			req := restoreOf("a")
+			req.NextProducerID = 5000
+			w.restore(req)
+		},
+		"lost metadata": func(w *world) {
+			b, _ := w.img.Broker(1)
+			w.take(w.s.Fence(w.img, b))
+			w.reregister(1, restart{level: evidence.Unverified, lost: true})
+		},
+	} {
+		var starts []int64
+		for _, incarnation := range []record.UUID{{12: 1}, {12: 2}} {
+			w := newTierCluster(t, withStore)
+			w.s.Incarnation = incarnation
+			begin(w)
+			starts = append(starts, w.allocateProducerIDs().ProducerIDStart)
+		}
+		if starts[0] < lostProducerIDs || starts[1]-starts[0] < 1<<20 {
+			t.Errorf("after %s, the first blocks of two clusters start at %d", name, starts)
+		}
 	}
 }
 

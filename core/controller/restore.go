@@ -71,7 +71,8 @@ func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest
 	}
 	settings, firstProblem := s.restoreSettings(img, req.Settings, response)
 	if req.NextProducerID > 0 {
-		records = append(records, advanceProducerID(img, s.restoredProducerID(img, req.NextProducerID))...)
+		skip := advanceProducerID(img, s.restoredProducerID(img, req.NextProducerID))
+		records = append(records, s.withRandomGap(skip)...)
 	}
 	var topics []image.Record
 	names := map[string]bool{}

@@ -35,6 +35,7 @@ type Leader struct {
 	earlyFetches    []earlyFetch                    // waiting for metadata
 	timeLookups     map[uint64]timeLookup           // waiting for the object store
 
+	firstBatches   firstBatches
 	alterPartition altering
 	newLeaderUntil map[record.NodeID]contract.Instant // until when each follower's fetches use a short wait
 	facts          partition.Facts                    // scratch space for onWritten and onDurable

@@ -105,6 +105,9 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 		}
 	}
 	if code != errcode.None {
+		if p.Err == errcode.None && !p.NoBatch {
+			l.noteRejected(rep, &p.Batch)
+		}
 		l.refuseProduce(rep, code, p.NoBatch, result)
 		return false
 	}
@@ -149,11 +152,17 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		result.Message = "the broker's memory for producer state is full: reuse producers instead of creating new ones"
 	}
 	if code != errcode.None {
+		l.noteRejected(rep, b)
 		l.refuseProduce(rep, code, false, result)
 		return false
 	}
 	l.Seal(rep)
 	l.forgetSourceProducer(rep, b.ProducerID)
+	if l.awaitsEarlierBatch(rep, b) {
+		result.Err, result.LogStart = errcode.NotEnoughReplicas, rep.LogStart()
+		result.Message = "the partition lacks the earlier batches of this producer, so retry in order"
+		return false
+	}
 	upTo, appendTime := record.NoOffset, b.MaxTimestamp
 	switch v := rep.Producers.Check(b); v.Kind {
 	case producer.Append:

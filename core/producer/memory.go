@@ -64,7 +64,7 @@ func (s *State) shrink() {
 		return
 	}
 	old := *s
-	*s = State{slots: make([]slot, 0, old.Len())}
+	*s = State{slots: make([]slot, 0, old.Len()), forgottenBelow: old.forgottenBelow}
 	keep := func(from int32) int32 {
 		at := s.take(old.slots[from].entry.ID)
 		s.slots[at].entry = old.slots[from].entry

@@ -47,6 +47,7 @@ type State struct {
 	free           []int32
 	open           map[int32]record.UnixMillis // since when a transaction is open, by place in slots
 	lowest         record.ProducerID           // a lower bound of the IDs, which Lowest makes exact
+	forgottenBelow record.ProducerID           // no producer with this or a higher ID was removed since Restore
 }
 
 // slot holds one entry and its place in the list of use. The neighbour of the last one is none.
@@ -181,7 +182,7 @@ func (s *State) Appended(b *record.Batch, wall record.UnixMillis) TxnChange {
 		return TxnChange{}
 	}
 	if b.Resets() {
-		*s = State{}
+		*s = State{forgottenBelow: math.MaxInt64}
 	}
 	at := s.take(b.ProducerID)
 	change := s.slots[at].entry.Enter(b)
@@ -220,6 +221,9 @@ func (s *State) Knows(id record.ProducerID) bool {
 	_, known := s.byID[id]
 	return known
 }
+
+// MayHaveForgotten reports whether a producer's state may have been removed since the last Restore.
+func (s *State) MayHaveForgotten(id record.ProducerID) bool { return id < s.forgottenBelow }
 
 // Lowest returns the lowest known producer ID, if there is one.
 func (s *State) Lowest() (record.ProducerID, bool) {
@@ -348,6 +352,7 @@ func (s *State) list(at int32, wall record.UnixMillis) {
 }
 
 func (s *State) forget(at int32) {
+	s.forgottenBelow = max(s.forgottenBelow, s.slots[at].entry.ID+1)
 	s.unlink(at)
 	delete(s.byID, s.slots[at].entry.ID)
 	s.free = append(s.free, at)

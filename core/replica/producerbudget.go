@@ -69,6 +69,12 @@ func (l *Logs) RestoreProducers(rep *Replica, entries []producer.Entry) {
 	l.evictProducers(rep, len(entries))
 }
 
+// MayHaveForgotten reports whether a producer that the replica does not know may have written to the partition. That
+// includes any producer if the replica was opened, truncated or copied with records.
+func (r *Replica) MayHaveForgotten(id record.ProducerID) bool {
+	return r.inheritedBelow > 0 || r.Producers.MayHaveForgotten(id)
+}
+
 // countProducers updates the total after a replica's producer state has changed.
 func (l *Logs) countProducers(rep *Replica) {
 	l.producers.Entries += rep.Producers.Len() - rep.countedProducers

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -90,6 +91,8 @@ func (d *Drill) do(s step) kmsg.Response {
 	if !s.keepVersion {
 		d.pickVersion(s.req)
 	}
+	// A new leader rejects one attempt of a producer whose state has expired.
+	mayRepeat := d.w.Opt.Hardships.Forgets && s.req.Key() == int16(kmsg.Produce)
 	for {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {
@@ -98,7 +101,11 @@ func (d *Drill) do(s step) kmsg.Response {
 				return resp
 			}
 		}
-		if sent >= d.stableAt {
+		switch {
+		case sent < d.stableAt:
+		case mayRepeat && strings.HasSuffix(problem, errcode.NotEnoughReplicas.String()):
+			mayRepeat = false
+		default:
 			d.fail("no-cause", "%s failed although the nodes that it needs are healthy: %s", describe(s.req), problem)
 		}
 		d.sleep(retryPause)

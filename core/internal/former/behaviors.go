@@ -41,8 +41,12 @@ const (
 
 	// RejectsOvertakingBatch returned OUT_OF_ORDER_SEQUENCE_NUMBER for a sequence gap right after a leader change.
 	RejectsOvertakingBatch = until050
+	// AcceptsAnyFirstSequence never waited for the earlier batches of a producer without state.
+	AcceptsAnyFirstSequence = until060
 	// ContinuesProducerIDsWithoutGap made a new active controller assign the next block of producer IDs.
 	ContinuesProducerIDsWithoutGap = until050
+	// SkipsFixedNumberOfProducerIDs added no random gap after a restore from a backup, or after lost metadata.
+	SkipsFixedNumberOfProducerIDs = until060
 	// FetchesOnlyEmptyBatches let the size limit end a fetch response before its first batch with records.
 	FetchesOnlyEmptyBatches = until050
 	// LimitsFetchSessionsOnlyByCount neither limited the memory of fetch sessions nor reclaimed unused ones.

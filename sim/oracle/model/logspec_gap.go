@@ -2,6 +2,7 @@ package model
 
 import (
 	"math"
+	"slices"
 
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -10,6 +11,9 @@ import (
 
 // retriableGapMs is how long after a leader change a forward sequence gap gets a retriable error, unlike in Kafka.
 const retriableGapMs = 5000
+
+// firstBatchWaitMs is how long a leader waits for the first batch of a producer that is certainly new, unlike Kafka.
+const firstBatchWaitMs = 10_000
 
 // leaderTerm is the latest leader epoch of a partition, and the time at which the broker learned of it.
 type leaderTerm struct {
@@ -39,4 +43,18 @@ func (r *replicaView) rejections(p *producerState, b *record.Batch) []errcode.Co
 		return []errcode.Code{errcode.NotEnoughReplicas}
 	}
 	return []errcode.Code{code, errcode.NotEnoughReplicas}
+}
+
+// lacksFirstBatch reports whether a leader must know that a batch, which it has stored at an offset, has overtaken its
+// producer's first one. That holds if this process has led the partition since it created the log, no producer can have
+// been discarded, and the wait cannot be over. In other cases, the model also allows the batch.
+func (r *replicaView) lacksFirstBatch(b *record.Batch, offset int64) bool {
+	if !b.Idempotent() || b.BaseSequence <= 0 || offset < 0 || r.createdAt == 0 || r.part.LeaderEpoch > 0 {
+		return false
+	}
+	mayForget := r.limitsProducers || r.logs.elapsed-r.createdAt >= r.logs.expiryMs || r.suspect
+	known := slices.ContainsFunc(r.batches, func(a *record.Batch) bool {
+		return int64(a.BaseOffset) < offset && (a.ProducerID == b.ProducerID || a.Resets())
+	})
+	return !mayForget && !known && r.rewrites == 0 && r.to.Ms-r.openedMs < firstBatchWaitMs-1
 }

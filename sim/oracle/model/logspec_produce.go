@@ -182,6 +182,7 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 		// A new producer waits while the others use the memory for producer state.
 		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.limitsProducers,
 			errcode.NotEnoughReplicas)
+		c.may(b.Idempotent() && !p.known && b.BaseSequence > 0, errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)
@@ -206,6 +207,8 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 	switch {
 	case want.BaseOffset < 0 && states[0].rejection(b) != errcode.None:
 		c.required = r.rejections(&states[0], b)[0]
+	case r.lacksFirstBatch(b, got.BaseOffset):
+		c.required = errcode.NotEnoughReplicas
 	case !verified:
 		c.required = errcode.InvalidTxnState
 	case want.BaseOffset < 0:

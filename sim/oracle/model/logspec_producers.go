@@ -115,7 +115,8 @@ func (p *producerState) nextSequence(b *record.Batch) int32 {
 	return (p.batches[p.count-1].lastSequence + 1) & math.MaxInt32
 }
 
-// rejection returns the error for a batch that is not a duplicate. An unknown producer may start with any sequence.
+// rejection returns the error for a batch that is not a duplicate. An unknown producer may start with any sequence,
+// but see lacksFirstBatch.
 func (p *producerState) rejection(b *record.Batch) errcode.Code {
 	switch {
 	case !p.known:

@@ -129,6 +129,7 @@ type replicaLog struct {
 	spans     []txnSpan
 	states    []txnRecord // only in __transaction_state
 	openedMs  int64       // when it was last created, opened or truncated
+	createdAt int64       // LogState.elapsed when this process created the log, or 0
 	rewrites  int         // number of truncations, compactions and moves
 	suspect   bool        // the files may differ from the batches
 }
@@ -176,7 +177,8 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 		switch op := &fx.Disk[i]; {
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskCreate:
-			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir), openedMs: l.host.Clock().Ms}
+			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir), openedMs: l.host.Clock().Ms,
+				createdAt: l.elapsed}
 			l.cluster.created[op.Topic] = cmp.Or(l.cluster.created[op.Topic], op.Stream.Topic)
 		case op.Kind == contract.DiskAppend:
 			if err := l.append(op); err != nil {
