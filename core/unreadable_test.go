@@ -37,3 +37,21 @@ func TestCoordinatorLoadReportsLostRange(t *testing.T) {
 		t.Errorf("the coordinator serves: %t; lost ranges %v", serves, rep.Lost)
 	}
 }
+
+func TestFetchOfOlderTailIsVerified(t *testing.T) {
+	n, _, _, _, jobs := compactedNode(t)
+	n.command(strings.Fields("fetch topic=a offset=0"))
+	if len(*jobs) != 0 {
+		t.Fatalf("a fetch of batches that were just appended starts the jobs %+v", *jobs)
+	}
+	n.command(strings.Fields("timeout after-ms=1000"))
+	n.command(strings.Fields("produce topic=a n=3"))
+	n.command(strings.Fields("fetch topic=a offset=6"))
+	if len(*jobs) != 0 {
+		t.Fatalf("a fetch of a new batch after a pause starts the jobs %+v", *jobs)
+	}
+	n.command(strings.Fields("fetch topic=a offset=3"))
+	if len(*jobs) != 1 || (*jobs)[0].Kind != contract.JobLocate {
+		t.Errorf("a fetch of a batch from a second ago starts the jobs %+v, want one that verifies it", *jobs)
+	}
+}

@@ -19,6 +19,7 @@ func (l *Logs) AppendTo(rep *Replica, b *record.Batch) {
 
 // Appended issues the disk write for a batch that already has its offsets, and updates the producer state.
 func (l *Logs) Appended(rep *Replica, b *record.Batch) {
+	rep.Ring.SetAppendTime(l.NowMs())
 	l.expireProducers(rep, env.WorkPerStep)
 	aborted := rep.Transacted(rep.Producers.Appended(b, l.Now.Wall))
 	l.producersChanged(rep)

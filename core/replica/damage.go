@@ -95,6 +95,11 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 		env.Number("from", lost.From), env.Number("to", lost.To), env.Text("why", lost.Why))
 }
 
+// MaySendUnverified reports whether a response may name the batches from an offset on without a job that verifies them.
+func (l *Logs) MaySendUnverified(rep *Replica, from record.Offset) bool {
+	return l.Former.Has(former.SendsOldTailUnverified) || rep.Ring.IsRecent(from, l.NowMs())
+}
+
 // IsLost reports whether an offset is in a corrupt range.
 func (r *Replica) IsLost(offset record.Offset) bool {
 	for i := range r.Lost {

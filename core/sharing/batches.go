@@ -40,7 +40,7 @@ func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
 // cachedBatch returns the batch that contains an offset, if it can be found without a disk job.
 func (h *Host) cachedBatch(q *queue, offset record.Offset) (stream.BatchInfo, bool) {
 	b, inRing := q.rep.Ring.BatchAt(offset)
-	inRing = inRing && offset >= q.rep.Start
+	inRing = inRing && offset >= q.rep.Start && h.replica.MaySendUnverified(q.rep, offset)
 	if inRing && !q.group.config.ReadCommitted {
 		return b, true
 	}

@@ -15,6 +15,7 @@ type tailBatch struct {
 	pos        int32 // a segment that grows is smaller than segment.bytes
 	size       int32
 	file       uint32 // not 0 if a truncation has made a repaired or compacted segment active again
+	appended   uint32 // monotonic time in ticks
 	total      int64
 }
 
@@ -41,6 +42,23 @@ func (r *Ring) push(b *record.Batch, segment record.Offset, file uint32, pos Pos
 	}
 	r.entries[r.first] = t
 	r.first = (r.first + 1) % RingSize
+}
+
+const (
+	// tickMs is the resolution of a batch's append time. With it, 32 bits last for 13 years.
+	tickMs = 100
+	// recentTicks is the age from which a batch may have left memory.
+	recentTicks = 1000 / tickMs
+)
+
+// SetAppendTime records the monotonic time at which the newest batch was appended.
+func (r *Ring) SetAppendTime(nowMs int64) { r.at(len(r.entries) - 1).appended = uint32(nowMs / tickMs) }
+
+// IsRecent reports whether the ring covers offset, and all batches from there on were appended in the last second. A
+// response may name those without verifying them, because they come from memory (design record 113).
+func (r *Ring) IsRecent(offset record.Offset, nowMs int64) bool {
+	i, ok := r.index(offset)
+	return ok && (i == len(r.entries) || uint32(nowMs/tickMs)-r.at(i).appended < recentTicks)
 }
 
 // Reset forgets all batches; the stream was cut.

@@ -48,6 +48,9 @@ type ailments struct {
 
 	AwaitsLoss []DeferredFault // what falls with the next power loss
 
+	cached  []cachedBytes // see pagecache.go
+	sending bool          // the records of responses are being read
+
 	Recovers bool // what is to be cut is being read: no read is made wrong
 
 	Drift     int64 // of the wall clock, in a million

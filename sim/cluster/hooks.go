@@ -125,5 +125,5 @@ func (ch *Channel) User() access.Principal {
 // HookDisk installs the hooks through which the node's pending faults affect its current disk.
 func (n *Node) HookDisk() {
 	n.Disk.Before, n.Disk.Full, n.Disk.WithTail = n.before, n.full, n.withTail
-	n.Disk.Reads = func(op memory.Op, p []byte) { n.W.FaultHooks.AfterRead(n, op, p) }
+	n.Disk.Reads = n.afterRead
 }

@@ -243,6 +243,8 @@ func (n *Node) readExtents() [][][]byte {
 	if len(replies) == 0 {
 		return nil
 	}
+	n.sending = true
+	defer func() { n.sending = false }()
 	out := make([][][]byte, len(replies))
 	for i := range replies {
 		if n.P.Conns[replies[i].Conn] == nil {

@@ -175,9 +175,11 @@ func corruptBatches(n *cluster.Node, topic int, partition int32, v *cluster.Batc
 	if strings.Contains(v.Path, "-future/") || !n.MayHurt(topic, partition, batches) { // harms go by their paths
 		return false
 	}
+	intact := slices.Clone(data[at:][:len(bad)])
 	if err := n.Disk.Corrupt(v.Path, at, bad); err != nil {
 		return false // processes see another file under that name
 	}
+	n.KeepCached(v.Path, at, intact, bad)
 	n.Harmed(topic, partition, cluster.Harm{Path: v.Path, At: at, From: from, Bad: slices.Clone(bad), Hit: batches})
 	part := n.W.Ledger.Part(topic, partition)
 	part.Posed = append(part.Posed, posed...)

@@ -271,7 +271,7 @@ var Names = [Kinds]string{
 	LostRange:          "log recovery found a range of offsets whose records were lost",
 	LostAtEnd:          "log recovery found that records were lost at the end of a log",
 	CorruptTold:        "a fetch returned CORRUPT_MESSAGE",
-	CorruptServed:      "a consumer rejected a batch that the disk had corrupted",
+	CorruptServed:      "a consumer rejected a batch that an earlier release had not verified",
 	UnreadableSegment:  "a block of a segment became unreadable",
 	UnreadableState:    "an index, snapshot or checkpoint became unreadable",
 	UnreadableSent:     "a connection broke because the records of its response were unreadable",

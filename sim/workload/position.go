@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -223,7 +224,7 @@ func (r *reading) passOver(i int, received []proto.Received, err error) bool {
 	case !bad || part.Doubts == 0 && !part.CorruptedFrom(p.at) && !late:
 		return false
 	}
-	w.Reach(mark.CorruptServed)
+	w.Reach(mark.CorruptTold)
 	for k := range received[:good] {
 		r.enter(i, &received[k])
 	}
@@ -258,9 +259,27 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 		p.told = max(p.told, record.Offset(told.HighWatermark))
 		if len(told.RecordBatches) > 0 {
 			p.fetched = r.c.powers
+			r.checkIntact(i, told.RecordBatches)
 		}
 	})
 	r.heardAt = r.c.W.Past.event()
+}
+
+// checkIntact requires that a response has only whole batches with a valid CRC, because many clients do not check.
+// Earlier releases do not verify their last 64 batches.
+func (r *reading) checkIntact(i int, batches []byte) {
+	it := record.StoredBatches(batches)
+	var err error
+	for err == nil && it.Next() {
+		err = it.Batch.CheckCRC()
+	}
+	switch err = cmp.Or(err, it.Err()); {
+	case err == nil:
+	case r.c.W.Mixed():
+		r.c.W.Reach(mark.CorruptServed)
+	default:
+		r.fail("intact", i, "the broker sent a corrupt batch: %v", err)
+	}
 }
 
 // newsMax is how long a partition may go without news of what was acknowledged while others of its session have some: longer than a node that has just started needs

@@ -374,8 +374,12 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	if req.IsolationLevel == 1 {
 		end = want.LastStableOffset
 	}
-	if r.suspect || p.FetchOffset < r.LocalStart { // oracle O1 checks the records from the object store
+	if p.FetchOffset < r.LocalStart { // oracle O1 checks the records from the object store
 		want.RecordBatches, want.AbortedTransactions = got.RecordBatches, got.AbortedTransactions
+		return
+	}
+	if r.suspect {
+		want.RecordBatches, want.AbortedTransactions = r.intactPrefix(got.RecordBatches), got.AbortedTransactions
 		return
 	}
 	limit := min(int(p.PartitionMaxBytes), int(min(req.MaxBytes,
@@ -403,6 +407,24 @@ func (r *replicaView) readRecords(p *kmsg.FetchRequestTopicPartition, got, want 
 	if want.RecordBatches = got.RecordBatches[:size]; req.IsolationLevel == 1 {
 		want.AbortedTransactions = r.aborted(p.FetchOffset, next, got.AbortedTransactions)
 	}
+}
+
+// intactPrefix returns the leading batches of a corrupt replica's response that have a valid CRC and ascending offsets,
+// and that equal the log's batch at their offset. The model may lack that batch if it has read the corrupt files.
+func (r *replicaView) intactPrefix(data []byte) []byte {
+	size, next := 0, record.Offset(0)
+	for it := record.Batches(data); it.Next() && it.Batch.CheckCRC() == nil && it.Batch.BaseOffset >= next; {
+		b := &it.Batch
+		if i := r.seek(int64(b.BaseOffset)); i < len(r.batches) && !r.rewritten() {
+			stored := r.batches[i]
+			known := stored.BaseOffset == b.BaseOffset && stored.CheckCRC() == nil
+			if known && !bytes.Equal(stored.Data, b.Data) {
+				break
+			}
+		}
+		size, next = size+len(b.Data), b.NextOffset()
+	}
+	return data[:size]
 }
 
 // hasFetchQuota reports whether a quota may limit the size of the client's responses to what it allows in one window.
