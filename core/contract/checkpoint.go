@@ -2,6 +2,8 @@ package contract
 
 import (
 	"fmt"
+	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -76,6 +78,44 @@ func ParseCheckpoint(text []byte) ([]CheckpointEntry, error) {
 					line)
 		}
 		entries = append(entries, CheckpointEntry{f[0], int32(partition), record.Offset(offset)})
+	}
+	return verifyChecksum(entries)
+}
+
+// ChecksumTopic is the topic of the entry whose offset is the CRC-32 of the other entries. No real topic can have that
+// name. Apache Kafka and earlier releases ignore the entry, and omit it when they write the file.
+const ChecksumTopic = "odradek~checksum"
+
+func checksumOf(entries []CheckpointEntry) CheckpointEntry {
+	var line []byte
+	var sum uint32
+	for i := range entries {
+		line = entries[i].Append(line[:0])
+		sum = crc32.Update(sum, crc32.IEEETable, line)
+	}
+	return CheckpointEntry{Topic: ChecksumTopic, Offset: record.Offset(sum)}
+}
+
+// WithChecksum returns a checkpoint with a checksum as its last entry. It returns a malformed one unchanged.
+func WithChecksum(text []byte) []byte {
+	entries, err := ParseCheckpoint(text)
+	if err != nil {
+		return text
+	}
+	return FormatCheckpoint(append(entries, checksumOf(entries)))
+}
+
+// verifyChecksum returns the entries without their checksum, if they have one.
+func verifyChecksum(entries []CheckpointEntry) ([]CheckpointEntry, error) {
+	at := slices.IndexFunc(entries, func(e CheckpointEntry) bool { return e.Topic == ChecksumTopic })
+	if at < 0 {
+		return entries, nil
+	}
+	stored := entries[at]
+	entries = slices.Delete(entries, at, at+1)
+	if computed := checksumOf(entries); computed != stored {
+		return nil, fmt.Errorf("line %d: the checksum is %d, but the entries have the checksum %d", at+3,
+			stored.Offset, computed.Offset)
 	}
 	return entries, nil
 }

@@ -3,6 +3,7 @@ package segment
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math"
 
 	"odradek/core/contract"
@@ -223,6 +224,7 @@ func (c *Cleaning) endFile() error {
 			return err
 		}
 		s.txns.count = int32(len(out.aborted))
+		s.txns.sum = crc32.Checksum(dst, castagnoli)
 	}
 	s.limit = nil
 	c.ready, c.out = out, nil

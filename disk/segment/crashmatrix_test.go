@@ -82,10 +82,7 @@ func crashedImages(t *testing.T) (older, crashed dirImage) {
 
 // Each acknowledged record must be in the log or be reported as lost, and no intact one may be deleted.
 func TestEveryDamagedFileOfACrashedDirectory(t *testing.T) {
-	undetectable := []string{
-		"older " + journal.File,             // a valid journal whose later commits never began
-		"missing a-0/" + formats.LogName(0), // retention leaves the same state
-	}
+	undetectable := []string{"older " + journal.File} // a valid journal whose later commits never began
 	older, crashed := crashedImages(t)
 	for _, path := range slices.Sorted(maps.Keys(crashed)) {
 		data := crashed[path]

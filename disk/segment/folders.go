@@ -29,15 +29,18 @@ type Folder struct {
 	cleaned   record.Offset
 }
 
+var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
+	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint}
+
 // smallFiles are those at the root that are replaced as a whole.
-var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
-	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, formats.StreamsFile,
-	evidence.HistoryFile,
-	evidence.ConflictFile}
+var smallFiles = append([]string{contract.CleanMark, formats.StreamsFile, evidence.HistoryFile, evidence.ConflictFile},
+	checkpointFiles...)
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {
 	starts, points, watermarks, cleaned map[string]record.Offset
+
+	startsCorrupt error // why starts is nil although its file exists
 
 	movedIn []string // the partitions whose move into this log directory recovery has completed
 }
@@ -94,12 +97,16 @@ func (d *Dir) Folders() ([]Folder, error) {
 	return folders, nil
 }
 
-// readMarks reads the checkpoint files. Log starts must be good: without them deleted records would come back. The others only say what need not be read again,
-// and what must be there; a bad one is as good as none. Of a directory that Kafka left without a clean stop they are not used: Kafka syncs less than they say here.
+// readMarks reads the checkpoint files. A corrupt one counts as missing. The start files then provide the log start
+// offsets, and the other files only say what need not be read again, and what must be there. Those of a directory that
+// Kafka left without a clean shutdown are not used, because Kafka syncs less than they say here.
 func (d *Dir) readMarks() error {
 	var err error
-	if d.marks.starts, err = d.readCheckpoint(contract.LogStartCheckpoint); err != nil {
-		return fmt.Errorf("%w: repair the file, or remove it, in which case deleted records can reappear", err)
+	d.marks.starts, err = d.readCheckpoint(contract.LogStartCheckpoint)
+	if errors.As(err, new(corrupt)) {
+		d.marks.startsCorrupt = err
+	} else if err != nil {
+		return err
 	}
 	d.startFiles = mergeOffsets(d.marks.starts)
 	if d.list.known || d.clean {
@@ -112,10 +119,10 @@ func (d *Dir) readMarks() error {
 	return nil
 }
 
-// readCheckpoint reads a text checkpoint, by folder. A missing one has no entries.
+// readCheckpoint reads a text checkpoint, by folder. It returns nil for a missing or empty one.
 func (d *Dir) readCheckpoint(name string) (map[string]record.Offset, error) {
 	text, err := d.ReadSlot(name)
-	if errors.Is(err, vfs.ErrNotExist) {
+	if errors.Is(err, vfs.ErrNotExist) || err == nil && len(text) == 0 {
 		return nil, nil
 	}
 	if err != nil {
@@ -123,7 +130,9 @@ func (d *Dir) readCheckpoint(name string) (map[string]record.Offset, error) {
 	}
 	offsets, err := checkpointByFolder(text)
 	if err != nil {
-		return nil, fmt.Errorf("cannot parse %s: %w", name, err)
+		d.warn(Warning{Message: "a checkpoint file is corrupt", Path: name,
+			Hint: fmt.Sprintf("%v; the broker rebuilds the file from the partition directories; check the disk", err)})
+		return nil, corrupt{fmt.Errorf("cannot parse %s: %w", name, err)}
 	}
 	return offsets, nil
 }
@@ -145,6 +154,8 @@ func (d *dirFiles) removeLeftovers(folder string, names []string) ([]string, err
 	var kept []string
 	for _, name := range names {
 		switch {
+		case formats.IsLabel(name):
+			kept = append(kept, name)
 		case strings.HasSuffix(name, formats.DeletedSuffix), strings.HasSuffix(name, formats.CleanedSuffix),
 			strings.HasSuffix(name, formats.TmpSuffix):
 			if err := d.fs.Remove(folder + "/" + name); err != nil {

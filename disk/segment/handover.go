@@ -192,6 +192,9 @@ func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 	delete(u.futures, h.plan.Name)
 	err := f.dir.renameFolder(f.folder, l.folder)
 	if err == nil {
+		err = (&fileWriter{dirFiles: &f.dir.dirFiles}).labelAll(l)
+	}
+	if err == nil {
 		err = f.dir.listNew(l)
 	}
 	u.host.With(f.dir.id, l.id, func(d *Dir) {

@@ -152,13 +152,13 @@ func check(t testing.TB, err error) {
 
 // recoverAll opens a directory and adds all it holds.
 func recoverAll(d *Dir) ([]*contract.Opened, error) {
-	folders, err := d.Folders()
+	folders, err := AllFolders([]*Dir{d})
 	if err != nil {
 		return nil, err
 	}
 	var all []*contract.Opened
 	var scratch Scratch
-	for _, f := range folders {
+	for _, f := range folders[0] {
 		l, o, err := d.Recover(f, &scratch)
 		if err != nil {
 			return all, err

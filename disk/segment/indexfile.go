@@ -278,6 +278,9 @@ func (d *dirFiles) removeIndexes(folder string, s *segment) error {
 	if s.txns.file != nil {
 		names = append(names, formats.TxnIndexName(s.base))
 	}
+	if s.label != "" {
+		names = append(names, s.label)
+	}
 	for _, name := range names {
 		if err := d.fs.Remove(folder + "/" + name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err

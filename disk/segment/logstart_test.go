@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/startup"
 	"odradek/disk/vfs/memory"
 )
 
@@ -49,8 +50,9 @@ func TestLogStart(t *testing.T) {
 		t.Fatalf("after an append: %s", printOpened(o))
 	}
 	d.Store(contract.Store{Slot: contract.Slot{Name: contract.LogStartCheckpoint}, Bytes: []byte("0\n1\n")})
+	check(t, disk.Mount().Remove("orders-0/"+startup.StartFile(id.Topic, 5)))
 	if _, err := recoverAll(OpenDir(disk.Mount(), 0)); err == nil {
-		t.Fatal("a checkpoint that cannot be read is ignored")
+		t.Fatal("a checkpoint that cannot be read is ignored, although no start file replaces it")
 	}
 }
 

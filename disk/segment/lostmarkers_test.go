@@ -211,7 +211,8 @@ func TestTransactionsAroundLostRange(t *testing.T) {
 
 func TestMarkerInMissingSegment(t *testing.T) {
 	for script, want := range map[string]string{
-		"d1 roll a1 roll d1 c1": "?x..", "d1 roll d1 roll d1 c1": ".x..", "d1 roll a1": "?x",
+		"d1 roll a1 roll d1 c1": "ax..", "d1 roll c1 roll d1 a1": "?xa.",
+		"d1 roll d1 roll d1 c1": ".x..", "d1 roll a1": "?x",
 	} {
 		t.Run(script, func(t *testing.T) {
 			m := newMarkerLog(t, script)
@@ -233,6 +234,7 @@ func TestTransactionAcrossCompactedGap(t *testing.T) {
 				return file.Truncate(m.starts[1])
 			}))
 			check(t, m.disk.Mount().Remove("orders-0/"+formats.SnapshotName(2)))
+			m.removeAll(formats.DeletedSuffix) // as Kafka does before it compacts
 			m.expectAfterRestarts(want)
 		})
 	}

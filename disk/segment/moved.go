@@ -85,6 +85,11 @@ func (d *Dir) logStartOf(dirs []*Dir, f *Folder) (startup.LogStart, error) {
 	}
 	names, err := d.fs.List(f.Name)
 	s.Carried = startup.CarriedStart(id.Topic, names)
+	isUnknown := s.Carried == record.NoOffset && s.Listed == record.NoOffset && len(segmentBases(names)) > 0
+	if isUnknown && d.marks.startsCorrupt != nil {
+		return s, fmt.Errorf("%w, and %s has no start file: repair the checkpoint file, or remove it, in which case "+
+			"deleted records can reappear", d.marks.startsCorrupt, f.Name)
+	}
 	return s, err
 }
 

@@ -56,6 +56,9 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
+	if names, err = d.recreateMissingSegments(folder, names); err != nil {
+		return nil, nil, err
+	}
 	r, err := d.recoverLog(id, folder, names, scratch, false)
 	if errors.Is(err, errState) {
 		r, err = d.recoverLog(id, folder, names, scratch, true)
@@ -72,7 +75,7 @@ type Scratch struct{ window []byte }
 func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
 	r := &recovery{writer: &fileWriter{dirFiles: &d.dirFiles}, clean: d.clean, durableSegments: d.durableSegments,
 		scratch: scratch, log: &logFiles{id: id, topic: folder.topic, folder: folder.Name},
-		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names,
+		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names, labels: labelsOf(names),
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	err := r.runWithFloors(names)
 	if err != nil {
@@ -99,8 +102,9 @@ type recovery struct {
 
 	distrusts bool // the files of the log's state are not used
 
-	names        []string // the files of the partition's directory at startup
-	staleAborted bool     // the current segment's transaction index has entries that the scan replaces
+	names        []string                        // the files of the partition's directory at startup
+	labels       map[record.Offset]formats.Label // among names, by base offset
+	staleAborted bool                            // the current segment's transaction index has entries that the scan replaces
 
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
@@ -123,12 +127,7 @@ type recovery struct {
 type keptIndex struct{ offsets, times int }
 
 func (r *recovery) run(names []string) error {
-	var bases []record.Offset // sorted, as names are
-	for _, name := range names {
-		if base, ok := formats.ParseLog(name); ok {
-			bases = append(bases, base)
-		}
-	}
+	bases := segmentBases(names) // sorted, as names are
 	if err := r.readState(names, bases); err != nil {
 		return err
 	}
@@ -174,6 +173,9 @@ func (r *recovery) run(names []string) error {
 		return err
 	}
 	if err = r.settleIndexes(names); err != nil {
+		return err
+	}
+	if err = r.settleLabels(); err != nil {
 		return err
 	}
 	if r.first, err = r.log.firstTimestamp(); err != nil {
@@ -229,7 +231,8 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 		}
 	}
 	sc := &batchscan.Scanner{File: file, Path: l.path(base), End: size, Buf: r.window(size)}
-	if next != record.NoOffset && next <= r.from {
+	isShort := r.isShort(base, next, size)
+	if next != record.NoOffset && next <= r.from && !isShort {
 		ok, err := r.known(sc, next)
 		if ok {
 			err = r.vouch(sc, next)
@@ -251,7 +254,10 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 	if err := r.vouch(sc, end); err != nil { // before anything is cut by them
 		return err
 	}
-	return r.scan(sc, next)
+	if err := r.scan(sc, next); err != nil || !isShort {
+		return err
+	}
+	return r.loseRest(sc, next)
 }
 
 // window returns the buffer that scanners share. A node may have many small partitions: no more memory than there is to read.

@@ -60,8 +60,8 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 	if closed := next != record.NoOffset && next <= r.from; err != nil || size%formats.TxnEntry != 0 || closed && more {
 		return fmt.Errorf("%w: %s", errState, name)
 	}
-	s.txns.count, r.staleAborted = int32(kept), more // until writeAborted, they are evidence of lost markers
-	return nil
+	r.staleAborted = more // until writeAborted, they are evidence of lost markers
+	return s.txns.keepFirst(kept)
 }
 
 // verifyLastAborted checks that the last entry in the transaction index of the most recently added segment points to

@@ -98,7 +98,7 @@ func (r *segmentCopy) copyAborted(from *txnIndex) (err error) {
 	if err != nil {
 		return err
 	}
-	r.txns = txnIndex{file: file, count: from.count}
+	r.txns = txnIndex{file: file, count: from.count, sum: from.sum}
 	return writeWhole(file, text, 0)
 }
 
@@ -127,7 +127,7 @@ func (r *segmentCopy) remove() error {
 }
 
 // removeIfExist removes the files, and ignores those that do not exist.
-func (d *Dir) removeIfExist(paths ...string) error {
+func (d *dirFiles) removeIfExist(paths ...string) error {
 	for _, path := range paths {
 		if err := d.fs.Remove(path); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err

@@ -47,6 +47,9 @@ func (w *fileWriter) rollTo(l *logFiles, op *contract.DiskOp) error {
 			return err
 		}
 		l.indexUnsynced(s.base)
+		if err := w.setLabel(l, s, int64(s.size)); err != nil {
+			return err
+		}
 	}
 	l.next = op.Base
 	if err := w.writeState(l, op.Base, op.State); err != nil {

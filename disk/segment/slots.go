@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/stream"
@@ -38,6 +39,9 @@ func (d *Dir) EndStore(s contract.Store, err error) (ev contract.Event, ok bool)
 // WriteSlot is the first half of Store: the file operations. It touches nothing of the Dir, so whatever else is done with it goes on beside; but for one
 // WriteSlot at a time.
 func (d *Dir) WriteSlot(s contract.Store) error {
+	if slices.Contains(checkpointFiles, s.Slot.Name) && !s.Remove {
+		s.Bytes = contract.WithChecksum(s.Bytes)
+	}
 	if err := d.storeFile(s); err != nil || s.Remove || s.Slot.Name != contract.LogStartCheckpoint {
 		return err
 	}

@@ -83,6 +83,9 @@ func (w *fileWriter) checkpoint(l *logFiles, op *contract.DiskOp) error {
 			return err
 		}
 		l.indexUnsynced(s.base)
+		if err := w.setLabel(l, s, formats.ActiveSize); err != nil {
+			return err
+		}
 	}
 	return w.writeState(l, l.next, op.State)
 }

@@ -20,8 +20,8 @@ import (
 //	1. <base>.log.cleaned and its indexes are made durable.
 //	2. They are renamed to .swap, and the directory is synced. From here on, recovery completes the swap. While any
 //	   of them still has its old name, recovery discards them all.
-//	3. The old segments are removed, and the directory is synced.
-//	4. The .swap suffix is removed, and the directory is synced.
+//	3. The old segments are removed with their labels, and the directory is synced.
+//	4. The new segment gets its label and loses the .swap suffix, and the directory is synced.
 //
 // The file names and the recovery are the same as Kafka's, so each can finish a swap that the other started. Files are
 // swapped one at a time in offset order, because a tombstone must not disappear while an older value of its key is in a
@@ -147,6 +147,11 @@ func (s *Swap) next() error {
 			}
 		}
 		return s.dir.fs.SyncDir(s.folder)
+	}
+	var err error
+	file := &s.file.segment
+	if file.label, err = s.dir.replaceLabel(s.folder, "", file.labelAs(int64(file.size)).Name()); err != nil {
+		return err
 	}
 	return s.dir.renameAll(s.folder, names, formats.SwapSuffix, "")
 }
@@ -290,13 +295,19 @@ func (d *Dir) finishSwap(dir string, names []string, name string, base record.Of
 	if err != nil {
 		return err
 	}
+	isReplaced := func(at record.Offset) bool { return at == base || at > base && at < next }
 	for _, other := range names {
+		if label, ok := formats.ParseLabel(other); ok && isReplaced(label.Base) {
+			if err := d.removeLabel(dir, other); err != nil {
+				return err
+			}
+		}
 		digits := digitsOf(other)
 		if !slices.Contains([]string{formats.LogSuffix, formats.IndexSuffix, formats.TimeIndexSuffix,
 			formats.TxnIndexSuffix}, strings.TrimPrefix(other, digits)) {
 			continue
 		}
-		if at, ok := formats.ParseLog(digits + formats.LogSuffix); ok && (at == base || at > base && at < next) {
+		if at, ok := formats.ParseLog(digits + formats.LogSuffix); ok && isReplaced(at) {
 			if err := d.fs.Remove(dir + "/" + other); err != nil {
 				return err
 			}

@@ -33,7 +33,11 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	if !r.distrusts {
 		l.epochs = r.filed
 	}
-	limit := max(bases[0], r.point)
+	trusted, err := r.abortedTrustedBelow(bases)
+	if err != nil {
+		return err
+	}
+	limit := max(bases[0], trusted)
 	if l.epochs == nil {
 		limit = bases[0] // all is read; of producers whose batches were deleted nothing else tells
 	}

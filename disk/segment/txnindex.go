@@ -3,6 +3,7 @@ package segment
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sort"
 
@@ -19,6 +20,7 @@ import (
 type txnIndex struct {
 	file  vfs.File // nil if there are no entries
 	count int32
+	sum   uint32 // the CRC-32C of the entries
 }
 
 // txnChunk is the number of entries that are read at a time.
@@ -38,6 +40,28 @@ func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
 		}
 	}
 	return list, nil
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// checksumEntries returns the CRC-32C of the first n entries of a file, or io.EOF if it has fewer.
+func checksumEntries(file vfs.File, n int32) (sum uint32, _ error) {
+	buf := make([]byte, min(int(n), txnChunk)*formats.TxnEntry)
+	for at := 0; at < int(n); at += txnChunk {
+		buf = buf[:min(int(n)-at, txnChunk)*formats.TxnEntry]
+		if _, err := file.ReadAt(buf, int64(at*formats.TxnEntry)); err != nil {
+			return 0, err
+		}
+		sum = crc32.Update(sum, castagnoli, buf)
+	}
+	return sum, nil
+}
+
+// keepFirst forgets all entries but the first n. It does not change the file.
+func (x *txnIndex) keepFirst(n int) (err error) {
+	x.count = int32(n)
+	x.sum, err = checksumEntries(x.file, x.count)
+	return err
 }
 
 // countBelow counts the entries whose markers are below the offset to, up to which the file is durable. After those
@@ -108,6 +132,7 @@ func (w *fileWriter) addAborted(l *logFiles, s *segment, list []stream.AbortedTx
 		return errors.Join(err, s.txns.file.Truncate(end))
 	}
 	s.txns.count += int32(len(list))
+	s.txns.sum = crc32.Update(s.txns.sum, castagnoli, text)
 	return nil
 }
 
@@ -120,7 +145,9 @@ func (d *dirFiles) truncateAborted(s *segment, to record.Offset) error {
 	if err != nil || n == int(s.txns.count) {
 		return err
 	}
-	s.txns.count = int32(n)
+	if err := s.txns.keepFirst(n); err != nil {
+		return err
+	}
 	return s.txns.file.Truncate(int64(n) * formats.TxnEntry)
 }
 

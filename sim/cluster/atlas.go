@@ -25,6 +25,20 @@ type Harm struct {
 	Bad  []byte
 	Hit  []oracle.Batch
 	told bool // a start has found it
+
+	// A file that was removed or cut short at At has no Bad bytes.
+	Size  int64  // before the fault
+	Label string // the path of the segment's label, which tells it from a later segment of the same name
+}
+
+// persistsOn reports whether a node's disk still has the damage.
+func (h *Harm) persistsOn(n *Node) bool {
+	data, _ := n.Disk.DurableData(h.Path)
+	if h.Label == "" {
+		return h.liesIn(data)
+	}
+	_, labelled := n.Disk.DurableData(h.Label)
+	return labelled && int64(len(data)) < h.Size
 }
 
 // liesIn reports whether a log file is damaged still. The journal may have written a part of it again: what it hit is whole when the batches up to behind it are.
@@ -119,8 +133,7 @@ func (w *World) mended(topic int, partition int32) {
 		return
 	}
 	part.harms = slices.DeleteFunc(part.harms, func(h Harm) bool {
-		data, _ := part.HurtBy.Disk.DurableData(h.Path)
-		return !h.liesIn(data) && !part.HurtBy.movedAway(&h)
+		return !h.persistsOn(part.HurtBy) && !part.HurtBy.movedAway(&h)
 	})
 	if len(part.harms) > 0 {
 		return
@@ -147,7 +160,10 @@ func (n *Node) movedAway(h *Harm) bool {
 		if !strings.HasPrefix(old, name+".") || !strings.HasSuffix(old, "-moved") {
 			return false
 		}
-		data, _ := n.Disk.DurableData(root + old + "/" + file)
+		data, exists := n.Disk.DurableData(root + old + "/" + file)
+		if h.Label != "" {
+			return exists && int64(len(data)) < h.Size
+		}
 		return h.liesIn(data)
 	})
 }

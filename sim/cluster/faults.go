@@ -34,7 +34,8 @@ type Strike struct {
 func (w *World) RecordFault(k scenario.FaultKind, who string) {
 	w.Counts[k]++
 	switch k {
-	case scenario.BitRot, scenario.MisdirectedWrite, scenario.MisdirectedRead, scenario.StaleRead, scenario.StateRot:
+	case scenario.BitRot, scenario.MisdirectedWrite, scenario.MisdirectedRead, scenario.StaleRead, scenario.StateRot,
+		scenario.SegmentLost:
 		if w.dataFaults == nil {
 			w.dataFaults = map[string]int{}
 		}

@@ -46,6 +46,8 @@ type ailments struct {
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
 
+	LosesSegment *Strike // a closed segment is removed or cut short before the next start
+
 	AwaitsLoss []DeferredFault // what falls with the next power loss
 
 	cached  []cachedBytes // see pagecache.go

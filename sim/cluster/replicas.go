@@ -69,7 +69,7 @@ func (w *World) Unscrubbed() (text string) {
 			log, here := part.HurtBy.P.Core.Look(id)
 			paths := part.HurtBy.LogPaths(name, int32(p))
 			for _, h := range part.harms {
-				if data, _ := part.HurtBy.Disk.DurableData(h.Path); !h.liesIn(data) {
+				if !h.persistsOn(part.HurtBy) {
 					continue // only the source of a move has it, and a new replica has reused the path
 				}
 				at := slices.Index(paths, h.Path)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/disk/segment/formats"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -43,7 +44,9 @@ func (w *Injector) deleteIndexes(n *cluster.Node) {
 	same := !w.indexConfigChanges(gone.Folder) // After a change, the index interval may exceed the segment's size.
 	fs := n.Disk.Mount()
 	for _, name := range names {
-		if !scenario.IndexRot.CorruptsFile(name) {
+		// A third of the faults each deletes the transaction indexes, the other indexes, or both.
+		isTxnIndex := strings.HasSuffix(name, formats.TxnIndexSuffix) && choice%3 != 0
+		if !isTxnIndex && (!scenario.IndexRot.CorruptsFile(name) || choice%3 == 1) {
 			continue
 		}
 		data, err := n.Disk.Peek(gone.Folder + "/" + name)

@@ -96,6 +96,7 @@ func (w *Injector) DelaysStart(n *cluster.Node) bool {
 func (w *Injector) BeforeRecovery(n *cluster.Node) {
 	moveDirs(n)
 	w.deleteIndexes(n)
+	w.loseSegment(n)
 	if w.firstBoot != nil {
 		w.firstBoot.prepare(n)
 	}

@@ -21,6 +21,8 @@ func (w *Injector) applyOperatorFault(k scenario.FaultKind, b *cluster.Strike) b
 		return w.runCleanupJob(b)
 	case scenario.SegmentRemoved:
 		return w.removeSegment(b)
+	case scenario.SegmentLost:
+		w.crashAndLoseSegment(b)
 	case scenario.LimitedBandwidth:
 		return w.limitBandwidth(b)
 	case scenario.SwappedAddresses, scenario.StaleDNS:

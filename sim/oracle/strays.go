@@ -8,6 +8,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 )
 
 // temporarySuffixes mark files that are being written or removed. An idle node must have none.
@@ -46,8 +47,11 @@ func (l *Logs) Strays() (text string) {
 	return strings.TrimSuffix(text, ", ")
 }
 
-// isStray reports whether a file is temporary, or is the index of a segment that is not among its siblings.
+// isStray reports whether a file is temporary, or is the index or label of a segment that is not among its siblings.
 func isStray(name string, siblings []string) bool {
+	if label, ok := formats.ParseLabel(name); ok {
+		return !slices.Contains(siblings, formats.LogName(label.Base))
+	}
 	if slices.ContainsFunc(temporarySuffixes, func(end string) bool { return strings.HasSuffix(name, end) }) {
 		return true
 	}

@@ -79,6 +79,7 @@ const (
 	JournalReuseCut   // the power fails during the first write over an old part of a journal
 	RestoredPartition // one partition's directory is restored from a backup
 	WrongClock        // the wall clock of one node of a cluster is wrong by days
+	SegmentLost       // a closed segment is removed or cut short while the node is down
 	FaultKinds
 )
 
@@ -125,6 +126,7 @@ var FaultTable = [FaultKinds]struct {
 	{"power loss at journal reuse", 30},
 	{"partition restored", 30},
 	{"wrong clock", 30},
+	{"segment lost", 35},
 }
 
 // LastFaults are the kinds that end a run.

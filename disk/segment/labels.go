@@ -1,0 +1,84 @@
+package segment
+
+import (
+	"errors"
+
+	"odradek/core/stream"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// A log records each closed segment, and each transaction index, in a formats.Label. Recovery can then tell a file that
+// is missing, short or altered from one that the log has deleted (design record 115).
+//
+// Invariants:
+//   - The Size of a label counts only if a later segment exists. The segment was then durable in full, so a label needs
+//     no sync of its own.
+//   - A label is durably removed before its segment, unless that is the last one or a swap is replacing it.
+//   - A segment without a label is taken as it is. The metadata log has no labels, because it must be complete from a
+//     snapshot on anyway.
+
+// labelAs returns the label of a segment with its current transaction index.
+func (s *segment) labelAs(size int64) formats.Label {
+	return formats.Label{Base: s.base, Size: size, Aborted: s.txns.count, Sum: s.txns.sum}
+}
+
+// labelName returns the name of a label's file, or "" if the label says nothing.
+func labelName(id stream.ID, label formats.Label) string {
+	if id == stream.Metadata || label.Size == formats.ActiveSize && label.Aborted == 0 {
+		return ""
+	}
+	return label.Name()
+}
+
+// setLabel replaces the label of a segment. size is the size of a closed segment, or formats.ActiveSize.
+func (w *fileWriter) setLabel(l *logFiles, s *segment, size int64) (err error) {
+	name := labelName(l.id, s.labelAs(size))
+	if name == s.label {
+		return nil
+	}
+	l.names = true
+	s.label, err = w.replaceLabel(l.folder, s.label, name)
+	return err
+}
+
+// replaceLabel renames, creates or removes a label's file, without a sync. An empty name stands for no file. It returns
+// the name that the file has now: on a full disk, the segment does without a label.
+func (d *dirFiles) replaceLabel(folder, old, name string) (string, error) {
+	if name == "" {
+		return "", d.removeLabel(folder, old)
+	}
+	err := vfs.ErrNotExist // also if a cleanup job has removed the old file
+	if old != "" {
+		err = d.fs.Rename(folder+"/"+old, folder+"/"+name)
+	}
+	if errors.Is(err, vfs.ErrNotExist) {
+		err = touch(d.fs, folder+"/"+name)
+	}
+	if errors.Is(err, vfs.ErrNoSpace) {
+		return "", d.removeLabel(folder, old)
+	}
+	return name, err
+}
+
+// removeLabel removes a label's file, if there is one. It does not sync.
+func (d *dirFiles) removeLabel(folder, name string) error {
+	if name == "" {
+		return nil
+	}
+	return d.removeIfExist(folder + "/" + name)
+}
+
+// labelAll gives each segment of a log that has moved its label.
+func (w *fileWriter) labelAll(l *logFiles) error {
+	for i := range l.segs {
+		s, size := &l.segs[i], int64(formats.ActiveSize)
+		if s != l.last() {
+			size = int64(s.size)
+		}
+		if err := w.setLabel(l, s, size); err != nil {
+			return err
+		}
+	}
+	return nil
+}

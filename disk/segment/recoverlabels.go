@@ -1,0 +1,164 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// This file compares a partition directory with its labels; see labels.go.
+
+// labelsOf returns the labels among the names of a directory, by base offset. Of two labels for one segment, which a
+// manual copy can leave, it returns the one that demands less.
+func labelsOf(names []string) (labels map[record.Offset]formats.Label) {
+	for _, name := range names {
+		label, ok := formats.ParseLabel(name)
+		if other, exists := labels[label.Base]; !ok || exists && other.Size <= label.Size {
+			continue
+		}
+		if labels == nil {
+			labels = map[record.Offset]formats.Label{}
+		}
+		labels[label.Base] = label
+	}
+	return labels
+}
+
+func segmentBases(names []string) (bases []record.Offset) {
+	for _, name := range names {
+		if base, ok := formats.ParseLog(name); ok {
+			bases = append(bases, base)
+		}
+	}
+	return bases
+}
+
+// recreateMissingSegments puts an empty file in the place of each closed segment that is missing. The log then keeps
+// its start, and recovery and repair handle the segment like any other that is too short. It returns the new names.
+func (d *Dir) recreateMissingSegments(folder Folder, names []string) ([]string, error) {
+	bases, all := segmentBases(names), names
+	for _, name := range names {
+		label, ok := formats.ParseLabel(name)
+		if !ok || label.Size == formats.ActiveSize {
+			continue
+		}
+		next, exists := slices.BinarySearch(bases, label.Base)
+		if exists || next == len(bases) || bases[next] <= folder.start {
+			continue // It was the last segment, or its records were deleted.
+		}
+		if err := touch(d.fs, folder.Name+"/"+formats.LogName(label.Base)); err != nil {
+			return nil, err
+		}
+		bases = slices.Insert(bases, next, label.Base)
+		all = append(slices.Clip(all), formats.LogName(label.Base))
+	}
+	slices.Sort(all)
+	return all, nil
+}
+
+// isShort reports whether a file has fewer bytes than its segment had when it was closed. next is the base of the
+// following segment, or NoOffset.
+func (r *recovery) isShort(base, next record.Offset, size int64) bool {
+	return next != record.NoOffset && size < r.labels[base].Size
+}
+
+// loseRest records the offsets behind the end of a short segment as lost. Unlike a gap, that also counts in a compacted
+// log.
+func (r *recovery) loseRest(sc *batchscan.Scanner, next record.Offset) error {
+	s := r.log.last()
+	if r.log.next >= next {
+		return nil
+	}
+	why := fmt.Sprintf("segment file %s has %d bytes, but had %d when it was closed", sc.Path, sc.End,
+		r.labels[s.base].Size)
+	if sc.End == 0 {
+		why = fmt.Sprintf("segment file %s was removed or emptied, and had %d bytes", sc.Path, r.labels[s.base].Size)
+	}
+	return r.loseBatches(sc, int64(s.size), 0, next, why)
+}
+
+// abortedTrustedBelow returns the highest offset from which recovery may resume without reading earlier batches, as far
+// as the transaction indexes are concerned. Those that fail their check are rebuilt from the batches.
+func (r *recovery) abortedTrustedBelow(bases []record.Offset) (record.Offset, error) {
+	for i, base := range bases {
+		if base >= r.point {
+			break
+		}
+		if intact, err := r.abortedIntact(base); err != nil {
+			return 0, err
+		} else if intact {
+			continue
+		}
+		// A power loss may keep a label, but not the newest entries. That affects only the segment of the recovery
+		// point. Before it, compaction may have removed the markers of transactions that a snapshot has as open.
+		if i+1 == len(bases) || bases[i+1] > r.point {
+			return base, nil
+		}
+		if _, labelled := r.labels[base]; labelled && !r.distrusts {
+			r.writer.warn(Warning{Message: "a transaction index is missing or corrupt",
+				Path: r.log.folder + "/" + formats.TxnIndexName(base),
+				Hint: "the broker reads the whole log to rebuild it"})
+		}
+		return bases[0], nil
+	}
+	return r.point, nil
+}
+
+// abortedIntact reports whether the transaction index of a segment has the entries of its label. Without a label, a
+// missing offset index is the only sign that the transaction index may have been removed too.
+func (r *recovery) abortedIntact(base record.Offset) (bool, error) {
+	label, labelled := r.labels[base]
+	if !labelled {
+		_, hasIndex := slices.BinarySearch(r.names, formats.IndexName(base))
+		return hasIndex, nil
+	}
+	if label.Aborted == 0 {
+		return true, nil
+	}
+	var sum uint32
+	err := r.writer.onFile(r.log.folder+"/"+formats.TxnIndexName(base), func(file vfs.File) (err error) {
+		sum, err = checksumEntries(file, label.Aborted)
+		return err
+	})
+	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, io.EOF) {
+		return false, nil
+	}
+	return sum == label.Sum, err
+}
+
+// settleLabels leaves each recovered segment with its label, and removes all others. The label of a closed segment
+// keeps its size, so that every start finds the same damage until a repair has replaced the file.
+func (r *recovery) settleLabels() error {
+	l, current := r.log, map[string]bool{}
+	for i := range l.segs {
+		s, size := &l.segs[i], int64(formats.ActiveSize)
+		label, labelled := r.labels[s.base]
+		if labelled {
+			s.label = label.Name()
+			current[s.label] = true
+		}
+		if s != l.last() {
+			size = max(int64(s.size), label.Size)
+		}
+		if err := r.writer.setLabel(l, s, size); err != nil {
+			return err
+		}
+		current[s.label] = true
+	}
+	for _, name := range r.names {
+		if !formats.IsLabel(name) || current[name] {
+			continue
+		}
+		l.names = true
+		if err := r.writer.removeLabel(l.folder, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
