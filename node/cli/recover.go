@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +17,7 @@ import (
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/node/internal/preview"
 	"odradek/node/runtime/trouble"
 	"odradek/node/system"
 )
@@ -35,7 +38,8 @@ deletes the journal without reading it.
 
 You do not need this command to restart this release, which replays the journal at startup. It is
 safe to run on a directory that has no journal. It exits with code 1 if the logs may still lack
-acknowledged records afterwards, and then keeps the journal.`,
+acknowledged records afterwards, for example because a segment file is missing or too short. It keeps
+the journal if that may have such records.`,
 		Example: "  odradek recover /var/lib/odradek/data",
 		RunE: func(cmd *cobra.Command, dirs []string) error {
 			if len(dirs) == 0 {
@@ -96,22 +100,46 @@ func recoverDirs(out io.Writer, paths []string, dirs []*segment.Dir) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	return nil
+	return checkForLosses(paths)
+}
+
+// checkForLosses returns an error if a start would report lost records. It skips the directories that only Apache Kafka
+// has used, which it would have to read in full.
+func checkForLosses(paths []string) error {
+	losses, err := preview.Losses(slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
+		_, err := os.Stat(filepath.Join(path, segment.StreamsFile))
+		return err != nil
+	}))
+	if err != nil {
+		return fmt.Errorf("a node would not start with these log directories: %w", err)
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+	var lines strings.Builder
+	for _, loss := range losses {
+		fmt.Fprintf(&lines, "\n%s: %s", loss.Path, loss.Text)
+	}
+	return fmt.Errorf("the logs lack acknowledged records; start this release, which copies them from another replica "+
+		"if there is one, or see %s:%s", trouble.RecoveryPage, &lines)
 }
 
 func previewRecovery(out io.Writer, paths []string, dirs []*segment.Dir) (failure error) {
-	for i, preview := range segment.PreviewReplay(dirs) {
-		if len(preview.Actions) == 0 {
-			preview.Actions = []string{"nothing to replay"}
+	for i, replay := range segment.PreviewReplay(dirs) {
+		if len(replay.Actions) == 0 {
+			replay.Actions = []string{"nothing to replay"}
 		}
-		for _, action := range preview.Actions {
+		for _, action := range replay.Actions {
 			fmt.Fprintf(out, "%s\t%s\n", paths[i], action)
 		}
-		if err := cmp.Or(preview.Err, keptJournalError(preview.Kept)); err != nil {
+		if err := cmp.Or(replay.Err, keptJournalError(replay.Kept)); err != nil {
 			failure = errors.Join(failure, fmt.Errorf("%s: %w", paths[i], err))
 		}
 	}
-	return failure
+	if failure != nil {
+		return failure
+	}
+	return checkForLosses(paths)
 }
 
 func keptJournalError(kept []segment.KeptJournal) error {

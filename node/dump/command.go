@@ -48,7 +48,8 @@ With --verify, the command checks CRCs, offsets, leader epochs, record counts an
 prints one line per file. If it finds a problem, it describes the problem and exits with code 1.
 If a node is running in the log directory and has recently changed the file, the command reads the
 file again for up to 5 seconds, so that it does not report a write in progress as a problem. In
-the log directories of a stopped node, it also checks that the journal can be replayed completely.`,
+the log directories of a stopped node, it also reports the records that a start would find missing
+from the journal or the logs.`,
 		Example: `  odradek dump odradek-data/greetings-0/00000000000000000000.log --records
   odradek dump odradek-data/__cluster_metadata-0 --records -o json
   odradek dump --verify odradek-data`,
@@ -161,7 +162,7 @@ func run(f *flags, args []string, out, said io.Writer) error {
 	}
 	j.finish()
 	if f.verify {
-		j.verifyJournals(args)
+		j.verifyStart(args)
 	}
 	if err := buffered.Flush(); err != nil {
 		return err

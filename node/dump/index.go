@@ -7,10 +7,13 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
 
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 )
 
 // Sizes of the entries of .index, .timeindex, .txnindex and .snapshot, and of the head of a
@@ -198,8 +201,21 @@ func (j *job) txnIndex() error {
 			before)
 		before = last
 	}
+	j.checkLabel(all)
 	j.sum("txnindex", field{"entries", len(all)})
 	return nil
+}
+
+// checkLabel compares the entries of a transaction index with the checksum in the label of its segment.
+func (j *job) checkLabel(entries [][]byte) {
+	files, _ := os.ReadDir(filepath.Dir(j.path))
+	for _, file := range files {
+		if label, ok := formats.ParseLabel(file.Name()); ok && label.Base == baseOf(j.path) {
+			text := slices.Concat(entries[:min(len(entries), int(label.Aborted))]...)
+			j.check(crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)) == label.Sum, -1,
+				"the entries do not have the checksum in %s; the next start rebuilds the index", file.Name())
+		}
+	}
 }
 
 // producers reads a .snapshot: what is known of each producer below the offset in its name.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/disk/segment"
@@ -133,6 +134,10 @@ func (j *job) textCheckpoint() error {
 				"epoch %d with start offset %d is not greater than the previous epoch %d with start offset %d",
 				values[0], values[1], epoch, start)
 			epoch, start = values[0], values[1]
+		} else if words[0] == contract.ChecksumTopic {
+			n--
+			_, err := contract.ParseCheckpoint(text)
+			j.check(err == nil, at, "%v", err)
 		} else {
 			j.show("offset", field{"topic", words[0]}, field{"partition", values[0]}, field{"offset", values[1]})
 			j.check(values[0] >= 0 && values[1] >= 0, at, "negative value in the entry for partition %d, offset %d",
