@@ -40,6 +40,8 @@ type Mended struct {
 	Why   string
 	Wants OffsetRange // the offsets that the next step must supply, or empty
 	Done  bool        // the file is ready for a DiskSwap with Mended set
+
+	WantsBytes int64 // the size of the lost batches in Wants, or 0 if it is unknown
 }
 
 func (s *Scrub) print(l *line) {

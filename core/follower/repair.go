@@ -122,6 +122,7 @@ func (f *Follower) OnRepairStepDone(done *contract.Mended) {
 	m := f.repairQueue.Now
 	stage := m.Stage
 	m.Stage, m.Wants, m.Written = repair.Idle, done.Wants, done.Done
+	m.WantsBytes = done.WantsBytes
 	switch {
 	case stage == repair.Dropping:
 		f.repairQueue.Now = nil
@@ -154,7 +155,8 @@ func (f *Follower) OnRepairFetched(resp kmsg.Response) {
 		return
 	}
 	rep := f.replica.Replicas[m.Stream]
-	log := repair.Log{Epochs: &rep.Epochs, Producers: &rep.Producers, Cleaned: rep.Cleaned, Incomplete: rep.Incomplete}
+	log := repair.Log{Epochs: &rep.Epochs, Producers: &rep.Producers, Cleaned: rep.Cleaned, Incomplete: rep.Incomplete,
+		LostBytes: m.WantsBytes}
 	batches, err := log.Take(resp, m.Wants)
 	if err == nil {
 		m.Batches, m.Taken, m.Refused = batches, m.Taken+int64(len(batches)), 0

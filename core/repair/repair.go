@@ -34,6 +34,8 @@ type Mend struct {
 	Void    bool                 // the log was deleted or emptied
 	Taken   int64                // the bytes fetched from the leader
 	Refused int                  // consecutive unsuccessful attempts
+
+	WantsBytes int64 // the size of the lost batches in Wants, or 0 if it is unknown
 }
 
 // Mends is the queue of logs to repair. Only one segment is repaired at a time. The zero value is ready to use.

@@ -60,6 +60,7 @@ func TestTakeValidatesRepairResponse(t *testing.T) {
 	for name, x := range map[string]struct {
 		resp         kmsg.Response
 		cleaned      record.Offset
+		lostBytes    int32
 		incomplete   bool
 		wantBatches  int    // the number of accepted batches
 		wantRetryErr error  // the error that causes a retry
@@ -77,8 +78,18 @@ func TestTakeValidatesRepairResponse(t *testing.T) {
 			wantErrText: "super.users"},
 		"another beginning": {resp: fetchResponse(0, 99, at(9)), wantErrText: "within"},
 		"compacted here":    {resp: fetchResponse(0, 99, at(10)), cleaned: 11, wantErrText: "compacted"},
-		"compacted there":   {resp: fetchResponse(0, 99, at(12)), wantErrText: "compacted"},
-		"emptied there":     {resp: fetchResponse(0, 99, record.Gap(10, 14, 3)), wantErrText: "compacted"},
+		"unchanged by compaction": {resp: fetchResponse(0, 99, at(10), at(12)), cleaned: 20,
+			lostBytes: 2 * corrupt.Size, wantBatches: 2},
+		"its beginning is unchanged": {resp: fetchResponse(0, 99, at(10)), cleaned: 20, lostBytes: 2 * corrupt.Size,
+			wantBatches: 1},
+		"smaller here": {resp: fetchResponse(0, 99, at(10), at(12)), cleaned: 20, lostBytes: 2*corrupt.Size - 1,
+			wantErrText: "another size"},
+		"larger here": {resp: fetchResponse(0, 99, at(10), at(12)), cleaned: 20, lostBytes: 2*corrupt.Size + 1,
+			wantErrText: "another size"},
+		"a batch is removed here": {resp: fetchResponse(0, 99, at(10)), cleaned: 20, lostBytes: corrupt.Size,
+			wantErrText: "another size"},
+		"compacted there": {resp: fetchResponse(0, 99, at(12)), wantErrText: "compacted"},
+		"emptied there":   {resp: fetchResponse(0, 99, record.Gap(10, 14, 3)), wantErrText: "compacted"},
 		"another epoch": {resp: fetchResponse(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
 			wantErrText: "epoch 4"},
 		"a transaction": {resp: fetchResponse(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), wantBatches: 1},
@@ -91,7 +102,8 @@ func TestTakeValidatesRepairResponse(t *testing.T) {
 		"of nobody known": {resp: fetchResponse(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true,
 			wantErrText: "at startup"},
 	} {
-		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
+		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete,
+			LostBytes: int64(x.lostBytes)}
 		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})
 		switch {
 		case x.wantRetryErr != nil && !errors.Is(err, x.wantRetryErr),

@@ -42,6 +42,8 @@ type Log struct {
 	Cleaned   record.Offset // the log is compacted below this offset
 	// Incomplete is set if recovery rebuilt the producer and transaction state without the corrupt batches.
 	Incomplete bool
+	// LostBytes is the size of the lost batches that are still wanted, or 0 if it is unknown.
+	LostBytes int64
 }
 
 // Take returns these errors if a retry may succeed. After any other error, the range cannot be repaired.
@@ -80,16 +82,25 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 	if size == 0 {
 		return nil, ErrNoAnswer // a full copy would stop at the same place and lose more data
 	}
+	if l.comparesSizes() && (int64(size) > l.LostBytes || (int64(size) == l.LostBytes) != (next == wants.To)) {
+		return nil, errors.New("this replica has compacted the range, and the leader's batches have another size")
+	}
 	return bytes.Clone(p.RecordBatches[:size]), nil
 }
+
+// comparesSizes reports whether the size of the lost batches shows if this replica had compacted them. The leader's
+// batches must have all their records, so lost batches of the same total size had them too.
+func (l *Log) comparesSizes() bool { return l.Cleaned > 0 && l.LostBytes > 0 }
 
 // checkReplacement checks that a batch is the one that was lost at the given offset, and that it ends within the
 // corrupt range. Compacted ranges cannot be combined, because replicas compact independently. One replica may have
 // already removed the tombstone for a value that the other still has.
 func (l *Log) checkReplacement(b *record.Batch, at, to record.Offset) error {
 	_, horizon := b.Horizon()
+	compactedThere := horizon || b.Count != b.LastOffsetDelta+1 || b.BaseOffset > at
+	mayBeCompactedHere := at < l.Cleaned && !l.comparesSizes()
 	switch {
-	case at < l.Cleaned || horizon || b.Count != b.LastOffsetDelta+1 || b.BaseOffset > at:
+	case compactedThere || mayBeCompactedHere:
 		return errors.New("is in a range that one of the two replicas has compacted")
 	case b.BaseOffset < at || b.NextOffset() > to:
 		return fmt.Errorf("is not within offsets %d to %d", at, to)

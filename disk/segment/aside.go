@@ -19,15 +19,17 @@ func (d *dirFiles) putAside(folder string, s *segment) error {
 	return d.removeIndexes(folder, s)
 }
 
-// dropAside removes what an earlier repair put aside.
-func (d *dirFiles) dropAside(folder string) error {
-	names, err := d.fs.List(folder)
+// dropAside removes what an earlier repair put aside, unless the log has not been copied beyond that segment since.
+func (d *dirFiles) dropAside(l *logFiles) error {
+	names, err := d.fs.List(l.folder)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, formats.LogSuffix+asideSuffix) {
-			if err := d.fs.Remove(folder + "/" + name); err != nil {
+		log, isAside := strings.CutSuffix(name, asideSuffix)
+		base, isLog := formats.ParseLog(log)
+		if isAside && isLog && l.last() != nil && base < l.last().base {
+			if err := d.fs.Remove(l.folder + "/" + name); err != nil {
 				return err
 			}
 		}

@@ -38,6 +38,9 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 		if end == pos {
 			return false, r.keepZeros(sc.End)
 		}
+		if err := r.keepBehindHole(sc, pos, end); err != nil {
+			return false, err
+		}
 		r.cut += end - pos
 		return false, r.writer.cutLast(l, s.size)
 	}

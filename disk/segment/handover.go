@@ -184,7 +184,7 @@ func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 	old, moved := &h.log.files, &Log{swaps: h.log.swaps}
 	l := &moved.files
 	*l = logFiles{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
-		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots}
+		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots, superseded: old.superseded}
 	for i, r := range f.segs {
 		r.number, r.next = old.segs[i].number, old.segs[i].next
 		l.segs = append(l.segs, r.segment)

@@ -45,6 +45,8 @@ type logFiles struct {
 	replaced []segment // files that a Swap has removed, which replies may still name
 	kept     []segment // deleted, whose files stay until their Purge
 
+	superseded []string // the names of the segments that a new copy of the log has not replaced yet
+
 	// State on disk. Names in unsynced are files that the next checkpoint has to sync.
 	checkpoint bool                // a Checkpointed is due with the next round
 	closed     bool                // its last Checkpoint was that of a shutdown

@@ -66,6 +66,7 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
+	r.log.superseded = supersededAmong(names)
 	return &Log{files: *r.log}, r.opened(), nil
 }
 

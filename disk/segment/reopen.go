@@ -117,7 +117,7 @@ func (w *fileWriter) empty(l *logFiles, op *contract.DiskOp) error {
 		return err
 	}
 	if len(aside) > 0 {
-		if err := w.dropAside(l.folder); err != nil {
+		if err := w.dropAside(l); err != nil {
 			return err
 		}
 	}
@@ -129,6 +129,8 @@ func (w *fileWriter) empty(l *logFiles, op *contract.DiskOp) error {
 			drop = w.rescueSegment
 		} else if slices.ContainsFunc(aside, within) {
 			drop = w.putAside
+		} else if len(aside) > 0 && s.size > 0 {
+			drop = func(_ string, s *segment) error { return w.supersede(l, s) }
 		}
 		if err := drop(l.folder, s); err != nil {
 			return err

@@ -79,12 +79,23 @@ func (u *Upkeep) repairStep(v *View, plan *contract.Mend, out *contract.Mended) 
 	switch {
 	case m.hole != nil:
 		out.Wants = contract.OffsetRange{From: m.out.next, To: m.hole.To}
+		out.WantsBytes = m.holeBytes(s)
 	case w.ended():
 		err := u.finishRepair(s)
 		out.Done = err == nil
 		return err
 	}
 	return nil
+}
+
+// holeBytes returns the size that the missing batches have if they are identical to the lost ones. If the hole extends
+// to the end of the segment, only the label may know where that was.
+func (m *segmentRepair) holeBytes(s *segment) int64 {
+	end := m.pos
+	if label, ok := formats.ParseLabel(s.label); ok && end >= int64(s.size) {
+		end = max(end, label.Size)
+	}
+	return max(end-int64(m.out.size), 0)
 }
 
 // fill appends the batches that the core supplied for the corrupt range.

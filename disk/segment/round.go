@@ -322,10 +322,13 @@ func (s *roundStream) afterSync(w *fileWriter, l *logFiles) error {
 			return err
 		}
 	}
-	if s.checkpoint {
-		return w.checkpointed(l, min(s.upTo, s.stateAt))
+	if !s.checkpoint {
+		return nil
 	}
-	return nil
+	if err := w.dropSuperseded(l, s.upTo); err != nil {
+		return err
+	}
+	return w.checkpointed(l, min(s.upTo, s.stateAt))
 }
 
 // endRound reports the result of a round. It calls afterSync for each log that has become durable.

@@ -37,7 +37,7 @@ func (d *Dir) beginLogSync() *Task {
 	}
 	w.writer, w.round = d.taskWriter(l), d.newRound()
 	w.files = logFiles{folder: l.files.folder, unsealed: l.files.unsealed, segs: slices.Clone(l.files.segs),
-		snapshots: l.files.snapshots}
+		snapshots: l.files.snapshots, superseded: l.files.superseded}
 	d.addToRound(w.round, l)
 	return &Task{class: w.class, work: w}
 }
@@ -65,6 +65,7 @@ func (w *logSync) end(t *Task, events []contract.Event) []contract.Event {
 			kept[at] = true
 		}
 		l.files.forgetSnapshots(func(at record.Offset) bool { return !kept[at] })
+		l.files.superseded = w.files.superseded
 		return w.err
 	})
 }

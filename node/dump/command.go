@@ -36,10 +36,11 @@ func Command() *cobra.Command {
 		Long: `Prints the contents of files in an Odradek or Apache Kafka log directory: .log, .checkpoint, .index,
 .timeindex, .txnindex, .snapshot, partition.metadata, meta.properties, quorum-state and the text
 checkpoint files. If you name a directory, the command reads all such files below it. It does not
-write or lock anything. It reads a .truncated or .rescued file, which has batches that a replica has
-removed from its log, only if you name that file. It does not print the write-ahead journal, and
-warns if the segments may lack acknowledged records. After a crash, run "odradek recover" first. If
-a node is running, the command waits up to 3 seconds for it to write the records in its memory.
+write or lock anything. It reads a .truncated, .rescued or .superseded file, which has batches that
+a replica has removed from its log, only if you name that file. It does not print the write-ahead
+journal, and warns if the segments may lack acknowledged records. After a crash, run
+"odradek recover" first. If a node is running, the command waits up to 3 seconds for it to write
+the records in its memory.
 
 On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind and fields. With -o
 json, each line is one JSON object.
@@ -127,7 +128,7 @@ func kindOf(name string) string {
 	switch ext := strings.TrimPrefix(filepath.Ext(name), "."); ext {
 	case "log", "index", "timeindex", "txnindex", "snapshot":
 		return ext
-	case "checkpoint", "truncated", "rescued": // a snapshot of the metadata log; batches that a replica has removed
+	case "checkpoint", "truncated", "rescued", "superseded": // a metadata snapshot; batches that a replica has removed
 		return "log"
 	}
 	return ""

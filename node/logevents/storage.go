@@ -28,6 +28,10 @@ var storageEvents = []Event{
 	{Msg: "a transaction index is missing or corrupt", Level: slog.LevelWarn, Fields: "path hint",
 		Description: "a `.txnindex` file differs from what the broker wrote, so the broker rebuilds it from the log",
 		Action:      "Check the disk, unless you have removed the file."},
+	{Msg: "recovery has truncated intact batches behind a hole", Level: slog.LevelWarn, Fields: "path hint",
+		Description: "the newest records of a log had a sector of zeros, as a power loss leaves it in unsynced data",
+		Action: "If the node has not lost power, check the disk. If no other replica has the records, read them " +
+			"from the `.truncated` file with `odradek dump --records`."},
 	{Msg: "the log start offset is lower than before", Level: slog.LevelWarn,
 		Fields:      "path hint",
 		Description: "a partition directory records a higher log start offset than the checkpoint file",

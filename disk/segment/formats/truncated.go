@@ -36,7 +36,27 @@ func RescuedName(base, next record.Offset) string {
 	return segmentFileName(base, fmt.Sprintf("-%020d%s", next, RescuedSuffix))
 }
 
+// SupersededSuffix is the suffix of an intact segment of a log that is being copied again. Kafka and earlier releases
+// ignore the file.
+const SupersededSuffix = ".superseded"
+
+// SupersededName returns the name of such a file.
+func SupersededName(base, next record.Offset) string {
+	return segmentFileName(base, fmt.Sprintf("-%020d%s", next, SupersededSuffix))
+}
+
+// ParseSuperseded returns the end offset in the name of such a file.
+func ParseSuperseded(name string) (next record.Offset, ok bool) {
+	rest, found := strings.CutSuffix(name, SupersededSuffix)
+	if !found {
+		return 0, false
+	}
+	_, digits, _ := strings.Cut(rest, "-")
+	return ParseLog(digits + LogSuffix)
+}
+
 // IsRemoved reports whether a file holds batches that are no longer part of the log.
 func IsRemoved(name string) bool {
-	return strings.HasSuffix(name, TruncatedSuffix) || strings.HasSuffix(name, RescuedSuffix)
+	return strings.HasSuffix(name, TruncatedSuffix) || strings.HasSuffix(name, RescuedSuffix) ||
+		strings.HasSuffix(name, SupersededSuffix)
 }
