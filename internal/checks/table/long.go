@@ -31,6 +31,8 @@ var longCodeRows = []Check{
 	{Name: "byte-flips", Features: features("corruption"), Load: Computes, Takes: 5 * minute,
 		Command: "GOGC=1600 " + goTest + "./disk/segment -run TestEveryByteFlipped -thorough 100000",
 		Tests:   []string{"TestEveryByteFlipped"}},
+	{Name: "damaged-files", Features: features("corruption"), Load: Heavy, Takes: 2 * minute,
+		Command: e2eTest + "./safety -run TestDamagedFiles", Tests: []string{"TestDamagedFiles"}},
 	{Name: "guided-recovery", Features: features("restore"), Load: Heavy, Takes: 2 * minute,
 		Command: e2eTest + "-parallel 6 ./safety -run 'TestGuidedRecovery|TestDegradedReports'",
 		Tests:   []string{"TestGuidedRecovery", "TestDegradedReports"}},

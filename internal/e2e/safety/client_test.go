@@ -69,11 +69,19 @@ func (n *node) awaitISR(topic string, isr ...int32) {
 // createTopic creates a topic with one partition on the given replicas; the first one leads.
 func (c *cluster) createTopic(topic string, replicas ...int32) {
 	c.t.Helper()
+	c.createConfiguredTopic(topic, nil, replicas...)
+}
+
+func (c *cluster) createConfiguredTopic(topic string, configs map[string]string, replicas ...int32) {
+	c.t.Helper()
 	client := c.client()
 	defer client.Close()
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = topic, -1, -1
 	t.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}
+	for name, value := range configs {
+		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
+	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Topics = append(req.Topics, t)
 	resp, err := req.RequestWith(c.t.Context(), client)
