@@ -32,9 +32,8 @@ type Folder struct {
 var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
 	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint}
 
-// smallFiles are those at the root that are replaced as a whole.
-var smallFiles = append([]string{contract.CleanMark, formats.StreamsFile, evidence.HistoryFile, evidence.ConflictFile},
-	checkpointFiles...)
+// smallFiles are the other files at the root that are replaced as a whole.
+var smallFiles = []string{contract.CleanMark, formats.StreamsFile, evidence.HistoryFile, evidence.ConflictFile}
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {
@@ -75,7 +74,8 @@ func (d *Dir) Folders() ([]Folder, error) {
 			d.warnIfJournalLost()
 		}
 		// a Store that never finished, and may not be asked for again
-		if small, is := strings.CutSuffix(name, formats.TmpSuffix); is && slices.Contains(smallFiles, small) {
+		small, isTmp := strings.CutSuffix(name, formats.TmpSuffix)
+		if isTmp && (slices.Contains(checkpointFiles, small) || slices.Contains(smallFiles, small)) {
 			if err := d.fs.Remove(name); err != nil {
 				return nil, err
 			}

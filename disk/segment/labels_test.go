@@ -102,8 +102,9 @@ func TestTransactionIndexesAreVerifiedOrRebuilt(t *testing.T) {
 	for _, base := range []record.Offset{0, 4} {
 		path := "orders-0/" + formats.TxnIndexName(base)
 		for name, damage := range map[string]func(*markerLog){
-			"missing": func(m *markerLog) { m.removeAll(formats.TxnIndexName(base)) },
-			"short":   func(m *markerLog) { m.edit(path, func(p []byte) []byte { return p[:formats.TxnEntry] }) },
+			"missing":    func(m *markerLog) { m.removeAll(formats.TxnIndexName(base)) },
+			"short":      func(m *markerLog) { m.edit(path, func(p []byte) []byte { return p[:formats.TxnEntry] }) },
+			"unreadable": func(m *markerLog) { check(t, m.disk.MakeUnreadable(path, 0, formats.TxnEntry)) },
 			"another first offset": func(m *markerLog) {
 				m.edit(path, func(p []byte) []byte { p[formats.TxnEntry+17]--; return p })
 			},
@@ -147,9 +148,10 @@ func TestLogStartSurvivesItsCheckpoint(t *testing.T) {
 		"higher": func(m *markerLog) {
 			m.edit(path, func(p []byte) []byte { return bytes.Replace(p, []byte("s 0 1\n"), []byte("s 0 3\n"), 1) })
 		},
-		"zeroed":  func(m *markerLog) { m.edit(path, func(p []byte) []byte { clear(p); return p }) },
-		"empty":   func(m *markerLog) { m.edit(path, func([]byte) []byte { return nil }) },
-		"missing": func(m *markerLog) { check(t, m.dir.fs.Remove(path)) },
+		"zeroed":     func(m *markerLog) { m.edit(path, func(p []byte) []byte { clear(p); return p }) },
+		"empty":      func(m *markerLog) { m.edit(path, func([]byte) []byte { return nil }) },
+		"missing":    func(m *markerLog) { check(t, m.dir.fs.Remove(path)) },
+		"unreadable": func(m *markerLog) { check(t, m.disk.MakeUnreadable(path, 0, 1)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMarkerLog(t, "plain plain roll plain plain")

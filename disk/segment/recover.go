@@ -103,9 +103,10 @@ type recovery struct {
 
 	distrusts bool // the files of the log's state are not used
 
-	names        []string                        // the files of the partition's directory at startup
-	labels       map[record.Offset]formats.Label // among names, by base offset
-	staleAborted bool                            // the current segment's transaction index has entries that the scan replaces
+	names        []string // the files of the partition's directory at startup
+	staleAborted bool     // the current segment's transaction index has entries that the scan replaces
+
+	labels map[record.Offset]formats.Label // among names, by base offset
 
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/record"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
@@ -123,7 +124,7 @@ func (r *recovery) abortedIntact(base record.Offset) (bool, error) {
 	}
 	var sum uint32
 	err := r.writer.onFile(r.log.folder+"/"+formats.TxnIndexName(base), func(file vfs.File) (err error) {
-		sum, err = checksumEntries(file, label.Aborted)
+		sum, err = checksumEntries(badblock.Filled(file), label.Aborted)
 		return err
 	})
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, io.EOF) {

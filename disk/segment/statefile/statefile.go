@@ -45,10 +45,11 @@ func Read(fs vfs.FS, name string, limit int64, sync bool) ([]byte, error) {
 	return text, err
 }
 
-// isDerived reports whether recovery detects the corruption of a file, and can derive its content from the logs.
+// isDerived reports whether recovery detects the corruption of a file, and can derive its content from the partitions.
 func isDerived(name string) bool {
 	switch path.Base(name) {
-	case formats.EpochsFile, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanMark:
+	case formats.EpochsFile, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanMark,
+		contract.CleanerCheckpoint, contract.LogStartCheckpoint:
 		return true
 	}
 	return path.Ext(name) == formats.SnapshotSuffix
