@@ -82,6 +82,7 @@ func (f *File) compare(from, size int64) (done vfs.Reconciled, err error) {
 		n := min(size-from, compareChunk)
 		cached, stored := (*buffer)[:n], (*buffer)[compareChunk:][:(n+vfs.Block-1)&^(vfs.Block-1)]
 		if _, err := f.ReadAt(cached, from); err != nil {
+			f.clearUnwritten(from, size)
 			return done, errors.ErrUnsupported // vfs.Rewrite skips unreadable blocks
 		}
 		read, err := f.readDirect(stored, from)

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -176,6 +177,9 @@ func TestEvictionAfterFailedFsync(t *testing.T) {
 	f.run(t, func(disk thinDisk, n *node) {
 		disk.remountIfUnusable()
 		disk.evictPages()
+		if strings.Contains(os.Getenv("GOFLAGS"), "-tags=portable") {
+			disk.remountIfUnusable() // This build cannot tell an unwritten page from a bad sector.
+		}
 		disk.startNode(n)
 	})
 }
