@@ -3,6 +3,7 @@ package segment
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
+	"odradek/disk/vfs/osfs"
 )
 
 // removeAll removes the files of the partition that end in one of the suffixes.
@@ -164,5 +166,25 @@ func TestLogStartSurvivesItsCheckpoint(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Retention by time stops at a segment without a time, so the file that replaces a missing segment needs one.
+func TestMissingSegmentCanExpire(t *testing.T) {
+	path := t.TempDir()
+	m := newMarkerLog(t, "plain plain roll plain")
+	m.removeAll(formats.LogName(0))
+	check(t, os.Mkdir(path+"/orders-0", 0o755))
+	names, err := m.dir.fs.List("orders-0")
+	check(t, err)
+	for _, name := range names { // Only real files have a time.
+		text, err := readSmall(m.dir.fs, "orders-0/"+name, false)
+		check(t, err)
+		check(t, os.WriteFile(path+"/orders-0/"+name, text, 0o644))
+	}
+	all, err := recoverAll(openDir(osfs.New(path)))
+	check(t, err)
+	if first := all[0].Segments[0]; first.Base != 0 || first.Touched == 0 {
+		t.Errorf("the first segment is %+v", first)
 	}
 }

@@ -491,7 +491,7 @@ func (r *recovery) opened() *contract.Opened {
 	startAt(o, r.start)
 	for i := range l.segs {
 		s := stream.Segment{Base: l.segs[i].base, File: l.segs[i].number, Size: l.segs[i].size, MaxTimestamp: l.segs[i].maxTS}
-		if file, ok := l.segs[i].file.(vfs.Dated); ok && s.Size > 0 {
+		if file, ok := l.segs[i].file.(vfs.Dated); ok && (s.Size > 0 || r.labels[s.Base].Size > 0) {
 			at, _ := file.Modified() // 0 if it cannot be told: then it goes by size alone
 			s.Touched = record.UnixMillis(at)
 		}
