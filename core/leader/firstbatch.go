@@ -11,8 +11,11 @@ import (
 // the batch, it blocks a producer that has no earlier one. This file decides how long to wait (design record 112).
 
 const (
-	// firstBatchWaitMs is how long a leader waits for a batch that it knows to be missing.
-	firstBatchWaitMs = 10_000
+	// retryWaitMs is how long a leader waits for the retry of a batch that it has rejected.
+	retryWaitMs = 10_000
+	// firstBatchWaitMs is how long a leader waits for a batch that it knows to be missing, but has never seen. It is
+	// short because a producer that continues in a recreated topic waits that long in every partition.
+	firstBatchWaitMs = 1000
 	// inFlightMs is how long after a leader change a client may still await a response from the previous leader.
 	inFlightMs = 60_000
 	// maxRejectedProducers bounds the memory of firstBatches. Further producers may start at any sequence number.
@@ -38,7 +41,7 @@ func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool
 	}
 	r, seen := f.rejected[key]
 	if !seen && len(f.rejected) >= maxRejectedProducers && nowMs >= f.purgeAtMs {
-		f.purgeAtMs = nowMs + firstBatchWaitMs
+		f.purgeAtMs = nowMs + retryWaitMs
 		for other, old := range f.rejected { // any order: the entries are independent
 			if nowMs-old.lastMs > inFlightMs {
 				delete(f.rejected, other)
@@ -58,7 +61,7 @@ func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool
 
 // precedes reports whether the producer is still expected to retry this batch before the one with another sequence.
 func (r rejectedBatch) precedes(sequence int32, nowMs int64) bool {
-	return r.sequence < sequence && nowMs-r.lastMs < firstBatchWaitMs
+	return r.sequence < sequence && nowMs-r.lastMs < retryWaitMs
 }
 
 func (l *Leader) isOfUnknownProducer(rep *replica.Replica, b *record.Batch) bool {

@@ -13,7 +13,7 @@ import (
 const retriableGapMs = 5000
 
 // firstBatchWaitMs is how long a leader waits for the first batch of a producer that is certainly new, unlike Kafka.
-const firstBatchWaitMs = 10_000
+const firstBatchWaitMs = 1000
 
 // leaderTerm is the latest leader epoch of a partition, and the time at which the broker learned of it.
 type leaderTerm struct {
