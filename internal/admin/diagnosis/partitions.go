@@ -106,17 +106,29 @@ func (d *diagnosis) lostRecords(p *Problem) {
 	if down := slices.DeleteFunc(slices.Clone(part.Replicas), isRunning); len(down) > 0 {
 		options = slices.Insert(options, 0, d.startReplicas(down))
 	}
-	switch othersInSync := slices.ContainsFunc(part.ISR, func(id int32) bool { return id != p.Node }); {
-	case othersInSync && len(p.Files) > 0:
+	isSource := func(id int32) bool { return id != p.Node && !d.hasLostRecords(id, part) }
+	switch {
+	case slices.ContainsFunc(part.ISR, isSource) && len(p.Files) > 0:
 		options = []Option{option("wait", "", manual("the broker copies the records from another replica"), d.wait())}
 	case len(p.Files) > 0:
 		options = append(options, option("accept", "no replica has the records",
 			onNode(p.Node, "accept the loss", "touch", "--", p.Files[0])).
 			losing("these offsets; fetches of them keep failing with CORRUPT_MESSAGE"))
+		if len(part.Replicas) > 1 {
+			options = append(options, option("delete", "no replica has the records, and the ISR must grow again",
+				manual("follow "+page+"#give-up-lost-offsets")).losing("these offsets, and usually all earlier ones"))
+		}
 	case len(part.Replicas) == 1 && p.Directory != "":
 		options = append(options, d.recreate(p, part))
 	}
 	d.add("records-lost", "data-corruption", p.Text, "all other offsets and partitions", options...)
+}
+
+// hasLostRecords reports whether a broker has reported lost offsets in its replica of a partition.
+func (d *diagnosis) hasLostRecords(id int32, part *Partition) bool {
+	return slices.ContainsFunc(d.Cluster.Problems, func(p Problem) bool {
+		return p.Kind == "lost" && p.Node == id && p.Partition == part.Name
+	})
 }
 
 // recreate gives an only replica a new directory. The broker then reports the missing offsets as lost.
