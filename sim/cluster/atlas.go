@@ -237,6 +237,16 @@ func (w *World) SparesCopies(n *Node) bool {
 	return true
 }
 
+// HasHarm reports whether any replica on the node is damaged.
+func (n *Node) HasHarm() bool {
+	for _, parts := range n.W.Ledger.topics {
+		if slices.ContainsFunc(parts, func(p partLedger) bool { return len(p.harms) > 0 && p.HurtBy == n }) {
+			return true
+		}
+	}
+	return false
+}
+
 // onlyCopy reports whether nobody but a node was eligible to lead a partition, as it sees it: then it serves what is whole, as on one copy.
 func (n *Node) onlyCopy(id stream.ID) bool {
 	img := n.P.View.Image

@@ -51,6 +51,7 @@ type restore struct {
 	copied       bool
 	backup       memory.Backup
 	corrupt      []string      // the files that are corrupt in the copy
+	harmed       bool          // a replica of the node was damaged when the copy was taken
 	incarnations int           // how many processes the node had started when it was copied
 	registeredAt record.Offset // metadata offset by which a later controller process has registered, or 0
 	due          Time
@@ -174,7 +175,7 @@ func (w *Injector) recordCopy(r *restore, backup memory.Backup, what string) {
 			r.corrupt = append(r.corrupt, file)
 		}
 	}
-	r.lastBatches = w.Replicas.LastBatches(r.node.Self())
+	r.lastBatches, r.harmed = w.Replicas.LastBatches(r.node.Self()), r.node.HasHarm()
 	w.Note(r.node.Name, "operator: "+what+r.scope())
 }
 
@@ -252,6 +253,9 @@ func (w *Injector) affectedPartitions(r *restore) (places []cluster.PartitionSta
 
 // isSafeToRestore reports whether the manual guarantees that the restore loses nothing now.
 func (w *Injector) isSafeToRestore(r *restore) bool {
+	if r.harmed { // The ledger cannot follow damage that returns after its repair.
+		return false
+	}
 	if w.includesVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.allVotersCurrent()) {
 		return false
 	}
