@@ -147,10 +147,10 @@ func TestStopMarks(t *testing.T) {
 		d.Before = nil
 		points, _ := d.DurableData(contract.RecoveryPointCheckpoint)
 		marks, _ := d.DurableData(contract.HighWatermarkCheckpoint)
-		if want := "0\n2\ndurable 0 3\nrelaxed 0 7\n"; string(marks) != want {
+		if want := "0\n3\ndurable 0 3\nrelaxed 0 7\nodradek~checksum 0 1141412510\n"; string(marks) != want {
 			t.Errorf("high watermarks %q, want %q", marks, want)
 		}
-		if want := "0\n3\ndurable 0 3\nrelaxed 0 7\n__cluster_metadata 0 "; !strings.HasPrefix(string(points), want) {
+		if want := "0\n4\ndurable 0 3\nrelaxed 0 7\n__cluster_metadata 0 "; !strings.HasPrefix(string(points), want) {
 			t.Errorf("recovery points %q, want %q and the metadata log's end", points, want)
 		}
 		if mark, ok := d.DurableData(contract.CleanMark); !ok || !strings.HasPrefix(string(mark), `{"version":0,"brokerEpoch":`) {

@@ -65,6 +65,7 @@ var rules = []rule{
 		return o.req.Key() == 0 && d.plain == "Topics.Partitions.ErrorCode" && has(o, broken) && d.kafka != int64(0) && (d.ours == int64(87) || d.ours == int64(2) || d.ours == int64(76))
 	}},
 	{name: "stricter", holds: stricter},
+	{name: "first-batch", rare: true, holds: firstBatch},
 	{name: "named-error", holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		return d.plain == "Topics.Partitions.ErrorCode" && o.req.Key() == 0 && d.kafka == int64(-1) && d.ours == int64(87)
 	}},
@@ -194,6 +195,20 @@ func stricter(o *op, d *difference, _ kmsg.Response) bool {
 	late = late || d.kafka == int64(45) && has(o, []string{"odd sequence"})
 	return d.path == "the broker" || d.plain == "Topics.Partitions.ErrorCode" && (d.kafka == int64(0) || d.kafka == int64(47) || late) && (d.ours == int64(87) || d.ours == int64(32)) ||
 		d.plain == "Topics.Partitions.ErrorRecords" || (d.plain == "Topics.Partitions.BaseOffset" || d.plain == "Topics.Partitions.LogStartOffset") && d.ours == int64(-1) || d.plain == "Topics.Partitions.LogAppendTime"
+}
+
+// firstBatch explains that only Kafka stores a batch whose producer's earlier batches are missing.
+func firstBatch(o *op, d *difference, _ kmsg.Response) bool {
+	if o.req.Key() != 0 || !idempotent(o.req) {
+		return false
+	}
+	switch d.plain {
+	case "Topics.Partitions.ErrorCode":
+		return d.kafka == int64(0) && d.ours == int64(19)
+	case "Topics.Partitions.BaseOffset", "Topics.Partitions.LogAppendTime":
+		return d.ours == int64(-1) // The error codes differ too, and need a rule of their own.
+	}
+	return false
 }
 
 // maxTimestampDeleted: of the largest timestamp Kafka tells the record also where it was deleted.
