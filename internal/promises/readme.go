@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -27,6 +28,7 @@ var (
 // stands is what a README writes for something that the reader has, and what it is here.
 var stands = strings.NewReplacer(
 	"--seeds 0-999", "--seeds 0-9", // a sweep of any length has the same form
+	"--for 10m", "--for 1s",
 	"--seed N", "--seed 42",
 	"--config /etc/kafka/server.properties", "--config server.properties",
 	"127.0.0.1:34001", "$CLUSTER", "127.0.0.1:19092", "$CLUSTER",
@@ -44,6 +46,9 @@ func readmeCommands(dir string) (out []command, err error) {
 	add := func(line string) {
 		line = stands.Replace(behind.ReplaceAllString(line, ""))
 		line = regexp.MustCompile(`(^|\| )(odradek|go run \.) `).ReplaceAllString(line, "$1./odradek ")
+		if slices.ContainsFunc(out, func(c command) bool { return c.Serves && c.Line == line }) {
+			return // That node is still running.
+		}
 		out = append(out, command{Line: line, Endless: strings.Contains(line, " --follow"), Serves: strings.Contains(line, "odradek serve") || strings.Contains(line, " --nodes ")})
 	}
 	for line := range strings.Lines(string(text)) {
