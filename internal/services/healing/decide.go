@@ -53,7 +53,7 @@ func (h *Healer) firstGoal(c *balance.Cluster) (d Decision) {
 	all := h.operator.current(v.Image)
 	p := newPlanner(c, v.Config, all)
 	if h.census.moving == 0 { // a move in progress can still trigger a goal
-		h.operator.expire(all.without(p.overrides))
+		h.operator.expire(all.obsolete(p.overrides, c))
 	}
 	if id, ok := h.deadBroker(); ok {
 		d = p.replaceDead(c, id)

@@ -46,10 +46,11 @@ func (h *Healer) Watch() {
 	if v.Config.HealingGoals == "" {
 		return
 	}
-	var entries overrides
+	var moves []balance.Move
 	if o.watched != nil && o.watched != v.Image {
-		entries = entries.with(o.compare(o.watched, v.Image))
+		moves = o.compare(o.watched, v.Image)
 	}
+	entries, lifted := overridesFor(moves, v.Image)
 	o.watched = v.Image
 	if !h.acts() {
 		o.rememberForTakeover(entries, v)
@@ -59,8 +60,9 @@ func (h *Healer) Watch() {
 		o.add(n.entries)
 	}
 	o.recent = nil
-	if len(entries) > 0 {
+	if len(moves) > 0 {
 		o.add(entries)
+		o.expire(lifted)
 		o.changes, o.moving = o.changes+1, true
 	}
 	if o.moving {
@@ -92,9 +94,8 @@ func isOnline(img *image.Image, id int32) bool {
 	return ok && !b.Fenced
 }
 
-// compare returns the overrides for all targets that other clients have changed between two images.
-func (o *operator) compare(before, after *image.Image) (entries []string) {
-	racks := racksOf(brokersWithRacks(after))
+// compare returns the changes that other clients have made to the targets between two images.
+func (o *operator) compare(before, after *image.Image) (moves []balance.Move) {
 	for t := range after.Topics() {
 		old, existed := before.TopicByID(t.ID)
 		if !existed || old == t {
@@ -105,10 +106,12 @@ func (o *operator) compare(before, after *image.Image) (entries []string) {
 				continue
 			}
 			m := o.foreignMove(partitionName{t.Name, int32(i)}, was, t.Partitions[i])
-			entries = append(entries, overridesFor(m, after, racks)...)
+			if !sameBrokers(m.From, m.To) {
+				moves = append(moves, m)
+			}
 		}
 	}
-	return entries
+	return moves
 }
 
 // foreignMove returns the change of a partition's target, or the zero value if this healer has requested it. A
@@ -127,22 +130,51 @@ func (o *operator) foreignMove(name partitionName, was, is *image.Partition) bal
 	return m
 }
 
-// overridesFor returns an entry for each goal that could undo a move.
-func overridesFor(m balance.Move, img *image.Image, racks rackMap) (entries []string) {
-	for _, id := range removed(m) {
-		entries = append(entries, override(NewBrokers, id))
+// overridesFor returns an entry for each goal that could undo one of the moves, and the entries for the emptied brokers
+// that the moves have filled again.
+func overridesFor(moves []balance.Move, img *image.Image) (entries, lifted overrides) {
+	if len(moves) == 0 {
+		return nil, nil
 	}
-	for _, id := range added(m) {
-		if isOnline(img, id) {
-			entries = append(entries, override(Disks, id))
-		} else {
-			entries = append(entries, override(DeadBrokers, id))
+	racks, isSparse := racksOf(brokersWithRacks(img)), sparseBrokers(img)
+	var suspend, lift []string
+	for _, m := range moves {
+		for _, id := range removed(m) {
+			if isSparse(id) {
+				suspend = append(suspend, override(NewBrokers, id))
+			}
+		}
+		for _, id := range added(m) {
+			if isOnline(img, id) {
+				suspend = append(suspend, override(Disks, id))
+			} else {
+				suspend = append(suspend, override(DeadBrokers, id))
+			}
+			if !isSparse(id) {
+				lift = append(lift, override(NewBrokers, id))
+			}
+		}
+		if racks.couldSpanMore(m.To) {
+			suspend = append(suspend, override(Racks, m.Topic))
 		}
 	}
-	if len(entries) > 0 && racks.couldSpanMore(m.To) {
-		entries = append(entries, override(Racks, m.Topic))
+	return entries.with(suspend), lifted.with(lift)
+}
+
+// sparseBrokers returns a test for whether a broker is in the targets of less than half the mean number of partitions.
+// That holds for each broker that is underloaded.
+func sparseBrokers(img *image.Image) func(id int32) bool {
+	replicas, all := map[int32]int{}, 0
+	for t := range img.Topics() {
+		for _, p := range t.Partitions {
+			for _, id := range p.Target() {
+				replicas[int32(id)]++
+				all++
+			}
+		}
 	}
-	return entries
+	online := len(membersOf(img))
+	return func(id int32) bool { return 2*online*replicas[id] < all }
 }
 
 // quietInMs returns how long the goals other than DeadBrokers must still wait after the moves of other clients.

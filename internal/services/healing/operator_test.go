@@ -174,6 +174,26 @@ func TestEmptiedBrokerStaysEmptyUntilItIsFilled(t *testing.T) {
 	}
 }
 
+func TestEmptiedBrokerStaysEmptyAfterTemporaryLoad(t *testing.T) {
+	c, h := &cluster{goals: allGoals, brokers: make([]broker, 3)}, &Healer{}
+	for i := range int32(6) {
+		c.add(gib, i%3, (i+1)%3)
+	}
+	c.watch(h)
+	for i := range c.partitions {
+		c.partitions[i] = partition{[]int32{0, 1}, []int32{0, 1}, gib}
+	}
+	c.expectNoMoves(t, h, "suspended new-brokers:2 ")
+	for i := range int32(4) {
+		c.add(gib, 2, i%2)
+	}
+	if d := c.heal(h); d.Status.State != Idle {
+		t.Fatalf("with the new partitions: %+v", d)
+	}
+	c.partitions = c.partitions[:6]
+	c.expectNoMoves(t, h, "suspended new-brokers:2 ")
+}
+
 func TestHealingWaitsAfterUnrelatedMove(t *testing.T) {
 	c, h := withProblem(NewBrokers), &Healer{}
 	c.watch(h)

@@ -58,7 +58,7 @@ func (o overrides) without(some overrides) overrides {
 	return slices.DeleteFunc(slices.Clone(o), some.has)
 }
 
-// inForce returns the entries whose goal is triggered. The others protect nothing.
+// inForce returns the entries whose goal is triggered. The others protect nothing at the moment.
 func (o overrides) inForce(c *balance.Cluster) overrides {
 	if len(o) == 0 {
 		return nil
@@ -80,6 +80,16 @@ func (o overrides) inForce(c *balance.Cluster) overrides {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(o), func(entry string) bool { return !triggered[entry] })
+}
+
+// obsolete returns the entries that can expire, given those in force. An emptied broker keeps its entry until an
+// operator fills or unregisters it. New topics can raise its load, but they may be deleted again.
+func (o overrides) obsolete(inForce overrides, c *balance.Cluster) overrides {
+	var emptied []string
+	for _, b := range c.Brokers {
+		emptied = append(emptied, override(NewBrokers, b.ID))
+	}
+	return o.without(inForce.with(emptied))
 }
 
 // ledger holds the changes to self.healing.overrides that the metadata may not have yet.

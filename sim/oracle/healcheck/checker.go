@@ -2,6 +2,7 @@
 package healcheck
 
 import (
+	"strings"
 	"fmt"
 	"slices"
 
@@ -22,6 +23,7 @@ type Checker struct {
 	firstSeen map[string]int64 // when a broker first saw each set of online brokers
 	newest    *image.Image
 	emptied   []record.NodeID               // by an operator
+	reopened  []record.NodeID               // those of them to which a reassignment has since added a replica
 	left      map[stream.ID][]record.NodeID // the brokers that each partition has left since that set last changed
 	planned   map[stream.ID]string          // the online brokers for which each partition's last move was planned
 }
@@ -74,8 +76,30 @@ func (c *Checker) Emptied(id record.NodeID) {
 
 func (c *Checker) refills(p *image.Partition, replicas []int32) bool {
 	return slices.ContainsFunc(c.emptied, func(id record.NodeID) bool {
-		return slices.Contains(replicas, int32(id)) && !slices.Contains(p.Target(), id)
+		adds := slices.Contains(replicas, int32(id)) && !slices.Contains(p.Target(), id)
+		return adds && !slices.Contains(c.reopened, id)
 	})
+}
+
+// noteReopened records the emptied brokers that another client has filled. Requested has already rejected such a move
+// of a healer. A new partition does not count.
+func (c *Checker) noteReopened(before, after *image.Image) {
+	for _, id := range c.emptied {
+		own, all, added := 0, 0, false
+		for t := range after.Topics() {
+			old, existed := before.TopicByID(t.ID)
+			for i, p := range t.Partitions {
+				if all += len(p.Target()); !slices.Contains(p.Target(), id) {
+					continue
+				}
+				own++
+				added = added || existed && i < len(old.Partitions) && !slices.Contains(old.Partitions[i].Target(), id)
+			}
+		}
+		if added && 2*own*strings.Count(onlineBrokers(after), "@") >= all {
+			c.reopened = append(c.reopened, id)
+		}
+	}
 }
 
 // Requested checks a healer's request against the metadata of its broker.
@@ -134,6 +158,7 @@ func objection(img *image.Image, p *image.Partition, replicas []int32, moving bo
 func (c *Checker) Committed(img *image.Image) {
 	before := c.newest
 	c.newest = img
+	c.noteReopened(before, img)
 	if onlineBrokers(before) != onlineBrokers(img) || len(c.emptied) > 0 { // an operator may move replicas back
 		clear(c.left)
 		return
