@@ -29,6 +29,7 @@ type markerKey struct {
 	epoch            int16
 	coordinatorEpoch int32
 	commit           bool
+	version          int8 // of the transaction protocol, which decides whether the marker is a duplicate
 }
 
 type parkedMarker struct {
@@ -41,7 +42,8 @@ type parkedMarker struct {
 func (l *Leader) parkMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersRequestMarker, closes bool,
 	end record.Offset, request uint64, index int32) bool {
 	s := &l.slowMarkers
-	key := markerKey{rep.ID, rep.Assigned().LeaderEpoch, m.ProducerID, m.ProducerEpoch, m.CoordinatorEpoch, m.Committed}
+	key := markerKey{rep.ID, rep.Assigned().LeaderEpoch, m.ProducerID, m.ProducerEpoch, m.CoordinatorEpoch, m.Committed,
+		m.TransactionVersion}
 	first, repeated := s.ends[key]
 	if !repeated || closes {
 		first = end
