@@ -193,9 +193,9 @@ func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 }
 
 // prepend lowers the log start offset to include unreferenced objects that end where the log begins. They hold the
-// records of a topic that became tiered after the metadata was copied. The current history cannot have deleted these
-// records, because it would then reference the objects. During a pause, it also adopts the entries of missing objects,
-// so that a replica repairs them or the claim reports them.
+// records of a topic that became tiered after the metadata was copied, or records that the restored cluster has deleted
+// before it could upload them, perhaps under an outdated retention. During a pause, it also adopts the entries of
+// missing objects, so that a replica repairs them or the claim reports them.
 func (a *auditor) prepend(m *laterManifest) {
 	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
 	if len(a.all) > 0 {
