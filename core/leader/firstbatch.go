@@ -51,7 +51,7 @@ func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool
 	switch {
 	case !seen && len(f.rejected) >= maxRejectedProducers:
 		return false
-	case !seen || sequence < r.sequence:
+	case !seen || isEarlier(sequence, r.sequence):
 		f.rejected[key] = rejectedBatch{sequence, nowMs, nowMs}
 	case !r.precedes(sequence, nowMs):
 		f.rejected[key] = rejectedBatch{sequence, r.sinceMs, nowMs}
@@ -61,7 +61,12 @@ func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool
 
 // precedes reports whether the producer is still expected to retry this batch before the one with another sequence.
 func (r rejectedBatch) precedes(sequence int32, nowMs int64) bool {
-	return r.sequence < sequence && nowMs-r.lastMs < retryWaitMs
+	return isEarlier(r.sequence, sequence) && nowMs-r.lastMs < retryWaitMs
+}
+
+// isEarlier compares two sequence numbers of batches in flight, which may lie on both sides of the wrap to 0.
+func isEarlier(a, b int32) bool {
+	return a != b && record.AddSequence(b, -a) < 1<<30
 }
 
 func (l *Leader) isOfUnknownProducer(rep *replica.Replica, b *record.Batch) bool {
@@ -83,12 +88,12 @@ func (l *Leader) awaitsEarlierBatch(rep *replica.Replica, b *record.Batch) bool 
 	}
 	key, nowMs := verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}, l.NowMs()
 	r, seen := l.firstBatches.rejected[key]
-	isRetry := seen && b.BaseSequence >= r.sequence
+	isRetry := seen && !isEarlier(b.BaseSequence, r.sequence)
 	var waits bool
 	switch {
-	case b.BaseSequence <= 0:
 	case seen && r.precedes(b.BaseSequence, nowMs):
 		waits = true
+	case b.BaseSequence <= 0:
 	case !rep.MayHaveForgotten(b.ProducerID):
 		// The earlier batches are missing. They never arrive if the topic was recreated, or an election lost them.
 		waits = !isRetry || nowMs-r.sinceMs < firstBatchWaitMs

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"math"
 	"testing"
 
 	"odradek/core/contract"
@@ -35,6 +36,8 @@ func TestFirstBatchIsNotOvertaken(t *testing.T) {
 			{wait, 10, false, rejected}, {wait, 8, false, stored}, {wait, 10, false, stored}}},
 		"the client abandons a batch": {attempts: []attempt{{0, 8, false, rejected},
 			{retryWaitMs - 1, 10, false, rejected}, {retryWaitMs, 10, false, stored}}},
+		"the sequence wraps": {attempts: []attempt{{0, math.MaxInt32 - 1, false, rejected}, {1, 0, false, rejected},
+			{2, 2, false, rejected}, {wait, math.MaxInt32 - 1, false, stored}, {wait, 0, false, stored}}},
 		"the state has expired": {expired: true, attempts: []attempt{{0, 8, false, stored}}},
 		"a new leader may have forgotten the producer": {expired: true, newLeader: true,
 			attempts: []attempt{{0, 8, false, rejected}, {0, 10, false, rejected}, {1, 8, false, stored}}},

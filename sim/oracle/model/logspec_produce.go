@@ -60,6 +60,19 @@ func lacksTransactionalID(req *kmsg.ProduceRequest) bool {
 	return false
 }
 
+// mixesProducers reports whether a request has transactional batches of several producers, which Kafka rejects.
+func mixesProducers(req *kmsg.ProduceRequest) bool {
+	producers := map[record.ProducerID]bool{}
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			if b, err := record.ParseHeader(p.Records); err == nil && isTransactional(&b) {
+				producers[b.ProducerID] = true
+			}
+		}
+	}
+	return len(producers) > 1
+}
+
 // produceTo returns the result for one batch.
 func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicPartition, got *produceResult,
 ) produceResult {
@@ -74,6 +87,12 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 		!r.may(kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTransactionalId, *req.TransactionID))
 	c.must(denied, errcode.TxnIDAuthorizationFailed)
 	c.may(lacksTransactionalID(req), errcode.TxnIDAuthorizationFailed)
+	if err == nil && isTransactional(&b) {
+		c.may(mixesProducers(req), errcode.InvalidProducerIDMapping)
+	}
+	if err == nil && b.BaseSequence > 1<<30 && !slices.Contains(r.logs.nearWrap, b.ProducerID) {
+		r.logs.nearWrap = append(r.logs.nearWrap, b.ProducerID)
+	}
 	switch {
 	case c.must(r.topic == nil && req.Version >= 13, errcode.UnknownTopicID):
 		t, _ := name.in(r.images[0]) // the topic may have been deleted after the broker found its name
@@ -197,7 +216,8 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 		// A new producer waits while the others use the memory for producer state.
 		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.limitsProducers,
 			errcode.NotEnoughReplicas)
-		c.may(b.Idempotent() && !p.known && b.BaseSequence > 0, errcode.NotEnoughReplicas)
+		mayFollowOthers := b.BaseSequence > 0 || slices.Contains(r.logs.nearWrap, b.ProducerID)
+		c.may(b.Idempotent() && !p.known && mayFollowOthers, errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)

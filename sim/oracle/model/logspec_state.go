@@ -113,6 +113,8 @@ type LogState struct {
 	wall, elapsed int64        // the wall clock, and the sum of its forward movements
 	expiryMs      int64        // the lowest value of producer.id.expiration.ms
 
+	nearWrap []record.ProducerID // the producers that have sent a sequence number which soon wraps to 0
+
 	logs     map[stream.ID]*replicaLog
 	terms    map[stream.ID]leaderTerm
 	appends  []appendedBatch
