@@ -68,3 +68,12 @@ func (o *Options) EndsWithOlderMetadata() bool {
 	skipsIDs := o.Life.NextProducer <= math.MaxInt64/2 // no real cluster gets beyond that
 	return o.Profile.generated() && skipsIDs && rng.IntN(5) == 0
 }
+
+// ProbeFactor returns how many times more requests than usual the probers send. A rare combination of values needs
+// many requests against the same state, so half of the runs with unusual values have more.
+func (o *Options) ProbeFactor() uint64 {
+	if rng := Source(o.Seed, forUnusual+1); o.Unusual && rng.IntN(2) == 0 {
+		return 6
+	}
+	return 1
+}

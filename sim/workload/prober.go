@@ -38,6 +38,11 @@ func (c *Client) addProbers() {
 	c.addAdminProbers()
 }
 
+// maxPause returns the longest time between two requests of a prober of groups or logs.
+func (p *prober) maxPause() uint64 {
+	return uint64(p.w.Opt.Safety) / (probesPerRun * p.w.Opt.ProbeFactor())
+}
+
 func (p *prober) Poll(now Time) kmsg.Request {
 	process := p.line.Ch.Node.P
 	if p.busy || now < p.nextAt || p.w.Phase != cluster.PhaseSafety || process == nil || process.View.Image == nil {

@@ -55,7 +55,7 @@ func (p *groupProber) Poll(now Time) kmsg.Request {
 	if p.busy || now < p.nextAt || p.w.Phase != cluster.PhaseSafety || process == nil || process.View.Image == nil {
 		return nil
 	}
-	p.nextAt = now + Time(p.rng.N(uint64(p.w.Opt.Safety)/probesPerRun))
+	p.nextAt = now + Time(p.rng.N(p.maxPause()))
 	img := process.View.Image
 	topic, ok := img.Topic(config.GroupsTopic)
 	if !ok {

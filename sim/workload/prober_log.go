@@ -79,7 +79,7 @@ func (p *logProber) Poll(now Time) kmsg.Request {
 		p.line.drop("for another broker")
 		return nil
 	}
-	p.busy, p.nextAt, p.img = true, now+Time(p.rng.N(uint64(p.w.Opt.Safety)/probesPerRun)), process.View.Image
+	p.busy, p.nextAt, p.img = true, now+Time(p.rng.N(p.maxPause())), process.View.Image
 	req := p.logRequest()
 	if p.w.Opt.Unusual {
 		req = p.makeUnusual(req)
