@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -114,6 +115,15 @@ func (h *Host) DeleteBelow(rep *replica.Replica, start record.Offset) {
 		p.lead.requestedStart = start
 		h.queue(p)
 	}
+}
+
+// withRequestedStart returns the next pointer, whose log start offset is at least start and that of DeleteRecords.
+func (h *Host) withRequestedStart(p *partitionState, start record.Offset) tier.Pointer {
+	next := startingAt(p.rep, p.rep.Pointer.Next(), max(start, p.lead.requestedStart))
+	if !h.Former.Has(former.ForgetsDeletedOffset) {
+		next.DeletedBelow = max(next.DeletedBelow, p.lead.requestedStart)
+	}
+	return next
 }
 
 // startingAt returns a pointer with a higher log start offset. If no records remain in the store, the pointer keeps the

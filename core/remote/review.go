@@ -72,7 +72,7 @@ func (h *Host) nextWithoutStore(p *partitionState) (next tier.Pointer, ok bool) 
 		// only copy of records that were already tiered, so ownership and the review come first.
 		return next, false
 	case tiered != pointer.Tiered:
-		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.requestedStart))
+		next = h.withRequestedStart(p, h.localStart(rep))
 		if tiered && pointer.Unknown > 0 { // the last review could not adopt objects for a topic that was not tiered
 			next.Review, p.lead.reviewed = 0, 0
 		}
@@ -80,8 +80,8 @@ func (h *Host) nextWithoutStore(p *partitionState) (next tier.Pointer, ok bool) 
 		next.Tiered, next.Leftovers = tiered, !tiered && !rep.Stored() && next.Manifest == tier.Name{}
 		return next, true
 	case tiered:
-		start := max(p.lead.requestedStart, h.expiredLocally(p))
-		return startingAt(rep, pointer.Next(), start), start > rep.LogStart()
+		expired := h.expiredLocally(p)
+		return h.withRequestedStart(p, expired), max(p.lead.requestedStart, expired) > rep.LogStart()
 	case rep.Stored() || !pointer.InUse():
 		p.lead.unusedSince = 0
 		return next, false

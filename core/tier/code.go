@@ -30,12 +30,19 @@ func CodePointer(c *coder.Coder, p *Pointer) {
 	coder.Int64(c, &p.Oldest.Bytes)
 	coder.Int64(c, &p.Oldest.Time)
 	c.Bool(&p.Leftovers)
-	Tagged(c, p.Evidence == Evidence{}, func() {
+	c.Tags(2, func(tag uint32) bool {
+		if tag == 1 { // releases up to 0.6.0 skip it
+			coder.Int64(c, &p.DeletedBelow)
+			c.OmitIf(p.DeletedBelow == 0)
+			return true
+		}
 		c.Uint64(&p.Review)
 		coder.Int64(c, &p.Unknown)
 		coder.Int32(c, &p.Fence)
 		coder.Int64(c, &p.FenceFrom)
 		coder.Int64(c, &p.Excluded)
+		c.OmitIf(p.Evidence == Evidence{DeletedBelow: p.DeletedBelow})
+		return true
 	})
 }
 

@@ -58,6 +58,8 @@ type Evidence struct {
 	FenceFrom record.Offset
 	// Excluded is 0 while the partition is backed up. Otherwise it is the first restore point that omits the partition.
 	Excluded int64
+	// DeletedBelow is the offset of the latest DeleteRecords. A claim never lowers the log start offset below it.
+	DeletedBelow record.Offset
 }
 
 // Keeps reports whether the store has objects from a diverged version of the log, which only the operator can delete.

@@ -109,6 +109,8 @@ const (
 
 	// Tiered storage
 
+	// ForgetsDeletedOffset left the offset of DeleteRecords out of a tier pointer.
+	ForgetsDeletedOffset = until060
 	// VerifiesOnlyFooters did not read the content of a stored object before it deleted a local copy.
 	VerifiesOnlyFooters = until050
 	// LeavesMissingObjectsToLeader did not let a follower upload the records that its check found missing.

@@ -193,9 +193,9 @@ func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 }
 
 // prepend lowers the log start offset to include unreferenced objects that end where the log begins. They hold the
-// records of a topic that became tiered after the metadata was copied, or records that the restored cluster has deleted
-// before it could upload them, perhaps under an outdated retention. During a pause, it also adopts the entries of
-// missing objects, so that a replica repairs them or the claim reports them.
+// records of a topic that became tiered after the metadata was copied, or records that have expired, perhaps under an
+// outdated retention. Records that DeleteRecords has removed never return. During a pause, it also adopts the entries
+// of missing objects, so that a replica repairs them or the claim reports them.
 func (a *auditor) prepend(m *laterManifest) {
 	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
 	if len(a.all) > 0 {
@@ -220,7 +220,8 @@ func (a *auditor) prepend(m *laterManifest) {
 	}
 	adopts := func(e *object.Entry) bool {
 		orphan, listed := isOrphan[e.Name()]
-		return orphan || r.Paused && !listed && !e.Source.Borrowed() && e.Base >= a.expiredBelow
+		isMissing := r.Paused && !listed && !e.Source.Borrowed() && e.Base >= a.expiredBelow
+		return e.End > p.DeletedBelow && (orphan || isMissing)
 	}
 	first := last + 1
 	for ; first > 0 && m.entries[first-1].End == start && adopts(&m.entries[first-1]); first-- {
@@ -229,6 +230,7 @@ func (a *auditor) prepend(m *laterManifest) {
 	if first > last {
 		return
 	}
+	start = max(start, p.DeletedBelow)
 	a.noteAdopted(start, p.LogStart)
 	a.epochs = joinEpochs(m.Epochs, a.epochs.Entries())
 	a.all, a.adopted, p.LogStart = slices.Concat(m.entries[first:last+1], a.all), true, start

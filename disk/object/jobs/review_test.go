@@ -359,6 +359,17 @@ func TestClaimAdoptsWhatWasTieredAfterTheCopy(t *testing.T) {
 	l.consume(1000)
 }
 
+func TestClaimDoesNotUndoDeleteRecords(t *testing.T) {
+	for _, deleted := range []record.Offset{13, 40} {
+		old, _ := lostHistory(t)
+		l := restoredFrom(old, tier.Pointer{Sequence: 2, Tiered: true, LogStart: 40, End: 40,
+			Evidence: tier.Evidence{DeletedBelow: deleted}}, 50)
+		if l.review(claim, 40); l.pointer.LogStart != deleted || l.pointer.End != 50 {
+			t.Errorf("after the deletion below %d: %+v", deleted, l.pointer)
+		}
+	}
+}
+
 func TestClaimDuringAPauseReportsMissingObjectsBelowTheLogStart(t *testing.T) {
 	for paused, wantStart := range map[bool]record.Offset{false: 20, true: 0} {
 		old, _ := lostHistory(t)

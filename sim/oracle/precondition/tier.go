@@ -44,9 +44,10 @@ func setPointer(d *decision, r *image.TierPointerRecord) {
 	d.require(!is.Tiered || is.End > 0 || is.LastEpoch == record.NoEpoch, "no leader epoch precedes offset 0")
 	d.require(0 <= is.Borrowed && is.Borrowed <= is.Bytes && is.Damaged >= 0, "the sizes are consistent")
 	if was.Tiered && is.Tiered {
-		adopts := is.Review != was.Review && d.before.TierStore().Scope&tier.ByClaim != 0
+		claims := is.Review != was.Review && d.before.TierStore().Scope&tier.ByClaim != 0
+		adopts := claims && is.LogStart >= was.DeletedBelow
 		d.require(is.LogStart >= was.LogStart || adopts,
-			"only a claim lowers the log start offset, which was %d", was.LogStart)
+			"only a claim lowers the log start offset, and not below a deletion; it was %d", was.LogStart)
 		d.require(is.End >= was.End, "the tier end, which was %d, does not decrease", was.End)
 	}
 	req, proposed := d.request.(*tiermsg.AlterTierRequest)
