@@ -27,7 +27,7 @@ func (l *Logs) trackProducer(o *log, b *record.Batch) {
 		o.lastBatches = nil
 	}
 	if b.Idempotent() {
-		l.noteUse(o.id, b.ProducerID, b.LastOffset(), b.Attributes&record.AttrTransactional != 0 && !b.Control())
+		l.noteAppend(o.id, b)
 	}
 	// Coordinators write transactional offsets without a sequence number.
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
@@ -59,6 +59,11 @@ type producerUse struct {
 	last    record.Offset
 	open    bool // the producer has an open transaction afterwards
 	elapsed int64
+
+	// These fields are set only for an append.
+	epoch    int16
+	isData   bool // it is not a marker
+	isUndone bool // a truncation or a crash has removed it
 }
 
 func (c *producerClock) advance(wall record.UnixMillis) {
@@ -69,13 +74,33 @@ func (c *producerClock) noteUse(log stream.ID, id record.ProducerID, last record
 	if c.uses == nil {
 		c.uses = map[producerKey][]producerUse{}
 	}
-	c.uses[producerKey{log, id}] = append(c.uses[producerKey{log, id}], producerUse{last, open, c.elapsed})
+	key := producerKey{log, id}
+	c.uses[key] = append(c.uses[key], producerUse{last: last, open: open, elapsed: c.elapsed})
+}
+
+func (c *producerClock) noteAppend(log stream.ID, b *record.Batch) {
+	c.noteUse(log, b.ProducerID, b.LastOffset(), b.Attributes&record.AttrTransactional != 0 && !b.Control())
+	uses := c.uses[producerKey{log, b.ProducerID}]
+	use := &uses[len(uses)-1]
+	use.epoch, use.isData = b.ProducerEpoch, !b.Control()
+}
+
+// noteLogEnd records the end of a log after a recovery or a truncation.
+func (c *producerClock) noteLogEnd(log stream.ID, end record.Offset) {
+	for key, uses := range c.uses { // any order: the producers are independent
+		for i := 0; key.log == log && i < len(uses); i++ {
+			uses[i].isUndone = uses[i].isUndone || uses[i].last >= end
+		}
+	}
 }
 
 // noteLoaded records the producers that a start or a truncation has loaded, for example from the object store.
 func (c *producerClock) noteLoaded(ev *contract.Event) {
 	if ev.Kind != contract.EvOpened && ev.Kind != contract.EvTruncated {
 		return
+	}
+	if ev.Kind == contract.EvTruncated {
+		c.noteLogEnd(ev.Stream, ev.Opened.LogEnd)
 	}
 	for i := range ev.Opened.Producers {
 		e := &ev.Opened.Producers[i]
@@ -109,10 +134,20 @@ func (l *Logs) noteCompactions(jobs []contract.Job) {
 	}
 }
 
-// mayBeCompacted reports whether compaction may have removed a producer's last batch, which requires that the producer
-// had expired. An earlier producer snapshot still lists that batch.
-func (l *Logs) mayBeCompacted(o *log, id record.ProducerID, last record.Offset) bool {
-	return last < o.compactedTo && l.mayHaveExpiredAt(o.compactedAt, o.id, id, last)
+// mayBeCompacted reports whether compaction may have removed a producer's last batch. That requires that the producer
+// had expired, or that the batch was not its last one at the time. An earlier producer snapshot still lists that batch.
+func (l *Logs) mayBeCompacted(o *log, last producer.Last) bool {
+	return last.Offset < o.compactedTo &&
+		(l.mayHaveExpiredAt(o.compactedAt, o.id, last.ID, last.Offset) || l.wasSuperseded(o, last))
+}
+
+// wasSuperseded reports whether a later batch, or a marker with a higher epoch, had replaced a producer's last batch
+// before a compaction started, and the log has lost that replacement since.
+func (c *producerClock) wasSuperseded(o *log, last producer.Last) bool {
+	return slices.ContainsFunc(c.uses[producerKey{o.id, last.ID}], func(u producerUse) bool {
+		replaces := u.last > last.Offset && (u.isData || u.epoch > last.Epoch)
+		return replaces && u.isUndone && u.elapsed <= o.compactedAt
+	})
 }
 
 // checkProducersSurvive verifies that every later process knows a producer whose last batch was durable, with that

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -40,8 +41,36 @@ func TestLastBatchIsCompactedOnlyAfterExpiry(t *testing.T) {
 		l.noteCompactions([]contract.Job{{Kind: contract.JobCompact, Stream: id,
 			Compact: &contract.Compaction{To: c.to}}})
 		l.advance(1000)
-		if got := l.mayBeCompacted(l.log(id), 7, 5); got != c.want {
+		if got := l.mayBeCompacted(l.log(id), producer.Last{ID: 7, Offset: 5}); got != c.want {
 			t.Errorf("compaction to offset %d at time %d: got %t, want %t", c.to, c.at, got, c.want)
+		}
+	}
+}
+
+func TestLastBatchIsCompactedOnlyIfItsLostSuccessorReplacedIt(t *testing.T) {
+	data := record.Batch{ProducerID: 7, ProducerEpoch: 1}
+	marker := func(epoch int16) record.Batch { return record.NewMarker(7, epoch, record.Marker{}, 0) }
+	for name, c := range map[string]struct {
+		successor  record.Batch
+		appendedAt record.UnixMillis // the compaction starts at time 10
+		logEnd     record.Offset
+		want       bool
+	}{
+		"a batch":                      {data, 5, 6, true},
+		"a marker with a higher epoch": {marker(2), 5, 6, true},
+		"a marker with the same epoch": {marker(1), 5, 6, false},
+		"appended after compaction":    {marker(2), 15, 6, false},
+		"still in the log":             {marker(2), 5, 7, false},
+	} {
+		l, id := NewLogs(&watched{}, Node{}, 1, Rules{}, &watched{}, nil), stream.ID{Partition: 1}
+		o := l.log(id)
+		o.compactedTo, o.compactedAt, c.successor.BaseOffset = 6, 10, 6
+		l.advance(c.appendedAt)
+		l.trackProducer(o, &c.successor)
+		l.noteLoaded(&contract.Event{Kind: contract.EvTruncated, Stream: id,
+			Opened: &contract.Opened{LogEnd: c.logEnd}})
+		if got := l.mayBeCompacted(o, producer.Last{ID: 7, Epoch: 1, Offset: 5}); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

@@ -54,6 +54,7 @@ func (l *Logs) Recovered(r *Recovery) {
 			delete(o.lastBatches, producer)
 		}
 	}
+	l.noteLogEnd(r.ID, opened.LogEnd)
 	l.verifyRecoveredLog(r, o)
 }
 
@@ -219,7 +220,7 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 			continue // Its batches were deleted.
 		}
 		a := e.Batches[e.Count-1]
-		if a.LastOffset > b.LastOffset() && e.Epoch >= b.ProducerEpoch && l.mayBeCompacted(o, e.ID, a.LastOffset) {
+		if a.LastOffset > b.LastOffset() && e.Epoch >= b.ProducerEpoch && l.mayBeCompacted(o, e.Last()) {
 			continue
 		}
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
