@@ -73,6 +73,9 @@ func (c *Checker) checkRequests() {
 	if c.is.Role != c.was.Role || c.is.Epoch != c.was.Epoch || len(c.tenures) == 0 {
 		c.tenures[tenure{c.is.Role, c.is.Epoch}] = true
 	}
+	if c.abandonsPreVote() { // its requests may still wait for a write
+		c.tenures[tenure{prospective, c.is.Epoch}] = true
+	}
 	c.readLog = c.readLog || c.is.Active
 	if c.config.Quorum.AutoJoin && !c.joined && !c.voters.Static() {
 		c.listed = c.listed || c.replica().MayStand
