@@ -21,6 +21,8 @@ type consumerGroup struct {
 	opt     *scenario.ConsumerGroupOptions
 	members []*subscriber
 	next    int64 // gives each commit a unique offset and name
+
+	stableAt Time // when the group was last seen stable
 }
 
 // subscriber is a group member that sends one request at a time. With the classic protocol it joins, assigns partitions
@@ -376,7 +378,12 @@ func (m *subscriber) Unfinished() string {
 	for _, o := range t.members {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
 	}
-	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > w.Healed+longest+stabilizeBound {
+	if why == "" {
+		t.stableAt = w.Now
+	}
+	// A preferred leader election can move the coordinator of a stable group long after the faults.
+	deadline := max(w.Healed+stabilizeBound, t.stableAt) + longest
+	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > deadline {
 		w.Fail(cluster.Liveness, "G5", fmt.Sprintf(
 			"a consumer group has not recovered %s after the faults stopped: %s; __consumer_offsets has\n%s",
 			w.Now-w.Healed,
