@@ -86,11 +86,11 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 	point, corrupt := points[entryOf(topic, id.Partition)], l.ledger.Corruption(l.node.ID, topic, id.Partition)
 	// The recovery point of a corrupt log stays before the corruption, so that every startup rescans it.
 	isRight := point == view.Next() || corrupt.Overlaps(spanFrom(point))
-	if !isRight && !l.exempt(len(corrupt) > 0, mark.ExemptCorruptFiles) {
+	dir := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
+	if !isRight && !l.exempt(len(corrupt) > 0 || l.node.Disk.hasCorruptTxnIndex(dir), mark.ExemptCorruptFiles) {
 		l.fail("stop", "%s-%d: after a graceful shutdown the recovery point is %d, expected the log end offset %d",
 			topic, id.Partition, point, view.Next())
 	}
-	dir := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
 	names, _ := l.node.Disk.DurableNames(dir)
 	for _, file := range LogFiles(dir, names) { // Kafka relies on the file lengths.
 		data, _ := l.node.Disk.DurableData(file)

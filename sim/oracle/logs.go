@@ -129,7 +129,7 @@ func (l *Logs) Observe(s *Step) {
 		}
 		switch op.Kind {
 		case contract.DiskCreate:
-			o.root, o.deleted = l.node.Disk.Root(int(op.Dir)), false
+			o.root, o.deleted, o.lastBatches = l.node.Disk.Root(int(op.Dir)), false, nil
 		case contract.DiskAppend:
 			l.trackProducer(o, &op.Batch)
 		case contract.DiskRoll:

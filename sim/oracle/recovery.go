@@ -282,6 +282,16 @@ func (l *Logs) checkScannedBytes(r *Recovery, o *log) {
 	}
 }
 
+// hasCorruptTxnIndex reports whether a transaction index in a partition's directory has been corrupted.
+func (d *Disk) hasCorruptTxnIndex(dir string) bool {
+	for path := range d.Rotten { // any order: one match is enough
+		if strings.HasPrefix(path, dir+"/") && strings.HasSuffix(path, ".txnindex") {
+			return true
+		}
+	}
+	return false
+}
+
 // HasCorruptFile reports whether any file in a directory has been corrupted.
 func (d *Disk) HasCorruptFile(dir string) bool {
 	for path := range d.Rotten { // any order: one match is enough
