@@ -48,6 +48,6 @@ type Store interface {
 	List(ctx context.Context, prefix, after string, dirs bool) (page []Info, more bool, err error)
 	// Delete removes an object. It is no error if there is none.
 	Delete(ctx context.Context, key string) error
-	// Copy duplicates an object within the bucket, without downloading it.
+	// Copy duplicates an object within the bucket, if possible without downloading it.
 	Copy(ctx context.Context, from, to string) error
 }

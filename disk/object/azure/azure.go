@@ -14,8 +14,6 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"odradek/disk/object"
 )
 
 // Options are the parts of tier.url, and the request timeout.
@@ -131,57 +129,4 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 		}
 		return nil
 	})
-}
-
-// Copy implements object.Store.
-func (s *Store) Copy(ctx context.Context, from, to string) error {
-	return s.do(ctx, "COPY", from, func(c *call) error {
-		r := c.newRequest(http.MethodPut, to, nil)
-		r.Header.Set("X-Ms-Copy-Source", c.url(from, nil).String())
-		header, err := c.exchange(r, http.StatusAccepted)
-		if hasCode(err, blobNotFound) || hasCode(err, "CannotVerifyCopySource") {
-			// These codes have several causes, so only a read shows that the source is lost.
-			_, readErr := s.Get(c.ctx, from, 0, 0, nil)
-			if errors.Is(readErr, object.ErrNotFound) {
-				return object.ErrNotFound
-			}
-			if readErr != nil {
-				return readErr
-			}
-		}
-		if err == nil {
-			err = c.awaitCopy(to, header)
-		}
-		if err == nil && c.credential.sas != nil {
-			// The new blob has the source URL, including the token, as a property. Setting the properties removes it.
-			_, err = c.exchange(c.newRequest(http.MethodPut, to, url.Values{"comp": {"properties"}}), http.StatusOK)
-		}
-		if hasCode(err, blobNotFound) {
-			return fmt.Errorf("the service reported a missing blob during the copy to %s", to)
-		}
-		return err
-	})
-}
-
-// awaitCopy polls a copy that the service runs in the background. header is from the response that started it.
-func (c *call) awaitCopy(key string, header http.Header) (err error) {
-	const pollInterval = 200 * time.Millisecond
-	for copied := ""; header.Get("X-Ms-Copy-Status") == "pending"; {
-		if now := header.Get("X-Ms-Copy-Progress"); now != copied {
-			copied = now
-			c.watch.Touch()
-		}
-		select {
-		case <-c.ctx.Done():
-			return c.ctx.Err()
-		case <-time.After(pollInterval):
-		}
-		if header, err = c.exchange(c.newRequest(http.MethodHead, key, nil), http.StatusOK); err != nil {
-			return err
-		}
-	}
-	if header.Get("X-Ms-Copy-Status") != "success" {
-		return fmt.Errorf("the service started the copy to %s but did not complete it", key)
-	}
-	return nil
 }

@@ -1,8 +1,10 @@
 package azure
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -21,10 +23,19 @@ const testSAS = "sv=2021-12-02&sig=SECRET%2B"
 
 // mock returns a store with a SAS token, whose requests go to serve.
 func mock(t *testing.T, serve http.HandlerFunc) *Store {
+	return mockWith(t, "", testSAS, serve)
+}
+
+// mockWithKey is like mock, with an account key.
+func mockWithKey(t *testing.T, serve http.HandlerFunc) *Store {
+	return mockWith(t, base64.StdEncoding.EncodeToString(make([]byte, 64)), "", serve)
+}
+
+func mockWith(t *testing.T, key, sas string, serve http.HandlerFunc) *Store {
 	server := httptest.NewServer(serve)
 	t.Cleanup(server.Close)
-	t.Setenv(keyVariable, "")
-	t.Setenv(sasVariable, testSAS)
+	t.Setenv(keyVariable, key)
+	t.Setenv(sasVariable, sas)
 	s, err := New(Options{Account: "acme", Container: "logs", Endpoint: server.URL, Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +156,7 @@ func TestListing(t *testing.T) {
 }
 
 func TestCopyReportsFailedCheckOfSource(t *testing.T) {
-	s := mock(t, func(w http.ResponseWriter, r *http.Request) {
+	s := mockWithKey(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
@@ -157,9 +168,9 @@ func TestCopyReportsFailedCheckOfSource(t *testing.T) {
 }
 
 func TestBackgroundCopy(t *testing.T) {
-	for outcome, want := range map[string]string{"success": "PUT HEAD PUTproperties", "failed": "PUT HEAD"} {
+	for outcome, want := range map[string]string{"success": "PUT HEAD", "failed": "PUT HEAD"} {
 		requests := make(chan string, 8)
-		s := mock(t, func(w http.ResponseWriter, r *http.Request) {
+		s := mockWithKey(t, func(w http.ResponseWriter, r *http.Request) {
 			requests <- r.Method + r.URL.Query().Get("comp")
 			w.Header().Set("X-Ms-Copy-Status", outcome)
 			w.Header().Set("X-Ms-Copy-Progress", strconv.Itoa(len(requests)))
@@ -175,6 +186,37 @@ func TestBackgroundCopy(t *testing.T) {
 		}
 		if (err == nil) != (outcome == "success") || strings.Join(got, " ") != want {
 			t.Errorf("%s: the requests were %v, and Copy returned %v", outcome, got, err)
+		}
+	}
+}
+
+// Azure stores the header X-Ms-Copy-Source in the new blob, where every reader of the container can see it.
+func TestCopyDoesNotStoreTheSASToken(t *testing.T) {
+	const content, checksum = "records", "MD5 of the source"
+	for _, sent := range []string{content, content[:3]} { // the second download breaks off
+		stored := make(chan string, 1)
+		s := mock(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.Contains(fmt.Sprint(r.Header), "SECRET") {
+				t.Errorf("the headers of %s contain the token", r.Method)
+			}
+			if r.Method == http.MethodGet {
+				w.Header().Set("X-Ms-Blob-Type", "BlockBlob")
+				w.Header().Set("Content-Length", strconv.Itoa(len(content)))
+				w.Header().Set("Content-MD5", checksum)
+				fmt.Fprint(w, sent)
+			} else if body, err := io.ReadAll(r.Body); err == nil {
+				stored <- r.URL.Path + " " + string(body) + " " + r.Header.Get("Content-MD5")
+				w.WriteHeader(http.StatusCreated)
+			}
+		})
+		err := s.Copy(t.Context(), "from", "to")
+		if complete := sent == content; (err == nil) != complete || (len(stored) == 1) != complete {
+			t.Fatalf("after a download of %q, Copy stored %d blobs and returned %v", sent, len(stored), err)
+		}
+		if err == nil {
+			if got, want := <-stored, "/logs/to "+content+" "+checksum; got != want {
+				t.Errorf("the upload was %q, want %q", got, want)
+			}
 		}
 	}
 }
