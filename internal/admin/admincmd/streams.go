@@ -53,7 +53,7 @@ func DeleteInternalTopics() subcommand.Command {
 			"command prints the topics and asks for confirmation.\n\n" +
 			"It recognizes the topics by their names, such as APPLICATION-ID-counts-changelog, and omits the " +
 			"application's input topics and those that may belong to another group. Check the list, and use --topic " +
-			"if it has too many. If an expired application with a longer ID may own one, --yes requires --topic.",
+			"if it has too many. If an application with a similar ID may own one, --yes requires --topic.",
 		Example: "  odradek group delete-internal-topics wordcount --dry-run\n" +
 			"  odradek group delete-internal-topics wordcount --topic wordcount-counts-changelog",
 		Args: cobra.ExactArgs(1),

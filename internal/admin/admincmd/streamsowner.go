@@ -15,14 +15,16 @@ import (
 	"odradek/internal/base/input/lazyregexp"
 )
 
-// unambiguousName matches the rest of an internal topic's name if no longer application ID can end within it: the name
-// of the store or operator has no hyphen, or Kafka Streams has generated it.
-var unambiguousName = lazyregexp.New(`^[^-]+-(changelog|repartition|subscription-(registration|response)-topic)$|` +
-	`^(KSTREAM|KTABLE|COGROUPKSTREAM)-`)
+// These patterns match what follows the application ID and a hyphen in the name of an internal topic.
+var (
+	// generatedName is a name that Kafka Streams has generated. It shows where the application ID ends.
+	generatedName = lazyregexp.New(`^(KSTREAM|KTABLE|COGROUPKSTREAM)-`)
+	// oneWordName has a store or operator without a hyphen, so no longer application ID can end within it.
+	oneWordName = lazyregexp.New(`^[^-]+-(changelog|repartition|subscription-(registration|response)-topic)$`)
+)
 
-// checkOwnership warns if the list can include the topics of an application whose group is hidden or has expired. It
-// then rejects --yes, unless the user has named the topics. Omitting those topics instead could leave a part of the
-// application's state behind.
+// checkOwnership warns if the list can include the topics of another application. It then rejects --yes, unless the
+// user has named the topics. Omitting those topics instead could leave a part of the application's state behind.
 func checkOwnership(ctx context.Context, s *subcommand.Session, application string, topics []string, named bool) error {
 	if named {
 		return nil
@@ -44,17 +46,43 @@ func ownershipRisk(ctx context.Context, admin *clientlib.Admin, application stri
 	if restricted, err := admin.Restricted(ctx); err != nil || restricted {
 		return "ACLs may hide other applications from you, so the list can have their topics", err
 	}
-	used, err := usedTopics(ctx, admin, application)
+	groups, err := admin.Groups(ctx)
+	if err != nil {
+		return "", err
+	}
+	used, err := usedTopics(ctx, admin, application, groups)
 	unproven := slices.DeleteFunc(slices.Clone(topics), func(name string) bool {
-		return used[name] || unambiguousName().MatchString(strings.TrimPrefix(name, application+"-"))
+		return used[name] || generatedName().MatchString(strings.TrimPrefix(name, application+"-"))
 	})
 	if err != nil || len(unproven) == 0 {
 		return "", err
 	}
-	if unproven, err = staleTopics(ctx, admin, unproven); err != nil || len(unproven) == 0 {
+	for _, g := range groups {
+		// foreignTopics has read the topology of a streams group, and Kafka Streams uses no share group.
+		if strings.HasPrefix(application, g.ID+"-") && g.Type != "streams" && g.Type != "share" {
+			return "the group " + g.ID + " may own " + strings.Join(unproven, ", "), nil
+		}
+	}
+	return expiredOwnerRisk(ctx, admin, application, unproven)
+}
+
+// expiredOwnerRisk is ownershipRisk for applications whose groups have expired.
+func expiredOwnerRisk(
+	ctx context.Context, admin *clientlib.Admin, application string, topics []string,
+) (string, error) {
+	if fitsShorterID := strings.Contains(application, "-"); !fitsShorterID {
+		topics = slices.DeleteFunc(topics, func(name string) bool {
+			return oneWordName().MatchString(strings.TrimPrefix(name, application+"-"))
+		})
+	}
+	if len(topics) == 0 {
+		return "", nil
+	}
+	stale, err := staleTopics(ctx, admin, topics)
+	if err != nil || len(stale) == 0 {
 		return "", err
 	}
-	return "an application with a longer ID whose group has expired may own " + strings.Join(unproven, ", "), nil
+	return "an application with a similar ID whose group has expired may own " + strings.Join(stale, ", "), nil
 }
 
 // staleTopics returns the topics that have records, but none within the retention of committed offsets. Only those can
@@ -104,7 +132,9 @@ func offsetsRetention(ctx context.Context, admin *clientlib.Admin) (time.Duratio
 }
 
 // usedTopics returns the topics that the application's committed offsets or stored topology attribute to it.
-func usedTopics(ctx context.Context, admin *clientlib.Admin, application string) (map[string]bool, error) {
+func usedTopics(
+	ctx context.Context, admin *clientlib.Admin, application string, groups []clientlib.ListedGroup,
+) (map[string]bool, error) {
 	used := map[string]bool{}
 	offsets, err := admin.GroupOffsets(ctx, application)
 	if err != nil && clientlib.Code(err) != errcode.GroupIDNotFound {
@@ -116,10 +146,9 @@ func usedTopics(ctx context.Context, admin *clientlib.Admin, application string)
 			used[store+"-changelog"] = true
 		}
 	}
-	groups, err := admin.Groups(ctx)
 	hasTopology := func(g clientlib.ListedGroup) bool { return g.ID == application && g.Type == "streams" }
-	if err != nil || !slices.ContainsFunc(groups, hasTopology) {
-		return used, err
+	if !slices.ContainsFunc(groups, hasTopology) {
+		return used, nil
 	}
 	topology, err := admin.StreamsTopology(ctx, application)
 	for _, t := range topology {

@@ -139,6 +139,20 @@ func TestInternalTopicsOfAnExpiredApplicationAreKept(t *testing.T) {
 	s.run("group delete-internal-topics pay --yes --topic pay-v2-a-changelog", 0, "deleted 1 of 1")
 	s.run("group delete-internal-topics pay-v2 --yes", 0, "deleted 1 of 1")
 	s.run("group delete-internal-topics pay --yes", 0, "deleted 6 of 6")
+
+	// The application web has expired, and may have had the store v2-a.
+	s.run("topic create web-v2-a-changelog web-v2-KSTREAM-MAP-0000000001-repartition", 0)
+	produce("web-v2-a-changelog", 0, 90*time.Minute)
+	produce("web-v2-KSTREAM-MAP-0000000001-repartition", 0, 90*time.Minute)
+	s.run("group delete-internal-topics web-v2 --yes", exitUsage, "has expired may own web-v2-a-changelog: ")
+
+	// The application pay has a group, and may have the store v3-a.
+	s.run("topic create pay-v3-a-changelog pay-v3-b-changelog pay-v3-b-repartition orders", 0)
+	s.run("group reset-offsets pay --topic orders --to-earliest --execute", 0)
+	s.run("group reset-offsets pay-v3 --topic pay-v3-b-repartition --to-earliest --execute", 0)
+	s.run("group delete-internal-topics pay-v3 --yes", exitUsage, "the group pay may own pay-v3-a-changelog: ")
+	s.run("group delete-internal-topics pay-v3 --yes --topic pay-v3-a-changelog", 0, "deleted 1 of 1")
+	s.run("group delete-internal-topics pay-v3 --yes", 0, "deleted 2 of 2")
 }
 
 func TestTokenCommands(t *testing.T) {
