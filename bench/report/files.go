@@ -2,6 +2,7 @@ package report
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"io"
@@ -39,7 +40,11 @@ type Machine struct {
 	FileSystem string `json:"file_system"`
 	Go         string `json:"go"`
 	Revision   string `json:"revision"`
+	Release    string `json:"release,omitempty"` // the number of the source tree; older results lack it
 }
+
+// Version returns the version of Odradek that pages and pictures name. The results also keep the exact revision.
+func (m *Machine) Version() string { return cmp.Or(m.Release, m.Revision) }
 
 // FileLimit is the maximum size of a result file or page that the benchmark reads, in bytes.
 const FileLimit = 1 << 30

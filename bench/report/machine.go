@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"odradek/node/buildinfo"
 )
 
 // DescribeMachine says what the runs ran on; dir is where the data lies.
 func DescribeMachine(dir string) Machine {
 	m := Machine{CPUs: runtime.NumCPU(), CPU: "unknown CPU", MemoryGB: "an unknown amount", Kernel: "(unknown version)",
-		Go: runtime.Version()}
+		Go: runtime.Version(), Release: buildinfo.Number}
 	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {
 		if _, after, ok := strings.Cut(string(text), "model name"); ok {
 			name, _, _ := strings.Cut(after, "\n")

@@ -70,7 +70,7 @@ func trimCategories(c *chart.Chart) {
 func (r *Results) source() string {
 	who := r.Target
 	if set, ours := strings.CutPrefix(r.Target, "odradek, embedded node"); ours { // of another broker nobody has told the release
-		who = strings.TrimSpace("Odradek "+r.Machine.Revision) + set
+		who = strings.TrimSpace("Odradek "+r.Machine.Version()) + set
 	}
 	var last time.Time
 	for _, s := range r.Cells {

@@ -67,12 +67,9 @@ func (c *Comparison) head(b *strings.Builder) {
 	fmt.Fprintf(b, "\n### Test setup\n\nThis report compares Odradek %s with Apache Kafka %s on %d CPUs (`%s`) with "+
 		"%s of memory, Linux %s, %s and %s. The first %v of each run were not measured. The machine "+
 		"measured fdatasync p50 %v and p99 %v, sequential writes at %.0f MB/s, and loopback at %.0f MB/s.",
-		c.Machine.Revision, c.Plan.Kafka, c.Machine.CPUs, c.Machine.CPU, c.Machine.MemoryGB, kernel,
+		c.Machine.Version(), c.Plan.Kafka, c.Machine.CPUs, c.Machine.CPU, c.Machine.MemoryGB, kernel,
 		c.Machine.FileSystem, c.Machine.Go, c.Plan.Warmup,
 		c.Device.FsyncP50.Round(time.Microsecond), c.Device.FsyncP99.Round(time.Microsecond), c.Device.WriteMBs, c.Device.LoopMBs)
-	if took := c.took(); took > 0 {
-		fmt.Fprintf(b, " The runs took %v in total.", took.Round(time.Minute))
-	}
 	fmt.Fprintf(b, "\n\nKafka's JVM options were `%s`. Both brokers used `%s`. Kafka also used `%s`, because it "+
 		"otherwise keeps deleted topics on disk for a minute.\n\n",
 		c.Plan.JVM, strings.Join(c.Settings[:len(c.Settings)-1], " "), c.Settings[len(c.Settings)-1])
@@ -83,14 +80,6 @@ func (c *Comparison) head(b *strings.Builder) {
 	}
 	c.warmups(b)
 	legend(b)
-}
-
-// took is how long all runs took.
-func (c *Comparison) took() (sum time.Duration) {
-	for i := range c.Runs {
-		sum += c.Runs[i].Took
-	}
-	return sum
 }
 
 // measured says how often and how long, cell by cell where they differ.

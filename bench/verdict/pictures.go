@@ -61,7 +61,7 @@ func (c *Comparison) source() string {
 			last = begun
 		}
 	}
-	return c.Machine.Source(strings.TrimSpace("Odradek "+c.Machine.Revision)+", Apache Kafka "+c.Plan.Kafka, last)
+	return c.Machine.Source(strings.TrimSpace("Odradek "+c.Machine.Version())+", Apache Kafka "+c.Plan.Kafka, last)
 }
 
 // draw draws every picture.
