@@ -152,7 +152,7 @@ var longClusterRows = []Check{
 		Command: withCgo + "scripts/e2e foreign-clients $ODRADEK '^TestMirrorCutover$'"},
 	{Name: "mirror-rollback", Features: features("mirroring"), Needs: needs(releases), Takes: 2 * minute,
 		Command: "scripts/e2e mirror-check $ODRADEK rollback"},
-	{Name: "rolling-upgrade", Features: features("compatibility", "mirroring", "tiered-storage"),
+	{Name: "rolling-upgrade", Features: features("compatibility", "mirroring", "tiered-storage", "iceberg"),
 		Needs: needs(releases), Takes: 3 * minute, Command: "scripts/e2e mirror-check $ODRADEK upgrade"},
 	{Name: "mirror-costs", Features: features("mirroring"), Needs: needs(kafkaBefore), Takes: 3 * minute,
 		Command: "scripts/e2e mirror-check $ODRADEK costs idle"},

@@ -16,14 +16,15 @@ import (
 )
 
 // The release that the scenario upgrades from.
-const previousNumber, previousCommit = "0.5.0", "f3086921"
+const previousNumber, previousCommit = "0.6.0", "fac32c06"
 
-// upgradeTest is a cluster that tiers one topic and mirrors another.
+// upgradeTest is a cluster that tiers one topic, mirrors another, and copies its own topics to Iceberg tables.
 type upgradeTest struct {
 	*cluster
 	source       *cluster
 	acknowledged map[string]*[]string // lines by topic
 	consumed     []string             // by the group that reads the transactions
+	tables       []string             // the topics that have one
 }
 
 // upgrade follows docs/operations/upgrade.md to this release and back.
@@ -35,19 +36,24 @@ func upgrade(r *run) {
 		acknowledged: map[string]*[]string{"local": {}, "tiered": {}, "mirrored": {}, topic: {}},
 		cluster: r.odradek("target", 3, "tier.url=file://"+r.path("store"), "remote.log.storage.system.enable=true",
 			"tier.segment.ms=2000", "remote.log.manager.task.interval.ms=500", "log.retention.check.interval.ms=500",
-			"mirror.sync.interval.ms=500")}
+			"mirror.sync.interval.ms=500", "iceberg.url=file://"+r.path("lake"), "iceberg.commit.interval.ms=1000")}
 	u.allow(u.source)
 	u.source.sh("odradek topic create mirrored -p 3")
 	u.sh("odradek cluster health --wait; odradek topic create local " + topic + ` -p 3
 		odradek topic create tiered -p 3 -c remote.storage.enable=true -c local.retention.ms=1000
 		odradek mirror create source --topic mirrored`)
+	u.enableTable(topic)
+	u.enableTable("tiered")
 	u.phase("on "+previousNumber, func() {})
 	u.phase("after the upgrade", func() {
 		u.sh("odradek cluster health")
 		u.roll(current)
-		u.sh(r.upgradeCommands("Upgrade from " + previousNumber + " or earlier"))
+		u.enableTable("local") // only this release partitions a new table
 	})
-	u.phase("after the rollback", func() { u.roll(previous) })
+	u.phase("after the rollback", func() {
+		u.sh(strings.ReplaceAll(r.upgradeCommands("Roll back Iceberg tables to "+previousNumber), "orders", "local"))
+		u.roll(previous)
+	})
 	u.sh(`odradek tier verify --read-data; odradek mirror promote source --source source.properties --idle 1s
 		echo promoted | odradek produce mirrored`)
 	report("%s verifies all objects and promotes the mirror", previousNumber)
@@ -126,6 +132,7 @@ func (u *upgradeTest) phase(name string, change func()) {
 	}
 	report("%s: exactly the acknowledged records: %d local, %d tiered (%d only in the store), %d mirrored", name,
 		count("local"), count("tiered"), remote, count("mirrored"))
+	u.verifyTables(name)
 	committed, earlier := linesFrom(u.committed(topic), nil), u.consumed
 	for _, record := range *u.acknowledged[topic] { // a commit that returned an error may also have succeeded
 		_, found := slices.BinarySearch(committed, record)
@@ -139,6 +146,34 @@ func (u *upgradeTest) phase(name string, change func()) {
 	stopGroup()
 	report("%s: the group has read all %d records of committed transactions, and repeated %d", name, len(committed),
 		len(u.consumed)-len(committed))
+}
+
+func (u *upgradeTest) enableTable(topic string) {
+	u.sh("odradek topic alter " + topic + " -c odradek.iceberg.mode=raw")
+	u.tables = append(u.tables, topic)
+}
+
+// verifyTables checks that each table equals its topic from the first committed record to the last.
+func (u *upgradeTest) verifyTables(phase string) {
+	for _, topic := range u.tables {
+		u.sh("odradek iceberg status --wait " + topic)
+		var compared []struct {
+			Partition int32
+			From, To  int64
+		}
+		check(json.Unmarshal([]byte(u.sh("odradek iceberg verify -o json "+topic)), &compared))
+		records, covered := u.committed(topic), 0
+		for _, r := range records {
+			for _, c := range compared {
+				if c.Partition == r.Partition && c.From <= r.Offset && r.Offset < c.To {
+					covered++
+				}
+			}
+		}
+		require(covered == len(records), "%s: the table of %s has %d of %d records", phase, topic, covered,
+			len(records))
+		report("%s: the table of %s has exactly its %d committed records", phase, topic, covered)
+	}
 }
 
 // awaitLocalDeletion waits until the leaders have deleted their copies of all tiered records written so far. It returns
