@@ -354,7 +354,7 @@ func (w *Injector) replaceFiles(r *restore) {
 	w.recordRollback(r)
 	w.Note(n.Name, "operator: the files are replaced"+r.scope())
 	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
-		w.Fail(cluster.Crash, "wipe", err.Error())
+		w.Fail(cluster.Crash, "tidied", err.Error())
 	}
 	for _, file := range r.corrupt {
 		n.Disk.Rotten[file] = true

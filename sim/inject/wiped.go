@@ -67,7 +67,7 @@ func replaceDisk(n *cluster.Node) {
 	n.Back, n.Wiped = nil, true
 	n.W.Restored(n, nil)
 	if err := wipe(n, ""); err != nil {
-		n.W.Fail(cluster.Crash, "wipe", err.Error())
+		n.W.Fail(cluster.Crash, "tidied", err.Error())
 		return
 	}
 	n.W.Replicas.PowerLost(n.Self())

@@ -64,7 +64,7 @@ func replaceDir(n *cluster.Node) {
 	n.Logs.RootWiped(n.Disk.Root(1))
 	n.Back = nil // some of it may have lain there
 	if err := wipe(n, strings.TrimSuffix(n.Disk.Root(1), "/")); err != nil {
-		n.W.Fail(cluster.Crash, "wipe", err.Error())
+		n.W.Fail(cluster.Crash, "tidied", err.Error())
 		return
 	}
 	noteSeparatedMarkers(n)

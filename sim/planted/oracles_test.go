@@ -17,3 +17,18 @@ func TestEveryOracleHasAClass(t *testing.T) {
 		}
 	}
 }
+
+// A finding of the simulator's own class gives no verdict, so it cannot detect a bug of the broker.
+func TestNoBugIsDetectedByAnErrorOfTheSimulator(t *testing.T) {
+	bugs, err := readBugs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range bugs {
+		for _, name := range b.oracles {
+			if oracle.ClassOf(name) == oracle.Simulator {
+				t.Errorf("bug %s lists oracle %s, whose findings give no verdict", b.name, name)
+			}
+		}
+	}
+}

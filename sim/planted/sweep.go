@@ -103,7 +103,7 @@ func (b *bug) detectedBy(oracle string) bool {
 	return b.allowed(oracle) || oracle == "model" && b.class != harmless
 }
 
-var failedSeed = regexp.MustCompile(`^FAILED seed (\d+): [a-z]+: oracle (.+?): (.*)$`)
+var failedSeed = regexp.MustCompile(`^FAILED seed (\d+): [a-z-]+: oracle (.+?): (.*)$`)
 
 // findings reads what a sweep prints, and tells each failing seed as it comes.
 func findings(out io.Reader, tell func(finding)) (all []finding, err error) {
