@@ -78,13 +78,19 @@ func rotMetadata(n *cluster.Node, b *cluster.Strike) bool {
 	if len(all) == 0 {
 		return false
 	}
+	from, to := inject.NewestSnapshot(n), inject.MetadataPoint(n)
+	needed := slices.DeleteFunc(slices.Clone(all), func(v cluster.BatchLocation) bool {
+		return v.Batch.NextOffset() <= from || v.Batch.NextOffset() > to
+	})
+	if len(needed) > 0 && b.Small < 30 { // Elsewhere, the node may start despite the corruption.
+		all = needed
+	}
 	v := all[int(b.Size)%len(all)]
 	data, _ := n.Disk.DurableData(v.Path)
 	at := v.Pos + 21 + int64(b.Size)%(v.End-v.Pos-21) // what the CRC covers
 	err := n.Disk.Corrupt(v.Path, at, []byte{data[at] ^ 1<<(b.Small%8)})
 	r := n.W.Refusal
-	r.Rotten, r.Above, r.Unread = err == nil, v.Batch.NextOffset() > inject.MetadataPoint(n),
-		v.Batch.NextOffset() <= inject.NewestSnapshot(n)
+	r.Rotten, r.Above, r.Unread = err == nil, v.Batch.NextOffset() > to, v.Batch.NextOffset() <= from
 	if r.Above { // it may be cut as an interrupted write, with the leader epochs that were committed behind it
 		n.W.Epochs.DiskLost()
 	}

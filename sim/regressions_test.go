@@ -278,7 +278,7 @@ func TestSeedsThatFailed(t *testing.T) {
 			t.Parallel()
 			o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
 			// The smaller seeds failed on the inline write path.
-			o.ParallelWrites = o.ParallelWrites && (c.seed >= 9_000_000 || c.profile == scenario.Swarm)
+			o.ParallelWrites = c.seed%1000 >= 500 && (c.seed >= 9_000_000 || c.profile == scenario.Swarm)
 			if c.seed < firstSeedWithTails {
 				o.Tails = scenario.Tails{}
 			}

@@ -74,7 +74,7 @@ type run struct {
 // the outcome of every seed, so add new workloads only at the end.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
 	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New, tiered.New,
-	workload.Healing, inuse.New, iceberg.New, oldermetadata.New}
+	workload.Healing, inuse.New, iceberg.New, oldermetadata.New, workload.QuorumMonitor}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {
@@ -217,6 +217,9 @@ func (w *run) Enter(p cluster.Phase) {
 		if w.drill = drill.Start(w.Injector); w.drill != nil {
 			p = cluster.PhaseDrill
 		}
+	}
+	if p == cluster.PhaseStop && w.Opt.RetriesLastFaults() && w.beginRefusal() {
+		return
 	}
 	w.Phase = p
 	w.Note("world", fmt.Sprintf("phase %d", p))

@@ -131,6 +131,9 @@ func (n *Node) before(op memory.Op) error {
 	if op.Kind == memory.OpSyncData && n.W.ActiveRace() == scenario.SyncErrorAtPage && syncsNewPage(n, op.Path) {
 		n.Armed[scenario.FailedWriteback], n.FailIn, n.FailSmall = true, "", false
 	}
+	if n.W.ActiveRace() == scenario.ErrorAtRareStep {
+		n.armAtRareStep(op)
+	}
 	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] &&
 		!n.Armed[scenario.FailedWriteback] {
 		return nil

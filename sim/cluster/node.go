@@ -58,6 +58,7 @@ type Node struct {
 	Copies      int                  // how many there ever were
 	Gone        *DeletedIndexes      // index files that somebody removed before this start
 	Misread     map[string]int       // how often, by file and position
+	diskSteps   stepCounts           // see armAtRareStep
 	compacted   map[stream.ID]bool   // its logs that were, at some time
 	Cfg         *config.Node         // of its last start, by
 	entries     []config.Entry

@@ -120,7 +120,7 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			JournalPerLog: n.W.Opt.Tails.PerLog, OverlapCommits: true, JournalStart: uint64(len(n.Incarnations)) << 34})
 		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
 		if !n.W.Opt.ParallelWrites && n.W.Opt.Seed%2 == 0 { // A node does this only for wide requests.
-			d.Dir.SpreadWrites(2, backwards)
+			d.Dir.SpreadWrites(1+int(n.W.Opt.Seed/2%2), backwards) // Few appends here touch two logs at once.
 		}
 		n.P.Dirs = append(n.P.Dirs, d)
 		if _, err := d.Dir.Lock(); err != nil {

@@ -27,7 +27,12 @@ type Injector struct {
 
 	earlier map[nodeFile][]byte // see rememberFiles
 
-	candidate *cluster.Node // see findCandidate
+	candidate *cluster.Node                  // see findCandidate
+	nextRotAt Time                           // see zeroBatchAndCrash
+	fetched   map[replicaEpoch]record.Offset // see trackProgress
+
+	// OnProgressFell is called when a replica has reported a lower offset to the quorum leader. It may be nil.
+	OnProgressFell func(leader *cluster.Node)
 
 	firstBoot  *firstBoot // nil if the quorum is static, or if the voters profile manages it
 	rollingOut bool
@@ -99,6 +104,7 @@ func (w *Injector) BeforeRecovery(n *cluster.Node) {
 	moveDirs(n)
 	w.deleteIndexes(n)
 	w.damageAtStart(n)
+	w.rotBeforeRecovery(n)
 	if w.firstBoot != nil {
 		w.firstBoot.prepare(n)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -35,6 +36,8 @@ func (w *Injector) provokeAfterStep(n *cluster.Node) {
 		w.alternateLeaders(n)
 	case scenario.DepartingCandidate:
 		w.findCandidate(n)
+	case scenario.RotAtRead:
+		w.rotBeforeReads(n)
 	}
 }
 
@@ -44,6 +47,9 @@ func (w *Injector) provokeBeforeStep(n *cluster.Node, ev *contract.Event) bool {
 	case scenario.LateMessages:
 		if resp, ok := ev.Answer.(*kmsg.FetchResponse); ok && resp.SessionID != 0 {
 			w.raiseFetchedEpoch(n, resp)
+		}
+		if ev.Kind == contract.EvRequest && ev.Request.Fetch != nil && w.Opt.Profile.MetadataOnly() {
+			w.trackProgress(n, ev.Request.Fetch)
 		}
 	case scenario.FullAtCreation:
 		w.fillDiskAtCreation(n, ev)
@@ -150,6 +156,28 @@ func (w *Injector) delayMessage(ch *cluster.Channel) {
 	if !response {
 		w.later(Microsecond, func() { ch.Reset(false) })
 	}
+}
+
+// replicaEpoch identifies a replica of the metadata log in one epoch of the quorum.
+type replicaEpoch struct {
+	id    record.NodeID
+	epoch record.Epoch
+}
+
+// trackProgress calls OnProgressFell if a fetch reports a lower offset to the quorum leader than the one before it.
+func (w *Injector) trackProgress(n *cluster.Node, req *api.FetchRequest) {
+	if len(req.Partitions) != 1 || req.Partitions[0].TopicID != stream.MetadataTopic || n != w.QuorumLeader() {
+		return
+	}
+	if w.fetched == nil {
+		w.fetched = map[replicaEpoch]record.Offset{}
+	}
+	p := &req.Partitions[0]
+	replica := replicaEpoch{req.ReplicaID, p.CurrentEpoch}
+	if p.Offset < w.fetched[replica] && w.OnProgressFell != nil {
+		w.later(0, func() { w.OnProgressFell(n) })
+	}
+	w.fetched[replica] = p.Offset
 }
 
 // fillDiskAtCreation may fill the disk after the controller has accepted new partitions, and before they are committed.

@@ -63,6 +63,7 @@ func generateDuel(seed uint64, p Profile) Options {
 	if !o.Deletes && rng.IntN(3) == 0 { // Also let logs with different start offsets diverge.
 		o.Clients[0].Trims, o.Deletes = Between(&rng, 5, 30), true
 	}
+	generateShortLogs(&o)
 	generateGroups(&o)
 	generateCompaction(&o)
 	o.Eligible = rng.IntN(3) > 0

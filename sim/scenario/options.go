@@ -275,14 +275,19 @@ func Between(rng *prng.Source, lo, hi int) int { return lo + rng.IntN(hi-lo+1) }
 // Draw returns the options of a seed.
 func Draw(seed uint64, p Profile) Options {
 	o := drawAll(seed, p)
-	o.ParallelWrites, o.Tails = seed%1000 >= 500, drawTails(seed)
+	o.ParallelWrites, o.Tails = hasParallelWrites(seed), drawTails(seed)
 	generateRace(&o)
+	suitSettingsToFaults(&o)
 	generateUnusualValues(&o)
 	if p.Release != nil {
 		o.Tails = Tails{} // the previous release must be able to start after a crash
 	}
 	return o
 }
+
+// hasParallelWrites selects half of the seeds. Each block of 500 prefers one write path, and every seventh seed takes
+// the other, so that a short sweep runs both.
+func hasParallelWrites(seed uint64) bool { return (seed%1000 >= 500) != (seed%7 == 6) }
 
 func drawAll(seed uint64, p Profile) Options {
 	if derive := p.spec().derive; derive != nil {

@@ -22,6 +22,9 @@ const (
 	PausedSweep        Race = "paused sweep"
 	LateRegistration   Race = "late rejection of a controller"
 	DepartingCandidate Race = "departure of an unverified replica"
+	RotAtStart         Race = "corruption before each start"
+	RotAtRead          Race = "corruption before a read"
+	ErrorAtRareStep    Race = "I/O errors at rare steps"
 )
 
 // withLateMessages are the presets in which another fifth of the runs have late messages.
@@ -51,6 +54,8 @@ func generateRace(o *Options) {
 		o.Race, o.Safety = DepartingCandidate, max(o.Safety, o.Settles+2*o.Session()+o.Downtime+5*Second)
 	case fifth == 1 && len(o.Nodes) > 1 && slices.Contains(withLateMessages, p.Name):
 		o.Race = LateMessages
+	case fifth == 1 && p.isOneNode():
+		generateDiskRace(&rng, o)
 	case fifth > 0:
 	case p.Name == Brief && o.Faults[DiskFull] > 0:
 		o.Race = FullAtCreation

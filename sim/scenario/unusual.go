@@ -66,5 +66,5 @@ func (o *Options) EndsWithOlderMetadata() bool {
 		return false
 	}
 	skipsIDs := o.Life.NextProducer <= math.MaxInt64/2 // no real cluster gets beyond that
-	return o.Profile.generated() && skipsIDs && rng.IntN(5) == 0
+	return o.Profile.generated() && skipsIDs && (rng.IntN(5) == 0 || o.Race == RotAtStart)
 }
