@@ -65,6 +65,8 @@ type Node struct {
 
 	demotedAt Time // the last time at which it was demoted
 
+	swapsAtStart []string // see interruptedSwaps
+
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
@@ -387,6 +389,7 @@ func (n *Node) start() {
 	}
 	n.W.FaultHooks.BeforeRecovery(n)
 	n.markMoves()
+	n.swapsAtStart = n.interruptedSwaps()
 	n.W.Note(n.Name, "starts")
 	events, err := n.recoverDirs()
 	if n.Cut {

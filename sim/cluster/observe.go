@@ -185,6 +185,7 @@ func (n *Node) observeStart(opened []contract.Event) {
 			continue
 		}
 		r := oracle.Recovery{ID: id, Opened: o, Dir: d.oracleView(), Folder: d.root + name + "/"}
+		r.FinishedSwap = slices.Contains(n.swapsAtStart, r.Folder)
 		if n.Logs.Recovered(&r); n.P.local != nil {
 			n.P.local.Recovered(&r)
 		}

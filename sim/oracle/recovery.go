@@ -17,6 +17,8 @@ type Recovery struct {
 	Opened *contract.Opened
 	Dir    *Directory
 	Folder string // the partition's directory, with a trailing slash
+
+	FinishedSwap bool // the directory had an unfinished swap of segments when the process started
 }
 
 // Started resets the per-process state when a new process starts.
@@ -258,6 +260,9 @@ func lastSequence(b *record.Batch) int32 {
 // It may read more after corruption or a truncation. It may also after a power loss, which can destroy the files for
 // the recovery point while they are being replaced.
 func (l *Logs) checkScannedBytes(r *Recovery, o *log) {
+	if r.FinishedSwap { // Recovery discards the indexes of the swapped segment, and rebuilds them.
+		return
+	}
 	disk, opened := l.node.Disk, r.Opened
 	corrupt := len(l.corruptionOf(o)) > 0 || disk.HasCorruptFile(r.Folder) ||
 		disk.Rotten[r.Dir.Root+contract.RecoveryPointCheckpoint]
