@@ -58,11 +58,14 @@ type Node struct {
 	Copies      int                  // how many there ever were
 	Gone        *DeletedIndexes      // index files that somebody removed before this start
 	Misread     map[string]int       // how often, by file and position
+	diskSteps   stepCounts           // see armAtRareStep
 	compacted   map[stream.ID]bool   // its logs that were, at some time
 	Cfg         *config.Node         // of its last start, by
 	entries     []config.Entry
 
 	demotedAt Time // the last time at which it was demoted
+
+	swapsAtStart []string // see interruptedSwaps
 
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
@@ -386,6 +389,7 @@ func (n *Node) start() {
 	}
 	n.W.FaultHooks.BeforeRecovery(n)
 	n.markMoves()
+	n.swapsAtStart = n.interruptedSwaps()
 	n.W.Note(n.Name, "starts")
 	events, err := n.recoverDirs()
 	if n.Cut {
