@@ -27,8 +27,12 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 	case contract.EvMoved:
 		c.follower.OnMoved(ev.Moved)
 	case contract.EvScrubbed:
-		if rep := c.replica.OnScrubbed(ev.Stream, ev.Scrubbed); rep != nil {
-			c.follower.Damaged(rep, ev.Scrubbed.Lost)
+		damaged, verified := c.replica.OnScrubJobDone(ev.Stream, ev.Scrubbed)
+		if damaged != nil {
+			c.follower.Damaged(damaged, ev.Scrubbed.Lost)
+		}
+		if verified != nil {
+			c.leader.MaybeAlterISR(verified)
 		}
 	case contract.EvMended:
 		c.follower.OnRepairStepDone(ev.Mended)

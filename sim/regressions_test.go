@@ -19,6 +19,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		seed    uint64
 		shows   string
 	}{
+		{scenario.Storage, 142512620, "a reassignment would leave one replica, which has undetected corruption"},
+		{scenario.Change, 142515873, "a reassignment would leave only a corrupt replica"},
+		{scenario.Change, 139001038, "a reassignment would remove all intact replicas"},
 		{scenario.Healing, 142512042, "temporary topics raise the load of a broker that an operator has emptied"},
 		{scenario.Single, 142518272, "a producer's sequence wraps between its first batches in a recreated topic"},
 		{scenario.Tier, 142515299, "a marker repeats one that was a duplicate under another transaction version"},

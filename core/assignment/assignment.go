@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/follower"
 	"odradek/core/image"
+	"odradek/core/internal/former"
 	"odradek/core/leader"
 	"odradek/core/logdir"
 	"odradek/core/partition"
@@ -190,11 +191,13 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		leader = record.NoNode
 	}
 	a.replica.RecordRole(rep, leader, p.LeaderEpoch, len(p.Replicas))
+	survives := p.LeavesOnly(a.Self) && !a.Former.Has(former.ConfirmsRemovalUnverified)
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
 		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p),
-		Removes: p.AwaitsRemoval()}, a.NowMs(), &facts)
+		Removes: p.AwaitsRemoval(), Survives: survives}, a.NowMs(), &facts)
+	a.replica.ReviewVerification(rep)
 	a.remote.Assigned(rep)
 	if role != partition.Unchanged {
 		a.beginRole(rep)

@@ -6,7 +6,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Scrub is a job that reads and verifies about Bytes of a closed segment. It completes with Scrubbed.
+// Scrub is a job that reads and verifies about Bytes of a segment. It completes with Scrubbed.
 type Scrub struct {
 	Base  record.Offset // the base offset of the segment
 	File  uint32
@@ -21,7 +21,7 @@ type Scrubbed struct {
 	Next record.Offset
 	Read int64       // bytes
 	Lost OffsetRange // the corrupt range, or empty
-	Done bool        // the segment ends here or no longer exists
+	Done bool        // the segment ends here or, if Pos is 0, no longer exists
 }
 
 // Mend is one step of rewriting a corrupt, closed segment. The new file combines the intact local batches with a peer's

@@ -66,7 +66,8 @@ func (s *State) AlterPartition(img *image.Image, req *kmsg.AlterPartitionRequest
 func (e *election) alter(t *image.Topic,
 	asked *kmsg.AlterPartitionRequestTopicPartition) (*image.PartitionChangeRecord, errcode.Code) {
 	isr, p := proposed(asked), t.Partitions[asked.Partition]
-	c := e.change(t, int(asked.Partition), ask{isr: isr, recovered: asked.LeaderRecoveryState == 0})
+	c := e.change(t, int(asked.Partition), ask{isr: isr, recovered: asked.LeaderRecoveryState == 0,
+		holdsRemoval: holdsRemoval(asked)})
 	switch {
 	case c != nil:
 		return c, errcode.None

@@ -41,6 +41,8 @@ type ask struct {
 	recovered   bool            // the leader has finished its recovery
 	directories []record.UUID   // nil: as they are
 	target      []record.NodeID // the replicas to move to; nil: as they are
+
+	holdsRemoval bool // the proposal in isr does not confirm a removal
 }
 
 // newElection begins decisions over img as it is when records, which are of brokers, are applied.

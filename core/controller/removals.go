@@ -3,6 +3,8 @@ package controller
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/evidence"
 	"odradek/core/fitness"
 	"odradek/core/image"
@@ -20,7 +22,7 @@ func (e *election) mayRemove(d *draft, a ask, removed []record.NodeID) bool {
 	switch {
 	case !e.allConfirmRemovals(except(d.replicas, removed)):
 		return true
-	case proposed && slices.Contains(staying, d.p.Leader):
+	case proposed && slices.Contains(staying, d.p.Leader) && !a.holdsRemoval:
 		return true
 	case len(staying) > 1 && (proposed || len(common(d.isr, removed)) == 0):
 		return true // an added replica has just caught up, or none of the removed replicas is in the ISR
@@ -29,6 +31,12 @@ func (e *election) mayRemove(d *draft, a ask, removed []record.NodeID) bool {
 		e.handOver(d, staying)
 	}
 	return false
+}
+
+// holdsRemoval reports whether the leader has marked a proposal as one that does not confirm a removal.
+func holdsRemoval(asked *kmsg.AlterPartitionRequestTopicPartition) (holds bool) {
+	asked.UnknownTags.Each(func(tag uint32, _ []byte) { holds = holds || tag == image.HoldsRemovalTag })
+	return holds
 }
 
 // handOver moves the leadership to the fittest of the replicas that stay. A demoted one may be unable to lead, so a

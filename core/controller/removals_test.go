@@ -70,6 +70,23 @@ func TestRemovalWaitsForRemainingLeader(t *testing.T) {
 	}
 }
 
+func TestProposalThatHoldsTheRemovalOnlyChangesTheISR(t *testing.T) {
+	w := reassignmentCluster(t, "1", 1, 2, 3)
+	w.move(1)
+	topic, _ := w.img.Topic("t")
+	b, _ := w.img.Broker(1)
+	req := alter(w.partition("t"), 1, 2)
+	req.BrokerEpoch, req.Topics[0].TopicID = b.Epoch, topic.ID
+	req.Topics[0].Partitions[0].UnknownTags.Set(image.HoldsRemovalTag, nil)
+	records, _ := w.s.AlterPartition(w.img, req)
+	w.take(records)
+	if w.wantReplicas("[1 2 3] +[] -[2 3]"); len(w.partition("t").Isr) != 2 {
+		t.Errorf("the ISR is %v, want two members", w.partition("t").Isr)
+	}
+	w.proposeISR()
+	w.wantReplicas("[1] +[] -[]")
+}
+
 // Broker 2 is down for a restore when the request arrives, so it never confirms the removal and broker 1 must keep its
 // replica.
 func TestRemovalKeepsTheLastCurrentCopy(t *testing.T) {

@@ -42,7 +42,7 @@ const (
 	TimerProducers                        // the next check for idle producers
 	TimerPurge                            // file.delete.delay.ms of a deletion
 	TimerMoves                            // a retry of blocked moves between log directories
-	TimerScrub                            // the next read or scan of the scrubber
+	TimerScrub                            // the next read or scan of the scrubber, or the retry of a verification
 	TimerMend                             // the backoff of a segment repair
 
 	TimerShareRequest   // the maximum wait of a ShareFetch or ShareAcknowledge

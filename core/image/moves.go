@@ -28,6 +28,20 @@ func (b *Broker) ConfirmsRemovals() bool {
 	return slices.ContainsFunc(b.Features, func(f FeatureRange) bool { return f.Name == RemovalsFeature })
 }
 
+// HoldsRemovalTag is an empty tagged field of a partition in an AlterPartition request. The proposal then only changes
+// the ISR, and does not confirm a removal. See design record 136.
+const HoldsRemovalTag = 10_136
+
+// LeavesOnly reports whether a pending removal would leave one replica as the only copy of the partition. The replicas
+// that are still being added when others are withdrawn do not count, because they may be empty.
+func (p *Partition) LeavesOnly(id record.NodeID) bool {
+	if len(p.Removing) == 0 {
+		return false
+	}
+	only := []record.NodeID{id}
+	return slices.Equal(p.Target(), only) || len(p.Withdrawn()) > 0 && slices.Equal(p.Former(), only)
+}
+
 // Withdrawn returns the replicas that a reassignment added, but that are not in the target of a later request. Until
 // they are removed, they are in both Adding and Removing, and so in neither Former nor Target.
 func (p *Partition) Withdrawn() []record.NodeID {

@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/internal/former"
 	"odradek/core/lifecycle"
 	"odradek/core/partition"
@@ -224,6 +225,8 @@ func (l *Leader) propose() bool {
 		if !ok {
 			continue
 		}
+		holds := l.replica.HoldsRemoval(rep)
+		rep.HoldRemoval(holds)
 		members := rep.Propose(l.NowMs(), l.Config.Replication.LagMs,
 			func(id record.NodeID) (int64, bool) { return l.eligible(rep, id) })
 		if members == nil {
@@ -231,7 +234,7 @@ func (l *Leader) propose() bool {
 		}
 		l.explainProposal(rep, members)
 		rep.Proposed(members)
-		addProposal(req, rep, members)
+		addProposal(req, rep, members, holds)
 	}
 	a.pending = a.pending[:copy(a.pending, a.pending[n:])]
 	if len(req.Topics) == 0 {
@@ -241,7 +244,7 @@ func (l *Leader) propose() bool {
 	return true
 }
 
-func addProposal(req *kmsg.AlterPartitionRequest, rep *replica.Replica, members []partition.Member) {
+func addProposal(req *kmsg.AlterPartitionRequest, rep *replica.Replica, members []partition.Member, holds bool) {
 	if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicID != rep.ID.Topic {
 		t := kmsg.NewAlterPartitionRequestTopic()
 		t.TopicID = rep.ID.Topic
@@ -254,6 +257,9 @@ func addProposal(req *kmsg.AlterPartitionRequest, rep *replica.Replica, members 
 		e := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
 		e.BrokerID, e.BrokerEpoch = int32(m.ID), m.Epoch
 		p.NewEpochISR = append(p.NewEpochISR, e)
+	}
+	if holds {
+		p.UnknownTags.Set(image.HoldsRemovalTag, nil)
 	}
 	t := &req.Topics[len(req.Topics)-1]
 	t.Partitions = append(t.Partitions, p)
@@ -297,7 +303,9 @@ func (l *Leader) ignored(id stream.ID, asked *kmsg.AlterPartitionRequestTopicPar
 	if !ok {
 		return false
 	}
-	rep.ProposalAccepted(result.PartitionEpoch)
+	if asked.UnknownTags.Len() == 0 { // with HoldsRemovalTag, the confirmation is still due
+		rep.ProposalAccepted(result.PartitionEpoch)
+	}
 	return rep.Assigned().Removes && result.PartitionEpoch == asked.PartitionEpoch
 }
 

@@ -83,11 +83,16 @@ func (s *Scrubber) First() (Sealed, bool) {
 // replaced.
 func (s *Scrubber) Read(segment *stream.Segment, g stream.Generation) *contract.Scrub {
 	if s.position.Pos == 0 || s.position.File != segment.File || s.Generation != g {
-		s.position = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: readBytes}
+		s.position = StartOf(segment)
 	}
 	s.Generation = g
 	piece := s.position
 	return &piece
+}
+
+// StartOf returns the job that reads the first chunk of a segment.
+func StartOf(segment *stream.Segment) contract.Scrub {
+	return contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: readBytes}
 }
 
 // Skip advances to the next segment.

@@ -35,6 +35,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(),
 			readOnly},
 		loggedHangingOffset: record.NoOffset, Superseded: superseded, tierState: inStore}
+	rep.newCopy = o.LogStart == o.LogEnd
 	l.configureHold(rep)
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {

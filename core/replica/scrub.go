@@ -19,6 +19,8 @@ type scrubState struct {
 	repair.Scrubber
 	left         []stream.ID // the logs that the current scan has not visited
 	othersRead   bool        // the disk had other reads since the last chunk
+	reading      bool        // a job of the background scrub is running
+	deferred     bool        // the next read waits for the job of a verification
 	lastLogged   Findings    // the counters at the last log message
 	lastLoggedAt int64
 }
@@ -67,20 +69,56 @@ func (l *Logs) ScrubSlice(n int) {
 // readNext starts to read the next chunk. It returns false if no segment is due.
 func (l *Logs) readNext() bool {
 	x := &l.scrub
+	if _, due := x.First(); due && l.verifier.reading != nil {
+		x.deferred = true
+		return true
+	}
 	for due, ok := x.First(); ok; due, ok = x.First() {
 		if rep := l.Replicas[due.Stream]; rep != nil && rep.isOnline() && !rep.Cutting() {
 			segments := rep.Segments()
 			if i := repair.Holding(segments, due.Base); i >= 0 && segments[i].Base == due.Base {
-				piece := x.Read(&segments[i], rep.Generation)
-				piece.Bytes = l.Config.Limits.Bytes(piece.Bytes)
-				l.Effects.Jobs = append(l.Effects.Jobs, contract.Job{Kind: contract.JobScrub,
-					ID: contract.JobID(l.NewID()), Stream: rep.ID, Scrub: piece})
+				l.startScrubJob(rep.ID, *x.Read(&segments[i], rep.Generation))
+				x.reading = true
 				return true
 			}
 		}
 		x.Skip()
 	}
 	return false
+}
+
+func (l *Logs) startScrubJob(id stream.ID, piece contract.Scrub) {
+	piece.Bytes = l.Config.Limits.Bytes(piece.Bytes)
+	l.Effects.Jobs = append(l.Effects.Jobs, contract.Job{Kind: contract.JobScrub, ID: contract.JobID(l.NewID()),
+		Stream: id, Scrub: &piece})
+}
+
+// ScrubTimerDue handles a timer of the background scrub or of the verifications.
+func (l *Logs) ScrubTimerDue(id uint64) {
+	if id != verifyTimer {
+		l.ScrubDue()
+		return
+	}
+	l.verifier.resting = false
+	l.verifyNext()
+}
+
+// OnScrubJobDone handles the result of a JobScrub. It returns the replica as damaged if done.Lost is newly found
+// corruption, and as verified if the job has completed its verification. Only one such job may run at a time, so the
+// background scrub and the verifications take turns.
+func (l *Logs) OnScrubJobDone(id stream.ID, done *contract.Scrubbed) (damaged, verified *Replica) {
+	if l.verifier.reading != nil {
+		damaged, verified = l.onVerificationRead(done)
+	} else {
+		l.scrub.reading = false
+		damaged = l.OnScrubbed(id, done)
+	}
+	if l.scrub.deferred && l.Stop == env.Serving {
+		l.scrub.deferred = false
+		l.ScrubDue()
+	}
+	l.verifyNext()
+	return damaged, verified
 }
 
 // OnScrubbed handles the result of a read. It returns the replica if done.Lost is newly found corruption.

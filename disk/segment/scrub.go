@@ -5,15 +5,19 @@ import (
 	"odradek/core/stream"
 )
 
-// scrub verifies the next part of a closed segment, and stops at the first corrupt range.
+// scrub verifies the next part of a segment, and stops at the first corrupt range.
 func (u *Upkeep) scrub(id stream.ID, plan *contract.Scrub) *contract.Scrubbed {
 	v, done, ok := u.host.View(id)
 	if !ok {
 		return &contract.Scrubbed{Done: true}
 	}
 	defer done()
-	s, _ := v.closedSegmentAt(plan.Base)
-	if s == nil || s.number != plan.File {
+	i := v.indexOf(plan.Base)
+	if i < 0 {
+		return &contract.Scrubbed{Done: true}
+	}
+	s := v.segment(i)
+	if s.base != plan.Base || s.number != plan.File {
 		return &contract.Scrubbed{Done: true}
 	}
 	out := &contract.Scrubbed{}

@@ -29,6 +29,8 @@ type Harm struct {
 	Hit  []record.Batch // as they were before the fault
 	node *Node
 	told bool // a start has found it
+	// late is set if the current reassignment may already have verified or copied these bytes (design record 136).
+	late bool
 
 	// Size is the earlier size of a file that was removed or cut short at At, and otherwise 0.
 	Size int64
@@ -210,6 +212,9 @@ func (n *Node) Harmed(dir string, h Harm) {
 		p.destroyed, p.LedDamaged = append(p.destroyed, h.Hit...), true
 		return
 	}
+	if _, state := n.W.placeOf(p); state != nil {
+		h.late = state.LeavesOnly(n.Self()) && state.Leader == n.Self() || slices.Contains(state.Adding, n.Self())
+	}
 	p.harms, p.HurtBy = append(p.harms, h), n
 	if p.lostSinceIntact == nil {
 		p.lostSinceIntact = map[record.NodeID]oracle.Corruption{}
@@ -358,6 +363,28 @@ func (n *Node) leadsHurt(id stream.ID) bool {
 	p.LedDamaged = true
 	n.W.Reach(mark.HurtLeads)
 	return true
+}
+
+// noteLateHarms records the partitions that a reassignment has left with one replica, which a fault corrupted too
+// late for the verification. The outcome is that of corruption just after the reassignment.
+func (w *World) noteLateHarms() {
+	for _, p := range w.Ledger.all {
+		if !p.hasHarm(func(h *Harm) bool { return h.late }) {
+			continue
+		}
+		_, state := w.placeOf(p)
+		if state == nil || len(state.Withdrawn()) > 0 {
+			continue
+		}
+		for i := range p.harms {
+			h := &p.harms[i]
+			if h.late && slices.Equal(state.Former(), []record.NodeID{h.node.Self()}) && h.persists() {
+				p.LedDamaged = true
+				w.Note(h.node.Name, "the only remaining replica of "+p.name()+" was corrupted during its reassignment")
+			}
+			h.late = h.late && state.Moving()
+		}
+	}
 }
 
 // onlyHurt reports whether a corrupt leader has lost a batch that no other replica can supply. Its followers then

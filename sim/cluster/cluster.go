@@ -223,6 +223,7 @@ func (w *World) publishes(img *image.Image) {
 	w.ClientHooks.OnMetadata()
 	w.updateOutdatedReplicas(img)
 	if w.Newest = img; !w.Cfg.BlackBox {
+		w.noteLateHarms()
 		w.Replicas.Published(img)
 		w.Moves.Published(img)
 	}

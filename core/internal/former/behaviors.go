@@ -90,6 +90,8 @@ const (
 	LowersRecoveryPointBeforeRoll = until050
 	// HidesCorruptReplicaFromUncleanElection reported the directory of an ineligible corrupt replica as lost.
 	HidesCorruptReplicaFromUncleanElection = until050
+	// ConfirmsRemovalUnverified let a leader confirm the removal of all other replicas without verifying its log.
+	ConfirmsRemovalUnverified = until060
 
 	// Metadata, coordinators and ACLs
 

@@ -191,8 +191,29 @@ func (d *decision) requireReassignment(was, is *image.Partition) {
 		"a reassignment in progress keeps the original replicas")
 	// A removal waits until a leader that stays has confirmed the ISR (design record 77).
 	confirmed := len(is.Removing) == 0 || d.causedBy(kmsg.AlterPartition) && slices.Contains(is.Target(), was.Leader)
+	if d.holdsRemoval() { // the leader has not verified its log (design record 136)
+		confirmed = false
+		d.require(len(is.Replicas) > 1, "a proposal that holds the removal does not leave a single replica")
+	}
 	d.require(!is.Moving() || !confirmed || is.Leader == record.NoNode || !subset(is.Target(), is.Isr),
 		"a reassignment completes once its target is in sync")
+}
+
+// holdsRemoval reports whether the record follows from a proposal that is marked as not confirming a removal.
+func (d *decision) holdsRemoval() (holds bool) {
+	req, proposed := d.request.(*kmsg.AlterPartitionRequest)
+	change, ok := d.record.(*image.PartitionChangeRecord)
+	if !proposed || !ok {
+		return false
+	}
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			if t.TopicID == change.TopicID && p.Partition == change.PartitionID {
+				p.UnknownTags.Each(func(tag uint32, _ []byte) { holds = holds || tag == image.HoldsRemovalTag })
+			}
+		}
+	}
+	return holds
 }
 
 // requireNeedToFlush requires that a change of topic properties marks replicas as unflushed only in the topics that it
