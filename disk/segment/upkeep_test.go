@@ -449,3 +449,13 @@ func TestMoveBeforeLogIsCreated(t *testing.T) {
 		t.Errorf("recovery finds %d logs and %d copies", len(found), len(futures))
 	}
 }
+
+func TestScrubReadsTheActiveSegment(t *testing.T) {
+	n := newTwoDirs(t)
+	v, _, _ := n.View(sid("a"))
+	plan := contract.Scrub{Base: v.last.base, File: v.last.number, Next: v.last.base, Bytes: 1 << 20}
+	done := n.upkeep.Do(&contract.Job{Kind: contract.JobScrub, Stream: sid("a"), Scrub: &plan})[0].Scrubbed
+	if !done.Done || done.Read == 0 || done.Next != v.Next() || done.Lost.From < done.Lost.To {
+		t.Errorf("the scrub ends with %+v, want intact batches up to offset %d", done, v.Next())
+	}
+}
