@@ -193,7 +193,7 @@ var forbidden = map[string]records{
 	"a quota is positive":         {quota("user", 0)},
 	"a store keeps its ID":        {&image.TierStoreRecord{Store: tier.Store{ID: otherID}}},
 	"the next sequence number":    {pointer(3, 5)},
-	"deleted records do not":      {pointer(2, 4)},
+	"only a claim lowers the log": {pointer(2, 4)},
 	"only a deleted topic":        {&image.TierTombstoneRecord{Tombstone: tier.Tombstone{Topic: topicID}}},
 	"starts with its first phase": {&image.BackupRecord{Backup: tier.Backup{Number: 1, Phase: tier.Data}}},
 	"never overwrites a topic":    {&image.RestoreRecord{TopicID: topicID}},
