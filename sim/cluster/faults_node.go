@@ -208,6 +208,6 @@ func (n *Node) SettleDrift() {
 func (n *Node) Heals() {
 	n.SettleDrift()
 	// What a slow disk has begun takes its time all the same.
-	n.ailments = ailments{driftFrom: n.W.Now, SlowUntil: min(n.SlowUntil, n.W.Now)}
+	n.ailments = ailments{driftFrom: n.W.Now, SlowUntil: min(n.SlowUntil, n.W.Now), cached: n.cached}
 	n.Disk.SetQuota(-1)
 }
