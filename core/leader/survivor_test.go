@@ -129,3 +129,21 @@ func TestCorruptSurvivorKeepsReplicasThatMayRepairIt(t *testing.T) {
 		})
 	}
 }
+
+func TestRemovalAcceptsCorruptionThatWasKnown(t *testing.T) {
+	s := newSurvivor(t)
+	s.reassign(func(a *partition.Assignment) { a.ISR = []record.NodeID{s.Self} })
+	s.readAll(contract.OffsetRange{From: 1, To: 2})
+	s.wantProposal("nothing")
+	repeat := func() {
+		s.reassign(func(a *partition.Assignment) { a.Survives = false })
+		s.reassign(func(a *partition.Assignment) { a.Survives = true })
+	}
+	repeat()
+	s.readAll(contract.OffsetRange{From: 1, To: 2})
+	s.wantProposal("confirms")
+
+	repeat()
+	s.readAll(contract.OffsetRange{From: 0, To: 1})
+	s.wantProposal("nothing")
+}

@@ -42,9 +42,23 @@ func (v *verification) complete() bool { return v.from >= v.end }
 func (l *Logs) ReviewVerification(rep *Replica) {
 	a := rep.Assigned()
 	rep.newCopy = rep.newCopy && slices.Contains(a.Adding, l.Self)
-	if !a.Survives {
-		rep.verification = nil
+	switch {
+	case !a.Survives:
+		rep.verification, rep.acceptedLoss = nil, nil
+	case rep.keptOthers && a.Leader == l.Self && len(a.ISR) == 1:
+		// The operator has chosen a leader that is known to be corrupt, and that no in-sync replica can repair.
+		rep.acceptedLoss = slices.Clone(rep.Lost)
 	}
+	rep.keptOthers = !a.Survives
+}
+
+// hasUnacceptedLoss reports whether a replica has corruption that was unknown when the removal was requested.
+func (r *Replica) hasUnacceptedLoss() bool {
+	return slices.ContainsFunc(r.Lost, func(lost contract.OffsetRange) bool {
+		return !slices.ContainsFunc(r.acceptedLoss, func(known contract.OffsetRange) bool {
+			return known.From <= lost.From && lost.To <= known.To
+		})
+	})
 }
 
 // HoldsRemoval reports whether a leader must not confirm the removal of the other replicas yet. It starts the
@@ -60,7 +74,7 @@ func (l *Logs) HoldsRemoval(rep *Replica) bool {
 		l.beginVerification(rep)
 	}
 	v := rep.verification
-	if len(rep.Lost) == 0 || !l.othersMayRepair(rep) {
+	if !rep.hasUnacceptedLoss() || !l.othersMayRepair(rep) {
 		return !v.complete()
 	}
 	if !v.logged {
