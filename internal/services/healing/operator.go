@@ -50,7 +50,7 @@ func (h *Healer) Watch() {
 	if o.watched != nil && o.watched != v.Image {
 		moves = o.compare(o.watched, v.Image)
 	}
-	entries, lifted := overridesFor(moves, v.Image)
+	entries, lifted := overridesFor(moves, o.watched, v.Image)
 	o.watched = v.Image
 	if !h.acts() {
 		o.rememberForTakeover(entries, v)
@@ -132,11 +132,11 @@ func (o *operator) foreignMove(name partitionName, was, is *image.Partition) bal
 
 // overridesFor returns an entry for each goal that could undo one of the moves, and the entries for the emptied brokers
 // that the moves have filled again.
-func overridesFor(moves []balance.Move, img *image.Image) (entries, lifted overrides) {
+func overridesFor(moves []balance.Move, before, img *image.Image) (entries, lifted overrides) {
 	if len(moves) == 0 {
 		return nil, nil
 	}
-	racks, isSparse := racksOf(brokersWithRacks(img)), sparseBrokers(img)
+	racks, wasSparse, isSparse := racksOf(brokersWithRacks(img)), sparseBrokers(before), sparseBrokers(img)
 	var suspend, lift []string
 	for _, m := range moves {
 		for _, id := range removed(m) {
@@ -150,7 +150,7 @@ func overridesFor(moves []balance.Move, img *image.Image) (entries, lifted overr
 			} else {
 				suspend = append(suspend, override(DeadBrokers, id))
 			}
-			if !isSparse(id) {
+			if wasSparse(id) && !isSparse(id) {
 				lift = append(lift, override(NewBrokers, id))
 			}
 		}

@@ -190,6 +190,10 @@ func TestEmptiedBrokerStaysEmptyAfterTemporaryLoad(t *testing.T) {
 	if d := c.heal(h); d.Status.State != Idle {
 		t.Fatalf("with the new partitions: %+v", d)
 	}
+	c.add(gib, 0, 1)
+	c.watch(h)
+	c.partitions[10] = partition{[]int32{0, 2}, []int32{0, 2}, gib} // one more replica does not fill the broker
+	c.heal(h)
 	c.partitions = c.partitions[:6]
 	c.expectNoMoves(t, h, "suspended new-brokers:2 ")
 }
