@@ -42,8 +42,7 @@ func Claim() Command {
 			"--keep-log-end, so that the original does not adopt the clone's records.\n\n" +
 			"Each partition adopts the objects that continue its log, and uploads again what the store lacks. " +
 			"Objects that conflict with the log stay in the store. The topic's retention applies to adopted " +
-			"records. If it would delete some at once, the command changes nothing and fails, unless you add " +
-			"--allow-expiry.\n\n" +
+			"records, and --dry-run warns if it would delete some at once.\n\n" +
 			"It exits with code 10 if records are neither in the store nor on the leader's disk.",
 		Example: "  odradek tier claim --dry-run\n  odradek tier claim\n  odradek tier claim --allow-empty",
 		Args:    cobra.NoArgs,
@@ -56,10 +55,8 @@ func Claim() Command {
 		"accept a store that has no object of this cluster, such as a new location for the backup")
 	cmd.Flags().BoolVar(&o.KeepLogEnd, "keep-log-end", false,
 		"do not adopt records beyond the ends of the local logs")
-	allowExpiry := cmd.Flags().Bool("allow-expiry", false,
-		"do not check whether a topic's retention would delete adopted records at once")
 	action := func(ctx context.Context, s *Session, _ []string) error {
-		report, err := s.claim(ctx, o, *allowExpiry)
+		report, err := s.Client.Admin().ClaimTierWith(ctx, o, s.progress())
 		if errors.Is(err, clientlib.ErrEmptyStore) && !o.AllowEmpty {
 			return fmt.Errorf("%w\nIf tier.url names a new, empty location, add --allow-empty. Records that are only "+
 				"in the old location then stay unreadable", err)
@@ -75,32 +72,6 @@ func Claim() Command {
 		return s.Show(out, []string{"STORE", "STATE"}, [][]string{{report.StoreID, state}}, err)
 	}
 	return Command{Command: cmd, Arguments: "no arguments", Action: action}
-}
-
-// claim claims the store. Unless allowExpiry is set, a dry run must first show that retention keeps the adopted
-// records, because restored metadata can have a shorter retention than the operator last set.
-func (s *Session) claim(
-	ctx context.Context, o clientlib.ClaimOptions, allowExpiry bool,
-) (*clientlib.ClaimReport, error) {
-	if !o.DryRun && !allowExpiry {
-		dryRun := o
-		dryRun.DryRun = true
-		preview, err := s.Client.Admin().ClaimTierWith(ctx, dryRun, s.progress())
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(preview.Partitions, func(p clientlib.TierPartition) bool { return expires(&p) }) {
-			s.describeClaim(preview, true)
-			return nil, errors.New("nothing was claimed, because retention would delete adopted records at once: " +
-				"raise the retention of those topics, or add --allow-expiry")
-		}
-	}
-	return s.Client.Admin().ClaimTierWith(ctx, o, s.progress())
-}
-
-// expires reports whether retention deletes some of the records that a partition adopts.
-func expires(p *clientlib.TierPartition) bool {
-	return p.Adopted.From < min(p.Expiring, p.Adopted.To)
 }
 
 // describeClaim prints the differences between the object store and the cluster metadata, and returns them for JSON
@@ -121,7 +92,7 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 			s.Log("%s-%d: %s offsets %d-%d from the store", p.Topic, p.Partition, adopted, p.Adopted.From,
 				p.Adopted.To-1)
 		}
-		if expires(p) {
+		if p.Expiring > p.Adopted.From && d.Adopted != nil {
 			d.Expiring = &rangeJSON{p.Adopted.From, min(p.Expiring, p.Adopted.To) - 1}
 			s.Log("odradek: %s-%d: the topic's retention deletes offsets %d-%d as soon as they are adopted, unless "+
 				"it is paused; if the restore has shortened it, raise it before you claim", p.Topic, p.Partition,

@@ -299,32 +299,3 @@ func TestRestoreShowsBothHistories(t *testing.T) {
 	c.expect(0, "two histories", "restore FROM --topic a=copy --dry-run")
 	c.expectRestorable("")
 }
-
-// The restored metadata has a retention that was raised after the file backup.
-func TestClaimKeepsRecordsThatARestoredRetentionWouldDelete(t *testing.T) {
-	c := start(t, 1, t.TempDir())
-	c.run("topic create a -c remote.storage.enable=true -c local.retention.bytes=1 -c retention.bytes=12000")
-	c.produce("a", 0, 4)
-	c.waitUntilTiered("a")
-	copied := t.TempDir()
-	if err := c.nodes.Node(1).Stop(); err != nil || os.CopyFS(copied, os.DirFS(c.dir)) != nil {
-		t.Fatal(err)
-	}
-	c = startIn(t, c.dir, 1, c.store)
-	const raise = "topic alter a -c retention.bytes=-1"
-	c.run(raise)
-	c.produce("a", 0, 20)
-	uploaded := c.waitUntilTiered("a").TierEnd
-	c.dir = copied
-	c = c.restart()
-
-	c.expect(0, "as soon as they are adopted", "tier claim --dry-run")
-	c.expect(1, "add --allow-expiry", "tier claim")
-	c.expect(0, "would adopt offsets", "tier claim --dry-run")
-	c.run("config alter --brokers log.deletion.paused=true")
-	c.expect(0, "adopted offsets", "tier claim --allow-expiry")
-	c.run(raise)
-	c.run("config alter --brokers --delete log.deletion.paused")
-	c.run("tier claim")
-	c.waitUntil("all uploaded records are readable", func() bool { return int64(len(c.records("a"))) >= uploaded })
-}
