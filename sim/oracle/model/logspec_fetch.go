@@ -433,38 +433,46 @@ func (c *Client) hasFetchQuota(img *image.Image) bool {
 type abortedTxn = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
 // aborted returns the aborted transactions that overlap a range of offsets. A response may also list later ones. The
-// first records of a transaction may have been deleted.
+// first records of a transaction may have been deleted or destroyed.
 func (r *replicaView) aborted(from, to int64, got []abortedTxn) []abortedTxn {
 	// a producer's last marker, and its first transactional batch after that which is not deleted
-	type since struct{ marker, first int64 }
+	// and, as intact, the first one that is not corrupt either
+	type since struct{ marker, first, intact int64 }
 	open, unexplained := map[record.ProducerID]since{}, slices.Clone(got)
 	var missing []abortedTxn
 	for i := 0; i < len(r.batches) && (to > from || len(got) > 0); i++ {
 		b := r.batches[i]
 		s, known := open[b.ProducerID]
 		if !known {
-			s = since{-1, -1}
+			s = since{-1, -1, -1}
 		}
 		offset := int64(b.BaseOffset)
 		m, ends := b.Marker()
 		if !ends {
-			if s.first < 0 && isTransactional(b) && !b.Control() && int64(b.NextOffset()) > r.Start {
-				open[b.ProducerID] = since{s.marker, offset}
+			if s.intact < 0 && isTransactional(b) && !b.Control() && int64(b.NextOffset()) > r.Start {
+				if s.first < 0 {
+					s.first = offset
+				}
+				if !r.Corruption.Contains(b.BaseOffset) {
+					s.intact = offset
+				}
+				open[b.ProducerID] = s
 			}
 			continue
 		}
-		if open[b.ProducerID] = (since{offset, -1}); m.Commit || offset < from {
+		if open[b.ProducerID] = (since{offset, -1, -1}); m.Commit || offset < from {
 			continue
 		}
 		at := slices.IndexFunc(unexplained, func(a abortedTxn) bool {
 			k := r.seek(a.FirstOffset)
 			removed := a.FirstOffset > s.marker && a.FirstOffset < offset && (s.first < 0 || a.FirstOffset < s.first) &&
 				(a.FirstOffset < r.Start || int64(r.batches[k].BaseOffset) > a.FirstOffset || r.batches[k].Count == 0)
-			return a.ProducerID == int64(b.ProducerID) && (a.FirstOffset == s.first || removed)
+			begins := a.FirstOffset == s.first || s.intact >= 0 && a.FirstOffset == s.intact
+			return a.ProducerID == int64(b.ProducerID) && (begins || removed)
 		})
 		if at >= 0 {
 			unexplained = slices.Delete(unexplained, at, at+1)
-		} else if s.first >= 0 && s.first < to && to > from {
+		} else if s.intact >= 0 && s.intact < to && to > from {
 			missing = append(missing, abortedTxn{ProducerID: int64(b.ProducerID), FirstOffset: s.first})
 		}
 	}
