@@ -197,6 +197,39 @@ func TestSweepDeletesOnlyRedundantObjects(t *testing.T) {
 	}
 }
 
+// If a topic was compacted for a while, its local log differs from the objects that were uploaded before.
+func TestSweepComparesWithTheStoreIfTheLogDiffers(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored, deleted bool
+		fence           record.Epoch
+	}{
+		"no other copy":               {},
+		"a copy in the store":         {stored: true, deleted: true},
+		"a copy in the store, fenced": {stored: true, fence: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old := newUploadedLog(t, 1)
+			old.fill(1)
+			failed := old.job(contract.TierUpload)
+			failed.Ranges = old.uploadableRanges(10)
+			old.do(failed)
+			orphan := old.keys(".segment")[1]
+			if c.stored {
+				old.upload()
+			}
+			l := restoredFrom(old, old.pointer, 10)
+			for range 5 {
+				l.produce(record.NoProducer, 8)
+			}
+			l.roll()
+			l.pointer.Fence = c.fence
+			if l.sweep(0); slices.Contains(l.keys(""), orphan) == c.deleted {
+				t.Errorf("the store has %v", l.keys(""))
+			}
+		})
+	}
+}
+
 // If a manifest in the chain is lost, the sweep cannot determine which objects the oldest restore point depends on.
 func TestSweepWaitsForPointsAfterAManifestIsLost(t *testing.T) {
 	l := newUploadedLog(t, 2)

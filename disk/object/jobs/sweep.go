@@ -112,8 +112,12 @@ func (a *auditor) canDelete(name object.Name) (bool, error) {
 	stored := rest
 	if len(a.job.Ranges) > 0 && rest.From < rest.To {
 		if local := a.job.Ranges[0]; local.From < rest.To && rest.To <= local.To {
-			stored.To = max(rest.From, local.From)
-			if same, err := a.sameInLog(&e, object.Range{From: stored.To, To: rest.To}); !same {
+			inLog := object.Range{From: max(rest.From, local.From), To: rest.To}
+			// If compaction has changed the log, the listed objects may still have the same batches. A fenced object
+			// that differs from the log is kept, because it may belong to another history.
+			if same, err := a.sameInLog(&e, inLog); same {
+				stored.To = inLog.From
+			} else if err != nil || name.Epoch < p.Fence {
 				return false, err
 			}
 		}
