@@ -130,8 +130,16 @@ func (p *Points) VerifyRetained() {
 // CheckRestorable verifies that every batch and every committed offset of the newest restore point can be read (oracle
 // B3).
 func (p *Points) CheckRestorable() {
-	x := p.Stored[len(p.Stored)-1]
-	point, err := p.Open(x.Number)
+	if err := p.ReadNewest(); err != nil {
+		p.run.Broken("B3", fmt.Sprintf("point %d cannot be restored, but the cluster reports no damage after a "+
+			"verification of all data: %v", p.Stored[len(p.Stored)-1].Number, err))
+	}
+	p.run.Reach(mark.PointRepaired)
+}
+
+// ReadNewest reads every batch and every committed offset of the newest restore point, and returns the first error.
+func (p *Points) ReadNewest() error {
+	point, err := p.Open(p.Stored[len(p.Stored)-1].Number)
 	if err == nil {
 		_, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
 	}
@@ -139,11 +147,7 @@ func (p *Points) CheckRestorable() {
 		part, _ := point.Partition(point.Streams()[i])
 		_, err = p.read(point, point.Streams()[i], &part, nil)
 	}
-	if err != nil {
-		p.run.Broken("B3", fmt.Sprintf("point %d cannot be restored, but the cluster reports no damage after a "+
-			"verification of all data: %v", x.Number, err))
-	}
-	p.run.Reach(mark.PointRepaired)
+	return err
 }
 
 // checkReadError checks the error from reading a restore point that has just been stored. An injected fault may have

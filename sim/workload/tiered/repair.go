@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/image"
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
@@ -83,17 +84,35 @@ func (r *run) awaitRestorePoint(s *script) {
 // no copy left (oracle B3).
 func (r *run) repairBackup(s *script) {
 	if !s.Within(catchUpBound, func() bool {
+		before := r.check.Image
 		s.verify(true, nil)
+		interrupted := leaderChanged(before, r.check.Image)
 		r.awaitRestorePoint(s)
 		if r.check.Image.Backup().NewestIsDamaged() {
 			r.w.Reach(mark.PointDamaged)
 			return r.w.Exempt(r.copies.HasIrreparableLoss(r.opt.Excluded), mark.ExemptLostObject)
+		}
+		if interrupted && r.points.ReadNewest() != nil {
+			return false // `odradek tier verify` also repeats its request to a new leader
 		}
 		r.points.CheckRestorable()
 		return true
 	}) {
 		r.stuck("B3", "point %d is still damaged although every record has a copy", r.check.Image.Backup().Damaged)
 	}
+}
+
+// leaderChanged reports whether a partition has different leaders in two metadata images.
+func leaderChanged(before, after *image.Image) bool {
+	for t := range before.Topics() {
+		now, exists := after.TopicByID(t.ID)
+		for i := 0; exists && i < len(t.Partitions); i++ {
+			if now.Partitions[i].Leader != t.Partitions[i].Leader {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // awaitExpiry verifies that replaced restore points are deleted from the store, even after clock jumps (oracle O4).
