@@ -115,8 +115,12 @@ func checkCleaned(n *cluster.Node) {
 			s, here := p.Core.Look(id)
 			// A replica that is catching up syncs rarely, and compaction must wait for its markers to be durable.
 			here = here && slices.Contains(t.Partitions[i].Isr, n.Self())
-			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable &&
-				n.MayCompact(id) && !n.AwaitsSwap(id) {
+			isDue := here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd
+			isIntact := !s.Failed && !s.Damaged && !s.Uncleanable
+			if !isDue || !isIntact {
+				continue
+			}
+			if n.MayCompact(id) && !n.AwaitsSwap(id) && !n.RetriesPackOf(id) {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
 		}

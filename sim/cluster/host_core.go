@@ -83,6 +83,7 @@ func (n *Node) step(ev *contract.Event) {
 	p.Booted = p.Booted || ev.Kind == contract.EvBoot
 	n.W.FaultHooks.AfterStep(n)
 	n.trackCompaction(ev)
+	n.trackPack(ev)
 	n.recordStates()
 	n.observe(ev)
 	if !p.Core.Released() {

@@ -18,6 +18,7 @@ type livenessState struct {
 	Registered Time               // since when the process has known that it is registered, or 0
 	Cleans     Time               // when its log cleaner last made progress or had no work
 	markers    []markerCall
+	pack       packUpload
 	Races      raceState
 
 	truncated map[stream.ID][]producer.Entry // producer state of each log that is being truncated

@@ -262,6 +262,7 @@ const (
 	ExemptUndoneMove
 	ExemptTinyLimit
 	ExemptLostTxnState
+	ExemptFailedPack
 	Kinds
 )
 
@@ -530,6 +531,7 @@ var Names = [Kinds]string{
 	ExemptClockJump:         "exemption from model: an expiry is due after a jump of the wall clock",
 	ExemptReplacedVoter:     "exemption from the quorum rules: a wiped or restored node has not caught up",
 	ExemptOverload:          "exemption from precondition: an overload has extended a failover timeout",
+	ExemptFailedPack:        "exemption from L10: a restore point holds a log while its pack is uploaded again",
 	ExemptUnverifiedTxn:     "exemption from O4: an unverified transaction of a prober may hold back uploads",
 	ExemptSecondCluster:     "exemption from the quorum and replica oracles: a node belongs to a second cluster",
 	ExemptCorruptFiles:      "exemption from the oracles that read files: a replica is corrupt or a stale copy",
