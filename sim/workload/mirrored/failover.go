@@ -117,6 +117,7 @@ func (x *side) cutOver(s *workload.Script) {
 		source.changeACL(s)
 		source.changeBatchGroup(s)
 	})
+	changed := source.settings(mirroring.Source)
 	if s.OneIn(2) {
 		x.awaitCaughtUp(s)
 		last := x.model.Image.Mirror(mirrorcheck.Name).Point.Sequence + pointsPerSync
@@ -128,7 +129,9 @@ func (x *side) cutOver(s *workload.Script) {
 	} else {
 		x.promote(s)
 	}
-	if got, want := x.settings(mirroring.Local), source.settings(mirroring.Source); got != want {
+	// A forwarded request that was delayed can change the source again during the cutover.
+	got, want := x.settings(mirroring.Local), source.settings(mirroring.Source)
+	if got != want && got != changed {
 		x.lacks("after the cutover, the configs and ACLs are %s, but the source has %s", got, want)
 	}
 	if got, want := x.ledgerOffset(s, source.batchGroup), source.ledgerOffset(s, source.batchGroup); got != want {
