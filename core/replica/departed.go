@@ -2,6 +2,7 @@ package replica
 
 import (
 	"odradek/core/checkpoint"
+	"odradek/core/contract"
 	"odradek/core/stream"
 )
 
@@ -22,6 +23,15 @@ func (l *Logs) ForgetHighWatermark(id stream.ID) {
 		var listed checkpoint.Set
 		listed.Add(checkpoint.HighWatermarks)
 		l.logdir.Files.Removed(rep.Dir, rep.Topic, listed)
+	}
+}
+
+// SyncDeparted syncs the logs of removed replicas at a graceful shutdown, because the closing pass does not visit them.
+func (l *Logs) SyncDeparted() {
+	for _, id := range SortedIDs(l.departed) {
+		if rep := l.departed[id]; rep.Ends.Durable < rep.Ends.Log && !l.logdir.Dirs[rep.Dir].Failed {
+			l.Disk(contract.DiskOp{Kind: contract.DiskSync, Stream: id, Generation: rep.Generation})
+		}
 	}
 }
 

@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // beginStop has the process stop in order: the core is told, and says when it is done. Until then everything may happen that happens to a process.
@@ -91,7 +94,7 @@ func (d *LogDir) finish(clean bool) {
 	if !d.n.Cut && d.Dir.Err() == nil {
 		d.Dir.WantAll()
 		if d.round = d.Dir.BeginSync(); d.round != nil {
-			if clean && d.round.Steps() > 0 {
+			if clean && d.round.Steps() > 0 && !d.hasOnlyRemovedLogsToSync() {
 				d.n.W.Fail(Crash, "stop",
 					fmt.Sprintf("a graceful shutdown should sync all logs to disk, but left %d logs unsynced",
 						d.round.Streams()))
@@ -113,4 +116,15 @@ func (d *LogDir) endRound() {
 	}
 	d.Dir.EndSync(d.round, nil)
 	d.round, d.steps = nil, nil
+}
+
+// hasOnlyRemovedLogsToSync reports whether the last round has no more logs than the removed replicas that are still on
+// disk. The core syncs those only through the journal.
+func (d *LogDir) hasOnlyRemovedLogsToSync() bool {
+	removed := slices.DeleteFunc(slices.Clone(d.Dir.Streams()), func(id stream.ID) bool {
+		_, hosted := d.n.P.Core.LookAtLog(id)
+		return hosted || id == stream.Metadata
+	})
+	only := len(removed) > 0 && d.round.Streams() <= len(removed)
+	return oracle.Exempt(findings{d.n.W}, only, mark.ExemptRemovedTieredLog)
 }
