@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/partition"
 	"odradek/core/record"
 	"odradek/internal/testkit/parts"
 )
@@ -12,6 +13,7 @@ func TestShutdownSyncsARemovedReplica(t *testing.T) {
 	p := parts.New(t)
 	l := New(p.Env, p.Dirs, p.Metadata)
 	rep := l.Open(p.ID, p.Topic, p.Log, false)
+	rep.Assign(p.Assigned, 0, &partition.Facts{})
 	rep.Append(&record.Batch{Count: 1, Size: 70}, 0, 0)
 	l.KeepHighWatermark(rep)
 	l.Effects.Disk = nil
