@@ -50,7 +50,7 @@ func (n *Node) finishStop(clean bool) {
 	}
 	if clean {
 		for _, d := range n.P.Dirs {
-			n.Logs.CheckStopped(d.oracleView(), n.P.View.Image, n.P.lacks)
+			n.Logs.CheckStopped(d.oracleView(), n.P.View.Image, n.P.lacks, d.removedLogs())
 		}
 	}
 	// one without a mark, and the controller cannot tell
@@ -121,10 +121,15 @@ func (d *LogDir) endRound() {
 // hasOnlyRemovedLogsToSync reports whether the last round has no more logs than the removed replicas that are still on
 // disk. The core syncs those only through the journal.
 func (d *LogDir) hasOnlyRemovedLogsToSync() bool {
-	removed := slices.DeleteFunc(slices.Clone(d.Dir.Streams()), func(id stream.ID) bool {
+	removed := d.removedLogs()
+	only := len(removed) > 0 && d.round.Streams() <= len(removed)
+	return oracle.Exempt(findings{d.n.W}, only, mark.ExemptRemovedTieredLog)
+}
+
+// removedLogs returns the logs that are on disk, but that the core does not host.
+func (d *LogDir) removedLogs() []stream.ID {
+	return slices.DeleteFunc(slices.Clone(d.Dir.Streams()), func(id stream.ID) bool {
 		_, hosted := d.n.P.Core.LookAtLog(id)
 		return hosted || id == stream.Metadata
 	})
-	only := len(removed) > 0 && d.round.Streams() <= len(removed)
-	return oracle.Exempt(findings{d.n.W}, only, mark.ExemptRemovedTieredLog)
 }

@@ -38,8 +38,9 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 // CheckStopped checks a log directory after a graceful shutdown. An online directory must have the clean shutdown
 // marker, and every recovery point must equal its log's end, so that the next startup scans nothing. An offline
 // directory must not have the marker. img is the node's published metadata, or nil. missing lists the logs that were
-// lost during a move between log directories, and so have no files to scan.
-func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID) {
+// lost during a move between log directories, and so have no files to scan. removed lists those that the core no longer
+// hosts.
+func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing, removed []stream.ID) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
 		l.fail("stop", "after a graceful shutdown, log directory %d should have a clean shutdown marker unless the "+
@@ -51,7 +52,7 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID)
 	}
 	points := l.checkpoint(d, contract.RecoveryPointCheckpoint)
 	for _, id := range d.Files.Streams() {
-		if slices.Contains(missing, id) && !l.hasDirectory(d, id, img) || l.awaitsRemoval(id, img) {
+		if slices.Contains(missing, id) && !l.hasDirectory(d, id, img) || l.awaitsRemoval(id, img, removed) {
 			continue
 		}
 		// In a cluster, the node may not have learned yet that all metadata is committed.
@@ -66,10 +67,10 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image, missing []stream.ID)
 
 // awaitsRemoval reports whether a reassignment has removed this replica of a tiered partition. Its log stays on disk
 // only for a comparison with the object store, and has no recovery point.
-func (l *Logs) awaitsRemoval(id stream.ID, img *image.Image) bool {
-	t, exists := img.TopicByID(id.Topic)
-	return l.exempt(exists && img.TierPointer(id.Topic, id.Partition).Tiered &&
-		!slices.Contains(t.Partitions[id.Partition].Replicas, l.node.ID), mark.ExemptRemovedTieredLog)
+func (l *Logs) awaitsRemoval(id stream.ID, img *image.Image, removed []stream.ID) bool {
+	_, exists := img.TopicByID(id.Topic)
+	hasUsedStore := exists && img.TierPointer(id.Topic, id.Partition).Sequence > 0
+	return l.exempt(hasUsedStore && slices.Contains(removed, id), mark.ExemptRemovedTieredLog)
 }
 
 // hasDirectory reports whether a partition's directory is on the disk.
