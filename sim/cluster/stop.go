@@ -129,7 +129,7 @@ func (d *LogDir) hasOnlyRemovedLogsToSync() bool {
 // removedLogs returns the logs that are on disk, but that the core does not host.
 func (d *LogDir) removedLogs() []stream.ID {
 	return slices.DeleteFunc(slices.Clone(d.Dir.Streams()), func(id stream.ID) bool {
-		_, hosted := d.n.P.Core.LookAtLog(id)
+		_, hosted := d.n.P.Core.logState(id)
 		return hosted || id == stream.Metadata
 	})
 }
