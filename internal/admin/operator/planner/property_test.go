@@ -279,6 +279,12 @@ func (r *run) requireConvergence() {
 	var d Decision
 	for round, quiet := 0, 0; quiet < 2*synced; round++ {
 		r.require(round < 400, "no convergence: %s", d.Message)
+		if round == 200 && d.Reason == "ClusterUnreachable" { // the manual's step for an unreachable cluster
+			broken := func(_ int32, n *node) bool { return n.hasPod && (n.template.neverReady || n.template.crashes) }
+			for _, id := range r.nodesWhere(broken) {
+				r.nodes[id].terminating = true
+			}
+		}
 		r.tick()
 		if d, quiet = r.reconcile(false, false), quiet+1; d.Reason != "" {
 			quiet = 0
