@@ -29,6 +29,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Swarm, 142513654, "a truncation removes the marker that let compaction drop a producer's last batch"},
 		{scenario.Storage, 142950025, "the faults end just after corruption that the page cache still hides"},
 		{scenario.Tier, 5294, "a broker shuts down with the unsynced log of a removed replica"},
+		{scenario.Mirror, 6669, "a rejoin meets an open transaction whose records have all been deleted"},
 		{scenario.Swarm, 137100052, "the operator reads a corrupt meta.properties of a dynamic quorum's node"},
 		{scenario.Swarm, 137100991, "a node finds its metadata corrupt after the fault phase"},
 		{scenario.Quorum, 137102097, "a node with a permanent network fault pauses deletion by time"},

@@ -114,7 +114,8 @@ func (v *mirrorView) whyUnsettled(t *mirror.TopicDescription, final bool) string
 			return fmt.Sprintf("%v has no leader", p)
 		case final && log.HighWatermark < log.End:
 			return fmt.Sprintf("%v has records that are not replicated yet", p)
-		case final && t.Held && log.Stable < log.End:
+		// If all records of an open transaction are deleted, the last stable offset does not reveal it.
+		case final && t.Held && (log.Stable < log.End || log.Transactions > 0):
 			return fmt.Sprintf("%v has an open transaction from offset %d; its coordinator ends it after its timeout",
 				p, log.Stable)
 		}
