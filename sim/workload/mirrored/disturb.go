@@ -107,6 +107,22 @@ func (x *side) deleteRecords(s *workload.Script) {
 	}
 }
 
+// deleteUpToLocalEnds makes the source delete the offsets that this cluster has, in a few runs. If the logs have
+// diverged, the source's log start offset can then lie inside a batch.
+func (x *side) deleteUpToLocalEnds(s *workload.Script) {
+	if !x.opt.Deletes || x.sides[0].w.Opt.Seed%16 != 15 {
+		return
+	}
+	logs, source := x.model.Logs(ordersTopic), x.other
+	source.runAndWait(s, func(s *workload.Script) {
+		for i, l := range source.model.Logs(ordersTopic) {
+			if target, ok := source.leaderOf(l); ok && i < len(logs) {
+				s.Call(target, requests.DeleteRecords(l.Topic, l.ID.Partition, int64(logs[i].End), 1000))
+			}
+		}
+	})
+}
+
 // raiseLeaderEpochs moves the leadership of the ledger's first partition many times, so that its leader epochs are far
 // above those in the other cluster.
 func (x *side) raiseLeaderEpochs(s *workload.Script) {

@@ -128,6 +128,7 @@ func (x *side) failBack(s *workload.Script) {
 
 // rejoin runs odradek mirror rejoin, and reports whether it has succeeded.
 func (x *side) rejoin(s *workload.Script) bool {
+	x.deleteUpToLocalEnds(s)
 	x.model.BeginRejoin()
 	return x.command(s, "rejoin", func(session *mirroring.Session) error {
 		plan, err := mirroring.PlanRejoin(session, mirrorcheck.Name, nil)
