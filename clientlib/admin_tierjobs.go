@@ -123,45 +123,6 @@ func (a *Admin) verifyTier(ctx context.Context, req tiermsg.ManageTierRequest,
 	return r, err
 }
 
-// auditTier sends a Verify or Compare request to all brokers, and returns the state of the partitions and of the backup
-// once the brokers have finished. It also waits for expected partitions that currently have no leader.
-func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, expected []TierPartition,
-	progress func(string)) (results []TierPartition, backup BackupStatus, err error) {
-	started, err := a.manageTierOnAllBrokers(ctx, req)
-	if err != nil {
-		return nil, backup, err
-	}
-	var absent TierStatus
-	for _, p := range expected {
-		absent.Partitions = append(absent.Partitions,
-			TierPartition{TopicPartition: p.TopicPartition, Leader: -1, LogEnd: -1, Verifying: true})
-	}
-	results, status, wait := TierPartitions(append(started, absent)), req, a.newStallTimer()
-	status.Action = tiermsg.Status
-	err = poll.Until(ctx, progress, func() (string, error) {
-		brokers, err := a.manageTierOnAllBrokers(ctx, status)
-		if err != nil && !poll.Transient(err) {
-			return "", err
-		}
-		left, cause := a.followAudits(ctx, req, results, TierPartitions(brokers))
-		waiting := fmt.Sprintf("verified %d of %d partitions", len(results)-left, len(results))
-		for i := range brokers {
-			b := &brokers[i]
-			if cause = cmp.Or(cause, b.Stalled); b.Broker == b.Coordinator {
-				if backup = b.Backup; left == 0 && backup.Verifying {
-					return wait.check(poll.Because("verifying the newest restore point", b.obstacle("audit")),
-						b.obstacle("audit") != "", 0)
-				}
-			}
-		}
-		if left == 0 {
-			return "", nil
-		}
-		return wait.check(poll.Because(waiting, cause), cause != "", int64(left))
-	})
-	return results, backup, err
-}
-
 // obstacle returns the reason why the broker may not use the store or why one of the given operations is failing. It
 // returns "" if there is no problem.
 func (s *TierStatus) obstacle(operations ...string) string {
@@ -174,33 +135,6 @@ func (s *TierStatus) obstacle(operations ...string) string {
 		}
 	}
 	return s.Stalled
-}
-
-// followAudits updates the state of the partitions that are being verified, and restarts the verification of those
-// whose leader has changed. It returns the number of unfinished partitions, and the reason why one of them is blocked.
-func (a *Admin) followAudits(ctx context.Context, req tiermsg.ManageTierRequest, results,
-	now []TierPartition) (left int, cause string) {
-	for i := range results {
-		p := &results[i]
-		if !p.Verifying {
-			continue
-		}
-		at, found := slices.BinarySearchFunc(now, p, func(a TierPartition, b *TierPartition) int {
-			return a.compare(b.TopicPartition)
-		})
-		req.AllTopics, req.Topics = false, []string{p.Topic}
-		if !found {
-			p.Error = fmt.Sprintf("partition %s-%d is offline or was deleted", p.Topic, p.Partition)
-		} else if leader := now[at].Leader; leader == p.Leader {
-			*p = now[at]
-		} else if _, err := a.manageTier(ctx, proto.Broker(leader), req); err == nil {
-			p.Leader = leader
-		}
-		if p.Verifying {
-			left, cause = left+1, cmp.Or(cause, p.Error)
-		}
-	}
-	return left, cause
 }
 
 const (

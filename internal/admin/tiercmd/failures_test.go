@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -160,4 +161,40 @@ func TestVerifyNamesThePointThatItReleases(t *testing.T) {
 		t.Errorf("the command prints %q, want the released point", log)
 	}
 	c.waitUntil("the release of the point", func() bool { return !kept() })
+}
+
+// A broker that restarts forgets the verification, although it leads the same partitions afterwards.
+func TestVerifyContinuesAfterARestart(t *testing.T) {
+	b := &bucket{Store: memstore.New()}
+	server := httptest.NewServer(b)
+	t.Cleanup(server.Close)
+	storetest.UseCredentials(t.Setenv)
+	c := start(t, 1, t.TempDir(), "tier.url="+storetest.URL(server.URL, "prod"), "tier.scrub.bytes.per.second=0")
+	c.run("topic create a" + tiered)
+	c.produce("a", 0, 8)
+	c.waitUntilTiered("a")
+	objects, _, err := b.List(t.Context(), "", "", false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, o := range objects {
+		if data, _ := b.Bytes(o.Key); strings.HasSuffix(o.Key, ".segment") {
+			data[200]++
+			b.Set(o.Key, data)
+		}
+	}
+	b.denied.Store(regexp.MustCompile(`GET .*\.segment`)) // the verification cannot end before the restart
+	restart := sync.OnceFunc(func() {
+		c.stop()
+		b.denied.Store(nil)
+		if err := c.nodes.Node(1).Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		c.waitUntilTiered("a")
+	})
+	report, err := c.admin.VerifyTierWith(t.Context(), clientlib.VerifyOptions{ReadData: true},
+		func(string) { restart() })
+	if err != nil || report.Partitions[0].DamagedOffsets == 0 {
+		t.Errorf("the verification missed the corruption: %+v, %v", report, err)
+	}
 }
