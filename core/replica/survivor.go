@@ -123,7 +123,8 @@ func (v *verification) seek() {
 	segments := v.rep.Segments()
 	for i := max(repair.Holding(segments, v.from), 0); i < len(segments) && !v.complete(); i++ {
 		s := &segments[i]
-		if v.from = max(v.from, s.Base); s.Size == 0 {
+		v.from = max(v.from, s.Base)
+		if s.Size == 0 {
 			continue
 		}
 		if v.position.Pos == 0 || !v.reads(s) {
@@ -146,7 +147,8 @@ func (v *verification) advance(done *contract.Scrubbed) bool {
 	v.position.Pos, v.position.Next = done.Pos, done.Next
 	segments := v.rep.Segments()
 	if i := repair.Holding(segments, v.position.Base); done.Done && i >= 0 && v.reads(&segments[i]) {
-		if v.from = v.end; i+1 < len(segments) {
+		v.from = v.end
+		if i+1 < len(segments) {
 			v.from = segments[i+1].Base
 		}
 	}

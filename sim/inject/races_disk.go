@@ -76,7 +76,8 @@ func plausibleFlip(rng *prng.Source, data []byte, isText bool) (at int, flipped 
 func (w *Injector) rotBeforeReads(n *cluster.Node) {
 	for i := range n.P.Fx.Jobs {
 		job := &n.P.Fx.Jobs[i]
-		if job.Kind != contract.JobLocate || len(job.Locate) == 0 || job.Locate[0].ByTime || w.raceRNG.IntN(2) == 0 {
+		isFetch := job.Kind == contract.JobLocate && len(job.Locate) > 0 && !job.Locate[0].ByTime
+		if !isFetch || w.raceRNG.IntN(2) == 0 {
 			continue
 		}
 		id, from := job.Locate[0].Stream, job.Locate[0].From

@@ -17,7 +17,8 @@ const (
 // generateDiskRace gives a single node one of the races that aim at the storage code, with the faults and settings that
 // the race needs.
 func generateDiskRace(rng *prng.Source, o *Options) {
-	switch o.Race = Pick(rng, RotAtStart, RotAtRead, ErrorAtRareStep); o.Race {
+	o.Race = Pick(rng, RotAtStart, RotAtRead, ErrorAtRareStep)
+	switch o.Race {
 	case RotAtStart:
 		// A corrupt segment exempts the results of recovery, and a moved directory has no other record of its topic ID.
 		o.disableFaults(BitRot, MisdirectedWrite, FoldersMoved)
