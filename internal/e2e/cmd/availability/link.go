@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"odradek/internal/e2e/brokers"
 )
 
 // link is a proxy in front of one of a node's listeners. Controllers do not use it.
@@ -54,7 +56,7 @@ func withLink(c *cluster, n *node) error {
 		return err
 	}
 	c.onClose(func() { _ = listener.Close() })
-	n.link = &link{target: "127.0.0.1:0", window: 256}
+	n.link = &link{target: brokers.FreeAddress(), window: 256}
 	n.Settings = append(n.Settings, "inter.broker.listener.name=NODES",
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"listeners=PLAINTEXT://"+n.Clients+",NODES://"+n.link.target+",CONTROLLER://"+n.Controllers,
