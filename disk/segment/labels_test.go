@@ -84,7 +84,7 @@ func TestAbsenceIsDamage(t *testing.T) {
 			m.store(contract.LogStartCheckpoint, 3)
 			remove(0)(m)
 		}, "start 3"},
-		"deleted by Kafka or an earlier release": {func(m *markerLog) {
+		"deleted by Kafka or an earlier release that has then crashed": {func(m *markerLog) {
 			m.removeAll(formats.DeletedSuffix, formats.LogName(0))
 		}, "start 2"},
 		"after such a program has run": {func(m *markerLog) {
@@ -103,6 +103,26 @@ func TestAbsenceIsDamage(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+// Apache Kafka and earlier releases leave no labels, but they remove the index of each segment that they delete.
+func TestIndexRevealsMissingFirstSegment(t *testing.T) {
+	for want, removed := range map[string][]string{
+		"start 0, lost 0-1": {formats.LogName(0)},
+		"start 0, lost 0-3": {formats.LogName(0), formats.LogName(2)},
+		"start 2, lost 2-3": {formats.LogName(0), formats.IndexName(0), formats.LogName(2)},
+		"start 2":           {formats.LogName(0), formats.IndexName(0)},
+	} {
+		m := newMarkerLog(t, "plain plain roll plain plain roll plain point")
+		m.removeAll(append(removed, formats.DeletedSuffix)...)
+		dir := openDir(m.disk.Mount())
+		dir.TakeUpClean()
+		_, err := recoverAll(dir)
+		check(t, err)
+		if got := m.startAndLosses(); got != want {
+			t.Errorf("without %v: got %q, want %q", removed, got, want)
 		}
 	}
 }

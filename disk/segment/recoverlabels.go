@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -47,13 +48,36 @@ func segmentBases(names []string) (bases []record.Offset) {
 // unknownSize is the Size in the label of a first segment that has disappeared together with its label.
 const unknownSize = 1
 
+// expectedSegments returns the labels among the names of a directory. If none of them names the first segment, the
+// first offset index does so after a graceful shutdown, because every broker removes the index with its segment.
+func (d *Dir) expectedSegments(folder Folder, names []string) (labels []formats.Label) {
+	for _, name := range names {
+		if label, ok := formats.ParseLabel(name); ok {
+			labels = append(labels, label)
+		}
+	}
+	namesFirst := slices.ContainsFunc(labels, func(l formats.Label) bool { return l.Size == formats.FirstSize })
+	if namesFirst || !d.clean || folder.topic == stream.MetadataName {
+		return labels
+	}
+	for _, name := range names { // they are sorted
+		if _, isLog := formats.ParseLog(name); isLog {
+			break
+		}
+		digits, isIndex := strings.CutSuffix(name, formats.IndexSuffix)
+		if base, ok := formats.ParseLog(digits + formats.LogSuffix); isIndex && ok {
+			return append(labels, formats.Label{Base: base, Size: formats.FirstSize})
+		}
+	}
+	return labels
+}
+
 // recreateMissingSegments puts an empty file in the place of each closed segment that is missing. The log then keeps
 // its start, and recovery and repair handle the segment like any other that is too short. It returns the new names.
 func (d *Dir) recreateMissingSegments(folder Folder, names []string) ([]string, error) {
 	bases, all := segmentBases(names), names
-	for _, name := range names {
-		label, ok := formats.ParseLabel(name)
-		if !ok || label.Size == formats.ActiveSize {
+	for _, label := range d.expectedSegments(folder, names) {
+		if label.Size == formats.ActiveSize {
 			continue
 		}
 		next, exists := slices.BinarySearch(bases, label.Base)
