@@ -210,8 +210,8 @@ func corruptMetadata(g *guide) []string {
 	g.addTopicAndRecords(1, 2)
 	n.stop()
 	g.corrupt(n, "__cluster_metadata-0", "orders")
-	g.startInVain(n)
-	g.follow("1:metadata-outdated/copy", "deletions-paused/resume")
+	n.start()
+	n.awaitLog("msg=metadata-corrupt") // the node copies the log by itself
 	return allValues
 }
 
@@ -331,8 +331,9 @@ func missingPartition(g *guide) []string {
 }
 
 // crashWithJournal kills the node while the record "last" is only in its journal.
+// It turns write-behind off, with which the node would replay the journal's link without asking.
 func (g *guide) crashWithJournal() *node {
-	g.launch("log.write.behind.enable=true")
+	g.launch("log.write.behind.enable=false")
 	n := g.nodes[1]
 	n.mustCLI("topic", "create", "orders", "-p", "8")
 	writeThroughJournal(g.cluster, "last")
