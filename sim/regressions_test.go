@@ -276,6 +276,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 80012848, "the check of a removed replica fails twice"},
 		{scenario.Tier, 91000249, "a paused broker is removed, added again and elected uncleanly"},
 		{scenario.Swarm, 93000534, "a conflict with a second cluster pauses compaction"},
+		{scenario.Iceberg, 503, "snapshots are created and expire while a sweep is paused"},
 		{scenario.Iceberg, 93001056, "retention advances a log while a request waits, and then the topic is recreated"},
 		{scenario.Cluster, 93001373, "a new controller blamed a healthy broker for the isolation of another"},
 		{scenario.Cluster, 93001445, "a new replica reuses the path of a corrupt segment that has moved"},

@@ -24,6 +24,9 @@ const (
 	snapshotsPerTurn = 16
 )
 
+// errSweepOutdated makes a sweep start again.
+var errSweepOutdated = errors.New("another writer or engine has deleted a snapshot that the sweep has not read yet")
+
 // sweeper deletes files by evidence, never by age. No snapshot may reference the file, and one of these must hold:
 //   - Its name has the table's UUID and a sequence number that the table has reached, so no later commit can add it.
 //   - It is one of the leftovers.
@@ -56,12 +59,16 @@ type sweep struct {
 	visited map[uint64]bool
 	// read has the URIs of the snapshots' manifest lists and manifests whose files have been visited.
 	read map[string]bool
-	// leftovers are those from the start, because a snapshot that expires later may have been read.
+	// A sweep deletes only the evidence that was garbage at its start. Later evidence may be the last trace of a file
+	// that the sweep has found referenced. It therefore keeps the table's state from the start.
+	snapshots []*table.Snapshot
+	sequence  int64
 	leftovers leftovers
-	own       []fileName
-	traced    int      // the number of leftover lists and own files that have been read as evidence
-	foreign   []string // URIs; each file precedes those that reference it
-	deleteAt  int64
+
+	own      []fileName
+	traced   int      // the number of leftover lists and own files that have been read as evidence
+	foreign  []string // URIs; each file precedes those that reference it
+	deleteAt int64
 }
 
 type sweepPhase uint8
@@ -95,7 +102,8 @@ func (s *sweeper) run(ctx context.Context, v *view) (more bool, err error) {
 	}
 	defer s.report(v, now)
 	if s.current == nil && now >= s.nextScan && s.sequence > 0 { // a new table may lack its directory
-		s.current = &sweep{visited: map[uint64]bool{}, read: map[string]bool{}, leftovers: v.leftovers()}
+		s.current = &sweep{visited: map[uint64]bool{}, read: map[string]bool{},
+			snapshots: v.metadata.Snapshots, sequence: s.sequence, leftovers: v.leftovers()}
 		s.nextScan = now + min(retention, sweepIntervalMs)
 	}
 	if s.current == nil {
@@ -108,7 +116,10 @@ func (s *sweeper) run(ctx context.Context, v *view) (more bool, err error) {
 func (s *sweeper) advance(ctx context.Context, v *view, now int64) (more bool, err error) {
 	c, deadline := s.current, now+v.Limits.TurnMs
 	if c.phase == findingReferences {
-		if more, err := c.visitReferenced(ctx, v, deadline); more || err != nil {
+		if more, err := c.visitReferenced(ctx, v, deadline); errors.Is(err, errSweepOutdated) {
+			s.current, s.nextScan = nil, now
+			return true, nil
+		} else if more || err != nil {
 			return more, err
 		}
 		if err := c.queueOwnFiles(ctx, v); err != nil {
@@ -193,7 +204,7 @@ func (s *sweep) queueOwnFiles(ctx context.Context, v *view) error {
 			err := v.Files.List(ctx, prefix, func(key string) {
 				name, own := v.parseName(key)
 				name.inLocation, name.flat = i > 0, !strings.HasPrefix(prefix, d.manifests())
-				settled := own && name.sequence <= v.metadata.LastSequence
+				settled := own && name.sequence <= s.sequence
 				if settled && !s.visited[hashText(path.Base(key))] && len(s.own) < filesPerSweep {
 					s.own = append(s.own, name)
 				}
@@ -206,14 +217,15 @@ func (s *sweep) queueOwnFiles(ctx context.Context, v *view) error {
 	return nil
 }
 
-// visitReferenced reads the view's snapshots that the sweep has not read yet. It returns true if the deadline ends it.
+// visitReferenced reads the initial and the current snapshots that the sweep has not read yet. It returns true if the
+// deadline ends it.
 func (s *sweep) visitReferenced(ctx context.Context, v *view, deadline int64) (more bool, err error) {
 	statistics, err := v.metadata.StatisticsFiles()
 	if err != nil {
 		return false, err
 	}
 	count := 0
-	for _, snapshot := range v.metadata.Snapshots {
+	for _, snapshot := range slices.Concat(s.snapshots, v.metadata.Snapshots) {
 		for _, uri := range statistics[snapshot.ID] {
 			s.visit(uri)
 		}
@@ -223,7 +235,11 @@ func (s *sweep) visitReferenced(ctx context.Context, v *view, deadline int64) (m
 		if count++; count > snapshotsPerTurn && v.Now() >= deadline {
 			return true, nil
 		}
-		if err := s.visitSnapshot(ctx, v, snapshot); err != nil {
+		err := s.visitSnapshot(ctx, v, snapshot)
+		isSame := func(other *table.Snapshot) bool { return other.ID == snapshot.ID }
+		if isLost(err) && !slices.ContainsFunc(v.metadata.Snapshots, isSame) {
+			return false, errSweepOutdated
+		} else if err != nil {
 			return false, err
 		}
 	}
