@@ -3,6 +3,7 @@
 Arguments: kafka-python|aiokafka|confluent-kafka BROKERS TOPIC GROUP [protocol=consumer] [pattern=RE2].
 """
 import asyncio
+import logging
 import sys
 
 client, brokers, topic, group = sys.argv[1:5]
@@ -36,6 +37,7 @@ def kafka_python():
     from kafka.coordinator.assignors.range import RangePartitionAssignor
     from kafka.errors import KafkaError
     from kafka.structs import OffsetAndMetadata
+    logging.basicConfig(level=logging.INFO)  # a failed test shows the end of stderr
     consumer = KafkaConsumer(topic, partition_assignment_strategy=[RangePartitionAssignor], **settings)
     while True:
         done = processed(consumer.poll(timeout_ms=100))

@@ -306,6 +306,14 @@ func (q *quorum) addVoter(ctx context.Context, id int, kafkaIDs bool) error {
 	return err
 }
 
+// awaitLeaderOtherThan must precede Kafka's tool after a node has stopped. If the tool connects to a controller during
+// an election, it does not ask for the leader again.
+func (q *quorum) awaitLeaderOtherThan(ctx context.Context, id int) error {
+	_, err := q.await(ctx, fmt.Sprintf("a node other than %d leads", id),
+		func(p *description) bool { return p.LeaderID >= 0 && int(p.LeaderID) != id })
+	return err
+}
+
 // removeWithKafkaTool removes a voter with Kafka's tool, which connects to a controller.
 func (q *quorum) removeWithKafkaTool(id int, directory string, at int) error {
 	_, err := q.java(quorumTool, "--bootstrap-controller", q.nodesByID[at].Controllers, "remove-controller",

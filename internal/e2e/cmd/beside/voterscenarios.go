@@ -93,6 +93,7 @@ func (q *quorum) growAndShrink(ctx context.Context, kafkaIDs ...int) error {
 				q.commandAction("quorum", "replace", "3")), []int{3, 4, 5}},
 		step{"a disk is lost: remove-controller, add-controller", sequence(
 			func() error { lost = q.directoryID(4); return q.loseDisk(4) },
+			func() error { return q.awaitLeaderOtherThan(ctx, 4) },
 			func() error { return q.removeWithKafkaTool(4, lost, 5) }, q.joinAction(ctx, 4, true)), []int{3, 4, 5}},
 		q.killLeaderStep(&leader, 3, 4, 5),
 		step{"a broker and the first node start again",
