@@ -26,7 +26,8 @@ func (c *cluster) client(opts ...kgo.Opt) *kgo.Client {
 
 // fill writes kib[p] KiB to partition p of a topic, in batches of at most batch KiB.
 func (c *cluster) fill(topic string, batch int, kib ...int) {
-	client := c.client(kgo.ProducerBatchMaxBytes(int32(batch<<10)), kgo.MaxBufferedBytes(32<<20))
+	client := c.client(kgo.ProducerBatchMaxBytes(int32(batch<<10)), kgo.MaxBufferedBytes(32<<20),
+		kgo.UnknownTopicRetries(-1)) // a broker of Kafka creates its replicas some time after the topic
 	value := make([]byte, 8<<10)
 	must(rand.Read(value))
 	var first kgo.FirstErrPromise
