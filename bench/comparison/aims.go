@@ -16,8 +16,8 @@ var Aims = []Aim{
 		"The time from the scheduled send time of a 1 KB message until a consumer receives the message, at 10 000 " +
 			"messages per second and with the OpenMessaging benchmark's load of 50 000."},
 	{"Synchronous producers",
-		"64 producers each wait for one 1 KB record at a time, on 1 and on 64 partitions. In rounds/p100 and " +
-			"rounds/p1000, one producer sends requests with one record for each of 100 or 1 000 partitions."},
+		"64 producers each wait for one 1 KB record at a time, on 1 and on 64 partitions. In two further " +
+			"cases, one producer sends requests with one record for each of 100 or 1 000 partitions."},
 	{"Memory, startup and recovery",
 		"Resident memory, and the time from process start to the first acknowledged record, with an empty data " +
 			"directory and after kill -9 with 1 000 partitions. These brokers are started for each run and are not " +

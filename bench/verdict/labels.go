@@ -26,7 +26,8 @@ var metricLabels = map[string]string{
 var caseLabels = map[string]string{
 	"produce/16Kx1KB": "16 KB batches", "produce/1Mx1KB": "1 MB batches", "produce/16Kx100B": "16 KB batches of 100 B", "unbatched/64": "64 connections",
 	"e2e/10Kx1KB": "end to end", "synchronous/p1": "1 partition", "synchronous/p64": "64 partitions", "rounds/p1000": "1 000 partitions", "memory": "", "start": "",
-	"recovery": "", "catchup/16K": "16 KB batches", "catchup/1M": "1 MB batches", "three/16Kx1KB": "16 KB batches", "three/1Mx1KB": "1 MB batches",
+	"catchup/16K": "backlog of 16 KB batches", "catchup/1M": "backlog of 1 MB batches",
+	"recovery": "", "three/16Kx1KB": "16 KB batches", "three/1Mx1KB": "1 MB batches",
 	"shape/50-keyed": "50 keyed producers", "shape/retention": "retention limit", "shape/drain": "backlog reads",
 	"three/synchronous": "one synchronous producer", "checkpoints/p1000": "during checkpoints",
 	"rounds/p100": "100 partitions", "e2e/50Kx1KB": "OpenMessaging",
@@ -35,17 +36,41 @@ var caseLabels = map[string]string{
 	"tool/rdkafka-produce": "rdkafka -P, not default", "tool/producer-perf-throttled": "throttled perf-test",
 }
 
+func caseLabel(cell string) string {
+	cell = strings.TrimPrefix(cell, "pinned/")
+	if label, known := caseLabels[cell]; known {
+		return label
+	}
+	return clientLabel(cell)
+}
+
+func metricLabel(metric string) string { return cmp.Or(metricLabels[metric], metric) }
+
+// caseName returns the name of a case within its section. A user's own report has the name that --cells accepts, and
+// the manual has a description.
+func (c *Comparison) caseName(cell string) string {
+	if c.From.Summary {
+		return cmp.Or(caseLabel(cell), cell)
+	}
+	return cell
+}
+
+// metricName is like caseName for a metric, and adds its unit.
+func (c *Comparison) metricName(r *Row) string {
+	name := r.Metric
+	if c.From.Summary {
+		name = metricLabel(name)
+	}
+	if name == r.Unit {
+		return name
+	}
+	return strings.TrimSpace(name + " " + unit(r.Unit))
+}
+
 // label describes a result for a reader who sees only the chart: the metric, the workload, and which brokers call
 // fsync.
 func (r *Row) label() string {
-	cell, figure := strings.TrimPrefix(r.Cell, "pinned/"), metricLabels[r.Metric]
-	load, known := caseLabels[cell]
-	if !known {
-		load = clientLabel(cell)
-	}
-	if figure == "" {
-		figure = r.Metric
-	}
+	load, figure := caseLabel(r.Cell), metricLabel(r.Metric)
 	out := []string{figure, load, fsyncLabel(r)}
 	if load == "" {
 		out = []string{figure, out[2]}

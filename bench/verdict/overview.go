@@ -31,7 +31,7 @@ func (c *Comparison) overview(b *strings.Builder) {
 	}
 	if worst := c.worstAtDefaults(); worst != nil && !worst.isIn(overviewRows) {
 		label := strings.TrimSuffix(worst.label(), ", "+fsyncLabel(worst))
-		lines += worst.headlineLine("Worst case, `" + worst.Cell + "`: " + label + " " + unit(worst.Unit))
+		lines += worst.headlineLine("Worst case (" + c.sectionTitle(worst) + "): " + label + " " + unit(worst.Unit))
 	}
 	if lines != "" {
 		b.WriteString("\n| Load | Odradek | Kafka | Ratio |\n|---|--:|--:|--:|\n" + lines)
@@ -50,4 +50,15 @@ func (c *Comparison) worstAtDefaults() (worst *Row) {
 
 func (r *Row) isIn(table []headline) bool {
 	return slices.ContainsFunc(table, func(h headline) bool { return h.cell == r.Cell && h.metric == r.Metric })
+}
+
+// sectionTitle returns the title of the section that has a row.
+func (c *Comparison) sectionTitle(r *Row) string {
+	isSame := func(other Row) bool { return other.Cell == r.Cell && other.Metric == r.Metric }
+	for _, s := range c.sections() {
+		if slices.ContainsFunc(s.rows, isSame) {
+			return s.title
+		}
+	}
+	return r.Cell
 }

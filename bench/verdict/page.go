@@ -42,9 +42,9 @@ func (c *Comparison) Markdown(w io.Writer) error {
 		case s.key == "8":
 			c.grid(&b)
 		case !c.From.Summary, !slices.ContainsFunc(s.rows, func(r Row) bool { return r.against }):
-			table(&b, s.rows)
+			c.table(&b, s.rows)
 		case len(rows) > 0:
-			table(&b, rows)
+			c.table(&b, rows)
 		}
 		if b.WriteString(c.measured(s.rows)); !c.From.Summary {
 			b.WriteString(c.stolen(s.rows))
@@ -111,19 +111,19 @@ func (c *Comparison) measured(rows []Row) string {
 		if !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
-		cells[kind] = append(cells[kind], cell.Name)
+		cells[kind] = append(cells[kind], c.caseName(cell.Name))
 	}
 	var out []string
 	for _, k := range kinds {
 		if len(kinds) == 1 {
 			return "\nRuns of each product: " + k + ".\n"
 		}
-		out = append(out, strings.Join(cells[k], ", ")+": "+k)
+		out = append(out, "\n- "+strings.Join(cells[k], "; ")+": "+k+".")
 	}
 	if len(out) == 0 {
 		return ""
 	}
-	return "\nRuns of each product: " + strings.Join(out, "; ") + ".\n"
+	return "\nRuns of each product:\n" + strings.Join(out, "") + "\n"
 }
 
 // fewerRounds names the entrants that ran a cell less often than the others.

@@ -95,14 +95,14 @@ func summaryRows(rows []Row) (out []Row) {
 }
 
 // table writes the measurements of a section.
-func table(b *strings.Builder, rows []Row) {
+func (c *Comparison) table(b *strings.Builder, rows []Row) {
 	b.WriteString("| cell | metric | Odradek | baseline | ratio | note |\n|---|---|---|---|---|---|\n")
 	for _, r := range publishedRows(rows) {
 		baseline := ""
 		if r.Theirs != "" {
 			baseline = text(r.TheirValue) + " " + reportName(r.Theirs)
 		}
-		fmt.Fprintf(b, "| %s | %s | %s %s | %s | %s | %s |\n", r.Cell, strings.TrimSpace(r.Metric+" "+unit(r.Unit)),
+		fmt.Fprintf(b, "| %s | %s | %s %s | %s | %s | %s |\n", c.caseName(r.Cell), c.metricName(&r),
 			text(r.OurValue), strings.TrimPrefix(reportName(r.Ours), "Odradek "), baseline, r.publishedRatio(),
 			r.note())
 	}

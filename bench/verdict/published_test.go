@@ -159,11 +159,11 @@ func TestFirstTableHasTheWorstCaseAndTheLimit(t *testing.T) {
 	_, rest, _ := strings.Cut(page, "|---|--:|--:|--:|\n")
 	table, _, _ := strings.Cut(rest, "\n\n")
 	rows := strings.Split(table, "\n")
-	if last := rows[len(rows)-1]; len(rows) != 12 || !strings.Contains(last, "Worst case, `three/1Mx1KB`") {
+	if last := rows[len(rows)-1]; len(rows) != 12 || !strings.Contains(last, "Worst case (9. ") {
 		t.Errorf("the first table has these %d rows:\n%s", len(rows), table)
 	}
 	for _, want := range []string{"Odradek reaches **0.25** of a minimal durable broker",
-		"| The minimal durable broker on one node |", "| checkpoints/p1000 | ack_p99"} {
+		"| The minimal durable broker on one node |", "| during checkpoints | p99"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the report lacks %q", want)
 		}

@@ -30,7 +30,7 @@ var further = []section{
 		"producers with keyed records, a topic at its retention limit, and producers that run while consumers read " +
 		"a backlog."},
 	{key: "tool", title: "Third-party load tools", about: "These benchmark cases use the performance tools of Kafka " +
-		"and librdkafka. tool/rdkafka-produce does not use librdkafka's defaults: it sets batch.size=16384 and " +
+		"and librdkafka. The producer of librdkafka's tool does not use the defaults: it sets batch.size=16384 and " +
 		"enables idempotence."},
 }
 

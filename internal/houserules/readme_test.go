@@ -36,7 +36,7 @@ func TestReadmeFigures(t *testing.T) {
 	rows := 0
 	for statement, source := range map[string]string{
 		"it still has %.2f of Kafka's": geometricMean,
-		"An idle node uses %.1f MB":    `\| memory \| idle \[MB\] \| ([\d.]+)`,
+		"An idle node uses %.1f MB":    `\| memory \| memory, idle \[MB\] \| ([\d.]+)`,
 
 		"geometric mean of 13 loads | %.2f |":       geometricMean,
 		"Java with keys | %.2f |":                   `The lowest is \*\*([\d.]+)\*\* \(Java, keyed\)`,
