@@ -114,13 +114,15 @@ func TestRestoredBroker(t *testing.T) {
 }
 
 // removeKeptJournal follows the manual if the node has kept its journal. Whether it has depends on which records the
-// journal held at the crash.
+// journal held at the crash. The node usually deletes it by itself once its replicas are in sync.
 func (n *node) removeKeptJournal(cause string) {
 	n.t.Helper()
-	if kept, _ := filepath.Glob(filepath.Join(n.Data, "odradek-journal-kept-*")); len(kept) > 0 {
-		n.awaitHealth(cause)
-		n.runInDataDir("rm odradek-journal-kept-*")
-	}
+	eventually(n.t, "the kept journal is gone, or cluster health prints "+cause, func() bool {
+		kept, _ := filepath.Glob(filepath.Join(n.Data, "odradek-journal-kept-*"))
+		code, out := n.cli("cluster", "health")
+		return len(kept) == 0 || code == 10 && strings.Contains(out, cause)
+	})
+	n.runInDataDir("rm -f odradek-journal-kept-*")
 }
 
 // restoreAndRestart stops or kills all brokers, broker 1 last. It then restores broker 1 and starts all of them again.
