@@ -32,9 +32,4 @@ func handledByQuorum[Q kmsg.Request](_ *State, _ *image.Image, req Q) ([]image.R
 }
 
 // NotLeader returns the error code that redirects a request to the active controller.
-func NotLeader(key api.Key) errcode.Code {
-	if key == api.AddRaftVoter || key == api.RemoveRaftVoter {
-		return errcode.NotLeaderOrFollower
-	}
-	return errcode.NotController
-}
+func NotLeader(key api.Key) errcode.Code { return request.NotLeader(key) }

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/errcode"
 )
 
 // quorumSpecs are the requests of the controller quorum, and those that nodes send to the
@@ -12,6 +13,14 @@ var quorumSpecs = []*Spec{
 	&voteSpec, &beginQuorumEpochSpec, &endQuorumEpochSpec, &describeQuorumSpec, &fetchSnapshotSpec, &addRaftVoterSpec,
 	&removeRaftVoterSpec, &updateRaftVoterSpec, &envelopeSpec, &alterPartitionSpec, &allocateProducerIDsSpec,
 	&assignReplicasToDirsSpec, &brokerRegistrationSpec, &brokerHeartbeatSpec, &controllerRegistrationSpec,
+}
+
+// NotLeader returns the error code that redirects a request to the active controller.
+func NotLeader(key api.Key) errcode.Code {
+	if key == api.DescribeQuorum || key == api.AddRaftVoter || key == api.RemoveRaftVoter {
+		return errcode.NotLeaderOrFollower
+	}
+	return errcode.NotController
 }
 
 var voteSpec = Spec{

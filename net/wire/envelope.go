@@ -140,10 +140,7 @@ func readPrincipal(data []byte, readsGroups bool) (subject access.Subject, ok bo
 // so that the broker finds the controller and retries.
 func (e *envelope) wrap(resp kmsg.Response) kmsg.Response {
 	out := kmsg.NewPtrEnvelopeResponse()
-	notControllerCode := errcode.NotController
-	if _, ok := resp.(*kmsg.DescribeQuorumResponse); ok {
-		notControllerCode = errcode.NotLeaderOrFollower
-	}
+	notControllerCode := request.NotLeader(api.Key(resp.Key()))
 	request.VisitErrors(resp, func(code *int16, _ **string) {
 		if errcode.Code(*code) == notControllerCode {
 			out.ErrorCode = int16(errcode.NotController)

@@ -171,3 +171,14 @@ func TestEnvelopeIsRetriedUntilACLsAreLoaded(t *testing.T) {
 		}
 	}
 }
+
+// A Kafka broker keeps forwarding to the same controller until an Envelope fails with NOT_CONTROLLER.
+func TestEnvelopeRedirectsRequestsForTheQuorumLeader(t *testing.T) {
+	for _, req := range []kmsg.Request{kmsg.NewPtrDescribeQuorumRequest(), kmsg.NewPtrAddRaftVoterRequest(),
+		kmsg.NewPtrRemoveRaftVoterRequest()} {
+		resp := new(envelope).wrap(request.ErrorResponse(req, errcode.NotLeaderOrFollower, nil))
+		if code := errcode.Code(resp.(*kmsg.EnvelopeResponse).ErrorCode); code != errcode.NotController {
+			t.Errorf("%v: the Envelope has the error %v, want NOT_CONTROLLER", api.Key(req.Key()), code)
+		}
+	}
+}
