@@ -59,7 +59,7 @@ func (r *recovery) keepBehindHole(sc *batchscan.Scanner, pos, end int64) error {
 	r.writer.warn(Warning{Message: "recovery has truncated intact batches behind a hole", Path: sc.Path,
 		Hint: fmt.Sprintf("the log now ends at offset %d; if there is space, %s keeps the batches from offset %d on",
 			r.log.next, name, first.BaseOffset)})
-	end = min(max(end, at+int64(first.Size)), at+r.writer.options.Limits.Bytes(maxTornBytes))
+	end = min(max(end, at+int64(first.Size)), at+maxTornBytes)
 	if err := r.writer.saveTruncated(r.log, name, []fileSpan{{sc.File, at, end}}, end-at); err != nil {
 		return err
 	}
