@@ -22,7 +22,7 @@ func (w *run) checkHealed() {
 	if w.Phase != cluster.PhaseDrain {
 		return
 	}
-	if w.Voting != nil && !w.Voting.Healed {
+	if w.Voting != nil && !w.Voting.StaysHealed() {
 		w.Voting.CheckHealed()
 		if w.Opt.Profile.Replicates() {
 			w.Healed = w.Now

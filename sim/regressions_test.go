@@ -19,6 +19,11 @@ func TestSeedsThatFailed(t *testing.T) {
 		seed    uint64
 		shows   string
 	}{
+		{scenario.Swarm, 342, "a forwarded removal of a voter takes effect after the controllers have agreed"},
+		{scenario.Swarm, 2592, "a heartbeat reveals that the last eligible replica was wiped"},
+		{scenario.Swarm, 3004, "the only intact replica would be wiped"},
+		{scenario.Swarm, 4766, "the response to a heartbeat arrives after the broker has lost the controller"},
+		{scenario.Storage, 2220, "a corrupt transaction index blocks the new copy of a compacted partition"},
 		{scenario.Storage, 142512620, "a reassignment would leave one replica, which has undetected corruption"},
 		{scenario.Change, 142515873, "a reassignment would leave only a corrupt replica"},
 		{scenario.Change, 139001038, "a reassignment would remove all intact replicas"},

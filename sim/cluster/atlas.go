@@ -391,7 +391,7 @@ func (w *World) noteLateHarms() {
 // cannot catch up, so the partition need not make progress.
 func (p *partLedger) onlyHurt() bool {
 	if p.HurtBy == nil {
-		return false
+		return p.awaitsTxnIndex()
 	}
 	w := p.HurtBy.W
 	switch {
@@ -402,6 +402,18 @@ func (p *partLedger) onlyHurt() bool {
 		return w.Exempt(ok && p.HurtHere(leader), mark.ExemptCompactedCopies)
 	}
 	return false
+}
+
+// awaitsTxnIndex reports whether a corrupt transaction index keeps a leader from serving an offset, which a follower
+// that was corrupt too may not take from its own former segments. A restart of the leader rebuilds the index.
+func (p *partLedger) awaitsTxnIndex() bool {
+	if !p.WasHurt || len(p.TxnIndexHitOn) == 0 {
+		return false
+	}
+	w := p.TxnIndexHitOn[0].W
+	leader, log, ok := w.Leads(p.topic, p.partition)
+	blocks := ok && log.Damaged && slices.Contains(p.TxnIndexHitOn, leader)
+	return w.Exempt(blocks && w.mayHaveRemovedTombstones(p.topic), mark.ExemptCompactedCopies)
 }
 
 // mayHaveRemovedTombstones reports whether a topic is compacted, and the run has outlasted its delete.retention.ms. The

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
@@ -125,4 +126,8 @@ func (w *World) outdatedReplicas() (list []stream.ID) {
 // PausedForSecondCluster reports whether the node's metadata pauses deletions after a second cluster has appeared.
 func (n *Node) PausedForSecondCluster() bool {
 	return n.W.Exempt(n.W.hadSecondCluster && n.P.configAt(n.P.View.Image).DeletionPaused, mark.ExemptSecondCluster)
+}
+
+func (w *World) isOutdated(node record.NodeID, id stream.ID) bool {
+	return slices.Contains(w.Nodes[node-1].Outdated, id)
 }

@@ -116,7 +116,8 @@ func (d *LogDir) oracleView() *oracle.Directory {
 }
 
 func (n *Node) oracleView() oracle.Node {
-	return oracle.Node{ID: n.Self(), Name: n.Name, Voter: n.W.Opt.Nodes[n.ID].Voter, Disk: n.Disk}
+	return oracle.Node{ID: n.Self(), Name: n.Name, Voter: n.W.Opt.Nodes[n.ID].Voter, Disk: n.Disk,
+		IsOutdated: n.W.isOutdated}
 }
 
 // Findings returns the view that oracles have of the cluster.

@@ -58,6 +58,14 @@ func (n *Node) arm() {
 	}
 }
 
+// confirmsSession reports whether an event is the controller's response to a heartbeat. A node abandons its heartbeat
+// when it loses the quorum leader, so a response does not count after that.
+func (n *Node) confirmsSession(ev *contract.Event) bool {
+	r, ok := ev.Answer.(*kmsg.BrokerHeartbeatResponse)
+	return ok && errcode.Code(r.ErrorCode) != errcode.NotController &&
+		errcode.Code(r.ErrorCode) != errcode.RequestTimedOut && n.Quorum().Leader != record.NoNode
+}
+
 // step runs one Step and carries its effects out.
 func (n *Node) step(ev *contract.Event) {
 	p, t := n.P, &n.W.Trace
@@ -67,7 +75,7 @@ func (n *Node) step(ev *contract.Event) {
 	t.end()
 	n.countSwap(ev, -1)
 	p.Fx.Reset()
-	if r, is := ev.Answer.(*kmsg.BrokerHeartbeatResponse); is && errcode.Code(r.ErrorCode) != errcode.NotController && errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
+	if n.confirmsSession(ev) {
 		p.answered = n.W.Now
 	}
 	now := n.systemTime()

@@ -34,9 +34,9 @@ type partLedger struct {
 	severalHurt bool   // several replicas have been corrupt at once
 	// lostSinceIntact has the offsets that faults have hit on each node since all replicas were last intact.
 	lostSinceIntact map[record.NodeID]oracle.Corruption
-	TxnIndexHit     bool // a fault has damaged a transaction index
-	WasHurt         bool // some was mended: bytes of it may still be on their way to readers
-	MendedAt        Time // last
+	TxnIndexHitOn   []*Node // the nodes on which a fault has damaged a transaction index
+	WasHurt         bool    // some was mended: bytes of it may still be on their way to readers
+	MendedAt        Time    // last
 
 	Unserved []oracle.Span // offsets that a corrupt leader could not serve, and whose corruption is gone
 
@@ -89,7 +89,7 @@ func SplitPartitionDir(dir string) (topic string, partition int32) {
 // WasCorrupt reports whether a fault has ever damaged a file that a read of a partition needs.
 func (l *ledger) WasCorrupt(topic string, partition int32) bool {
 	p := l.find(topic, partition)
-	return p != nil && (len(p.Damaged) > 0 || p.WasHurt || p.TxnIndexHit)
+	return p != nil && (len(p.Damaged) > 0 || p.WasHurt || len(p.TxnIndexHitOn) > 0)
 }
 
 func (l *ledger) hasHarm(matches func(*Harm) bool) bool {

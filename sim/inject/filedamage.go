@@ -126,7 +126,8 @@ func (d damage) hitOtherFile(n *cluster.Node) verdict {
 	}
 	n.Disk.Rotten[d.path] = true
 	if kindOf(path.Base(d.path)) == txnIndexFile {
-		n.W.Ledger.In(path.Dir(d.path)).TxnIndexHit = true
+		p := n.W.Ledger.In(path.Dir(d.path))
+		p.TxnIndexHitOn = append(p.TxnIndexHitOn, n)
 	}
 	if path.Base(d.path) == contract.CleanMark {
 		n.W.Replicas.EndedUnclean(n.Self()) // the controller cannot tell that nothing was lost

@@ -266,10 +266,12 @@ func (w *Injector) isSafeToRestore(r *restore) bool {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
 		}
+		name := fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition)
+		isCorrupt := func(n *cluster.Node) bool { return n.HasHarm() && w.Ledger.In(name).HurtHere(n) }
 		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
-			return !slices.Contains(p.Replicas, id) || w.removalApproved(r.node, p, id)
+			return !slices.Contains(p.Replicas, id) || w.removalApproved(r.node, p, id) || isCorrupt(w.Nodes[id-1])
 		})
-		if !w.Replicas.Replaceable(r.node.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
+		if !w.Replicas.Replaceable(r.node.Self(), p.ID, name, others) {
 			return false
 		}
 	}

@@ -53,6 +53,8 @@ type Node struct {
 	Name  string
 	Voter bool // it is a voter of the metadata quorum
 	Disk  *Disk
+	// IsOutdated reports whether a fault has restored or wiped a replica on any node, which has not been in sync since.
+	IsOutdated func(record.NodeID, stream.ID) bool
 }
 
 // Step is an event that a node has just handled, and its outputs.

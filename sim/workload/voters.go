@@ -300,6 +300,15 @@ func (c *voterScenario) CheckHealed() {
 	}
 }
 
+// StaysHealed reports whether the nodes have agreed, and the quorum needs no removed disk. A voter change that a broker
+// was still forwarding can make such a disk necessary later, and the healing then starts again.
+func (c *voterScenario) StaysHealed() bool {
+	if c.Healed && !c.canElect() && c.restoreVoterDisks() {
+		c.Healed, c.since = false, c.driver.Now
+	}
+	return c.Healed
+}
+
 // describeLeaderless describes a connected node that has no leader, or returns "" if all follow one.
 func (c *voterScenario) describeLeaderless() string {
 	leader := c.driver.QuorumLeader()

@@ -177,7 +177,7 @@ func (c *Checker) check(records []image.Record, base record.Offset) (err error) 
 	for i, e := range change {
 		d := &decision{entry: e, start: c.beforeChange, end: c.latest, change: change,
 			first: i == 0, last: i == len(change)-1, request: c.request, uncleanByDefault: c.uncleanByDefault,
-			selectsReplicas: c.selectsReplicas, brokerHealth: c.brokers}
+			selectsReplicas: c.selectsReplicas, brokerHealth: c.brokers, isOutdated: c.node.IsOutdated}
 		if rules[e.record.Type()](d); d.broken != "" {
 			err := fmt.Errorf("the %s record at offset %d breaks the rule that %s: %+v", e.record.Type(), e.offset,
 				d.broken, e.record)

@@ -10,6 +10,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
 
@@ -20,7 +21,7 @@ func changePartition(d *decision, r *image.PartitionChangeRecord) {
 	d.requireWellFormed(was, is)
 	d.requireEpochs(was, is, t, r.PartitionID)
 	if is.Leader != record.NoNode && (is.Leader != was.Leader || is.RecoveryState > was.RecoveryState) {
-		d.requireElectable(t.Name, was, is)
+		d.requireElectable(t, r.PartitionID, was, is)
 	} else {
 		d.require(is.RecoveryState <= was.RecoveryState, "only an election starts a recovery (KIP-704)")
 		d.require(subset(is.Isr, was.Isr) || d.causedBy(kmsg.AlterPartition), "only the leader expands the ISR")
@@ -101,7 +102,7 @@ func (d *decision) requireWellFormed(was, is *image.Partition) {
 }
 
 // requireElectable states who may become the leader (KIP-966 and KIP-704).
-func (d *decision) requireElectable(topic string, was, is *image.Partition) {
+func (d *decision) requireElectable(t *image.Topic, index int32, was, is *image.Partition) {
 	d.require(d.mayServe(is, is.Leader), "the new leader serves")
 	if d.causedBy(kmsg.AlterPartition) {
 		// A replica that the leader adds to its ISR may take over in the same change. A reassignment does that
@@ -127,10 +128,15 @@ func (d *decision) requireElectable(topic string, was, is *image.Partition) {
 	d.require(len(is.Elr) == 0, "an unclean election empties the ELR")
 	// Once no replica is eligible, the return of the last known leader suffices. The same record may bring its
 	// directory back online.
+	staysEligible := func(id record.NodeID) bool {
+		// The reports in a heartbeat can reveal that a replica was restored or wiped (design record 36).
+		isExposed := d.causedBy(kmsg.BrokerHeartbeat) && d.isOutdated(id, stream.ID{Topic: t.ID, Partition: index})
+		return d.keepsRegistration(id) && !isExposed
+	}
 	lastKnown := len(was.LastKnownElr) == 1 &&
 		(d.mayServe(was, was.LastKnownElr[0]) || is.Leader == was.LastKnownElr[0]) &&
-		!slices.ContainsFunc(slices.Concat(was.Isr, was.Elr), d.keepsRegistration)
-	d.requireForSafety(lastKnown || d.allowsUncleanElection(topic), "only the operator allows an unclean election")
+		!slices.ContainsFunc(slices.Concat(was.Isr, was.Elr), staysEligible)
+	d.requireForSafety(lastKnown || d.allowsUncleanElection(t.Name), "only the operator allows an unclean election")
 }
 
 // keepsRegistration reports whether the change leaves a broker's registration in place. After a new registration, the

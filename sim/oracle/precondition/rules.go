@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // rules has the rule of each record type. A rule states when the record is allowed, and what else is due in the same
@@ -66,6 +68,8 @@ type decision struct {
 
 	uncleanByDefault bool // the controller's own unclean.leader.election.enable
 	selectsReplicas  bool // it has a replica.selector.class
+
+	isOutdated func(record.NodeID, stream.ID) bool // see oracle.Node
 
 	broken string // the first requirement that does not hold
 	// unsafe is set if a requirement that protects committed records does not hold. The oracle is then eligibility.
