@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,29 +51,29 @@ func valueOf[T any](value T, err error) T {
 }
 
 func init() {
-	path := os.Getenv("DISKS")
+	file := os.Getenv("DISKS")
 	if count := os.Getenv("EXPORT"); count != "" {
-		diskWriter, disksLeft = gob.NewEncoder(valueOf(os.Create(path))), valueOf(strconv.Atoi(count))
+		diskWriter, disksLeft = gob.NewEncoder(valueOf(os.Create(file))), valueOf(strconv.Atoi(count))
 		return
 	}
-	for i, reader := 0, gob.NewDecoder(valueOf(os.Open(path))); ; i++ {
+	for i, reader := 0, gob.NewDecoder(valueOf(os.Open(file))); ; i++ {
 		var c crashedDisk
 		err := reader.Decode(&c)
 		if err == io.EOF {
 			os.Exit(0)
 		}
 		succeed(err)
-		c.printRecovery(fmt.Sprint(path, "/", i))
+		c.printRecovery(fmt.Sprint(file, "/", i))
 	}
 }
 
 func diskEntries(disk *memory.Disk, prefix string) (list []diskEntry) {
 	for _, name := range valueOf(disk.Names(strings.TrimSuffix(prefix, "/"))) {
-		path := prefix + name
-		if _, err := disk.Mount().List(path); err == nil {
-			list = append(append(list, diskEntry{Path: path, IsDir: true}), diskEntries(disk, path+"/")...)
+		file := prefix + name
+		if _, err := disk.Mount().List(file); err == nil {
+			list = append(append(list, diskEntry{Path: file, IsDir: true}), diskEntries(disk, file+"/")...)
 		} else {
-			list = append(list, diskEntry{Path: path, Data: valueOf(disk.Peek(path))})
+			list = append(list, diskEntry{Path: file, Data: valueOf(disk.Peek(file))})
 		}
 	}
 	return list
@@ -80,6 +81,24 @@ func diskEntries(disk *memory.Disk, prefix string) (list []diskEntry) {
 
 func (c *crashedDisk) has(suffix string) bool {
 	return slices.ContainsFunc(c.Files, func(e diskEntry) bool { return strings.HasSuffix(e.Path, suffix) })
+}
+
+// lacksTopicID reports whether a directory has a segment, but no partition.metadata with any content.
+func (c *crashedDisk) lacksTopicID() bool {
+	return slices.ContainsFunc(c.Files, func(segment diskEntry) bool {
+		isID := func(e diskEntry) bool {
+			return e.Path == path.Dir(segment.Path)+"/partition.metadata" && len(e.Data) > 0
+		}
+		return strings.HasSuffix(segment.Path, ".log") && !slices.ContainsFunc(c.Files, isID)
+	})
+}
+
+// isSwapping reports whether the crash has interrupted the swap of a segment in a partition directory. Unlike 0.6.0,
+// recovery may then rebuild the producers and the transaction indexes from the batches that compaction has left.
+func (c *crashedDisk) isSwapping(folder string) bool {
+	return slices.ContainsFunc(c.Files, func(e diskEntry) bool {
+		return strings.HasSuffix(e.Path, ".log.swap") && path.Base(path.Dir(e.Path)) == folder
+	})
 }
 
 // sampleRunningDisk adds disks that have a journal, which few of the simulator's own crashes leave. It takes what the
@@ -104,7 +123,8 @@ func exportCopy(n *Node, backup memory.Backup) {
 	disk := memory.New()
 	succeed(disk.Restore("", backup))
 	c, o := crashedDisk{Files: diskEntries(disk, "")}, n.W.Opt
-	if c.has(contract.CleanMark) || !c.has(".log") {
+	// Unlike 0.6.0, recovery detects corrupt checkpoint files, and restores partition.metadata.
+	if c.has(contract.CleanMark) || !c.has(".log") || len(n.Disk.Rotten) > 0 || c.lacksTopicID() {
 		return
 	}
 	c.Options.IndexInterval, c.Options.IndexBytes = int64(o.Index.Interval), int64(o.Index.Bytes)
@@ -140,7 +160,8 @@ func (c *crashedDisk) open(fs vfs.FS) (dirs []*segment.Dir) {
 	return dirs
 }
 
-// printRecovery prints what the core would learn, and a checksum of each segment and transaction index.
+// printRecovery prints what the core would learn, and a checksum of each segment and transaction index. It omits the
+// recovery point, which shows only how much of a log a release reads again.
 func (c *crashedDisk) printRecovery(name string) {
 	fmt.Println(name, "disk", map[bool]string{true: "with", false: "without"}[c.has(oracle.JournalFile)], "a journal")
 	disk := memory.New()
@@ -151,11 +172,15 @@ func (c *crashedDisk) printRecovery(name string) {
 	}
 	for _, l := range logs {
 		o := l.Opened
-		fmt.Println(name, "log", o.Topic, l.Stream, o.Dir, o.LogStart, o.LogEnd, o.HighWatermark, o.RecoveryPoint,
-			o.Cleaned, o.Lost, o.Damage, o.Epochs, crc32.ChecksumIEEE(fmt.Append(nil, o.Producers)))
+		if c.isSwapping(fmt.Sprint(o.Topic, "-", l.Stream.Partition)) {
+			o.Producers = nil
+		}
+		fmt.Println(name, "log", o.Topic, l.Stream, o.Dir, o.LogStart, o.LogEnd, o.HighWatermark, o.Cleaned, o.Lost,
+			o.Damage, o.Epochs, crc32.ChecksumIEEE(fmt.Append(nil, o.Producers)))
 	}
 	for _, e := range diskEntries(disk, "") {
-		if strings.Contains(e.Path, ".log") || strings.HasSuffix(e.Path, ".txnindex") {
+		isKeptIndex := strings.HasSuffix(e.Path, ".txnindex") && !c.isSwapping(path.Base(path.Dir(e.Path)))
+		if strings.Contains(e.Path, ".log") || isKeptIndex {
 			fmt.Println(name, "file", e.Path, len(e.Data), crc32.ChecksumIEEE(e.Data))
 		}
 	}
