@@ -162,9 +162,15 @@ func (s *site) changeTopic(ctx context.Context, name string) error {
 	return inOrder(func() error { return s.create(ctx, topics, partitions/2, voters) },
 		func() error { return s.admin.CreatePartitions(ctx, name, int32(partitions)) },
 		func() error {
+			// The writer can ask any node for the number of partitions.
 			return await(ctx, "all replicas exist", func() (bool, error) {
-				found, err := filepath.Glob(filepath.Join(s.nodes[0].Data, name+"-*"))
-				return len(found) == partitions, err
+				for _, n := range s.nodes[:voters] {
+					found, err := filepath.Glob(filepath.Join(n.Data, name+"-*"))
+					if len(found) != partitions {
+						return false, err
+					}
+				}
+				return true, nil
 			})
 		},
 		func() error { return s.fill(ctx, topics, partitions, 1, 200) },
