@@ -253,7 +253,7 @@ func withRoom[T any](fs *FS, call func() (T, error)) (T, error) {
 	for group.isFull() && group.release() {
 	}
 	for {
-		evicted := fs.evicted.Load()
+		evicted := fs.evictions()
 		got, err := call()
 		if !errors.Is(err, vfs.ErrTooMany) {
 			return got, err
@@ -263,7 +263,7 @@ func withRoom[T any](fs *FS, call func() (T, error)) (T, error) {
 			fs.evict()
 		}
 		// Another goroutine may close the last idle descriptors while this one waits for the group.
-		if fs.evicted.Load() == evicted && !group.release() && fs.evicted.Load() == evicted {
+		if fs.evictions() == evicted && !group.release() && fs.evictions() == evicted {
 			return got, err
 		}
 	}
@@ -284,8 +284,8 @@ func (fs *FS) evict() bool {
 	if under == nil {
 		return false
 	}
-	fs.evicted.Add(1)
 	_ = under.Close() // the file is clean: there is nothing that an error could tell
+	fs.evicted.Add(1)
 	return true
 }
 

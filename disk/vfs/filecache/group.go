@@ -40,6 +40,18 @@ func (g *Group) isFull() bool {
 	return open >= int64(g.Files) || g.mustReturn()
 }
 
+// evictions returns the number of descriptors that the caches of this FS's Group have closed to make room.
+func (fs *FS) evictions() int64 {
+	if fs.limits.Group == nil {
+		return fs.evicted.Load()
+	}
+	total := int64(0)
+	for _, cache := range fs.limits.Group.caches {
+		total += cache.evicted.Load()
+	}
+	return total
+}
+
 // release closes at least one descriptor, and reports whether it could. It prefers files that need no sync.
 func (g *Group) release() bool {
 	if g == nil {

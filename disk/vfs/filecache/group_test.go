@@ -85,3 +85,30 @@ func TestFailedEarlySyncIsReported(t *testing.T) {
 	}
 	wants(t, files[1], "file 1")
 }
+
+// overtaken lets other work finish between a refused Create and the return of its error.
+type overtaken struct {
+	*strictFS
+	meanwhile func()
+}
+
+func (o *overtaken) Create(path string) (vfs.File, error) {
+	f, err := o.strictFS.Create(path)
+	if errors.Is(err, vfs.ErrTooMany) {
+		o.meanwhile()
+	}
+	return f, err
+}
+
+func TestDescriptorsFreedInAnotherCacheAreUsed(t *testing.T) {
+	const descriptors = 3
+	group := &Group{}
+	under := &overtaken{&strictFS{FS: osfs.New(t.TempDir()), max: descriptors}, func() { group.release() }}
+	full, empty := New(under, Limits{Group: group}), New(under, Limits{Group: group})
+	if _, err := writeFiles(full, "", descriptors); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := empty.Create("new"); err != nil {
+		t.Errorf("all descriptors are free, but Create returned: %v", err)
+	}
+}
