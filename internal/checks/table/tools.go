@@ -20,7 +20,7 @@ func program(name string) *Tool {
 
 // ProgramDirs returns the directories in .clients whose bin directory the runner adds to the PATH.
 func ProgramDirs() []string {
-	return []string{"compose", "helm", "kubernetes", "prometheus", "seaweedfs"}
+	return []string{"compose", "helm", "java", "kubernetes", "prometheus", "seaweedfs"}
 }
 
 // conda returns a program from conda-forge. dir is one of ProgramDirs.
@@ -31,7 +31,7 @@ func conda(name, dir, packages string) *Tool {
 
 func kafkaJars(name, flags string) *Tool {
 	return &Tool{Name: name, Probe: "scripts/kafka-jars " + flags,
-		Install: "apt-get install openjdk-17-jdk-headless maven"}
+		Install: "apt-get install openjdk-25-jdk-headless maven"}
 }
 
 // The prerequisites.

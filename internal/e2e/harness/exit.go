@@ -69,7 +69,7 @@ func Require(program, install string) error {
 }
 
 // RequireJavac is Require for the Java compiler.
-func RequireJavac() error { return Require("javac", "apt-get install openjdk-17-jdk-headless") }
+func RequireJavac() error { return Require("javac", "apt-get install openjdk-25-jdk-headless") }
 
 // ErrNoCgo is the result of a subcommand that needs librdkafka in a program built without cgo.
 var ErrNoCgo = Missingf("librdkafka needs cgo; install gcc and do not set CGO_ENABLED=0")

@@ -38,7 +38,7 @@ func FormatKafka(
 	format := java("kafka.tools.StorageTool", "format", "--cluster-id", ClusterID, "--config", config)
 	out, err := format.CombinedOutput()
 	if errors.Is(err, exec.ErrNotFound) {
-		return "", fmt.Errorf("%w: get it with: apt-get install openjdk-17-jre-headless", err)
+		return "", fmt.Errorf("%w: get it with: apt-get install openjdk-25-jre-headless", err)
 	} else if err != nil {
 		return "", fmt.Errorf("kafka-storage format: %w\n%s", err, out)
 	}

@@ -4,17 +4,20 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.5.7</version>
+    <version>4.2.1</version>
   </parent>
   <groupId>shop</groupId>
   <artifactId>shop</artifactId>
   <version>1</version>
-  <properties><testcontainers.version>2.0.3</testcontainers.version></properties>
+  <properties>
+    <java.version>25</java.version>
+    <testcontainers.version>2.0.5</testcontainers.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId>
     </dependency>
-    <dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-kafka</artifactId></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-junit-jupiter</artifactId></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId></dependency>
   </dependencies>
