@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"io"
 	"net/http"
@@ -61,20 +63,25 @@ func decodeBody(body []byte, into any, want *object) error {
 // boundedList is a JSON array whose decoding stops at maxItems, because tiny items take far more memory than text.
 type boundedList[T any] []T
 
-func (l *boundedList[T]) UnmarshalJSON(data []byte) error {
-	if *l = nil; !bytes.HasPrefix(data, []byte("[")) {
-		return json.Unmarshal(data, (*[]T)(l)) // null, or an error
+// UnmarshalJSONFrom reads from the decoder of the whole body, so that errors have the path of their field.
+func (l *boundedList[T]) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
+	if *l = nil; decoder.PeekKind() != '[' {
+		return jsonv2.UnmarshalDecode(decoder, (*[]T)(l)) // null, or an error
 	}
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	_, err := decoder.Token()
-	for err == nil && decoder.More() {
+	if _, err := decoder.ReadToken(); err != nil {
+		return err
+	}
+	for decoder.PeekKind() != ']' {
 		if len(*l) == maxItems {
 			return errorf(http.StatusRequestEntityTooLarge, "A request can have at most %d records or headers.",
 				maxItems)
 		}
 		var item T
-		err = decoder.Decode(&item)
+		if err := jsonv2.UnmarshalDecode(decoder, &item); err != nil {
+			return err
+		}
 		*l = append(*l, item)
 	}
+	_, err := decoder.ReadToken()
 	return err
 }

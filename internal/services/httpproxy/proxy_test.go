@@ -104,6 +104,7 @@ func TestInvalidRequestsStoreNothing(t *testing.T) {
 		{"/topics/t", "text/plain", oneRecord, 415, "Content-Type"},
 		{"/topics/t", "json", oneRecord + oneRecord, 400, "one valid JSON"},
 		{"/topics/t", "json", `{"records":{}}`, 422, "object in records"},
+		{"/topics/t", "json", `{"records":[{"value":1},{"value":2,"partition":"x"}]}`, 422, "in records.1.partition"},
 		{"/topics/t", "json", `{"records":[{"partition":0}]}`, 422, "a key or a value"},
 		{"/topics/t", "json", `{"records":[{"key":1,"vaule":1}]}`, 422, "vaule"},
 		{f.v3("t"), plainJSON, `{"value":{"type":"JSON","data":1,"data":2}}`, 422, "twice"},

@@ -94,6 +94,8 @@ func (c checker) check(v *Value, t reflect.Type, at *path) error {
 	switch {
 	case errors.As(err, &mismatch) && strings.HasPrefix(mismatch.Value, "number "):
 		return v.Errorf("%s is %s: expected an integer in the range of %s", at.subject(), v.Raw, t.Kind())
+	case errors.As(err, &mismatch) && mismatch.Err != nil: // The type is right, but the content is invalid.
+		return v.Errorf("%s: %w", at.subject(), mismatch.Err)
 	case errors.As(err, &mismatch):
 		return v.Errorf("%s cannot be %s", at.subject(), v.kind())
 	case err != nil:
