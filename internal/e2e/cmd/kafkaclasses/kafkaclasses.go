@@ -70,7 +70,9 @@ func loadedClasses(classpath, dir string) ([]string, error) {
 			return nil, err
 		}
 		for lines := bufio.NewScanner(f); lines.Scan(); {
-			if name := lines.Text(); !strings.HasPrefix(name, "#") {
+			// The IDs of different runs collide. Only the classes of custom loaders need them, and have a source.
+			name, rest, _ := strings.Cut(lines.Text(), " id: ")
+			if !strings.HasPrefix(name, "#") && !strings.Contains(rest, " source: ") {
 				all = append(all, name)
 			}
 		}
