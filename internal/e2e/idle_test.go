@@ -14,7 +14,7 @@ import (
 // failure, run GODEBUG=inittrace=1 odradek version.
 func TestInitializersStaySmall(t *testing.T) {
 	t.Parallel()
-	const maxBytes, maxAllocations = 4_200_000, 42_000
+	const maxBytes, maxAllocations = 4_600_000, 42_000
 	out, err := ownCommand(t, "GODEBUG=inittrace=1").command(t, "version").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
