@@ -11,7 +11,9 @@ import (
 )
 
 // JavaFlags keep a short-lived Java process small and quick to start. Who measures it sets others first.
-var JavaFlags = []string{"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
+// Without the last two, the JVM prints warnings about Kafka's libraries, and some checks require an empty stderr.
+var JavaFlags = []string{"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+	"--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"}
 
 // Classes is the file with Kafka's classes that cmd/kafkaclasses writes beside the jars. A virtual machine that has none, or another one's, reads the jars.
 func Classes(classpath string) string {
