@@ -71,6 +71,7 @@ var (
 		classPath, err := os.ReadFile(tool(t, "kafka-jars", "-spark"))
 		check(t, err)
 		args := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx2g",
+			"--sun-misc-unsafe-memory-access=allow", // Arrow needs the Unsafe buffers of Netty
 			"-Djava.io.tmpdir=" + scratch, "-cp", strings.TrimSpace(string(classPath))}
 		for _, name := range []string{"java.lang", "java.nio", "sun.nio.ch", "sun.util.calendar"} {
 			args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
