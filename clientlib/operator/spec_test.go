@@ -74,7 +74,7 @@ func TestMayBeRunning(t *testing.T) {
 		want       bool
 	}{
 		{core.PodPending, nil, false},
-		{core.PodUnknown, nil, true},
+		{"Unknown", nil, true}, // The constant is deprecated.
 		{core.PodRunning, []core.ContainerStatus{{Name: "mesh", State: running}, {Name: "odradek", State: crashing}},
 			false},
 		{core.PodPending, []core.ContainerStatus{{Name: "mesh", State: crashing}, {Name: "odradek", State: running}},
