@@ -13,14 +13,18 @@ import (
 // packer compresses and decompresses for all loads. It is safe for concurrent use.
 var packer = new(clientCodec)
 
-// clientCodec compresses as the common Kafka clients do. Java and librdkafka use zlib at level 6, whose algorithm the
-// standard library shares. The broker's gzip library is several times faster, and would hide the cost of that codec.
+// zlibDefault is the level at which the standard library searches for matches most like zlib at its default level 6.
+// Up to level 6, the standard library uses a much faster algorithm.
+const zlibDefault = 8
+
+// clientCodec compresses as the common Kafka clients do. Java and librdkafka use zlib at level 6. The broker's gzip
+// library is several times faster, and would hide the cost of that codec.
 type clientCodec struct {
 	codec.Codec
 	gzipWriters sync.Pool
 }
 
-// Compress implements record.Codec. For gzip, it always uses the default level.
+// Compress implements record.Codec. For gzip, it always uses zlibDefault.
 func (c *clientCodec) Compress(dst, src []byte, id record.CodecID, level int) ([]byte, error) {
 	if id != record.CodecGzip {
 		return c.Codec.Compress(dst, src, id, level)
@@ -30,7 +34,7 @@ func (c *clientCodec) Compress(dst, src []byte, id record.CodecID, level int) ([
 	if ok {
 		w.Reset(out)
 	} else {
-		w = gzip.NewWriter(out)
+		w, _ = gzip.NewWriterLevel(out, zlibDefault) // The level is valid.
 	}
 	defer c.gzipWriters.Put(w)
 	_, err := w.Write(src)
