@@ -90,7 +90,8 @@ func compareCodecs(t *testing.T, name string, client, sweep map[string]codecResu
 			t.Errorf("%s has the ratio %.2f with %s, and %.2f in the sweep", a, client[a].ratio, name, sweep[a].ratio)
 		}
 		for _, b := range cell.Codecs() {
-			if reversed(client[a].cpuPerGB/client[b].cpuPerGB, sweep[a].cpuPerGB/sweep[b].cpuPerGB) {
+			cpuIsReversed := reversed(client[a].cpuPerGB/client[b].cpuPerGB, sweep[a].cpuPerGB/sweep[b].cpuPerGB)
+			if cpuIsReversed && !costAboutTheSame(name, a, b) {
 				t.Errorf("%s and the sweep disagree on whether %s needs more CPU time than %s", name, a, b)
 			}
 			theirs, ours := client[a].throughput/client[b].throughput, sweep[a].throughput/sweep[b].throughput
@@ -110,9 +111,14 @@ func reversed(x, y float64) bool { return max(x, y) > clearLead && min(x, y) < 1
 func mayDiffer(client, a, b string) bool {
 	pair := []string{a, b}
 	if slices.Contains(pair, "gzip") {
-		return client == "kcat" && slices.Contains(pair, "zstd") // kcat needs about as much CPU time for both
+		return costAboutTheSame(client, a, b)
 	}
 	return slices.Contains(pair, "none") // its rank depends on the disk
+}
+
+// costAboutTheSame reports whether the client needs about as much CPU time for both codecs.
+func costAboutTheSame(client, a, b string) bool {
+	return client == "kcat" && min(a, b) == "gzip" && max(a, b) == "zstd"
 }
 
 // producers send the same records to one node, in batches of the default cell's size before compression.
