@@ -18,7 +18,7 @@ require (
 	github.com/prometheus/client_golang v1.25.0
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.1.0
+	github.com/spf13/pflag v1.0.10 // v1.1 appends [=true|false] to every boolean flag in --help
 	github.com/twmb/avro v1.12.1
 	github.com/twmb/franz-go/pkg/kmsg v1.15.0 // from v1.15.2, AppendTo returns nil for a string over 32,767 bytes
 	github.com/vbauerster/mpb/v8 v8.17.1

@@ -19,7 +19,6 @@ import (
 	"odradek/bench/clouddisk"
 	"odradek/bench/internal/production"
 	"odradek/bench/target"
-	"odradek/internal/admin/cli/help"
 	"odradek/internal/base/input/repeatflag"
 )
 
@@ -52,7 +51,6 @@ func main() {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "bench", Short: "Benchmark a Kafka-compatible broker",
 		SilenceUsage: true, SilenceErrors: true}
-	help.Install(root)
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.AddCommand(sweepCommand(), compareCommand(), pageCommand(), reportCommand(), agreeCommand(),
 		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(), schemasCommand(),

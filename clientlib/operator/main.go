@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/cli/help"
 	"odradek/internal/base/input/quantity"
 )
 
@@ -33,7 +32,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	root := &cobra.Command{Use: "odradek-operator", Short: "Manage an Odradek cluster on Kubernetes",
 		SilenceUsage: true, CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true}}
-	help.Install(root)
 	root.AddCommand(runCommand(), &cobra.Command{
 		Use:   "crds",
 		Short: "Print the CustomResourceDefinitions, for kubectl apply",

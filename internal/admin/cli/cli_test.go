@@ -17,7 +17,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/cli/help"
 	"odradek/internal/testkit/testcluster"
 )
 
@@ -40,7 +39,6 @@ func startNodeWith(t *testing.T, entries ...string) string {
 // command runs a command line, and returns its exit code.
 func command(ctx context.Context, args []string, in io.Reader, out, say io.Writer) int {
 	root := &cobra.Command{Use: "odradek", SilenceUsage: true, SilenceErrors: true}
-	help.Install(root)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usage{Explain(cmd, err)} })
 	root.Args = func(_ *cobra.Command, args []string) error { return usage{NoCommand(root, args[0])} }
 	root.AddCommand(Commands()...)

@@ -7,7 +7,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
 
 // Width is the maximum length of a line of help text.
@@ -53,27 +52,13 @@ func usage(cmd *cobra.Command) string {
 	}
 	add("Examples", Examples(cmd))
 	add("Available Commands", commandLines(cmd)...)
-	add("Flags", flagLines(cmd.LocalFlags()))
-	add("Global Flags", flagLines(cmd.InheritedFlags()))
+	add("Flags", cmd.LocalFlags().FlagUsagesWrapped(Width))
+	add("Global Flags", cmd.InheritedFlags().FlagUsagesWrapped(Width))
 	if cmd.HasAvailableSubCommands() {
 		sections = append(sections,
 			fmt.Sprintf(`Use "%s [command] --help" for more information about a command.`, cmd.CommandPath()))
 	}
 	return strings.Join(sections, "\n\n") + "\n"
-}
-
-// flagLines describes flags without the "[=true|false]" that pflag appends to each boolean flag.
-func flagLines(flags *pflag.FlagSet) string {
-	plain := pflag.NewFlagSet("", pflag.ContinueOnError)
-	plain.SortFlags = flags.SortFlags
-	flags.VisitAll(func(flag *pflag.Flag) {
-		shown := *flag
-		if flag.Value.Type() == "bool" {
-			shown.Value = struct{ pflag.Value }{flag.Value} // hides IsBoolFlag
-		}
-		plain.AddFlag(&shown)
-	})
-	return plain.FlagUsagesWrapped(Width)
 }
 
 // Examples returns the examples of a command. If a line is too long, its trailing comment moves above it and the
