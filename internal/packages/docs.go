@@ -14,13 +14,15 @@ const alertsFile = "internal/packages/files/chart/files/alerts.yml"
 // readDocs reads the documentation of the source tree at root. The entries keep their paths, so that relative links
 // and the page names in the program's messages are valid in a package too.
 func readDocs(root string) ([]entry, error) {
-	docs, err := tree(filepath.Join(root, "docs"), "docs/", ".md", ".png", ".svg", ".yaml", ".yml", ".go", ".json")
+	docs, err := tree(filepath.Join(root, "docs"), "docs/", ".md", ".png", ".svg", ".yaml", ".yml", ".json", ".jsonl",
+		".go", ".java", ".py")
 	if err != nil {
 		return nil, err
 	}
 	docs = slices.DeleteFunc(docs, func(e entry) bool { return strings.HasSuffix(e.name, "_test.go") })
 	for _, name := range []string{"CONTRIBUTING.md", "README.md", "SECURITY.md", "sim/README.md",
-		"sim/oracle/README.md", "sim/workload/README.md", "internal/e2e/cmd/suite/README.md", alertsFile} {
+		"sim/oracle/README.md", "sim/workload/README.md", "sim/planted/missed.md", "internal/e2e/cmd/suite/README.md",
+		alertsFile} {
 		content, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
 			return nil, err

@@ -102,6 +102,17 @@ func checkDocs(t *testing.T, unpacked fs.FS, top string) {
 	if len(seen) < 40 {
 		t.Errorf("only %d files are reachable from the README", len(seen))
 	}
+	checkExamples(t, unpacked, top)
+}
+
+// checkExamples checks that the package has the examples that the manual runs, in every language, with their input.
+func checkExamples(t *testing.T, unpacked fs.FS, top string) {
+	t.Helper()
+	for _, name := range []string{"app.py", "Invoices.java", "main.go", "orders.jsonl"} {
+		if _, err := fs.Stat(unpacked, path.Join(top, "docs/examples/invoices", name)); err != nil {
+			t.Errorf("the example %s is not in the package", name)
+		}
+	}
 }
 
 // TestDocsDirectoriesComeFirst checks the order that dpkg needs at installation; dpkg-deb --extract does not.
