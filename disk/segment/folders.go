@@ -62,6 +62,7 @@ func (d *Dir) Folders() ([]Folder, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.deletionsFinished = slices.Contains(names, recoveringFile)
 	listed := map[string]stream.ID{}
 	for id, topic := range d.list.streams { // any order: a struck name is free before another stream is listed by it
 		listed[formats.FolderName(topic, id.Partition)] = id

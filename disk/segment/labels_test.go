@@ -12,6 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
+	"odradek/disk/vfs/memory"
 	"odradek/disk/vfs/osfs"
 )
 
@@ -117,13 +118,66 @@ func TestIndexRevealsMissingFirstSegment(t *testing.T) {
 	} {
 		m := newMarkerLog(t, "plain plain roll plain plain roll plain point")
 		m.removeAll(append(removed, formats.DeletedSuffix)...)
-		dir := openDir(m.disk.Mount())
-		dir.TakeUpClean()
-		_, err := recoverAll(dir)
-		check(t, err)
+		m.markGracefulShutdown()
+		check(t, m.start())
 		if got := m.startAndLosses(); got != want {
 			t.Errorf("without %v: got %q, want %q", removed, got, want)
 		}
+	}
+}
+
+func (m *markerLog) markGracefulShutdown() {
+	check(m.t, m.dir.fs.SyncDir("orders-0"))
+	check(m.t, m.dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: contract.CleanMark}, Bytes: []byte("{}")}))
+}
+
+// start runs the steps of a node's start that concern its log directory.
+func (m *markerLog) start() error {
+	m.dir = openDir(m.disk.Mount())
+	if _, _, err := m.dir.DropCleanMark(); err != nil {
+		return err
+	}
+	_, err := recoverAll(m.dir)
+	return err
+}
+
+func TestInterruptedStartStillFindsMissingFirstSegment(t *testing.T) {
+	for name, interrupt := range map[string]func(*memory.Disk){
+		"crash":                         (*memory.Disk).Crash,
+		"power loss with first choices": func(d *memory.Disk) { d.PowerLoss(func(int) int { return 0 }) },
+		"power loss with last choices":  func(d *memory.Disk) { d.PowerLoss(func(n int) int { return n - 1 }) },
+	} {
+		for step, interrupted := 1, true; interrupted; step++ {
+			m := newMarkerLog(t, "plain plain roll plain plain roll plain point")
+			m.removeAll(formats.LogName(0), formats.DeletedSuffix)
+			m.markGracefulShutdown()
+			at := m.disk.Ops() + step
+			m.disk.Before = func(op memory.Op) error {
+				if op.N == at {
+					interrupt(m.disk)
+				}
+				return nil
+			}
+			_ = m.start() // It fails if it is interrupted.
+			interrupted, m.disk.Before = m.disk.Ops() >= at, nil
+			check(t, m.start())
+			if got, want := m.startAndLosses(), "start 0, lost 0-1"; got != want {
+				t.Fatalf("%s before operation %d of the start: got %q, want %q", name, step, got, want)
+			}
+		}
+	}
+}
+
+// After the start, retention can remove a segment and crash before it has removed the index.
+func TestInterruptedDeletionIsNoLoss(t *testing.T) {
+	m := newMarkerLog(t, "plain plain roll plain point")
+	m.markGracefulShutdown()
+	check(t, m.start())
+	m.removeAll(formats.LogName(0), formats.DeletedSuffix)
+	check(t, m.dir.fs.SyncDir("orders-0"))
+	m.disk.PowerLoss(func(int) int { return 0 })
+	if got, want := m.startAndLosses(), "start 2"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -38,7 +38,7 @@ func (d *Dir) TakeUpClean() { d.clean = true }
 func (d *Dir) DropCleanMark() (clean bool, epoch int64, err error) {
 	text, err := d.ReadSlot(contract.CleanMark)
 	if err == nil {
-		err = d.fs.Remove(contract.CleanMark)
+		err = d.fs.Rename(contract.CleanMark, recoveringFile)
 	}
 	if errors.Is(err, vfs.ErrNotExist) {
 		return false, -1, nil

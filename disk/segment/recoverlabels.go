@@ -48,6 +48,19 @@ func segmentBases(names []string) (bases []record.Offset) {
 // unknownSize is the Size in the label of a first segment that has disappeared together with its label.
 const unknownSize = 1
 
+// recoveringFile is the name of the marker of a graceful shutdown until recovery has ended. While it exists, no
+// deletion of a segment has been interrupted, even if a start has.
+const recoveringFile = "odradek-recovering"
+
+// allowDeletions durably removes recoveringFile. Recovery must have recreated the missing segments of every log.
+func (d *Dir) allowDeletions() error {
+	if !d.deletionsFinished {
+		return nil
+	}
+	d.deletionsFinished = false
+	return errors.Join(d.removeIfExist(recoveringFile), d.fs.SyncDir(""))
+}
+
 // expectedSegments returns the labels among the names of a directory. If none of them names the first segment, the
 // first offset index does so after a graceful shutdown, because every broker removes the index with its segment.
 func (d *Dir) expectedSegments(folder Folder, names []string) (labels []formats.Label) {
@@ -57,7 +70,7 @@ func (d *Dir) expectedSegments(folder Folder, names []string) (labels []formats.
 		}
 	}
 	namesFirst := slices.ContainsFunc(labels, func(l formats.Label) bool { return l.Size == formats.FirstSize })
-	if namesFirst || !d.clean || folder.topic == stream.MetadataName {
+	if namesFirst || !d.deletionsFinished || folder.topic == stream.MetadataName {
 		return labels
 	}
 	for _, name := range names { // they are sorted

@@ -99,6 +99,9 @@ func (d *Dir) readList() error {
 // whose folder was not found: it is damaged, not new.
 func (d *Dir) Enlist() ([]Found, error) {
 	d.durableSegments = nil
+	if err := d.allowDeletions(); err != nil {
+		return nil, err
+	}
 	if d.list.streams == nil { // nothing was recovered
 		if err := d.readList(); err != nil {
 			return nil, err
