@@ -36,7 +36,7 @@ func (n *Node) updateLosses() {
 }
 
 func (n *Node) unacceptedLosses(ranges []replica.LostRange) (list []trouble.Trouble) {
-	for i := 0; i < len(ranges) && len(list) < reportedLosses; i++ {
+	for i := 0; i < len(ranges) && len(list) <= reportedLosses; i++ {
 		r, id := &ranges[i], int32(n.cfg.NodeID)
 		name, first, last := fmt.Sprint(r.Topic, "-", r.Partition), int64(r.From), int64(r.To)-1
 		folder := filepath.Join(n.dirs[r.Dir].path, name)
@@ -46,6 +46,11 @@ func (n *Node) unacceptedLosses(ranges []replica.LostRange) (list []trouble.Trou
 		} else if _, err := os.Stat(accepted); err != nil {
 			list = append(list, trouble.LostOffsets(id, name, first, last, accepted))
 		}
+	}
+	if len(list) > reportedLosses {
+		list = list[:reportedLosses]
+		list[reportedLosses-1].Text += " (more partitions of this broker are affected, and are listed once you have " +
+			"resolved these)"
 	}
 	return list
 }

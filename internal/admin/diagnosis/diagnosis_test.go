@@ -66,7 +66,7 @@ var cases = []struct {
 		"records-lost wait"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "lost", Node: 2, Partition: "t-0", Files: []string{"f"}},
 		Problem{Kind: "lost", Node: 1, Partition: "t-0", Files: []string{"f"}})},
-		"records-lost restore! accept! records-lost restore! accept!"},
+		"records-lost restore! accept! delete! records-lost restore! accept! delete!"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "clock"})}, "degraded wait"},
 	{Facts{Cluster: clusterWith(Problem{Kind: "keeps", Node: 2, Partition: "t-0"})},
 		"replicas-diverged follower! leader!"},

@@ -99,7 +99,8 @@ func (d *diagnosis) lostRecords(p *Problem) {
 		return
 	}
 	restore := option("restore", "you have an intact copy of the partition's directory", stop(p.Node),
-		manual("set the directory aside, and put the copy in its place"), d.start(p.Node)).
+		manual("if only segment files are missing, copy those back; otherwise set the directory aside, and put the "+
+			"copy in its place"), d.start(p.Node)).
 		losing("the partition's records that are newer than the copy, unless another replica has them")
 	options := []Option{restore}
 	isRunning := func(id int32) bool { return d.Cluster.Addresses[id] != "" }
@@ -113,15 +114,13 @@ func (d *diagnosis) lostRecords(p *Problem) {
 	case len(p.Files) > 0:
 		options = append(options, option("accept", "no replica has the records",
 			onNode(p.Node, "accept the loss", "touch", "--", p.Files[0])).
-			losing("these offsets; fetches of them keep failing with CORRUPT_MESSAGE"))
-		if len(part.Replicas) > 1 {
-			options = append(options, option("delete", "no replica has the records, and the ISR must grow again",
+			losing("these offsets; fetches of them keep failing with CORRUPT_MESSAGE"),
+			option("delete", "no replica has the records, and fetches must succeed or the ISR must grow again",
 				manual("follow "+page+"#give-up-lost-offsets")).losing("these offsets, and usually all earlier ones"))
-		}
 	case len(part.Replicas) == 1 && p.Directory != "":
 		options = append(options, d.recreate(p, part))
 	}
-	d.add("records-lost", "data-corruption", p.Text, "all other offsets and partitions", options...)
+	d.add("records-lost", "data-corruption", p.Text, "the other offsets of this partition", options...)
 }
 
 // hasLostRecords reports whether a broker has reported lost offsets in its replica of a partition.
