@@ -181,7 +181,7 @@ func readPlan(path string) (*plan, error) {
 
 func newPlan(nodes int) (*plan, error) {
 	var id record.UUID
-	for id[0] == 0 { // Kafka reserves some ids that begin so
+	for id[0] == 0 || id.String()[0] == '-' { // Kafka reserves some IDs, and its tools take a hyphen for a flag.
 		if _, err := rand.Read(id[:]); err != nil {
 			return nil, err
 		}

@@ -1,7 +1,7 @@
 # See docs/operations/kubernetes.md. An invalid value fails the install, and an unknown one causes a warning.
 
 # Cluster ID (required). Never change it after the first install. To generate one, run:
-#   head -c 16 /dev/urandom | basenc --base64url | head -c 22
+#   head -c 16 /dev/urandom | basenc --base64url | tr - _ | head -c 22
 clusterId: ""
 
 # Number of nodes. You can scale up at any time. Before you scale down without the operator, run
