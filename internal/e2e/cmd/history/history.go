@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -21,7 +20,11 @@ const (
 	topic      = "history"
 	partitions = 12
 
-	lostResponses = 3 // a run lasts until the lossy producer has repeated this many requests
+	// aimedKills is the number of kills that come between a write and its response, so that the producer repeats a
+	// stored batch after the restart. A kill at a random time rarely does.
+	aimedKills = 3
+	// lostResponses is how many requests the lossy producer repeats at least, including those of the aimed kills.
+	lostResponses = aimedKills + 3
 )
 
 func run(ctx context.Context, binary, dir string, operations int, out string) error {
@@ -35,11 +38,14 @@ func run(ctx context.Context, binary, dir string, operations int, out string) er
 	}
 	r := &histories.Recorder{Topic: topic, Partitions: partitions, Start: time.Now(), Drain: 30 * time.Second}
 	var made hits
-	var lost atomic.Int64
-	producers := append(histories.Producers(1), histories.LossyProducer(&lost))
-	done := func() bool { ended, _, _ := r.Counts(); return ended >= operations && lost.Load() >= lostResponses }
+	losses := histories.NewLosses()
+	producers := append(histories.Producers(1), histories.LossyProducer(losses))
+	done := func() bool {
+		ended, _, _ := r.Counts()
+		return ended >= operations && losses.Count.Load() >= lostResponses
+	}
 	told, err := r.Work(ctx, node.Address, producers, histories.Consumers(), func(ctx context.Context) (err error) {
-		made, err = disturb(ctx, node, done)
+		made, err = disturb(ctx, node, losses, done)
 		return err
 	})
 	if err = errors.Join(told, err); err != nil {
@@ -64,10 +70,10 @@ func createTopic(ctx context.Context, address string) error {
 type hits struct{ kills, stops int }
 
 // disturb kills the node's process, or holds it up, every now and then, until all is done.
-func disturb(ctx context.Context, node *brokers.Broker, done func() bool) (hits, error) {
+func disturb(ctx context.Context, node *brokers.Broker, losses *histories.Losses, done func() bool) (hits, error) {
 	var h hits
 	rng := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 0))
-	for !done() {
+	for !done() || h.kills < aimedKills {
 		if ctx.Err() != nil {
 			return h, fmt.Errorf("the operations did not get done: %w", context.Cause(ctx))
 		}
@@ -81,7 +87,13 @@ func disturb(ctx context.Context, node *brokers.Broker, done func() bool) (hits,
 			continue
 		}
 		h.kills++
-		if err := node.Restart(pause); err != nil {
+		var err error
+		if h.kills <= aimedKills {
+			err = losses.LoseDuring(ctx, func() error { return node.Restart(pause) })
+		} else {
+			err = node.Restart(pause)
+		}
+		if err != nil {
 			return h, err
 		}
 	}
