@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"slices"
 	"testing"
 
 	"odradek/core/contract"
@@ -77,7 +78,7 @@ func TestCleanMark(t *testing.T) {
 		}
 	}
 	disk.PowerLoss(func(int) int { return 0 })
-	if names, err := disk.Mount().List(""); err != nil || len(names) != 0 {
+	if names, err := disk.Mount().List(""); err != nil || !slices.Equal(names, []string{recoveringFile}) {
 		t.Fatalf("after a power loss: %v, %v", names, err)
 	}
 }

@@ -35,8 +35,8 @@ func TestReadmeFigures(t *testing.T) {
 	readme, results := readText(t, "../../README.md"), readText(t, "../../docs/bench/race.md")
 	rows := 0
 	for statement, source := range map[string]string{
-		"it still has %.2f of Kafka's": geometricMean,
-		"An idle node uses %.1f MB":    `\| memory \| memory, idle \[MB\] \| ([\d.]+)`,
+		"is still %.2f times Kafka's": geometricMean,
+		"An idle node uses %.1f MB":   `\| memory \| memory, idle \[MB\] \| ([\d.]+)`,
 
 		"geometric mean of 13 loads | %.2f |":       geometricMean,
 		"Java with keys | %.2f |":                   `The lowest is \*\*([\d.]+)\*\* \(Java, keyed\)`,
