@@ -116,6 +116,8 @@ func TestPromisedFrames(t *testing.T) {
 
 // TestLargeRequests sends requests of 19 MB, larger than the buffers that are kept: what is answered is not held.
 func TestLargeRequests(t *testing.T) {
+	// By default, garbage can be twice the live heap, which has one to three requests when a collection ends.
+	t.Setenv("GOGC", "25")
 	n := start(t, "log.flush.interval.messages=10000")
 	c := client(t, n, kgo.ProducerLinger(100*time.Millisecond), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite(),
 		kgo.MaxProduceRequestsInflightPerBroker(1))
@@ -131,7 +133,7 @@ func TestLargeRequests(t *testing.T) {
 		}
 	}
 	t.Logf("%.0f MB resident after 25 requests of 19 MB", float64(n.memory())/1e6)
-	if n.memory() > 200e6 {
+	if n.memory() > 160e6 {
 		t.Error("that is too much")
 	}
 }
