@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/mirror"
+	"odradek/core/record"
 )
 
 // After a promotion, the rounds keep checking the source for records that exist only there. The operator relies on
@@ -19,6 +20,7 @@ func (r *Rounds) pausedRound(s *Session, m *mirror.Mirror) error {
 
 // inspect returns the state of the mirror and the metadata of its source, and updates the source's end offsets.
 func (r *Rounds) inspect(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
+	began := r.now.Wall // The check covers only the topics that exist when the source lists them.
 	source, err := s.sourceMetadata(m, nil)
 	if err != nil {
 		return nil, nil, err
@@ -27,15 +29,15 @@ func (r *Rounds) inspect(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, e
 	if err != nil {
 		return nil, nil, err
 	}
-	r.readUncopiedEnds(s, v, source)
+	r.readUncopiedEnds(s, v, source, began)
 	return v, source, nil
 }
 
 // readUncopiedEnds reads the source's end offsets of the topics that are not being copied. If they grow, a producer is
 // still writing to the source.
-func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
+func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster, began record.UnixMillis) {
 	var list []partition
-	report := Report{SourceChecked: r.now.Wall}
+	report := Report{SourceChecked: began}
 	for _, t := range v.selectTopics(nil) {
 		if t.State == mirror.Copying || t.State == mirror.Promoted && !v.Spec.Selects(t.Name) {
 			continue
