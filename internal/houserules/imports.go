@@ -113,10 +113,10 @@ func layerOf(pkg string) string {
 	return top + "/" + group
 }
 
-// layersAllow reports whether allowedImports, extraImports or the role of a forwarder permit an import.
+// layersAllow reports whether allowedImports or extraImports permit an import.
 func layersAllow(pkg, path string) bool {
 	layer := layerOf(pkg)
-	if layerOf(path) == layer || withinAny(allowedImports[layer], path) || forwarders[pkg] == path {
+	if layerOf(path) == layer || withinAny(allowedImports[layer], path) {
 		return true
 	}
 	for dir, extra := range extraImports {

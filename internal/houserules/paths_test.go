@@ -30,9 +30,6 @@ func TestListedPathsExist(t *testing.T) {
 		pathcheck.Paths(t, "extraImports", dir)
 		pathcheck.Paths(t, "extraImports", imports...)
 	}
-	for old, moved := range forwarders {
-		pathcheck.Paths(t, "forwarders", old+"/"+forwarderFile, moved)
-	}
 	for _, group := range purePackages {
 		pathcheck.Paths(t, "purePackages", strings.Fields(group.dirs)...)
 	}
