@@ -16,7 +16,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Cluster is the brokers of a cluster.

@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // CheckGroupDeny fails if one of the ACLs is a DENY for a group, and only some brokers would enforce it. Apache Kafka

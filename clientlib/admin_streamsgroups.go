@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/api"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // StreamsGroupType is the Type of a streams group in ListedGroup and DescribedGroup.
@@ -57,7 +57,7 @@ func (list Tasks) Names() []string {
 func (list Tasks) String() string { return strings.Join(list.Names(), ", ") }
 
 func tasksOf(ids []kmsg.TaskIDs) (list Tasks) {
-	for _, t := range streams.TasksOf(ids) {
+	for _, t := range streamsgroup.TasksOf(ids) {
 		list = append(list, Task(t))
 	}
 	return list
@@ -96,7 +96,7 @@ func streamsGroup(r *kmsg.StreamsGroupDescribeResponseGroup, broker string) Desc
 		var beat kmsg.StreamsGroupHeartbeatResponse
 		if tag == api.TagStreamsStatus && beat.ReadFrom(value) == nil {
 			for _, s := range beat.Status {
-				name := streams.StatusCode(s.StatusCode).String()
+				name := streamsgroup.StatusCode(s.StatusCode).String()
 				g.Statuses = append(g.Statuses, StreamsStatus{name, s.StatusDetail})
 			}
 		}

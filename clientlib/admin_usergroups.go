@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 )
 
 // MembershipACL returns the ACL entry with which a cluster stores that a user belongs to a group. The entry grants no

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/mask"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

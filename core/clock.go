@@ -3,7 +3,7 @@ package core
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/internal/clocks"
+	"odradek/core/env/clocks"
 )
 
 // ClockView is what a node knows about the time of its cluster. A host uses its method Time for the timestamps that it

@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

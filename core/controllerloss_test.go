@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/evidence"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -9,8 +9,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

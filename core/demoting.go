@@ -1,10 +1,10 @@
 package core
 
 import (
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/env"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/evidence"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

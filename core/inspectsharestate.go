@@ -3,7 +3,7 @@ package core
 import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
-	"odradek/core/sharestate"
+	"odradek/core/share/sharecoordinator"
 )
 
 // ShareCoordinatorState holds the metrics of the share coordinators on a node.
@@ -17,7 +17,7 @@ type ShareCoordinatorState struct {
 func (c *Core) InspectShareCoordinators() (out ShareCoordinatorState) {
 	led := c.shards.Shards(config.ShareCoordinator)
 	c.countShards(led, ShardPlace{}, &out.Shards, func(m coordinator.Machine, _ int) (int, bool) {
-		out.Partitions += int64(m.(*sharestate.Shard).Len())
+		out.Partitions += int64(m.(*sharecoordinator.Shard).Len())
 		return 0, false
 	})
 	out.Writes = c.shards.ShareStateWrites()

@@ -10,8 +10,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/cluster/metadata"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/metadata"
 	"odradek/core/record"
 )
 

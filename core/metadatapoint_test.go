@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

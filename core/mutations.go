@@ -8,8 +8,8 @@ import (
 	"odradek/core/controller"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/quota"
 	"odradek/core/request"
+	"odradek/core/security/quota"
 )
 
 // mutations enforces controller_mutation_rate. It runs on the active controller, because a client can send its requests

@@ -5,11 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/cluster/metadata"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/metadata"
 	"odradek/core/record"
 )
 

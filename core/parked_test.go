@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/metadata"
 	"odradek/core/errcode"
-	"odradek/core/metadata"
 )
 
 // A reply whose time is up tells nothing of records that are not committed: TOPIC_ALREADY_EXISTS

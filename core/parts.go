@@ -1,20 +1,20 @@
 package core
 
 import (
-	"odradek/core/assignment"
-	"odradek/core/backup"
+	"odradek/core/cluster/joining"
+	"odradek/core/cluster/lifecycle"
+	"odradek/core/cluster/metadata"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/follower"
-	"odradek/core/joining"
-	"odradek/core/leader"
-	"odradek/core/lifecycle"
 	"odradek/core/logdir"
-	"odradek/core/metadata"
-	"odradek/core/remote"
 	"odradek/core/replica"
-	"odradek/core/shards"
-	"odradek/core/sharing"
+	"odradek/core/replica/remote"
+	"odradek/core/roles/assignment"
+	"odradek/core/roles/backup"
+	"odradek/core/roles/follower"
+	"odradek/core/roles/leader"
+	"odradek/core/roles/shards"
+	"odradek/core/roles/shareleader"
 )
 
 // newParts creates the components of a node, starting with the lowest layer.
@@ -31,7 +31,7 @@ func newParts() *Core {
 	c.follower = follower.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
 	c.assignment = assignment.New(env, c.logdir, c.replica, c.leader, c.follower)
 	c.shards = shards.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
-	c.sharing = sharing.New(env, c.lifecycle, c.replica)
+	c.sharing = shareleader.New(env, c.lifecycle, c.replica)
 	c.backup = backup.New(env, c.replica, c.remote, c.shards)
 	c.leader.UseRemote(c.remote)
 	c.follower.UseRemote(c.remote)

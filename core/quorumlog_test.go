@@ -3,8 +3,8 @@ package core
 import (
 	"testing"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
-	"odradek/core/quorum"
 	"odradek/core/record"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/prng"
 	"odradek/core/stream"
 )
 

@@ -3,9 +3,9 @@ package core
 import (
 	"testing"
 
+	"odradek/core/base/mask"
 	"odradek/core/contract"
 	"odradek/core/internal/former"
-	"odradek/core/mask"
 )
 
 func TestOnlyAReplaySelectsFormerBehaviors(t *testing.T) {

@@ -3,13 +3,13 @@ package core
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/lifecycle"
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/fetcher"
-	"odradek/core/lifecycle"
-	"odradek/core/quorum"
 	"odradek/core/record"
-	"odradek/core/shards"
+	"odradek/core/replica/fetcher"
+	"odradek/core/roles/shards"
 )
 
 // This file dispatches the results of asynchronous work to the component that started it.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/evidence"
-	"odradek/core/quorum"
 )
 
 // restoredVoter is a quorum in which one voter is down and restored from a backup. It had committed a

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/stream"
 )
 

@@ -1,6 +1,6 @@
 package core
 
-import "odradek/core/sharing"
+import "odradek/core/roles/shareleader"
 
 // serveShares notifies the share partitions of the replicas that have changed in this Step.
 func (c *Core) serveShares() {
@@ -12,8 +12,8 @@ func (c *Core) serveShares() {
 
 // These types hold the metrics and the state of share partitions.
 type (
-	ShareStats          = sharing.Stats
-	SharePartitionState = sharing.PartitionState
+	ShareStats          = shareleader.Stats
+	SharePartitionState = shareleader.PartitionState
 )
 
 // ShareStats returns the metrics of the share partitions that this broker leads. It is called between Steps.

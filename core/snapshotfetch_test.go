@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
-	"odradek/core/quorum"
 )
 
 // A follower sends no Fetch while it receives a snapshot, so each snapshot chunk must postpone its election timeout.

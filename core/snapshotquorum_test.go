@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

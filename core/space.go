@@ -1,9 +1,9 @@
 package core
 
 import (
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/quorum"
 	"odradek/core/stream"
 )
 

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/cluster/metadata"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/internal/former"
-	"odradek/core/metadata"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

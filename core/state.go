@@ -3,19 +3,19 @@ package core
 import (
 	"slices"
 
+	"odradek/core/base/mask"
+	"odradek/core/cluster/metadata"
+	"odradek/core/cluster/quorum"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/coordinator"
-	"odradek/core/mask"
-	"odradek/core/metadata"
-	"odradek/core/quorum"
-	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/recording"
 	"odradek/core/recording/values"
-	"odradek/core/shards"
-	"odradek/core/sharing"
+	"odradek/core/roles/shards"
+	"odradek/core/roles/shareleader"
+	"odradek/core/security/quota"
 )
 
 // The state of a core is plain data, so it can be serialized between two Steps and restored in another process. If a
@@ -33,7 +33,7 @@ func stateGraph() *values.Graph[Core] {
 // AppendState serializes the state of the core, with the same masking as its events. It fails early with
 // values.ErrTooLarge if the result would exceed most bytes.
 func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) {
-	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m), sharing.Masks(),
+	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m), shareleader.Masks(),
 		metadata.Masks(func(b []byte) []byte { return recording.MaskMetadata(m, b) }), []mask.Rule{
 			mask.Of(func(w *quota.Who) { w.User = m.User(w.User) }),
 			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // rebuilt from the metadata image

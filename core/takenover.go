@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // Kafka's internal topics whose coordinators are not here. Clients read them.

@@ -1,13 +1,13 @@
 package core
 
 import (
+	"odradek/core/cluster/metadata"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/metadata"
 	"odradek/core/record"
-	"odradek/core/remote"
+	"odradek/core/replica/remote"
 	"odradek/core/stream"
 	"odradek/core/tier/tiermsg"
 )

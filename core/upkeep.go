@@ -3,9 +3,9 @@ package core
 import (
 	"odradek/core/contract"
 	"odradek/core/evidence"
-	"odradek/core/follower"
 	"odradek/core/record"
 	"odradek/core/replica"
+	"odradek/core/roles/follower"
 )
 
 // onUpkeep dispatches the results of background work on logs.

@@ -12,8 +12,8 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

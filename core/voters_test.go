@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/quorum"
+	"odradek/core/cluster/quorum"
 )
 
 // TestVotersAgree: what a leader commits every voter shows, also when the leader goes and when it

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/internal/testkit/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"

@@ -9,8 +9,8 @@ import (
 
 	"odradek/bench/clouddisk"
 	"odradek/bench/target"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // team identifies a cluster that cells share.

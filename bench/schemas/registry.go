@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/bench/measure"
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"odradek/clientlib"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Awaited explains why writes with acks=all to the given partitions are not acknowledged. It returns one line for each

@@ -8,7 +8,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/errcode"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // maxVoterSilence is how long a voter may go without fetching from the leader. A healthy voter fetches twice per

@@ -15,7 +15,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/evidence"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Checker collects the state of a cluster. It sends all requests concurrently, so that several unresponsive brokers

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"odradek/clientlib"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 const deadLettersSection = "docs/develop/share-groups.md#dead-letter-topics"

@@ -10,8 +10,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/evidence"
+	"odradek/internal/base/trouble"
 	"odradek/internal/services/mirroring"
-	"odradek/node/runtime/trouble"
 )
 
 // Urgency is how soon an operator has to act.

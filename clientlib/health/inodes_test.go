@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // A broker that waits for an inode reports no free bytes.

@@ -12,7 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // replica is the copy of a partition on one broker.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/clientlib/units"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
+	"odradek/internal/base/units"
 )
 
 const (

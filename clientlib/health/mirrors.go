@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/clientlib/units"
+	"odradek/internal/base/units"
 	"odradek/internal/services/mirroring/host"
 )
 

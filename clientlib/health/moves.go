@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/clientlib"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // moves reports reassignments and drained brokers as notices, because an operator started them. A reassignment that is

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // partitions reports partitions that cannot be read or written, and counts the missing replicas of each broker.

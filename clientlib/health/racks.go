@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // racks reports the partitions that have several replicas in one rack, although another rack has none.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/config"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/clientlib/units"
 	"odradek/core/config"
 	"odradek/core/record"
+	"odradek/internal/base/units"
 )
 
 // Throttle is a replication throttle that applies to an out-of-sync replica.

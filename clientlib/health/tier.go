@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
+	"odradek/internal/base/units"
 )
 
 const (

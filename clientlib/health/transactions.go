@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // txnGrace is how long a transaction may stay unfinished beyond its timeout before it is reported.

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/clientlib"
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 // scrapeTimeout limits how long a scrape waits for a refresh. After that, it exports the previous data.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/balance"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // ErrNotFound is wrapped by the errors for an unknown broker, log directory or replica.

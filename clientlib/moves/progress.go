@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
+	"odradek/internal/base/units"
 )
 
 // Progress is the state of one move.

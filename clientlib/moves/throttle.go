@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
 	"odradek/core/errcode"
+	"odradek/internal/base/units"
 )
 
 // A Kafka throttle consists of a rate on each broker and a list of replicas on each topic. This package marks the

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
+	"odradek/internal/base/units"
 )
 
 // indexTier indexes the tiered partitions that the brokers lead.

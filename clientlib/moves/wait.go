@@ -10,7 +10,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Bounds of the pause between polls. It starts short, so that short moves are noticed quickly.

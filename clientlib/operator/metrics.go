@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 var (

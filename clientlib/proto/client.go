@@ -5,7 +5,7 @@ package proto
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 	"odradek/net/wire"
 )

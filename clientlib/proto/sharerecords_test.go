@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 )
 

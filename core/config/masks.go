@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 )
 
 const superUsersKey = "super.users"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
 )
 

@@ -3,13 +3,13 @@ package contract
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/core/stream"
 )
 

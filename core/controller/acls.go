@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // maxACLsPerRequest limits the ACLs that one request creates or deletes, like Kafka's MAX_RECORDS_PER_USER_OP.

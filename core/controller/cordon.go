@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"odradek/core/config"
+	"odradek/core/controller/fitness"
 	"odradek/core/errcode"
-	"odradek/core/fitness"
 	"odradek/core/image"
 	"odradek/core/record"
 )

@@ -3,8 +3,8 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/demotion"
-	"odradek/core/fitness"
+	"odradek/core/controller/demotion"
+	"odradek/core/controller/fitness"
 	"odradek/core/image"
 	"odradek/core/internal/former"
 	"odradek/core/record"

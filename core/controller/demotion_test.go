@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/errcode"
 	"odradek/core/record"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/core/fitness"
+	"odradek/core/controller/fitness"
 	"odradek/core/image"
 	"odradek/core/internal/former"
 	"odradek/core/record"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/controller/fitness"
 	"odradek/core/errcode"
-	"odradek/core/fitness"
 	"odradek/core/image"
 	"odradek/core/internal/former"
 	"odradek/core/record"

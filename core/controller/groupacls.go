@@ -6,11 +6,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/internal/former"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // Apache Kafka and earlier releases ignore ACLs for groups. That is safe for an ALLOW, but an ignored DENY would grant

@@ -3,7 +3,7 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 )

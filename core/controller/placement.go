@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
 )
 

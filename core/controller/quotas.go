@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 )
 
 // AlterClientQuotas returns the records for the changed quotas, and a response with a result for each entity.

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
+	"odradek/core/base/prng"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
 )
 

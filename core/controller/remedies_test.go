@@ -3,7 +3,7 @@ package controller
 import (
 	"testing"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/record"
 )
 

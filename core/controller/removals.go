@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/controller/fitness"
 	"odradek/core/evidence"
-	"odradek/core/fitness"
 	"odradek/core/image"
 	"odradek/core/record"
 )

@@ -10,7 +10,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/core/tier/tiermsg"
 )
 

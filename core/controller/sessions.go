@@ -3,7 +3,7 @@ package controller
 import (
 	"math"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"

@@ -5,13 +5,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/request"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 // Delegation tokens are limited because any user can create them, and every node keeps all of them in memory.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/internal/former"
-	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/core/stream"
 )
 

@@ -12,13 +12,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/base/prng"
+	"odradek/core/base/timer"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
-	"odradek/core/timer"
+	"odradek/core/security/access"
 )
 
 // Machine is the state machine of one partition that this node leads. The methods after Loaded are called only once the

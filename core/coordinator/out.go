@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // Out collects the outputs of a Machine. The caller must process all of them before the next call: first the Writes, in

@@ -2,7 +2,7 @@ package env
 
 import (
 	"odradek/core/contract"
-	"odradek/core/internal/clocks"
+	"odradek/core/env/clocks"
 	"odradek/core/record"
 )
 

@@ -5,14 +5,14 @@ package env
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
+	"odradek/core/base/timer"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/internal/former"
-	"odradek/core/prng"
-	"odradek/core/query"
 	"odradek/core/record"
-	"odradek/core/timer"
+	"odradek/core/request/query"
 )
 
 // Env is embedded in every component. It provides the current Step, timers, requests to other nodes, the configuration

@@ -3,8 +3,8 @@ package env
 import (
 	"fmt"
 
+	"odradek/core/base/fault"
 	"odradek/core/contract"
-	"odradek/core/fault"
 )
 
 const (

@@ -1,8 +1,8 @@
 package env
 
 import (
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 )
 
 const limitLogIntervalMs = 60_000

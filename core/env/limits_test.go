@@ -3,8 +3,8 @@ package env
 import (
 	"testing"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 )
 
 func TestEachLimitIsLoggedOncePerMinute(t *testing.T) {

@@ -6,14 +6,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/base/prng"
+	"odradek/core/base/timer"
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
-	"odradek/core/timer"
+	"odradek/core/security/access"
 )
 
 // broker drives a coordinator as the core does. It keeps the log, responses and timers, and can simulate a failover.

@@ -1,6 +1,6 @@
 package group
 
-import "odradek/core/limit"
+import "odradek/core/base/limit"
 
 // Config holds the settings of the group coordinator.
 type Config struct {

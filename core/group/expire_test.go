@@ -6,9 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/timer"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/timer"
 )
 
 const week = 7 * 24 * 3_600_000

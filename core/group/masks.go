@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/mask"
 	"odradek/core/group/records"
-	"odradek/core/mask"
 )
 
 // Masks returns the rules that mask group state in a recording.

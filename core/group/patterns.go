@@ -5,10 +5,10 @@ import (
 	"regexp/syntax"
 	"slices"
 
-	"odradek/core/access"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/group/records"
+	"odradek/core/security/access"
 )
 
 // pattern is a subscribed regular expression, with the topics whose full name it matches. The group's timer resolves it

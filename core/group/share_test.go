@@ -15,13 +15,13 @@ import (
 	"odradek/core/group/records"
 	"odradek/core/record"
 	"odradek/core/request"
-	"odradek/core/sharestate"
+	"odradek/core/share/sharecoordinator"
 )
 
 // shareFixture connects a group coordinator to a share coordinator, and to leaders whose logs end at offset 100.
 type shareFixture struct {
 	*broker
-	state   *sharestate.Shard
+	state   *sharecoordinator.Shard
 	commits []uint64
 	calls   []coordinator.Call
 	sent    []kmsg.Request
@@ -29,7 +29,7 @@ type shareFixture struct {
 }
 
 func newShareFixture(t *testing.T) *shareFixture {
-	r := &shareFixture{broker: newBroker(t, Defaults()), state: sharestate.New(sharestate.Config{}), lose: never}
+	r := &shareFixture{broker: newBroker(t, Defaults()), state: sharecoordinator.New(sharecoordinator.Config{}), lose: never}
 	r.in.Image = topics(t, "alpha", "beta", config.GroupsTopic, config.ShareStateTopic)
 	r.in.Config, _ = config.ParseNode([]config.Entry{{Key: "group.share.max.size", Value: "6"}})
 	r.after = func() {
@@ -171,7 +171,7 @@ func TestShareOffsets(t *testing.T) {
 	for i, start := range []int64{30, 10} {
 		r.expect(alterShare(start), errcode.None)
 		d := r.expect(describeShare, errcode.None).(*kmsg.DescribeShareGroupOffsetsResponse)
-		stored, _ := r.state.State(sharestate.Key{Group: "g", Topic: topicID("alpha")})
+		stored, _ := r.state.State(sharecoordinator.Key{Group: "g", Topic: topicID("alpha")})
 		p := d.Groups[0].Topics[0].Partitions[0]
 		if p.StartOffset != start || p.Lag != 100-start || stored.StateEpoch != int32(1+i) {
 			t.Fatalf("after a reset to %d: %+v, %+v", start, p, stored)
@@ -211,7 +211,7 @@ func TestRandomShareHistories(t *testing.T) {
 			r.randomStep(rng)
 			for _, g := range r.shard.order {
 				for _, p := range g.share.initialized {
-					if _, ok := r.state.State(sharestate.Key{Group: "g", Topic: p.topic, Partition: p.partition}); !ok {
+					if _, ok := r.state.State(sharecoordinator.Key{Group: "g", Topic: p.topic, Partition: p.partition}); !ok {
 						t.Fatalf("seed %d: %v has no state", seed, p)
 					}
 				}

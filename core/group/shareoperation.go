@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/limit"
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/request"
 )

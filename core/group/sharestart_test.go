@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/sharestate"
+	"odradek/core/share/sharecoordinator"
 )
 
 // growAlpha adds a fifth partition to the topic alpha.
@@ -61,7 +61,7 @@ func TestShareStartOffsets(t *testing.T) {
 		}
 		var got []int64
 		for p := range int32(5) {
-			if state, ok := r.state.State(sharestate.Key{Group: "g", Topic: topicID("alpha"), Partition: p}); ok {
+			if state, ok := r.state.State(sharecoordinator.Key{Group: "g", Topic: topicID("alpha"), Partition: p}); ok {
 				got = append(got, state.Start)
 			}
 		}

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/core/base/timer"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/timer"
 	"odradek/internal/testkit/need"
 )
 

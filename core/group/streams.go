@@ -9,7 +9,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/group/records"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 const streamsType = "streams"
@@ -18,12 +18,12 @@ const streamsType = "streams"
 type streamsGroup struct {
 	records.StreamsGroup
 	targetEpoch        int32
-	topology           *streams.Topology
+	topology           *streamsgroup.Topology
 	subtopologyByTopic map[string]string // maps each input topic to the subtopology that reads it
 	members            []*streamsMember  // sorted by ID
 	// holders lists the members that hold each task in any role. While a compacted log is replayed, a task can have
 	// two owners, because the record in which the first one released it may be gone.
-	holders map[streams.Task][]*streamsMember
+	holders map[streamsgroup.Task][]*streamsMember
 	// unreadable is set if a record has an unknown format. The group then counts as empty, and can only be deleted
 	// or become a classic group. The other groups of the coordinator are not affected.
 	unreadable bool
@@ -39,26 +39,26 @@ type streamsGroup struct {
 
 type streamsMember struct {
 	records.StreamsMember // its tags are sorted
-	streams.Current
+	streamsgroup.Current
 	id     string
-	target streams.Assignment
+	target streamsgroup.Assignment
 
 	// The remaining fields are not stored.
 	deadline            int64 // the session deadline
 	revokeDeadline      int64 // the revocation deadline, or 0 if there is nothing to revoke
 	confirmed           bool  // the member has reported that it runs its assigned tasks
-	offsets, endOffsets []streams.Offset
+	offsets, endOffsets []streamsgroup.Offset
 }
 
 func newStreamsGroup() *streamsGroup {
 	const none = records.NoTopologyEpoch
-	return &streamsGroup{targetEpoch: firstEpoch, holders: map[streams.Task][]*streamsMember{},
+	return &streamsGroup{targetEpoch: firstEpoch, holders: map[streamsgroup.Task][]*streamsMember{},
 		StreamsGroup: records.StreamsGroup{Epoch: firstEpoch, ValidatedEpoch: none, StoredDescription: none,
 			FailedDescription: none}}
 }
 
 func newStreamsMember(id string) *streamsMember {
-	return &streamsMember{id: id, Current: streams.Current{PreviousEpoch: -1, State: streams.Stable}}
+	return &streamsMember{id: id, Current: streamsgroup.Current{PreviousEpoch: -1, State: streamsgroup.Stable}}
 }
 
 func (sg *streamsGroup) search(id string) (int, bool) {
@@ -172,7 +172,7 @@ func (sg *streamsGroup) replayTombstone(recordType int16, member string) {
 		sg.targetEpoch = firstEpoch
 	case !found:
 	case recordType == records.TypeStreamsTarget:
-		sg.members[i].target = streams.Assignment{}
+		sg.members[i].target = streamsgroup.Assignment{}
 	default:
 		if sg.setCurrentTasks(sg.members[i],
 			newStreamsMember(member).Current); recordType == records.TypeStreamsMember {
@@ -182,7 +182,7 @@ func (sg *streamsGroup) replayTombstone(recordType int16, member string) {
 }
 
 // setCurrentTasks replaces the tasks that a member holds.
-func (sg *streamsGroup) setCurrentTasks(m *streamsMember, next streams.Current) {
+func (sg *streamsGroup) setCurrentTasks(m *streamsMember, next streamsgroup.Current) {
 	for _, t := range m.Held() {
 		sg.holders[t] = slices.DeleteFunc(sg.holders[t], func(holder *streamsMember) bool { return holder == m })
 		if len(sg.holders[t]) == 0 {
@@ -199,9 +199,9 @@ func (sg *streamsGroup) setCurrentTasks(m *streamsMember, next streams.Current) 
 }
 
 // sortedTags sorts client tags by key. If two tags have the same key, it keeps the first one.
-func sortedTags(tags []streams.KeyValue) []streams.KeyValue {
-	slices.SortStableFunc(tags, func(a, b streams.KeyValue) int { return strings.Compare(a.Key, b.Key) })
-	return slices.CompactFunc(tags, func(a, b streams.KeyValue) bool { return a.Key == b.Key })
+func sortedTags(tags []streamsgroup.KeyValue) []streamsgroup.KeyValue {
+	slices.SortStableFunc(tags, func(a, b streamsgroup.KeyValue) int { return strings.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(tags, func(a, b streamsgroup.KeyValue) bool { return a.Key == b.Key })
 }
 
 // nextEpoch returns the record that starts the next group epoch, with everything else unchanged.
@@ -215,11 +215,11 @@ func streamsTargetEpochPair(id string, epoch int32) coordinator.Pair {
 	return recordPair(records.TypeStreamsTargetMetadata, &records.TargetMetadata{Epoch: epoch}, id)
 }
 
-func streamsTargetPair(id, member string, target streams.Assignment) coordinator.Pair {
+func streamsTargetPair(id, member string, target streamsgroup.Assignment) coordinator.Pair {
 	return recordPair(records.TypeStreamsTarget, &records.StreamsTarget{Assignment: target}, id, member)
 }
 
-func streamsAssignmentPair(id, member string, c streams.Current) coordinator.Pair {
+func streamsAssignmentPair(id, member string, c streamsgroup.Current) coordinator.Pair {
 	return recordPair(records.TypeStreamsAssignment, &records.StreamsAssignment{Current: c}, id, member)
 }
 

@@ -11,9 +11,9 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 type (
@@ -54,7 +54,7 @@ type streamThread struct {
 	changelog   string
 	instance    *string
 	epoch       int32
-	runs        streams.Assignment
+	runs        streamsgroup.Assignment
 }
 
 func (b *broker) thread(id, process string) *streamThread {
@@ -84,7 +84,7 @@ func (m *streamThread) sendHeartbeat(changes ...func(*streamsRequest)) *streamsR
 		m.epoch = r.MemberEpoch
 	}
 	if r.ActiveTasks != nil {
-		m.runs = streams.Assignment{Active: streams.TasksOf(r.ActiveTasks), Standby: streams.TasksOf(r.StandbyTasks)}
+		m.runs = streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks), Standby: streamsgroup.TasksOf(r.StandbyTasks)}
 	}
 	return r
 }
@@ -115,7 +115,7 @@ func (b *broker) wantCode(what string, q kmsg.Request, want errcode.Code) {
 	}
 }
 
-func wantStatus(t *testing.T, r *streamsResponse, code streams.StatusCode, detail string) {
+func wantStatus(t *testing.T, r *streamsResponse, code streamsgroup.StatusCode, detail string) {
 	t.Helper()
 	for _, s := range r.Status {
 		if s.StatusCode == int8(code) && strings.Contains(s.StatusDetail, detail) {
@@ -186,7 +186,7 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	b.after = func() { calls = append(calls, b.out.Calls...) }
 	m := b.thread("one", "p")
 	m.changelog, b.hiddenTopic = "log", "log"
-	wantStatus(t, m.sendHeartbeat(), streams.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
+	wantStatus(t, m.sendHeartbeat(), streamsgroup.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
 	b.hiddenTopic = ""
 	m.sendHeartbeat()
 	m.sendHeartbeat()
@@ -199,7 +199,7 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	failed := &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "log", ErrorCode: 38}}}
 	b.do(func() { b.shard.Answered(&b.in, calls[0].ID, failed, b.out) })
 	b.advance(9_000)
-	wantStatus(t, m.sendHeartbeat(), streams.MissingInternalTopics,
+	wantStatus(t, m.sendHeartbeat(), streamsgroup.MissingInternalTopics,
 		"Creation failed: log (INVALID_REPLICATION_FACTOR).")
 	b.advance(1_000)
 	if m.sendHeartbeat(); len(calls) != 2 {
@@ -209,7 +209,7 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	m.sendHeartbeat()
 	m.wantTasks("[0 1 2 3] []")
 	b.applyMetadata(&image.RemoveTopicRecord{TopicID: topicID("alpha")})
-	wantStatus(t, m.sendHeartbeat(), streams.MissingSourceTopics, "alpha")
+	wantStatus(t, m.sendHeartbeat(), streamsgroup.MissingSourceTopics, "alpha")
 	m.wantTasks("[] []")
 }
 
@@ -219,16 +219,16 @@ func TestStreamsStatuses(t *testing.T) {
 		Name: config.StreamsInitialDelay, Value: new("3000")})
 	one, two := b.thread("one", "p"), b.thread("two", "q")
 	r := one.sendHeartbeat(func(q *streamsRequest) { q.Topology.Epoch = 2 })
-	wantStatus(t, r, streams.AssignmentDelayed, "initial")
-	wantStatus(t, r, streams.MissingClientTags, "[zone]")
+	wantStatus(t, r, streamsgroup.AssignmentDelayed, "initial")
+	wantStatus(t, r, streamsgroup.MissingClientTags, "[zone]")
 	b.advance(int64(r.HeartbeatIntervalMillis))
 	if r = one.sendHeartbeat(func(q *streamsRequest) { q.Version = 0 }); len(r.Status) > 0 ||
 		len(one.runs.Active) != 4 {
 		t.Errorf("after the delay, version 0 gets %+v", r)
 	}
-	wantStatus(t, two.sendHeartbeat(), streams.StaleTopology, "epoch 0")
+	wantStatus(t, two.sendHeartbeat(), streamsgroup.StaleTopology, "epoch 0")
 	two.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch, q.ShutdownApplication = -1, true })
-	wantStatus(t, one.sendHeartbeat(), streams.ShutdownApplication, "two")
+	wantStatus(t, one.sendHeartbeat(), streamsgroup.ShutdownApplication, "two")
 	one.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = -1 })
 	if r = b.thread("three", "p").sendHeartbeat(); len(r.Status) != 3 {
 		t.Errorf("a restarted application gets %+v, want the delay, the topology and the tags", r.Status)

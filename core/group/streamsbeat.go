@@ -12,7 +12,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/group/records"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // streamsHeartbeatContext holds one StreamsGroupHeartbeat request, with the group, member and settings that apply to
@@ -20,7 +20,7 @@ import (
 type streamsHeartbeatContext struct {
 	*kmsg.StreamsGroupHeartbeatRequest
 	from     *coordinator.Request
-	reported *streams.Assignment // nil if the heartbeat has no task lists
+	reported *streamsgroup.Assignment // nil if the heartbeat has no task lists
 	settings config.StreamsGroup
 	group    *streamsGroup
 	view     *streamsView
@@ -54,8 +54,8 @@ func (s *Shard) admitStreamsHeartbeat(in *coordinator.In, r *coordinator.Request
 	b = &streamsHeartbeatContext{StreamsGroupHeartbeatRequest: q, from: r,
 		settings: config.StreamsGroupOf(in.Config, in.Image, q.Group)}
 	if q.ActiveTasks != nil {
-		b.reported = &streams.Assignment{Active: streams.TasksOf(q.ActiveTasks),
-			Standby: streams.TasksOf(q.StandbyTasks), Warmup: streams.TasksOf(q.WarmupTasks)}
+		b.reported = &streamsgroup.Assignment{Active: streamsgroup.TasksOf(q.ActiveTasks),
+			Standby: streamsgroup.TasksOf(q.StandbyTasks), Warmup: streamsgroup.TasksOf(q.WarmupTasks)}
 	}
 	if b.group, why = s.admitStreamsGroup(in, q); why != nil {
 		return nil, why
@@ -120,16 +120,16 @@ func (s *Shard) handleStreamsHeartbeat(in *coordinator.In, b *streamsHeartbeatCo
 }
 
 // taskOffsets returns the task offsets in a heartbeat, sorted by task. If the heartbeat omits them, it returns last.
-func taskOffsets(reported []kmsg.TaskOffset, last []streams.Offset) (list []streams.Offset) {
+func taskOffsets(reported []kmsg.TaskOffset, last []streamsgroup.Offset) (list []streamsgroup.Offset) {
 	if reported == nil {
 		return last
 	}
 	for _, o := range reported {
-		task := streams.Task{Subtopology: strings.Clone(o.SubtopologyID), Partition: o.Partition}
-		list = append(list, streams.Offset{Task: task, Sum: o.Offset})
+		task := streamsgroup.Task{Subtopology: strings.Clone(o.SubtopologyID), Partition: o.Partition}
+		list = append(list, streamsgroup.Offset{Task: task, Sum: o.Offset})
 	}
-	slices.SortStableFunc(list, func(a, b streams.Offset) int { return a.Compare(b.Task) })
-	return slices.CompactFunc(list, func(a, b streams.Offset) bool { return a.Task == b.Task })
+	slices.SortStableFunc(list, func(a, b streamsgroup.Offset) int { return a.Compare(b.Task) })
+	return slices.CompactFunc(list, func(a, b streamsgroup.Offset) bool { return a.Task == b.Task })
 }
 
 // metadata returns the member's metadata after the heartbeat. A null field is unchanged.
@@ -149,7 +149,7 @@ func (b *streamsHeartbeatContext) metadata(m records.StreamsMember) *records.Str
 	if b.ClientTags != nil {
 		m.Tags = nil
 		for _, tag := range b.ClientTags {
-			m.Tags = append(m.Tags, streams.KeyValue{Key: tag.Key, Value: tag.Value})
+			m.Tags = append(m.Tags, streamsgroup.KeyValue{Key: tag.Key, Value: tag.Value})
 		}
 		m.Tags = sortedTags(m.Tags)
 	}
@@ -199,13 +199,13 @@ func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsHeartbeatContex
 
 // assignmentOnJoin returns the tasks that a joining member starts with. The member keeps its previous tasks, except
 // those that another member of the same process holds. That can happen if the member has moved to a different process.
-func (sg *streamsGroup) assignmentOnJoin(m *streamsMember, process string, replaced bool) streams.Current {
+func (sg *streamsGroup) assignmentOnJoin(m *streamsMember, process string, replaced bool) streamsgroup.Current {
 	c := m.Current
 	if replaced {
 		c.Epoch, c.PreviousEpoch = 0, 0
 	}
-	for _, tasks := range []*streams.Tasks{&c.Assigned.Active, &c.Assigned.Standby, &c.Assigned.Warmup} {
-		_, *tasks = tasks.Split(func(t streams.Task) bool { return sg.heldInProcess(t, process, m) })
+	for _, tasks := range []*streamsgroup.Tasks{&c.Assigned.Active, &c.Assigned.Standby, &c.Assigned.Warmup} {
+		_, *tasks = tasks.Split(func(t streamsgroup.Task) bool { return sg.heldInProcess(t, process, m) })
 	}
 	return c
 }

@@ -9,9 +9,9 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
 	"odradek/core/request"
-	"odradek/core/streams"
 )
 
 // maxClientTags limits the tags of a member. Kafka Streams itself allows five for rack awareness.
@@ -20,7 +20,7 @@ const maxClientTags = 100
 // checkStreamsHeartbeat performs the checks that do not depend on the state of the group.
 func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *rejection {
 	if q.Topology != nil {
-		if why := request.ForbiddenTopics(streams.TopologyOf(q.Topology).Topics()); why != "" {
+		if why := request.ForbiddenTopics(streamsgroup.TopologyOf(q.Topology).Topics()); why != "" {
 			return reject(errcode.StreamsInvalidTopology, "%s", why)
 		}
 	}
@@ -54,9 +54,9 @@ func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *rejection {
 			return reject(errcode.InvalidRequest, "%s", rule.why)
 		}
 	}
-	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streams.MaxTasks || len(q.ClientTags) > maxClientTags {
+	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streamsgroup.MaxTasks || len(q.ClientTags) > maxClientTags {
 		return reject(errcode.InvalidRequest, "A member can report at most %d tasks and %d client tags.",
-			streams.MaxTasks, maxClientTags)
+			streamsgroup.MaxTasks, maxClientTags)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (s *Shard) admitStreamsGroup(
 			return nil, reject(errcode.UnsupportedVersion, "%s", why)
 		}
 		sg := newStreamsGroup()
-		sg.topology = streams.TopologyOf(q.Topology)
+		sg.topology = streamsgroup.TopologyOf(q.Topology)
 		return sg, nil
 	}
 	g, why := s.findStreams(q.Group)
@@ -85,7 +85,7 @@ func (s *Shard) admitStreamsGroup(
 	}
 	sg := g.streams
 	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch &&
-		!sg.topology.Equal(streams.TopologyOf(q.Topology)) {
+		!sg.topology.Equal(streamsgroup.TopologyOf(q.Topology)) {
 		return nil, reject(errcode.InvalidRequest, "Topology updates are not supported yet. Use a new application.id, "+
 			"or stop all instances and run the new topology once with group.protocol=classic.")
 	}
@@ -124,7 +124,7 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 
 // checkEpoch fences a member with the wrong epoch. A member that has only missed the response with its latest epoch may
 // continue, unless it runs a task that is no longer assigned to it.
-func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *rejection {
+func (m *streamsMember) checkEpoch(epoch int32, reported *streamsgroup.Assignment) *rejection {
 	missed := epoch < m.Epoch && epoch == m.PreviousEpoch
 	if epoch == m.Epoch || missed && reported != nil && reported.Within(m.Assigned) {
 		return nil
@@ -138,7 +138,7 @@ func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *r
 }
 
 // checkTasks rejects a topology that cannot run, and reported tasks that the topology does not have.
-func checkTasks(l *streams.Layout, reported *streams.Assignment) *rejection {
+func checkTasks(l *streamsgroup.Layout, reported *streamsgroup.Assignment) *rejection {
 	if l.Invalid != "" {
 		return reject(errcode.StreamsInvalidTopology, "%s", l.Invalid)
 	}

@@ -9,8 +9,8 @@ import (
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/coordinator"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/request"
-	"odradek/core/streams"
 )
 
 // descriptionNotStored is the TopologyDescriptionStatus of a broker without a topology description plugin (KIP-1331).
@@ -51,7 +51,7 @@ func (s *Shard) describeStreamsGroups(in *coordinator.In, token uint64, q *kmsg.
 
 func (sg *streamsGroup) describe(in *coordinator.In, d *kmsg.StreamsGroupDescribeResponseGroup) {
 	d.State, d.Epoch, d.AssignmentEpoch = sg.stateName(), sg.Epoch, sg.targetEpoch
-	d.AssignorName = kmsg.StringPtr(streams.StickyAssignor)
+	d.AssignorName = kmsg.StringPtr(streamsgroup.StickyAssignor)
 	d.Topology = &kmsg.StreamsGroupDescribeResponseGroupTopology{Epoch: sg.topology.Epoch,
 		Subtopologies: []describedSubtopology{}}
 	l := sg.viewAt(in.Image).layout
@@ -74,7 +74,7 @@ func (sg *streamsGroup) describe(in *coordinator.In, d *kmsg.StreamsGroupDescrib
 
 type describedSubtopology = kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology
 
-func topicInfos(topics []streams.InternalTopic) (list []kmsg.TopicInfo) {
+func topicInfos(topics []streamsgroup.InternalTopic) (list []kmsg.TopicInfo) {
 	for _, t := range topics {
 		info := kmsg.TopicInfo{Topic: t.Name, NumPartitions: t.Partitions, ReplicationFactor: t.Replicas}
 		for _, e := range t.Configs {
@@ -87,11 +87,11 @@ func topicInfos(topics []streams.InternalTopic) (list []kmsg.TopicInfo) {
 }
 
 func (m *streamsMember) describe() kmsg.StreamsGroupDescribeResponseGroupMember {
-	tasks := func(a streams.Assignment) kmsg.StreamsAssignment {
+	tasks := func(a streamsgroup.Assignment) kmsg.StreamsAssignment {
 		return kmsg.StreamsAssignment{ActiveTasks: a.Active.IDs(), StandbyTasks: a.Standby.IDs(),
 			WarmupTasks: a.Warmup.IDs()}
 	}
-	offsets := func(from []streams.Offset) (list []kmsg.TaskOffset) {
+	offsets := func(from []streamsgroup.Offset) (list []kmsg.TaskOffset) {
 		for _, o := range from {
 			list = append(list, kmsg.TaskOffset{SubtopologyID: o.Subtopology, Partition: o.Partition, Offset: o.Sum})
 		}

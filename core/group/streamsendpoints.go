@@ -6,8 +6,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
-	"odradek/core/streams"
 )
 
 type (
@@ -25,7 +25,7 @@ func (sg *streamsGroup) endpoints(img *image.Image) []endpointPartitions {
 		}
 		e := endpointPartitions{UserEndpoint: kmsg.Endpoint{Host: m.Endpoint.Host, Port: m.Endpoint.Port},
 			ActivePartitions: inputPartitions(img, l, m.Assigned.Active)}
-		for _, p := range inputPartitions(img, l, streams.Union(m.Assigned.Standby, m.Assigned.Warmup)) {
+		for _, p := range inputPartitions(img, l, streamsgroup.Union(m.Assigned.Standby, m.Assigned.Warmup)) {
 			e.StandbyPartitions = append(e.StandbyPartitions, standbyPartitions(p))
 		}
 		list = append(list, e)
@@ -33,7 +33,7 @@ func (sg *streamsGroup) endpoints(img *image.Image) []endpointPartitions {
 	return list
 }
 
-func inputPartitions(img *image.Image, l *streams.Layout, tasks streams.Tasks) (list []activePartitions) {
+func inputPartitions(img *image.Image, l *streamsgroup.Layout, tasks streamsgroup.Tasks) (list []activePartitions) {
 	for _, id := range tasks.IDs() {
 		sub := l.Subtopology(id.SubtopologyID)
 		if sub == nil {

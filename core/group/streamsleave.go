@@ -7,7 +7,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/group/records"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 const missedTaskRevoke = "the member did not revoke its tasks within max.poll.interval.ms"
@@ -18,7 +18,7 @@ func (b *streamsHeartbeatContext) leave(in *coordinator.In, out *coordinator.Out
 	sg, m := b.group, b.sender
 	if b.MemberEpoch == epochStaticLeave {
 		// The assignment epochs become 0, because the member rejoins with epoch 0.
-		departed := streams.Current{Epoch: epochStaticLeave, PreviousEpoch: m.Epoch, State: streams.Stable,
+		departed := streamsgroup.Current{Epoch: epochStaticLeave, PreviousEpoch: m.Epoch, State: streamsgroup.Stable,
 			Assigned: m.Assigned}
 		why = writeBatch(in, b.Group, out, streamsAssignmentPair(b.Group, m.id, departed))
 	} else {
@@ -44,7 +44,7 @@ func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, 
 
 // startRevocation sets the time by which the member must have released its revoked tasks, if it has any.
 func (m *streamsMember) startRevocation(now int64) {
-	if m.revokeDeadline = 0; m.State == streams.Unrevoked {
+	if m.revokeDeadline = 0; m.State == streamsgroup.Unrevoked {
 		m.revokeDeadline = now + int64(max(m.RebalanceTimeoutMs, 1))*millisecond
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // staleEpochError returns the error for a commit with the wrong member epoch. Old versions of TxnOffsetCommit do not
@@ -43,7 +43,7 @@ func (sg *streamsGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction boo
 // owns the task.
 func (sg *streamsGroup) mayCommit(m *streamsMember, epoch int32, topic string, partition int32) bool {
 	subtopology, isInput := sg.subtopologyByTopic[topic]
-	t := streams.Task{Subtopology: subtopology, Partition: partition}
+	t := streamsgroup.Task{Subtopology: subtopology, Partition: partition}
 	if epoch == m.Epoch {
 		return !isInput || !sg.activeElsewhere(t, m)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 // TestRandomStreamsRequests has members repeat and skip epochs, share instance IDs and restart in other processes,
@@ -66,7 +66,7 @@ func randomStreamsHeartbeat(rng *rand.Rand, m *streamThread) errcode.Code {
 	case rng.IntN(10) == 0: // the response is lost
 		*m = before
 	case r.ErrorCode != 0 || m.epoch < 0 || rng.IntN(20) == 0:
-		m.epoch, m.runs, m.process, m.instance = 0, streams.Assignment{}, fmt.Sprint(rng.IntN(3)), nil
+		m.epoch, m.runs, m.process, m.instance = 0, streamsgroup.Assignment{}, fmt.Sprint(rng.IntN(3)), nil
 		if rng.IntN(2) == 0 {
 			m.instance = new(fmt.Sprint(rng.IntN(2)))
 		}

@@ -9,7 +9,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/group/records"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // nextEpochAt returns the record that starts the next group epoch with the current topics and configs.
@@ -19,10 +19,10 @@ func (sg *streamsGroup) nextEpochAt(v *streamsView, settings *config.StreamsGrou
 	if v.layout.Ready() {
 		r.ValidatedEpoch = sg.topology.Epoch
 	}
-	r.AssignmentConfigs = []streams.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
+	r.AssignmentConfigs = []streamsgroup.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
 	if len(settings.RackTags) > 0 {
 		r.AssignmentConfigs = append(r.AssignmentConfigs,
-			streams.KeyValue{Key: "rack.aware.assignment.tags", Value: strings.Join(settings.RackTags, ",")})
+			streamsgroup.KeyValue{Key: "rack.aware.assignment.tags", Value: strings.Join(settings.RackTags, ",")})
 	}
 	return r
 }
@@ -43,12 +43,12 @@ func (s *Shard) rebalanceStreams(in *coordinator.In, g *group, settings *config.
 		in.Mono < sg.assignedAt+int64(settings.AssignMs)*millisecond {
 		return
 	}
-	members := make([]streams.Member, len(sg.members))
+	members := make([]streamsgroup.Member, len(sg.members))
 	for i, m := range sg.members {
-		members[i] = streams.Member{Process: m.ProcessID, Previous: m.target, Offsets: m.offsets}
+		members[i] = streamsgroup.Member{Process: m.ProcessID, Previous: m.target, Offsets: m.offsets}
 	}
 	var pairs []coordinator.Pair
-	for i, target := range streams.Assign(v.layout, members, int(settings.Standbys)) {
+	for i, target := range streamsgroup.Assign(v.layout, members, int(settings.Standbys)) {
 		if m := sg.members[i]; !target.Equal(m.target) {
 			p := streamsTargetPair(g.id, m.id, target)
 			if pairs = append(pairs, p); in.Refusal(p) != errcode.None {
@@ -63,21 +63,21 @@ func (s *Shard) rebalanceStreams(in *coordinator.In, g *group, settings *config.
 }
 
 // reconcile moves a member one step toward its target.
-func (m *streamsMember) reconcile(in *coordinator.In, g *group, reported *streams.Assignment, out *coordinator.Out) {
+func (m *streamsMember) reconcile(in *coordinator.In, g *group, reported *streamsgroup.Assignment, out *coordinator.Out) {
 	sg := g.streams
-	next, changed := m.Next(&streams.Step{TargetEpoch: sg.targetEpoch, Target: m.target, Reported: reported,
-		InProcess:       func(t streams.Task) bool { return sg.heldInProcess(t, m.ProcessID, m) },
-		ActiveElsewhere: func(t streams.Task) bool { return sg.activeElsewhere(t, m) }})
+	next, changed := m.Next(&streamsgroup.Step{TargetEpoch: sg.targetEpoch, Target: m.target, Reported: reported,
+		InProcess:       func(t streamsgroup.Task) bool { return sg.heldInProcess(t, m.ProcessID, m) },
+		ActiveElsewhere: func(t streamsgroup.Task) bool { return sg.activeElsewhere(t, m) }})
 	if changed && writeBatch(in, g.id, out, streamsAssignmentPair(g.id, m.id, next)) == nil {
 		m.startRevocation(in.Mono)
 	}
 }
 
-func (sg *streamsGroup) activeElsewhere(t streams.Task, m *streamsMember) bool {
+func (sg *streamsGroup) activeElsewhere(t streamsgroup.Task, m *streamsMember) bool {
 	return slices.ContainsFunc(sg.holders[t], func(h *streamsMember) bool { return h != m && h.RunsActive(t) })
 }
 
-func (sg *streamsGroup) heldInProcess(t streams.Task, process string, except *streamsMember) bool {
+func (sg *streamsGroup) heldInProcess(t streamsgroup.Task, process string, except *streamsMember) bool {
 	return slices.ContainsFunc(sg.holders[t], func(h *streamsMember) bool {
 		return h != except && h.ProcessID == process
 	})
@@ -96,7 +96,7 @@ func (sg *streamsGroup) heartbeatInterval(in *coordinator.In, m *streamsMember, 
 		return usual
 	case in.Mono < sg.delayUntil:
 		return int32(min(int64(usual), (sg.delayUntil-in.Mono)/millisecond+1))
-	case m.State == streams.Unreleased || sg.Epoch > sg.targetEpoch:
+	case m.State == streamsgroup.Unreleased || sg.Epoch > sg.targetEpoch:
 		return short
 	}
 	return usual

@@ -12,16 +12,16 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 // streamsView caches values that are derived from a group's topology and the cluster metadata.
 type streamsView struct {
 	image  record.Offset
 	hash   int64 // the hash of the IDs and partition counts of the topology's topics
-	layout *streams.Layout
+	layout *streamsgroup.Layout
 }
 
 func partitionCount(img *image.Image, topic string) int32 {
@@ -42,7 +42,7 @@ func (sg *streamsGroup) viewAt(img *image.Image) *streamsView {
 		}
 	}
 	if sg.view == nil || sg.view.hash != hash {
-		layout := streams.Configure(sg.topology, func(topic string) int32 { return partitionCount(img, topic) })
+		layout := streamsgroup.Configure(sg.topology, func(topic string) int32 { return partitionCount(img, topic) })
 		sg.view, sg.endpointEpoch = &streamsView{hash: hash, layout: layout}, nil
 	}
 	sg.view.image = img.Offset()
@@ -88,7 +88,7 @@ func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinato
 		}
 	}
 	if len(denied) > 0 {
-		c.failure = "Unauthorized to CREATE on topics " + streams.Summary(denied) + "."
+		c.failure = "Unauthorized to CREATE on topics " + streamsgroup.Summary(denied) + "."
 		return
 	}
 	s.timerID++
@@ -97,7 +97,7 @@ func (s *Shard) createInternalTopics(in *coordinator.In, g *group, r *coordinato
 		For: &coordinator.Client{Subject: r.Subject, ID: strings.Clone(r.ClientID)}})
 }
 
-func toCreateTopicsEntry(t streams.InternalTopic) kmsg.CreateTopicsRequestTopic {
+func toCreateTopicsEntry(t streamsgroup.InternalTopic) kmsg.CreateTopicsRequestTopic {
 	c := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: t.Partitions,
 		ReplicationFactor: cmp.Or(t.Replicas, -1)}
 	for _, e := range t.Configs {
@@ -126,7 +126,7 @@ func (s *Shard) internalTopicsCreated(in *coordinator.In, call uint64, resp kmsg
 	}
 	c := &g.streams.creation
 	if *c = (topicCreation{retryAt: in.Mono + recreateDelayMs*millisecond}); len(failed) > 0 {
-		c.failure = "Creation failed: " + streams.Summary(failed) + "."
+		c.failure = "Creation failed: " + streamsgroup.Summary(failed) + "."
 		c.retryAt = in.Mono + 2*int64(config.StreamsGroupOf(in.Config, in.Image, g.id).HeartbeatMs)*millisecond
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/errcode"
 )
 

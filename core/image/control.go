@@ -3,7 +3,7 @@ package image
 import (
 	"fmt"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/record"
 )
 

@@ -3,7 +3,7 @@ package image
 import (
 	"slices"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 	"odradek/core/mirror"
 )
 

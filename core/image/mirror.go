@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 )
 
 // What can be wrong with a stored record.

@@ -1,7 +1,7 @@
 package image
 
 import (
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/record"
 )
 

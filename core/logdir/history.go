@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"

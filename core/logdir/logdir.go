@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/env"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"

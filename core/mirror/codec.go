@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/errcode"
 	"odradek/core/record"
 )

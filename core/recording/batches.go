@@ -6,10 +6,10 @@ import (
 	"errors"
 	"hash/crc32"
 
+	"odradek/core/base/mask"
 	"odradek/core/config"
 	"odradek/core/group"
 	"odradek/core/image"
-	"odradek/core/mask"
 	"odradek/core/record"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/mask"
 	"odradek/core/record"
 	"odradek/core/recording/values"
 	"odradek/core/stream"

@@ -1,5 +1,5 @@
 // Package recording encodes and decodes the events that the core receives. A recording is sufficient to replay every
-// decision, but contains neither payloads nor secrets (see core/mask). Start with Writer and Reader.
+// decision, but contains neither payloads nor secrets (see core/base/mask). Start with Writer and Reader.
 //
 // A recording consists of pieces, each of which can be read independently:
 //

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/contract"
-	"odradek/core/mask"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/contract"
-	"odradek/core/mask"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -6,15 +6,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/mask"
 	"odradek/core/mirror"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // Rules returns the rules that mask secrets in events, outputs and the core's state. Byte slices of a type without a

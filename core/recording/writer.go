@@ -6,10 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/mask"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/mask"
 	"odradek/core/recording/values"
 	"odradek/core/stream"
 )

@@ -2,7 +2,7 @@ package replica
 
 import (
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/env"
 	"odradek/core/record"
 )

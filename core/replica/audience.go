@@ -2,8 +2,8 @@ package replica
 
 import (
 	"odradek/core/api"
-	"odradek/core/fetch"
 	"odradek/core/record"
+	"odradek/core/replica/fetch"
 	"odradek/core/stream"
 )
 

@@ -1,9 +1,9 @@
 package replica
 
 import (
-	"odradek/core/checkpoint"
 	"odradek/core/internal/former"
 	"odradek/core/logdir"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -3,10 +3,10 @@ package replica
 import (
 	"slices"
 
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

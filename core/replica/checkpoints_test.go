@@ -3,8 +3,8 @@ package replica
 import (
 	"testing"
 
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 )
 

@@ -7,8 +7,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/logdir"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 	"odradek/internal/testkit/parts"
 )

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/internal/former"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
-	"odradek/core/repair"
+	"odradek/core/replica/repair"
 )
 
 // Corruption in data that was once durable never causes a truncation. The affected offsets are marked as lost, and the

@@ -5,9 +5,9 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/partition"
 	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 	"odradek/internal/testkit/parts"
 )

@@ -1,8 +1,8 @@
 package replica
 
 import (
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/stream"
 )
 

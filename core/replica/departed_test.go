@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/internal/testkit/parts"
 )
 

@@ -1,8 +1,8 @@
 package replica
 
 import (
-	"odradek/core/checkpoint"
-	"odradek/core/relocate"
+	"odradek/core/logdir/checkpoint"
+	"odradek/core/replica/relocate"
 	"odradek/core/stream"
 )
 

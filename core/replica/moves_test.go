@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/core/checkpoint"
 	"odradek/core/contract"
 	"odradek/core/logdir"
-	"odradek/core/relocate"
+	"odradek/core/logdir/checkpoint"
+	"odradek/core/replica/relocate"
 )
 
 // The target of an announced move has the partition's log start offset, which must not outlive the move.

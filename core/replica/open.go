@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/checkpoint"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/partition"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

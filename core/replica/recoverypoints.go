@@ -1,11 +1,11 @@
 package replica
 
 import (
-	"odradek/core/checkpoint"
+	"odradek/core/base/limit"
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/limit"
 	"odradek/core/logdir"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

@@ -3,8 +3,8 @@ package replica
 import (
 	"slices"
 
-	"odradek/core/checkpoint"
 	"odradek/core/internal/former"
+	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
 )

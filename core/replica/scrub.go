@@ -3,7 +3,7 @@ package replica
 import (
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/repair"
+	"odradek/core/replica/repair"
 	"odradek/core/stream"
 )
 

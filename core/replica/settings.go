@@ -6,7 +6,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/partition"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

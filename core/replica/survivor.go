@@ -6,7 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
-	"odradek/core/repair"
+	"odradek/core/replica/repair"
 	"odradek/core/stream"
 )
 

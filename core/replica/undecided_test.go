@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 )
 
 // A transaction is undecided until a truncation removes the offsets that may have held its marker.

@@ -3,9 +3,9 @@ package request
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/security/access"
 )
 
 // Act is an audit log entry for an attempted or completed change.

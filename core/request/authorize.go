@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // Judge is the authorizer of one request. It checks the permissions that the request's Spec lists in Needs, removes the

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // fill adds one element to each slice of a request and sets each string, so that the request names a resource.

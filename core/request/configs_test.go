@@ -6,9 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // Kafka 4.4 checks the permission before it checks that the request names the receiving broker.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // groupOnlyJudge returns the authorizer of a user that has all permissions on groups, and none on topics.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 func TestRepeatedGroupDoesNotRevealOffsets(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/security/access"
 )
 
 // securitySpecs are the requests for authentication, ACLs, users and delegation tokens.

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/config"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // streamsGroupSpecs are the requests of streams groups (KIP-1071).
@@ -97,7 +97,7 @@ func authorizeStreamsHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response
 	if denied := j.requireAll(s, s.Needs[:1], req, req.Group); denied != nil || req.Topology == nil {
 		return denied, nil
 	}
-	names := streams.TopologyOf(req.Topology).Topics()
+	names := streamsgroup.TopologyOf(req.Topology).Topics()
 	if ForbiddenTopics(names) == "" && !j.permitsEach(&s.Needs[1], names) {
 		return s.reject(req, topicDenied), nil
 	}

@@ -5,12 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // transactionSpecs are the requests for producer IDs and transactions.

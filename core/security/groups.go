@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 )
 
 // GroupReader reads a client's groups from its token or certificate. A nil GroupReader returns no groups. If the groups

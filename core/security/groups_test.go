@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 )
 
 // groupReader returns the reader of a node with an authorizer. The settings omit the prefix authorizer.groups.

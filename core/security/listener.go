@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 )
 
 // Listener holds the security settings of one listener. They apply to incoming connections, and to outgoing connections

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // Logins holds the SASL settings of one listener.

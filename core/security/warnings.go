@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 )
 
 // Note is a warning about a valid setting that is less secure or more restrictive than the operator may expect. The

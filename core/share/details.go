@@ -3,7 +3,7 @@ package share
 import (
 	"errors"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 )
 
 // DetailsTag is a tagged field of DescribeShareGroupOffsets that Apache Kafka ignores. If a request

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sort"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
 )
 

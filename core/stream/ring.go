@@ -1,7 +1,7 @@
 package stream
 
 import (
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
 )
 

@@ -1,6 +1,6 @@
 package tier
 
-import "odradek/core/coder"
+import "odradek/core/base/coder"
 
 // This file defines the encodings that metadata records and requests share. Each ends with tagged fields, for later
 // additions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/record"
 )
 

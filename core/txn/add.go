@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/limit"
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/limit"
 	"odradek/core/record"
 )
 

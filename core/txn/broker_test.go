@@ -6,12 +6,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
+	"odradek/core/base/timer"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
-	"odradek/core/timer"
 )
 
 // broker drives a coordinator as the core does. It keeps the log, responses, timers and requests, and can simulate a

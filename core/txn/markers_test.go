@@ -6,10 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/timer"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/core/timer"
 )
 
 // beginTransaction returns a producer with an open transaction in two partitions.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/internal/journal"

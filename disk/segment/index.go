@@ -7,7 +7,7 @@ import (
 	"math"
 	"sort"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/internal/mapped"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"sync"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 )
 
 // copyPool provides the buffers for Log.copied.

@@ -3,8 +3,8 @@ package segment
 import (
 	"sync"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"

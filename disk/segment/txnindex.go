@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/internal/badblock"

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/checks/table"
 )
 
-const releasesFile = "internal/promises/released.txt"
+const releasesFile = "internal/compat/released.txt"
 
 // keepAffected returns the rows with a feature whose files have changed since a commit, by default the latest release.
 // Uncommitted changes and untracked files count too.

@@ -129,14 +129,14 @@ func TestAffectedRows(t *testing.T) {
 	disk, quotas := row("disk", table.Long, "true"), row("quotas", table.Long, "true")
 	disk.Features, quotas.Features = []string{"power-loss"}, []string{"quotas"}
 	r := newRepository(t, disk, quotas)
-	r.sh("mkdir -p internal/promises disk/store core/quota && echo '" + r.commit() + "\t1' >" + releasesFile)
+	r.sh("mkdir -p internal/compat disk/store core/security/quota && echo '" + r.commit() + "\t1' >" + releasesFile)
 	r.expect("--affected", 0, "affect no long row")
 	r.sh("echo code >disk/store/a.go")
 	r.expect("--long --affected", 0, "^disk +ok", "^1 passed")
 	r.commit()
 	r.expect("--affected", 0, "^disk +ok", "^1 passed")
 	r.expect("--affected --since HEAD", 0, "affect no long row")
-	r.sh("git mv disk/store/a.go core/quota")
+	r.sh("git mv disk/store/a.go core/security/quota")
 	r.expect("--affected --since HEAD", 0, "^2 passed")
 	r.expect("--affected --since nonesuch", exitUsage, "needs a Git clone with the commit nonesuch", "--unshallow")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
 	"odradek/core/security"
+	"odradek/internal/base/units"
 	"odradek/internal/e2e/browser"
 	"odradek/internal/testkit/need"
 )

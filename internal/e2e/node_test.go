@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // binary is the odradek under test: $ODRADEK, or built from the tree.

@@ -24,7 +24,7 @@ var nodeCode = []string{"core", "disk", "net", "node", "internal/services/mirror
 	"internal/services/registry", "internal/services/httpproxy", "internal/services/iceberg/host",
 	"internal/base/clientstats"}
 
-// constants holds the expression of each constant, by a name such as core/quota.maxAccounts.
+// constants holds the expression of each constant, by a name such as core/security/quota.maxAccounts.
 type constants map[string]ast.Expr
 
 func readConstants(t *testing.T) constants {

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/trouble"
 	"odradek/internal/testkit/need"
-	"odradek/node/runtime/trouble"
 )
 
 // TestDocsAreShipped unpacks each archive and the Debian package, and checks the documentation in them.

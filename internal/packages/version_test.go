@@ -70,7 +70,7 @@ func TestManualListsEveryRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := os.ReadFile("../promises/released.txt")
+	list, err := os.ReadFile("../compat/released.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 // algorithms lists only public-key algorithms. With a shared secret, anyone who can verify tokens can also forge them.

@@ -3,8 +3,8 @@ package secure
 import (
 	"crypto/tls"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 // Groups returns the groups that a client's certificate specifies. user is the principal that User returned for it.

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 )
 
 // pemBlock matches one PEM block, with any white space between and before its lines.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 var tlsVersions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}

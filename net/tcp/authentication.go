@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"time"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/request"
 	"odradek/net/loglimit"

@@ -3,7 +3,7 @@ package tcp
 import (
 	"time"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/base/clientstats"
 	"odradek/net/wire"
 )

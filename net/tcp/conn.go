@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/request"
+	"odradek/core/security/access"
 	"odradek/net/wire"
 )
 

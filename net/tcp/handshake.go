@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/net/secure"
 )
 

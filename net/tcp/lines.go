@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/net/loglimit"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/disk/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/contract"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/net/wire"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/contract"
+	"odradek/core/security/access"
 )
 
 const (

@@ -6,13 +6,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/request"
+	"odradek/core/security/access"
 )
 
 // Authorize loads the ACLs of the metadata image into env. Nil settings disable authorization. It reuses the rules of

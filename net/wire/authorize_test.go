@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/security/access"
 )
 
 // The core may know a topic before the connection does, and a session would keep the partition until it does.

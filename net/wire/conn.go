@@ -9,18 +9,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/mirror"
-	"odradek/core/prng"
-	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/request"
 	"odradek/core/security"
+	"odradek/core/security/access"
+	"odradek/core/security/quota"
 )
 
 // ProducesMax is how many Produce requests of one connection may be in flight. Of any other kind it is one, and alone.

@@ -9,11 +9,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/core/stream"
 	"odradek/internal/testkit/golden"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 func TestIdleConnectionKeepsNoOldACLs(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/mirror"
-	"odradek/core/query"
 	"odradek/core/record"
+	"odradek/core/request/query"
 	"odradek/core/tier"
 )
 

@@ -6,8 +6,8 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/query"
 	"odradek/core/record"
+	"odradek/core/request/query"
 )
 
 // The version of Produce bounds what the client may send, not what the topic makes of it: a topic of compression.type=zstd takes plain batches of old clients.

@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/request"
+	"odradek/core/security/access"
 )
 
 // Apache Kafka brokers forward client requests to the controller in an Envelope (KIP-590), which identifies the client.

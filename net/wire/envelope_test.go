@@ -6,12 +6,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/request"
+	"odradek/core/security/access"
 )
 
 // enveloped wraps a request as a Kafka broker does for a user at 10.0.0.7.

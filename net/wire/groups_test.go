@@ -8,14 +8,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 type aclRecord = image.AccessControlEntryRecord

@@ -1,6 +1,6 @@
 package wire
 
-import "odradek/core/access"
+import "odradek/core/security/access"
 
 // PeerSoftware is the software name that a node sends to other nodes.
 const PeerSoftware = "odradek"

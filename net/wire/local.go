@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/contract"
 	"odradek/core/request"
+	"odradek/core/security/access"
 )
 
 // Client describes the client of a connection, as identified by its latest ApiVersions request.

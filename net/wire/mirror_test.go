@@ -8,12 +8,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/icebergmsg"
 	"odradek/core/image"
 	"odradek/core/mirror"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/internal/testkit/allocs"
 )
 

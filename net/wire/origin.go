@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/contract"
 	"odradek/core/icebergmsg"
 	"odradek/core/record"
 	"odradek/core/request"
+	"odradek/core/security/access"
 )
 
 // This file decides whether a request comes from a client or from another node. The result is

@@ -9,12 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/repair"
+	"odradek/core/replica/repair"
 	"odradek/core/request"
+	"odradek/core/security/access"
 	"odradek/core/stream"
 )
 

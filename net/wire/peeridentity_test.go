@@ -8,10 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/security"
 )

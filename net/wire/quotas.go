@@ -6,7 +6,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 )
 
 // Quotas are enforced in the connection layer, because many requests never reach the core. The response is sent

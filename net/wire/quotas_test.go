@@ -6,12 +6,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/quota"
+	"odradek/core/security/access"
+	"odradek/core/security/quota"
 )
 
 // frozenMeter is a Meter with a stopped clock.

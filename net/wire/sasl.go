@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 // saslState is the SASL state of a connection. A client sends SaslHandshake and then one or more SaslAuthenticate

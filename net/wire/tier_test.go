@@ -9,11 +9,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
 	"odradek/internal/testkit/allocs"

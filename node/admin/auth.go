@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
+	"odradek/internal/base/weborigin"
 	"odradek/node/internal/authlimit"
 	"odradek/node/runtime"
-	"odradek/node/weborigin"
 )
 
 // If the node authenticates its clients, unauthenticated remote clients of the admin listener get only liveness,

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"odradek/node/weborigin"
+	"odradek/internal/base/weborigin"
 )
 
 // Console sets the handler for all paths that this package does not serve.

@@ -8,8 +8,8 @@ import (
 
 	"odradek/disk/archive"
 	"odradek/internal/base/input/quantity"
+	"odradek/internal/base/weborigin"
 	"odradek/node/recorder"
-	"odradek/node/weborigin"
 )
 
 // recordingSource gives downloads access to the directory with the flight recorder's files.

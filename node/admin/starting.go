@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"odradek/core/record"
-	"odradek/node/weborigin"
+	"odradek/internal/base/weborigin"
 )
 
 // startupInfo identifies a node that is not ready yet, and records when it started.

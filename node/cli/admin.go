@@ -13,12 +13,12 @@ import (
 	"odradek/core/config"
 	"odradek/core/security"
 	"odradek/internal/base/input/textfile"
+	"odradek/internal/base/weborigin"
 	"odradek/net/oauth"
 	"odradek/net/secure"
 	"odradek/node/admin"
 	"odradek/node/runtime"
 	"odradek/node/settings"
-	"odradek/node/weborigin"
 )
 
 // adminSetup holds the TLS and authentication settings of the admin listener.

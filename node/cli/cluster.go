@@ -14,11 +14,11 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/record"
+	"odradek/internal/base/freeport"
 	"odradek/internal/base/input/jsonfile"
 	"odradek/internal/base/input/textfile"
-	"odradek/node/freeport"
+	"odradek/internal/base/system"
 	"odradek/node/settings"
-	"odradek/node/system"
 )
 
 // votersMax is how many nodes of a local cluster are voters: three outlive one's failure, and more make every change of metadata wait for more.

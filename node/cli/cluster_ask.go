@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // clusterSocket is the control socket in a local cluster's directory. The process that runs the cluster listens on it.

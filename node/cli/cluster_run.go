@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/internal/base/system"
 	"odradek/node/logpipe"
-	"odradek/node/system"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/quantity"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // clusterData is the default directory of a local cluster.

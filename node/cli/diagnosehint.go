@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/internal/base/input/shell"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // suggestDiagnosis adds the command that examines this node to an error that stops it.

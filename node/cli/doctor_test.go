@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/freeport"
 	"odradek/node/doctor"
-	"odradek/node/freeport"
 )
 
 // runDoctor runs the command, and returns its output and exit code.

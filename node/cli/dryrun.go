@@ -15,10 +15,10 @@ import (
 
 	"odradek/core/config"
 	"odradek/disk/vfs/osfs"
+	"odradek/internal/base/system"
 	"odradek/node/doctor"
 	"odradek/node/runtime"
 	"odradek/node/settings"
-	"odradek/node/system"
 )
 
 // dryRun returns the reasons for which serve would not start. It runs serve's validation, and probes the directories

@@ -12,12 +12,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/core/config"
+	"odradek/internal/base/weborigin"
 	"odradek/net/oauth"
 	"odradek/node/admin"
 	"odradek/node/metrics"
 	"odradek/node/runtime"
 	"odradek/node/settings"
-	"odradek/node/weborigin"
 )
 
 // Services holds the services that run inside a node's process as its clients. The main package supplies them, so that

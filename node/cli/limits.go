@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/fetch"
+	"odradek/core/replica/fetch"
 	"odradek/disk/store"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
+	"odradek/internal/base/system"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
-	"odradek/node/system"
 )
 
 const (

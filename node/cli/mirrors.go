@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/mirror"
+	"odradek/internal/base/label"
 	"odradek/node/metrics"
-	"odradek/node/metrics/label"
 	"odradek/node/runtime"
 )
 

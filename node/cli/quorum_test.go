@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/core/config"
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 const firstDisk, secondDisk = "JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"

@@ -18,9 +18,9 @@ import (
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/system"
+	"odradek/internal/base/trouble"
 	"odradek/node/internal/preview"
-	"odradek/node/runtime/trouble"
-	"odradek/node/system"
 )
 
 // Recover returns the command `odradek recover`.

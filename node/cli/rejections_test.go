@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 const (

@@ -25,6 +25,7 @@ import (
 	"odradek/disk/vfs/osfs"
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/flagvalue"
+	"odradek/internal/base/system"
 	"odradek/net/loglimit"
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
@@ -35,7 +36,6 @@ import (
 	"odradek/node/reserve"
 	"odradek/node/runtime"
 	"odradek/node/settings"
-	"odradek/node/system"
 )
 
 // stopTimeout bounds a clean stop.

@@ -3,7 +3,7 @@ package cli
 import (
 	"runtime/debug"
 
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // releaseStartupMemory returns memory to the operating system that was needed only by package initializers and by

@@ -3,8 +3,8 @@ package cli
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/node/metrics/label"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/label"
+	"odradek/internal/base/trouble"
 )
 
 // healthCollector is a Prometheus collector for the number of health problems that a node detects in itself.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/internal/base/membudget"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // limitsInterval is how often the process rereads its resource limits, because a running container can be resized.

@@ -8,10 +8,10 @@ import (
 	"strconv"
 
 	"odradek/core/config"
+	"odradek/internal/base/system"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
 	"odradek/node/settings"
-	"odradek/node/system"
 )
 
 // startup holds the validated settings with which a node starts, except for its log directories.

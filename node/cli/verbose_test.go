@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 func get(t *testing.T, url string) (int, string) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/node/settings"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"odradek/core/config"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcerts"
-	"odradek/node/freeport"
 )
 
 func target(t *testing.T, set ...string) *Target {

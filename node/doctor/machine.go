@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime/trouble"
-	"odradek/node/system"
+	"odradek/internal/base/system"
+	"odradek/internal/base/trouble"
 )
 
 const (

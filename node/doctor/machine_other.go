@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"os"
 
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 func clock() Finding { return passed("clock", "cannot be checked on this platform") }

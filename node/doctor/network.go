@@ -11,9 +11,9 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/internal/base/system"
+	"odradek/internal/base/weborigin"
 	"odradek/net/secure"
-	"odradek/node/system"
-	"odradek/node/weborigin"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // tailDelay is how long a running node may keep acknowledged records in memory: two seconds, and time for the write.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/disk/segment/formats"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // A running node changes files while --verify reads them. The command can see half of a write, or index entries whose

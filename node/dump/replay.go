@@ -9,8 +9,8 @@ import (
 	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/osfs"
+	"odradek/internal/base/system"
 	"odradek/node/internal/preview"
-	"odradek/node/system"
 )
 
 // verifyStart reports what a start would find wrong. It checks those paths that are log directories in which no node

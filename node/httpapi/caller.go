@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/net/loglimit"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 )
 
 // maxConnections keeps HTTP clients from taking the file descriptors that the broker needs.

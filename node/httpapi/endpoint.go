@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"odradek/core/config"
+	"odradek/internal/base/weborigin"
 	"odradek/net/tcp/fair"
 	"odradek/node/internal/authlimit"
-	"odradek/node/weborigin"
 )
 
 const (

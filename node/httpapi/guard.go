@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
+	"odradek/internal/base/weborigin"
 	"odradek/net/secure"
-	"odradek/node/weborigin"
 )
 
 // The error codes of Confluent's REST APIs.

@@ -18,8 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/internal/testkit/testcerts"
 	"odradek/node/internal/authlimit"
 	"odradek/node/settings"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 )
 
 // demotion exports the waits from which the controller detects a slow or stalled broker.

@@ -1,6 +1,6 @@
 package metrics
 
-import "odradek/node/runtime/trouble"
+import "odradek/internal/base/trouble"
 
 // healing exports the status of self-healing. Only the healer exports the gauges, so each has one series per cluster.
 func (s *scrape) healing(h *trouble.Healing) {

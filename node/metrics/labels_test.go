@@ -14,9 +14,9 @@ import (
 
 	"odradek/core"
 	"odradek/core/image"
-	"odradek/core/quota"
 	"odradek/core/record"
-	"odradek/node/metrics/label"
+	"odradek/core/security/quota"
+	"odradek/internal/base/label"
 	"odradek/node/runtime"
 )
 
@@ -105,7 +105,7 @@ func TestCollectorsUsePackageLabel(t *testing.T) {
 		if err != nil || !d.IsDir() {
 			return err
 		}
-		if dir == filepath.FromSlash("../../node/metrics/label") || d.Name() != ".." && d.Name()[0] == '.' {
+		if dir == filepath.FromSlash("../../internal/base/label") || d.Name() != ".." && d.Name()[0] == '.' {
 			return fs.SkipDir
 		}
 		if call := direct.FindString(strings.Join(readSources(t, dir), "")); call != "" {

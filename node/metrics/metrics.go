@@ -15,15 +15,15 @@ import (
 
 	"odradek/core"
 	"odradek/core/api"
-	"odradek/core/fetch"
 	"odradek/core/image"
-	"odradek/core/quota"
+	"odradek/core/replica/fetch"
+	"odradek/core/security/quota"
 	"odradek/core/stream"
 	"odradek/disk/store"
+	"odradek/internal/base/label"
+	"odradek/internal/base/trouble"
 	"odradek/net/tcp"
-	"odradek/node/metrics/label"
 	"odradek/node/runtime"
-	"odradek/node/runtime/trouble"
 )
 
 // Bounds of /metrics.

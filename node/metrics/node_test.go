@@ -9,15 +9,15 @@ import (
 
 	"odradek/core"
 	"odradek/core/api"
-	"odradek/core/fetch"
 	"odradek/core/image"
-	"odradek/core/quota"
 	"odradek/core/record"
+	"odradek/core/replica/fetch"
+	"odradek/core/security/quota"
 	"odradek/core/stream"
 	"odradek/disk/store"
+	"odradek/internal/base/trouble"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
-	"odradek/node/runtime/trouble"
 )
 
 // fakeNode is a Source with fixed values.

@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 )
 
 // maxThrottledEntities is how many entities get their own series.

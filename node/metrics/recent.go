@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/core/api"
+	"odradek/internal/base/label"
+	"odradek/internal/base/system"
 	"odradek/net/tcp"
-	"odradek/node/metrics/label"
-	"odradek/node/system"
 )
 
 // recent tells what held lately: quantiles of latency and how idle the node was. Kafka's meters weigh the last minutes; here it is the time since a look

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 // manySeries has two metrics of several chunks each.

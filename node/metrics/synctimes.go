@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/disk/store"
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 func (s *scrape) syncTimes(byPath map[string]store.SyncTimes) {

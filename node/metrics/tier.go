@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/core/remote"
+	"odradek/core/replica/remote"
 	"odradek/node/runtime"
 	"odradek/node/runtime/objects"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/remote"
+	"odradek/core/replica/remote"
 )
 
 func TestTierTopicsAreSummed(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 	"odradek/core/recording"
 	"odradek/disk/archive"
 	"odradek/disk/vfs/osfs"

@@ -19,8 +19,8 @@ import (
 	"unsafe"
 
 	"odradek/core"
+	"odradek/core/base/mask"
 	"odradek/core/contract"
-	"odradek/core/mask"
 	"odradek/core/recording"
 	"odradek/core/recording/values"
 	"odradek/disk/archive"

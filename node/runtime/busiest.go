@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // busiestInterval is shorter than the time in which a wait comes to count as slow.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 func TestBusiestTopicIsThatOfTheLastInterval(t *testing.T) {

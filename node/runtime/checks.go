@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Check is the result of one readiness check. Well is true if the check passed.

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core"
 	"odradek/core/record"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // uncheckedClockGrace is how long after its start a node may wait for the other clocks before that is a problem.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // fillTopic creates a topic with one replica and LogAppendTime, writes five batches, and returns the last timestamp.

@@ -10,10 +10,10 @@ import (
 	"odradek/core/config"
 	"odradek/core/controller"
 	"odradek/core/errcode"
-	"odradek/core/query"
 	"odradek/core/request"
+	"odradek/core/request/query"
+	"odradek/internal/base/trouble"
 	"odradek/net/wire"
-	"odradek/node/runtime/trouble"
 )
 
 type (

@@ -9,7 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/disk/segment"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // errLogCorrupt ends the first attempt of Start.

@@ -3,7 +3,7 @@ package runtime
 import (
 	"sync/atomic"
 
-	"odradek/core/fetch"
+	"odradek/core/replica/fetch"
 )
 
 // sessionCounters are the core's counters of fetch sessions where others may read them.

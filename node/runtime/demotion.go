@@ -6,12 +6,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/internal/base/deadman"
+	"odradek/internal/base/trouble"
 	"odradek/net/wire"
-	"odradek/node/runtime/trouble"
 )
 
 const watchdogInterval = deadman.Interval

@@ -14,7 +14,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // doubt is the problem that logs may have lost their newest records, because of a corrupt journal or a hole. It lasts

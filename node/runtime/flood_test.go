@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/need"
 	"odradek/net/loglimit"
 	"odradek/net/tcp"
-	"odradek/node/freeport"
 )
 
 var floodRequests = flag.Int("flood", need.Count(200, 2000), "failing requests of each key")

@@ -3,14 +3,14 @@ package runtime
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/query"
 	"odradek/core/request"
+	"odradek/core/request/query"
 	"odradek/core/security"
-	"odradek/node/runtime/trouble"
+	"odradek/core/security/access"
+	"odradek/internal/base/trouble"
 )
 
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.

@@ -6,11 +6,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/node/runtime/trouble"
+	"odradek/core/security/access"
+	"odradek/internal/base/trouble"
 )
 
 func TestGroupDenyGaps(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/security"
+	"odradek/core/security/access"
 )
 
 // guard holds the TLS, SASL and authorizer settings of a node, for each listener. They apply to incoming connections,

@@ -8,8 +8,8 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcerts"
-	"odradek/node/freeport"
 )
 
 func TestCertificateReloadsBeforeTheNodeJoins(t *testing.T) {

@@ -1,8 +1,8 @@
 package runtime
 
 import (
-	"odradek/core/demotion"
-	"odradek/node/runtime/trouble"
+	"odradek/core/controller/demotion"
+	"odradek/internal/base/trouble"
 )
 
 // SetHealingReporter sets the function that returns the status of self-healing, or nil while that is off. The function

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"odradek/core"
-	"odradek/core/demotion"
-	"odradek/node/runtime/trouble"
+	"odradek/core/controller/demotion"
+	"odradek/internal/base/trouble"
 )
 
 // electionGrace is how long a quorum may be without a leader before that is a problem. An election takes less.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/image"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/net/tcp/fair"
 )
 

@@ -8,7 +8,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/replica"
 	"odradek/internal/base/membudget"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // Tables is the service that writes a broker's Iceberg tables. Only Complete may block.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // watchInodes counts the free inodes once per second until ctx ends, because a request must not wait for a disk.

@@ -9,14 +9,14 @@ import (
 	"odradek/core"
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/disk/segment"
 	"odradek/disk/store"
+	"odradek/internal/base/trouble"
 	"odradek/net/tcp"
 	"odradek/node/runtime/objects"
-	"odradek/node/runtime/trouble"
 )
 
 // inspectedPerTurn bounds what one turn looks at: requests go on meanwhile.

@@ -9,7 +9,7 @@ import (
 	"odradek/core"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 const (

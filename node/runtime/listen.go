@@ -12,9 +12,9 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/disk/vfs/filecache"
+	"odradek/internal/base/system"
 	"odradek/net/tcp"
 	"odradek/node/loglevel"
-	"odradek/node/system"
 )
 
 // listen binds the controller's sockets: other nodes reach this one while it starts. The brokers' listeners are added when it serves, so clients that connect find a

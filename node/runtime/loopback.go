@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // isDefaultListener reports whether l is the listener of a node whose configuration does not set listeners.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/core/replica"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // reportedLosses is the number of replicas with lost offsets that one health check names.

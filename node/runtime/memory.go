@@ -6,8 +6,8 @@ import (
 
 	"odradek/core/config"
 	"odradek/internal/base/membudget"
+	"odradek/internal/base/system"
 	"odradek/net/tcp"
-	"odradek/node/system"
 )
 
 // memoryBudget divides the memory limit that the node has at startup.

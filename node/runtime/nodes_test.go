@@ -15,13 +15,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 // nodes are several nodes of one cluster in this process: all are brokers and voters, each with a disk of its own and real sockets.

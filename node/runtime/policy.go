@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/controller"
 	"odradek/core/image"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // policyAudit holds the violations of the topic policy in one metadata image.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"odradek/core/record"
+	"odradek/internal/base/system"
 	"odradek/net/codec"
 	"odradek/net/tcp/fair"
-	"odradek/node/system"
 )
 
 // smallMax is the size to which any batch may decompress. One that needs more, up to record.MaxDecompressed, waits for

@@ -7,8 +7,8 @@ import (
 	"net"
 	"slices"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 	"odradek/net/secure"
 )
 

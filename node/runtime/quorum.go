@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/cluster/metadata"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/metadata"
 	"odradek/core/record"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"

@@ -14,8 +14,8 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/image"
+	"odradek/internal/base/trouble"
 	"odradek/net/secure"
-	"odradek/node/runtime/trouble"
 	"odradek/node/settings/providers"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // startupStatus describes what a node that is not ready yet is waiting for.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/core/security"
 	"odradek/internal/base/input/jaasfile"
 	"odradek/internal/base/input/propertyfile"

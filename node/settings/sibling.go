@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // SiblingPath returns the path for diagnostic data that is stored outside a log directory: the directory's path with a

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 // clientLabels are the labels that the broker adds to each series.

@@ -13,8 +13,8 @@ import (
 	"odradek/sim"
 	"odradek/sim/cluster"
 	"odradek/sim/replay"
+	"odradek/sim/replay/timeline"
 	"odradek/sim/scenario"
-	"odradek/sim/story"
 )
 
 // checkRecordings replays each node's recording through the oracles that do not need disk contents.
@@ -35,21 +35,21 @@ func checkRecordings(out, errOut io.Writer, paths []string) error {
 		now = at
 		w.Observe(id, p)
 	}
-	s := story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow, Watch: watch})
+	s := timeline.BuildTimeline(pieces, timeline.Options{Slow: timeline.DefaultSlow, Watch: watch})
 	_, now = s.Span()
 	checked := w.End()
 	for _, line := range s.Summary() {
 		fmt.Fprintln(out, line)
 	}
 	for _, h := range s.Happenings {
-		if h.Kind == story.Replay {
+		if h.Kind == timeline.Replay {
 			h.Print(out)
 		}
 	}
 	switch {
 	case found > 0:
 		fmt.Fprintf(out, "%s  %s: %s\n%d produce acknowledgements checked, %d violations\n",
-			story.Clock(firstAt), oracle,
+			timeline.Clock(firstAt), oracle,
 			first, checked, found)
 		return Failure{sim.Correctness, "the recording violates a guarantee: oracle " + oracle}
 	case s.Differs():
@@ -69,7 +69,7 @@ func (f *flags) modelOnRecordings(errOut io.Writer) error {
 	if err != nil {
 		return err
 	}
-	in, err := incidentOf(story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow, Lenient: true}))
+	in, err := incidentOf(timeline.BuildTimeline(pieces, timeline.Options{Slow: timeline.DefaultSlow, Lenient: true}))
 	if f.drawn.Name, f.drawn.Like = scenario.Brief, in; err == nil && len(in.Nodes) > 1 {
 		f.drawn.Name = scenario.Cluster
 	}
@@ -77,11 +77,11 @@ func (f *flags) modelOnRecordings(errOut io.Writer) error {
 }
 
 // faultsByEvent maps each kind of timeline event to the faults that reproduce it.
-var faultsByEvent = map[story.Kind]scenario.FailureKinds{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
-	story.StoodStill: scenario.Pauses,
-	story.DiskFull:   scenario.FullDisks, story.DiskSlow: scenario.SlowDisks, story.DiskFailed: scenario.FailedDisk}
+var faultsByEvent = map[timeline.Kind]scenario.FailureKinds{timeline.Ended: scenario.Ends, timeline.Stopping: scenario.Stops,
+	timeline.StoodStill: scenario.Pauses,
+	timeline.DiskFull:   scenario.FullDisks, timeline.DiskSlow: scenario.SlowDisks, timeline.DiskFailed: scenario.FailedDisk}
 
-func incidentOf(s *story.Story) (*scenario.Incident, error) {
+func incidentOf(s *timeline.Story) (*scenario.Incident, error) {
 	shape, in := &s.Shape, &scenario.Incident{}
 	busiest := slices.SortedFunc(maps.Keys(shape.Producers), func(a, b string) int {
 		return cmp.Or(shape.Producers[b].Batches-shape.Producers[a].Batches, cmp.Compare(a, b))
@@ -108,7 +108,7 @@ func incidentOf(s *story.Story) (*scenario.Incident, error) {
 	}
 	in.Nodes = limitNodes(in.Nodes)
 	for _, h := range s.Happenings {
-		if in.Mishap |= faultsByEvent[h.Kind]; h.Kind == story.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
+		if in.Mishap |= faultsByEvent[h.Kind]; h.Kind == timeline.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
 			in.Mishap |= scenario.Silences
 		}
 	}
@@ -126,7 +126,7 @@ func limitNodes(all []scenario.NodeOptions) (nodes []scenario.NodeOptions) {
 	return nodes
 }
 
-func incidentTopic(p *story.Producers, partitions, replicas int) scenario.IncidentTopic {
+func incidentTopic(p *timeline.Producers, partitions, replicas int) scenario.IncidentTopic {
 	t := scenario.IncidentTopic{Partitions: int32(partitions), Replicas: replicas, MinInsync: int(p.MinInsync),
 		Durable: p.Durable}
 	if p.Idempotent {

@@ -19,7 +19,7 @@ import (
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/quantity"
 	"odradek/internal/base/input/textfile"
-	"odradek/sim/story"
+	"odradek/sim/replay/timeline"
 )
 
 type replayFlags struct {
@@ -42,7 +42,7 @@ FILE is a file from "odradek recording save", or a node's recording directory.
 
 With "why", trace an error or delay that a client saw back to its root cause. SUBJECT is a
 partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
-  ` + story.SymptomWords + `
+  ` + timeline.SymptomWords + `
 
 With --at and without "why" or --html, stop at that time and read debugger commands.
 
@@ -65,7 +65,7 @@ The exit code is 23 if this binary makes a different decision than the recorded 
 	flags.StringVar(&f.page, "html", "", "write the timeline to this file as an HTML page")
 	flags.StringVar(&f.names, "names", "shown",
 		"how to print topic, group, client and host names: shown (unchanged)\nor hidden (replaced with pseudonyms)")
-	flags.Var(quantity.DurationFlag(&f.slow, story.DefaultSlow), "slow",
+	flags.Var(quantity.DurationFlag(&f.slow, timeline.DefaultSlow), "slow",
 		"report an acknowledgement or fsync as slow if it takes longer than this duration")
 	flags.BoolVar(&f.all, "all", false, "also show minor events")
 	return cmd
@@ -121,11 +121,11 @@ func checkSameCluster(pieces []archive.Piece) error {
 
 func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	files, whyArg := args, slices.IndexFunc(args, func(word string) bool { return strings.EqualFold(word, "why") })
-	var q story.Question
+	var q timeline.Question
 	var err error
 	if whyArg >= 0 {
 		files = args[:whyArg]
-		q, err = story.ParseQuestion(args[whyArg+1:])
+		q, err = timeline.ParseQuestion(args[whyArg+1:])
 	}
 	hidden := strings.EqualFold(f.names, "hidden")
 	switch {
@@ -143,8 +143,8 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	s := story.BuildTimeline(pieces, story.Options{Slow: f.slow})
-	filter := story.Filter{Subject: f.about, All: f.all}
+	s := timeline.BuildTimeline(pieces, timeline.Options{Slow: f.slow})
+	filter := timeline.Filter{Subject: f.about, All: f.all}
 	for flag, to := range map[*string]*time.Time{&f.at: &q.At, &f.from: &filter.From, &f.to: &filter.To} {
 		if *flag != "" {
 			if *to, err = s.ParseTime(*flag); err != nil {
@@ -165,7 +165,7 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 const maxExplanations = 8
 
 func (f *replayFlags) print(
-	cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, whyArg bool,
+	cmd *cobra.Command, s *timeline.Story, filter timeline.Filter, q timeline.Question, whyArg bool,
 ) error {
 	if f.page == "" && f.at != "" && !whyArg {
 		s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), q.At)
@@ -202,7 +202,7 @@ func (f *replayFlags) print(
 	return err
 }
 
-func writePage(path string, s *story.Story, filter story.Filter, q story.Question) error {
+func writePage(path string, s *timeline.Story, filter timeline.Filter, q timeline.Question) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return fmt.Errorf("--html: %w", err)

@@ -16,8 +16,8 @@ import (
 	"odradek/disk/archive"
 	"odradek/internal/testkit/need"
 	"odradek/sim"
+	"odradek/sim/replay/timeline"
 	"odradek/sim/scenario"
-	"odradek/sim/story"
 )
 
 // recordSeed runs a seed and returns the recording chunks of all its nodes.
@@ -176,8 +176,8 @@ func TestRecordingsOfSeeds(t *testing.T) {
 			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, output)
 		}
 		pieces, _ := archive.Open(path)
-		s := story.BuildTimeline(pieces, story.Options{Slow: story.DefaultSlow})
-		if err := s.Page(new(bytes.Buffer), story.Filter{All: true}, story.Question{}); err != nil || len(s.Damage) > 0 {
+		s := timeline.BuildTimeline(pieces, timeline.Options{Slow: timeline.DefaultSlow})
+		if err := s.Page(new(bytes.Buffer), timeline.Filter{All: true}, timeline.Question{}); err != nil || len(s.Damage) > 0 {
 			t.Errorf("seed %d of %s: %v %v", seed, profile, err, s.Damage)
 		}
 	}
@@ -194,9 +194,9 @@ func TestSeedsLikeARecording(t *testing.T) {
 	}
 }
 
-// These recordings were made with the released binaries, by scripts/promises -record.
+// These recordings were made with the released binaries, by scripts/compat -record.
 func TestRecordingsOfReleasesReplay(t *testing.T) {
-	files, _ := filepath.Glob("../../internal/promises/recordings/*/*/*.odr")
+	files, _ := filepath.Glob("../../internal/compat/recordings/*/*/*.odr")
 	if len(files) == 0 {
 		t.Fatal("there are no recordings")
 	}

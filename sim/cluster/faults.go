@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/scenario"
 )
 

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"odradek/core/access"
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/disk/vfs/memory"
 )
 

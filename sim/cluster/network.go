@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"odradek/core/api"
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
-	"odradek/core/quorum"
 	"odradek/sim/mark"
 	"odradek/sim/simnet"
 )

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/record"
 )
 

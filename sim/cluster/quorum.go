@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"odradek/core"
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
-	"odradek/core/quorum"
 	"odradek/core/record"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/net/wire"
 	"odradek/sim/oracle/quotacheck"
 )

@@ -6,10 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"

@@ -3,9 +3,9 @@ package cluster
 import (
 	"fmt"
 
+	"odradek/core/base/mask"
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/mask"
-	"odradek/core/prng"
 	"odradek/core/recording"
 	"odradek/sim/replay"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/linearizability"
 	"odradek/net/codec"
 	"odradek/sim/mark"

@@ -16,8 +16,8 @@ package drill
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
 	"odradek/sim/inject"

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"

@@ -3,7 +3,7 @@ package inject
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

@@ -3,7 +3,7 @@ package inject
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"

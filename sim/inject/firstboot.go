@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/cluster/metadata"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/metadata"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
 	"odradek/sim/cluster"

@@ -1,8 +1,8 @@
 package inject
 
 import (
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/disk/vfs/memory"
 	"odradek/sim/cluster"

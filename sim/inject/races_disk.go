@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unicode"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"

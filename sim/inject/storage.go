@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/sim/cluster"

@@ -3,11 +3,11 @@ package largecluster
 import (
 	"encoding/binary"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/net/wire"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/stream"
 	"odradek/disk/object"
 	"odradek/disk/object/jobs"

@@ -5,7 +5,7 @@ package objectstore
 import (
 	"slices"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 	"odradek/disk/object/memstore"
 	"odradek/sim/clock"

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/sim/clock"

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 )

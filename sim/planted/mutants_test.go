@@ -72,12 +72,12 @@ func TestDraw(t *testing.T) {
 	root := filepath.Join("..", "..")
 	var heads [3]string
 	for i, seed := range []uint64{1, 1, 2} {
-		all, err := drawMutants(root, &mutantFlags{seed: seed, only: "core/timer"})
+		all, err := drawMutants(root, &mutantFlags{seed: seed, only: "core/base/timer"})
 		if err != nil || len(all) < 20 {
 			t.Fatal(len(all), err)
 		}
 		for j := range all {
-			if filepath.Dir(all[j].path) != "core/timer" {
+			if filepath.Dir(all[j].path) != "core/base/timer" {
 				t.Fatal(all[j].path)
 			}
 		}

@@ -27,14 +27,14 @@ import (
 
 // recordingEdits make package limit call used whenever it reduces a limit or takes a choice.
 var recordingEdits = []edit{
-	{path: "core/limit/limit.go", old: "\t\tlimit >>= s % variantUnit\n",
+	{path: "core/base/limit/limit.go", old: "\t\tlimit >>= s % variantUnit\n",
 		new: "\t\tlimit >>= s % variantUnit\n\t\tused(s%variantUnit > 0)\n"},
-	{path: "core/limit/limit.go", old: "\treturn s.mix(0, c)%2 == 0 && s.mix(uint64(at)+1, c)%4 == 0\n",
+	{path: "core/base/limit/limit.go", old: "\treturn s.mix(0, c)%2 == 0 && s.mix(uint64(at)+1, c)%4 == 0\n",
 		new: "\treturn used(s.mix(0, c)%2 == 0 && s.mix(uint64(at)+1, c)%4 == 0)\n"}}
 
 // recordingFiles exist only in the copy of the tree.
 var recordingFiles = map[string]string{
-	"core/limit/used.go": `package limit
+	"core/base/limit/used.go": `package limit
 
 import (
 	"runtime"
@@ -58,7 +58,7 @@ import (
 	"runtime"
 	"strings"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 )
 
 func init() {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"odradek/core"
+	"odradek/core/base/fault"
 	"odradek/core/contract"
-	"odradek/core/fault"
 	"odradek/core/recording"
 	"odradek/core/recording/values"
 )

@@ -3,9 +3,9 @@ package scenario
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/prng"
 )
 
 // MoveOptions controls the partition reassignments of a scenario, and which replicas consumers read from.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/image"
-	"odradek/core/prng"
 )
 
 // AdminOptions are those of a client that makes, grows and deletes topics.

@@ -1,6 +1,6 @@
 package scenario
 
-import "odradek/core/prng"
+import "odradek/core/base/prng"
 
 // generateCompaction makes the first client write to a compacted topic in one third of the seeds.
 func generateCompaction(o *Options) {

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 )
 
 // These PRNG streams select the runs whose settings suit their faults, and the runs with short logs.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // generateDuel generates a small scenario with two or three brokers, one or two partitions, few records, and faults

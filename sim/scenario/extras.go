@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/base/limit"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/limit"
 )
 
 // These PRNG streams select the runs with small limits and the runs with extra features.

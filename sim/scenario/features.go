@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/base/limit"
+	"odradek/core/base/prng"
 	"odradek/core/config"
-	"odradek/core/limit"
-	"odradek/core/prng"
 	"odradek/sim/oracle"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/simnet"
 )
 

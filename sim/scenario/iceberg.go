@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Iceberg is the profile in which brokers copy a topic into an Iceberg table.

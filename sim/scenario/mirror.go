@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Mirror is the profile of cluster mirroring. Each of its runs has two clusters.

@@ -3,9 +3,9 @@ package scenario
 import (
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/prng"
 )
 
 // These are the PRNG streams of the operator profile.

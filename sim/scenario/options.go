@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"odradek/clientlib/proto"
-	"odradek/core/access"
+	"odradek/core/base/limit"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/limit"
-	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/security/access"
 	"odradek/sim/simnet"
 )
 

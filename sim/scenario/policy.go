@@ -3,8 +3,8 @@ package scenario
 import (
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
-	"odradek/core/prng"
 )
 
 // addTopicPolicy adds probers, and a topic policy that some of their requests break.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Profile is the size of a world: how many clients, for how long, how busy.

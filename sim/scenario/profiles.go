@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // profileSpec is one row of the profile table. Where a field lists several values, each seed picks one of them.

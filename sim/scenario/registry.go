@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Registry is the profile in which several schema registry nodes share a topic.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/prng"
 )
 
 // These limits keep the runs of a rehearsal short.

@@ -3,8 +3,8 @@ package scenario
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/oracle/sharecheck"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // ForStreams is the PRNG stream for the options of the streams application. ForStreams+1 is for its operator,

@@ -3,8 +3,8 @@ package scenario
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 )
 
 // StressOptions are the stress conditions that a scenario puts on coordinators and controllers, in addition to its

@@ -3,9 +3,9 @@ package scenario
 import (
 	"slices"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/prng"
 )
 
 // Swarm is the profile in which each seed has a random subset of all features, faults and settings. The other profiles

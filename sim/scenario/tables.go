@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/prng"
 )
 
 // A swarm run draws its settings from the broker's configuration tables, so a new property is varied without a change

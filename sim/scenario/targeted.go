@@ -3,7 +3,7 @@ package scenario
 import (
 	"fmt"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Trigger is a kind of operation that can trigger a targeted fault.

@@ -3,9 +3,9 @@ package scenario
 import (
 	"fmt"
 
+	"odradek/core/base/limit"
+	"odradek/core/base/prng"
 	"odradek/core/config"
-	"odradek/core/limit"
-	"odradek/core/prng"
 )
 
 // Tier is the profile of tiered storage, backup and restore.

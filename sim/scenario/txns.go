@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // TxnOptions describes a transaction scenario, in which applications consume records, produce results, and commit both

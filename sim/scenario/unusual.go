@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 )
 

@@ -6,7 +6,7 @@
 package simnet
 
 import (
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Side is an end of a connection.

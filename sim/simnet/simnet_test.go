@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Bytes arrive whole and in order, though late and in other pieces; a stall only delays them; a reset loses a tail and nothing else.

@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/request"
+	"odradek/core/security/access"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 )
 
 // These are the groups of the guest user. The guest's credential lists claimedGroup, between two groups that no ACL

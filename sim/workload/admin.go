@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/request"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"

@@ -9,8 +9,8 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 	"odradek/sim/simnet"

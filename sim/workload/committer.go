@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/linearizability"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"

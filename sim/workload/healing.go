@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/balance"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/internal/services/healing"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/healcheck"

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/coordinator"
-	"odradek/core/prng"
 	"odradek/net/wire"
 	"odradek/sim/cluster"
 	"odradek/sim/simnet"

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

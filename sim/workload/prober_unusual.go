@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/requests"

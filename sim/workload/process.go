@@ -2,7 +2,7 @@ package workload
 
 import (
 	"odradek/clientlib/proto"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 )
 
 // Application is the logic of a simulated client process, for workloads in other packages.

@@ -6,7 +6,7 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/api"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/simnet"
 )

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"

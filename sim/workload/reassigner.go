@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/config"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/inject"

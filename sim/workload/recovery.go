@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"

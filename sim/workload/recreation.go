@@ -1,7 +1,7 @@
 package workload
 
 import (
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"

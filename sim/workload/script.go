@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/prng"
-	"odradek/core/quota"
+	"odradek/core/base/prng"
+	"odradek/core/security/quota"
 	"odradek/sim/cluster"
 	"odradek/sim/requests"
 	"odradek/sim/scenario"

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"

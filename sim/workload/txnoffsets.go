@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"odradek/clientlib/proto"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"

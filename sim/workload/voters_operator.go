@@ -6,9 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
 	"odradek/sim/scenario"

@@ -22,7 +22,7 @@ import (
 
 	"odradek/clientlib/odradektest/internal/rig"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 const help = "Run an in-memory broker or cluster for tests, on free ports of 127.0.0.1. When the broker is ready, " +

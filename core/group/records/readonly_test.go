@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 )
 
 // The test encodes an assignment from read-only memory, in which a store panics.

@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 )
 
 // The record types of consumer groups (KIP-848). A key starts with its type.

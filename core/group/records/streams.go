@@ -1,8 +1,8 @@
 package records
 
 import (
-	"odradek/core/coder"
-	"odradek/core/streams"
+	"odradek/core/base/coder"
+	"odradek/core/group/streamsgroup"
 )
 
 // The record types of streams groups (KIP-1071).
@@ -28,7 +28,7 @@ type StreamsGroup struct {
 	Epoch             int32
 	Hash              int64 // the hash of the metadata of the topology's topics
 	ValidatedEpoch    int32 // the topology epoch, as long as the topics are valid for the topology
-	AssignmentConfigs []streams.KeyValue
+	AssignmentConfigs []streamsgroup.KeyValue
 	// These belong to Kafka's topology description plugin (KIP-1331). Odradek only preserves them.
 	StoredDescription, FailedDescription int32
 }
@@ -53,8 +53,8 @@ func (r *StreamsGroup) Code(c *coder.Coder) {
 	})
 }
 
-func codeKeyValues(c *coder.Coder, list *[]streams.KeyValue) {
-	coder.Array(c, list, 3, func(c *coder.Coder, e *streams.KeyValue) {
+func codeKeyValues(c *coder.Coder, list *[]streamsgroup.KeyValue) {
+	coder.Array(c, list, 3, func(c *coder.Coder, e *streamsgroup.KeyValue) {
 		c.String(&e.Key)
 		c.String(&e.Value)
 		c.End()
@@ -69,7 +69,7 @@ type StreamsMember struct {
 	TopologyEpoch        int32
 	ProcessID            string
 	Endpoint             *Endpoint
-	Tags                 []streams.KeyValue
+	Tags                 []streamsgroup.KeyValue
 }
 
 // Endpoint is where a Kafka Streams instance serves interactive queries.
@@ -104,7 +104,7 @@ func (r *StreamsMember) Code(c *coder.Coder) {
 }
 
 // StreamsTarget is Kafka's StreamsGroupTargetAssignmentMemberValue.
-type StreamsTarget struct{ streams.Assignment }
+type StreamsTarget struct{ streamsgroup.Assignment }
 
 // Code implements Value.
 func (r *StreamsTarget) Code(c *coder.Coder) {
@@ -113,7 +113,7 @@ func (r *StreamsTarget) Code(c *coder.Coder) {
 }
 
 // StreamsAssignment is Kafka's StreamsGroupCurrentMemberAssignmentValue.
-type StreamsAssignment struct{ streams.Current }
+type StreamsAssignment struct{ streamsgroup.Current }
 
 // Code implements Value.
 func (r *StreamsAssignment) Code(c *coder.Coder) {
@@ -121,7 +121,7 @@ func (r *StreamsAssignment) Code(c *coder.Coder) {
 	coder.Int32(c, &r.PreviousEpoch)
 	c.Int8((*int8)(&r.State))
 	if c.Reading() {
-		r.Since = map[streams.Task]int32{}
+		r.Since = map[streamsgroup.Task]int32{}
 	}
 	codeAssignment(c, &r.Assigned, &r.Current)
 	codeAssignment(c, &r.Revoking, &r.Current)
@@ -130,7 +130,7 @@ func (r *StreamsAssignment) Code(c *coder.Coder) {
 
 // codeAssignment reads or writes the active, standby and warm-up tasks. If owner is not nil, the active tasks include
 // its assignment epochs.
-func codeAssignment(c *coder.Coder, a *streams.Assignment, owner *streams.Current) {
+func codeAssignment(c *coder.Coder, a *streamsgroup.Assignment, owner *streamsgroup.Current) {
 	codeTasks(c, &a.Active, owner)
 	codeTasks(c, &a.Standby, nil)
 	codeTasks(c, &a.Warmup, nil)
@@ -152,12 +152,12 @@ func (s *storedTasks) code(c *coder.Coder) {
 	})
 }
 
-func codeTasks(c *coder.Coder, tasks *streams.Tasks, owner *streams.Current) {
+func codeTasks(c *coder.Coder, tasks *streamsgroup.Tasks, owner *streamsgroup.Current) {
 	var stored []storedTasks
 	for _, id := range tasks.IDs() {
 		s := storedTasks{subtopology: id.SubtopologyID, partitions: id.Partitions}
 		for i := 0; owner != nil && i < len(s.partitions); i++ {
-			t := streams.Task{Subtopology: s.subtopology, Partition: s.partitions[i]}
+			t := streamsgroup.Task{Subtopology: s.subtopology, Partition: s.partitions[i]}
 			s.epochs = append(s.epochs, owner.Since[t])
 		}
 		stored = append(stored, s)
@@ -166,10 +166,10 @@ func codeTasks(c *coder.Coder, tasks *streams.Tasks, owner *streams.Current) {
 	if !c.Reading() {
 		return
 	}
-	var list []streams.Task
+	var list []streamsgroup.Task
 	for _, s := range stored {
 		for i, partition := range s.partitions {
-			t := streams.Task{Subtopology: s.subtopology, Partition: partition}
+			t := streamsgroup.Task{Subtopology: s.subtopology, Partition: partition}
 			if list = append(list, t); owner == nil {
 				continue
 			}
@@ -179,23 +179,23 @@ func codeTasks(c *coder.Coder, tasks *streams.Tasks, owner *streams.Current) {
 			}
 		}
 	}
-	*tasks = streams.Sorted(list)
+	*tasks = streamsgroup.Sorted(list)
 }
 
 // StreamsTopology is Kafka's StreamsGroupTopologyValue.
-type StreamsTopology struct{ streams.Topology }
+type StreamsTopology struct{ streamsgroup.Topology }
 
 // Code implements Value.
 func (r *StreamsTopology) Code(c *coder.Coder) {
 	coder.Int32(c, &r.Epoch)
-	coder.Array(c, &r.Subtopologies, 8, func(c *coder.Coder, s *streams.Subtopology) {
+	coder.Array(c, &r.Subtopologies, 8, func(c *coder.Coder, s *streamsgroup.Subtopology) {
 		c.String(&s.ID)
 		c.Strings(&s.Sources)
 		c.Strings(&s.SourcePatterns)
 		coder.Array(c, &s.Changelogs, 9, codeInternalTopic)
 		c.Strings(&s.RepartitionSinks)
 		coder.Array(c, &s.RepartitionSources, 9, codeInternalTopic)
-		coder.Array(c, &s.Copartitions, 4, func(c *coder.Coder, g *streams.Copartition) {
+		coder.Array(c, &s.Copartitions, 4, func(c *coder.Coder, g *streamsgroup.Copartition) {
 			for _, indexes := range []*[]int16{&g.Sources, &g.SourcePatterns, &g.RepartitionSources} {
 				coder.Array(c, indexes, 2, (*coder.Coder).Int16)
 			}
@@ -206,7 +206,7 @@ func (r *StreamsTopology) Code(c *coder.Coder) {
 	c.End()
 }
 
-func codeInternalTopic(c *coder.Coder, t *streams.InternalTopic) {
+func codeInternalTopic(c *coder.Coder, t *streamsgroup.InternalTopic) {
 	c.String(&t.Name)
 	coder.Int32(c, &t.Partitions)
 	c.Int16(&t.Replicas)

@@ -5,14 +5,14 @@ import (
 	"reflect"
 	"testing"
 
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // TestStreamsRecordsHaveKafkasFormat compares with values that Apache Kafka 4.4's generated classes have serialized.
 func TestStreamsRecordsHaveKafkasFormat(t *testing.T) {
-	a, b := streams.Task{Subtopology: "0", Partition: 1}, streams.Task{Subtopology: "1", Partition: 2}
-	pairs := []streams.KeyValue{{Key: "k", Value: "v"}}
-	internal := []streams.InternalTopic{{Name: "c", Partitions: 3, Replicas: 2, Configs: pairs}}
+	a, b := streamsgroup.Task{Subtopology: "0", Partition: 1}, streamsgroup.Task{Subtopology: "1", Partition: 2}
+	pairs := []streamsgroup.KeyValue{{Key: "k", Value: "v"}}
+	internal := []streamsgroup.InternalTopic{{Name: "c", Partitions: 3, Replicas: 2, Configs: pairs}}
 	for _, c := range []struct {
 		value Value
 		kafka string
@@ -26,16 +26,16 @@ func TestStreamsRecordsHaveKafkasFormat(t *testing.T) {
 			ProcessID: "p", Endpoint: &Endpoint{"e", 40000}, Tags: pairs},
 			"000002690002630268000000090000000102700102659c400002026b02760000"},
 		{&StreamsMember{}, "000000000101000000000000000001ff0100"},
-		{&StreamsTarget{streams.Assignment{Active: streams.Tasks{a}, Standby: streams.Tasks{b}}},
+		{&StreamsTarget{streamsgroup.Assignment{Active: streamsgroup.Tasks{a}, Standby: streamsgroup.Tasks{b}}},
 			"00000202300200000001000202310200000002000100"},
-		{&StreamsAssignment{streams.Current{Epoch: 4, PreviousEpoch: 3, State: streams.Unrevoked,
-			Assigned: streams.Assignment{Active: streams.Tasks{a}, Standby: streams.Tasks{b}},
-			Revoking: streams.Assignment{Active: streams.Tasks{b}}, Since: map[streams.Task]int32{a: 2, b: 3}}},
+		{&StreamsAssignment{streamsgroup.Current{Epoch: 4, PreviousEpoch: 3, State: streamsgroup.Unrevoked,
+			Assigned: streamsgroup.Assignment{Active: streamsgroup.Tasks{a}, Standby: streamsgroup.Tasks{b}},
+			Revoking: streamsgroup.Assignment{Active: streamsgroup.Tasks{b}}, Since: map[streamsgroup.Task]int32{a: 2, b: 3}}},
 			"000000000004000000030202023002000000010100050200000002020231020000000200010202310200000002010005" +
 				"0200000003010100"},
-		{&StreamsTopology{streams.Topology{Epoch: 1, Subtopologies: []streams.Subtopology{{ID: "0",
+		{&StreamsTopology{streamsgroup.Topology{Epoch: 1, Subtopologies: []streamsgroup.Subtopology{{ID: "0",
 			Sources: []string{"s"}, Changelogs: internal, RepartitionSinks: []string{"r"}, RepartitionSources: internal,
-			Copartitions: []streams.Copartition{{Sources: []int16{0}, RepartitionSources: []int16{0}}}}}}},
+			Copartitions: []streamsgroup.Copartition{{Sources: []int16{0}, RepartitionSources: []int16{0}}}}}}},
 			"0000000000010202300202730102026300000003000202026b0276000002027202026300000003000202026b02760000" +
 				"0202000001020000000000"},
 	} {

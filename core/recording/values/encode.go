@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 )
 
 // Encoder serializes a sequence of values into one byte stream. It writes each struct as a delta from the previous

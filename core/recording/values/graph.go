@@ -8,7 +8,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 )
 
 // In a graph, two pointers may refer to the same value, or one may point inside another value. A first pass therefore

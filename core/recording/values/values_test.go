@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/core/mask"
+	"odradek/core/base/mask"
 )
 
 type sample struct {

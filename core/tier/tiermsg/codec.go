@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/core/coder"
+	"odradek/core/base/coder"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/tier"

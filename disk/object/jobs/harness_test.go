@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"

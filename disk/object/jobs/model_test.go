@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"

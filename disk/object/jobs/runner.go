@@ -18,8 +18,8 @@ import (
 	"io"
 	"sync"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object"

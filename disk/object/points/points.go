@@ -9,7 +9,7 @@ import (
 	"math"
 	"path"
 
-	"odradek/core/limit"
+	"odradek/core/base/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"

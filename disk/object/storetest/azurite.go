@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 // The account of the Azurite server and its key. The name of the container is Bucket.

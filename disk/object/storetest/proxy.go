@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 // Fault is what a Proxy does to requests.

@@ -14,7 +14,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 // The bucket and the static credentials of the test server.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 	"odradek/core/record"
 )
 

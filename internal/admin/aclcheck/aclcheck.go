@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/access"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // Request is an operation that a client attempts.

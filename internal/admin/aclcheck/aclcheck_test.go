@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/access"
+	"odradek/core/security/access"
 )
 
 func TestCheckNamesTheRuleAndTheGroup(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/core/security/access"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/quota"
 	"odradek/core/security"
+	"odradek/core/security/quota"
 	"odradek/internal/admin/apply/plan"
 	"odradek/internal/admin/retention/live"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 	"odradek/internal/admin/aclcheck"
 	"odradek/internal/base/input/cmdclass"
 )

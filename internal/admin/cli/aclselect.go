@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/access"
+	"odradek/core/security/access"
 )
 
 // tokenOperations lists the operations of the resource types that control delegation tokens.

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 	"odradek/internal/admin/aclcheck"
 	"odradek/internal/admin/validate"
 )

@@ -11,7 +11,7 @@ import (
 
 	"odradek/internal/admin/apply"
 	"odradek/internal/admin/apply/plan"
-	"odradek/internal/admin/table"
+	"odradek/internal/admin/cli/table"
 )
 
 // warningsShown limits the warnings on standard error. The JSON output has all of them.

@@ -15,7 +15,7 @@ import (
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 func brokerCommand() *cobra.Command {

@@ -13,9 +13,9 @@ import (
 	"odradek/clientlib"
 	"odradek/core/config"
 	"odradek/core/errcode"
-	"odradek/internal/admin/subcommand"
+	"odradek/internal/admin/cli/subcommand"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 type maintenanceJSON struct {

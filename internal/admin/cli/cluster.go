@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/internal/admin/admincmd"
+	"odradek/internal/admin/cli/admincmd"
 	"odradek/internal/base/input/cmdclass"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
-	"odradek/internal/admin/admincmd"
+	"odradek/internal/admin/cli/admincmd"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/units"
 )
 
 func configCommand() *cobra.Command {

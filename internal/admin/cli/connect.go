@@ -12,7 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // connect makes a client. Nothing is dialled yet.

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/clientlib/restore"
 	"odradek/core/config"
 	"odradek/disk/object/connect"
 	"odradek/internal/admin/console"
+	"odradek/internal/admin/restore"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/weborigin"
+	"odradek/internal/base/weborigin"
 )
 
 // Console returns the command `odradek console`.

@@ -15,7 +15,7 @@ import (
 	"odradek/clientlib/health"
 	"odradek/clientlib/proto"
 	"odradek/internal/admin/cli/format"
-	"odradek/internal/admin/schemacmd"
+	"odradek/internal/admin/cli/schemacmd"
 	"odradek/internal/base/input/cmdclass"
 )
 

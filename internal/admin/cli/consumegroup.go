@@ -13,7 +13,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/record"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // groupConsumption is the state of a consume command that runs as a group member.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/diagnosecmd"
+	"odradek/internal/admin/cli/diagnosecmd"
 	"odradek/internal/base/input/shell"
 )
 

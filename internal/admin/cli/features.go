@@ -12,7 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/image"
-	"odradek/internal/admin/tiercmd"
+	"odradek/internal/admin/cli/tiercmd"
 	"odradek/internal/base/input/cmdclass"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/internal/admin/admincmd"
+	"odradek/internal/admin/cli/admincmd"
 	"odradek/internal/admin/queues"
 	"odradek/internal/base/input/cmdclass"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/internal/admin/cli/streamsview"
 	"odradek/internal/admin/queues"
-	"odradek/internal/admin/streamsview"
 	"odradek/internal/base/input/cmdclass"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib/health"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 type healthJSON struct {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/icebergcmd"
+	"odradek/internal/admin/cli/icebergcmd"
 	"odradek/internal/services/iceberg/manage"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/internal/base/input/origin"
 	"odradek/internal/base/input/propertyfile"
 	"odradek/internal/base/input/textfile"

@@ -10,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/security"
-	"odradek/internal/admin/mirrorcmd"
+	"odradek/internal/admin/cli/mirrorcmd"
 )
 
 // Mirror returns the command `odradek mirror`.

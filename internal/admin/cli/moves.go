@@ -13,8 +13,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/moves"
-	"odradek/clientlib/units"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/units"
 )
 
 type moveJSON struct {

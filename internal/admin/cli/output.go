@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"odradek/internal/admin/table"
+	"odradek/internal/admin/cli/table"
 )
 
 // output is the flag -o.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/security"
 	"odradek/internal/base/input/textfile"
-	"odradek/node/system"
+	"odradek/internal/base/system"
 )
 
 // passwordMax is the size limit of a password file.

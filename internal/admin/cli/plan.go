@@ -13,8 +13,8 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
-	"odradek/clientlib/units"
-	"odradek/internal/admin/planview"
+	"odradek/internal/admin/cli/planview"
+	"odradek/internal/base/units"
 )
 
 // moveFlags holds the flags shared by all commands that move replicas.

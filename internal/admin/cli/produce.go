@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/errcode"
-	"odradek/internal/admin/schemacmd"
+	"odradek/internal/admin/cli/schemacmd"
 	"odradek/internal/base/input/cmdclass"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/textfile"
 )

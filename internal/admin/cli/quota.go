@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/clientlib/units"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/internal/admin/validate"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/units"
 )
 
 func quotaCommand() *cobra.Command {

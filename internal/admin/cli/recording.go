@@ -21,7 +21,7 @@ import (
 	"odradek/internal/base/input/cmdclass"
 	"odradek/internal/base/input/quantity"
 	"odradek/internal/base/input/textfile"
-	"odradek/node/weborigin"
+	"odradek/internal/base/weborigin"
 )
 
 type saveFlags struct {

@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/core/security"
-	"odradek/internal/admin/schemacmd"
+	"odradek/internal/admin/cli/schemacmd"
 	"odradek/internal/admin/schemas"
 	"odradek/net/secure"
 )

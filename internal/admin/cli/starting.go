@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/node/weborigin"
+	"odradek/internal/base/weborigin"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/tiercmd"
+	"odradek/internal/admin/cli/tiercmd"
 )
 
 // Storage returns the commands `odradek tier`, `odradek backup` and `odradek restore`.

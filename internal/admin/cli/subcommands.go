@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/admin/admincmd"
-	"odradek/internal/admin/subcommand"
+	"odradek/internal/admin/cli/admincmd"
+	"odradek/internal/admin/cli/subcommand"
 )
 
 // wrapSubcommand adds the common flags and a cluster connection to a command that another package defines.

@@ -14,8 +14,8 @@ import (
 	"odradek/clientlib"
 	"odradek/core/config"
 	"odradek/core/errcode"
-	"odradek/internal/admin/admincmd"
-	"odradek/internal/admin/recordcmd"
+	"odradek/internal/admin/cli/admincmd"
+	"odradek/internal/admin/cli/recordcmd"
 	"odradek/internal/admin/validate"
 	"odradek/internal/base/input/cmdclass"
 )

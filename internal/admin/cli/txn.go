@@ -13,7 +13,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
-	"odradek/internal/admin/admincmd"
+	"odradek/internal/admin/cli/admincmd"
 	"odradek/internal/base/input/cmdclass"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/admin/aclcheck"
 	"odradek/internal/admin/validate"
 	"odradek/internal/base/input/cmdclass"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"odradek/clientlib"
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/admin/aclcheck"
 	"odradek/internal/admin/validate"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/restore"
 	"odradek/clientlib/schema"
+	"odradek/internal/admin/restore"
 	"odradek/net/oauth"
 )
 

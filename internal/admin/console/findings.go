@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"odradek/clientlib/health"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 const scalingPage = "docs/operations/scaling.md"

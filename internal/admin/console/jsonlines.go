@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"odradek/clientlib"
-	"odradek/internal/admin/recordcmd"
+	"odradek/internal/admin/cli/recordcmd"
 )
 
 // writeJSONLines writes records as JSON Lines. It escapes <, > and &, so that the file contains no markup even if a

@@ -15,7 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
-	"odradek/node/runtime/trouble"
+	"odradek/internal/base/trouble"
 )
 
 // checkLink fails the test unless the console serves the link, and the page has a heading with the link's anchor.
@@ -56,7 +56,7 @@ func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
 
 func TestFindingsLinkToHeadings(t *testing.T) {
 	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
-	sections := sectionsInSource(t, "../../../node/runtime/trouble/*.go", "../../../clientlib/health/*.go",
+	sections := sectionsInSource(t, "../../../internal/base/trouble/*.go", "../../../clientlib/health/*.go",
 		"pages/*.html")
 	for _, want := range []string{trouble.LostNode, trouble.Voters, trouble.Page + "#hanging-transaction"} {
 		if !slices.Contains(sections, want) {

@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
-	"odradek/clientlib/units"
+	"odradek/internal/base/units"
 )
 
 // movesShown is the maximum number of reassignments on a page.

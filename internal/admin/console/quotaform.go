@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"odradek/clientlib"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/internal/admin/validate"
 )
 

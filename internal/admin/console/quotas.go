@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 )
 
 // quotaTable is a list of entities with their quotas.

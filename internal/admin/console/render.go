@@ -16,9 +16,9 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/health"
 	"odradek/clientlib/proto"
-	"odradek/clientlib/units"
 	"odradek/core/errcode"
 	"odradek/internal/admin/schemas"
+	"odradek/internal/base/units"
 	"odradek/node/buildinfo"
 )
 

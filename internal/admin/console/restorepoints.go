@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/restore"
+	"odradek/internal/admin/restore"
 )
 
 const (

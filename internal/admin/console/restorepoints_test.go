@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/restore"
+	"odradek/internal/admin/restore"
 )
 
 func TestBackupPageComparesTheStoreWithTheBrokers(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/internal/testkit/testcluster"
 )
 

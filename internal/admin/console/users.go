@@ -13,7 +13,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/errcode"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 )
 
 // userRow is a user that has a SCRAM password, an ACL or a stored group, or is a super user.

@@ -20,11 +20,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/admin/cli/subcommand"
 	"odradek/internal/admin/console"
-	"odradek/internal/admin/subcommand"
 	"odradek/internal/base/input/cmdclass"
-	"odradek/node/system"
-	"odradek/node/weborigin"
+	"odradek/internal/base/system"
+	"odradek/internal/base/weborigin"
 )
 
 const (

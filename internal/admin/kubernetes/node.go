@@ -8,9 +8,9 @@ import (
 	"strconv"
 
 	"odradek/clientlib"
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/net/sasl"
 	"odradek/net/secure"
 	"odradek/net/tcp"

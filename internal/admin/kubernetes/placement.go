@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 )
 
 // placement describes the broker properties that depend on where Kubernetes has put a pod.

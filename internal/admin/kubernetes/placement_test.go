@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 )
 
 func TestPlacement(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/clientlib/units"
 	"odradek/core/config"
+	"odradek/internal/base/units"
 )
 
 // Loss is a change to the effective value of a config that allows brokers to delete records that they previously kept.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/clientlib/units"
 	"odradek/core/config"
+	"odradek/internal/base/units"
 )
 
 var builtIn = Config{

@@ -17,8 +17,8 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/schema"
 	"odradek/core/security"
+	"odradek/internal/base/weborigin"
 	"odradek/net/oauth"
-	"odradek/node/weborigin"
 )
 
 // ErrNoRegistry means that no URL is configured, and that the cluster advertises none.

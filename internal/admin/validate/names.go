@@ -12,8 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/security/access"
 	"odradek/internal/base/input/lazyregexp"
 )
 

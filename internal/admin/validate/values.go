@@ -11,7 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/config"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/internal/base/input/quantity"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/clientlib"
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/admin/aclcheck"
 )
 

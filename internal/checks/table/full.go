@@ -1,7 +1,7 @@
 package table
 
 // promisesOfFormat2 compares with the last release that cannot replay the journal of write-behind.
-const promisesOfFormat2 = "scripts/promises -release f2c5dfca "
+const promisesOfFormat2 = "scripts/compat -release f2c5dfca "
 
 // featureRows run one short test of each feature. With defaultRows and safetyRows, they must take at most 35 minutes on
 // two cores. If they take longer, move repetitions to a long row, but keep at least one test of each feature here.
@@ -60,7 +60,7 @@ var featureRows = []Check{
 	{Name: "differ", Features: features("protocol"), Needs: needs(kafka), Takes: 25 * second,
 		Command: "scripts/e2e differ $ODRADEK --requests 800 --seed 1"},
 	{Name: "compatibility", Features: features("compatibility"), Needs: needs(releases), Takes: 90 * second,
-		Command: "scripts/promises"},
+		Command: "scripts/compat"},
 	{Name: "compatibility-journal", Features: features("compatibility"), Needs: needs(format2Release),
 		Takes: 20 * second, Command: promisesOfFormat2 + "-only journal"},
 	{Name: "chart-values", Features: features("helm"), Needs: needs(helm), Takes: 5 * second,

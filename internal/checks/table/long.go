@@ -232,7 +232,7 @@ func withKafka(name, feature string, takes time.Duration, command string) Check 
 // longReleaseRows test the packages, and upgrades from earlier releases.
 var longReleaseRows = []Check{
 	{Name: "compatibility-all", Features: features("compatibility"), Needs: needs(releases), Takes: 12 * minute,
-		Command: "scripts/promises -whole"},
+		Command: "scripts/compat -whole"},
 	plantedBreaks("programs", "packages examples flags commands chart"),
 	plantedBreaks("node", "node recordings"),
 	plantedBreaks("data", "data store"),
@@ -267,10 +267,10 @@ var longReleaseRows = []Check{
 		Takes: 5 * minute, Command: "scripts/package-check"},
 }
 
-// plantedBreaks returns a mutation test for scripts/promises. It injects changes that break backward compatibility, and
+// plantedBreaks returns a mutation test for scripts/compat. It injects changes that break backward compatibility, and
 // the given compatibility checks must detect them.
 func plantedBreaks(name, checks string) Check {
 	return Check{Name: "compatibility-planted-" + name, Features: features("compatibility", "mutation"),
 		Needs: needs(releases), Load: Computes, Takes: 8 * minute,
-		Command: "for check in " + checks + "; do scripts/promises -planted -only $check || exit; done"}
+		Command: "for check in " + checks + "; do scripts/compat -planted -only $check || exit; done"}
 }

@@ -85,7 +85,7 @@ var (
 		Install: "a virtual machine or a privileged container", Machine: true}
 	clone    = &Tool{Name: "a Git clone", Probe: "git rev-parse HEAD", Install: "git clone", Machine: true}
 	releases = &Tool{Name: "the Git history of the latest release", Install: "git fetch --unshallow", Machine: true,
-		Probe: `git cat-file -e "$(tail -n 1 internal/promises/released.txt | cut -f 1)^{commit}"`}
+		Probe: `git cat-file -e "$(tail -n 1 internal/compat/released.txt | cut -f 1)^{commit}"`}
 	format2Release = &Tool{Name: "the Git history of f2c5dfca", Install: "git fetch --unshallow", Machine: true,
 		Probe: "git cat-file -e 'f2c5dfca^{commit}'"}
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // startTimeout bounds the start of either.

@@ -10,14 +10,14 @@ import (
 
 // Releases returns the commits of the released versions, oldest first.
 func (e *Env) Releases() (commits []string, err error) {
-	list, err := os.ReadFile(e.Tree("internal/promises/released.txt"))
+	list, err := os.ReadFile(e.Tree("internal/compat/released.txt"))
 	for line := range strings.Lines(string(list)) {
 		if fields := strings.Fields(line); len(fields) > 0 && !strings.HasPrefix(line, "#") {
 			commits = append(commits, fields[0])
 		}
 	}
 	if err == nil && len(commits) == 0 {
-		err = fmt.Errorf("internal/promises/released.txt lists no release")
+		err = fmt.Errorf("internal/compat/released.txt lists no release")
 	}
 	return commits, err
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/clientlib/schema"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // hangTimeout ends a wait that hangs. No test depends on its exact value.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // An idle task reads the sink's control topic only once per offset.flush.interval.ms.

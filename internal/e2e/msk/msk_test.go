@@ -20,9 +20,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	franz "github.com/twmb/franz-go/pkg/sasl/aws"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 )
 
 // configurations are the client properties that AWS documents, without the end of the JAAS line.

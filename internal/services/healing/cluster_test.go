@@ -6,7 +6,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/core/config"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 )

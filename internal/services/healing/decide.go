@@ -8,7 +8,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/core/config"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/record"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 	"odradek/core/record"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/clientlib/balance"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/image"
 )
 

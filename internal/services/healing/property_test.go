@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/clientlib/balance"
-	"odradek/core/demotion"
+	"odradek/core/controller/demotion"
 	"odradek/core/record"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/clientlib/balance"
-	"odradek/core/fitness"
+	"odradek/core/controller/fitness"
 	"odradek/core/record"
 )
 

@@ -15,10 +15,10 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcerts"
 	"odradek/node/httpapi"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"odradek/internal/base/label"
 	"odradek/net/tcp/fair"
-	"odradek/node/metrics/label"
 )
 
 const metricPrefix = "odradek_http_proxy_"

@@ -11,8 +11,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/access"
 	"odradek/core/security"
+	"odradek/core/security/access"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )

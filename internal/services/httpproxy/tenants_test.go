@@ -9,8 +9,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/security"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcerts"
-	"odradek/node/freeport"
 )
 
 const plainUsers = ".plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "

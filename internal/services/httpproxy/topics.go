@@ -9,9 +9,9 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/core/security/access"
 )
 
 func (c *call) listTopics() error {

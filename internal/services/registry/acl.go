@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/services/registry/state"
 	"odradek/node/httpapi"
 )

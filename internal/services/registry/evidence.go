@@ -11,8 +11,8 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/disk/segment/formats"
+	"odradek/internal/base/system"
 	"odradek/internal/services/registry/state"
-	"odradek/node/system"
 )
 
 // readEvidence collects the information about assigned schema IDs from the cluster metadata. The registry uses it to

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 const metricPrefix = "odradek_schema_registry_"

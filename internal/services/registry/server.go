@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"odradek/core/fault"
+	"odradek/core/base/fault"
 	"odradek/internal/services/registry/state"
 	"odradek/net/tcp/fair"
 	"odradek/node/httpapi"

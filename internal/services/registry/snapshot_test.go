@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/system"
 	"odradek/internal/services/registry"
 	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcluster"
 	"odradek/node/httpapi"
-	"odradek/node/system"
 )
 
 // ownerObject returns the content of the object store's owner object, which changes each time a broker starts.

@@ -5,17 +5,17 @@ package parts
 import (
 	"testing"
 
+	"odradek/core/base/prng"
+	"odradek/core/cluster/joining"
+	"odradek/core/cluster/lifecycle"
+	"odradek/core/cluster/metadata"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/joining"
-	"odradek/core/lifecycle"
 	"odradek/core/logdir"
-	"odradek/core/metadata"
-	"odradek/core/partition"
-	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 

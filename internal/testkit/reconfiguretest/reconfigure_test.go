@@ -22,9 +22,9 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/security"
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/testcerts"
 	"odradek/internal/testkit/testcluster"
-	"odradek/node/freeport"
 	"odradek/node/runtime"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"odradek/node/freeport"
+	"odradek/internal/base/freeport"
 )
 
 // Place holds a broker's ID and the addresses of its client, controller and admin listeners.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/freeport"
 	"odradek/internal/testkit/need"
-	"odradek/node/freeport"
 )
 
 // Realm is the KDC's realm.

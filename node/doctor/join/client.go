@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/core/security"
 	"odradek/internal/base/aws/mskiam"
 	"odradek/internal/base/input/jaasfile"

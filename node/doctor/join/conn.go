@@ -14,14 +14,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/core/security"
 	"odradek/internal/base/idle"
+	"odradek/internal/base/system"
 	"odradek/net/sasl"
 	"odradek/net/tcp"
 	"odradek/net/wire"
-	"odradek/node/system"
 )
 
 // Client holds the settings for querying the brokers of a running cluster.

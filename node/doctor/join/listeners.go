@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"odradek/core/config"
+	"odradek/internal/base/weborigin"
 	"odradek/node/doctor"
-	"odradek/node/weborigin"
 )
 
 // checkListeners checks that the other brokers can reach this node.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/node/doctor"
 	"odradek/node/settings"
 )

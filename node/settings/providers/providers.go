@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/internal/base/input/propertyfile"
 	"odradek/internal/base/input/textfile"
 )

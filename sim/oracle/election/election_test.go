@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/cluster/quorum"
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"

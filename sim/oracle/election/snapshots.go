@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/limit"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 // This file models the requests that list and describe groups.
@@ -186,7 +186,7 @@ func (r *groupRequest) describeStreams(q *kmsg.StreamsGroupDescribeRequest) {
 		e.TopologyDescriptionStatus = 1 // not stored
 	}
 	counts := layoutOf(r.image, &a.topology).counts
-	internal := func(topics []streams.InternalTopic) (list []kmsg.TopicInfo) {
+	internal := func(topics []streamsgroup.InternalTopic) (list []kmsg.TopicInfo) {
 		for _, t := range topics {
 			info := kmsg.TopicInfo{Topic: t.Name, ReplicationFactor: t.Replicas,
 				NumPartitions: cmp.Or(counts[t.Name], t.Partitions)}
@@ -204,7 +204,7 @@ func (r *groupRequest) describeStreams(q *kmsg.StreamsGroupDescribeRequest) {
 				RepartitionSinkTopics: distinct(slices.Clone(s.RepartitionSinks)),
 				StateChangelogTopics:  internal(s.Changelogs), RepartitionSourceTopics: internal(s.RepartitionSources)})
 	}
-	tasks := func(a streams.Assignment) kmsg.StreamsAssignment {
+	tasks := func(a streamsgroup.Assignment) kmsg.StreamsAssignment {
 		return kmsg.StreamsAssignment{ActiveTasks: a.Active.IDs(), StandbyTasks: a.Standby.IDs(),
 			WarmupTasks: a.Warmup.IDs()}
 	}

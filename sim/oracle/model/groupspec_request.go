@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 const onGroups = kmsg.ACLResourceTypeGroup
@@ -137,7 +137,7 @@ func (r *groupRequest) denied() []errcode.Code {
 		topics = q.SubscribedTopicNames
 	case *kmsg.StreamsGroupHeartbeatRequest:
 		if q.Topology != nil {
-			topics = streams.TopologyOf(q.Topology).Topics()
+			topics = streamsgroup.TopologyOf(q.Topology).Topics()
 		}
 	}
 	if !r.permits(op, onGroups, r.id) {

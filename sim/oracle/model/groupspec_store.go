@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/group/records"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/record"
-	"odradek/core/streams"
 )
 
 // This file derives the stored state of groups from the records of __consumer_offsets. The last record of a key wins.
@@ -60,9 +60,9 @@ type modernGroup struct {
 	members            []*modernMember
 	patterns           map[string][]string // the topics that match each subscribed regular expression
 	shares             records.SharePartitions
-	topology           streams.Topology
+	topology           streamsgroup.Topology
 	validatedEpoch     int32
-	assignmentConfigs  []streams.KeyValue
+	assignmentConfigs  []streamsgroup.KeyValue
 
 	// The remaining fields are not stored.
 	assignedAt     int64                       // when a heartbeat last computed the target of a share group
@@ -82,8 +82,8 @@ type modernMember struct {
 
 	// A member of a streams group also has these. The fields above have its active tasks.
 	streams                     records.StreamsMember
-	tasks                       streams.Current
-	targetTasks                 streams.Assignment
+	tasks                       streamsgroup.Current
+	targetTasks                 streamsgroup.Assignment
 	taskOffsets, taskEndOffsets []kmsg.TaskOffset // as last reported
 
 	expiresAt, revokeBy int64 // its deadlines; revokeBy is 0 if it has nothing to revoke
@@ -311,14 +311,14 @@ func (m *modernMember) fold(recordType int16, read func(records.Value)) (isMetad
 		var v records.StreamsAssignment
 		read(&v)
 		m.tasks, m.since = v.Current, map[groupPartition]int32{}
-		active := func(tasks streams.Tasks) (list []groupPartition) {
+		active := func(tasks streamsgroup.Tasks) (list []groupPartition) {
 			for _, t := range tasks {
 				list = append(list, groupPartition{t.Subtopology, t.Partition})
 				m.since[list[len(list)-1]] = v.Since[t]
 			}
 			return list
 		}
-		m.memberAssignment = memberAssignment{v.Epoch, v.PreviousEpoch, int8(v.State - streams.Stable),
+		m.memberAssignment = memberAssignment{v.Epoch, v.PreviousEpoch, int8(v.State - streamsgroup.Stable),
 			active(v.Assigned.Active), active(v.Revoking.Active)}
 	}
 	return false

@@ -12,7 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/group/records"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 )
 
 // streamsHeartbeat models the membership of a streams group (KIP-1071). It assumes a valid topology and valid tasks.
@@ -20,7 +20,7 @@ func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 	c, g, a, joins := r.c, r.g, r.g.as(streamsType), q.MemberEpoch == 0
 	if r.rejectIf(a == nil && (!joins || len(g.modern) > 0 || !g.empty()), errcode.GroupIDNotFound) ||
 		r.rejectIf(a != nil && joins && q.Topology.Epoch >= a.topology.Epoch &&
-			!a.topology.Equal(streams.TopologyOf(q.Topology)), errcode.InvalidRequest) {
+			!a.topology.Equal(streamsgroup.TopologyOf(q.Topology)), errcode.InvalidRequest) {
 		return
 	}
 	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
@@ -30,8 +30,8 @@ func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 		a.shutdown = a.shutdown || q.ShutdownApplication && r.code == errcode.None
 		return
 	}
-	reported := streams.Assignment{Active: streams.TasksOf(q.ActiveTasks), Standby: streams.TasksOf(q.StandbyTasks),
-		Warmup: streams.TasksOf(q.WarmupTasks)}
+	reported := streamsgroup.Assignment{Active: streamsgroup.TasksOf(q.ActiveTasks), Standby: streamsgroup.TasksOf(q.StandbyTasks),
+		Warmup: streamsgroup.TasksOf(q.WarmupTasks)}
 	m, code := g.sender(q.MemberID, q.InstanceID, joins)
 	succeeds := joins && g.static(q.InstanceID) != nil && m.id != q.MemberID
 	if r.reject(code) ||
@@ -47,7 +47,7 @@ func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 	if c.Refuses && (succeeds || !bytes.Equal(records.Encode(&next), records.Encode(&old))) && r.cannotWrite() {
 		return
 	}
-	before, targets := *cmp.Or(a, &modernGroup{epoch: 1}), map[string]streams.Tasks{}
+	before, targets := *cmp.Or(a, &modernGroup{epoch: 1}), map[string]streamsgroup.Tasks{}
 	for _, other := range before.members {
 		targets[other.id] = other.targetTasks.Active
 	}
@@ -76,13 +76,13 @@ func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 
 // checkTasks checks when a heartbeat validates the topology and computes the target assignment.
 func (r *groupRequest) checkTasks(a, before *modernGroup, l *taskLayout, settings *config.StreamsGroup,
-	targets map[string]streams.Tasks) {
+	targets map[string]streamsgroup.Tasks) {
 	c := r.c
 	c.require((a.validatedEpoch == a.topology.Epoch) == (l.obstacle == nil), r.id,
 		"the validated topology epoch is %d, and the topics have the status %v", a.validatedEpoch, l.obstacle)
-	configs := []streams.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
+	configs := []streamsgroup.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
 	if tags := strings.Join(settings.RackTags, ","); tags != "" {
-		configs = append(configs, streams.KeyValue{Key: "rack.aware.assignment.tags", Value: tags})
+		configs = append(configs, streamsgroup.KeyValue{Key: "rack.aware.assignment.tags", Value: tags})
 	}
 	c.require(slices.Equal(a.assignmentConfigs, configs), r.id, "epoch %d has the assignment configs %v, expected %v",
 		a.epoch, a.assignmentConfigs, configs)
@@ -99,10 +99,10 @@ func (r *groupRequest) checkTasks(a, before *modernGroup, l *taskLayout, setting
 // checkReconciliation checks the step of a member toward its target. A member that joins keeps its tasks, except those
 // that another member of its process holds.
 func (r *groupRequest) checkReconciliation(a *modernGroup, m, was *modernMember, q *kmsg.StreamsGroupHeartbeatRequest,
-	reported streams.Assignment) {
+	reported streamsgroup.Assignment) {
 	from, running := was.tasks, &reported
 	if from.State == 0 {
-		from.State, from.PreviousEpoch = streams.Stable, -1
+		from.State, from.PreviousEpoch = streamsgroup.Stable, -1
 	} else if from.Epoch != was.epoch { // it succeeds a static member
 		from.Epoch, from.PreviousEpoch = 0, 0
 	}
@@ -124,7 +124,7 @@ func (r *groupRequest) checkReconciliation(a *modernGroup, m, was *modernMember,
 
 // acceptStreamsHeartbeat requires the response to a heartbeat that has changed a member from was to m.
 func (r *groupRequest) acceptStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest, was, m *modernMember,
-	l *taskLayout, settings *config.StreamsGroup, reported streams.Assignment) {
+	l *taskLayout, settings *config.StreamsGroup, reported streamsgroup.Assignment) {
 	a, tasks, now := r.g.as(streamsType), m.tasks.Assigned, r.c.step.Now
 	if a.shutdown = a.shutdown || q.ShutdownApplication; q.TaskOffsets != nil {
 		m.taskOffsets = q.TaskOffsets
@@ -136,17 +136,17 @@ func (r *groupRequest) acceptStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatReque
 	resp.MemberID, resp.MemberEpoch = m.id, m.epoch
 	resp.TaskOffsetIntervalMillis, resp.AcceptableRecoveryLag = settings.TaskOffsetMs, settings.RecoveryLag
 	untagged := slices.ContainsFunc(settings.RackTags, func(key string) bool {
-		return !slices.ContainsFunc(m.streams.Tags, func(tag streams.KeyValue) bool { return tag.Key == key })
+		return !slices.ContainsFunc(m.streams.Tags, func(tag streamsgroup.KeyValue) bool { return tag.Key == key })
 	})
 	delayed := now < a.delayedUntil || a.epoch > a.targetEpoch
-	applies := [...]bool{streams.StaleTopology: m.streams.TopologyEpoch < a.topology.Epoch,
-		streams.ShutdownApplication: a.shutdown, streams.AssignmentDelayed: delayed,
-		streams.MissingClientTags: untagged && q.Version >= 1}
+	applies := [...]bool{streamsgroup.StaleTopology: m.streams.TopologyEpoch < a.topology.Epoch,
+		streamsgroup.ShutdownApplication: a.shutdown, streamsgroup.AssignmentDelayed: delayed,
+		streamsgroup.MissingClientTags: untagged && q.Version >= 1}
 	for _, code := range l.obstacle {
 		applies[code] = true
 	}
 	imminent := delayed || now == a.delayedUntil || m.state == memberUnreleased ||
-		applies[streams.MissingInternalTopics]
+		applies[streamsgroup.MissingInternalTopics]
 	endpoints, delayEnds := a.endpoints(r.image, l), now == a.delayedUntil
 	r.choose = func(actual kmsg.Response) {
 		got := actual.(*kmsg.StreamsGroupHeartbeatResponse)
@@ -154,7 +154,7 @@ func (r *groupRequest) acceptStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatReque
 		resp.Status = []streamsStatus{}
 		for code, holds := range applies {
 			status := reportedStatus(got.Status, code)
-			if holds || delayEnds && code == int(streams.AssignmentDelayed) && status != "" {
+			if holds || delayEnds && code == int(streamsgroup.AssignmentDelayed) && status != "" {
 				resp.Status = append(resp.Status,
 					streamsStatus{StatusCode: int8(code), StatusDetail: cmp.Or(status, "any explanation")})
 			}
@@ -215,9 +215,9 @@ func streamsMetadata(m records.StreamsMember, q *kmsg.StreamsGroupHeartbeatReque
 	if q.ClientTags != nil {
 		m.Tags = nil
 		for _, tag := range q.ClientTags {
-			m.Tags = append(m.Tags, streams.KeyValue{Key: tag.Key, Value: tag.Value})
+			m.Tags = append(m.Tags, streamsgroup.KeyValue{Key: tag.Key, Value: tag.Value})
 		}
-		slices.SortFunc(m.Tags, func(a, b streams.KeyValue) int { return cmp.Compare(a.Key, b.Key) })
+		slices.SortFunc(m.Tags, func(a, b streamsgroup.KeyValue) int { return cmp.Compare(a.Key, b.Key) })
 	}
 	return m
 }

@@ -6,18 +6,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/group/streamsgroup"
 	"odradek/core/image"
-	"odradek/core/streams"
 )
 
 // This file derives the tasks of a streams group from its topology, and checks their assignment (KIP-1071).
 
 // taskLayout is what a topology needs, given the topics that exist.
 type taskLayout struct {
-	obstacle []streams.StatusCode // empty if tasks can be assigned
-	counts   map[string]int32     // the partition counts of the internal topics; nil if there is an obstacle
-	tasks    streams.Tasks
-	stateful streams.Tasks
+	obstacle []streamsgroup.StatusCode // empty if tasks can be assigned
+	counts   map[string]int32          // the partition counts of the internal topics; nil if there is an obstacle
+	tasks    streamsgroup.Tasks
+	stateful streamsgroup.Tasks
 }
 
 func partitionCount(img *image.Image, topic string) int32 {
@@ -29,9 +29,9 @@ func partitionCount(img *image.Image, topic string) int32 {
 
 // layoutOf assumes that each subtopology follows those that write its input, and that each copartition group has a
 // source topic.
-func layoutOf(img *image.Image, t *streams.Topology) (l taskLayout) {
-	counts, blocked := map[string]int32{}, map[streams.StatusCode]bool{}
-	width := func(s streams.Subtopology) (n int32) {
+func layoutOf(img *image.Image, t *streamsgroup.Topology) (l taskLayout) {
+	counts, blocked := map[string]int32{}, map[streamsgroup.StatusCode]bool{}
+	width := func(s streamsgroup.Subtopology) (n int32) {
 		for _, name := range s.Sources {
 			n = max(n, partitionCount(img, name))
 		}
@@ -46,7 +46,7 @@ func layoutOf(img *image.Image, t *streams.Topology) (l taskLayout) {
 			counts[sink] = cmp.Or(counts[sink], width(s))
 		}
 		if slices.ContainsFunc(s.Sources, func(name string) bool { return partitionCount(img, name) == 0 }) {
-			return taskLayout{obstacle: []streams.StatusCode{streams.MissingSourceTopics}}
+			return taskLayout{obstacle: []streamsgroup.StatusCode{streamsgroup.MissingSourceTopics}}
 		}
 	}
 	for _, s := range t.Subtopologies {
@@ -59,21 +59,21 @@ func layoutOf(img *image.Image, t *streams.Topology) (l taskLayout) {
 			counts[topic.Name] = width(s)
 		}
 		for p := range width(s) {
-			if l.tasks = append(l.tasks, streams.Task{Subtopology: s.ID, Partition: p}); len(s.Changelogs) > 0 {
+			if l.tasks = append(l.tasks, streamsgroup.Task{Subtopology: s.ID, Partition: p}); len(s.Changelogs) > 0 {
 				l.stateful = append(l.stateful, l.tasks[len(l.tasks)-1])
 			}
 		}
 	}
 	for name, want := range counts { // any order: each can only set a flag
 		if n := partitionCount(img, name); n == 0 {
-			blocked[streams.MissingInternalTopics] = true
+			blocked[streamsgroup.MissingInternalTopics] = true
 		} else if n != want {
-			blocked[streams.IncorrectlyPartitionedTopics] = true
+			blocked[streamsgroup.IncorrectlyPartitionedTopics] = true
 		}
 	}
-	for _, code := range []streams.StatusCode{streams.IncorrectlyPartitionedTopics, streams.MissingInternalTopics} {
+	for _, code := range []streamsgroup.StatusCode{streamsgroup.IncorrectlyPartitionedTopics, streamsgroup.MissingInternalTopics} {
 		if blocked[code] {
-			return taskLayout{obstacle: []streams.StatusCode{code}}
+			return taskLayout{obstacle: []streamsgroup.StatusCode{code}}
 		}
 	}
 	l.counts = counts
@@ -84,7 +84,7 @@ func layoutOf(img *image.Image, t *streams.Topology) (l taskLayout) {
 // the active tasks are balanced, and that no member has exchanged one active task for another. previous holds the
 // active targets before the step.
 func (r *groupRequest) checkTaskTargets(a *modernGroup, l *taskLayout, standbys int,
-	previous map[string]streams.Tasks) {
+	previous map[string]streamsgroup.Tasks) {
 	processes, total, expected := map[string]bool{}, 0, len(l.tasks)
 	for _, m := range a.members {
 		processes[m.streams.ProcessID] = true
@@ -117,41 +117,41 @@ func (r *groupRequest) checkTaskTargets(a *modernGroup, l *taskLayout, standbys 
 // reconcileTasks returns the next state of a member. The member revokes tasks before it gets new ones, and gets a task
 // only when no other member runs it as an active task or holds it in the same process. In Odradek, a task changes
 // between active and standby without being closed. reported is nil if the heartbeat omits the tasks.
-func (a *modernGroup) reconcileTasks(m *modernMember, was streams.Current, reported *streams.Assignment,
-) streams.Current {
-	runs := func(tasks streams.Assignment) bool {
+func (a *modernGroup) reconcileTasks(m *modernMember, was streamsgroup.Current, reported *streamsgroup.Assignment,
+) streamsgroup.Current {
+	runs := func(tasks streamsgroup.Assignment) bool {
 		return !tasks.Empty() && (reported == nil || reported.Overlaps(tasks))
 	}
-	if was.State == streams.Stable && was.Epoch == a.targetEpoch ||
-		was.State == streams.Unrevoked && runs(was.Revoking) {
+	if was.State == streamsgroup.Stable && was.Epoch == a.targetEpoch ||
+		was.State == streamsgroup.Unrevoked && runs(was.Revoking) {
 		return was
 	}
 	has, target := was.Assigned, m.targetTasks
-	lost := streams.Assignment{Active: has.Active.Minus(target.Active), Standby: has.Standby.Minus(target.All())}
-	next := streams.Current{Epoch: was.Epoch, PreviousEpoch: was.Epoch, State: streams.Unrevoked}
+	lost := streamsgroup.Assignment{Active: has.Active.Minus(target.Active), Standby: has.Standby.Minus(target.All())}
+	next := streamsgroup.Current{Epoch: was.Epoch, PreviousEpoch: was.Epoch, State: streamsgroup.Unrevoked}
 	next.Assigned.Active = has.Active.Minus(lost.Active)
-	next.Assigned.Standby = streams.Union(has.Standby.Minus(lost.Standby), lost.Active.Minus(lost.Active.Minus(
+	next.Assigned.Standby = streamsgroup.Union(has.Standby.Minus(lost.Standby), lost.Active.Minus(lost.Active.Minus(
 		target.Standby)))
 	if runs(lost) {
-		if next.Revoking = lost; was.State == streams.Unrevoked {
+		if next.Revoking = lost; was.State == streamsgroup.Unrevoked {
 			next.Epoch++ // this fences commits for the tasks that the member has just released
 		}
 		return next
 	}
-	var local, running streams.Tasks
+	var local, running streamsgroup.Tasks
 	for _, other := range a.members {
 		if t := &other.tasks; other != m {
-			running = streams.Union(running, t.Assigned.Active, t.Revoking.Active)
+			running = streamsgroup.Union(running, t.Assigned.Active, t.Revoking.Active)
 			if other.streams.ProcessID == m.streams.ProcessID {
-				local = streams.Union(local, t.Assigned.All(), t.Revoking.All())
+				local = streamsgroup.Union(local, t.Assigned.All(), t.Revoking.All())
 			}
 		}
 	}
 	got := &next.Assigned
-	got.Active = streams.Union(got.Active, target.Active.Minus(running).Minus(local))
-	got.Standby = streams.Union(got.Standby, target.Standby.Minus(local)).Minus(got.Active)
-	if next.Epoch, next.State = a.targetEpoch, streams.Stable; !target.Within(*got) {
-		next.State = streams.Unreleased
+	got.Active = streamsgroup.Union(got.Active, target.Active.Minus(running).Minus(local))
+	got.Standby = streamsgroup.Union(got.Standby, target.Standby.Minus(local)).Minus(got.Active)
+	if next.Epoch, next.State = a.targetEpoch, streamsgroup.Stable; !target.Within(*got) {
+		next.State = streamsgroup.Unreleased
 	}
 	if next.Epoch == was.Epoch && next.State == was.State && got.Equal(has) {
 		return was
@@ -162,10 +162,10 @@ func (a *modernGroup) reconcileTasks(m *modernMember, was streams.Current, repor
 // endpoints returns the input partitions of each member that serves interactive queries.
 func (a *modernGroup) endpoints(img *image.Image, l *taskLayout) []streamsEndpoint {
 	type partitions = kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition
-	inputs := func(tasks streams.Tasks) (list []partitions) {
+	inputs := func(tasks streamsgroup.Tasks) (list []partitions) {
 		for _, s := range a.topology.Subtopologies {
 			for _, topic := range s.Inputs() {
-				read, _ := tasks.Split(func(t streams.Task) bool {
+				read, _ := tasks.Split(func(t streamsgroup.Task) bool {
 					return l.counts != nil && t.Subtopology == s.ID && t.Partition < partitionCount(img, topic)
 				})
 				for _, id := range read.IDs() {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/limit"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/limit"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/image"
-	"odradek/core/query"
+	"odradek/core/request/query"
 )
 
 // Few seeds describe all properties of a broker, so this test reports a changed default sooner than a sweep does.

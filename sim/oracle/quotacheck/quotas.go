@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"odradek/core/image"
-	"odradek/core/quota"
+	"odradek/core/security/quota"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )

@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/group/records"
+	"odradek/core/group/streamsgroup"
 	"odradek/core/record"
-	"odradek/core/streams"
 	"odradek/sim/oracle"
 )
 
@@ -61,7 +61,7 @@ type Runner struct {
 	// InDoubt is set if one of its heartbeats got no response. That heartbeat can still arrive, and report that the
 	// member does not run a task that it has started since.
 	InDoubt bool
-	Running streams.Assignment
+	Running streamsgroup.Assignment
 }
 
 // Started is called when a member has changed its tasks. It verifies that no other member runs the same active task

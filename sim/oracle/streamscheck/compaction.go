@@ -1,9 +1,9 @@
 package streamscheck
 
 import (
+	"odradek/core/base/prng"
 	"odradek/core/coordinator"
 	"odradek/core/group"
-	"odradek/core/prng"
 )
 
 // compactionsPerCheck is the number of randomly compacted versions of the log that one check loads.

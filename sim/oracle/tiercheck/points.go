@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strconv"
 
-	"odradek/clientlib/restore/plan"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
 	"odradek/disk/object/points"
+	"odradek/internal/admin/restore/plan"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )

@@ -3,7 +3,7 @@ package tiercheck
 import (
 	"slices"
 
-	"odradek/clientlib/restore/plan"
+	"odradek/internal/admin/restore/plan"
 	"odradek/sim/mark"
 )
 

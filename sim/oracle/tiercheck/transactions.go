@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"odradek/clientlib/restore/plan"
 	"odradek/disk/object/points"
+	"odradek/internal/admin/restore/plan"
 	"odradek/sim/oracle"
 )
 

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/cluster/quorum"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/sim/releases/translate"
 	"odradek/sim/scenario"

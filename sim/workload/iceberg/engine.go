@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/internal/base/iceberg/columns"
 	"odradek/internal/services/iceberg/table"
 	"odradek/sim/mark"

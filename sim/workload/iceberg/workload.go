@@ -3,9 +3,9 @@
 package iceberg
 
 import (
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/disk/object/memstore"
 	"odradek/internal/services/iceberg/table"

@@ -6,8 +6,8 @@ package mirrored
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/prng"
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/vfs"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"odradek/clientlib/proto"
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/internal/services/registry/state"
 	model "odradek/linearizability/registry"
 	"odradek/sim/clock"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/internal/services/registry/state"
 	model "odradek/linearizability/registry"
 	"odradek/sim/cluster"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"odradek/clientlib/proto"
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/sharecheck"

@@ -4,8 +4,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
 	"odradek/sim/clock"
 	"odradek/sim/workload"
 )

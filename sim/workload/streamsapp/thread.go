@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/prng"
 	"odradek/core/errcode"
-	"odradek/core/prng"
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/streamscheck"
@@ -25,7 +25,7 @@ type thread struct {
 	endsAt        clock.Time
 
 	epoch     int32
-	assigned  streams.Assignment
+	assigned  streamsgroup.Assignment
 	applyAt   clock.Time // when it will have closed the revoked tasks and will run its assignment
 	reported  bool       // the coordinator knows its running tasks
 	status    string
@@ -34,7 +34,7 @@ type thread struct {
 
 // heldTask is an active task, with an epoch in which the member held it.
 type heldTask struct {
-	task  streams.Task
+	task  streamsgroup.Task
 	epoch int32
 }
 
@@ -107,7 +107,7 @@ func (t *thread) end() {
 }
 
 func (t *thread) resetMembership() {
-	t.epoch, t.assigned, t.Running = 0, streams.Assignment{}, streams.Assignment{}
+	t.epoch, t.assigned, t.Running = 0, streamsgroup.Assignment{}, streamsgroup.Assignment{}
 }
 
 func (t *thread) request() *kmsg.StreamsGroupHeartbeatRequest {
@@ -172,7 +172,7 @@ func (t *thread) applyResponse(r *kmsg.StreamsGroupHeartbeatResponse) {
 	if r.ActiveTasks == nil {
 		return
 	}
-	next := streams.Assignment{Active: streams.TasksOf(r.ActiveTasks), Standby: streams.TasksOf(r.StandbyTasks)}
+	next := streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks), Standby: streamsgroup.TasksOf(r.StandbyTasks)}
 	if !next.Equal(t.assigned) {
 		t.app.driver.Note(t.ID, fmt.Sprintf("is assigned %+v in epoch %d", next, t.epoch))
 		if t.assigned, t.applyAt = next, t.app.driver.Now; !t.Running.Within(next) {

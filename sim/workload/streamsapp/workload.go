@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/streams"
+	"odradek/core/group/streamsgroup"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle/streamscheck"
 	"odradek/sim/scenario"
@@ -97,7 +97,7 @@ func (a *application) Pending() string {
 	if a.check == nil {
 		return ""
 	}
-	active, standbys, processes := map[streams.Task]int{}, map[streams.Task]int{}, map[string]bool{}
+	active, standbys, processes := map[streamsgroup.Task]int{}, map[streamsgroup.Task]int{}, map[string]bool{}
 	for _, t := range a.threads {
 		if t.epoch == 0 || t.epoch != a.threads[0].epoch {
 			return fmt.Sprintf("%s lags behind its streams group (epoch %d, status %q)", t.ID, t.epoch, t.status)
@@ -116,7 +116,7 @@ func (a *application) Pending() string {
 			want = min(a.options.Standbys, len(processes)-1)
 		}
 		for p := range n {
-			task := streams.Task{Subtopology: fmt.Sprint(i), Partition: p}
+			task := streamsgroup.Task{Subtopology: fmt.Sprint(i), Partition: p}
 			if active[task] != 1 || standbys[task] != want {
 				return fmt.Sprintf("streams task %v runs %d times and has %d of %d standbys (status %q)", task,
 					active[task], standbys[task], want, a.threads[0].status)

@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
-	"odradek/clientlib/restore/plan"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
+	"odradek/internal/admin/restore/plan"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"

@@ -1,7 +1,7 @@
 package tiered
 
 import (
-	"odradek/core/prng"
+	"odradek/core/base/prng"
 	"odradek/core/record"
 	"odradek/sim/clock"
 	"odradek/sim/workload"

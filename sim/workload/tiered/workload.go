@@ -5,8 +5,8 @@ package tiered
 import (
 	"fmt"
 
+	"odradek/core/base/prng"
 	"odradek/core/contract"
-	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object/memstore"

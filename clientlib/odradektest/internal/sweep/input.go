@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"odradek/clientlib/odradektest/internal/rig"
-	"odradek/internal/admin/recordcmd"
+	"odradek/internal/admin/cli/recordcmd"
 	"odradek/internal/base/input/textfile"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/access"
+	"odradek/core/security/access"
 	"odradek/internal/admin/apply/plan"
 )
 

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.yaml.in/yaml/v4"
 
-	"odradek/core/access"
-	"odradek/core/quota"
 	"odradek/core/security"
+	"odradek/core/security/access"
+	"odradek/core/security/quota"
 	"odradek/internal/admin/apply/plan"
 )
 

@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.yaml.in/yaml/v4"
 
-	"odradek/clientlib/units"
-	"odradek/core/access"
 	"odradek/core/config"
-	"odradek/core/quota"
+	"odradek/core/security/access"
+	"odradek/core/security/quota"
 	"odradek/internal/admin/apply/plan"
 	"odradek/internal/base/input/lazyregexp"
+	"odradek/internal/base/units"
 )
 
 // This file validates and adds resources, whichever format they are written in.

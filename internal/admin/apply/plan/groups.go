@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/access"
 	"odradek/core/image"
+	"odradek/core/security/access"
 )
 
 // MembershipACL returns the entry that stores a user's membership in a group. A State holds it among its ACLs.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"odradek/clientlib/units"
+	"odradek/internal/base/units"
 )
 
 // InUnits repeats the times, sizes and rates of Details in units, such as "retention.ms: 7 days -> 1 hour". It

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/base/properties"
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/internal/base/input/lazyregexp"
 )
 

@@ -1,5 +1,5 @@
 // Package textfile reads the text that users supply, as editors and shells save it: UTF-8 with or without a
-// byte-order mark, UTF-16 with a byte-order mark, and any line endings. A test in internal/houserules rejects file
+// byte-order mark, UTF-16 with a byte-order mark, and any line endings. A test in internal/archtest rejects file
 // reads that bypass this package.
 package textfile
 
@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 )
 
 var lineEndings = strings.NewReplacer("\r\n", "\n", "\r", "\n")

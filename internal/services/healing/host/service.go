@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"odradek/core/config"
+	"odradek/internal/base/trouble"
 	"odradek/internal/services/healing"
 	"odradek/node/runtime"
-	"odradek/node/runtime/trouble"
 )
 
 // The intervals between two observations. They are shorter than a broker's session.

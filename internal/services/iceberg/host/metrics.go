@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"odradek/internal/base/label"
 	"odradek/internal/services/iceberg/manage"
-	"odradek/node/metrics/label"
 )
 
 // collector exports the metrics of the tables. Only a table's writer reports it, except for the held bytes.

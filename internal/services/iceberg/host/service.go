@@ -18,12 +18,12 @@ import (
 	"odradek/core/icebergmsg"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/internal/base/trouble"
 	"odradek/internal/services/iceberg/lake"
 	"odradek/internal/services/iceberg/manage"
 	"odradek/internal/services/registry/validation"
 	"odradek/net/codec"
 	"odradek/node/runtime"
-	"odradek/node/runtime/trouble"
 )
 
 const (

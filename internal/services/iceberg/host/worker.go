@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/base/fault"
 	"odradek/core/contract"
-	"odradek/core/fault"
 	"odradek/core/record"
 	"odradek/internal/services/iceberg/manage"
 	"odradek/internal/services/iceberg/table"

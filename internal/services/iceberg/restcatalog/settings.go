@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"odradek/core/properties"
+	"odradek/core/base/properties"
 	"odradek/internal/base/input/textfile"
 )
 

@@ -5,8 +5,8 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"odradek/internal/base/label"
 	"odradek/internal/services/mirroring/host"
-	"odradek/node/metrics/label"
 )
 
 var (

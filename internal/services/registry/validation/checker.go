@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/clientlib/schema"
-	"odradek/core/fault"
+	"odradek/core/base/fault"
 	"odradek/core/record"
 	"odradek/internal/services/registry/state"
 )

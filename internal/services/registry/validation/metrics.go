@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/node/metrics/label"
+	"odradek/internal/base/label"
 )
 
 // maxCountedTopics bounds the series of rejections. Further topics are counted without a name.

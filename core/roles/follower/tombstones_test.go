@@ -1,0 +1,98 @@
+package follower
+
+import (
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/internal/former"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/replica/partition"
+	"odradek/core/stream"
+)
+
+// returningReplica follows a compacted partition. Its last record is as old as delete.retention.ms.
+type returningReplica struct {
+	*node
+	t   *testing.T
+	rep *replica.Replica
+}
+
+const leaderCommitted = 100
+
+func newReturningReplica(t *testing.T) *returningReplica {
+	c, rep, _ := copier(t)
+	r := &returningReplica{c, t, rep}
+	c.Now.Wall = 1001
+	rep.Compaction.On, rep.Compaction.TombstonesMs = true, 1000
+	r.follow(2)
+	c.deliverRecord(t, rep, leaderCommitted)
+	return r
+}
+
+func (r *returningReplica) follow(leader record.NodeID) {
+	r.rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: r.rep.Assigned().LeaderEpoch + 1,
+		Replicas: []record.NodeID{1, 2, 3}, ISR: []record.NodeID{2, 3}}, 0, &partition.Facts{})
+}
+
+func (r *returningReplica) catchUp() { r.deliverRecord(r.t, r.rep, r.rep.Ends.Log) }
+
+// recopiesAt delivers offsets that the leader has compacted, and reports whether the follower empties its log.
+func (r *returningReplica) recopiesAt(form string, committed record.Offset) bool {
+	p, end := leaderResponse(r.t, r.rep, 1, committed), r.rep.Ends.Log
+	b := record.Gap(end, end+2, 1)
+	if form == "offset gap" {
+		b, _ = record.ParseStored(p.RecordBatches)
+		b.BaseOffset++
+		b.Stamp()
+	}
+	p.RecordBatches = b.Data
+	r.follower.processPartitionData(r.rep, &p)
+	x := r.follower.delayed(r.rep.ID)
+	if appended := r.rep.Ends.Log > end; appended == (x != nil) {
+		r.t.Fatalf("appended: %t, truncation: %+v, want exactly one", appended, x)
+	}
+	return x != nil && x.all && x.base == r.rep.Start
+}
+
+func TestReplicaThatMayHaveMissedTombstonesIsCopiedAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		before func(*returningReplica)
+		want   bool
+	}{
+		"long absence":                  {func(*returningReplica) {}, true},
+		"short absence":                 {func(r *returningReplica) { r.Now.Wall-- }, false},
+		"not compacted":                 {func(r *returningReplica) { r.rep.Compaction.On = false }, false},
+		"caught up with this leader":    {(*returningReplica).catchUp, false},
+		"caught up with another leader": {func(r *returningReplica) { r.catchUp(); r.follow(3) }, true},
+		"recording of a release":        {func(r *returningReplica) { r.Former = former.Of(0) }, false},
+	} {
+		for _, form := range []string{"offset gap", "empty batch"} {
+			r := newReturningReplica(t)
+			if c.before(r); r.recopiesAt(form, leaderCommitted) != c.want {
+				t.Errorf("%s, %s: copied again: %t", name, form, !c.want)
+			}
+		}
+	}
+}
+
+// The leader of a mirror topic appends the gaps of its source, which in-sync replicas must copy.
+func TestUncommittedGapIsCopied(t *testing.T) {
+	if r := newReturningReplica(t); r.recopiesAt("empty batch", r.rep.Ends.Log) {
+		t.Error("a replica with all committed records has emptied its log")
+	}
+}
+
+func TestNewCopyContinuesThroughCompactedOffsets(t *testing.T) {
+	r := newReturningReplica(t)
+	if !r.recopiesAt("offset gap", leaderCommitted) {
+		t.Fatal("the replica has kept its log")
+	}
+	r.settleCuts()
+	r.follower.OnTruncated(r.rep.ID, r.rep.Generation, &contract.Opened{Segments: []stream.Segment{{}}})
+	for range 2 {
+		if r.recopiesAt("offset gap", leaderCommitted) {
+			t.Fatal("the new copy was emptied too")
+		}
+	}
+}

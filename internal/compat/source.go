@@ -1,0 +1,70 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+const witnessDir = "internal/compat/witness"
+
+// extract returns the source tree of a release, with the current witness in it. Its programs are written to out.
+//
+// The source stays in the user's cache directory, because Go reuses compiled packages only for the same path.
+func extract(ctx context.Context, repo string, rel release, out string) (*tree, error) {
+	if _, err := output(ctx, repo, "git", "cat-file", "-e", rel.commit+"^{commit}"); err != nil {
+		return nil, fmt.Errorf("%s: %w", rel.commit, errNoHistory)
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = out
+	}
+	witness, err := output(ctx, filepath.Join(repo, witnessDir), "sh", "-c", "cat *.go")
+	if err != nil {
+		return nil, err
+	}
+	dir := filepath.Join(cache, "odradek-checks", fmt.Sprintf("%s-%.4x", rel.commit, sha256.Sum256([]byte(witness))))
+	t := &tree{name: "the released", dir: dir, out: out, release: rel}
+	if !t.has("go.mod") {
+		if err := unpack(ctx, repo, rel.commit, dir); err != nil && !t.has("go.mod") { // another run can be faster
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+// unpack creates dir atomically.
+func unpack(ctx context.Context, repo, commit, dir string) error {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(partial)
+	const script = `git archive "$0" | tar -x -C "$1" --exclude=` + witnessDir
+	if _, err := output(ctx, repo, "bash", "-o", "pipefail", "-c", script, commit, partial); err != nil {
+		return err
+	}
+	if err := os.CopyFS(filepath.Join(partial, witnessDir), os.DirFS(filepath.Join(repo, witnessDir))); err != nil {
+		return err
+	}
+	return os.Rename(partial, dir)
+}
+
+// compileAll fills the build cache with the packages of each release's binary.
+func compileAll(ctx context.Context, repo, work string, list []release) error {
+	for _, rel := range list {
+		released, err := extract(ctx, repo, rel, filepath.Join(work, rel.commit))
+		if err != nil {
+			return err
+		}
+		if _, err := output(ctx, released.dir, "go", "list", "-buildvcs=false", "-export", "."); err != nil {
+			return err
+		}
+	}
+	return nil
+}
