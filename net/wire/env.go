@@ -40,7 +40,6 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		Mirrors:    view.Config.Mirror.Dir != "" || view.Image.Feature(mirror.Feature) > 0,
 		Iceberg:    view.Config.Iceberg.URL != "",
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
-			query.ImplyExtensions(r.Body, r.ClientID)
 			return query.Answer(view, r.Body, r.Reached())
 		},
 		Prepare: func(known *Policies, topic string, id record.UUID, partition int32, data []byte, frame record.FrameID, version int16) api.ProducePartition {

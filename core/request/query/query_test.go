@@ -248,13 +248,12 @@ func TestWhoseBrokers(t *testing.T) {
 	v.Image = img
 	ours := map[int32]bool{}
 	req := kmsg.NewPtrDescribeClusterRequest()
-	ImplyExtensions(req, "adminclient-1")
 	for _, b := range DescribeCluster(v, req, api.Reached{Listener: "PLAINTEXT"}).Brokers {
 		if b.UnknownTags.Len() > 0 {
 			t.Errorf("broker %d has a tagged field that the client did not request", b.NodeID)
 		}
 	}
-	ImplyExtensions(req, "odradek")
+	req.UnknownTags.Set(api.TagOurs, nil)
 	for _, b := range DescribeCluster(v, req, api.Reached{Listener: "PLAINTEXT"}).Brokers {
 		b.UnknownTags.Each(func(tag uint32, _ []byte) { ours[b.NodeID] = tag == api.TagOurs })
 	}
