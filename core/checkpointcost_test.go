@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/core/internal/former"
 	"odradek/core/stream"
 )
 
@@ -173,14 +172,4 @@ func TestSmallCheckpointsAreSkipped(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestReplayOfAnEarlierReleaseNeitherPacesNorSkips(t *testing.T) {
-	c := newCheckpointCounter()
-	c.core.Former = former.Of(3)
-	c.beginSlowPass(100)
-	c.expect(t, "at the start of the pass", 64)
-	c.completeUntil(1000)
-	c.runf("produce topic=t")
-	c.expectAfterInterval(t, 101)
 }

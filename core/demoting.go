@@ -106,7 +106,7 @@ func (c *Core) yieldIfStalled() {
 	condition, _ := demotion.ThresholdsOf(c.Node).Classify(wait, own.LateMs)
 	// A controller that is only slow stays, because its successor could not check the result of the demotion.
 	v := c.Verdict()
-	isDemoted := v.Demoted.OfAll(c.Self) && (v.Demoted.Find(c.Self).Stalled || !v.Extended)
+	isDemoted := v.Demoted.OfAll(c.Self) && v.Demoted.Find(c.Self).Stalled
 	// The other voters can commit records that are only written here, so an unwritten one is this node's own fault.
 	if isDemoted || condition == demotion.Stalled && q.Written < w.end {
 		c.metadata.QuorumStep((*quorum.Quorum).Yield)

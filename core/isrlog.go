@@ -9,7 +9,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -23,9 +22,6 @@ type isrChange struct {
 // noteISRs logs the committed ISR changes of a topic, with one event for each broker and reason. A leader logs the
 // changes that it has proposed, and the active controller those that it has decided itself.
 func (c *Core) noteISRs(before, after *image.Topic) {
-	if c.Former.Has(former.LogsNoISRChanges) {
-		return
-	}
 	var changes []isrChange
 	partitions := map[isrChange][]string{}
 	for i, was := range before.Partitions {

@@ -4,7 +4,6 @@ import (
 	"odradek/core/cluster/joining"
 	"odradek/core/cluster/lifecycle"
 	"odradek/core/cluster/metadata"
-	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/logdir"
 	"odradek/core/replica"
@@ -20,7 +19,7 @@ import (
 // newParts creates the components of a node, starting with the lowest layer.
 func newParts() *Core {
 	env := &env.Env{}
-	c := &Core{Env: env, revision: contract.LatestRevision}
+	c := &Core{Env: env}
 	c.logdir = logdir.New(env)
 	c.joining = joining.New(env)
 	c.metadata = metadata.New(env, c.logdir, c.joining)

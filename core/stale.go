@@ -10,7 +10,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -88,7 +87,7 @@ func (c *Core) reviewEvidence() {
 		c.logdir.AdvanceHistories(c.durablyCommitted()) {
 		c.historyDue = 0
 	}
-	if c.history != historyStarted && c.Config.Controller && !c.Former.Has(former.RecordsMetadataEndOnce) {
+	if c.history != historyStarted && c.Config.Controller {
 		c.logdir.RecordMetadataEnd(c.durablyCommitted())
 	}
 	if c.history == historyVerified {

@@ -49,12 +49,5 @@ func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) 
 }
 
 // Restore creates a core from the output of AppendState. It returns values.ErrOtherProgram if the writer's core had
-// different types. The restored core decides as the release that wrote the state.
-func Restore(state []byte) (*Core, error) {
-	c, err := stateGraph().Read(state)
-	if err != nil {
-		return nil, err
-	}
-	c.ReplayAs(c.revision)
-	return c, nil
-}
+// different types.
+func Restore(state []byte) (*Core, error) { return stateGraph().Read(state) }

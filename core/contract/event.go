@@ -133,27 +133,7 @@ type Boot struct {
 	// ComparesClocks makes the node check its wall clock against those of the other nodes. It needs a monotonic clock
 	// that runs at the speed of all their wall clocks.
 	ComparesClocks bool
-
-	// Revision is set only in a flight recording, by its writer. A host leaves it zero, and Step ignores it.
-	Revision Revision
 }
-
-// Revision identifies the release that wrote a flight recording, so that a replay can decide as that release did.
-// Package core/internal/former lists the revisions of the releases, and the decisions that have changed since.
-type Revision int
-
-// LatestRevision is the revision of this source tree. It is one above that of the latest release.
-const LatestRevision Revision = 4
-
-// These revisions each stood for several changes between 0.5.0 and 0.6.0.
-const (
-	// Deprecated: The core does not compare revisions. Pass the revision of a recording to Core.ReplayAs.
-	RevisionOfLoad Revision = 1
-	// Deprecated: See RevisionOfLoad.
-	RevisionOfDemotion Revision = 2
-	// Deprecated: See RevisionOfLoad.
-	RevisionOfVerification Revision = 3
-)
 
 // KeyValue is one configuration entry as it was given.
 type KeyValue struct{ Key, Value string }

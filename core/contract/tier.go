@@ -174,7 +174,6 @@ type Discard struct {
 	// Closed is the offset below which no transaction is open. If the log, which ends at LogEnd, is a prefix of the
 	// stored log, the records below Closed are committed and decided too.
 	Closed, LogEnd record.Offset
-	ReadsContent   bool // verify whole objects, and not only their footers
 }
 
 // Review makes an audit look for objects that are newer than the metadata.

@@ -6,7 +6,6 @@ import (
 	"odradek/core/controller/demotion"
 	"odradek/core/controller/fitness"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -33,7 +32,6 @@ func (s *State) ReviewWaits(img *image.Image, own *demotion.Report) (demotion.Ch
 		s.Sessions.detector.Receive(s.Now/1_000_000, b, own)
 	}
 	before := s.Sessions.Verdict().Demoted
-	s.Sessions.detector.OneAtATime = s.Former.Has(former.DemotesOneBroker)
 	change := s.Sessions.detector.Review(s.Now/1_000_000, img, s.Config)
 	if change == (demotion.Change{}) && before.Same(s.Sessions.Verdict().Demoted) {
 		return change, nil
@@ -106,15 +104,8 @@ func (e *election) electFittest(d *draft, can func(record.NodeID) bool) (found b
 
 // electAnyone elects a replica in an unclean election, and reports whether there is one.
 func (e *election) electAnyone(d *draft, can func(record.NodeID) bool) bool {
-	if !e.former.Has(former.IgnoresDemotionForNewReplicas) {
-		d.leader = record.NoNode
-		return e.electFittest(d, can)
-	}
-	i := slices.IndexFunc(d.replicas, can)
-	if i >= 0 {
-		d.leader = d.replicas[i]
-	}
-	return i >= 0
+	d.leader = record.NoNode
+	return e.electFittest(d, can)
 }
 
 // removeDemotedFromISR removes each demoted follower from the ISR if the fitter members can do without it. It reports

@@ -32,7 +32,7 @@ func (r reports) cut(from, to record.NodeID) {
 func (w *world) review(changes ...func(reports)) record.NodeID {
 	all := reports{}
 	for _, id := range nodes(1, 2, 3) {
-		all[id] = &demotion.Report{ReadyMs: 60_000, Extended: true, Metadata: w.img.Offset(),
+		all[id] = &demotion.Report{ReadyMs: 60_000, Metadata: w.img.Offset(),
 			Disks: []demotion.Disk{{Waits: lasting(5), Metadata: true}},
 			Links: []demotion.Link{{Waits: lasting(1), To: id%3 + 1}, {Waits: lasting(1), To: (id+1)%3 + 1}}}
 	}
@@ -65,8 +65,6 @@ func writes(id record.NodeID, kibPerSecond int32) func(reports) {
 	return func(r reports) { r[id].Disks[0].KiBPerSecond = kibPerSecond }
 }
 
-func released(r reports) { r[1].Extended = false }
-
 func threeBrokers(t *testing.T, minISR string, replicas ...int32) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3)
@@ -82,23 +80,21 @@ func TestOnlyAnOutlierIsDemoted(t *testing.T) {
 		faults
 		want record.NodeID
 	}{
-		"hung disk":                    {faults{disk(2, stalled())}, 2},
-		"slow disk":                    {faults{disk(2, lasting(200))}, 2},
-		"below the limit":              {faults{disk(2, lasting(199))}, 0},
-		"another slow disk":            {faults{disk(2, lasting(700)), disk(3, lasting(190))}, 0},
-		"all disks hang":               {faults{disk(1, stalled()), disk(2, stalled()), disk(3, stalled())}, 0},
-		"a busy disk":                  {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 2000)}, 0},
-		"an equally busy one":          {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 8000)}, 2},
-		"two stalls and release 0.6.0": {faults{disk(2, stalled()), disk(3, stalled()), released}, 0},
-		"one stall and release 0.6.0":  {faults{disk(2, stalled()), released}, 2},
-		"an idle disk":                 {faults{disk(2, stalled()), disk(3, demotion.Waits{SuccessMs: 5000})}, 0},
-		"no CPU time":                  {faults{disk(2, stalled()), func(r reports) { r[2].LateMs = 400 }}, 0},
-		"an earlier release":           {faults{disk(2, stalled()), func(r reports) { r[3] = nil }}, 0},
-		"unreachable":                  {faults{unreachable}, 2},
-		"starting":                     {faults{unreachable, func(r reports) { r[2].ReadyMs = 100 }}, 0},
-		"reaches no peer":              {faults{func(r reports) { r.cut(2, 1); r.cut(2, 3) }}, 2},
-		"one link":                     {faults{func(r reports) { r.cut(1, 3) }}, 3},
-		"all links":                    {faults{func(r reports) { r.cut(1, 2); r.cut(2, 3); r.cut(3, 1) }}, 0},
+		"hung disk":           {faults{disk(2, stalled())}, 2},
+		"slow disk":           {faults{disk(2, lasting(200))}, 2},
+		"below the limit":     {faults{disk(2, lasting(199))}, 0},
+		"another slow disk":   {faults{disk(2, lasting(700)), disk(3, lasting(190))}, 0},
+		"all disks hang":      {faults{disk(1, stalled()), disk(2, stalled()), disk(3, stalled())}, 0},
+		"a busy disk":         {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 2000)}, 0},
+		"an equally busy one": {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 8000)}, 2},
+		"an idle disk":        {faults{disk(2, stalled()), disk(3, demotion.Waits{SuccessMs: 5000})}, 0},
+		"no CPU time":         {faults{disk(2, stalled()), func(r reports) { r[2].LateMs = 400 }}, 0},
+		"an earlier release":  {faults{disk(2, stalled()), func(r reports) { r[3] = nil }}, 0},
+		"unreachable":         {faults{unreachable}, 2},
+		"starting":            {faults{unreachable, func(r reports) { r[2].ReadyMs = 100 }}, 0},
+		"reaches no peer":     {faults{func(r reports) { r.cut(2, 1); r.cut(2, 3) }}, 2},
+		"one link":            {faults{func(r reports) { r.cut(1, 3) }}, 3},
+		"all links":           {faults{func(r reports) { r.cut(1, 2); r.cut(2, 3); r.cut(3, 1) }}, 0},
 	} {
 		if got := threeBrokers(t, "2", 1, 2, 3).review(c.faults...); got != c.want {
 			t.Errorf("%s: broker %d is demoted, want %d", name, got, c.want)

@@ -6,7 +6,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/controller/fitness"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -26,8 +25,6 @@ type election struct {
 	sessions *Sessions // nil on a node that is not the active controller
 	now      int64
 	stale    *StaleReplicas
-
-	former former.Set
 }
 
 // ask is what is to become of a partition. The zero value asks only for a leader where none can lead now.
@@ -52,7 +49,7 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 		panic("invariant: cannot apply a broker record that this controller generated: " + err.Error())
 	}
 	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
-		fit: s.Sessions.Fitness(next), sessions: s.Sessions, now: s.Now, stale: &s.Stale, former: s.Former,
+		fit: s.Sessions.Fitness(next), sessions: s.Sessions, now: s.Now, stale: &s.Stale,
 		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 

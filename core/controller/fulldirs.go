@@ -9,7 +9,6 @@ import (
 	"odradek/core/controller/fitness"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -173,15 +172,6 @@ func (w *placer) suffices(rank func(record.NodeID) fitness.Rank, worst fitness.R
 		brokers, racks = brokers+n, racks+min(n, 1)
 	}
 	return brokers >= factor && racks >= min(factor, len(w.racks))
-}
-
-// newReplicaRanks returns the function that ranks the brokers for avoidUnfit.
-func (s *State) newReplicaRanks(img *image.Image) func(record.NodeID) fitness.Rank {
-	view := s.Sessions.Fitness(img)
-	if !s.Former.Has(former.IgnoresDemotionForNewReplicas) {
-		return view.OfNew
-	}
-	return func(id record.NodeID) fitness.Rank { return max(view.OfNew(id), fitness.Stalled) }
 }
 
 // avoidUnfitInNewPartitions moves the leadership and the ISR of new partitions away from unfit replicas. It

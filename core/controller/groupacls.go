@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/security/access"
 )
@@ -81,7 +80,7 @@ func (s *State) missingGroupACLSupport(img *image.Image) string {
 // a filter is meant to revoke permissions, but deleting a membership would lift the group's DENY entries.
 func (s *State) keepsMembership(f *access.Choice, a *image.AccessControlEntryRecord) bool {
 	_, _, isMembership := access.Membership(a)
-	return isMembership && f.Principal == nil && f.Name == nil && !s.Former.Has(former.DeletesMembershipsByWildcard)
+	return isMembership && f.Principal == nil && f.Name == nil
 }
 
 // wouldBypassGroupDeny reports whether registering a broker would let clients bypass a DENY for a group. A process that
@@ -89,8 +88,7 @@ func (s *State) keepsMembership(f *access.Choice, a *image.AccessControlEntryRec
 func (s *State) wouldBypassGroupDeny(img *image.Image, id record.NodeID, incarnation record.UUID,
 	features []image.FeatureRange) bool {
 	old, known := img.Broker(id)
-	admitted := known && !image.Offers(old.Features, access.GroupACLsFeature) &&
-		(old.Incarnation == incarnation || s.Former.Has(former.ReadmitsBrokerWithoutGroupACLs))
+	admitted := known && !image.Offers(old.Features, access.GroupACLsFeature) && old.Incarnation == incarnation
 	if admitted || image.Offers(features, access.GroupACLsFeature) {
 		return false
 	}

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 )
 
@@ -129,9 +128,7 @@ func (s *State) stopMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 func (s *State) promoteMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *Problem) {
 	r := s.withState(t.mirror, t.Topic, t.state, mirror.Promoting)
 	r.Topic.Partitions = t.partitions()
-	if !s.Former.Has(former.StoresNoPromotionTime) {
-		r.Topic.PromotedAt = s.Wall
-	}
+	r.Topic.PromotedAt = s.Wall
 	for i, p := range t.Partitions {
 		r.Topic.Partitions[i].Fence, r.Topic.Partitions[i].Seal = p.LeaderEpoch+1, mirror.Seal{}
 	}

@@ -101,7 +101,8 @@ func (s *State) morePartitions(img *image.Image, t *image.Topic, asked *kmsg.Cre
 	if wrong := placer.check(int16(factor)); wrong != nil {
 		return nil, wrong
 	}
-	placer.avoidUnfit(s.newReplicaRanks(img), factor)
+	fit := s.Sessions.Fitness(img)
+	placer.avoidUnfit(fit.OfNew, factor)
 	for i := now; i < asked.Count; i++ {
 		r, _ := partitionRecord(img, t.ID, i, placer.place(factor))
 		records = append(records, r)

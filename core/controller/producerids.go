@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )
@@ -24,7 +23,7 @@ func (s *State) InheritProducerIDs() {
 // withRandomGap returns records that skip a fixed number of producer IDs, and makes the next block start at a random
 // distance too. A new metadata log has no gap yet, so a second loss or restore would otherwise reach the same IDs.
 func (s *State) withRandomGap(skip []image.Record) []image.Record {
-	if len(skip) > 0 && !s.Former.Has(former.SkipsFixedNumberOfProducerIDs) {
+	if len(skip) > 0 {
 		s.InheritProducerIDs()
 	}
 	return skip
@@ -34,7 +33,7 @@ func (s *State) withRandomGap(skip []image.Record) []image.Record {
 func (s *State) nextProducerID(img *image.Image) record.ProducerID {
 	next, gap := img.NextProducerID(), s.Sessions.producerIDGap
 	s.Sessions.producerIDGap = 0
-	if !s.Former.Has(former.SharesProducerIDsWithSource) && s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
+	if s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
 		next = mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
 	}
 	if next > math.MaxInt64/2 {
@@ -50,7 +49,7 @@ func (s *State) keepsLowestProducer(img *image.Image) bool {
 			return false
 		}
 	}
-	return !s.Former.Has(former.SharesProducerIDsWithSource)
+	return true
 }
 
 // restoredProducerID returns the ID at which a cluster continues after it restores a backup whose next ID is stored.

@@ -14,7 +14,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/security/access"
 	"odradek/core/stream"
@@ -42,11 +41,6 @@ type State struct {
 	Next         record.Offset // of the record that is written next
 	Stale        StaleReplicas // that the decision has found
 	GraceMs      int64         // by which the load of this node extends all sessions
-
-	Former former.Set // empty except in the replay of a recording from an earlier release
-
-	// Deprecated: These fields have no effect. Former has replaced them.
-	SeparatesProducerIDs, StoresPromotionTime, RecreatesUncleanly, LenientGroupACLs bool
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.
@@ -186,7 +180,8 @@ func (s *State) placeTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, i
 	if wrong := placer.check(factor); wrong != nil {
 		return nil, wrong
 	}
-	placer.avoidUnfit(s.newReplicaRanks(img), int(factor))
+	fit := s.Sessions.Fitness(img)
+	placer.avoidUnfit(fit.OfNew, int(factor))
 	for i := range records {
 		records[i], _ = partitionRecord(img, id, int32(i), placer.place(int(factor)))
 	}

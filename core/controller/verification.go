@@ -8,7 +8,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -250,7 +249,7 @@ func (e *election) recreateMissingReplica(d *draft) {
 		if r := e.offlineLogReport(d, id); r != nil && r.Gone && i < len(d.dirs) {
 			d.dirs = slices.Clone(d.dirs)
 			d.dirs[i] = image.DirUnassigned
-			d.recreated = !e.former.Has(former.RecreatesReplicaAsClean)
+			d.recreated = true
 			return
 		}
 	}

@@ -90,8 +90,6 @@ type In struct {
 	DeletionsPaused bool
 	// ExpiryPaused is set while the other nodes have not confirmed this node's clock.
 	ExpiryPaused bool
-	// ExpiresMirroredOffsets is set only in the replay of a recording from an earlier release.
-	ExpiresMirroredOffsets bool
 	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
 	Explain func(group, member string, rebalances bool, because string)
 

@@ -10,7 +10,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/request/query"
 )
@@ -26,10 +25,6 @@ type Env struct {
 	Random      prng.Source
 
 	ValidatesSchemas bool // see contract.Boot
-	// Former is empty except in the replay of a recording from an earlier release.
-	Former former.Set
-	// Deprecated: Revision has no effect. Former has replaced it.
-	Revision contract.Revision
 	// LostMetadata is set if this broker has discarded its metadata, or has proof that the cluster's metadata is older
 	// than its logs.
 	LostMetadata bool

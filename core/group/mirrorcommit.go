@@ -68,7 +68,7 @@ func (g *group) addOrigins(q *kmsg.OffsetFetchRequest, topics []kmsg.OffsetFetch
 // committed them, because the mirror would then copy the source's older offsets.
 func (g *group) isMirrored(in *coordinator.In, topic string) bool {
 	t, exists := in.Image.Topic(topic)
-	if !exists || in.ExpiresMirroredOffsets || !in.Image.Mirrored(t.ID).ReadOnly() {
+	if !exists || !in.Image.Mirrored(t.ID).ReadOnly() {
 		return false
 	}
 	m := in.Image.Mirror(in.Image.Mirrored(t.ID).Mirror)

@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/controller/demotion"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -27,9 +26,7 @@ func (l *Dirs) AddLoad(dir stream.DirID, bytes int64) { l.Dirs[dir].meter.Load(l
 
 // BeginWait starts to measure a disk operation for which clients or other nodes wait.
 func (l *Dirs) BeginWait(dir stream.DirID, log stream.ID, end record.Offset, until demotion.Completion) {
-	m := &l.Dirs[dir].meter
-	m.AssumesSpeed = l.Former.Has(former.DemotesOneBroker)
-	m.Begin(l.NowMs(), log, end, until)
+	l.Dirs[dir].meter.Begin(l.NowMs(), log, end, until)
 }
 
 // NoteProgress records that a directory has completed an operation.

@@ -207,19 +207,3 @@ func BenchmarkWriter(b *testing.B) {
 	}
 	b.ReportMetric(float64(size)/float64(b.N), "bytes/op")
 }
-
-func TestWriterAddsItsRevisionToTheBoot(t *testing.T) {
-	ev := &contract.Event{Kind: contract.EvBoot, Boot: &contract.Boot{}}
-	r, err := NewReader(recordEvent(ev, &contract.Effects{}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var step Step
-	if _, err := r.Next(&step); err != nil {
-		t.Fatal(err)
-	}
-	if got := step.Event.Boot.Revision; got != contract.LatestRevision || ev.Boot.Revision != 0 {
-		t.Errorf("recorded revision %d, want %d; the host's event has %d, want 0", got, contract.LatestRevision,
-			ev.Boot.Revision)
-	}
-}

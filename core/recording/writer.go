@@ -102,7 +102,6 @@ func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bo
 		context = contextRequests + int(ev.Request.Key)
 	case contract.EvBoot:
 		w.tokens.key = ev.Boot.Delegation
-		ev = withRevision(ev)
 	case contract.EvLoaded:
 		if !w.mayLoad(now.Mono, ev) {
 			return w.Gap(now, ev), false
@@ -111,15 +110,6 @@ func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bo
 	w.event = ev
 	w.repeats.learn(ev)
 	return w.write(tagEvent, context, now, ev), true
-}
-
-// withRevision returns a copy of a Boot event with the revision of this program, which a replay needs.
-func withRevision(ev *contract.Event) *contract.Event {
-	boot := *ev.Boot
-	boot.Revision = contract.LatestRevision
-	recorded := *ev
-	recorded.Boot = &boot
-	return &recorded
 }
 
 // AppendRepeat appends an event to dst if it repeats an earlier one. Otherwise it returns nil, and the caller must call

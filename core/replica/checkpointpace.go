@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
@@ -42,7 +41,7 @@ func (l *Logs) canAdvance(d *logdir.DirState) bool {
 		return true
 	case inProgress >= limits.Of(maxCheckpoints):
 		return false
-	case inProgress < pacedCheckpoints || l.Former.Has(former.CheckpointsInBursts):
+	case inProgress < pacedCheckpoints:
 		return true
 	}
 	return d.PassIsLate(l.NowMs(), l.Config.RecoveryPointMs, limits.Bytes(checkpointBytes))
@@ -51,7 +50,7 @@ func (l *Logs) canAdvance(d *logdir.DirState) bool {
 // visitLargestFirst orders a new pass by the partitions' new data. A pass that is on schedule has then always covered
 // at least as large a share of that data as of the partitions, so the data that a recovery must read does not grow.
 func (l *Logs) visitLargestFirst(p *logdir.Pass) {
-	if p.Closing || l.Former.Has(former.CheckpointsInBursts) {
+	if p.Closing {
 		return
 	}
 	small := l.Config.Limits.Bytes(smallCheckpointBytes)
@@ -66,7 +65,7 @@ func (l *Logs) visitLargestFirst(p *logdir.Pass) {
 // storePointsEarly stores the recovery points during a long pass, so that they do not have to wait for its end.
 func (l *Logs) storePointsEarly(dir stream.DirID) {
 	p := &l.logdir.Dirs[dir].Pass
-	if p.Closing || l.Former.Has(former.CheckpointsInBursts) {
+	if p.Closing {
 		return
 	}
 	if p.TakeStoreTurn(l.Config.Limits.Of(maxCheckpoints)) {
@@ -76,15 +75,12 @@ func (l *Logs) storePointsEarly(dir stream.DirID) {
 
 // nextPassIsDue reports whether a pass became due while the previous one was running.
 func (l *Logs) nextPassIsDue(d *logdir.DirState) bool {
-	if d.IntervalOver() && !l.Former.Has(former.CheckpointsInBursts) {
-		return true
-	}
-	return d.Appended() >= l.Config.Limits.Bytes(checkpointBytes)
+	return d.IntervalOver() || d.Appended() >= l.Config.Limits.Bytes(checkpointBytes)
 }
 
 // skipSmallCheckpoint reports whether the pass skips a partition that needs a Checkpoint, and counts the skip.
 func (l *Logs) skipSmallCheckpoint(rep *Replica) bool {
-	if rep.skips.left == 0 || l.Former.Has(former.SkipsNoSmallCheckpoints) {
+	if rep.skips.left == 0 {
 		return false
 	}
 	// Without fsync, the Checkpoint is what makes the records durable.

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 )
@@ -14,9 +13,6 @@ import (
 
 // hasUncheckpointedCorruption reports whether the next recovery could skip or truncate a known corrupt range.
 func (l *Logs) hasUncheckpointedCorruption(rep *Replica) bool {
-	if l.Former.Has(former.LowersRecoveryPointBeforeRoll) {
-		return false
-	}
 	return len(rep.Lost) > 0 && rep.isOnline() && !rep.Cutting() &&
 		(rep.limitToIntact(rep.Point) < rep.Point || rep.activeBase() < rep.lostEnd())
 }

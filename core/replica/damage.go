@@ -6,8 +6,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/internal/former"
-	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/replica/repair"
 )
@@ -62,12 +60,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	})
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
-	if !l.Former.Has(former.LowersRecoveryPointBeforeRoll) {
-		l.checkpointCorruption(rep)
-	} else if sound := rep.limitToIntact(rep.Point); sound < rep.Point { // so that the next recovery also finds it
-		rep.Point = sound
-		l.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
-	}
+	l.checkpointCorruption(rep)
 	l.noteDamage(rep, lost)
 }
 
@@ -97,7 +90,7 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 
 // MaySendUnverified reports whether a response may name the batches from an offset on without a job that verifies them.
 func (l *Logs) MaySendUnverified(rep *Replica, from record.Offset) bool {
-	return l.Former.Has(former.SendsOldTailUnverified) || rep.Ring.IsRecent(from, l.NowMs())
+	return rep.Ring.IsRecent(from, l.NowMs())
 }
 
 // IsLost reports whether an offset is in a corrupt range.

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )
@@ -69,8 +68,7 @@ func (r *Replica) HasSharedProducerID(next record.ProducerID) bool {
 // keepSharedProducerID protects the result of HasSharedProducerID from expiry and eviction until the promotion. A
 // replica that rebuilds its state from the log would know the expired producers again.
 func (l *Logs) keepSharedProducerID(rep *Replica) {
-	if !l.Former.Has(former.SharesProducerIDsWithSource) && l.ReadOnly(rep) &&
-		rep.HasSharedProducerID(l.Committed.NextProducerID()) {
+	if l.ReadOnly(rep) && rep.HasSharedProducerID(l.Committed.NextProducerID()) {
 		rep.Producers.RenewLowest(l.Now.Wall)
 	}
 }

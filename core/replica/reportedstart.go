@@ -3,7 +3,6 @@ package replica
 import (
 	"slices"
 
-	"odradek/core/internal/former"
 	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -29,7 +28,7 @@ func (r *Replica) reportedStart() record.Offset {
 func (l *Logs) StoreFollowerStart(rep *Replica, before, start record.Offset) {
 	l.CheckpointLogStart(rep.ID, start)
 	files := l.WantLogStart(rep)
-	if rep.unstoredStart == nil && !l.Former.Has(former.ReportsUnstoredLogStart) {
+	if rep.unstoredStart == nil {
 		rep.unstoredStart = &unstoredStart{stored: before, next: start, files: files}
 		l.unstoredStarts = append(l.unstoredStarts, rep.ID)
 	}

@@ -21,9 +21,6 @@ type Judge struct {
 	AutoCreate   bool // a Metadata request creates the topics that do not exist
 	key          api.Key
 	Act          *Act // records denials; nil until the first one, unless the request is audited
-
-	// Deprecated: Self has no effect, because authorization no longer depends on the broker's node ID.
-	Self string
 }
 
 // After is a function that edits the response after the request was handled. It adds errors for the denied parts, and

@@ -69,7 +69,7 @@ var coreBasePackages = []string{
 	"core/errcode", "core/base/fault", "core/base/limit", "core/record", "core/stream", "core/api", "core/base/coder", "core/group/streamsgroup",
 	"core/group/records", "core/tier", "core/mirror", "core/icebergmsg",
 	"core/group/progress", "core/base/prng", "core/base/mask", "core/base/timer", "core/image", "core/config", "core/security/access",
-	"core/security", "core/security/quota", "core/producer", "core/evidence", "core/contract", "core/internal/former",
+	"core/security", "core/security/quota", "core/producer", "core/evidence", "core/contract",
 	"core/coordinator", "core/tier/tiermsg", "core/request", "core/controller/demotion", "core/controller/fitness",
 }
 

@@ -195,14 +195,32 @@ func TestSeedsLikeARecording(t *testing.T) {
 }
 
 // These recordings were made with the released binaries, by scripts/compat -record.
-func TestRecordingsOfReleasesReplay(t *testing.T) {
-	files, _ := filepath.Glob("../../internal/compat/recordings/*/*/*.odr")
-	if len(files) == 0 {
-		t.Fatal("there are no recordings")
-	}
-	for _, file := range files {
-		if output, code := execute(Replay(), "", file); code != 0 || strings.Contains(output, "the replay stops") {
-			t.Errorf("%s: exit code %d:\n%s", file, code, output)
+func TestRecordingsOfReleasesReadToTheirEnds(t *testing.T) {
+	clusters, _ := filepath.Glob("../../internal/compat/recordings/*/*")
+	diverged := 0
+	for _, dir := range clusters {
+		files, _ := filepath.Glob(filepath.Join(dir, "*.odr"))
+		output, code := execute(Replay(), "", files...)
+		// The nodes were killed and restarted at the end of the recording, and never paused.
+		want := []string{"topic plain is created", "topic deleted is deleted", "starts after an unclean shutdown"}
+		if code == 23 {
+			diverged++
+			want = append(want, "the replay diverges", "to replay the rest, use the binary that wrote the recording")
+		} else if code != 0 {
+			t.Errorf("%s: exit code %d", dir, code)
 		}
+		for _, text := range want {
+			if !strings.Contains(output, text) {
+				t.Errorf("%s: the output lacks %q:\n%s", dir, text, output)
+			}
+		}
+		for _, text := range []string{"is unreadable", "the replay stops", "panics", "is unresponsive"} {
+			if strings.Contains(output, text) {
+				t.Errorf("%s: the output contains %q:\n%s", dir, text, output)
+			}
+		}
+	}
+	if diverged == 0 {
+		t.Errorf("none of the %d recorded clusters diverges, so that case is not tested", len(clusters))
 	}
 }

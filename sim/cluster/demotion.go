@@ -54,8 +54,7 @@ func (p *process) fitness() oracle.Fitness {
 		return oracle.Fitness{}
 	}
 	v := p.Core.Verdict()
-	f := oracle.Fitness{Demoted: v.Demoted, OneAtATime: !v.Extended, Overloaded: v.Overload != nil,
-		HandsOver: p.Core.HandsOver()}
+	f := oracle.Fitness{Demoted: v.Demoted, Overloaded: v.Overload != nil, HandsOver: p.Core.HandsOver()}
 	if f.Demoted != nil {
 		f.MinISR = func(img *image.Image, topic string) int { return int(p.topicAt(img, topic).MinInsync) }
 	}

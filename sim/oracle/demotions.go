@@ -103,7 +103,7 @@ func (o *Demotions) checkBeginnings(f Fitness, c ControllerState) {
 			continue
 		}
 		o.since[d.Broker], o.holds[d.Broker] = c.Now, min(max(FirstHold, 2*o.holds[d.Broker]), longestHold)
-		if d.Stalled || f.OneAtATime {
+		if d.Stalled {
 			continue
 		}
 		if c.Now < o.nextTrialAt {

@@ -13,11 +13,10 @@ import (
 // Fitness states the effects of a demotion and of broker.demoted on partitions (design record 94). It takes the choice
 // of the demoted broker from the controller.
 type Fitness struct {
-	Demoted *demotion.Demotion // nil if no broker is demoted
-	// OneAtATime is set while a broker of release 0.6.0 runs, and Overloaded while slowness causes no demotion.
-	OneAtATime, Overloaded bool
-	HandsOver              bool // a leader has been asked to prepare a handover
-	MinISR                 func(img *image.Image, topic string) int
+	Demoted    *demotion.Demotion // nil if no broker is demoted
+	Overloaded bool               // slowness causes no demotion
+	HandsOver  bool               // a leader has been asked to prepare a handover
+	MinISR     func(img *image.Image, topic string) int
 }
 
 // Rank orders the candidates for a leadership. A lower one takes precedence.

@@ -59,6 +59,10 @@ const (
 // Head returns the header of the current chunk.
 func (p *Player) Head() *recording.Head { return &p.reader.Head }
 
+// Exact reports whether all steps of the current core have had exactly the recorded outputs. Otherwise the recording is
+// from another release, whose timers may differ from those of Core.
+func (p *Player) Exact() bool { return p.Core != nil && !p.adapter.active }
+
 // Feed appends data to the current chunk.
 func (p *Player) Feed(more []byte) { p.reader.Feed(more) }
 
@@ -121,9 +125,6 @@ func (p *Player) run() *Stop {
 	p.Effects.Explain = p.Explain
 	var stop *Stop
 	if f := fault.Catch(func() {
-		if s.Event.Kind == contract.EvBoot {
-			p.Core.ReplayAs(s.Event.Boot.Revision)
-		}
 		if p.Tolerant {
 			stop = p.runTolerantly()
 			return

@@ -7,7 +7,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/controller/demotion"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 )
 
 // This file has the broker's part in demotions: it reports its waits, and follows the verdict (design record 94).
@@ -31,9 +30,6 @@ type measuring struct {
 
 // StartMeasuring schedules the next call of Measure.
 func (l *Lifecycle) StartMeasuring() {
-	if l.Former.Has(former.MeasuresNoWaits) {
-		return
-	}
 	ms := int64(measureSoloMs)
 	if l.hasOtherBroker() || l.Stage != env.StageReady {
 		ms = measureMs
@@ -81,10 +77,8 @@ func (l *Lifecycle) Report() *demotion.Report {
 		lateMs = max(lateMs, t.ms)
 	}
 	r := &demotion.Report{LateMs: int32(min(lateMs, math.MaxInt32)), Disks: l.logdir.DiskWaits(),
-		ReadyMs: int32(min(l.NowMs()-l.waits.notReadyMs, math.MaxInt32))}
-	if !l.Former.Has(former.DemotesOneBroker) {
-		r.Extended, r.Exposure, r.Metadata = true, l.exposure(), l.Committed.Offset()
-	}
+		ReadyMs:  int32(min(l.NowMs()-l.waits.notReadyMs, math.MaxInt32)),
+		Exposure: l.exposure(), Metadata: l.Committed.Offset()}
 	for i := range l.probes {
 		waits := l.probes[i].meter.LinkWaits(l.NowMs())
 		if l.waits.returnedMs != 0 {
@@ -123,9 +117,6 @@ func (l *Lifecycle) TakeVerdictChanged() bool {
 
 // UpdateStatus replaces the Status, and begins or ends a withdrawal.
 func (l *Lifecycle) UpdateStatus() {
-	if l.Former.Has(former.MeasuresNoWaits) {
-		return
-	}
 	s := &demotion.Status{Report: *l.Report(), Thresholds: demotion.ThresholdsOf(l.NodeConfig()), Demoted: l.Demoted(),
 		Overload: l.waits.verdict.Overload, Self: l.Self, Maintenance: demotion.InMaintenance(l.Committed, l.Self)}
 	if l.Config.Broker && l.NodeConfig().DemotionEnabled && l.hasOtherBroker() {

@@ -9,7 +9,6 @@ import (
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/evidence"
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 )
 
@@ -27,7 +26,7 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
 	}
-	if l.Config.Mirror.Dir != "" && !l.Former.Has(former.SharesProducerIDsWithSource) {
+	if l.Config.Mirror.Dir != "" {
 		req.Features = append(req.Features,
 			kmsg.BrokerRegistrationRequestFeature{Name: mirror.LowestProducerFeature, MaxSupportedVersion: 1})
 	}

@@ -166,7 +166,7 @@ func (l *Lifecycle) Observed() *controller.State {
 	return &controller.State{Self: l.Self, Incarnation: l.Incarnation, ClusterID: l.ClusterID, Config: l.NodeConfig(),
 		NewID: l.NewUUID, Random: &l.Random,
 		Now: int64(l.Now.Mono), Next: l.metadata.Quorum.Ends.Log, KRaftVersion: l.metadata.Quorum.KRaftVersion(),
-		Quorum: l.metadata.Quorum, Former: l.Former}
+		Quorum: l.metadata.Quorum}
 }
 
 // Refusal returns a response with the given error in every part.

@@ -17,7 +17,6 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 )
@@ -115,9 +114,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.CordonedLogDirs = l.cordonedDirs()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	controller.ReportGrace(&req.UnknownTags, l.GraceMs())
-	if !l.Former.Has(former.MeasuresNoWaits) {
-		l.Report().AddTo(&req.UnknownTags)
-	}
+	l.Report().AddTo(&req.UnknownTags)
 	if l.Clock.Compared {
 		clocks.Report(req, l.Clock.System)
 	}

@@ -7,7 +7,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 )
 
 // A node that lacks CPU time looks dead to the short failover timeouts, and a failover would add to the load. Such a
@@ -61,7 +60,7 @@ func (l *Lifecycle) TrackDeadline() {
 		due = math.MaxInt64
 	}
 	o := &l.overload
-	if due < o.deadline && !l.Former.Has(former.CountsPastDeadlinesAsLate) {
+	if due < o.deadline {
 		o.notBefore = max(o.notBefore, min(o.deadline, int64(l.Now.Mono)))
 	}
 	o.deadline = due
@@ -70,7 +69,7 @@ func (l *Lifecycle) TrackDeadline() {
 // ObserveTimers updates the grace period. Call it before the timers that are due fire.
 func (l *Lifecycle) ObserveTimers() {
 	due, ok := l.Timers.Next()
-	if !ok || l.metadata.Quorum == nil || l.Former.Has(former.IgnoresOverload) {
+	if !ok || l.metadata.Quorum == nil {
 		return
 	}
 	o := &l.overload

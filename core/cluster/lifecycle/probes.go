@@ -9,7 +9,6 @@ import (
 	"odradek/core/controller/demotion"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -56,7 +55,7 @@ func (l *Lifecycle) probePeers() {
 		if !ok {
 			continue
 		}
-		p := probe{to: b.ID, epoch: b.Epoch, meter: demotion.Meter{AssumesSpeed: l.Former.Has(former.DemotesOneBroker)}}
+		p := probe{to: b.ID, epoch: b.Epoch}
 		if i := slices.IndexFunc(previous, func(p probe) bool { return p.to == b.ID && p.epoch == b.Epoch }); i >= 0 {
 			p = previous[i]
 		}

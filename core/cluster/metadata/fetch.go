@@ -8,7 +8,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -134,7 +133,7 @@ func (l *Log) answerMetadataFetch(w *delayedFetch, v quorum.Verdict) {
 	case v.Diverges:
 		result.Diverges, result.DivergingEpoch, result.DivergingEnd = true, v.Epoch, v.End
 	case p.Offset >= q.Written:
-	case q.Ring.IsRecent(p.Offset, l.NowMs()), q.Ring.Covers(p.Offset) && l.Former.Has(former.SendsMetadataUnverified):
+	case q.Ring.IsRecent(p.Offset, l.NowMs()):
 		result.Extents, _ = q.Ring.Extents(nil, stream.Metadata, p.Offset, q.Written, int64(w.max), true)
 	default:
 		id := contract.JobID(l.NewID())
@@ -165,7 +164,7 @@ func (l *Log) OnLocated(id contract.JobID, located *contract.Located) {
 		read.result.Err = found.Err
 	}
 	isCorrupt := found.Lost != nil && q.Generation == read.generation && found.Lost.To > q.Start
-	if isCorrupt && !l.Former.Has(former.SendsMetadataUnverified) {
+	if isCorrupt {
 		l.replaceAll(found.Lost.Why)
 	}
 	l.replyMetadataFetch(read.fetch, read.result)

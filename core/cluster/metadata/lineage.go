@@ -6,7 +6,6 @@ import (
 
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -21,14 +20,14 @@ const maxEpochSpans = 1024
 
 // add records a batch at the end of the log. The spans of truncated batches are dropped or stay too wide, which can
 // hide a conflict but never reports a false one. The log's first batch has its own span, which preserves the origin.
-func (l *lineage) add(b *record.Batch, behaviors former.Set) {
+func (l *lineage) add(b *record.Batch) {
 	if voters := votersIn(b); b.BaseOffset == 0 || len(voters) > 1 {
 		if l.Founder = (record.UUID{}); len(voters) == 1 {
 			l.Founder = voters[0].DirectoryID
 		}
 	}
 	spans := l.Epochs[:l.spansBefore(b.BaseOffset)]
-	followsOrigin := len(spans) == 1 && l.origin() != 0 && !behaviors.Has(former.IgnoresMetadataOrigin)
+	followsOrigin := len(spans) == 1 && l.origin() != 0
 	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch || followsOrigin {
 		spans = append(spans[max(n+1-maxEpochSpans, 0):], image.EpochSpan{Epoch: b.LeaderEpoch, From: b.BaseOffset,
 			First: b.BaseTimestamp, Last: b.BaseTimestamp})

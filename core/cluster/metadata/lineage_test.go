@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -14,7 +13,7 @@ func TestLineageExcludesAnotherHistory(t *testing.T) {
 	add := func(offset record.Offset, epoch record.Epoch, at record.UnixMillis) {
 		var b record.Batch
 		b.BaseOffset, b.LeaderEpoch, b.BaseTimestamp, b.MaxTimestamp = offset, epoch, at, at
-		times.add(&b, former.Set{})
+		times.add(&b)
 	}
 	add(10, 1, 200)
 	add(11, 1, 190) // the leader's clock was set back
@@ -59,15 +58,11 @@ func TestOriginIsUnknownWithoutTheFirstBatch(t *testing.T) {
 
 // All replicas of a log must agree on its origin, however much of the log they have.
 func TestOriginIsTheTimestampOfTheFirstBatch(t *testing.T) {
-	for behaviors, want := range map[former.Set]record.UnixMillis{{}: 200, former.Of(0): 0} {
-		var l lineage
-		for offset, at := range []record.UnixMillis{200, 150, 300} { // the leader's clock was set back
-			b := record.Batch{BaseOffset: record.Offset(offset), LeaderEpoch: 1, BaseTimestamp: at, MaxTimestamp: at}
-			l.add(&b, behaviors)
-		}
-		if fromSnapshot := lineage(*l.upTo(2)); l.origin() != want || fromSnapshot.origin() != want {
-			t.Errorf("%+v: origin %d, from a snapshot %d, want %d", behaviors, l.origin(),
-				fromSnapshot.origin(), want)
-		}
+	var l lineage
+	for offset, at := range []record.UnixMillis{200, 150, 300} { // the leader's clock was set back
+		l.add(&record.Batch{BaseOffset: record.Offset(offset), LeaderEpoch: 1, BaseTimestamp: at, MaxTimestamp: at})
+	}
+	if fromSnapshot := lineage(*l.upTo(2)); l.origin() != 200 || fromSnapshot.origin() != 200 {
+		t.Errorf("origin %d, from a snapshot %d, want 200", l.origin(), fromSnapshot.origin())
 	}
 }

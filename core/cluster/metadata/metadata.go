@@ -132,7 +132,7 @@ func (l *Log) decode(b *record.Batch) error {
 	t, err := l.decodeBatch(b, l.loadedTo)
 	if err == nil {
 		t.Back = true
-		l.stale.lineage.add(b, l.Former)
+		l.stale.lineage.add(b)
 		l.snaps.bytes += t.bytes
 		l.Tail = append(l.Tail, t)
 		l.Quorum.Take(t.at.Offset, t.controls)

@@ -11,7 +11,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -44,7 +43,7 @@ func (l *Log) committedEnd() record.Offset {
 
 // committedOrigin returns the origin of the log, or 0 while a new leader could still replace the first batch.
 func (l *Log) committedOrigin() record.UnixMillis {
-	if l.Former.Has(former.IgnoresMetadataOrigin) || !l.removesCommitted(0) {
+	if !l.removesCommitted(0) {
 		return 0
 	}
 	return l.stale.lineage.origin()
@@ -104,7 +103,7 @@ func (l *Log) history(peerOrigin record.UnixMillis) history {
 	return history{start: s.start, lineage: &s.lineage, founding: l.founding(), epoch: q.Epoch(),
 		directory: l.logdir.Dirs[contract.MetadataDir].ID, committed: committed, last: l.pointAt(q.Ends.Log),
 		controller: l.Config.Controller, onlyVoter: q.Alone(), recovered: s.progress == recovered,
-		predatesPeer: !l.Former.Has(former.IgnoresMetadataOrigin) && s.lineage.beganBefore(peerOrigin)}
+		predatesPeer: s.lineage.beganBefore(peerOrigin)}
 }
 
 func (l *Log) founding() founding {

@@ -11,7 +11,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -239,7 +238,7 @@ func (l *Log) OnLoadedForOthers(whose any, loaded *contract.Loaded) {
 		}
 	}
 	isAsked := func(s contract.Snapshot) bool { return s.End == record.Offset(p.SnapshotID.EndOffset) }
-	if i := slices.IndexFunc(l.snaps.kept, isAsked); i >= 0 && !l.Former.Has(former.SendsMetadataUnverified) {
+	if i := slices.IndexFunc(l.snaps.kept, isAsked); i >= 0 {
 		if err := checkPiece(loaded); err != nil {
 			l.replaceAll(l.snaps.kept[i].Name() + ": " + err.Error())
 		}

@@ -328,7 +328,7 @@ func (l *Log) storeMetadata(b *record.Batch, rolled bool) {
 		l.Disk(contract.DiskOp{Kind: contract.DiskRoll, Stream: stream.Metadata, Base: b.BaseOffset})
 	}
 	l.Quorum.Ring.SetAppendTime(l.NowMs())
-	l.stale.lineage.add(b, l.Former)
+	l.stale.lineage.add(b)
 	l.logdir.Dirs[contract.MetadataDir].Spend(int64(b.Size))
 	l.logdir.BeginWait(contract.MetadataDir, stream.Metadata, b.NextOffset(), demotion.Synced)
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: stream.Metadata,

@@ -18,8 +18,6 @@ const (
 // Detector decides which brokers are demoted. Only the active controller has one, and the next one starts empty.
 type Detector struct {
 	Verdict Verdict
-	// OneAtATime selects the rules of release 0.6.0 for a replay. They also apply while a broker runs that release.
-	OneAtATime bool
 
 	reports   map[record.NodeID]received
 	handovers map[record.NodeID]*handover
@@ -47,9 +45,7 @@ type hold struct{ ms, endedAtMs int64 }
 
 // Change is the result of a review.
 type Change struct {
-	Ended *Demotion // the Reason of each one tells why it has ended
-	// Deprecated: Why is the Reason of the first demotion in Ended.
-	Why    string
+	Ended  *Demotion // the Reason of each one tells why it has ended
 	Began  *Demotion // also lists a demotion that now covers more directories
 	Undone bool      // a demotion has only moved the waits, so the leaderships must return
 }
@@ -90,15 +86,11 @@ func (d *Detector) Review(nowMs int64, img *image.Image, cfg *config.Node) Chang
 	r.endEach(r.reasonToEnd)
 	r.followOverload()
 	if cfg.DemotionEnabled && r.coverage == complete {
-		if r.extended {
-			r.checkRemedies()
-			r.demoteStalled()
-			r.demoteSlow()
-		} else {
-			r.demoteWorst()
-		}
+		r.checkRemedies()
+		r.demoteStalled()
+		r.demoteSlow()
 	}
-	d.Verdict = Verdict{Demoted: r.list(), Extended: r.extended,
+	d.Verdict = Verdict{Demoted: r.list(),
 		Compare: cfg.DemotionEnabled && r.coverage != mixed && len(r.brokers) > 1 &&
 			slices.ContainsFunc(r.disks.all, func(m measurement) bool { return r.Suspects(m.Waits) })}
 	if d.overload != nil {
@@ -132,7 +124,7 @@ func (r *review) follow(k *demoted) {
 		}
 		k.lastBadMs, k.lastBad = r.nowMs, describe(bad)
 		k.Reason = k.lastBad
-	case len(shared) > 0 && r.extended:
+	case len(shared) > 0:
 		k.Reason = fmt.Sprintf("%s, but so are the other brokers, and the demotion ends in %d s", describe(shared),
 			leftS)
 	case r.isOnline(k.Broker):
@@ -150,7 +142,7 @@ func (r *review) reasonToEnd(k *demoted) string {
 		return "the broker has restarted, or is unregistered"
 	case !r.cfg.DemotionEnabled:
 		return config.DemotionEnableKey + " is false"
-	case r.coverage == mixed || !r.extended && k != r.demoted[0]: // such a leader would keep proposing the follower
+	case r.coverage == mixed: // such a leader would keep proposing the follower
 		return "a broker runs Apache Kafka or an earlier release"
 	case r.nowMs-k.lastBadMs < r.holds[b.ID].ms:
 		return ""
@@ -194,16 +186,6 @@ func (r *review) demoteSlow() {
 	}
 }
 
-// demoteWorst is the rule of release 0.6.0, whose brokers know only one demotion.
-func (r *review) demoteWorst() {
-	if b, found := r.outlier(r.list()); b != nil && r.extends(b, found) {
-		if r.find(b.ID) == nil {
-			r.endEach(func(*demoted) string { return "another broker is worse" })
-		}
-		r.begin(b, found)
-	}
-}
-
 // extends reports whether findings concern replicas that are not demoted yet.
 func (r *review) extends(b *image.Broker, found []finding) bool {
 	k := r.find(b.ID)
@@ -232,7 +214,7 @@ func (r *review) endEach(reason func(*demoted) string) {
 			kept = append(kept, k)
 			continue
 		}
-		k.Reason, r.change.Why = why, why
+		k.Reason = why
 		r.change.Ended = r.change.Ended.with(k.Demotion)
 		r.endHold(k.Broker)
 	}

@@ -94,7 +94,7 @@ func (s *survey) standsOut(f *finding, kind *devices, id record.NodeID) bool {
 	ignored, compared := slices.Clone(kind.stalled), false
 	for i := range kind.all {
 		other := &kind.all[i]
-		isDemoted := s.extended && (s.before.Of(other.from) || s.before.Of(other.to))
+		isDemoted := s.before.Of(other.from) || s.before.Of(other.to)
 		switch {
 		case other.involves(id) || other.involvesAny(ignored):
 		case f.farWorseThan(other):

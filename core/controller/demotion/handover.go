@@ -85,7 +85,7 @@ func (r *review) secureStalled(id record.NodeID) bool {
 func (d *Detector) VerdictFor(id record.NodeID) Verdict {
 	v := d.Verdict
 	if h := d.handovers[id]; h != nil {
-		v.Extended, v.HoldAcks, v.DropLagging = true, true, h.dropsLagging
+		v.HoldAcks, v.DropLagging = true, h.dropsLagging
 	}
 	return v
 }

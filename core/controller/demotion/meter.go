@@ -27,8 +27,6 @@ const (
 
 	sampleSpacingMs = 100
 	keptSamples     = 8
-	// busyMsPerMiB is the speed that release 0.6.0 assumed. See Meter.AssumesSpeed.
-	busyMsPerMiB = 20
 	// smallBytes is the size below which the duration of an operation says nothing about bandwidth.
 	smallBytes = 1 << 20
 	// A device that has completed a long wait may take as long again, for as long as a demotion would last. A wait
@@ -53,9 +51,6 @@ type Waits struct {
 // Meter measures the waits for one log directory or one peer. It follows a few operations, always including the oldest
 // and the latest. It forgets an operation that a later one overtakes: that one has waited for its log, not the disk.
 type Meter struct {
-	// AssumesSpeed selects the rules of release 0.6.0 for a replay: each wait is reduced by busyMsPerMiB.
-	AssumesSpeed bool
-
 	open    [Synced + 1][]sample // oldest first
 	pace    [Synced + 1]pace
 	history history
@@ -80,11 +75,11 @@ func (m moment) age(nowMs int64) int32 {
 }
 
 type sample struct {
-	log             stream.ID
-	end             record.Offset
-	beganMs, busyMs int64
-	bytes           int64 // of the meter, including this operation
-	ahead           int64 // the recent bytes that were not yet synced at its start
+	log     stream.ID
+	end     record.Offset
+	beganMs int64
+	bytes   int64 // of the meter, including this operation
+	ahead   int64 // the recent bytes that were not yet synced at its start
 }
 
 // pace is the latest evidence that a device works, and of its speed.
@@ -126,7 +121,7 @@ type history struct {
 // add enters a wait into each second that it has spanned, with its length at the end of that second.
 func (h *history) add(s *sample, nowMs int64) {
 	for i := range h.longest {
-		waited := min(nowMs, (h.second-int64(i)+1)*1000) - s.beganMs - s.busyMs
+		waited := min(nowMs, (h.second-int64(i)+1)*1000) - s.beganMs
 		if waited <= 0 {
 			return
 		}
@@ -163,9 +158,6 @@ func (m *Meter) Begin(nowMs int64, log stream.ID, end record.Offset, until Compl
 	}
 	s := sample{log: log, end: end, beganMs: nowMs, bytes: m.bytes,
 		ahead: m.bytes - max(m.completedBytes, m.bytesAtSecond[1])}
-	if m.AssumesSpeed {
-		s.busyMs = s.ahead * busyMsPerMiB >> 20
-	}
 	m.open[until] = append(open, s)
 	if until == Synced {
 		m.lastSync = moment{nowMs, true}
@@ -217,15 +209,13 @@ func (m *Meter) Waits(nowMs int64) Waits {
 	for until, open := range m.open {
 		if len(open) > 0 {
 			h.add(&open[0], nowMs)
-			w.OpenMs = max(w.OpenMs, int32(min(nowMs-open[0].beganMs-open[0].busyMs, never)))
+			w.OpenMs = max(w.OpenMs, int32(min(nowMs-open[0].beganMs, never)))
 			unexplainedMs = max(unexplainedMs, nowMs-open[0].beganMs-m.pace[until].busyMs(&open[0]))
 		}
 	}
-	if !m.AssumesSpeed {
-		w.BusyMs = w.OpenMs - int32(min(unexplainedMs, never))
-		rate := func(seconds int64) int64 { return (m.bytesAtSecond[0] - m.bytesAtSecond[seconds]) / seconds }
-		w.KiBPerSecond = int32(max(rate(medianSeconds), rate(medianSeconds/2)) >> 10)
-	}
+	w.BusyMs = w.OpenMs - int32(min(unexplainedMs, never))
+	rate := func(seconds int64) int64 { return (m.bytesAtSecond[0] - m.bytesAtSecond[seconds]) / seconds }
+	w.KiBPerSecond = int32(max(rate(medianSeconds), rate(medianSeconds/2)) >> 10)
 	w.RecentMs = slices.Max(h.longest[:recentSeconds])
 	slices.Sort(h.longest[:medianSeconds])
 	w.MedianMs = h.longest[medianSeconds/2]
@@ -238,7 +228,7 @@ func (m *Meter) Waits(nowMs int64) Waits {
 func (m *Meter) LinkWaits(nowMs int64) Waits {
 	w := m.Waits(nowMs)
 	latestMs := m.lastWaitMs
-	if w.OpenMs >= recentSeconds*1000 || m.AssumesSpeed { // a younger wait may belong to another fault
+	if w.OpenMs >= recentSeconds*1000 { // a younger wait may belong to another fault
 		latestMs = max(latestMs, w.OpenMs)
 	}
 	w.MedianMs = min(w.MedianMs, latestMs)

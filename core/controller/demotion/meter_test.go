@@ -95,7 +95,7 @@ func TestTaggedFieldsSurviveEncoding(t *testing.T) {
 		var tags kmsg.Tags
 		report := &Report{LateMs: 1, ReadyMs: 2, Disks: rapid.SliceOfN(rapid.Make[Disk](), 1, 3).Draw(t, "disks"),
 			Links: rapid.SliceOfN(rapid.Make[Link](), 1, 3).Draw(t, "links")}
-		report.Extended, report.Exposure, report.Metadata = true, Secured, 3
+		report.Exposure, report.Metadata = Secured, 3
 		for i := range report.Links {
 			report.Links[i].KiBPerSecond = 0
 		}
@@ -105,7 +105,7 @@ func TestTaggedFieldsSurviveEncoding(t *testing.T) {
 		}
 		dirs, text := []record.UUID{report.Disks[0].ID}, report.Disks[0].Path
 		verdict := Verdict{Demoted: &Demotion{3, 7, dirs, text, false, &Demotion{4, 8, dirs, text, true, nil}},
-			Compare: true, Extended: true, Overload: &Overload{5, text}, HoldAcks: true}
+			Compare: true, Overload: &Overload{5, text}, HoldAcks: true}
 		verdict.AddTo(&tags)
 		if got := VerdictIn(&tags); !reflect.DeepEqual(got, verdict) {
 			t.Fatalf("decoded %+v", got)

@@ -18,13 +18,10 @@ func format() *coder.Format { return &coder.Format{Malformed: errors.ErrUnsuppor
 
 // Report holds the waits that one broker has measured.
 type Report struct {
-	LateMs  int32 // the longest recent delay of the broker's timers, from a pause or a lack of CPU time
-	ReadyMs int32 // for how long the broker's listeners have been open
-	Disks   []Disk
-	Links   []Link
-
-	// Extended is false for release 0.6.0, which sends neither the following fields nor the last two of Waits.
-	Extended bool
+	LateMs   int32 // the longest recent delay of the broker's timers, from a pause or a lack of CPU time
+	ReadyMs  int32 // for how long the broker's listeners have been open
+	Disks    []Disk
+	Links    []Link
 	Exposure Exposure
 	Metadata record.Offset // of the broker's committed image
 }
@@ -64,9 +61,6 @@ func (r *Report) code(c *coder.Coder) {
 		l.code(c)
 		coder.Int32(c, &l.To)
 	})
-	if !extension(c, &r.Extended) {
-		return
-	}
 	c.Int8((*int8)(&r.Exposure))
 	coder.Int64(c, &r.Metadata)
 	for i := range r.Disks {
@@ -78,18 +72,11 @@ func (r *Report) code(c *coder.Coder) {
 	}
 }
 
-// extension reports whether the fields follow that release 0.6.0 lacks. A reader sets present.
-func extension(c *coder.Coder, present *bool) bool {
-	if c.Reading() {
-		*present = c.Unread() > 0
-	}
-	return *present
-}
-
 // AddTo adds the report to the tagged fields of a heartbeat.
 func (r *Report) AddTo(tags *kmsg.Tags) { write(tags, r.code) }
 
-// ReportIn returns the report in a heartbeat, or nil if there is no valid one.
+// ReportIn returns the report in a heartbeat, or nil if there is no valid one. The shorter report of release 0.6.0 is
+// not valid, so such a broker counts as one of Apache Kafka.
 func ReportIn(tags *kmsg.Tags) *Report {
 	if r := new(Report); read(tags, r.code) {
 		return r

@@ -24,7 +24,6 @@ const (
 type survey struct {
 	Thresholds
 	coverage     coverage
-	extended     bool // all reports are
 	brokers      []*image.Broker
 	disks, links devices
 	before       *Demotion // the previous verdict
@@ -33,7 +32,7 @@ type survey struct {
 // devices holds the measurements of all disks, or of all links.
 type devices struct {
 	all     []measurement
-	stalled []record.NodeID // the brokers that explain all stalls; empty unless the survey is extended
+	stalled []record.NodeID // the brokers that explain all stalls
 }
 
 // measurement is what the broker from has measured about the broker to. For a disk, they are the same.
@@ -79,12 +78,8 @@ func (d *Detector) takeSurvey(nowMs int64, img *image.Image, cfg *config.Node) *
 			}
 		}
 	}
-	isOlder := func(b *image.Broker) bool { return !current[b.ID].Extended }
-	s.extended = !d.OneAtATime && !slices.ContainsFunc(s.brokers, isOlder)
-	if s.extended {
-		s.attributeStalls(&s.disks)
-		s.attributeStalls(&s.links)
-	}
+	s.attributeStalls(&s.disks)
+	s.attributeStalls(&s.links)
 	return s
 }
 

@@ -18,10 +18,7 @@ import (
 type Verdict struct {
 	Demoted *Demotion // nil if no broker is demoted
 	// Compare asks the brokers to probe their idle directories, because one directory is suspect.
-	Compare bool
-
-	// Extended is false while a node runs release 0.6.0. At most one broker is then demoted, and never as Stalled.
-	Extended bool
+	Compare  bool
 	Overload *Overload // nil unless the controller has stopped demoting for slowness
 	// HoldAcks asks the recipient to prepare a handover: it must acknowledge only replicated records.
 	HoldAcks bool
@@ -128,7 +125,7 @@ func (d *Demotion) code(c *coder.Coder) {
 func (v *Verdict) code(c *coder.Coder) {
 	c.Bool(&v.Compare)
 	coder.NullStruct(c, &v.Demoted, (*Demotion).code)
-	if !extension(c, &v.Extended) {
+	if c.Reading() && c.Unread() == 0 { // the active controller runs release 0.6.0
 		return
 	}
 	c.Bool(&v.HoldAcks)
@@ -145,7 +142,7 @@ func (v *Verdict) code(c *coder.Coder) {
 
 // AddTo adds the verdict to the tagged fields of a heartbeat response, unless it is empty.
 func (v Verdict) AddTo(tags *kmsg.Tags) {
-	if v != (Verdict{Extended: v.Extended}) {
+	if v != (Verdict{}) {
 		write(tags, v.code)
 	}
 }

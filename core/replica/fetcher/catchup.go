@@ -100,9 +100,8 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 	if len(chosen) == 0 {
 		return nil, held
 	}
-	if !by.OrdersByLag { // Only the first partition with records gets a batch that exceeds its size limit.
-		slices.SortStableFunc(chosen, s.bySetbacks)
-	}
+	// Only the first partition with records gets a batch that exceeds its size limit.
+	slices.SortStableFunc(chosen, s.bySetbacks)
 	f.fetching, f.Granted = true, 0
 	req = by.request()
 	req.SessionEpoch, req.MaxWaitMillis = api.FinalSessionEpoch, min(req.MaxWaitMillis, catchUpWaitMs)

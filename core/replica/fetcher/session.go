@@ -20,8 +20,6 @@ type Broker struct {
 	Epoch     int64
 	Config    *config.Replication
 	Limits    limit.Scale
-	// OrdersByLag keeps the order of catch-up fetches that the recordings of earlier releases have.
-	OrdersByLag bool
 }
 
 func (broker *Broker) request() *kmsg.FetchRequest {

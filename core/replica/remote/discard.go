@@ -3,7 +3,6 @@ package remote
 import (
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 )
 
@@ -88,8 +87,7 @@ func (h *Host) checkBeforeDiscard(p *partitionState) bool {
 
 func (h *Host) discardJob(p *partitionState, r contract.OffsetRange, uploads bool) *contract.TierJob {
 	rep := p.rep
-	d := &contract.Discard{Decided: min(rep.ReadEnd(), h.replica.Decided(rep)), LogEnd: rep.Ends.Log,
-		ReadsContent: !h.Former.Has(former.VerifiesOnlyFooters) || !p.isNeeded()}
+	d := &contract.Discard{Decided: min(rep.ReadEnd(), h.replica.Decided(rep)), LogEnd: rep.Ends.Log}
 	if rep.Ends.Log <= min(rep.Pointer.End, rep.Written) && len(rep.Lost) == 0 { // the disk has every marker
 		d.Closed = rep.Written
 		if open, first := rep.OpenTransactions(); open > 0 {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/contract"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/tier"
 )
@@ -67,8 +66,7 @@ func (h *Host) onConfirmed(p *partitionState, r *runningJob, done *contract.Tier
 		}
 		// Only scrubbing would show corrupt content to a leader that has deleted its own copy. Until then, a follower
 		// could delete no later segment.
-		c.uploads = done.Failure == contract.TierMissing && len(done.Lost) > 0 && p.rep.Pointer.Damaged == 0 &&
-			!h.Former.Has(former.LeavesMissingObjectsToLeader)
+		c.uploads = done.Failure == contract.TierMissing && len(done.Lost) > 0 && p.rep.Pointer.Damaged == 0
 	case r.discard != nil && len(done.Lost) > 0:
 		c.upTo = done.Lost[0].From
 		h.increaseBackoff(&c.retry)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -120,9 +119,7 @@ func (h *Host) DeleteBelow(rep *replica.Replica, start record.Offset) {
 // withRequestedStart returns the next pointer, whose log start offset is at least start and that of DeleteRecords.
 func (h *Host) withRequestedStart(p *partitionState, start record.Offset) tier.Pointer {
 	next := startingAt(p.rep, p.rep.Pointer.Next(), max(start, p.lead.requestedStart))
-	if !h.Former.Has(former.ForgetsDeletedOffset) {
-		next.DeletedBelow = max(next.DeletedBelow, p.lead.requestedStart)
-	}
+	next.DeletedBelow = max(next.DeletedBelow, p.lead.requestedStart)
 	return next
 }
 

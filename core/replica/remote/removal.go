@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -27,8 +26,7 @@ const (
 // MustCheck reports whether a log with the given offsets has records that other replicas leave to the store.
 func (h *Host) MustCheck(id stream.ID, start, end record.Offset) bool {
 	pointer := h.Committed.TierPointer(id.Topic, id.Partition)
-	return !h.Former.Has(former.RemovesTieredReplicaUnchecked) && pointer.Tiered &&
-		max(start, pointer.LogStart) < min(end, pointer.End)
+	return pointer.Tiered && max(start, pointer.LogStart) < min(end, pointer.End)
 }
 
 // CheckRemoved begins the check of a replica that the broker no longer hosts. intact is false if its files may differ

@@ -9,7 +9,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -191,12 +190,11 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		leader = record.NoNode
 	}
 	a.replica.RecordRole(rep, leader, p.LeaderEpoch, len(p.Replicas))
-	survives := p.LeavesOnly(a.Self) && !a.Former.Has(former.ConfirmsRemovalUnverified)
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
 		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p),
-		Removes: p.AwaitsRemoval(), Survives: survives}, a.NowMs(), &facts)
+		Removes: p.AwaitsRemoval(), Survives: p.LeavesOnly(a.Self)}, a.NowMs(), &facts)
 	a.replica.ReviewVerification(rep)
 	a.remote.Assigned(rep)
 	if role != partition.Unchanged {

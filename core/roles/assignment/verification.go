@@ -9,7 +9,6 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/evidence"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -124,8 +123,7 @@ func (a *Assigner) updateReporting(id stream.ID) {
 // controller must learn that before any election, including an unclean one of a replica that is not eligible.
 func (a *Assigner) hasLaterEpoch(id stream.ID, p *image.Partition) bool {
 	rep := a.replica.Replicas[id]
-	return rep != nil && p.Leader == record.NoNode && rep.Epochs.Latest() > p.LeaderEpoch &&
-		!a.Former.Has(former.HidesEpochOfStaleReplica)
+	return rep != nil && p.Leader == record.NoNode && rep.Epochs.Latest() > p.LeaderEpoch
 }
 
 // markUnverified marks a replica as unverified if its log may be outdated and the controller can check that.

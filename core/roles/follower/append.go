@@ -11,7 +11,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -100,8 +99,7 @@ func (f *Follower) processPartitionData(rep *replica.Replica, p *kmsg.FetchRespo
 		// Or its log ends before this one, which is empty, so that no epoch tells where they part:
 		// of a relaxed topic it may have lost records that were deleted here.
 		f.truncate(rep, truncation{all: true, base: record.Offset(p.LogStartOffset)})
-	case code == errcode.OffsetOutOfRange && rep.Epochs.Latest() > rep.Assigned().LeaderEpoch && len(rep.Lost) == 0 &&
-		!f.Former.Has(former.IgnoresEpochAheadOfLeader):
+	case code == errcode.OffsetOutOfRange && rep.Epochs.Latest() > rep.Assigned().LeaderEpoch && len(rep.Lost) == 0:
 		f.onEpochAhead(rep)
 	case code == errcode.OffsetMovedToTieredStorage:
 		f.remote.Moved(rep, record.Offset(p.LogStartOffset))

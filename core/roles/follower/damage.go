@@ -8,7 +8,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -65,9 +64,6 @@ func (f *Follower) reportsAsLost(rep *replica.Replica, p *image.Partition) bool 
 // standsForUncleanElection reports whether a corrupt replica of an offline partition is no longer eligible. It then
 // keeps its real directory, so that an unclean election can prefer its intact records to an empty or lagging replica.
 func (f *Follower) standsForUncleanElection(rep *replica.Replica, p *image.Partition) bool {
-	if f.Former.Has(former.HidesCorruptReplicaFromUncleanElection) {
-		return false
-	}
 	return len(rep.Lost) > 0 && p.Leader == record.NoNode &&
 		!slices.Contains(p.Isr, f.Self) && !slices.Contains(p.Elr, f.Self)
 }

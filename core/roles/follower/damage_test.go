@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 )
@@ -43,16 +42,11 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 		isr, elr, lastKnown []record.NodeID
 		dir, want           record.UUID
 		intact              bool
-		former              former.Set
 	}{
 		{leader: c.Self, isr: []record.NodeID{c.Self}, dir: actualDir, want: actualDir},
 		{leader: c.Self, isr: []record.NodeID{c.Self}, elr: []record.NodeID{other}, dir: actualDir,
 			want: image.DirLost},
-		{leader: record.NoNode, elr: []record.NodeID{other}, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost,
-			want: image.DirLost, former: former.Of(0)},
 		{leader: record.NoNode, lastKnown: []record.NodeID{c.Self}, dir: image.DirLost, want: actualDir},
-		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: image.DirLost,
-			former: former.Of(0)},
 		{leader: record.NoNode, lastKnown: []record.NodeID{other}, dir: image.DirLost, want: actualDir},
 		{leader: record.NoNode, elr: []record.NodeID{other}, dir: image.DirLost, want: actualDir},
 		{leader: record.NoNode, elr: []record.NodeID{other, c.Self}, dir: actualDir, want: image.DirLost},
@@ -61,7 +55,6 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 		{leader: other, isr: []record.NodeID{other}, dir: image.DirLost, want: actualDir, intact: true},
 	} {
 		c, rep, _ = copier(t)
-		c.Former = x.former
 		p := c.replica.CommittedPartition(rep)
 		p.Replicas = []record.NodeID{c.Self, other}
 		p.Leader, p.Isr, p.Elr, p.LastKnownElr, p.Directories = x.leader, x.isr, x.elr, x.lastKnown,

@@ -6,7 +6,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/fetcher"
@@ -37,7 +36,7 @@ func (f *Follower) fetch(from *fetcher.Fetcher) {
 		return
 	}
 	by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication,
-		Limits: f.Config.Limits, OrdersByLag: f.Former.Has(former.OrdersCatchUpByLag)}
+		Limits: f.Config.Limits}
 	then := env.Continuation{Kind: env.CallFetch, Whose: from}
 	if !from.CatchingUp {
 		req := f.replica.Fetchers.Fetch(from, &by, f.replica.Position)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/contract"
-	"odradek/core/internal/former"
 	"odradek/core/replica"
 	"odradek/core/replica/fetcher"
 	"odradek/core/stream"
@@ -26,9 +25,6 @@ func (f *Follower) fetcherOf(rep *replica.Replica) fetcher.Key {
 
 // configuredFetchers returns num.replica.fetchers, limited so that each fetcher of each log directory has its own lane.
 func (f *Follower) configuredFetchers() int {
-	if f.Former.Has(former.IgnoresNumReplicaFetchers) {
-		return 1
-	}
 	return max(min(f.NodeConfig().ReplicaFetchers, fetchLanes/len(f.logdir.Dirs)), 1)
 }
 

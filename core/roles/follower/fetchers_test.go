@@ -10,7 +10,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica/fetcher"
 	"odradek/core/replica/partition"
@@ -85,15 +84,5 @@ func TestFetchersNeverReachTheCatchUpLanes(t *testing.T) {
 	lanes := slices.Sorted(maps.Keys(c.fetchRound()))
 	if len(lanes) != fetchLanes/len(c.logdir.Dirs) || lanes[len(lanes)-1] >= contract.LaneCatchUp {
 		t.Errorf("the fetchers use the lanes %d", lanes)
-	}
-}
-
-func TestReplayOfAnEarlierReleaseHasOneFetcher(t *testing.T) {
-	c, first := newNode(t)
-	c.Former = former.Of(3)
-	c.setFetchers(t, 4)
-	c.followPartitions(t, first.ID, 4)
-	if got := c.fetchRound(); len(got) != 1 {
-		t.Errorf("the lanes have %v partitions, want one lane", got)
 	}
 }

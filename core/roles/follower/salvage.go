@@ -3,7 +3,6 @@ package follower
 import (
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/repair"
@@ -17,7 +16,7 @@ import (
 // onLeaderCorrupt handles a leader that cannot read the batch at the end of this log.
 func (f *Follower) onLeaderCorrupt(rep *replica.Replica) {
 	f.delayFetch(rep)
-	if f.maySalvage(rep) && !f.Former.Has(former.IgnoresKeptSegments) {
+	if f.maySalvage(rep) {
 		f.state(rep.ID).wantsSalvage = true
 		f.repairQueue.Add(rep.ID)
 	}

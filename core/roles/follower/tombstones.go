@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -28,7 +27,7 @@ func (f *Follower) trackProtection(rep *replica.Replica, committed record.Offset
 }
 
 func (f *Follower) checksTombstones(rep *replica.Replica) bool {
-	return rep.Compaction.On && !rep.Pointer.Tiered && !f.Former.Has(former.IgnoresMissedTombstones)
+	return rep.Compaction.On && !rep.Pointer.Tiered
 }
 
 // mayMissTombstones reports whether the leader may have removed a tombstone between the end of the log and the end of

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/partition"
@@ -65,7 +64,6 @@ func TestReplicaThatMayHaveMissedTombstonesIsCopiedAgain(t *testing.T) {
 		"not compacted":                 {func(r *returningReplica) { r.rep.Compaction.On = false }, false},
 		"caught up with this leader":    {(*returningReplica).catchUp, false},
 		"caught up with another leader": {func(r *returningReplica) { r.catchUp(); r.follow(3) }, true},
-		"recording of a release":        {func(r *returningReplica) { r.Former = former.Of(0) }, false},
 	} {
 		for _, form := range []string{"offset gap", "empty batch"} {
 			r := newReturningReplica(t)

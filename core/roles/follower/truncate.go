@@ -7,7 +7,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/controller/demotion"
 	"odradek/core/env"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
@@ -179,9 +178,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	f.ReportDirectory(id) // it may have been reported as corrupt
 	rep.UpdateReadable()
 	rep.UpdateCopyable()
-	if !f.Former.Has(former.LeavesSessionsUnmarkedAtTruncation) {
-		f.replica.MarkSessions(id) // a consumer's offset may now be beyond the log end
-	}
+	f.replica.MarkSessions(id) // a consumer's offset may now be beyond the log end
 	f.leader.CompleteDelayed(rep, &partition.Facts{Moved: true})
 	if s.reapply && f.Stop == env.Serving {
 		s.reapply = false

@@ -7,7 +7,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/fetch"
@@ -166,7 +165,7 @@ func (l *Leader) fetchable(req *api.FetchRequest, p *api.FetchPartition) (*repli
 // corruptionCode is the error for a fetch of corrupt offsets. If another replica is in sync, it is about to become the
 // leader, so a consumer gets an error that makes it retry.
 func (l *Leader) corruptionCode(req *api.FetchRequest, rep *replica.Replica) errcode.Code {
-	if req.ReplicaID < 0 && len(rep.Assigned().ISR) > 1 && !l.Former.Has(former.FailsConsumerOnCorruption) {
+	if req.ReplicaID < 0 && len(rep.Assigned().ISR) > 1 {
 		return errcode.KafkaStorageError
 	}
 	return errcode.CorruptMessage
@@ -266,13 +265,10 @@ func (l *Leader) answerFetch(a *fetching, locate bool) {
 			continue
 		}
 		room := min(budget, int64(l.maxBytes(req, rep, p)))
-		if whole && !l.Former.Has(former.FetchesOnlyEmptyBatches) {
+		if whole {
 			room = max(room, rep.Ring.LeastFetch(p.Offset))
 		}
-		end := readEnd(req, rep)
-		if !l.Former.Has(former.FetchesIntoCorruptRange) {
-			end = rep.IntactEnd(p.Offset, end)
-		}
+		end := rep.IntactEnd(p.Offset, readEnd(req, rep))
 		var n int64
 		result.Extents, n = rep.Ring.Extents(nil, rep.ID, p.Offset, end, room, whole)
 		l.chargeThrottle(req, rep, p, result)

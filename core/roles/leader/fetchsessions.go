@@ -5,7 +5,6 @@ import (
 	"odradek/core/base/limit"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/replica/fetch"
 )
 
@@ -32,7 +31,7 @@ func (l *Leader) askedBy(r *contract.Request) (fetching, errcode.Code) {
 		return a, code
 	case code != errcode.None:
 		return a, code
-	case sessions.Full() && r.Fetch.ReplicaID >= 0 && !l.Former.Has(former.FailsFollowerOfFullCache):
+	case sessions.Full() && r.Fetch.ReplicaID >= 0:
 		// A follower adds its partitions in several requests. After an error, it would never get to the last ones.
 		l.endSession(r.Fetch, s)
 		return a, errcode.None
@@ -97,10 +96,8 @@ func (l *Leader) finishFetch(a *fetching, response *api.FetchResponse) {
 func (l *Leader) makeSession(req *api.FetchRequest, response *api.FetchResponse) {
 	now := l.NowMs()
 	sessions := &l.replica.Audience(req).Sessions
-	if !l.Former.Has(former.LimitsFetchSessionsOnlyByCount) {
-		for s := sessions.Reclaim(len(req.Partitions), now); s != nil; s = sessions.Reclaim(len(req.Partitions), now) {
-			l.endSession(req, s)
-		}
+	for s := sessions.Reclaim(len(req.Partitions), now); s != nil; s = sessions.Reclaim(len(req.Partitions), now) {
+		l.endSession(req, s)
 	}
 	evicted, ok := sessions.Make(len(req.Partitions), req.ReplicaID >= 0, now)
 	if !ok {

@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -70,7 +69,7 @@ func isEarlier(a, b int32) bool {
 }
 
 func (l *Leader) isOfUnknownProducer(rep *replica.Replica, b *record.Batch) bool {
-	return b.Idempotent() && !rep.Producers.Knows(b.ProducerID) && !l.Former.Has(former.AcceptsAnyFirstSequence)
+	return b.Idempotent() && !rep.Producers.Knows(b.ProducerID)
 }
 
 // noteRejected keeps the later batches of an unknown producer from overtaking one that the leader has rejected.

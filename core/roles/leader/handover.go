@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"odradek/core/internal/former"
 	"odradek/core/replica"
 )
 
@@ -9,7 +8,7 @@ import (
 
 // beforeEarlyAck is called before a write with acks=1 begins to wait. During a handover, it waits for the followers.
 func (l *Leader) beforeEarlyAck(rep *replica.Replica) {
-	l.AcksEarly = !l.Former.Has(former.HandsOverAtOnce)
+	l.AcksEarly = true
 	if l.HoldsAcks && rep.HoldAcks() {
 		l.holding = append(l.holding, rep.ID)
 	}

@@ -9,7 +9,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/partition"
@@ -159,7 +158,7 @@ func (l *Leader) CheckLaggingFollowers() {
 		l.MaybeAlterISR(l.replica.Replicas[id])
 	}
 	// A partition that was already waiting behind an AlterPartition request has not scheduled the next check.
-	if len(l.alterPartition.pending) > 0 && !l.Former.Has(former.DropsLagCheckWhileProposalsWait) {
+	if len(l.alterPartition.pending) > 0 {
 		l.scheduleLagCheck()
 	}
 }

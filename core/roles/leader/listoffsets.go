@@ -6,7 +6,6 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -259,7 +258,7 @@ func (l *Leader) finishListOffsets(read *pendingRead, located *contract.Located)
 			out.ErrorCode = int16(errcode.NotLeaderOrFollower)
 		case found.Err != errcode.None:
 			out.ErrorCode = int16(found.Err)
-		case !l.Former.Has(former.LooksUpTimePastLostRange) && followsLostRange(rep, found.Offset):
+		case followsLostRange(rep, found.Offset):
 			out.ErrorCode = int16(errcode.CorruptMessage)
 		case found.Offset == record.NoOffset && read.list.wanting[k] != errcode.None:
 			out.ErrorCode = int16(read.list.wanting[k])

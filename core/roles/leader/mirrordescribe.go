@@ -9,7 +9,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -68,7 +67,7 @@ func (l *Leader) describeLog(rep *replica.Replica, state *mirror.Topic) mirror.L
 	log := mirror.Log{Partition: rep.ID.Partition, LeaderEpoch: m.Epoch, Start: rep.LogStart(),
 		Stable: rep.LastStable(), HighWatermark: rep.ReadEnd(), End: rep.Ends.Log, Fixed: rep.Cleaned,
 		Transactions: int32(open), Checked: m.CheckedIn == state.Generation, SourceEpoch: m.SourceEpoch}
-	if state.ReadOnly() && !l.Former.Has(former.SharesProducerIDsWithSource) {
+	if state.ReadOnly() {
 		log.SeparateIDs = !l.mayCollide(rep, state, mirror.FirstPrivateID(l.Committed.NextProducerID(), 0))
 	}
 	if rep.Pointer.InUse() {

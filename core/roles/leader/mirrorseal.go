@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 	"odradek/core/mirror"
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -43,18 +42,17 @@ func (l *Leader) Seal(rep *replica.Replica) {
 	if t == nil || !rep.Leading() || rep.Extending || rep.Mirroring().IsSealed() {
 		return
 	}
-	p, alwaysMarks := t.Partition(rep.ID.Partition), l.Former.Has(former.MarksEveryPromotedPartition)
+	p := t.Partition(rep.ID.Partition)
 	needsSeal := t.State == mirror.Promoting
 	if p.Seal != (mirror.Seal{}) {
 		last := rep.Epochs.At(rep.Ends.Log - 1)
 		// The second case is a replica that had copied more than the leader of the promotion.
-		needsSeal = rep.Ends.Log < p.Seal.End && last <= p.Seal.Epoch ||
-			!alwaysMarks && last != record.NoEpoch && last < p.Fence
+		needsSeal = rep.Ends.Log < p.Seal.End && last <= p.Seal.Epoch || last != record.NoEpoch && last < p.Fence
 	}
 	if !needsSeal || rep.Assigned().LeaderEpoch < p.Fence {
 		return
 	}
-	if alwaysMarks || slices.ContainsFunc(rep.Producers.Entries(), isTransactional) ||
+	if slices.ContainsFunc(rep.Producers.Entries(), isTransactional) ||
 		l.mayCollide(rep, t, l.Committed.NextProducerID()) {
 		l.resetProducers(rep, math.MaxInt64)
 	}
@@ -70,7 +68,7 @@ func isTransactional(e producer.Entry) bool {
 // client that chooses its own ID.
 func (l *Leader) forgetSourceProducer(rep *replica.Replica, id record.ProducerID) {
 	p := l.Committed.Mirrored(rep.ID.Topic).Partition(rep.ID.Partition)
-	if p.Seal == (mirror.Seal{}) || l.Former.Has(former.MarksEveryPromotedPartition) {
+	if p.Seal == (mirror.Seal{}) {
 		return
 	}
 	l.replica.ForgetBatches(rep, id, rep.CopiedEnd(p))

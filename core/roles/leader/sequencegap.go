@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"odradek/core/internal/former"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -14,6 +13,6 @@ const reorderingMs = 5000
 // After a retriable error, it sends them again in order.
 func (l *Leader) mayHaveOvertaken(rep *replica.Replica, b *record.Batch) bool {
 	a := rep.Assigned()
-	return !l.Former.Has(former.RejectsOvertakingBatch) && a.LeaderEpoch > 0 && len(a.Replicas) > 1 &&
+	return a.LeaderEpoch > 0 && len(a.Replicas) > 1 &&
 		l.NowMs()-rep.LeadingSinceMs() < reorderingMs && rep.Producers.SkipsAhead(b) && !l.lifecycle.Isolated()
 }

@@ -15,7 +15,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/internal/former"
 	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -209,8 +208,7 @@ func (h *Host) callShard(s *Shard, call func(*coordinator.In, *coordinator.Out))
 	in := coordinator.In{Mono: int64(h.Now.Mono), Wall: h.Now.Wall, Image: h.Committed, Random: &h.Random,
 		Epoch: s.Rep.Assigned().LeaderEpoch, Refused: h.appendError(s),
 		MaxBatch: s.Rep.MaxBatch, NextID: record.NoProducer, Rules: (*coordinatorRules)(h), Config: h.NodeConfig(),
-		ExpiresMirroredOffsets: h.Former.Has(former.ExpiresMirroredOffsets),
-		DeletionsPaused:        h.DeletionsPaused(), ExpiryPaused: h.ExpiryPaused(), Jumps: &h.ClockJumps}
+		DeletionsPaused: h.DeletionsPaused(), ExpiryPaused: h.ExpiryPaused(), Jumps: &h.ClockJumps}
 	if s.of.nextProducerID != nil {
 		in.NextID = s.of.nextProducerID(h, s)
 	}

@@ -7,7 +7,6 @@ import (
 	"odradek/core/config"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/internal/former"
 )
 
 // CreateCoordinators returns the request that creates the internal topic of a coordinator.
@@ -19,9 +18,6 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	t.NumPartitions = size.Partitions
 	t.ReplicationFactor = h.coordinatorReplicas(size.Replicas, size.ReplicasAreDefaults)
 	configs := config.Coordinators[kind].TopicConfigs(h.Config, t.ReplicationFactor)
-	if h.Former.Has(former.SetsCoordinatorDeleteRetention) && kind != config.ShareCoordinator {
-		configs = append(configs, [2]string{"delete.retention.ms", "604800000"})
-	}
 	for i := range configs {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i][0], Value: &configs[i][1]})
 	}

@@ -42,7 +42,7 @@ func TestLaggingFollowerUploadsMissingObjectsBeforeItRestarts(t *testing.T) {
 				l.audit(false, record.NoOffset)
 			}
 			job, logs := l.job(contract.TierConfirm), l.runner.Logs
-			job.Discard = &contract.Discard{Decided: c.decided, Closed: c.closed, LogEnd: 24, ReadsContent: true}
+			job.Discard = &contract.Discard{Decided: c.decided, Closed: c.closed, LogEnd: 24}
 			if job.All = !c.checksOnly; c.divergedAt > 0 {
 				job.Epochs = append(job.Epochs, stream.EpochStart{Epoch: l.epoch + 1, Start: c.divergedAt})
 			}

@@ -37,9 +37,6 @@ type process struct {
 
 // Step overwrites fx, because the simulator executes the outputs of each step separately.
 func (p *process) Step(now contract.Now, ev *contract.Event, fx *contract.Effects) {
-	if ev.Kind == contract.EvBoot {
-		ev = withRevision(ev)
-	}
 	old := translate.To[oldcontract.Event](p.types, ev)
 	if old.Kind == oldcontract.EvBoot {
 		p.boot(old.Boot)
@@ -49,14 +46,6 @@ func (p *process) Step(now contract.Now, ev *contract.Event, fx *contract.Effect
 		p.publish(p.fx.Publish, true)
 	}
 	*fx = translate.To[contract.Effects](p.types, &p.fx)
-}
-
-// withRevision returns a copy of a Boot event with the latest revision. Without a revision, the core of 0.6.0 would
-// decide as 0.5.0 did. All other releases ignore the field or lack it.
-func withRevision(ev *contract.Event) *contract.Event {
-	event, boot := *ev, *ev.Boot
-	boot.Revision, event.Boot = contract.LatestRevision, &boot
-	return &event
 }
 
 // step adds the release and the source location to a panic, because a debugger cannot find the release's sources.
@@ -85,10 +74,6 @@ func releasedCalls() (places []string) {
 }
 
 func (p *process) boot(b *oldcontract.Boot) {
-	b.Config = slices.DeleteFunc(b.Config, func(kv oldcontract.KeyValue) bool { // the release lacks these properties
-		return kv.Key == "producer.state.max.bytes" || kv.Key == "producer.id.min.retention.ms" ||
-			strings.HasPrefix(kv.Key, "broker.demot") || strings.HasPrefix(kv.Key, "self.healing.")
-	})
 	var entries []oldconfig.Entry
 	for _, kv := range b.Config {
 		entries = append(entries, oldconfig.Entry{Key: kv.Key, Value: kv.Value})

@@ -46,10 +46,6 @@ type releasedMain struct {
 
 func newRelease() *releasedMain {
 	r := &releasedMain{}
-	translate.Omit[contract.Boot](&r.types, "Revision", "ComparesClocks")
-	translate.Omit[contract.Loaded](&r.types, "Lost")
-	translate.Omit[contract.Compacted](&r.types, "Lost")
-	translate.Omit[contract.Mended](&r.types, "WantsBytes")
 	translate.Special(&r.types, convertImage)
 	translate.Special(&r.types, convertLane)
 	r.types.OmitsAll = commit != newest

@@ -25,7 +25,7 @@ const minPause = 400 * time.Millisecond
 // watchPause checks, before a step, whether one of the core's timers is long overdue.
 func (r *reader) watchPause() {
 	c := r.player.Core
-	if c == nil || !r.life.ready {
+	if !r.player.Exact() || !r.life.ready {
 		return
 	}
 	due, ok := c.Deadline()

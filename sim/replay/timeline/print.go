@@ -31,7 +31,8 @@ func (s *Story) Summary() (lines []string) {
 				r.From.Format(time.DateTime), r.To.Format(time.DateTime+".000"))
 			switch {
 			case r.Differs:
-				line += fmt.Sprintf("; the replay diverged after %d events", r.Ran)
+				line += fmt.Sprintf("; the replay diverged after %d events; to replay the rest, use the binary that "+
+					"wrote the recording: %s", r.Ran, releaseOf(&r.Head))
 			case r.Ran == r.Events:
 				line += "; all replayed, no divergence"
 			default:

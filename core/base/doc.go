@@ -1,0 +1,2 @@
+// Package base holds the utilities of the core, such as timers, random numbers and the coder of stored records.
+package base
