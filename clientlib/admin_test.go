@@ -107,13 +107,13 @@ func TestAdminOffsets(t *testing.T) {
 	c := newClient(t, address(n))
 	a, ctx := c.Admin(), t.Context()
 	createTopic(t, c, "t", 2)
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	base := time.UnixMilli(time.Now().UnixMilli()).Add(-time.Minute)
 	for i := range 10 {
-		if _, err := p.SendWait(ctx, &Record{Topic: "t", Partition: 1, Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
+		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(1)), Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
 			t.Fatal(err)
 		}
 	}

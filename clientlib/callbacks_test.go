@@ -16,15 +16,15 @@ func TestCallbacksCallTheClient(t *testing.T) {
 	defer stopNode(t, n)
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	over := make(chan error, 1)
-	err = p.Send(ctx, &Record{Topic: "t", Partition: 0, Value: []byte("first")}, func(s Sent, err error) {
-		second, err2 := p.SendWait(ctx, &Record{Topic: "t", Partition: 0, Value: []byte("second")})
+	err = p.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("first")}, func(s Sent, err error) {
+		second, err2 := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("second")})
 		_, err3 := c.Admin().Topics(ctx)
 		if second.Offset != s.Offset+1 {
 			err = errors.Join(err, errors.New("the second record is not after the first"))
@@ -51,7 +51,7 @@ func TestCallbacksAreBounded(t *testing.T) {
 	defer stopNode(t, n)
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
-	p, err := c.Producer(proto.ProducerConfig{BatchSize: 1 << 18})
+	p, err := c.NewProducer(ProducerConfig{BatchSize: 1 << 18})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestCallbacksAreBounded(t *testing.T) {
 	defer cancel()
 	taken := int64(0)
 	for ; err == nil; taken++ {
-		err = p.Send(short, &Record{Topic: "t", Partition: 0, Value: []byte("v")}, done)
+		err = p.Produce(short, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("v")}, done)
 		if taken == callbacksMax-1 { // what is on its way now counts when it is delivered
 			p.c.step(func(m *proto.Client, now int64) { p.machine.Flush(m, now) })
 			for short.Err() == nil {
@@ -91,7 +91,7 @@ func TestCallbacksAreBounded(t *testing.T) {
 	}
 	order := make(chan int, 100)
 	for i := range 100 { // no such topic: they wait for its partitions
-		if err := p.Send(ctx, &Record{Topic: "none", Partition: NoPartition}, func(_ Sent, err error) {
+		if err := p.Produce(ctx, &Message{Topic: "none"}, func(_ Sent, err error) {
 			if !errors.Is(err, proto.ErrClosed) {
 				t.Error(err)
 			}

@@ -35,10 +35,6 @@ type Config struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Connection holds the timeouts, backoffs and limits of connections.
 	Connection ConnectionConfig
-	// Proto holds the rest: timeouts, pauses, limits. Bootstrap, ClientID, Seed and Codec of it are set from here.
-	//
-	// Deprecated: Its durations are integers that count nanoseconds. Use Connection.
-	Proto proto.Config
 	// ConditionalAppends lets Do send the request of proto.AppendAt.
 	ConditionalAppends bool
 }
@@ -92,7 +88,7 @@ func New(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	p.ClientID, p.Seed, p.Codec = cfg.ClientID, binary.LittleEndian.Uint64(seed[:]), new(codec.Codec)
-	p.ConditionalAppends = p.ConditionalAppends || cfg.ConditionalAppends
+	p.ConditionalAppends = cfg.ConditionalAppends
 	if cfg.Login != nil {
 		if err := cfg.Login.Check(); err != nil {
 			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}

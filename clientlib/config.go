@@ -3,7 +3,6 @@ package clientlib
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"time"
 
 	"odradek/clientlib/proto"
@@ -98,26 +97,11 @@ func (d *durations) positive(field string, value time.Duration) int64 {
 
 func (d *durations) err() error { return errors.Join(d.errs...) }
 
-// bothSetError returns the error for a configuration that sets both a deprecated field and its replacement.
-func bothSetError(deprecated, replacement string) error {
-	return &proto.Error{Op: deprecated, Partition: -1, Cause: fmt.Errorf("cannot be combined with %s", replacement),
-		Hint: "move all settings to " + replacement}
-}
-
 // protocol returns the settings of the client's state machine.
 func (cfg *Config) protocol() (proto.Config, error) {
 	d := durations{config: "Config"}
 	d.check("Timeout", int64(cfg.Timeout))
 	c := &cfg.Connection
-	if reflect.ValueOf(*c).IsZero() {
-		// Check only the timeouts. Existing programs with a tiny backoff or interval work, and must keep working.
-		d.check("Proto.RequestTimeout", cfg.Proto.RequestTimeout)
-		d.check("Proto.ConnectTimeout", cfg.Proto.ConnectTimeout)
-		return cfg.Proto, d.err()
-	}
-	if !reflect.ValueOf(cfg.Proto).IsZero() {
-		return proto.Config{}, bothSetError("Config.Proto", "Config.Connection")
-	}
 	out := proto.Config{
 		RequestTimeout:      d.positive("Connection.RequestTimeout", c.RequestTimeout),
 		ConnectTimeout:      d.positive("Connection.ConnectTimeout", c.ConnectTimeout),
@@ -150,16 +134,6 @@ func (cfg *ProducerConfig) protocol() (proto.ProducerConfig, error) {
 	return out, d.err()
 }
 
-// checkProducerTimeouts checks the timeouts of the deprecated Client.Producer.
-func checkProducerTimeouts(cfg *proto.ProducerConfig) error {
-	d := durations{config: "ProducerConfig"}
-	d.check("DeliveryTimeout", cfg.DeliveryTimeout)
-	d.check("TopicTimeout", cfg.TopicTimeout)
-	d.check("AckTimeout", cfg.AckTimeout)
-	d.check("TransactionTimeout", cfg.TransactionTimeout)
-	return d.err()
-}
-
 func (cfg *ConsumerConfig) protocol() (proto.ConsumerConfig, error) {
 	d := durations{config: "ConsumerConfig"}
 	out := proto.ConsumerConfig{MinBytes: cfg.MinBytes, MaxBytes: cfg.MaxBytes,
@@ -176,12 +150,6 @@ func (cfg *GroupConfig) consumer() (proto.ConsumerConfig, error) {
 	d := durations{config: "GroupConfig"}
 	d.check("SessionTimeout", int64(cfg.SessionTimeout))
 	d.check("MaxPollInterval", int64(cfg.MaxPollInterval))
-	if cfg.Fetch == (ConsumerConfig{}) {
-		return cfg.Consumer, d.err()
-	}
-	if cfg.Consumer != (proto.ConsumerConfig{}) {
-		return proto.ConsumerConfig{}, bothSetError("GroupConfig.Consumer", "GroupConfig.Fetch")
-	}
 	out, err := cfg.Fetch.protocol()
 	return out, errors.Join(d.err(), err)
 }

@@ -41,23 +41,14 @@ var configEntryPoints = []configEntry{
 		func(c *Client, cfg any) error { return errorOf(c.NewProducer(*cfg.(*ProducerConfig))) }},
 	{"ConsumerConfig", func() any { return &ConsumerConfig{} },
 		func(c *Client, cfg any) error { return errorOf(c.NewConsumer(*cfg.(*ConsumerConfig))) }},
-	{"proto.ProducerConfig", func() any { return &proto.ProducerConfig{} },
-		func(c *Client, cfg any) error { return errorOf(c.Producer(*cfg.(*proto.ProducerConfig))) }},
-	{"proto.ConsumerConfig", func() any { return &proto.ConsumerConfig{} },
-		func(c *Client, cfg any) error { return errorOf(c.Consumer(*cfg.(*proto.ConsumerConfig))) }},
 }
 
 // tinyValuesWork lists the released fields that are not timeouts. A program that sets them below one
 // millisecond works, so they stay accepted. Do not add new durations here.
-var tinyValuesWork = []string{
-	"Config.Proto.ReconnectBackoff", "Config.Proto.ReconnectBackoffMax", "Config.Proto.RetryBackoff",
-	"Config.Proto.RetryBackoffMax", "Config.Proto.MetadataMaxAge", "Config.Proto.ConnectionIdle",
-	"GroupConfig.HeartbeatInterval", "GroupConfig.AutoCommit", "GroupConfig.Consumer.MaxWait",
-	"proto.ProducerConfig.Linger", "proto.ConsumerConfig.MaxWait",
-}
+var tinyValuesWork = []string{"GroupConfig.HeartbeatInterval", "GroupConfig.AutoCommit"}
 
 // byteCounts lists the int64 fields that are not durations.
-var byteCounts = []string{"ProducerConfig.BufferMemory", "proto.ProducerConfig.BufferMemory"}
+var byteCounts = []string{"ProducerConfig.BufferMemory"}
 
 // int64Fields returns the index paths of a struct's exported fields of kind int64, by dotted name.
 func int64Fields(prefix string, typ reflect.Type, parent []int, into map[string][]int, visited map[string]bool) {
@@ -78,7 +69,7 @@ func int64Fields(prefix string, typ reflect.Type, parent []int, into map[string]
 // TestEveryDurationRejectsAMistakenUnit sets each duration of each configuration to a number of
 // milliseconds without a unit, and then to a valid value.
 func TestEveryDurationRejectsAMistakenUnit(t *testing.T) {
-	visited := map[string]bool{"proto.GroupConfig": true, "proto.ShareConfig": true} // no function here accepts them
+	visited := map[string]bool{}
 	for _, entry := range configEntryPoints {
 		fields := map[string][]int{}
 		int64Fields(entry.name, reflect.TypeOf(entry.fresh()).Elem(), nil, fields, visited)
@@ -109,20 +100,18 @@ func TestEveryDurationRejectsAMistakenUnit(t *testing.T) {
 	}
 }
 
-// configTypes returns the exported types of this package and of proto whose names end in Config.
+// configTypes returns the exported types of this package whose names end in Config.
 func configTypes(t *testing.T) (names []string) {
-	for prefix, pattern := range map[string]string{"": "*.go", "proto.": "proto/*.go"} {
-		paths, _ := filepath.Glob(pattern)
-		for _, path := range paths {
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for node := range ast.Preorder(file) {
-				s, ok := node.(*ast.TypeSpec)
-				if ok && s.Name.IsExported() && strings.HasSuffix(s.Name.Name, "Config") {
-					names = append(names, prefix+s.Name.Name)
-				}
+	paths, _ := filepath.Glob("*.go")
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := range ast.Preorder(file) {
+			s, ok := node.(*ast.TypeSpec)
+			if ok && s.Name.IsExported() && strings.HasSuffix(s.Name.Name, "Config") {
+				names = append(names, s.Name.Name)
 			}
 		}
 	}
@@ -174,17 +163,10 @@ func setNonZero(v reflect.Value) {
 	}
 }
 
-func TestInvalidConfigs(t *testing.T) {
-	c := newClient(t, "127.0.0.1:1")
-	for want, err := range map[string]error{
-		"DeliveryTimeout: invalid duration: -1s": errorOf(c.NewProducer(ProducerConfig{DeliveryTimeout: -time.Second})),
-		"move all settings to Config.Connection": errorOf(New(Config{Bootstrap: "127.0.0.1:1",
-			Proto: proto.Config{Operations: 1}, Connection: ConnectionConfig{FrameMax: 1}})),
-		"move all settings to GroupConfig.Fetch": errorOf(c.Group(GroupConfig{ID: "g", Topics: []string{"t"},
-			Consumer: proto.ConsumerConfig{MinBytes: 1}, Fetch: ConsumerConfig{MaxBytes: 1}})),
-	} {
-		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
+func TestNegativeTimeoutIsRejected(t *testing.T) {
+	const want = "DeliveryTimeout: invalid duration: -1s"
+	_, err := newClient(t, "127.0.0.1:1").NewProducer(ProducerConfig{DeliveryTimeout: -time.Second})
+	if !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }

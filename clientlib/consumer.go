@@ -64,16 +64,9 @@ func (c *Client) NewConsumer(cfg ConsumerConfig) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Consumer(settings)
-}
-
-// Consumer makes the client's consumer. A client has one.
-//
-// Deprecated: The MaxWait of proto.ConsumerConfig is an integer that counts nanoseconds. Use NewConsumer.
-func (c *Client) Consumer(cfg proto.ConsumerConfig) (*Consumer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.newConsumer(cfg)
+	return c.newConsumer(settings)
 }
 
 // newConsumer makes the consumer of the application, or of its group. The caller holds mu.

@@ -14,17 +14,17 @@ import (
 )
 
 // produceTo sends records whose values count up, round robin over the partitions.
-func produceTo(t *testing.T, c *Client, topic string, count int, cfg proto.ProducerConfig) *Producer {
+func produceTo(t *testing.T, c *Client, topic string, count int, cfg ProducerConfig) *Producer {
 	t.Helper()
 	p := c.producer
 	if p == nil {
 		var err error
-		if p, err = c.Producer(cfg); err != nil {
+		if p, err = c.NewProducer(cfg); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for i := range count {
-		if err := p.Send(context.Background(), &Record{Topic: topic, Partition: NoPartition, Value: fmt.Appendf(nil, "%d", i), Headers: []Header{{"n", nil}}}, func(_ Sent, err error) {
+		if err := p.Produce(context.Background(), &Message{Topic: topic, Value: fmt.Appendf(nil, "%d", i), Headers: []Header{{"n", nil}}}, func(_ Sent, err error) {
 			if err != nil {
 				t.Errorf("record %d: %v", i, err)
 			}
@@ -67,7 +67,7 @@ func read(t *testing.T, k *Consumer, count int, next map[int32]int64) []Consumed
 
 // Everything that was produced is read once, in order, over a restart of the broker, with small and large answers.
 func TestConsumer(t *testing.T) {
-	for name, cfg := range map[string]proto.ConsumerConfig{"default": {}, "small": {MaxBytes: 3000, PartitionMaxBytes: 500}, "committed": {ReadCommitted: true, MaxWait: int64(20 * time.Millisecond)}} { // any order: each by itself
+	for name, cfg := range map[string]ConsumerConfig{"default": {}, "small": {MaxBytes: 3000, PartitionMaxBytes: 500}, "committed": {ReadCommitted: true, MaxWait: 20 * time.Millisecond}} { // any order: each by itself
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			n := startNode(t, dir, "127.0.0.1:0")
@@ -75,8 +75,8 @@ func TestConsumer(t *testing.T) {
 			c := newClient(t, at)
 			createTopic(t, c, "t", 4)
 			const count = 4000
-			produceTo(t, c, "t", count, proto.ProducerConfig{BatchSize: 1000, Compression: record.CodecSnappy})
-			k, err := c.Consumer(cfg)
+			produceTo(t, c, "t", count, ProducerConfig{BatchSize: 1000, Compression: record.CodecSnappy})
+			k, err := c.NewConsumer(cfg)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -98,7 +98,7 @@ func TestConsumer(t *testing.T) {
 			if len(seen) != count {
 				t.Errorf("%d of %d records were read", len(seen), count)
 			}
-			produceTo(t, c, "t", 8, proto.ProducerConfig{}) // the reader waits at the end
+			produceTo(t, c, "t", 8, ProducerConfig{}) // the reader waits at the end
 			read(t, k, 8, next)
 		})
 	}
@@ -110,7 +110,7 @@ func TestPositions(t *testing.T) {
 	defer func() { stopNode(t, n) }()
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,11 +118,11 @@ func TestPositions(t *testing.T) {
 	defer cancel()
 	base := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 	for i := range 10 {
-		if _, err := p.SendWait(ctx, &Record{Topic: "t", Partition: 0, Value: fmt.Appendf(nil, "%d", i), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
+		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", i), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{Reset: proto.ResetNone})
+	k, err := c.NewConsumer(ConsumerConfig{Reset: proto.ResetNone})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,13 +172,13 @@ func TestLastAfterDeletion(t *testing.T) {
 	defer func() { stopNode(t, n) }()
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
-	produceTo(t, c, "t", 10, proto.ProducerConfig{})
+	produceTo(t, c, "t", 10, ProducerConfig{})
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	if _, err := c.Admin().DeleteRecords(ctx, DeleteTo{TopicPartition{"t", 0}, 7}); err != nil {
 		t.Fatal(err)
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{Reset: proto.ResetNone})
+	k, err := c.NewConsumer(ConsumerConfig{Reset: proto.ResetNone})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,8 +198,8 @@ func TestWaiting(t *testing.T) {
 	at := address(n)
 	c := newClient(t, at)
 	createTopic(t, c, "t", 1)
-	p := produceTo(t, c, "t", 1, proto.ProducerConfig{})
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	p := produceTo(t, c, "t", 1, ProducerConfig{})
+	k, err := c.NewConsumer(ConsumerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestWaiting(t *testing.T) {
 		t.Errorf("with nothing to send: %+v", w)
 	}
 	stopNode(t, n)
-	if err := p.Send(t.Context(), &Record{Topic: "t", Partition: 0, Value: []byte("v")}, nil); err != nil {
+	if err := p.Produce(t.Context(), &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("v")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, waiting := range []func() []Waiting{k.Waiting, p.Waiting} {
@@ -238,13 +238,13 @@ func TestMovedIsTold(t *testing.T) {
 	defer func() { stopNode(t, n) }()
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
-	produceTo(t, c, "t", 10, proto.ProducerConfig{})
+	produceTo(t, c, "t", 10, ProducerConfig{})
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	if _, err := c.Admin().DeleteRecords(ctx, DeleteTo{TopicPartition{"t", 0}, 6}); err != nil {
 		t.Fatal(err)
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{Reset: proto.ResetEarliest})
+	k, err := c.NewConsumer(ConsumerConfig{Reset: proto.ResetEarliest})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,9 +40,6 @@ type GroupConfig struct {
 	AutoCommit        time.Duration  // the interval between automatic commits [5 s]; negative: the application commits
 	Fetch             ConsumerConfig // how the member fetches records
 
-	// Deprecated: Its MaxWait is an integer that counts nanoseconds. Use Fetch.
-	Consumer proto.ConsumerConfig
-
 	// These optional callbacks run inside Poll, one at a time, and never with an empty list. The application may seek
 	// in Assigned, and may still commit in Revoked. When Lost runs, other members may already be consuming the
 	// partitions.

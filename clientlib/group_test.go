@@ -32,7 +32,7 @@ func TestGroupConfig(t *testing.T) {
 		if _, err := c.Group(cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", cfg, err, want)
 		}
-		if _, err := c.Consumer(proto.ConsumerConfig{}); err != nil {
+		if _, err := c.NewConsumer(ConsumerConfig{}); err != nil {
 			t.Errorf("creating a consumer after a rejected group: %v", err)
 		}
 		if _, err := c.Group(GroupConfig{ID: "g", Topics: []string{"t"}}); err == nil {

@@ -20,18 +20,17 @@ type Message struct {
 	Partition *int32
 }
 
-func (m *Message) record() (Record, error) {
-	r := Record{Topic: m.Topic, Partition: NoPartition, Key: m.Key, Value: m.Value, Headers: m.Headers,
-		Timestamp: m.Timestamp}
-	if m.Partition == nil {
-		return r, nil
+// partition returns the partition that the message selects, or NoPartition.
+func (m *Message) partition() (int32, error) {
+	switch {
+	case m.Partition == nil:
+		return NoPartition, nil
+	case *m.Partition < 0:
+		return 0, &proto.Error{Op: "Produce", Topic: m.Topic, Partition: -1,
+			Cause: errors.New("the message has a negative Partition"),
+			Hint:  "leave Partition nil to choose the partition by key"}
 	}
-	if r.Partition = *m.Partition; r.Partition < 0 {
-		return r, &proto.Error{Op: "Produce", Topic: m.Topic, Partition: -1,
-			Cause: errors.New("the message has a negative Partition"), Hint: "leave Partition nil to choose the " +
-				"partition by key"}
-	}
-	return r, nil
+	return *m.Partition, nil
 }
 
 // Produce queues a message. You can reuse the message and its bytes when Produce returns.
@@ -43,21 +42,23 @@ func (m *Message) record() (Record, error) {
 //
 // If Produce returns an error, the message was not queued and done is not called.
 func (p *Producer) Produce(ctx context.Context, m *Message, done func(Sent, error)) error {
-	r, err := m.record()
-	if err != nil {
-		return err
-	}
-	return p.Send(ctx, &r, done)
+	return p.give(ctx, m, outcome{done: done})
 }
 
 // ProduceWait sends a message immediately and waits for the result. If ctx ends first, the broker may
 // or may not have stored the message. You can call ProduceWait in a callback.
 func (p *Producer) ProduceWait(ctx context.Context, m *Message) (Sent, error) {
-	r, err := m.record()
-	if err != nil {
+	answer := make(chan told, 1)
+	if err := p.give(ctx, m, outcome{answer: answer}); err != nil {
 		return Sent{}, err
 	}
-	return p.SendWait(ctx, &r)
+	p.c.step(func(m *proto.Client, now int64) { p.machine.Flush(m, now) })
+	select {
+	case t := <-answer:
+		return t.sent, t.err
+	case <-ctx.Done():
+		return Sent{}, ctx.Err()
+	}
 }
 
 // Produce is Producer.Produce within the transaction. A message that cannot be delivered aborts the

@@ -24,9 +24,6 @@ func TestMessagePartitions(t *testing.T) {
 		if err != nil || chosen.Partition != int32(i%6) {
 			t.Errorf("%s went to partition %d, want %d (%v)", key, chosen.Partition, i%6, err)
 		}
-		if old, err := p.SendWait(t.Context(), &Record{Topic: "t", Key: key}); err != nil || old.Partition != 0 {
-			t.Errorf("a Record without a Partition went to partition %d, want 0 (%v)", old.Partition, err)
-		}
 	}
 	if err := p.Produce(t.Context(), &Message{Topic: "t", Partition: new(int32(-1))}, nil); err == nil {
 		t.Error("a negative partition is accepted")

@@ -9,17 +9,6 @@ import (
 	"odradek/core/record"
 )
 
-// Record is one record to send. A nil Key or Value is null.
-//
-// Deprecated: A Record whose Partition is not set goes to partition 0, whatever its key. Use Message.
-type Record struct {
-	Topic      string
-	Partition  int32 // as wanted; NoPartition leaves it to the key, or else to the producer
-	Key, Value []byte
-	Headers    []Header
-	Timestamp  time.Time // zero: now. The log keeps milliseconds
-}
-
 // NoPartition leaves the choice of a partition to the producer.
 const NoPartition int32 = -1
 
@@ -52,16 +41,6 @@ func (c *Client) NewProducer(cfg ProducerConfig) (*Producer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Producer(settings)
-}
-
-// Producer makes the client's producer. A client has one.
-//
-// Deprecated: The durations of proto.ProducerConfig are integers that count nanoseconds. Use NewProducer.
-func (c *Client) Producer(cfg proto.ProducerConfig) (*Producer, error) {
-	if err := checkProducerTimeouts(&cfg); err != nil {
-		return nil, err
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -70,24 +49,18 @@ func (c *Client) Producer(cfg proto.ProducerConfig) (*Producer, error) {
 	if c.producer != nil {
 		return nil, errors.New("the client already has a producer: create a separate client for each producer")
 	}
-	p := &Producer{c: c, machine: c.machine.NewProducer(cfg), room: make(chan struct{})}
+	p := &Producer{c: c, machine: c.machine.NewProducer(settings), room: make(chan struct{})}
 	p.calls.wake = make(chan struct{}, 1)
 	c.producer = p
 	go p.dispatch()
 	return p, nil
 }
 
-// Send takes a record to be sent; its bytes are the caller's again when it returns. done, which may be nil, is told what became of it. One goroutine calls all of
-// them, one after the other, in the order of offsets for each partition. done may call the client, but should not take long: while callbacksMax outcomes wait to be
-// told, or buffer.memory is full, Send waits, until ctx ends. A Send in a callback can wait for callbacks behind its own: give it a ctx that ends. An error of Send
-// means that the record was not taken and done will not be called.
-//
-// Deprecated: Use Produce, which partitions by key by default.
-func (p *Producer) Send(ctx context.Context, r *Record, done func(Sent, error)) error {
-	return p.give(ctx, r, outcome{done: done})
-}
-
-func (p *Producer) give(ctx context.Context, r *Record, o outcome) error {
+func (p *Producer) give(ctx context.Context, r *Message, o outcome) error {
+	partition, err := r.partition()
+	if err != nil {
+		return err
+	}
 	now := time.Now()
 	m := proto.Message{Key: r.Key, Value: r.Value, Timestamp: record.UnixMillis(r.Timestamp.UnixMilli())}
 	if r.Timestamp.IsZero() {
@@ -97,7 +70,7 @@ func (p *Producer) give(ctx context.Context, r *Record, o outcome) error {
 		m.Headers = append(m.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
 	}
 	for {
-		room, err := p.send(now, r.Topic, r.Partition, &m, o)
+		room, err := p.send(now, r.Topic, partition, &m, o)
 		if !errors.Is(err, proto.ErrFull) {
 			return err
 		}
@@ -132,23 +105,6 @@ func (p *Producer) send(now time.Time, topic string, partition int32, m *proto.M
 		c.carryOut()
 	}
 	return nil, nil
-}
-
-// SendWait sends a record at once and waits for what becomes of it. If ctx ends first, nobody knows. It may be called in a callback.
-//
-// Deprecated: Use ProduceWait, which partitions by key by default.
-func (p *Producer) SendWait(ctx context.Context, r *Record) (Sent, error) {
-	answer := make(chan told, 1)
-	if err := p.give(ctx, r, outcome{answer: answer}); err != nil {
-		return Sent{}, err
-	}
-	p.c.step(func(m *proto.Client, now int64) { p.machine.Flush(m, now) })
-	select {
-	case t := <-answer:
-		return t.sent, t.err
-	case <-ctx.Done():
-		return Sent{}, ctx.Err()
-	}
 }
 
 // Flush sends what was given and waits until all of it is delivered or given up, and every callback of it has returned. It must not be called in a callback.

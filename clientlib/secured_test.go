@@ -59,7 +59,7 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := New(Config{Bootstrap: bootstrap, TLS: own.Client(""), Timeout: time.Minute, Proto: proto.Config{ConnectionIdle: int64(200 * time.Millisecond)}})
+	c, err := New(Config{Bootstrap: bootstrap, TLS: own.Client(""), Timeout: time.Minute, Connection: ConnectionConfig{ConnectionIdle: 200 * time.Millisecond}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 	}
 	sent := 0
 	load := func() {
-		produceTo(t, c, "t", 300, proto.ProducerConfig{})
+		produceTo(t, c, "t", 300, ProducerConfig{})
 		sent += 300
 	}
 	load()
@@ -89,7 +89,7 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 			t.Errorf("node %d does not report its certificate's expiry", i+1)
 		}
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(ConsumerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestClusterWithSASL(t *testing.T) {
 	if _, err := c.Admin().CreateTopics(t.Context(), false, NewTopic{Name: "t", Partitions: 3, ReplicationFactor: 3}); err != nil {
 		t.Fatal(err)
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(ConsumerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func TestClusterWithSASL(t *testing.T) {
 	next, sent := map[int32]int64{0: 0, 1: 0, 2: 0}, 0
 	// Long enough for several re-authentications.
 	for start := time.Now(); time.Since(start) < 4*time.Second; sent += 100 {
-		produceTo(t, c, "t", 100, proto.ProducerConfig{})
+		produceTo(t, c, "t", 100, ProducerConfig{})
 		read(t, k, 100, next)
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -60,8 +60,8 @@ func TestTLS(t *testing.T) {
 	}
 	c := connect(&tls.Config{RootCAs: pool}, 20*time.Second)
 	createTopic(t, c, "t", 1)
-	produceTo(t, c, "t", 10, proto.ProducerConfig{})
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	produceTo(t, c, "t", 10, ProducerConfig{})
+	k, err := c.NewConsumer(ConsumerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,16 +39,6 @@ func (p *Producer) Begin(ctx context.Context) (*Txn, error) {
 	return &Txn{p: p, number: id}, nil
 }
 
-// Send is like Producer.Send, within the transaction. A delivery failure aborts the transaction, so done may be nil.
-//
-// Deprecated: Use Produce, which partitions by key by default.
-func (t *Txn) Send(ctx context.Context, r *Record, done func(Sent, error)) error {
-	if err := t.open("Send"); err != nil {
-		return err
-	}
-	return t.p.Send(ctx, r, done)
-}
-
 func (t *Txn) open(op string) error {
 	if t.committed.Load() || t.aborted.Load() {
 		return &proto.Error{Op: op, Partition: -1,

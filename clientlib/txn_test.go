@@ -24,9 +24,9 @@ func startForTxns(t *testing.T, set ...contract.KeyValue) (at string) {
 	return address(n)
 }
 
-func txnProducer(t *testing.T, at string, cfg proto.ProducerConfig) *Producer {
+func txnProducer(t *testing.T, at string, cfg ProducerConfig) *Producer {
 	t.Helper()
-	p, err := newClient(t, at).Producer(cfg)
+	p, err := newClient(t, at).NewProducer(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func txnProducer(t *testing.T, at string, cfg proto.ProducerConfig) *Producer {
 // readCommitted reads count committed records, and returns their sorted values.
 func readCommitted(t *testing.T, at string, count int) (values []string) {
 	t.Helper()
-	k, err := newClient(t, at).Consumer(proto.ConsumerConfig{ReadCommitted: true})
+	k, err := newClient(t, at).NewConsumer(ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestTransactions(t *testing.T) {
 	at := address(n)
 	defer func() { stopNode(t, n) }()
 	createTopic(t, newClient(t, at), "t", 3)
-	p := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
+	p := txnProducer(t, at, ProducerConfig{TransactionalID: "id"})
 	var want []string
 	for round := range 8 {
 		if round == 4 {
@@ -79,7 +79,7 @@ func TestTransactions(t *testing.T) {
 		callbacks := 0
 		for i := range 5 {
 			value := fmt.Sprintf("%d.%d", round, i)
-			if err := txn.Send(t.Context(), &Record{Topic: "t", Partition: int32(i % 3), Value: []byte(value)},
+			if err := txn.Produce(t.Context(), &Message{Topic: "t", Partition: new(int32(i % 3)), Value: []byte(value)},
 				func(Sent, error) { callbacks++ }); err != nil {
 				t.Fatal(err)
 			}
@@ -121,36 +121,36 @@ func TestTransactionErrors(t *testing.T) {
 			}
 		}
 	}
-	_, err := txnProducer(t, at, proto.ProducerConfig{}).Begin(ctx)
+	_, err := txnProducer(t, at, ProducerConfig{}).Begin(ctx)
 	wantErr(err, nil, "no transactional ID", "set TransactionalID")
-	_, err = txnProducer(t, at, proto.ProducerConfig{TransactionalID: "slow", TransactionTimeout: int64(time.Hour)}).Begin(ctx)
+	_, err = txnProducer(t, at, ProducerConfig{TransactionalID: "slow", TransactionTimeout: time.Hour}).Begin(ctx)
 	wantErr(err, nil, "INVALID_TRANSACTION_TIMEOUT", "lower TransactionTimeout")
-	p := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
-	wantErr(p.Send(ctx, &Record{Topic: "t"}, nil), nil, "only inside a transaction")
+	p := txnProducer(t, at, ProducerConfig{TransactionalID: "id"})
+	wantErr(p.Produce(ctx, &Message{Topic: "t"}, nil), nil, "only inside a transaction")
 	txn, err := p.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = p.Begin(ctx)
 	wantErr(err, nil, "is already open", "commit or abort it first")
-	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 0, Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
+	if err := txn.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 9}, nil); err != nil {
+	if err := txn.Produce(ctx, &Message{Topic: "t", Partition: new(int32(9))}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Flush(ctx); err != nil { // after this, the producer knows of the failure
 		t.Fatal(err)
 	}
-	wantErr(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
+	wantErr(txn.Produce(ctx, &Message{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
 	wantErr(txn.Commit(ctx), ErrAborted, "has no partition with this number")
-	wantErr(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
-	other := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
+	wantErr(txn.Produce(ctx, &Message{Topic: "t"}, nil), nil, "Commit or Abort was already called")
+	other := txnProducer(t, at, ProducerConfig{TransactionalID: "id"})
 	if _, err := other.Begin(ctx); err != nil {
 		t.Fatal(err)
 	}
 	if txn, err = p.Begin(ctx); err == nil { // it has not learned of the fencing yet
-		if err = txn.Send(ctx, &Record{Topic: "t"}, nil); err == nil {
+		if err = txn.Produce(ctx, &Message{Topic: "t"}, nil); err == nil {
 			err = txn.Commit(ctx)
 		}
 		if errors.Is(err, ErrAborted) {
@@ -170,7 +170,7 @@ func TestTransactionSilentBroker(t *testing.T) {
 	at := silent.Addr().String()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"}).Begin(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
+	if _, err := txnProducer(t, at, ProducerConfig{TransactionalID: "id"}).Begin(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
 		t.Errorf("%v, want an error that names %s", err, at)
 	}
 }
@@ -179,19 +179,19 @@ func TestTransactionSilentBroker(t *testing.T) {
 // delivered again.
 func TestProcess(t *testing.T) {
 	at := startForTxns(t, contract.KeyValue{Key: "message.max.bytes", Value: "5000"})
-	feeder := txnProducer(t, at, proto.ProducerConfig{})
+	feeder := txnProducer(t, at, ProducerConfig{})
 	createTopic(t, feeder.c, "in", 1)
-	if _, err := feeder.SendWait(t.Context(), &Record{Topic: "in", Value: []byte("one")}); err != nil {
+	if _, err := feeder.ProduceWait(t.Context(), &Message{Topic: "in", Value: []byte("one")}); err != nil {
 		t.Fatal(err)
 	}
 	runProcess := func(do func(context.Context, *Txn, []Consumed) error) error {
 		c := newClient(t, at)
 		defer c.Close()
-		g, err := c.Group(GroupConfig{ID: "g", Topics: []string{"in"}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+		g, err := c.Group(GroupConfig{ID: "g", Topics: []string{"in"}, Fetch: ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := c.Producer(proto.ProducerConfig{TransactionalID: "id"})
+		p, err := c.NewProducer(ProducerConfig{TransactionalID: "id"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,7 +205,7 @@ func TestProcess(t *testing.T) {
 	copies := func(size int, err error) func(context.Context, *Txn, []Consumed) error {
 		return func(ctx context.Context, txn *Txn, records []Consumed) error {
 			seen += len(records)
-			return errors.Join(err, txn.Send(ctx, &Record{Topic: "t", Value: bytes.Repeat([]byte("x"), size)}, nil))
+			return errors.Join(err, txn.Produce(ctx, &Message{Topic: "t", Value: bytes.Repeat([]byte("x"), size)}, nil))
 		}
 	}
 	if err := runProcess(copies(10, errWork)); !errors.Is(err, errWork) || seen != 1 {
@@ -222,7 +222,7 @@ func TestProcess(t *testing.T) {
 		}
 		once = true
 		// To trigger another transaction.
-		if _, err := feeder.SendWait(ctx, &Record{Topic: "in", Value: []byte("two")}); err != nil {
+		if _, err := feeder.ProduceWait(ctx, &Message{Topic: "in", Value: []byte("two")}); err != nil {
 			return err
 		}
 		return copies(5, nil)(ctx, txn, records)

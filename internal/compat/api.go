@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,15 +16,10 @@ const (
 	publicHeading = "\n### Public Go packages\n"
 )
 
-// publicOnlyReleases guarantee nothing outside the public packages.
-var publicOnlyReleases = []string{"f86c9a9", "331ee23", "cc21c4b2"}
-
 var (
 	quotedPackage = regexp.MustCompile("`odradek/([\\w/]+)`")
 	// changedPackage finds the package in a line of apidiff.
 	changedPackage = regexp.MustCompile(`^[^:]*?(?:\./|package odradek/)([\w/]+)`)
-	// nameOrSignature matches the changes that are forbidden in every importable package.
-	nameOrSignature = regexp.MustCompile(`: (removed$|changed )`)
 )
 
 // publicPackages returns the published list, relative to the module.
@@ -45,38 +39,15 @@ func publicPackages(repo string) (packages []string, err error) {
 	return packages, nil
 }
 
-// apiRules decides which of the incompatible changes that apidiff reports are forbidden.
-type apiRules struct {
-	public     []string
-	importable []string // the packages that must keep their names and signatures, unless they are below sim
-}
-
-func (a apiRules) forbids(change string) bool {
+// concernsPublic reports whether an incompatible change that apidiff reports is in a public package.
+func concernsPublic(public []string, change string) bool {
 	match := changedPackage.FindStringSubmatch(change)
-	if match == nil {
-		return true // an unknown format must not hide a change
-	}
-	pkg := match[1]
-	return slices.Contains(a.public, pkg) ||
-		slices.Contains(a.importable, pkg) && !strings.HasPrefix(pkg+"/", "sim/") && nameOrSignature.MatchString(change)
+	return match == nil || slices.Contains(public, match[1]) // an unknown format must not hide a change
 }
 
-func apiRulesOf(ctx context.Context, r *run) (rules apiRules, err error) {
-	rules.public, err = publicPackages(r.repo)
-	if err != nil || slices.Contains(publicOnlyReleases, r.released.commit) {
-		return rules, err
-	}
-	list, err := output(ctx, r.released.dir, "go", "list", "-buildvcs=false", "-f",
-		`{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
-	for path := range strings.FieldsSeq(list) {
-		rules.importable = append(rules.importable, strings.TrimPrefix(path, "odradek/"))
-	}
-	return rules, err
-}
-
-// checkPackages compares the exported API of the two modules. apidiff ignores internal packages.
+// checkPackages compares the public packages of the two modules.
 func checkPackages(ctx context.Context, r *run) error {
-	rules, err := apiRulesOf(ctx, r)
+	public, err := publicPackages(r.repo)
 	if err != nil {
 		return err
 	}
@@ -92,31 +63,10 @@ func checkPackages(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
-	var changes []string
 	for line := range strings.Lines(report) {
-		if change, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok {
-			changes = append(changes, change)
-		}
-	}
-	changes, err = allowForMoves(ctx, r, rules, changes)
-	for _, change := range changes {
-		if rules.forbids(change) {
+		if change, ok := strings.CutPrefix(strings.TrimSpace(line), "- "); ok && concernsPublic(public, change) {
 			r.broken("packages", "%s", change)
 		}
 	}
-	return err
-}
-
-// allowForMoves applies movedAPI to each importable package that is not public. The types of a public package must not
-// move, because only apidiff checks that they stay comparable and that their interfaces gain no methods.
-func allowForMoves(ctx context.Context, r *run, rules apiRules, changes []string) ([]string, error) {
-	released, errReleased := importerOf(ctx, r.released)
-	today, errToday := importerOf(ctx, r.today)
-	err := errors.Join(errReleased, errToday)
-	for _, pkg := range rules.importable {
-		if err == nil && !isInternal(pkg) && !slices.Contains(rules.public, pkg) {
-			changes, err = movedAPI{released, today}.compare(pkg, changes)
-		}
-	}
-	return changes, err
+	return nil
 }

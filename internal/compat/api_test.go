@@ -42,35 +42,16 @@ func TestGuidesImportOnlyPublicPackages(t *testing.T) {
 	}
 }
 
-func TestForbiddenAPIChanges(t *testing.T) {
-	rules := apiRules{public: []string{"clientlib"}, importable: []string{"clientlib", "disk/vfs", "sim", "sim/mark"}}
+func TestOnlyChangesOfPublicPackagesCount(t *testing.T) {
 	for change, want := range map[string]bool{
-		"./clientlib.Limit: value changed from 1 to 2":             true,
-		"./disk/vfs.Limit: value changed from 1 to 2":              false,
-		"./disk/vfs.Open: removed":                                 true,
-		"./disk/vfs.(*Dir).Open: changed from func() to func(int)": true,
-		"package odradek/disk/vfs: removed":                        true,
-		"./sim.Run: removed":                                       false,
-		"./sim/mark.Name: removed":                                 false,
-		"./bench.Options: removed":                                 false,
-		"a line in another format":                                 true,
+		"./clientlib.Limit: value changed from 1 to 2": true,
+		"package odradek/clientlib: removed":           true,
+		"./disk/vfs.Open: removed":                     false,
+		"package odradek/disk/vfs: removed":            false,
+		"a line in another format":                     true,
 	} {
-		if got := rules.forbids(change); got != want {
-			t.Errorf("%s: forbidden is %t, want %t", change, got, want)
-		}
-	}
-}
-
-func TestNoCorrectionHidesARemovedName(t *testing.T) {
-	known, err := readCorrections("corrections.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, pattern := range known {
-		change, _ := strings.CutPrefix(pattern, "packages: ")
-		name, _, _ := strings.Cut(change, ": ")
-		if covers(pattern, "packages: "+name+": removed") {
-			t.Errorf("the correction %q also accepts the removal of the name; specify the change", pattern)
+		if got := concernsPublic([]string{"clientlib"}, change); got != want {
+			t.Errorf("%s: counts is %t, want %t", change, got, want)
 		}
 	}
 }

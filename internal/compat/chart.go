@@ -17,7 +17,7 @@ import (
 
 const (
 	chartDir = "internal/packages/files/chart"
-	// valuesDir has a file for each release. Each line is a set of Helm values that worked with that release's chart.
+	// valuesDir has a file for the latest release. Each line is a set of Helm values that worked with that release's chart.
 	valuesDir = "internal/compat/values"
 )
 
@@ -32,9 +32,6 @@ var (
 // accept them and pass the same properties to the nodes, and an upgrade must not add a property that deletes data. The
 // current chart must also render the same resources, and those of the operator only if the release did.
 func checkChart(ctx context.Context, r *run) error {
-	if !r.released.has(chartDir) {
-		return nil
-	}
 	if _, err := exec.LookPath("helm"); err != nil {
 		fmt.Println(need.MissingPrefix + "the comparison of the charts needs helm")
 		return nil
@@ -59,13 +56,11 @@ func checkChart(ctx context.Context, r *run) error {
 			r.broken("chart", "the values %s are rejected: %s", values, strings.Join(strings.Fields(err.Error()), " "))
 			return nil
 		}
-		for _, problem := range compareResources(oldManifests, manifests,
-			r.released.has(chartDir+"/values.schema.json")) {
+		for _, problem := range compareResources(oldManifests, manifests) {
 			r.broken("chart", "with the values %s, %s", values, problem)
 		}
 		for _, name := range slices.Sorted(maps.Keys(before)) {
-			// The first chart printed a nested property as a Go map, which no node read.
-			if was := before[name]; was != defaults[name] && was != installed[name] && !strings.Contains(was, "map[") {
+			if was := before[name]; was != defaults[name] && was != installed[name] {
 				r.broken("chart", "with the values %s, %s is %s, was %s", values, name, installed[name], was)
 			}
 		}
@@ -89,10 +84,9 @@ func resourcesOf(manifests string) map[string][]string {
 	return resources
 }
 
-// compareResources lists the released resources that are missing from the current manifests. If byLine is set, it also
-// lists missing lines. That is not possible for the first chart, which had a different layout. New lines are allowed,
-// unless they belong to the operator.
-func compareResources(released, current string, byLine bool) (problems []string) {
+// compareResources lists the released resources and lines that are missing from the current manifests. New lines are
+// allowed, unless they belong to the operator.
+func compareResources(released, current string) (problems []string) {
 	before, after := resourcesOf(released), resourcesOf(current)
 	if before["StatefulSet shop"] == nil && before["OdradekCluster shop"] == nil {
 		problems = append(problems, "the released manifests have no StatefulSet in the expected form")
@@ -103,7 +97,7 @@ func compareResources(released, current string, byLine bool) (problems []string)
 		})
 		if after[name] == nil {
 			problems = append(problems, "the "+name+" is missing")
-		} else if byLine && lost >= 0 {
+		} else if lost >= 0 {
 			problems = append(problems, "the "+name+" lacks "+strings.TrimSpace(before[name][lost]))
 		}
 	}

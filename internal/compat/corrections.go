@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// corrections are findings that are no breaks, since the released main was wrong.
+// corrections are the intended breaks, whose upgrade steps are in CHANGELOG.md.
 type corrections []string
 
 func readCorrections(path string) (out corrections, err error) {

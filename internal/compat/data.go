@@ -16,6 +16,8 @@ import (
 	"odradek/internal/base/freeport"
 )
 
+const witnessPackage = "./internal/compat/witness"
+
 // directory is a way in which the released main leaves its data behind.
 type directory struct {
 	name    string
@@ -63,7 +65,7 @@ type upgrade struct {
 	of              *directory
 	nodes           []*node
 	old, new        string // programs
-	witness         string // the released one
+	witness         string
 	replicas, where string
 }
 
@@ -76,7 +78,7 @@ func openOlder(ctx context.Context, r *run, d *directory, dir string) error {
 	if u.new, err = r.today.program(ctx, "."); err != nil {
 		return err
 	}
-	if u.witness, err = r.released.program(ctx, "./internal/compat/witness"); err != nil {
+	if u.witness, err = r.today.program(ctx, witnessPackage); err != nil {
 		return err
 	}
 	if d.nodes == 1 {

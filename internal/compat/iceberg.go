@@ -10,9 +10,8 @@ import (
 	"odradek/internal/testkit/testcluster"
 )
 
-// checkIceberg tests formats 6 and 8. The release must keep the configs of a new, partitioned table and accept changes
-// of its topic, and the table must continue after the next upgrade. A table that the release has created must continue
-// with both programs.
+// checkIceberg tests formats 6 and 8. A table that the release has created must continue with the current build. With
+// the latest release, both programs must also continue a table of the current build.
 func checkIceberg(ctx context.Context, r *run) error {
 	dir := filepath.Join(r.work, "iceberg")
 	old, errOld := r.released.program(ctx, ".")
@@ -23,27 +22,24 @@ func checkIceberg(ctx context.Context, r *run) error {
 	}
 	var last string
 	nodes := testcluster.Cluster{n}
-	const ownTable = "produce u; iceberg status u --wait; iceberg verify u"
+	create := func(topic string) string { return "topic create " + topic + " -c odradek.iceberg.mode=raw; " }
+	write := func(topic string) string {
+		return fmt.Sprintf("produce %[1]s; iceberg status %[1]s --wait; iceberg verify %[1]s; ", topic)
+	}
 	type step struct{ program, commands string }
-	steps := []step{
-		{current, "topic create t -c odradek.iceberg.mode=raw; produce t; iceberg status t --wait"},
-		{old, "produce t; topic alter t -c retention.ms=-1"},
-		{current, "produce t; iceberg status t --wait; iceberg verify t; iceberg status t -o json"},
+	steps := []step{{old, create("u") + write("u")}, {current, write("u") + write("u")}}
+	rows := `"rows":3,`
+	if r.latest {
+		steps = append(steps, step{current, create("t") + write("t")},
+			step{old, write("t") + write("u") + "topic alter t -c retention.ms=-1; "},
+			step{current, write("t") + write("u")})
+		rows = `"rows":5,`
 	}
-	if r.released.release.reads("6") {
-		for i := range steps {
-			steps[i].commands = ownTable + "; " + steps[i].commands
-		}
-		steps = append([]step{{old, "topic create u -c odradek.iceberg.mode=raw; " + ownTable}}, steps...)
-	}
+	settings := []string{"iceberg.url=file://" + filepath.Join(dir, "lake")}
 	for i, step := range steps {
-		var settings []string
-		if step.program == current || r.released.release.reads("6") {
-			settings = []string{"iceberg.url=file://" + filepath.Join(dir, "lake")}
-		}
 		n.Binary = step.program
 		err := nodes.RunWith(ctx, settings, func() (err error) {
-			for line := range strings.SplitSeq(step.commands, ";") {
+			for line := range strings.SplitSeq(step.commands+"iceberg status u -o json", ";") {
 				if last, err = nodes.Command(ctx, fmt.Sprintln(i), strings.Fields(line)...); err != nil {
 					break
 				}
@@ -55,8 +51,8 @@ func checkIceberg(ctx context.Context, r *run) error {
 			return nil
 		}
 	}
-	if !strings.Contains(strings.ReplaceAll(last, " ", ""), `"rows":3,`) {
-		r.broken("iceberg", "the table does not have 3 rows after a rollback and an upgrade: %s", last)
+	if !strings.Contains(strings.ReplaceAll(last, " ", ""), rows) {
+		r.broken("iceberg", "the status of the release's table lacks %s at the end: %s", rows, last)
 	}
 	return nil
 }

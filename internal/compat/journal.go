@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -23,9 +21,8 @@ type journalCheck struct {
 	values       []string // the acknowledged records of testcluster.TailTopic
 }
 
-// checkJournal tests format 4. It kills the current build while acknowledged records exist only in the journal. A
-// release with that format must replay the journal, and an earlier one must reject the directories until
-// `odradek recover` has run. No step may lose a record.
+// checkJournal tests format 4. It kills a node while acknowledged records exist only in the journal, which the
+// other side must then replay. No step may lose a record.
 func checkJournal(ctx context.Context, r *run) error {
 	dir := filepath.Join(r.work, "journal")
 	n, err := single(dir, 2)
@@ -40,7 +37,7 @@ func checkJournal(ctx context.Context, r *run) error {
 	if err := errors.Join(serve(ctx, old, n), end(n, syscall.SIGTERM)); err != nil {
 		return fmt.Errorf("previous release: %w", err)
 	}
-	for _, c := range j.cases(r.released.release) {
+	for _, c := range j.cases(r.latest) {
 		for i, step := range c.steps {
 			if err := step(ctx); err != nil {
 				r.broken("journal", "%s, step %d: %v", c.name, i+1, err)
@@ -56,26 +53,22 @@ type journalCase struct {
 	steps []func(context.Context) error
 }
 
-func (j *journalCheck) cases(rel release) []journalCase {
+func (j *journalCheck) cases(withRollback bool) []journalCase {
 	type steps = []func(context.Context) error
 	readOld, readCurrent := j.readWith(j.old), j.readWith(j.current)
-	cases := []journalCase{
-		{"a rejected rollback", steps{j.crash, j.expectRejection, j.expectRejection, readCurrent}},
-		{"odradek recover after a rejected rollback", steps{j.crash, j.expectRejection, j.recover, readOld}},
+	upgrade := journalCase{"an upgrade after a crash", steps{j.crashRelease, readCurrent}}
+	if !withRollback {
+		return []journalCase{upgrade}
 	}
-	if rel.reads("4") {
-		cases = []journalCase{
-			{"a rollback after a crash", steps{j.crash, readOld}},
-			{"an upgrade after a crash", steps{j.crashRelease, readCurrent}},
-			{"odradek recover after a crash of the release", steps{j.crashRelease, j.recover, readOld}},
-		}
-	}
-	return append(cases, []journalCase{
+	return []journalCase{
+		{"a rollback after a crash", steps{j.crash, readOld}},
+		upgrade,
+		{"odradek recover after a crash of the release", steps{j.crashRelease, j.recover, readOld}},
 		{"odradek recover", steps{j.crash, j.recover, readOld}},
 		{"a graceful shutdown after a crash", steps{j.crash, readCurrent, readOld}},
 		{"disabling write-behind after a crash", steps{j.crash, j.crashWithoutWriteBehind, readOld}},
 		{"enabling write-behind after a crash", steps{j.crashWithoutWriteBehind, j.crash, readCurrent}},
-	}...)
+	}
 }
 
 func (j *journalCheck) crash(ctx context.Context) error        { return j.crashProgram(ctx, j.current) }
@@ -92,7 +85,7 @@ func (j *journalCheck) crashProgram(ctx context.Context, program string) error {
 
 func (j *journalCheck) crashWithoutWriteBehind(ctx context.Context) error {
 	j.node.Flags = []string{"--set", config.WriteBehindKey + "=false"}
-	defer func() { j.node.Flags = nil }() // earlier releases reject the key
+	defer func() { j.node.Flags = nil }()
 	if err := serve(ctx, j.current, j.node); err != nil {
 		return err
 	}
@@ -105,20 +98,6 @@ func (j *journalCheck) crashWithoutWriteBehind(ctx context.Context) error {
 
 func (j *journalCheck) recover(ctx context.Context) error {
 	return testcluster.Recover(ctx, j.current, j.dirs...)
-}
-
-// formatRejected matches the error of each release for format 4.
-var formatRejected = regexp.MustCompile(`odradek-streams: .* has format (version )?4\b`)
-
-// expectRejection checks that the earlier release exits because of the format version.
-func (j *journalCheck) expectRejection(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, j.old, j.node.Args()...).CombinedOutput()
-	if err == nil || ctx.Err() != nil || !formatRejected.Match(out) {
-		return fmt.Errorf("the previous release does not reject format 4: %v: %s", err, last(string(out), 2000))
-	}
-	return nil
 }
 
 // readWith returns a step that starts a program, checks that it has every record, and shuts it down gracefully.

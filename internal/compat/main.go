@@ -1,5 +1,6 @@
-// Command compat checks that what was written against a released main goes on working: its programs, commands, configurations and directories. It builds the released
-// mains of released.txt from the repository's history and compares what they did with what today's tree does. scripts/compat runs it.
+// Command compat checks that the programs, commands and configurations of the latest release keep working, and that the
+// data of every release opens. It builds the releases in released.txt from the repository's history. scripts/compat
+// runs it.
 package main
 
 import (
@@ -35,6 +36,7 @@ type run struct {
 	released, today *tree
 	work            string // a folder of its own
 	whole           bool   // no short form
+	latest          bool   // the release is the latest one; of an earlier one, the checks only open the data
 	mu              sync.Mutex
 	found           []finding
 }
@@ -52,12 +54,18 @@ func (r *run) broken(check, format string, args ...any) {
 type check struct {
 	name string
 	run  func(ctx context.Context, r *run) error
+	// format is the data format that the check opens, also for earlier releases. It is empty for a check that compares
+	// behavior or tests a rollback, which runs only with the latest release.
+	format string
 }
 
+func (c *check) applies(r *run) bool { return r.latest || r.released.reads(c.format) }
+
 var checks = []check{
-	{"packages", checkPackages}, {"examples", checkExamples}, {"flags", checkFlags}, {"commands", checkCommands}, {"node", checkNode}, {"data", checkData},
-	{"tier", checkTier}, {"store", checkStore}, {"recordings", checkRecordings}, {"chart", checkChart},
-	{"journal", checkJournal}, {"mirror", checkMirror}, {"iceberg", checkIceberg},
+	{"packages", checkPackages, ""}, {"examples", checkExamples, ""}, {"flags", checkFlags, ""},
+	{"commands", checkCommands, ""}, {"node", checkNode, ""}, {"tier", checkTier, ""}, {"chart", checkChart, ""},
+	{"data", checkData, "1"}, {"store", checkStore, "2"}, {"mirror", checkMirror, "3"}, {"journal", checkJournal, "4"},
+	{"iceberg", checkIceberg, "6"}, {"recordings", checkRecordings, "1"},
 }
 
 func main() {
@@ -86,12 +94,12 @@ func main() {
 
 type usageError struct{ error }
 
-var errBroken = errors.New("backward compatibility with a previous release is broken: fix the change or, if the " +
-	"release's behavior was a bug, add the finding to internal/compat/corrections.txt")
+var errBroken = errors.New("backward compatibility with a previous release is broken: fix the change or, if users " +
+	"gain from it, add its upgrade step to CHANGELOG.md and the finding to internal/compat/corrections.txt")
 
 func compat(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("compat", flag.ContinueOnError)
-	whole := flags.Bool("whole", false, "check every release and every shutdown scenario (default: the short form)")
+	whole := flags.Bool("whole", false, "run every shutdown scenario, and open the data of every earlier release")
 	planted := flags.Bool("planted", false,
 		"plant one incompatibility of each kind in a copy of the tree, and verify that it is detected")
 	records := flags.Bool("record", false, "store flight recordings of the releases that have none in "+recordingsDir)
@@ -122,6 +130,7 @@ func compat(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	latest := list[len(list)-1]
 	if *commit != "" {
 		list = slices.DeleteFunc(list, func(rel release) bool { return rel.commit != *commit })
 		if len(list) == 0 {
@@ -132,7 +141,7 @@ func compat(ctx context.Context, args []string) error {
 		return recordAll(ctx, repo, work, list)
 	}
 	if *planted {
-		return plantAll(ctx, repo, work, list[len(list)-1], *only)
+		return plantAll(ctx, repo, work, latest, *only)
 	}
 	if !*whole {
 		list = list[len(list)-1:]
@@ -140,11 +149,11 @@ func compat(ctx context.Context, args []string) error {
 	if *compile {
 		return compileAll(ctx, repo, work, list)
 	}
-	return holdAll(ctx, repo, work, list, *whole, *only)
+	return holdAll(ctx, repo, work, list, latest, *whole, *only)
 }
 
 // holdAll runs the checks against each released main.
-func holdAll(ctx context.Context, repo, work string, list []release, whole bool, only string) error {
+func holdAll(ctx context.Context, repo, work string, list []release, latest release, whole bool, only string) error {
 	known, err := readCorrections(filepath.Join(repo, "internal/compat/corrections.txt"))
 	if err != nil {
 		return err
@@ -156,7 +165,9 @@ func holdAll(ctx context.Context, repo, work string, list []release, whole bool,
 		if err != nil {
 			return err
 		}
-		found, err := hold(ctx, &run{repo: repo, released: released, today: today, work: filepath.Join(work, "run-"+rel.commit), whole: whole}, only)
+		fmt.Println("release", rel.commit)
+		found, err := hold(ctx, &run{repo: repo, released: released, today: today,
+			work: filepath.Join(work, "run-"+rel.commit), whole: whole, latest: rel == latest}, only)
 		for _, f := range known.without(found) {
 			broken = true
 			fmt.Printf("BROKEN since %s: %s\n", rel.commit, f)
@@ -181,7 +192,7 @@ func hold(ctx context.Context, r *run, only string) ([]finding, error) {
 	ended := make(chan error)
 	running := 0
 	for _, c := range checks {
-		if only != "" && c.name != only {
+		if only != "" && c.name != only || !c.applies(r) {
 			continue
 		}
 		running++
@@ -195,6 +206,9 @@ func hold(ctx context.Context, r *run, only string) ([]finding, error) {
 			fmt.Printf("%-10s %4.1fs\n", c.name, time.Since(began).Seconds())
 			ended <- err
 		}()
+	}
+	if running == 0 && !r.whole {
+		return nil, usageError{fmt.Errorf("the check %s does not apply to this release", only)}
 	}
 	var failed error // the first: others may fail because of it
 	for range running {

@@ -26,9 +26,6 @@ type mirrorCheck struct {
 // checkMirror tests format 3. Each side must continue the topics that the other has copied or promoted. Both clusters
 // can assign the same producer IDs, so a record is lost if a promoted topic remembers the source's producers.
 func checkMirror(ctx context.Context, r *run) error {
-	if !r.released.release.reads("3") {
-		return nil
-	}
 	old, errOld := r.released.program(ctx, ".")
 	current, errNew := r.today.program(ctx, ".")
 	if err := errors.Join(errOld, errNew); err != nil {
@@ -46,6 +43,9 @@ func checkMirror(ctx context.Context, r *run) error {
 		{"upgraded controller", 2, func(m *mirrorCheck) { m.promoteDuringUpgrade(ctx, current, old, current) }},
 		{"upgraded broker", 2, func(m *mirrorCheck) { m.promoteDuringUpgrade(ctx, old, current, current) }},
 	} {
+		if !r.latest && c.name != "upgrade" {
+			continue
+		}
 		m := &mirrorCheck{dir: filepath.Join(r.work, fmt.Sprint("mirror", i)), values: map[string]string{}}
 		nodes := append(m.newCluster("east", 1), m.newCluster("west", c.westNodes)...)
 		if m.err != nil {

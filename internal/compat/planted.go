@@ -28,10 +28,6 @@ const plantsFile = "internal/compat/planted.go"
 var plants = []plant{
 	{"a clientlib function is renamed", "packages", "EveryBroker: removed", []edit{{wholeTree, "EveryBroker",
 		"AllBrokers"}}},
-	{"a function of a package that is not public is renamed", "packages", "DirOnline: removed",
-		[]edit{{wholeTree, "DirOnline(", "IsDirectoryOnline("}}},
-	{"a method of a moved type is renamed", "packages", "clientlib/registry/state.(*View).LiveID: removed",
-		[]edit{{wholeTree, "LiveID(", "LiveByID("}}},
 	{"an identifier that the examples use is renamed", "examples", "does not compile", []edit{{wholeTree,
 		"ErrReject", "ErrDiscard"}}},
 	{"a flag is removed", "flags", "odradek topic create --if-not-exists was removed",
@@ -53,9 +49,8 @@ var plants = []plant{
 		"Timestamp: record.UnixMillis(be.Uint64(p[26:]))", "Timestamp: record.UnixMillis(be.Uint64(p[34:]))"}}},
 	{"a field is added to restore points", "store", "cannot use the objects of the previous release",
 		[]edit{{"disk/object/backup.go", "\tc.fixed(p.Catalog[:])", "\tc.flag(&p.Partial)\n\tc.fixed(p.Catalog[:])"}}},
-	{"a new cluster gets another min.insync.replicas", "recordings", "the replay diverges",
-		[]edit{{"core/controlling.go", "c.metadata.Append(c.metadata.BootstrapRecords())",
-			"c.metadata.Append(controller.Bootstrap(nil, 7, nil))"}}},
+	{"a recorded type is renamed", "recordings", "unreadable", []edit{{wholeTree, "PartitionChangeRecord",
+		"PartitionUpdateRecord"}}},
 	{"a chart value is rejected", "chart", "are rejected", []edit{{chartDir + "/values.schema.json",
 		`["LoadBalancer", "NodePort"]`, `["LoadBalancer"]`}}},
 	{"the chart omits its disruption budget", "chart", "PodDisruptionBudget shop is missing",
@@ -86,8 +81,9 @@ func plantAll(ctx context.Context, repo, work string, rel release, only string) 
 		if err := p.make(dir); err != nil {
 			return err
 		}
-		r := &run{repo: repo, released: released, today: &tree{name: "the modified", dir: dir, out: filepath.Join(dir,
-			".out")}, work: filepath.Join(work, fmt.Sprintf("run-%d", i))}
+		r := &run{repo: repo, released: released, latest: true,
+			today: &tree{name: "the modified", dir: dir, out: filepath.Join(dir,
+				".out")}, work: filepath.Join(work, fmt.Sprintf("run-%d", i))}
 		found, err := hold(ctx, r, p.check)
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)

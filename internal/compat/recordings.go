@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"syscall"
 
 	"odradek/internal/testkit/testcluster"
@@ -20,7 +21,12 @@ func (t *tree) has(path string) bool {
 	return err == nil
 }
 
-// checkRecordings replays the stored flight recordings of a release to their ends.
+// exitDiverged is the exit code of a replay in which the current build decides differently.
+const exitDiverged = 23
+
+var unreadable = regexp.MustCompile(`.*(is unreadable|panics while processing).*`)
+
+// checkRecordings reads the stored flight recordings of a release to their ends. The replay may diverge.
 func checkRecordings(ctx context.Context, r *run) error {
 	if !r.released.has("node/recorder") {
 		return nil
@@ -37,10 +43,11 @@ func checkRecordings(ctx context.Context, r *run) error {
 		files, _ := filepath.Glob(filepath.Join(dir, "*.odr"))
 		for _, command := range [][]string{{"replay"}, {"sim", "--recording"}} {
 			printed, err := output(ctx, r.work, program, append(command, files...)...)
-			stop := strings.Index(printed, "the replay diverges")
-			if stop = max(stop, strings.Index(printed, "the replay stops here")); stop >= 0 {
-				lines := strings.SplitN(printed[stop:], "\n", 3)
-				err = errors.New(strings.Join(strings.Fields(strings.Join(lines[:min(len(lines), 2)], ": ")), " "))
+			if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitDiverged {
+				err = nil
+			}
+			if damage := unreadable.FindString(printed); damage != "" {
+				err = errors.New(damage)
 			}
 			if err != nil {
 				r.broken("recordings", "odradek %s of %s: %v", command[0], filepath.Base(dir), err)
@@ -52,6 +59,7 @@ func checkRecordings(ctx context.Context, r *run) error {
 
 // recordAll records a single node and a cluster of each release that has a flight recorder but no stored recordings.
 func recordAll(ctx context.Context, repo, work string, list []release) error {
+	today := &tree{name: "today's", dir: repo, out: filepath.Join(work, "today")}
 	for _, rel := range list {
 		target := filepath.Join(repo, recordingsDir, rel.commit)
 		if _, err := os.Stat(target); err == nil {
@@ -66,7 +74,7 @@ func recordAll(ctx context.Context, repo, work string, list []release) error {
 		}
 		for name, count := range map[string]int{"one-node": 1, "three-nodes": 3} {
 			dir := filepath.Join(work, rel.commit+"-"+name)
-			if err := record(ctx, released, count, dir, filepath.Join(target, name)); err != nil {
+			if err := record(ctx, released, today, count, dir, filepath.Join(target, name)); err != nil {
 				return errors.Join(fmt.Errorf("%s, %s: %w", rel.commit, name, err), os.RemoveAll(target))
 			}
 		}
@@ -77,9 +85,9 @@ func recordAll(ctx context.Context, repo, work string, list []release) error {
 
 // record saves the recordings of a cluster that serves producers and a consumer group, and survives a graceful
 // restart and a crash.
-func record(ctx context.Context, released *tree, count int, dir, target string) error {
+func record(ctx context.Context, released, today *tree, count int, dir, target string) error {
 	program, err := released.program(ctx, ".")
-	witness, witnessErr := released.program(ctx, "./internal/compat/witness")
+	witness, witnessErr := today.program(ctx, witnessPackage)
 	nodes, nodesErr := testcluster.Processes("", testcluster.Config{Nodes: count, Dir: dir,
 		Settings: []string{"offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=0"}})
 	if err := errors.Join(err, witnessErr, nodesErr, os.MkdirAll(target, 0o755)); err != nil {

@@ -2,15 +2,12 @@ package main
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
 )
 
-const witnessDir = "internal/compat/witness"
-
-// extract returns the source tree of a release, with the current witness in it. Its programs are written to out.
+// extract returns the source tree of a release. Its programs are written to out.
 //
 // The source stays in the user's cache directory, because Go reuses compiled packages only for the same path.
 func extract(ctx context.Context, repo string, rel release, out string) (*tree, error) {
@@ -21,11 +18,7 @@ func extract(ctx context.Context, repo string, rel release, out string) (*tree, 
 	if err != nil {
 		cache = out
 	}
-	witness, err := output(ctx, filepath.Join(repo, witnessDir), "sh", "-c", "cat *.go")
-	if err != nil {
-		return nil, err
-	}
-	dir := filepath.Join(cache, "odradek-checks", fmt.Sprintf("%s-%.4x", rel.commit, sha256.Sum256([]byte(witness))))
+	dir := filepath.Join(cache, "odradek-checks", rel.commit+"-source")
 	t := &tree{name: "the released", dir: dir, out: out, release: rel}
 	if !t.has("go.mod") {
 		if err := unpack(ctx, repo, rel.commit, dir); err != nil && !t.has("go.mod") { // another run can be faster
@@ -45,11 +38,8 @@ func unpack(ctx context.Context, repo, commit, dir string) error {
 		return err
 	}
 	defer os.RemoveAll(partial)
-	const script = `git archive "$0" | tar -x -C "$1" --exclude=` + witnessDir
+	const script = `git archive "$0" | tar -x -C "$1"`
 	if _, err := output(ctx, repo, "bash", "-o", "pipefail", "-c", script, commit, partial); err != nil {
-		return err
-	}
-	if err := os.CopyFS(filepath.Join(partial, witnessDir), os.DirFS(filepath.Join(repo, witnessDir))); err != nil {
 		return err
 	}
 	return os.Rename(partial, dir)

@@ -31,11 +31,8 @@ var storeTopics = map[string][]string{
 }
 
 // checkStore lets the earlier release write objects and restore points, and checks that the current build can read,
-// verify and restore them. The earlier release must then restore what the current build has added.
+// verify and restore them. The latest release must then restore what the current build has added.
 func checkStore(ctx context.Context, r *run) error {
-	if _, err := os.Stat(filepath.Join(r.released.dir, "disk/object")); errors.Is(err, os.ErrNotExist) {
-		return nil // this release has no object store support
-	}
 	n, err := single(filepath.Join(r.work, "store-1"), 1)
 	if err != nil {
 		return err
@@ -62,7 +59,12 @@ func checkStore(ctx context.Context, r *run) error {
 	if err := s.runSteps(ctx, current, s.verifyTopicsAndRestores, verify, s.writeAndBackUp, s.writeAndBackUp,
 		s.verifyTopicsAndRestores); err != nil {
 		r.broken("store", "the current build cannot use the objects of the previous release: %v", err)
-	} else if err := s.runSteps(ctx, old, s.verifyTopicsAndRestores); err != nil {
+		return nil
+	}
+	if !r.latest {
+		return nil
+	}
+	if err := s.runSteps(ctx, old, s.verifyTopicsAndRestores); err != nil {
 		r.broken("store", "the previous release cannot use the objects of the current build: %v", err)
 	}
 	return nil

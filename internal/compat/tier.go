@@ -35,7 +35,7 @@ func checkTierRollback(ctx context.Context, r *run, name string, nodes ...*node)
 	var errOld, errNew, errWitness error
 	u.old, errOld = r.released.program(ctx, ".")
 	u.new, errNew = r.today.program(ctx, ".")
-	u.witness, errWitness = r.released.program(ctx, "./internal/compat/witness")
+	u.witness, errWitness = r.today.program(ctx, witnessPackage)
 	err := errors.Join(errOld, errNew, errWitness)
 	if err == nil {
 		err = serve(ctx, u.old, nodes...)

@@ -21,7 +21,7 @@ type topic struct {
 	name       string
 	partitions int32
 	configs    []clientlib.ConfigValue
-	producer   proto.ProducerConfig
+	producer   clientlib.ProducerConfig
 	records    int // of each partition
 }
 
@@ -39,16 +39,16 @@ func topics() []topic {
 	every := "retention.ms=-1 "
 	return []topic{
 		{name: "plain", partitions: 3, records: 300},
-		{name: "gzip", partitions: 1, configs: config(every + "segment.bytes=20000"), producer: proto.ProducerConfig{Compression: record.CodecGzip}, records: 2000},
-		{name: "snappy", partitions: 1, configs: config(every), producer: proto.ProducerConfig{Compression: record.CodecSnappy}, records: 500},
-		{name: "lz4", partitions: 1, configs: config(every), producer: proto.ProducerConfig{Compression: record.CodecLZ4}, records: 500},
-		{name: "zstd", partitions: 1, configs: config(every + "segment.bytes=20000 index.interval.bytes=100"), producer: proto.ProducerConfig{Compression: record.CodecZstd}, records: 2000},
+		{name: "gzip", partitions: 1, configs: config(every + "segment.bytes=20000"), producer: clientlib.ProducerConfig{Compression: record.CodecGzip}, records: 2000},
+		{name: "snappy", partitions: 1, configs: config(every), producer: clientlib.ProducerConfig{Compression: record.CodecSnappy}, records: 500},
+		{name: "lz4", partitions: 1, configs: config(every), producer: clientlib.ProducerConfig{Compression: record.CodecLZ4}, records: 500},
+		{name: "zstd", partitions: 1, configs: config(every + "segment.bytes=20000 index.interval.bytes=100"), producer: clientlib.ProducerConfig{Compression: record.CodecZstd}, records: 2000},
 		{name: "broker-gzip", partitions: 1, configs: config(every + "compression.type=gzip"), records: 100},
 		{name: "configured", partitions: 2, configs: config("cleanup.policy=delete min.cleanable.dirty.ratio=0.9"), records: 100},
 		{name: "append-time", partitions: 1, configs: config("message.timestamp.type=LogAppendTime"), records: 50},
 		{name: "relaxed", partitions: 2, configs: config("flush.messages=10000 flush.ms=1000"), records: 200},
-		{name: "not-idempotent", partitions: 1, producer: proto.ProducerConfig{NotIdempotent: true}, records: 100},
-		{name: "acks-1", partitions: 1, producer: proto.ProducerConfig{Acks: proto.AcksLeader}, records: 100},
+		{name: "not-idempotent", partitions: 1, producer: clientlib.ProducerConfig{NotIdempotent: true}, records: 100},
+		{name: "acks-1", partitions: 1, producer: clientlib.ProducerConfig{Acks: proto.AcksLeader}, records: 100},
 		{name: "trimmed", partitions: 1, records: 100},
 		{name: "grown", partitions: 1, records: 20},
 		{name: "empty", partitions: 2, configs: config("max.message.bytes=2000000 min.insync.replicas=1")},
@@ -97,7 +97,7 @@ func produce(ctx context.Context, connect func() (*clientlib.Client, error), t *
 		return err
 	}
 	defer c.Close()
-	p, err := c.Producer(t.producer)
+	p, err := c.NewProducer(t.producer)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func produce(ctx context.Context, connect func() (*clientlib.Client, error), t *
 	var failed error
 	for i := range t.records {
 		for partition := range t.partitions {
-			r := &clientlib.Record{Topic: t.name, Partition: partition, Timestamp: began.Add(time.Duration(i) * time.Second),
+			r := &clientlib.Message{Topic: t.name, Partition: new(partition), Timestamp: began.Add(time.Duration(i) * time.Second),
 				Key: fmt.Appendf(nil, "key %d", i%17), Value: fmt.Appendf(nil, "%s %d of %d: Grüße, 世界 %s", t.name, i, partition, strings.Repeat("spool ", i%9))}
 			switch i % 10 {
 			case 3:
@@ -117,7 +117,7 @@ func produce(ctx context.Context, connect func() (*clientlib.Client, error), t *
 			case 8:
 				r.Value = []byte{}
 			}
-			if err := p.Send(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
+			if err := p.Produce(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
 				return err
 			}
 		}
@@ -140,13 +140,13 @@ func askForInternal(ctx context.Context, c *clientlib.Client) error {
 	if _, err := c.Do(ctx, clientlib.Operation{Request: req, Target: proto.Any()}); err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		return err
 	}
 	for _, name := range internal {
 		short, cancel := context.WithTimeout(ctx, 5*time.Second)
-		_, err := p.SendWait(short, &clientlib.Record{Topic: name, Partition: 0, Key: []byte("key"), Value: bytes.Repeat([]byte("v"), 100)})
+		_, err := p.ProduceWait(short, &clientlib.Message{Topic: name, Partition: new(int32(0)), Key: []byte("key"), Value: bytes.Repeat([]byte("v"), 100)})
 		cancel()
 		if err != nil {
 			fmt.Printf("cannot produce to %s: %v", name, err)
@@ -190,7 +190,7 @@ func more(ctx context.Context, c *clientlib.Client, round string) error {
 	if err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{Compression: record.CodecLZ4})
+	p, err := c.NewProducer(clientlib.ProducerConfig{Compression: record.CodecLZ4})
 	if err != nil {
 		return err
 	}
@@ -201,8 +201,8 @@ func more(ctx context.Context, c *clientlib.Client, round string) error {
 		}
 		for _, partition := range all[i].Partitions {
 			for n := range 3 {
-				r := &clientlib.Record{Topic: all[i].Name, Partition: partition.Partition, Key: []byte(round), Value: fmt.Appendf(nil, "%s %d", round, n)}
-				if err := p.Send(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
+				r := &clientlib.Message{Topic: all[i].Name, Partition: new(partition.Partition), Key: []byte(round), Value: fmt.Appendf(nil, "%s %d", round, n)}
+				if err := p.Produce(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
 					return err
 				}
 			}

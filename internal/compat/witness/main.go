@@ -1,5 +1,4 @@
-// Command witness fills a cluster, and says what a cluster holds. It is built in the tree of a released main, with that main's packages, so it also is a
-// program that was written against them.
+// Command witness fills a cluster, and says what a cluster holds.
 //
 //	witness fill -bootstrap HOST:PORT [-replicas N]    topics of every kind, records in every codec, configurations
 //	witness more -bootstrap HOST:PORT -round TEXT      a few records more for each topic
@@ -15,7 +14,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 // timeout is for all that one call does.
@@ -43,7 +41,7 @@ func run(args []string) error {
 	defer cancel()
 	// A client has one producer, and each codec wants its own.
 	connect := func() (*clientlib.Client, error) {
-		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout, Proto: proto.Config{}})
+		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout})
 	}
 	c, err := connect()
 	if err != nil {

@@ -151,7 +151,7 @@ func producers(ctx context.Context, a *clientlib.Admin, out io.Writer, parts []c
 
 // records prints every record of every partition.
 func records(ctx context.Context, c *clientlib.Client, out io.Writer, ends []clientlib.ListedOffset) error {
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}

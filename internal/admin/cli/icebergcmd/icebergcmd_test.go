@@ -25,7 +25,7 @@ func TestTableHasOnlyCommittedRecords(t *testing.T) {
 		txn, err := producer.Begin(t.Context())
 		l.check(err)
 		sent := make(chan error, 1)
-		l.check(txn.Send(t.Context(), &clientlib.Record{Topic: "t", Value: []byte("v")},
+		l.check(txn.Produce(t.Context(), &clientlib.Message{Topic: "t", Value: []byte("v")},
 			func(_ clientlib.Sent, err error) { sent <- err }))
 		l.check(<-sent)
 		l.run("produce t -X compression.type=zstd", "plain")

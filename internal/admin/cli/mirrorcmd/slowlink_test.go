@@ -99,7 +99,7 @@ func TestCommitOutlastsAQuota(t *testing.T) {
 	txn, err := p.Begin(t.Context())
 	a.check(err)
 	for range 10 {
-		a.check(txn.Send(t.Context(), &clientlib.Record{Topic: "t", Value: make([]byte, 100_000)}, nil))
+		a.check(txn.Produce(t.Context(), &clientlib.Message{Topic: "t", Value: make([]byte, 100_000)}, nil))
 	}
 	a.check(txn.Commit(t.Context()))
 }
