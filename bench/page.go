@@ -23,7 +23,7 @@ import (
 
 // from are the flags about what a page of the race is made from besides its runs.
 func (f *compareFlags) from(flags *pflag.FlagSet) {
-	flags.StringVar(&f.sources.Limits, "limits", "docs/bench/limits",
+	flags.StringVar(&f.sources.Limits, "limits", "bench/verdict/bottlenecks",
 		"directory of Markdown files (SECTION.md) whose text is appended to the\nreport section of the same name; "+
 			"if the default is absent,\nbench/verdict/bottlenecks")
 	flags.StringVar(&f.sources.JetStream, "jetstream", "",

@@ -29,9 +29,6 @@ func (w *run) startQuiesce() {
 // returns "". Tools list the controllers from those registrations.
 func (w *run) unregisteredController() string {
 	for _, v := range w.Voters() {
-		if v.P.Core.Released() && w.Opt.FirstLevels()[0].From < image.MetadataVersionControllers {
-			continue // An earlier release may have been rejected, and does not retry.
-		}
 		for _, n := range w.Nodes {
 			if im := n.P.View.Image; im == nil || im.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
 				continue
@@ -69,7 +66,6 @@ func (w *run) checkQuiet() {
 		pending += n.P.Overdue()
 		// Skip this check if retention runs too seldom to finish in time.
 		checkable := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietTimeout)/4
-		checkable = checkable && !n.P.Core.Released() // An earlier release keeps an empty last segment.
 		if checkable && !w.Cfg.BlackBox && w.Newest != nil {
 			pending += n.Logs.DeletedKept(w.Newest, n.P.CoreView())
 		}

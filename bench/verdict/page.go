@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,7 +51,7 @@ func (c *Comparison) Markdown(w io.Writer) error {
 		for _, p := range c.pictures(s) {
 			fmt.Fprintf(&b, "\n![%s](%s%s.svg)\n", p.title, c.From.Pictures, p.name)
 		}
-		missing = errors.Join(missing, c.profiles(&b, s.rows), include(&b, c.limitsDir(), s.key+".md"))
+		missing = errors.Join(missing, c.profiles(&b, s.rows), include(&b, c.From.Limits, s.key+".md"))
 	}
 	if c.From.JetStream != "" {
 		missing = errors.Join(missing, include(&b, filepath.Dir(c.From.JetStream), filepath.Base(c.From.JetStream)))
@@ -243,16 +242,6 @@ func (c *Comparison) profiles(b *strings.Builder, rows []Row) error {
 		b.WriteString("\nCPU profiles of Odradek:\n\n" + strings.Join(slices.Sorted(maps.Keys(lines)), ""))
 	}
 	return nil
-}
-
-// limitsDir returns the directory of the texts about bottlenecks. The project's own have moved out of the manual, but
-// the default of the flag stays.
-func (c *Comparison) limitsDir() string {
-	_, err := os.Stat(c.From.Limits)
-	if c.From.Limits == "docs/bench/limits" && errors.Is(err, fs.ErrNotExist) {
-		return "bench/verdict/bottlenecks"
-	}
-	return c.From.Limits
 }
 
 // include adds a text that was written elsewhere, if it is there.

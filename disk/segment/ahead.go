@@ -47,20 +47,6 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	return events
 }
 
-// RemoveLater defers the removal of deleted logs' directories until Remove is called. By then the directories have
-// been renamed, so recovery recognizes them as deleted.
-func (d *Dir) RemoveLater() { d.later = true }
-
-// Doomed returns the directories of deleted logs that have not been removed yet, and clears that list.
-func (d *Dir) Doomed() []string {
-	names := d.doomed
-	d.doomed = nil
-	return names
-}
-
-// Remove durably removes a directory that Doomed returned. It can run concurrently with other use of the Dir.
-func (d *Dir) Remove(name string) error { return d.removeFolder(name) }
-
 // GiveUp takes the log directory offline because of an error in concurrent background work.
 func (d *Dir) GiveUp(id stream.ID, err error, events []contract.Event) []contract.Event {
 	return d.fence(id, err, events)

@@ -5,7 +5,7 @@ import "slices"
 // writerFor returns a fileWriter for the maintenance of a log. l is nil for a log that does not exist yet.
 func (d *Dir) writerFor(l *Log) fileWriter {
 	ownsName := l != nil && d.folders[l.files.folder] == l
-	return fileWriter{dirFiles: &d.dirFiles, ownsName: ownsName, removesLater: d.later}
+	return fileWriter{dirFiles: &d.dirFiles, ownsName: ownsName}
 }
 
 // change lets a fileWriter change the files of a log under the lock. Tasks have their own way, in taskdetach.go.
@@ -13,7 +13,6 @@ func (d *Dir) change(l *Log, do func(*fileWriter, *logFiles) error) error {
 	w := d.writerFor(l)
 	err := do(&w, &l.files)
 	d.takeOver(l, &w.changes)
-	d.doomed = append(d.doomed, w.changes.doomed...)
 	switch w.changes.sync {
 	case needsRound:
 		d.wantRound(l, roundQueued)

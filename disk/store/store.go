@@ -35,6 +35,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/routing"
 	"odradek/disk/vfs"
 )
 
@@ -73,7 +74,7 @@ type Store struct {
 	janitor *janitor
 
 	routeMu sync.Mutex
-	router  segment.Router
+	router  routing.Router
 	holds   sync.WaitGroup // operations behind which the router keeps others back
 	upkeep  *segment.Upkeep
 	futures []contract.Future

@@ -4,6 +4,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/routing"
 )
 
 // host implements segment.Host for the jobs that move, scrub and repair logs.
@@ -38,7 +39,7 @@ func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	if op.Stream == stream.Metadata && dir == contract.MetadataDir {
 		return s.metadata
 	}
-	if segment.Holds(op) {
+	if routing.Holds(op) {
 		s.holds.Add(1)
 	}
 	return s.dirs[dir]

@@ -14,6 +14,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
@@ -108,7 +109,7 @@ func recoverDirs(out io.Writer, paths []string, dirs []*segment.Dir) error {
 // has used, which it would have to read in full.
 func checkForLosses(paths []string) error {
 	losses, err := preview.Losses(slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
-		_, err := os.Stat(filepath.Join(path, segment.StreamsFile))
+		_, err := os.Stat(filepath.Join(path, formats.StreamsFile))
 		return err != nil
 	}))
 	if err != nil {

@@ -21,16 +21,6 @@ type Target struct {
 	Entries []config.Entry
 }
 
-// Patient is the former name of Target.
-//
-// Deprecated: Use Target.
-type Patient = Target
-
-// Look is the former name of Run.
-//
-// Deprecated: Use Run.
-func Look(p *Target) []Finding { return Run(p) }
-
 func passed(check, found string) Finding { return Finding{Check: check, Well: true, Found: found} }
 
 // Run runs all local checks.

@@ -112,13 +112,13 @@ type job struct {
 var readers = map[string]func(*job) error{
 	"log": (*job).log, "index": (*job).offsetIndex, "timeindex": (*job).timeIndex, "txnindex": (*job).txnIndex, "snapshot": (*job).producers,
 	"partition.metadata": (*job).partitionMetadata, "meta.properties": (*job).properties, "quorum-state": (*job).quorumState, "checkpoint": (*job).textCheckpoint,
-	segment.StreamsFile: (*job).streams,
+	formats.StreamsFile: (*job).streams,
 }
 
 // kindOf returns the key of readers for a file's name, "" if it is none of ours.
 func kindOf(name string) string {
 	switch {
-	case name == "partition.metadata" || name == "meta.properties" || name == "quorum-state" || name == segment.StreamsFile:
+	case name == "partition.metadata" || name == "meta.properties" || name == "quorum-state" || name == formats.StreamsFile:
 		return name
 	case segment.IsMarker(name):
 		return ""

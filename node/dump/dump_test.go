@@ -18,6 +18,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/osfs"
 	"odradek/net/codec"
 	"odradek/node/cli"
@@ -38,7 +39,7 @@ func write(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
 	dir := segment.OpenDir(osfs.New(root), 0)
-	check(t, dir.WriteProperties(segment.Properties{ClusterID: "c", NodeID: 1, DirectoryID: record.UUID{1}}))
+	check(t, dir.WriteProperties(formats.Properties{ClusterID: "c", NodeID: 1, DirectoryID: record.UUID{1}}))
 	orders := stream.ID{Topic: record.UUID{0: 7}}
 	ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: orders, Topic: "orders"}, {Kind: contract.DiskCreate, Stream: stream.Metadata, Topic: stream.MetadataName}}
 	var all codec.Codec

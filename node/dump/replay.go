@@ -18,7 +18,7 @@ import (
 func (j *job) verifyStart(paths []string) {
 	var roots []string
 	for _, path := range paths {
-		_, err := os.Stat(filepath.Join(path, segment.StreamsFile))
+		_, err := os.Stat(filepath.Join(path, formats.StreamsFile))
 		if err == nil && !system.IsLocked(filepath.Join(path, formats.LockFile)) {
 			roots = append(roots, path)
 		}

@@ -10,7 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 )
 
 // partitionMetadata reads partition.metadata: whose folder it is.
@@ -39,7 +39,7 @@ func (j *job) properties() error {
 	if err != nil {
 		return err
 	}
-	p, err := segment.ParseProperties(text)
+	p, err := formats.ParseProperties(text)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (j *job) streams() error {
 	if err != nil {
 		return err
 	}
-	streams, _, good, err := segment.ParseStreams(text)
+	streams, _, good, err := formats.ParseStreams(text)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (j *job) streams() error {
 	}
 	j.check(good == int64(len(text)), good,
 		"the last %d bytes are not a valid line; a crash may have interrupted the write", int64(len(text))-good)
-	j.sum(segment.StreamsFile, field{"streams", len(streams)})
+	j.sum(formats.StreamsFile, field{"streams", len(streams)})
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/store"
 	"odradek/disk/vfs"
 )
@@ -23,7 +24,7 @@ type logDir struct {
 	fs    vfs.FS
 	path  string
 	lock  vfs.File
-	props segment.Properties // ClusterID is empty if it is new
+	props formats.Properties // ClusterID is empty if it is new
 	dir   contract.Dir
 }
 
@@ -234,7 +235,7 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 				return err
 			}
 		}
-		d.props = segment.Properties{ClusterID: boot.ClusterID, NodeID: n.cfg.NodeID, DirectoryID: id}
+		d.props = formats.Properties{ClusterID: boot.ClusterID, NodeID: n.cfg.NodeID, DirectoryID: id}
 		if err := dir.WriteProperties(d.props); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
@@ -312,7 +312,7 @@ func partitionOf(t *testing.T, c *client, topic string) kmsg.MetadataResponseTop
 func TestNewerFormat(t *testing.T) {
 	d := newTwoDirs(t)
 	stop(t, d.mustStart())
-	path := filepath.Join(d.paths[0], segment.StreamsFile)
+	path := filepath.Join(d.paths[0], formats.StreamsFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 	"odradek/node/loglevel"
@@ -133,7 +133,7 @@ func TestStopMarks(t *testing.T) {
 	marked := false
 	disk.with(func(d *memory.Disk) {
 		d.Before = func(op memory.Op) error {
-			unguards := op.Path == segment.StreamsFile // the journal and its guards are removed after the mark
+			unguards := op.Path == formats.StreamsFile // the journal and its guards are removed after the mark
 			if marked && !unguards && (op.Kind == memory.OpSyncData || op.Kind == memory.OpWrite) &&
 				!strings.HasSuffix(op.Path, "index") {
 				late = append(late, fmt.Sprint(op.Kind, " ", op.Path))

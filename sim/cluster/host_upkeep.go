@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/routing"
 	"odradek/sim/mark"
 )
 
@@ -50,7 +51,7 @@ func (d *LogDir) releaseHeldOps(ops []contract.DiskOp) {
 
 // hasHeldOps reports whether the log of op has pending operations that its queue does not show.
 func (n *Node) hasHeldOps(op contract.DiskOp) bool {
-	return segment.Holds(&op) || n.P.router.Holding(op.Stream)
+	return routing.Holds(&op) || n.P.router.Holding(op.Stream)
 }
 
 // settledDir returns the log directory of a log, or nil while the core and the disk may disagree about it.

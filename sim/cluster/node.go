@@ -15,6 +15,7 @@ import (
 	"odradek/core/security/access"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/routing"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 	"odradek/net/wire"
@@ -144,7 +145,7 @@ type process struct {
 	readAhead readAhead
 	swapping  map[stream.ID]int // files that a compaction has put in their place, and of which the core has not heard
 	Cleaner   *cleaner          // nil: nothing is compacted
-	router    segment.Router
+	router    routing.Router
 	upkeep    *segment.Upkeep
 	handover  *segment.Handover // under way, for
 	handsOver contract.Move

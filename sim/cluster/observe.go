@@ -49,7 +49,7 @@ func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
-		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall(), Logs: n.Logs,
+		Image: n.P.View.Image, Wall: n.wall(), Logs: n.Logs,
 		Fitness: n.P.fitness(), DiskFault: n.P.diskFault, ExpiryPaused: n.ExpiryPaused()}
 	n.trackCauses()
 	w.Tracker.Observe(n.lastStep(), n.P.Core.leaderEpochs)
@@ -135,7 +135,7 @@ func (n *Node) moment() *oracle.Conditions {
 	n.P.moment = oracle.Conditions{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost,
 		Lossy:      n.W.LossyUntil,
 		Stopping:   n.P.Stopping,
-		Forwarding: lastForwardProgress(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core},
+		Forwarding: lastForwardProgress(n), Core: CoreView{n.P.Core},
 		Image: n.P.View.Image}
 	return &n.P.moment
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/security/access"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/net/wire"
 	"odradek/sim/mark"
@@ -127,7 +128,7 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			return err
 		}
 	}
-	props := make([]segment.Properties, len(n.P.Dirs))
+	props := make([]formats.Properties, len(n.P.Dirs))
 	for i, d := range n.P.Dirs {
 		var err error
 		if props[i], err = d.Dir.Identity(boot.NodeID, boot.ClusterID); err != nil && !errors.Is(err, vfs.ErrNotExist) {
@@ -175,9 +176,9 @@ func backwards(n int, do func(i int)) {
 }
 
 // claim makes a directory the node's own, if it is new, and takes the clean mark away before anything is written.
-func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.Boot) error {
+func (n *Node) claim(dir *segment.Dir, props formats.Properties, boot *contract.Boot) error {
 	if props.ClusterID == "" {
-		props = segment.Properties{ClusterID: boot.ClusterID, NodeID: boot.NodeID, DirectoryID: n.NewUUID()}
+		props = formats.Properties{ClusterID: boot.ClusterID, NodeID: boot.NodeID, DirectoryID: n.NewUUID()}
 		if err := dir.WriteProperties(props); err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 )
 
 // FinalDamage describes the destructive faults at the end of a run, after which a node is allowed to fail at startup or
@@ -48,7 +48,7 @@ func (r *FinalDamage) recordHalt(why string) bool {
 // an earlier topic of that name.
 func (r *FinalDamage) LacksName(topic string, partition int32) bool {
 	return slices.ContainsFunc(r.Spoiled, func(file string) bool {
-		return path.Base(file) == segment.StreamsFile && topic == ChurnTopic ||
+		return path.Base(file) == formats.StreamsFile && topic == ChurnTopic ||
 			strings.HasSuffix("/"+file, fmt.Sprintf("/%s-%d/partition.metadata", topic, partition))
 	})
 }

@@ -14,7 +14,7 @@ const dayMs = 24 * 3600 * 1000
 // setWrongClock moves a node's clock by days. All strikes of a run hit the same node, because two wrong clocks can be a
 // majority.
 func (w *Injector) setWrongClock(b *cluster.Strike) bool {
-	if w.Opt.Profile.Release != nil { // Releases up to 0.6.0 delete by their own clock.
+	if w.Opt.Profile.Release != nil { // The bridge does not expose whether a released core trusts its clock.
 		return false
 	}
 	n := b.N

@@ -9,6 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/sim/cluster"
 	"odradek/sim/oracle"
@@ -101,7 +102,7 @@ func (f *firstBoot) prepare(n *cluster.Node) {
 		if f.initial != nil && f.w.Opt.Nodes[n.ID].Voter {
 			err = dir.WriteFirstFile(metadata.FirstVoters(f.initial, scenario.WallBase))
 		}
-		return errors.Join(err, dir.WriteProperties(segment.Properties{ClusterID: f.w.Cluster, NodeID: n.Self(),
+		return errors.Join(err, dir.WriteProperties(formats.Properties{ClusterID: f.w.Cluster, NodeID: n.Self(),
 			DirectoryID: f.disks[n.ID].Directory}))
 	})
 }

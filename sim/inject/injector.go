@@ -74,8 +74,6 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 		w.restoreDelays()
 	case cluster.EvInstall:
 		w.install(&w.Opt.Upgrade.Installs[e.N])
-	case cluster.EvNewSessions:
-		w.resetOldReleaseSessions()
 	case cluster.EvRoll:
 		rolls(w.Nodes[e.Who])
 	case cluster.EvFault:

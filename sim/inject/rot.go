@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
@@ -130,14 +130,14 @@ func tells(n *cluster.Node, file string, was, is []byte) bool {
 		_, err := contract.ParseCheckpoint(is)
 		return err != nil
 	case "meta.properties":
-		before, _ := segment.ParseProperties(was)
-		after, err := segment.ParseProperties(is)
+		before, _ := formats.ParseProperties(was)
+		after, err := formats.ParseProperties(is)
 		return err != nil || after == before || after.NodeID != before.NodeID ||
 			n.W.Opt.Dirs > 1 && after.ClusterID != before.ClusterID
-	case segment.StreamsFile: // a damaged last line may be one that was never written to its end: if it struck a stream, that one is looked for again
-		before, _, _, _ := segment.ParseStreams(was)
-		after, _, _, err := segment.ParseStreams(is)
-		return err != nil || !slices.ContainsFunc(after, func(s segment.ListedStream) bool { return !slices.Contains(before, s) })
+	case formats.StreamsFile: // a damaged last line may be one that was never written to its end: if it struck a stream, that one is looked for again
+		before, _, _, _ := formats.ParseStreams(was)
+		after, _, _, err := formats.ParseStreams(is)
+		return err != nil || !slices.ContainsFunc(after, func(s formats.ListedStream) bool { return !slices.Contains(before, s) })
 	case "quorum-state":
 		before, _ := image.ParseQuorumState(was)
 		after, err := image.ParseQuorumState(is)

@@ -9,26 +9,6 @@ func (w *Injector) beginUpgrade() {
 	for i, in := range w.Opt.Upgrade.Installs {
 		w.At(cluster.Event{Kind: cluster.EvInstall, At: in.At, N: uint64(i)})
 	}
-	if w.Mixed() {
-		w.After(w.Ends()+sessionResetDelay, cluster.Event{Kind: cluster.EvNewSessions})
-	}
-}
-
-// sessionResetDelay is the time after the last fault by which all brokers have registered. It is shorter than the limit
-// of oracle L5.
-const sessionResetDelay = 3 * Second
-
-// resetOldReleaseSessions resets, once, the connections from followers to leaders that run the earlier release. Such a
-// leader learns about an idle partition only at the start of a fetch session, and forgets it if the follower registers
-// again or an older fetch arrives late. A replica that is still out of sync afterwards has another cause, which the
-// oracles report.
-func (w *Injector) resetOldReleaseSessions() {
-	for _, ch := range w.OpenLinks() {
-		if l, ok := ch.End.(*cluster.PeerLane); ok && l.Lane.Fetches() && ch.Node.P != nil &&
-			ch.Node.P.Core.Released() {
-			ch.Reset(true)
-		}
-	}
 }
 
 // install switches a node to the other release, which takes effect when its process restarts. A shutdown in progress

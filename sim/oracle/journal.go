@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"odradek/core/record"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -74,9 +74,9 @@ func (d *Disk) hasTopic(root, dir string, topic record.UUID) bool {
 	if bytes.Contains(metadata, []byte(topic.String())) {
 		return true
 	}
-	list, _ := d.DurableData(root + segment.StreamsFile)
-	listed, _, _, _ := segment.ParseStreams(list)
-	return slices.ContainsFunc(listed, func(s segment.ListedStream) bool { return s.ID.Topic == topic })
+	list, _ := d.DurableData(root + formats.StreamsFile)
+	listed, _, _, _ := formats.ParseStreams(list)
+	return slices.ContainsFunc(listed, func(s formats.ListedStream) bool { return s.ID.Topic == topic })
 }
 
 // durableJournal caches a parsed journal until its file changes.

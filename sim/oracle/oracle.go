@@ -74,7 +74,6 @@ type Step struct {
 	Fitness      Fitness      // after the event; it has a demotion only on an active controller
 
 	DiskFault bool // a fault has failed one of the process's disk operations, or removed one of its files
-	Released  bool // the core is from an earlier release, so its known limitations are exempt
 }
 
 // IsLate reports whether a failover timeout has expired. late is the time since its end without an overload.

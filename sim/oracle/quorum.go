@@ -16,16 +16,15 @@ import (
 // of each disk, and what each node reports as committed.
 type Quorum struct {
 	findings
-	nodes            []*quorumNode  // indexed by node ID minus one
-	committed        []Batch        // batches that any node has reported as committed
-	committedIn      []record.Epoch // for each committed batch, the epoch in which it was committed
-	leaders          map[record.Epoch]record.NodeID
-	epoch            record.Epoch // the latest epoch that had a leader
-	votes            map[vote]record.NodeID
-	images           map[record.Offset]publishedImage
-	controlBatches   map[Batch]bool // control batches, which only record a leader or the start of a snapshot
-	hasher           imagesum.Hasher
-	oldReleaseEpochs map[record.Epoch]bool // epochs whose leader runs an earlier release
+	nodes          []*quorumNode  // indexed by node ID minus one
+	committed      []Batch        // batches that any node has reported as committed
+	committedIn    []record.Epoch // for each committed batch, the epoch in which it was committed
+	leaders        map[record.Epoch]record.NodeID
+	epoch          record.Epoch // the latest epoch that had a leader
+	votes          map[vote]record.NodeID
+	images         map[record.Offset]publishedImage
+	controlBatches map[Batch]bool // control batches, which only record a leader or the start of a snapshot
+	hasher         imagesum.Hasher
 	// The metadata offset that a restored voter must reach before it votes.
 	requiredEnd map[record.NodeID]record.Offset
 	Forked      record.NodeID                  // the leader of a second cluster, or 0
@@ -67,8 +66,8 @@ const metadataDir = stream.MetadataName + "-0"
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]publishedImage{}, controlBatches: map[Batch]bool{},
-		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{},
-		replaced: map[record.NodeID]record.Epoch{}}
+		requiredEnd: map[record.NodeID]record.Offset{},
+		replaced:    map[record.NodeID]record.Epoch{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}
@@ -118,9 +117,6 @@ func (q *Quorum) Observe(s *Step) {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
 			q.logChanged(n, op, now.Epoch)
 		}
-	}
-	if s.Released && now.Leads {
-		q.oldReleaseEpochs[now.Epoch] = true
 	}
 	q.checkMessages(n, s)
 	q.checkTold(n, s.Event, now.Epoch)

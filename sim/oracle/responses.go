@@ -43,7 +43,6 @@ type Conditions struct {
 	Paused, Slow, Lossy clock.Time
 	Forwarding          clock.Time // when a forwarded request last made progress on a slow link
 	Stopping            bool
-	Released            bool // the process runs an earlier release, as in Step
 	Core                Core
 	Image               *image.Image // the published metadata, or nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/stream"
-	"odradek/disk/segment"
 	"odradek/disk/segment/formats"
 )
 
@@ -25,7 +24,7 @@ func (l *Logs) Strays() (text string) {
 			case name == JournalFolder: // Its -delete suffix is meant for Kafka and earlier releases.
 				continue
 			// This is the link's marker file.
-			case name == segment.StreamsFile+".tmp" && slices.Contains(names, JournalLink):
+			case name == formats.StreamsFile+".tmp" && slices.Contains(names, JournalLink):
 				continue
 			case isStray(name, nil):
 				text += name + ", "

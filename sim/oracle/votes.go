@@ -33,7 +33,7 @@ func (q *Quorum) checkMessages(n *quorumNode, s *Step) {
 }
 
 // checkTold: no leader tells a high watermark below that which a replica knows (Q9). A node of Kafka's
-// that hears of one ends. A released main begins to lead with what it knew as a follower.
+// that hears of one ends.
 func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch) {
 	if ev.Kind != contract.EvAnswered {
 		return
@@ -48,8 +48,7 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if p.ErrorCode != 0 || record.Epoch(p.CurrentLeader.LeaderEpoch) != epoch || p.HighWatermark < 0 {
 		return
 	}
-	if told := record.Offset(p.HighWatermark); told < knew && !q.oldReleaseEpochs[epoch] &&
-		record.NodeID(p.CurrentLeader.LeaderID) != q.Forked {
+	if told := record.Offset(p.HighWatermark); told < knew && record.NodeID(p.CurrentLeader.LeaderID) != q.Forked {
 		found := fmt.Sprintf("quorum leader %d (epoch %d) sent %s the high watermark %d, although that follower had "+
 			"already received the higher value %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)

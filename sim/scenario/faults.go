@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
-	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 )
 
 // FaultKind is a kind of fault. Each kind has its own PRNG, so disabling one does not change the others.
@@ -152,7 +152,7 @@ func (k FaultKind) CorruptsFile(name string) bool {
 			name == contract.CleanMark
 	case IdentityRot:
 		return slices.Contains([]string{"meta.properties", contract.LogStartCheckpoint, "quorum-state",
-			segment.StreamsFile, "partition.metadata"}, name)
+			formats.StreamsFile, "partition.metadata"}, name)
 	case ImageRot:
 		return strings.HasSuffix(name, ".checkpoint")
 	}

@@ -279,9 +279,6 @@ func Draw(seed uint64, p Profile) Options {
 	generateRace(&o)
 	suitSettingsToFaults(&o)
 	generateUnusualValues(&o)
-	if p.Release != nil {
-		o.Tails = Tails{} // the previous release must be able to start after a crash
-	}
 	return o
 }
 

@@ -85,10 +85,6 @@ func (m *subscriber) subscribe(erratic bool) {
 		m.pattern == matchesNothing {
 		m.pattern = ""
 	}
-	// The earlier release panics on a topic that only an unused pattern matches.
-	if m.pattern != "" && m.client.W.Mixed() {
-		m.pattern = "t.*"
-	}
 }
 
 // topicNames returns the names of all topics.

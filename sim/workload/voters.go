@@ -12,6 +12,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 	"odradek/sim/cluster"
 	"odradek/sim/inject"
@@ -93,7 +94,7 @@ func (c *voterScenario) newFormattedDisk(d *controllerDisk, file *contract.Store
 		err = dir.WriteFirstFile(*file)
 	}
 	if err == nil {
-		err = dir.WriteProperties(segment.Properties{ClusterID: c.driver.Cluster, NodeID: d.ID,
+		err = dir.WriteProperties(formats.Properties{ClusterID: c.driver.Cluster, NodeID: d.ID,
 			DirectoryID: d.Directory})
 	}
 	if err != nil {

@@ -124,9 +124,7 @@ func (t transactions) Start() {
 	if w.Opt.Txns.Version > 0 {
 		w.pipeline = newTxnPipeline(w)
 	}
-	if w.pipeline != nil || !w.Mixed() { // Only the pipeline avoids the known bugs of earlier releases.
-		w.Txns = w.newTxnOracle()
-	}
+	w.Txns = w.newTxnOracle()
 }
 
 func (t transactions) Stop() {

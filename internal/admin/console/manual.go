@@ -14,15 +14,6 @@ import (
 // manualRoot makes the URL of each page equal to its path in the source tree, which is how messages refer to it.
 const manualRoot = "/docs/"
 
-// movedPages maps the names that the messages of earlier releases print to the pages that replace them.
-var movedPages = map[string]string{
-	"COMPATIBILITY.md": "reference/kafka-differences.md",
-	"GUARANTEES.md":    "concepts/guarantees.md",
-	"OPERATING.md":     "operations/recovery.md",
-	"TESTING.md":       "develop/test-broker.md",
-	"VOTERS.md":        "operations/controller-quorum.md",
-}
-
 func inManual(urlPath string) bool { return strings.HasPrefix(urlPath, manualRoot) }
 
 // renderedPages caches a *manual.Page for each embedded file that has been requested.
@@ -44,10 +35,6 @@ func (c *Console) manual(w http.ResponseWriter, r *http.Request, s *session) err
 	name := strings.TrimPrefix(r.URL.Path, manualRoot)
 	if name == "" {
 		name = "README.md"
-	}
-	if to, moved := movedPages[name]; moved {
-		http.Redirect(w, r, manualRoot+to, http.StatusMovedPermanently)
-		return nil
 	}
 	if info, err := fs.Stat(docs.Files, name); err != nil || info.IsDir() {
 		return &httpError{http.StatusNotFound, "the manual has no page named " + name}

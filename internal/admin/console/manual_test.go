@@ -113,15 +113,6 @@ func TestManualIsServed(t *testing.T) {
 	}
 }
 
-func TestMovedPagesKeepTheirRoutes(t *testing.T) {
-	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
-	for name, title := range map[string]string{"COMPATIBILITY.md": "Differences from Apache Kafka",
-		"GUARANTEES.md": "When data loss is possible", "OPERATING.md": "Quorum lost", "TESTING.md": "Test broker",
-		"VOTERS.md": "Controller quorum"} {
-		p.wantText(p.get(manualRoot+name), title)
-	}
-}
-
 func TestManualRequiresAuthentication(t *testing.T) {
 	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}, Mechanisms: []string{"PLAIN"}})
 	for _, path := range []string{"/" + trouble.Page, manualRoot + "pictures/seed.png"} {
