@@ -26,8 +26,8 @@ type listed struct {
 	DepOnly                            bool
 }
 
-// TestHouseRules holds the whole module against the rules.
-func TestHouseRules(t *testing.T) {
+// TestArchitectureRules holds the whole module against the rules.
+func TestArchitectureRules(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
