@@ -61,6 +61,9 @@ func TestPathsInDocsExist(t *testing.T) {
 	}
 	standard := strings.Fields(string(out))
 	for _, page := range allMarkdown(t) {
+		if filepath.Base(page) == "CHANGELOG.md" {
+			continue // it names packages that no longer exist
+		}
 		for _, text := range code.FindAllString(readText(t, page), -1) {
 			text = exportedName.ReplaceAllString(strings.Trim(text, "`"), "")
 			if !slices.Contains(standard, text) {

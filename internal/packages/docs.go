@@ -20,7 +20,7 @@ func readDocs(root string) ([]entry, error) {
 		return nil, err
 	}
 	docs = slices.DeleteFunc(docs, func(e entry) bool { return strings.HasSuffix(e.name, "_test.go") })
-	for _, name := range []string{"CONTRIBUTING.md", "README.md", "SECURITY.md", "sim/README.md",
+	for _, name := range []string{"CHANGELOG.md", "CONTRIBUTING.md", "README.md", "SECURITY.md", "sim/README.md",
 		"sim/oracle/README.md", "sim/workload/README.md", "sim/planted/missed.md", "internal/e2e/cmd/suite/README.md",
 		alertsFile} {
 		content, err := os.ReadFile(filepath.Join(root, name))

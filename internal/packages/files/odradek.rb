@@ -14,7 +14,7 @@ class Odradek < Formula
     ENV["CGO_ENABLED"] = "0"
     system "go", "build", *std_go_args(ldflags: "-s -w -X odradek/node/buildinfo.release=#{version}")
     generate_completions_from_executable(bin/"odradek", "completion")
-    doc.install "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "docs"
+    doc.install "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "docs"
   end
 
   service do

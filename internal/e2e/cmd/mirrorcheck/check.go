@@ -34,7 +34,7 @@ var Command = harness.Command{
   services   uses the schema registry and the HTTP API before and after a promotion.
   rollback   deletes a mirror, lowers the feature, and starts the last release on the directory.
   upgrade    upgrades three nodes from 0.6.0 under load and rolls them back, with a tiered topic, a
-             mirror and Iceberg tables, as docs/operations/upgrade.md describes.
+             mirror and Iceberg tables, as docs/operations/upgrade.md and CHANGELOG.md describe.
              It verifies every record.
   costs      measures the cost of copying, beside a follower and MirrorMaker 2.
   idle       measures the requests and metadata records of an idle mirror with 10,000 partitions.

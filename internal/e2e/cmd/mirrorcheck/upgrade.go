@@ -18,6 +18,9 @@ import (
 // The release that the scenario upgrades from.
 const previousNumber, previousCommit = "0.6.0", "fac32c06"
 
+// The files whose steps the scenario follows.
+const upgradePage, changelog = "docs/operations/upgrade.md", "CHANGELOG.md"
+
 // upgradeTest is a cluster that tiers one topic, mirrors another, and copies its own topics to Iceberg tables.
 type upgradeTest struct {
 	*cluster
@@ -27,7 +30,7 @@ type upgradeTest struct {
 	tables       []string             // the topics that have one
 }
 
-// upgrade follows docs/operations/upgrade.md to this release and back.
+// upgrade follows the manual and the changelog to this release and back.
 func upgrade(r *run) {
 	current, previous, tree := r.binary, r.path("previous"), must(r.env.Extract(r.ctx, previousCommit))
 	check(r.env.Build(r.ctx, tree, previous))
@@ -51,7 +54,8 @@ func upgrade(r *run) {
 		u.enableTable("local") // only this release partitions a new table
 	})
 	u.phase("after the rollback", func() {
-		u.sh(strings.ReplaceAll(r.upgradeCommands("Roll back Iceberg tables to "+previousNumber), "orders", "local"))
+		commands := r.sectionCommands(changelog, "Roll back Iceberg tables to "+previousNumber)
+		u.sh(strings.ReplaceAll(commands, "orders", "local"))
 		u.roll(previous)
 	})
 	u.sh(`odradek tier verify --read-data; odradek mirror promote source --source source.properties --idle 1s
@@ -67,21 +71,22 @@ func (r *run) install(binary string) {
 	check(os.Symlink(binary, r.path("bin/odradek")))
 }
 
-// upgradePageAfter returns the rest of the manual's page after some text.
-func (r *run) upgradePageAfter(text string) string {
-	_, rest, found := strings.Cut(string(must(os.ReadFile(r.env.Tree("docs/operations/upgrade.md")))), text)
-	require(found, "upgrade.md does not contain %q", text)
-	return rest
+// sectionText returns the text of a Markdown file from a heading to the next heading of any level.
+func (r *run) sectionText(file, title string) string {
+	_, rest, found := strings.Cut(string(must(os.ReadFile(r.env.Tree(file)))), "# "+title+"\n")
+	require(found, "%s has no section %q", file, title)
+	text, _, _ := strings.Cut(rest, "\n#")
+	return text
 }
 
-// upgradeCommands returns the first code block of a section.
-func (r *run) upgradeCommands(title string) string {
-	return codeBlock.FindStringSubmatch(r.upgradePageAfter("# " + title + "\n"))[2]
+// sectionCommands returns the first code block of a section.
+func (r *run) sectionCommands(file, title string) string {
+	return codeBlock.FindStringSubmatch(r.sectionText(file, title))[2]
 }
 
 // roll restarts each node with a binary, in place of the manual's line with apt and systemctl.
 func (u *upgradeTest) roll(binary string) {
-	_, wait, found := strings.Cut(u.upgradeCommands("Upgrade the nodes"), "systemctl restart odradek\n")
+	_, wait, found := strings.Cut(u.sectionCommands(upgradePage, "Upgrade the nodes"), "systemctl restart odradek\n")
 	require(found, "the upgrade procedure does not restart the node")
 	u.install(binary)
 	for _, n := range u.nodes {
@@ -208,7 +213,7 @@ func (u *upgradeTest) checkRollbackProperties(previousTree string) {
 	const page = "docs/reference/configuration.md"
 	known := string(must(os.ReadFile(filepath.Join(previousTree, page))))
 	brokerProperties, _, _ := strings.Cut(string(must(os.ReadFile(u.env.Tree(page)))), "\n## Topic")
-	steps, _, _ := strings.Cut(u.upgradePageAfter("| "+previousNumber+" or earlier |"), "\n")
+	steps := u.sectionText(changelog, "Roll back to "+previousNumber)
 	var missing []string
 	for _, m := range propertyRow.FindAllStringSubmatch(brokerProperties, -1) {
 		matches := func(pattern string) bool { ok, _ := path.Match(pattern, m[1]); return ok }
@@ -219,5 +224,5 @@ func (u *upgradeTest) checkRollbackProperties(previousTree string) {
 			missing = append(missing, m[1])
 		}
 	}
-	require(len(missing) == 0, "%s rejects %v, which the rollback steps in upgrade.md omit", previousNumber, missing)
+	require(len(missing) == 0, "%s rejects %v, which the rollback steps in the changelog omit", previousNumber, missing)
 }
