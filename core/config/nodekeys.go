@@ -379,8 +379,8 @@ var NodeKeys = slices.Concat([]Key{
 			"disables scrubbing."},
 	{Name: WriteBehindKey, Type: Bool, Default: "true", Internal: true,
 		Doc: "Acknowledge small appends once they are in the write-ahead journal, and write them to the segments " +
-			"later. After a crash, Apache Kafka and earlier releases then start only after `odradek recover`. Set " +
-			"it to false while you may still roll back."},
+			"later. After a crash, Apache Kafka then starts only after `odradek recover`. Set it to false while " +
+			"you may still roll back to Kafka."},
 	{Name: "log.segment.bytes", Type: Int, Default: "1073741824", Min: segmentLeast, Kept: 1, Max: math.MaxInt32,
 		Doc: "Default maximum size of a log segment in bytes."},
 	{Name: "log.segment.delete.delay.ms", Type: Long, Default: "0", Min: 0, Max: math.MaxInt64,

@@ -30,14 +30,14 @@ func Recover() *cobra.Command {
 		Use: "recover DIR...", Short: "Replay the journal after a crash, before you roll back or read segment files",
 		Long: `Writes the acknowledged records that exist only in the write-ahead journal into the partition logs,
 and removes the journal. Run this command if a node did not shut down gracefully, and you want to
-start Apache Kafka or an earlier Odradek release on its log directories, or read its segment files.
+start Apache Kafka on its log directories, or read its segment files.
 Pass all log directories of the node, and run the command as the user who owns them.
 
-Until then, Kafka and earlier releases do not start. With log.write.behind.enable=false they start
-without this command, but you must still run it after a power loss or a disk error, because Kafka
-deletes the journal without reading it.
+Until then, Kafka does not start. With log.write.behind.enable=false it starts without this command,
+but you must still run the command after a power loss or a disk error, because Kafka deletes the
+journal without reading it.
 
-You do not need this command to restart this release, which replays the journal at startup. It is
+You do not need this command to restart Odradek, which replays the journal at startup. It is
 safe to run on a directory that has no journal. It exits with code 1 if the logs may still lack
 acknowledged records afterwards, for example because a segment file is missing or too short. It keeps
 the journal if that may have such records.`,
