@@ -113,7 +113,8 @@ func TestAdminOffsets(t *testing.T) {
 	}
 	base := time.UnixMilli(time.Now().UnixMilli()).Add(-time.Minute)
 	for i := range 10 {
-		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(1)), Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
+		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(1)), Value: []byte("v"),
+			Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -23,15 +23,16 @@ func TestCallbacksCallTheClient(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	over := make(chan error, 1)
-	err = p.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("first")}, func(s Sent, err error) {
-		second, err2 := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("second")})
-		_, err3 := c.Admin().Topics(ctx)
-		if second.Offset != s.Offset+1 {
-			err = errors.Join(err, errors.New("the second record is not after the first"))
-		}
-		c.Close()
-		over <- errors.Join(err, err2, err3)
-	})
+	err = p.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("first")},
+		func(s Sent, err error) {
+			second, err2 := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("second")})
+			_, err3 := c.Admin().Topics(ctx)
+			if second.Offset != s.Offset+1 {
+				err = errors.Join(err, errors.New("the second record is not after the first"))
+			}
+			c.Close()
+			over <- errors.Join(err, err2, err3)
+		})
 	if err != nil {
 		t.Fatal(err)
 	}

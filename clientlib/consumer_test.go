@@ -24,7 +24,8 @@ func produceTo(t *testing.T, c *Client, topic string, count int, cfg ProducerCon
 		}
 	}
 	for i := range count {
-		if err := p.Produce(context.Background(), &Message{Topic: topic, Value: fmt.Appendf(nil, "%d", i), Headers: []Header{{"n", nil}}}, func(_ Sent, err error) {
+		if err := p.Produce(context.Background(), &Message{Topic: topic, Value: fmt.Appendf(nil, "%d", i),
+			Headers: []Header{{"n", nil}}}, func(_ Sent, err error) {
 			if err != nil {
 				t.Errorf("record %d: %v", i, err)
 			}
@@ -67,7 +68,9 @@ func read(t *testing.T, k *Consumer, count int, next map[int32]int64) []Consumed
 
 // Everything that was produced is read once, in order, over a restart of the broker, with small and large answers.
 func TestConsumer(t *testing.T) {
-	for name, cfg := range map[string]ConsumerConfig{"default": {}, "small": {MaxBytes: 3000, PartitionMaxBytes: 500}, "committed": {ReadCommitted: true, MaxWait: 20 * time.Millisecond}} { // any order: each by itself
+	// any order: each by itself
+	for name, cfg := range map[string]ConsumerConfig{"default": {}, "small": {MaxBytes: 3000, PartitionMaxBytes: 500},
+		"committed": {ReadCommitted: true, MaxWait: 20 * time.Millisecond}} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			n := startNode(t, dir, "127.0.0.1:0")
@@ -118,7 +121,8 @@ func TestPositions(t *testing.T) {
 	defer cancel()
 	base := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 	for i := range 10 {
-		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", i), Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
+		if _, err := p.ProduceWait(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", i),
+			Timestamp: base.Add(time.Duration(i) * time.Second)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -213,7 +217,8 @@ func TestWaiting(t *testing.T) {
 		t.Errorf("with nothing to send: %+v", w)
 	}
 	stopNode(t, n)
-	if err := p.Produce(t.Context(), &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("v")}, nil); err != nil {
+	if err := p.Produce(t.Context(), &Message{Topic: "t", Partition: new(int32(0)), Value: []byte("v")},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, waiting := range []func() []Waiting{k.Waiting, p.Waiting} {

@@ -11,7 +11,8 @@ import (
 func TestNewTopicAtOnce(t *testing.T) {
 	n := startNode(t, t.TempDir(), "127.0.0.1:0")
 	defer stopNode(t, n)
-	c, err := New(Config{Bootstrap: address(n), Connection: ConnectionConfig{RetryBackoff: time.Minute, RetryBackoffMax: time.Minute}})
+	c, err := New(Config{Bootstrap: address(n),
+		Connection: ConnectionConfig{RetryBackoff: time.Minute, RetryBackoffMax: time.Minute}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,8 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := New(Config{Bootstrap: bootstrap, TLS: own.Client(""), Timeout: time.Minute, Connection: ConnectionConfig{ConnectionIdle: 200 * time.Millisecond}})
+	c, err := New(Config{Bootstrap: bootstrap, TLS: own.Client(""), Timeout: time.Minute,
+		Connection: ConnectionConfig{ConnectionIdle: 200 * time.Millisecond}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -133,7 +133,8 @@ func TestTransactionErrors(t *testing.T) {
 	}
 	_, err = p.Begin(ctx)
 	wantErr(err, nil, "is already open", "commit or abort it first")
-	if err := txn.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)), Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
+	if err := txn.Produce(ctx, &Message{Topic: "t", Partition: new(int32(0)),
+		Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Produce(ctx, &Message{Topic: "t", Partition: new(int32(9))}, nil); err != nil {
@@ -170,7 +171,8 @@ func TestTransactionSilentBroker(t *testing.T) {
 	at := silent.Addr().String()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := txnProducer(t, at, ProducerConfig{TransactionalID: "id"}).Begin(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
+	_, err := txnProducer(t, at, ProducerConfig{TransactionalID: "id"}).Begin(ctx)
+	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
 		t.Errorf("%v, want an error that names %s", err, at)
 	}
 }
@@ -187,7 +189,8 @@ func TestProcess(t *testing.T) {
 	runProcess := func(do func(context.Context, *Txn, []Consumed) error) error {
 		c := newClient(t, at)
 		defer c.Close()
-		g, err := c.Group(GroupConfig{ID: "g", Topics: []string{"in"}, Fetch: ConsumerConfig{Reset: proto.ResetEarliest}})
+		g, err := c.Group(GroupConfig{ID: "g", Topics: []string{"in"},
+			Fetch: ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -29,7 +29,8 @@ type shareFixture struct {
 }
 
 func newShareFixture(t *testing.T) *shareFixture {
-	r := &shareFixture{broker: newBroker(t, Defaults()), state: sharecoordinator.New(sharecoordinator.Config{}), lose: never}
+	r := &shareFixture{broker: newBroker(t, Defaults()), state: sharecoordinator.New(sharecoordinator.Config{}),
+		lose: never}
 	r.in.Image = topics(t, "alpha", "beta", config.GroupsTopic, config.ShareStateTopic)
 	r.in.Config, _ = config.ParseNode([]config.Entry{{Key: "group.share.max.size", Value: "6"}})
 	r.after = func() {
@@ -211,7 +212,8 @@ func TestRandomShareHistories(t *testing.T) {
 			r.randomStep(rng)
 			for _, g := range r.shard.order {
 				for _, p := range g.share.initialized {
-					if _, ok := r.state.State(sharecoordinator.Key{Group: "g", Topic: p.topic, Partition: p.partition}); !ok {
+					if _, ok := r.state.State(sharecoordinator.Key{Group: "g", Topic: p.topic,
+						Partition: p.partition}); !ok {
 						t.Fatalf("seed %d: %v has no state", seed, p)
 					}
 				}

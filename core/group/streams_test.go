@@ -84,7 +84,8 @@ func (m *streamThread) sendHeartbeat(changes ...func(*streamsRequest)) *streamsR
 		m.epoch = r.MemberEpoch
 	}
 	if r.ActiveTasks != nil {
-		m.runs = streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks), Standby: streamsgroup.TasksOf(r.StandbyTasks)}
+		m.runs = streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks),
+			Standby: streamsgroup.TasksOf(r.StandbyTasks)}
 	}
 	return r
 }

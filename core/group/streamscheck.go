@@ -54,7 +54,8 @@ func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *rejection {
 			return reject(errcode.InvalidRequest, "%s", rule.why)
 		}
 	}
-	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streamsgroup.MaxTasks || len(q.ClientTags) > maxClientTags {
+	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streamsgroup.MaxTasks ||
+		len(q.ClientTags) > maxClientTags {
 		return reject(errcode.InvalidRequest, "A member can report at most %d tasks and %d client tags.",
 			streamsgroup.MaxTasks, maxClientTags)
 	}

@@ -19,7 +19,8 @@ func (sg *streamsGroup) nextEpochAt(v *streamsView, settings *config.StreamsGrou
 	if v.layout.Ready() {
 		r.ValidatedEpoch = sg.topology.Epoch
 	}
-	r.AssignmentConfigs = []streamsgroup.KeyValue{{Key: "num.standby.replicas", Value: strconv.Itoa(int(settings.Standbys))}}
+	r.AssignmentConfigs = []streamsgroup.KeyValue{{Key: "num.standby.replicas",
+		Value: strconv.Itoa(int(settings.Standbys))}}
 	if len(settings.RackTags) > 0 {
 		r.AssignmentConfigs = append(r.AssignmentConfigs,
 			streamsgroup.KeyValue{Key: "rack.aware.assignment.tags", Value: strings.Join(settings.RackTags, ",")})
@@ -63,7 +64,8 @@ func (s *Shard) rebalanceStreams(in *coordinator.In, g *group, settings *config.
 }
 
 // reconcile moves a member one step toward its target.
-func (m *streamsMember) reconcile(in *coordinator.In, g *group, reported *streamsgroup.Assignment, out *coordinator.Out) {
+func (m *streamsMember) reconcile(in *coordinator.In, g *group, reported *streamsgroup.Assignment,
+	out *coordinator.Out) {
 	sg := g.streams
 	next, changed := m.Next(&streamsgroup.Step{TargetEpoch: sg.targetEpoch, Target: m.target, Reported: reported,
 		InProcess:       func(t streamsgroup.Task) bool { return sg.heldInProcess(t, m.ProcessID, m) },

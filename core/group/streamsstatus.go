@@ -23,7 +23,8 @@ func (sg *streamsGroup) statuses(in *coordinator.In, members []*streamsMember, r
 	}
 	stale := func(m *streamsMember) bool { return m.TopologyEpoch < sg.topology.Epoch }
 	if i := slices.IndexFunc(members, stale); i >= 0 {
-		add(streamsgroup.StaleTopology, "The member has topology epoch %d, but the group has %d.", members[i].TopologyEpoch,
+		add(streamsgroup.StaleTopology, "The member has topology epoch %d, but the group has %d.",
+			members[i].TopologyEpoch,
 			sg.topology.Epoch)
 	}
 	if in.Mono < sg.delayUntil {

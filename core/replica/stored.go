@@ -9,7 +9,8 @@ import (
 	"odradek/core/tier"
 )
 
-// tierState is a replica's tiered storage and backup state. The packages core/replica/remote and core/roles/backup maintain it.
+// tierState is a replica's tiered storage and backup state. The packages core/replica/remote and core/roles/backup
+// maintain it.
 type tierState struct {
 	Tiering  config.Tiering
 	BackedUp bool

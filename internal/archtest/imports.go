@@ -18,7 +18,7 @@ var allowedImports = map[string][]string{
 	"node":            {"core", "disk", "net"},
 	"clientlib":       {"core", "disk", "net", "node"},
 	"sim": {"core", "disk", "net", "clientlib", "linearizability", "internal/base/iceberg", "internal/services",
-		"internal/admin/cli"},
+		"internal/admin/cli", "internal/admin/restore/plan"},
 	"": {"node/cli", "sim/scenario", "internal/admin/commands"},
 
 	"internal":          nil, // has only a package comment
@@ -66,19 +66,20 @@ var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "ne
 // coreBasePackages are the subpackages of core that all others may import. Each may import only those that precede it
 // in this list.
 var coreBasePackages = []string{
-	"core/errcode", "core/base/fault", "core/base/limit", "core/record", "core/stream", "core/api", "core/base/coder", "core/group/streamsgroup",
-	"core/group/records", "core/tier", "core/mirror", "core/icebergmsg",
-	"core/group/progress", "core/base/prng", "core/base/mask", "core/base/timer", "core/image", "core/config", "core/security/access",
-	"core/security", "core/security/quota", "core/producer", "core/evidence", "core/contract",
+	"core/errcode", "core/base/fault", "core/base/limit", "core/record", "core/stream", "core/api", "core/base/coder",
+	"core/group/streamsgroup", "core/group/records", "core/tier", "core/mirror", "core/icebergmsg",
+	"core/group/progress", "core/base/prng", "core/base/mask", "core/base/timer", "core/image", "core/config",
+	"core/security/access", "core/security", "core/security/quota", "core/producer", "core/evidence", "core/contract",
 	"core/coordinator", "core/tier/tiermsg", "core/request", "core/controller/demotion", "core/controller/fitness",
 }
 
 // coreComponents are the components of a node, from the lowest layer to the highest. Each owns its state, and may
 // import the state machines of core and the components that precede it in this list.
-var coreComponents = []string{"core/env", "core/logdir", "core/cluster/joining", "core/cluster/metadata", "core/cluster/lifecycle",
-	"core/replica",
-	"core/replica/remote", "core/roles/leader", "core/roles/follower", "core/roles/assignment", "core/roles/shards", "core/roles/shareleader", "core/roles/backup",
-	"core/recording"}
+var coreComponents = []string{
+	"core/env", "core/logdir", "core/cluster/joining", "core/cluster/metadata", "core/cluster/lifecycle",
+	"core/replica", "core/replica/remote", "core/roles/leader", "core/roles/follower", "core/roles/assignment",
+	"core/roles/shards", "core/roles/shareleader", "core/roles/backup", "core/recording",
+}
 
 // coreDrivers are the packages that run the core's state machine, and may therefore import core. Every other package
 // imports core/contract instead.
@@ -165,7 +166,7 @@ func (c *checker) whyNotImport(path string) string {
 }
 
 func coreOrderAllows(pkg, path string) bool {
-	if pkg == "core" || within(path, pkg) {
+	if pkg == "core" || pkg == path || within(path, pkg) && !slices.Contains(coreComponents, path) {
 		return true
 	}
 	if componentIndex, other := slices.Index(coreComponents, pkg),

@@ -25,7 +25,8 @@ var purePackages = []pureGroup{
 	{"disk/vfs/memory", "io"},
 	// Turns a memory fault into a panic, which only a real disk can cause.
 	{"disk/internal/mapped", "runtime/debug"},
-	{"net/wire", "weak"},             // only compares weak pointers with live ones, which garbage collection cannot affect
+	// only compares weak pointers with live ones, which garbage collection cannot affect
+	{"net/wire", "weak"},
 	{"core/security/access", "maps"}, // only clones maps
 	{"core disk/vfs clientlib/proto clientlib/balance internal/admin/retention", ""},
 	// Needs sync, because two Dir values share a list of logs, and a segment swap and a group commit report failures

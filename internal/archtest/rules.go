@@ -1,5 +1,6 @@
-// Package archtest checks what the architecture demands of the source: which package may import which, and that pure packages are pure. It is used by
-// its own test only; the rules stand here so that the test can also show each of them broken.
+// Package archtest checks what the architecture demands of the source: which package may import which, and that pure
+// packages are pure. It is used by its own test only; the rules stand here so that the test can also show each of them
+// broken.
 package archtest
 
 import (

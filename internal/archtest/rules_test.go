@@ -148,7 +148,8 @@ func TestRulesCanBeBroken(t *testing.T) {
 			"only tests import a test library"},
 		{"layout of internal", "internal/extras", "package x", "not in the table of packages"},
 		{"store from network", "net/tcp", `package x; import _ "odradek/disk/store"`, "point downward"},
-		{"machine to machine", "core/replica/partition", `package x; import _ "odradek/core/cluster/quorum"`, "machines of core know only what lies below"},
+		{"machine to machine", "core/replica/partition", `package x; import _ "odradek/core/cluster/quorum"`,
+			"machines of core know only what lies below"},
 		{"core without carrying it", "disk/segment", `package x; import _ "odradek/core"`, "disk/segment must not import core: only its carriers do"},
 		{"upwards in core", "core/record", `package x; import _ "odradek/core/image"`, "machines of core know only what lies below"},
 		{"ours in the judges", "linearizability", `package x; import _ "odradek/core"`, "linearizability must not import core"},
@@ -163,7 +164,10 @@ func TestRulesCanBeBroken(t *testing.T) {
 		{"state by function", "core", "package x; var now = func() int { return 1 }", "neither a table nor an error"},
 		{"length", "node", "package x; func f() {\n" + strings.Repeat("\tf()\n", 70) + "}", "has 72 lines"},
 		{"doors", "core", `package x; import "odradek/core/logdir"; func f(l *logdir.Dirs) { l.Dirs[0].Failed = true }`, "must not change Failed, which is core/logdir's"},
-		{"doors of an element", "core/roles/leader", `package x; import "odradek/core/replica"; func f(l *replica.Logs) { delete(l.Replicas, l.LocalChanges[0]) }`, "must not change Replicas"},
+		{"doors of an element", "core/roles/leader",
+			`package x; import "odradek/core/replica"
+			func f(l *replica.Logs) { delete(l.Replicas, l.LocalChanges[0]) }`,
+			"must not change Replicas"},
 		{"layout", "extras", "package x", "not in the table of packages"},
 	}
 	exports := standardExports(t)

@@ -17,7 +17,8 @@ import (
 
 const (
 	chartDir = "internal/packages/files/chart"
-	// valuesDir has a file for the latest release. Each line is a set of Helm values that worked with that release's chart.
+	// valuesDir has a file for the latest release. Each line is a set of Helm values that worked with that release's
+	// chart.
 	valuesDir = "internal/compat/values"
 )
 

@@ -118,7 +118,8 @@ var readers = map[string]func(*job) error{
 // kindOf returns the key of readers for a file's name, "" if it is none of ours.
 func kindOf(name string) string {
 	switch {
-	case name == "partition.metadata" || name == "meta.properties" || name == "quorum-state" || name == formats.StreamsFile:
+	case name == "partition.metadata" || name == "meta.properties" || name == "quorum-state" ||
+		name == formats.StreamsFile:
 		return name
 	case segment.IsMarker(name):
 		return ""

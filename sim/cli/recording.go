@@ -77,9 +77,12 @@ func (f *flags) modelOnRecordings(errOut io.Writer) error {
 }
 
 // faultsByEvent maps each kind of timeline event to the faults that reproduce it.
-var faultsByEvent = map[timeline.Kind]scenario.FailureKinds{timeline.Ended: scenario.Ends, timeline.Stopping: scenario.Stops,
+var faultsByEvent = map[timeline.Kind]scenario.FailureKinds{
+	timeline.Ended: scenario.Ends, timeline.Stopping: scenario.Stops,
 	timeline.StoodStill: scenario.Pauses,
-	timeline.DiskFull:   scenario.FullDisks, timeline.DiskSlow: scenario.SlowDisks, timeline.DiskFailed: scenario.FailedDisk}
+	timeline.DiskFull:   scenario.FullDisks, timeline.DiskSlow: scenario.SlowDisks,
+	timeline.DiskFailed: scenario.FailedDisk,
+}
 
 func incidentOf(s *timeline.Story) (*scenario.Incident, error) {
 	shape, in := &s.Shape, &scenario.Incident{}

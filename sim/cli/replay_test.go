@@ -177,7 +177,8 @@ func TestRecordingsOfSeeds(t *testing.T) {
 		}
 		pieces, _ := archive.Open(path)
 		s := timeline.BuildTimeline(pieces, timeline.Options{Slow: timeline.DefaultSlow})
-		if err := s.Page(new(bytes.Buffer), timeline.Filter{All: true}, timeline.Question{}); err != nil || len(s.Damage) > 0 {
+		if err := s.Page(new(bytes.Buffer), timeline.Filter{All: true}, timeline.Question{}); err != nil ||
+			len(s.Damage) > 0 {
 			t.Errorf("seed %d of %s: %v %v", seed, profile, err, s.Damage)
 		}
 	}

@@ -134,10 +134,13 @@ func tells(n *cluster.Node, file string, was, is []byte) bool {
 		after, err := formats.ParseProperties(is)
 		return err != nil || after == before || after.NodeID != before.NodeID ||
 			n.W.Opt.Dirs > 1 && after.ClusterID != before.ClusterID
-	case formats.StreamsFile: // a damaged last line may be one that was never written to its end: if it struck a stream, that one is looked for again
+	// a damaged last line may be one that was never written to its end: if it struck a stream, that one is looked for
+	// again
+	case formats.StreamsFile:
 		before, _, _, _ := formats.ParseStreams(was)
 		after, _, _, err := formats.ParseStreams(is)
-		return err != nil || !slices.ContainsFunc(after, func(s formats.ListedStream) bool { return !slices.Contains(before, s) })
+		return err != nil || !slices.ContainsFunc(after,
+			func(s formats.ListedStream) bool { return !slices.Contains(before, s) })
 	case "quorum-state":
 		before, _ := image.ParseQuorumState(was)
 		after, err := image.ParseQuorumState(is)

@@ -90,7 +90,9 @@ func TestLeftOut(t *testing.T) {
 	if found, err = mutantsOf("core/record/header.go", printer); err != nil || len(found) != 1 {
 		t.Error(found, err)
 	}
-	for path, want := range map[string]bool{"core/roles/leader/fetch.go": true, "core/image/image.go": true, "disk/segment/cut.go": true, "core/roles/leader/fetch_test.go": false, "core/contract/print.go": false, "core/takenover.go": false,
+	for path, want := range map[string]bool{"core/roles/leader/fetch.go": true, "core/image/image.go": true,
+		"disk/segment/cut.go": true, "core/roles/leader/fetch_test.go": false, "core/contract/print.go": false,
+		"core/takenover.go":   false,
 		"disk/store/store.go": false, "core/testdata/x.txt": false, "coretwo/x.go": false} { // any order: each for itself
 		if isMutated(path) != want {
 			t.Errorf("%s: %t", path, !want)

@@ -30,7 +30,8 @@ func TestStreamsRecordsHaveKafkasFormat(t *testing.T) {
 			"00000202300200000001000202310200000002000100"},
 		{&StreamsAssignment{streamsgroup.Current{Epoch: 4, PreviousEpoch: 3, State: streamsgroup.Unrevoked,
 			Assigned: streamsgroup.Assignment{Active: streamsgroup.Tasks{a}, Standby: streamsgroup.Tasks{b}},
-			Revoking: streamsgroup.Assignment{Active: streamsgroup.Tasks{b}}, Since: map[streamsgroup.Task]int32{a: 2, b: 3}}},
+			Revoking: streamsgroup.Assignment{Active: streamsgroup.Tasks{b}},
+			Since:    map[streamsgroup.Task]int32{a: 2, b: 3}}},
 			"000000000004000000030202023002000000010100050200000002020231020000000200010202310200000002010005" +
 				"0200000003010100"},
 		{&StreamsTopology{streamsgroup.Topology{Epoch: 1, Subtopologies: []streamsgroup.Subtopology{{ID: "0",

@@ -1,5 +1,5 @@
-// Package streamsgroup implements the assignment logic of streams groups (KIP-1071). It derives the topics and tasks of a
-// topology, assigns the tasks to members, and reconciles each member with its target assignment. Package group stores
+// Package streamsgroup implements the assignment logic of streams groups (KIP-1071). It derives the topics and tasks of
+// a topology, assigns the tasks to members, and reconciles each member with its target assignment. Package group stores
 // the results.
 //
 // See design record 68.

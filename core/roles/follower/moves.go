@@ -14,8 +14,8 @@ import (
 	"odradek/core/stream"
 )
 
-// A replica can move between the log directories of this broker regardless of its role. Package core/replica/relocate makes the
-// decisions. This file issues the disk operations and reports to the controller.
+// A replica can move between the log directories of this broker regardless of its role. Package core/replica/relocate
+// makes the decisions. This file issues the disk operations and reports to the controller.
 
 // startRequestedMove starts to move a replica to the requested directory. During a swap, the request waits.
 func (f *Follower) startRequestedMove(rep *replica.Replica) {

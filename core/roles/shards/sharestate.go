@@ -12,8 +12,9 @@ import (
 var shareKind = coordinatorKind{
 	newMachine: func(h *Host) coordinator.Machine {
 		c := &h.Config.Shares
-		return sharecoordinator.New(sharecoordinator.Config{Limits: h.Config.Limits, UpdatesPerSnapshot: c.UpdatesPerSnapshot,
-			ColdSnapshotMs: c.ColdSnapshotMs, PruneMs: c.PruneMs})
+		return sharecoordinator.New(sharecoordinator.Config{Limits: h.Config.Limits,
+			UpdatesPerSnapshot: c.UpdatesPerSnapshot,
+			ColdSnapshotMs:     c.ColdSnapshotMs, PruneMs: c.PruneMs})
 	},
 	example:   &sharecoordinator.Shard{},
 	diskFloor: logdir.GroupFloor,

@@ -39,10 +39,14 @@ func topics() []topic {
 	every := "retention.ms=-1 "
 	return []topic{
 		{name: "plain", partitions: 3, records: 300},
-		{name: "gzip", partitions: 1, configs: config(every + "segment.bytes=20000"), producer: clientlib.ProducerConfig{Compression: record.CodecGzip}, records: 2000},
-		{name: "snappy", partitions: 1, configs: config(every), producer: clientlib.ProducerConfig{Compression: record.CodecSnappy}, records: 500},
-		{name: "lz4", partitions: 1, configs: config(every), producer: clientlib.ProducerConfig{Compression: record.CodecLZ4}, records: 500},
-		{name: "zstd", partitions: 1, configs: config(every + "segment.bytes=20000 index.interval.bytes=100"), producer: clientlib.ProducerConfig{Compression: record.CodecZstd}, records: 2000},
+		{name: "gzip", partitions: 1, configs: config(every + "segment.bytes=20000"),
+			producer: clientlib.ProducerConfig{Compression: record.CodecGzip}, records: 2000},
+		{name: "snappy", partitions: 1, configs: config(every),
+			producer: clientlib.ProducerConfig{Compression: record.CodecSnappy}, records: 500},
+		{name: "lz4", partitions: 1, configs: config(every),
+			producer: clientlib.ProducerConfig{Compression: record.CodecLZ4}, records: 500},
+		{name: "zstd", partitions: 1, configs: config(every + "segment.bytes=20000 index.interval.bytes=100"),
+			producer: clientlib.ProducerConfig{Compression: record.CodecZstd}, records: 2000},
 		{name: "broker-gzip", partitions: 1, configs: config(every + "compression.type=gzip"), records: 100},
 		{name: "configured", partitions: 2, configs: config("cleanup.policy=delete min.cleanable.dirty.ratio=0.9"), records: 100},
 		{name: "append-time", partitions: 1, configs: config("message.timestamp.type=LogAppendTime"), records: 50},
@@ -103,10 +107,12 @@ func produce(ctx context.Context, connect func() (*clientlib.Client, error), t *
 	}
 	began := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 	var failed error
+	done := func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }
 	for i := range t.records {
 		for partition := range t.partitions {
-			r := &clientlib.Message{Topic: t.name, Partition: new(partition), Timestamp: began.Add(time.Duration(i) * time.Second),
-				Key: fmt.Appendf(nil, "key %d", i%17), Value: fmt.Appendf(nil, "%s %d of %d: Grüße, 世界 %s", t.name, i, partition, strings.Repeat("spool ", i%9))}
+			r := &clientlib.Message{Topic: t.name, Partition: new(partition),
+				Timestamp: began.Add(time.Duration(i) * time.Second),
+				Key:       fmt.Appendf(nil, "key %d", i%17), Value: fmt.Appendf(nil, "%s %d of %d: Grüße, 世界 %s", t.name, i, partition, strings.Repeat("spool ", i%9))}
 			switch i % 10 {
 			case 3:
 				r.Key = nil
@@ -117,7 +123,7 @@ func produce(ctx context.Context, connect func() (*clientlib.Client, error), t *
 			case 8:
 				r.Value = []byte{}
 			}
-			if err := p.Produce(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
+			if err := p.Produce(ctx, r, done); err != nil {
 				return err
 			}
 		}
@@ -146,7 +152,8 @@ func askForInternal(ctx context.Context, c *clientlib.Client) error {
 	}
 	for _, name := range internal {
 		short, cancel := context.WithTimeout(ctx, 5*time.Second)
-		_, err := p.ProduceWait(short, &clientlib.Message{Topic: name, Partition: new(int32(0)), Key: []byte("key"), Value: bytes.Repeat([]byte("v"), 100)})
+		_, err := p.ProduceWait(short, &clientlib.Message{Topic: name, Partition: new(int32(0)), Key: []byte("key"),
+			Value: bytes.Repeat([]byte("v"), 100)})
 		cancel()
 		if err != nil {
 			fmt.Printf("cannot produce to %s: %v", name, err)
@@ -195,14 +202,16 @@ func more(ctx context.Context, c *clientlib.Client, round string) error {
 		return err
 	}
 	var failed error
+	done := func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }
 	for i := range all {
 		if strings.HasPrefix(all[i].Name, "__") {
 			continue
 		}
 		for _, partition := range all[i].Partitions {
 			for n := range 3 {
-				r := &clientlib.Message{Topic: all[i].Name, Partition: new(partition.Partition), Key: []byte(round), Value: fmt.Appendf(nil, "%s %d", round, n)}
-				if err := p.Produce(ctx, r, func(_ clientlib.Sent, err error) { failed = errors.Join(failed, err) }); err != nil {
+				r := &clientlib.Message{Topic: all[i].Name, Partition: new(partition.Partition), Key: []byte(round),
+					Value: fmt.Appendf(nil, "%s %d", round, n)}
+				if err := p.Produce(ctx, r, done); err != nil {
 					return err
 				}
 			}

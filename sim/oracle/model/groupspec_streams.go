@@ -30,8 +30,9 @@ func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 		a.shutdown = a.shutdown || q.ShutdownApplication && r.code == errcode.None
 		return
 	}
-	reported := streamsgroup.Assignment{Active: streamsgroup.TasksOf(q.ActiveTasks), Standby: streamsgroup.TasksOf(q.StandbyTasks),
-		Warmup: streamsgroup.TasksOf(q.WarmupTasks)}
+	reported := streamsgroup.Assignment{Active: streamsgroup.TasksOf(q.ActiveTasks),
+		Standby: streamsgroup.TasksOf(q.StandbyTasks),
+		Warmup:  streamsgroup.TasksOf(q.WarmupTasks)}
 	m, code := g.sender(q.MemberID, q.InstanceID, joins)
 	succeeds := joins && g.static(q.InstanceID) != nil && m.id != q.MemberID
 	if r.reject(code) ||

@@ -71,7 +71,8 @@ func layoutOf(img *image.Image, t *streamsgroup.Topology) (l taskLayout) {
 			blocked[streamsgroup.IncorrectlyPartitionedTopics] = true
 		}
 	}
-	for _, code := range []streamsgroup.StatusCode{streamsgroup.IncorrectlyPartitionedTopics, streamsgroup.MissingInternalTopics} {
+	for _, code := range []streamsgroup.StatusCode{streamsgroup.IncorrectlyPartitionedTopics,
+		streamsgroup.MissingInternalTopics} {
 		if blocked[code] {
 			return taskLayout{obstacle: []streamsgroup.StatusCode{code}}
 		}

@@ -1,5 +1,5 @@
-// Package timeline builds a timeline of a cluster from the flight recordings of its nodes: what happened, when, and why.
-// The timeline is meant for an on-call operator who knows the manual but not the code. Its events are called
+// Package timeline builds a timeline of a cluster from the flight recordings of its nodes: what happened, when, and
+// why. The timeline is meant for an on-call operator who knows the manual but not the code. Its events are called
 // happenings, to distinguish them from the core's input events.
 //
 // Start reading at BuildTimeline. It replays each recording once (read.go), and watchers examine each step and add

@@ -172,7 +172,8 @@ func (t *thread) applyResponse(r *kmsg.StreamsGroupHeartbeatResponse) {
 	if r.ActiveTasks == nil {
 		return
 	}
-	next := streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks), Standby: streamsgroup.TasksOf(r.StandbyTasks)}
+	next := streamsgroup.Assignment{Active: streamsgroup.TasksOf(r.ActiveTasks),
+		Standby: streamsgroup.TasksOf(r.StandbyTasks)}
 	if !next.Equal(t.assigned) {
 		t.app.driver.Note(t.ID, fmt.Sprintf("is assigned %+v in epoch %d", next, t.epoch))
 		if t.assigned, t.applyAt = next, t.app.driver.Now; !t.Running.Within(next) {

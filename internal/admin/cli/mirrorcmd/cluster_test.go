@@ -213,7 +213,8 @@ func (x transaction) send(topic, words string) transaction {
 	x.c.t.Helper()
 	for _, word := range strings.Fields(words) {
 		sent := make(chan error, 1)
-		x.c.check(x.txn.Produce(x.c.t.Context(), &clientlib.Message{Topic: topic, Key: []byte(word), Value: []byte(word)},
+		x.c.check(x.txn.Produce(x.c.t.Context(),
+			&clientlib.Message{Topic: topic, Key: []byte(word), Value: []byte(word)},
 			func(_ clientlib.Sent, err error) { sent <- err }))
 		x.c.check(<-sent)
 	}

@@ -33,7 +33,7 @@ var Command = harness.Command{
   failback   kills a whole cluster under load, fails over, writes, rejoins and promotes.
   services   uses the schema registry and the HTTP API before and after a promotion.
   rollback   deletes a mirror, lowers the feature, and starts the last release on the directory.
-  upgrade    upgrades three nodes from 0.6.0 under load and rolls them back, with a tiered topic, a
+  upgrade    upgrades three nodes from 0.7.0 under load and rolls them back, with a tiered topic, a
              mirror and Iceberg tables, as docs/operations/upgrade.md and CHANGELOG.md describe.
              It verifies every record.
   costs      measures the cost of copying, beside a follower and MirrorMaker 2.

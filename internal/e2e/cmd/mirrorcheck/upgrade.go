@@ -16,7 +16,7 @@ import (
 )
 
 // The release that the scenario upgrades from.
-const previousNumber, previousCommit = "0.6.0", "fac32c06"
+const previousNumber, previousCommit = "0.7.0", "84994106b"
 
 // The files whose steps the scenario follows.
 const upgradePage, changelog = "docs/operations/upgrade.md", "CHANGELOG.md"
@@ -51,13 +51,9 @@ func upgrade(r *run) {
 	u.phase("after the upgrade", func() {
 		u.sh("odradek cluster health")
 		u.roll(current)
-		u.enableTable("local") // only this release partitions a new table
+		u.enableTable("local")
 	})
-	u.phase("after the rollback", func() {
-		commands := r.sectionCommands(changelog, "Roll back Iceberg tables to "+previousNumber)
-		u.sh(strings.ReplaceAll(commands, "orders", "local"))
-		u.roll(previous)
-	})
+	u.phase("after the rollback", func() { u.roll(previous) })
 	u.sh(`odradek tier verify --read-data; odradek mirror promote source --source source.properties --idle 1s
 		echo promoted | odradek produce mirrored`)
 	report("%s verifies all objects and promotes the mirror", previousNumber)
