@@ -171,7 +171,7 @@ func TestTransactionSilentBroker(t *testing.T) {
 	at := silent.Addr().String()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	_, err := txnProducer(t, at, ProducerConfig{TransactionalID: "id"}).Begin(ctx)
+	_, err = txnProducer(t, at, ProducerConfig{TransactionalID: "id"}).Begin(ctx)
 	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
 		t.Errorf("%v, want an error that names %s", err, at)
 	}

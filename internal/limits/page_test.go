@@ -22,7 +22,8 @@ import (
 // nodeCode has the directories of the code that runs in a node.
 var nodeCode = []string{"core", "disk", "net", "node", "internal/services/mirroring", "internal/base/membudget",
 	"internal/services/registry", "internal/services/httpproxy", "internal/services/iceberg/host",
-	"internal/base/clientstats"}
+	"internal/base/clientstats", "internal/base/trouble", "internal/base/label", "internal/base/system",
+	"internal/base/weborigin"}
 
 // constants holds the expression of each constant, by a name such as core/security/quota.maxAccounts.
 type constants map[string]ast.Expr

@@ -8,11 +8,11 @@ import (
 
 // Parts of the patterns in featurePaths.
 const (
-	storagePaths     = `^disk/(segment|store|vfs)/|^core/(stream|checkpoint|logdir|repair)/`
+	storagePaths     = `^disk/(segment|store|vfs)/|^core/(stream|logdir|replica/repair)/`
 	hostPaths        = `^disk/store/|^net/tcp/|^node/runtime/`
-	replicationPaths = `^core/([^/]+$|(leader|follower|fetch|fetcher|replica|partition|producer|lifecycle)/)`
-	protocolPaths    = `^core/(api|request|query|errcode|access)/|^net/wire/`
-	groupPaths       = `^core/(group|coordinator|shards|assignment)/`
+	replicationPaths = `^core/([^/]+$|(roles/(leader|follower)|replica|producer|cluster/lifecycle)/)`
+	protocolPaths    = `^core/(api|request|errcode|security/access)/|^net/wire/`
+	groupPaths       = `^core/(group|coordinator|roles/(shards|assignment))/`
 	clientSidePaths  = `^(clientlib|internal/(admin|services/(registry|httpproxy)|base/poll|` +
 		`testkit/(nodes|reconfiguretest|streamstest)))/.*\.go$`
 )
@@ -23,14 +23,14 @@ var featurePaths = compilePatterns(map[string]string{
 	"backup": `backup|restore|^disk/object/|/tiercheck/`,
 	"clients": protocolPaths + "|" + groupPaths +
 		`|^net/|^core/security/|^internal/e2e/([^/]+$|browser/|idp/)|/console/`,
-	"compatibility":   `^internal/compat/|/formats/|^core/(image|config|contract|coder)/|/records/|/cli/`,
+	"compatibility":   `^internal/compat/|/formats/|^core/(image|config|contract|base/coder)/|/records/|/cli/`,
 	"concurrency":     hostPaths + `|^internal/testkit/seeded/`,
-	"configuration":   `^core/(config|properties)/|^node/settings/`,
+	"configuration":   `^core/(config|base/properties)/|^node/settings/`,
 	"connect":         groupPaths + `|^internal/e2e/compacted_test\.go$|/gotests/`,
 	"containers":      `compose-|containers|/docker\.md$|^internal/packages/(files/)?image|/(applyfile|cgroup)\.go$`,
 	"corruption":      storagePaths + `|^core/record/`,
 	"debezium":        `debezium|/cmd/apps/`,
-	"flight-recorder": `record(er|ing)|^core/(contract|mask)/|^sim/replay/`,
+	"flight-recorder": `record(er|ing)|^core/(contract|base/mask)/|^sim/replay/`,
 	"flink":           `flink|/cmd/apps/`,
 	"full-disk":       storagePaths + `|^node/reserve/|/safety/`,
 	"fuzz":            `fuzz|^net/(wire|codec|sasl)/|^core/record/|/formats/|^internal/base/input/|^clientlib/schema/`,
@@ -43,9 +43,9 @@ var featurePaths = compilePatterns(map[string]string{
 	"kafka-suite":     protocolPaths + "|" + groupPaths + `|^core/(controller|txn)/|/suite/`,
 	"kubernetes":      `kubernetes|/pods/`,
 	"latency":         hostPaths + `|/stalls/`,
-	"leader-changes":  `^core/(producer/|leader/(produce|sequencegap))|/availability/`,
+	"leader-changes":  `^core/(producer/|roles/leader/(produce|sequencegap))|/availability/`,
 	"lint":            `^internal/e2e/.*\.go$|^internal/lint\.txt|^scripts/(lint|tools\.)`,
-	"migration":       `^disk/segment/|^core/(image|joining)/|^node/(dump|doctor)/|/(beside|dumpcheck)/`,
+	"migration":       `^disk/segment/|^core/(image|cluster/joining)/|^node/(dump|doctor)/|/(beside|dumpcheck)/`,
 	"mirroring":       `mirror`,
 	"mirrormaker":     protocolPaths + `|^internal/e2e/([^/]*mirror|compacted_test\.go$)|/gotests/`,
 	"mutation":        `planted|^sim/oracle/`,
@@ -55,7 +55,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"platforms":       `_(linux|darwin|windows|unix|other)\.go$|portable|^disk/vfs/osfs/|^internal/base/system/`,
 	"power-loss":      storagePaths + `|/(powerloss|writepath)/`,
 	"protocol":        protocolPaths + `|/differ/`,
-	"quorum":          `^core/(quorum|metadata|joining)/|voter|/beside/`,
+	"quorum":          `^core/cluster/(quorum|metadata|joining)/|voter|/beside/`,
 	"quotas":          `quota`,
 	"race":            hostPaths + "|" + clientSidePaths + `|^node/.*\.go$`,
 	"reassignment":    `/(moves|balance|relocate|healing)/|^core/controller/|/scaling\.md$|cruise`,
@@ -70,7 +70,7 @@ var featurePaths = compilePatterns(map[string]string{
 	"tooling":         `^scripts/kafka-jars|/kafkaclasses/`,
 	"tools":           protocolPaths + `|/toolscheck/|/protocol\.md$`,
 	"torture": replicationPaths + "|" + hostPaths + "|" + storagePaths +
-		`|^core/(quorum|controller|group)/|/torture/`,
+		`|^core/(cluster/quorum|controller|group)/|/torture/`,
 	"transactions": `txn|^core/producer/`,
 	"unit":         `\.go$|/testdata/`,
 })
