@@ -33,6 +33,8 @@ const usage = `Usage:
   scripts/test                      run the short tests, a few seeds and a real cluster; needs only Go
   scripts/test --all                also run lint, third-party clients and the safety rows, as CI does
   scripts/test --rest               run only what --all adds
+  scripts/test --gate               run the long rows that a release needs, on one commit;
+                                    run it again to resume
   scripts/test --long               run the long rows, least recently passed first
   scripts/test --affected           run the long rows whose features have changed
   scripts/test --quick              run lint, the architecture rules and go test ./...
@@ -47,12 +49,14 @@ Flags:
   --record         ignore cached test results, and record the time of the default run, or of
                    go-test alone, in ` + passLogFile + `
 
-Exit codes: 0 no row failed, 1 a row failed, 2 invalid arguments, 130 interrupted.
+Exit codes: 0 no row failed, 1 a row failed or the gate has not passed, 2 invalid arguments,
+130 interrupted.
 `
 
 type options struct {
 	quick, all, rest, long bool
-	affected, list, record bool
+	affected, gate         bool
+	list, record           bool
 	since                  string
 	budget                 time.Duration
 	jobs                   int
@@ -100,7 +104,12 @@ func (r *runner) main(ctx context.Context, args []string, stderr io.Writer) int 
 		fmt.Fprintln(r.out, "The changes affect no long row.")
 		return 0
 	}
-	passed, err := r.run(ctx, rows, o)
+	var passed bool
+	if o.gate {
+		passed, err = r.runGate(ctx, rows, o)
+	} else {
+		passed, err = r.run(ctx, rows, o, func(*result) {})
+	}
 	switch {
 	case ctx.Err() != nil:
 		return exitInterrupted
@@ -122,6 +131,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags.BoolVar(&o.rest, "rest", false, "")
 	flags.BoolVar(&o.affected, "affected", false, "")
 	flags.StringVar(&o.since, "since", "", "")
+	flags.BoolVar(&o.gate, "gate", false, "")
 	flags.BoolVar(&o.long, "long", false, "")
 	flags.BoolVar(&o.list, "list", false, "")
 	flags.BoolVar(&o.record, "record", false, "")
@@ -141,7 +151,7 @@ func parseOptions(args []string) (o options, err error) {
 
 // selections counts the arguments that select rows. Without any, the default tier runs.
 func (o options) selections() (n int) {
-	for _, set := range []bool{o.quick, o.all, o.rest, o.long, len(o.names) > 0} {
+	for _, set := range []bool{o.quick, o.all, o.rest, o.gate, o.long, len(o.names) > 0} {
 		if set {
 			n++
 		}
@@ -152,13 +162,13 @@ func (o options) selections() (n int) {
 func (o options) validate() error {
 	switch {
 	case o.selections() > 1:
-		return errors.New("use only one of --quick, --all, --rest, --long or --affected, and the names of rows")
+		return errors.New("use only one of --quick, --all, --rest, --gate, --long or --affected, and the names of rows")
 	case o.since != "" && !o.affected:
 		return errors.New("--since needs --affected")
 	case o.budget < 0 || o.jobs < 0:
 		return errors.New("--for and --jobs must not be negative")
-	case o.budget > 0 && !o.long && len(o.names) == 0:
-		return errors.New("--for needs --long or the names of rows, because the other runs must be complete")
+	case o.budget > 0 && !o.long && !o.gate && len(o.names) == 0:
+		return errors.New("--for needs --long, --gate or the names of rows, because the other runs must be complete")
 	case o.record && (o.list || o.selections() > 0) && strings.Join(o.names, " ") != goTestRow:
 		return errors.New("--record applies to the default run and to go-test; long rows are always recorded")
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,11 +19,8 @@ import (
 // in seconds, separated by tabs.
 const passLogFile = "internal/checks/passed.tsv"
 
-// plantedResults is written by the check named "planted", which runs the mutation tests.
-const plantedResults = "sim/planted/results.md"
-
-// passLog reads and updates the passLogFile of a repository.
-type passLog struct{ root string }
+// passLog reads and updates a file in the format of passLogFile. file is relative to root, which is a repository.
+type passLog struct{ root, file string }
 
 func (r passLog) git(args ...string) (string, error) {
 	cmd := exec.Command("git", args...)
@@ -40,9 +38,9 @@ type treeState struct {
 	err    error
 }
 
-// treeState ignores the files that the checks write.
+// treeState ignores passLogFile, which the runner writes.
 func (r passLog) treeState() treeState {
-	changes, err := r.git("status", "--porcelain", "--", ".", ":!"+passLogFile, ":!"+plantedResults)
+	changes, err := r.git("status", "--porcelain", "--untracked-files=normal", "--", ".", ":!"+passLogFile)
 	if err == nil && changes != "" {
 		err = errors.New("the tree has uncommitted changes")
 	}
@@ -53,8 +51,18 @@ func (r passLog) treeState() treeState {
 	return treeState{commit, err}
 }
 
+// verifyUnchanged returns an error unless the working tree was clean before, and is still clean and at that commit.
+func (r passLog) verifyUnchanged(before treeState) error {
+	after := r.treeState()
+	err := cmp.Or(before.err, after.err)
+	if err == nil && after.commit != before.commit {
+		err = errors.New("the commit has changed during the run")
+	}
+	return err
+}
+
 // passLine matches a line of passLogFile.
-var passLine = regexp.MustCompile(`^([a-z0-9-]+)\t([0-9a-f]+)\t\d+$`)
+var passLine = regexp.MustCompile(`^([a-z0-9-]+)\t([0-9a-f]+)\t(\d+)$`)
 
 // validLines omits malformed lines, such as the markers of a merge conflict.
 func validLines(text []byte) []string {
@@ -63,17 +71,33 @@ func validLines(text []byte) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return !passLine.MatchString(line) })
 }
 
+// pass is the last successful run of a check.
+type pass struct {
+	commit string
+	wall   time.Duration
+}
+
+// read returns the passes by the name of their check.
+func (r passLog) read() map[string]pass {
+	passes := map[string]pass{}
+	text, _ := os.ReadFile(filepath.Join(r.root, r.file)) // without the file, no check has passed
+	for _, line := range validLines(text) {
+		fields := passLine.FindStringSubmatch(line)
+		wall, _ := time.ParseDuration(fields[3] + "s") // the duration never decides whether a check has passed
+		passes[fields[1]] = pass{fields[2], wall}
+	}
+	return passes
+}
+
 // commitsSincePass returns, for each check, the number of commits since its last recorded pass. It omits commits that
 // are not ancestors of the current one, so those checks run first.
 func (r passLog) commitsSincePass() map[string]int {
 	ages := map[string]int{}
-	text, _ := os.ReadFile(filepath.Join(r.root, passLogFile)) // without the file, no check has passed
-	for _, line := range validLines(text) {
-		fields := passLine.FindStringSubmatch(line)
-		counts, _ := r.git("rev-list", "--count", "--left-right", fields[2]+"...HEAD")
+	for name, last := range r.read() {
+		counts, _ := r.git("rev-list", "--count", "--left-right", last.commit+"...HEAD")
 		var foreign, since int
 		if _, err := fmt.Sscan(counts, &foreign, &since); err == nil && foreign == 0 {
-			ages[fields[1]] = since
+			ages[name] = since
 		}
 	}
 	return ages
@@ -81,7 +105,7 @@ func (r passLog) commitsSincePass() map[string]int {
 
 // update replaces the line of one check. It locks the file, because another run may be changing other lines.
 func (r passLog) update(name, commit string, wall time.Duration) error {
-	file, err := os.OpenFile(filepath.Join(r.root, passLogFile), os.O_RDWR|os.O_CREATE, 0o644)
+	file, err := os.OpenFile(filepath.Join(r.root, r.file), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -49,10 +47,11 @@ type runner struct {
 	probed  map[*table.Tool]string // why each tool is missing; empty if it is available
 }
 
-func (r *runner) record() passLog { return passLog{root: r.root} }
+func (r *runner) record() passLog { return passLog{root: r.root, file: passLogFile} }
 
-// run builds the binary, runs the checks and prints the report. It reports whether all checks succeeded.
-func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed bool, err error) {
+// run builds the binary, runs the checks and prints the report. It reports whether no check has failed. It passes each
+// result to done on the caller's goroutine, until ctx ends.
+func (r *runner) run(ctx context.Context, rows []table.Check, o options, done func(*result)) (passed bool, err error) {
 	temp, err := filepath.Abs(os.TempDir()) // commands change their directory
 	if err != nil {
 		return false, err
@@ -80,6 +79,7 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 		if res.check.Tier == table.Long && res.complete() {
 			r.recordPass(res.check.Name, before, res.wall)
 		}
+		done(res)
 	})
 	if ctx.Err() != nil {
 		report.interrupted()
@@ -152,11 +152,7 @@ func (r *runner) runRows(ctx context.Context, rows []table.Check, o options, don
 // recordPass records a successful check, provided that the working tree was clean and at the same commit before and
 // after the check.
 func (r *runner) recordPass(name string, before treeState, wall time.Duration) {
-	after := r.record().treeState()
-	err := cmp.Or(before.err, after.err)
-	if err == nil && after.commit != before.commit {
-		err = errors.New("the commit has changed during the run")
-	}
+	err := r.record().verifyUnchanged(before)
 	if err == nil {
 		err = r.record().update(name, before.commit, wall)
 	}

@@ -58,6 +58,8 @@ func (o options) selects(c table.Check) bool {
 		return c.Tier == table.Default || c.Tier == table.Full
 	case o.rest:
 		return c.Tier == table.Full
+	case o.gate:
+		return c.Gate
 	case o.long:
 		return c.Tier == table.Long
 	}

@@ -25,7 +25,6 @@ var builds = []struct {
 	{"race-tests", `-race \./disk/store`, needs(gcc),
 		"CGO_ENABLED=1 " + compile + "-race -test ./disk/store ./net/tcp"},
 	{"release", `^scripts/compat$`, needs(releases), "scripts/compat -compile"},
-	{"format-2-release", `^` + promisesOfFormat2, needs(format2Release), promisesOfFormat2 + "-compile"},
 	{"upgrade-simulator", `^scripts/releases`, needs(releases), "scripts/releases --build $SCRATCH/simulator"},
 }
 

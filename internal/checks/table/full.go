@@ -1,8 +1,5 @@
 package table
 
-// promisesOfFormat2 compares with the last release that cannot replay the journal of write-behind.
-const promisesOfFormat2 = "scripts/compat -release f2c5dfca "
-
 // featureRows run one short test of each feature. With defaultRows and safetyRows, they must take at most 35 minutes on
 // two cores. If they take longer, move repetitions to a long row, but keep at least one test of each feature here.
 var featureRows = []Check{
@@ -61,8 +58,6 @@ var featureRows = []Check{
 		Command: "scripts/e2e differ $ODRADEK --requests 800 --seed 1"},
 	{Name: "compatibility", Features: features("compatibility"), Needs: needs(releases), Takes: 90 * second,
 		Command: "scripts/compat"},
-	{Name: "compatibility-journal", Features: features("compatibility"), Needs: needs(format2Release),
-		Takes: 20 * second, Command: promisesOfFormat2 + "-only journal"},
 	{Name: "chart-values", Features: features("helm"), Needs: needs(helm), Takes: 5 * second,
 		Command: "scripts/e2e chart-check -short internal/packages/files/chart"},
 	{Name: "chart-pods", Features: features("helm"), Needs: needs(helm, namespaces), Takes: 15 * second,

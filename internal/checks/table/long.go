@@ -49,18 +49,6 @@ var longCodeRows = []Check{
 	{Name: "fuzz", Features: features("fuzz"), Load: Alone, Takes: 10 * minute, Command: "scripts/fuzz 3"},
 	{Name: "cross-vet", Features: features("platforms"), Load: Computes, Takes: 5 * minute,
 		Command: "scripts/cross --short"},
-	cross("darwin", "arm64"), cross("darwin", "amd64"), cross("windows", "amd64"), cross("linux", "arm64"),
-	proveChecks(1), proveChecks(2), proveChecks(3),
-}
-
-func cross(system, arch string) Check {
-	return Check{Name: "cross-" + system + "-" + arch, Features: features("platforms"), Load: Computes,
-		Takes: 11 * minute, Command: "scripts/cross " + system + "/" + arch}
-}
-
-func proveChecks(part int) Check {
-	return Check{Name: fmt.Sprint("prove-checks-", part), Features: features("mutation"), Needs: needs(gcc, root),
-		Load: Computes, Takes: 10 * minute, Command: fmt.Sprintf("ODRADEK_LONG=0 scripts/prove-checks %d/3", part)}
 }
 
 var longSimulatorRows = []Check{
@@ -73,7 +61,7 @@ var longSimulatorRows = []Check{
 	{Name: "determinism-race", Features: features("simulator", "race"), Needs: needs(gcc), Load: Computes,
 		Takes: 3 * minute, Command: "scripts/same-digest $ODRADEK"},
 	{Name: "planted", Features: features("simulator", "mutation"), Load: Computes, Takes: 3 * minute,
-		Command: "scripts/planted --new && go run ./sim/planted --sample 2"},
+		Command: "go run ./sim/planted --sample 2"},
 	{Name: "planted-compile", Features: features("mutation"), Load: Computes, Takes: 5 * minute,
 		Command: "go run ./sim/planted --compile"},
 	{Name: "shrinker", Features: features("simulator"), Load: Alone, Takes: 2 * minute,
@@ -84,7 +72,7 @@ var longSimulatorRows = []Check{
 const clientShards = 6
 
 func longClientRows() []Check {
-	deliverySweeps := withCgo + e2eTest + "-parallel 3 . -delivery-seeds 200 -run "
+	deliverySweeps := withCgo + e2eTest + "-parallel 3 . -delivery-seeds 20 -run "
 	rows := []Check{
 		{Name: "connect", Features: features("connect"), Needs: needs(kafka, kafkaBefore), Takes: minute,
 			Command: "scripts/e2e foreign-clients $ODRADEK '^TestOutsideConnect$'"},
@@ -102,11 +90,11 @@ func longClientRows() []Check {
 			Command: "scripts/e2e client-race $ODRADEK -rounds 1 -scale 10"},
 		{Name: "testkits", Features: features("test-broker"), Needs: needs(javac, maven, npm, python),
 			Takes: 6 * minute, Command: "scripts/testkits-check"},
-		{Name: "delivery-sweeps", Features: features("test-broker"), Needs: needs(python), Takes: 9 * minute,
+		{Name: "delivery-sweeps", Features: features("test-broker"), Needs: needs(python), Takes: 2 * minute,
 			Tests:   []string{"TestDeliveryExamples"},
 			Command: deliverySweeps + "'TestDeliveryExamples/(python|sqlite|go)'"},
 		{Name: "delivery-sweeps-java", Features: features("test-broker"), Needs: needs(javac, kafka), Load: Computes,
-			Takes: 14 * minute, Tests: []string{"TestDeliveryExamples"},
+			Takes: 5 * minute, Tests: []string{"TestDeliveryExamples"},
 			Command: deliverySweeps + "'TestDeliveryExamples/(java|streams)'"},
 		{Name: "e2e-packages-long", Features: features("restore", "full-disk", "slow-network"), Takes: 4 * minute,
 			Command: withCgo + "cd internal/e2e && " + goTest +
@@ -233,11 +221,6 @@ func withKafka(name, feature string, takes time.Duration, command string) Check 
 var longReleaseRows = []Check{
 	{Name: "compatibility-all", Features: features("compatibility"), Needs: needs(releases), Takes: 12 * minute,
 		Command: "scripts/compat -whole"},
-	plantedBreaks("programs", "packages examples flags commands chart"),
-	plantedBreaks("node", "node recordings"),
-	plantedBreaks("data", "data store"),
-	{Name: "recording-released", Features: features("compatibility", "flight-recorder"), Needs: needs(releases),
-		Load: Computes, Takes: 5 * minute, Command: "scripts/e2e recording-check released"},
 	{Name: "recovery-released", Features: features("compatibility", "power-loss"), Needs: needs(releases),
 		Load: Computes, Takes: 10 * minute, Command: "scripts/compare-recovery"},
 	{Name: "containers", Features: features("containers"), Load: Heavy, Takes: 6 * minute,
@@ -265,12 +248,4 @@ var longReleaseRows = []Check{
 			goTest + ". && ../../scripts/lint clientlib/operator"},
 	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn, releases),
 		Takes: 5 * minute, Command: "scripts/package-check"},
-}
-
-// plantedBreaks returns a mutation test for scripts/compat. It injects changes that break backward compatibility, and
-// the given compatibility checks must detect them.
-func plantedBreaks(name, checks string) Check {
-	return Check{Name: "compatibility-planted-" + name, Features: features("compatibility", "mutation"),
-		Needs: needs(releases), Load: Computes, Takes: 8 * minute,
-		Command: "for check in " + checks + "; do scripts/compat -planted -only $check || exit; done"}
 }

@@ -12,5 +12,5 @@ var manualRows = []Check{
 			"scripts/e2e quotas $ODRADEK cost && scripts/e2e recording-check cost",
 		Reason: "it needs an idle machine and 15 GB of disk space, and a person judges the figures"},
 	{Name: "planted-all", Features: features("simulator", "mutation"), Load: Alone, Command: "scripts/planted",
-		Reason: "it can search for an hour if the recorded seeds are outdated; the row planted runs a sample"},
+		Reason: "it searches for every bug, which can take hours; the row planted runs a sample"},
 }

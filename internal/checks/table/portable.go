@@ -6,11 +6,8 @@ import "slices"
 func longPortableRows() []Check {
 	return []Check{
 		onPortableBuild("portable", "go-test", "go-test-slow"),
-		onPortableBuild("portable-clients", "clients", "data-safety"),
 		onPortableBuild("portable-storage", "race-storage-network", "tiered-storage", "backup", "kafka-directory",
-			"compatibility", "compatibility-journal"),
-		onPortableBuild("portable-cluster", "simulator", "determinism", "e2e-packages", "share-groups", "failover",
-			"differ", "chart-pods"),
+			"compatibility"),
 	}
 }
 

@@ -16,7 +16,7 @@ type Tier string
 const (
 	Default Tier = "default" // needs only Go
 	Full    Tier = "all"     // scripts/test --all and CI add these rows
-	Long    Tier = "long"    // runs before each release, with the long forms of the tests
+	Long    Tier = "long"    // runs in the gate or in rotation, with the long forms of the tests
 	Manual  Tier = "manual"  // runs only when you select it by name
 )
 
@@ -36,6 +36,7 @@ type Check struct {
 	Name     string
 	Tier     Tier
 	Quick    bool     // scripts/test --quick runs it too
+	Gate     bool     // scripts/test --gate runs it; see gateRows
 	Features []string // what the row tests; see featurePaths
 	Needs    []*Tool
 	// Command is a Bash command that runs in the root of the repository. $ODRADEK is the binary of this tree, $SCRATCH
@@ -71,7 +72,7 @@ func Runs(words string) bool {
 func inTier(tier Tier, groups ...[]Check) []Check {
 	rows := slices.Concat(groups...)
 	for i := range rows {
-		rows[i].Tier = tier
+		rows[i].Tier, rows[i].Gate = tier, slices.Contains(gateRows, rows[i].Name)
 	}
 	return rows
 }

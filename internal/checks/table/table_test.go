@@ -41,6 +41,14 @@ func TestRowsAreWellFormed(t *testing.T) {
 	}
 }
 
+func TestGateNamesLongRows(t *testing.T) {
+	for _, name := range gateRows {
+		if !slices.ContainsFunc(All(), func(c Check) bool { return c.Name == name && c.Tier == Long && c.Gate }) {
+			t.Errorf("the gate names %s, which is not a long row", name)
+		}
+	}
+}
+
 func TestFeaturesHaveRows(t *testing.T) {
 	for tier, wanted := range map[Tier][]string{
 		Default: {"unit", "simulator", "failover"},

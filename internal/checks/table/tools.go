@@ -86,6 +86,4 @@ var (
 	clone    = &Tool{Name: "a Git clone", Probe: "git rev-parse HEAD", Install: "git clone", Machine: true}
 	releases = &Tool{Name: "the Git history of the latest release", Install: "git fetch --unshallow", Machine: true,
 		Probe: `git cat-file -e "$(tail -n 1 internal/compat/released.txt | cut -f 1)^{commit}"`}
-	format2Release = &Tool{Name: "the Git history of f2c5dfca", Install: "git fetch --unshallow", Machine: true,
-		Probe: "git cat-file -e 'f2c5dfca^{commit}'"}
 )

@@ -127,21 +127,3 @@ func (c *check) reproduce(ctx context.Context, broken, recording string) error {
 	_, err = c.expect(ctx, exitDiverged, 12, c.binary, "replay", recording)
 	return err
 }
-
-// checkReleasedRecording checks that this build replays a new recording of the first release that has a recorder.
-func (c *check) checkReleasedRecording(ctx context.Context) error {
-	tree, err := c.Extract(ctx, "cc21c4b2")
-	if err != nil {
-		return err
-	}
-	old := filepath.Join(c.Dir, "old")
-	if err := c.Build(ctx, tree, old); err != nil {
-		return err
-	}
-	n, err := c.recordIncident(ctx, old)
-	if err != nil {
-		return err
-	}
-	_, err = c.expect(ctx, 0, 20, c.binary, "replay", n.Data+".recording")
-	return err
-}

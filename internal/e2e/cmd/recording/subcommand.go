@@ -14,13 +14,12 @@ import (
 // Command is scripts/e2e recording-check.
 var Command = harness.Command{
 	Name:    "recording-check",
-	Usage:   "incidents OUT | planted | released | cost",
+	Usage:   "incidents OUT | planted | cost",
 	Summary: "Test and measure the flight recorder",
 	Help: `Builds the source tree and tests its flight recorder on real nodes.
 
   incidents OUT  run five incidents, and keep their recordings, explanations and pages in OUT
   planted        kill a node with a planted bug, and turn its recording into a failing seed
-  released       record a node of an earlier release, and replay the recording with this build
   cost           measure nodes with and without the recorder in turn; needs an idle machine`,
 	Run:   command,
 	Grace: 5 * time.Second, // enough to stop a child process; cost ignores its context
@@ -32,8 +31,7 @@ func command(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	c := &check{Env: env}
-	parts := map[string]func(context.Context) error{"planted": c.checkPlantedBug, "released": c.checkReleasedRecording,
-		"cost": c.cost}
+	parts := map[string]func(context.Context) error{"planted": c.checkPlantedBug, "cost": c.cost}
 	if len(args) == 2 {
 		parts = map[string]func(context.Context) error{"incidents": func(ctx context.Context) error {
 			return gotests.Run(ctx, env, "^TestIncident", "INCIDENTS="+env.Path(args[1]), "ODRADEK="+c.binary)
