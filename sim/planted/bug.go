@@ -31,7 +31,7 @@ const (
 	harmless class = "canary" // nothing that can be seen changes: nothing may fire
 )
 
-var seedsOf = map[class]int{easy: 50, medium: 1000, hard: 20_000, harmless: 50}
+var seedsOf = map[class]int{easy: shortSearch, medium: 1000, hard: 20_000, harmless: 50}
 
 // edit replaces some lines of one file.
 type edit struct {

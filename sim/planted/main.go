@@ -1,10 +1,10 @@
-// Command planted verifies that the simulator detects each bug of bugs/. It tries the seed that results.md records, and
-// searches for another if that one passes. It fails if no seed fails an oracle that the bug's file names.
+// Command planted verifies that the simulator detects each bug of bugs/. It tries the seed that results.md records, if
+// any, and otherwise searches for one. It fails if no seed fails an oracle that the bug's file names.
 //
 //	go run ./sim/planted                        all
 //	go run ./sim/planted --only lost-answer     one
 //	go run ./sim/planted --class E              those of a class
-//	go run ./sim/planted --sample 4             so many, in rotation, of those with a recorded seed
+//	go run ./sim/planted --sample 4             so many, in rotation
 //	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
@@ -71,10 +71,10 @@ func main() {
 	flag.StringVar(&f.only, "only", "", "plant only these bugs (comma-separated names)")
 	flag.StringVar(&f.class, "class", "", "plant only the bugs of this class: E, M, H or canary")
 	flag.IntVar(&f.sample, "sample", 0,
-		"plant the canaries and this many bugs with a recorded seed; the selection changes with every commit to core")
+		"plant the canaries and this many other bugs; the selection changes with every commit to core")
 	flag.IntVar(&f.share, "share", 0, "measure which share of this many seeds detects each bug")
 	flag.IntVar(&f.seeds, "seeds", 0,
-		"number of seeds to search if a bug's recorded seed passes (default: the limit of the bug's class)")
+		"number of seeds to search unless a recorded seed fails (default: the limit of the bug's class)")
 	flag.IntVar(&f.from, "from", 0, "first seed of that search")
 	flag.StringVar(&f.keep, "keep", "", "keep the simulator with all bugs in this directory, and reuse it")
 	flag.StringVar(&f.profile, "profile", "", "simulator profile to use instead of the one in the bug's file")
@@ -85,7 +85,7 @@ func main() {
 	flag.BoolVar(&f.alone, "alone", false,
 		"disable the bug's own oracles and check that 100 more seeds (or --seeds) pass")
 	oracles := flag.Bool("oracles", false, "list every oracle with a file that defines it, and exit")
-	page := flag.Bool("page", false, "write the results table to sim/planted/results.md")
+	page := flag.Bool("page", false, "record the seeds that are hard to find in sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "time limit of the search for the bugs of one profile")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
 		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, swarm, or only flags\n",
@@ -138,11 +138,7 @@ func run(out io.Writer, f *flags, page bool) error {
 		return err
 	}
 	if page {
-		oracles, err := oraclesOf(root)
-		if err != nil {
-			return err
-		}
-		f.page = func(v *verdict) error { return writePage(root, all, v, oracles) }
+		f.page = func(v *verdict) error { return writePage(root, all, v) }
 	}
 	t, err := copyTree(root)
 	if err != nil {
@@ -212,15 +208,11 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 		keep = slices.DeleteFunc(slices.Clone(keep), func(b bug) bool { return string(b.class) != f.class })
 	}
 	if f.sample > 0 {
-		last, err := readPage(root)
-		if err != nil {
-			return nil, err
-		}
 		turn, err := rotationSeed(root)
 		if err != nil {
 			return nil, err
 		}
-		keep = sample(keep, last, f.sample, turn)
+		keep = sample(keep, f.sample, turn)
 	}
 	if len(keep) == 0 {
 		return nil, errors.New("no bug matches the given flags")

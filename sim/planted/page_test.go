@@ -1,25 +1,48 @@
 package main
 
 import (
-	"reflect"
-	"strings"
+	"slices"
 	"testing"
 )
 
-func TestRenderPage(t *testing.T) {
-	all := []bug{{name: "a", row: "own", class: easy}, {name: "b", row: "62", class: medium}, {name: "c", row: "9", class: easy}, {name: "d", row: "own", class: harmless}}
-	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | duel | 7 |\n" +
-		"| [gone](x) | 1 | E | R9 | duel | 7 |\n\n" + silentHead + "S1.\nend\n"
-	got := renderPage(before, all, []verdict{
-		{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}},
-		{bug: &all[2]}, {bug: &all[3]}},
-		map[string]string{"R9": "", "P1": "", "log start": "", "S5": ""})
-	want := []pageRow{{"c", "9", "E", missed, "", ""}, {"b", "62", "M", "R9", "duel", "7"},
-		{"a", "own", "E", "P1", "", "3"}, {"d", "own", "canary", none, "", ""}}
-	if rows := parsePage(got); !reflect.DeepEqual(rows, want) {
-		t.Errorf("%+v; want %+v", rows, want)
+func TestPageRecordsOnlyHighSeeds(t *testing.T) {
+	const head, other = "# Page\n\n| bug | seed |\n|---|---|\n", "| [b](bugs/b.txt) | 700 |\n"
+	all := []bug{{name: "a"}, {name: "b"}}
+	before := head + "| [a](bugs/a.txt) | 500 |\n" + other + "| [deleted](bugs/deleted.txt) | 300 |\n"
+	for _, c := range []struct {
+		caught *finding
+		row    string
+	}{
+		{&finding{seed: 100}, "| [a](bugs/a.txt) | 100 |\n"},
+		{&finding{seed: 99}, ""},
+		{nil, ""},
+	} {
+		if got := renderPage(before, all, &verdict{bug: &all[0], caught: c.caught}); got != head+c.row+other {
+			t.Errorf("with the finding %+v, the page is:\n%s", c.caught, got)
+		}
 	}
-	if !strings.HasPrefix(got, "# Page\n\n"+strings.Join(pageHead, "\n")+"\n| [c](") || !strings.HasSuffix(got, " |\n\n"+silentHead+"S5, log start.\nend\n") {
-		t.Errorf("page:\n%s", got)
+}
+
+func TestEveryClassSearchesTheSeedsThatAreNotRecorded(t *testing.T) {
+	for class, limit := range seedsOf {
+		if class != harmless && limit < shortSearch {
+			t.Errorf("class %s searches only %d seeds", class, limit)
+		}
+	}
+}
+
+func TestRecordedSeedsFitTheBugs(t *testing.T) {
+	bugs, err := readBugs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	seeds, err := readPage("../..")
+	if err != nil || len(seeds) == 0 {
+		t.Fatalf("%s has no seeds: %v", pagePath, err)
+	}
+	for name, seed := range seeds {
+		if seed < shortSearch || !slices.ContainsFunc(bugs, func(b bug) bool { return b.name == name }) {
+			t.Errorf("delete %s from %s: the bug does not exist, or a short search finds it", name, pagePath)
+		}
 	}
 }

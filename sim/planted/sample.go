@@ -18,14 +18,14 @@ func rotationSeed(root string) (uint64, error) {
 	return sum.Sum64(), nil
 }
 
-// sample returns the harmless canaries, and n of the bugs that have a recorded seed. seed determines
-// the selection. Over many commits, CI therefore notices if any of these bugs is no longer detected.
-func sample(bugs []bug, last []pageRow, n int, seed uint64) []bug {
+// sample returns the harmless canaries, and n of the bugs that need no earlier release. seed determines the selection.
+// Over many commits, the samples therefore show if any of these bugs is no longer detected.
+func sample(bugs []bug, n int, seed uint64) []bug {
 	var quick, canaries []bug
 	for _, b := range bugs {
-		if _, recorded := recordedSeed(last, &b); b.class == harmless {
+		if b.class == harmless {
 			canaries = append(canaries, b)
-		} else if recorded && !b.needsRelease() {
+		} else if !b.needsRelease() {
 			quick = append(quick, b)
 		}
 	}

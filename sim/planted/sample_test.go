@@ -9,16 +9,13 @@ import (
 )
 
 func TestSampleRotatesThroughQuickBugs(t *testing.T) {
-	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "missed"}, {name: "new"},
-		{name: "canary", class: harmless}}
+	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "canary", class: harmless}}
 	for i := range bugs {
 		bugs[i].profile = scenario.Brief
 	}
-	last := []pageRow{{name: "a", seed: "0"}, {name: "b", seed: "2"}, {name: "c", seed: "500"},
-		{name: "missed", oracle: missed}}
 	seen := map[string]bool{}
 	for turn := range uint64(20) {
-		got := sample(bugs, last, 2, turn)
+		got := sample(bugs, 2, turn)
 		if len(got) != 3 || got[0].name == got[1].name || got[2].name != "canary" {
 			t.Fatalf("turn %d selects %v, expected two bugs and the canary", turn, got)
 		}

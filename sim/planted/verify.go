@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strconv"
 	"sync"
 	"time"
 )
@@ -16,7 +14,7 @@ import (
 type verification struct {
 	flags      *flags
 	simulators *simulators
-	recorded   []pageRow
+	recorded   map[string]int // seeds by the name of their bug
 
 	mu            sync.Mutex // also held during a build
 	out           io.Writer
@@ -89,22 +87,13 @@ func (x *verification) verify(ctx context.Context, group []*bug) error {
 	for _, b := range group {
 		v := &verdict{bug: b, next: x.flags.from, limit: x.flags.from + cmp.Or(x.flags.seeds, seedsOf[b.class])}
 		s.open = append(s.open, v)
-		if seed, ok := recordedSeed(x.recorded, b); ok {
+		if seed, ok := x.recorded[b.name]; ok {
 			if err := s.tryRecorded(v, seed); err != nil {
 				return err
 			}
 		}
 	}
 	return s.sweep(ctx, x.flags.patience)
-}
-
-func recordedSeed(rows []pageRow, b *bug) (seed int, ok bool) {
-	at := slices.IndexFunc(rows, func(r pageRow) bool { return r.name == b.name })
-	if at < 0 {
-		return 0, false
-	}
-	seed, err := strconv.Atoi(rows[at].seed)
-	return seed, err == nil
 }
 
 // report prints and saves a verdict at once, so that an interrupted search keeps its results.
