@@ -3,44 +3,53 @@
 An argument selects one of the usual mistakes: auto-commit or commit-before-flush.
 See docs/develop/check-delivery.md.
 """
+
 import json
 import os
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 
 mistake = sys.argv[1] if len(sys.argv) > 1 else None
 brokers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
 producer = Producer(brokers)
-consumer = Consumer({
-    **brokers,
-    "group.id": "billing",
-    "auto.offset.reset": "earliest",
-    "enable.auto.commit": mistake == "auto-commit",
-    "heartbeat.interval.ms": 100,
-})
+consumer = Consumer(
+    {
+        **brokers,
+        "group.id": "billing",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": mistake == "auto-commit",
+        "heartbeat.interval.ms": 100,
+    }
+)
 
 
-def check_delivery(error, _):
+def check_delivery(error: KafkaError | None, _: Message) -> None:
     if error:
         raise KafkaException(error)
 
 
-def write_invoice(message):
-    order = json.loads(message.value())
+def write_invoice(message: Message) -> None:
+    order = json.loads(message.value() or "")
     invoice = json.dumps({"order": order["id"], "total": order["price"] * order["count"]})
     producer.produce("invoices", invoice, key=order["customer"], on_delivery=check_delivery)
 
 
-def write_invoice_slowly(message):
+def write_invoice_slowly(message: Message) -> None:
     time.sleep(0.01)
     write_invoice(message)
 
 
-def commit(messages):
-    after = {m.partition(): TopicPartition("orders", m.partition(), m.offset() + 1) for m in messages}
+def position(message: Message) -> tuple[int, int]:
+    partition, offset = message.partition(), message.offset()
+    assert partition is not None and offset is not None  # only an error lacks them
+    return partition, offset
+
+
+def commit(messages: list[Message]) -> None:
+    after = {p: TopicPartition("orders", p, offset + 1) for p, offset in map(position, messages)}
     try:
         consumer.commit(offsets=list(after.values()), asynchronous=False)
     except KafkaException as error:  # for example during a rebalance; the orders are then processed again
@@ -48,8 +57,8 @@ def commit(messages):
         rewind(messages)
 
 
-def rewind(messages):
-    first = {m.partition(): m.offset() for m in reversed(messages)}
+def rewind(messages: list[Message]) -> None:
+    first = dict(map(position, reversed(messages)))
     for assigned in consumer.assignment():
         if assigned.partition in first:
             consumer.seek(TopicPartition("orders", assigned.partition, first[assigned.partition]))

@@ -3,6 +3,7 @@
 The argument commit-first selects the usual mistake, and verify checks the table.
 See docs/develop/check-delivery.md.
 """
+
 import json
 import os
 import sqlite3
@@ -18,21 +19,23 @@ if "verify" in sys.argv:
     missing -= {row[0] for row in database.execute("SELECT id FROM invoices")}
     sys.exit(f"no invoice for {sorted(missing)}" if missing else 0)
 
-consumer = Consumer({
-    "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
-    "group.id": "billing",
-    "auto.offset.reset": "earliest",
-    "enable.auto.commit": False,
-    "heartbeat.interval.ms": 100,
-})
+consumer = Consumer(
+    {
+        "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+        "group.id": "billing",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+        "heartbeat.interval.ms": 100,
+    }
+)
 consumer.subscribe(["orders"])
 while True:  # an error ends the program, and its successor continues from the committed offsets
     message = consumer.poll(1)
     if message is None or message.error():
         continue
     if "commit-first" in sys.argv:
-        consumer.commit(message, asynchronous=False)
-    order = json.loads(message.value())
+        consumer.commit(message=message, asynchronous=False)
+    order = json.loads(message.value() or "")
     with database:
         database.execute("INSERT OR IGNORE INTO invoices VALUES (?, ?)", (order["id"], order["price"] * order["count"]))
-    consumer.commit(message, asynchronous=False)
+    consumer.commit(message=message, asynchronous=False)

@@ -7,6 +7,11 @@ var featureRows = []Check{
 		Command: "scripts/slow-tests -json -vet=off -timeout 40m"},
 	{Name: "lint", Quick: true, Features: features("lint"), Load: Computes, Takes: 4 * minute,
 		Command: "go vet ./... && scripts/lint ."},
+	{Name: "lint-python", Features: features("lint"), Needs: needs(pythonLinters), Load: Computes, Takes: 10 * second,
+		Command: `PATH=$(dirname "$(scripts/client-tools python-lint)"):$PATH && ` +
+			"ruff check --no-cache && ruff format --no-cache --diff && mypy --cache-dir $SCRATCH"},
+	{Name: "lint-javascript", Features: features("lint"), Needs: needs(eslint), Load: Computes, Takes: 5 * second,
+		Command: `export NODE_PATH=$(scripts/client-tools js-lint) && "$NODE_PATH/.bin/eslint" --max-warnings 0`},
 	{Name: "race-storage-network", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: minute,
 		Command: race + "./disk/store ./net/tcp"},
 

@@ -18,9 +18,16 @@ func program(name string) *Tool {
 	return &Tool{Name: name, Probe: "PATH=$PATH:/usr/sbin command -v " + name, Install: need.InstallCommand(name)}
 }
 
+// installAll also installs the required versions of the languages, which are newer than Debian's.
+const installAll = ".ci/install"
+
+func language(program string) *Tool {
+	return &Tool{Name: program, Probe: "command -v " + program, Install: installAll}
+}
+
 // ProgramDirs returns the directories in .clients whose bin directory the runner adds to the PATH.
 func ProgramDirs() []string {
-	return []string{"compose", "helm", "java", "kubernetes", "prometheus", "seaweedfs"}
+	return []string{"compose", "helm", "kubernetes", "prometheus", "seaweedfs"}
 }
 
 // conda returns a program from conda-forge. dir is one of ProgramDirs.
@@ -30,17 +37,16 @@ func conda(name, dir, packages string) *Tool {
 }
 
 func kafkaJars(name, flags string) *Tool {
-	return &Tool{Name: name, Probe: "scripts/kafka-jars " + flags,
-		Install: "apt-get install openjdk-25-jdk-headless maven"}
+	return &Tool{Name: name, Probe: "scripts/kafka-jars " + flags, Install: installAll}
 }
 
 // The prerequisites.
 var (
 	gcc         = program("gcc")
-	javac       = program("javac")
+	javac       = language("javac")
 	kcat        = program("kcat")
-	maven       = program("mvn")
-	npm         = program("npm")
+	maven       = language("mvn")
+	npm         = language("npm")
 	chromium    = program("chromium")
 	prometheus  = program("prometheus")
 	debootstrap = program("debootstrap")
@@ -69,10 +75,12 @@ var (
 
 	postgres = &Tool{Name: "PostgreSQL", Probe: "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb",
 		Install: "apt-get install postgresql"}
-	python = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python",
-		Install: "apt-get install python3-venv"}
-	pyIceberg = &Tool{Name: "PyIceberg", Probe: "scripts/client-tools python-iceberg", Install: python.Install}
-	azurite   = &Tool{Name: "Azurite", Probe: "scripts/client-tools js-azurite", Install: npm.Install}
+	python    = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python", Install: installAll}
+	pyIceberg = &Tool{Name: "PyIceberg", Probe: "scripts/client-tools python-iceberg", Install: installAll}
+	azurite   = &Tool{Name: "Azurite", Probe: "scripts/client-tools js-azurite", Install: installAll}
+
+	pythonLinters = &Tool{Name: "Ruff and mypy", Probe: "scripts/client-tools python-lint", Install: installAll}
+	eslint        = &Tool{Name: "ESLint", Probe: "scripts/client-tools js-lint", Install: installAll}
 
 	root       = &Tool{Name: "root privileges", Probe: `test "$(id -u)" = 0`, Install: "sudo", Machine: true}
 	namespaces = &Tool{Name: "user and network namespaces", Probe: "unshare -rnm ip link add name probe type veth",

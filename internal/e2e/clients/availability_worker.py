@@ -1,4 +1,5 @@
 """A client of scripts/e2e half-dead and leader-changes. cmd/availability/worker.go describes arguments and output."""
+
 import itertools
 import os
 import sys
@@ -12,12 +13,12 @@ stopping = threading.Event()
 
 
 def fail(error):
-    os.write(1, f'fatal: {error}\n'.encode())
+    os.write(1, f"fatal: {error}\n".encode())
     os._exit(1)
 
 
 def config(extra):
-    return {'bootstrap.servers': brokers, 'error_cb': lambda error: error.fatal() and fail(error), **extra}
+    return {"bootstrap.servers": brokers, "error_cb": lambda error: error.fatal() and fail(error), **extra}
 
 
 def operations():
@@ -28,11 +29,11 @@ def operations():
 
 
 def done(kind, number, began):
-    os.write(1, f'done {kind} {number} {int(began * 1000)} {int(time.time() * 1000)}\n'.encode())
+    os.write(1, f"done {kind} {number} {int(began * 1000)} {int(time.time() * 1000)}\n".encode())
 
 
 def write():
-    producer = Producer(config({'enable.idempotence': True, 'debug': 'broker'}))  # logs the error of each response
+    producer = Producer(config({"enable.idempotence": True, "debug": "broker"}))  # logs the error of each response
 
     def poll():
         while True:
@@ -45,10 +46,10 @@ def write():
             if error:
                 fail(error)
             if next(acknowledged) == partitions:
-                done('writes', number, began)
+                done("writes", number, began)
 
         for partition in range(partitions):
-            producer.produce('writes', str(number), 'librdkafka', partition, on_delivery=delivered)
+            producer.produce("writes", str(number), "librdkafka", partition, on_delivery=delivered)
 
     threading.Thread(target=poll, daemon=True).start()
     for operation in operations():
@@ -58,18 +59,18 @@ def write():
 
 
 def commit(group):
-    consumer = Consumer(config({'group.id': group, 'enable.auto.commit': False}))
-    consumer.subscribe(['commits'])
+    consumer = Consumer(config({"group.id": group, "enable.auto.commit": False}))
+    consumer.subscribe(["commits"])
     for number, began in operations():
         consumer.poll(0)
         try:
-            offsets = [TopicPartition('commits', 0, number)]
+            offsets = [TopicPartition("commits", 0, number)]
             if consumer.assignment() and not consumer.commit(offsets=offsets, asynchronous=False)[0].error:
-                done('commits', number, began)
+                done("commits", number, began)
         except KafkaException as e:
             if e.args[0].fatal() or e.args[0].code() == KafkaError._FATAL:
                 raise
-            os.write(1, f'commit failed: {e}\n'.encode())
+            os.write(1, f"commit failed: {e}\n".encode())
 
 
 def retry(call):
@@ -82,19 +83,19 @@ def retry(call):
 
 
 def transact(transactional_id):
-    producer = Producer(config({'transactional.id': transactional_id}))
+    producer = Producer(config({"transactional.id": transactional_id}))
     retry(producer.init_transactions)
     for number, began in operations():
         producer.begin_transaction()
         try:
             for partition in range(partitions):
-                producer.produce('transactions', str(number), 'librdkafka', partition)
+                producer.produce("transactions", str(number), "librdkafka", partition)
             retry(producer.commit_transaction)
-            done('transactions', number, began)
+            done("transactions", number, began)
         except KafkaException as e:
             if not e.args[0].txn_requires_abort():
                 raise
-            os.write(1, f'aborting: {e}\n'.encode())
+            os.write(1, f"aborting: {e}\n".encode())
             retry(producer.abort_transaction)
 
 

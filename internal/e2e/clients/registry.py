@@ -1,4 +1,5 @@
 """Round-trips records through confluent-kafka's serializers. Usage: registry.py BOOTSTRAP REGISTRY_URL"""
+
 import json
 import sys
 
@@ -50,10 +51,19 @@ producer = Producer({"bootstrap.servers": bootstrap})
 consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "python", "enable.auto.commit": False})
 Order = order_class()
 for name, conf in ("id", {}), ("guid", {"schema.id.serializer": header_schema_id_serializer}):
-    round_trip("avro-" + name, AvroSerializer(registry(), order_schema("AVRO"), conf=conf),
-               AvroDeserializer(registry()), ORDER)
-    round_trip("json-" + name, JSONSerializer(order_schema("JSON"), registry(), conf=conf),
-               JSONDeserializer(None, schema_registry_client=registry()), ORDER)
-    round_trip("protobuf-" + name, ProtobufSerializer(Order, registry(), conf),
-               ProtobufDeserializer(Order, schema_registry_client=registry()), Order(**ORDER))
+    round_trip(
+        "avro-" + name, AvroSerializer(registry(), order_schema("AVRO"), conf=conf), AvroDeserializer(registry()), ORDER
+    )
+    round_trip(
+        "json-" + name,
+        JSONSerializer(order_schema("JSON"), registry(), conf=conf),
+        JSONDeserializer(None, schema_registry_client=registry()),
+        ORDER,
+    )
+    round_trip(
+        "protobuf-" + name,
+        ProtobufSerializer(Order, registry(), conf),
+        ProtobufDeserializer(Order, schema_registry_client=registry()),
+        Order(**ORDER),
+    )
 consumer.close()

@@ -13,8 +13,14 @@ class Shop:
 
     def __init__(self, kafka):
         self.errors, self.throttled = [], []
-        self.producer = Producer({"bootstrap.servers": kafka.bootstrap, "socket.timeout.ms": 1500,
-                                  "request.timeout.ms": 1000, "throttle_cb": self.throttled.append})
+        self.producer = Producer(
+            {
+                "bootstrap.servers": kafka.bootstrap,
+                "socket.timeout.ms": 1500,
+                "request.timeout.ms": 1000,
+                "throttle_cb": self.throttled.append,
+            }
+        )
         self.sell("a")
 
     def send(self, value):
@@ -29,9 +35,16 @@ def held(kafka):
     return b"".join(r.value for r in kafka.records("orders")).decode()
 
 
-@pytest.mark.parametrize("action, args, want", [
-    ("error", ["NOT_LEADER_OR_FOLLOWER"], "ab"), ("close", [], "ab"), ("lose_request", [], "ab"),
-    ("lose_answer", [], "abb"), ("delay", [30], "abb")])
+@pytest.mark.parametrize(
+    "action, args, want",
+    [
+        ("error", ["NOT_LEADER_OR_FOLLOWER"], "ab"),
+        ("close", [], "ab"),
+        ("lose_request", [], "ab"),
+        ("lose_answer", [], "abb"),
+        ("delay", [30], "abb"),
+    ],
+)
 def test_tried_again(kafka, action, args, want):
     shop = Shop(kafka)
     getattr(kafka.on("Produce", topic="orders", times=1), action)(*args)
@@ -77,8 +90,12 @@ def test_full_disk(kafka):
 @pytest.mark.parametrize("how", ["kill", "move", "cut", "pause"])
 def test_another_leader(kafka, how):
     shop, old = Shop(kafka), kafka.leader("orders")
-    {"kill": lambda: kafka.kill(old), "move": lambda: kafka.move_leader("orders"),
-     "cut": lambda: (kafka.cut(old, CONTROLLER), kafka.heal()), "pause": lambda: kafka.pause(old, 4)}[how]()
+    {
+        "kill": lambda: kafka.kill(old),
+        "move": lambda: kafka.move_leader("orders"),
+        "cut": lambda: (kafka.cut(old, CONTROLLER), kafka.heal()),
+        "pause": lambda: kafka.pause(old, 4),
+    }[how]()
     others = [kafka.on("Produce", node=n).count() for n in {1, 2, 3} - {old}]
     shop.sell("b")
     assert held(kafka) == "ab" and sum(r.hits() for r in others) > 0
@@ -87,8 +104,16 @@ def test_another_leader(kafka, how):
 @pytest.fixture
 def member(kafka):
     kafka.send("orders", "a")
-    consumer = Consumer({"bootstrap.servers": kafka.bootstrap, "group.id": "billing", "client.id": "till",
-                         "auto.offset.reset": "earliest", "enable.auto.commit": False, "heartbeat.interval.ms": 100})
+    consumer = Consumer(
+        {
+            "bootstrap.servers": kafka.bootstrap,
+            "group.id": "billing",
+            "client.id": "till",
+            "auto.offset.reset": "earliest",
+            "enable.auto.commit": False,
+            "heartbeat.interval.ms": 100,
+        }
+    )
     consumer.subscribe(["orders"])
     assert consumer.poll(60).value() == b"a"
     yield consumer
@@ -117,9 +142,9 @@ def test_another_coordinator(kafka, member):
 
 def test_the_kit_itself(kafka):
     kafka.topic("Paid", 2, {"cleanup.policy": "compact"})
-    kafka.send("Paid", None, key="ü\"", partition=1, headers={"h": b"\xff"})
+    kafka.send("Paid", None, key='ü"', partition=1, headers={"h": b"\xff"})
     (r,) = kafka.records("Paid", at_least=1)
-    assert (r.partition, r.offset, r.key.decode(), r.value, r.headers) == (1, 0, "ü\"", None, [("h", b"\xff")])
+    assert (r.partition, r.offset, r.key.decode(), r.value, r.headers) == (1, 0, 'ü"', None, [("h", b"\xff")])
     with pytest.raises(OdradekError, match="unknown request type"):
         kafka.on("Consume").close()
     kafka.on("Fetch").close()

@@ -1,35 +1,44 @@
 """The fixture `kafka` for pytest."""
 
+from collections.abc import Generator
+
 import pytest
+from pluggy import Result
 
 from . import Broker, NeedsFaults, OdradekError
 
+_BROKER = pytest.StashKey[Broker]()
 
-def pytest_configure(config):
+
+def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
-        "markers", "kafka(nodes, topics, settings, like_production, registry): configure the kafka fixture")
+        "markers", "kafka(nodes, topics, settings, like_production, registry): configure the kafka fixture"
+    )
 
 
 @pytest.fixture
-def kafka(request):
+def kafka(request: pytest.FixtureRequest) -> Generator[Broker]:
     """A Kafka-compatible broker for this test only. @pytest.mark.kafka(nodes=3) starts a cluster instead."""
     mark = request.node.get_closest_marker("kafka")
     broker = Broker(*mark.args, **mark.kwargs) if mark else Broker()
-    request.node._odradek = broker
+    request.node.stash[_BROKER] = broker
     yield broker
     broker.close()
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, Result[pytest.TestReport]]:
     """Skips a test that needs faults on an external broker, and fails one whose rule never fired. Adds the latest
     requests to the report of a failed test.
     """
     report = (yield).get_result()
     if call.excinfo and call.excinfo.errisinstance(NeedsFaults):
-        report.outcome, report.longrepr = "skipped", (item.location[0], item.location[1] + 1, str(call.excinfo.value))
+        file, line, _ = item.location
+        report.outcome, report.longrepr = "skipped", (file, (line or 0) + 1, str(call.excinfo.value))
         return
-    broker = getattr(item, "_odradek", None)
+    broker = item.stash.get(_BROKER, None)
     if broker is None or call.when != "call" or report.skipped:
         return
     try:

@@ -1,8 +1,10 @@
 """Serves the requests of readers_test.go with PyIceberg: one line of JSON in, one line out."""
+
 import datetime
 import decimal
 import functools
 import json
+import math
 import sys
 import traceback
 
@@ -32,11 +34,16 @@ def render(kind, value):
         return [render(kind.element_type, element) for element in value]
     if isinstance(kind, types.MapType):
         return {render(kind.key_type, k): render(kind.value_type, v) for k, v in value}
-    convert = {bytes: bytes.hex, decimal.Decimal: str, datetime.datetime: datetime_to_micros,
-               datetime.date: date_to_days, datetime.time: time_to_micros}.get(type(value))
+    convert = {
+        bytes: bytes.hex,
+        decimal.Decimal: str,
+        datetime.datetime: datetime_to_micros,
+        datetime.date: date_to_days,
+        datetime.time: time_to_micros,
+    }.get(type(value))
     if convert:
         return convert(value)
-    return value if value == value else "NaN"
+    return "NaN" if isinstance(value, float) and math.isnan(value) else value
 
 
 def load(request):
@@ -49,8 +56,11 @@ def load(request):
 def read(table):
     schema, rows = table.schema(), table.scan().to_arrow().to_pylist()
     for row in {row["_kafka_schema_id"]: row for row in rows if row["_kafka_schema_id"]}.values():
-        terms = [EqualTo(f.name, row[f.name]) for f in schema.fields
-                 if f.field_type.is_primitive and render(f.field_type, row[f.name]) not in (None, "NaN")]
+        terms = [
+            EqualTo(f.name, row[f.name])
+            for f in schema.fields
+            if f.field_type.is_primitive and render(f.field_type, row[f.name]) not in (None, "NaN")
+        ]
         if not table.scan(functools.reduce(And, terms)).to_arrow().num_rows:
             raise AssertionError(f"a filter for its own values does not find {row}")
     return {"rows": [render(schema.as_struct(), row) for row in rows]}
@@ -59,8 +69,11 @@ def read(table):
 def count(table):
     scan = table.scan(selected_fields=("id",))
     ids = scan.to_arrow()["id"]
-    return {"count": len(ids), "distinct": len(ids.drop_null().unique()),
-            "bytes": sum(task.file.file_size_in_bytes for task in scan.plan_files())}
+    return {
+        "count": len(ids),
+        "distinct": len(ids.drop_null().unique()),
+        "bytes": sum(task.file.file_size_in_bytes for task in scan.plan_files()),
+    }
 
 
 def rewrite(table):
@@ -77,9 +90,12 @@ def require(table):
 def stored(request):
     """Returns the IDs in all Parquet files below a location, whether or not a table references them."""
     properties, ids = request["properties"], set()
-    files = pyarrow.fs.S3FileSystem(access_key=properties["s3.access-key-id"], region=properties["s3.region"],
-                                    secret_key=properties["s3.secret-access-key"],
-                                    endpoint_override=properties["s3.endpoint"])
+    files = pyarrow.fs.S3FileSystem(
+        access_key=properties["s3.access-key-id"],
+        region=properties["s3.region"],
+        secret_key=properties["s3.secret-access-key"],
+        endpoint_override=properties["s3.endpoint"],
+    )
     for info in files.get_file_info(pyarrow.fs.FileSelector(request["location"].removeprefix("s3://"), recursive=True)):
         if not info.path.endswith(".parquet"):
             continue
@@ -100,6 +116,6 @@ for line in sys.stdin:
         request = json.loads(line)
         actions = {"read": read, "count": count, "rewrite": rewrite, "require": require}
         response = stored(request) if request["action"] == "stored" else actions[request["action"]](load(request))
-    except Exception:
+    except Exception:  # noqa: BLE001 - the test reports the error
         response = {"error": traceback.format_exc()}
     print(json.dumps(response), flush=True)
