@@ -19,10 +19,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # some tests build earlier releases
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: ./scripts/test --quick
@@ -37,13 +37,13 @@ jobs:
       matrix:
         shard: [0, 1, 2, 3, 4, 5, 6, 7]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: CGO_ENABLED=0 go build -o odradek .
       # Each shard continues from the coverage of its last passing night, and starts at a random seed.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: coverage.json
           key: coverage-${{ matrix.shard }}-${{ github.run_id }}
@@ -54,7 +54,7 @@ jobs:
         run: ./odradek sim --profile all --for 1h --fail-on guarantee --coverage-file coverage.json 2>&1 | tee sweep.txt
       # sweep.txt contains the command that replays each failing seed. Replay it with this binary, after chmod +x.
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: sweep-${{ matrix.shard }}
           path: |

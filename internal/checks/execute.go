@@ -54,8 +54,9 @@ func (r *runner) environment(rows []table.Check, uncached bool) []string {
 	if uncached {
 		flags += " -count=1"
 	}
-	path := os.Getenv("PATH")
 	installed, _ := filepath.Abs(filepath.Join(r.root, ".clients"))
+	// .ci/install puts a language there only if the system's version is too old.
+	path := filepath.Join(installed, "languages", "bin") + string(os.PathListSeparator) + os.Getenv("PATH")
 	for _, dir := range table.ProgramDirs() {
 		path += string(os.PathListSeparator) + filepath.Join(installed, dir, "bin")
 	}

@@ -1,10 +1,14 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
+
+	"odradek/internal/checks/table"
 )
 
 // With CDPATH, cd can enter another tree, and it prints the directory, which corrupts $(cd DIR && pwd).
@@ -40,6 +44,34 @@ func (r *repository) installCI(download, test string) {
 			r.t.Fatal(err)
 		}
 	}
+}
+
+func TestInstallReplacesOnlyOutdatedLanguages(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRepository(t)
+	r.sh(fmt.Sprintf("mkdir .ci bin && cp %[1]q/.ci/install .ci && cp %[1]q/.python-version .", root))
+	for name, command := range map[string]string{
+		"apt-get": "", "sudo": "", "promtool": "", "helm": "", "weed": "", "micromamba": `echo "$*" >>installed`,
+		"go": "echo go1.27.1", "python3": "echo 3.9.18", "javac": "echo javac 25", "node": "echo v18.20.4",
+		"mvn": "echo Apache Maven 3.10.0",
+	} {
+		if err := os.WriteFile(filepath.Join(r.root, "bin", name), []byte("#!/bin/sh\n"+command), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got := r.sh("PATH=$PWD/bin:$PATH .ci/install && cat installed")
+	if !strings.HasSuffix(got, "/.clients/languages --override-channels -c conda-forge python=3.15 nodejs=26") {
+		t.Errorf("micromamba ran with %q", got)
+	}
+}
+
+func TestInstalledLanguagesPrecedeThoseOfTheSystem(t *testing.T) {
+	r := newRepository(t, row("a", table.Default, "git | grep -x installed"))
+	r.sh("mkdir -p .clients/languages/bin && cd $_ && echo 'echo installed' >git && chmod +x git")
+	r.expect("", 0)
 }
 
 func TestCIRunsBothTiersDespiteAFailedDownload(t *testing.T) {

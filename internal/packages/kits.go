@@ -97,7 +97,7 @@ func (r *release) wheel(p platform, binary []byte) ([]byte, error) {
 	info := "odradek_test-" + r.kitVersion() + ".dist-info/"
 	entries = append(entries, entry{"odradek_test/bin/" + p.program(), 0o755, binary, 0},
 		text(info+"METADATA", "Metadata-Version: 2.1\nName: odradek-test\nVersion: %s\nSummary: %s\n"+
-			"License: Apache-2.0\nRequires-Python: >=3.8\nClassifier: Framework :: Pytest\n", r.kitVersion(),
+			"License: Apache-2.0\nRequires-Python: >=3.15\nClassifier: Framework :: Pytest\n", r.kitVersion(),
 			kitSummary),
 		text(info+"WHEEL", "Wheel-Version: 1.0\nGenerator: odradek\nRoot-Is-Purelib: false\nTag: py3-none-%s\n",
 			strings.ReplaceAll(p.wheel, ".", "\nTag: py3-none-")),
@@ -134,7 +134,7 @@ func (r *release) npmKit() ([]byte, error) {
 		peers[name], optional[name] = r.kitVersion(), map[string]bool{"optional": true}
 	}
 	return r.npm(map[string]any{"name": "odradek-test", "main": "index.js", "types": "index.d.ts",
-		"engines": map[string]string{"node": ">=18"}, "peerDependencies": peers, "peerDependenciesMeta": optional},
+		"engines": map[string]string{"node": ">=26"}, "peerDependencies": peers, "peerDependenciesMeta": optional},
 		entries...)
 }
 

@@ -68,7 +68,7 @@ func run(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	if err := harness.Require("docker-compose",
-		".ci/install containers, and add .clients/compose/bin to the PATH"); err != nil {
+		".ci/install gate, and add .clients/compose/bin to the PATH"); err != nil {
 		return err
 	}
 	if *dist != "" {

@@ -33,7 +33,7 @@ func (e *engine) goRecipe(ctx context.Context) error {
 var className = regexp.MustCompile(`(?m)^class (\w+)`)
 
 func prepareJava(ctx context.Context, env *harness.Env, dir string) error {
-	if err := harness.Require("mvn", "apt-get install maven"); err != nil {
+	if err := harness.Require("mvn", ".ci/install"); err != nil {
 		return err
 	}
 	if err := copyProject(env, "java", dir); err != nil {

@@ -21,4 +21,13 @@
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-junit-jupiter</artifactId></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId></dependency>
   </dependencies>
+  <build><plugins><plugin>
+    <artifactId>maven-enforcer-plugin</artifactId>
+    <executions><execution>
+      <goals><goal>enforce</goal></goals>
+      <configuration><rules>
+        <requireMavenVersion><version>3.10</version></requireMavenVersion>
+      </rules></configuration>
+    </execution></executions>
+  </plugin></plugins></build>
 </project>
