@@ -76,10 +76,11 @@ public class TestBroker implements AutoCloseable {
 
     /** Returns bootstrap.servers, a comma-separated list of host:port. Starts the broker if necessary. */
     public String bootstrap() { return program().bootstrap; }
-    /** Returns bootstrap.servers, under the method name that Testcontainers uses. */
+
     /** Returns schema.registry.url, or null without registry(). Starts the broker if necessary. */
     public String registryUrl() { return program().registry; }
 
+    /** Returns bootstrap.servers, under the method name that Testcontainers uses. */
     public String getBootstrapServers() { return bootstrap(); }
 
     public void createTopic(String name, int partitions, Map<String, String> configs) {
