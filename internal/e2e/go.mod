@@ -6,7 +6,7 @@ require (
 	github.com/IBM/sarama v1.63.0
 	github.com/aws/aws-msk-iam-sasl-signer-go v1.0.4
 	github.com/aws/aws-sdk-go-v2 v1.52.2
-	github.com/aws/aws-sdk-go-v2/config v1.34.9
+	github.com/aws/aws-sdk-go-v2/config v1.34.9 // v1.34.10 needs service/signin v1.16.10, which was not available
 	github.com/aws/aws-sdk-go-v2/service/sts v1.57.10
 	github.com/confluentinc/confluent-kafka-go/v2 v2.16.1
 	github.com/go-jose/go-jose/v4 v4.1.9
