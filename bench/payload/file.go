@@ -48,7 +48,7 @@ func ReadFile(path string) (*Set, FileInfo, error) {
 		return nil, info, fmt.Errorf("%s is larger than the limit of %d MiB: a sample of a few MiB is enough, such "+
 			"as the output of head -n 20000", path, fileBytesLimit>>20)
 	}
-	text, err := textfile.Read(path, fileBytesLimit)
+	text, err := textfile.ReadUnchecked(path, fileBytesLimit) // Records need not be UTF-8.
 	if err != nil {
 		return nil, info, err
 	}

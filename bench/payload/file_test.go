@@ -14,6 +14,7 @@ func TestReadFile(t *testing.T) {
 	for _, test := range []struct{ content, values, failure string }{
 		{content: "\ufeff{\"a\":1}\r\n\r\n{\"a\":2}", values: two},
 		{content: "\xff\xfea\x00\r\x00\n\x00b\x00", values: "a|b"},
+		{content: "K\xf6ln\nKöln", values: "K\xf6ln|Köln"},
 		{content: `[{"a":1}, {"a":2}]`, values: two},
 		{content: "{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n", values: two},
 		{content: "[1,2]\n[3]\n", values: "[1,2]|[3]"},

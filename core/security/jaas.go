@@ -82,6 +82,7 @@ func ParseJaas(text string) ([]Module, error) {
 type jaasToken struct {
 	text   string
 	quoted bool
+	rest   int // bytes from the start of the token to the end of the trimmed text
 }
 
 func (t jaasToken) is(sign string) bool { return !t.quoted && t.text == sign }
@@ -94,13 +95,14 @@ func jaasTokens(text string) (out []jaasToken, err error) {
 		case strings.HasPrefix(text, "/*"):
 			_, text, _ = strings.Cut(text, "*/")
 		case strings.IndexByte("{};=", c) >= 0:
-			out, text = append(out, jaasToken{text: text[:1]}), text[1:]
+			out, text = append(out, jaasToken{text: text[:1], rest: len(text)}), text[1:]
 		case c == '"' || c == '\'':
 			var value string
+			rest := len(text)
 			if value, text, err = jaasQuoted(text); err != nil {
 				return nil, err
 			}
-			out = append(out, jaasToken{value, true})
+			out = append(out, jaasToken{value, true, rest})
 		default:
 			end := strings.IndexAny(text, "{};=\"' \t\r\n")
 			if end < 0 {
@@ -110,7 +112,7 @@ func jaasTokens(text string) (out []jaasToken, err error) {
 				return nil,
 					errors.New("the JAAS configuration contains typographic quotation marks: replace them with \"")
 			}
-			out, text = append(out, jaasToken{text: text[:end]}), text[end:]
+			out, text = append(out, jaasToken{text: text[:end], rest: len(text)}), text[end:]
 		}
 	}
 	return out, nil

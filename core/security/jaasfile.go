@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // JaasSection is one named entry of a JAAS file, such as KafkaServer.
@@ -46,4 +48,16 @@ func SplitJaasFile(text string) (sections []JaasSection, err error) {
 		return nil, errors.New("the file is empty")
 	}
 	return sections, nil
+}
+
+// InvalidJaasLine returns the line of the first name or value of a JAAS file that is not valid UTF-8, or 0.
+func InvalidJaasLine(text string) int {
+	text = strings.TrimRightFunc(text, unicode.IsSpace)
+	tokens, _ := jaasTokens(text) // SplitJaasFile reports the error.
+	for _, t := range tokens {
+		if !utf8.ValidString(t.text) {
+			return 1 + strings.Count(text[:len(text)-t.rest], "\n")
+		}
+	}
+	return 0
 }

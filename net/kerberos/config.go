@@ -57,12 +57,19 @@ func (p *profile) read(path string) error {
 	if p.files++; p.files > maxConfigFiles {
 		return fmt.Errorf("%s: more than %d files are included: check for a cycle", path, maxConfigFiles)
 	}
-	text, err := textfile.Read(path, maxFileBytes)
+	text, err := textfile.ReadUnchecked(path, maxFileBytes)
 	if err != nil {
 		return err
 	}
+	for i, line := range strings.Split(text, "\n") {
+		if err := textfile.Check(line, i+1); err != nil && !isComment(strings.TrimSpace(line)) {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
 	return p.parse(text, p.include)
 }
+
+func isComment(line string) bool { return line == "" || line[0] == '#' || line[0] == ';' }
 
 func (p *profile) include(path string, directory bool) error {
 	if !directory {
@@ -87,7 +94,7 @@ func (p *profile) parse(text string, include func(path string, directory bool) e
 		name, value, assigns := strings.Cut(line, "=")
 		name, value = strings.TrimSpace(name), strings.Trim(strings.TrimSpace(value), `"`)
 		switch {
-		case line == "" || line[0] == '#' || line[0] == ';':
+		case isComment(line):
 		case word == "include" || word == "includedir":
 			if err := include(strings.TrimSpace(path), word == "includedir"); err != nil {
 				return err

@@ -9,21 +9,14 @@ import (
 	"errors"
 	"regexp"
 	"strings"
-
-	"odradek/core/base/properties"
 )
 
 // pemBlock matches one PEM block, with any white space between and before its lines.
 var pemBlock = regexp.MustCompile(`-----BEGIN ([^-]+)-----((?:-?[^-])*)-----END ([^-]+)-----`)
 
-// normalizePEM converts text to standard PEM. It removes a byte-order mark, and splits lines that were joined with
-// spaces, as happens in folded YAML and in continued lines of a properties file.
+// normalizePEM converts text to standard PEM. It splits lines that were joined with spaces, as happens in folded YAML
+// and in continued lines of a properties file.
 func normalizePEM(content []byte) []byte {
-	for _, mark := range []string{"\ufeff", "\xff\xfe", "\xfe\xff"} {
-		if text, err := properties.Decode(content); bytes.HasPrefix(content, []byte(mark)) && err == nil {
-			content = []byte(text)
-		}
-	}
 	return pemBlock.ReplaceAllFunc(content, func(part []byte) []byte {
 		m := pemBlock.FindSubmatch(part)
 		body := string(m[2])

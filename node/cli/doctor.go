@@ -158,7 +158,8 @@ func (f *doctorFlags) check(cmd *cobra.Command) ([]doctor.Finding, error) {
 		}
 	}
 	printWarnings(cmd, given.Warnings)
-	if text, err := textfile.Read(f.client.File, maxPropertiesBytes); err == nil { // NewClient reports the error
+	// NewClient reports the error.
+	if text, err := textfile.ReadUnchecked(f.client.File, maxPropertiesBytes); err == nil {
 		printWarnings(cmd, propertyfile.Check(f.client.File, text))
 	}
 	client, err := join.NewClient(f.client)

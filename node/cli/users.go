@@ -83,12 +83,15 @@ func userLines(path string) (lines []string, err error) {
 		return nil, fmt.Errorf("the variable is empty; set it to the path of a file with lines such as " +
 			"SCRAM-SHA-512=[name=admin,password=…], or unset it")
 	}
-	text, err := textfile.Read(path, maxUsersBytes)
+	text, err := textfile.ReadUnchecked(path, maxUsersBytes)
 	if err != nil {
 		return nil, err
 	}
-	for line := range strings.Lines(text) {
+	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			if err := textfile.Check(line, i+1); err != nil {
+				return nil, fmt.Errorf("%s: %w", path, err)
+			}
 			lines = append(lines, line)
 		}
 	}

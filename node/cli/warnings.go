@@ -59,13 +59,13 @@ const maxPropertiesBytes = 4 << 20
 func propertyWarnings(given *settings.Settings, cfg *config.Node) []propertyfile.Warning {
 	warnings := slices.Clone(given.Warnings)
 	if path := cfg.Iceberg.CatalogFile; path != "" {
-		text, _ := textfile.Read(path, maxPropertiesBytes)
+		text, _ := textfile.ReadUnchecked(path, maxPropertiesBytes)
 		warnings = append(warnings, propertyfile.CheckLiteral(path, text)...)
 	}
 	if dir := cfg.Mirror.Dir; dir != "" {
 		sources, _ := filepath.Glob(filepath.Join(dir, "*.properties"))
 		for _, path := range sources {
-			text, _ := textfile.Read(path, maxPropertiesBytes)
+			text, _ := textfile.ReadUnchecked(path, maxPropertiesBytes)
 			warnings = append(warnings, propertyfile.Check(path, text)...)
 		}
 	}

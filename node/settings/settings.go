@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/base/properties"
 	"odradek/core/config"
 	"odradek/core/security"
 	"odradek/internal/base/input/jaasfile"
@@ -118,12 +117,12 @@ func (s *Settings) add(key, value, origin string) {
 const fileLimit = 64 << 20
 
 func (s *Settings) file(path string) error {
-	text, err := textfile.Read(path, fileLimit)
+	text, err := textfile.ReadUnchecked(path, fileLimit)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
 	s.blankFile = strings.TrimSpace(text) == ""
-	entries, err := properties.Parse(text)
+	entries, err := propertyfile.Parse(text)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}

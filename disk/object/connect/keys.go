@@ -17,7 +17,7 @@ func ReadKeys(path string) (object.Keyring, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := textfile.Read(path, 1<<20)
+	text, err := textfile.ReadUnchecked(path, 1<<20)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the encryption key file: %w", err)
 	}
@@ -25,6 +25,9 @@ func ReadKeys(path string) (object.Keyring, error) {
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
+		}
+		if err := textfile.Check(line, i+1); err != nil {
+			return nil, fmt.Errorf("the encryption key file %s: %w", path, err)
 		}
 		key, err := base64.StdEncoding.DecodeString(line)
 		if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/core/base/properties"
 	"odradek/core/config"
 	"odradek/internal/base/input/origin"
 	"odradek/internal/base/input/propertyfile"
@@ -112,14 +111,14 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error)
 		if !strings.HasPrefix(flag, profileSource) && flag != clientFileSource {
 			flag = "--" + flag
 		}
-		text, err := textfile.Read(path, settingsMax)
+		text, err := textfile.ReadUnchecked(path, settingsMax)
 		if err != nil {
 			return nil, usagef("%s: %w", flag, err)
 		}
 		if strings.TrimSpace(text) == "" {
 			cmd.PrintErrf("odradek: warning: %s %s is empty\n", flag, path)
 		}
-		list, err := properties.Parse(text)
+		list, err := propertyfile.Parse(text)
 		if err != nil {
 			return nil, usagef("%s %s: %w", flag, path, err)
 		}

@@ -163,7 +163,7 @@ func TestMistakesInClientProperties(t *testing.T) {
 		{"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), "", 0, ""},
 		{string(wide), "", 0, ""},
 		{strings.ReplaceAll(text, "SASL_PLAINTEXT", `"SASL_PLAINTEXT"`), "", 0, ""},
-		{string(wide[2:]), "", exitUsage, "UTF-16"},
+		{string(wide[2:]), "", exitUsage, "save it as UTF-8"},
 		{strings.ReplaceAll(text, "security.protocol", "security.protcol"), "", exitUsage,
 			"line 2: unknown security property security.protcol: did you mean security.protocol?"},
 		{strings.ReplaceAll(text, "SASL_PLAINTEXT", "TLS"), "", exitUsage,

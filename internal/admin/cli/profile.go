@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/core/base/properties"
 	"odradek/internal/base/input/cmdclass"
+	"odradek/internal/base/input/propertyfile"
 	"odradek/internal/base/input/textfile"
 )
 
@@ -108,11 +108,11 @@ func checkProfileConfig(file string, needsBootstrap bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := textfile.Read(path, settingsMax)
+	text, err := textfile.ReadUnchecked(path, settingsMax)
 	if err != nil {
 		return "", usagef("--config: %w", err)
 	}
-	entries, err := properties.Parse(text)
+	entries, err := propertyfile.Parse(text)
 	if err != nil {
 		return "", usagef("--config %s: %w", file, err)
 	}

@@ -190,7 +190,7 @@ func (f *saveFlags) downloader() (func(ctx context.Context, address string, to i
 		scheme = "https://"
 	}
 	if f.ca != "" {
-		pem, err := textfile.Read(f.ca, settingsMax)
+		pem, err := textfile.ReadUnchecked(f.ca, settingsMax)
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if err != nil || !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(pem)) {
 			return nil, usagef("invalid --admin-ca %s: expected a readable file with a PEM certificate", f.ca)

@@ -167,7 +167,7 @@ func (c *clientConfig) secure(sources origin.Sources) error {
 func (c *clientConfig) separateFiles(sources origin.Sources) error {
 	for file, key := range map[string]string{"ssl.certificate.location": "ssl.keystore.certificate.chain", "ssl.key.location": "ssl.keystore.key"} { // any order: two files
 		if path := c.security[file]; path != "" {
-			text, err := textfile.Read(path, settingsMax)
+			text, err := textfile.ReadUnchecked(path, settingsMax) // Text around a PEM block is a comment.
 			if err != nil {
 				return fmt.Errorf("client property %s: %w", file, err)
 			}

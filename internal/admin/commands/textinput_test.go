@@ -186,6 +186,45 @@ func TestTextFileEncodings(t *testing.T) {
 	}
 }
 
+// Every input rejects the same bytes, but each format has its own way to report the line.
+func TestInvalidTextIsRejected(t *testing.T) {
+	broker := startBroker(t)
+	t.Chdir(t.TempDir())
+	runCommand(t, "", "topic", "create", "t")
+	path := filepath.Join(t.TempDir(), "input")
+	fill := strings.NewReplacer("FILE", path, "BROKER", broker).Replace
+	for key, input := range textInputs(t) {
+		if key == "test-broker sweep --input" || key == "recording save --admin-ca" { // records, and PEM comments
+			continue
+		}
+		writeFile(t, path, "\nkey: hunter\xf6\n")
+		r := runCommand(t, "", strings.Fields(fill(input.line))...)
+		out := r.stdout + r.stderr
+		hasLine := strings.Contains(out, "line 2: ") || strings.Contains(out, path+":2: ")
+		if !hasLine || !strings.Contains(out, path) || !strings.Contains(out, "as UTF-8") ||
+			strings.Contains(out, "hunter") {
+			t.Errorf("%s: %+v, want the file, the line and the fix, without the value", key, r)
+		}
+	}
+}
+
+func TestInvalidTextInACommentIsIgnored(t *testing.T) {
+	broker := startBroker(t)
+	t.Chdir(t.TempDir())
+	path := filepath.Join(t.TempDir(), "input")
+	fill := strings.NewReplacer("FILE", path, "BROKER", broker).Replace
+	inputs := textInputs(t)
+	for _, key := range []string{"* --config", "apply --filename", "backup list --key-file", "config show --config",
+		"mirror verify --source", "profile add --config", "recording save --admin-ca"} {
+		input := inputs[key]
+		writeFile(t, path, fill(input.text)+"# K\xf6ln\n")
+		r := runCommand(t, "", strings.Fields(fill(input.line))...)
+		if !strings.Contains(r.stdout+r.stderr, fill(input.want)) {
+			t.Errorf("%s: %+v, want %q", key, r, fill(input.want))
+		}
+	}
+}
+
 func TestProduceEncodings(t *testing.T) {
 	startBroker(t)
 	if r := runCommand(t, "", "topic", "create", "t", "-p", "1"); r.code != 0 {
@@ -200,7 +239,7 @@ func TestProduceEncodings(t *testing.T) {
 		}
 		want += text
 	}
-	if r := runCommand(t, "\xff\xfea\x00b", "produce", "t"); r.code == 0 || !strings.Contains(r.stderr, "ends within") {
+	if r := runCommand(t, "\xff\xfea\x00b", "produce", "t"); r.code == 0 || !strings.Contains(r.stderr, "not valid") {
 		t.Errorf("truncated UTF-16: %+v", r)
 	}
 	if r := runCommand(t, binary, "produce", "t", "--binary"); r.code != 0 {

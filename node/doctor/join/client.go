@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"odradek/core/base/properties"
 	"odradek/core/config"
 	"odradek/core/security"
 	"odradek/internal/base/aws/mskiam"
@@ -108,11 +107,11 @@ func (s *Settings) read(given, sources map[string]string) error {
 	if s.File == "" {
 		return nil
 	}
-	text, err := textfile.Read(s.File, maxFileBytes)
+	text, err := textfile.ReadUnchecked(s.File, maxFileBytes)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
-	list, err := properties.Parse(text)
+	list, err := propertyfile.Parse(text)
 	if err != nil {
 		return fmt.Errorf("--config %s: %w", s.File, err)
 	}

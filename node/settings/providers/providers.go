@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/core/base/properties"
 	"odradek/core/config"
 	"odradek/internal/base/input/propertyfile"
 	"odradek/internal/base/input/textfile"
@@ -92,7 +91,7 @@ func (s *Set) Warnings(value string) (warnings []propertyfile.Warning) {
 			return warnings
 		}
 		if p := s.find(r.Provider); p != nil && p.Kind == config.FileProvider {
-			text, _ := p.read(r.Path) // resolving the value reports the error
+			text, _ := p.read(r.Path, textfile.ReadUnchecked) // resolving the value reports the error
 			for _, w := range propertyfile.CheckLiteral(r.Path, text) {
 				if w.Key == config.Legible(r.Key) {
 					warnings = append(warnings, w)
@@ -182,7 +181,7 @@ func (s *Set) lookup(p *provider, r config.Reference) (value string, err error) 
 	case filepath.Base(r.Key) != r.Key:
 		err = errors.New("the key must be the name of a file in the directory")
 	default:
-		value, err = p.read(filepath.Join(r.Path, r.Key))
+		value, err = p.read(filepath.Join(r.Path, r.Key), textfile.Read)
 		value = strings.TrimRight(value, "\n")
 	}
 	if err != nil {
@@ -207,12 +206,14 @@ func (p *provider) variable(r config.Reference, environ []string) (string, error
 }
 
 func (p *provider) property(r config.Reference) (string, error) {
-	text, err := p.read(r.Path)
+	text, err := p.read(r.Path, textfile.ReadUnchecked)
 	if err != nil {
 		return "", err
 	}
-	all, err := properties.Parse(text)
-	if err != nil { // the error could quote a secret
+	all, err := propertyfile.Parse(text)
+	if errors.Is(err, textfile.ErrInvalid) {
+		return "", fmt.Errorf("%s: %w", r.Path, err)
+	} else if err != nil { // the error could quote a secret
 		return "", errors.New("the file is not a valid properties file: write a backslash as \\\\")
 	}
 	for _, property := range slices.Backward(all) {
@@ -224,7 +225,7 @@ func (p *provider) property(r config.Reference) (string, error) {
 }
 
 // read returns the text of a regular file inside the allowed paths.
-func (p *provider) read(path string) (string, error) {
+func (p *provider) read(path string, readText func(string, int64) (string, error)) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return "", err
@@ -244,7 +245,7 @@ func (p *provider) read(path string) (string, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a pipe would block
 		return "", fmt.Errorf("%s is not a regular file", path)
 	}
-	return textfile.Read(path, MaxBytes)
+	return readText(path, MaxBytes)
 }
 
 func (p *provider) allows(path string) bool {

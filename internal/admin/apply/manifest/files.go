@@ -61,7 +61,7 @@ func (l *loader) load(path string, explicit bool) error {
 	case info.IsDir():
 		return l.loadDirectory(path)
 	}
-	text, err := textfile.Read(path, MaxFileBytes)
+	text, err := textfile.ReadUnchecked(path, MaxFileBytes)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (l *loader) loadStdin() error {
 		return nil
 	}
 	limited := &io.LimitedReader{R: l.stdin, N: MaxFileBytes + 1}
-	text, err := textfile.ReadArgument("-", limited)
+	text, err := textfile.ReadArgumentUnchecked("-", limited)
 	if limited.N == 0 {
 		return fmt.Errorf("standard input is larger than the limit of %d bytes; split it into files", MaxFileBytes)
 	} else if err != nil {

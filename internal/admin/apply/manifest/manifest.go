@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/admin/apply/plan"
 	"odradek/internal/base/input/lazyregexp"
+	"odradek/internal/base/input/textfile"
 )
 
 // The limits of the input. docs/operations/apply.md lists them.
@@ -114,13 +115,18 @@ func (m *Manifest) parse(file, dir, text string) {
 		}
 		return nil
 	}))
-	loader, err := yaml.NewLoader(strings.NewReader(text), yaml.WithPlugin(limits))
+	marked := strings.ToValidUTF8(text, invalidMark)
+	loader, err := yaml.NewLoader(strings.NewReader(marked), yaml.WithPlugin(limits))
+	hasMarks := marked != text
 	for err == nil && !m.limitReached() {
 		var document yaml.Node
 		if err = loader.Load(&document); err != nil {
 			break
 		}
 		for _, root := range document.Content {
+			if hasMarks && !r.isValidText(root) {
+				continue
+			}
 			if r.countDocument(root) && r.withinLimits(root, 0, nil) && !isNull(root) {
 				r.document(root)
 			}
@@ -129,6 +135,18 @@ func (m *Manifest) parse(file, dir, text string) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.syntaxError(err)
 	}
+}
+
+// invalidMark is a Unicode noncharacter. It replaces invalid bytes, which the YAML library rejects even in a comment.
+const invalidMark = "\ufdd0"
+
+// isValidText reports the first key or value with an invalidMark as an error.
+func (r *reader) isValidText(n *yaml.Node) bool {
+	if strings.Contains(n.Value, invalidMark) {
+		r.fail(n, "%v", textfile.ErrInvalid)
+		return false
+	}
+	return !slices.ContainsFunc(n.Content, func(child *yaml.Node) bool { return !r.isValidText(child) })
 }
 
 // oversizedDocument returns the line at which a document exceeds maxSeparators, or 0. It runs before

@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/jsonschema"
 	"odradek/internal/admin/schemas"
+	"odradek/internal/base/input/lazyregexp"
 	"odradek/internal/base/input/textfile"
 )
 
@@ -72,12 +73,16 @@ func (f *schemaFile) read(cmd *cobra.Command, path string) (s schema.Schema, err
 		return s, fmt.Errorf("invalid --type %q: expected avro, protobuf or json", f.typeName)
 	}
 	if path == "-" {
-		s.Text, err = textfile.ReadArgument(path, cmd.InOrStdin())
+		s.Text, err = textfile.ReadArgumentUnchecked(path, cmd.InOrStdin())
 	} else {
-		s.Text, err = textfile.Read(path, maxSchemaFile)
+		s.Text, err = textfile.ReadUnchecked(path, maxSchemaFile)
 	}
 	if err != nil {
 		return s, err
+	}
+	s.Text = repairComments(s.Text)
+	if err := textfile.Check(s.Text, 1); err != nil {
+		return s, fmt.Errorf("%s: %w", textfile.ArgumentName(path), err)
 	}
 	if strings.TrimSpace(s.Text) == "" {
 		return s, fmt.Errorf("%s is empty", textfile.ArgumentName(path))
@@ -93,6 +98,20 @@ func (f *schemaFile) read(cmd *cobra.Command, path string) (s schema.Schema, err
 			textfile.ArgumentName(path))
 	}
 	return s, nil
+}
+
+// stringOrComment matches the strings and comments of Avro and Protobuf schemas.
+var stringOrComment = lazyregexp.New(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|//[^\n]*|/\*.*?\*/`)
+
+// repairComments replaces the invalid bytes in a schema's comments with U+FFFD. Only the registry can parse the schema,
+// because it has the referenced schemas.
+func repairComments(text string) string {
+	return stringOrComment().ReplaceAllStringFunc(text, func(token string) string {
+		if token[0] == '/' {
+			return strings.ToValidUTF8(token, "\ufffd")
+		}
+		return token
+	})
 }
 
 // jsonSyntaxError returns the error in a text that starts as a JSON object. Such an error hides the schema's type.

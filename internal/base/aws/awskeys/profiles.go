@@ -3,6 +3,7 @@ package awskeys
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"strings"
@@ -50,28 +51,37 @@ func selectedProfile(getenv func(string) string) string {
 func readProfiles(getenv func(string) string, path string) (map[string]profile, error) {
 	profiles := map[string]profile{}
 	if config := cmp.Or(getenv("AWS_CONFIG_FILE"), inHome(getenv, "config")); path == SharedFile(getenv) {
-		text, err := textfile.Read(config, maxFileBytes)
+		text, err := textfile.ReadUnchecked(config, maxFileBytes)
 		if err != nil && config != "" && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		parseProfiles(profiles, text, "profile ")
+		if err := parseProfiles(profiles, text, "profile "); err != nil {
+			return nil, fmt.Errorf("%s: %w", config, err)
+		}
 	}
-	text, err := textfile.Read(path, maxFileBytes)
+	text, err := textfile.ReadUnchecked(path, maxFileBytes)
 	if err != nil && (len(profiles) == 0 || !errors.Is(err, fs.ErrNotExist)) {
 		return nil, err
 	}
-	parseProfiles(profiles, text, "")
+	if err := parseProfiles(profiles, text, ""); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	return profiles, nil
 }
 
 // parseProfiles adds the sections whose names have a prefix, and the section default.
-func parseProfiles(profiles map[string]profile, text, prefix string) {
+func parseProfiles(profiles map[string]profile, text, prefix string) error {
 	section := profile{}
-	for line := range strings.Lines(text) {
+	for i, line := range strings.Split(text, "\n") {
 		for _, comment := range []string{" #", " ;", "\t#", "\t;"} {
 			line, _, _ = strings.Cut(line, comment)
 		}
-		line = strings.TrimSpace(line)
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' || line[0] == ';' {
+			continue
+		}
+		if err := textfile.Check(line, i+1); err != nil {
+			return err
+		}
 		if header, ok := strings.CutPrefix(line, "["); ok {
 			header, _, _ = strings.Cut(header, "]")
 			name, ok := strings.CutPrefix(strings.TrimSpace(header), prefix)
@@ -90,6 +100,7 @@ func parseProfiles(profiles map[string]profile, text, prefix string) {
 			section[strings.ToLower(strings.TrimSpace(line[:i]))] = value
 		}
 	}
+	return nil
 }
 
 // usesProfile reports whether AWS's libraries would take their keys from a profile, or fail because of one.

@@ -32,11 +32,14 @@ func Path(kafkaOpts string) string {
 
 // Read returns the sections of a JAAS file.
 func Read(path string) ([]security.JaasSection, error) {
-	text, err := textfile.Read(path, sizeLimit)
+	text, err := textfile.ReadUnchecked(path, sizeLimit)
 	if err != nil {
 		return nil, fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
 	}
 	sections, err := security.SplitJaasFile(text)
+	if line := security.InvalidJaasLine(text); line > 0 {
+		err = fmt.Errorf("line %d: %w", line, textfile.ErrInvalid)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the JAAS file in KAFKA_OPTS: %s: %w", path, err)
 	}

@@ -1,15 +1,28 @@
-// Package propertyfile finds the values in a properties file that Java's rules read differently than they look. Start
-// reading at Check.
+// Package propertyfile parses the properties files that users write, and finds the values that Java's rules read
+// differently than they look. Start reading at Parse and Check.
 package propertyfile
 
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"odradek/core/base/properties"
 	"odradek/core/config"
 	"odradek/internal/base/input/lazyregexp"
+	"odradek/internal/base/input/textfile"
 )
+
+// Parse parses the result of textfile.ReadUnchecked, and rejects a key or value that is not valid text.
+func Parse(text string) ([]properties.Property, error) {
+	entries, err := properties.Parse(text)
+	for _, p := range entries {
+		if !utf8.ValidString(p.Key) || !utf8.ValidString(p.Value) {
+			return nil, fmt.Errorf("line %d: %w", p.Line, textfile.ErrInvalid)
+		}
+	}
+	return entries, err
+}
 
 // Warning describes a value that probably does not mean what its author intended. It never contains the value, which
 // can be a secret.

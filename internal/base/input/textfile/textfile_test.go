@@ -3,6 +3,7 @@ package textfile
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -69,17 +70,42 @@ func TestInputWithoutMarkIsUnchanged(t *testing.T) {
 	}
 }
 
-func TestInvalidStreams(t *testing.T) {
-	for _, content := range []string{"\xff\xfea\x00b", "\xff\xfe\x00\xd8a\x00", "\xfe\xff\xd8\x00",
-		"\xff\xfe\x00\x00a\x00\x00\x00", "\x00\x00\xfe\xff"} {
-		if _, err := io.ReadAll(NewReader(strings.NewReader(content), nil)); !errors.Is(err, ErrEncoding) {
-			t.Errorf("%q: %v", content, err)
+func TestInvalidTextHasALine(t *testing.T) {
+	for name, content := range map[string]string{
+		"ISO 8859-1":           "Köln\r\nhunter\xf6\n",
+		"UTF-8 with BOM":       "\ufeffa\rhunter\xc3",
+		"unpaired surrogate":   "\xff\xfe\n\x00\x00\xd8a\x00",
+		"truncated UTF-16":     "\xfe\xff\x00\n\x00",
+		"UTF-16LE without BOM": "\n\x00a\x00",
+	} {
+		path := write(t, content)
+		_, fileErr := Read(path, 100)
+		_, argumentErr := ReadArgument(path, nil)
+		for _, err := range []error{fileErr, argumentErr} {
+			if got := fmt.Sprint(err); !strings.HasPrefix(got, path+": line 2: ") ||
+				!strings.HasSuffix(got, "as UTF-8") || strings.Contains(got, "hunter") {
+				t.Errorf("%s: %v", name, err)
+			}
 		}
 	}
-	var notice string
-	_, _ = io.ReadAll(NewReader(strings.NewReader("d\x00e\x00:\x001\x00"), func(m string) { notice = m }))
-	if !strings.Contains(notice, "UTF-16 without a byte-order mark") {
-		t.Errorf("notice: %q", notice)
+}
+
+func TestStreamKeepsInvalidUTF8(t *testing.T) {
+	want := strings.Repeat("K\xf6ln\x00\ufffd\xff\xfd\n", 1000)
+	notify := func(message string) { t.Error(message) }
+	for _, content := range []string{want, "\ufeff" + want} {
+		if got, err := io.ReadAll(NewReader(strings.NewReader(content), notify)); err != nil || string(got) != want {
+			t.Errorf("got %.40q, %v", got, err)
+		}
+	}
+}
+
+func TestStreamEndsAtInvalidUTF16(t *testing.T) {
+	for _, content := range []string{"\xff\xfea\x00b", "\xff\xfea\x00\x00\xd8b\x00", "\xfe\xff\x00a\xd8\x00"} {
+		got, err := io.ReadAll(NewReader(strings.NewReader(content), nil))
+		if string(got) != "a" || !errors.Is(err, ErrEncoding) {
+			t.Errorf("%q: %q, %v", content, got, err)
+		}
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"odradek/core/base/properties"
+	"odradek/internal/base/input/propertyfile"
 	"odradek/internal/base/input/textfile"
 )
 
@@ -54,11 +54,11 @@ func merge(layers ...config) config {
 
 // readFile never puts a value into an error, because it can be a misplaced secret.
 func readFile(path string) (config, error) {
-	text, err := textfile.Read(path, maxFileBytes)
+	text, err := textfile.ReadUnchecked(path, maxFileBytes)
 	if err != nil {
 		return nil, err
 	}
-	entries, err := properties.Parse(text)
+	entries, err := propertyfile.Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
