@@ -6,6 +6,7 @@
 //   - membudget divides a node's memory limit into shares.
 //   - deadman disconnects a server's clients while the Go runtime is stopped.
 //   - idle times out a reader on inactivity.
+//   - renewing caches a credential, and renews it before it expires.
 //   - poll waits for work that a cluster does in the background.
 //
 // Every package that is not pure may import these packages. They import no other group of internal.

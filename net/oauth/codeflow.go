@@ -91,10 +91,11 @@ func (f *CodeFlow) Finish(ctx context.Context, redirectURL, code string, a Attem
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{provider: f.provider}
-	if s.url, err = parse("the provider's token_endpoint", c.Endpoint.TokenURL); err != nil {
+	u, err := parse("the provider's token_endpoint", c.Endpoint.TokenURL)
+	if err != nil {
 		return nil, err
 	}
+	s := newSource(&f.provider, u)
 	httpCtx := context.WithValue(context.Background(), oauth2.HTTPClient, f.client)
 	var last *oauth2.Token // needs no lock: a Source makes one request at a time
 	s.request = func() (next *oauth2.Token, err error) {

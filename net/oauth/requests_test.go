@@ -51,8 +51,8 @@ func TestAudienceIsRequested(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if token, _, err := c.Tokens.(*Source).get(); token != "for:kafka" {
-			t.Errorf("%s: got token %q, %v", key, string(token), err)
+		if token, err := c.Tokens.(*Source).get(); token.Value != "for:kafka" {
+			t.Errorf("%s: got token %q, %v", key, string(token.Value), err)
 		}
 	}
 	flow, err := NewCodeFlow(&security.Issuer{Name: provider.URL}, "console", "", "openid")

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-jose/go-jose/v4/jwt"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"odradek/core/security"
+	"odradek/internal/base/renewing"
 	"odradek/net/wire"
 )
 
@@ -25,15 +25,15 @@ type Source struct {
 	provider security.Provider
 	url      *url.URL
 	request  func() (*oauth2.Token, error)
+	tokens   renewing.Cache[security.Secret]
+}
 
-	mu       sync.Mutex
-	token    security.Secret
-	expiry   time.Time
-	used     bool          // the token has been requested since it was fetched
-	inFlight chan struct{} // closed when the running request ends; nil if there is none
-	err      error         // error of the last request
-	failures int
-	retryAt  time.Time // earliest time for the next attempt
+// newSource returns a Source whose request the caller must set.
+func newSource(provider *security.Provider, u *url.URL) *Source {
+	s := &Source{provider: *provider, url: u}
+	s.tokens = renewing.Cache[security.Secret]{Request: s.get, RenewAhead: true, AlwaysBackOff: true,
+		Backoff: func(failures int) time.Duration { return backoff(&s.provider.Endpoint, failures) }}
+	return s
 }
 
 // Equip attaches a token source to credentials that name a provider.
@@ -49,7 +49,7 @@ func Equip(c *security.Credentials) error {
 	if err != nil {
 		return err
 	}
-	s := &Source{provider: *c.Provider, url: u}
+	s := newSource(c.Provider, u)
 	grant := clientcredentials.Config{ClientID: s.provider.ClientID, ClientSecret: string(s.provider.Secret),
 		TokenURL: u.String(),
 		Scopes:   strings.Fields(s.provider.Scope)}
@@ -90,88 +90,38 @@ func Before(c *security.Credentials, dial Dial) Dial {
 
 // Token returns the cached token without blocking.
 func (s *Source) Token() (security.Secret, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.used = true; time.Now().Before(s.expiry) {
-		return s.token, nil
+	token, ok, err := s.tokens.Peek()
+	if !ok {
+		return "", errors.Join(errors.New("the OAuth token has expired"), err)
 	}
-	return "", errors.Join(errors.New("the OAuth token has expired"), s.err)
+	return token, nil
 }
 
 // await waits until there is a valid token or the request for one has failed.
 func (s *Source) await(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if time.Now().Before(s.expiry) {
-		return nil
-	}
-	if s.inFlight == nil && time.Now().Before(s.retryAt) {
-		return s.err
-	}
-	inFlight := s.begin()
-	s.mu.Unlock()
-	select {
-	case <-inFlight:
-	case <-ctx.Done():
-	}
-	s.mu.Lock()
-	if ctx.Err() != nil {
+	_, err := s.tokens.Get(ctx)
+	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("no token received from %s yet: %w", s.url.Redacted(), ctx.Err())
 	}
-	return s.err
-}
-
-// begin starts a token request unless one is running.
-func (s *Source) begin() <-chan struct{} {
-	if s.inFlight == nil {
-		s.inFlight = make(chan struct{})
-		go s.refresh()
-	}
-	return s.inFlight
+	return err
 }
 
 // refreshAt is the percentage of a token's lifetime after which it is refreshed. Connections reauthenticate at 90%.
 const refreshAt = 75
 
-func (s *Source) refresh() {
-	token, expiry, err := s.get()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.inFlight)
-	s.inFlight, s.err = nil, err
-	wait := max(time.Until(expiry)/100*refreshAt, 100*time.Millisecond)
-	if err == nil {
-		s.used = s.used && expiry.Equal(s.expiry) // A token file may not have been updated yet.
-		s.token, s.expiry, s.failures = token, expiry, 0
-	} else {
-		s.failures++
-		wait = backoff(&s.provider.Endpoint, s.failures)
-		s.retryAt = time.Now().Add(wait)
-	}
-	scheduledFor := s.expiry
-	time.AfterFunc(wait, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.used && s.expiry.Equal(scheduledFor) && time.Now().Before(scheduledFor) {
-			s.begin()
-		}
-	})
-}
-
 // defaultLifetime is the assumed lifetime of a token without an expiration time.
 const defaultLifetime = 5 * time.Minute
 
 // get requests a token from the provider, or reads it from the file.
-func (s *Source) get() (security.Secret, time.Time, error) {
+func (s *Source) get() (lease renewing.Lease[security.Secret], _ error) {
 	t, err := s.request()
 	if err != nil {
-		return "", time.Time{}, s.explain(err)
+		return lease, s.explain(err)
 	}
 	// Expiry uses the local clock, and is set if the provider returned a lifetime.
 	text, expiry := strings.TrimSpace(t.AccessToken), t.Expiry
 	if text == "" || len(text) > security.TokenMax || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' }) {
-		return "", time.Time{},
-			permanentError{fmt.Errorf("%s returned no token, or an invalid token", s.url.Redacted())}
+		return lease, permanentError{fmt.Errorf("%s returned no token, or an invalid token", s.url.Redacted())}
 	}
 	var claims jwt.Claims
 	if parsed, err := jwt.ParseSigned(text, algorithms); expiry.IsZero() && err == nil &&
@@ -185,7 +135,9 @@ func (s *Source) get() (security.Secret, time.Time, error) {
 	if earliest := time.Now().Add(time.Second); expiry.Before(earliest) {
 		expiry = earliest
 	}
-	return security.Secret(text), expiry, nil
+	lease.Value, lease.Expires = security.Secret(text), expiry
+	lease.RenewAt = time.Now().Add(time.Until(expiry) / 100 * refreshAt)
+	return lease, nil
 }
 
 // permanentError marks an error for which a retry cannot help.

@@ -6,17 +6,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
-	"sync"
 	"time"
+
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
 
 	"odradek/disk/object/progress"
 	"odradek/internal/base/input/textfile"
+	"odradek/internal/base/renewing"
 )
 
 // renewalPause is the minimum time between requests to the token service while the current token is valid.
@@ -25,23 +27,11 @@ const renewalPause = 10 * time.Second
 // identity exchanges a Kubernetes service account token for access tokens of Microsoft Entra ID. It renews a token in
 // the background after half of its lifetime, and uses it until it expires or has been replaced.
 type identity struct {
-	transport         http.RoundTripper
+	http              *http.Client
 	timeout           time.Duration
 	tokenURL          *url.URL
 	client, tokenFile string
-	now               func() time.Time
-
-	mu                sync.Mutex
-	token             string
-	expiry, renewFrom time.Time
-	lastAttempt       time.Time
-	running           *renewal // nil if no request is in flight
-}
-
-// renewal is one request to the token service.
-type renewal struct {
-	done chan struct{}
-	err  error
+	tokens            renewing.Cache[string]
 }
 
 func newIdentity(transport http.RoundTripper, timeout time.Duration) (*identity, error) {
@@ -55,9 +45,13 @@ func newIdentity(transport http.RoundTripper, timeout time.Duration) (*identity,
 	if err != nil || !isConfidential(authority) {
 		return nil, errors.New("AZURE_AUTHORITY_HOST must have the form https://HOST/")
 	}
-	id := &identity{transport: transport, timeout: timeout, now: time.Now,
+	// A redirect could send the assertion to another host.
+	client := &http.Client{Transport: transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	id := &identity{http: client, timeout: timeout,
 		tokenURL: authority.JoinPath(os.Getenv("AZURE_TENANT_ID"), "oauth2/v2.0/token"),
 		client:   os.Getenv("AZURE_CLIENT_ID"), tokenFile: os.Getenv("AZURE_FEDERATED_TOKEN_FILE")}
+	id.tokens = renewing.Cache[string]{Request: id.request, Backoff: func(int) time.Duration { return renewalPause }}
 	_, err = id.assertion()
 	return id, err
 }
@@ -70,60 +64,18 @@ func isConfidential(u *url.URL) bool {
 }
 
 func (id *identity) get(ctx context.Context) (credential, error) {
-	token, pending := id.current()
-	if token == "" {
-		select {
-		case <-ctx.Done():
-			return credential{}, id.failure(explainNetwork(ctx, ctx.Err(), id.tokenURL.Host, "AZURE_AUTHORITY_HOST"))
-		case <-pending.done:
+	token, err := id.tokens.Get(ctx)
+	if err != nil {
+		if ctx.Err() != nil {
+			err = explainNetwork(ctx, err, id.tokenURL.Host, "AZURE_AUTHORITY_HOST")
 		}
-		if pending.err != nil {
-			return credential{}, id.failure(pending.err)
-		}
-		id.mu.Lock()
-		token = id.token
-		id.mu.Unlock()
+		return credential{}, fmt.Errorf("cannot get a token for the workload identity %s: %w", id.client, err)
 	}
 	return credential{bearer: token, origin: "the role of the workload identity " + id.client}, nil
 }
 
-func (id *identity) failure(err error) error {
-	return fmt.Errorf("cannot get a token for the workload identity %s: %w", id.client, err)
-}
-
-// current returns the valid token, or else a renewal to wait for. It starts a renewal if one is due.
-func (id *identity) current() (token string, pending *renewal) {
-	id.mu.Lock()
-	defer id.mu.Unlock()
-	now := id.now()
-	if now.Before(id.expiry) {
-		token = id.token
-	}
-	due := !now.Before(id.renewFrom) && now.Sub(id.lastAttempt) >= renewalPause
-	if id.running == nil && (token == "" || due) {
-		id.running, id.lastAttempt = &renewal{done: make(chan struct{})}, now
-		go id.renew(id.running, now)
-	}
-	return token, id.running
-}
-
 // rejected makes a renewal due, but keeps the token, because the rejection may be temporary too.
-func (id *identity) rejected() {
-	id.mu.Lock()
-	defer id.mu.Unlock()
-	id.renewFrom = time.Time{}
-}
-
-func (id *identity) renew(r *renewal, start time.Time) {
-	token, lifetime, err := id.request()
-	id.mu.Lock()
-	defer id.mu.Unlock()
-	if err == nil {
-		id.token, id.expiry, id.renewFrom = token, start.Add(lifetime), start.Add(lifetime/2)
-	}
-	r.err, id.running = err, nil
-	close(r.done)
-}
+func (id *identity) rejected() { id.tokens.Renew(renewalPause) }
 
 // assertion reads the service account token, which Kubernetes replaces regularly.
 func (id *identity) assertion() (string, error) {
@@ -134,43 +86,47 @@ func (id *identity) assertion() (string, error) {
 	return strings.TrimSpace(text), nil
 }
 
-func (id *identity) request() (token string, lifetime time.Duration, err error) {
+func (id *identity) request() (lease renewing.Lease[string], _ error) {
 	assertion, err := id.assertion()
 	if err != nil {
-		return "", 0, err
+		return lease, err
 	}
 	ctx, watch := progress.Start(context.Background(), id.timeout)
 	defer watch.End()
-	form := url.Values{"grant_type": {"client_credentials"}, "scope": {"https://storage.azure.com/.default"},
-		"client_id": {id.client}, "client_assertion": {assertion},
-		"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, id.tokenURL.String(), strings.NewReader(form.Encode()))
-	if err != nil {
-		return "", 0, err
+	grant := clientcredentials.Config{ClientID: id.client, TokenURL: id.tokenURL.String(),
+		Scopes: []string{"https://storage.azure.com/.default"}, AuthStyle: oauth2.AuthStyleInParams,
+		EndpointParams: url.Values{"client_assertion": {assertion},
+			"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}}}
+	start := time.Now()
+	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, id.http))
+	if err != nil || !token.Expiry.After(start) {
+		return lease, id.explain(ctx, err)
 	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	response, err := id.transport.RoundTrip(r)
-	if err != nil {
-		return "", 0, explainNetwork(ctx, err, id.tokenURL.Host, "AZURE_AUTHORITY_HOST")
+	lifetime := min(time.Until(token.Expiry), 24*time.Hour)
+	lease.Value, lease.RenewAt, lease.Expires = token.AccessToken, start.Add(lifetime/2), start.Add(lifetime)
+	return lease, nil
+}
+
+// explain describes why there is no token. It includes only the error codes of the response, because the rest may echo
+// the request.
+func (id *identity) explain(ctx context.Context, err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return explainNetwork(ctx, failed.Err, id.tokenURL.Host, "AZURE_AUTHORITY_HOST")
 	}
-	defer response.Body.Close()
+	denial, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return fmt.Errorf("%s returned no valid token: check AZURE_AUTHORITY_HOST", id.tokenURL.Host)
+	}
 	var body struct {
-		Token   string      `json:"access_token"`
-		Seconds json.Number `json:"expires_in"`
-		Error   string      `json:"error"`
-		Codes   []int       `json:"error_codes"`
+		Codes []int `json:"error_codes"`
 	}
-	_ = json.NewDecoder(io.LimitReader(response.Body, maxMessageBytes)).Decode(&body) // the fields are checked below
-	seconds, _ := body.Seconds.Int64()
-	if response.StatusCode == http.StatusOK && body.Token != "" && seconds > 0 {
-		return body.Token, time.Duration(min(seconds, 24*3600)) * time.Second, nil
+	status := denial.Response.StatusCode
+	err = fmt.Errorf("%s returned status %d and no token", id.tokenURL.Host, status)
+	if json.Unmarshal(denial.Body, &body) == nil && len(body.Codes) > 0 {
+		err = fmt.Errorf("%w (%s, AADSTS%d)", err, errorCode(denial.ErrorCode), body.Codes[0])
 	}
-	err = fmt.Errorf("%s returned status %d and no token", id.tokenURL.Host, response.StatusCode)
-	if len(body.Codes) > 0 {
-		err = fmt.Errorf("%w (%s, AADSTS%d)", err, errorCode(body.Error), body.Codes[0])
-	}
-	if response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
+	if status < http.StatusInternalServerError && status != http.StatusTooManyRequests {
 		err = fmt.Errorf("%w: check AZURE_TENANT_ID, AZURE_CLIENT_ID and the identity's federated credential", err)
 	}
-	return "", 0, err
+	return err
 }

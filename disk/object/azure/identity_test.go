@@ -1,7 +1,6 @@
 package azure
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -9,30 +8,40 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"odradek/internal/testkit/need"
 )
 
-func TestWorkloadIdentity(t *testing.T) {
-	statuses := make(chan int, 1) // the token service hangs until it receives the status of its response
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		assertion := r.PostFormValue("client_assertion")
-		if r.URL.Path != "/tenant/oauth2/v2.0/token" || r.PostFormValue("client_id") != "client" ||
-			r.PostFormValue("scope") != "https://storage.azure.com/.default" {
-			t.Errorf("unexpected request %s %v", r.URL, r.PostForm)
-		}
-		select {
-		case status := <-statuses:
-			if w.WriteHeader(status); status == http.StatusOK {
-				fmt.Fprintf(w, `{"access_token":"for-%s","expires_in":3600}`, assertion)
-			} else {
-				fmt.Fprintf(w, `{"error":"invalid_client","error_codes":[70021],"error_description":%q}`, assertion)
-			}
-		case <-t.Context().Done():
-		}
-	}))
-	t.Cleanup(service.Close)
+// tokenService hangs until it receives the status of its response.
+type tokenService struct {
+	t        *testing.T
+	statuses chan int
+	requests atomic.Int64
+}
+
+func (s *tokenService) RoundTrip(r *http.Request) (*http.Response, error) {
+	s.requests.Add(1)
+	assertion := r.PostFormValue("client_assertion")
+	if r.URL.Path != "/tenant/oauth2/v2.0/token" || r.PostFormValue("client_id") != "client" ||
+		r.PostFormValue("scope") != "https://storage.azure.com/.default" {
+		s.t.Errorf("unexpected request %s %v", r.URL, r.PostForm)
+	}
+	w := httptest.NewRecorder()
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Location", "/elsewhere")
+	if w.WriteHeader(<-s.statuses); w.Code == http.StatusOK {
+		fmt.Fprintf(w, `{"access_token":"for-%s","expires_in":3600}`, assertion)
+	} else {
+		fmt.Fprintf(w, `{"error":"invalid_client","error_codes":[70021],"error_description":%q}`, assertion)
+	}
+	return w.Result(), nil
+}
+
+func TestWorkloadIdentity(t *testing.T) { synctest.Test(t, testWorkloadIdentity) }
+
+func testWorkloadIdentity(t *testing.T) {
+	statuses := make(chan int, 1)
+	service := &tokenService{t: t, statuses: statuses}
 	path := filepath.Join(t.TempDir(), "token")
 	setAssertion := func(text string) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -40,64 +49,58 @@ func TestWorkloadIdentity(t *testing.T) {
 		}
 	}
 	setAssertion("SECRET1")
-	t.Setenv("AZURE_AUTHORITY_HOST", service.URL)
+	t.Setenv("AZURE_AUTHORITY_HOST", "http://localhost")
 	t.Setenv("AZURE_FEDERATED_TOKEN_FILE", path)
 	t.Setenv("AZURE_CLIENT_ID", "client")
 	t.Setenv("AZURE_TENANT_ID", "")
-	_, err := newIdentity(http.DefaultTransport, time.Minute)
+	_, err := newIdentity(service, time.Minute)
 	wantError(t, err, "requires AZURE_TENANT_ID")
 	t.Setenv("AZURE_TENANT_ID", "tenant")
-	id, err := newIdentity(http.DefaultTransport, time.Minute)
+	id, err := newIdentity(service, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var minutes atomic.Int64
-	id.now = func() time.Time { return time.Unix(1e9+60*minutes.Load(), 0) }
-	expect := func(when, token string) {
+	expect := func(when, token string, requests int64) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-		defer cancel()
-		if c, err := id.get(ctx); err != nil || c.bearer != token {
-			t.Fatalf("%s: got %q, %v; want %q", when, c.bearer, err, token)
+		c, err := id.get(t.Context())
+		if synctest.Wait(); err != nil || c.bearer != token || service.requests.Load() != requests {
+			t.Fatalf("%s: got %q, %v after %d requests", when, c.bearer, err, service.requests.Load())
 		}
 	}
-	idle := func() bool {
-		id.mu.Lock()
-		defer id.mu.Unlock()
-		return id.running == nil
+	fail := func(status int, want string) {
+		t.Helper()
+		statuses <- status
+		_, err = id.get(t.Context())
+		wantError(t, err, want)
 	}
 	respond := func(status int) {
 		statuses <- status
-		need.Eventually(t, "the end of the renewal", func() bool { return len(statuses) == 0 && idle() })
+		synctest.Wait()
 	}
 
-	statuses <- http.StatusUnauthorized
-	_, err = id.get(t.Context())
-	wantError(t, err, "(invalid_client, AADSTS70021): check AZURE_TENANT_ID")
+	fail(http.StatusUnauthorized, "(invalid_client, AADSTS70021): check AZURE_TENANT_ID")
+	fail(http.StatusTemporaryRedirect, "returned status 307")
 	statuses <- http.StatusOK
-	expect("at the start", "for-SECRET1")
+	expect("at the start", "for-SECRET1", 3)
 
-	minutes.Store(1)
 	id.rejected()
-	expect("after a rejection by the store", "for-SECRET1")
+	expect("during the pause", "for-SECRET1", 3)
+	time.Sleep(time.Minute)
+	expect("after a rejection by the store", "for-SECRET1", 4)
 	respond(http.StatusServiceUnavailable)
-	minutes.Store(59)
-	expect("while the token service hangs", "for-SECRET1")
+	time.Sleep(58 * time.Minute)
+	expect("while the token service hangs", "for-SECRET1", 5)
 	respond(http.StatusServiceUnavailable)
-	if expect("after a failed renewal", "for-SECRET1"); !idle() {
-		t.Error("a failed renewal was repeated without a pause")
-	}
+	expect("after a failed renewal", "for-SECRET1", 5)
 
-	minutes.Store(60)
-	statuses <- http.StatusServiceUnavailable
-	_, err = id.get(t.Context())
-	wantError(t, err, "returned status 503")
+	time.Sleep(time.Minute)
+	fail(http.StatusServiceUnavailable, "returned status 503")
 	statuses <- http.StatusOK
-	expect("after the outage", "for-SECRET1")
+	expect("after the outage", "for-SECRET1", 7)
 
 	setAssertion("SECRET2")
-	minutes.Store(90)
-	expect("at half of the lifetime", "for-SECRET1")
+	time.Sleep(30 * time.Minute)
+	expect("at half of the lifetime", "for-SECRET1", 8)
 	respond(http.StatusOK)
-	expect("after the renewal", "for-SECRET2")
+	expect("after the renewal", "for-SECRET2", 8)
 }

@@ -117,6 +117,7 @@ func startIdentityMock(t *testing.T, azurite, sas string) string {
 		case r.Header.Get("Authorization") == "Bearer access":
 			forward.ServeHTTP(w, r)
 		case r.PostFormValue("client_assertion") == "assertion" && !issued.Swap(true):
+			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprint(w, `{"access_token":"access","expires_in":3600}`)
 		default:
 			w.WriteHeader(http.StatusServiceUnavailable)

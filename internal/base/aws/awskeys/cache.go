@@ -5,14 +5,17 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"odradek/internal/base/renewing"
 )
 
 const (
 	loadTimeout = time.Minute
+	// renewalPercent is the part of their lifetime after which temporary keys are renewed.
+	renewalPercent = 80
 	// renewalWait is how long a renewal delays requests that still have valid keys.
 	renewalWait = time.Second
 	// renewalBackoff is the pause after a failed renewal, while the previous keys are still valid.
@@ -22,88 +25,49 @@ const (
 // Cache keeps a provider's keys, and renews them before they expire. If a renewal fails or is slow, the previous
 // temporary keys remain in use until they expire or the service rejects them.
 type Cache struct {
-	provider provider // used only by the running load, or under mu if there is none
-
-	mu      sync.Mutex
-	value   credentials.Value
-	current bool // value needs no renewal until the provider reports that it has expired
-	retryAt time.Time
-	load    *load // nil unless one is running
+	keys renewing.Cache[credentials.Value]
+	file *credentialsFile // nil unless the keys are from a file
 }
 
-// load is one request to the provider. It outlives the callers that wait for it, so a slow source can finish.
-type load struct {
-	started time.Time
-	done    chan struct{} // closed after value and err are set
-	value   credentials.Value
-	err     error
+type lease = renewing.Lease[credentials.Value]
+
+func newCache(p provider) *Cache {
+	c := cacheOf(func(ctx context.Context) (lease, error) {
+		value, err := p.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
+		l := lease{Value: value, Expires: value.Expiration}
+		switch {
+		case p.IsExpired(): // The next call asks the provider again.
+		case l.Expires.IsZero():
+			l.RenewAt = renewing.Never
+		default:
+			l.RenewAt = time.Now().Add(time.Until(l.Expires) / 100 * renewalPercent)
+		}
+		return l, err
+	})
+	c.file, _ = p.(*credentialsFile)
+	return c
 }
 
-func newCache(p provider) *Cache { return &Cache{provider: p} }
+func cacheOf(load func(context.Context) (lease, error)) *Cache {
+	request := func() (lease, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
+		defer cancel()
+		l, err := load(ctx)
+		if isUndecodable(err) {
+			err = errors.New("the response of the credential service has an unknown format: check the service's " +
+				"endpoint and any proxy")
+		}
+		if err == nil && (l.Value.AccessKeyID == "" || l.Value.SecretAccessKey == "") {
+			err = errors.New("the provider returned no access key")
+		}
+		return l, err
+	}
+	return &Cache{keys: renewing.Cache[credentials.Value]{Request: request, Patience: renewalWait,
+		Backoff: func(int) time.Duration { return renewalBackoff }}}
+}
 
 // Get returns valid keys.
-func (c *Cache) Get(ctx context.Context) (credentials.Value, error) {
-	previous, l := c.startLoad()
-	if l == nil {
-		return previous, nil
-	}
-	slow := time.NewTimer(time.Until(l.started.Add(renewalWait)))
-	defer slow.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return credentials.Value{}, ctx.Err()
-		case <-slow.C:
-			if isUnexpired(&previous) {
-				return previous, nil
-			}
-		case <-l.done:
-			if l.err != nil && isUnexpired(&previous) {
-				return previous, nil
-			}
-			return l.value, l.err
-		}
-	}
-}
-
-// isUnexpired is false for static keys, whose source is local and has no outages.
-func isUnexpired(v *credentials.Value) bool { return time.Now().Before(v.Expiration) }
-
-// startLoad returns the cached keys, and the load that replaces them if they are due for renewal.
-func (c *Cache) startLoad() (credentials.Value, *load) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	switch {
-	case c.load != nil:
-	case c.current && !c.provider.IsExpired():
-	case isUnexpired(&c.value) && time.Now().Before(c.retryAt):
-	default:
-		c.load = &load{started: time.Now(), done: make(chan struct{})}
-		go c.run(c.load)
-	}
-	return c.value, c.load
-}
-
-func (c *Cache) run(l *load) {
-	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
-	defer cancel()
-	l.value, l.err = c.provider.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
-	if isUndecodable(l.err) {
-		l.err = errors.New("the response of the credential service has an unknown format: check the service's " +
-			"endpoint and any proxy")
-	}
-	if l.err == nil && (l.value.AccessKeyID == "" || l.value.SecretAccessKey == "") {
-		l.err = errors.New("the provider returned no access key")
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.load, c.current = nil, l.err == nil; c.current {
-		c.value = l.value
-	} else {
-		c.retryAt = time.Now().Add(renewalBackoff)
-	}
-	close(l.done)
-}
+func (c *Cache) Get(ctx context.Context) (credentials.Value, error) { return c.keys.Get(ctx) }
 
 // isUndecodable reports whether err is from a decoder, which the library returns for an error page, for example.
 func isUndecodable(err error) bool {
@@ -119,14 +83,14 @@ func (c *Cache) Renew() { c.invalidate(false) }
 func (c *Cache) Expire() { c.invalidate(true) }
 
 func (c *Cache) invalidate(discard bool) {
-	if file, ok := c.provider.(*credentialsFile); ok {
-		if keys := file.keys.Load(); keys != nil { // a profile's role has its own cache
+	if c.file != nil {
+		if keys := c.file.keys.Load(); keys != nil { // a profile's role has its own cache
 			keys.invalidate(discard)
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.current = false; discard {
-		c.value = credentials.Value{}
+	if discard {
+		c.keys.Set(lease{})
+	} else {
+		c.keys.Renew(0)
 	}
 }

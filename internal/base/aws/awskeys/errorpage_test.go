@@ -28,9 +28,9 @@ func TestErrorPageOfCredentialServiceIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, keys := range []*Cache{container, newWebIdentity(token, "arn:aws:iam::1:role/a", "", "us-east-1")} {
+	for i, keys := range []*Cache{container, newWebIdentity(token, "arn:aws:iam::1:role/a", "", "us-east-1")} {
 		if _, err := keys.Get(t.Context()); err == nil || !strings.Contains(err.Error(), "unknown format") {
-			t.Errorf("%T returned %v", keys.provider, err)
+			t.Errorf("source %d returned %v", i, err)
 		}
 	}
 }

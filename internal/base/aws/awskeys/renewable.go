@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"odradek/internal/base/renewing"
 )
 
 // renewalLead is the longest time by which a renewal precedes the expiry of keys.
@@ -18,32 +20,20 @@ type Keys struct {
 
 // Renewable starts with some keys, and calls renew before they expire and after a service has rejected them.
 func Renewable(first Keys, renew func(context.Context) (Keys, error)) *Cache {
-	p := &renewable{renew: renew}
-	c := newCache(p)
-	c.value, c.current = p.accept(first), true
+	c := cacheOf(func(ctx context.Context) (lease, error) {
+		keys, err := renew(ctx)
+		return keys.lease(), err
+	})
+	c.keys.Set(first.lease())
 	return c
 }
 
-type renewable struct {
-	renew   func(context.Context) (Keys, error)
-	renewAt time.Time // zero: never
-}
-
-func (p *renewable) accept(k Keys) credentials.Value {
-	p.renewAt = time.Time{}
+func (k Keys) lease() lease {
+	l := lease{RenewAt: renewing.Never, Expires: k.Expires, Value: credentials.Value{AccessKeyID: k.ID,
+		SecretAccessKey: k.Secret, SessionToken: k.SessionToken, Expiration: k.Expires,
+		SignerType: credentials.SignatureV4}}
 	if !k.Expires.IsZero() {
-		p.renewAt = k.Expires.Add(-min(time.Until(k.Expires)/2, renewalLead))
+		l.RenewAt = k.Expires.Add(-min(time.Until(k.Expires)/2, renewalLead))
 	}
-	return credentials.Value{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.SessionToken,
-		Expiration: k.Expires, SignerType: credentials.SignatureV4}
+	return l
 }
-
-func (p *renewable) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
-	keys, err := p.renew(cc.Context)
-	if err != nil {
-		return credentials.Value{}, err
-	}
-	return p.accept(keys), nil
-}
-
-func (p *renewable) IsExpired() bool { return !p.renewAt.IsZero() && !time.Now().Before(p.renewAt) }

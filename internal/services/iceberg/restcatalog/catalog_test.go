@@ -17,6 +17,7 @@ import (
 
 	"odradek/internal/base/iceberg/columns"
 	"odradek/internal/base/input/textfile/variants"
+	"odradek/internal/base/renewing"
 	"odradek/internal/services/iceberg/table"
 )
 
@@ -130,7 +131,7 @@ func TestTokensAreRenewed(t *testing.T) {
 	c, s := start(t, "credential=id:se:cret", func(r *http.Request, _ string) (int, string) {
 		if r.URL.Path == "/v1/oauth/tokens" { // the first token expires at once, and the second is revoked
 			issued++
-			return http.StatusOK, fmt.Sprintf(`{"access_token":"t%d","expires_in":%d}`, issued, (issued-1)*3600)
+			return http.StatusOK, fmt.Sprintf(`{"access_token":"t%d","expires_in":%d}`, issued, (issued-1)*3600-1)
 		}
 		if r.Method == http.MethodPost && issued == 3 {
 			return http.StatusForbidden, ""
@@ -163,6 +164,7 @@ func TestErrors(t *testing.T) {
 		{"orders", 307, "", "status 307", nil},
 		{"orders", 200, "<html>hunter3", "not the expected JSON", nil},
 		{"orders", 200, "{}", "not valid JSON", nil},
+		{"tokens", 200, `{"error":"hunter3"}`, "no valid access_token", nil},
 		{"config", 404, "", "uri and warehouse", nil},
 		{"tokens", 404, `{"error":"invalid_client","error_description":"hunter%2F2"}`, "invalid_client [hidden]", nil},
 	} {
@@ -240,9 +242,9 @@ func TestFailedRenewalKeepsAValidToken(t *testing.T) {
 		return http.StatusOK, `{"access_token":"t1","expires_in":3600}`
 	})
 	s.expect(load(t, c), "Bearer t1")
-	c.session.renewAt = time.Now()
+	c.session.tokens.Renew(0)
 	s.expect(load(t, c), "tokens []", "Bearer t1")
-	c.session.expires = time.Now()
+	c.session.tokens.Set(renewing.Lease[string]{Value: "t1", Expires: time.Now()})
 	if err := load(t, c); err == nil || !strings.Contains(err.Error(), "cannot get an OAuth2 token") {
 		t.Errorf("with an expired token: got %v", err)
 	}

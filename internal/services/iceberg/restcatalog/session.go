@@ -10,9 +10,9 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"odradek/internal/base/aws/awskeys"
+	"odradek/internal/base/renewing"
 )
 
 // session is what the client has derived from one content of the properties file. Its maps are never modified.
@@ -22,10 +22,10 @@ type session struct {
 	keys     *awskeys.Cache // nil without SigV4
 	base     string         // the URL up to /namespaces; empty until the config endpoint has responded
 
+	tokens *renewing.Cache[string] // nil unless the file has a credential
+
 	bearer   string
-	assigned bool      // bearer is from the config endpoint, and replaces the token and the credential of the file
-	renewAt  time.Time // when the client requests a new token with its credential
-	expires  time.Time // when a token that was requested with the credential expires
+	assigned bool // bearer is from the config endpoint, and replaces the token and the credential of the file
 }
 
 // reload starts a new session if the file has changed, or if restart is set.
@@ -43,6 +43,9 @@ func (c *Catalog) reload(restart bool) error {
 	}
 	if err != nil {
 		return fmt.Errorf("iceberg.catalog.file: %s: %w", c.options.File, err)
+	}
+	if file["credential"] != "" {
+		s.tokens = c.newTokens(&session{settings: s.settings, file: file})
 	}
 	c.session = s
 	return nil
@@ -76,67 +79,19 @@ func (c *Catalog) connect(ctx context.Context, rejected string) (session, error)
 	}
 	s := &c.session
 	err := c.reload(s.assigned && s.bearer == rejected)
-	switch now := time.Now(); {
-	case err != nil || s.assigned || s.file["credential"] == "":
-	case s.bearer == rejected || !now.Before(s.expires):
-		err = c.requestToken(ctx, s)
-	case !now.Before(s.renewAt):
-		c.renewToken(ctx, s)
+	if err == nil && !s.assigned && s.tokens != nil {
+		if rejected != "" && s.bearer == rejected {
+			s.tokens.Renew(0)
+		}
+		if s.bearer, err = s.tokens.Get(ctx); err != nil { // not wrapped, because the status does not describe a table
+			err = fmt.Errorf("cannot get an OAuth2 token with the credential, scope and oauth2-server-uri in %s: %v",
+				c.options.File, cmp.Or(context.Cause(ctx), err))
+		}
 	}
 	if err == nil && s.base == "" {
 		err = c.requestConfig(ctx, s)
 	}
 	return *s, err
-}
-
-// renewalBackoff is the pause after a failed renewal of a token that is still valid.
-const renewalBackoff = 10 * time.Second
-
-// renewToken tries to replace a token that is still valid, and leaves most of the call's time for its request. If the
-// failure lasts, requestToken reports it when the token expires.
-func (c *Catalog) renewToken(ctx context.Context, s *session) {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout/4)
-	defer cancel()
-	if c.requestToken(ctx, s) != nil {
-		s.renewAt = time.Now().Add(renewalBackoff)
-	}
-}
-
-// requestToken uses OAuth2's client credentials grant. Only the file configures it, so that a catalog cannot redirect
-// the secret of another service.
-func (c *Catalog) requestToken(ctx context.Context, s *session) error {
-	own, err := parseSettings(s.file, c.options.Region)
-	if err != nil {
-		return err
-	}
-	id, secret := splitCredential(s.file["credential"])
-	form := url.Values{"grant_type": {"client_credentials"}, "client_secret": {secret}}
-	for key, value := range (config{"client_id": id, "scope": cmp.Or(s.file["scope"], "catalog"),
-		"audience": s.file["audience"], "resource": s.file["resource"]}) {
-		if value != "" {
-			form.Set(key, value)
-		}
-	}
-	var response struct {
-		Token   string      `json:"access_token"`
-		Seconds json.Number `json:"expires_in"`
-	}
-	start := time.Now()
-	err = c.send(ctx, &session{settings: own, file: s.file}, request{http.MethodPost, own.tokenURI,
-		"application/x-www-form-urlencoded", []byte(form.Encode())}, &response)
-	if err == nil && response.Token == "" {
-		err = errors.New("the response has no access_token")
-	}
-	if err != nil { // not wrapped, because the status does not describe a table
-		return fmt.Errorf("cannot get an OAuth2 token with the credential, scope and oauth2-server-uri in %s: %v",
-			c.options.File, err)
-	}
-	lifetime := time.Hour
-	if seconds, err := response.Seconds.Float64(); err == nil {
-		lifetime = time.Duration(min(seconds, 86_400) * float64(time.Second))
-	}
-	s.bearer, s.renewAt, s.expires = response.Token, start.Add(lifetime*3/4), start.Add(lifetime)
-	return nil
 }
 
 // requestConfig applies the catalog's defaults below the file's properties, and its overrides above them.
