@@ -3,7 +3,7 @@ package schema
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
+	"uuid"
 )
 
 // The record headers that can identify the schema instead of a prefix.
@@ -30,9 +30,7 @@ var (
 type GUID [16]byte
 
 // String formats the GUID as a UUID.
-func (g GUID) String() string {
-	return fmt.Sprintf("%x-%x-%x-%x-%x", g[:4], g[4:6], g[6:8], g[8:10], g[10:])
-}
+func (g GUID) String() string { return uuid.UUID(g).String() }
 
 // Frame is a key or value in the wire format.
 type Frame struct {
