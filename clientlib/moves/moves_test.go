@@ -196,7 +196,7 @@ func TestInvalidPlanFiles(t *testing.T) {
 	s := movingSurvey(0, 100, func(*Survey) {})
 	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
 	for text, want := range map[string]string{
-		"": "the file is empty", "{\n\"version\": 1,\n]": "line 3: invalid JSON", "[]": "cannot be an array",
+		"": "the file is empty", "{\n\"version\": 1,\n]": "line 2: invalid JSON", "[]": "cannot be an array",
 		`{"topics":[]}`:                              `"partitions" is missing`,
 		`{"version":2,"partitions":[]}`:              "version 2",
 		`{"partitions":[{"topic":"t"}]}`:             `"partitions[0].partition" is missing`,

@@ -149,7 +149,7 @@ func TestUnionsAndObjects(t *testing.T) {
 		{withType(`"int"`), `{"f":1,"f":2}`, `the key "f" appears twice`},
 		{stringMap, `{"a":"x","\u0061":"y"}`, `the key "a" appears twice`},
 		{`"string"`, `"\ud83d\ude00\\ud800"`, "\x14😀\\ud800"},
-		{`"string"`, `"\ude00\ud83d"`, `\ude00 is half of a surrogate pair`},
+		{`"string"`, `"\ude00\ud83d"`, `"\ude00\ud83d" has half of a surrogate pair`},
 		{`"double"`, `"NaN"`, "\x00\x00\x00\x00\x00\x00\xf8\x7f"},
 	} {
 		payload, err := format.Must(t, c[0]).Encode([]byte(c[1]), nil)

@@ -62,7 +62,7 @@ func (s *parsed) Encode(text []byte, _ []int) ([]byte, error) {
 
 // Decode does not validate, so that you can inspect records that violate their schema.
 func (s *parsed) Decode(payload []byte, _ []int) ([]byte, error) {
-	if err := jsontree.Check(payload, true); err != nil {
+	if err := jsontree.Check(payload); err != nil {
 		return nil, err
 	}
 	return compact(payload)

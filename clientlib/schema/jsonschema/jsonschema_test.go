@@ -81,7 +81,7 @@ func TestValidate(t *testing.T) {
 		{object("items:{required:[a]}"), `[{}]`, `field "0": missing property 'a'`},
 		{object("format:email"), `"x"`, `"x"`},
 		{`true`, `{"a":1,"a":2}`, `invalid JSON: the key "a" appears twice`},
-		{`true`, `"\ud800"`, `invalid JSON: \ud800 is half`},
+		{`true`, `"\ud800"`, `invalid JSON: the string "\ud800" has half`},
 		{`{"pattern":"^\\u0041"}`, `"B"`, `'B' does not match`},
 		{`{"$ref":"https://json-schema.org/draft/2020-12/schema"}`, `{"not":{"title":1}}`, `field "not.title"`},
 		{`{"$ref":"https://json-schema.org/draft/2019-09/schema"}`, `{"not":{"not":{}}}`, `{"not":{"not":{}}}`},

@@ -9,10 +9,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"odradek/clientlib/schema"
-	"odradek/clientlib/schema/internal/walk"
 )
 
 // Kind is the type of a JSON value.
@@ -68,39 +64,6 @@ func (v *Value) Members() map[string]*Value {
 	return members
 }
 
-// Check verifies that text is one JSON value within the limits, without building it. Text that a registry has stored
-// may be as deep as Java's parser allows, and of any size.
-func Check(text []byte, stored bool) error {
-	maxDepth := walk.MaxNesting
-	if stored {
-		maxDepth = 1000
-	}
-	depth, nodes := 0, 0
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '"':
-			i = stringEnd(text, i)
-		case '{', '[':
-			if depth, nodes = depth+1, nodes+1; depth > maxDepth {
-				return fmt.Errorf("%w: the JSON is nested more than %d levels deep", schema.ErrLimit, maxDepth)
-			}
-		case '}', ']':
-			depth--
-		case ',':
-			nodes++
-		}
-	}
-	switch {
-	case nodes > walk.MaxNodes && !stored:
-		return walk.ErrNodes
-	case !utf8.Valid(text):
-		return errors.New("invalid JSON: the text is not UTF-8")
-	case !json.Valid(text):
-		return syntaxError(text)
-	}
-	return nil
-}
-
 func syntaxError(text []byte) error {
 	err := json.Unmarshal(text, new(json.RawMessage))
 	syntax, ok := errors.AsType[*json.SyntaxError](err)
@@ -152,84 +115,6 @@ func BlankComments(text string) []byte {
 		i += max(length-1, 0)
 	}
 	return out
-}
-
-// Parse checks and parses text. A repeated key keeps its first position and its last value.
-func Parse(text []byte, stored bool) (*Value, error) {
-	if err := Check(text, stored); err != nil {
-		return nil, err
-	}
-	return (&parser{rest: string(text)}).value(), nil
-}
-
-// parser reads text that is known to be valid.
-type parser struct {
-	rest     string
-	repeated *Value // the last member whose key its object already had
-}
-
-func (p *parser) peek() byte {
-	for p.rest[0] <= ' ' || p.rest[0] == ',' || p.rest[0] == ':' {
-		p.rest = p.rest[1:]
-	}
-	return p.rest[0]
-}
-
-func (p *parser) take(length int) (taken string) {
-	taken, p.rest = p.rest[:length], p.rest[length:]
-	return taken
-}
-
-func (p *parser) value() *Value {
-	kind := Number
-	switch p.peek() {
-	case '{':
-		return p.object()
-	case '[':
-		array := &Value{Kind: Array}
-		for p.take(1); p.peek() != ']'; {
-			array.Children = append(array.Children, p.value())
-		}
-		p.take(1)
-		return array
-	case '"':
-		return &Value{Kind: String, Text: p.string()}
-	case 't', 'f':
-		kind = Bool
-	case 'n':
-		kind = Null
-	}
-	end := strings.IndexAny(p.rest, ",]} \t\r\n")
-	if end < 0 {
-		end = len(p.rest)
-	}
-	return &Value{Kind: kind, Text: p.take(end)}
-}
-
-func (p *parser) string() string {
-	quoted := p.take(stringEnd(p.rest, 0) + 1)
-	if !strings.Contains(quoted, `\`) {
-		return quoted[1 : len(quoted)-1]
-	}
-	var text string
-	_ = json.Unmarshal([]byte(quoted), &text) // Check has accepted the string
-	return text
-}
-
-func (p *parser) object() *Value {
-	object, positions := &Value{Kind: Object}, map[string]int{}
-	for p.take(1); p.peek() != '}'; {
-		key := p.string()
-		member := p.value()
-		member.Key = key
-		if i, repeated := positions[key]; repeated {
-			object.Children[i], p.repeated = member, member
-			continue
-		}
-		positions[key], object.Children = len(object.Children), append(object.Children, member)
-	}
-	p.take(1)
-	return object
 }
 
 // PathAt returns the keys, joined by dots, that lead to the value at an offset of valid JSON text.

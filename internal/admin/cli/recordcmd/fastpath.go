@@ -2,7 +2,7 @@ package recordcmd
 
 import (
 	"encoding/base64"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"strconv"
 	"strings"
 )
@@ -66,7 +66,8 @@ func (s *lineScanner) text() (text string) {
 			i++
 		case '"':
 			if text, s.rest = start[1:i], start[i+1:]; escaped {
-				s.failed = json.Unmarshal([]byte(start[:i+1]), &text) != nil
+				unquoted, err := jsontext.AppendUnquote(nil, start[:i+1])
+				text, s.failed = string(unquoted), err != nil
 			}
 			return text
 		}

@@ -3,13 +3,12 @@ package recordcmd
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"odradek/clientlib"
@@ -94,8 +93,9 @@ func joinBytes(field string, text *string, binary []byte) ([]byte, error) {
 // ParseLine parses one record. The Timestamp of the result is zero if the line has none, and -1 ms if the record has
 // none.
 func ParseLine(line []byte) (*clientlib.Consumed, error) {
-	if err := checkUnicode(line); err != nil {
-		return nil, err
+	if !utf8.Valid(line) {
+		return nil, errors.New(`the line is not UTF-8: decompress the input or save it as UTF-8, and put binary data ` +
+			`in "keyBase64" and "valueBase64"`)
 	}
 	var j recordJSON
 	var err error
@@ -160,12 +160,16 @@ func (j *headerJSON) parse() (h clientlib.Header, err error) {
 
 // decodeStrictly decodes a line of any layout. It rejects unknown, repeated and missing fields.
 func decodeStrictly(line string) (j recordJSON, _ error) {
-	if countValues(line) > maxLineValues {
+	if hasTooManyValues(line) {
 		return j, explain(line, fmt.Errorf("expected one record, but the line has over %d JSON values", maxLineValues))
 	}
 	root, err := jsonfile.Decode(line, &j, jsonfile.RejectUnknown)
 	if err != nil {
 		return j, explain(line, err)
+	}
+	// encoding/json silently changes half of a surrogate pair to U+FFFD.
+	if strings.Contains(line, `\u`) && !jsontext.Value(line).IsValid() {
+		return j, errors.New(`a \u escape is half of a character: put binary data in "keyBase64" and "valueBase64"`)
 	}
 	err = requireValue(root, j.ValueBase64, "")
 	for i := 0; i < len(j.Headers) && err == nil; i++ {
@@ -178,20 +182,25 @@ func decodeStrictly(line string) (j recordJSON, _ error) {
 // maxLineValues bounds the memory of decodeStrictly, which builds a tree that is many times the size of its input.
 const maxLineValues = 300_000
 
-// countValues estimates the number of JSON values in a text without allocating.
-func countValues(text string) (n int) {
-	inString := false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case !inString && (c == ',' || c == '[' || c == '{'):
-			n++
+// hasTooManyValues counts the values of a line up to its first syntax error, without building them.
+func hasTooManyValues(line string) bool {
+	if len(line) <= maxLineValues {
+		return false
+	}
+	decoder := jsontext.NewDecoder(bytes.NewBufferString(line), jsontext.AllowDuplicateNames(true),
+		jsontext.AllowInvalidUTF8(true))
+	for values := 0; values <= maxLineValues; {
+		token, err := decoder.ReadToken()
+		if err != nil {
+			return false
+		}
+		parent, tokens := decoder.StackIndex(decoder.StackDepth())
+		isName := parent == '{' && tokens%2 == 1
+		if !isName && token.Kind() != '}' && token.Kind() != ']' {
+			values++
 		}
 	}
-	return n
+	return true
 }
 
 // requireValue prevents a forgotten value from becoming a tombstone.
@@ -220,37 +229,4 @@ func explain(line string, err error) error {
 		hint = "; see odradek topic import --help for the fields, or use odradek produce to send each line as a value"
 	}
 	return fmt.Errorf("%.300s%s", message, hint)
-}
-
-// checkUnicode rejects text that encoding/json would silently change to U+FFFD.
-func checkUnicode(line []byte) error {
-	if !utf8.Valid(line) {
-		return errors.New(`the line is not UTF-8: decompress the input or save it as UTF-8, and put binary data in ` +
-			`"keyBase64" and "valueBase64"`)
-	}
-	for rest := line; ; {
-		i := bytes.IndexByte(rest, '\\')
-		if i < 0 {
-			return nil
-		}
-		rest = rest[i:]
-		length := min(2, len(rest))
-		if first := escapedRune(rest); utf16.IsSurrogate(first) {
-			if utf16.DecodeRune(first, escapedRune(rest[6:])) == utf8.RuneError {
-				return fmt.Errorf(`%s is half of a character: put binary data in "keyBase64" and "valueBase64"`,
-					rest[:6])
-			}
-			length = 12
-		}
-		rest = rest[length:]
-	}
-}
-
-// escapedRune returns the value of a \uXXXX escape at the start of a text, or 0.
-func escapedRune(text []byte) rune {
-	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
-		return 0
-	}
-	n, _ := strconv.ParseUint(string(text[2:6]), 16, 16)
-	return rune(n)
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+	"unicode/utf8"
 
 	"odradek/clientlib"
 	"odradek/internal/base/input/textfile/variants"
@@ -44,6 +45,23 @@ func TestInvalidLines(t *testing.T) {
 	} {
 		if _, err := ParseLine([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %q", line, err, want)
+		}
+	}
+}
+
+func TestExportedLineWithHalfOfACharacter(t *testing.T) {
+	line := `{"topic":"t","partition":1,"offset":2,"timestamp":3,"key":null,"value":"\ud800"}`
+	if r, err := ParseLine([]byte(line)); err == nil || !strings.Contains(err.Error(), "half of a character") {
+		t.Errorf("got %+v, %v", r, err)
+	}
+}
+
+func TestValuesOfALineAreLimited(t *testing.T) {
+	// A header is three values, and the record has three more.
+	for headers, want := range map[int]bool{maxLineValues/3 - 1: false, maxLineValues / 3: true} {
+		list := strings.Repeat(`,{"key":"\ud800,[","value":null}`, headers)[1:]
+		if got := hasTooManyValues(`{"value":"","headers":[` + list + `]}`); got != want {
+			t.Errorf("%d headers: got %v", headers, got)
 		}
 	}
 }
@@ -89,7 +107,7 @@ func FuzzRecordLine(f *testing.F) {
 	f.Add([]byte(`{"topic":"t","partition":1,"offset":20,"timestamp":-1,"key":null,"keyBase64":"","value":"\"\u00e4",` +
 		`"headers":[{"key":"a","value":null,"valueBase64":"/w=="},{"key":"","value":"b"}]}`))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		if fast := (recordJSON{}); checkUnicode(line) == nil && scanExported(string(line), &fast) {
+		if fast := (recordJSON{}); utf8.Valid(line) && scanExported(string(line), &fast) {
 			if strict, err := decodeStrictly(string(line)); err != nil || !reflect.DeepEqual(fast, strict) {
 				t.Errorf("%s: the fast path has %+v, and the strict decoder %+v, %v", line, fast, strict, err)
 			}

@@ -13,11 +13,9 @@ package jsonfile
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"reflect"
-	"strings"
 )
 
 // Unknown specifies how to treat a field that the struct does not have.
@@ -89,35 +87,14 @@ func (v *Value) RejectNull(names ...string) error {
 // Values iterates over a sequence of JSON values, such as a JSON Lines file. It stops after the first error.
 func Values(text string) iter.Seq2[*Value, error] {
 	return func(yield func(*Value, error) bool) {
-		decoder := json.NewDecoder(strings.NewReader(text))
-		s := scanner{line: 1}
-		var raw json.RawMessage
-		for {
-			err := decoder.Decode(&raw)
-			if err == io.EOF {
-				return
+		for p := newParser(text); ; {
+			v, err := p.value()
+			if err != nil && err != io.EOF {
+				yield(nil, p.locate(err))
 			}
-			if err != nil {
-				yield(nil, syntaxError(text[s.at:], s.line, err))
-				return
-			}
-			s.text = text[:decoder.InputOffset()]
-			if v := s.value(); !yield(&v, nil) {
+			if err != nil || !yield(&v, nil) {
 				return
 			}
 		}
 	}
-}
-
-// syntaxError locates an error in the first value of rest, which starts on the given line.
-func syntaxError(rest string, line int, err error) error {
-	// The offsets in a Decoder's errors exclude the white space between values, so parse the rest again.
-	var syntax *json.SyntaxError
-	if errors.As(json.Unmarshal([]byte(rest), new(json.RawMessage)), &syntax) {
-		line += strings.Count(rest[:max(syntax.Offset-1, 0)], "\n")
-	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("line %d: invalid JSON: the input ends within a value (%w)", line, err)
-	}
-	return fmt.Errorf("line %d: invalid JSON: %w", line, err)
 }

@@ -28,7 +28,7 @@ func TestDecode(t *testing.T) {
 		`{"id":1,"tags":{"a":"","a":""}}`:       `line 1: field "tags.a" appears twice`,
 		"{\"id\":1}\n\n{}":                      "line 3: unexpected data",
 		"{\"id\":1}\n\n,":                       "line 3: invalid JSON",
-		"\n{\n\"id\":1,\n}\n\n":                 "line 4: invalid JSON",
+		"\n{\n\"id\":1,\n}\n\n":                 "line 3: invalid JSON",
 		"{\n\"id\":1\n":                         "line 2: invalid JSON: the input ends within a value",
 	} {
 		_, err := Decode(text, new(document), RejectUnknown)
@@ -38,7 +38,7 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// The scanner relies on valid input, so it must agree with encoding/json on where each value ends.
+// The parser cuts each value out of the input, so it must agree with encoding/json on where each value ends.
 func FuzzValues(f *testing.F) {
 	for _, seed := range []string{`{"a":[1,"\"",{}]} 2`, `1"a"truefalse[]-1{}`, "{\n", `[1,]`} {
 		f.Add(seed)

@@ -1,8 +1,11 @@
 package jsonfile
 
 import (
-	"encoding/json"
+	"bytes"
+	"encoding/json/jsontext"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 )
 
@@ -46,57 +49,72 @@ func (v *Value) kind() string {
 	return "a number"
 }
 
-// scanner finds the positions of values, which encoding/json does not report. Its input must be valid JSON.
-type scanner struct {
+// parser builds values with their positions, which encoding/json does not report.
+type parser struct {
+	decoder  *jsontext.Decoder
 	text     string
-	at, line int
+	at, line int // an offset in text, and its line
 }
 
-// skip advances to the next value or closing bracket.
-func (s *scanner) skip() {
-	for ; s.at < len(s.text) && strings.IndexByte(" \t\r\n,:", s.text[s.at]) >= 0; s.at++ {
-		if s.text[s.at] == '\n' {
-			s.line++
-		}
+// newParser accepts repeated names, because the checker reports them with their paths.
+func newParser(text string) *parser {
+	return &parser{text: text, line: 1, decoder: jsontext.NewDecoder(bytes.NewBufferString(text),
+		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))}
+}
+
+// lineAt returns the line of an offset that is not before the previous one.
+func (p *parser) lineAt(offset int) int {
+	if offset > p.at {
+		p.at, p.line = offset, p.line+strings.Count(p.text[p.at:offset], "\n")
 	}
+	return p.line
 }
 
-func (s *scanner) value() Value {
-	s.skip()
-	start, v := s.at, Value{Line: s.line}
-	switch first := s.text[s.at]; first {
-	case '{', '[':
-		s.at++
-		for s.skip(); s.text[s.at] != '}' && s.text[s.at] != ']'; s.skip() {
-			name := ""
-			if first == '{' {
-				name = unquote(s.value().Raw)
+func (p *parser) offset() int { return int(p.decoder.InputOffset()) }
+
+// value returns the next value, or io.EOF after the last top-level value.
+func (p *parser) value() (Value, error) {
+	kind := p.decoder.PeekKind()
+	if kind != '{' && kind != '[' {
+		raw, err := p.decoder.ReadValue()
+		start := p.offset() - len(raw)
+		return Value{Line: p.lineAt(start), Raw: p.text[start:p.offset()]}, err
+	}
+	if _, err := p.decoder.ReadToken(); err != nil {
+		return Value{}, err
+	}
+	start := p.offset() - 1
+	v := Value{Line: p.lineAt(start)}
+	for next := p.decoder.PeekKind(); next != '}' && next != ']'; next = p.decoder.PeekKind() {
+		name := ""
+		if kind == '{' {
+			token, err := p.decoder.ReadToken()
+			if err != nil {
+				return v, err
 			}
-			child := s.value()
-			child.Name = name
-			v.Children = append(v.Children, child)
+			name = token.String()
 		}
-		s.at++
-	case '"':
-		for s.at++; s.text[s.at] != '"'; s.at++ {
-			if s.text[s.at] == '\\' {
-				s.at++
-			}
+		child, err := p.value()
+		if err != nil {
+			return v, err
 		}
-		s.at++
-	default:
-		for s.at < len(s.text) && strings.IndexByte(" \t\r\n,]}", s.text[s.at]) < 0 {
-			s.at++
-		}
+		child.Name = name
+		v.Children = append(v.Children, child)
 	}
-	v.Raw = s.text[start:s.at]
-	return v
+	_, err := p.decoder.ReadToken()
+	v.Raw = p.text[start:p.offset()]
+	return v, err
 }
 
-func unquote(literal string) string {
-	name := literal[1 : len(literal)-1]
-	if strings.Contains(name, `\`) {
-		_ = json.Unmarshal([]byte(literal), &name) // The literal is valid.
+// locate adds the line to an error of the decoder.
+func (p *parser) locate(err error) error {
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("line %d: invalid JSON: the input ends within a value (%w)", p.lineAt(len(p.text)-1),
+			io.ErrUnexpectedEOF)
 	}
-	return name
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		p.lineAt(int(syntax.ByteOffset))
+		err = syntax.Err
+	}
+	return fmt.Errorf("line %d: invalid JSON: %w", p.line, err)
 }
