@@ -52,8 +52,8 @@ func checkRecordings(out, errOut io.Writer, paths []string) error {
 			timeline.Clock(firstAt), oracle,
 			first, checked, found)
 		return Failure{sim.Correctness, "the recording violates a guarantee: oracle " + oracle}
-	case s.Differs():
-		fmt.Fprintf(out, "%d acknowledgements checked before the replay diverged, no guarantee violated\n", checked)
+	case s.NeedsOtherRelease():
+		fmt.Fprintf(out, "%d acknowledgements checked; the rest of the recording was not checked\n", checked)
 		return divergedError{}
 	}
 	fmt.Fprintf(out, "%d acknowledgements checked, no guarantee violated\n", checked)

@@ -46,7 +46,8 @@ partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
 
 With --at and without "why" or --html, stop at that time and read debugger commands.
 
-The exit code is 23 if this binary makes a different decision than the recorded node did.`,
+The exit code is 23 if this binary makes a different decision than the recorded node did, or
+cannot read its state snapshot.`,
 		Example: `  odradek replay node-*.odr
   odradek replay node-*.odr why
   odradek replay node-*.odr why orders-5 refused --at 02:38:36
@@ -71,11 +72,12 @@ The exit code is 23 if this binary makes a different decision than the recorded 
 	return cmd
 }
 
-// divergedError is the result of a replay in which the binary makes a different decision than the recording.
+// divergedError is the result of a replay that only another release can complete.
 type divergedError struct{}
 
 func (divergedError) Error() string {
-	return "the replay diverged: this binary makes a different decision than the recorded node did"
+	return "the replay is incomplete: this binary makes a different decision than the recorded node did, or cannot " +
+		"read its state snapshot"
 }
 func (divergedError) ExitCode() int { return 23 }
 
@@ -155,7 +157,7 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	if hidden {
 		s.HideNames()
 	}
-	if err := f.print(cmd, s, filter, q, whyArg >= 0); err != nil || !s.Differs() {
+	if err := f.print(cmd, s, filter, q, whyArg >= 0); err != nil || !s.NeedsOtherRelease() {
 		return err
 	}
 	return divergedError{}
@@ -188,7 +190,9 @@ func (f *replayFlags) print(
 			fmt.Fprintf(out, "\n%d more not shown; to narrow the search, specify a partition, topic, group or node, "+
 				"or a time with --at\n", len(chains)-maxExplanations)
 		}
-		if len(chains) == 0 {
+		if len(chains) == 0 && s.NeedsOtherRelease() {
+			fmt.Fprintln(out, "the replayed part of the recordings has no matching errors or delays, but the rest may")
+		} else if len(chains) == 0 {
 			err = errors.New("the recordings contain no matching errors or delays; run odradek replay without " +
 				"\"why\" to see all events")
 		}

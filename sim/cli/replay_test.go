@@ -206,7 +206,7 @@ func TestRecordingsOfReleasesReadToTheirEnds(t *testing.T) {
 		want := []string{"topic plain is created", "topic deleted is deleted", "starts after an unclean shutdown"}
 		if code == 23 {
 			diverged++
-			want = append(want, "the replay diverges", "to replay the rest, use the binary that wrote the recording")
+			want = append(want, "the replay diverges", "to replay the rest, use ", "odradek 0.")
 		} else if code != 0 {
 			t.Errorf("%s: exit code %d", dir, code)
 		}
@@ -223,5 +223,38 @@ func TestRecordingsOfReleasesReadToTheirEnds(t *testing.T) {
 	}
 	if diverged == 0 {
 		t.Errorf("none of the %d recorded clusters diverges, so that case is not tested", len(clusters))
+	}
+}
+
+func TestDivergedReplayDeniesNothing(t *testing.T) {
+	files, _ := filepath.Glob("../../internal/compat/recordings/f3086921/three-nodes/*.odr")
+	output, code := execute(Replay(), "", append(files, "why", "gzip-0")...)
+	if code != 23 || !strings.Contains(output, "but the rest may") {
+		t.Errorf("why: exit code %d:\n%s", code, output)
+	}
+	output, _ = execute(Replay(), "show gzip-0\n", append(files, "--at", "22:35:01.300")...)
+	if !strings.Contains(output, "is unknown at this point") {
+		t.Errorf("show:\n%s", output)
+	}
+}
+
+func TestSnapshotOfAnotherReleaseIsNoPass(t *testing.T) {
+	pieces := recordSeed(t, scenario.Brief, 3, nil)
+	i := slices.IndexFunc(pieces, func(piece []byte) bool {
+		r, err := recording.NewReader(piece)
+		return err == nil && r.State != nil
+	})
+	if i < 0 {
+		t.Fatal("no chunk has a state snapshot")
+	}
+	file := writeRecording(t, [][]byte{bytes.Replace(pieces[i], []byte("core.Core"), []byte("core.Cord"), 1)})
+	output, code := execute(Replay(), "", file)
+	if code != 23 || !strings.Contains(output, "could not be replayed, because only odradek simulated") ||
+		strings.Contains(output, "no divergence") {
+		t.Errorf("replay: exit code %d:\n%s", code, output)
+	}
+	output, code = execute(Command(), "", "--recording", file)
+	if code != 23 || strings.Contains(output, "no guarantee violated") {
+		t.Errorf("sim: exit code %d:\n%s", code, output)
 	}
 }

@@ -33,7 +33,7 @@ var exitCodes = [][2]string{
 	{"10", "`cluster health`, `cluster status`: the cluster is not healthy. `cluster diagnose`: there is a " +
 		"problem. `doctor`: a check failed."},
 	{"20, 21, 22", "`sim`: a crash, a liveness failure, a violated guarantee. `check` also uses 22."},
-	{"23", "`replay`, `sim --recording`: this binary made a different decision than the recorded node."},
+	{"23", "`replay`, `sim --recording`: only the recorded release can replay all of the recording."},
 	{"130", "The command was interrupted."},
 }
 

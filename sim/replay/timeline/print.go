@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"odradek/core/recording"
 )
 
 // Filter selects the events to print.
@@ -31,12 +33,17 @@ func (s *Story) Summary() (lines []string) {
 				r.From.Format(time.DateTime), r.To.Format(time.DateTime+".000"))
 			switch {
 			case r.Differs:
-				line += fmt.Sprintf("; the replay diverged after %d events; to replay the rest, use the binary that "+
-					"wrote the recording: %s", r.Ran, releaseOf(&r.Head))
+				line += fmt.Sprintf("; the replay diverged after %d events; to replay the rest, use %s", r.Ran,
+					replayingRelease(&r.Head))
+			case r.Foreign:
+				line += fmt.Sprintf("; %d of them could not be replayed, because only %s can read the state snapshot",
+					r.Events-r.Ran, releaseOf(&r.Head))
+			case r.Ran == 0 && r.Events > 0:
+				line += "; none could be replayed"
 			case r.Ran == r.Events:
 				line += "; all replayed, no divergence"
 			default:
-				line += fmt.Sprintf("; the first %d events were replayed, with no divergence from the recording", r.Ran)
+				line += fmt.Sprintf("; %d of them were replayed, with no divergence from the recording", r.Ran)
 			}
 			lines = append(lines, line)
 		}
@@ -53,11 +60,20 @@ func (s *Story) Summary() (lines []string) {
 	return lines
 }
 
-// Differs reports whether this binary made any decision that differs from the recordings.
-func (s *Story) Differs() bool {
+// replayingRelease names a release that makes the same decisions as the one that wrote a recording.
+func replayingRelease(h *recording.Head) string {
+	if h.Release == "(devel)" { // a build of 0.5.0 or earlier without Git
+		return "odradek 0.7.0, which also replays the unnumbered builds of earlier releases"
+	}
+	return "the release that wrote the recording, " + releaseOf(h)
+}
+
+// NeedsOtherRelease reports whether this binary could not replay a part of the recordings, because it decides
+// differently or cannot read a state snapshot.
+func (s *Story) NeedsOtherRelease() bool {
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
-			if r.Differs {
+			if r.Differs || r.Foreign {
 				return true
 			}
 		}

@@ -86,6 +86,7 @@ func (r *reader) readPiece(piece []byte) error {
 		ran = true
 	}
 	r.now = r.clock.at(p.Head().Began)
+	r.run.Foreign = r.run.Foreign || p.Stop != nil && p.Stop.Kind == replay.OtherProgram
 	switch {
 	case p.Stop != nil && ran:
 		r.reportStop()

@@ -291,6 +291,10 @@ func (x *Session) state(name string) []string {
 }
 
 func (x *Session) show(name string, watch bool) (err error) {
+	if x.player.Core == nil {
+		return fmt.Errorf("the state of node %d is unknown at this point, because its events cannot be replayed here",
+			x.node.ID)
+	}
 	lines := x.state(name)
 	if name == "" || lines == nil && !watch {
 		return fmt.Errorf("node %d has no partition or group named %q at this point; specify a group ID or a "+

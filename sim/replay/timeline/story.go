@@ -101,6 +101,7 @@ type Run struct {
 	Events, Ran int // numbers of recorded and of replayed events
 	Stops       []*Happening
 	Differs     bool // a decision differed in the replay
+	Foreign     bool // only the recorded release can read one of its state snapshots
 
 	node    *Node
 	stopped bool // it shut down gracefully or halted
