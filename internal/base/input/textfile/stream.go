@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -23,11 +24,18 @@ var ErrEncoding = errors.New("the input has the byte-order mark of UTF-16, but i
 func newDecoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
 
 // hasSubstitutes reports whether the decoder has replaced invalid UTF-16 with U+FFFD. Valid input can contain that
-// character too, so it compares the counts.
+// character too, so it compares the counts. Both include U+FDFF, which has the same bytes in the other order.
 func hasSubstitutes(input, output []byte) bool {
-	count := func(in []byte, character string) int { return bytes.Count(in, []byte(character)) }
-	n := count(output, replacement)
-	return n > 0 && n > count(input, replacement)+count(input, "\xfd\xff")+count(input, "\xff\xfd")
+	if !bytes.Contains(output, []byte(replacement)) || bytes.HasSuffix(input, output) { // UTF-8 is copied
+		return false
+	}
+	n := bytes.Count(output, []byte(replacement)) + bytes.Count(output, []byte("\ufdff"))
+	for unit := range slices.Chunk(input, 2) {
+		if string(unit) == "\xfd\xff" || string(unit) == "\xff\xfd" {
+			n--
+		}
+	}
+	return n > 0
 }
 
 // NewReader returns a reader for line-based input, such as records. It removes a leading byte-order mark and converts

@@ -100,6 +100,14 @@ func TestStreamKeepsInvalidUTF8(t *testing.T) {
 	}
 }
 
+// The bytes of "ýＡ" include those of U+FFFD, but not at the start of a character.
+func TestValidTextHidesNoSubstitute(t *testing.T) {
+	const content = "\xfe\xff\x00\xfd\xff\x21\xd8\x00\x00b"
+	if got, err := io.ReadAll(NewReader(strings.NewReader(content), nil)); !errors.Is(err, ErrEncoding) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestStreamEndsAtInvalidUTF16(t *testing.T) {
 	for _, content := range []string{"\xff\xfea\x00b", "\xff\xfea\x00\x00\xd8b\x00", "\xfe\xff\x00a\xd8\x00"} {
 		got, err := io.ReadAll(NewReader(strings.NewReader(content), nil))
