@@ -29,6 +29,14 @@ func checkExamples(ctx context.Context, r *run) error {
 
 // checkExample runs one example on new nodes, because examples use the same topic names.
 func checkExample(ctx context.Context, r *run, pkg, overlay string) error {
+	today, err := r.today.program(ctx, pkg, "-overlay", overlay)
+	if err != nil {
+		r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
+		return nil
+	}
+	if filepath.Base(pkg) == "invoices" { // it never ends, and the delivery sweeps test its behavior
+		return nil
+	}
 	old, now, err := r.pair(ctx, "example-"+filepath.Base(pkg))
 	if err != nil {
 		return err
@@ -41,11 +49,6 @@ func checkExample(ctx context.Context, r *run, pkg, overlay string) error {
 	want, err := runExample(ctx, pkg, before, old)
 	if err != nil {
 		return err
-	}
-	today, err := r.today.program(ctx, pkg, "-overlay", overlay)
-	if err != nil {
-		r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
-		return nil
 	}
 	if got, err := runExample(ctx, pkg, today, now); err != nil {
 		r.broken("examples", "%s: %v", pkg, err)

@@ -20,7 +20,7 @@ func checkNode(ctx context.Context, r *run) error {
 		return err
 	}
 	defer func() { _ = endAll(syscall.SIGKILL, old, now) }()
-	witness, err := r.released.program(ctx, "./internal/compat/witness")
+	witness, err := r.today.program(ctx, witnessPackage)
 	if err != nil {
 		return err
 	}
