@@ -10,7 +10,7 @@ x-environment: &environment
   KAFKA_MIN_INSYNC_REPLICAS: "2"
 
 x-node: &node
-  image: odradek:0.7.0
+  image: odradek:0.8.0
   healthcheck:
     test: [CMD, odradek, cluster, health, --bootstrap, "127.0.0.1:19092"]
     interval: 5s

@@ -1,7 +1,7 @@
 # A single-node cluster for development. See docs/get-started/docker.md.
 services:
   odradek:
-    image: odradek:0.7.0
+    image: odradek:0.8.0
     ports: ["127.0.0.1:9092:9092", "127.0.0.1:8081:8081", "127.0.0.1:9644:9644"]
     volumes: ["data:/var/lib/odradek"]
     environment:

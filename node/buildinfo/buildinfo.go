@@ -7,7 +7,7 @@ import (
 )
 
 // Number is the number of the release that this source tree builds. docs/operations/upgrade.md lists the releases.
-const Number = "0.7.0"
+const Number = "0.8.0"
 
 // release is the version of this binary. scripts/package overrides it with
 // -ldflags "-X odradek/node/buildinfo.release=1.2.3".
