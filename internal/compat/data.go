@@ -223,6 +223,9 @@ func (u *upgrade) read(ctx context.Context) ([]string, error) {
 	if len(u.nodes) > 1 {
 		lines = slices.DeleteFunc(lines, byBroker.MatchString)
 	}
+	if !u.latest { // a default is behavior, and not stored data
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasSuffix(line, " DEFAULT_CONFIG") })
+	}
 	slices.Sort(lines)
 	seen := filepath.Join(filepath.Dir(u.nodes[0].File), fmt.Sprintf("seen-%d", len(lines)))
 	return lines, os.WriteFile(seen, []byte(text), 0o644)
