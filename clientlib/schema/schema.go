@@ -82,6 +82,12 @@ type Matcher interface {
 	LookupKeys(normalize bool) []string
 }
 
+// Tolerant is implemented by a [Parsed] schema that can list what a lenient parse has accepted.
+type Tolerant interface {
+	// Mistakes describes each mistake, in words that do not depend on the rest of the schema.
+	Mistakes() []string
+}
+
 // Formatter is implemented by a [Parsed] schema that has formats other than the canonical and the serialized one.
 type Formatter interface {
 	// Formatted returns the schema in a format of the REST API, or false if it has no such format.

@@ -3,6 +3,7 @@ package avro
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/internal/walk"
@@ -24,7 +25,7 @@ func Parse(source schema.Source) (schema.Parsed, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &parsed{root: root, document: p.documents}
+	s := &parsed{root: root, document: p.documents, named: p.all, tolerated: p.tolerated}
 	// Printing moves each definition to its first use, which can exceed the nesting limit.
 	if p.forwardReferences && !source.Lenient {
 		if canonical := s.Canonical(); canonical != source.Text {
@@ -37,8 +38,10 @@ func Parse(source schema.Source) (schema.Parsed, error) {
 
 type parsed struct {
 	walk.NoMessages
-	root     *node
-	document int
+	root      *node
+	document  int
+	named     []*node
+	tolerated []string // see parser
 }
 
 func (s *parsed) Type() schema.Type  { return schema.Avro }
@@ -49,6 +52,15 @@ func (s *parsed) Serialized() string { return s.Canonical() }
 // LookupKeys implements [schema.Matcher]. Like Java, it ignores which types are references, and the order of properties
 // and aliases.
 func (s *parsed) LookupKeys(bool) []string { return []string{s.print(true, true)} }
+
+// Mistakes implements [schema.Tolerant].
+func (s *parsed) Mistakes() []string {
+	mistakes := slices.Clone(s.tolerated)
+	for err := range invalidDefaults(s.named, s.document) {
+		mistakes = append(mistakes, err.Error())
+	}
+	return mistakes
+}
 
 // Formatted implements [schema.Formatter].
 func (s *parsed) Formatted(format string) (string, bool) {

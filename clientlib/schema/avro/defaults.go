@@ -3,6 +3,7 @@ package avro
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -15,14 +16,24 @@ import (
 // accepted for an enum or a fixed.
 type defaultChecker struct{ walk.Budget }
 
-func (c *defaultChecker) checkFields(record *node) error {
-	for _, f := range record.fields {
-		if f.defaultValue != nil && !c.valid(f.node, f.defaultValue, 0) {
-			return cmp.Or(c.Err, fmt.Errorf("record %q: field %.100q: the default is %s, which is not a valid %s",
-				record, f.name, f.defaultValue, typeDescription{f.node}))
+// invalidDefaults yields an error for each invalid default in the records of a document. It ends with the error of an
+// exceeded limit.
+func invalidDefaults(named []*node, document int) iter.Seq[error] {
+	return func(yield func(error) bool) {
+		var c defaultChecker
+		for _, record := range named {
+			for _, f := range record.fields {
+				if record.document != document || f.defaultValue == nil || c.valid(f.node, f.defaultValue, 0) {
+					continue
+				}
+				err := cmp.Or(c.Err, fmt.Errorf("record %q: field %.100q: the default is %s, which is not a valid %s",
+					record, f.name, f.defaultValue, typeDescription{f.node}))
+				if !yield(err) || c.Err != nil {
+					return
+				}
+			}
 		}
 	}
-	return nil
 }
 
 func (c *defaultChecker) valid(n *node, v *jsontree.Value, depth int) bool {

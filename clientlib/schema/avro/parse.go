@@ -30,6 +30,7 @@ type parser struct {
 	all               []*node // the named types, in order of appearance
 	primitives        [kindString + 1]*node
 	forwardReferences bool
+	tolerated         []string // the mistakes in the current document, except invalid defaults of fields
 }
 
 func (p *parser) document(text string) (*node, error) {
@@ -38,6 +39,7 @@ func (p *parser) document(text string) (*node, error) {
 		return nil, err
 	}
 	p.documents++
+	p.tolerated = nil
 	return p.parse(tree, "")
 }
 
@@ -48,14 +50,20 @@ func (p *parser) finish() error {
 			return fmt.Errorf("unknown type %q; define it, or add a reference to the schema that defines it", n)
 		}
 	}
-	var defaults defaultChecker
-	for _, n := range p.all {
-		if !p.lenient && n.document == p.documents {
-			if err := defaults.checkFields(n); err != nil {
-				return err
-			}
+	if !p.lenient {
+		for err := range invalidDefaults(p.all, p.documents) {
+			return err
 		}
 	}
+	return nil
+}
+
+// mistake returns an error that only a strict parser reports. A lenient parser records it, and returns nil.
+func (p *parser) mistake(err error) error {
+	if !p.lenient {
+		return err
+	}
+	p.tolerated = append(p.tolerated, err.Error())
 	return nil
 }
 
@@ -198,8 +206,10 @@ func (p *parser) enum(n *node, v *jsontree.Value) (err error) {
 		}
 	}
 	n.properties, n.defaultSymbol = properties(v, enumAttributes), stringMember(v, "default")
-	if n.defaultSymbol != nil && !n.has(n.defaultSymbol.Text) && !p.lenient {
-		return fmt.Errorf("the default %s is not one of the symbols", n.defaultSymbol)
+	if n.defaultSymbol != nil && !n.has(n.defaultSymbol.Text) {
+		if err := p.mistake(fmt.Errorf("the default %s is not one of the symbols", n.defaultSymbol)); err != nil {
+			return err
+		}
 	}
 	return p.checkNames(n.symbols...)
 }
@@ -237,8 +247,11 @@ func (p *parser) field(v *jsontree.Value, space string) (*field, error) {
 		name: v.GetString("name"), doc: stringMember(v, "doc"), properties: properties(v, fieldAttributes),
 		order: cmp.Or(strings.ToLower(v.GetString("order")), "ascending"),
 	}
-	if f.order != "ascending" && f.order != "descending" && f.order != "ignore" && !p.lenient {
-		return nil, fmt.Errorf(`"order" must be ascending, descending or ignore, but found %s`, v.Get("order"))
+	if f.order != "ascending" && f.order != "descending" && f.order != "ignore" {
+		err := p.mistake(fmt.Errorf(`"order" must be ascending, descending or ignore, but found %s`, v.Get("order")))
+		if err != nil {
+			return nil, err
+		}
 	}
 	aliases, err := stringList(v, "aliases")
 	if err != nil {
@@ -253,8 +266,12 @@ func (p *parser) field(v *jsontree.Value, space string) (*field, error) {
 
 func (p *parser) checkNames(names ...string) error {
 	for _, text := range names {
-		if !p.lenient && codec.JavaNaming(text) != nil {
-			return fmt.Errorf("invalid name %.100q; use letters, digits and _, and do not start with a digit", text)
+		if codec.JavaNaming(text) == nil {
+			continue
+		}
+		err := fmt.Errorf("invalid name %.100q; use letters, digits and _, and do not start with a digit", text)
+		if p.mistake(err) != nil {
+			return err
 		}
 	}
 	return nil

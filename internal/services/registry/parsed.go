@@ -33,7 +33,8 @@ func (c *formatCache) remember(t task, run func() result) result {
 	return r
 }
 
-// parsedSchema implements state.Parsed and state.Matcher. It is loaded only for results that the request lacks.
+// parsedSchema implements state.Parsed, state.Matcher and state.Tolerant. It is loaded only for results that the
+// request lacks.
 type parsedSchema struct {
 	source *resolvedSource
 	load   func() (schema.Parsed, error)
@@ -81,6 +82,15 @@ func (p parsedSchema) KeepsIndexes() bool {
 	return p.derive("indexes", func(s schema.Parsed) result {
 		return result{keepsIndexes: !protobuf.RenumberedByNormalizing(s)}
 	}).keepsIndexes
+}
+
+func (p parsedSchema) Mistakes() []string {
+	return p.derive("mistakes", func(s schema.Parsed) result {
+		if tolerant, ok := s.(schema.Tolerant); ok {
+			return result{texts: tolerant.Mistakes()}
+		}
+		return result{}
+	}).texts
 }
 
 func (p parsedSchema) Differences(other state.Parsed, policy string) ([]string, error) {

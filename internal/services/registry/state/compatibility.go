@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,8 +66,8 @@ func (d *decision) checkCompatibility() *Error {
 		earlier = []*Version{version}
 	}
 	c, err := d.parseCandidate()
-	if err == nil && c.rejected != nil && d.view.match(earlier, c) == nil {
-		err = c.rejected
+	if err == nil && cmp.Or(c.rejected, c.invalid) != nil && d.view.match(earlier, c) == nil {
+		err = d.rejection(c)
 	}
 	if err == nil {
 		d.response.Differences, err = d.view.differences(c, earlier, d.view.effectiveConfig(r.Subject))

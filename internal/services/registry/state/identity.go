@@ -20,9 +20,11 @@ type candidate struct {
 	digest     [sha256.Size]byte
 	normalized bool
 	keys       [][sha256.Size]byte // see lookupKeys; computed on first use
-	// rejected is the reason why the schema cannot become a new version outside IMPORT mode. The schema may still match
+	// rejected is a reason why the schema cannot become a new version outside IMPORT mode. The schema may still match
 	// a version that an older registry accepted.
 	rejected *Error
+	// invalid is the error of the strict parser, if only the lenient one accepts the schema. See decision.rejection.
+	invalid *Error
 }
 
 // parseCandidate validates and parses the request's schema.
@@ -47,12 +49,14 @@ func (d *decision) parseCandidate() (*candidate, *Error) {
 	}
 	var err error
 	if c.parsed, err = d.view.options.Formats.Parse(d.view, r.Subject, &c.Schema, false); err != nil {
-		c.rejected = invalidSchema("%v", err)
+		c.invalid = invalidSchema("%v", err)
 		if final, ok := errors.AsType[*Error](err); ok && !d.hasVersionWith(c.References) {
 			return nil, final
+		} else if ok {
+			c.rejected = c.invalid // a new version must be within the limits
 		}
 		if c.parsed, err = d.view.options.Formats.Parse(d.view, r.Subject, &c.Schema, true); err != nil {
-			return nil, c.rejected
+			return nil, c.invalid
 		}
 	}
 	if c.normalized = c.normalized && (!r.KeepIndexes || keepsIndexes(c.parsed)); c.normalized {

@@ -33,7 +33,10 @@ func (d *decision) lookupInSubject() *Error {
 		if err != nil {
 			return err
 		}
-		d.response.Version, rejected = d.view.match(history, c), c.rejected
+		d.response.Version = d.view.match(history, c)
+		if d.response.Version == nil {
+			rejected = d.rejection(c)
+		}
 	}
 	switch {
 	case len(history) == 0:
@@ -123,7 +126,7 @@ func (v *View) equivalent(stored *Version, c *candidate) bool {
 		references = sortedReferences(references)
 	}
 	// For JSON Schema, only a strict parse detects unresolved references, so the candidate must have passed it.
-	inline := len(c.References) == 0 && (c.Type != jsonType || c.rejected == nil)
+	inline := len(c.References) == 0 && (c.Type != jsonType || cmp.Or(c.rejected, c.invalid) == nil)
 	if stored.Type != c.Type || !inline && !slices.Equal(references, c.References) {
 		return false
 	}

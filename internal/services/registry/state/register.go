@@ -51,12 +51,12 @@ func (d *decision) register() *Error {
 // floor; see skipLostIDs.
 func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error {
 	r := &d.request
-	switch {
+	switch rejection := d.rejection(c); {
 	case r.ID > 0:
 		return Errorf(NotPermitted, "Subject '%s' is not in IMPORT mode; omit the id, or set the mode first.",
 			r.Subject)
-	case c.rejected != nil:
-		return c.rejected
+	case rejection != nil:
+		return rejection
 	case r.Version > 0 && r.Version != version.Number:
 		return invalidSchema("the request has version %d, but the next version is %d", r.Version, version.Number)
 	}
@@ -83,6 +83,9 @@ func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error
 			version.context)
 	}
 	version.Schema, version.ID, version.GUID, version.canonical = c.Schema, highest+1, c.guid(), true
+	if c.invalid != nil {
+		version.keepText(r.Schema.Text, c)
+	}
 	return nil
 }
 
@@ -114,9 +117,14 @@ func (d *decision) assignImported(version *Version, c *candidate, floor int32) *
 		return err
 	}
 	version.Schema, version.ID = c.Schema, r.ID
-	version.Text = r.Schema.Text
-	version.GUID, version.canonical = version.guid(), version.Text == c.parsed.Canonical()
+	version.keepText(r.Schema.Text, c)
 	return nil
+}
+
+// keepText stores the exact text of a request. The canonical text of an invalid schema can lack parts of it.
+func (v *Version) keepText(text string, c *candidate) {
+	v.Text = text
+	v.GUID, v.canonical = v.guid(), text == c.parsed.Canonical()
 }
 
 func (v *Version) shareSchema(other *Version) {

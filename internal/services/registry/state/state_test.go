@@ -111,7 +111,7 @@ func TestLimitsApplyOnlyToNewVersions(t *testing.T) {
 		want          int
 	}{
 		{"old", "oversized", 0}, {"old", "oversize2", TooLarge}, {"s", "oversized", TooLarge},
-		{"invalid", "!", 0}, {"s", "!", InvalidSchema},
+		{"invalid", "!", 0}, {"s", "!!", InvalidSchema},
 		{"s", "a", 0}, {"s", "b", 0}, {"s", "c", NotPermitted}, {"t", "abc", NotPermitted}, {"t", "ab", 0},
 	} {
 		if got := l.do(registration(c.subject, c.text)); codeOf(got) != c.want {

@@ -1,0 +1,45 @@
+package state
+
+// Other registries accept some invalid schemas, such as Avro fields with invalid defaults. After an import, the
+// producers of such a schema must still be able to use and change it.
+
+// Tolerant is implemented by a Parsed schema that can list the mistakes that a lenient parse has accepted.
+type Tolerant interface {
+	// Mistakes returns nil if the schema's format cannot list them.
+	Mistakes() []string
+}
+
+// rejection returns the reason why a candidate cannot become a new version outside IMPORT mode, or nil.
+func (d *decision) rejection(c *candidate) *Error {
+	if c.rejected != nil || c.invalid == nil || d.view.findEqual(d.request.Subject, c) != nil {
+		return c.rejected
+	}
+	latest := last(d.view.history(d.request.Subject, false))
+	if latest == nil || latest.Type != c.Type {
+		return c.invalid
+	}
+	if _, err := d.view.options.Formats.Parse(d.view, latest.Subject, &latest.Schema, false); err == nil {
+		return c.invalid
+	}
+	previous, err := d.view.parse(latest)
+	if err != nil {
+		return c.invalid
+	}
+	inherited := map[string]bool{}
+	for _, mistake := range mistakesOf(previous) {
+		inherited[mistake] = true
+	}
+	for _, mistake := range mistakesOf(c.parsed) {
+		if !inherited[mistake] {
+			return invalidSchema("%s", mistake)
+		}
+	}
+	return nil
+}
+
+func mistakesOf(p Parsed) []string {
+	if tolerant, ok := p.(Tolerant); ok {
+		return tolerant.Mistakes()
+	}
+	return nil
+}
