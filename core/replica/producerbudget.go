@@ -64,15 +64,16 @@ func (l *Logs) DelaysProducers() bool {
 func (l *Logs) RestoreProducers(rep *Replica, entries []producer.Entry) {
 	rep.Producers.Restore(entries, l.Now.Wall)
 	rep.RestoreTransactions(entries)
-	rep.inheritedBelow = rep.Ends.Log
+	rep.inheritedBelow, rep.newProducersFrom = rep.Ends.Log, l.Committed.NextProducerID()
 	l.countProducers(rep)
 	l.evictProducers(rep, len(entries))
 }
 
-// MayHaveForgotten reports whether a producer that the replica does not know may have written to the partition. That
-// includes any producer if the replica was opened, truncated or copied with records.
-func (r *Replica) MayHaveForgotten(id record.ProducerID) bool {
-	return r.inheritedBelow > 0 || r.Producers.MayHaveForgotten(id)
+// HasSeenAllBatchesOf reports whether the replica would know a producer that had ever written to the partition, or to
+// an earlier topic of the same name. That needs an ID which the cluster has allocated since the replica was created,
+// opened or truncated.
+func (r *Replica) HasSeenAllBatchesOf(id record.ProducerID) bool {
+	return id >= r.newProducersFrom && !r.Producers.MayHaveForgotten(id)
 }
 
 // countProducers updates the total after a replica's producer state has changed.

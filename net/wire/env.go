@@ -68,14 +68,14 @@ func prepareFor(view *query.View, known *Policies, topic string, id record.UUID,
 	if id != (record.UUID{}) || version >= produceByID && topic == "" {
 		t, ok := view.Image.TopicByID(id)
 		if !ok {
-			p.Err, p.NoBatch = errcode.UnknownTopicID, true
+			p.Err, p.NoBatch, p.Batch = errcode.UnknownTopicID, true, producerOf(data)
 			return p, false
 		}
 		topic, p.Topic = t.Name, t.Name
 	}
 	t, ok := view.Image.Topic(topic)
 	if !ok {
-		p.Err = errcode.UnknownTopicOrPartition
+		p.Err, p.Batch = errcode.UnknownTopicOrPartition, producerOf(data)
 		return p, false
 	}
 	p.TopicID = t.ID
@@ -91,6 +91,17 @@ func prepareFor(view *query.View, known *Policies, topic string, id record.UUID,
 	}
 	p.Batch = b
 	return p, later
+}
+
+// producerOf returns only the producer and the sequence number of a batch for an unknown topic. The leader needs them
+// to keep the producer's batches in order once it has learned of the topic.
+func producerOf(data []byte) record.Batch {
+	b, err := record.ParseHeader(data)
+	if err != nil {
+		return record.Batch{}
+	}
+	return record.Batch{ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch, BaseSequence: b.BaseSequence,
+		Count: b.Count}
 }
 
 // Policies remembers what a connection was told of topics' policies: to read a topic's configs costs as much as to check a small batch.

@@ -185,7 +185,7 @@ func appendProduceResult(dst []byte, p *api.ProduceResult, version int16, flex b
 }
 
 // produceByID is the version of Produce from which topics are named by id.
-const produceByID = 13
+const produceByID = api.ProduceByID
 
 // The versions from which responses tell who leads (KIP-951).
 const (

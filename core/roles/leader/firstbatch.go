@@ -1,48 +1,67 @@
 package leader
 
 import (
+	"github.com/cespare/xxhash/v2"
+
+	"odradek/core/api"
+	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
 
-// A partition without state for a producer cannot tell from a sequence number above 0 whether an earlier batch is still
-// on its way, or the state is gone. If it stores the batch, it can never store the earlier one. If it keeps rejecting
-// the batch, it blocks a producer that has no earlier one. This file decides how long to wait (design record 112).
+// A partition without state for a producer accepts any sequence number, because producers continue their numbers after
+// their state has expired and in recreated topics. If that batch has overtaken an earlier one, the earlier one can
+// never be stored. The leader therefore rejects a batch if it has proof of an earlier one, and never on a guess (design
+// record 112).
 
 const (
 	// retryWaitMs is how long a leader waits for the retry of a batch that it has rejected.
 	retryWaitMs = 10_000
-	// firstBatchWaitMs is how long a leader waits for a batch that it knows to be missing, but has never seen. It is
-	// short because a producer that continues in a recreated topic waits that long in every partition.
-	firstBatchWaitMs = 1000
-	// inFlightMs is how long after a leader change a client may still await a response from the previous leader.
-	inFlightMs = 60_000
+	// rememberMs is how long a leader that is short of space remembers a rejection.
+	rememberMs = 60_000
 	// maxRejectedProducers bounds the memory of firstBatches. Further producers may start at any sequence number.
 	maxRejectedProducers = 1 << 14
 )
 
 // firstBatches holds the earliest rejected batch of each producer that a partition has no state for.
 type firstBatches struct {
-	rejected  map[verifyKey]rejectedBatch
+	rejected  map[firstBatchKey]rejectedBatch
 	purgeAtMs int64
+}
+
+// firstBatchKey identifies a producer in a partition. It names the topic as the request does, because the broker may
+// not know the topic yet.
+type firstBatchKey struct {
+	topicID   record.UUID
+	topicHash uint64
+	partition int32
+	producer  record.ProducerID
+	epoch     int16
+}
+
+func firstBatchKeyOf(version int16, topic string, id record.UUID, partition int32, b *record.Batch) firstBatchKey {
+	key := firstBatchKey{topicID: id, partition: partition, producer: b.ProducerID, epoch: b.ProducerEpoch}
+	if version < api.ProduceByID {
+		key.topicID, key.topicHash = record.UUID{}, xxhash.Sum64String(topic)
+	}
+	return key
 }
 
 type rejectedBatch struct {
 	sequence int32
-	sinceMs  int64 // when the leader began to wait
-	lastMs   int64 // when it last rejected this batch
+	atMs     int64 // when the leader last rejected this batch
 }
 
 // remember records a rejection, and returns false if there is no space for it.
-func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool {
+func (f *firstBatches) remember(key firstBatchKey, sequence int32, nowMs int64) bool {
 	if f.rejected == nil {
-		f.rejected = map[verifyKey]rejectedBatch{}
+		f.rejected = map[firstBatchKey]rejectedBatch{}
 	}
 	r, seen := f.rejected[key]
 	if !seen && len(f.rejected) >= maxRejectedProducers && nowMs >= f.purgeAtMs {
 		f.purgeAtMs = nowMs + retryWaitMs
 		for other, old := range f.rejected { // any order: the entries are independent
-			if nowMs-old.lastMs > inFlightMs {
+			if nowMs-old.atMs > rememberMs {
 				delete(f.rejected, other)
 			}
 		}
@@ -50,17 +69,15 @@ func (f *firstBatches) remember(key verifyKey, sequence int32, nowMs int64) bool
 	switch {
 	case !seen && len(f.rejected) >= maxRejectedProducers:
 		return false
-	case !seen || isEarlier(sequence, r.sequence):
-		f.rejected[key] = rejectedBatch{sequence, nowMs, nowMs}
-	case !r.precedes(sequence, nowMs):
-		f.rejected[key] = rejectedBatch{sequence, r.sinceMs, nowMs}
+	case !seen || !r.precedes(sequence, nowMs):
+		f.rejected[key] = rejectedBatch{sequence, nowMs}
 	}
 	return true
 }
 
 // precedes reports whether the producer is still expected to retry this batch before the one with another sequence.
 func (r rejectedBatch) precedes(sequence int32, nowMs int64) bool {
-	return isEarlier(r.sequence, sequence) && nowMs-r.lastMs < retryWaitMs
+	return isEarlier(r.sequence, sequence) && nowMs-r.atMs < retryWaitMs
 }
 
 // isEarlier compares two sequence numbers of batches in flight, which may lie on both sides of the wrap to 0.
@@ -68,41 +85,73 @@ func isEarlier(a, b int32) bool {
 	return a != b && record.AddSequence(b, -a) < 1<<30
 }
 
-func (l *Leader) isOfUnknownProducer(rep *replica.Replica, b *record.Batch) bool {
-	return b.Idempotent() && !rep.Producers.Knows(b.ProducerID)
-}
-
-// noteRejected keeps the later batches of an unknown producer from overtaking one that the leader has rejected.
-func (l *Leader) noteRejected(rep *replica.Replica, b *record.Batch) {
-	if rep != nil && l.isOfUnknownProducer(rep, b) {
-		l.firstBatches.remember(verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}, b.BaseSequence, l.NowMs())
+// noteResult keeps the later batches of an unknown producer from overtaking one that the producer will retry.
+func (l *Leader) noteResult(version int16, b *record.Batch, result *api.ProduceResult) {
+	hasProducer := b.Count > 0 && b.Idempotent() // a batch that was not decoded is zero
+	if !hasProducer || result.Err == errcode.None && len(l.firstBatches.rejected) == 0 {
+		return
 	}
-}
-
-// awaitsEarlierBatch reports whether the leader must reject a batch that it could otherwise append, because an earlier
-// one may still arrive. A producer that retries its earliest batch is accepted after firstBatchWaitMs at the latest.
-func (l *Leader) awaitsEarlierBatch(rep *replica.Replica, b *record.Batch) bool {
-	if !l.isOfUnknownProducer(rep, b) {
-		return false
-	}
-	key, nowMs := verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}, l.NowMs()
-	r, seen := l.firstBatches.rejected[key]
-	isRetry := seen && !isEarlier(b.BaseSequence, r.sequence)
-	var waits bool
-	switch {
-	case seen && r.precedes(b.BaseSequence, nowMs):
-		waits = true
-	case b.BaseSequence <= 0:
-	case !rep.MayHaveForgotten(b.ProducerID):
-		// The earlier batches are missing. They never arrive if the topic was recreated, or an election lost them.
-		waits = !isRetry || nowMs-r.sinceMs < firstBatchWaitMs
-	default:
-		// A client retries a batch only after its earlier ones, so one rejection restores the order.
-		waits = !isRetry && rep.Assigned().LeaderEpoch > 0 && nowMs-rep.LeadingSinceMs() < inFlightMs
-	}
-	if !waits {
+	key := firstBatchKeyOf(version, result.Topic, result.TopicID, result.Partition, b)
+	switch result.Err {
+	case errcode.None:
 		delete(l.firstBatches.rejected, key)
+	case errcode.UnknownTopicOrPartition, errcode.UnknownTopicID, errcode.NotLeaderOrFollower,
+		errcode.NotEnoughReplicas, errcode.KafkaStorageError:
+		rep, _ := l.replica.ReplicaFor(result.Topic, result.TopicID, result.Partition)
+		if rep == nil || !rep.Producers.Knows(b.ProducerID) {
+			l.firstBatches.remember(key, b.BaseSequence, l.NowMs())
+		}
+	}
+}
+
+// rejectOvertaking rejects all batches of a request if one of them has overtaken an earlier batch. Kafka would store
+// them all, and kafkajs cannot handle a partial failure: it reuses the sequence numbers of the batches that were
+// stored, so the broker would drop its next records as duplicates.
+func (l *Leader) rejectOvertaking(version int16, req *api.ProduceRequest) {
+	overtakes := false
+	for i := range req.Partitions {
+		p := &req.Partitions[i]
+		overtakes = overtakes || l.hasOvertaken(version, p)
+	}
+	for i := 0; overtakes && i < len(req.Partitions); i++ {
+		if p := &req.Partitions[i]; l.appenderOf(p) != nil {
+			p.Err = errcode.NotEnoughReplicas // every client retries this error without renumbering
+			p.Message = "a partition of this request lacks an earlier batch of the producer, so retry in order"
+		}
+	}
+}
+
+// appenderOf returns the replica that would append a valid batch, or nil.
+func (l *Leader) appenderOf(p *api.ProducePartition) *replica.Replica {
+	if p.Err != errcode.None {
+		return nil
+	}
+	if rep, _ := l.replica.ReplicaFor(p.Topic, p.TopicID, p.Partition); rep != nil && rep.Leading() {
+		return rep
+	}
+	return nil
+}
+
+// hasOvertaken reports whether the leader has proof that a producer's earlier batch is missing. The retry of a batch is
+// accepted, because a client retries only after its earlier batches have completed.
+func (l *Leader) hasOvertaken(version int16, p *api.ProducePartition) bool {
+	b := &p.Batch
+	if !b.Idempotent() {
 		return false
 	}
-	return l.firstBatches.remember(key, b.BaseSequence, nowMs)
+	rep := l.appenderOf(p)
+	if rep == nil || rep.Producers.Knows(b.ProducerID) {
+		return false
+	}
+	if l.verifying.open[verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}] != nil {
+		return false // the earlier batch is here, and this one will queue behind it
+	}
+	key, nowMs := firstBatchKeyOf(version, p.Topic, p.TopicID, p.Partition, b), l.NowMs()
+	r, seen := l.firstBatches.rejected[key]
+	if seen && r.precedes(b.BaseSequence, nowMs) {
+		return true
+	}
+	isRetry := seen && !isEarlier(b.BaseSequence, r.sequence)
+	isMissing := b.BaseSequence > 0 && rep.HasSeenAllBatchesOf(b.ProducerID)
+	return isMissing && !isRetry && l.firstBatches.remember(key, b.BaseSequence, nowMs)
 }

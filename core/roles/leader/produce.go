@@ -42,12 +42,13 @@ func newPendingProduce(r *contract.Request) *delayedProduce {
 	return p
 }
 
-// OnProduce decides each partition by itself: one bad batch fails its partition only.
+// OnProduce decides each partition by itself: one bad batch fails its partition only, except in rejectOvertaking.
 func (l *Leader) OnProduce(r *contract.Request) {
 	req := r.Produce
 	pending := newPendingProduce(r)
 	id := l.NewID()
 	rejectInvalidTransactions(req)
+	l.rejectOvertaking(r.Version, req)
 	for i := range req.Partitions {
 		p, result := &req.Partitions[i], &pending.response.Partitions[i]
 		*result = api.ProduceResult{Topic: p.Topic, TopicID: p.TopicID, Partition: p.Partition,
@@ -57,6 +58,7 @@ func (l *Leader) OnProduce(r *contract.Request) {
 			pending.waiting[i] = true
 			pending.left++
 		}
+		l.noteResult(r.Version, &p.Batch, result)
 	}
 	if pending.left == 0 {
 		l.replyProduce(pending)
@@ -105,9 +107,6 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 		}
 	}
 	if code != errcode.None {
-		if p.Err == errcode.None && !p.NoBatch {
-			l.noteRejected(rep, &p.Batch)
-		}
 		l.refuseProduce(rep, code, p.NoBatch, result)
 		return false
 	}
@@ -152,17 +151,11 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		result.Message = "the broker's memory for producer state is full: reuse producers instead of creating new ones"
 	}
 	if code != errcode.None {
-		l.noteRejected(rep, b)
 		l.refuseProduce(rep, code, false, result)
 		return false
 	}
 	l.Seal(rep)
 	l.forgetSourceProducer(rep, b.ProducerID)
-	if l.awaitsEarlierBatch(rep, b) {
-		result.Err, result.LogStart = errcode.NotEnoughReplicas, rep.LogStart()
-		result.Message = "the partition lacks the earlier batches of this producer, so retry in order"
-		return false
-	}
 	upTo, appendTime := record.NoOffset, b.MaxTimestamp
 	switch v := rep.Producers.Check(b); v.Kind {
 	case producer.Append:

@@ -13,9 +13,18 @@ import (
 // produce sends two records from producer 7, completes the write and the sync, and returns the result.
 func (n *node) produce(t *testing.T, rep *replica.Replica, sequence int32) api.ProduceResult {
 	t.Helper()
+	n.request(api.ProducePartition{Topic: rep.Topic, Partition: rep.ID.Partition, Batch: batchOf(t, 7, sequence)})
+	n.leader.OnWritten(rep.ID, rep.Generation, rep.Ends.Log)
+	n.leader.OnDurable(rep.ID, rep.Generation, rep.Ends.Log)
+	return n.Effects.Replies[0].Produce.Partitions[0]
+}
+
+// batchOf returns a batch of two records.
+func batchOf(t *testing.T, id record.ProducerID, sequence int32) record.Batch {
+	t.Helper()
 	var b record.Builder
 	spec := record.PlainSpec(0)
-	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = 7, 0, sequence
+	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = id, 0, sequence
 	b.Reset(spec)
 	b.Append(1, nil, []byte("a"), nil)
 	b.Append(1, nil, []byte("b"), nil)
@@ -23,12 +32,7 @@ func (n *node) produce(t *testing.T, rep *replica.Replica, sequence int32) api.P
 	if err != nil {
 		t.Fatal(err)
 	}
-	*n.Effects = contract.Effects{}
-	n.leader.OnProduce(&contract.Request{Key: api.Produce, Produce: &api.ProduceRequest{Acks: -1, TimeoutMs: 1000,
-		Partitions: []api.ProducePartition{{Topic: rep.Topic, Partition: rep.ID.Partition, Batch: batch}}}})
-	n.leader.OnWritten(rep.ID, rep.Generation, rep.Ends.Log)
-	n.leader.OnDurable(rep.ID, rep.Generation, rep.Ends.Log)
-	return n.Effects.Replies[0].Produce.Partitions[0]
+	return batch
 }
 
 // A retried batch is not acknowledged if its original is corrupt, because no consumer could read it. It is not appended

@@ -109,5 +109,6 @@ func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errco
 			return
 		}
 	}
+	l.noteResult(pending.version, b, result)
 	l.produceAcked(partition.Ack{Produce: id, Index: index, Err: result.Err})
 }

@@ -89,6 +89,8 @@ type LogExchange struct {
 	failedDirs oracle.DirSet
 	sessions   int // LogState.opened when the request arrived
 
+	firstSenders []record.ProducerID // the producers whose first batches for this process are in the request
+
 	expected kmsg.Response
 	byTimer  bool     // a timer has caused the response
 	untimely string   // why the response came at the wrong time
@@ -137,11 +139,14 @@ func (b *Broker) LogRequest(client Client, frame []byte, conn uint64) *LogExchan
 	if x == nil {
 		return nil
 	}
-	if req, ok := x.request.(*kmsg.ProduceRequest); ok && req.Acks == 0 {
-		return nil
+	var firstSenders []record.ProducerID
+	if req, ok := x.request.(*kmsg.ProduceRequest); ok {
+		if firstSenders = b.Logs.beginProduce(req); req.Acks == 0 {
+			return nil
+		}
 	}
 	l := &LogExchange{exchange: x, logs: &b.Logs, conn: conn, images: []*image.Image{b.latest.image},
-		from: b.Logs.host.Clock(), appends: len(b.Logs.appends)}
+		from: b.Logs.host.Clock(), appends: len(b.Logs.appends), firstSenders: firstSenders}
 	x.began = l
 	if req, ok := x.request.(*kmsg.FetchRequest); ok {
 		b.Logs.beginFetch(req)

@@ -1,8 +1,11 @@
 package model
 
 import (
+	"iter"
 	"math"
 	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -11,9 +14,6 @@ import (
 
 // retriableGapMs is how long after a leader change a forward sequence gap gets a retriable error, unlike in Kafka.
 const retriableGapMs = 5000
-
-// firstBatchWaitMs is how long a leader waits for the first batch of a producer that is certainly new, unlike Kafka.
-const firstBatchWaitMs = 1000
 
 // leaderTerm is the latest leader epoch of a partition, and the time at which the broker learned of it.
 type leaderTerm struct {
@@ -45,16 +45,63 @@ func (r *replicaView) rejections(p *producerState, b *record.Batch) []errcode.Co
 	return []errcode.Code{code, errcode.NotEnoughReplicas}
 }
 
+// batchesOf yields the partition and the header of each well-formed batch of an idempotent producer.
+func batchesOf(req *kmsg.ProduceRequest) iter.Seq2[partitionName, record.Batch] {
+	return func(yield func(partitionName, record.Batch) bool) {
+		for _, t := range req.Topics {
+			for _, p := range t.Partitions {
+				b, err := record.ParseHeader(p.Records)
+				if err == nil && b.Idempotent() && !yield(partitionName{t.Topic, t.TopicID, p.Partition}, b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// beginProduce returns the producers of a request that this process has not received a batch from before.
+func (l *LogState) beginProduce(req *kmsg.ProduceRequest) (first []record.ProducerID) {
+	for _, b := range batchesOf(req) {
+		wraps, seen := l.senders[b.ProducerID]
+		if !seen {
+			first = append(first, b.ProducerID)
+		}
+		l.senders[b.ProducerID] = wraps || b.BaseSequence > 1<<30
+	}
+	return first
+}
+
+// mayAwaitFirstBatch reports whether the broker may have rejected the request because one of its batches has overtaken
+// an earlier one. It must then have stored none of them.
+func (x *LogExchange) mayAwaitFirstBatch() bool {
+	for _, t := range x.actual.(*kmsg.ProduceResponse).Topics {
+		if slices.ContainsFunc(t.Partitions, func(p produceResult) bool { return p.ErrorCode == 0 }) {
+			return false
+		}
+	}
+	for name, b := range batchesOf(x.request().(*kmsg.ProduceRequest)) {
+		isUnknown := func(r *replicaView) bool {
+			states := r.producerStates(int64(b.ProducerID))
+			return slices.ContainsFunc(states, func(p producerState) bool { return !p.known })
+		}
+		if (b.BaseSequence > 0 || x.logs.senders[b.ProducerID]) && x.views(name, isUnknown) {
+			return true
+		}
+	}
+	return false
+}
+
 // lacksFirstBatch reports whether a leader must know that a batch, which it has stored at an offset, has overtaken its
-// producer's first one. That holds if this process has led the partition since it created the log, no producer can have
-// been discarded, and the wait cannot be over. In other cases, the model also allows the batch.
+// producer's first one. That holds if this process has created the log before the producer's ID was allocated, no
+// producer can have been discarded, and the batch is no retry. In other cases, the model also allows the batch.
 func (r *replicaView) lacksFirstBatch(b *record.Batch, offset int64) bool {
-	if !b.Idempotent() || b.BaseSequence <= 0 || offset < 0 || r.createdAt == 0 || r.part.LeaderEpoch > 0 {
+	isNew := r.createdAt != 0 && b.ProducerID >= r.nextProducerID && slices.Contains(r.firstSenders, b.ProducerID)
+	if !isNew || b.BaseSequence <= 0 || offset < 0 {
 		return false
 	}
 	mayForget := r.limitsProducers || r.logs.elapsed-r.createdAt >= r.logs.expiryMs || r.suspect
 	known := slices.ContainsFunc(r.batches, func(a *record.Batch) bool {
 		return int64(a.BaseOffset) < offset && (a.ProducerID == b.ProducerID || a.Resets())
 	})
-	return !mayForget && !known && r.rewrites == 0 && r.to.Ms-r.openedMs < firstBatchWaitMs-1
+	return !mayForget && !known && r.rewrites == 0
 }

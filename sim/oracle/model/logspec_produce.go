@@ -90,9 +90,6 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 	if err == nil && isTransactional(&b) {
 		c.may(mixesProducers(req), errcode.InvalidProducerIDMapping)
 	}
-	if err == nil && b.BaseSequence > 1<<30 && !slices.Contains(r.logs.nearWrap, b.ProducerID) {
-		r.logs.nearWrap = append(r.logs.nearWrap, b.ProducerID)
-	}
 	switch {
 	case c.must(r.topic == nil && req.Version >= 13, errcode.UnknownTopicID):
 		t, _ := name.in(r.images[0]) // the topic may have been deleted after the broker found its name
@@ -110,6 +107,8 @@ func (r *replicaView) produceTo(name partitionName, p *kmsg.ProduceRequestTopicP
 		if !c.must(err != nil || len(b.Data) != len(p.Records), errcode.InvalidRecord, errcode.CorruptMessage) {
 			want.ErrorRecords = r.validate(&c, &b, got)
 		}
+		c.may(errcode.Code(got.ErrorCode) == errcode.NotEnoughReplicas && r.mayAwaitFirstBatch(),
+			errcode.NotEnoughReplicas)
 		if r.writable(&c, req.Acks) && c.required == errcode.None {
 			r.store(&c, &b, got, &want)
 		}
@@ -216,8 +215,6 @@ func (r *replicaView) store(c *errorCauses, b *record.Batch, got, want *produceR
 		// A new producer waits while the others use the memory for producer state.
 		c.may(b.Idempotent() && !p.known && len(r.producers) > 0 && r.limitsProducers,
 			errcode.NotEnoughReplicas)
-		mayFollowOthers := b.BaseSequence > 0 || slices.Contains(r.logs.nearWrap, b.ProducerID)
-		c.may(b.Idempotent() && !p.known && mayFollowOthers, errcode.NotEnoughReplicas)
 		rejection := p.rejection(b)
 		c.may(!duplicate && rejection != errcode.None, r.rejections(&p, b)...)
 		c.may(rejection == errcode.OutOfOrderSequenceNumber && r.has(CutOff), errcode.NotLeaderOrFollower)

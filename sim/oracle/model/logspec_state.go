@@ -113,7 +113,8 @@ type LogState struct {
 	wall, elapsed int64        // the wall clock, and the sum of its forward movements
 	expiryMs      int64        // the lowest value of producer.id.expiration.ms
 
-	nearWrap []record.ProducerID // the producers that have sent a sequence number which soon wraps to 0
+	// senders has the producers that have sent a batch, and whether a sequence number of theirs soon wraps to 0.
+	senders map[record.ProducerID]bool
 
 	logs     map[stream.ID]*replicaLog
 	terms    map[stream.ID]leaderTerm
@@ -138,6 +139,8 @@ type replicaLog struct {
 	createdAt int64       // LogState.elapsed when this process created the log, or 0
 	rewrites  int         // number of truncations, compactions and moves
 	suspect   bool        // the files may differ from the batches
+
+	nextProducerID record.ProducerID // of the cluster, when this process created the log
 }
 
 // txnSpan is a transaction in a partition. The marker of an open transaction is at the maximum offset.
@@ -158,7 +161,7 @@ func NewLogState(host LogHost, cluster *LogCluster, codec record.Codec) LogState
 	}
 	return LogState{host: host, cluster: cluster, codec: codec, image: image.Empty(), expiryMs: math.MaxInt64,
 		logs: map[stream.ID]*replicaLog{}, sessions: map[int32]*fetchSession{}, loaded: map[txnTerm]int64{},
-		bumps: map[string]txnRetry{}, terms: map[stream.ID]leaderTerm{}}
+		bumps: map[string]txnRetry{}, terms: map[stream.ID]leaderTerm{}, senders: map[record.ProducerID]bool{}}
 }
 
 // Step applies an event of the core and its effects. img is the core's metadata afterwards. Step reports whether that
@@ -184,7 +187,7 @@ func (l *LogState) Step(ev *contract.Event, fx *contract.Effects, img *image.Ima
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskCreate:
 			l.logs[op.Stream] = &replicaLog{topic: op.Topic, dir: int(op.Dir), openedMs: l.host.Clock().Ms,
-				createdAt: l.elapsed}
+				createdAt: l.elapsed, nextProducerID: l.image.NextProducerID()}
 			l.cluster.created[op.Topic] = cmp.Or(l.cluster.created[op.Topic], op.Stream.Topic)
 		case op.Kind == contract.DiskAppend:
 			if err := l.append(op); err != nil {
