@@ -13,14 +13,14 @@ import (
 )
 
 // explainRejection reports why a batch was rejected, with the deciding values.
-func (l *Leader) explainRejection(rep *replica.Replica, code errcode.Code) {
+func (l *Leader) explainRejection(rep *replica.Replica, code errcode.Code, message string) {
 	if !l.Effects.Explain || rep == nil {
 		return
 	}
 	because, a := "", rep.Assigned()
 	switch dir := &l.logdir.Dirs[rep.Dir]; {
 	case code == errcode.NotEnoughReplicas && len(a.ISR) >= rep.MinISR():
-		because = "with acks=all: too few in-sync replicas have free disk space"
+		because = message
 	case code == errcode.NotEnoughReplicas:
 		because = "with acks=all: " + rep.ExplainISR()
 	case code == errcode.NotLeaderOrFollower && a.Leader == record.NoNode:

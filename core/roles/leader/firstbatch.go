@@ -15,7 +15,7 @@ import (
 // record 112).
 
 const (
-	// retryWaitMs is how long a leader waits for the retry of a batch that it has rejected.
+	// retryWaitMs is how long a leader expects the retry of a batch that it has rejected.
 	retryWaitMs = 10_000
 	// rememberMs is how long a leader that is short of space remembers a rejection.
 	rememberMs = 60_000
@@ -23,9 +23,9 @@ const (
 	maxRejectedProducers = 1 << 14
 )
 
-// firstBatches holds the earliest rejected batch of each producer that a partition has no state for.
+// firstBatches holds the rejected batches of each producer that a partition has no state for.
 type firstBatches struct {
-	rejected  map[firstBatchKey]rejectedBatch
+	rejected  map[firstBatchKey]rejectedBatches
 	purgeAtMs int64
 }
 
@@ -47,15 +47,21 @@ func firstBatchKeyOf(version int16, topic string, id record.UUID, partition int3
 	return key
 }
 
-type rejectedBatch struct {
-	sequence int32
-	atMs     int64 // when the leader last rejected this batch
+// rejectedBatches describes the recent rejections of a producer in a partition.
+type rejectedBatches struct {
+	earliest, latest int32 // sequence numbers
+	atMs             int64 // when the leader last rejected the earliest batch
+}
+
+// includes reports whether the leader has already rejected a batch, or batches on both sides of it.
+func (r rejectedBatches) includes(sequence int32) bool {
+	return !isEarlier(sequence, r.earliest) && !isEarlier(r.latest, sequence)
 }
 
 // remember records a rejection, and returns false if there is no space for it.
 func (f *firstBatches) remember(key firstBatchKey, sequence int32, nowMs int64) bool {
 	if f.rejected == nil {
-		f.rejected = map[firstBatchKey]rejectedBatch{}
+		f.rejected = map[firstBatchKey]rejectedBatches{}
 	}
 	r, seen := f.rejected[key]
 	if !seen && len(f.rejected) >= maxRejectedProducers && nowMs >= f.purgeAtMs {
@@ -69,15 +75,15 @@ func (f *firstBatches) remember(key firstBatchKey, sequence int32, nowMs int64) 
 	switch {
 	case !seen && len(f.rejected) >= maxRejectedProducers:
 		return false
-	case !seen || !r.precedes(sequence, nowMs):
-		f.rejected[key] = rejectedBatch{sequence, nowMs}
+	case !seen || nowMs-r.atMs >= retryWaitMs:
+		r = rejectedBatches{sequence, sequence, nowMs}
+	case !isEarlier(r.earliest, sequence):
+		r.earliest, r.atMs = sequence, nowMs
+	case isEarlier(r.latest, sequence):
+		r.latest = sequence
 	}
+	f.rejected[key] = r
 	return true
-}
-
-// precedes reports whether the producer is still expected to retry this batch before the one with another sequence.
-func (r rejectedBatch) precedes(sequence int32, nowMs int64) bool {
-	return isEarlier(r.sequence, sequence) && nowMs-r.atMs < retryWaitMs
 }
 
 // isEarlier compares two sequence numbers of batches in flight, which may lie on both sides of the wrap to 0.
@@ -148,10 +154,10 @@ func (l *Leader) hasOvertaken(version int16, p *api.ProducePartition) bool {
 	}
 	key, nowMs := firstBatchKeyOf(version, p.Topic, p.TopicID, p.Partition, b), l.NowMs()
 	r, seen := l.firstBatches.rejected[key]
-	if seen && r.precedes(b.BaseSequence, nowMs) {
-		return true
+	if seen && r.includes(b.BaseSequence) {
+		return false
 	}
-	isRetry := seen && !isEarlier(b.BaseSequence, r.sequence)
-	isMissing := b.BaseSequence > 0 && rep.HasSeenAllBatchesOf(b.ProducerID)
-	return isMissing && !isRetry && l.firstBatches.remember(key, b.BaseSequence, nowMs)
+	followsRejected := seen && isEarlier(r.earliest, b.BaseSequence) && nowMs-r.atMs < retryWaitMs
+	lacksFirst := b.BaseSequence > 0 && rep.HasSeenAllBatchesOf(b.ProducerID)
+	return (followsRejected || lacksFirst) && l.firstBatches.remember(key, b.BaseSequence, nowMs)
 }

@@ -196,7 +196,7 @@ func (l *Leader) refuseProduce(rep *replica.Replica, code errcode.Code, noBatch 
 		code, result.Message = errcode.NotLeaderOrFollower, ""
 	}
 	result.Err = code
-	l.explainRejection(rep, code)
+	l.explainRejection(rep, code, result.Message)
 	switch code {
 	case errcode.UnknownTopicOrPartition, errcode.InvalidTopicException, errcode.NotLeaderOrFollower,
 		errcode.MessageTooLarge, errcode.CorruptMessage, errcode.KafkaStorageError:

@@ -1,5 +1,7 @@
 package state
 
+import "cmp"
+
 // Other registries accept some invalid schemas, such as Avro fields with invalid defaults. After an import, the
 // producers of such a schema must still be able to use and change it.
 
@@ -9,19 +11,21 @@ type Tolerant interface {
 	Mistakes() []string
 }
 
-// rejection returns the reason why a candidate cannot become a new version outside IMPORT mode, or nil.
+// rejection returns the reason why a candidate cannot become a new version outside IMPORT mode, or nil. An invalid
+// candidate may inherit its mistakes from an equal schema, or else from the latest version of its subject.
 func (d *decision) rejection(c *candidate) *Error {
-	if c.rejected != nil || c.invalid == nil || d.view.findEqual(d.request.Subject, c) != nil {
+	if c.rejected != nil || c.invalid == nil {
 		return c.rejected
 	}
-	latest := last(d.view.history(d.request.Subject, false))
-	if latest == nil || latest.Type != c.Type {
+	subject := d.request.Subject
+	source := cmp.Or(d.view.findEqual(subject, c), last(d.view.history(subject, false)))
+	if source == nil || source.Type != c.Type {
 		return c.invalid
 	}
-	if _, err := d.view.options.Formats.Parse(d.view, latest.Subject, &latest.Schema, false); err == nil {
+	if _, err := d.view.options.Formats.Parse(d.view, source.Subject, &source.Schema, false); err == nil {
 		return c.invalid
 	}
-	previous, err := d.view.parse(latest)
+	previous, err := d.view.parse(source)
 	if err != nil {
 		return c.invalid
 	}
