@@ -49,7 +49,7 @@ func (h *Host) fetch(r *request) {
 	a := attempt{body: body, records: int64(body.MaxRecords), bytes: int64(min(body.MaxBytes, h.Config.FetchMaxBytes))}
 	queues, queueParts := make([]*queue, 0, 8), make([]*share.Part, 0, 8)
 	for i := range parts {
-		part := &parts[(i+int(body.ShareSessionEpoch))%len(parts)] // each fetch starts with a different partition
+		part := &parts[i]
 		q, rep, code := h.lookUp(r, part.ID)
 		if code == errcode.None {
 			code = r.failed[part.ID]
@@ -65,8 +65,10 @@ func (h *Host) fetch(r *request) {
 	}
 	expired := h.now() >= r.deadline
 	if expired || hasMinBytes(queues, min(int64(body.MinBytes), a.bytes)) {
-		for i, q := range queues {
-			h.fetchFrom(q, queueParts[i], r.member, &a)
+		first := r.group.takeTurn(queues)
+		for n := range queues {
+			i := (first + n) % len(queues)
+			h.fetchFrom(queues[i], queueParts[i], r.member, &a)
 		}
 	}
 	until := r.deadline
@@ -86,6 +88,24 @@ func (h *Host) fetch(r *request) {
 		until = r.deadline
 	}
 	h.Timers.Set(r.timer(), until)
+}
+
+// takeTurn returns the index of the queue that a fetch reads first, and that may therefore fill the whole response.
+// Among the queues with records, it chooses the one whose last turn is the oldest. The turns belong to the group, so
+// that no pattern of requests or sessions can starve a partition.
+func (g *group) takeTurn(queues []*queue) int {
+	first := -1
+	for i, q := range queues {
+		if from, ok := q.peek(); ok && from < q.end() && (first < 0 || q.lastTurn < queues[first].lastTurn) {
+			first = i
+		}
+	}
+	if first < 0 {
+		return 0
+	}
+	g.turns++
+	queues[first].lastTurn = g.turns
+	return first
 }
 
 func (a *attempt) add(f fetched) {

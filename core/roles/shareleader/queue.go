@@ -19,6 +19,7 @@ type group struct {
 	sessions int
 	fetches  map[string]*request // each member's pending ShareFetch
 	queues   []*queue            // sorted by partition
+	turns    uint64              // the number of turns that the queues have taken; see takeTurn
 
 	config     config.ShareGroup
 	rules      share.Rules
@@ -46,6 +47,8 @@ type queue struct {
 	timer   int64      // when the timer fires, or share.Never
 	woken   bool
 	dropped bool
+
+	lastTurn uint64 // the value of group.turns when a fetch last started with this queue
 
 	lockTimeouts int64
 }

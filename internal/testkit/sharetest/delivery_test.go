@@ -8,6 +8,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/errcode"
+	"odradek/core/record"
 	"odradek/core/share"
 )
 
@@ -198,4 +199,65 @@ func TestDeliveryDelay(t *testing.T) {
 	r.equal([]any{time.Since(produced) >= 90*time.Millisecond, r.detail().Delayed}, "[true 2]")
 	r.configure("odradek.share.delivery.delay.ms=0")
 	r.equal(a.fetch(10), "0-1#1")
+}
+
+// KAFKA-21344: each partition with a backlog gets its turn, whatever the member sends between its fetches.
+func TestPartitionsTakeTurns(t *testing.T) {
+	const partitions, idle = 5, 2
+	r := newFixture(t, 1)
+	r.configure("share.auto.offset.reset=earliest")
+	r.must(r.admin.CreatePartitions(t.Context(), topic, partitions))
+	r.sync()
+	var b record.Builder
+	b.Reset(record.PlainSpec(0))
+	for range 1500 {
+		b.Append(record.UnixMillis(time.Now().UnixMilli()), nil, []byte("job"), nil)
+	}
+	batch, err := b.Build(nil)
+	r.must(err)
+	var all []kmsg.ShareFetchRequestTopicPartition
+	for p := range int32(partitions) {
+		all = append(all, kmsg.ShareFetchRequestTopicPartition{Partition: p})
+		r.must(r.admin.AlterShareOffsets(t.Context(), group,
+			clientlib.ShareOffset{TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: p}}))
+		r.await("the partition has its backlog", func() bool {
+			if p == idle {
+				return true
+			}
+			r.control.send(&kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 60_000,
+				Topics: []kmsg.ProduceRequestTopic{{Topic: topic,
+					Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p, Records: batch.Data}}}}})
+			return r.control.receive().(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode == 0
+		})
+	}
+	m := r.member("a")
+	var delivered [partitions]int
+	fetchOne := func() {
+		req := m.request(1)
+		req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: r.topicID, Partitions: all}}
+		m.send(req)
+		for _, t := range m.receive().(*kmsg.ShareFetchResponse).Topics {
+			for _, p := range t.Partitions {
+				delivered[p.Partition] += len(p.AcquiredRecords)
+			}
+		}
+	}
+	r.await("all partitions are loaded", func() bool {
+		fetchOne()
+		return min(delivered[0], delivered[1], delivered[3], delivered[4]) > 0
+	})
+	for name, between := range map[string]func(){ // any order: the cases are independent
+		"nothing":            func() {},
+		"an acknowledgement": func() { m.tryAck(0, 0, share.AckAccept) },
+		"a reopened session": func() { m.epoch = 0 },
+	} {
+		clear(delivered[:])
+		for range 12 {
+			fetchOne()
+			between()
+		}
+		if want := [partitions]int{3, 3, 0, 3, 3}; delivered != want {
+			t.Errorf("with %s between the fetches, the partitions delivered %v, want %v", name, delivered, want)
+		}
+	}
 }
