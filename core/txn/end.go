@@ -71,6 +71,9 @@ func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coo
 	switch {
 	case t.isNextProducer(producer):
 		return coordinator.NoProducer, errcode.ConcurrentTransactions
+	case isRetry && commit && (t.state == PrepareAbort || t.state == CompleteAbort):
+		// A retry repeats its outcome, so the coordinator has aborted this transaction, for example after a timeout.
+		return coordinator.NoProducer, errcode.ProducerFenced
 	case isRetry && (complete || t.state.decided()):
 		if code := t.state.retriedEndResult(commit); code != errNone {
 			return coordinator.NoProducer, code

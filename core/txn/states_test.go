@@ -50,7 +50,8 @@ func TestEndTxnInEveryState(t *testing.T) {
 		{4, 2, true, [6]cell{same(fenced), same(fenced), same(fenced), same(fenced), same(fenced), same(fenced)}, coordinator.NoProducer, coordinator.NoProducer},
 		{5, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(concurrent), same(invalid), same(invalid)}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
 		{5, 3, false, [6]cell{{none, PrepareAbort}, {none, PrepareAbort}, same(concurrent), same(concurrent), {none, PrepareAbort}, {none, PrepareAbort}}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
-		{5, 2, true, [6]cell{same(fenced), same(fenced), same(concurrent), same(invalid), same(none), same(invalid)}, coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
+		{5, 2, true, [6]cell{same(fenced), same(fenced), same(concurrent), same(fenced), same(none), same(fenced)},
+			coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
 		{5, 2, false, [6]cell{same(fenced), same(fenced), same(invalid), same(concurrent), same(invalid), same(none)}, coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
 		{5, 4, false, [6]cell{same(fenced), same(fenced), same(fenced), same(fenced), same(fenced), same(fenced)}, coordinator.NoProducer, coordinator.NoProducer},
 	} {
@@ -208,6 +209,24 @@ func TestAddPartitionsRejectsInvalidRequests(t *testing.T) {
 		p, _ := b.initialize(id)
 		if code, want := b.add(id, p, "alpha", 0), none; id == "w" && code != concurrent || id != "w" && code != want {
 			t.Errorf("transaction %s with other transactions open: %v", id, code)
+		}
+	}
+}
+
+// KAFKA-20785: the commit is fenced both before and after the markers are written, also in the last epoch.
+func TestCommitAfterTimeoutIsFenced(t *testing.T) {
+	for _, epoch := range []int16{3, maxClientEpoch} {
+		b, stored := newBroker(t, 2), storedIn(Empty)
+		stored.epoch = epoch
+		b.put("t", stored)
+		producer := coordinator.Producer{ID: 7, Epoch: epoch}
+		b.addAsBroker("t", producer, false, "alpha", 0)
+		b.advance(60_001)
+		for _, state := range []State{PrepareAbort, CompleteAbort} {
+			if _, code := b.end(5, "t", producer, true); code != fenced || b.shard.ids["t"].state != state {
+				t.Errorf("epoch %d: got %v in %v, want %v in %v", epoch, code, b.shard.ids["t"].state, fenced, state)
+			}
+			b.settle()
 		}
 	}
 }

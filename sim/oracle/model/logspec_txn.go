@@ -456,6 +456,8 @@ func endTransaction(req *kmsg.EndTxnRequest, last, next *txnValue) (txnResult, *
 		return txnError(errcode.ConcurrentTransactions), nil
 	case retry && last.State == prepared+2:
 		return result, nil
+	case retry && bumps && req.Commit: // the coordinator has aborted the transaction (KAFKA-20785)
+		return txnError(errcode.ProducerFenced), nil
 	case retry, code == errcode.None && last.State != txnOngoing && req.Commit:
 		return txnError(errcode.InvalidTxnState), nil
 	case code != errcode.None:
