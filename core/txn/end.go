@@ -61,7 +61,8 @@ func (s State) retriedEndResult(commit bool) errcode.Code {
 
 // endAndBumpEpoch commits or aborts a transaction, bumps the epoch, and returns the new producer ID and epoch. The
 // producer may abort without an open transaction, because it cannot determine whether a broker added a partition for
-// it.
+// it. It may also commit without one. A coordinator that was replaced during a pause sees every new transaction as
+// empty. Its write then fails with a retriable error, whereas a rejection would be fatal to the producer.
 func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coordinator.Producer, commit bool,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	complete := t.state == CompleteCommit || t.state == CompleteAbort
@@ -85,8 +86,6 @@ func (s *Shard) endAndBumpEpoch(in *coordinator.In, t *transaction, producer coo
 		return coordinator.NoProducer, errcode.ProducerFenced
 	case t.state.decided():
 		return coordinator.NoProducer, errcode.ConcurrentTransactions // the previous transaction is not complete yet
-	case t.state != Ongoing && commit:
-		return coordinator.NoProducer, errcode.InvalidTxnState
 	}
 	d := t.storedState
 	if t.state != Ongoing {

@@ -15,12 +15,12 @@ import (
 
 // validTransitions lists the states that may follow each state in the log.
 var validTransitions = map[State][]State{
-	Empty:          {Empty, Ongoing, PrepareAbort},
+	Empty:          {Empty, Ongoing, PrepareCommit, PrepareAbort},
 	Ongoing:        {Ongoing, PrepareCommit, PrepareAbort},
 	PrepareCommit:  {CompleteCommit},
 	PrepareAbort:   {CompleteAbort},
-	CompleteCommit: {Empty, Ongoing, PrepareAbort},
-	CompleteAbort:  {Empty, Ongoing, PrepareAbort},
+	CompleteCommit: {Empty, Ongoing, PrepareCommit, PrepareAbort},
+	CompleteAbort:  {Empty, Ongoing, PrepareCommit, PrepareAbort},
 }
 
 // client is a producer that uses a transactional ID and assumes that its producer epoch is current.

@@ -48,7 +48,9 @@ func TestEndTxnInEveryState(t *testing.T) {
 		{4, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(invalid), same(none), same(invalid)}, coordinator.NoProducer, coordinator.NoProducer},
 		{4, 3, false, [6]cell{same(invalid), {none, PrepareAbort}, same(invalid), same(concurrent), same(invalid), same(none)}, coordinator.NoProducer, coordinator.NoProducer},
 		{4, 2, true, [6]cell{same(fenced), same(fenced), same(fenced), same(fenced), same(fenced), same(fenced)}, coordinator.NoProducer, coordinator.NoProducer},
-		{5, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(concurrent), same(invalid), same(invalid)}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
+		{5, 3, true, [6]cell{{none, PrepareCommit}, {none, PrepareCommit}, same(concurrent), same(concurrent),
+			{none, PrepareCommit}, {none, PrepareCommit}},
+			coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
 		{5, 3, false, [6]cell{{none, PrepareAbort}, {none, PrepareAbort}, same(concurrent), same(concurrent), {none, PrepareAbort}, {none, PrepareAbort}}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
 		{5, 2, true, [6]cell{same(fenced), same(fenced), same(concurrent), same(fenced), same(none), same(fenced)},
 			coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
@@ -228,5 +230,23 @@ func TestCommitAfterTimeoutIsFenced(t *testing.T) {
 			}
 			b.settle()
 		}
+	}
+}
+
+// KAFKA-21181: a replaced coordinator sees the transaction as empty. Its response must wait for a write, which fails.
+func TestCommitOfEmptyTransactionWaitsForWrite(t *testing.T) {
+	b := newBroker(t, 2)
+	producer, _ := b.initialize("t")
+	next, code := b.end(5, "t", producer, true)
+	if code != none || len(b.out.Writes) != 1 || b.out.Replies[0].Scope != b.out.Writes[0].Scope {
+		t.Fatalf("got %v after the writes %+v", code, b.out.Writes)
+	}
+	b.failover()
+	if again, code := b.end(5, "t", producer, true); code != none || again != next || len(b.calls) > 0 {
+		t.Errorf("the retry got %v and %v, want %v; %d markers were sent", again, code, next, len(b.calls))
+	}
+	b.in.Refused = errcode.NotLeaderOrFollower
+	if _, code := b.end(5, "t", next, true); code != errcode.NotCoordinator {
+		t.Errorf("a coordinator that cannot write returned %v", code)
 	}
 }

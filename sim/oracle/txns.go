@@ -229,7 +229,7 @@ func (l *Txns) invalidTransition(last, next *kmsg.TxnMetadataValue) string {
 		}
 	case txnPrepareCommit, txnPrepareAbort:
 		fences := bumped || same && next.ProducerEpoch == math.MaxInt16 // then the producer ID changes instead
-		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && fences) || !same && !bumped {
+		if last.State != txnOngoing && !(complete && fences) || !same && !bumped {
 			return "the coordinator began a commit or abort, but the producer has no ongoing transaction in that epoch"
 		}
 		if last.State == txnOngoing && !slices.Equal(txnPartitions(last), txnPartitions(next)) {

@@ -458,7 +458,7 @@ func endTransaction(req *kmsg.EndTxnRequest, last, next *txnValue) (txnResult, *
 		return result, nil
 	case retry && bumps && req.Commit: // the coordinator has aborted the transaction (KAFKA-20785)
 		return txnError(errcode.ProducerFenced), nil
-	case retry, code == errcode.None && last.State != txnOngoing && req.Commit:
+	case retry:
 		return txnError(errcode.InvalidTxnState), nil
 	case code != errcode.None:
 		return txnError(code), nil
