@@ -216,7 +216,7 @@ func (s *Shard) admitConsumer(
 				return nil, why
 			}
 		}
-		if why := s.upgrade(in, g, q.MemberID, out); why != nil {
+		if why := s.upgrade(in, g, q, out); why != nil {
 			return nil, why
 		}
 		g = s.groups[q.Group]
@@ -229,7 +229,7 @@ func (s *Shard) admitConsumer(
 	}
 	cg := g.consumer
 	m := cg.member(q.MemberID)
-	if m == nil && len(cg.members) >= s.config.ConsumerMaxSize {
+	if !s.hasPlace(cg, q.MemberID, q.InstanceID) {
 		return nil, s.groupFullError()
 	}
 	if q.InstanceID != nil {
@@ -242,6 +242,13 @@ func (s *Shard) admitConsumer(
 		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	}
 	return &admittedMember{consumerMember: *m}, m.checkEpoch(q)
+}
+
+// hasPlace reports whether group.consumer.max.size admits a member. A restarted static member has a new member ID, but
+// takes the place of its predecessor.
+func (s *Shard) hasPlace(cg *consumerGroup, memberID string, instanceID *string) bool {
+	return len(cg.members) < s.config.ConsumerMaxSize || cg.member(memberID) != nil ||
+		instanceID != nil && cg.byInstance[*instanceID] != nil
 }
 
 func (s *Shard) groupFullError() *rejection {

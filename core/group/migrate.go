@@ -16,7 +16,8 @@ import (
 
 // upgrade converts a classic group to a consumer group when a consumer-protocol member joins. The existing members keep
 // their assignments and continue to use the classic protocol.
-func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coordinator.Out) *rejection {
+func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeartbeatRequest,
+	out *coordinator.Out) *rejection {
 	ms := g.members
 	cannotUpgrade := func(why string) *rejection {
 		return reject(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
@@ -28,7 +29,7 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 		return cannotUpgrade("the group does not use the consumer embedded protocol")
 	case len(ms.joinOrder) > s.config.ConsumerMaxSize:
 		return cannotUpgrade("the group size exceeds the consumer group maximum size")
-	case len(ms.joinOrder) == s.config.ConsumerMaxSize && ms.byID[joiningID] == nil:
+	case len(ms.joinOrder) == s.config.ConsumerMaxSize && ms.placeOf(q.MemberID, q.InstanceID) == nil:
 		return s.groupFullError()
 	}
 	pairs, last := []coordinator.Pair{{Key: groupKey(g.id)}}, []coordinator.Pair(nil)

@@ -35,8 +35,7 @@ func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg
 	if !s.config.Upgrade && !s.config.Downgrade {
 		return nil, inconsistentGroupProtocol
 	}
-	m := cg.member(q.MemberID)
-	if m == nil && len(cg.members) >= s.config.ConsumerMaxSize {
+	if !s.hasPlace(cg, q.MemberID, q.InstanceID) {
 		return nil, groupMaxSizeReached
 	}
 	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !hasValidMetadata(q) || !cg.hasCommonProtocol(q) {

@@ -159,9 +159,10 @@ func (r *groupRequest) joinGroup(q *kmsg.JoinGroupRequest) {
 		return
 	}
 	m, named := l.member(q.MemberID), func(m *classicMember) bool { return m.id == q.MemberID }
-	full := m == nil && len(l.members) >= cfg.MaxSize
+	place := cmp.Or(m, l.static(q.InstanceID))
+	full := place == nil && len(l.members) >= cfg.MaxSize
 	if l.state == classicPreparing {
-		full = (m == nil || m.join == nil) && l.joined() >= cfg.MaxSize
+		full = (place == nil || place.join == nil) && l.joined() >= cfg.MaxSize
 	}
 	if r.rejectIf(full, errcode.GroupMaxSizeReached) {
 		l.removePending(named)

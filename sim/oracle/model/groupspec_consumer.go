@@ -24,6 +24,11 @@ func (g *storedGroup) static(instance *string) *modernMember {
 	})
 }
 
+// full reports whether a group has no room for a member. A static member has the place of its instance ID.
+func (g *storedGroup) full(id string, instance *string, maxSize int) bool {
+	return g.member(id) == nil && g.static(instance) == nil && len(g.members()) >= maxSize
+}
+
 // sender returns the member that has sent a request. For a member that joins, it returns its predecessor, or nil.
 func (g *storedGroup) sender(id string, instance *string, joins bool) (*modernMember, errcode.Code) {
 	switch m, static := g.member(id), g.static(instance); {
@@ -103,7 +108,7 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 			MemberEpoch: q.MemberEpoch})
 		return
 	} else if g.live.state != classicEmpty && (r.rejectIf(badPattern != nil, errcode.InvalidRegularExpression) ||
-		!r.upgrade(id)) {
+		!r.upgrade(id, q.InstanceID)) {
 		return
 	}
 	var owned []groupPartition
@@ -114,8 +119,8 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 	}
 	m, code := g.sender(id, q.InstanceID, joins)
 	succeeds := joins && g.static(q.InstanceID) != nil
-	if r.rejectIf(g.member(id) == nil && len(g.members()) >= c.Config.Groups.ConsumerMaxSize,
-		errcode.GroupMaxSizeReached) || r.reject(code) ||
+	if r.rejectIf(g.full(id, q.InstanceID, c.Config.Groups.ConsumerMaxSize), errcode.GroupMaxSizeReached) ||
+		r.reject(code) ||
 		r.rejectIf(succeeds && m.epoch != -2 && m.Classic == nil, errcode.UnreleasedInstanceID) ||
 		r.rejectIf(!joins && m.fenced(q.MemberEpoch, q.Topics != nil && len(partitionsOutside(owned, m.assigned)) == 0),
 			errcode.FencedMemberEpoch) || r.rejectIf(badPattern != nil, errcode.InvalidRegularExpression) {
@@ -287,7 +292,7 @@ func (a *modernGroup) describeTargets() (text string) {
 }
 
 // upgrade converts a classic group with members, and reports whether that is possible.
-func (r *groupRequest) upgrade(joining string) bool {
+func (r *groupRequest) upgrade(joining string, instance *string) bool {
 	l, cfg := r.g.live, &r.c.Config.Groups
 	assigned, all, malformed := map[string][]groupPartition{}, []groupPartition{}, false
 	for _, m := range l.members {
@@ -300,9 +305,10 @@ func (r *groupRequest) upgrade(joining string) bool {
 		}
 		all = append(all, assigned[m.id]...)
 	}
+	hasPlace := l.member(joining) != nil || l.static(instance) != nil
 	if r.rejectIf(!cfg.Upgrade || l.protocolType != consumerType || len(l.members) > cfg.ConsumerMaxSize,
 		errcode.GroupIDNotFound) ||
-		r.rejectIf(len(l.members) == cfg.ConsumerMaxSize && l.member(joining) == nil, errcode.GroupMaxSizeReached) ||
+		r.rejectIf(len(l.members) == cfg.ConsumerMaxSize && !hasPlace, errcode.GroupMaxSizeReached) ||
 		r.rejectIf(malformed || len(sortedPartitions(all)) < len(all), errcode.GroupIDNotFound) || r.cannotWrite() {
 		return false
 	}
@@ -338,8 +344,7 @@ func (r *groupRequest) joinConsumers(q *kmsg.JoinGroupRequest) {
 		})
 	})
 	if r.rejectIf(!cfg.Upgrade && !cfg.Downgrade, errcode.InconsistentGroupProtocol) ||
-		r.rejectIf(g.member(q.MemberID) == nil && len(g.members()) >= cfg.ConsumerMaxSize,
-			errcode.GroupMaxSizeReached) ||
+		r.rejectIf(g.full(q.MemberID, q.InstanceID, cfg.ConsumerMaxSize), errcode.GroupMaxSizeReached) ||
 		r.rejectIf(q.ProtocolType != consumerType || !common, errcode.InconsistentGroupProtocol) {
 		return
 	}
