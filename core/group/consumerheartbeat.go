@@ -266,6 +266,7 @@ func (cg *consumerGroup) admitStaticMember(
 	q *kmsg.ConsumerGroupHeartbeatRequest, isJoining bool,
 ) (*admittedMember, *rejection) {
 	existing := cg.byInstance[*q.InstanceID]
+	isActive := existing != nil && existing.epoch != epochStaticLeave && existing.classic == nil
 	switch {
 	case existing == nil && isJoining && cg.member(q.MemberID) != nil: // a member takes a new instance ID
 		return &admittedMember{consumerMember: *cg.member(q.MemberID)}, nil
@@ -278,7 +279,9 @@ func (cg *consumerGroup) admitStaticMember(
 			q.MemberID, *q.InstanceID, existing.id)
 	case !isJoining:
 		return &admittedMember{consumerMember: *existing}, existing.checkEpoch(q)
-	case existing.epoch != epochStaticLeave && existing.classic == nil:
+	case isActive && existing.id == q.MemberID: // it has missed the response to its join, or was fenced
+		return &admittedMember{consumerMember: *existing}, nil
+	case isActive:
 		return nil, reject(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group "+
 			"because the instance id is owned by %s member.",
 			q.MemberID, *q.InstanceID, existing.id)

@@ -43,3 +43,16 @@ func TestStaticMemberRestartsInFullGroup(t *testing.T) {
 		}
 	}
 }
+
+// A client keeps its member ID when it joins again after a lost response or after it was fenced.
+func TestStaticMemberRejoinsWithItsOwnID(t *testing.T) {
+	b := newBroker(t, Defaults())
+	c := newConsumer(b, "g", "one", "alpha")
+	c.instance = new("pod-0")
+	settle(t, c)
+	epoch := c.epoch
+	c.reset()
+	if c.sendHeartbeat(); c.epoch != epoch || len(c.owned) != 4 {
+		t.Errorf("the member has epoch %d and the partitions %v, want epoch %d and all four", c.epoch, c.owned, epoch)
+	}
+}

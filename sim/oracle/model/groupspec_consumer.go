@@ -118,7 +118,7 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 		}
 	}
 	m, code := g.sender(id, q.InstanceID, joins)
-	succeeds := joins && g.static(q.InstanceID) != nil
+	succeeds := joins && g.static(q.InstanceID) != nil && (m.id != id || m.epoch == -2 || m.Classic != nil)
 	if r.rejectIf(g.full(id, q.InstanceID, c.Config.Groups.ConsumerMaxSize), errcode.GroupMaxSizeReached) ||
 		r.reject(code) ||
 		r.rejectIf(succeeds && m.epoch != -2 && m.Classic == nil, errcode.UnreleasedInstanceID) ||
