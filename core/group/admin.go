@@ -98,8 +98,8 @@ func describedGroup(id string, state State) kmsg.DescribeGroupsResponseGroup {
 	return kmsg.DescribeGroupsResponseGroup{Group: id, State: state.String(), AuthorizedOperations: -1 << 31}
 }
 
-// describe describes a classic group. It includes the subscriptions only if the group is stable. A member keeps its
-// assignment until the next one replaces it.
+// describe describes a classic group. It includes the subscriptions and assignments only if the group is stable,
+// because members revoke partitions during a rebalance.
 func (g *group) describe() kmsg.DescribeGroupsResponseGroup {
 	d := describedGroup(g.id, g.state())
 	d.ProtocolType = g.protocolType()
@@ -112,9 +112,9 @@ func (g *group) describe() kmsg.DescribeGroupsResponseGroup {
 	}
 	for _, m := range g.members.joinOrder {
 		o := kmsg.DescribeGroupsResponseGroupMember{MemberID: m.id, InstanceID: m.instanceID, ClientID: m.clientID,
-			ClientHost: m.clientHost, MemberAssignment: m.assignment}
+			ClientHost: m.clientHost}
 		if stable {
-			o.ProtocolMetadata = m.metadata(d.Protocol)
+			o.ProtocolMetadata, o.MemberAssignment = m.metadata(d.Protocol), m.assignment
 		}
 		d.Members = append(d.Members, o)
 	}

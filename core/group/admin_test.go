@@ -68,25 +68,6 @@ func TestDescribeGroups(t *testing.T) {
 	}
 }
 
-// While a group rebalances, DescribeGroups shows the assignments that the members still have.
-func TestDescribeGroupsDuringRebalance(t *testing.T) {
-	b := newBroker(t, Defaults())
-	ids := b.inState("g", PreparingRebalance)
-	r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{"g"}})
-	if m := r.Groups[0].Members[1]; string(m.MemberAssignment) != "for "+ids[1] || m.ProtocolMetadata != nil {
-		t.Errorf("a member in a rebalance is %+v", m)
-	}
-	for _, id := range ids[:2] {
-		b.send(join("g", id))
-	}
-	b.wantState("g", CompletingRebalance)
-	b.send(leave("g", ids[0]))
-	r = ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{"g"}})
-	if m := r.Groups[0].Members[0]; m.MemberAssignment != nil {
-		t.Errorf("a member of a generation that was never assigned is %+v", m)
-	}
-}
-
 func TestDeleteGroups(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.stableGroup("stable", 1)
@@ -236,5 +217,19 @@ func TestSplitAndMergeRequests(t *testing.T) {
 		1)}, &kmsg.ListGroupsResponse{ErrorCode: 14}
 	if request.Merge(one, failed); one.ErrorCode != 14 || one.Groups != nil {
 		t.Errorf("with a shard that still loads the list is %+v", one)
+	}
+}
+
+// KAFKA-21648: the members of a rebalancing group may have revoked the partitions of their last assignment.
+func TestRebalancingGroupIsDescribedWithoutAssignments(t *testing.T) {
+	b := newBroker(t, Defaults())
+	ids := b.stableGroup("g", 2)
+	for i, state := range []State{PreparingRebalance, CompletingRebalance} {
+		b.send(join("g", ids[i]))
+		b.wantState("g", state)
+		r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{"g"}})
+		if got := r.Groups[0].Members[0].MemberAssignment; len(got) > 0 {
+			t.Errorf("in %v, a member has the assignment %q", state, got)
+		}
 	}
 }

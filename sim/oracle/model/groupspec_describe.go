@@ -109,9 +109,9 @@ func (r *groupRequest) describeClassic(q *kmsg.DescribeGroupsRequest) {
 	}
 	for _, m := range l.members {
 		d := kmsg.DescribeGroupsResponseGroupMember{MemberID: m.id, InstanceID: m.instance, ClientID: m.clientID,
-			ClientHost: m.host, MemberAssignment: m.assignment}
+			ClientHost: m.host}
 		if l.state == classicStable {
-			e.Protocol, d.ProtocolMetadata = l.protocol, m.metadata(l.protocol)
+			e.Protocol, d.ProtocolMetadata, d.MemberAssignment = l.protocol, m.metadata(l.protocol), m.assignment
 		}
 		e.Members = append(e.Members, d)
 	}

@@ -105,6 +105,7 @@ var rules = []rule{
 		return d.path == "the broker" && o.req.Key() == apiVersionsKey && o.req.GetVersion() < 3 && d.ours == "answers"
 	}},
 	{name: "simple-group-gone", rare: true, holds: simpleGroupGone},
+	{name: "stale-assignment", rare: true, holds: staleAssignment},
 	{name: "stamped-apart", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		a, ok := d.kafka.(int64)
 		b, ok2 := d.ours.(int64)
@@ -272,6 +273,15 @@ func simpleGroupGone(o *op, d *difference, _ kmsg.Response) bool {
 		return o.known.simple[req.Group] && (d.ours == int64(69) || reflect.DeepEqual(d.ours, list(nil)))
 	}
 	return false
+}
+
+// staleAssignment explains the assignments that Kafka 4.4 reports for the members of a rebalancing group.
+func staleAssignment(_ *op, d *difference, kafka kmsg.Response) bool {
+	r, ok := kafka.(*kmsg.DescribeGroupsResponse)
+	return ok && d.plain == "Groups.Members.MemberAssignment" &&
+		slices.ContainsFunc(r.Groups, func(g kmsg.DescribeGroupsResponseGroup) bool {
+			return g.State != "Stable" && strings.Contains(d.path, "[Group="+g.Group+"]")
+		})
 }
 
 func isNumber(d *difference) bool {
