@@ -28,9 +28,6 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 			g.respondSync(m, rebalanceInProgress, out)
 			s.renewSession(in, g, m, out)
 		}
-		if ms.state == CompletingRebalance {
-			m.assignment = nil // the old assignment is obsolete, and this generation has none
-		}
 	}
 	ms.syncDeadline = 0
 	ms.isInitialRebalance = ms.state == Empty

@@ -306,9 +306,7 @@ func (c *groupCoordinator) rebalance(g *storedGroup) {
 				m.sync.reject(errcode.RebalanceInProgress)
 				m.expiresAt = c.after(m.sessionMs)
 			}
-			if m.sync = nil; l.state == classicCompleting {
-				m.assignment = nil
-			}
+			m.sync = nil
 		}
 		l.initialUntil, l.joinAfter = 0, c.after(l.rebalanceMs())
 		if l.state == classicEmpty {

@@ -1,0 +1,34 @@
+package group
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+)
+
+// syncAlpha sends the assignment of a leader, which gives partitions of alpha to each member.
+func (b *broker) syncAlpha(ids []string, partitions ...[]int32) {
+	q := sync("g", ids[0], b.shard.groups["g"].members.generation, ids...)
+	for i := range ids {
+		q.GroupAssignment[i].MemberAssignment = (&kmsg.ConsumerMemberAssignment{
+			Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "alpha", Partitions: partitions[i]}}}).AppendTo(nil)
+	}
+	b.wantCode("the leader's SyncGroup", q, errcode.None)
+}
+
+// KAFKA-21645: cooperative members keep their partitions while a rebalance starts over.
+func TestUpgradeDuringRepeatedRebalanceKeepsOwners(t *testing.T) {
+	b := newBroker(t, Defaults())
+	ids := b.joinedGroup("g", 1)
+	b.syncAlpha(ids, []int32{0, 1, 2, 3})
+	b.send(join("g", ids[0]))
+	b.wantState("g", CompletingRebalance)
+	b.send(join("g", b.newID("g")))
+	b.wantState("g", PreparingRebalance)
+	c := newConsumer(b, "g", "new", "alpha")
+	if c.sendHeartbeat(); len(c.owned) > 0 {
+		t.Errorf("the new member got %v before their owner has revoked them", c.owned)
+	}
+}
