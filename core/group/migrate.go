@@ -44,12 +44,8 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeart
 		default:
 			return cannotUpgrade("the embedded consumer protocol is malformed")
 		}
-		for _, p := range next.target {
-			if taken[p] { // Kafka could not load such a group
-				return cannotUpgrade("the group leader assigned a partition to two members")
-			}
-			taken[p] = true
-		}
+		next.target = claim(next.target, taken)
+		next.assigned = ownedFromEpoch(next.target, ms.generation)
 		pairs = append(pairs, next.pair(g.id))
 		last = append(last, targetPair(g.id, next.id, next.target), currentPair(g.id, next.id, &next.currentAssignment))
 	}
@@ -97,9 +93,17 @@ func toConsumerMember(img *image.Image, m *member, ms *membership) (next consume
 			}
 		}
 	}
-	next.target = sortedPartitions(next.target)
-	next.assigned = ownedFromEpoch(next.target, ms.generation)
 	return next, ok
+}
+
+// claim returns the sorted partitions of a list that are not taken yet, and marks them as taken. A classic leader can
+// assign a partition to two members, but a consumer group allows only one owner.
+func claim(list []partitionID, taken map[partitionID]bool) []partitionID {
+	list = slices.DeleteFunc(sortedPartitions(list), func(p partitionID) bool { return taken[p] })
+	for _, p := range list {
+		taken[p] = true
+	}
+	return list
 }
 
 // canDowngrade reports whether the group can be downgraded after removing the members in gone. At least one member must

@@ -330,22 +330,6 @@ func TestDowngradeSurvivesFailover(t *testing.T) {
 	g.settle(t, b)
 }
 
-// A classic group cannot be upgraded while its leader has assigned a partition to two members, because the consumer
-// protocol allows only one owner.
-func TestOverlappingAssignmentsStayClassic(t *testing.T) {
-	b := newBroker(t, Defaults())
-	ids := b.joinedGroup("g", 2)
-	a := (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "alpha",
-		Partitions: []int32{1}}}}).AppendTo(nil)
-	b.send(with(sync("g", ids[0], 1, ids...), func(q *kmsg.SyncGroupRequest) {
-		q.GroupAssignment[0].MemberAssignment, q.GroupAssignment[1].MemberAssignment = a, a
-	}))
-	r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, newConsumer(b, "g", "new", "alpha").request())
-	if errcode.Code(r.ErrorCode) != groupIDNotFound || b.shard.groups["g"].consumer != nil {
-		t.Errorf("the joining member got %v %s", errcode.Code(r.ErrorCode), text(r.ErrorMessage))
-	}
-}
-
 // The last consumer-protocol member can leave even if the downgrade does not fit in a batch.
 func TestLeaveSucceedsIfDowngradeIsTooLarge(t *testing.T) {
 	b, g := newBroker(t, Defaults()), &mixedGroup{}

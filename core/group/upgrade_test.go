@@ -32,3 +32,18 @@ func TestUpgradeDuringRepeatedRebalanceKeepsOwners(t *testing.T) {
 		t.Errorf("the new member got %v before their owner has revoked them", c.owned)
 	}
 }
+
+// KAFKA-21684: the consumer protocol allows only one owner, so the second one must rejoin without the partition.
+func TestUpgradeResolvesOverlappingAssignments(t *testing.T) {
+	b := newBroker(t, Defaults())
+	ids := b.joinedGroup("g", 2)
+	b.syncAlpha(ids, []int32{0, 1}, []int32{1, 2, 3})
+	newConsumer(b, "g", "new", "alpha").sendHeartbeat()
+	b.failover()
+	for _, id := range ids {
+		if got := b.shard.groups["g"].consumer.member(id).assigned.partitions; len(got) != 2 {
+			t.Errorf("a classic member has %v, want two partitions", got)
+		}
+		b.wantCode("its heartbeat", heartbeat("g", id, 1), rebalanceInProgress)
+	}
+}

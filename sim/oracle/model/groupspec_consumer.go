@@ -303,13 +303,14 @@ func (r *groupRequest) upgrade(joining string, instance *string) bool {
 		for _, t := range assignment.Topics {
 			assigned[m.id] = append(assigned[m.id], r.existing(t.Topic, t.Partitions)...)
 		}
+		assigned[m.id] = partitionsOutside(assigned[m.id], all) // the first of two owners keeps a partition
 		all = append(all, assigned[m.id]...)
 	}
 	hasPlace := l.member(joining) != nil || l.static(instance) != nil
 	if r.rejectIf(!cfg.Upgrade || l.protocolType != consumerType || len(l.members) > cfg.ConsumerMaxSize,
 		errcode.GroupIDNotFound) ||
 		r.rejectIf(len(l.members) == cfg.ConsumerMaxSize && !hasPlace, errcode.GroupMaxSizeReached) ||
-		r.rejectIf(malformed || len(sortedPartitions(all)) < len(all), errcode.GroupIDNotFound) || r.cannotWrite() {
+		r.rejectIf(malformed, errcode.GroupIDNotFound) || r.cannotWrite() {
 		return false
 	}
 	r.c.joined = r.g
