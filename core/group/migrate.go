@@ -33,7 +33,7 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeart
 		return s.groupFullError()
 	}
 	pairs, last := []coordinator.Pair{{Key: groupKey(g.id)}}, []coordinator.Pair(nil)
-	taken := map[partitionID]bool{}
+	taken, members := map[partitionID]bool{}, make([]consumerMember, 0, len(ms.joinOrder))
 	for _, m := range ms.joinOrder {
 		next, ok := toConsumerMember(in.Image, m, ms)
 		switch a := kmsg.NewConsumerMemberAssignment(); {
@@ -46,6 +46,13 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeart
 		}
 		next.target = claim(next.target, taken)
 		next.assigned = ownedFromEpoch(next.target, ms.generation)
+		members = append(members, next)
+	}
+	for i, next := range members {
+		// A partition that a cooperative rebalance moves is in no assignment, but its previous owner may still read it.
+		if moving := claim(ms.joinOrder[i].reportedPartitions(in, ms.protocol), taken); len(moving) > 0 {
+			next.state, next.revoking = memberUnrevoked, ownedFromEpoch(moving, ms.generation)
+		}
 		pairs = append(pairs, next.pair(g.id))
 		last = append(last, targetPair(g.id, next.id, next.target), currentPair(g.id, next.id, &next.currentAssignment))
 	}
@@ -63,18 +70,39 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeart
 	g = s.groups[g.id] // the tombstone may have removed the old group object
 	for _, m := range g.consumer.members {
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
-		s.scheduleTimer(g, m.deadline, out)
+		if m.state == memberUnrevoked {
+			m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
+		}
+		s.scheduleMemberTimer(in, g, m, out)
 	}
 	return nil
 }
 
+// reportedPartitions returns the partitions that a member owned according to its last JoinGroup request.
+func (m *member) reportedPartitions(in *coordinator.In, protocol string) []partitionID {
+	subscription := kmsg.NewConsumerMemberMetadata()
+	if subscription.ReadFrom(m.subscription(protocol)) != nil {
+		return nil
+	}
+	owned := reportedPartitions(ownedPartitionsHeartbeat(in, &subscription).Topics)
+	return slices.DeleteFunc(owned, func(p partitionID) bool {
+		t, _ := in.Image.TopicByID(p.topic)
+		return int(p.partition) >= len(t.Partitions)
+	})
+}
+
+// subscription returns a member's metadata for the selected protocol. If no protocol is selected yet or the member does
+// not support it, subscription returns that of its first protocol.
+func (m *member) subscription(protocol string) []byte {
+	if metadata := m.metadata(protocol); metadata != nil || len(m.protocols) == 0 {
+		return metadata
+	}
+	return m.protocols[0].metadata
+}
+
 // toConsumerMember converts a classic member to a member of a consumer group.
 func toConsumerMember(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
-	metadata := m.metadata(ms.protocol)
-	if metadata == nil && len(m.protocols) > 0 {
-		metadata = m.protocols[0].metadata // no protocol is selected yet
-	}
-	topics, ok := subscribedTopics(metadata)
+	topics, ok := subscribedTopics(m.subscription(ms.protocol))
 	next = consumerMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID, topics: topics,
 		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, m.protocols}}
 	next.epoch, next.previousEpoch = ms.generation, ms.generation

@@ -47,3 +47,26 @@ func TestUpgradeResolvesOverlappingAssignments(t *testing.T) {
 		b.wantCode("its heartbeat", heartbeat("g", id, 1), rebalanceInProgress)
 	}
 }
+
+// KAFKA-21647: a partition that a cooperative rebalance moves is in no assignment until its owner has rejoined.
+func TestUpgradeWaitsForCooperativeRevocation(t *testing.T) {
+	b := newBroker(t, Defaults())
+	ids := b.joinedGroup("g", 1)
+	rejoin := func(owned ...int32) {
+		q := join("g", ids[0])
+		q.Protocols[0].Metadata = (&kmsg.ConsumerMemberMetadata{Version: 1, Topics: []string{"alpha"},
+			OwnedPartitions: []kmsg.ConsumerMemberMetadataOwnedPartition{{Topic: "alpha", Partitions: owned}},
+		}).AppendTo(nil)
+		b.wantCode("JoinGroup", q, errcode.None)
+	}
+	rejoin(0, 1, 2, 3)
+	b.syncAlpha(ids, []int32{0, 1})
+	c := newConsumer(b, "g", "new", "alpha")
+	if c.sendHeartbeat(); len(c.owned) > 0 {
+		t.Fatalf("the new member got %v before their owner has revoked them", c.owned)
+	}
+	rejoin(0, 1)
+	if c.sendHeartbeat(); len(c.owned) != 2 {
+		t.Errorf("after the revocation, the new member has %v", c.owned)
+	}
+}

@@ -321,8 +321,26 @@ func (r *groupRequest) upgrade(joining string, instance *string) bool {
 		r.c.require(m != nil && m.Classic != nil && m.epoch == l.generation &&
 			slices.Equal(m.assigned, sortedPartitions(assigned[old.id])), r.id,
 			"member %s has not kept its generation and partitions in the upgrade", old.id)
+		moving := partitionsOutside(r.reportedBy(old, l.protocol), all)
+		all = append(all, moving...)
+		r.c.require(m == nil || slices.Equal(m.revoking, sortedPartitions(moving)), r.id,
+			"member %s still reads the unassigned partitions %q, but need not revoke them", old.id, moving)
 	}
 	return true
+}
+
+// reportedBy returns the partitions that a classic member owned when it last joined.
+func (r *groupRequest) reportedBy(m *classicMember, protocol string) (owned []groupPartition) {
+	var subscription kmsg.ConsumerMemberMetadata
+	selected := slices.IndexFunc(m.protocols,
+		func(p kmsg.JoinGroupRequestProtocol) bool { return p.Name == protocol })
+	if subscription.ReadFrom(m.protocols[max(selected, 0)].Metadata) != nil {
+		return nil
+	}
+	for _, t := range subscription.OwnedPartitions {
+		owned = append(owned, r.existing(t.Topic, t.Partitions)...)
+	}
+	return owned
 }
 
 // existing returns those of the given partitions that exist.
