@@ -104,7 +104,7 @@ func (m *member) subscription(protocol string) []byte {
 func toConsumerMember(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
 	topics, ok := subscribedTopics(m.subscription(ms.protocol))
 	next = consumerMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID, topics: topics,
-		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, m.protocols}}
+		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, selectedFirst(m.protocols, ms.protocol)}}
 	next.epoch, next.previousEpoch = ms.generation, ms.generation
 	if len(m.assignment) == 0 {
 		return next, ok
@@ -122,6 +122,16 @@ func toConsumerMember(img *image.Image, m *member, ms *membership) (next consume
 		}
 	}
 	return next, ok
+}
+
+// selectedFirst moves the group's protocol to the front of a member's protocols. A consumer group expects the first one
+// in SyncGroup requests, and the member may already have learned the group's protocol from JoinGroup.
+func selectedFirst(protocols []protocol, selected string) []protocol {
+	i := slices.IndexFunc(protocols, func(p protocol) bool { return p.name == selected })
+	if i <= 0 {
+		return protocols
+	}
+	return slices.Concat(protocols[i:i+1], protocols[:i], protocols[i+1:])
 }
 
 // claim returns the sorted partitions of a list that are not taken yet, and marks them as taken. A classic leader can

@@ -70,3 +70,14 @@ func TestUpgradeWaitsForCooperativeRevocation(t *testing.T) {
 		t.Errorf("after the revocation, the new member has %v", c.owned)
 	}
 }
+
+// KAFKA-21719: the SyncGroup request names the protocol of the classic group, which need not be the member's first.
+func TestSyncAfterUpgradeNamesSelectedProtocol(t *testing.T) {
+	b := newBroker(t, Defaults())
+	one, two := b.newID("g"), b.newID("g")
+	b.send(with(join("g", one), withAssignors("sticky", "range")))
+	b.send(with(join("g", two), withAssignors("range")))
+	b.advance(2 * int64(b.config.InitialDelayMs))
+	newConsumer(b, "g", "new", "alpha").sendHeartbeat()
+	b.wantCode("SyncGroup", sync("g", one, 1), rebalanceInProgress)
+}
