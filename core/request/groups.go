@@ -58,6 +58,12 @@ var syncGroupSpec = Spec{
 	Route: &Route{
 		Kind:  config.GroupCoordinator,
 		Split: byName(func(q *kmsg.SyncGroupRequest) string { return q.Group }),
+		AdjustError: func(_ kmsg.Request, r kmsg.Response) {
+			// Classic clients treat COORDINATOR_LOAD_IN_PROGRESS as fatal here, so the member is told to rejoin.
+			if resp := r.(*kmsg.SyncGroupResponse); resp.ErrorCode == int16(errcode.CoordinatorLoadInProgress) {
+				resp.ErrorCode = int16(errcode.RebalanceInProgress)
+			}
+		},
 	},
 }
 

@@ -75,3 +75,15 @@ func TestOldTransactionalCommitDuringLoad(t *testing.T) {
 		}
 	}
 }
+
+// KAFKA-21468: classic clients treat COORDINATOR_LOAD_IN_PROGRESS in a SyncGroup response as fatal.
+func TestLoadingCoordinatorMakesSyncingMemberRejoin(t *testing.T) {
+	for cause, want := range map[errcode.Code]errcode.Code{ // any order: the cases are independent
+		errcode.CoordinatorLoadInProgress: errcode.RebalanceInProgress, errcode.NotCoordinator: errcode.NotCoordinator,
+	} {
+		resp := CoordinatorError(&kmsg.SyncGroupRequest{Group: "g"}, cause).(*kmsg.SyncGroupResponse)
+		if got := errcode.Code(resp.ErrorCode); got != want {
+			t.Errorf("%v: got %v, want %v", cause, got, want)
+		}
+	}
+}

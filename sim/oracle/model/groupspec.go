@@ -240,6 +240,8 @@ func (r *groupRequest) route() []errcode.Code {
 		return []errcode.Code{errcode.NotCoordinator}
 	case r.request.Key() == int16(kmsg.Heartbeat):
 		return []errcode.Code{errcode.None} // the member need not rejoin
+	case r.request.Key() == int16(kmsg.SyncGroup):
+		return []errcode.Code{errcode.RebalanceInProgress} // KAFKA-21468
 	}
 	return []errcode.Code{errcode.CoordinatorLoadInProgress}
 }
