@@ -35,6 +35,7 @@ const (
 	UnknownMemberID              Code = 25
 	InvalidSessionTimeout        Code = 26
 	RebalanceInProgress          Code = 27
+	InvalidCommitOffsetSize      Code = 28
 	TopicAuthorizationFailed     Code = 29
 	GroupAuthorizationFailed     Code = 30
 	ClusterAuthorizationFailed   Code = 31
@@ -210,6 +211,7 @@ var codeNames = map[Code]string{
 	FencedStateEpoch:          "FENCED_STATE_EPOCH",
 	StreamsInvalidTopology:    "STREAMS_INVALID_TOPOLOGY",
 	ShareSessionLimitReached:  "SHARE_SESSION_LIMIT_REACHED",
+	InvalidCommitOffsetSize:   "INVALID_COMMIT_OFFSET_SIZE",
 }
 
 // String returns Kafka's name of c.

@@ -228,3 +228,10 @@ func TestCommitInTransactionByTopicID(t *testing.T) {
 		t.Errorf("got %v, and %d is committed", got, b.committed("g", "alpha", 0))
 	}
 }
+
+// KAFKA-21583: the offsets of a commit must fit into one batch.
+func TestCommitLargerThanBatch(t *testing.T) {
+	b := newBroker(t, Defaults())
+	b.in.MaxBatch = 100
+	b.wantCode("the commit", commit("g", "", -1, "alpha", 0, 5), errcode.InvalidCommitOffsetSize)
+}
