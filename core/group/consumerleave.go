@@ -74,7 +74,11 @@ func (cg *consumerGroup) removalRecords(id string, removed []*consumerMember) (p
 		pairs = append(pairs, memberTombstones(id, m.id)...)
 	}
 	pairs = append(pairs, cg.unusedPatterns(id, cg.usedPatterns(removed))...)
-	return append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
+	pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
+	if len(removed) == len(cg.members) { // an empty group needs no assignment
+		pairs = append(pairs, targetEpochPair(id, cg.epoch+1))
+	}
+	return pairs
 }
 
 func allUseClassicProtocol(members []*consumerMember) bool {

@@ -91,3 +91,15 @@ func TestDescribeConsumerGroupWithoutID(t *testing.T) {
 		t.Errorf("got %v", code)
 	}
 }
+
+// KAFKA-20442: an empty group has no pending assignment.
+func TestEmptyConsumerGroupHasEqualEpochs(t *testing.T) {
+	b := newBroker(t, Defaults())
+	c := newConsumer(b, "g", "one", "alpha")
+	settle(t, c)
+	c.leave(-1)
+	r := ask[*kmsg.ConsumerGroupDescribeResponse](b, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"g"}})
+	if d := r.Groups[0]; d.AssignmentEpoch != d.Epoch {
+		t.Errorf("the assignment epoch is %d, and the group epoch is %d", d.AssignmentEpoch, d.Epoch)
+	}
+}
