@@ -361,3 +361,25 @@ func TestNoStreamsGroupWhileABrokerLacksTheMarker(t *testing.T) {
 		t.Errorf("got error %d %q", r.ErrorCode, text(r.ErrorMessage))
 	}
 }
+
+// KAFKA-21302: instances of one application can list the same copartition groups in different orders.
+func TestOrderOfCopartitionGroupsIsNoTopologyChange(t *testing.T) {
+	b := newStreamsBroker(t)
+	joinWith := func(id string, groups ...[]int16) int16 {
+		return b.thread(id, id).sendHeartbeat(func(q *streamsRequest) {
+			sub := &q.Topology.Subtopologies[0]
+			sub.SourceTopics, sub.StateChangelogTopics = []string{"alpha", "beta"}, nil
+			for _, indexes := range groups {
+				sub.CopartitionGroups = append(sub.CopartitionGroups,
+					kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup{SourceTopics: indexes})
+			}
+		}).ErrorCode
+	}
+	joinWith("one", []int16{0, 1}, []int16{1})
+	if code := joinWith("two", []int16{1}, []int16{1, 0}); code != 0 {
+		t.Errorf("the same groups in another order: %v", errcode.Code(code))
+	}
+	if joinWith("three", []int16{0, 1}, []int16{0}) == 0 {
+		t.Error("other groups were accepted")
+	}
+}

@@ -77,7 +77,7 @@ func internalTopics(infos []kmsg.TopicInfo) (list []InternalTopic) {
 	return list
 }
 
-// Equal reports whether two topologies differ at most in the order of their subtopologies.
+// Equal reports whether two topologies differ at most in the order of their subtopologies and copartition groups.
 func (t *Topology) Equal(other *Topology) bool {
 	return t.Epoch == other.Epoch && slices.EqualFunc(t.inOrder(), other.inOrder(), Subtopology.equal)
 }
@@ -87,7 +87,7 @@ func (s Subtopology) equal(o Subtopology) bool {
 		slices.Equal(s.RepartitionSinks, o.RepartitionSinks) &&
 		slices.EqualFunc(s.Changelogs, o.Changelogs, InternalTopic.equal) &&
 		slices.EqualFunc(s.RepartitionSources, o.RepartitionSources, InternalTopic.equal) &&
-		slices.EqualFunc(s.Copartitions, o.Copartitions, Copartition.equal)
+		slices.Equal(sortedCopartitions(s.Copartitions), sortedCopartitions(o.Copartitions))
 }
 
 func (t InternalTopic) equal(o InternalTopic) bool {
@@ -95,9 +95,16 @@ func (t InternalTopic) equal(o InternalTopic) bool {
 		slices.Equal(t.Configs, o.Configs)
 }
 
-func (c Copartition) equal(o Copartition) bool {
-	return slices.Equal(c.Sources, o.Sources) && slices.Equal(c.SourcePatterns, o.SourcePatterns) &&
-		slices.Equal(c.RepartitionSources, o.RepartitionSources)
+// sortedCopartitions returns copartition groups in a form that depends neither on their order nor on that of their
+// indexes. Instances of one application can send them in different orders.
+func sortedCopartitions(groups []Copartition) []string {
+	sorted := func(indexes []int16) []int16 { return slices.Sorted(slices.Values(indexes)) }
+	texts := make([]string, len(groups))
+	for i, c := range groups {
+		texts[i] = fmt.Sprint(sorted(c.Sources), sorted(c.SourcePatterns), sorted(c.RepartitionSources))
+	}
+	slices.Sort(texts)
+	return texts
 }
 
 // inOrder returns the subtopologies in the order in which Kafka Streams numbers them.
