@@ -134,6 +134,7 @@ const (
 	InvalidRegularExpression     Code = 128
 	RebootstrapRequired          Code = 129
 	StreamsInvalidTopology       Code = 130
+	StreamsInvalidTopologyEpoch  Code = 131
 	ShareSessionLimitReached     Code = 133
 	ControllerIDNotRegistered    Code = 136
 )
@@ -212,6 +213,8 @@ var codeNames = map[Code]string{
 	StreamsInvalidTopology:    "STREAMS_INVALID_TOPOLOGY",
 	ShareSessionLimitReached:  "SHARE_SESSION_LIMIT_REACHED",
 	InvalidCommitOffsetSize:   "INVALID_COMMIT_OFFSET_SIZE",
+
+	StreamsInvalidTopologyEpoch: "STREAMS_INVALID_TOPOLOGY_EPOCH",
 }
 
 // String returns Kafka's name of c.

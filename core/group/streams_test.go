@@ -383,3 +383,17 @@ func TestOrderOfCopartitionGroupsIsNoTopologyChange(t *testing.T) {
 		t.Error("other groups were accepted")
 	}
 }
+
+// KAFKA-21370: the error code depends on the epoch of the other topology.
+func TestOtherTopologyIsRejected(t *testing.T) {
+	b := newStreamsBroker(t)
+	b.thread("one", "p").sendHeartbeat()
+	for epoch, want := range []errcode.Code{errcode.StreamsInvalidTopologyEpoch, errcode.InvalidRequest} {
+		r := b.thread("two", "q").sendHeartbeat(func(q *streamsRequest) {
+			q.Topology.Epoch, q.Topology.Subtopologies[0].SubtopologyID = int32(epoch), "1"
+		})
+		if got := errcode.Code(r.ErrorCode); got != want {
+			t.Errorf("epoch %d: got %v, want %v", epoch, got, want)
+		}
+	}
+}

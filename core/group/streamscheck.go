@@ -87,7 +87,11 @@ func (s *Shard) admitStreamsGroup(
 	sg := g.streams
 	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch &&
 		!sg.topology.Equal(streamsgroup.TopologyOf(q.Topology)) {
-		return nil, reject(errcode.InvalidRequest, "Topology updates are not supported yet. Use a new application.id, "+
+		code := errcode.InvalidRequest
+		if q.Topology.Epoch == sg.topology.Epoch {
+			code = errcode.StreamsInvalidTopologyEpoch
+		}
+		return nil, reject(code, "Topology updates are not supported yet. Use a new application.id, "+
 			"or stop all instances and run the new topology once with group.protocol=classic.")
 	}
 	return sg, nil

@@ -18,9 +18,10 @@ import (
 // streamsHeartbeat models the membership of a streams group (KIP-1071). It assumes a valid topology and valid tasks.
 func (r *groupRequest) streamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) {
 	c, g, a, joins := r.c, r.g, r.g.as(streamsType), q.MemberEpoch == 0
+	differs := a != nil && joins && !a.topology.Equal(streamsgroup.TopologyOf(q.Topology))
 	if r.rejectIf(a == nil && (!joins || len(g.modern) > 0 || !g.empty()), errcode.GroupIDNotFound) ||
-		r.rejectIf(a != nil && joins && q.Topology.Epoch >= a.topology.Epoch &&
-			!a.topology.Equal(streamsgroup.TopologyOf(q.Topology)), errcode.InvalidRequest) {
+		r.rejectIf(differs && q.Topology.Epoch == a.topology.Epoch, errcode.StreamsInvalidTopologyEpoch) ||
+		r.rejectIf(differs && q.Topology.Epoch > a.topology.Epoch, errcode.InvalidRequest) {
 		return
 	}
 	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
