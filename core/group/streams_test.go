@@ -397,3 +397,23 @@ func TestOtherTopologyIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func (b *broker) firstStreamsMember() kmsg.StreamsGroupDescribeResponseGroupMember {
+	return ask[*kmsg.StreamsGroupDescribeResponse](b,
+		&kmsg.StreamsGroupDescribeRequest{Groups: []string{"app"}}).Groups[0].Members[0]
+}
+
+// KAFKA-21212: a null rack means "unchanged" only in a heartbeat that does not join.
+func TestStaticStreamsMemberRestartsWithoutRack(t *testing.T) {
+	b := newStreamsBroker(t)
+	old, next := b.thread("old", "p"), b.thread("next", "p")
+	old.instance, next.instance = new("i"), new("i")
+	old.sendHeartbeat(func(q *streamsRequest) { q.RackID = new("east") })
+	if old.sendHeartbeat(); text(b.firstStreamsMember().RackID) != "east" {
+		t.Error("a heartbeat has removed the rack")
+	}
+	old.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = epochStaticLeave })
+	if next.sendHeartbeat(); b.firstStreamsMember().RackID != nil {
+		t.Error("the restarted member has kept the rack")
+	}
+}

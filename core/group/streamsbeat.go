@@ -140,8 +140,8 @@ func (b *streamsHeartbeatContext) metadata(m records.StreamsMember) *records.Str
 	if b.RebalanceTimeoutMillis != -1 {
 		m.RebalanceTimeoutMs = b.RebalanceTimeoutMillis
 	}
-	if b.Topology != nil { // the member is joining, and may no longer have an endpoint
-		m.TopologyEpoch, m.Endpoint = b.Topology.Epoch, nil
+	if b.Topology != nil { // the member is joining, and may no longer have an endpoint or a rack
+		m.TopologyEpoch, m.Endpoint, m.RackID = b.Topology.Epoch, nil, b.RackID
 	}
 	if e := b.UserEndpoint; e != nil {
 		m.Endpoint = &records.Endpoint{Host: e.Host, Port: e.Port}

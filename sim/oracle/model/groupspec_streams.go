@@ -209,7 +209,7 @@ func streamsMetadata(m records.StreamsMember, q *kmsg.StreamsGroupHeartbeatReque
 		m.RebalanceTimeoutMs = q.RebalanceTimeoutMillis
 	}
 	if q.Topology != nil {
-		m.TopologyEpoch, m.Endpoint = q.Topology.Epoch, nil
+		m.TopologyEpoch, m.Endpoint, m.RackID = q.Topology.Epoch, nil, q.RackID
 	}
 	if e := q.UserEndpoint; e != nil {
 		m.Endpoint = &records.Endpoint{Host: e.Host, Port: e.Port}
