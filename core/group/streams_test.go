@@ -417,3 +417,16 @@ func TestStaticStreamsMemberRestartsWithoutRack(t *testing.T) {
 		t.Error("the restarted member has kept the rack")
 	}
 }
+
+// KAFKA-21182: a member owns its tasks until it reports that it has revoked them.
+func TestDescribedStreamsMemberHasTasksUnderRevocation(t *testing.T) {
+	b := newStreamsBroker(t)
+	one := b.thread("one", "p")
+	one.sendHeartbeat()
+	b.thread("two", "q").sendHeartbeat()
+	one.sendHeartbeat()
+	one.wantTasks("[0 1] [2 3]")
+	if got := streamsgroup.TasksOf(b.firstStreamsMember().Assignment.ActiveTasks); len(got) != 4 {
+		t.Errorf("the member is described with the active tasks %v, want all four", got)
+	}
+}

@@ -97,10 +97,14 @@ func (m *streamsMember) describe() kmsg.StreamsGroupDescribeResponseGroupMember 
 		}
 		return list
 	}
+	// A member owns the tasks that it is revoking until the revocation is complete.
+	owned := streamsgroup.Assignment{Active: streamsgroup.Union(m.Assigned.Active, m.Revoking.Active),
+		Standby: streamsgroup.Union(m.Assigned.Standby, m.Revoking.Standby),
+		Warmup:  streamsgroup.Union(m.Assigned.Warmup, m.Revoking.Warmup)}
 	d := kmsg.StreamsGroupDescribeResponseGroupMember{MemberID: m.id, MemberEpoch: m.Epoch, InstanceID: m.InstanceID,
 		RackID: m.RackID, ClientID: m.ClientID, ClientHost: m.ClientHost, TopologyEpoch: m.TopologyEpoch,
 		ProcessID: m.ProcessID, TaskOffsets: offsets(m.offsets), TaskEndOffsets: offsets(m.endOffsets),
-		Assignment: tasks(m.Assigned), TargetAssignment: tasks(m.target)}
+		Assignment: tasks(owned), TargetAssignment: tasks(m.target)}
 	if e := m.Endpoint; e != nil {
 		d.UserEndpoint = &kmsg.StreamsGroupDescribeResponseGroupMemberUserEndpoint{Host: e.Host, Port: e.Port}
 	}

@@ -204,16 +204,18 @@ func (r *groupRequest) describeStreams(q *kmsg.StreamsGroupDescribeRequest) {
 				RepartitionSinkTopics: distinct(slices.Clone(s.RepartitionSinks)),
 				StateChangelogTopics:  internal(s.Changelogs), RepartitionSourceTopics: internal(s.RepartitionSources)})
 	}
-	tasks := func(a streamsgroup.Assignment) kmsg.StreamsAssignment {
-		return kmsg.StreamsAssignment{ActiveTasks: a.Active.IDs(), StandbyTasks: a.Standby.IDs(),
-			WarmupTasks: a.Warmup.IDs()}
+	tasks := func(a, revoking streamsgroup.Assignment) kmsg.StreamsAssignment {
+		return kmsg.StreamsAssignment{ActiveTasks: streamsgroup.Union(a.Active, revoking.Active).IDs(),
+			StandbyTasks: streamsgroup.Union(a.Standby, revoking.Standby).IDs(),
+			WarmupTasks:  streamsgroup.Union(a.Warmup, revoking.Warmup).IDs()}
 	}
 	for _, m := range a.members {
 		s := &m.streams
 		d := kmsg.StreamsGroupDescribeResponseGroupMember{MemberID: m.id, MemberEpoch: m.epoch, RackID: s.RackID,
 			InstanceID: s.InstanceID, ClientID: s.ClientID, ClientHost: s.ClientHost, ProcessID: s.ProcessID,
-			TopologyEpoch: s.TopologyEpoch, Assignment: tasks(m.tasks.Assigned), TargetAssignment: tasks(m.targetTasks),
-			TaskOffsets: m.taskOffsets, TaskEndOffsets: m.taskEndOffsets}
+			TopologyEpoch: s.TopologyEpoch, Assignment: tasks(m.tasks.Assigned, m.tasks.Revoking),
+			TargetAssignment: tasks(m.targetTasks, streamsgroup.Assignment{}),
+			TaskOffsets:      m.taskOffsets, TaskEndOffsets: m.taskEndOffsets}
 		if s.Endpoint != nil {
 			d.UserEndpoint = &kmsg.StreamsGroupDescribeResponseGroupMemberUserEndpoint{Host: s.Endpoint.Host,
 				Port: s.Endpoint.Port}
