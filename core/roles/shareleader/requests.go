@@ -87,7 +87,7 @@ func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 	epoch := body.ShareSessionEpoch
 	named, hasAcks := namedPartitions(body)
 	if body.IsRenewAck && body.MaxBytes|body.MinBytes|body.MaxRecords|body.MaxWaitMillis != 0 ||
-		epoch == share.OpenEpoch && hasAcks || len(named) > h.maxPartitions() ||
+		epoch == share.OpenEpoch && hasAcks || len(named) > h.maxPartitions() || body.MaxRecords < 0 ||
 		body.ShareAcquireMode != batchOptimized && body.ShareAcquireMode != recordLimit {
 		h.reject(r, errcode.InvalidRequest)
 		return

@@ -261,3 +261,8 @@ func TestPartitionsTakeTurns(t *testing.T) {
 		}
 	}
 }
+
+func TestNegativeRecordLimitIsInvalid(t *testing.T) {
+	r := newFixture(t, 1)
+	r.equal(r.member("a").fetch(-1), errcode.InvalidRequest)
+}

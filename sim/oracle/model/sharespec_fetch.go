@@ -67,7 +67,7 @@ func (t *shareTurn) beginConsumer(q *kmsg.ShareFetchRequest) {
 	hasAcks := slices.ContainsFunc(f.acks, func(a *sharecheck.Acks) bool { return len(a.Batches) > 0 })
 	var c codeChoice
 	c.add(s.image.Feature(image.ShareVersion) == 0, errcode.UnsupportedVersion)
-	c.add(q.GroupID == nil || key[1] == "" || len(key[1]) > 36 || uint8(q.ShareAcquireMode) > 1 ||
+	c.add(q.GroupID == nil || key[1] == "" || len(key[1]) > 36 || uint8(q.ShareAcquireMode) > 1 || q.MaxRecords < 0 ||
 		epoch == 0 && fetches && hasAcks || q.IsRenewAck && q.MaxBytes|q.MinBytes|q.MaxRecords|q.MaxWaitMillis != 0,
 		errcode.InvalidRequest)
 	c.add(epoch != 0 && f.session == nil, errcode.ShareSessionNotFound)
