@@ -114,6 +114,12 @@ func checkGroupValue(node *Node, k *Key, value string) error {
 	if k.isStreamsKey() {
 		return checkStreamsValue(node, k, value)
 	}
+	// Only a change is checked. If a stored name were ignored, the group would archive records without dead letters.
+	if name := k.Read(value); k.Name == ShareDeadLetterTopic && name != "" {
+		if err := CheckTopicName(name); err != nil {
+			return fmt.Errorf("%s: %w", k.Name, err)
+		}
+	}
 	return checkShareValue(k, value)
 }
 

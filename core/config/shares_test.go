@@ -57,3 +57,12 @@ func FuzzISODuration(f *testing.F) {
 		}
 	})
 }
+
+func TestDeadLetterTopicNeedsValidName(t *testing.T) {
+	node, _ := ParseNode(nil)
+	for name, valid := range map[string]bool{"": true, "dlq.jobs": true, "dlq.my jobs": false} { // any order
+		if err := CheckGroupChange(node, nil, []Entry{{ShareDeadLetterTopic, name}}); (err == nil) != valid {
+			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
