@@ -1,11 +1,16 @@
 package controller
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
 	"odradek/core/image"
 )
+
+// maxDirectoryName is the longest file name that common file systems allow, in bytes.
+const maxDirectoryName = 255
 
 // CreatePartitions returns the records that add partitions to the topics of req and the reply that holds once they are committed.
 func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsRequest) ([]image.Record, *kmsg.CreatePartitionsResponse) {
@@ -66,6 +71,9 @@ func (s *State) createPartitions(img *image.Image, asked *kmsg.CreatePartitionsR
 		return nil, problem(errcode.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, now, asked.Count)
 	case asked.Count > image.MaxPartitions:
 		return nil, problem(errcode.InvalidPartitions, "a topic can have at most %d partitions", image.MaxPartitions)
+	case len(fmt.Sprintf("%s-%d", t.Name, asked.Count-1)) > maxDirectoryName:
+		return nil, problem(errcode.InvalidPartitions, "the directory name of partition %d would exceed %d bytes: use "+
+			"fewer partitions, or a topic with a shorter name", asked.Count-1, maxDirectoryName)
 	}
 	more := int(asked.Count - now)
 	if already+more > MaxRecords {
