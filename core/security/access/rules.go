@@ -86,7 +86,10 @@ func (r *Rules) index(a *image.AccessControlEntryRecord) {
 	e := entry{principal: Principal{kind, name}, host: a.Host, operation: kmsg.ACLOperation(a.Operation),
 		deny: kmsg.ACLPermissionType(a.PermissionType) == kmsg.ACLPermissionTypeDeny, acl: a}
 	if e.host != wildcardHost {
-		e.host, e.network = (&Subject{Host: a.Host}).javaHost(), Network(a.Host)
+		if address, err := netip.ParseAddr(a.Host); err == nil { // an address has several notations
+			e.host = address.Unmap().String()
+		}
+		e.host, e.network = (&Subject{Host: e.host}).javaHost(), Network(a.Host)
 	}
 	p := patternOf(a)
 	r.add(p, e)

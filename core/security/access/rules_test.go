@@ -157,3 +157,17 @@ func TestACLHostsWithCIDRRanges(t *testing.T) {
 		}
 	}
 }
+
+func TestACLHostMatchesInEveryNotation(t *testing.T) {
+	for written, client := range map[string]string{ // any order: the cases are independent
+		"2001:DB8::A": "2001:db8::a", "2001:0db8:0:0:0:0:0:000a": "2001:db8::a", "::ffff:10.0.0.9": "10.0.0.9",
+	} {
+		r := NewRules(&Settings{}, acls(t, "allow User:a read topic t", "deny User:a read topic t from "+written), true)
+		if r.Allows(&Subject{Principal: Principal{"User", "a"}, Host: client}, read, topic, "t") {
+			t.Errorf("a DENY for %s does not apply to %s", written, client)
+		}
+		if !r.Allows(user("a"), read, topic, "t") {
+			t.Errorf("a DENY for %s applies to another host", written)
+		}
+	}
+}
