@@ -130,7 +130,7 @@ func (r *Receiver) admit(img *image.Image, who identity, req *kmsg.PushTelemetry
 	if c == nil || c.terminated {
 		return assignment{}, errcode.InvalidRequest
 	}
-	if c.terminated = req.Terminating; c.lastSeen.Before(c.nextAllowed) && !c.mayPushEarly && !req.Terminating {
+	if c.lastSeen.Before(c.nextAllowed) && !c.mayPushEarly && !req.Terminating {
 		return assignment{}, errcode.ThrottlingQuotaExceeded
 	}
 	code := errcode.None
@@ -142,5 +142,6 @@ func (r *Receiver) admit(img *image.Image, who identity, req *kmsg.PushTelemetry
 	case len(req.Metrics) > int(r.config.MaxBytes):
 		code = errcode.TelemetryTooLarge
 	}
+	c.terminated = req.Terminating && code == errcode.None
 	return c.assignment, code
 }

@@ -227,3 +227,15 @@ func FuzzPush(f *testing.F) {
 		}
 	})
 }
+
+// KAFKA-20898: only an accepted push ends a client instance.
+func TestRejectedLastPushCanBeRepeated(t *testing.T) {
+	b := newBroker(t, "")
+	req := b.newPush()
+	req.Terminating = true
+	req.SubscriptionID++
+	b.pushes(req, errcode.UnknownSubscriptionID)
+	req.SubscriptionID--
+	b.pushes(req, errcode.None)
+	b.pushes(req, errcode.InvalidRequest)
+}
