@@ -70,7 +70,11 @@ func TestPreferredElectionAndPartitionStates(t *testing.T) {
 	s.prints("cluster elect --preferred", "a\t0\telected\n")
 	s.eventuallyPrints("topic partitions a", `^a\t0\t2\t2,1\t`)
 
-	s.run("topic create b --replica-assignment 2", 0)
+	s.run("topic create b --replica-assignment 2 -c min.insync.replicas=2", 0)
+	// KAFKA-21377: the minimum never exceeds the number of replicas.
+	s.eventuallyPrints("topic partitions b", `^b\t0\t2\t`)
+	s.run("topic partitions b --only under-min-isr", 0, "no matching partitions")
+	s.run("topic partitions b --only at-min-isr", 0, "b\t0\t2\t")
 	if err := nodes.Node(2).Stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,8 @@ func Partitions() subcommand.Command {
 		list, lines := []partitionJSON{}, [][]string{}
 		for _, t := range topics {
 			for _, p := range t.Partitions {
-				if matches == nil || matches(&p, minISR[t.Name]) {
+				// The broker never requires more in-sync replicas than the partition has.
+				if matches == nil || matches(&p, min(minISR[t.Name], len(p.Settled()))) {
 					list = append(list, partitionJSON{t.Name, p.Partition, p.Leader, p.Replicas,
 						append([]int32{}, p.ISR...), topicID(t)})
 					lines = append(lines, []string{t.Name, fmt.Sprint(p.Partition), subcommand.Number(int64(p.Leader)),
