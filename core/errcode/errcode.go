@@ -35,6 +35,7 @@ const (
 	UnknownMemberID              Code = 25
 	InvalidSessionTimeout        Code = 26
 	RebalanceInProgress          Code = 27
+	InvalidCommitOffsetSize      Code = 28
 	TopicAuthorizationFailed     Code = 29
 	GroupAuthorizationFailed     Code = 30
 	ClusterAuthorizationFailed   Code = 31
@@ -133,6 +134,7 @@ const (
 	InvalidRegularExpression     Code = 128
 	RebootstrapRequired          Code = 129
 	StreamsInvalidTopology       Code = 130
+	StreamsInvalidTopologyEpoch  Code = 131
 	ShareSessionLimitReached     Code = 133
 	ControllerIDNotRegistered    Code = 136
 )
@@ -210,6 +212,9 @@ var codeNames = map[Code]string{
 	FencedStateEpoch:          "FENCED_STATE_EPOCH",
 	StreamsInvalidTopology:    "STREAMS_INVALID_TOPOLOGY",
 	ShareSessionLimitReached:  "SHARE_SESSION_LIMIT_REACHED",
+	InvalidCommitOffsetSize:   "INVALID_COMMIT_OFFSET_SIZE",
+
+	StreamsInvalidTopologyEpoch: "STREAMS_INVALID_TOPOLOGY_EPOCH",
 }
 
 // String returns Kafka's name of c.

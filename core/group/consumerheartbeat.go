@@ -216,7 +216,7 @@ func (s *Shard) admitConsumer(
 				return nil, why
 			}
 		}
-		if why := s.upgrade(in, g, q.MemberID, out); why != nil {
+		if why := s.upgrade(in, g, q, out); why != nil {
 			return nil, why
 		}
 		g = s.groups[q.Group]
@@ -229,7 +229,7 @@ func (s *Shard) admitConsumer(
 	}
 	cg := g.consumer
 	m := cg.member(q.MemberID)
-	if m == nil && len(cg.members) >= s.config.ConsumerMaxSize {
+	if !s.hasPlace(cg, q.MemberID, q.InstanceID) {
 		return nil, s.groupFullError()
 	}
 	if q.InstanceID != nil {
@@ -242,6 +242,13 @@ func (s *Shard) admitConsumer(
 		return &admittedMember{consumerMember: newConsumerMember(q), isNew: true}, nil
 	}
 	return &admittedMember{consumerMember: *m}, m.checkEpoch(q)
+}
+
+// hasPlace reports whether group.consumer.max.size admits a member. A restarted static member has a new member ID, but
+// takes the place of its predecessor.
+func (s *Shard) hasPlace(cg *consumerGroup, memberID string, instanceID *string) bool {
+	return len(cg.members) < s.config.ConsumerMaxSize || cg.member(memberID) != nil ||
+		instanceID != nil && cg.byInstance[*instanceID] != nil
 }
 
 func (s *Shard) groupFullError() *rejection {
@@ -259,6 +266,7 @@ func (cg *consumerGroup) admitStaticMember(
 	q *kmsg.ConsumerGroupHeartbeatRequest, isJoining bool,
 ) (*admittedMember, *rejection) {
 	existing := cg.byInstance[*q.InstanceID]
+	isActive := existing != nil && existing.epoch != epochStaticLeave && existing.classic == nil
 	switch {
 	case existing == nil && isJoining && cg.member(q.MemberID) != nil: // a member takes a new instance ID
 		return &admittedMember{consumerMember: *cg.member(q.MemberID)}, nil
@@ -271,7 +279,9 @@ func (cg *consumerGroup) admitStaticMember(
 			q.MemberID, *q.InstanceID, existing.id)
 	case !isJoining:
 		return &admittedMember{consumerMember: *existing}, existing.checkEpoch(q)
-	case existing.epoch != epochStaticLeave && existing.classic == nil:
+	case isActive && existing.id == q.MemberID: // it has missed the response to its join, or was fenced
+		return &admittedMember{consumerMember: *existing}, nil
+	case isActive:
 		return nil, reject(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group "+
 			"because the instance id is owned by %s member.",
 			q.MemberID, *q.InstanceID, existing.id)

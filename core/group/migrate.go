@@ -16,7 +16,8 @@ import (
 
 // upgrade converts a classic group to a consumer group when a consumer-protocol member joins. The existing members keep
 // their assignments and continue to use the classic protocol.
-func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coordinator.Out) *rejection {
+func (s *Shard) upgrade(in *coordinator.In, g *group, q *kmsg.ConsumerGroupHeartbeatRequest,
+	out *coordinator.Out) *rejection {
 	ms := g.members
 	cannotUpgrade := func(why string) *rejection {
 		return reject(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
@@ -28,11 +29,11 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 		return cannotUpgrade("the group does not use the consumer embedded protocol")
 	case len(ms.joinOrder) > s.config.ConsumerMaxSize:
 		return cannotUpgrade("the group size exceeds the consumer group maximum size")
-	case len(ms.joinOrder) == s.config.ConsumerMaxSize && ms.byID[joiningID] == nil:
+	case len(ms.joinOrder) == s.config.ConsumerMaxSize && ms.placeOf(q.MemberID, q.InstanceID) == nil:
 		return s.groupFullError()
 	}
 	pairs, last := []coordinator.Pair{{Key: groupKey(g.id)}}, []coordinator.Pair(nil)
-	taken := map[partitionID]bool{}
+	taken, members := map[partitionID]bool{}, make([]consumerMember, 0, len(ms.joinOrder))
 	for _, m := range ms.joinOrder {
 		next, ok := toConsumerMember(in.Image, m, ms)
 		switch a := kmsg.NewConsumerMemberAssignment(); {
@@ -43,11 +44,14 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 		default:
 			return cannotUpgrade("the embedded consumer protocol is malformed")
 		}
-		for _, p := range next.target {
-			if taken[p] { // Kafka could not load such a group
-				return cannotUpgrade("the group leader assigned a partition to two members")
-			}
-			taken[p] = true
+		next.target = claim(next.target, taken)
+		next.assigned = ownedFromEpoch(next.target, ms.generation)
+		members = append(members, next)
+	}
+	for i, next := range members {
+		// A partition that a cooperative rebalance moves is in no assignment, but its previous owner may still read it.
+		if moving := claim(ms.joinOrder[i].reportedPartitions(in, ms.protocol), taken); len(moving) > 0 {
+			next.state, next.revoking = memberUnrevoked, ownedFromEpoch(moving, ms.generation)
 		}
 		pairs = append(pairs, next.pair(g.id))
 		last = append(last, targetPair(g.id, next.id, next.target), currentPair(g.id, next.id, &next.currentAssignment))
@@ -66,20 +70,41 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joiningID string, out *coo
 	g = s.groups[g.id] // the tombstone may have removed the old group object
 	for _, m := range g.consumer.members {
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
-		s.scheduleTimer(g, m.deadline, out)
+		if m.state == memberUnrevoked {
+			m.revokeDeadline = in.Mono + int64(m.rebalanceMs)*millisecond
+		}
+		s.scheduleMemberTimer(in, g, m, out)
 	}
 	return nil
 }
 
+// reportedPartitions returns the partitions that a member owned according to its last JoinGroup request.
+func (m *member) reportedPartitions(in *coordinator.In, protocol string) []partitionID {
+	subscription := kmsg.NewConsumerMemberMetadata()
+	if subscription.ReadFrom(m.subscription(protocol)) != nil {
+		return nil
+	}
+	owned := reportedPartitions(ownedPartitionsHeartbeat(in, &subscription).Topics)
+	return slices.DeleteFunc(owned, func(p partitionID) bool {
+		t, _ := in.Image.TopicByID(p.topic)
+		return int(p.partition) >= len(t.Partitions)
+	})
+}
+
+// subscription returns a member's metadata for the selected protocol. If no protocol is selected yet or the member does
+// not support it, subscription returns that of its first protocol.
+func (m *member) subscription(protocol string) []byte {
+	if metadata := m.metadata(protocol); metadata != nil || len(m.protocols) == 0 {
+		return metadata
+	}
+	return m.protocols[0].metadata
+}
+
 // toConsumerMember converts a classic member to a member of a consumer group.
 func toConsumerMember(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
-	metadata := m.metadata(ms.protocol)
-	if metadata == nil && len(m.protocols) > 0 {
-		metadata = m.protocols[0].metadata // no protocol is selected yet
-	}
-	topics, ok := subscribedTopics(metadata)
+	topics, ok := subscribedTopics(m.subscription(ms.protocol))
 	next = consumerMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID, topics: topics,
-		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, m.protocols}}
+		rebalanceMs: m.rebalanceMs, classic: &classicMember{m.sessionMs, selectedFirst(m.protocols, ms.protocol)}}
 	next.epoch, next.previousEpoch = ms.generation, ms.generation
 	if len(m.assignment) == 0 {
 		return next, ok
@@ -96,9 +121,27 @@ func toConsumerMember(img *image.Image, m *member, ms *membership) (next consume
 			}
 		}
 	}
-	next.target = sortedPartitions(next.target)
-	next.assigned = ownedFromEpoch(next.target, ms.generation)
 	return next, ok
+}
+
+// selectedFirst moves the group's protocol to the front of a member's protocols. A consumer group expects the first one
+// in SyncGroup requests, and the member may already have learned the group's protocol from JoinGroup.
+func selectedFirst(protocols []protocol, selected string) []protocol {
+	i := slices.IndexFunc(protocols, func(p protocol) bool { return p.name == selected })
+	if i <= 0 {
+		return protocols
+	}
+	return slices.Concat(protocols[i:i+1], protocols[:i], protocols[i+1:])
+}
+
+// claim returns the sorted partitions of a list that are not taken yet, and marks them as taken. A classic leader can
+// assign a partition to two members, but a consumer group allows only one owner.
+func claim(list []partitionID, taken map[partitionID]bool) []partitionID {
+	list = slices.DeleteFunc(sortedPartitions(list), func(p partitionID) bool { return taken[p] })
+	for _, p := range list {
+		taken[p] = true
+	}
+	return list
 }
 
 // canDowngrade reports whether the group can be downgraded after removing the members in gone. At least one member must

@@ -361,3 +361,72 @@ func TestNoStreamsGroupWhileABrokerLacksTheMarker(t *testing.T) {
 		t.Errorf("got error %d %q", r.ErrorCode, text(r.ErrorMessage))
 	}
 }
+
+// KAFKA-21302: instances of one application can list the same copartition groups in different orders.
+func TestOrderOfCopartitionGroupsIsNoTopologyChange(t *testing.T) {
+	b := newStreamsBroker(t)
+	joinWith := func(id string, groups ...[]int16) int16 {
+		return b.thread(id, id).sendHeartbeat(func(q *streamsRequest) {
+			sub := &q.Topology.Subtopologies[0]
+			sub.SourceTopics, sub.StateChangelogTopics = []string{"alpha", "beta"}, nil
+			for _, indexes := range groups {
+				sub.CopartitionGroups = append(sub.CopartitionGroups,
+					kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup{SourceTopics: indexes})
+			}
+		}).ErrorCode
+	}
+	joinWith("one", []int16{0, 1}, []int16{1})
+	if code := joinWith("two", []int16{1}, []int16{1, 0}); code != 0 {
+		t.Errorf("the same groups in another order: %v", errcode.Code(code))
+	}
+	if joinWith("three", []int16{0, 1}, []int16{0}) == 0 {
+		t.Error("other groups were accepted")
+	}
+}
+
+// KAFKA-21370: the error code depends on the epoch of the other topology.
+func TestOtherTopologyIsRejected(t *testing.T) {
+	b := newStreamsBroker(t)
+	b.thread("one", "p").sendHeartbeat()
+	for epoch, want := range []errcode.Code{errcode.StreamsInvalidTopologyEpoch, errcode.InvalidRequest} {
+		r := b.thread("two", "q").sendHeartbeat(func(q *streamsRequest) {
+			q.Topology.Epoch, q.Topology.Subtopologies[0].SubtopologyID = int32(epoch), "1"
+		})
+		if got := errcode.Code(r.ErrorCode); got != want {
+			t.Errorf("epoch %d: got %v, want %v", epoch, got, want)
+		}
+	}
+}
+
+func (b *broker) firstStreamsMember() kmsg.StreamsGroupDescribeResponseGroupMember {
+	return ask[*kmsg.StreamsGroupDescribeResponse](b,
+		&kmsg.StreamsGroupDescribeRequest{Groups: []string{"app"}}).Groups[0].Members[0]
+}
+
+// KAFKA-21212: a null rack means "unchanged" only in a heartbeat that does not join.
+func TestStaticStreamsMemberRestartsWithoutRack(t *testing.T) {
+	b := newStreamsBroker(t)
+	old, next := b.thread("old", "p"), b.thread("next", "p")
+	old.instance, next.instance = new("i"), new("i")
+	old.sendHeartbeat(func(q *streamsRequest) { q.RackID = new("east") })
+	if old.sendHeartbeat(); text(b.firstStreamsMember().RackID) != "east" {
+		t.Error("a heartbeat has removed the rack")
+	}
+	old.sendHeartbeat(func(q *streamsRequest) { q.MemberEpoch = epochStaticLeave })
+	if next.sendHeartbeat(); b.firstStreamsMember().RackID != nil {
+		t.Error("the restarted member has kept the rack")
+	}
+}
+
+// KAFKA-21182: a member owns its tasks until it reports that it has revoked them.
+func TestDescribedStreamsMemberHasTasksUnderRevocation(t *testing.T) {
+	b := newStreamsBroker(t)
+	one := b.thread("one", "p")
+	one.sendHeartbeat()
+	b.thread("two", "q").sendHeartbeat()
+	one.sendHeartbeat()
+	one.wantTasks("[0 1] [2 3]")
+	if got := streamsgroup.TasksOf(b.firstStreamsMember().Assignment.ActiveTasks); len(got) != 4 {
+		t.Errorf("the member is described with the active tasks %v, want all four", got)
+	}
+}

@@ -48,9 +48,12 @@ func TestEndTxnInEveryState(t *testing.T) {
 		{4, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(invalid), same(none), same(invalid)}, coordinator.NoProducer, coordinator.NoProducer},
 		{4, 3, false, [6]cell{same(invalid), {none, PrepareAbort}, same(invalid), same(concurrent), same(invalid), same(none)}, coordinator.NoProducer, coordinator.NoProducer},
 		{4, 2, true, [6]cell{same(fenced), same(fenced), same(fenced), same(fenced), same(fenced), same(fenced)}, coordinator.NoProducer, coordinator.NoProducer},
-		{5, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(concurrent), same(invalid), same(invalid)}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
+		{5, 3, true, [6]cell{{none, PrepareCommit}, {none, PrepareCommit}, same(concurrent), same(concurrent),
+			{none, PrepareCommit}, {none, PrepareCommit}},
+			coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
 		{5, 3, false, [6]cell{{none, PrepareAbort}, {none, PrepareAbort}, same(concurrent), same(concurrent), {none, PrepareAbort}, {none, PrepareAbort}}, coordinator.Producer{ID: 7, Epoch: 4}, coordinator.NoProducer},
-		{5, 2, true, [6]cell{same(fenced), same(fenced), same(concurrent), same(invalid), same(none), same(invalid)}, coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
+		{5, 2, true, [6]cell{same(fenced), same(fenced), same(concurrent), same(fenced), same(none), same(fenced)},
+			coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
 		{5, 2, false, [6]cell{same(fenced), same(fenced), same(invalid), same(concurrent), same(invalid), same(none)}, coordinator.NoProducer, coordinator.Producer{ID: 7, Epoch: 3}},
 		{5, 4, false, [6]cell{same(fenced), same(fenced), same(fenced), same(fenced), same(fenced), same(fenced)}, coordinator.NoProducer, coordinator.NoProducer},
 	} {
@@ -209,5 +212,41 @@ func TestAddPartitionsRejectsInvalidRequests(t *testing.T) {
 		if code, want := b.add(id, p, "alpha", 0), none; id == "w" && code != concurrent || id != "w" && code != want {
 			t.Errorf("transaction %s with other transactions open: %v", id, code)
 		}
+	}
+}
+
+// KAFKA-20785: the commit is fenced both before and after the markers are written, also in the last epoch.
+func TestCommitAfterTimeoutIsFenced(t *testing.T) {
+	for _, epoch := range []int16{3, maxClientEpoch} {
+		b, stored := newBroker(t, 2), storedIn(Empty)
+		stored.epoch = epoch
+		b.put("t", stored)
+		producer := coordinator.Producer{ID: 7, Epoch: epoch}
+		b.addAsBroker("t", producer, false, "alpha", 0)
+		b.advance(60_001)
+		for _, state := range []State{PrepareAbort, CompleteAbort} {
+			if _, code := b.end(5, "t", producer, true); code != fenced || b.shard.ids["t"].state != state {
+				t.Errorf("epoch %d: got %v in %v, want %v in %v", epoch, code, b.shard.ids["t"].state, fenced, state)
+			}
+			b.settle()
+		}
+	}
+}
+
+// KAFKA-21181: a replaced coordinator sees the transaction as empty. Its response must wait for a write, which fails.
+func TestCommitOfEmptyTransactionWaitsForWrite(t *testing.T) {
+	b := newBroker(t, 2)
+	producer, _ := b.initialize("t")
+	next, code := b.end(5, "t", producer, true)
+	if code != none || len(b.out.Writes) != 1 || b.out.Replies[0].Scope != b.out.Writes[0].Scope {
+		t.Fatalf("got %v after the writes %+v", code, b.out.Writes)
+	}
+	b.failover()
+	if again, code := b.end(5, "t", producer, true); code != none || again != next || len(b.calls) > 0 {
+		t.Errorf("the retry got %v and %v, want %v; %d markers were sent", again, code, next, len(b.calls))
+	}
+	b.in.Refused = errcode.NotLeaderOrFollower
+	if _, code := b.end(5, "t", next, true); code != errcode.NotCoordinator {
+		t.Errorf("a coordinator that cannot write returned %v", code)
 	}
 }

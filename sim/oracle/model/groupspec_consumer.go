@@ -24,6 +24,11 @@ func (g *storedGroup) static(instance *string) *modernMember {
 	})
 }
 
+// full reports whether a group has no room for a member. A static member has the place of its instance ID.
+func (g *storedGroup) full(id string, instance *string, maxSize int) bool {
+	return g.member(id) == nil && g.static(instance) == nil && len(g.members()) >= maxSize
+}
+
 // sender returns the member that has sent a request. For a member that joins, it returns its predecessor, or nil.
 func (g *storedGroup) sender(id string, instance *string, joins bool) (*modernMember, errcode.Code) {
 	switch m, static := g.member(id), g.static(instance); {
@@ -103,7 +108,7 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 			MemberEpoch: q.MemberEpoch})
 		return
 	} else if g.live.state != classicEmpty && (r.rejectIf(badPattern != nil, errcode.InvalidRegularExpression) ||
-		!r.upgrade(id)) {
+		!r.upgrade(id, q.InstanceID)) {
 		return
 	}
 	var owned []groupPartition
@@ -113,9 +118,9 @@ func (r *groupRequest) consumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) 
 		}
 	}
 	m, code := g.sender(id, q.InstanceID, joins)
-	succeeds := joins && g.static(q.InstanceID) != nil
-	if r.rejectIf(g.member(id) == nil && len(g.members()) >= c.Config.Groups.ConsumerMaxSize,
-		errcode.GroupMaxSizeReached) || r.reject(code) ||
+	succeeds := joins && g.static(q.InstanceID) != nil && (m.id != id || m.epoch == -2 || m.Classic != nil)
+	if r.rejectIf(g.full(id, q.InstanceID, c.Config.Groups.ConsumerMaxSize), errcode.GroupMaxSizeReached) ||
+		r.reject(code) ||
 		r.rejectIf(succeeds && m.epoch != -2 && m.Classic == nil, errcode.UnreleasedInstanceID) ||
 		r.rejectIf(!joins && m.fenced(q.MemberEpoch, q.Topics != nil && len(partitionsOutside(owned, m.assigned)) == 0),
 			errcode.FencedMemberEpoch) || r.rejectIf(badPattern != nil, errcode.InvalidRegularExpression) {
@@ -287,7 +292,7 @@ func (a *modernGroup) describeTargets() (text string) {
 }
 
 // upgrade converts a classic group with members, and reports whether that is possible.
-func (r *groupRequest) upgrade(joining string) bool {
+func (r *groupRequest) upgrade(joining string, instance *string) bool {
 	l, cfg := r.g.live, &r.c.Config.Groups
 	assigned, all, malformed := map[string][]groupPartition{}, []groupPartition{}, false
 	for _, m := range l.members {
@@ -298,12 +303,14 @@ func (r *groupRequest) upgrade(joining string) bool {
 		for _, t := range assignment.Topics {
 			assigned[m.id] = append(assigned[m.id], r.existing(t.Topic, t.Partitions)...)
 		}
+		assigned[m.id] = partitionsOutside(assigned[m.id], all) // the first of two owners keeps a partition
 		all = append(all, assigned[m.id]...)
 	}
+	hasPlace := l.member(joining) != nil || l.static(instance) != nil
 	if r.rejectIf(!cfg.Upgrade || l.protocolType != consumerType || len(l.members) > cfg.ConsumerMaxSize,
 		errcode.GroupIDNotFound) ||
-		r.rejectIf(len(l.members) == cfg.ConsumerMaxSize && l.member(joining) == nil, errcode.GroupMaxSizeReached) ||
-		r.rejectIf(malformed || len(sortedPartitions(all)) < len(all), errcode.GroupIDNotFound) || r.cannotWrite() {
+		r.rejectIf(len(l.members) == cfg.ConsumerMaxSize && !hasPlace, errcode.GroupMaxSizeReached) ||
+		r.rejectIf(malformed, errcode.GroupIDNotFound) || r.cannotWrite() {
 		return false
 	}
 	r.c.joined = r.g
@@ -314,8 +321,26 @@ func (r *groupRequest) upgrade(joining string) bool {
 		r.c.require(m != nil && m.Classic != nil && m.epoch == l.generation &&
 			slices.Equal(m.assigned, sortedPartitions(assigned[old.id])), r.id,
 			"member %s has not kept its generation and partitions in the upgrade", old.id)
+		moving := partitionsOutside(r.reportedBy(old, l.protocol), all)
+		all = append(all, moving...)
+		r.c.require(m == nil || slices.Equal(m.revoking, sortedPartitions(moving)), r.id,
+			"member %s still reads the unassigned partitions %q, but need not revoke them", old.id, moving)
 	}
 	return true
+}
+
+// reportedBy returns the partitions that a classic member owned when it last joined.
+func (r *groupRequest) reportedBy(m *classicMember, protocol string) (owned []groupPartition) {
+	var subscription kmsg.ConsumerMemberMetadata
+	selected := slices.IndexFunc(m.protocols,
+		func(p kmsg.JoinGroupRequestProtocol) bool { return p.Name == protocol })
+	if subscription.ReadFrom(m.protocols[max(selected, 0)].Metadata) != nil {
+		return nil
+	}
+	for _, t := range subscription.OwnedPartitions {
+		owned = append(owned, r.existing(t.Topic, t.Partitions)...)
+	}
+	return owned
 }
 
 // existing returns those of the given partitions that exist.
@@ -338,8 +363,7 @@ func (r *groupRequest) joinConsumers(q *kmsg.JoinGroupRequest) {
 		})
 	})
 	if r.rejectIf(!cfg.Upgrade && !cfg.Downgrade, errcode.InconsistentGroupProtocol) ||
-		r.rejectIf(g.member(q.MemberID) == nil && len(g.members()) >= cfg.ConsumerMaxSize,
-			errcode.GroupMaxSizeReached) ||
+		r.rejectIf(g.full(q.MemberID, q.InstanceID, cfg.ConsumerMaxSize), errcode.GroupMaxSizeReached) ||
 		r.rejectIf(q.ProtocolType != consumerType || !common, errcode.InconsistentGroupProtocol) {
 		return
 	}
