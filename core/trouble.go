@@ -19,6 +19,9 @@ type Trouble struct {
 
 	DelaysProducers bool // the memory for producer state is used up
 	MayHaveLosses   bool // see LostRanges
+
+	GroupsFull    bool   // the share of memory for groups and offsets is used up
+	RejectsGroups string // describes a client whose new groups are rejected, if there is one
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.
@@ -31,6 +34,7 @@ func (c *Core) Trouble() Trouble {
 		b, ok := c.Committed.Broker(c.Self)
 		t.Fenced, t.Paused = !ok || b.Fenced, c.DeletionsPaused()
 		t.DelaysProducers, t.MayHaveLosses = c.replica.DelaysProducers(), c.replica.MayHaveLosses()
+		t.GroupsFull, t.RejectsGroups = c.shards.GroupBudget().Full(), c.shards.GroupBudget().Rejects(c.NowMs())
 	}
 	for i := range c.logdir.Dirs {
 		t.Full = t.Full || c.logdir.Dirs[i].Full && !c.logdir.Dirs[i].Failed

@@ -50,10 +50,12 @@ type Upkeep struct {
 	DeletionsPaused bool
 
 	Producers replica.ProducerStats
+	// GroupBytes is the estimated memory of groups and committed offsets, and GroupShare is their share.
+	GroupBytes, GroupShare int64
 }
 
 // Upkeep returns the current counters. It must be called between Steps.
 func (c *Core) Upkeep() Upkeep {
 	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations(),
-		c.Trouble().Paused, c.replica.ProducerStats()}
+		c.Trouble().Paused, c.replica.ProducerStats(), c.shards.GroupBudget().Used(), c.shards.GroupBudget().Share}
 }

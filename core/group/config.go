@@ -5,6 +5,7 @@ import "odradek/core/base/limit"
 // Config holds the settings of the group coordinator.
 type Config struct {
 	Limits limit.Scale
+	Budget *Budget // shared by the coordinators of a node; nil means no limit
 
 	MaxSize           int   // group.max.size
 	MinSessionMs      int32 // group.min.session.timeout.ms

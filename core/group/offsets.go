@@ -61,7 +61,8 @@ func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, valu
 	if err := v.UnsafeReadFrom(value); err != nil {
 		return fmt.Errorf("cannot parse an offset commit record of group %q: %w", k.Group, err)
 	}
-	o := s.offsets(s.getOrCreateGroup(k.Group), k.Topic).getOrCreate(k.Partition)
+	g := s.getOrCreateGroup(k.Group)
+	o := s.getOrCreateOffset(s.offsets(g, k.Topic), k.Partition)
 	c := committedOffset{offset: v.Offset, leaderEpoch: v.LeaderEpoch, at: at,
 		time: record.UnixMillis(v.CommitTimestamp), expires: record.NoTimestamp, topicID: v.TopicID,
 		metadata: strings.Clone(v.Metadata), origin: mirror.OriginIn(&v.UnknownTags)}
@@ -75,7 +76,7 @@ func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, valu
 		s.addPendingOffset(p.ID, k, o, c)
 		return nil
 	}
-	o.offset, o.committed = c, true
+	s.setOffset(g, o, c)
 	return nil
 }
 
@@ -94,6 +95,7 @@ func (s *Shard) offsets(g *group, name string) *topicOffsets {
 	to := &topicOffsets{group: g, topic: t, index: len(t.groupOffsets)}
 	t.groupOffsets = append(t.groupOffsets, to)
 	g.topics = slices.Insert(g.topics, i, to)
+	s.grow(g, topicOffsetsBytes)
 	return to
 }
 
@@ -109,11 +111,12 @@ func (t *topicOffsets) find(partition int32) (int, bool) {
 		func(o *partitionOffset, p int32) int { return cmp.Compare(o.partition, p) })
 }
 
-// getOrCreate returns the entry of a partition, and creates it if necessary. Call it only when replaying a commit.
-func (t *topicOffsets) getOrCreate(partition int32) *partitionOffset {
+// getOrCreateOffset returns a partition's entry, and creates it if necessary. Call it only when replaying a commit.
+func (s *Shard) getOrCreateOffset(t *topicOffsets, partition int32) *partitionOffset {
 	i, found := t.find(partition)
 	if !found {
 		t.partitions = slices.Insert(t.partitions, i, &partitionOffset{partition: partition})
+		s.grow(t.group, offsetBytes)
 	}
 	return t.partitions[i]
 }
@@ -144,12 +147,14 @@ func (s *Shard) removeOffset(id, topic string, partition int32) {
 	}
 	to := g.topics[i]
 	if j, found := to.find(partition); found {
+		s.grow(g, -offsetBytes-len(to.partitions[j].offset.metadata))
 		to.partitions = slices.Delete(to.partitions, j, j+1)
 	}
 	if len(to.partitions) > 0 {
 		return
 	}
 	g.topics = slices.Delete(g.topics, i, i+1)
+	s.grow(g, -topicOffsetsBytes)
 	users := to.topic.groupOffsets
 	last := users[len(users)-1]
 	users[to.index], last.index = last, to.index

@@ -127,6 +127,7 @@ func (w *randomRun) check() {
 	if now, loaded := string(w.b.shard.AppendStored(nil)), string(w.b.load().AppendStored(nil)); now != loaded {
 		w.t.Fatalf("a new coordinator has\n%s\ninstead of\n%s", loaded, now)
 	}
+	w.b.checkMemory()
 	if sent, responded, kept := int(w.b.token), len(w.b.responses), pendingRequests(w.b.shard); sent-responded != kept {
 		w.t.Fatalf("of %d requests %d have a response and %d kept", sent, responded, kept)
 	}

@@ -56,6 +56,9 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 		ended = s.justDeleted
 	}
 	s.justDeleted, s.replayedTo = "", at+1
+	if kind >= keyGroup {
+		defer s.recountMembership(coordinator.Owner(key))
+	}
 	if records.IsConsumer(kind) {
 		return s.replayConsumer(kind, key, value)
 	}

@@ -59,7 +59,7 @@ func (s *Shard) Mark(_ record.Offset, p coordinator.Producer, commit bool) []uin
 			scopes = append(scopes, g.scope)
 		}
 		if c := o.pending[i].offset; commit && (!o.committed || c.at > o.offset.at) {
-			o.offset, o.committed = c, true
+			s.setOffset(g, o, c)
 		}
 		o.pending = slices.Delete(o.pending, i, i+1)
 		if !o.committed && len(o.pending) == 0 {
@@ -69,12 +69,9 @@ func (s *Shard) Mark(_ record.Offset, p coordinator.Producer, commit bool) []uin
 	return scopes
 }
 
-// commitInTransaction writes offsets that take effect with the commit marker. The caller has already verified with the
-// transaction coordinator that the transaction is open.
-func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.TxnOffsetCommitRequest,
-	out *coordinator.Out) {
-	// Convert the request to OffsetCommit version 8, which has all needed fields and the same errors for an unknown
-	// group or a stale epoch. Topic IDs need version 10.
+// plainCommit converts a request to OffsetCommit version 8, which has all needed fields and the same errors for an
+// unknown group or a stale epoch. Topic IDs need version 10.
+func plainCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	plain := &kmsg.OffsetCommitRequest{Version: 8, Group: q.Group, Generation: q.Generation, MemberID: q.MemberID,
 		InstanceID: q.InstanceID, RetentionTimeMillis: -1}
 	if q.Version >= 6 {
@@ -94,6 +91,14 @@ func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.Tx
 		}
 		plain.Topics = append(plain.Topics, t)
 	}
+	return plain
+}
+
+// commitInTransaction writes offsets that take effect with the commit marker. The caller has already verified with the
+// transaction coordinator that the transaction is open.
+func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.TxnOffsetCommitRequest,
+	out *coordinator.Out) {
+	plain := plainCommit(q)
 	commitResponse := &kmsg.OffsetCommitResponse{Topics: make([]kmsg.OffsetCommitResponseTopic, len(plain.Topics))}
 	if q.Group == "" {
 		commitResponse = request.CoordinatorError(plain, invalidGroupID).(*kmsg.OffsetCommitResponse)

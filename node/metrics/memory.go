@@ -22,6 +22,7 @@ func (s *scrape) memory() {
 	s.memoryPool("responses", u.Responses, u.ResponsesMax)
 	s.memoryPool("idle_buffers", u.Idle, u.IdleMax)
 	s.memoryPool("connections", u.Connections, u.ConnectionsMax)
+	s.memoryPool("groups", s.upkept.GroupBytes, s.upkept.GroupShare)
 	used, budget := source.WriteBehindMemory()
 	s.memoryPool("write_behind", used, budget)
 	s.gauge("odradek_connection_buffer_bytes", "Bytes of buffers that connections keep between requests, without the "+

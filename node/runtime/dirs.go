@@ -39,6 +39,7 @@ func (n *Node) identifyDirs(o Options, entries []config.Entry) (*contract.Boot, 
 	boot.ComparesClocks = !o.Surroundings.TrustsClock
 	// Eviction keeps idle producers within their share. Active ones may exceed it, because they would wait forever.
 	boot.ProducerBytes, boot.CompactionBytes = 2*n.budget.Producers, n.budget.Compaction
+	boot.GroupBytes = n.budget.Groups
 	for _, e := range entries {
 		boot.Config = append(boot.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
 	}

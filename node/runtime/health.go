@@ -31,6 +31,8 @@ type health struct {
 
 	deletionsPaused, delaysProducers atomic.Bool // see core.Trouble
 
+	groupsFull atomic.Pointer[string] // core.Trouble.RejectsGroups, or nil unless GroupsFull is set
+
 	demotion atomic.Pointer[demotion.Status]
 	busiest  busiest
 	blocked  atomic.Bool // see watchCore
@@ -66,6 +68,11 @@ func (h *health) update(t core.Trouble) {
 	}
 	h.deletionsPaused.Store(t.Paused)
 	h.delaysProducers.Store(t.DelaysProducers)
+	if t.GroupsFull {
+		h.groupsFull.Store(new(t.RejectsGroups))
+	} else {
+		h.groupsFull.Store(nil)
+	}
 	h.last = t
 }
 
@@ -140,6 +147,9 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 		n.health.losses.list(), n.policyTroubles(), n.tableTroubles(), n.clockTroubles(), n.inodeTroubles())
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
+	}
+	if rejected := n.health.groupsFull.Load(); rejected != nil {
+		list = append(list, trouble.GroupsFull(int32(n.cfg.NodeID), *rejected))
 	}
 	return list
 }

@@ -33,14 +33,15 @@ var groupKind = coordinatorKind{
 	watchesTopics: true,
 	intercept:     (*Host).interceptGroupRequest,
 	disabled:      (*Host).groupProtocolDisabled,
-	onEnd:         func(h *Host, s *Shard) { h.groups.ended.Add(groupTotals(s)) },
+	onEnd:         (*Host).endGroups,
 	send:          (*Host).sendGroupCall,
 	masks:         group.Masks,
 }
 
 // groupState is the state that all group coordinators on this node share.
 type groupState struct {
-	ended group.Totals // the counters of the coordinators that this node no longer leads
+	ended  group.Totals // the counters of the coordinators that this node no longer leads
+	budget group.Budget
 
 	creating   bool  // __share_group_state is being created
 	createAtMs int64 // the earliest time for the next attempt
@@ -56,7 +57,19 @@ func (h *Host) groupConfig() group.Config {
 		RetentionMs: g.RetentionMs, RetentionCheckMs: g.RetentionCheckMs,
 		ConsumerAssignMs: g.ConsumerAssignMs, LargeAbove: g.LargeAbove, Assignors: g.Assignors, Upgrade: g.Upgrade,
 		Downgrade:      g.Downgrade,
-		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly, Limits: h.Config.Limits}
+		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly, Limits: h.Config.Limits,
+		Budget: &h.groups.budget}
+}
+
+// GroupBudget returns the memory for the groups and offsets of all coordinators.
+func (h *Host) GroupBudget() *group.Budget { return &h.groups.budget }
+
+// endGroups keeps the counters of a coordinator that has ended, and releases its memory.
+func (h *Host) endGroups(s *Shard) {
+	h.groups.ended.Add(groupTotals(s))
+	if m, ok := s.Machine.(*group.Shard); ok {
+		m.ReleaseMemory()
+	}
 }
 
 // GroupTotals returns the counters of all group coordinators since the node started.

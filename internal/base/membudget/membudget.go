@@ -17,8 +17,8 @@ const (
 	maxTables = 512 << 20
 )
 
-// Budget holds the shares of a memory limit, in bytes. What they leave of the heap is for metadata, groups, partitions,
-// connections and garbage.
+// Budget holds the shares of a memory limit, in bytes. What they leave of the heap is for metadata, partitions and
+// garbage.
 type Budget struct {
 	Limit int64
 
@@ -26,6 +26,7 @@ type Budget struct {
 	Responses   int64 // responses that clients have not read
 	IdleBuffers int64 // request buffers that are kept for reuse
 	Producers   int64 // the state of idempotent and transactional producers
+	Groups      int64 // groups and committed offsets
 	Compaction  int64 // the key map of log compaction
 	Tails       int64 // write-behind, which is outside the Go heap and may reach 1.5 times its share
 
@@ -44,6 +45,7 @@ func Divide(limit int64) Budget {
 		Responses:   limit / 8,
 		IdleBuffers: min(limit/32, maxCache),
 		Producers:   limit / 16 * 3,
+		Groups:      limit / 8,
 		Compaction:  limit / 16,
 		Tails:       min(limit/20, maxCache),
 		Connections: limit / 2,

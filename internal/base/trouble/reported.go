@@ -40,3 +40,16 @@ func DelaysProducers(id int32) Trouble {
 		Effect: "new producers must retry until idle ones are evicted",
 		Next:   "docs/operations/sizing.md#producer-state"}
 }
+
+// GroupsFull returns the problem of a broker whose memory for groups is used up. rejected describes a client whose new
+// groups the broker rejects, and is empty if there is none.
+func GroupsFull(id int32, rejected string) Trouble {
+	t := Trouble{Urgency: Watch, Broker: -1, Key: fmt.Sprint("group-memory ", id),
+		Text:   fmt.Sprintf("broker %d has used up its memory for groups and committed offsets", id),
+		Effect: "each client can create only a limited number of new groups",
+		Next:   "docs/operations/sizing.md#groups-and-committed-offsets"}
+	if rejected != "" {
+		t.Urgency, t.Effect = Now, "the broker rejects new groups of "+rejected
+	}
+	return t
+}

@@ -48,6 +48,7 @@ func newRelease() *releasedMain {
 	r := &releasedMain{}
 	translate.Special(&r.types, convertImage)
 	translate.Special(&r.types, convertLane)
+	translate.Omit[contract.Boot](&r.types, "GroupBytes")
 	r.types.OmitsAll = commit != newest
 	return r
 }

@@ -1,0 +1,81 @@
+package group
+
+// These are estimates of the heap that the state of a group takes. TestEstimatesMatchTheHeap compares them with it.
+const (
+	groupBytes        = 300 // without its ID
+	topicOffsetsBytes = 64
+	offsetBytes       = 128 // without its metadata
+
+	protocolBytes  = 1536 // what a group needs in order to have members, such as maps and timers
+	memberBytes    = 768
+	partitionBytes = 128 // an assigned partition
+	// taskBytes is for a task or topic of a streams group, and for a partition of a share group, which also has state
+	// in a share coordinator.
+	taskBytes = 512
+)
+
+// grow records that the memory of a group has changed by a number of bytes, which may be negative.
+func (s *Shard) grow(g *group, bytes int) {
+	if bytes == 0 {
+		return
+	}
+	g.bytes += int64(bytes)
+	s.bytes += int64(bytes)
+	s.config.Budget.used += int64(bytes)
+	if r := s.reservations[g.id]; r != nil {
+		s.config.Budget.charge(r, max(g.bytes-r.free, 0))
+	}
+}
+
+// forgetMemory releases the memory of a group that is being removed.
+func (s *Shard) forgetMemory(g *group) {
+	s.grow(g, -int(g.bytes))
+	delete(s.reservations, g.id)
+}
+
+// ReleaseMemory returns the coordinator's memory to the node's Budget. The coordinator must not replay records
+// afterwards.
+func (s *Shard) ReleaseMemory() {
+	for _, r := range s.reservations { // any order: the charges are sums
+		s.config.Budget.charge(r, 0)
+	}
+	s.config.Budget.used -= s.bytes
+	s.bytes, s.reservations = 0, nil
+}
+
+// setOffset makes c the committed offset of a partition.
+func (s *Shard) setOffset(g *group, o *partitionOffset, c committedOffset) {
+	s.grow(g, len(c.metadata)-len(o.offset.metadata))
+	o.offset, o.committed = c, true
+}
+
+// recountMembership updates the memory of a group, if it exists, after a record other than an offset was replayed.
+func (s *Shard) recountMembership(id []byte) {
+	if g := s.groups[string(id)]; g != nil {
+		bytes := g.estimateMembership()
+		s.grow(g, bytes-g.membershipBytes)
+		g.membershipBytes = bytes
+	}
+}
+
+// estimateMembership returns the memory of a group without its offsets. It uses only stored state, so that the next
+// coordinator computes the same result.
+func (g *group) estimateMembership() (bytes int) {
+	if g.metadata.exists {
+		bytes += protocolBytes
+		for i := range g.metadata.members {
+			m := &g.metadata.members[i]
+			bytes += memberBytes + 2*(len(m.subscription)+len(m.assignment)) // the live member has copies
+		}
+	}
+	if cg := g.consumer; cg != nil {
+		bytes += protocolBytes + len(cg.members)*memberBytes + len(cg.owners)*partitionBytes
+	}
+	if sg := g.share; sg != nil {
+		bytes += protocolBytes + len(sg.members)*memberBytes + (len(sg.initializing)+len(sg.initialized))*taskBytes
+	}
+	if sg := g.streams; sg != nil {
+		bytes += protocolBytes + len(sg.members)*memberBytes + (len(sg.subtopologyByTopic)+len(sg.holders))*taskBytes
+	}
+	return bytes
+}
