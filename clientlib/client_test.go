@@ -144,3 +144,29 @@ func TestUnreachable(t *testing.T) {
 		t.Errorf("a bootstrap without port: %v", err)
 	}
 }
+
+func TestConnectionLimitIsNotReportedAsAStoppedBroker(t *testing.T) {
+	full, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer full.Close()
+	go func() {
+		for nc, err := full.Accept(); err == nil; nc, err = full.Accept() {
+			_, _ = nc.Read(make([]byte, 1)) // the unread rest of the request causes a reset
+			nc.Close()
+		}
+	}()
+	c := newClient(t, full.Addr().String())
+	c.timeout = 200 * time.Millisecond
+	for range 100 {
+		_, err = c.Do(t.Context(), Operation{Request: kmsg.NewPtrMetadataRequest(), Target: proto.Any()})
+		if !errors.Is(err, proto.ErrTimeout) { // on a busy machine, the first connection can outlast the timeout
+			break
+		}
+	}
+	wantError(t, err, errcode.None, proto.ErrUnreachable, "max.connections")
+	if strings.Contains(err.Error(), "is running") {
+		t.Errorf("the error suggests that the broker is down: %v", err)
+	}
+}

@@ -2,11 +2,13 @@ package clientlib
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"sync"
 
 	"odradek/clientlib/proto"
+	"odradek/internal/base/system"
 )
 
 // conn is one connection: a goroutine that dials and reads, and one that writes.
@@ -30,13 +32,18 @@ func newConn(c *Client, id proto.LinkID) *conn {
 // The read buffer of a connection grows from firstReadSize to readSize when responses fill it.
 const firstReadSize, readSize = 4 << 10, 256 << 10
 
+const limitHint = "check in the broker's log whether it has reached max.connections or another connection limit"
+
+// closedByBroker also accepts a reset, which a broker sends if it closes a connection with an unread request.
+func closedByBroker(err error) bool { return errors.Is(err, io.EOF) || system.Reset(err) }
+
 func (k *conn) run(address string) {
 	defer k.c.running.Done()
 	nc, err := k.c.dial(k.c.ctx, address)
 	if err != nil {
-		if errors.Is(err, io.EOF) {
-			err = errors.New("the broker closed the connection during the TLS handshake: check that the " +
-				"listener uses TLS")
+		if closedByBroker(err) {
+			err = fmt.Errorf("%w during the TLS handshake: check that the listener uses TLS; otherwise, %s",
+				proto.ErrDisconnected, limitHint)
 		}
 		k.lost(err)
 		return
@@ -60,11 +67,11 @@ func (k *conn) run(address string) {
 			buf = make([]byte, 4*n)
 		}
 		if err != nil {
-			if errors.Is(err, io.EOF) {
-				err = errors.New("the broker closed the connection")
+			if closedByBroker(err) {
+				err = proto.ErrDisconnected
 				if answers <= 1 { // ApiVersions is answered in any case
-					err = errors.New("the broker closed the connection immediately: if the listener requires SASL or " +
-						"TLS, set security.protocol; otherwise, check whether it has reached max.connections")
+					err = fmt.Errorf("%w immediately: if the listener requires SASL or TLS, set security.protocol; "+
+						"otherwise, %s", proto.ErrDisconnected, limitHint)
 				}
 			}
 			k.lost(err)

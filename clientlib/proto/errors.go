@@ -17,6 +17,9 @@ var (
 	ErrUnreachable = errors.New("no broker is reachable")
 	ErrLogin       = errors.New("authentication failed")
 	ErrClosed      = errors.New("the client is closed")
+
+	// ErrDisconnected means that a broker accepted a connection and then closed it.
+	ErrDisconnected = errors.New("the broker closed the connection")
 )
 
 // Error says what failed, about which topic, partition and broker as far as they are known, why, and what to do.

@@ -1,6 +1,7 @@
 package proto
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -157,6 +158,9 @@ func (op *operation) timedOut(c *Client) *Error {
 		}
 	}
 	if op.sent == nil && op.code == errcode.None && cause != nil {
+		if errors.Is(cause, ErrDisconnected) {
+			return op.fail(cause.Error(), ErrUnreachable)
+		}
 		return op.fail("check that a broker is running at this address ("+cause.Error()+")", ErrUnreachable)
 	}
 	late := op.fail("", ErrTimeout)

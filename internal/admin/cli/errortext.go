@@ -35,7 +35,7 @@ func explainError(err error) error {
 		return rewordedError{err, "authentication failed: incorrect user name or password" + where +
 			"; check sasl.username, and sasl.password or --password-file"}
 	case errors.Is(err, proto.ErrUnreachable) && strings.Contains(text, "closed the connection immediately"):
-		return rewordedError{err, text + "; you can set it in a file with --config client.properties"}
+		return rewordedError{err, text + "; you can set security.protocol in a file with --config client.properties"}
 	}
 	return err
 }
