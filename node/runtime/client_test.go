@@ -55,6 +55,7 @@ type setup struct {
 	set    []string // key=value
 	log    *logLines
 	events string
+	memory int64 // see Options.MemoryLimit
 }
 
 func (s setup) start() (*Node, error) {
@@ -62,8 +63,8 @@ func (s setup) start() (*Node, error) {
 		s.log = new(logLines)
 	}
 	o := Options{FS: []vfs.FS{s.fs}, Paths: []string{"/the/data"}, Log: slog.New(slog.NewTextHandler(s.log, nil)), Events: s.events,
-		Recorder: recorder.Options{MaxBytes: recorder.LeastMaxBytes},
-		Index:    segment.Options{IndexBytes: 1 << 16}} // a simulated disk has no sparse files
+		Recorder: recorder.Options{MaxBytes: recorder.LeastMaxBytes}, MemoryLimit: s.memory,
+		Index: segment.Options{IndexBytes: 1 << 16}} // a simulated disk has no sparse files
 	for _, kv := range append([]string{"listeners=PLAINTEXT://127.0.0.1:0", "log.index.size.max.bytes=65536"}, s.set...) {
 		key, value, _ := strings.Cut(kv, "=")
 		o.Config = append(o.Config, contract.KeyValue{Key: key, Value: value})

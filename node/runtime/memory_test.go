@@ -1,15 +1,20 @@
 package runtime
 
 import (
+	"fmt"
 	goruntime "runtime"
 	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/request"
+	"odradek/internal/base/trouble"
 )
 
 func TestBudgetFollowsTheMemoryLimit(t *testing.T) {
@@ -107,4 +112,32 @@ func TestFetchSessionsFollowTheMemoryLimit(t *testing.T) {
 	if !getsSession() {
 		t.Error("an unused session keeps its memory from a new consumer")
 	}
+}
+
+func TestRejectedGroupsFailHealth(t *testing.T) {
+	n, _ := running(t, setup{memory: 16 << 20, set: []string{"offsets.topic.num.partitions=2"}})
+	c := mustDial(t, n)
+	ask := func(req kmsg.Request) errcode.Code {
+		resp, err := c.ask(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return request.FirstErrorCode(resp)
+	}
+	if _, err := c.ask(&kmsg.FindCoordinatorRequest{Version: 1, CoordinatorKey: "g"}); err != nil {
+		t.Fatal(err)
+	}
+	deadline := time.Now().Add(time.Minute)
+	for i, code := 0, errcode.None; code != errcode.PolicyViolation; i++ {
+		code = ask(&kmsg.JoinGroupRequest{Version: 5, Group: fmt.Sprintf("%030000d", i), SessionTimeoutMillis: 600_000,
+			ProtocolType: "test", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "test"}}})
+		if time.Now().After(deadline) {
+			t.Fatalf("request %d has the result %v", i, code)
+		}
+	}
+	eventually(t, "a critical problem", func() bool {
+		return slices.ContainsFunc(n.Assess(), func(p trouble.Trouble) bool {
+			return p.Key == "group-memory 1" && p.Urgency == trouble.Now
+		})
+	})
 }
