@@ -96,7 +96,8 @@ type place struct {
 	host      string
 	inside    bool       // it counts only against MaxSockets
 	probation *probation // nil within the limits, and once a node has passed
-	footprint *footprint
+	bytes     int64      // its part of Config.ConnectionMemory
+	pattern   string     // of its client ID; empty until its first request
 }
 
 // take starts a connection, or closes it where it is one too many.
@@ -106,13 +107,13 @@ func (s *Server) take(l listener, nc net.Conn) {
 		return
 	}
 	host, _, _ := net.SplitHostPort(nc.RemoteAddr().String())
-	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name), footprint: s.newFootprint(l)}
+	p := place{host: host, inside: slices.Contains(s.cfg.Inside, l.name), bytes: footprint(l)}
 	if s.closeIfOverRate(l, nc, p) {
 		return
 	}
 	by := l.by
 	k, err := s.admit(p)
-	if err != nil && s.servesNodes(l.name) {
+	if err != nil && (s.servesNodes(l.name) || k == kindConnectionMemory) {
 		err = s.admitOnProbation(l, &p, k, err)
 	}
 	switch {
@@ -157,14 +158,14 @@ func (s *Server) admit(p place) (kind, error) {
 	case s.freeSockets() <= s.reservedSockets():
 		return kindLimit, errSockets(s.files)
 	case p.inside:
-	case !s.hasConnectionMemory():
-		return kindLimit, errConnectionMemory(s.files)
 	case ours >= most && override:
 		return kindAddress, fmt.Errorf("%d connections from this address are open; raise its limit in "+
 			"max.connections.per.ip.overrides or close unused connections", ours)
 	case ours >= most:
 		return kindAddress, fmt.Errorf("%d connections from this address are open; raise max.connections.per.ip or "+
 			"close unused connections", ours)
+	case !s.hasMemoryForAddress(p.host): // last, because a client that passes its probation skips this limit only
+		return kindConnectionMemory, errConnectionMemory(s.files, ours)
 	}
 	s.occupy(p)
 	return "", nil
@@ -173,7 +174,7 @@ func (s *Server) admit(p place) (kind, error) {
 // occupy counts a connection. The caller holds mu.
 func (s *Server) occupy(p place) {
 	s.files++
-	p.footprint.charge()
+	s.memory.bytes += p.bytes
 	s.crowded.Store(s.files >= yieldConnections)
 	if !p.inside {
 		s.outside++
@@ -217,7 +218,7 @@ func (s *Server) vacate(p place) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.files--
-	p.footprint.release()
+	s.memory.release(p)
 	s.crowded.Store(s.files >= yieldConnections)
 	if p.probation != nil {
 		s.endProbation(p.probation)

@@ -2,45 +2,126 @@ package tcp
 
 import (
 	"fmt"
-	"sync/atomic"
+	"net"
+	"strings"
+	"time"
+
+	"odradek/net/wire"
 )
 
-// The memory of an idle connection. With TLS, it includes a goroutine's stack, but not the input buffer of crypto/tls,
-// which grows with the client's requests and never shrinks.
+// This file divides Config.ConnectionMemory among clients (design record 140).
+
+// The memory of an idle connection. With TLS, it includes a goroutine's stack and the input buffer of crypto/tls, which
+// grows with the client's first large request and never shrinks.
 const (
 	plainConnectionBytes = 6 << 10
-	tlsConnectionBytes   = 24 << 10
+	tlsConnectionBytes   = 64 << 10
 )
 
-// footprint is a connection's part of Config.ConnectionMemory. Only the connection's reader uses it.
-type footprint struct {
-	total       *atomic.Int64 // of all connections
-	base, input int
+// These are the sixteenths of the memory up to which each kind of peer can connect. Nodes can always connect.
+const (
+	forAll            = 13
+	forSmallClients   = 14 // a client ID with few connections from its address
+	forSmallAddresses = 15 // an address with few connections
+	forAdministrators = 16 // a small client with the client ID of an administration tool
+)
+
+const (
+	// fewConnections is the number of connections from which a client or an address no longer counts as small.
+	fewConnections = 32
+	// recentRefusal is how long a refusal counts as a current problem.
+	recentRefusal = time.Minute
+)
+
+// clientKey identifies the connections of one application on one host.
+type clientKey struct{ host, pattern string }
+
+// connectionMemory is the use of Config.ConnectionMemory. Server.mu guards it.
+type connectionMemory struct {
+	bytes       int64             // of all connections
+	onProbation int64             // the part of bytes that does not count against other connections yet
+	perClient   map[clientKey]int // the connections that have sent a request
+
+	refusedHost string // the address that was refused last
+	refusedAt   time.Time
 }
 
-func (s *Server) newFootprint(l listener) *footprint {
+func footprint(l listener) int64 {
 	if l.by != nil && l.by.TLS != nil {
-		return &footprint{total: &s.footprints, base: tlsConnectionBytes}
+		return tlsConnectionBytes
 	}
-	return &footprint{total: &s.footprints, base: plainConnectionBytes}
+	return plainConnectionBytes
 }
 
-func (f *footprint) charge()  { f.total.Add(int64(f.base)) }
-func (f *footprint) release() { f.total.Add(-int64(f.base + f.input)) }
+// hasMemory reports whether connections use less than some sixteenths of their memory. The caller holds mu.
+func (s *Server) hasMemory(sixteenths int64) bool {
+	return s.cfg.ConnectionMemory == 0 || s.memory.bytes-s.memory.onProbation < s.cfg.ConnectionMemory/16*sixteenths
+}
 
-// noteRead records the size of a buffer that crypto/tls reads into.
-func (f *footprint) noteRead(size int) {
-	if size > f.input {
-		f.total.Add(int64(size - f.input))
-		f.input = size
+// hasMemoryForAddress reports whether any client can connect from an address. The caller holds mu.
+func (s *Server) hasMemoryForAddress(host string) bool {
+	return s.hasMemory(forAll) || s.perIP[host] < fewConnections && s.hasMemory(forSmallAddresses)
+}
+
+// hasMemoryForClient reports whether a client can connect although its address cannot. The caller holds mu.
+func (s *Server) hasMemoryForClient(client clientKey) bool {
+	// These are the default IDs of the CLI, of the services inside a broker, and of Apache Kafka's tools.
+	administers := strings.HasPrefix(client.pattern, "odradek") || client.pattern == "adminclient-*"
+	return s.memory.perClient[client] < fewConnections &&
+		(s.hasMemory(forSmallClients) || administers && s.hasMemory(forAdministrators))
+}
+
+// countClient handles the first request of a connection, which shows its client ID. If the connection is on probation
+// for lack of memory, it passes if its client can still connect.
+func (c *conn) countClient(f wire.Frame) error {
+	client, p, memory := clientKey{c.host, wire.ClientPattern(f)}, c.probation, &c.s.memory
+	c.s.mu.Lock()
+	passes := p != nil && p.kind == kindConnectionMemory && c.s.hasMemoryForClient(client)
+	if memory.perClient == nil {
+		memory.perClient = map[clientKey]int{}
+	}
+	memory.perClient[client]++
+	c.pattern = client.pattern
+	c.s.mu.Unlock()
+	switch {
+	case passes:
+		c.passProbation()
+	case p != nil && !c.servesNodes: // otherwise, identify decides
+		c.logRefusal(p)
+		return errRefused
+	}
+	return nil
+}
+
+// release forgets a connection. The caller holds mu.
+func (m *connectionMemory) release(p place) {
+	m.bytes -= p.bytes
+	if client := (clientKey{p.host, p.pattern}); p.pattern != "" {
+		if m.perClient[client]--; m.perClient[client] == 0 {
+			delete(m.perClient, client)
+		}
 	}
 }
 
-func (s *Server) hasConnectionMemory() bool {
-	return s.cfg.ConnectionMemory == 0 || s.footprints.Load() < s.cfg.ConnectionMemory
+func (s *Server) noteMemoryRefusal(peer string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.memory.refusedHost, _, _ = net.SplitHostPort(peer)
+	s.memory.refusedAt = time.Now()
 }
 
-func errConnectionMemory(n int) error {
-	return fmt.Errorf("%d connections are open, the most that the memory limit allows; give the node more memory or "+
-		"close unused connections", n)
+// RefusedAddress returns the address whose connection was last refused for lack of memory. It returns "" if that was
+// not recently, or if there is memory for all clients again.
+func (s *Server) RefusedAddress() string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.hasMemory(forAll) || time.Since(s.memory.refusedAt) > recentRefusal {
+		return ""
+	}
+	return s.memory.refusedHost
+}
+
+func errConnectionMemory(total, ofAddress int) error {
+	return fmt.Errorf("%d connections are open, %d of them from this address, and their memory is used up; give the "+
+		"node more memory or close unused connections", total, ofAddress)
 }

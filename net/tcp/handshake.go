@@ -66,7 +66,7 @@ func (s *Server) handshake(l listener, transport *tlsTransport, p place, sec *Se
 		p.probation.claimed.Store(true) // the peer is not silent, but waits for this node
 		refused = p.probation.ended.Done()
 	}
-	under := &helloConn{Conn: transport, hello: hello, footprint: p.footprint}
+	under := &helloConn{Conn: transport, hello: hello}
 	defer under.leaveGate()
 	if !slices.Contains(s.cfg.Controllers, l.name) {
 		var waited bool
@@ -103,14 +103,11 @@ type helloConn struct {
 	net.Conn
 	hello []byte
 	leave func() // nil without a slot
-
-	footprint *footprint
 }
 
 func (c *helloConn) Read(p []byte) (int, error) {
 	if len(c.hello) == 0 {
 		c.leaveGate()
-		c.footprint.noteRead(len(p))
 		return c.Conn.Read(p)
 	}
 	n := copy(p, c.hello)

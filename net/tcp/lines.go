@@ -31,6 +31,8 @@ const (
 	kindRequest   kind = "bad request"
 	kindUnread    kind = "unread responses"
 	kindUnserved  kind = "unserved request"
+
+	kindConnectionMemory kind = "connection memory"
 )
 
 // lines is the log of what clients do wrong.

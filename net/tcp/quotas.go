@@ -35,6 +35,9 @@ func (c *conn) decode(f wire.Frame, light bool) (v wire.Verdict, deferred bool, 
 	if !began.IsZero() && v.Request != nil {
 		c.s.cfg.Quotas.Worked(env.Quotas, v.Request, began)
 	}
+	if c.pattern == "" && err == nil && !deferred {
+		err = c.countClient(f)
+	}
 	if c.servesNodes && err == nil && !deferred {
 		err = c.identify(f, &v)
 	}

@@ -31,6 +31,8 @@ const (
 	probationGrace   = 500 * time.Millisecond
 	probationTimeout = 10 * time.Second
 	probationPoll    = 2 * time.Millisecond
+	// maxClientProbations limits the connections on probation of a listener that nodes do not use.
+	maxClientProbations = 256
 )
 
 // probation is the state of a connection that a limit would have refused.
@@ -39,6 +41,7 @@ type probation struct {
 	began    time.Time
 	kind     kind
 	refusal  error
+	bytes    int64           // see place
 	claimed  atomic.Bool     // see claimedNode
 	ended    context.Context // closes the connection, unless it has passed
 	end      context.CancelFunc
@@ -80,7 +83,7 @@ func (s *Server) SocketsExhausted() bool {
 
 // admitOnProbation gives a refused connection a reserved place. It waits while the listener's places on probation are
 // taken, which leaves later connections in the backlog in their order. It fails if nodes have used up the reserve, or
-// if the server stops.
+// if the server stops. A listener that nodes do not use never waits, and closes its oldest connection on probation.
 func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) error {
 	quarter := s.reservedSockets() / 4
 	keepFree := 0
@@ -91,10 +94,15 @@ func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) e
 	defer s.mu.Unlock()
 	for !s.isStopping() {
 		waiting := s.probations[l.name]
-		if len(waiting) < max(quarter, 1) && s.freeSockets() > keepFree {
-			next := &probation{listener: l.name, began: time.Now(), kind: k, refusal: refusal}
+		forClients := !s.servesNodes(l.name)
+		if excess := len(waiting) - maxClientProbations; forClients && excess >= 0 {
+			waiting[excess].end()
+		}
+		if forClients || len(waiting) < max(quarter, 1) && s.freeSockets() > keepFree {
+			next := &probation{listener: l.name, began: time.Now(), kind: k, refusal: refusal, bytes: p.bytes}
 			next.ended, next.end = context.WithTimeout(context.Background(), max(probationTimeout, s.cfg.SetupMax))
-			p.inside, p.probation = true, next
+			p.inside, p.probation = k != kindConnectionMemory, next
+			s.memory.onProbation += p.bytes
 			s.probations[l.name] = append(waiting, next)
 			s.occupy(*p)
 			return nil
@@ -117,6 +125,7 @@ func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) e
 // endProbation frees a place on probation. The caller holds mu.
 func (s *Server) endProbation(p *probation) {
 	p.end()
+	s.memory.onProbation -= p.bytes
 	s.probations[p.listener] = slices.DeleteFunc(s.probations[p.listener], func(q *probation) bool { return q == p })
 }
 
@@ -138,6 +147,9 @@ func (c *conn) logRefusal(p *probation) {
 
 func (s *Server) logRefusal(k kind, refusal error, peer, listener string) {
 	s.refusedConns.Add(1)
+	if k == kindConnectionMemory {
+		s.noteMemoryRefusal(peer)
+	}
 	s.lines.write(slog.LevelWarn, k, "connection refused: "+refusal.Error(), "peer", peer, "listener", listener)
 }
 
@@ -162,13 +174,18 @@ func (c *conn) identify(f wire.Frame, v *wire.Verdict) error {
 	case peer == claimedNode:
 		p.claimed.Store(true)
 	default:
-		p.pass()
-		c.probation = nil
-		c.s.mu.Lock()
-		c.s.endProbation(p)
-		c.s.mu.Unlock()
+		c.passProbation()
 	}
 	return nil
+}
+
+func (c *conn) passProbation() {
+	p := c.probation
+	p.pass()
+	c.probation = nil
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	c.s.endProbation(p)
 }
 
 // sendsDeadLetters reports whether a broker writes to its dedicated listener, which looks like a client's request.

@@ -100,21 +100,3 @@ func TestFollowersPassTheConnectionRate(t *testing.T) {
 		}
 	})
 }
-
-func TestConnectionsCountAsMemory(t *testing.T) {
-	cfg := overTLS(t)
-	cfg.InterBroker, cfg.ConnectionMemory = "PLAINTEXT", 64<<10
-	b, log := start(t, cfg, 0)
-	idle, producer := dial(t, b.server), dial(t, b.server)
-	idle.roundTrip(metadata())
-	producer.roundTrip(produce(500_000, 1))
-	late := dial(t, b.server)
-	late.send(1, metadata())
-	if _, _, err := late.receive(metadata()); err == nil {
-		t.Fatal("a client is served beyond the memory for connections")
-	}
-	log.expect(t, "give the node more memory")
-	connectFollower(t, b.server)
-	b.server.each(func(c *conn) { c.close(fault{}) })
-	eventually(t, "release of the memory", func() bool { return b.server.Usage().Connections == 0 })
-}

@@ -78,7 +78,7 @@ type Config struct {
 	InterBroker string
 	// Borrowed, if set, returns how many of MaxSockets the log files are using. It must not block.
 	Borrowed func() int
-	// ConnectionMemory is the memory of all connections, in bytes, at which new clients are refused [no limit].
+	// ConnectionMemory is the memory of all connections, in bytes, that clients may use [no limit].
 	ConnectionMemory int64
 
 	// Bind makes the listeners; their connections may be of any kind, and are streams [TCP].
@@ -127,13 +127,13 @@ type Server struct {
 	perIP   map[string]int // connections of clients, also those that are being made
 	outside int            // all of them
 	files   int            // descriptors of all connections, also on the listeners of Config.Inside
+	memory  connectionMemory
 
 	probations map[string][]*probation // by listener
 	rateTurn   chan struct{}           // a semaphore; see awaitRate
 
-	footprints atomic.Int64 // the sum of all footprints
-	parked     atomic.Int64 // bytes of the wide fetches that may wait; see chargeRequest
-	polls      atomic.Int64 // fetches that were not allowed to wait since the last reportPressure
+	parked atomic.Int64 // bytes of the wide fetches that may wait; see chargeRequest
+	polls  atomic.Int64 // fetches that were not allowed to wait since the last reportPressure
 
 	gates     gates
 	shared    sharedResponses

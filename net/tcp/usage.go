@@ -25,7 +25,9 @@ func (s *Server) Usage() Usage {
 		AwaitMemory: int64(p.waiting()), AwaitSlot: int64(s.gates.bulk.waiting() + s.gates.work.waiting()),
 		AwaitHandshake: int64(s.gates.handshakes.waiting()),
 		Refused:        s.refusedConns.Load(), Evicted: s.evicted.Load(), Abandoned: s.abandoned.Load()}
-	u.Connections, u.ConnectionsMax = s.footprints.Load(), s.cfg.ConnectionMemory
+	s.mu.RLock()
+	u.Connections, u.ConnectionsMax = s.memory.bytes, s.cfg.ConnectionMemory
+	s.mu.RUnlock()
 	p.mu.Lock()
 	u.Idle, u.IdleMax = p.idle, p.idleMax
 	p.mu.Unlock()

@@ -59,6 +59,11 @@ func HasServiceClientID(f Frame) bool {
 	return HasNodeClientID(f) && bytes.HasSuffix(id, []byte(contract.LaneDeadLetters.String()))
 }
 
+// ClientPattern returns the pattern of a request's client ID, which the instances of an application share.
+func ClientPattern(f Frame) string {
+	return access.ClientPattern(string(readHeader(&cursor{b: f.Data}, false)))
+}
+
 // IsService reports whether a request comes from a service inside a broker.
 func (c *Conn) IsService(env *Env, f Frame) bool {
 	return HasServiceClientID(f) && c.HasNodeRights(env)

@@ -151,6 +151,12 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	if rejected := n.health.groupsFull.Load(); rejected != nil {
 		list = append(list, trouble.GroupsFull(int32(n.cfg.NodeID), *rejected))
 	}
+	if n.server == nil {
+		return list
+	}
+	if address := n.server.RefusedAddress(); address != "" {
+		list = append(list, trouble.RefusesConnections(int32(n.cfg.NodeID), address))
+	}
 	return list
 }
 

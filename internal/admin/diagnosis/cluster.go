@@ -8,8 +8,8 @@ import (
 )
 
 // ordinaryKinds are the health problems that need no recovery, and cast no doubt on the other facts.
-var ordinaryKinds = []string{"backup", "behind", "certificate", "clock", "cordoned", "demoted", "disk-wait",
-	"dynamic-config", "group-deny", "group-memory", "group-source", "healing", "moves", "peer-wait",
+var ordinaryKinds = []string{"backup", "behind", "certificate", "clock", "connection-memory", "cordoned", "demoted",
+	"disk-wait", "dynamic-config", "group-deny", "group-memory", "group-source", "healing", "moves", "peer-wait",
 	"producer-state", "racks", "refused", "throttles", "withdrawn"}
 
 // cluster diagnoses the problems that the brokers report.

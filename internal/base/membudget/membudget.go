@@ -30,8 +30,8 @@ type Budget struct {
 	Compaction  int64 // the key map of log compaction
 	Tails       int64 // write-behind, which is outside the Go heap and may reach 1.5 times its share
 
-	// Connections is the memory of connections at which the node refuses new clients. It is a last resort and overlaps
-	// the shares, so that a node with many quiet clients can use its memory for them.
+	// Connections is the memory that the connections of clients may use. It is a last resort and overlaps the other
+	// shares, so that a node with many quiet clients can use its memory for them.
 	Connections int64
 	// Tables is for the writers of Iceberg tables. It overlaps the shares too, because most nodes have no tables.
 	Tables int64

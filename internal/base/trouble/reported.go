@@ -53,3 +53,11 @@ func GroupsFull(id int32, rejected string) Trouble {
 	}
 	return t
 }
+
+// RefusesConnections returns the problem of a broker whose memory for connections is used up.
+func RefusesConnections(id int32, address string) Trouble {
+	return Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("connection-memory ", id),
+		Text:   fmt.Sprintf("broker %d has used up its memory for connections", id),
+		Effect: "the broker rejects new connections, most recently from " + address,
+		Next:   "docs/operations/sizing.md#connections"}
+}
