@@ -48,15 +48,13 @@ func FindRecords(slots int, read PartReader, block int64, aligned bool) (_ []Rec
 	}
 	untrusted := 0
 	for i := range slots {
-		if aligned {
-			part, err := read(i)
-			if err != nil {
-				return nil, false, err
-			}
-			var skipped int
-			parts[i], skipped = appendDetached(parts[i], part, ends[i], block, known)
-			untrusted += skipped
+		part, err := read(i)
+		if err != nil {
+			return nil, false, err
 		}
+		var skipped int
+		parts[i], skipped = appendDetached(parts[i], part, ends[i], block, known, aligned)
+		untrusted += skipped
 		for k := range parts[i] {
 			parts[i][k].Slot = i
 		}
@@ -84,14 +82,15 @@ func parseChain(part []byte) (records []Record, end int64) {
 
 // appendDetached appends the records that follow an invalid one in a part. It skips those that remain from an earlier
 // use of the part's slot. The blocks may also contain producers' data, so it requires a sequence number close to a
-// known one, and returns how many records it has rejected for that reason.
-func appendDetached(records []Record, part []byte, pos, block int64, known uint64) ([]Record, int) {
+// known one, and returns how many records it has rejected for that reason. Unless the records are known to be
+// aligned, it accepts only padded ones, which prove that themselves.
+func appendDetached(records []Record, part []byte, pos, block int64, known uint64, aligned bool) ([]Record, int) {
 	untrusted := 0
 	for pos = (pos + block - 1) / block * block; pos < int64(len(part)); {
 		r := parseRecordAt(part, pos, nil)
 		size := r.size
 		switch {
-		case size == 0 || size%block != 0:
+		case size == 0 || size%block != 0 || !aligned && !r.padded:
 			size = block
 		case known == 0 || max(r.Seq, known)-min(r.Seq, known) > maxSeqDistance:
 			untrusted, size = untrusted+1, block
