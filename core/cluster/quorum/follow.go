@@ -56,6 +56,9 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 		}
 		return
 	}
+	if q.awaitsEpochs(now, f) {
+		return
+	}
 	if !q.mayBeCandidate() && !q.pull.failed && !q.pull.ended { // the time that its own disk took is not the leader's
 		q.wait(now, q.fetchTime())
 	}
@@ -89,13 +92,14 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 	asked, server := &req.Topics[0].Partitions[0], call.To <= firstBootstrapID
 	q.seeking = q.seeking && !server
 	q.endProbe(call)
+	checksEpoch := q.endEpochRequest(req)
 	if q.pull.asked == req {
 		q.pull.busy, q.pull.asked = false, nil
 	}
 	// One that was given up for too slow counts, too: the next may be no faster.
 	counts := q.follows() && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch && (q.role != Follower ||
 		call.To == q.leader)
-	if !counts && !server && q.pull.askOthersAt == 0 {
+	if !counts && !server && !checksEpoch && q.pull.askOthersAt == 0 {
 		return
 	}
 	r, ok := resp.(*kmsg.FetchResponse)

@@ -106,6 +106,7 @@ type Quorum struct {
 	member   membership
 
 	restart    restartDelay
+	epochCheck epochCheck
 	foreign    bool // a bootstrap server belongs to a cluster with another id
 	distrusted bool // it abstains in a dynamic quorum, too: see MarkDiskOutdated
 
@@ -258,6 +259,9 @@ func (q *Quorum) Stored(now int64, version uint64, f *Facts) {
 	}
 	q.held = q.held[:copy(q.held, q.held[n:])]
 	q.maybeBegin(now, f)
+	if q.pull.retry == never { // see awaitsEpochs
+		q.pull.retry = 0
+	}
 	q.maybeFetch(now, f)
 }
 

@@ -20,6 +20,7 @@ func machine(t *testing.T, self record.NodeID, state string) *Quorum {
 	if err != nil {
 		t.Fatal(err)
 	}
+	q.epochCheck.until = 1 // as if the other voters had responded
 	q.Stored(0, f.Version, &f)
 	q.Loaded(0, &f)
 	return q

@@ -47,6 +47,7 @@ type requests struct {
 	forwarded   map[kmsg.Request]bool // true for the requests of clients, which a broker forwards
 	inRole      roleRequests
 	readLog     bool       // it has fetched or led, so it has read its log
+	hasFollowed bool       // it has fetched from a leader
 	receivingAt clock.Time // when a part of a response last arrived
 
 	membership     *contract.Call // its pending request about its own membership, or nil
@@ -214,6 +215,7 @@ func (c *Checker) mayFetch(call *contract.Call) string {
 	req := call.Body.(*kmsg.FetchRequest)
 	p := &req.Topics[0].Partitions[0]
 	c.readLog = true
+	c.hasFollowed = c.hasFollowed || c.is.Role == follower && call.Node == c.is.Leader
 	why := cmp.Or(c.sentAs("", 0, req.ReplicaState.ID, req.ClusterID),
 		unless(p.ReplicaDirectoryID == c.disk().Directory, "it names another disk"),
 		unless(millis(int64(req.MaxWaitMillis)) <= max(c.fetchTimeout/2, clock.Millisecond) &&
@@ -230,6 +232,8 @@ func (c *Checker) mayFetch(call *contract.Call) string {
 		return "it names another epoch"
 	case own.LastEpoch != record.NoEpoch && p.LastFetchedEpoch != int32(own.LastEpoch):
 		return fmt.Sprintf("its log ends in epoch %d", own.LastEpoch)
+	case !toLeader && !c.hasFollowed && c.is.Role == follower: // it asks the other voters for their epochs
+		return ""
 	case !toLeader:
 		return unless(!own.Votes || !c.knowsVoters() || c.mayConflictWithVoter(),
 			"a voter must not look for a leader that way")
