@@ -49,6 +49,9 @@ func readmeCommands(dir string) (out []command, err error) {
 		if slices.ContainsFunc(out, func(c command) bool { return c.Serves && c.Line == line }) {
 			return // That node is still running.
 		}
+		if line == "./odradek demo" {
+			return // The tour needs a browser, and runs until it is interrupted.
+		}
 		out = append(out, command{Line: line, Endless: strings.Contains(line, " --follow"), Serves: strings.Contains(line, "odradek serve") || strings.Contains(line, " --nodes ")})
 	}
 	for line := range strings.Lines(string(text)) {
