@@ -1,6 +1,7 @@
 package table
 
-// longAvailabilityRows measure what clients experience while a broker is half dead, and while leaders change.
+// longAvailabilityRows measure what clients experience while a broker is half dead, while leaders change, and in
+// the ordinary events of the client matrix.
 var longAvailabilityRows = []Check{
 	halfDead("disks", "hung-disk hung-controller second-directory no-fsync racks slow-disk"),
 	halfDead("links", "unreachable slow-link"),
@@ -10,6 +11,8 @@ var longAvailabilityRows = []Check{
 	remedies("demotion"), remedies("healing"),
 	{Name: "leader-changes", Features: features("leader-changes"), Needs: needs(javac, kafka, python), Load: Heavy,
 		Takes: 10 * minute, Command: "scripts/e2e leader-changes $ODRADEK"},
+	{Name: "client-matrix-long", Features: features("client-matrix"), Needs: needs(javac, kafka, python, kafkajs),
+		Load: Alone, Takes: 12 * minute, Command: "scripts/e2e client-matrix $ODRADEK"},
 }
 
 func halfDead(name, arguments string, tools ...*Tool) Check {

@@ -21,6 +21,8 @@ const (
 var featurePaths = compilePatterns(map[string]string{
 	"apply":  `apply`,
 	"backup": `backup|restore|^disk/object/|/tiercheck/`,
+	"client-matrix": protocolPaths + "|" + groupPaths + "|" + replicationPaths +
+		`|^core/controller/|/availability/|^internal/e2e/(ledger/|clients/.*matrix)`,
 	"clients": protocolPaths + "|" + groupPaths +
 		`|^net/|^core/security/|^internal/e2e/([^/]+$|browser/|idp/)|/console/`,
 	"compatibility":   `^internal/compat/|/formats/|^core/(image|config|contract|base/coder)/|/records/|/cli/`,

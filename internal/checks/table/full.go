@@ -46,6 +46,8 @@ var featureRows = []Check{
 		Command: "scripts/e2e failover $ODRADEK 6 12 500 -timed=false"},
 	{Name: "half-dead", Features: features("half-dead"), Needs: needs(javac, kafka, python), Takes: minute,
 		Command: "scripts/e2e half-dead $ODRADEK hung-disk -timed=false"},
+	{Name: "client-matrix", Features: features("client-matrix"), Needs: needs(javac, kafka, python, kafkajs),
+		Takes: 35 * second, Command: "scripts/e2e client-matrix $ODRADEK -sample"},
 	{Name: "drain", Features: features("drain-under-load"), Takes: minute,
 		Command: "scripts/e2e moves $ODRADEK drain"},
 	{Name: "tiered-storage", Features: features("tiered-storage"), Takes: 2 * minute,

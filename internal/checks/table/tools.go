@@ -76,6 +76,7 @@ var (
 	postgres = &Tool{Name: "PostgreSQL", Probe: "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb",
 		Install: "apt-get install postgresql"}
 	python    = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python", Install: installAll}
+	kafkajs   = &Tool{Name: "kafkajs", Probe: "scripts/client-tools js", Install: installAll}
 	pyIceberg = &Tool{Name: "PyIceberg", Probe: "scripts/client-tools python-iceberg", Install: installAll}
 	azurite   = &Tool{Name: "Azurite", Probe: "scripts/client-tools js-azurite", Install: installAll}
 

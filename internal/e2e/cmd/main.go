@@ -51,8 +51,10 @@ var commands = []harness.Command{
 	toolscheck.Command, torture.Command, beside.VotersCommand,
 	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium, mirrorcheck.Command,
 	writepath.Command, availability.HalfDead, availability.LeaderChanges, availability.Remedies,
+	availability.Matrix,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, availability.Worker, // internal
+	availability.MatrixWorker,
 }
 
 func main() {

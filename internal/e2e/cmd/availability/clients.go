@@ -32,26 +32,31 @@ type programs struct {
 }
 
 func (p *programs) prepare(ctx context.Context, env *harness.Env) error {
+	java, python, self, err := p.prepareRuntimes(ctx, env, "JavaAvailabilityWorker")
+	p.libraries = []library{{"Java", java}, {"librdkafka", []string{python, "clients/availability_worker.py"}},
+		{"franz-go", []string{self, Worker.Name}}}
+	return err
+}
+
+// prepareRuntimes compiles a Java client. It returns the command that runs it, the Python interpreter and this program.
+func (p *programs) prepareRuntimes(
+	ctx context.Context, env *harness.Env, class string,
+) (java []string, python, self string, err error) {
 	if err := harness.RequireJavac(); err != nil {
-		return err
+		return nil, "", "", err
 	}
-	classpath, err := env.Classpath(ctx)
-	if err != nil {
-		return err
+	if p.classpath, err = env.Classpath(ctx); err != nil {
+		return nil, "", "", err
 	}
-	python, err := env.Output(ctx, env.Tree("scripts/client-tools"), "python")
-	if err != nil {
-		return harness.Forward(err)
+	if python, err = env.Output(ctx, env.Tree("scripts/client-tools"), "python"); err != nil {
+		return nil, "", "", harness.Forward(err)
 	}
-	self, err := os.Executable()
-	if err != nil {
-		return err
+	if self, err = os.Executable(); err != nil {
+		return nil, "", "", err
 	}
-	p.classpath = classpath
-	p.libraries = []library{{"Java", brokers.Java(classpath+":"+env.Dir, "JavaAvailabilityWorker").Args},
-		{"librdkafka", []string{python, "clients/availability_worker.py"}}, {"franz-go", []string{self, Worker.Name}}}
-	return env.Command(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-nowarn", "-cp", classpath,
-		"-d", env.Dir, "clients/JavaAvailabilityWorker.java").Run()
+	err = env.Command(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-nowarn", "-cp", p.classpath,
+		"-d", env.Dir, "clients/"+class+".java").Run()
+	return brokers.Java(p.classpath+":"+env.Dir, class).Args, python, self, err
 }
 
 // operation is an operation that the cluster has acknowledged.

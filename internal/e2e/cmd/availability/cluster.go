@@ -1,5 +1,5 @@
 // Package availability checks what Java, librdkafka and franz-go clients experience while a broker is half dead, and
-// while leaders change.
+// while leaders change. The client matrix compares eight clients in ordinary events with Apache Kafka.
 package availability
 
 import (
