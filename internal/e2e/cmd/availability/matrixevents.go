@@ -94,7 +94,15 @@ func (r *round) recreateTopics(ctx context.Context) error {
 	if err := r.awaitPartitions(ctx, topics, 0); err != nil {
 		return err
 	}
-	return r.createTopics(ctx, topics)
+	if err := r.createTopics(ctx, topics); err != nil {
+		return err
+	}
+	// A batch with the old topic ID is rejected. If the next batch overtakes its retry, both brokers reject the first
+	// batch until it expires. A single tick lets each client find the new ID without that race.
+	r.mu.Lock()
+	r.tick()
+	r.mu.Unlock()
+	return r.stopTraffic(ctx)
 }
 
 func (r *round) addPartitions(ctx context.Context) error {

@@ -89,18 +89,18 @@ func (r *round) startApplications(ctx context.Context) error {
 	r.onClose(stop)
 	go func() {
 		for ticks := time.Tick(tickInterval); ctx.Err() == nil; <-ticks {
-			r.tick()
+			r.mu.Lock()
+			if r.sending {
+				r.tick()
+			}
+			r.mu.Unlock()
 		}
 	}()
 	return nil
 }
 
+// tick sends the next records. The caller holds r.mu.
 func (r *round) tick() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.sending {
-		return
-	}
 	// With a common key, a client that hashes keys puts all three records into partitions of the same leader.
 	for _, a := range r.applications {
 		a.send(r.next, r.next, 2)
