@@ -29,7 +29,8 @@ type Ledger struct {
 	entries      map[Record]*entry
 	highest      map[partition]int // the highest stored number
 	reordered    int
-	errors       []string
+	failures     []string  // of writes
+	errors       []string  // all others
 	began, ended time.Time // of the event
 }
 
@@ -39,7 +40,7 @@ func New(consumed string) *Ledger {
 }
 
 // BeginEvent ends the warm-up. Earlier errors and stalls do not count, but earlier records do.
-func (l *Ledger) BeginEvent(at time.Time) { l.began, l.errors = at, nil }
+func (l *Ledger) BeginEvent(at time.Time) { l.began, l.failures, l.errors = at, nil, nil }
 
 // EndEvent marks the time after which the client must answer a send for the event to count as exercised.
 func (l *Ledger) EndEvent(at time.Time) { l.ended = at }
@@ -58,10 +59,10 @@ func (l *Ledger) Acknowledge(r Record, at time.Time) {
 // Fail records that the client has reported a failed write. The topic may or may not hold the record.
 func (l *Ledger) Fail(r Record, at time.Time, message string) {
 	l.entries[r].answered = at
-	l.Error(message)
+	l.failures = append(l.failures, message)
 }
 
-// Error records an error that has reached the application.
+// Error records an error that has reached the application, and is not the result of a write.
 func (l *Ledger) Error(message string) { l.errors = append(l.errors, message) }
 
 // Read records that the consumer has received a record. A consumer group may deliver a record again.
@@ -121,7 +122,7 @@ func (l *Ledger) Working() bool {
 
 // Result closes the accounts. Pass every stored record to Store first.
 func (l *Ledger) Result() Result {
-	result := Result{Reordered: l.reordered, Errors: l.errors}
+	result := Result{Reordered: l.reordered, Failed: l.failures, Errors: l.errors}
 	var before, after bool
 	for r, e := range l.entries {
 		answered := !e.answered.IsZero()
@@ -140,8 +141,8 @@ func (l *Ledger) Result() Result {
 		} else if answered {
 			after = after || !l.ended.IsZero() && !e.sent.Before(l.ended)
 			result.WriteStall = max(result.WriteStall, e.answered.Sub(e.sent))
-			if e.acknowledged && !e.read.IsZero() {
-				result.ReadStall = max(result.ReadStall, e.read.Sub(e.answered))
+			if !e.read.IsZero() {
+				result.ReadStall = max(result.ReadStall, e.read.Sub(e.sent))
 			}
 		}
 	}

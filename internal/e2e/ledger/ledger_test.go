@@ -42,9 +42,10 @@ func TestResultCountsEachAnomaly(t *testing.T) {
 	}
 	l.Read(Record{"read", 1}, at(115)) // 2 is never read
 	l.Read(Record{"read", 1}, at(190))
+	l.Error("closed")
 
-	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 2, Errors: []string{"rejected"},
-		WriteStall: 3 * time.Second, ReadStall: 4 * time.Second}
+	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 2, Failed: []string{"rejected"},
+		Errors: []string{"closed"}, WriteStall: 3 * time.Second, ReadStall: 5 * time.Second}
 	if got := l.Result(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
@@ -89,10 +90,10 @@ func TestWorkingNeedsEachTopicAndTheConsumer(t *testing.T) {
 
 func TestCompare(t *testing.T) {
 	all, clean := Rules{Repeated: true, Reordered: true, Stalls: true}, []Result{{}}
-	bad := Result{Lost: 1, Stuck: 1, Errors: []string{"rejected"}, Repeated: 1, Reordered: 1,
-		WriteStall: 2 * time.Second, ReadStall: 2 * time.Second}
+	bad := Result{Lost: 1, Stuck: 1, Failed: []string{"rejected"}, Errors: []string{"closed"}, Repeated: 1,
+		Reordered: 1, WriteStall: 2 * time.Second, ReadStall: 2 * time.Second}
 	idle := Result{Lost: 1, NotExercised: "no traffic"}
-	timeouts := Result{Errors: []string{"Local: Message timed out", "TimeoutException", "REQUEST_TIMED_OUT"}}
+	timeouts := Result{Failed: []string{"Message timed out", "REQUEST_TIMED_OUT"}, Errors: []string{"TimeoutException"}}
 	for name, c := range map[string]struct {
 		ours     Result
 		kafka    []Result
@@ -100,20 +101,21 @@ func TestCompare(t *testing.T) {
 		findings int
 	}{
 		"clean":                      {Result{}, clean, all, 0},
-		"every anomaly":              {bad, clean, all, 7},
-		"only the basic rules":       {bad, clean, Rules{}, 3},
+		"every anomaly":              {bad, clean, all, 8},
+		"only the basic rules":       {bad, clean, Rules{}, 4},
 		"Kafka is worse":             {Result{}, []Result{bad}, all, 0},
 		"one run of Kafka is as bad": {bad, []Result{{}, bad, {}}, all, 0},
 		"another anomaly with Kafka": {Result{Lost: 1}, []Result{{Repeated: 1}}, all, 1},
+		"another error with Kafka":   {Result{Failed: bad.Failed}, []Result{{Errors: bad.Errors}}, all, 1},
 		"stall at the allowance":     {Result{WriteStall: 3 * time.Second}, []Result{bad}, all, 0},
 		"stall beyond the allowance": {Result{WriteStall: 3*time.Second + 1}, []Result{bad}, all, 1},
 		"not exercised":              {Result{NotExercised: "no traffic"}, clean, all, 1},
 		"not exercised with Kafka":   {Result{}, []Result{idle}, all, 1},
 		"Kafka has not run":          {Result{}, nil, all, 1},
 		"an idle run is no excuse":   {Result{Lost: 1}, []Result{idle, {}}, all, 1},
-		"timeouts":                   {timeouts, clean, all, 1},
+		"timeouts":                   {timeouts, clean, all, 2},
 		"timeouts removed":           {timeouts.WithoutTimeouts(), clean, all, 0},
-		"other errors remain":        {bad.WithoutTimeouts(), clean, Rules{}, 3},
+		"other errors remain":        {bad.WithoutTimeouts(), clean, Rules{}, 4},
 	} {
 		if got := Compare(c.ours, c.kafka, c.rules); len(got) != c.findings {
 			t.Errorf("%s: got %q, want %d findings", name, got, c.findings)

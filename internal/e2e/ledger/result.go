@@ -13,13 +13,14 @@ const StallAllowance = time.Second
 // Result is one cell of the matrix: what one application has experienced in one event with one broker.
 type Result struct {
 	Acknowledged int
-	Lost         int // acknowledged records that no partition holds
-	Repeated     int // copies of a record beyond the first
-	Reordered    int // records that a partition holds after a record that was sent later
-	Stuck        int // writes that were never answered, and stored records that the consumer never received
-	Errors       []string
+	Lost         int           // acknowledged records that no partition holds
+	Repeated     int           // copies of a record beyond the first
+	Reordered    int           // records that a partition holds after a record that was sent later
+	Stuck        int           // writes that were never answered, and stored records that the consumer never received
+	Failed       []string      // the errors of writes
+	Errors       []string      // the consumer's errors, and the exit of the application
 	WriteStall   time.Duration // the longest time from a send to its acknowledgement or error
-	ReadStall    time.Duration // the longest time from an acknowledgement until the consumer received the record
+	ReadStall    time.Duration // the longest time from a send until the consumer received the record
 	NotExercised string        // why the result says nothing about the event; empty if it does
 }
 
@@ -45,7 +46,8 @@ func Compare(ours Result, kafka []Result, rules Rules) (findings []string) {
 	}
 	count("lost records", true, func(r Result) int { return r.Lost })
 	count("stuck records", true, func(r Result) int { return r.Stuck })
-	count("errors", true, func(r Result) int { return len(r.Errors) })
+	count("failed writes", true, func(r Result) int { return len(r.Failed) })
+	count("other errors", true, func(r Result) int { return len(r.Errors) })
 	count("repeated records", rules.Repeated, func(r Result) int { return r.Repeated })
 	count("reordered records", rules.Reordered, func(r Result) int { return r.Reordered })
 	stall := func(name string, of func(Result) time.Duration) {
@@ -67,6 +69,7 @@ var timeout = regexp.MustCompile(`(?i)timed?[ _]?out|deadline`)
 
 // WithoutTimeouts returns the result without the errors that a busy machine can cause with any broker.
 func (r Result) WithoutTimeouts() Result {
+	r.Failed = slices.DeleteFunc(slices.Clone(r.Failed), timeout.MatchString)
 	r.Errors = slices.DeleteFunc(slices.Clone(r.Errors), timeout.MatchString)
 	return r
 }

@@ -29,13 +29,14 @@ Columns:
   repeated   copies of a record beyond the first
   reordered  records that a partition holds after a record that was sent later
   stuck      writes that were never answered, and stored records that were never consumed
-  errors     errors that have reached the application
+  failed     writes that have returned an error to the application
+  errors     errors of the consumer, and the exit of the application
   write      the longest time in seconds from a send to its acknowledgement or error
-  read       the longest time in seconds from an acknowledgement to the consumer
+  read       the longest time in seconds from a send until the consumer receives the record
 
-Exit code 1: a cell was not exercised, or has lost records, stuck records or errors where Kafka has
-none, or a stall that exceeds Kafka's by more than a second. With idempotence, repeated and
-reordered records count too.`,
+Exit code 1: a cell was not exercised, or has lost records, stuck records, failed writes or errors
+where Kafka has none, or a stall that exceeds Kafka's by more than a second. With idempotence,
+repeated and reordered records count too.`,
 	Run:           runMatrix,
 	Grace:         harness.Grace,
 	KeepOnFailure: true,
@@ -179,14 +180,18 @@ func (m *matrix) measure(ctx context.Context, e event, kafka bool, run int) ([]l
 }
 
 func (m *matrix) print(results []ledger.Result) {
-	const row = "  %-22v %12v %5v %8v %9v %5v %6v %5v %5v\n"
+	const row = "  %-22v %12v %5v %8v %9v %5v %6v %6v %5v %5v\n"
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) }
-	fmt.Printf(row, "client", "acknowledged", "lost", "repeated", "reordered", "stuck", "errors", "write", "read")
+	fmt.Printf(row, "client", "acknowledged", "lost", "repeated", "reordered", "stuck", "failed", "errors",
+		"write", "read")
 	for i, r := range results {
-		fmt.Printf(row, m.variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, len(r.Errors),
-			seconds(r.WriteStall), seconds(r.ReadStall))
+		fmt.Printf(row, m.variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, len(r.Failed),
+			len(r.Errors), seconds(r.WriteStall), seconds(r.ReadStall))
 	}
 	for i, r := range results {
+		if len(r.Failed) > 0 {
+			fmt.Printf("  first failed write of %v: %.200s\n", m.variants[i], r.Failed[0])
+		}
 		if len(r.Errors) > 0 {
 			fmt.Printf("  first error of %v: %.200s\n", m.variants[i], r.Errors[0])
 		}

@@ -36,7 +36,7 @@ var events = []event{
 	{name: "recreated-topic", summary: "one of the two topics is deleted and created again between two writes",
 		happen: (*round).recreateTopics, metadataAge: time.Hour, sampled: true,
 		// franz-go keeps the ID of the deleted topic.
-		withKafka: map[string]ledger.Result{"franz-go-default": {Errors: []string{"UNKNOWN_TOPIC_ID"}}}},
+		withKafka: map[string]ledger.Result{"franz-go-default": {Failed: []string{"UNKNOWN_TOPIC_ID"}}}},
 	// By default, most clients would need five minutes to find the new partitions.
 	{name: "added-partitions", summary: "one of the two topics gets twice as many partitions",
 		happen: (*round).addPartitions, reached: (*round).checkNewPartitions, metadataAge: 2 * time.Second},
