@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/env"
 )
@@ -72,9 +73,12 @@ func (l *Lifecycle) AutoCreatedDue(id uint64) {
 	}
 	r, answer := l.delayedResponses[i].request, l.delayedResponses[i].response
 	l.delayedResponses = slices.Delete(l.delayedResponses, i, i+1)
-	if answer != nil {
+	switch {
+	case answer != nil:
 		l.Answer(r, answer)
-		return
+	case r.Key == api.Metadata:
+		l.metadata.DeferNewTopics(l.metadata.Quorum.HighWatermark(), r, 0)
+	default:
+		l.metadata.DeferReply(l.metadata.Quorum.HighWatermark(), r, nil, 0)
 	}
-	l.metadata.DeferReply(l.metadata.Quorum.HighWatermark(), r, nil, 0)
 }

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,7 +22,13 @@ type deferredReply struct {
 	at      record.Offset
 	request *contract.Request
 	body    kmsg.Response
+	spreads bool // after the commit, the reply waits for spreadMs more
 }
+
+// spreadMs is the time that the other brokers get to learn of a topic that a Metadata request has created. A client
+// writes as soon as it has the response, and kafkajs loses records without keys if only some leaders accept them. Kafka
+// rejects the first request instead, after which kafkajs waits about as long.
+const spreadMs = 250
 
 // WorkingEnd is the offset up to which the working image differs from the committed one: what a
 // pure read must wait for.
@@ -35,13 +42,34 @@ func (l *Log) WorkingEnd() record.Offset {
 // DeferReply lets a reply wait for the metadata log, at most timeoutMs. Its number is bounded: a
 // connection has one such request at a time.
 func (l *Log) DeferReply(at record.Offset, r *contract.Request, body kmsg.Response, timeoutMs int32) {
-	p := deferredReply{id: l.NewID(), at: at, request: r, body: body}
-	if at <= l.Quorum.HighWatermark() {
-		l.answerParked(&p)
+	l.park(deferredReply{id: l.NewID(), at: at, request: r, body: body}, timeoutMs)
+}
+
+// DeferNewTopics is DeferReply for a Metadata request that has created topics.
+func (l *Log) DeferNewTopics(at record.Offset, r *contract.Request, timeoutMs int32) {
+	brokers := slices.Collect(l.Committed.Brokers())
+	l.park(deferredReply{id: l.NewID(), at: at, request: r, spreads: len(brokers) > 1}, timeoutMs)
+}
+
+func (l *Log) park(p deferredReply, timeoutMs int32) {
+	if p.at > l.Quorum.HighWatermark() {
+		l.After(env.Key(env.TimerReply, p.id), int64(timeoutMs))
+	} else if l.answerCommitted(&p) {
 		return
 	}
 	l.deferredReplies = append(l.deferredReplies, p)
-	l.After(env.Key(env.TimerReply, p.id), int64(timeoutMs))
+}
+
+// answerCommitted responds and returns true, unless the reply must now wait for its timer.
+func (l *Log) answerCommitted(p *deferredReply) bool {
+	if p.spreads {
+		p.at = math.MaxInt64
+		l.After(env.Key(env.TimerReply, p.id), spreadMs)
+		return false
+	}
+	l.Timers.Cancel(env.Key(env.TimerReply, p.id))
+	l.answerParked(p)
+	return true
 }
 
 // CompleteDeferred answers what waited for an offset at or below hw, in the order of parking.
@@ -49,12 +77,9 @@ func (l *Log) CompleteDeferred(hw record.Offset) {
 	kept := l.deferredReplies[:0]
 	for i := range l.deferredReplies {
 		p := l.deferredReplies[i]
-		if p.at > hw {
+		if p.at > hw || !l.answerCommitted(&p) {
 			kept = append(kept, p)
-			continue
 		}
-		l.Timers.Cancel(env.Key(env.TimerReply, p.id))
-		l.answerParked(&p)
 	}
 	clear(l.deferredReplies[len(kept):])
 	l.deferredReplies = kept
