@@ -114,7 +114,7 @@ func (l *loader) compile(path, text string, lenient bool) (file compiledFile, er
 	// Every .proto file with a declaration contains characters that base64 does not use.
 	data, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	if err != nil {
-		if data, file.implicit, err = l.compileText(path, text, lenient); err != nil {
+		if data, err = l.compileText(path, text, lenient, &file); err != nil {
 			return file, err
 		}
 	} else if len(data) == 0 && !lenient {

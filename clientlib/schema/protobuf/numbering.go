@@ -22,6 +22,8 @@ type compiledFile struct {
 	protoreflect.FileDescriptor
 	// implicit holds the messages of map fields and groups that the text does not declare with the keyword message.
 	implicit map[protoreflect.FullName]bool
+	// droppedOptions is a digest of the options that a lenient parse has ignored, or 0.
+	droppedOptions uint64
 }
 
 // container is a file or a message.

@@ -1,6 +1,7 @@
 package protobuf
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,6 +51,9 @@ func (s *parsed) print(f form) (_ string, err error) {
 	}
 	printer := protoprint.Printer{Compact: true, ForceFullyQualifiedNames: true}
 	text, err := printer.PrintProtoToString(file)
+	if s.file.droppedOptions != 0 { // schemas that differ only in these options are not equal
+		text += fmt.Sprintf("// Digest of the ignored options: %016x\n", s.file.droppedOptions)
+	}
 	return fixExtensionNames(text), err
 }
 

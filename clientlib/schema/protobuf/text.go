@@ -13,23 +13,24 @@ import (
 	"github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
 	descriptors "github.com/bufbuild/protocompile/walk"
+	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// compileText converts .proto text to a serialized descriptor. It also returns the implicit messages.
-func (l *loader) compileText(path, text string, lenient bool) ([]byte, map[protoreflect.FullName]bool, error) {
+// compileText converts .proto text to a serialized descriptor. It notes in file what the descriptor lacks.
+func (l *loader) compileText(path, text string, lenient bool, file *compiledFile) ([]byte, error) {
 	if err := checkNesting(text); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	var result parser.Result
 	tree, err := parser.Parse(path, strings.NewReader(text), reporter.NewHandler(nil))
 	if err == nil {
-		result, err = l.compileTree(tree, lenient, false)
+		result, err = l.compileTree(tree, lenient, nil)
 		if _, inText := err.(reporter.ErrorWithPos); inText && lenient {
 			// Other registries accept options that are undeclared or have the wrong type.
-			result, err = l.compileTree(tree, true, true)
+			result, err = l.compileTree(tree, true, &file.droppedOptions)
 		}
 	}
 	if located, ok := err.(reporter.ErrorWithPos); ok {
@@ -37,11 +38,10 @@ func (l *loader) compileText(path, text string, lenient bool) ([]byte, map[proto
 		err = fmt.Errorf("line %d, column %d: %.500s", at.Line, at.Col, located.Unwrap())
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	implicit := readDeclarations(result)
-	data, err := proto.Marshal(result.FileDescriptorProto())
-	return data, implicit, err
+	file.implicit = readDeclarations(result)
+	return proto.Marshal(result.FileDescriptorProto())
 }
 
 // readDeclarations returns the implicit messages of a linked file, and applies each groupMark.
@@ -67,7 +67,8 @@ func readDeclarations(result parser.Result) map[protoreflect.FullName]bool {
 	return implicit
 }
 
-func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) (parser.Result, error) {
+// compileTree links a parsed file. If dropped is not nil, it receives the result of dropUnneededOptions.
+func (l *loader) compileTree(tree *ast.FileNode, lenient bool, dropped *uint64) (parser.Result, error) {
 	handler := reporter.NewHandler(nil)
 	result, err := parser.ResultFromAST(tree, false, handler)
 	if err != nil {
@@ -80,8 +81,8 @@ func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) (par
 	if err != nil {
 		return nil, err
 	}
-	if dropOptions {
-		dropUnneededOptions(descriptor)
+	if dropped != nil {
+		*dropped = dropUnneededOptions(descriptor)
 	}
 	imports := make(linker.Files, len(descriptor.Dependency))
 	for i, path := range descriptor.Dependency {
@@ -122,10 +123,11 @@ func validate(tree *ast.FileNode) error {
 	return err
 }
 
-// dropUnneededOptions removes the options that do not affect data.
-func dropUnneededOptions(file *descriptorpb.FileDescriptorProto) {
+// dropUnneededOptions removes the options that do not affect data, and returns a digest of them that does not depend
+// on their order.
+func dropUnneededOptions(file *descriptorpb.FileDescriptorProto) (digest uint64) {
 	needed := []string{"allow_alias", "default", "features", "json_name", "map_entry", "packed"}
-	drop := func(_ protoreflect.FullName, declaration proto.Message) error {
+	drop := func(owner protoreflect.FullName, declaration proto.Message) error {
 		parent := declaration.ProtoReflect()
 		field := parent.Descriptor().Fields().ByName("options")
 		if !parent.Has(field) {
@@ -134,15 +136,19 @@ func dropUnneededOptions(file *descriptorpb.FileDescriptorProto) {
 		holder := parent.Mutable(field).Message()
 		list, kept := holder.Mutable(holder.Descriptor().Fields().ByName("uninterpreted_option")).List(), 0
 		for i := range list.Len() {
-			name := list.Get(i).Message().Interface().(*descriptorpb.UninterpretedOption).Name[0]
-			if !name.GetIsExtension() && slices.Contains(needed, name.GetNamePart()) {
+			option := list.Get(i).Message().Interface().(*descriptorpb.UninterpretedOption)
+			if name := option.Name[0]; !name.GetIsExtension() && slices.Contains(needed, name.GetNamePart()) {
 				list.Set(kept, list.Get(i))
 				kept++
+				continue
 			}
+			data, _ := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte(owner), option) // it is complete
+			digest += xxhash.Sum64(data)
 		}
 		list.Truncate(kept)
 		return nil
 	}
 	_ = drop("", file) // drop never fails
 	_ = descriptors.DescriptorProtos(file, drop)
+	return digest
 }
