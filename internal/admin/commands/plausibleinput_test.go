@@ -59,7 +59,7 @@ func TestEveryNumericFlagIsDecimal(t *testing.T) {
 func TestPlausibleInput(t *testing.T) {
 	startAuthorizingBroker(t)
 	t.Chdir(t.TempDir())
-	writeFile(t, "array", `{"records":[`+strings.Repeat("{},", 200_000)+"{}]}")
+	writeFile(t, "array", `{"records":[`+strings.Repeat("{},", 400_000)+"{}]}")
 	for line, want := range map[string]string{
 		"topic create a --if-not-exists true": "--if-not-exists=true",
 		"topic delete t --topic --dry-run":    "--topic has no value",

@@ -214,7 +214,7 @@ func (x transaction) send(topic, words string) transaction {
 	for _, word := range strings.Fields(words) {
 		sent := make(chan error, 1)
 		x.c.check(x.txn.Produce(x.c.t.Context(),
-			&clientlib.Message{Topic: topic, Key: []byte(word), Value: []byte(word)},
+			&clientlib.Message{Topic: topic, Key: []byte(word), Value: []byte(word), Partition: new(int32(0))},
 			func(_ clientlib.Sent, err error) { sent <- err }))
 		x.c.check(<-sent)
 	}
