@@ -48,12 +48,12 @@ var creators = []struct {
 // budgetFixture is a coordinator with a limited Budget.
 type budgetFixture struct {
 	*broker
-	budget *Budget
+	budget *coordinator.Budget
 	groups int // the number of group IDs that were generated
 }
 
 func newBudgetFixture(t *testing.T, share int64) *budgetFixture {
-	f, settings := &budgetFixture{budget: &Budget{Share: share}}, Defaults()
+	f, settings := &budgetFixture{budget: &coordinator.Budget{Share: share}}, Defaults()
 	settings.Budget = f.budget
 	f.broker = newBroker(t, settings)
 	f.in.Image = topics(t, "alpha", "beta", config.GroupsTopic, config.ShareStateTopic)
@@ -89,20 +89,20 @@ func (f *budgetFixture) flood(host, clientID string) {
 
 func (f *budgetFixture) wantBounded() {
 	f.t.Helper()
-	if f.budget.used > 3*f.budget.Share+10_000 {
-		f.t.Fatalf("groups use %d bytes with a share of %d", f.budget.used, f.budget.Share)
+	if f.budget.Used() > 3*f.budget.Share+10_000 {
+		f.t.Fatalf("groups use %d bytes with a share of %d", f.budget.Used(), f.budget.Share)
 	}
 }
 
 func (f *budgetFixture) restart() {
-	f.shard.ReleaseMemory()
+	f.shard.Memory().Release()
 	f.failover()
 }
 
 // checkMemory compares the running totals of the coordinator with a recount of its groups.
 func (b *broker) checkMemory() {
 	b.t.Helper()
-	var total, reserved, inAccounts int64
+	var total int64
 	for _, g := range b.shard.order {
 		bytes := groupBytes + len(g.id) + g.estimateMembership()
 		for _, t := range g.topics {
@@ -112,16 +112,9 @@ func (b *broker) checkMemory() {
 			}
 		}
 		total += int64(bytes)
-		if r := b.shard.reservations[g.id]; r != nil {
-			reserved += max(int64(bytes)-r.free, 0)
-		}
 	}
-	budget := b.shard.config.Budget
-	for _, bytes := range budget.accounts { // any order
-		inAccounts += bytes
-	}
-	if budget.used != total || budget.reserved != reserved || inAccounts != 3*reserved {
-		b.t.Fatalf("the groups use %d bytes, of which %d are reserved, but the budget is %+v", total, reserved, budget)
+	if got := b.shard.memory.Bytes(); got != total {
+		b.t.Fatalf("the groups use %d bytes, but the running total is %d", total, got)
 	}
 }
 
@@ -130,18 +123,21 @@ func TestEachWayToCreateAGroupIsLimited(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := newBudgetFixture(t, testShare)
 			for f.admitted("host", fmt.Sprintf("consumer-g-%d-1", f.groups), c.request(f.newGroupID())) {
-				if f.budget.used > testShare*5/4 || f.groups > 1000 {
-					t.Fatalf("%d groups use %d bytes", f.groups, f.budget.used)
+				if f.budget.Used() > testShare*5/4 || f.groups > 1000 {
+					t.Fatalf("%d groups use %d bytes", f.groups, f.budget.Used())
 				}
 			}
 			if len(f.out.Writes) > 0 || !f.budget.Full() || !strings.Contains(f.out.Limit.Remedy, "consumer-g-*") {
-				t.Errorf("the rejection has the outputs %+v at %d bytes", f.out, f.budget.used)
+				t.Errorf("the rejection has the outputs %+v at %d bytes", f.out, f.budget.Used())
 			}
 			request.VisitErrors(f.responses[f.token], func(_ *int16, message **string) {
 				if message != nil && !strings.Contains(text(*message), "memory") {
 					t.Errorf("the message is %q", text(*message))
 				}
 			})
+			if r, ok := f.responses[f.token].(*kmsg.ConsumerGroupHeartbeatResponse); ok && r.ErrorMessage == nil {
+				t.Error("the rejected heartbeat has no message")
+			}
 			if !f.admitted("host", "consumer-g-1-1", c.request("g-1")) {
 				t.Error("an existing group is rejected")
 			}
@@ -213,11 +209,11 @@ func TestRejectionsEndByThemselves(t *testing.T) {
 	if f.flood("host", "app-1"); rejects() != "client ID app-* at host" {
 		t.Errorf("the rejected client is %q", rejects())
 	}
-	if f.advance(recentRejectionMs); rejects() != "" || !f.budget.Full() {
+	if f.advance(coordinator.RecentRejectionMs); rejects() != "" || !f.budget.Full() {
 		t.Errorf("%q is still reported, or the share is not full", rejects())
 	}
 	f.advance(f.config.RetentionMs + f.config.RetentionCheckMs)
-	if f.budget.used != 0 || len(f.budget.accounts)+len(f.shard.reservations) != 0 || !f.creates("host", "app-1") {
+	if f.budget.Used() != 0 || !f.creates("host", "app-1") {
 		t.Errorf("after the groups have expired, the budget is %+v", f.budget)
 	}
 }
@@ -268,9 +264,9 @@ func TestEstimatesMatchTheHeap(t *testing.T) {
 		}
 		f.log, f.responses = nil, nil
 		actual := heap() - before
-		t.Logf("%s: %d bytes per group, estimated as %d", c.name, actual/2000, f.budget.used/2000)
-		if f.budget.used < actual*2/3 || f.budget.used > actual*3 {
-			t.Errorf("%s: the estimate is %d bytes, but the heap has grown by %d", c.name, f.budget.used, actual)
+		t.Logf("%s: %d bytes per group, estimated as %d", c.name, actual/2000, f.budget.Used()/2000)
+		if f.budget.Used() < actual*2/3 || f.budget.Used() > actual*3 {
+			t.Errorf("%s: the estimate is %d bytes, but the heap has grown by %d", c.name, f.budget.Used(), actual)
 		}
 	}
 }

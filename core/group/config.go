@@ -1,11 +1,14 @@
 package group
 
-import "odradek/core/base/limit"
+import (
+	"odradek/core/base/limit"
+	"odradek/core/coordinator"
+)
 
 // Config holds the settings of the group coordinator.
 type Config struct {
 	Limits limit.Scale
-	Budget *Budget // shared by the coordinators of a node; nil means no limit
+	Budget *coordinator.Budget // shared by the coordinators of a node; nil means no limit
 
 	MaxSize           int   // group.max.size
 	MinSessionMs      int32 // group.min.session.timeout.ms

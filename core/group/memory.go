@@ -1,5 +1,7 @@
 package group
 
+import "odradek/core/coordinator"
+
 // These are estimates of the heap that the state of a group takes. TestEstimatesMatchTheHeap compares them with it.
 const (
 	groupBytes        = 300 // without its ID
@@ -20,28 +22,11 @@ func (s *Shard) grow(g *group, bytes int) {
 		return
 	}
 	g.bytes += int64(bytes)
-	s.bytes += int64(bytes)
-	s.config.Budget.used += int64(bytes)
-	if r := s.reservations[g.id]; r != nil {
-		s.config.Budget.charge(r, max(g.bytes-r.free, 0))
-	}
+	s.memory.Grow(g.id, int64(bytes))
 }
 
-// forgetMemory releases the memory of a group that is being removed.
-func (s *Shard) forgetMemory(g *group) {
-	s.grow(g, -int(g.bytes))
-	delete(s.reservations, g.id)
-}
-
-// ReleaseMemory returns the coordinator's memory to the node's Budget. The coordinator must not replay records
-// afterwards.
-func (s *Shard) ReleaseMemory() {
-	for _, r := range s.reservations { // any order: the charges are sums
-		s.config.Budget.charge(r, 0)
-	}
-	s.config.Budget.used -= s.bytes
-	s.bytes, s.reservations = 0, nil
-}
+// Memory returns the coordinator's part of the node's budget.
+func (s *Shard) Memory() *coordinator.Memory { return s.memory }
 
 // setOffset makes c the committed offset of a partition.
 func (s *Shard) setOffset(g *group, o *partitionOffset, c committedOffset) {

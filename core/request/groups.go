@@ -246,7 +246,9 @@ var consumerGroupHeartbeatSpec = Spec{
 	},
 	Authorize:  authorizeConsumerGroupHeartbeat,
 	LightBytes: memberLightBytes,
-	Errors:     singleError(func(r *kmsg.ConsumerGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.ConsumerGroupHeartbeatResponse, v Visit) {
+		v(&r.ErrorCode, &r.ErrorMessage)
+	}),
 	Route: &Route{
 		Kind:     config.GroupCoordinator,
 		Split:    byName(func(q *kmsg.ConsumerGroupHeartbeatRequest) string { return q.Group }),

@@ -27,7 +27,9 @@ var shareGroupHeartbeatSpec = Spec{
 	},
 	Authorize:  authorizeShareGroupHeartbeat,
 	LightBytes: memberLightBytes,
-	Errors:     singleError(func(r *kmsg.ShareGroupHeartbeatResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Errors: singleError(func(r *kmsg.ShareGroupHeartbeatResponse, v Visit) {
+		v(&r.ErrorCode, &r.ErrorMessage)
+	}),
 	Route: &Route{
 		Kind:     config.GroupCoordinator,
 		Split:    byName(func(q *kmsg.ShareGroupHeartbeatRequest) string { return q.GroupID }),

@@ -13,13 +13,20 @@ import (
 // maxClientEpoch is the highest epoch that a client receives. The next epoch is reserved for fencing that client.
 const maxClientEpoch int16 = math.MaxInt16 - 1
 
-func (s *Shard) initProducerID(in *coordinator.In, token uint64, q *kmsg.InitProducerIDRequest, out *coordinator.Out) {
+func (s *Shard) initProducerID(in *coordinator.In, r *coordinator.Request, q *kmsg.InitProducerIDRequest,
+	out *coordinator.Out) {
 	id := *q.TransactionalID
-	assigned, code := s.initialize(in, id, q, out)
+	assigned, code := coordinator.NoProducer, errcode.PolicyViolation // unless there is memory for the ID
+	initialize := func() { assigned, code = s.initialize(in, id, q, out) }
+	if s.ids[id] != nil {
+		initialize()
+	} else {
+		s.memory.Spend(in, r, id, out, initialize)
+	}
 	resp := q.ResponseKind().(*kmsg.InitProducerIDResponse)
 	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 4))
 	resp.ProducerID, resp.ProducerEpoch = int64(assigned.ID), assigned.Epoch
-	reply(out, token, coordinator.ScopeOf(id), resp)
+	reply(out, r.Token, coordinator.ScopeOf(id), resp)
 }
 
 // downgradeFenced converts PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for clients that do not support it.

@@ -164,8 +164,8 @@ func (s *Server) admit(p place) (kind, error) {
 	case ours >= most:
 		return kindAddress, fmt.Errorf("%d connections from this address are open; raise max.connections.per.ip or "+
 			"close unused connections", ours)
-	case !s.hasMemoryForAddress(p.host): // last, because a client that passes its probation skips this limit only
-		return kindConnectionMemory, errConnectionMemory(s.files, ours)
+	case !s.hasRoomForAddress(p.host): // last, because a client that passes its probation skips this limit only
+		return kindConnectionMemory, s.errNoRoom(ours)
 	}
 	s.occupy(p)
 	return "", nil

@@ -9,7 +9,7 @@ import (
 	"odradek/net/wire"
 )
 
-// This file divides Config.ConnectionMemory among clients (design record 140).
+// This file divides Config.ConnectionMemory and the last file descriptors among clients (design record 140).
 
 // The memory of an idle connection. With TLS, it includes a goroutine's stack and the input buffer of crypto/tls, which
 // grows with the client's first large request and never shrinks.
@@ -53,30 +53,38 @@ func footprint(l listener) int64 {
 	return plainConnectionBytes
 }
 
+// hasRoom reports whether a kind of peer can connect. The caller holds mu.
+func (s *Server) hasRoom(sixteenths int64) bool {
+	return s.hasMemory(sixteenths) && s.freeSockets()-s.reservedSockets() >= int(16-sixteenths)*s.socketsPerKind()
+}
+
 // hasMemory reports whether connections use less than some sixteenths of their memory. The caller holds mu.
 func (s *Server) hasMemory(sixteenths int64) bool {
 	return s.cfg.ConnectionMemory == 0 || s.memory.bytes-s.memory.onProbation < s.cfg.ConnectionMemory/16*sixteenths
 }
 
-// hasMemoryForAddress reports whether any client can connect from an address. The caller holds mu.
-func (s *Server) hasMemoryForAddress(host string) bool {
-	return s.hasMemory(forAll) || s.perIP[host] < fewConnections && s.hasMemory(forSmallAddresses)
+// socketsPerKind returns the number of descriptors that each kind of peer leaves to the next one.
+func (s *Server) socketsPerKind() int { return min(s.cfg.MaxSockets/128, maxClientProbations) }
+
+// hasRoomForAddress reports whether any client can connect from an address. The caller holds mu.
+func (s *Server) hasRoomForAddress(host string) bool {
+	return s.hasRoom(forAll) || s.perIP[host] < fewConnections && s.hasRoom(forSmallAddresses)
 }
 
-// hasMemoryForClient reports whether a client can connect although its address cannot. The caller holds mu.
-func (s *Server) hasMemoryForClient(client clientKey) bool {
+// hasRoomForClient reports whether a client can connect although its address cannot. The caller holds mu.
+func (s *Server) hasRoomForClient(client clientKey) bool {
 	// These are the default IDs of the CLI, of the services inside a broker, and of Apache Kafka's tools.
 	administers := strings.HasPrefix(client.pattern, "odradek") || client.pattern == "adminclient-*"
 	return s.memory.perClient[client] < fewConnections &&
-		(s.hasMemory(forSmallClients) || administers && s.hasMemory(forAdministrators))
+		(s.hasRoom(forSmallClients) || administers && s.hasRoom(forAdministrators))
 }
 
 // countClient handles the first request of a connection, which shows its client ID. If the connection is on probation
-// for lack of memory, it passes if its client can still connect.
+// for lack of room, it passes if its client can still connect.
 func (c *conn) countClient(f wire.Frame) error {
 	client, p, memory := clientKey{c.host, wire.ClientPattern(f)}, c.probation, &c.s.memory
 	c.s.mu.Lock()
-	passes := p != nil && p.kind == kindConnectionMemory && c.s.hasMemoryForClient(client)
+	passes := p != nil && p.kind == kindConnectionMemory && c.s.hasRoomForClient(client)
 	if memory.perClient == nil {
 		memory.perClient = map[clientKey]int{}
 	}
@@ -110,18 +118,22 @@ func (s *Server) noteMemoryRefusal(peer string) {
 	s.memory.refusedAt = time.Now()
 }
 
-// RefusedAddress returns the address whose connection was last refused for lack of memory. It returns "" if that was
-// not recently, or if there is memory for all clients again.
+// RefusedAddress returns the address whose connection was last refused for lack of room. It returns "" if that was
+// not recently, or if there is room for all clients again.
 func (s *Server) RefusedAddress() string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.hasMemory(forAll) || time.Since(s.memory.refusedAt) > recentRefusal {
+	if s.hasRoom(forAll) || time.Since(s.memory.refusedAt) > recentRefusal {
 		return ""
 	}
 	return s.memory.refusedHost
 }
 
-func errConnectionMemory(total, ofAddress int) error {
+// errNoRoom explains why hasRoomForAddress has failed. The caller holds mu.
+func (s *Server) errNoRoom(ofAddress int) error {
+	if s.hasMemory(forAll) {
+		return errSockets(s.files)
+	}
 	return fmt.Errorf("%d connections are open, %d of them from this address, and their memory is used up; give the "+
-		"node more memory or close unused connections", total, ofAddress)
+		"node more memory or close unused connections", s.files, ofAddress)
 }

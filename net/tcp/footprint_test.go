@@ -74,6 +74,26 @@ func TestLastConnectionMemoryIsForOtherClients(t *testing.T) {
 	})
 }
 
+func TestLastDescriptorsAreForOtherClients(t *testing.T) {
+	for _, interBroker := range []string{"", "PLAINTEXT"} {
+		b, log := start(t, Config{MaxSockets: 1024, InterBroker: interBroker, Borrowed: func() int { return 820 }}, 0)
+		for leaked := 0; connectAs(t, b.server, "leak"); {
+			if leaked++; leaked > 204 {
+				t.Fatal("the application is never refused")
+			}
+		}
+		log.expect(t, "ulimit")
+		if b.server.RefusedAddress() == "" {
+			t.Error("health does not learn of the refusal")
+		}
+		for _, id := range []string{"billing", "odradek"} {
+			if connectAll(t, b.server, func(int) string { return id }) == 0 {
+				t.Errorf("the client %s is refused", id)
+			}
+		}
+	}
+}
+
 func TestSilentConnectionsDoNotKeepAdministratorsOut(t *testing.T) {
 	b, _ := start(t, Config{ConnectionMemory: 64 * plainConnectionBytes}, 0)
 	for range 64 + 2*maxClientProbations {

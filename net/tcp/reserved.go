@@ -95,7 +95,7 @@ func (s *Server) admitOnProbation(l listener, p *place, k kind, refusal error) e
 	for !s.isStopping() {
 		waiting := s.probations[l.name]
 		forClients := !s.servesNodes(l.name)
-		if excess := len(waiting) - maxClientProbations; forClients && excess >= 0 {
+		if excess := len(waiting) - max(s.socketsPerKind(), 1); forClients && excess >= 0 {
 			waiting[excess].end()
 		}
 		if forClients || len(waiting) < max(quarter, 1) && s.freeSockets() > keepFree {

@@ -33,15 +33,15 @@ var groupKind = coordinatorKind{
 	watchesTopics: true,
 	intercept:     (*Host).interceptGroupRequest,
 	disabled:      (*Host).groupProtocolDisabled,
-	onEnd:         (*Host).endGroups,
+	onEnd:         func(h *Host, s *Shard) { h.groups.ended.Add(groupTotals(s)) },
 	send:          (*Host).sendGroupCall,
 	masks:         group.Masks,
 }
 
 // groupState is the state that all group coordinators on this node share.
 type groupState struct {
-	ended  group.Totals // the counters of the coordinators that this node no longer leads
-	budget group.Budget
+	ended  group.Totals       // the counters of the coordinators that this node no longer leads
+	budget coordinator.Budget // also for transactional IDs
 
 	creating   bool  // __share_group_state is being created
 	createAtMs int64 // the earliest time for the next attempt
@@ -61,16 +61,8 @@ func (h *Host) groupConfig() group.Config {
 		Budget: &h.groups.budget}
 }
 
-// GroupBudget returns the memory for the groups and offsets of all coordinators.
-func (h *Host) GroupBudget() *group.Budget { return &h.groups.budget }
-
-// endGroups keeps the counters of a coordinator that has ended, and releases its memory.
-func (h *Host) endGroups(s *Shard) {
-	h.groups.ended.Add(groupTotals(s))
-	if m, ok := s.Machine.(*group.Shard); ok {
-		m.ReleaseMemory()
-	}
-}
+// GroupBudget returns the memory for the groups, offsets and transactional IDs of all coordinators.
+func (h *Host) GroupBudget() *coordinator.Budget { return &h.groups.budget }
 
 // GroupTotals returns the counters of all group coordinators since the node started.
 func (h *Host) GroupTotals() group.Totals {

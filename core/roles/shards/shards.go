@@ -193,6 +193,9 @@ func (h *Host) detachShard(s *Shard) {
 	if s.of.onEnd != nil {
 		s.of.onEnd(h, s)
 	}
+	if m, ok := s.Machine.(interface{ Memory() *coordinator.Memory }); ok {
+		m.Memory().Release()
+	}
 	s.of.Shards = slices.DeleteFunc(s.of.Shards, func(other *Shard) bool { return other == s })
 	for _, id := range s.timers { // any order: the timers are independent
 		h.Timers.Cancel(env.Key(env.TimerShard, id))

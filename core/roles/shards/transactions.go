@@ -38,7 +38,8 @@ var transactionKind = coordinatorKind{
 func (h *Host) transactionConfig() txn.Config {
 	t := &h.Config.Transactions
 	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpirationMs: t.ExpirationMs, ExpiryCheckMs: t.ExpiryCheckMs,
-		MaxOpen: h.Config.Limits.Of(txn.DefaultMaxOpen), FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits}
+		MaxOpen: h.Config.Limits.Of(txn.DefaultMaxOpen), FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
+		Budget: h.GroupBudget()}
 }
 
 func (h *Host) interceptTransactionRequest(r *contract.Request) bool {

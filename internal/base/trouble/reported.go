@@ -45,19 +45,19 @@ func DelaysProducers(id int32) Trouble {
 // groups the broker rejects, and is empty if there is none.
 func GroupsFull(id int32, rejected string) Trouble {
 	t := Trouble{Urgency: Watch, Broker: -1, Key: fmt.Sprint("group-memory ", id),
-		Text:   fmt.Sprintf("broker %d has used up its memory for groups and committed offsets", id),
-		Effect: "each client can create only a limited number of new groups",
+		Text:   fmt.Sprintf("broker %d has used up its memory for groups, offsets and transactional IDs", id),
+		Effect: "each client can create only a limited number of new ones",
 		Next:   "docs/operations/sizing.md#groups-and-committed-offsets"}
 	if rejected != "" {
-		t.Urgency, t.Effect = Now, "the broker rejects new groups of "+rejected
+		t.Urgency, t.Effect = Now, "the broker rejects new ones of "+rejected
 	}
 	return t
 }
 
-// RefusesConnections returns the problem of a broker whose memory for connections is used up.
+// RefusesConnections returns the problem of a broker whose memory or descriptors for connections are used up.
 func RefusesConnections(id int32, address string) Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("connection-memory ", id),
-		Text:   fmt.Sprintf("broker %d has used up its memory for connections", id),
+		Text:   fmt.Sprintf("broker %d has used up its memory or file descriptors for connections", id),
 		Effect: "the broker rejects new connections, most recently from " + address,
 		Next:   "docs/operations/sizing.md#connections"}
 }

@@ -1,6 +1,9 @@
 package state
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // Other registries accept some invalid schemas, such as Avro fields with invalid defaults. After an import, the
 // producers of such a schema must still be able to use and change it.
@@ -29,16 +32,17 @@ func (d *decision) rejection(c *candidate) *Error {
 	if err != nil {
 		return c.invalid
 	}
-	inherited := map[string]bool{}
-	for _, mistake := range mistakesOf(previous) {
-		inherited[mistake] = true
+	// The texts differ after a field has been renamed or widened, so only the number of mistakes decides.
+	inherited, mistakes := mistakesOf(previous), mistakesOf(c.parsed)
+	if len(mistakes) <= len(inherited) {
+		return nil
 	}
-	for _, mistake := range mistakesOf(c.parsed) {
-		if !inherited[mistake] {
-			return invalidSchema("%s", mistake)
-		}
+	isInherited := map[string]bool{}
+	for _, mistake := range inherited {
+		isInherited[mistake] = true
 	}
-	return nil
+	added := slices.IndexFunc(mistakes, func(mistake string) bool { return !isInherited[mistake] })
+	return invalidSchema("%s", mistakes[max(added, 0)])
 }
 
 func mistakesOf(p Parsed) []string {
