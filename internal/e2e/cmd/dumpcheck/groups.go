@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -68,10 +69,7 @@ func writeConsumerProtocolGroup(ctx context.Context, address string) error {
 	beat := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	beat.Group, beat.MemberID, beat.RebalanceTimeoutMillis = consumerProtocolGroup, "AAAAAAAAAAAAAAAAAAAAAQ", 10_000
 	beat.SubscribedTopicNames, beat.Topics = []string{"plain"}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-	joined, err := beat.RequestWith(ctx, client)
-	if err == nil {
-		err = kerr.ErrorForCode(joined.ErrorCode)
-	}
+	joined, err := joinWhenAvailable(ctx, client, beat)
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		return nil
 	}
@@ -99,4 +97,18 @@ func writeConsumerProtocolGroup(ctx context.Context, address string) error {
 		err = kerr.ErrorForCode(left.ErrorCode)
 	}
 	return err
+}
+
+// joinWhenAvailable repeats a first heartbeat while the coordinator starts, which franz-go does not do for this request.
+func joinWhenAvailable(ctx context.Context, client *kgo.Client,
+	beat *kmsg.ConsumerGroupHeartbeatRequest) (*kmsg.ConsumerGroupHeartbeatResponse, error) {
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		joined, err := beat.RequestWith(ctx, client)
+		if err == nil {
+			err = kerr.ErrorForCode(joined.ErrorCode)
+		}
+		if !kerr.IsRetriable(err) || time.Now().After(deadline) {
+			return joined, err
+		}
+	}
 }
