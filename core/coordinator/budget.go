@@ -151,8 +151,8 @@ func (m *Memory) Release() {
 }
 
 // Spend calls handle for a request that creates or enlarges an ID, unless its client has used its part of the reserve.
-// It then returns false, and the Machine must respond with POLICY_VIOLATION, which clients pass to the application. They
-// would retry the errors of an unavailable coordinator silently, and the memory can stay full for days.
+// It then returns false, and the Machine must respond with POLICY_VIOLATION, which clients pass to the application.
+// They would retry the errors of an unavailable coordinator silently, and the memory can stay full for days.
 //
 // The client is charged for the growth of the ID, including later growth, until another client takes over.
 func (m *Memory) Spend(in *In, r *Request, id string, out *Out, handle func()) bool {

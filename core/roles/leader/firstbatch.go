@@ -142,7 +142,8 @@ func (l *Leader) appenderOf(p *api.ProducePartition) *replica.Replica {
 // accepted, because a client retries only after its earlier batches have completed.
 func (l *Leader) hasOvertaken(version int16, p *api.ProducePartition) bool {
 	b := &p.Batch
-	mustStartAtZero := b.Attributes&record.AttrTransactional != 0 && version >= produceAddsPartition // see batchVerified
+	// batchVerified rejects a gap in such a transaction, as Kafka does.
+	mustStartAtZero := b.Attributes&record.AttrTransactional != 0 && version >= produceAddsPartition
 	if !b.Idempotent() || mustStartAtZero {
 		return false
 	}
