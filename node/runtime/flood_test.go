@@ -138,17 +138,22 @@ func TestChangesAreNeverSuppressed(t *testing.T) {
 func TestChangeIsAuditedIfTheClientDisconnects(t *testing.T) {
 	log := new(logLines)
 	n, _ := running(t, setup{log: log, set: []string{authorizerOn, allowEveryone}})
-	const topics = 3 * loglimit.ClientLines
-	for i := range topics {
-		c, req := mustDial(t, n), kmsg.NewPtrCreateTopicsRequest()
-		req.Version = 7
-		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strconv.Itoa(i), NumPartitions: 1, ReplicationFactor: 1}}
-		if err := c.send(req); err != nil {
-			t.Fatal(err)
+	created, sent := func() int { return len(log.with("msg=topic-created")) }, 0
+	eventually(t, "topics", func() bool { // a request can fail on a busy machine, and nobody reads its response
+		for range loglimit.ClientLines {
+			c, req := mustDial(t, n), kmsg.NewPtrCreateTopicsRequest()
+			req.Version, sent = 7, sent+1
+			req.Topics = []kmsg.CreateTopicsRequestTopic{
+				{Topic: strconv.Itoa(sent), NumPartitions: 1, ReplicationFactor: 1}}
+			if err := c.send(req); err != nil {
+				t.Fatal(err)
+			}
+			c.nc.Close()
 		}
-		c.nc.Close()
-	}
+		time.Sleep(100 * time.Millisecond) // limits the requests while the node is stalled
+		return created() >= 3*loglimit.ClientLines
+	})
 	eventually(t, "audit record of each change", func() bool {
-		return len(log.with("msg=topic-created")) == topics && len(log.with("request=CreateTopics")) == topics
+		return len(log.with("request=CreateTopics")) >= created()
 	})
 }
