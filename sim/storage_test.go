@@ -17,7 +17,7 @@ func TestStorageFaultsAreSurvived(t *testing.T) {
 		seed    uint64
 		reaches mark.Mark
 	}{
-		{26, mark.Salvaged},
+		{27, mark.Salvaged},
 		{16, mark.SeveralReplicasCorrupt},
 		{215, mark.MarkerCorrupt},
 		{215, mark.LogEndDamaged}, // a compacted log loses its active segment, and its node starts twice

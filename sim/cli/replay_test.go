@@ -77,7 +77,7 @@ func withCrashesAndClockSkew(o *scenario.Options) {
 
 func TestReplay(t *testing.T) {
 	need.Slow(t)
-	pieces := recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew)
+	pieces := recordSeed(t, scenario.Cluster, 2, withCrashesAndClockSkew)
 	path := writeRecording(t, pieces)
 	whole, code := execute(Replay(), "", path, path) // Naming a file twice has no effect.
 	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).
@@ -185,7 +185,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 }
 
 func TestSeedsLikeARecording(t *testing.T) {
-	path := writeRecording(t, recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew))
+	path := writeRecording(t, recordSeed(t, scenario.Cluster, 2, withCrashesAndClockSkew))
 	output, code := execute(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ",
 		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {
