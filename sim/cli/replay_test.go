@@ -185,7 +185,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 }
 
 func TestSeedsLikeARecording(t *testing.T) {
-	path := writeRecording(t, recordSeed(t, scenario.Cluster, 2, withCrashesAndClockSkew))
+	path := writeRecording(t, recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew))
 	output, code := execute(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ",
 		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {
