@@ -5,7 +5,9 @@ const { setImmediate } = require('node:timers/promises')
 const { Kafka, Partitioners } = require('kafkajs')
 
 const [, , brokers, mode, metadataMs, groupId, ...topics] = process.argv
-const kafka = new Kafka({ brokers: brokers.split(',') })
+// The consumer retries a dead coordinator until it crashes and restarts. With the default jitter, that takes from 40 to
+// 65 seconds with either broker, so the stalls could not be compared.
+const kafka = new Kafka({ brokers: brokers.split(','), retry: { factor: 0 } })
 
 async function consume() {
   const consumer = kafka.consumer({ groupId })
