@@ -99,7 +99,7 @@ func writeConsumerProtocolGroup(ctx context.Context, address string) error {
 	return err
 }
 
-// joinWhenAvailable repeats a first heartbeat while the coordinator starts, which franz-go does not do for this request.
+// joinWhenAvailable repeats a first heartbeat while the coordinator starts, because franz-go does not retry it.
 func joinWhenAvailable(ctx context.Context, client *kgo.Client,
 	beat *kmsg.ConsumerGroupHeartbeatRequest) (*kmsg.ConsumerGroupHeartbeatResponse, error) {
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
