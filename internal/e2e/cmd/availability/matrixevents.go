@@ -20,6 +20,8 @@ type event struct {
 	settings      []string
 	metadataAge   time.Duration // the interval of the producers' metadata refresh; 0 keeps their defaults
 	happen        func(*round, context.Context) error
+	// coordinatorOnly keeps the topics off the coordinator's node, so that records keep arriving when it fails.
+	coordinatorOnly bool
 	// reached fails until the event has reached an application. It is nil if any later write proves that.
 	reached func(*round, context.Context, *application) error
 	// sampled events have no failover, so their results do not depend on timing. withKafka holds the anomalies that a
@@ -30,6 +32,10 @@ type event struct {
 
 // pauseLength exceeds the default broker.session.timeout.ms of both brokers.
 const pauseLength = 10 * time.Second
+
+// restartInterval is about the time that a restart of Kafka takes. Odradek would otherwise restart all nodes within one
+// backoff of a client, which is a different event.
+const restartInterval = 12 * time.Second
 
 var events = []event{
 	// A periodic refresh would let a random client see that the topic is missing.
@@ -46,7 +52,7 @@ var events = []event{
 		happen: func(r *round, _ context.Context) error { return r.kill(r.leader) }},
 	{name: "killed-coordinator", summary: "the coordinator of all consumer groups is killed",
 		happen:  func(r *round, _ context.Context) error { return r.kill(r.coordinator) },
-		reached: (*round).checkNewCommit},
+		reached: (*round).checkNewCommit, coordinatorOnly: true},
 	{name: "idle-producer", summary: "the producers are idle until the brokers have expired their IDs",
 		settings: []string{"producer.id.expiration.ms=3000", "producer.id.expiration.check.interval.ms=500"},
 		happen:   (*round).expireProducers, sampled: true},
@@ -127,6 +133,7 @@ func (r *round) checkNewPartitions(ctx context.Context, a *application) error {
 // restartNodes restarts the active controller last, as operators do.
 func (r *round) restartNodes(ctx context.Context) error {
 	for _, n := range []*node{r.leader, r.coordinator, r.controller} {
+		next := time.After(restartInterval)
 		if err := n.Stop(hangTimeout); err != nil {
 			return err
 		}
@@ -135,6 +142,11 @@ func (r *round) restartNodes(ctx context.Context) error {
 		}
 		if err := r.restoreLeaders(ctx); err != nil {
 			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-next:
 		}
 	}
 	return nil

@@ -78,6 +78,9 @@ func (r *round) assignRoles(ctx context.Context) error {
 func (r *round) createTopics(ctx context.Context, names []string) error {
 	replicas := [][]int32{nodeIDs(r.leader, r.controller, r.coordinator),
 		nodeIDs(r.controller, r.leader, r.coordinator)}
+	if r.event.coordinatorOnly {
+		replicas = [][]int32{nodeIDs(r.leader, r.controller), nodeIDs(r.controller, r.leader)}
+	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	for _, name := range names {
 		topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
