@@ -33,9 +33,10 @@ type event struct {
 // pauseLength exceeds the default broker.session.timeout.ms of both brokers.
 const pauseLength = 10 * time.Second
 
-// restartInterval is about the time that a restart of Kafka takes. Odradek would otherwise restart all nodes within one
-// backoff of a client, which is a different event.
-const restartInterval = 12 * time.Second
+// clientTimers exceeds the 5 seconds for which franz-go postpones a metadata refresh, and for which kafkajs pauses
+// after a broker has left or joined. Kafka takes longer than that to start. The changes of a cluster are this far
+// apart, because they would otherwise fall into one such timer only with Odradek, which is a different event.
+const clientTimers = 6 * time.Second
 
 var events = []event{
 	// A periodic refresh would let a random client see that the topic is missing.
@@ -133,23 +134,26 @@ func (r *round) checkNewPartitions(ctx context.Context, a *application) error {
 // restartNodes restarts the active controller last, as operators do.
 func (r *round) restartNodes(ctx context.Context) error {
 	for _, n := range []*node{r.leader, r.coordinator, r.controller} {
-		next := time.After(restartInterval)
-		if err := n.Stop(hangTimeout); err != nil {
+		if err := errors.Join(n.Stop(hangTimeout), sleep(ctx, clientTimers)); err != nil {
 			return err
 		}
 		if err := n.start(); err != nil {
 			return err
 		}
-		if err := r.restoreLeaders(ctx); err != nil {
+		if err := errors.Join(r.restoreLeaders(ctx), sleep(ctx, clientTimers)); err != nil {
 			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-next:
 		}
 	}
 	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
 }
 
 // kill removes a node for the rest of the round.
@@ -203,10 +207,7 @@ func (r *round) pauseNodes(ctx context.Context) (err error) {
 	for _, n := range r.nodes {
 		err = errors.Join(err, n.Hold())
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(pauseLength):
-	}
+	err = errors.Join(err, sleep(ctx, pauseLength))
 	for _, n := range r.nodes {
 		err = errors.Join(err, n.Release())
 	}

@@ -138,7 +138,7 @@ func (r *round) warmUp(ctx context.Context) error {
 			return fmt.Errorf("%v has exited before the event; see %s", a, a.log)
 		}
 	}
-	return errors.Join(r.sendMore(ctx), r.stopTraffic(ctx), r.restoreLeaders(ctx))
+	return errors.Join(sleep(ctx, clientTimers), r.sendMore(ctx), r.stopTraffic(ctx), r.restoreLeaders(ctx))
 }
 
 // passEvent lets the event happen under traffic, unless the event itself stops the traffic.
