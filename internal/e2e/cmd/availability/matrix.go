@@ -47,9 +47,13 @@ type variant struct {
 	library
 	mode       string // the worker's MODE
 	idempotent bool
+	suffix     string // distinguishes the copies of a variant in one cluster
 }
 
-func (v variant) String() string { return v.name + "-" + v.mode }
+func (v variant) String() string { return v.name + "-" + v.mode + v.suffix }
+
+// repeatedApplications is the number of applications in a repeated run of Kafka, unless more variants need one.
+const repeatedApplications = 8
 
 type matrix struct {
 	programs
@@ -105,19 +109,20 @@ func (m *matrix) prepareVariants(ctx context.Context, env *harness.Env) error {
 	inPython := func(name string) library { return library{name, []string{python, "clients/matrix_worker.py", name}} }
 	kafkajs := library{"kafkajs", []string{"env", "NODE_PATH=" + modules, "node", "clients/matrix_worker.js"}}
 	for _, l := range []library{{"Java", java}, inGo("franz-go"), inPython("kafka-python")} {
-		m.variants = append(m.variants, variant{l, defaultMode, true}) // idempotent by default
+		m.variants = append(m.variants, variant{l, defaultMode, true, ""}) // idempotent by default
 	}
 	for _, l := range []library{inPython("librdkafka"), inGo("sarama"), kafkajs, inPython("aiokafka")} {
-		m.variants = append(m.variants, variant{l, defaultMode, false}, variant{l, idempotentMode, true})
+		m.variants = append(m.variants, variant{l, defaultMode, false, ""}, variant{l, idempotentMode, true, ""})
 	}
-	m.variants = append(m.variants, variant{inGo("kafka-go"), defaultMode, false}) // has no idempotent producer
+	m.variants = append(m.variants, variant{inGo("kafka-go"), defaultMode, false, ""}) // has no idempotent producer
 	return nil
 }
 
-// check runs one event, and returns the cells in which Odradek is worse than Kafka. Only Kafka runs more than once, so
-// a bad result of Odradek is never discarded.
+// check runs one event, and returns the cells in which Odradek is worse than Kafka. Some results depend on the random
+// timers of a client, so Kafka runs again with several copies of the variants that have fared worse with Odradek. A bad
+// result of Odradek is never discarded.
 func (m *matrix) check(ctx context.Context, e event) error {
-	ours, err := m.measure(ctx, e, false, 1)
+	ours, err := m.measure(ctx, e, m.variants, false, 1)
 	if err != nil {
 		return err
 	}
@@ -126,36 +131,50 @@ func (m *matrix) check(ctx context.Context, e event) error {
 		for i, v := range m.variants {
 			ours[i], kafka[i] = ours[i].WithoutTimeouts(), []ledger.Result{e.withKafka[v.String()]}
 		}
-		return m.compare(e, ours, kafka)
+		_, err := m.compare(e, ours, kafka)
+		return err
 	}
-	for run := 1; ; run++ {
-		results, err := m.measure(ctx, e, true, run)
+	for run, variants := 1, m.variants; ; run++ {
+		results, err := m.measure(ctx, e, variants, true, run)
 		if err != nil {
 			return err
 		}
-		for i, result := range results {
-			kafka[i] = append(kafka[i], result)
+		for i, v := range variants {
+			row := slices.IndexFunc(m.variants, func(o variant) bool { return o.name == v.name && o.mode == v.mode })
+			kafka[row] = append(kafka[row], results[i])
 		}
-		if err := m.compare(e, ours, kafka); err == nil || run >= m.kafkaRuns {
+		worse, err := m.compare(e, ours, kafka)
+		if err == nil || run >= m.kafkaRuns {
 			return err
+		}
+		variants = nil
+		for i := range max(repeatedApplications, len(worse)) {
+			variants = append(variants, worse[i%len(worse)])
+			variants[i].suffix = fmt.Sprint("-", i+1)
 		}
 	}
 }
 
-func (m *matrix) compare(e event, ours []ledger.Result, kafka [][]ledger.Result) (err error) {
+// compare returns the variants that have fared worse with Odradek than in every run with Kafka, and the findings.
+func (m *matrix) compare(e event, ours []ledger.Result, kafka [][]ledger.Result) (worse []variant, err error) {
 	for i, v := range m.variants {
 		// Concurrent calls of kafkajs can overtake each other with any broker, and do so on a busy machine.
 		ordered := v.idempotent && (m.timed || v.name != "kafkajs")
 		rules := ledger.Rules{Repeated: v.idempotent, Reordered: ordered, Stalls: m.timed}
-		for _, finding := range ledger.Compare(ours[i], kafka[i], rules) {
+		findings := ledger.Compare(ours[i], kafka[i], rules)
+		for _, finding := range findings {
 			err = errors.Join(err, fmt.Errorf("%s, %v: %s", e.name, v, finding))
 		}
+		if len(findings) > 0 {
+			worse = append(worse, v)
+		}
 	}
-	return err
+	return worse, err
 }
 
 // measure runs an event on a new cluster. It prints and returns a result for each variant.
-func (m *matrix) measure(ctx context.Context, e event, kafka bool, run int) ([]ledger.Result, error) {
+func (m *matrix) measure(ctx context.Context, e event, variants []variant, kafka bool, run int) (
+	[]ledger.Result, error) {
 	p, broker, began := m.programs, "Odradek", time.Now()
 	if p.kafka = kafka; kafka {
 		broker = "Kafka"
@@ -170,33 +189,33 @@ func (m *matrix) measure(ctx context.Context, e event, kafka bool, run int) ([]l
 	case !m.timed && !kafka: // Kafka's defaults are patient enough
 		settings = append(settings, patientSettings...)
 	}
-	results, err := r.run(ctx, m.variants, settings)
+	results, err := r.run(ctx, variants, settings)
 	if err != nil {
 		return nil, fmt.Errorf("%s with %s was not exercised: %w", e.name, broker, err)
 	}
 	fmt.Printf("%s with %s (%.0f s)\n", e.name, broker, time.Since(began).Seconds())
-	m.print(results)
+	printResults(variants, results)
 	return results, nil
 }
 
-func (m *matrix) print(results []ledger.Result) {
-	const row = "  %-22v %12v %5v %8v %9v %5v %6v %6v %5v %5v\n"
+func printResults(variants []variant, results []ledger.Result) {
+	const row = "  %-24v %12v %5v %8v %9v %5v %6v %6v %5v %5v\n"
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) }
 	fmt.Printf(row, "client", "acknowledged", "lost", "repeated", "reordered", "stuck", "failed", "errors",
 		"write", "read")
 	for i, r := range results {
-		fmt.Printf(row, m.variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, len(r.Failed),
+		fmt.Printf(row, variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, len(r.Failed),
 			len(r.Errors), seconds(r.WriteStall), seconds(r.ReadStall))
 	}
 	for i, r := range results {
 		if len(r.Failed) > 0 {
-			fmt.Printf("  first failed write of %v: %.200s\n", m.variants[i], r.Failed[0])
+			fmt.Printf("  first failed write of %v: %.200s\n", variants[i], r.Failed[0])
 		}
 		if len(r.Errors) > 0 {
-			fmt.Printf("  first error of %v: %.200s\n", m.variants[i], r.Errors[0])
+			fmt.Printf("  first error of %v: %.200s\n", variants[i], r.Errors[0])
 		}
 		if r.NotExercised != "" {
-			fmt.Printf("  %v was not exercised: %s\n", m.variants[i], r.NotExercised)
+			fmt.Printf("  %v was not exercised: %s\n", variants[i], r.NotExercised)
 		}
 	}
 }
