@@ -38,3 +38,13 @@ func TestOvertakenSnapshotDoesNotDisplaceFetchedOne(t *testing.T) {
 		t.Errorf("the node keeps %+v after the file operations %+v", l.snaps.kept, stores)
 	}
 }
+
+// Without the interval, a quiet cluster would never shorten its metadata log.
+func TestSnapshotIntervalRepeats(t *testing.T) {
+	l := &Log{Env: &env.Env{Config: &config.Node{}, Committed: image.Empty()}}
+	l.Config.Metadata.SnapshotMs = 1000
+	l.SnapshotDue()
+	if at, set := l.Timers.Next(); !set || at != 1000*1_000_000 {
+		t.Errorf("the next snapshot is due at %d (timer set: %t), want after one second", at, set)
+	}
+}

@@ -3,6 +3,8 @@ package leader
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 )
@@ -22,5 +24,14 @@ func TestPendingVerificationBytesAreLimited(t *testing.T) {
 	}
 	if left := n.leader.verifying.bytes; left != 0 {
 		t.Errorf("%d bytes were not released", left)
+	}
+}
+
+// Kafka's coordinator returns one result for each transactional ID.
+func TestVerificationNamesEachTransactionalIDOnce(t *testing.T) {
+	_, rep := newNode(t)
+	req, _ := packVerifications([]*verification{{rep: rep, id: "t"}, {rep: rep, id: "u"}, {rep: rep, id: "t"}})
+	if got := req.(*kmsg.AddPartitionsToTxnRequest).Transactions; len(got) != 2 || len(got[0].Topics) != 2 {
+		t.Errorf("the request has the transactions %+v", got)
 	}
 }
