@@ -17,7 +17,7 @@ jobs:
   property-tests:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
         with:
@@ -26,7 +26,7 @@ jobs:
         with:
           go-version-file: go.mod
       - run: ./scripts/test --quick
-      - run: go test ./core/group ./core/txn ./clientlib/proto -run 'Random|Model' -rapid.checks=500
+      - run: ./scripts/properties --for 10m
 
   nightly-sweep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

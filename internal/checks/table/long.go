@@ -41,6 +41,8 @@ var longCodeRows = []Check{
 		Command: goTest + "./disk/store ./net/tcp ./node/runtime -run TestSeeded -seeds 0-1999",
 		Tests: []string{"odradek/disk/store.TestSeeded", "odradek/net/tcp.TestSeeded",
 			"odradek/node/runtime.TestSeeded"}},
+	{Name: "properties", Features: features("unit"), Load: Computes, Takes: 8 * minute,
+		Command: "scripts/properties --for 5m"},
 	{Name: "race-node", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 8 * minute,
 		Command: race + "./disk/store/... ./net/tcp/... ./node/..."},
 	{Name: "race-clients", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 10 * minute,
