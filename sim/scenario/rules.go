@@ -19,7 +19,7 @@ func (o *Options) Rules() oracle.Rules {
 	for i := range o.Topics {
 		t := &o.Topics[i]
 		r.Topics = append(r.Topics, oracle.Topic{Name: t.Name, Durable: t.Durable(), Partitions: t.Partitions,
-			AppendTime: t.AppendTime, MinInsync: t.MinInsync, Replicas: t.Replicas})
+			AppendTime: o.UsesAppendTime(t), MinInsync: o.leastMinInsync(t), Replicas: t.Replicas})
 	}
 	return r
 }

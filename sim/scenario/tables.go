@@ -144,4 +144,35 @@ func addConfigChanges(rng *prng.Source, o *Options) {
 			o.Changes = append(o.Changes, c)
 		}
 	}
+	for range Between(rng, 0, 6) {
+		t := Pick(rng, o.Topics...)
+		minInsync := contract.KeyValue{Key: minInsyncKey, Value: strconv.Itoa(Between(rng, 1, max(t.Replicas, 1)))}
+		timestamps := contract.KeyValue{Key: timestampTypeKey, Value: Pick(rng, "CreateTime", "LogAppendTime")}
+		c := ConfigChange{Name: t.Name, KeyValue: Pick(rng, minInsync, minInsync, timestamps)}
+		o.Changes = slices.Insert(o.Changes, rng.IntN(len(o.Changes)), c)
+	}
+}
+
+// The topic properties that change during a run although guarantees depend on them.
+const (
+	minInsyncKey     = "min.insync.replicas"
+	timestampTypeKey = "message.timestamp.type"
+)
+
+// leastMinInsync returns the lowest min.insync.replicas that a topic has during the run. A leader learns of a change
+// later than the oracles do, so only this value is guaranteed throughout.
+func (o *Options) leastMinInsync(t *TopicOptions) int {
+	least := t.MinInsync
+	for _, c := range o.Changes {
+		if value, _ := strconv.Atoi(c.Value); c.Name == t.Name && c.Key == minInsyncKey {
+			least = min(least, value)
+		}
+	}
+	return least
+}
+
+// UsesAppendTime reports whether the broker sets the timestamps of a topic at any time of the run.
+func (o *Options) UsesAppendTime(t *TopicOptions) bool {
+	return t.AppendTime || slices.Contains(o.Changes,
+		ConfigChange{Name: t.Name, KeyValue: contract.KeyValue{Key: timestampTypeKey, Value: "LogAppendTime"}})
 }

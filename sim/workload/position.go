@@ -79,7 +79,8 @@ func (r *reading) took(chunk *proto.Chunk) {
 			"the consumer returned an empty set of records at offset %d, but a delivery must contain a record", p.at)
 		return
 	}
-	if s := p.sought; s.kind == soughtTime && !r.c.topic.AppendTime && !r.excused(i) && r.oneLeader(i) && p.at < s.floor && received[0].Timestamp < s.time {
+	if s := p.sought; s.kind == soughtTime && !r.c.W.Opt.UsesAppendTime(r.c.topic) && !r.excused(i) && r.oneLeader(i) &&
+		p.at < s.floor && received[0].Timestamp < s.time {
 		r.fail("position", i,
 			"a seek returned offset %d for timestamp %d, but that record has the earlier timestamp %d",
 			p.at, s.time, received[0].Timestamp)
